@@ -1,27 +1,41 @@
 /** Builds JSON values in the binary format. */
-import { Heap, utf8 } from '@tessera/base';
+import { Heap } from '@tessera/base';
 import { type Budget, ITEM_UNITS, OBJECT_BYTES, type Work } from './budget.ts';
-import { ByteSink, copyRange } from './byte-sink.ts';
-import { i32leAt } from './byte-source.ts';
+import { ByteSink } from './byte-sink.ts';
+import { compareSpans, i32leAt } from './byte-source.ts';
 import type { Duration } from './duration.ts';
 import type { Int } from './int.ts';
 import { Json, JsonType, LITERAL_FALSE, LITERAL_TRUE } from './json.ts';
 import { checkLimit } from './limits.ts';
+import { Slab } from './slab.ts';
 import { Span } from './span.ts';
 import type { Time } from './time.ts';
 
 const HEADER_BYTES = 8;
 const KEY_BYTES = 6;
 const ENTRY_BYTES = 5;
-/** The initial capacity of buffers. Most values are short. */
-const SMALL_BYTES = 64;
 
-/** The payload of a scalar is built without yielding, so all callers share this sink. */
+/** A buffer of its own would cost more than building a short value, so values share buffers, and builders reuse theirs. */
+const payloads = new Slab();
+const spareSinks: ByteSink[] = [];
+const SPARE_SINKS_MAX = 32;
+const SPARE_BYTES_MAX = 4096;
+/** A payload is written without yielding, so all callers share these sinks. */
 const SCALAR = new ByteSink();
+const PAYLOAD = new ByteSink(0);
 
-function built(type: number, write: (sink: ByteSink) => void): Json {
-  write(SCALAR.clear());
-  return new Json(type, SCALAR.take());
+const takeSink = (): ByteSink => spareSinks.pop() ?? new ByteSink();
+
+function release(sink: ByteSink): void {
+  if (sink.bytes.length <= SPARE_BYTES_MAX && spareSinks.length < SPARE_SINKS_MAX) spareSinks.push(sink.clear());
+}
+
+/** `write` must write exactly `size` bytes. */
+function built(type: number, size: number, write: (sink: ByteSink) => void): Json {
+  const start = (PAYLOAD.length = payloads.allocate(size));
+  PAYLOAD.bytes = payloads.bytes;
+  write(PAYLOAD);
+  return new Json().set(type, PAYLOAD.bytes, start, start + size);
 }
 
 export const JSON_NULL: Json = new Json();
@@ -31,11 +45,11 @@ const JSON_FALSE = new Json(JsonType.literal, Uint8Array.of(LITERAL_FALSE));
 export const jsonOfBoolean = (value: boolean): Json => (value ? JSON_TRUE : JSON_FALSE);
 
 export function jsonOfInt(value: Int, isUnsigned = false): Json {
-  return built(isUnsigned ? JsonType.uint : JsonType.int, (sink) => sink.u64le(BigInt(value)));
+  return built(isUnsigned ? JsonType.uint : JsonType.int, 8, (sink) => sink.u64le(BigInt(value)));
 }
 
 export function jsonOfReal(value: number): Json {
-  return built(JsonType.double, (sink) => sink.f64le(value));
+  return built(JsonType.double, 8, (sink) => sink.f64le(value));
 }
 
 /** With a `columnType`, the result is an opaque value instead of a string. */
@@ -43,20 +57,25 @@ export function jsonOfBytes({ bytes, start, end }: Span, columnType?: number): J
   SCALAR.clear();
   if (columnType !== undefined) SCALAR.u8(columnType);
   SCALAR.varU32(end - start);
-  const payload = new Uint8Array(SCALAR.length + end - start);
-  copyRange(SCALAR.bytes, 0, SCALAR.length, payload, 0);
-  copyRange(bytes, start, end, payload, SCALAR.length);
-  return new Json(columnType === undefined ? JsonType.string : JsonType.opaque, payload);
+  return built(columnType === undefined ? JsonType.string : JsonType.opaque, SCALAR.length + end - start, (sink) => {
+    sink.raw(SCALAR.bytes, 0, SCALAR.length);
+    sink.raw(bytes, start, end);
+  });
 }
 
-export const jsonOfText = (text: string): Json => jsonOfBytes(new Span(utf8(text)));
+export function jsonOfText(text: string): Json {
+  const sink = takeSink().text(text);
+  const json = jsonOfBytes(new Span(sink.bytes, 0, sink.length));
+  release(sink);
+  return json;
+}
 
 export function jsonOfTime(time: Time): Json {
-  return built(JsonType[time.type], (sink) => sink.u64le(time.coreBits));
+  return built(JsonType[time.type], 8, (sink) => sink.u64le(time.coreBits));
 }
 
 export function jsonOfDuration({ nanos, fsp }: Duration): Json {
-  return built(JsonType.time, (sink) => {
+  return built(JsonType.time, 12, (sink) => {
     sink.u64le(BigInt(nanos));
     sink.u32le(fsp);
   });
@@ -65,8 +84,8 @@ export function jsonOfDuration({ nanos, fsp }: Duration): Json {
 /** Collects the value entries and the values of a container. It is charged as scratch memory until it is written. */
 class Values {
   count = 0;
-  readonly #entries = new ByteSink(SMALL_BYTES);
-  readonly #values = new ByteSink(SMALL_BYTES);
+  readonly #entries = takeSink();
+  readonly #values = takeSink();
   readonly #budget: Budget;
 
   constructor(budget: Budget) {
@@ -90,29 +109,32 @@ class Values {
   }
 
   /** Builds the container. `keyEntries` and `keys` are empty for an array. */
-  container(type: number, keyEntries: Uint8Array, keys: Uint8Array): Json {
+  container(type: number, keyEntries: ByteSink, keys: ByteSink): Json {
     const valuesAt = HEADER_BYTES + keyEntries.length + this.#entries.length + keys.length;
-    checkLimit('valueBytes', valuesAt + this.#values.length);
-    const out = new ByteSink(valuesAt + this.#values.length);
+    const size = valuesAt + this.#values.length;
+    checkLimit('valueBytes', size);
     const entries = this.#entries.bytes;
-    out.u32le(this.count);
-    out.u32le(out.bytes.length);
-    out.raw(keyEntries);
-    for (let at = 0; at < this.#entries.length; at += ENTRY_BYTES) {
-      out.u8(entries[at] as number);
-      // In the container, offsets count from its first byte.
-      out.u32le(i32leAt(entries, at + 1) + (entries[at] === JsonType.literal ? 0 : valuesAt));
-    }
-    out.raw(keys);
-    out.raw(this.#values.bytes, 0, this.#values.length);
-    const { bytes } = out;
+    const json = built(type, size, (out) => {
+      out.u32le(this.count);
+      out.u32le(size);
+      out.raw(keyEntries.bytes, 0, keyEntries.length);
+      for (let at = 0; at < this.#entries.length; at += ENTRY_BYTES) {
+        out.u8(entries[at] as number);
+        // In the container, offsets count from its first byte.
+        out.u32le(i32leAt(entries, at + 1) + (entries[at] === JsonType.literal ? 0 : valuesAt));
+      }
+      out.raw(keys.bytes, 0, keys.length);
+      out.raw(this.#values.bytes, 0, this.#values.length);
+    });
     this.#budget.allocate(-2 * this.bytes);
-    this.#budget.spend(ITEM_UNITS + bytes.length);
-    return new Json(type, bytes);
+    this.#budget.spend(ITEM_UNITS + size);
+    release(this.#entries);
+    release(this.#values);
+    return json;
   }
 }
 
-const NO_BYTES = new Uint8Array(0);
+const NO_KEYS = new ByteSink(0);
 
 export class JsonArrayBuilder {
   readonly #values: Values;
@@ -137,8 +159,9 @@ export class JsonArrayBuilder {
     for (let i = from; i < to; i++) yield* this.add(array.child(i));
   }
 
+  /** The builder is unusable afterwards. */
   finish(): Json {
-    return this.#values.container(JsonType.array, NO_BYTES, NO_BYTES);
+    return this.#values.container(JsonType.array, NO_KEYS, NO_KEYS);
   }
 }
 
@@ -188,26 +211,30 @@ export class JsonObjectBuilder {
   *finish(): Work<Json> {
     const budget = this.#budget;
     // Keys are sorted by their bytes. Unlike `Array.sort`, a heap sort can yield.
-    const sorted = new Heap<{ readonly key: Uint8Array; readonly value: Json }>(
-      (a, b) => Buffer.compare(a.key, b.key) < 0,
+    const texts = takeSink();
+    const sorted = new Heap<{ readonly start: number; readonly end: number; readonly value: Json }>(
+      (a, b) => compareSpans(texts.bytes, a.start, a.end, texts.bytes, b.start, b.end) < 0,
     );
     for (const [key, value] of this.#members) {
-      sorted.push({ key: utf8(key), value });
+      sorted.push({ start: texts.length, end: texts.text(key).length, value });
+      checkLimit('valueBytes', texts.length);
       if (budget.spend(4 * ITEM_UNITS + key.length)) yield;
     }
     const keysAt = HEADER_BYTES + sorted.size * (KEY_BYTES + ENTRY_BYTES);
-    const keyEntries = new ByteSink(SMALL_BYTES);
-    const keys = new ByteSink(SMALL_BYTES);
+    const keyEntries = takeSink();
+    const keys = takeSink();
     const values = new Values(budget);
     for (let member = sorted.pop(); member !== undefined; member = sorted.pop()) {
+      const { start, end, value } = member;
       keyEntries.u32le(keysAt + keys.length);
-      keyEntries.u16le(member.key.length);
-      keys.raw(member.key);
-      checkLimit('valueBytes', keys.length);
-      values.add(member.value);
-      if (budget.spend(8 * ITEM_UNITS + member.key.length)) yield;
+      keyEntries.u16le(end - start);
+      keys.raw(texts.bytes, start, end);
+      values.add(value);
+      if (budget.spend(8 * ITEM_UNITS + end - start)) yield;
     }
     budget.allocate(-this.#allocatedBytes);
-    return values.container(JsonType.object, keyEntries.take(), keys.take());
+    const json = values.container(JsonType.object, keyEntries, keys);
+    for (const sink of [texts, keyEntries, keys]) release(sink);
+    return json;
   }
 }

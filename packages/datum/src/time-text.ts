@@ -37,7 +37,24 @@ export function attempt<T>(run: () => T): T | undefined {
   }
 }
 
+/** The form in which MySQL prints times. Its fields have fixed offsets. */
+const USUAL = /^\d{4}-\d\d-\d\d(?: \d\d:\d\d:\d\d(?:\.\d+)?)?$/;
+const DATE_LENGTH = 10;
+
+function parseUsual(text: string, { type, fsp, isRounded }: WantedTime, context: EvalContext): Time | undefined {
+  const field = (at: number): number => (at < text.length ? valueOfDigits(text, at, at + 2) : 0);
+  const { micro, carries } = parseFraction(text.slice(20), fsp, isRounded);
+  const found = type ?? (text.length === DATE_LENGTH ? 'date' : 'datetime');
+  const year = valueOfDigits(text, 0, 4);
+  return carried(
+    context,
+    new Time(found, fsp, year, field(5), field(8), field(11), field(14), field(17), micro),
+    carries,
+  );
+}
+
 function parseTime(text: string, wanted: WantedTime, context: EvalContext): Time | undefined {
+  if (USUAL.test(text)) return parseUsual(text, wanted, context);
   const split = splitParts(text);
   const zoned = split && takeOffset(split);
   if (split === undefined || zoned === undefined) return undefined;

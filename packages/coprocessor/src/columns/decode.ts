@@ -15,12 +15,12 @@ import { FSP_MAX } from '@tessera/datum/fsp';
 import { EXACT_LIMIT } from '@tessera/datum/int';
 import { jsonEnd } from '@tessera/datum/json';
 import { datumFlagOf, highHalfOf, isIntSize, lowHalfOf } from '@tessera/datum/row-v2';
+import { slab } from '@tessera/datum/slab';
 import { Time, timeTypeOf } from '@tessera/datum/time';
 import { localSecondsOf } from '@tessera/datum/time-check';
 import { TimeZone } from '@tessera/datum/time-zone';
 import { DATE_UNIT, kindBitsOf, packTime, unpackTime } from './packed-time.ts';
 import { layoutOf, setScaled, ZERO_LAYOUT } from './scaled-decimal.ts';
-import { slab } from './slab.ts';
 import { TYPED, type Vector } from './vector.ts';
 
 /** Takes the place of a datum flag for a value in a row of format 2, which has none. */

@@ -12,10 +12,10 @@ import { QueryError } from '@tessera/datum/eval-error';
 import type { FieldType } from '@tessera/datum/field-type';
 import { checkLimit, Limits } from '@tessera/datum/limits';
 import { ROW_HEADER_BYTES, ROW_V2, RowV2, writeValueAsDatum } from '@tessera/datum/row-v2';
+import type { Slab } from '@tessera/datum/slab';
 import { memoryBytes } from '@tessera/datum/value-size';
 import { handleStart, PREFIX_BYTES, setOrderedInt } from '../executors/table-keys.ts';
 import { type Decoder, decoderOf, IN_ROW, type RunDecoder, runDecoderOf } from './decode.ts';
-import type { Slab } from './slab.ts';
 import { ROW_BYTES, type Vector } from './vector.ts';
 
 /** The work of locating and decoding a value, and of skipping one in a row of format 1. */

@@ -27,13 +27,13 @@ import type { EvalType } from '@tessera/datum/field-type';
 import { FSP_MAX } from '@tessera/datum/fsp';
 import { type Int, isExact } from '@tessera/datum/int';
 import { Json } from '@tessera/datum/json';
+import type { Slab } from '@tessera/datum/slab';
 import { Span } from '@tessera/datum/span';
 import { Time } from '@tessera/datum/time';
 import type { Value } from '@tessera/datum/value';
 import { payloadBytes } from '@tessera/datum/value-size';
 import { packTime, unpackTime } from './packed-time.ts';
 import { intDigitsOf, layoutOf, packScaled, scaleOf, shownOf, unpackScaled } from './scaled-decimal.ts';
-import type { Slab } from './slab.ts';
 import { leaveBuffer, takeBuffer } from './spare-buffers.ts';
 
 /** The states of a row are bits, so that several can be tested at once. */

@@ -137,32 +137,46 @@ export function changeJson(
   budget: Budget,
 ): Work<Json> {
   if (hasAsterisk || hasRange) throw new QueryError('Invalid path expression');
-  function* changed(json: Json, at: number): Recursion<Json> {
-    const leg = legs[at];
-    if (leg === undefined) return change === 'insert' ? json : value;
-    const mayAdd = at === legs.length - 1 && change !== 'replace';
-    if (leg.kind === 'key') {
-      if (json.type !== JsonType.object) return json;
-      const old = memberNamed(json, leg.bytes);
-      if (old === undefined && !mayAdd) return json;
-      return yield* withMember(json, leg.key, old === undefined ? value : yield* nested(changed(old, at + 1)), budget);
-    }
-    if (leg.kind !== 'item') return json;
-    if (json.type !== JsonType.array) {
-      if (isFirst(leg)) return yield* nested(changed(json, at + 1));
-      // Adding an element after a value that is not an array creates an array of both.
-      return mayAdd && !leg.place.fromEnd ? yield* jsonOfArray([json, value], budget) : json;
-    }
-    const index = indexOf(leg.place, json.count);
-    if (index < 0 || (index >= json.count && !mayAdd)) return json;
-    return yield* withItem(
+  return recurse(changed(document, 0, { legs, value, change, budget }), budget);
+}
+
+interface Edit {
+  readonly legs: readonly PathLeg[];
+  readonly value: Json;
+  readonly change: Change;
+  readonly budget: Budget;
+}
+
+function* changed(json: Json, at: number, edit: Edit): Recursion<Json> {
+  const { legs, value, change, budget } = edit;
+  const leg = legs[at];
+  if (leg === undefined) return change === 'insert' ? json : value;
+  const mayAdd = at === legs.length - 1 && change !== 'replace';
+  if (leg.kind === 'key') {
+    if (json.type !== JsonType.object) return json;
+    const old = memberNamed(json, leg.bytes);
+    if (old === undefined && !mayAdd) return json;
+    return yield* withMember(
       json,
-      index,
-      index < json.count ? yield* nested(changed(json.child(index), at + 1)) : value,
+      leg.key,
+      old === undefined ? value : yield* nested(changed(old, at + 1, edit)),
       budget,
     );
   }
-  return recurse(changed(document, 0), budget);
+  if (leg.kind !== 'item') return json;
+  if (json.type !== JsonType.array) {
+    if (isFirst(leg)) return yield* nested(changed(json, at + 1, edit));
+    // Adding an element after a value that is not an array creates an array of both.
+    return mayAdd && !leg.place.fromEnd ? yield* jsonOfArray([json, value], budget) : json;
+  }
+  const index = indexOf(leg.place, json.count);
+  if (index < 0 || (index >= json.count && !mayAdd)) return json;
+  return yield* withItem(
+    json,
+    index,
+    index < json.count ? yield* nested(changed(json.child(index), at + 1, edit)) : value,
+    budget,
+  );
 }
 
 function* without(json: Json, legs: readonly PathLeg[], at: number, budget: Budget): Recursion<Json> {

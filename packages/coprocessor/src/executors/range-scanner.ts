@@ -2,8 +2,8 @@
 
 import { EMPTY_BYTES, successor } from '@tessera/base';
 import type { Budget } from '@tessera/datum/budget';
+import { slab } from '@tessera/datum/slab';
 import type { KeyRange } from '@tessera/proto/coprocessor';
-import { slab } from '../columns/slab.ts';
 import type { ScanProgress } from './executor.ts';
 
 /**

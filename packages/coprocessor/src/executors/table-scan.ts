@@ -6,8 +6,8 @@
 import type { Budget } from '@tessera/datum/budget';
 import { invalidData } from '@tessera/datum/eval-error';
 import { FieldType } from '@tessera/datum/field-type';
+import { slab } from '@tessera/datum/slab';
 import type * as tipb from '@tessera/proto/tipb';
-import { slab } from '../columns/slab.ts';
 import { RowColumn, RowField } from '../columns/stored-column.ts';
 import type { Vector } from '../columns/vector.ts';
 import { type Column, UNUSED } from '../expression/batch.ts';

@@ -7,10 +7,10 @@ import { Decimal } from '@tessera/datum/decimal';
 import { Duration } from '@tessera/datum/duration';
 import type { EvalType } from '@tessera/datum/field-type';
 import { Json } from '@tessera/datum/json';
+import { slab } from '@tessera/datum/slab';
 import { Span } from '@tessera/datum/span';
 import { Time } from '@tessera/datum/time';
 import { packTime, unpackTime } from '../columns/packed-time.ts';
-import { slab } from '../columns/slab.ts';
 import type { Vector } from '../columns/vector.ts';
 
 export interface Accessor {

@@ -4,8 +4,8 @@ import { type Budget, ITEM_UNITS, isWork, type Work } from '@tessera/datum/budge
 import type { EvalContext } from '@tessera/datum/context';
 import type { EvalType } from '@tessera/datum/field-type';
 import { checkLimit } from '@tessera/datum/limits';
+import { slab } from '@tessera/datum/slab';
 import type { ScaledOperation } from '../columns/scaled-decimal.ts';
-import { slab } from '../columns/slab.ts';
 import { rowBytes, SHORT_BYTES_MAX, Vector } from '../columns/vector.ts';
 import { type Accessor, accessorOf } from './accessors.ts';
 import type { FunctionDefinition } from './function.ts';

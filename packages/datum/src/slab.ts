@@ -1,6 +1,6 @@
 /** Allocates short byte strings from shared buffers, because a buffer of their own costs about a microsecond. */
 import { EMPTY_BYTES } from '@tessera/base';
-import { copyRange } from '@tessera/datum/byte-sink';
+import { copyRange } from './byte-sink.ts';
 
 const SLAB_BYTES_MAX = 32 * 1024;
 
