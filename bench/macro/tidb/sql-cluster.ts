@@ -1,0 +1,123 @@
+/** TiDB on the servers of Tessera or of TiKV, each a process on the loopback interface. */
+import { mkdirSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { createConnection } from 'mysql2/promise';
+import { MAIN } from '../../../tests/integration/program.ts';
+import { pause, unusedPort } from '../../../tests/support/cluster.ts';
+import { Server } from '../../../tests/tidb/switch/deployment.ts';
+import { BenchUnavailable } from '../../harness/row.ts';
+import { cpuUsOf, residentMib } from '../../harness/server-process.ts';
+
+const START_MS = 300_000;
+/** TiKV does not start unless the limit of file descriptors exceeds `max-open-files`. */
+const TIKV_CONFIG = 'storage.reserve-space = "0KiB"\nrocksdb.max-open-files = 4096\nraftdb.max-open-files = 1024\n';
+/** With this cache, a repeated query would not reach the stores. */
+const TIDB_CONFIG = 'socket = ""\ntikv-client.copr-cache.capacity-mb = 0\n';
+
+export function programOf(variable: string): string {
+  const path = process.env[variable];
+  if (path === undefined) throw new BenchUnavailable(`set ${variable}; tests/tidb/README.md lists the programs`);
+  return path;
+}
+
+export class SqlCluster implements AsyncDisposable {
+  /** TiDB's port. */
+  port = 0;
+  readonly #directory: string;
+  readonly #servers: Server[] = [];
+
+  private constructor(directory: string) {
+    this.#directory = directory;
+  }
+
+  static async start(
+    parts: AsyncDisposableStack,
+    kind: 'tessera' | 'tikv',
+    options: { readonly directory: string; readonly stores: number; readonly storeConfig: string },
+  ): Promise<SqlCluster> {
+    const cluster = parts.use(new SqlCluster(join(options.directory, kind)));
+    await cluster.#start(kind === 'tikv', options.stores, options.storeConfig);
+    return cluster;
+  }
+
+  async #start(isTikv: boolean, stores: number, storeConfig: string): Promise<void> {
+    mkdirSync(this.#directory, { recursive: true });
+    const tessera = process.env['TESSERA_BIN'] ? [process.env['TESSERA_BIN']] : [process.execPath, MAIN];
+    const address = async (): Promise<string> => `127.0.0.1:${await unusedPort()}`;
+    const pd = await address();
+    this.#run('pd', '', [
+      ...(isTikv ? [programOf('PD_BIN')] : [...tessera, 'pd']),
+      ...['--data-dir', 'pd', '--client-urls', `http://${pd}`, '--peer-urls', `http://${await address()}`],
+    ]);
+    for (let i = 0; i < stores; i++) {
+      this.#run(`store-${i}`, storeConfig + (isTikv ? TIKV_CONFIG : ''), [
+        ...(isTikv ? [programOf('TIKV_BIN')] : [...tessera, 'store']),
+        ...['--data-dir', `store-${i}`, '--pd', pd, '--addr', await address(), '--status-addr', await address()],
+      ]);
+    }
+    await this.#until(async () => {
+      const { count } = (await (await fetch(`http://${pd}/pd/api/v1/stores`)).json()) as { count?: number };
+      if (count !== stores) throw new Error(`${count ?? 0} of ${stores} stores have registered`);
+    });
+    this.port = await unusedPort();
+    this.#run('tidb', `temp-dir = "${this.#directory}/temp"\n${TIDB_CONFIG}`, [
+      ...[programOf('TIDB_BIN'), '-host', '127.0.0.1', '-advertise-address', '127.0.0.1', '-P', `${this.port}`],
+      ...['-status-host', '127.0.0.1', '-status', `${await unusedPort()}`, '-store', 'tikv', '-path', pd],
+    ]);
+    await this.#until(() => this.sql('set global tidb_enable_auto_analyze = off'));
+  }
+
+  #run(name: string, config: string, command: readonly string[]): void {
+    writeFileSync(join(this.#directory, `${name}.toml`), config);
+    this.#servers.push(new Server(this.#directory, name, 0, [...command, '--config', `${name}.toml`]).start());
+  }
+
+  async #until(succeeds: () => Promise<unknown>): Promise<void> {
+    for (const endMs = performance.now() + START_MS; ; await pause(500)) {
+      const exited = this.#servers.find(({ hasExited }) => hasExited);
+      if (exited !== undefined) throw new Error(`${exited.name} exited: ${exited.log.slice(-1500)}`);
+      try {
+        return void (await succeeds());
+      } catch (error) {
+        if (performance.now() > endMs) throw error;
+      }
+    }
+  }
+
+  /** Runs statements in a new session, and returns the rows of the last one. */
+  async sql(...statements: readonly string[]): Promise<unknown[][]> {
+    const options = { rowsAsArray: true, supportBigNumbers: true, dateStrings: true, charset: 'utf8mb4' };
+    const session = await createConnection({
+      host: '127.0.0.1',
+      port: this.port,
+      user: 'root',
+      database: 'test',
+      ...options,
+    });
+    try {
+      let rows: unknown;
+      for (const statement of statements) [rows] = await session.query(statement);
+      return Array.isArray(rows) ? rows : [];
+    } finally {
+      session.destroy();
+    }
+  }
+
+  /** The CPU time of the stores and PD so far. */
+  get cpuUs(): number {
+    return this.#sum(cpuUsOf);
+  }
+
+  /** The resident memory of the stores and PD. */
+  get residentMib(): number {
+    return this.#sum(residentMib);
+  }
+
+  #sum(read: (pid: number) => number): number {
+    return this.#servers.reduce((sum, { name, pid = 0 }) => sum + (name === 'tidb' ? 0 : read(pid)), 0);
+  }
+
+  async [Symbol.asyncDispose](): Promise<void> {
+    await Promise.all(this.#servers.map((server) => server.exit('SIGKILL')));
+  }
+}
