@@ -52,7 +52,13 @@ export class RegionCache {
     const { storage, index } = await RegionStorage.open(
       { ...options, regions: tree, index: () => history.next },
       {
-        region: (meta, leader) => tree.put(regionFromMeta(meta, leader)),
+        region(meta, leader) {
+          const region = regionFromMeta(meta, leader);
+          if (tree.put(region).kind === 'put') return;
+          // A later record has an older epoch if a recovery has lost the newer one (`recovery/lost-epochs.ts`).
+          for (const id of idsInWayOf(tree, region)) tree.remove(id);
+          tree.put(region);
+        },
         shared: (key) => tree.shared(key),
         removed: (id) => tree.remove(id),
       },
@@ -118,8 +124,7 @@ export class RegionCache {
     const isSame = known !== undefined && sameRegion(known.meta, region.meta);
     const next = isSame ? { ...region, meta: known.meta } : region;
     if (this.#put(next).kind === 'put') return;
-    this.#remove(region.meta.id);
-    for (const other of [...this.tree.scan(region.startKey, region.endKey)]) this.#remove(other.meta.id);
+    for (const id of idsInWayOf(this.tree, region)) this.#remove(id);
     this.#put(next);
   }
 
@@ -149,6 +154,10 @@ export class RegionCache {
   close(): Promise<void> {
     return this.#storage.close();
   }
+}
+
+function idsInWayOf(tree: RegionTree, region: RegionInfo): number[] {
+  return [region, ...tree.scan(region.startKey, region.endKey)].map(({ meta }) => meta.id);
 }
 
 function own(tree: RegionTree, meta: metapb.Region): RegionMeta {
