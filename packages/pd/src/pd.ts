@@ -86,19 +86,23 @@ async function openPd(
   const notices = new MemberNotices(config, trust.tls);
   const markers = options.marksSnapshots === true ? new SnapshotMarkers(encryptedDisk, env.disk, directory) : undefined;
   let leadership: Leadership | undefined;
+  // A member that has taken the port of TiKV's PD holds calls until it serves. An error would end the watches of clients.
+  let held: PromiseWithResolvers<void> | undefined;
   const portOptions: ClientPortOptions = {
     env,
     config,
     ...trust,
     log,
-    route: (path) => (leadership === undefined ? STARTING : leadership.route(path)),
+    route: (path) => (held !== undefined ? undefined : leadership === undefined ? STARTING : leadership.route(path)),
     http: (request) => leadership?.http(request) ?? { status: 503, body: 'starting' },
   };
   let takenPort: ClientPort | undefined;
   components.defer(() => takenPort?.close());
   const replica = await openReplica({
     listenForClients: async () => {
-      takenPort ??= await openClientPort({ ...portOptions, holds: true });
+      held ??= Promise.withResolvers();
+      takenPort ??= await openClientPort(portOptions);
+      takenPort.server.loadMethods = async () => await held?.promise;
     },
     notices,
     ...trust,
@@ -172,6 +176,8 @@ async function openPd(
     if (introduction !== undefined) durable.forward(introduction);
   };
   lifetime.every(() => (isKnown ? KNOWN_MS : INTRODUCTION_MS), introduce);
+  // The cluster is paused until a member that has just taken over its port is listed.
+  const endIntroductions = takenPort && durable.onApplied(introduce);
   const served = leadership.until(() => leadership.failure !== undefined || isServed(group, leadership));
   const rejection = await orAborted(Promise.race([replica.rejected, lifetime.stopping, served]), signal);
   if (rejection instanceof Error) throw rejection;
@@ -180,6 +186,13 @@ async function openPd(
   if (leadership.failure !== undefined) throw leadership.failure;
   leadership.onFailure = (error) => lifetime.stop(error);
   void replica.rejected.then((error) => lifetime.stop(error));
+
+  if (takenPort !== undefined) {
+    // Clients replace their list of endpoints with the first member list that they receive.
+    const isListed = leadership.until(() => group.members.every(({ clientUrls }) => clientUrls.length > 0));
+    await endsWithin(env.clock, 2 * INTRODUCTION_MS, isListed);
+    endIntroductions?.();
+  }
 
   const clusterId = must(readClusterId(durable.state.kv), 'a cluster with a leader has an id');
   const rpc = new Rpc({ server: port.server, clock: env.clock, log, clusterId, observer: metrics });
@@ -191,12 +204,8 @@ async function openPd(
   const stateFile = new StateFile({ disk: env.disk, log, directory, kv: durable.state.kv, key });
   lifetime.every(STATE_FILE_MS, () => void stateFile.refresh());
   lifetime.atEnd(() => rpc.endStreams(Status.UNAVAILABLE, 'server is stopping'));
-  if (takenPort !== undefined) {
-    // Clients replace their list of endpoints with the first member list that they receive.
-    const isListed = leadership.until(() => group.members.every(({ clientUrls }) => clientUrls.length > 0));
-    await endsWithin(env.clock, 2 * INTRODUCTION_MS, isListed);
-    port.release();
-  }
+  held?.resolve();
+  held = undefined;
   replica.successor?.serving();
   log.info?.('PD is ready', { clientUrl: port.url, clusterId: clusterId.toString(), directory });
   const all = components.move();

@@ -125,15 +125,15 @@ export class Deployment implements AsyncDisposable {
     return this.#tls === undefined ? [] : names.map((name, i) => [name, files[i] ?? '']);
   }
 
+  /** The TOML parser of TiKV's PD knows no dotted keys, so these are sections, which end a config file. */
   #security(...names: readonly [string, string, string]): string {
-    return this.#files(...names)
-      .map(([name, file]) => `security.${name} = "${file}"\n`)
-      .join('');
+    const lines = this.#files(...names).map(([name, file]) => `${name} = "${file}"\n`);
+    return `[security]\n${lines.join('')}`;
   }
 
   get #encryption(): string {
-    const key = `security.encryption.master-key = { type = "file", path = "${this.directory}/master.key" }\n`;
-    return this.#tls === undefined ? '' : `security.encryption.data-encryption-method = "aes128-ctr"\n${key}`;
+    const key = `[security.encryption.master-key]\ntype = "file"\npath = "${this.directory}/master.key"\n`;
+    return this.#tls === undefined ? '' : `[security.encryption]\ndata-encryption-method = "aes128-ctr"\n${key}`;
   }
 
   #start(name: string, port: number, command: readonly string[], config: string): Server {
@@ -176,7 +176,7 @@ export class Deployment implements AsyncDisposable {
         ...['--status-addr', `127.0.0.1:${await unusedPort()}`],
       ];
       const security = this.#security('ca-path', 'cert-path', 'key-path') + this.#encryption;
-      servers.push(this.#start(name, port, command, STORE_CONFIG + security + (kind === 'tikv' ? TIKV_CONFIG : '')));
+      servers.push(this.#start(name, port, command, STORE_CONFIG + (kind === 'tikv' ? TIKV_CONFIG : '') + security));
     }
     await this.until(`the ${kind} stores are up`, async () => {
       const stores = await this.stores();

@@ -3,7 +3,7 @@
 import type { ServerTls } from '@tessera/access/tls';
 import { ignoreFault, type Logger, must, TesseraError } from '@tessera/base';
 import { PD_KEYS } from '@tessera/codec';
-import { type Env, SpacePlaceholder } from '@tessera/env';
+import { type Env, SpacePlaceholder, sleep } from '@tessera/env';
 import type * as pdpb from '@tessera/proto/pdpb';
 import { Peer } from '@tessera/proto/pdpeer';
 import { readClusterId } from '../cluster/identity.ts';
@@ -68,6 +68,9 @@ export interface Replica {
 
 /** The interval at which a member without a leader checks whether it was removed. */
 const REMOVAL_CHECK_MS = 2000;
+/** Together they last as long as the default election timeout. */
+const EARLY_CAMPAIGNS = 10;
+const EARLY_CAMPAIGN_MS = 100;
 
 export async function openReplica(options: ReplicaOptions): Promise<Replica> {
   const { env, config, directory, tls, users, log, channels, metrics, lifetime, components, signal } = options;
@@ -109,6 +112,7 @@ export async function openReplica(options: ReplicaOptions): Promise<Replica> {
   const joinOptions = { config, channels, clock, log, peerUrls, signal };
   components.defer(() => marks?.close());
   let successor: Successor | undefined;
+  let isFirstTurn = false;
   const succeed = async (): Promise<Successor> => {
     const parts = { env, config, log, signal, server: port.server, listen: options.listenForClients };
     const connect = (url: string) => channels.to(url, true);
@@ -149,6 +153,7 @@ export async function openReplica(options: ReplicaOptions): Promise<Replica> {
         // A member that is recovering from a damaged journal has taken its turn before.
         const isSuccessor = takeOver !== undefined || start.state.kv.get(PD_KEYS.pdTakenOver) !== undefined;
         if (isSuccessor && loss === undefined) await (await succeed()).awaitTurn(start);
+        isFirstTurn = isSuccessor && !start.isRestart;
         marks = await openMarks(options, start, identityOf(start.memberId), loss !== undefined);
       },
       transport,
@@ -203,6 +208,7 @@ export async function openReplica(options: ReplicaOptions): Promise<Replica> {
   guard = restartGuard;
   options.notices.serve(port.server);
   registerPeerService(port.server, durable, transport, guard);
+  if (isFirstTurn) campaignEarly(opened, clock, lifetime.ending).catch(() => undefined);
   watchForRemoval(opened, channels, lifetime, onRemoved);
   lifetime.every(DISK_CHECK_MS, () => {
     opened.checkDisk();
@@ -219,6 +225,20 @@ export async function openReplica(options: ReplicaOptions): Promise<Replica> {
     rejected: rejection.promise,
     reject: (error) => restartGuard.reject(error),
   };
+}
+
+/**
+ * The cluster is paused until the successors of TiKV's PD have a leader, so the first of them does not wait for an election
+ * timeout. The others may begin a moment later. A pre-vote changes no term, so it can be repeated.
+ */
+async function campaignEarly(log: ReplicatedLog, clock: Env['clock'], ending: AbortSignal): Promise<void> {
+  const { raft, term } = log;
+  if (raft.id !== Math.min(...log.confState.voters)) return;
+  for (let attempt = 0; attempt < EARLY_CAMPAIGNS && raft.term === term && !raft.isLeader; attempt++) {
+    raft.campaign();
+    log.wake();
+    await sleep(clock, EARLY_CAMPAIGN_MS, ending);
+  }
 }
 
 /** Rejects if the member's own files prove that it has lost data, unless it is recovering from that loss. */

@@ -8,7 +8,6 @@ import { PD } from '@tessera/proto/pdpb';
 import { checkUrl, splitUrls } from '../config/config.ts';
 import type { PdConfig } from '../config/items.ts';
 import type { Users } from '../users/users.ts';
-import { HeldSockets } from './held-sockets.ts';
 import type { UserRequest } from './router.ts';
 
 /**
@@ -26,8 +25,6 @@ export interface ClientPort {
   readonly server: GrpcServer;
   /** Scheme, host and the port that the listener is bound to. */
   readonly url: string;
-  /** Passes the gRPC connections of a port that was opened with `holds` to the server. */
-  release(): void;
   close(): Promise<void>;
 }
 
@@ -40,8 +37,6 @@ export interface ClientPortOptions {
   readonly route: (path: string) => MethodEntry | undefined;
   readonly http: (request: UserRequest) => Promise<HttpResponse> | HttpResponse;
   readonly users: Users | undefined;
-  /** If true, gRPC connections wait until {@link ClientPort.release} is called. */
-  readonly holds?: boolean;
 }
 
 /** Rejects with NetworkError if the port is in use. */
@@ -53,7 +48,6 @@ export async function openClientPort({
   route,
   http,
   users,
-  holds,
 }: ClientPortOptions): Promise<ClientPort> {
   const server = new GrpcServer({
     clock: env.clock,
@@ -69,12 +63,10 @@ export async function openClientPort({
     route,
   });
   const url = must(splitUrls(config['client-urls']).map((text) => checkUrl('client-urls', text))[0], 'one client URL');
-  const held = new HeldSockets((socket) => server.onSocket(socket));
-  if (holds !== true) held.release();
   const listener = await env.network.listen({
     ...addressOf(url),
     ...(tls === undefined ? {} : { tls: listenerTls(tls) }),
-    onSocket: (socket) => held.onSocket(socket),
+    onSocket: (socket) => server.onSocket(socket),
     onHttpRequest: async (request) => {
       const refusal = tls?.allowedNames.reject(request);
       if (refusal !== undefined) return { status: 403, body: refusal };
@@ -89,16 +81,8 @@ export async function openClientPort({
       return response;
     },
   });
-  return {
-    server,
-    // Keep the configured host, but use the port that was actually bound.
-    url: `${url.protocol}//${url.hostname}:${listener.port}`,
-    release: () => held.release(),
-    close: () => {
-      held.close();
-      return listener.close();
-    },
-  };
+  // Keep the configured host, but use the port that was actually bound.
+  return { server, url: `${url.protocol}//${url.hostname}:${listener.port}`, close: () => listener.close() };
 }
 
 /** Both ports require a client certificate. */

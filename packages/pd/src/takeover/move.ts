@@ -41,6 +41,7 @@ export class PdMove {
   /** Changes nothing. Reports the findings, and rejects if any is an error. */
   async check(): Promise<void> {
     const members = await this.#members();
+    if (members.every(({ phase }) => phase === TakeoverPhase.SERVING)) throw new TakeoverError('PD has already moved');
     if (members.some(isCommitted))
       throw new TakeoverError('the move is already committed: complete it with "migrate pd run"');
     await this.#rehearse(members);

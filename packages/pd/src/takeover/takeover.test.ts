@@ -247,12 +247,12 @@ test('takeover: the new PD continues the cluster with its IDs, settings, safe po
   const running = scene.run();
   // A client that reconnects as soon as the old member is gone gets no error, and learns of all members.
   await scene.until(() => !old.hasQuorum);
-  await scene.pass(100);
+  await scene.pass(2 * STEP_MS);
   const early = trio.client(1).unary(etcd.Cluster.MemberList, {});
   await scene.during(running);
   assert.deepEqual((await scene.during(early)).members.flatMap(({ clientURLs }) => clientURLs).sort(), URLS);
   const leader = await scene.served();
-  assert.ok(scene.longestPauseMs < 3000, `paused for ${scene.longestPauseMs} ms`);
+  assert.ok(scene.longestPauseMs < 1000, `paused for ${scene.longestPauseMs} ms`);
 
   assert.equal(trio.running.get(0)?.clusterId, CLUSTER_ID);
   assert.ok((await trio.call(leader, pdpb.PD.AllocID, {})).id > 5000);
@@ -357,7 +357,7 @@ for (const [victim, kill] of Object.entries(VICTIMS)) {
       for (let ticks = 1; (outcome as string) !== 'done' || restart !== undefined; ticks++) {
         assert.ok(ticks < 3000, `step ${kills} does not end: ${[...scene.failures.values()]}`);
         await scene.pass(STEP_MS);
-        if (ticks % 15 === 0 && !old.hasQuorum) scene.onEvent();
+        if (ticks % 2 === 0 && !old.hasQuorum) scene.onEvent();
         if (restart !== undefined) {
           await scene.pass(200);
           await restart();
