@@ -261,6 +261,8 @@ export class CopyAttempt implements AsyncDisposable {
   /** Stops the copy without changing the range, unless the operator has permitted repairs. */
   async #handleDifference({ set, range, firstKey }: Difference): Promise<void> {
     const { lease } = this.#context;
+    // A new timeline of the source explains the difference, and rules out a repair.
+    await this.#timeline.confirm(false);
     const key = describeKey(firstKey);
     const difference = `its ${describeDataSet(set)} in the range ${describeRange(range)} differ from the source, first at the key ${key}`;
     if (!this.#options.repairs) {
