@@ -10,3 +10,7 @@ for (const seed of [0, 1, 3, 4, 7]) {
     assert.match(summary, /, [1-9]\d+ transfers, [1-9]\d+ checks of the target/);
   });
 }
+
+test('copy: a comparison just after an accepted loss reports the recovery, and not a difference', async () => {
+  assert.ifError((await runCopySeed(294390007, 20)).failure);
+});

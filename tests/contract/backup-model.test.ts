@@ -39,3 +39,6 @@ test('backup model: a restore equals the source, or it fails with the reason', a
   }
   assert.deepEqual(missing(), [], 'the seeds no longer cover these events');
 });
+
+test('backup model: a scan after a split does not log imported keys before their arrival', () =>
+  new BackupModel(510907870, new Map()).run());

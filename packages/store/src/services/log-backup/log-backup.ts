@@ -375,7 +375,10 @@ export class LogBackup implements Observer, Isolated, IngestionLog {
       return;
     }
     try {
-      const scan = scanRegion(snapshot, log, { since: task.checkpoint, raw: rawClock !== undefined });
+      // An ingestion is recorded before it takes effect, so this list has all that the snapshot contains.
+      const since = task.checkpoint;
+      const ingestions = await this.#options.journal.ingestions.since(since);
+      const scan = scanRegion(snapshot, log, { since, raw: rawClock !== undefined, ingestions });
       for await (const _ of scan) {
         await this.#limiter.take(log.scannedBytes - scannedBytes);
         scannedBytes = log.scannedBytes;

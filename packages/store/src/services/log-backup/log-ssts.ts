@@ -4,14 +4,13 @@
  * ingestion timestamp. The ingestion is acknowledged only after that, and after a crash the next leader repeats it.
  */
 import type { KeyRange } from '@tessera/base';
-import { DATA_END_KEY, txnDataKey } from '@tessera/codec';
 import type { Tasks } from '@tessera/env';
 import type { PdClient } from '@tessera/pd-client';
 import type { RegionKv, Replica } from '@tessera/raftstore';
 import type { LogFiles } from './log-files.ts';
 import type { RawClock } from './raw-clock.ts';
 import { RegionLog } from './region-log.ts';
-import { scanRegion } from './region-scan.ts';
+import { dataRangeOf, scanRegion } from './region-scan.ts';
 
 /** The maximum size of buffered changes. Their compressed copy needs additional memory. */
 const FLUSH_BYTES = 16 * 1024 * 1024;
@@ -28,7 +27,7 @@ export async function logIngestion(
   { tasks, pd, kv, rawClock }: IngestionContext,
   files: LogFiles,
   peer: Replica,
-  { startKey, endKey }: KeyRange,
+  ingested: KeyRange,
   resolvedTs: bigint,
 ): Promise<void> {
   const snapshot = kv.localSnapshot(peer.region.id);
@@ -39,7 +38,7 @@ export async function logIngestion(
     const log = new RegionLog(peer.region, { hasRawVersions: rawClock !== undefined });
     const write = (): Promise<void> =>
       files.write({ changes: [log.take()], flushTs: ingestedTs, resolvedTs, ingestedTs });
-    const range = { lower: txnDataKey(startKey), upper: endKey.length === 0 ? DATA_END_KEY : txnDataKey(endKey) };
+    const range = dataRangeOf(ingested);
     for await (const _ of scanRegion(snapshot, log, { since: 0n, raw: rawClock !== undefined, range })) {
       if (log.sizeBytes >= FLUSH_BYTES) await write();
       await new Promise<void>((resolve) => tasks.defer(resolve));
