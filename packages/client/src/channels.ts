@@ -8,7 +8,7 @@ import { type HttpOptions, type HttpResult, requestHttp } from '@tessera/pd-clie
 import type { Client } from './client.ts';
 import { PARTS } from './client-parts.ts';
 
-export type ChannelOptions = Pick<ClientOptions, 'limits' | 'keepaliveMs' | 'keepaliveTimeoutMs'>;
+export type ChannelOptions = Pick<ClientOptions, 'limits' | 'connectTimeoutMs' | 'keepaliveMs' | 'keepaliveTimeoutMs'>;
 
 /** The caller must close the channel. */
 export function openChannel(client: Client, { host, port }: Endpoint, options: ChannelOptions = {}): GrpcClient {

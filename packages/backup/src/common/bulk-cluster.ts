@@ -68,8 +68,9 @@ export class BulkCluster implements Disposable {
     const endpoint = parseEndpoint(store.address);
     if (endpoint === undefined)
       throw new BackupError('Backup:Failed', `store ${storeId} has an invalid address: ${store.address}`);
-    // A frozen store is detected by a keepalive ping, which must not take much longer than the caller waits.
+    // A frozen store is detected by the TLS handshake or a keepalive ping, which must not take much longer than the caller waits.
     const keepalive = this.#waitLimitMs < KEEPALIVE_MS && {
+      connectTimeoutMs: 1.1 * this.#waitLimitMs,
       keepaliveMs: 0.6 * this.#waitLimitMs,
       keepaliveTimeoutMs: 0.5 * this.#waitLimitMs,
     };

@@ -5,7 +5,7 @@ import type { ChainOptions, FileFlaw, Place, Progress } from '@tessera/backup';
 import { formatSize } from '@tessera/base';
 import { Command, Option } from 'commander';
 import { UsageError } from '../common/failure.ts';
-import { POINT_IN_TIME, parsePointInTime, timeText } from '../common/point-in-time.ts';
+import { leadOf, onClusterClock, POINT_IN_TIME, parsePointInTime, timeText } from '../common/point-in-time.ts';
 import { json, print, printWarnings } from '../common/terminal.ts';
 import { backupStatusCommand, scheduleCommand } from './backup-schedule.ts';
 import {
@@ -93,7 +93,12 @@ export function backupCommand(): Command {
     };
     const { backup } = await import('@tessera/backup');
     await withDatabase(flags, async (client, signal) => {
-      const result = await withProgress('backup', (progress) => backup(client, { ...options, signal, progress }));
+      const at =
+        options.ts === undefined ? undefined : onClusterClock(flags.at ?? '', options.ts, await leadOf(client.pd));
+      printWarnings(at?.warnings ?? []);
+      const result = await withProgress('backup', (progress) =>
+        backup(client, { ...options, ts: at?.ts, signal, progress }),
+      );
       const { files, pairs, bytes, resumed, omitted, warnings, meta } = result;
       const ts = meta.endVersion ?? 0n;
       const place = options.storage.url;

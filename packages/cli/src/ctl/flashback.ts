@@ -9,9 +9,9 @@ import { keyLayoutOf } from '@tessera/client/extension';
 import { Command } from 'commander';
 import { progressBar } from '../bulk/progress.ts';
 import { UsageError } from '../common/failure.ts';
-import { POINT_IN_TIME, parsePointInTime, timeText } from '../common/point-in-time.ts';
+import { leadOf, onClusterClock, POINT_IN_TIME, parsePointInTime, timeText } from '../common/point-in-time.ts';
 import { stopSignal } from '../common/signals.ts';
-import { json, print, printWarnings } from '../common/terminal.ts';
+import { json, print, printWarnings, terminal } from '../common/terminal.ts';
 import { type KeyForm, readKey, shownKey, withKeyForm } from './key-text.ts';
 import { withPd } from './pd-api.ts';
 import { checkKeysExist, ctlLine, detectionFor, isJson, timeoutOf, withClient } from './session.ts';
@@ -40,15 +40,18 @@ export function flashbackCommand(): Command {
     .option('--prefix <key>', 'revert only the keys with this prefix')
     .option('--yes', 'skip the confirmation prompt')
     .action(async (flags: FlashbackFlags, command: Command) => {
-      if (flags.to === undefined) throw new UsageError('--to is missing: specify the point in time to revert to');
-      const version = parsePointInTime('--to', flags.to, Date.now());
+      const { to } = flags;
+      if (to === undefined) throw new UsageError('--to is missing: specify the point in time to revert to');
+      const parsed = parsePointInTime('--to', to, Date.now());
       const prefix = flags.prefix === undefined ? EMPTY_BYTES : await readKey(flags.prefix, flags);
       const what = prefix.length === 0 ? 'all transactional keys' : `keys that begin with ${shownKey(prefix, flags)}`;
-      if (flags.yes !== true) await ask(`Revert ${what} to ${timeText(version)}? All later changes will be undone.`);
-      const { flashback } = await import('@tessera/backup');
+      if (flags.yes !== true) await ask(`Revert ${what} to ${timeText(parsed)}? All later changes will be undone.`);
+      const { BackupError, flashback } = await import('@tessera/backup');
       await withClient(
         command,
         async (client, options) => {
+          const { ts: version, warnings: ofClock } = onClusterClock(to, parsed, await leadOf(client.pd));
+          printWarnings(ofClock);
           const stop = new AbortController();
           const again = ctlLine(options, 'flashback', '--to', String(version));
           const text = `stopped: the regions reject reads and writes until the flashback completes; resume it with "${again}" and the same --prefix`;
@@ -62,7 +65,15 @@ export function flashbackCommand(): Command {
             waitLimitMs: waitLimitOf(command),
             progress: bar.update,
             ...(prefix.length > 0 && { range: { startKey, endKey: prefixEnd(startKey) } }),
-          }).finally(() => bar.stop());
+          })
+            .catch((error: unknown) => {
+              if (error instanceof BackupError && error.code === 'Backup:Failed')
+                terminal.err(
+                  `tessera: regions may reject reads and writes until you resume with "${again}" and the same --prefix\n`,
+                );
+              throw error;
+            })
+            .finally(() => bar.stop());
           if (isJson(options)) print(json({ version, regions, commitTs }));
           else print(`${regions} regions reverted to ${timeText(version)}`);
           printWarnings(warnings);

@@ -673,9 +673,7 @@ tableTest('migrate: a primary key changes through a new table that takes the nam
         await m.transaction((txn) => next.within(txn).insert(found.rows), { id: `page-${page}` });
         cursor = found.cursor;
       }
-      await m.dropTable('products');
-      await m.renameTable('next', 'products');
-    }),
+    }).concat(one((m) => m.dropTable('products').then(() => m.renameTable('next', 'products')), '002')),
   );
   assert.deepEqual(await (await client.table(V2)).get('p24'), { id: 24, name: 'p24', price: 24 });
   await assert.rejects(client.table(V1), /the primary key is name, not id/);
