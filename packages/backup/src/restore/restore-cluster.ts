@@ -6,7 +6,7 @@
  */
 
 import { ignoreFault } from '@tessera/base';
-import type { Client } from '@tessera/client';
+import { AbortedError, type Client } from '@tessera/client';
 import { inKeyspace, keyLayoutOf } from '@tessera/client/extension';
 import { DEFAULT_KEYSPACE_ID } from '@tessera/codec';
 import type { KeyspaceInfo } from '@tessera/pd-client';
@@ -58,7 +58,11 @@ export async function restoreChain(client: Client, options: ClusterRestoreOption
       const result = await restore.run();
       return { ...result, warnings: [...(chain.warnings ?? []), ...result.warnings] };
     });
-  return await withFallbacks(options, attempt, () => !hasWritten);
+  return await withFallbacks(options, attempt, () => !hasWritten).catch((error: unknown) => {
+    // A call of the client wraps the reason, which tells the user how to resume.
+    if (error instanceof AbortedError) options.signal?.throwIfAborted();
+    throw error;
+  });
 }
 
 async function planRestore(client: Client, options: ClusterRestoreOptions): Promise<ClusterRestore> {
