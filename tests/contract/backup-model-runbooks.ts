@@ -72,11 +72,15 @@ export const RUNBOOKS = {
     cause: /accepted the loss/,
     stores: [0, 1],
     async run(cluster, simulation, meanwhile) {
-      await meanwhile();
-      await cluster.compact(0);
+      const directory = `${storeDirectory(cluster)}/db`;
+      // A range deletion may leave no commit record to corrupt.
+      do {
+        await meanwhile();
+        await cluster.compact(0);
+      } while ((await corruptCommitRecords(cluster.coldCopy(), directory)).length === 0);
       await cluster.close();
       const disk = cluster.coldCopy();
-      const files = await corruptCommitRecords(disk, `${storeDirectory(cluster)}/db`);
+      const files = await corruptCommitRecords(disk, directory);
       assert.notDeepEqual(files, [], 'the cluster has transactional keys');
       await cluster.putBack(disk, { storeConfig: { 'storage.accept-loss-of-files': files } });
       // The store finds the corruption when it reads the files.
