@@ -14,3 +14,7 @@ for (const seed of [0, 1, 3, 4, 7]) {
 test('copy: a comparison just after an accepted loss reports the recovery, and not a difference', async () => {
   assert.ifError((await runCopySeed(294390007, 20)).failure);
 });
+
+test('copy: a store reports an accepted loss to a follower of raw keys, and does not hang', async () => {
+  assert.ifError((await runCopySeed(278400005, 20)).failure);
+});

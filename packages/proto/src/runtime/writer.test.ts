@@ -52,6 +52,10 @@ test('writer: negative and large integers take the form of the protocol', () => 
   assert.equal(toHex(writer.finish()), '05FFFFFFFFFFFFFFFFFF01');
 });
 
+test('writer: an infinite value fails an assertion instead of looping', () => {
+  assert.throws(() => new Writer(16).unsigned(Number.POSITIVE_INFINITY), /at most ten bytes/);
+});
+
 test('writer: a negative value for an unsigned field fails an assertion', () => {
   assert.throws(() => Context.encode({ regionId: -1 }), /negative/);
   assert.throws(() => Context.encode({ regionId: Number.NaN }), /negative/);

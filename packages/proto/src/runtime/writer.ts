@@ -108,6 +108,7 @@ export class Writer {
     this.ensure(10);
     let rest = value;
     while (rest > 0x7fffffff) {
+      assert(rest < 2 ** 70, 'an unsigned field has at most ten bytes');
       this.buffer[this.position++] = (rest % 128) | 128;
       rest = Math.floor(rest / 128);
     }

@@ -263,7 +263,7 @@ export class RegionFeed implements ChangeListener, RegionHolder {
         if (this.#locks.endCheck()) this.options.changesDelivered();
       } else if (item.kind === 'gap') {
         const rows = [gapRow(item.start, item.end)];
-        this.#deliver(Number.POSITIVE_INFINITY, rows, rows);
+        this.#deliver(0, rows, rows);
       } else if (!this.#entry(item.index, item.operations, this.#changes)) break;
       this.#report();
     }
@@ -357,12 +357,13 @@ export class RegionFeed implements ChangeListener, RegionHolder {
     }
   }
 
+  /** `index` is that of the rows' raft entry. It is 0 for a gap, which no initial scan covers. */
   #deliver(index: number, txnRows: readonly ChangeRow[], rawRows: readonly ChangeRow[]): void {
     this.options.changesDelivered();
     for (const subscription of [...this.subscriptions]) {
       const { state, fromIndex, options } = subscription;
       if (state === 'ended') this.remove(subscription);
-      if (index <= fromIndex || (state !== 'scanning' && state !== 'live')) continue;
+      if ((index > 0 && index <= fromIndex) || (state !== 'scanning' && state !== 'live')) continue;
       const rows = (options.kind === 'txn' ? txnRows : rawRows).filter((row) => subscription.wants(row));
       if (rows.length > 0 && !options.output.rows(subscription, index, rows)) {
         subscription.end({ congested: { regionId: options.regionId } });
