@@ -1,4 +1,4 @@
-/** Turns the findings of the history journal (`@tessera/history`) into errors and warnings that say what to do. */
+/** Turns the findings in the history records (`@tessera/history`) into errors and warnings that say what to do. */
 import { type KeyRange, unreachable } from '@tessera/base';
 import type { Client } from '@tessera/client';
 import {

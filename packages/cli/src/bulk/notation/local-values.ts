@@ -63,7 +63,7 @@ const TIME =
 const FILLERS = new Set(['st', 'nd', 'rd', 'th', 'of', 'de', 'er', 'г', '年', '月', '日', '년', '월', '일']);
 /** These years are the present in the Buddhist calendar of Thailand, so only `--locale` or ISO 8601 makes them certain. */
 const BUDDHIST_YEARS = { first: 2400, last: 2699 };
-/** The same holds for these years of the Islamic and the Persian calendar. */
+/** These years are the present in the Islamic and the Persian calendar, so they are ambiguous too. */
 const HIJRI_YEARS = { first: 1300, last: 1499 };
 
 export interface DateNotation {
