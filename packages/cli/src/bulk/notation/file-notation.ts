@@ -18,6 +18,7 @@ import {
 } from './choices.ts';
 import { plainDate, plainNumber, splitCurrency, trailingMinusMeanings } from './local-values.ts';
 import type { Locale } from './locale.ts';
+import { Lookalikes } from './lookalikes.ts';
 import { MonthNames } from './month-names.ts';
 
 export interface NotationOptions {
@@ -128,6 +129,8 @@ export class FileNotation {
   readonly #trailingMinus: Choice<TrailingMinus>;
   readonly #dateOrder: Choice<DateOrder>;
   readonly #months: MonthNames;
+  /** It is undefined with `--locale`. */
+  readonly #lookalikes: Lookalikes<Cell> | undefined;
   /** For each column, the first cell with a currency. */
   readonly #currencies = new Map<string, Cell & { readonly currency: string }>();
   /** For each word in a date, the first cell that has it. */
@@ -148,6 +151,7 @@ export class FileNotation {
     this.#dateOrder = new Choice('--date-order', orders, fail);
     this.#readsIso = !(dateOrder === undefined ? locale?.dateOrders : [dateOrder])?.includes('ydm');
     this.#months = new MonthNames(locale);
+    this.#lookalikes = locale === undefined ? new Lookalikes(dateOrder !== undefined) : undefined;
   }
 
   /** Sets the field separator, before the first cell. */
@@ -210,6 +214,7 @@ export class FileNotation {
     for (const word of cell.text.toLowerCase().match(/\p{L}+/gu) ?? []) {
       if (!this.#words.has(word)) this.#words.set(word, cell);
     }
+    this.#lookalikes?.observe(cell);
     if (!this.#dateOrder.observe(cell, (order) => this.#date(cell.text, order)?.text)) return false;
     if (this.#options.centuryStart !== undefined || this.#date(cell.text, this.#dateOrder.value)?.hasCentury)
       return true;
@@ -234,6 +239,8 @@ export class FileNotation {
         `which could be in ${readings.join(' or ')}. Choose with that option`,
       );
     }
+    const doubt = this.#lookalikes?.undecided();
+    if (doubt !== undefined) throw this.#fail(doubt.cell, `which could ${doubt.readings}. Choose with that option`);
     for (const choice of [this.#decimalSeparator, this.#trailingMinus, this.#dateOrder]) choice.decide();
     this.#isDecided = true;
   }

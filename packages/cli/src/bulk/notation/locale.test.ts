@@ -8,6 +8,7 @@ import { parseValue } from '../formats/table-values.ts';
 import { TextFile } from '../formats/text-file.ts';
 import { FileNotation, type NotationOptions } from './file-notation.ts';
 import { Locale } from './locale.ts';
+import { LANGUAGES } from './month-names.ts';
 
 const LETTERS = [...'abcdefghijklmnopqrstuvwxyz'];
 const PAIRS = LETTERS.flatMap((first) => LETTERS.map((second) => first + second));
@@ -65,25 +66,28 @@ function numberColumns(tag: string, random: Prng): Column[] {
   });
 }
 
+const DATE_FORMATS: readonly Intl.DateTimeFormatOptions[] = [
+  {},
+  { dateStyle: 'short' },
+  { dateStyle: 'medium' },
+  { dateStyle: 'long' },
+  { day: 'numeric', month: 'short', year: 'numeric' },
+];
+
 function dateColumns(tag: string, random: Prng): Column[] {
-  const formats: Intl.DateTimeFormatOptions[] = [
-    {},
-    { dateStyle: 'short' },
-    { dateStyle: 'medium' },
-    { dateStyle: 'long' },
-  ];
   const dates = Array.from({ length: 12 }, (_, i) => new Date(Date.UTC(random.int(1960, 2040), i, random.int(1, 28))));
   const values = dates.map((date) => date.toISOString().slice(0, 10));
-  return formats.map((options) => {
+  return DATE_FORMATS.map((options) => {
     const format = new Intl.DateTimeFormat(tag, { ...options, timeZone: 'UTC' });
     return { type: 'date', values, cells: dates.map((date) => format.format(date)) };
   });
 }
 
-/** Without `--locale`, ISO 8601 and English month names have their usual meaning, although these locales give them another. */
-function isTakenForStandard(tag: string, cell: string): boolean {
-  if (/^(ky|ug|kk-CN|kk-Arab)\b/.test(tag)) return /^\d{4}-\d\d?-\d\d?$/.test(cell);
-  return /^(bas|dua|st|teo)\b/.test(tag) && /\b(jan|mar|may)\b/i.test(cell);
+/** Whether the text is exactly how ISO 8601 or a major European language writes the day, which is then its only meaning. */
+function isStandardText(text: string, day: unknown): boolean {
+  const writes = (tag: string, options: Intl.DateTimeFormatOptions): boolean =>
+    new Intl.DateTimeFormat(tag, { ...options, timeZone: 'UTC' }).format(new Date(`${day}`)) === text;
+  return text === day || (/\p{L}/u.test(text) && LANGUAGES.some((tag) => DATE_FORMATS.some((one) => writes(tag, one))));
 }
 
 const LOCALES = allLocales();
@@ -108,8 +112,10 @@ test('import: a value of any locale is read correctly, or refused with the optio
         for (const separator of type === 'date' ? [','] : [',', ';']) {
           const result = read(type, separator, column, {});
           counts[typeof result === 'string' ? 'refused' : 'read']++;
-          if (!isRight(result, expected) && !column.every((cell) => isTakenForStandard(tag, cell)))
-            wrong.push(`${tag} ${column}: ${result}`);
+          if (isRight(result, expected)) continue;
+          const isStandard =
+            type === 'date' && Array.isArray(result) && column.every((cell, i) => isStandardText(cell, result[i]));
+          if (!isStandard) wrong.push(`${tag} ${column}: ${result}`);
         }
       }
     }

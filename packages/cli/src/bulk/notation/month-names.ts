@@ -2,7 +2,23 @@
 import { type Locale, monthNames } from './locale.ts';
 
 /** The major European languages, whose names are read without `--locale`. */
-const LANGUAGES = ['en', 'en-GB', 'de', 'de-AT', 'fr', 'es', 'it', 'pt', 'nl', 'sv', 'da', 'nb', 'pl', 'tr', 'ru'];
+export const LANGUAGES = [
+  'en',
+  'en-GB',
+  'de',
+  'de-AT',
+  'fr',
+  'es',
+  'it',
+  'pt',
+  'nl',
+  'sv',
+  'da',
+  'nb',
+  'pl',
+  'tr',
+  'ru',
+];
 /** The other languages that use one of those names, unless it is English, for another month. They only cast doubt. */
 const RIVALS = ['hr', 'dav', 'lu', 'mfe'];
 
