@@ -4,7 +4,7 @@ import { TesseraError, toHex } from '@tessera/base';
 import type { Client, TableCheck, TableInfo, TableProblem } from '@tessera/client';
 import { migrationsIn } from '@tessera/client/extension';
 import { Command } from 'commander';
-import { existingTable, jsonRow, parseCondition, textOf } from '../bulk/formats/table-values.ts';
+import { existingTable, jsonRow, jsonValue, parseCondition, textOf } from '../bulk/formats/table-values.ts';
 import { UsageError } from '../common/failure.ts';
 import { parseCount } from '../common/options.ts';
 import { json, print, terminal, visible } from '../common/terminal.ts';
@@ -30,12 +30,12 @@ export function tableCommand(): Command {
   );
   const add = (name: string, description: string): Command => table.command(name).description(description);
   add('list', 'list the tables').action((_, command: Command) => run(command, listTables));
-  add('describe', 'print the columns of a table and the state of its indexes')
+  add('describe', 'print the columns of a table with their stored defaults, and the state of its indexes')
     .argument('<table>', 'name of the table')
     .action((name: string, _, command: Command) =>
       run(command, async (client, options) => {
         const info = await (await existingTable(client, name)).describe();
-        print(isJson(options) ? json(info) : describeTable(info));
+        print(isJson(options) ? json(printableInfo(info)) : describeTable(info));
       }),
     );
   add('rows', 'print one page of the rows of a table')
@@ -108,7 +108,7 @@ async function listTables(client: Client, options: TableOptions): Promise<void> 
     [definition.primaryKey].flat().join(', '),
     indexes.map((index) => (index.state === 'ready' ? index.name : `${index.name} (${index.state})`)).join(', '),
   ]);
-  if (isJson(options)) print(json(tables));
+  if (isJson(options)) print(json(tables.map(printableInfo)));
   else
     print(
       rows.length === 0
@@ -134,12 +134,17 @@ async function listMigrations(client: Client, options: TableOptions): Promise<vo
   else print(formatTable(['NAME', 'STATE', 'FINISHED', 'STEPS DONE', 'NOTES'], rows));
 }
 
-function describeTable({ definition, indexes }: TableInfo): string {
+function printableInfo(info: TableInfo): TableInfo {
+  return info.defaults === undefined ? info : { ...info, defaults: jsonRow(info.defaults, info.definition.columns) };
+}
+
+function describeTable({ definition, defaults = {}, indexes }: TableInfo): string {
   const { columns, primaryKey, generated = {}, ttl } = definition;
   const columnRows = Object.entries(columns).map(([name, type]) => {
     const notes = [
       [primaryKey].flat().includes(name) && 'primary key',
       Object.hasOwn(generated, name) && `generated (${generated[name]})`,
+      Object.hasOwn(defaults, name) && `default ${JSON.stringify(jsonValue(defaults[name]))}`,
       ttl?.column === name && `rows expire ${ttl.seconds} s after this time`,
     ];
     return [name, type, notes.filter(Boolean).join(', ')];

@@ -1,7 +1,7 @@
 /** The storage layout of a table: its column and index IDs, and the encoding of rows as key-value pairs. */
 
 import { types } from 'node:util';
-import { concatBytes, fromHex } from '@tessera/base';
+import { concatBytes, fromHex, must } from '@tessera/base';
 import { tablePrefix } from '@tessera/codec';
 import { ByteSink, readRow, type Value, writeKeyDatum, writeRow } from '@tessera/datum';
 import { isPlain } from '../common/copy-argument.ts';
@@ -46,6 +46,12 @@ export type PlainRow = Readonly<Record<string, unknown>>;
 
 /** Reused for handles, which are encoded synchronously. */
 const SINK = new ByteSink();
+
+/** Decodes the default that a migration has stored. Returns null if there is none. */
+export function defaultOf(stored: StoredColumn, column: Column): Value | null {
+  if (stored.default === undefined) return null;
+  return readRow(must(fromHex(stored.default), 'a stored row'), [column])[0] ?? null;
+}
 
 export class Layout {
   readonly id: number;
@@ -122,8 +128,7 @@ export class Layout {
     this.#cleared = isTracking ? this.columns.find(({ place }) => columns[place]?.becomes !== undefined) : undefined;
     this.#backfilled = columns.flatMap((stored, place) => {
       const column = this.columns[place] as Column;
-      const row = stored.default === undefined ? undefined : fromHex(stored.default);
-      const fallback = (row && readRow(row, [column])[0]) ?? null;
+      const fallback = defaultOf(stored, column);
       return stored.wasNullable === true || fallback !== null ? [{ column, fallback }] : [];
     });
     this.#declaredRequired = this.shown.filter(({ isNullable }, i) => isNullable && !declared[i]?.type.endsWith('?'));

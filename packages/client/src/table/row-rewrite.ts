@@ -19,7 +19,6 @@
  * Each method here performs one transition inside the transaction that also records it (`migration-log.ts`).
  */
 import { assert, concatBytes, describeError, fromHex, must, successor, toHex } from '@tessera/base';
-import { readRow } from '@tessera/datum';
 import { endsWithin } from '@tessera/env';
 import { InvalidArgumentError } from '../common/errors.ts';
 import { show } from '../common/option-check.ts';
@@ -30,7 +29,7 @@ import { readStored, writeStored } from './catalog.ts';
 import { Column } from './column.ts';
 import { batchesOf } from './index-audit.ts';
 import { finishDrops } from './index-drop.ts';
-import { type Assignments, Layout, type PlainRow, type Values } from './layout.ts';
+import { type Assignments, defaultOf, Layout, type PlainRow, type Values } from './layout.ts';
 import { LiveTable } from './live-table.ts';
 import type { Progress } from './migration-log.ts';
 import { changeOf } from './query-write.ts';
@@ -245,7 +244,7 @@ export async function convertDefault(
   if (replaced.default === undefined) return target;
   const layout = new Layout(table);
   const column = layout.column(replaced.name);
-  const value = column.fromStored(readRow(must(fromHex(replaced.default), 'a stored row'), [column])[0] ?? null);
+  const value = column.fromStored(defaultOf(replaced, column));
   const row = { [column.name]: value };
   for (const { name } of layout.shown.filter((one) => one !== column)) {
     const get = (): never => {

@@ -1,5 +1,7 @@
 /** The public description of a stored table. */
+import { Column } from './column.ts';
 import type { AnyDefinition, ColumnName, Columns, Indexes } from './definition.ts';
+import { defaultOf } from './layout.ts';
 import { type StoredIndex, type StoredTable, visibleColumns } from './stored-table.ts';
 
 /** A stored table, as `client.tables()` and `table.describe()` report it. */
@@ -9,6 +11,8 @@ export interface TableInfo {
   readonly id: number;
   /** The current definition, which `client.table` accepts. It has no defaults. */
   readonly definition: AnyDefinition;
+  /** The defaults that migrations have stored, by column. It is absent if there are none. */
+  readonly defaults?: Readonly<Record<string, unknown>>;
   readonly indexes: readonly IndexInfo[];
 }
 
@@ -41,7 +45,17 @@ export function infoOf(table: StoredTable): TableInfo {
     ...(generated.length > 0 && { generated: Object.fromEntries(generated) }),
     ...(ttl && { ttl: { ...ttl } }),
   };
-  return { name, id, definition, indexes: indexes.map(indexInfoOf) };
+  const defaults = columns.flatMap((stored) => {
+    const column = new Column(stored.id, stored.name, stored.type, 0);
+    return stored.default === undefined ? [] : [[stored.name, column.fromStored(defaultOf(stored, column))] as const];
+  });
+  return {
+    name,
+    id,
+    definition,
+    ...(defaults.length > 0 && { defaults: Object.fromEntries(defaults) }),
+    indexes: indexes.map(indexInfoOf),
+  };
 }
 
 function indexInfoOf({ name, columns, isUnique, state, isDropped, failure }: StoredIndex): IndexInfo {

@@ -3,7 +3,7 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test } from 'node:test';
-import { connect } from '@tessera/client';
+import { connect, type Migrator } from '@tessera/client';
 import { InProcessCluster } from '../../../../../tests/support/in-process-cluster.ts';
 import { runCli } from '../../cli.ts';
 import { terminal } from '../../common/terminal.ts';
@@ -116,4 +116,18 @@ test('tables: export and import restore every value, bad records name their line
   assert.match(await run(0, ...query, `--cursor=${first.cursor}`), /^low +NULL +-9007199254740991 /m);
   await run(2, 'ctl', 'table', 'rows', 'thing');
   assert.match(err, /the tables are: a, b, csv, json, jsonl, things, tsv/);
+
+  const up = async (m: Migrator): Promise<void> => {
+    await m.createTable({ name: 'later', columns: { id: 'int' }, primaryKey: 'id' });
+    await m.addColumn('later', 'note', 'text', { default: '' });
+    await m.addColumn('later', 'tag', 'bytes?', { default: Uint8Array.of(0, 255) });
+  };
+  await client.migrate([{ name: 'defaults', up }]);
+  assert.match(
+    await run(0, 'ctl', 'table', 'describe', 'later'),
+    /^note +text +default ""\ntag +bytes\? +default "00FF"$/m,
+  );
+  const described = JSON.parse(await run(0, 'ctl', 'table', 'describe', 'later', '--json'));
+  assert.deepEqual(described.defaults, { note: '', tag: '00FF' });
+  assert.deepEqual(JSON.parse(await run(0, 'ctl', 'table', 'list', '--json'))[5], described);
 });
