@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { after, test } from 'node:test';
+import { after, describe, test } from 'node:test';
 import { pathToFileURL } from 'node:url';
 import { type Database, type KvMigration, type KvMigrator, open } from '@tessera/kv';
 import { hasRelease, RELEASES, unpackRelease } from '../support/release.ts';
@@ -26,12 +26,14 @@ const listOf = (up: KvMigration['up']): KvMigration[] => [
 ];
 let directories = 0;
 
+async function openOld(directory: string): Promise<Database> {
+  return await (await import(pathToFileURL(join(ROOT, 'old/packages/kv/src/index.ts')).href)).open(directory);
+}
+
 /** Fills a directory with release 0.5.0, which runs `up` as far as it gets. Returns it opened with this release. */
 async function leftBy(up: KvMigration['up'], state: string, signal?: AbortSignal): Promise<Database> {
   const directory = join(ROOT, `data-${++directories}`);
-  const old: Database = await (await import(pathToFileURL(join(ROOT, 'old/packages/kv/src/index.ts')).href)).open(
-    directory,
-  );
+  const old = await openOld(directory);
   await old.migrate(listOf(up).slice(0, 1));
   await (await old.table(ITEMS)).insert(IDS.map((id) => ({ id, price: id, tags: `[${id}]`, at: new Date(0) })));
   await old.migrate(listOf(up), { signal }).catch(() => {});
@@ -110,4 +112,29 @@ test('migration upgrade: an interrupted loop is refused, and can be abandoned', 
   await assert.rejects(db.migrate(listOf(loop(5))), /m\.abandon\('#step1-3'\)/);
   await db.migrate(listOf((m) => m.abandon('#step1-3')));
   assert.equal(await db.get('runs'), 3);
+});
+
+describe('migration upgrade: a handle of 0.5.0 indexes its first row of a new table', {
+  skip,
+  concurrency: true,
+}, () => {
+  for (const order of [
+    ['old', 'runner'],
+    ['runner', 'old'],
+    ['other', 'old', 'runner'],
+  ]) {
+    test(`the handles are opened in the order ${order.join(', ')}`, async () => {
+      await using stack = new AsyncDisposableStack();
+      const directory = join(ROOT, order.join('-'));
+      const handles: Record<string, Database> = {};
+      for (const name of order) handles[name] = stack.use(await (name === 'old' ? openOld : open)(directory));
+      const { old, runner } = handles as Record<'old' | 'runner', Database>;
+      const list = listOf((m) => m.addIndex('items', 'byTags', ['tags']));
+      await runner.migrate(list.slice(0, 1));
+      const leased = await old.table(ITEMS);
+      await runner.migrate(list);
+      await leased.insert({ id: 1, price: 1, tags: 'first', at: new Date(0) });
+      assert.deepEqual((await (await runner.table('items')).check()).problems, []);
+    });
+  }
 });

@@ -106,4 +106,6 @@ export const SINCE = {
   stepIds: '0.6.0',
   /** A client announces itself before it first writes to a table. */
   writerMarkers: '0.6.0',
+  /** The handles of a shared directory revoke their leases on table definitions when another one migrates. */
+  leaseRevocations: '0.6.0',
 } as const;

@@ -9,6 +9,7 @@ import type { KeyLayout } from './client-context.ts';
 import { PARTS } from './client-parts.ts';
 import type { ClientCore } from './common/client-core.ts';
 import type { DatabaseStamp } from './common/database-stamp.ts';
+import type { SchemaLeases } from './common/schema-leases.ts';
 import type { Inspector } from './inspector.ts';
 import type { Replication } from './replication.ts';
 import type { MigrationScope } from './table/migration-run.ts';
@@ -67,9 +68,12 @@ export function cursorStampOf(client: Client): CursorStamp {
   return txnOf(client).stamp;
 }
 
-/** Lets schema changes skip their waits while `isOnlyClient` holds. See `schema-leases.ts`. */
-export function skipLeasesWhen(client: Client, isOnlyClient: () => boolean): void {
-  txnOf(client).core.schemaLeases.isOnlyClient = isOnlyClient;
+/** Lets schema changes skip their waits in a database that knows all its clients. See `schema-leases.ts`. */
+export function setLeaseHolders(
+  client: Client,
+  holders: Pick<SchemaLeases, 'isOnlyClient' | 'hasOlderClients' | 'revokeOthers'>,
+): void {
+  Object.assign(txnOf(client).core.schemaLeases, holders);
 }
 
 /**
@@ -85,9 +89,9 @@ export function withRequestSource(client: Client, name: string, timeoutMs: numbe
   return client[PARTS].derive(keyLayoutOf(client).keyspaceId, { name, timeoutMs });
 }
 
-/** Makes the client read the definitions of its tables again, because it may have missed a schema change. */
-export function revokeLeases(client: Client): void {
-  void txnOf(client).core.schemaLeases.revoke();
+/** Makes the client read the definitions of its tables again. Resolves when its commits in flight have ended. */
+export function revokeLeases(client: Client): Promise<void> {
+  return txnOf(client).core.schemaLeases.revoke();
 }
 
 /** Makes the next read of an old snapshot fetch the GC safe point from PD. */

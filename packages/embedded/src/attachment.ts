@@ -1,7 +1,8 @@
 /** An attached handle's session with one owner, and its way to that owner's in-memory network. */
 import { assert } from '@tessera/base';
 import { type Clock, endsWithin, type Network, NetworkError, type Owner, type Socket, type Timer } from '@tessera/env';
-import { HEARTBEAT_MS, type HttpReply, MessageSocket, type Status, send } from './protocol.ts';
+import { LeaseRevocations } from './lease-revocations.ts';
+import { HEARTBEAT_MS, type HttpReply, MessageSocket, type Revocation, type Status, send } from './protocol.ts';
 
 const HTTP_TIMEOUT_MS = 30_000;
 
@@ -9,21 +10,39 @@ export class Attachment {
   readonly #clock: Clock;
   readonly #owner: Owner;
   readonly #session: Socket;
+  readonly #revocations: LeaseRevocations;
   #changed = Promise.withResolvers<void>();
   #status: Status | undefined;
   #silentTicks = 0;
   #timer: Timer | undefined;
 
-  constructor(clock: Clock, owner: Owner, socket: Socket, keepVersionsMs: number | undefined) {
+  /** `revokeLeases` revokes those of this handle. */
+  constructor(
+    clock: Clock,
+    owner: Owner,
+    socket: Socket,
+    keepVersionsMs: number | undefined,
+    revokeLeases: () => Promise<void>,
+  ) {
     this.#clock = clock;
     this.#owner = owner;
-    const onStatus = (status: Status): void => {
-      this.#status = status;
+    const onMessage = (message: Status | Revocation): void => {
+      if ('kind' in message) {
+        this.#revocations.receive(message);
+        return;
+      }
+      this.#status = message;
       this.#silentTicks = 0;
       this.#notify();
     };
-    this.#session = new MessageSocket(socket, onStatus, () => this.close());
-    send(this.#session, { kind: 'session', keepVersionsMs: keepVersionsMs?.toString(), knowsTerms: true });
+    this.#session = new MessageSocket(socket, onMessage, () => this.close());
+    this.#revocations = new LeaseRevocations(this.#session, () => revokeLeases().then(() => true));
+    send(this.#session, {
+      kind: 'session',
+      keepVersionsMs: keepVersionsMs?.toString(),
+      knowsTerms: true,
+      revokesLeases: true,
+    });
     this.#tick();
   }
 
@@ -36,6 +55,11 @@ export class Attachment {
   requestHandover(): void {
     assert(this.#status?.terms !== undefined, 'only an owner that has stated its terms can hand over');
     send(this.#session, { kind: 'handover' });
+  }
+
+  /** Resolves with true when all other handles have revoked their leases. */
+  async revokeOtherLeases(): Promise<boolean> {
+    return this.#status?.revokesLeases === true && (await this.#revocations.request());
   }
 
   get ownerName(): string {
@@ -102,6 +126,7 @@ export class Attachment {
   close(): void {
     this.#timer?.cancel();
     this.#timer = undefined;
+    this.#revocations.close();
     this.#session.destroy();
     this.#notify();
   }

@@ -1,6 +1,7 @@
 /** The owner's side of sharing: it connects the sockets of attached handles to its in-memory network. */
 import { VERSION } from '@tessera/base/version';
 import type { Clock, Socket, Timer } from '@tessera/env';
+import { LeaseRevocations } from './lease-revocations.ts';
 import type { EmbeddedOptions } from './options.ts';
 import {
   HEARTBEAT_MS,
@@ -18,6 +19,8 @@ interface Session {
   readonly keepVersionsMs: number | undefined;
   /** The keys of `storeConfig` that the handle has set. An older handle does not report them, so it relies on all. */
   configuredKeys: readonly string[] | 'all';
+  /** It is undefined if the handle cannot revoke its leases. */
+  readonly revocations: LeaseRevocations | undefined;
 }
 
 export class Bridge {
@@ -25,6 +28,7 @@ export class Bridge {
   readonly #options: EmbeddedOptions;
   readonly #isExclusive: boolean;
   readonly #configuredKeys: readonly string[];
+  readonly #revokeOwnLeases: () => Promise<void>;
   readonly #sockets = new Set<Socket>();
   readonly #sessions = new Map<Socket, Session>();
   readonly #handover = Promise.withResolvers<void>();
@@ -33,7 +37,8 @@ export class Bridge {
   #heartbeat: Timer | undefined;
 
   /** `options` are those that the application has passed, without inherited settings. */
-  constructor(clock: Clock, options: EmbeddedOptions) {
+  constructor(clock: Clock, options: EmbeddedOptions, revokeOwnLeases: () => Promise<void>) {
+    this.#revokeOwnLeases = revokeOwnLeases;
     this.#clock = clock;
     this.#options = options;
     this.#isExclusive = options.exclusive ?? true;
@@ -56,9 +61,21 @@ export class Bridge {
     this.#broadcast();
   }
 
+  /** Whether an attached handle cannot revoke its leases. */
+  get hasOlderHandles(): boolean {
+    return [...this.#sessions.values()].some(({ revocations }) => revocations === undefined);
+  }
+
+  /** Resolves with true when all attached handles, apart from the one with the session `except`, have revoked their leases. */
+  async revokeLeases(except?: Socket): Promise<boolean> {
+    const others = [...this.#sessions].filter(([socket]) => socket !== except);
+    return (await Promise.all(others.map(([, { revocations }]) => revocations?.request() ?? false))).every(Boolean);
+  }
+
   accept(accepted: Socket): void {
     const forget = (): void => {
       this.#sockets.delete(socket);
+      this.#sessions.get(socket)?.revocations?.close();
       this.#sessions.delete(socket);
     };
     const socket: Socket = new MessageSocket<Request>(accepted, (request) => this.#handle(socket, request), forget);
@@ -69,10 +86,13 @@ export class Bridge {
     const servers = this.#servers;
     const session = this.#sessions.get(socket);
     if (request.kind === 'session') {
-      const { keepVersionsMs, knowsTerms } = request;
+      const { keepVersionsMs, knowsTerms, revokesLeases } = request;
+      const relay = async (): Promise<boolean> =>
+        (await Promise.all([this.revokeLeases(socket), this.#revokeOwnLeases()]))[0];
       this.#sessions.set(socket, {
         keepVersionsMs: typeof keepVersionsMs === 'string' ? Number(keepVersionsMs) : undefined,
         configuredKeys: knowsTerms === true ? [] : 'all',
+        revocations: revokesLeases === true ? new LeaseRevocations(socket, relay) : undefined,
       });
       this.#broadcast();
     } else if (request.kind === 'member' && session !== undefined && Array.isArray(request.configuredKeys)) {
@@ -80,6 +100,8 @@ export class Bridge {
     } else if (request.kind === 'handover' && session !== undefined && !this.#isExclusive) {
       this.#isHandingOver = true;
       this.#handover.resolve();
+    } else if ((request.kind === 'revoke' || request.kind === 'revoked') && session?.revocations !== undefined) {
+      session.revocations.receive(request);
     } else if (request.kind === 'http' && servers !== undefined) {
       forward(servers, socket, request).catch(() => socket.destroy());
     } else if (request.kind !== 'stream' || servers?.network.accept(request.port, socket) !== true) socket.destroy();
@@ -95,6 +117,7 @@ export class Bridge {
       isExclusive: this.#isExclusive,
       settings,
       terms: this.#terms(),
+      ...(!this.hasOlderHandles && { revokesLeases: true }),
     };
     // A paused handle must not make messages accumulate.
     for (const socket of this.#sessions.keys()) if (socket.bufferedBytes === 0) send(socket, status);

@@ -52,6 +52,8 @@ export interface MembershipEvents {
   /** The next owner does not know this handle yet, and may collect old versions without the usual delay. */
   onOwnerGone(): void;
   onTakeover(): void;
+  /** Another handle is migrating a table. Resolves when no commit of this handle relies on an earlier definition. */
+  revokeLeases(): Promise<void>;
   /** The handle cannot be used any more, and must be closed. */
   onFailure(error: Error): void;
 }
@@ -87,6 +89,20 @@ export class Membership {
   /** Whether this handle owns working servers, and no other handle is attached. */
   get isAlone(): boolean {
     return this.#role.kind === 'owner' && !this.#hasFailed && this.#role.bridge.retentionsMs.length === 0;
+  }
+
+  /** Whether another handle may be of a release before `SINCE.leaseRevocations`. */
+  get hasOlderHandles(): boolean {
+    const role = this.#role;
+    if (role.kind === 'owner') return role.bridge.hasOlderHandles;
+    return role.kind !== 'attached' || role.attachment.status?.revokesLeases !== true;
+  }
+
+  /** Resolves with true when all other handles have revoked their leases on table definitions. */
+  async revokeOtherLeases(): Promise<boolean> {
+    const role = this.#role;
+    if (role.kind === 'attached') return await role.attachment.revokeOtherLeases();
+    return role.kind === 'owner' && !this.#hasFailed && (await role.bridge.revokeLeases());
   }
 
   /** The longest retention that any handle has requested, or Infinity if none has. Only the owner knows it. */
@@ -156,7 +172,7 @@ export class Membership {
 
   /** Resolves with undefined if the directory has another owner. */
   async #claim(signal: AbortSignal | undefined): Promise<Settings | undefined> {
-    const bridge = new Bridge(this.#env.clock, this.#options);
+    const bridge = new Bridge(this.#env.clock, this.#options, this.#events.revokeLeases);
     const onLost = ({ message }: Error): void => this.#fail(new EmbeddedError('Embedded:Lost', message, undefined));
     let claim: Claim | undefined;
     try {
@@ -198,7 +214,7 @@ export class Membership {
     const owner = await this.#ownership.find(this.#directory);
     const socket = await owner?.connect();
     if (owner === undefined || socket === undefined) return undefined;
-    const attachment = new Attachment(this.#env.clock, owner, socket, keepVersionsMs);
+    const attachment = new Attachment(this.#env.clock, owner, socket, keepVersionsMs, this.#events.revokeLeases);
     let isWaitingForHandover = false;
     try {
       for (; !attachment.isClosed; await orAborted(attachment.changed(), signal)) {

@@ -12,7 +12,7 @@
 import { describeError, silentLogger, TesseraError } from '@tessera/base';
 import { type Client, type ConnectOptions, connect, InvalidArgumentError } from '@tessera/client';
 import { EmbeddedError } from '@tessera/client/embedded-error';
-import { forgetSafePoint, revokeLeases, skipLeasesWhen } from '@tessera/client/extension';
+import { forgetSafePoint, revokeLeases, setLeaseHolders } from '@tessera/client/extension';
 
 import { OptionCheck } from '@tessera/client/option-check';
 import { makeDurableDirectory, type Network } from '@tessera/env';
@@ -64,7 +64,8 @@ export async function openEmbedded(directory: string, options: EmbeddedOptions =
   const parts = new AsyncDisposableStack();
   const failed = Promise.withResolvers<Error>();
   const connected = Promise.withResolvers<{ client: Client; collector: Collector }>();
-  let onOwnerGone = (): void => {};
+  let opened: Client | undefined;
+  const revokeOwnLeases = async (): Promise<void> => opened && (await revokeLeases(opened));
   try {
     signal?.throwIfAborted();
     await makeDurableDirectory(env.disk, directory);
@@ -72,7 +73,11 @@ export async function openEmbedded(directory: string, options: EmbeddedOptions =
     const membership = new Membership(env, absolutePath(env, directory), options, {
       onFailure: failed.resolve,
       onTakeover: () => void connected.promise.then(({ client, collector }) => collector.run(client, REATTACH_MS)),
-      onOwnerGone: () => onOwnerGone(),
+      onOwnerGone: () => {
+        if (opened !== undefined) forgetSafePoint(opened);
+        void revokeOwnLeases();
+      },
+      revokeLeases: revokeOwnLeases,
     });
     parts.defer(() => membership.close());
     const { apiVersion, entryBytesMax, consoleAddress } = await membership.join();
@@ -99,11 +104,12 @@ export async function openEmbedded(directory: string, options: EmbeddedOptions =
       onClose: () => parts.disposeAsync(),
       ...given({ timeoutMs, maxInFlight, apiVersion, keyspace, signal }),
     });
-    skipLeasesWhen(client, () => membership.isAlone);
-    onOwnerGone = () => {
-      forgetSafePoint(client);
-      revokeLeases(client);
-    };
+    setLeaseHolders(client, {
+      isOnlyClient: () => membership.isAlone,
+      hasOlderClients: () => membership.hasOlderHandles,
+      revokeOthers: () => membership.revokeOtherLeases(),
+    });
+    opened = client;
     if (servers !== undefined) void collector.run(client, isFirst ? 0 : REATTACH_MS);
     connected.resolve({ client, collector });
     void failed.promise.then((error) => closeAfterFailure(client, error, options));

@@ -10,6 +10,8 @@
  *
  *   member    the handle has accepted the settings, and relies on the keys of `storeConfig` that it has set
  *   handover  the handle wants to be the owner; the owner stops its servers, and lets that handle claim the directory
+ *
+ * If both ends have `revokesLeases`, a session also carries the messages of `lease-revocations.ts` in both directions.
  */
 import { fromUtf8, utf8 } from '@tessera/base';
 import type { Socket, SocketEvents } from '@tessera/env';
@@ -23,9 +25,20 @@ const NEWLINE = 10;
 
 type Headers = Readonly<Record<string, string>>;
 
+export type Revocation =
+  | { readonly kind: 'revoke'; readonly id: number }
+  | { readonly kind: 'revoked'; readonly id: number; readonly isComplete: boolean };
+
 export type Request =
-  /** `keepVersionsMs` is a string because JSON has no Infinity. */
-  | { readonly kind: 'session'; readonly keepVersionsMs: string | undefined; readonly knowsTerms?: true }
+  | {
+      readonly kind: 'session';
+      /** It is a string because JSON has no Infinity. */
+      readonly keepVersionsMs: string | undefined;
+      readonly knowsTerms?: true;
+      /** Absent if the handle is of a release before `SINCE.leaseRevocations`. */
+      readonly revokesLeases?: true;
+    }
+  | Revocation
   | { readonly kind: 'member'; readonly configuredKeys: readonly string[] }
   | { readonly kind: 'handover' }
   | { readonly kind: 'stream'; readonly port: number }
@@ -74,6 +87,8 @@ export interface Status {
   readonly settings: Settings | undefined;
   /** Absent if the owner is of a version that cannot hand the directory over. */
   readonly terms?: Terms;
+  /** Absent if the owner or an attached handle is of a release before `SINCE.leaseRevocations`. */
+  readonly revokesLeases?: true;
 }
 
 export function send(socket: Socket, message: Request | Status | HttpReply): void {

@@ -2,10 +2,11 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { fromUtf8, must, Prng, utf8 } from '@tessera/base';
-import type { Client } from '@tessera/client';
+import type { Client, Migration, Transaction } from '@tessera/client';
 import { sleep } from '@tessera/env';
 import { createMemoryEnv, ManualClock, memoryOwnership, withTime } from '@tessera/env/memory';
 import { type EmbeddedOptions, openEmbedded } from './index.ts';
+import { send } from './protocol.ts';
 
 type Open = (options?: EmbeddedOptions) => Promise<Client>;
 
@@ -197,4 +198,65 @@ scenario('each acknowledged append is applied once while the directory is handed
   await working;
   const logs = await Promise.all([...'abc'].map((key) => read(worker, key)));
   assert.deepEqual(logs.join('').trim().split(' ').sort(), acknowledged.sort());
+});
+
+const ITEMS = { name: 'items', columns: { id: 'int', n: 'int' }, primaryKey: 'id' } as const;
+const ITEM_MIGRATIONS: Migration[] = [
+  { name: 'index', up: (m) => m.addIndex('items', 'byN', ['n']) },
+  { name: 'column', up: (m) => m.addColumn('items', 'twice', 'int', { default: -1, backfill: ({ n }) => 2 * n }) },
+  { name: 'unique', up: (m) => m.addIndex('items', 'byId', ['n', 'id'], { unique: true }) },
+];
+
+for (const runner of [0, 1]) {
+  const role = runner === 0 ? 'the owner' : 'an attached handle';
+  scenario(`${role} migrates an emptied table without waits, and misses no later write`, async (open, { clock }) => {
+    const handles = [await open(), await open(), await open(), await open()];
+    const tables = await Promise.all(handles.map((db) => db.table(ITEMS)));
+    const early: Transaction[] = [];
+    for (const [id, table] of tables.entries()) {
+      await table.insert({ id, n: id });
+      await table.delete(id);
+      early.push(await must(handles[id], 'a handle').begin());
+      await table.within(must(early[id], 'a transaction')).insert({ id, n: id });
+    }
+    const startMs = clock.monotonicMs();
+    await handles[runner]?.migrate(ITEM_MIGRATIONS);
+    assert.ok(clock.monotonicMs() - startMs < 1000, `${clock.monotonicMs() - startMs} ms`);
+    for (const txn of early) await assert.rejects(txn.commit(), { retryable: true });
+    for (const [id, table] of tables.entries()) await table.insert({ id, n: id });
+    const table = await must(handles[0], 'a handle').table('items');
+    assert.deepEqual([await table.sum('twice' as never), (await table.check()).ok], [-4, true]);
+  });
+
+  scenario(`${role} migrates a table while all handles write to it`, async (open) => {
+    const handles = [await open(), await open(), await open()];
+    await handles[0]?.table(ITEMS);
+    let [count, isMigrating] = [0, true];
+    const writers = handles.map(async (db) => {
+      for (const table = await db.table(ITEMS); isMigrating && count < 600; ) {
+        const id = count++;
+        await table.insert({ id, n: id });
+        if (id % 2 === 0) await table.update(id, { n: id + 1 });
+      }
+    });
+    await handles[runner]?.migrate(ITEM_MIGRATIONS);
+    isMigrating = false;
+    await Promise.all(writers);
+    assert.ok(count > 20, `${count} rows`);
+    const table = await must(handles[0], 'a handle').table('items');
+    assert.deepEqual([await table.count(), await table.where({ twice: null }).count()], [count, 0]);
+    assert.deepEqual((await table.check()).problems, []);
+  });
+}
+
+scenario('a migration waits for the leases of a handle that does not respond', async (open, env) => {
+  const db = await open();
+  await (await db.table(ITEMS)).insert({ id: 1, n: 1 });
+  const paused = must(await (await memoryOwnership(env).find('/data'))?.connect(), 'the owner accepts connections');
+  paused.attach({ data: () => {}, closed: () => {} });
+  send(paused, { kind: 'session', keepVersionsMs: undefined, knowsTerms: true, revokesLeases: true });
+  const startMs = env.clock.monotonicMs();
+  await db.migrate(ITEM_MIGRATIONS.slice(0, 1));
+  const waitedMs = env.clock.monotonicMs() - startMs;
+  assert.ok(waitedMs >= 8000 && waitedMs < 12_000, `${waitedMs} ms`);
 });

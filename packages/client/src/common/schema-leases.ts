@@ -1,6 +1,7 @@
 /**
  * The leases that one client holds on table definitions. A schema change normally waits until the leases of all
- * clients have expired. The only client of an embedded database revokes its own instead, which takes no time.
+ * clients have expired. The only client of an embedded database revokes its own instead, which takes no time. If the
+ * database is shared, a migration has the other handles revoke theirs too.
  *
  * A new owner of an embedded database does not know the handles that have yet to attach to it, and may consider itself
  * the only client. Every handle therefore revokes its leases when its owner is gone, before it sends another request.
@@ -15,6 +16,16 @@ export interface LeasedCommit {
 export class SchemaLeases {
   /** Whether no other client can hold a lease. The embedded database replaces this function. */
   isOnlyClient: () => boolean = () => false;
+  /**
+   * Whether a client is known to be of a release before `SINCE.writerMarkers`. A cluster cannot know. The embedded database
+   * replaces this function.
+   */
+  hasOlderClients: () => boolean = () => false;
+  /**
+   * Resolves with true when all other clients have revoked their leases, and with false if they cannot be reached, as in
+   * a cluster. It stays pending while one of them is paused. The embedded database replaces this function.
+   */
+  revokeOthers: () => Promise<boolean> = () => Promise.resolve(false);
   /** Identifies the run of migrations that this client is performing. See `first-writer.ts`. */
   migrationToken: string | undefined;
   #generation = 0;

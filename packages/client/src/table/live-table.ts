@@ -1,11 +1,11 @@
 /**
  * The cached definition of an open table. A definition that was read at one timestamp is leased for commits up to
  * {@link LEASE_MS} later, and a schema change waits that long between two steps. Two writers are therefore never more
- * than one step apart. The only client of an embedded database revokes its leases instead (`schema-leases.ts`), and so does
+ * than one step apart. The handles of an embedded database revoke their leases instead (`schema-leases.ts`), and so does
  * the only writer of a new table (`first-writer.ts`).
  */
 import { LOGICAL_BITS } from '@tessera/codec';
-import { sleep } from '@tessera/env';
+import { endsWithin, sleep } from '@tessera/env';
 import type { CallOptions } from '../routing/router.ts';
 import type { Snapshot } from '../txn/snapshot.ts';
 import type { TxnContext } from '../txn/txn-context.ts';
@@ -259,9 +259,15 @@ export async function awaitLeases(client: TableClient, txn: TxnContext, tableId:
   const snapshot = await client.snapshot();
   const writer = await readWriter(snapshot, tableId);
   const isOwn = writer !== undefined && writer === schemaLeases.migrationToken;
-  if (isOwn || (writer === NO_WRITER && !(await hasRows(snapshot, tableId)))) return await schemaLeases.revoke();
-  do await sleep(txn.env.clock, LEASE_MS / 4, txn.background.signal);
-  while ((await client.snapshot()).ts <= snapshot.ts + LEASE);
+  const isUnused = isOwn || (writer === NO_WRITER && !(await hasRows(snapshot, tableId)));
+  if (isUnused && !schemaLeases.hasOlderClients()) return await schemaLeases.revoke();
+  const { clock } = txn.env;
+  // An index that a definition builds in the background would otherwise abort the first transactions of the application.
+  if (schemaLeases.migrationToken !== undefined) {
+    const others = schemaLeases.revokeOthers();
+    if ((await endsWithin(clock, LEASE_MS, others)) && (await others)) return await schemaLeases.revoke();
+  }
+  while ((await client.snapshot()).ts <= snapshot.ts + LEASE) await sleep(clock, LEASE_MS / 4, txn.background.signal);
 }
 
 /** Whether writers maintain the same index entries, and follow the same rules of migrations, under both layouts. */
