@@ -1,33 +1,10 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { compareBytes, latin1, utf8 } from '@tessera/base';
-import type { PdClient } from '@tessera/pd-client';
-import { MetaStorage } from '@tessera/proto/meta_storagepb';
-import { HistoryJournal } from './journal.ts';
-import { OUTCOME_WINDOW, type RangeDeletion, type RangeRecords } from './range-records.ts';
+import { compareBytes, utf8 } from '@tessera/base';
+import { DELETIONS, INGESTIONS, OUTCOME_WINDOW, type RangeDeletion, type RangeRecords } from './range-records.ts';
+import { MemoryPd } from './testing/memory-pd.ts';
 
-interface Request {
-  readonly key: Uint8Array;
-  readonly value: Uint8Array;
-  readonly rangeEnd?: Uint8Array;
-  readonly limit?: number;
-}
-
-function openJournal(): RangeRecords<RangeDeletion> {
-  const stored = new Map<string, Uint8Array>();
-  const call = async (method: unknown, { key, value, rangeEnd, limit = 0 }: Request): Promise<object> => {
-    const start = latin1(key);
-    if (method === MetaStorage.Put) return stored.set(start, value);
-    const end = !rangeEnd?.length ? `${start}\0` : latin1(rangeEnd);
-    const keys = [...stored.keys()].filter((one) => one >= start && one < end).sort();
-    if (method === MetaStorage.Delete) for (const one of keys) stored.delete(one);
-    return {
-      kvs: keys.slice(0, limit).map((one) => ({ key: utf8(one), value: stored.get(one) })),
-      more: keys.length > limit,
-    };
-  };
-  return new HistoryJournal({ call } as unknown as PdClient).deletions;
-}
+const openJournal = (): RangeRecords<RangeDeletion> => new MemoryPd().journal.deletions;
 
 function deletion(start: string, end: string, ts: bigint, completed = true): RangeDeletion {
   return {
@@ -56,9 +33,12 @@ test('range deletion journal: without GC it stays bounded, and still covers ever
   const all = Array.from({ length: 4200 }, (_, i) => deletion(`k${i}`, `k${i}!`, BigInt(10 * i + 10)));
   for (const one of all) await journal.put(one);
   assert.equal((await journal.since(0n)).length, all.length);
+  await journal.prune(0n, OUTCOME_WINDOW);
+  assert.equal((await journal.since(0n)).length, all.length, 'stores may still be adding records of that age');
   await journal.prune(0n, 2n * OUTCOME_WINDOW);
   const kept = await journal.since(0n);
   assert.ok(kept.length < 2100);
+  assert.equal(kept.filter(({ completed }) => completed).length, 2048, 'a merged record has an unknown outcome');
   for (const one of all.filter((_, i) => i % 37 === 0)) {
     const covers = ({ startKey, endKey, ts, endTs, loggedTs, emptyUntilTs }: RangeDeletion): boolean =>
       compareBytes(startKey, one.startKey) <= 0 &&
@@ -76,4 +56,17 @@ test('range deletion journal: concurrent deletions with the same timestamps are 
   const all = [deletion('a', 'b', 8n), deletion('b', 'c', 8n), deletion('a', 'bb', 8n), deletion('ab', 'b', 8n)];
   for (const one of all) await journal.put(one);
   assert.equal((await journal.since(0n)).length, all.length);
+});
+
+test('range records: a merged record is as cautious as each of its parts', () => {
+  const base = deletion('a', 'b', 8n);
+  const garbage = { ...base, isGarbage: true };
+  assert.deepEqual(
+    [DELETIONS.merge(base, garbage), DELETIONS.merge(garbage, garbage)].map(({ isGarbage }) => isGarbage),
+    [false, true],
+  );
+  const plain = { ...base, oldestTs: 5n, logTaskId: 1, hasDeletes: false };
+  const other = { ...base, oldestTs: 3n, logTaskId: 2, hasDeletes: true };
+  assert.deepEqual(INGESTIONS.merge(plain, other), { oldestTs: 3n, logTaskId: 0, hasDeletes: true });
+  assert.deepEqual(INGESTIONS.merge(plain, plain), { oldestTs: 5n, logTaskId: 1, hasDeletes: false });
 });

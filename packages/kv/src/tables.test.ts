@@ -168,3 +168,27 @@ embeddedTest(
     ]);
   },
 );
+
+embeddedTest(
+  'updateEntries: after a failure it resumes at its batch, and changes each entry once',
+  async (openHandle) => {
+    const db = await openHandle();
+    const ids = Array.from({ length: 300 }, (_, i) => i);
+    await db.transaction((tx) => Promise.all(ids.map((id) => tx.set(['n', id], id))));
+    let wrong: { result: unknown } | undefined;
+    const up = (m: KvMigrator): Promise<void> =>
+      m.updateEntries(['n'], ({ key, value }) =>
+        wrong && key[1] === 200 ? (wrong.result as never) : { value: Number(value) + 1000 },
+      );
+    for (const result of [null, 'value']) {
+      wrong = { result };
+      await assert.rejects(db.migrate([{ name: 'n', up }]), /must return \{ value \} or nothing.* after 128 entries/);
+    }
+    wrong = undefined;
+    await db.migrate([{ name: 'n', up }]);
+    assert.deepEqual(
+      (await db.list().toArray()).map(({ value }) => value),
+      ids.map((id) => id + 1000),
+    );
+  },
+);

@@ -1,28 +1,15 @@
 /** Named migrations, and the protection of data from repeated calls and older definitions. */
 
 import assert from 'node:assert/strict';
-import { type TestContext, test } from 'node:test';
 import { tablePrefix } from '@tessera/codec';
 import { sleep } from '@tessera/env';
 import type { Client } from '../client.ts';
 import { coreOf } from '../testing/internals.ts';
-import { TestCluster } from '../testing/test-cluster.ts';
+import { tableTest } from '../testing/table-test.ts';
 import { changeTable } from './catalog.ts';
 import type { Migration, Migrator } from './migration-types.ts';
 import { DuplicateRowError, MigrationError, TableChangedError } from './table-errors.ts';
-
-type Body = (client: Client, cluster: TestCluster, warnings: string[]) => Promise<void>;
-
-/** Runs a test while virtual time advances. */
-function tableTest(title: string, body: Body): void {
-  test(title, async (t: TestContext) => {
-    const warnings: string[] = [];
-    t.mock.method(process, 'emitWarning', (text: string) => void warnings.push(text));
-    const cluster = await TestCluster.start();
-    t.after(() => cluster.stop());
-    await cluster.until(body(await cluster.client(), cluster, warnings), 600_000);
-  });
-}
+import { NO_WRITER, writerKey } from './table-keys.ts';
 
 const V1 = { name: 'products', columns: { id: 'int', name: 'text', price: 'int?' }, primaryKey: 'id' } as const;
 const withColumns = <const C extends object>(columns: C) => ({
@@ -694,3 +681,60 @@ tableTest(
     assert.equal(await (await client.table('articles')).count(), 4);
   },
 );
+
+tableTest(
+  'migrate: a table whose rows arrived without a registered writer waits for leases',
+  async (client, cluster) => {
+    const table = await client.table(V1);
+    await table.insert(products(1));
+    const { id } = await table.describe();
+    await client.transaction((txn) => txn.put(writerKey(id), NO_WRITER));
+    const startMs = cluster.env.clock.monotonicMs();
+    await client.migrate(one((m) => m.updateRows('products', () => ({ price: 1 }))));
+    assert.ok(cluster.env.clock.monotonicMs() - startMs >= 8000);
+  },
+);
+
+tableTest('migrate: an abort keeps the batches, and a step after the end of up is rejected', async (client) => {
+  const table = await client.table(V1);
+  await table.insert(products(300));
+  const stop = new AbortController();
+  let migrator: Migrator | undefined;
+  const list = one(async (m) => {
+    migrator = m;
+    await m.updateRows('products', ({ price }) => {
+      stop.abort();
+      return { price: price + 1 };
+    });
+  });
+  await assert.rejects(client.migrate(list, { signal: stop.signal }), { name: 'AbortedError' });
+  assert.partialDeepStrictEqual(await client.migrations(), [{ state: 'unfinished', current: { rows: 128 } }]);
+  await client.migrate(list);
+  await assert.rejects(migrator?.dropTable('products') ?? Promise.resolve(), /after its up\(\) had returned/);
+  assert.equal(await table.sum('price'), 150 * 301);
+});
+
+tableTest('identity: a loop over one table is refused even if the next run makes only one call', async (client) => {
+  const table = await client.table(V1);
+  await table.insert(products(2));
+  const loop = (factors: readonly number[]): Migration[] =>
+    one(async (m) => {
+      for (const factor of factors)
+        await m.updateRows('products', ({ price }) => ({ price: price * factor || assert.fail() }));
+    });
+  await table.delete(0);
+  await assert.rejects(client.migrate(loop([2, 0])), MigrationError);
+  await assert.rejects(client.migrate(loop([3])), /step 1, updateRows\(products\), shares its callback/);
+  assert.equal(await table.sum('price'), 2);
+});
+
+tableTest('identity: a loop with ids skips the calls that have completed, in any order', async (client) => {
+  const calls: string[] = [];
+  const loop = (ids: readonly string[]): Migration[] =>
+    one(async (m) => {
+      for (const id of ids) await m.transaction(() => (id === 'bug' ? assert.fail() : calls.push(id)), { id });
+    });
+  await assert.rejects(client.migrate(loop(['a', 'b', 'c', 'bug'])), MigrationError);
+  await client.migrate(loop(['d', 'c', 'a']));
+  assert.deepEqual(calls, ['a', 'b', 'c', 'd']);
+});
