@@ -75,4 +75,10 @@ export interface MergeInput extends InternalIterator {
   readonly common: number;
   /** A view of `valueBytes`. */
   readonly valueView: DataView;
+  /** The offset in `valueBytes` at which the entries of the current block end, or 0 if the run has no blocks. */
+  readonly entriesEnd: number;
+  /** The sequence number of all entries of the current block, or 0 if they have their own. */
+  readonly globalSequence: number;
+  /** Moves to the later entry of the current block at offset `at`. The prefix that its key omits is at `start` in `prefix`. */
+  resumeAt?(at: number, prefix: DataView, start: number): void;
 }

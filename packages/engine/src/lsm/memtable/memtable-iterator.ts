@@ -30,6 +30,8 @@ export class MemtableIterator implements MergeInput {
   valueEnd = 0;
   readonly stepsWithoutLoad = true;
   readonly stepsBackWithoutLoad = true;
+  readonly entriesEnd = 0;
+  readonly globalSequence = 0;
   readonly keyView: DataView;
   readonly valueView: DataView;
   readonly #memtable: Memtable;

@@ -1,6 +1,5 @@
 /** During reverse iteration, holds the newest visible version of the current key after its run has moved past it. */
 import { EMPTY_BYTES } from '@tessera/base';
-import type { InternalIterator } from '../common/internal-iterator.ts';
 
 // HOT
 export class FoundVersion {
@@ -10,7 +9,7 @@ export class FoundVersion {
   valueStart = 0;
   valueEnd = 0;
 
-  take({ kind, sequence, valueBytes, valueStart, valueEnd }: InternalIterator): void {
+  take({ kind, sequence, valueBytes, valueStart, valueEnd }: Omit<FoundVersion, 'take'>): void {
     this.kind = kind;
     this.sequence = sequence;
     this.valueBytes = valueBytes;

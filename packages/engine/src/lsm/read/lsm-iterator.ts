@@ -429,7 +429,7 @@ export class LsmIterator implements EngineIterator {
     if (rows.isBeyond(top.keyBytes, top.keyStart, top.keyEnd)) return false;
     this.#isMerged = !merge.single && (this.#isInterleaved || merge.isTopKeyShared);
     if (this.#isMerged) {
-      this.#decided = mergedRows.forward(rows, merge, this.#sequence);
+      this.#decided = mergedRows.forward(rows, merge.runs, this.#sequence);
       if (rows.end >= OWN_ROWS_MIN) this.#isInterleaved = mergedRows.switches * OWN_ROWS_MIN >= rows.end;
     } else {
       merge.limitRows(rows);
@@ -445,7 +445,7 @@ export class LsmIterator implements EngineIterator {
     if (this.#version.kind !== KIND_PUT || this.#gapTo !== undefined) return false;
     const lower = (this.#deletions as Deletions).applyBackTo(rows, this.key(), this.#horizon ?? this.#lower);
     if (lower !== undefined) rows.limit(lower, 0, lower.length);
-    this.#found = mergedRows.backward(rows, this.#merge, this.#sequence, this.#saved, this.#version);
+    this.#found = mergedRows.backward(rows, this.#merge.runs, this.#sequence, this.#saved, this.#version);
     this.#inRows = true;
     return true;
   }

@@ -1,15 +1,14 @@
 /**
- * Fills a batch of rows from all runs of a merge, in either direction. Keys are copied into the batch, and each value stays
- * in the block or memtable of its run. A batch ends before any run would leave its block, so it never misses.
+ * Fills a batch of rows from all runs of a merge, in either direction. Keys are rebuilt in the batch, and each value stays
+ * in the block or memtable of its run. A batch ends before any run would need a block that is not cached, so it never misses.
  *
  * A forward scan needs this only where runs are interleaved. Elsewhere one run fills the batch faster on its own.
  */
-import { copyRange } from '@tessera/base';
-import { KIND_DELETE, KIND_PUT } from '../common/coding.ts';
-import type { InternalIterator, MergeInput } from '../common/internal-iterator.ts';
+import { copyWords, KIND_DELETE, KIND_PUT } from '../common/coding.ts';
+import type { MergeInput } from '../common/internal-iterator.ts';
 import type { Rows } from '../common/rows.ts';
 import type { FoundVersion } from './found-version.ts';
-import type { MergingIterator } from './merging-iterator.ts';
+import { copyPieces, PIECE_BYTES, type RunHead, rankedHeads, releaseHeads, rerank } from './run-heads.ts';
 import { commonPrefix, type SavedKey } from './saved-key.ts';
 
 /** A batch ends after this many entries without a row, so that the iterator can skip a longer run of them as a gap. */
@@ -19,134 +18,144 @@ const IDLE_STEPS_MAX = 64;
 class MergedRows {
   /** How often the last forward batch has changed from one run to another. */
   switches = 0;
-  /** The current key is `rows.scratch[#start, #start + #length)`. The next one overwrites it unless it has a row. */
-  #start = 0;
-  #length = 0;
-  #hasRow = false;
   /** The length of the prefix that the current key shares with the limit, or -1 without a limit. */
   #matched = -1;
 
-  /** The merge must be on a put that is before the limit. See `InternalIterator.fillRows` for the result. */
-  forward(rows: Rows, merge: MergingIterator, snapshot: number): boolean {
-    merge.rank();
-    let top = merge.top as MergeInput;
-    this.#begin(rows, top.keyView, top.keyStart, top.keyEnd);
-    this.#push(rows, top);
+  /** The first run must be on a put that is before the limit. See `InternalIterator.fillRows` for the result. */
+  forward(rows: Rows, runs: MergeInput[], snapshot: number): boolean {
+    let top: RunHead | undefined = rankedHeads(runs, false) as RunHead;
+    this.#begin(rows, top.keyView, top.keyStart, top.keyLength);
+    const { scratchView: keys, max, deletedBelow } = rows;
+    const keysEnd = rows.scratch.length - PIECE_BYTES;
+    // The current key is in `keys`. The next one is written at `free`, so it replaces a key without a row.
+    let start = 0;
+    let length = top.keyLength;
+    let free = length;
+    rows.push(0, length, top.valueBytes, top.valueStart, top.valueEnd);
     let isDecided = true;
     let switches = 0;
-    for (let idle = 0; rows.end < rows.max && idle < IDLE_STEPS_MAX && top.stepsWithoutLoad; idle++) {
-      top.next();
-      const common = merge.rerank(top.valid ? top.common : 0);
-      const next = merge.top;
-      if (next === undefined) return false;
-      if (next !== top) switches++;
-      top = next;
-      if (!this.#isCurrent(top, common)) {
-        isDecided = false;
-        if (!this.#enter(rows, top, common, false)) break;
+    for (let idle = 0; rows.end < max && idle < IDLE_STEPS_MAX; idle++) {
+      const last: RunHead = top;
+      if (top.stepInBlock(keys, start)) top = rerank(top, false);
+      else {
+        const run = top.settle(keys, start);
+        if (!run.stepsWithoutLoad) break;
+        run.next();
+        top = moved(top, run, keys, start, length, false);
       }
-      if (isDecided || top.sequence > snapshot) continue;
-      if (top.sequence < rows.deletedBelow || (top.kind !== KIND_PUT && top.kind !== KIND_DELETE)) break;
+      if (top === undefined) {
+        isDecided = false;
+        break;
+      }
+      if (top !== last) switches++;
+      const { common, keyLength, sequence, kind } = top;
+      if (common !== length || common !== keyLength) {
+        isDecided = false;
+        if (free + keyLength > keysEnd || (common <= this.#matched && !this.#isBeforeLimit(rows, top))) break;
+        if (free !== start) copyPieces(keys, free, keys, start, common);
+        top.copyKey(keys, free, common);
+        start = free;
+        length = keyLength;
+      }
+      if (isDecided || sequence > snapshot) continue;
+      if (sequence < deletedBelow || (kind !== KIND_PUT && kind !== KIND_DELETE)) break;
       isDecided = true;
-      if (top.kind === KIND_DELETE) continue;
-      this.#push(rows, top);
+      if (kind === KIND_DELETE) continue;
+      free = start + length;
+      rows.push(start, free, top.valueBytes, top.valueStart, top.valueEnd);
       idle = 0;
     }
     this.switches = switches;
+    releaseHeads(top, runs, keys, start);
     return isDecided;
   }
 
   /**
-   * The current row is `key` with `version`, and the merge is before all its entries. The limit is an inclusive lower bound.
+   * The current row is `key` with `version`, and the runs are before all its entries. The limit is an inclusive lower bound.
    * Returns true if the batch ends within a key, whose newest visible version so far is then in `key` and `version`.
    */
-  backward(rows: Rows, merge: MergingIterator, snapshot: number, key: SavedKey, version: FoundVersion): boolean {
+  backward(rows: Rows, runs: MergeInput[], snapshot: number, key: SavedKey, version: FoundVersion): boolean {
     this.#begin(rows, key.view, 0, key.length);
-    this.#push(rows, version);
-    merge.rank();
-    let common = merge.top === undefined ? 0 : this.#commonWith(rows, merge.top, 0);
+    const { scratchView: keys, max, deletedBelow } = rows;
+    const keysEnd = rows.scratch.length - PIECE_BYTES;
+    let start = 0;
+    let { length } = key;
+    let free = length;
+    rows.push(0, length, version.valueBytes, version.valueStart, version.valueEnd);
+    let top = rankedHeads(runs, true);
+    if (top !== undefined)
+      top.common = commonPrefix(keys, 0, top.keyView, top.keyStart, 0, Math.min(length, top.keyLength));
     let isFound = false;
-    for (let idle = 0; rows.end < rows.max && idle < IDLE_STEPS_MAX; idle++) {
-      const { top } = merge;
-      const isCurrent = top !== undefined && this.#isCurrent(top, common);
-      if (!isCurrent && isFound) {
-        if (version.sequence < rows.deletedBelow || (version.kind !== KIND_PUT && version.kind !== KIND_DELETE)) break;
-        isFound = false;
-        if (version.kind === KIND_PUT) {
-          this.#push(rows, version);
-          idle = 0;
+    for (let idle = 0; rows.end < max && idle < IDLE_STEPS_MAX; idle++) {
+      if (top === undefined || top.common !== length || top.keyLength !== length) {
+        if (isFound) {
+          if (version.sequence < deletedBelow || (version.kind !== KIND_PUT && version.kind !== KIND_DELETE)) break;
+          isFound = false;
+          if (version.kind === KIND_PUT) {
+            free = start + length;
+            rows.push(start, free, version.valueBytes, version.valueStart, version.valueEnd);
+            idle = 0;
+          }
         }
+        if (top === undefined || free + top.keyLength > keysEnd) break;
+        if (top.common <= this.#matched && this.#isBeforeLimit(rows, top)) break;
+        start = free;
+        length = top.keyLength;
+        top.copyKey(keys, start, 0);
       }
-      if (top === undefined || (!isCurrent && !this.#enter(rows, top, common, true))) break;
       if (top.sequence <= snapshot) {
         version.take(top);
         isFound = true;
       }
-      if (!top.stepsBackWithoutLoad) break;
-      top.prev();
-      common = merge.rerank(top.valid ? this.#commonWith(rows, top, top.common) : 0);
+      const run = top.run as MergeInput;
+      if (!run.stepsBackWithoutLoad) break;
+      run.prev();
+      top = moved(top, run, keys, start, length, true);
     }
-    if (isFound) key.saveRange(rows.scratchView, this.#start, this.#start + this.#length);
+    if (isFound) key.saveRange(keys, start, start + length);
+    releaseHeads(top, runs, keys, start);
     return isFound;
   }
 
-  #begin(rows: Rows, view: DataView, start: number, end: number): void {
-    rows.reserve(end - start);
+  /** Copies the first key. */
+  #begin(rows: Rows, view: DataView, start: number, length: number): void {
+    rows.reserve(length);
     rows.keyBytes = rows.scratch;
-    this.#start = 0;
-    this.#length = end - start;
-    copyRange(rows.scratchView, 0, view, start, end - start);
-    this.#matched = rows.limitEnd < 0 ? -1 : matchedWithLimit(rows, rows.scratch, 0, end - start, 0);
+    copyWords(rows.scratchView, 0, view, start, length);
+    this.#matched = rows.limitEnd < 0 ? -1 : matchedWithLimit(rows, view, start, length, 0);
   }
 
-  #push(rows: Rows, { valueBytes, valueStart, valueEnd }: InternalIterator | FoundVersion): void {
-    rows.push(this.#start, this.#start + this.#length, valueBytes, valueStart, valueEnd);
-    this.#hasRow = true;
-  }
-
-  /** Returns the length of the prefix that the run's key shares with the current key. */
-  #commonWith({ scratchView }: Rows, { keyView, keyStart, keyEnd }: InternalIterator, known: number): number {
-    return commonPrefix(scratchView, this.#start, keyView, keyStart, known, Math.min(keyEnd - keyStart, this.#length));
-  }
-
-  #isCurrent({ keyStart, keyEnd }: InternalIterator, common: number): boolean {
-    return common === this.#length && common === keyEnd - keyStart;
-  }
-
-  /** Makes the run's key the current one. Returns false if it is beyond the limit, or if the batch has no room for it. */
-  #enter(
-    rows: Rows,
-    { keyBytes, keyView, keyStart, keyEnd }: InternalIterator,
-    common: number,
-    isBackward: boolean,
-  ): boolean {
-    const length = keyEnd - keyStart;
-    // A key that shares more with its predecessor than that does with the limit is on the same side of the limit.
-    if (common <= this.#matched) {
-      const matched = matchedWithLimit(rows, keyBytes, keyStart, keyEnd, common);
-      const { limitBytes, limitStart, limitEnd } = rows;
-      const isBefore =
-        limitStart + matched < limitEnd &&
-        (matched === length || (keyBytes[keyStart + matched] as number) < (limitBytes[limitStart + matched] as number));
-      if (isBefore === isBackward) return false;
-      this.#matched = matched;
-    }
-    const start = this.#hasRow ? this.#start + this.#length : this.#start;
-    if (start + length > rows.scratch.length) return false;
-    copyRange(rows.scratchView, start, keyView, keyStart, length);
-    this.#start = start;
-    this.#length = length;
-    this.#hasRow = false;
-    return true;
+  /** A key that shares more with its predecessor than that does with the limit is on the same side, and needs no check. */
+  #isBeforeLimit(rows: Rows, { keyView, keyStart, keyLength, common }: RunHead): boolean {
+    const { limitBytes, limitStart, limitEnd } = rows;
+    const matched = matchedWithLimit(rows, keyView, keyStart, keyLength, common);
+    this.#matched = matched;
+    if (limitStart + matched === limitEnd) return false;
+    return matched === keyLength || keyView.getUint8(keyStart + matched) < (limitBytes[limitStart + matched] as number);
   }
 }
 
-/** Returns the length of the prefix that `bytes[start, end)` shares with the limit, which is at least `known`. */
-function matchedWithLimit(rows: Rows, bytes: Uint8Array, start: number, end: number, known: number): number {
+/** Returns the new top after the run of `top` has left the key of `length` bytes at `start` in `keys`. */
+function moved(
+  top: RunHead,
+  run: MergeInput,
+  keys: DataView,
+  start: number,
+  length: number,
+  isBackward: boolean,
+): RunHead | undefined {
+  if (!run.valid) return top.next;
+  top.load(run);
+  top.common = commonPrefix(keys, start, top.keyView, top.keyStart, run.common, Math.min(length, top.keyLength));
+  return rerank(top, isBackward);
+}
+
+/** Returns the length of the prefix that a key shares with the limit, which is at least `known`. */
+function matchedWithLimit(rows: Rows, view: DataView, start: number, length: number, known: number): number {
   const { limitBytes, limitStart, limitEnd } = rows;
-  const length = Math.min(end - start, limitEnd - limitStart);
+  const shorter = Math.min(length, limitEnd - limitStart);
   let matched = known;
-  while (matched < length && bytes[start + matched] === limitBytes[limitStart + matched]) matched++;
+  while (matched < shorter && view.getUint8(start + matched) === limitBytes[limitStart + matched]) matched++;
   return matched;
 }
 

@@ -8,7 +8,7 @@ import { BlockMiss } from '../../kv-engine.ts';
 import { compareRanges, KIND_DELETE, SEQUENCE_MAX } from '../common/coding.ts';
 import type { MergeInput } from '../common/internal-iterator.ts';
 import type { Rows } from '../common/rows.ts';
-import { commonOf, orderAt, orderOf, type SavedKey } from './saved-key.ts';
+import { orderOf, type SavedKey } from './saved-key.ts';
 
 /** A skip that was interrupted by a miss. */
 interface Leap {
@@ -23,8 +23,6 @@ export class MergingIterator {
   #heap: MergeInput[] = [];
   #backward = false;
   #leap: Leap | undefined;
-  /** After {@link rank}, the length of the prefix that each run's key shares with that of the run before it. */
-  readonly #common: number[] = [];
 
   constructor(children: readonly MergeInput[]) {
     this.#children = children;
@@ -33,6 +31,11 @@ export class MergingIterator {
   /** The current entry; undefined past the end. */
   get top(): MergeInput | undefined {
     return this.#heap[0];
+  }
+
+  /** The runs that have entries left. A caller that moves them must leave them in merge order, which is also a heap. */
+  get runs(): MergeInput[] {
+    return this.#heap;
   }
 
   /** Whether only one run has entries left. */
@@ -99,53 +102,6 @@ export class MergingIterator {
     const top = this.#heap[0] as MergeInput;
     top.next();
     this.#settle(top);
-  }
-
-  /** Sorts the runs for {@link rerank}. A sorted array is also a heap, so any other move may follow. */
-  rank(): void {
-    const heap = this.#heap;
-    for (let i = 2; i < heap.length; i++) {
-      const run = heap[i] as MergeInput;
-      let at = i;
-      for (; at > 1 && this.#before(run, heap[at - 1] as MergeInput); at--) heap[at] = heap[at - 1] as MergeInput;
-      heap[at] = run;
-    }
-    for (let i = 0; i < heap.length; i++)
-      this.#common[i] = i === 0 ? 0 : commonOf(heap[i - 1] as MergeInput, heap[i] as MergeInput, 0);
-  }
-
-  /**
-   * Restores the order of {@link rank} after the caller has moved the top run by one entry. `shared` is the length of the
-   * prefix that its key shares with the key that it has left. Returns that length for the new top.
-   *
-   * Of two keys, the one that shares more with the last key comes first, so most steps compare no bytes.
-   */
-  rerank(shared: number): number {
-    const heap = this.#heap;
-    const common = this.#common;
-    const moved = heap[0] as MergeInput;
-    let known = moved.valid ? shared : -1;
-    let at = 0;
-    for (; at + 1 < heap.length; at++) {
-      const next = heap[at + 1] as MergeInput;
-      const nextKnown = common[at + 1] as number;
-      if (known > nextKnown) break;
-      if (known === nextKnown) {
-        const between = commonOf(moved, next, known);
-        if (this.#isFirst(moved, next, orderAt(moved, next, between))) {
-          common[at + 1] = between;
-          break;
-        }
-        known = between;
-      }
-      heap[at] = next;
-      common[at] = nextKnown;
-    }
-    if (moved.valid) {
-      heap[at] = moved;
-      common[at] = known;
-    } else heap.pop();
-    return common[0] as number;
   }
 
   /**
@@ -306,10 +262,7 @@ export class MergingIterator {
   }
 
   #before(a: MergeInput, b: MergeInput): boolean {
-    return this.#isFirst(a, b, orderOf(a, b));
-  }
-
-  #isFirst(a: MergeInput, b: MergeInput, order: number): boolean {
+    const order = orderOf(a, b);
     if (order !== 0) return this.#backward ? order > 0 : order < 0;
     return this.#backward ? a.sequence < b.sequence : a.sequence > b.sequence;
   }

@@ -45,6 +45,19 @@ export class RunIterator extends BlockCursor implements MergeInput {
     return this.#files[this.#fileIndex]?.largestSequence ?? SEQUENCE_MAX;
   }
 
+  get stepsWithoutLoad(): boolean {
+    return this.nextAt < this.end || this.#isCached(this.ordinal + 1);
+  }
+
+  get stepsBackWithoutLoad(): boolean {
+    return this.at > 0 || (this.ordinal > 0 && this.#isCached(this.ordinal - 1));
+  }
+
+  /** Whether a block of the current file is in the cache and has entries. */
+  #isCached(ordinal: number): boolean {
+    return ((this.block as DataBlock).table.blocks[ordinal]?.restartsAt ?? 0) > 0;
+  }
+
   /** `files` must be disjoint and in key order. `upper` only guides the read-ahead, and does not end the iteration. */
   constructor(files: readonly RunTable[], source: BlockSource, upper?: string) {
     super();
@@ -159,7 +172,7 @@ export class RunIterator extends BlockCursor implements MergeInput {
     let ordinal = first;
     for (let i = fileIndex; i < this.#files.length; i++) {
       const { table } = this.#files[i] as RunTable;
-      this.#source.meta(table);
+      if (table.blocks[ordinal] === undefined) this.#source.meta(table);
       for (; ordinal < table.blockCount; ordinal++) {
         this.#enterBlock(i, ordinal);
         if (this.#inRow++ > 0) this.prefetchFrom(0);
@@ -175,7 +188,7 @@ export class RunIterator extends BlockCursor implements MergeInput {
     let ordinal = last;
     for (let i = fileIndex; i >= 0; i--) {
       const { table } = this.#files[i] as RunTable;
-      this.#source.meta(table);
+      if (ordinal < 0 || table.blocks[ordinal] === undefined) this.#source.meta(table);
       for (ordinal = Math.min(ordinal, table.blockCount - 1); ordinal >= 0; ordinal--) {
         this.#enterBlock(i, ordinal);
         if (this.valid) this.prefetchFrom(0);

@@ -27,7 +27,8 @@ export class SavedKey {
   }
 
   #reserve(length: number): void {
-    if (length > this.bytes.length) {
+    // Three bytes follow the key, so that it can be read in words.
+    if (length + 3 > this.bytes.length) {
       this.bytes = new Uint8Array(Math.max(128, length * 2));
       this.view = viewOf(this.bytes);
     }
@@ -72,23 +73,18 @@ export class KeyView {
 
 /** Compares the current user keys of two runs. */
 export function orderOf(a: InternalIterator, b: InternalIterator): number {
-  return orderAt(a, b, commonOf(a, b, 0));
+  const aLength = a.keyEnd - a.keyStart;
+  const bLength = b.keyEnd - b.keyStart;
+  const shorter = Math.min(aLength, bLength);
+  const common = commonPrefix(a.keyView, a.keyStart, b.keyView, b.keyStart, 0, shorter);
+  if (common === shorter) return aLength - bLength;
+  return a.keyView.getUint8(a.keyStart + common) - b.keyView.getUint8(b.keyStart + common);
 }
 
-/** Compares two keys whose common prefix has `common` bytes. */
-export function orderAt(a: InternalIterator, b: InternalIterator, common: number): number {
-  const aAt = a.keyStart + common;
-  const bAt = b.keyStart + common;
-  return (aAt < a.keyEnd ? a.keyView.getUint8(aAt) : -1) - (bAt < b.keyEnd ? b.keyView.getUint8(bAt) : -1);
-}
-
-/** Returns the length of the common prefix of two keys, which is at least `known`. */
-export function commonOf(a: InternalIterator, b: InternalIterator, known: number): number {
-  const length = Math.min(a.keyEnd - a.keyStart, b.keyEnd - b.keyStart);
-  return commonPrefix(a.keyView, a.keyStart, b.keyView, b.keyStart, known, length);
-}
-
-/** Returns the first offset in `[known, length)` at which two keys differ, or else `length`. It compares whole words. */
+/**
+ * Returns the first offset in `[known, length)` at which two keys differ, or else `length`. It compares whole words, so three
+ * bytes must follow each key.
+ */
 export function commonPrefix(
   a: DataView,
   aStart: number,
@@ -97,13 +93,11 @@ export function commonPrefix(
   known: number,
   length: number,
 ): number {
-  let i = known;
-  for (; i + 4 <= length; i += 4) {
+  for (let i = known; i < length; i += 4) {
     const difference = a.getInt32(aStart + i) ^ b.getInt32(bStart + i);
-    if (difference !== 0) return i + (Math.clz32(difference) >> 3);
+    if (difference !== 0) return Math.min(length, i + (Math.clz32(difference) >> 3));
   }
-  while (i < length && a.getUint8(aStart + i) === b.getUint8(bStart + i)) i++;
-  return i;
+  return length;
 }
 
 export function isBefore(a: Uint8Array, b: Uint8Array): boolean {

@@ -69,7 +69,7 @@ export class BlockCursor {
   protected end = 0;
   /** The length of the key in the scratch buffer, including its trailer. */
   protected keyLength = 0;
-  protected globalSequence = 0;
+  globalSequence = 0;
   protected reading = 0;
   /** The buffer in which keys are rebuilt. It is `keyBytes`, except while entries come from `#passed`. */
   #scratch = this.keyBytes;
@@ -79,12 +79,8 @@ export class BlockCursor {
   /** During reverse iteration, the decoded entries of the restart interval that precede the current entry. */
   #passed: PassedEntries | undefined;
 
-  get stepsWithoutLoad(): boolean {
-    return this.nextAt < this.end;
-  }
-
-  get stepsBackWithoutLoad(): boolean {
-    return this.at > 0;
+  get entriesEnd(): number {
+    return this.end;
   }
 
   enter(block: DataBlock): void {
@@ -159,6 +155,14 @@ export class BlockCursor {
     this.valueEnd = valueEnd;
     this.nextAt = valueEnd;
     return true;
+  }
+
+  /** See `MergeInput.resumeAt`. The length of the prefix must be stored in one byte. */
+  resumeAt(at: number, prefix: DataView, start: number): void {
+    this.keyLength = this.valueBytes[at] as number;
+    copyWords(this.keyView, 0, prefix, start, this.keyLength);
+    this.nextAt = at;
+    this.nextInBlock();
   }
 
   /**
