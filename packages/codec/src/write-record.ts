@@ -195,7 +195,18 @@ export function scanWriteRecord(bytes: Uint8Array, start: number, end: number): 
 export function writeStartTsSuffix(bytes: Uint8Array, start: number, suffix: DataView): void {
   let low = 0;
   let high = 0;
-  for (let at = start + 1, shift = 0, byte = 0x80; byte >= 0x80; at++, shift += 7) {
+  let at = start + 1;
+  let shift = 0;
+  // A timestamp from PD takes nine bytes, of which this decodes eight without a loop.
+  const first = wordAt(bytes, at);
+  const second = (first & CONTINUED) === CONTINUED ? wordAt(bytes, at + 4) : 0;
+  if ((second & CONTINUED) === CONTINUED) {
+    low = septetsOf(first) | (septetsOf(second) << 28);
+    high = septetsOf(second) >> 4;
+    at += 8;
+    shift = 56;
+  }
+  for (let byte = 0x80; byte >= 0x80; at++, shift += 7) {
     byte = bytes[at] as number;
     if (shift < 32) low |= (byte & 0x7f) << shift;
     if (shift >= 28) high |= shift === 28 ? (byte & 0x7f) >> 4 : (byte & 0x7f) << (shift - 32);
@@ -203,6 +214,19 @@ export function writeStartTsSuffix(bytes: Uint8Array, start: number, suffix: Dat
   suffix.setInt32(0, ~high);
   suffix.setInt32(4, ~low);
 }
+
+/** The continuation bits of four bytes of a varint. */
+const CONTINUED = 0x8080_8080 | 0;
+
+const wordAt = (bytes: Uint8Array, at: number): number =>
+  (bytes[at] as number) |
+  ((bytes[at + 1] as number) << 8) |
+  ((bytes[at + 2] as number) << 16) |
+  ((bytes[at + 3] as number) << 24);
+
+/** Joins the lower seven bits of each byte of a little-endian word. */
+const septetsOf = (word: number): number =>
+  (word & 0x7f) | ((word >> 1) & 0x3f80) | ((word >> 2) & 0x1f_c000) | ((word >> 3) & 0xfe0_0000);
 
 /** Whether the four bytes at `at` all continue a varint. */
 const areContinued = (bytes: Uint8Array, at: number): boolean =>

@@ -93,17 +93,22 @@ export class LongValues implements Disposable {
   #isAt({ valid, keyBytes, keyStart, keyEnd }: RowScanner, key: DataView, start: number, length: number): boolean {
     if (!valid || keyEnd - keyStart !== length + TIMESTAMP_BYTES) return false;
     const found = this.#valueKeys.of(keyBytes);
-    if (found.getInt32(keyEnd - 4) !== suffixView.getInt32(4) || found.getInt32(keyEnd - 8) !== suffixView.getInt32(0))
-      return false;
-    // Adjacent keys usually differ near their end. A data key has at least ten bytes, so the last word may overlap.
-    for (let i = length - 4; i > 0; i -= 4) if (found.getInt32(keyStart + i) !== key.getInt32(start + i)) return false;
-    return found.getInt32(keyStart) === key.getInt32(start);
+    if (!isSameWord(found, keyEnd - 8, suffixView, 0)) return false;
+    // Adjacent keys usually differ near their end. A data key has at least ten bytes, so the last words may overlap.
+    let i = length - 8;
+    for (; i > 8; i -= 16)
+      if (!isSameWord(found, keyStart + i, key, start + i) || !isSameWord(found, keyStart + i - 8, key, start + i - 8))
+        return false;
+    return (i <= 0 || isSameWord(found, keyStart + i, key, start + i)) && isSameWord(found, keyStart, key, start);
   }
 
   [Symbol.dispose](): void {
     this.#cursor?.[Symbol.dispose]();
   }
 }
+
+const isSameWord = (a: DataView, at: number, b: DataView, other: number): boolean =>
+  a.getBigInt64(at, true) === b.getBigInt64(other, true);
 
 /** Returns a copy of the data key of `length` bytes at `start`, followed by {@link suffix}. */
 function valueKey(bytes: Uint8Array, start: number, length: number): Uint8Array {

@@ -235,14 +235,15 @@ export class MvccRows {
     if (hasMoved) return (this.#scan = earlier);
     earlier?.[Symbol.dispose]();
     const reach = this.#reach && txnDataKey(this.#reach);
-    const { keyOnly, expectedRows } = this.#options;
+    const { keyOnly, expectedRows = 0 } = this.#options;
     const options: ScanOptions = {
       lower: this.#lower,
       upper: this.#upper,
       reach: reach !== undefined && compareBytes(reach, this.#upper as Uint8Array) > 0 ? reach : undefined,
       reverse: this.#reverse,
       keyOnly,
-      expectedRows,
+      // In reverse, the last key of each batch takes the slow path, so a long scan resumes with large batches.
+      expectedRows: Math.max(expectedRows, this.#reverse ? this.stats.processedVersions : 0),
     };
     this.#scan = new MvccScan(reader, this.#view, options, this.#dead);
     return this.#scan;
