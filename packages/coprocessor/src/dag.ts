@@ -8,6 +8,7 @@ import { LimitError } from '@tessera/datum/limits';
 import type { KeyRange } from '@tessera/proto/coprocessor';
 import * as tipb from '@tessera/proto/tipb';
 import { checkPlan, decodeMessage } from './check-plan.ts';
+import { copyToSpare } from './columns/spare-buffers.ts';
 import { buildPlan, nameOf, type Plan } from './executors/plan.ts';
 import type { RowReader } from './executors/range-scanner.ts';
 import { type LeftEntries, leftEntries } from './left-entries.ts';
@@ -165,7 +166,8 @@ export class DagRun {
     if (sink.length > 0) {
       // The sink is not used after the last chunk, which therefore needs no copy.
       const isKept = (batch.isLast || isPage) && sink.length > SHORT_CHUNK_BYTES;
-      this.#chunks.push({ rowsData: isKept ? sink.bytes.subarray(0, sink.length) : sink.take() });
+      const bytes = sink.bytes.subarray(0, sink.length);
+      this.#chunks.push({ rowsData: isKept ? bytes : copyToSpare(bytes) });
       sink.clear();
     }
     this.#batchRows = Math.min(BATCH_ROWS_MAX, this.#batchRows * 2);

@@ -11,6 +11,7 @@ import * as tipb from '@tessera/proto/tipb';
 import { analyze, type Step } from './analyze/index.ts';
 import { decodeMessage } from './check-plan.ts';
 import { Checksum } from './checksum.ts';
+import { leaveBuffer } from './columns/spare-buffers.ts';
 import { type DagOptions, DagRun } from './dag.ts';
 import { DagStream, type StreamStep } from './dag-stream.ts';
 import { RangeScanner } from './executors/range-scanner.ts';
@@ -104,6 +105,7 @@ function encodeResponse(response: tipb.SelectResponseInit): Uint8Array {
   if (bytes < LARGE_RESPONSE_BYTES) return tipb.SelectResponse.encode(response);
   const writer = new Writer(bytes + SUMMARIES_BYTES);
   tipb.SelectResponse.write(response, writer);
+  for (const { rowsData } of response.chunks?.slice(0, -1) ?? []) if (rowsData !== undefined) leaveBuffer(rowsData);
   return writer.view();
 }
 

@@ -5,15 +5,27 @@ import type { Span } from './span.ts';
 /** V8 keeps a typed array of this size on its heap, where it is much cheaper to allocate than a larger one. */
 const FIRST_BYTES = 64;
 /** Up to this size, a loop copies bytes faster than a native call. */
-const SHORT_COPY_BYTES = 40;
+const SHORT_COPY_BYTES = 56;
 const ENCODER = new TextEncoder();
 const SCRATCH = new DataView(new ArrayBuffer(8));
 const SCRATCH_BYTES = new Uint8Array(SCRATCH.buffer);
 
 /** Copies `source[start, end)` to `target` at offset `at`. */
 export function copyRange(source: Uint8Array, start: number, end: number, target: Uint8Array, at: number): void {
-  if (end - start > SHORT_COPY_BYTES) copyPart(target, at, source, start, end);
-  else for (let from = start, to = at; from < end; ) target[to++] = source[from++] as number;
+  if (end - start > SHORT_COPY_BYTES) {
+    copyPart(target, at, source, start, end);
+    return;
+  }
+  let from = start;
+  let to = at;
+  // Unrolled, because one iteration costs more than one byte.
+  for (; from + 4 <= end; from += 4, to += 4) {
+    target[to] = source[from] as number;
+    target[to + 1] = source[from + 1] as number;
+    target[to + 2] = source[from + 2] as number;
+    target[to + 3] = source[from + 3] as number;
+  }
+  while (from < end) target[to++] = source[from++] as number;
 }
 
 export class ByteSink {

@@ -4,6 +4,7 @@ const DAY_SECONDS = 86_400;
 /** The days from 0000-03-01 to 1970-01-01. A year that starts in March ends with its leap day. */
 const DAYS_TO_1970 = 719_468;
 const DAYS_OF_400_YEARS = 146_097;
+const SHIFTED_ERAS = 1000;
 
 export function isLeapYear(year: number): boolean {
   return year % 4 === 0 && (year % 100 !== 0 || year % 400 === 0);
@@ -38,9 +39,12 @@ export interface ClockParts {
 
 /** Returns the days since 1970-01-01. */
 function epochDay(year: number, month: number, day: number): number {
-  const from = month <= 2 ? year - 1 : year;
+  // The year is shifted so that it is positive, which allows integer division.
+  const from = (year - Number(month <= 2) + 400 * SHIFTED_ERAS) | 0;
+  const centuries = (from / 100) | 0;
   const dayOfYear = (((153 * ((month + 9) % 12) + 2) / 5) | 0) + day - 1;
-  return 365 * from + Math.floor(from / 4) - Math.floor(from / 100) + Math.floor(from / 400) + dayOfYear - DAYS_TO_1970;
+  const days = 365 * from + (from >> 2) - centuries + (centuries >> 2) + dayOfYear;
+  return days - SHIFTED_ERAS * DAYS_OF_400_YEARS - DAYS_TO_1970;
 }
 
 export function dateOfEpochDay(epoch: number): DateParts {

@@ -4,8 +4,11 @@ import { secondsOf } from './calendar.ts';
 import { ErrorNumber, EvaluationError } from './eval-error.ts';
 
 const DAY_SECONDS = 86_400;
-/** Bounds the offset cache of one zone. This is about 45 years of days. */
-const CACHED_DAYS_MAX = 16_384;
+/** The size of the offset cache of one zone, which is a power of two. This is about 90 years. */
+const CACHED_DAYS = 32_768;
+const NO_DAY = -(2 ** 30);
+/** Takes the place of the offset on a day with a transition. */
+const CHANGING = DAY_SECONDS;
 
 /** Requests share their zones, because creating one takes longer than running a small plan. */
 const NAMED = new Map<string, TimeZone>();
@@ -32,7 +35,9 @@ export class TimeZone {
     if (name === 'UTC') return TimeZone.utc;
     let zone = NAMED.get(name);
     if (zone === undefined) {
-      zone = new TimeZone(cachedByDay(offsetsOf(name)));
+      const format = formatOf(name);
+      const isUtc = format.resolvedOptions().timeZone === 'UTC';
+      zone = isUtc ? TimeZone.utc : new TimeZone(cachedByDay(offsetsOf(format)));
       if (NAMED.size >= CACHED_ZONES_MAX) NAMED.clear();
       NAMED.set(name, zone);
     }
@@ -45,6 +50,7 @@ export class TimeZone {
 
   /** Converts local time to Unix time. An ambiguous time gives the earlier one, and a skipped time gives undefined. */
   toUnix(localSeconds: number): number | undefined {
+    if (this === TimeZone.utc) return localSeconds;
     const before = localSeconds - this.offsetAt(localSeconds - DAY_SECONDS);
     const after = localSeconds - this.offsetAt(localSeconds + DAY_SECONDS);
     const earlier = Math.min(before, after);
@@ -67,8 +73,7 @@ export class TimeZone {
   }
 }
 
-function offsetsOf(name: string): Offset {
-  const parts = formatOf(name);
+function offsetsOf(parts: PartsFormat): Offset {
   return (unixSeconds) => {
     const found: Record<string, number> = {};
     for (const { type, value } of parts.formatToParts(unixSeconds * 1000)) found[type] = Number(value);
@@ -79,6 +84,7 @@ function offsetsOf(name: string): Offset {
 
 interface PartsFormat {
   formatToParts(unixMs: number): { readonly type: string; readonly value: string }[];
+  resolvedOptions(): { readonly timeZone: string };
 }
 
 function formatOf(name: string): PartsFormat {
@@ -97,17 +103,18 @@ function formatOf(name: string): PartsFormat {
 
 /** Caches offsets by day, because finding one is slow and most days have no transition. */
 function cachedByDay(offsetAt: Offset): Offset {
-  const days = new Map<number, number | undefined>();
+  // Each slot has a day and its offset.
+  const slots = new Int32Array(2 * CACHED_DAYS).fill(NO_DAY);
   return (unixSeconds) => {
     const day = Math.floor(unixSeconds / DAY_SECONDS);
-    let offset = days.get(day);
-    if (offset === undefined && !days.has(day)) {
+    const slot = 2 * (day & (CACHED_DAYS - 1));
+    if (slots[slot] !== day) {
       const first = offsetAt(day * DAY_SECONDS);
-      offset = first === offsetAt((day + 1) * DAY_SECONDS) ? first : undefined;
-      if (days.size >= CACHED_DAYS_MAX) days.clear();
-      days.set(day, offset);
+      slots[slot + 1] = first === offsetAt((day + 1) * DAY_SECONDS) ? first : CHANGING;
+      slots[slot] = day;
     }
-    return offset ?? offsetAt(unixSeconds);
+    const offset = slots[slot + 1] as number;
+    return offset === CHANGING ? offsetAt(unixSeconds) : offset;
   };
 }
 

@@ -8,6 +8,7 @@ import { asUnsigned } from '@tessera/datum/int';
 import { exactly } from '@tessera/datum/lossy';
 import { accumulate, layoutOf, setScaled, ZERO_LAYOUT } from '../columns/scaled-decimal.ts';
 import { NULL, ROW_BYTES, TYPED, Vector } from '../columns/vector.ts';
+import { accumulateWide } from '../columns/wide-decimal.ts';
 import { VectorStates } from './aggregate.ts';
 import { Counts } from './states.ts';
 
@@ -34,7 +35,7 @@ export class DecimalSums extends VectorStates {
     this.#counts?.begin();
   }
 
-  /** Adds scaled values to scaled sums. */
+  /** Adds values in the form that they and their sums have. */
   addRun(groups: Int32Array | undefined, values: Vector, rows: Int32Array, from: number): number {
     const { kept: sums } = this;
     const counts = this.#counts;
@@ -45,13 +46,16 @@ export class DecimalSums extends VectorStates {
       if (states[at] === NULL) continue;
       const group = groups === undefined ? 0 : (groups[n] as number);
       if (sums.states[group] === NULL) setScaled(sums, group, 0, ZERO_LAYOUT);
-      if (((states[at] as number) | (sums.states[group] as number)) !== TYPED) return n;
-      if (isInt) {
+      const isScaled = ((states[at] as number) | (sums.states[group] as number)) === TYPED;
+      if (isScaled && isInt) {
         const value = values.numbers[at] as number;
         if (value < 0 && this.#isUnsigned) return n;
         setScaled(INTEGER, 0, value, layoutOf(0, 0, (Math.abs(value) < WORD_BASE ? 1 : 2) * WORD_DIGITS));
       }
-      if (!accumulate(sums, group, isInt ? INTEGER : values, isInt ? 0 : at)) return n;
+      const isAdded = isScaled
+        ? accumulate(sums, group, isInt ? INTEGER : values, isInt ? 0 : at)
+        : accumulateWide(sums, group, values, at);
+      if (!isAdded) return n;
       counts?.add(group, values, at);
     }
     return rows.length;

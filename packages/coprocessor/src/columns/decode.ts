@@ -3,6 +3,7 @@
  * warns. For anything else it returns false, and `decodeDatum` decides what the bytes mean.
  */
 import { decodedBytesLength } from '@tessera/codec';
+import { copyRange } from '@tessera/datum/byte-sink';
 import { ByteSource, i32beAt, i32leAt, orderedF64At, SIGN_BIT } from '@tessera/datum/byte-source';
 import type { EvalContext } from '@tessera/datum/context';
 import { DatumFlag } from '@tessera/datum/datum';
@@ -22,6 +23,7 @@ import { TimeZone } from '@tessera/datum/time-zone';
 import { DATE_UNIT, kindBitsOf, packTime, unpackTime } from './packed-time.ts';
 import { layoutOf, setScaled, ZERO_LAYOUT } from './scaled-decimal.ts';
 import { TYPED, type Vector } from './vector.ts';
+import { decodeWide } from './wide-decimal.ts';
 
 /** Takes the place of a datum flag for a value in a row of format 2, which has none. */
 export const IN_ROW = -1;
@@ -107,6 +109,7 @@ const DECIMAL = new Decimal();
 
 const decodeDecimal: Decoder = (out, row, flag, bytes, start, end) => {
   if (flag !== IN_ROW && flag !== DatumFlag.decimal) return false;
+  if (end - start > 2 && decodeWide(out, row, bytes, start, end)) return true;
   try {
     return out.setDecimal(row, Decimal.read(new ByteSource(bytes, start, end), DECIMAL));
   } catch {
@@ -169,7 +172,8 @@ export const decodeString: Decoder = (out, row, flag, bytes, start, end) => {
   if (length <= GROUP) return out.setBytes(row, bytes, start, start + length);
   const at = slab.allocate(length);
   const target = slab.bytes;
-  for (let i = 0; i < length; i++) target[at + i] = bytes[start + i + (i >> 3)] as number;
+  for (let i = 0, from = start; i < length; i += GROUP, from += GROUP + 1)
+    copyRange(bytes, from, from + Math.min(GROUP, length - i), target, at + i);
   return out.setBytes(row, target, at, at + length);
 };
 
@@ -289,8 +293,9 @@ const intRuns =
     return to;
   };
 
-const dateRuns =
-  (kindBits: number): RunDecoder =>
+/** Only timestamps have a zone. */
+const timeRuns =
+  (kindBits: number, zone: TimeZone | undefined): RunDecoder =>
   (out, sources, rows, from, to) => {
     for (let n = from; n < to; n++) {
       const row = rows[n] as number;
@@ -298,6 +303,7 @@ const dateRuns =
       const start = out.starts[row] as number;
       const end = out.ends[row] as number;
       if (end - start !== 8 || !setTime(out, row, i32leAt(bytes, start + 4), i32leAt(bytes, start), kindBits)) return n;
+      if (zone !== undefined && !toLocalTime(out, row, zone)) return n;
     }
     return to;
   };
@@ -327,10 +333,10 @@ const anyRuns =
   };
 
 /** `decoder` is the result of {@link decoderOf} for the type. */
-export function runDecoderOf(type: FieldType, decoder: Decoder): RunDecoder {
+export function runDecoderOf(type: FieldType, decoder: Decoder, { config }: EvalContext): RunDecoder {
   if (decoder === decodeDecimal) return decodeDecimals;
   if (decoder === decodeString) return decodeStrings;
   if (decoder === SIGNED || decoder === UNSIGNED) return intRuns(decoder === SIGNED);
-  const isDate = decoder !== declines && (type.type === ColumnType.Date || type.type === ColumnType.DateTime);
-  return isDate ? dateRuns(kindBitsOfType(type)) : anyRuns(decoder);
+  if (decoder === declines || type.evalType !== 'DateTime') return anyRuns(decoder);
+  return timeRuns(kindBitsOfType(type), type.type === ColumnType.Timestamp ? config.timeZone : undefined);
 }

@@ -8,6 +8,7 @@ import { compareJson } from '@tessera/datum/json-order';
 import type { Value } from '@tessera/datum/value';
 import { compareScaled } from './scaled-decimal.ts';
 import { TYPED, type Vector } from './vector.ts';
+import { compareWide } from './wide-decimal.ts';
 
 /** Returns a negative number if `a[i]` sorts before `b[j]`. The indexes are already masked. */
 export type RowOrder = (a: Vector, i: number, b: Vector, j: number) => number;
@@ -34,7 +35,7 @@ const [FIRST, SECOND] = [new Decimal(), new Decimal()];
 const compareDecimals: RowOrder = (a, i, b, j) =>
   ((a.states[i] as number) | (b.states[j] as number)) === TYPED
     ? compareScaled(a, i, b, j)
-    : a.decimal(i, FIRST).compare(b.decimal(j, SECOND));
+    : (compareWide(a, i, b, j) ?? a.decimal(i, FIRST).compare(b.decimal(j, SECOND)));
 
 /** Returns the order of rows that are not NULL. Strings use the collation of `first`. */
 export function valueOrderOf(kind: EvalType, first: FieldType, second: FieldType = first): RowOrder {

@@ -17,6 +17,8 @@ import { EXACT_LIMIT } from '@tessera/datum/int';
 /** With these limits, no operation runs out of words. */
 const SCALE_MAX = 18;
 const INT_DIGITS_MAX = 27;
+/** A number is too large if this many digits follow its first one. */
+export const INEXACT_DIGITS = 16;
 
 export const layoutOf = (scale: number, shown: number, intDigits: number): number =>
   scale | (shown << 8) | (intDigits << 16);
@@ -68,6 +70,7 @@ export function unpackScaled({ numbers, extras }: Numbers, at: number, out: Deci
 export function packScaled(out: Numbers, row: number, value: Decimal): boolean {
   const { words, intWords, fracWords, intDigits, fracDigits, shownFracDigits, isNegative } = value;
   if (fracDigits > SCALE_MAX || intDigits > INT_DIGITS_MAX) return false;
+  if (intWords > 0 && words[0] !== 0 && WORD_DIGITS * (intWords - 1) + fracDigits >= INEXACT_DIGITS) return false;
   const scaled = scaledOfDecimal(value);
   if (scaled >= EXACT_LIMIT || (isNegative && scaled === 0)) return false;
   const used = intWords + fracWords;

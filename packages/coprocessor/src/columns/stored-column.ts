@@ -78,7 +78,7 @@ export class ScannedField {
   }
 
   runDecoder(context: EvalContext): RunDecoder {
-    return (this.#runDecoder ??= runDecoderOf(this.type, this.decoder(context)));
+    return (this.#runDecoder ??= runDecoderOf(this.type, this.decoder(context), context));
   }
 }
 
@@ -114,8 +114,8 @@ export abstract class StoredColumn {
 
   protected prefetch(_rows: Int32Array): void {}
 
-  /** Adds `rows[from, to)` to {@link run} or sets them to NULL, and returns the first index that it cannot locate. */
-  protected locateRun(_out: Vector, _rows: Int32Array, from: number, _to: number): number {
+  /** Adds `rows[from, to)` to {@link run} or decodes them, and returns the first index for which it can do neither. */
+  protected locateRun(_out: Vector, _rows: Int32Array, from: number, _to: number, _decoder: Decoder): number {
     return from;
   }
 
@@ -134,7 +134,7 @@ export abstract class StoredColumn {
         if (i >= located) {
           i = this.decodeKeyRun(out, rows, i, Math.min(rows.length, i + RUN_ROWS));
           n = run.count = 0;
-          located = this.locateRun(out, rows, i, Math.min(rows.length, i + RUN_ROWS));
+          located = this.locateRun(out, rows, i, Math.min(rows.length, i + RUN_ROWS), decoder);
         }
         if (n < run.count) n = runDecoder(out, this.rowSources, run.rows, n, run.count);
         i = n < run.count ? (run.indexes[n++] as number) : located;
@@ -213,7 +213,10 @@ const rowV2 = new RowV2();
 // HOT
 export class RowColumn extends StoredColumn {
   readonly #field: RowField;
-  /** For a row of format 1, `extras` has the offset at which the last search ended. */
+  /**
+   * For a row of format 1, `extras` has the offset at which the last search ended. For a small row of format 2 whose header was
+   * checked, it has the inverted bits of `values | IDs << 8`.
+   */
   readonly #values: Vector;
   readonly #keys: Vector | undefined;
   readonly #budget: Budget;
@@ -258,8 +261,8 @@ export class RowColumn extends StoredColumn {
   }
 
   /** Locates the column in small rows of format 2, which list the IDs of their values and then those of their NULLs. */
-  protected override locateRun(out: Vector, rows: Int32Array, from: number, to: number): number {
-    const { sources, starts, ends } = this.#values;
+  protected override locateRun(out: Vector, rows: Int32Array, from: number, to: number, decoder: Decoder): number {
+    const { sources, starts, ends, extras } = this.#values;
     const { id } = this.#field;
     let { guess } = this.#field;
     let found = 0;
@@ -270,16 +273,23 @@ export class RowColumn extends StoredColumn {
       const start = starts[row] as number;
       const end = ends[row] as number;
       const ids = start + ROW_HEADER_BYTES;
-      if (ids >= end || bytes[start] !== ROW_V2 || bytes[start + 1] !== 0) break;
-      const count = u16leAt(bytes, start + 2);
-      const offsets = ids + count + u16leAt(bytes, start + 4);
+      let counts = ~(extras[row] as number);
+      if (counts < 0) {
+        if (ids >= end || bytes[start] !== ROW_V2 || bytes[start + 1] !== 0) break;
+        const values = u16leAt(bytes, start + 2);
+        const all = values + u16leAt(bytes, start + 4);
+        if (ids + all + 2 * values > end || all > SMALL_ID_MAX) break;
+        counts = values | (all << 8);
+        extras[row] = ~counts;
+      }
+      const count = counts & 0xff;
+      const offsets = ids + (counts >> 8);
       const first = offsets + 2 * count;
-      if (first > end || offsets - ids > SMALL_ID_MAX) break;
       if (guess >= count || bytes[ids + guess] !== id) {
         const at = placeOfId(bytes, ids, ids + count, ids + guess, id);
         if (at < 0) {
-          if (placeOfId(bytes, ids + count, offsets, ids + count, id) < 0) break;
-          out.setNull(row);
+          if (placeOfId(bytes, ids + count, offsets, ids + count, id) >= 0) out.setNull(row);
+          else if (id <= 0 || !this.#decodeMissing(out, row, decoder)) break;
           continue;
         }
         guess = at - ids;
@@ -295,6 +305,17 @@ export class RowColumn extends StoredColumn {
     run.count = found;
     this.#field.guess = guess;
     return i;
+  }
+
+  /** TiDB omits a column from a row if it is NULL and has no default, if it is in the key, or if it was added later. */
+  #decodeMissing(out: Vector, row: number, decoder: Decoder): boolean {
+    const { keyIndex, missing, type } = this.#field;
+    if (keyIndex < 0 && missing === undefined) return !type.isNotNull && out.setNull(row);
+    this.#locateMissing(row);
+    const { flag, bytes, start, end } = cell;
+    // The caller charges the same work for every value.
+    if (end - start > LONG_ROW_BYTES) return false;
+    return flag === DatumFlag.nil ? out.setNull(row) : decoder(out, row, flag, bytes, start, end);
   }
 
   override locate(row: number): void {

@@ -47,7 +47,8 @@ test('vector: a decoder gives the value that its datum has', () => {
       reader.open(row);
       reader.find(id);
       [run.starts[0], run.ends[0]] = [reader.start, reader.end];
-      if (runDecoderOf(type, decoder)(run, [row], firstRows(1), 0, 1) === 1) assert.deepEqual(run.get(0), values[i]);
+      if (runDecoderOf(type, decoder, newContext())(run, [row], firstRows(1), 0, 1) === 1)
+        assert.deepEqual(run.get(0), values[i]);
       if (!decoder(single, 0, IN_ROW, row, reader.start, reader.end)) continue;
       assert.deepEqual(single.get(0), values[i]);
       decoded.add(type.evalType);

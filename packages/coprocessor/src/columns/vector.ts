@@ -6,7 +6,7 @@
  *   Int        the signed value                    0, or beyond 2^53 the lowest 11 bits << 4, which `numbers` then lacks
  *   Real       the value                           0
  *   Decimal    the digits as an integer            the layout (`scaled-decimal.ts`)
- *    if wide   -1, 0 or 1 (`#words` has the rest)  the layout, with the sign as bit 24
+ *    if wide   -1, 0 or 1 (`words` has  the rest)  the layout, with the sign as bit 24
  *   DateTime   the upper 40 core bits              the lower 24 core bits: microseconds << 4 | precision and type
  *   Duration   nanoseconds                         the precision
  *   Enum       like Int (`objects` has the name)
@@ -53,9 +53,19 @@ const REST_MASK = 0x7ff;
 const NEGATIVE_BIT = 1 << 24;
 const POOLED_ROWS_MAX = 1024;
 const SPARE_MAX = 64;
+const NO_WORDS = new Int32Array(0);
 
 /** Released vectors. Allocating the arrays of one costs as much as decoding a hundred values. */
 const spare: Vector[] = [];
+
+const SOME_SOURCES = new Array<Uint8Array>(POOLED_ROWS_MAX).fill(EMPTY_BYTES);
+const SOME_OBJECTS = new Array<Value | null>(POOLED_ROWS_MAX).fill(null);
+const [NO_SOURCES, NO_OBJECTS] = [SOME_SOURCES.slice(0, 0), SOME_OBJECTS.slice(0, 0)];
+
+/** Returns `size` times the element of a template. Copying is faster than filling. */
+function filled<T>(template: T[], size: number): T[] {
+  return size <= template.length ? template.slice(0, size) : new Array<T>(size).fill(template[0] as T);
+}
 
 // HOT
 export class Vector {
@@ -71,10 +81,11 @@ export class Vector {
   readonly extras: Int32Array;
   readonly starts: Int32Array;
   readonly ends: Int32Array;
-  readonly sources: Uint8Array[];
-  readonly objects: (Value | null)[] = [];
+  /** These two are not pooled, because V8 takes ten times as long to store a new object in an old array. */
+  sources: Uint8Array[] = NO_SOURCES;
+  objects: (Value | null)[] = NO_OBJECTS;
   /** Nine words for each row, once the vector has held a wide decimal. */
-  #words: Int32Array | undefined;
+  words: Int32Array = NO_WORDS;
   /** The number of rows that the vector was taken for, or -1 while it is released. */
   size = 0;
 
@@ -96,8 +107,6 @@ export class Vector {
     }
     this.states.fill(UNSET);
     this.#reset(kind, capacity);
-    // A pooled vector may later hold any type.
-    this.sources = new Array<Uint8Array>(this.hasBytes || capacity <= POOLED_ROWS_MAX ? capacity : 0).fill(EMPTY_BYTES);
   }
 
   /** Returns a vector for `size` rows, which are all unset. */
@@ -120,6 +129,8 @@ export class Vector {
     this.hasBytes = kind === 'Bytes' || kind === 'Json';
     this.hasObjects = kind === 'Enum' || kind === 'VectorFloat32';
     this.size = size;
+    if (this.hasBytes) this.sources = filled(SOME_SOURCES, size);
+    if (this.hasObjects) this.objects = filled(SOME_OBJECTS, size);
   }
 
   /** Allows the vector to be reused. A vector that is never released is simply collected. */
@@ -129,11 +140,10 @@ export class Vector {
     this.size = -1;
     this.states.fill(UNSET, 0, size);
     if (this.states.length > POOLED_ROWS_MAX) leaveBuffer(this.numbers);
-    if (spare.length >= SPARE_MAX || this.states.length > POOLED_ROWS_MAX) return;
     // A spare vector must not keep engine blocks alive.
-    if (this.hasBytes) this.sources.fill(EMPTY_BYTES, 0, size);
-    if (this.hasObjects) this.objects.length = 0;
-    spare.push(this);
+    this.sources = NO_SOURCES;
+    this.objects = NO_OBJECTS;
+    if (spare.length < SPARE_MAX && this.states.length <= POOLED_ROWS_MAX) spare.push(this);
   }
 
   /** Returns a vector that has the rows before `row`, and space for that row. If it is another one, this one is released. */
@@ -162,8 +172,7 @@ export class Vector {
     const layout = this.extras[at] as number;
     if (this.states[at] === TYPED) return unpackScaled(this, at, out);
     assert(this.states[at] === WIDE, 'the row has a decimal');
-    const words = this.#words as Int32Array;
-    for (let i = 0; i < WORDS; i++) out.words[i] = words[WORDS * at + i] as number;
+    copyWords(out.words, 0, this.words, WORDS * at);
     return out.setLayout(layout >= NEGATIVE_BIT, intDigitsOf(layout), scaleOf(layout), shownOf(layout));
   }
 
@@ -225,8 +234,6 @@ export class Vector {
   }
 
   setObject(row: number, value: Value): true {
-    // Filling the gap keeps the array dense.
-    while (this.objects.length < row) this.objects.push(null);
     this.objects[row] = value;
     return true;
   }
@@ -268,11 +275,20 @@ export class Vector {
     if (packScaled(this, row, value)) return true;
     const { isNegative, intDigits, fracDigits, shownFracDigits } = value;
     assert((intDigits | fracDigits | shownFracDigits) >>> 8 === 0, 'the digit counts of a decimal fit into bytes');
-    const words = (this.#words ??= new Int32Array(WORDS * this.states.length));
-    for (let i = 0; i < WORDS; i++) words[WORDS * row + i] = value.words[i] as number;
+    copyWords(this.reserveWords(), WORDS * row, value.words, 0);
+    return this.setWide(row, value.isZero, isNegative, layoutOf(fracDigits, shownFracDigits, intDigits));
+  }
+
+  reserveWords(): Int32Array {
+    if (this.words === NO_WORDS) this.words = new Int32Array(WORDS * this.states.length);
+    return this.words;
+  }
+
+  /** Stores a decimal whose words are already in place. */
+  setWide(row: number, isZero: boolean, isNegative: boolean, layout: number): true {
     this.states[row] = WIDE;
-    this.numbers[row] = value.isZero ? 0 : isNegative ? -1 : 1;
-    this.extras[row] = layoutOf(fracDigits, shownFracDigits, intDigits) | (isNegative ? NEGATIVE_BIT : 0);
+    this.numbers[row] = isZero ? 0 : isNegative ? -1 : 1;
+    this.extras[row] = layout | (isNegative ? NEGATIVE_BIT : 0);
     return true;
   }
 
@@ -345,6 +361,15 @@ export class Vector {
   keptBytes(row: number): number {
     if (this.hasBytes || this.hasObjects) return OBJECT_BYTES + this.payloadBytes(row);
     return this.states[row & this.mask] === WIDE ? 8 * WORDS : 0;
+  }
+}
+
+/** Copies the nine words of a decimal. */
+function copyWords(target: Int32Array, to: number, source: Int32Array, from: number): void {
+  for (let i = 0; i < WORDS; i += 3) {
+    target[to + i] = source[from + i] as number;
+    target[to + i + 1] = source[from + i + 1] as number;
+    target[to + i + 2] = source[from + i + 2] as number;
   }
 }
 

@@ -2,7 +2,7 @@
 
 import { type Budget, ITEM_UNITS, OBJECT_BYTES, type Work } from '@tessera/datum/budget';
 import { QueryError } from '@tessera/datum/eval-error';
-import { type Json, JsonType } from '@tessera/datum/json';
+import { Json, JsonType } from '@tessera/datum/json';
 import { JSON_NULL, JsonArrayBuilder, JsonObjectBuilder, jsonOfArray } from '@tessera/datum/json-build';
 import { compareJson } from '@tessera/datum/json-order';
 import { nested, type Recursion, recurse } from '@tessera/datum/json-recursion';
@@ -263,6 +263,7 @@ function* patched(target: Json, patch: Json, budget: Budget): Recursion<Json> {
 
 /** An array of up to this many elements is searched for a scalar in one step. */
 const SHORT_ARRAY_MAX = 64;
+const ITEM = new Json();
 
 /** JSON_CONTAINS. For two arrays the cost is the product of their lengths. */
 export function containsJson(json: Json, target: Json, budget: Budget): boolean | Work<boolean> {
@@ -276,11 +277,13 @@ function containsAtOnce(json: Json, target: Json, budget: Budget): boolean | und
     budget.spend(ITEM_UNITS + Math.min(json.length, target.length));
     return compareJson(json, target) === 0;
   }
-  if (target.type === JsonType.array || json.count > SHORT_ARRAY_MAX) return undefined;
-  for (let i = 0; i < json.count; i++) {
-    const item = json.child(i);
+  const { count } = json;
+  if (target.type === JsonType.array || count > SHORT_ARRAY_MAX) return undefined;
+  for (let i = 0; i < count; i++) {
+    const item = json.child(i, ITEM);
     if (item.isContainer) return undefined;
-    if (containsAtOnce(item, target, budget) === true) return true;
+    budget.spend(ITEM_UNITS + Math.min(item.length, target.length));
+    if (compareJson(item, target) === 0) return true;
   }
   return false;
 }

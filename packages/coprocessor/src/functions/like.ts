@@ -21,6 +21,7 @@ const REPLACEMENT_CHARACTER = 0xfffd;
 const ANY_ONE = -1;
 const UNIT_WORK = 4;
 const RUN_UNITS = 1024;
+const ENDING_UNITS = 64;
 
 class Matcher {
   readonly #budget: Budget;
@@ -39,7 +40,7 @@ class Matcher {
   /** The part of the current string that has yet to be converted to character classes in `#classes`. */
   #unconverted = new Span();
   #classes: Int32Array = new Int32Array(16);
-  #asciiClasses: readonly number[] | undefined;
+  #asciiClasses: Int32Array | undefined;
   /** The units `#text[#at, #end)` remain for the segments from this index on. */
   #text: Uint8Array | Int32Array = this.#classes;
   #at = 0;
@@ -107,10 +108,35 @@ class Matcher {
       this.#at = text.start;
       this.#end = text.start = text.end;
     } else {
+      if (this.#hasWrongEnd(text)) return false;
       this.#text = this.#classes = this.#grown(this.#classes, text.length);
       this.#at = this.#end = 0;
     }
     return resumable(this);
+  }
+
+  /** Returns true if the ASCII characters at either end rule out a match, which saves most conversions. */
+  #hasWrongEnd({ bytes, start, end }: Span): boolean {
+    const ends = this.#ends;
+    const count = ends[ends.length - 1] as number;
+    const head = Math.min(ends[0] as number, end - start, ENDING_UNITS);
+    const tail = Math.min(ends.length > 1 ? count - (ends[ends.length - 2] as number) : 0, end - start, ENDING_UNITS);
+    return this.#differs(bytes, start, 0, head, 1) || this.#differs(bytes, end - 1, count - 1, tail, -1);
+  }
+
+  /** Compares up to `count` bytes in the direction `step`, for as long as they are ASCII. */
+  #differs(bytes: Uint8Array, at: number, unit: number, count: number, step: number): boolean {
+    const ascii = this.#ascii;
+    const pattern = this.#pattern;
+    for (let i = 0; i !== count * step && (bytes[at + i] as number) < ASCII_END; i += step) {
+      const wanted = pattern[unit + i];
+      if (wanted !== ascii[bytes[at + i] as number] && wanted !== ANY_ONE) return true;
+    }
+    return false;
+  }
+
+  get #ascii(): Int32Array {
+    return (this.#asciiClasses ??= Int32Array.from({ length: ASCII_END }, (_, code) => this.#classOf(code)));
   }
 
   advance(): boolean | undefined {
@@ -143,7 +169,7 @@ class Matcher {
   #convert(): number {
     const { bytes, start, end } = this.#unconverted;
     const classes = this.#classes;
-    const ascii = (this.#asciiClasses ??= Array.from({ length: ASCII_END }, (_, code) => this.#classOf(code)));
+    const ascii = this.#ascii;
     const first = this.#end;
     let at = start;
     let count = 0;

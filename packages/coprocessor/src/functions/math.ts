@@ -1,5 +1,5 @@
 /** Logarithms, powers, trigonometry, random numbers, CRC32 and CONV. */
-import { crc32 } from 'node:zlib';
+import { crc32 } from '@tessera/base';
 import { ITEM_UNITS } from '@tessera/datum/budget';
 import { overflow } from '@tessera/datum/eval-error';
 import { plainTextOfReal } from '@tessera/datum/real';

@@ -151,7 +151,7 @@ function join(values: Arguments, separator: Span, mask: Int, out: ByteSink): Byt
   for (let i = 1, bits = mask, count = 0; i < values.length; i++) {
     const isSet = typeof bits === 'number' ? (bits & 1) === 1 : (bits & 1n) === 1n;
     if (isSet && values[i] !== null) (count++ === 0 ? out : out.span(separator)).span(values[i] as Span);
-    bits = typeof bits === 'number' ? Math.floor(bits / 2) : bits >> 1n;
+    if (bits !== -1) bits = typeof bits === 'number' ? Math.floor(bits / 2) : bits >> 1n;
   }
   return out;
 }
