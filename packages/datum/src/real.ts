@@ -16,7 +16,7 @@ export function plainTextOfReal(value: number): string {
 
 /** Returns the shortest representation that identifies a 32-bit float, without an exponent. */
 export function plainTextOfFloat(value: number): string {
-  if (!Number.isFinite(value)) return plainTextOfReal(value);
+  if (!Number.isFinite(value) || value === 0) return plainTextOfReal(value);
   for (let digits = 1; digits < 9; digits++) {
     const short = Number(value.toPrecision(digits));
     if (Math.fround(short) === value) return plainTextOfReal(short);

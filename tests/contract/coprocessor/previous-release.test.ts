@@ -15,6 +15,7 @@ import { hasRelease, RELEASES, unpackRelease } from '../../support/release.ts';
 
 const PLANS = Number(process.env['PLANS'] ?? 6000);
 const FIRST_SEED = Number(process.env['FIRST_SEED'] ?? 0);
+const NEGATIVE_ZERO = Buffer.from('-0').toString('hex');
 const skip = !hasRelease(RELEASES['0.5.0']) && 'the checkout has no history';
 
 type Response = { readonly [field: string]: unknown } & { readonly failure?: string };
@@ -61,7 +62,9 @@ test('coprocessor: results, warnings and errors of every function are those of t
     ) as [string, string];
     assert.doesNotMatch(ours, /"failure":"(?!Query|Evaluation|Limit)/, `seed ${seed}: ${drawn.functions}`);
     // That release had an internal error in ROUND of an integer to a huge negative number of digits.
-    if (ours !== theirs && !theirs.includes('RangeError')) {
+    // It also dropped the sign of a float that is -0.
+    const hasSignedZero = drawn.functions.includes('CastRealAsString') && ours.includes(NEGATIVE_ZERO);
+    if (ours !== theirs && !theirs.includes('RangeError') && !hasSignedZero) {
       const at = Math.max(0, [...ours].findIndex((character, i) => character !== theirs[i]) - 80);
       different.push(`seed ${seed}: ${drawn.functions}\n${ours.slice(at, at + 200)}\n${theirs.slice(at, at + 200)}`);
     }

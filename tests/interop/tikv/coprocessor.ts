@@ -27,7 +27,12 @@ export const TIKV_COPROCESSOR: ScenarioSuite = {
       );
       const count = Math.ceil(PLANS_MIN + minutes * PLANS_PER_MINUTE);
       const args = [PROGRAM, port, '--seed', seed, '--count', String(count)];
+      // Some plans crash TiKV.
+      using _restarts = setInterval(() => {
+        for (const { server } of cluster.stores) if (server.hasCrashed) server.start();
+      }, 100);
       const { code, output } = await runCommand(process.execPath, args, { timeoutMs: (1 + minutes) * RUN_TIMEOUT_MS });
+      if (code === 0) console.log(output);
       return [code === 0 ? { name } : { name, failure: output }];
     } catch (error) {
       return [{ name, failure: String(error) }];
