@@ -2,8 +2,10 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { EMPTY_BYTES, fromUtf8, must, Prng, utf8 } from '@tessera/base';
 import { PD_KEYS } from '@tessera/codec';
+import { composeTimestamp } from '@tessera/codec/timestamp';
 import {
   forkOf,
+  forkText,
   isInGap,
   MARKS,
   type Position,
@@ -11,7 +13,9 @@ import {
   RESTARTS,
   recordOfBreak,
   recordOfRestart,
+  restartName,
   restartOfName,
+  startOf,
 } from './forks.ts';
 import { digits } from './meta-keys.ts';
 import { RESTORE_PREFIX, restoresOf } from './restores.ts';
@@ -163,4 +167,30 @@ test('history: the restore and the copy of release 0.4.0 count as missing histor
     [[], 80n],
     [[0x78, 0, 0, 1], 50n],
   ]);
+});
+
+test('forks: a date at which the cluster was only stopped is on the timeline, but a timestamp is not', () => {
+  const pd = openPd();
+  const second = (n: number): bigint => composeTimestamp(1000 * n, 0);
+  pd.start(0n, second(2), 1);
+  pd.start(second(3), second(5), 2);
+  const forks = [second(1) + 1n, second(4), second(4) + 1n].map((ts) => forkOf(pd.restarts(), { ts })?.startId);
+  assert.deepEqual(forks, [undefined, undefined, 2]);
+  assert.deepEqual(
+    [second(5) - 1n, second(5)].map((ts) => startOf(pd.restarts(), ts)?.startId),
+    [1, 2],
+  );
+  const restart = must(pd.restarts()[1], 'the second start');
+  assert.match(forkText(restart), /put back/);
+  for (const name of [`${restartName(restart)}.tmp`, `${digits(1n)}-${digits(2n)}-${digits(0n)}-1`])
+    assert.equal(restartOfName(name), undefined);
+});
+
+test('forks: after the loss of the journal, a later position still needs the ID of its start', () => {
+  const pd = openPd();
+  pd.start(0n, 10n, 1);
+  pd.stored.set(PD_KEYS.historyLost, EMPTY_BYTES);
+  pd.start(40n, 50n, 4);
+  const forks = [49n, 50n].map((markTs) => provenForkOf(pd.restarts(), { ts: 0n, markTs, startId: 9 })?.startId);
+  assert.deepEqual(forks, [undefined, 4]);
 });

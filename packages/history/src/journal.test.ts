@@ -95,6 +95,7 @@ test('journal: it reports what PD and the stores have not recorded', async () =>
   const spots = async (ts: bigint): Promise<string> =>
     (await pd.journal.blindSpots(ts)).map(({ kind, text }) => `${kind}: ${text}`).join('; ');
   assert.match(await spots(0n), /^fork: [^;]*$/);
+  assert.equal(await pd.journal.startId(), 0);
   pd.ts = 19n;
   pd.start(30n, 1);
   assert.match(await spots(19n), /^ingestion: .* before it was upgraded/);
@@ -107,6 +108,8 @@ test('journal: the record of a restore keeps the type of every field', () => {
   const timestamps = { baseTs: 1n, completeTs: 2n, newestTs: 3n, historyTs: 4n, markTs: 5n, writtenTs: TS_MAX };
   const record = { clusterId: 7n, ranges: '12', startId: 6, isFinished: true, ...timestamps };
   assert.deepEqual(decodeRestoreRecord(encodeRestoreRecord(record)), record);
+  const keys = [restoreKey(false, EMPTY_BYTES), restoreKey(true, utf8('r'))];
+  assert.deepEqual(keys, ['/tessera/restore/txn', '/tessera/restore/raw-72']);
 });
 
 test('past states: each event obstructs only its own keys and times', async () => {
@@ -149,7 +152,7 @@ test('past states: an incremental backup has in full what a scan for new commits
   };
   assert.deepEqual(await rewritten('', false), ['ab,cd', 'cd,ef,ij']);
   assert.deepEqual(await rewritten('dz', true), ['', 'ef,mn']);
-  assert.partialDeepStrictEqual(await journal.restoresSince(0n, true), [{ isRaw: true }]);
+  for (const isRaw of [false, true]) assert.equal((await journal.restoresSince(0n, isRaw))[0]?.isRaw, isRaw);
 });
 
 test('log deletions: a restore is refused between the last logged change and the deletion', () => {
@@ -211,5 +214,5 @@ test('log fork: a mark, a start or a flush of another timeline ends the log', as
     undefined,
   );
   await pd.journal.recordBreak('lost-blocks', 3);
-  assert.equal(await forkWith({}), 3);
+  assert.equal(await forkWith({ marks: [], lastFlushes: [] }), 3);
 });

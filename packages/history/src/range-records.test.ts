@@ -26,18 +26,22 @@ test('range deletion journal: records up to the GC safe point are pruned', async
   assert.deepEqual([await since(21n), await since(22n)], [[20n, 100n], [100n]]);
   await journal.prune(21n, 200n);
   assert.deepEqual(await since(0n), [20n, 100n]);
+  await journal.remove(deletion('a', 'b', 20n));
+  assert.deepEqual(await since(0n), [100n]);
 });
 
 test('range deletion journal: without GC it stays bounded, and still covers every deletion', async () => {
   const journal = openJournal();
   const all = Array.from({ length: 4200 }, (_, i) => deletion(`k${i}`, `k${i}!`, BigInt(10 * i + 10)));
-  for (const one of all) await journal.put(one);
-  assert.equal((await journal.since(0n)).length, all.length);
+  for (const one of all.slice(0, 4096)) await journal.put(one);
+  await journal.prune(0n, 2n * OUTCOME_WINDOW);
+  for (const one of all.slice(4096)) await journal.put(one);
   await journal.prune(0n, OUTCOME_WINDOW);
   assert.equal((await journal.since(0n)).length, all.length, 'stores may still be adding records of that age');
   await journal.prune(0n, 2n * OUTCOME_WINDOW);
   const kept = await journal.since(0n);
-  assert.ok(kept.length < 2100);
+  assert.equal(kept.length, 2048 + 32);
+  assert.equal(new Set(kept.map(({ startKey }) => `${startKey}`)).size, kept.length, 'each covers its own keys');
   assert.equal(kept.filter(({ completed }) => completed).length, 2048, 'a merged record has an unknown outcome');
   for (const one of all.filter((_, i) => i % 37 === 0)) {
     const covers = ({ startKey, endKey, ts, endTs, loggedTs, emptyUntilTs }: RangeDeletion): boolean =>
