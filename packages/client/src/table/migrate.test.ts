@@ -738,3 +738,16 @@ tableTest('identity: a loop with ids skips the calls that have completed, in any
   await client.migrate(loop(['d', 'c', 'a']));
   assert.deepEqual(calls, ['a', 'b', 'c', 'd']);
 });
+
+tableTest('identity: a loop of updateRows that stops after its first call is refused', async (client) => {
+  await (await client.table(V1)).insert(products(2));
+  const loop = (factors: readonly number[]): Migration[] =>
+    one(async (m) => {
+      for (const factor of factors) {
+        await m.updateRows('products', ({ price }) => ({ price: price * factor }));
+        if (factor === 2) throw new Error('killed');
+      }
+    });
+  await assert.rejects(client.migrate(loop([2, 3])), /killed/);
+  await assert.rejects(client.migrate(loop([3])), /possibly shares its callback/);
+});

@@ -4,6 +4,7 @@ import { concatBytes, Prng, toHex } from '@tessera/base';
 import { ByteSink } from '@tessera/datum/byte-sink';
 import { configOf, EvalContext } from '@tessera/datum/context';
 import { DatumFlag, datumEnd, decodeDatum } from '@tessera/datum/datum';
+import { storedBytes } from '@tessera/datum/decimal';
 import { FieldType } from '@tessera/datum/field-type';
 import { writeKeyDatum } from '@tessera/datum/index';
 import { ROW_V2, RowV2, writeValueAsDatum } from '@tessera/datum/row-v2';
@@ -70,7 +71,7 @@ test('decode: a decoder accepts only what the general one reads alike, whatever 
           const datum = (): Uint8Array => written((sink) => writeValueAsDatum(type, bytes, 0, bytes.length, sink));
           if (decoder(out, 0, IN_ROW, bytes, 0, bytes.length)) compare('row', datum());
           [out.starts[0], out.ends[0]] = [0, bytes.length];
-          if (runDecoderOf(type, decoder)(out, [bytes], firstRows(1), 0, 1) === 1) compare('run', datum());
+          if (runDecoderOf(type, decoder, context)(out, [bytes], firstRows(1), 0, 1) === 1) compare('run', datum());
           for (const flag of FLAGS) checkDatum(concatBytes(Uint8Array.of(flag), bytes));
         }
         const datums = [written((sink) => writeValueAsDatum(type, stored, 0, stored.length, sink))];
@@ -99,4 +100,31 @@ test('decode: a decoder accepts only what the general one reads alike, whatever 
     ['row', 'run', ...flags].map((one) => `${kind} ${one}`),
   );
   assert.deepEqual(accepted, new Set(sources));
+});
+
+test('decode: a run of decimals of any precision and scale accepts no group with too many digits', () => {
+  const context = new EvalContext(configOf(new tipb.DAGRequest(), { nowMs: () => 0, randomU32: () => 0 }));
+  const type = new FieldType({ type: 246 });
+  const decode = runDecoderOf(type, decoderOf(type, context), context);
+  const out = new Vector('Decimal', 1);
+  /** The bytes of one group of digits. */
+  const group = (digits: number, value: number): number[] => {
+    const bytes = Buffer.alloc(4);
+    bytes.writeUInt32BE(value);
+    return [...bytes.subarray(4 - storedBytes(digits))];
+  };
+  for (const intDigits of [1, 2, 8, 9]) {
+    for (let scale = 0; scale <= 12; scale++) {
+      for (const excess of [-1, 0]) {
+        const last = scale > 9 ? scale - 9 : scale;
+        const digits = [...group(intDigits, 1), ...(scale > 9 ? group(9, 5) : []), ...group(last, 10 ** last + excess)];
+        const bytes = Uint8Array.of(intDigits + scale, scale, (digits[0] as number) ^ 0x80, ...digits.slice(1));
+        [out.starts[0], out.ends[0]] = [0, bytes.length];
+        const isAccepted = decode(out, [bytes], firstRows(1), 0, 1) === 1;
+        assert.ok(isAccepted || excess === 0, toHex(bytes));
+        const datum = concatBytes(Uint8Array.of(DatumFlag.decimal), bytes);
+        if (isAccepted) assert.deepEqual(out.get(0), decodeDatum(datum, 0, datum.length, type, 'Decimal', context));
+      }
+    }
+  }
 });
