@@ -29,6 +29,7 @@ import {
 import { AssemblyMemory, RateLimit } from './limits.ts';
 import { debugText } from './metadata.ts';
 import type { OpenStream } from './open-stream.ts';
+import { PingAcks } from './ping-acks.ts';
 import { ReceiveWindows } from './receive-windows.ts';
 import { RecentStreams } from './recent-streams.ts';
 import type { GrpcError } from './status.ts';
@@ -49,6 +50,7 @@ export abstract class Connection extends Transport implements FrameHandler, Bloc
   protected peerMaxStreams = Number.POSITIVE_INFINITY;
   readonly #receiveWindows: ReceiveWindows;
   readonly assembly: AssemblyMemory;
+  readonly #pingAcks = new PingAcks(this.output);
   #settingsSeen = false;
 
   #data: OpenStream<Connection> | undefined = undefined;
@@ -91,6 +93,11 @@ export abstract class Connection extends Transport implements FrameHandler, Bloc
   }
 
   // ---- sending
+
+  protected override flush(): void {
+    this.#pingAcks.writeIfDue();
+    super.flush();
+  }
 
   writeWindowUpdate(streamId: number, count: number): void {
     if (count <= 0) return;
@@ -256,7 +263,7 @@ export abstract class Connection extends Transport implements FrameHandler, Bloc
         if (end - start !== 8) throw sizeError('PING');
         if ((flags & Flag.ACK) !== 0) this.onPingAck(readU32(bytes, start + 4));
         else {
-          this.output.pingAck(bytes.subarray(start, end));
+          this.#pingAcks.onPing(bytes.subarray(start, end));
           this.wrote();
         }
         break;
