@@ -42,6 +42,7 @@ export class CiphertextBuffers {
 
 export class EncryptedFile implements DiskFile {
   readonly path: string;
+  readonly isEncrypted = true;
   readonly #file: DiskFile;
   readonly #newCipher: NewCipher;
   readonly #ciphertext: CiphertextBuffers;

@@ -45,6 +45,8 @@ export interface FileStat {
  */
 export interface DiskFile {
   readonly path: string;
+  /** If true, overwriting bytes would repeat the cipher's key stream. Open the file again with `reuse` first. */
+  readonly isEncrypted?: boolean;
   /** Fills `target` from `position`; resolves with the bytes read, fewer only at the end of the file. */
   read(target: Uint8Array, position: number): Promise<number>;
   /**

@@ -11,8 +11,8 @@
  * to the persist records of "Protocol-Aware Recovery for Consensus-Based Storage" (FAST 2018). No write waits for it,
  * and a missing or unreadable file only weakens the check.
  */
-import { crc32, describeError, type Logger, reportUnexpected, TesseraError } from '@tessera/base';
-import { type Clock, type Disk, DiskError, type Timer, unlessUnreadable } from '@tessera/env';
+import { crc32, describeError, ignoreFault, type Logger, reportUnexpected, TesseraError } from '@tessera/base';
+import { type Clock, type Disk, DiskError, type DiskFile, type Timer, unlessUnreadable } from '@tessera/env';
 import { ALIGNMENT } from './format.ts';
 
 export const EXTENT_FILE = 'EXTENT';
@@ -48,6 +48,9 @@ export class ExtentWriter {
   readonly #ports: Ports;
   readonly #path: string;
   #exists = false;
+  /** Kept open between writes, because reopening triples their system calls. */
+  #file: DiskFile | undefined;
+  #isClosed = false;
   #firstSegment: number;
   #sequence: number;
   #timer: Timer | undefined;
@@ -90,18 +93,24 @@ export class ExtentWriter {
     data.setBigUint64(12, BigInt(this.#sequence), true);
     data.setUint32(0, crc32(block.subarray(4, RECORD_BYTES)), true);
     const { disk } = this.#ports;
-    this.#exists ||= (await disk.stat(this.#path)) !== undefined;
+    this.#exists ||= this.#file !== undefined || (await disk.stat(this.#path)) !== undefined;
     // With `reuse`, an encrypting disk takes a new key stream.
-    const file = await disk.open(this.#path, this.#exists ? 'reuse' : 'create');
+    const file = this.#file ?? (await disk.open(this.#path, this.#exists ? 'reuse' : 'create'));
+    this.#file = undefined;
     try {
       await file.write(block, 0);
       await file.sync();
+      if (file.isEncrypted !== true && !this.#isClosed) this.#file = file;
     } finally {
-      await file.close();
+      if (this.#file === undefined) await file.close();
     }
   }
 
   async close(): Promise<void> {
+    this.#isClosed = true;
     await (this.#timer === undefined ? this.#writing : this.write());
+    const file = this.#file;
+    this.#file = undefined;
+    await file?.close().catch(ignoreFault);
   }
 }
