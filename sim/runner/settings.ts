@@ -21,6 +21,8 @@ export function drawSettings(prng: Prng, { memtableKib, product }: Scenario): Se
       // In half of the runs, two writers suffice for batching. This is derived, not drawn, so that existing seeds do
       // not change.
       batchWritersMin: heartbeatTicks > 2 ? 2 : 16,
+      // In half of the runs, appends to spare replicas are deferred at any load.
+      spareCommitsMin: heartbeatTicks % 2 === 0 ? 0 : 4,
       // In a third of the runs, regions hibernate as soon as they can.
       awakePeersMax: segmentBytes === 16 * 1024 ? 0 : 128,
       // In a sixth of the runs, each region has only its own lease.

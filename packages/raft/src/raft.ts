@@ -298,6 +298,18 @@ export class Raft {
     return this.#core.role === 'follower' && this.#core.log.tryCommit(index, term);
   }
 
+  /** Whether this node leads, and sends new entries to member `id` without waiting for a response or a snapshot. */
+  replicatesTo(id: number): boolean {
+    return this.#followed(id)?.state === 'replicate';
+  }
+
+  /** Whether a leader can commit a new entry if only the followers that `acknowledges` accepts respond. */
+  canCommitWith(acknowledges: (id: number) => boolean): boolean {
+    const ackedIndex = (id: number): number =>
+      id === this.#core.id || (this.replicatesTo(id) && acknowledges(id)) ? 1 : 0;
+    return this.#core.tracker.committedIndex({ ackedIndex }) > 0;
+  }
+
   /** Makes a leader step down now, because the owner knows that it cannot reach a quorum. */
   stepDown(): void {
     if (this.#core.role === 'leader') this.#core.becomeFollower(this.#core.term, NONE);

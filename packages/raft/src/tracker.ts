@@ -46,15 +46,15 @@ export class Tracker implements AckedIndex {
   /**
    * Returns the largest index acknowledged by a quorum and, if commit groups are enforced, by members of two groups.
    */
-  committedIndex(): number {
-    const index = jointCommittedIndex(this.deciding.voters, this.deciding.outgoing, this);
-    return this.groups.enforced && this.#lost.length === 0 ? Math.min(index, this.spannedIndex()) : index;
+  committedIndex(acked: AckedIndex = this): number {
+    const index = jointCommittedIndex(this.deciding.voters, this.deciding.outgoing, acked);
+    return this.groups.enforced && this.#lost.length === 0 ? Math.min(index, this.spannedIndex(acked)) : index;
   }
 
   /** Returns the largest index that members of two commit groups have, or Infinity if there is only one group. */
-  spannedIndex(): number {
+  spannedIndex(acked: AckedIndex = this): number {
     const { voters, outgoing } = this.deciding;
-    return Math.min(spannedIndex(voters, this, this.groups.of), spannedIndex(outgoing, this, this.groups.of));
+    return Math.min(spannedIndex(voters, acked, this.groups.of), spannedIndex(outgoing, acked, this.groups.of));
   }
 
   /** Whether the group has a single voter. */

@@ -301,7 +301,7 @@ export class RaftStore {
       this.#spares.committed(peer, nowMs);
       this.hibernation.fortification.committed(peer);
     }
-    for (const message of messages) this.outbox.add(peer, message, this.#spares.mayBeLate(peer, message));
+    for (const message of messages) this.outbox.add(peer, message, this.#spares.mayBeLate(peer, message, nowMs));
     for (const state of readStates) peer.onReadState(state);
     if (apply !== undefined) this.applies.add(peer, apply, nowMs);
     if (append?.snapshot !== undefined) installSnapshot(this, peer, append);

@@ -32,8 +32,10 @@ export interface RaftstoreConfig {
   readonly pendingMax: number;
   /** With at least this many concurrent writers, the leader waits to batch their writes (`proposal-batcher.ts`). */
   readonly batchWritersMin: number;
-  /** `defer-spare-replicas`: with many writers, batch appends to replicas outside the quorum (`spare-replicas.ts`). */
+  /** `defer-spare-replicas`: under load, batch appends to replicas outside the quorum (`spare-replicas.ts`). */
   readonly defersSpares: boolean;
+  /** A store defers these appends while its leaders commit at least this often per tick. */
+  readonly spareCommitsMin: number;
   /** `raft-max-inflight-msgs`. */
   readonly inflightMax: number;
   /** `raft-max-size-per-msg`. */
@@ -128,6 +130,8 @@ export const DEFAULT_RAFTSTORE_CONFIG: RaftstoreConfig = {
   // With fewer writers, batching saves less than the added millisecond of latency costs.
   batchWritersMin: 16,
   defersSpares: true,
+  // Batches are sent on every tick, so they would be too small to save anything at a lower rate.
+  spareCommitsMin: 4,
   inflightMax: 256,
   messageBytesMax: MIB,
   transferLagMax: 128,

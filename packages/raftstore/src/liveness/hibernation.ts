@@ -155,10 +155,14 @@ export class Hibernation {
 
   #tickPeer(peer: Peer): void {
     const { config, outbox } = this.#store;
-    if (peer.isLeader ? this.#leaderCanRest(peer) : followerCanRest(peer)) {
+    const needsNoHeartbeats =
+      peer.isLeader && (this.fortification.fortify(peer, this.#acknowledges) || peer.onlyReading);
+    if (needsNoHeartbeats ? this.#mayLeaderSleep(peer) : !peer.isLeader && followerCanRest(peer)) {
       this.#sleep(peer);
       return;
     }
+    // The members that lag are spares, which receive their entries in this tick. If those are lost, the next tick counts.
+    if (needsNoHeartbeats && this.#mayLeaderSleep(peer, true)) return;
     // Without its log the peer cannot be elected, and its campaigns would only wake the leader.
     if (this.#store.diskHealth.isLogStalled && !peer.isLeader) {
       this.fortification.tickFormerLeader(peer);
@@ -182,12 +186,6 @@ export class Hibernation {
     // A heartbeat in an earlier tick gave the followers the commit index, and they have applied up to it.
     const isHurried = this.awake.size > config.awakePeersMax && idleTicks >= config.heartbeatTicks && !hasReady;
     if (isHurried || idleTicks >= config.hibernateTicks) this.#ask(peer);
-  }
-
-  /** Whether a leader can hibernate without asking its followers. Also asks them to fortify it. */
-  #leaderCanRest(leader: Peer): boolean {
-    const isFortified = this.fortification.fortify(leader, this.#acknowledges);
-    return (isFortified || leader.onlyReading) && this.#mayLeaderSleep(leader);
   }
 
   /**
@@ -257,13 +255,14 @@ export class Hibernation {
 
   // ---- hibernating
 
-  #mayLeaderSleep(peer: Peer): boolean {
+  #mayLeaderSleep(peer: Peer, exceptForSpares = false): boolean {
     if (!peer.isLeader || !peer.settled || peer.appliedTerm !== peer.term) return false;
     // A TiKV peer's response does not specify the index that it agrees to.
     if (this.#store.remoteStores.has(peer.region, 'tikv')) return false;
     for (const { id, storeId, role } of peer.region.peers) {
       if (role !== PeerRole.Voter && role !== PeerRole.Learner) return false;
-      if (id !== peer.peerId && this.#acknowledges(storeId) && !peer.raft.caughtUp(id)) return false;
+      if (id === peer.peerId || !this.#acknowledges(storeId) || peer.raft.caughtUp(id)) continue;
+      if (!exceptForSpares || !this.#store.outbox.withholds(storeId, peer.region.id)) return false;
     }
     return !this.#lacksLiveQuorum(peer);
   }

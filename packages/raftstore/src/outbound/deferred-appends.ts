@@ -1,7 +1,7 @@
 /**
  * Deferred appends to one store that no commit depends on (`spare-replicas.ts`). They are sent before any other message
- * to that store, which preserves message order. Otherwise they are sent when the buffer is full or on the next tick.
- * Consecutive appends to one peer are coalesced.
+ * of their regions to that store, which preserves message order. Otherwise they are sent when the buffer is full or on
+ * the next tick. Consecutive appends to one peer are coalesced.
  */
 import type { RaftMessage } from '@tessera/proto/raft_serverpb';
 import type { Message } from '@tessera/raft';
@@ -21,6 +21,11 @@ export class DeferredAppends {
 
   get isFull(): boolean {
     return this.#entries >= ENTRIES_MAX || this.#bytes >= BYTES_MAX;
+  }
+
+  has(regionId: number): boolean {
+    for (const message of this.messages) if (message.regionId === regionId) return true;
+    return false;
   }
 
   /** `append` is the message in `envelope`. */

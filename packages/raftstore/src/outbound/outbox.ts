@@ -83,6 +83,11 @@ export class Outbox {
     if (late.isFull) this.#release(storeId);
   }
 
+  /** Whether an append of the region to that store is deferred. */
+  withholds(storeId: number, regionId: number): boolean {
+    return this.#late.get(storeId)?.has(regionId) === true;
+  }
+
   /** Sends all deferred appends now. */
   sendLate(): void {
     for (const storeId of this.#late.keys()) this.#release(storeId);
@@ -225,7 +230,8 @@ export class Outbox {
       this.#contacted.add(storeId);
       this.sendLivenessHeartbeat(storeId);
     }
-    this.#release(storeId);
+    // Each region's messages stay in order. A liveness heartbeat may carry the commit index of any region.
+    if (message.regionId === 0 || this.withholds(storeId, message.regionId)) this.#release(storeId);
     this.#isDue = true;
     const list = this.#byStore.get(storeId);
     if (list === undefined) this.#byStore.set(storeId, [message]);

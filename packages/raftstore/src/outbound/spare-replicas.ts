@@ -1,22 +1,25 @@
 /**
- * Chooses the replicas of a busy region that receive entries in batches. An entry commits when a quorum has it. For a
+ * Chooses the replicas that receive a busy store's entries in batches. An entry commits when a quorum has it. For a
  * replica outside that quorum, a *spare*, each entry still costs a wake-up, a sync and a response, while a batch of
- * entries costs little more than one.
+ * entries costs little more than one, whichever regions they belong to.
  *
  *       leader            [1] [2] [3] [4] [5]
  *       needed follower   [1] [2] [3] [4] [5]
  *       spare             ................[1 2 3 4 5]
  *
- * The spares are the replicas that the last commit did not need. When their batch is sent, its newest entry goes to all
- * replicas at the same time, so a spare that is faster than a needed follower replaces it. When a commit is overdue,
- * the batch is sent immediately, and there are no spares until the next commit.
+ * The store ranks the other stores by speed, so that its regions need the same ones. A replica is a spare if those on
+ * faster stores form a quorum with the leader. When a batch is sent, its newest entry goes to all replicas at the same
+ * time, and a store that acknowledges it before a better-ranked one takes that rank. When a commit is overdue, all
+ * batches are sent immediately, so a store that has stalled or failed loses its rank too.
  *
  * Raft sees only delayed messages (`deferred-appends.ts`). A wrong choice therefore adds latency but never loses a
  * write.
  */
 import type { Clock, Timer } from '@tessera/env';
+import type { Peer as MetaPeer } from '@tessera/proto/metapb';
 import { type Message, MessageType } from '@tessera/raft';
 import type { Peer } from '../peer/peer.ts';
+import { peerById } from '../region/region.ts';
 
 /**
  * A commit is overdue after this multiple of the usual commit latency, plus the timer resolution of one millisecond.
@@ -30,21 +33,17 @@ const OVERDUE_MIN_MS = 1;
 const COMMIT_MS_MAX = 10;
 /** The weight of each commit in the moving average. */
 const WEIGHT = 1 / 8;
-const NOBODY: readonly number[] = [];
 
-/** The spares of one leader. */
-interface Spares {
-  /** Their peer ids. */
-  ids: readonly number[];
-  /** The recent latency from proposal to commit. */
-  commitMs: number;
-  /** Set while an entry that was withheld from the spares is uncommitted. */
-  overdue: Timer | undefined;
+/** An entry that a spare has not been sent yet. */
+interface Withheld {
+  readonly leader: Peer;
+  readonly index: number;
+  readonly sinceMs: number;
 }
 
 interface Owner {
   readonly env: { readonly clock: Clock };
-  readonly config: { readonly batchWritersMin: number; readonly defersSpares: boolean };
+  readonly config: { readonly spareCommitsMin: number; readonly defersSpares: boolean };
   readonly batcher: { readonly fastestMs: number };
   readonly outbox: { sendLate(): void };
   guard(work: () => void): void;
@@ -53,78 +52,95 @@ interface Owner {
 // HOT
 export class SpareReplicas {
   readonly #owner: Owner;
-  /** Only leaders with many writers have an entry. */
-  readonly #byLeader = new Map<Peer, Spares>();
+  /** By store id. A lower rank is faster. */
+  readonly #ranks = new Map<number, number>();
+  /** The number of times that this store's leaders have committed proposals in this tick, and in the previous one. */
+  #commits = 0;
+  #commitsBefore = 0;
+  /** The recent latency from proposal to commit. */
+  #commitMs = 0;
+  /** Oldest first. It is not empty exactly while `#timer` is set. */
+  #withheld: Withheld[] = [];
+  #timer: Timer | undefined;
 
   constructor(owner: Owner) {
     this.#owner = owner;
   }
 
-  /** Whether the peer's message may be deferred. If so, this class ensures that it is eventually sent. */
-  mayBeLate(peer: Peer, { msgType, to, index, entries }: Message): boolean {
-    const spares = msgType === MessageType.MsgAppend ? this.#byLeader.get(peer) : undefined;
-    if (spares === undefined || !spares.ids.includes(to) || this.#owner.batcher.fastestMs > COMMIT_MS_MAX) return false;
+  /** Whether the leader's message may be deferred. If so, this class ensures that it is eventually sent. */
+  mayBeLate(leader: Peer, { msgType, to, index, entries }: Message, nowMs: number): boolean {
+    if (msgType !== MessageType.MsgAppend || !this.#isBusy) return false;
+    const { raft } = leader;
     // A replica that is catching up or being probed receives nothing more until it responds, so do not delay it.
-    const isNewest = entries.length > 0 && index + entries.length === peer.raft.lastIndex;
-    if (!isNewest || peer.raft.peer(to)?.state !== 'replicate') return false;
-    spares.overdue ??= this.#timerOf(spares);
+    const isNewest = entries.length > 0 && index + entries.length === raft.lastIndex;
+    if (!isNewest || !raft.replicatesTo(to) || raft.confChangePending) return false;
+    const rank = this.#rankOf(peerById(leader.region, to));
+    if (!raft.canCommitWith((id) => this.#rankOf(peerById(leader.region, id)) < rank)) return false;
+    this.#withheld.push({ leader, index: raft.lastIndex, sinceMs: nowMs });
+    this.#timer ??= this.#owner.env.clock.setTimer(this.#overdueMs, this.#onTimer);
     return true;
   }
 
   /** Called when the peer's commit index has advanced, before the entries are applied. */
-  committed(peer: Peer, nowMs: number): void {
-    if (!this.#isBusy(peer)) {
-      this.#forget(peer);
-      return;
-    }
-    const { raft, proposals } = peer;
-    let spares = this.#byLeader.get(peer);
-    if (spares === undefined) {
-      spares = { ids: NOBODY, commitMs: 0, overdue: undefined };
-      this.#byLeader.set(peer, spares);
-    }
+  committed({ raft, region, peerId, proposals }: Peer, nowMs: number): void {
+    const proposedMs = proposals.oldestMs;
+    if (!raft.isLeader || proposedMs === undefined) return;
+    this.#commits++;
     // Cap the sample, so that one stall does not affect the average for long.
-    const tookMs = Math.min(nowMs - (proposals.oldestMs ?? nowMs), 2 * COMMIT_MS_MAX);
-    spares.commitMs += (tookMs - spares.commitMs) * WEIGHT;
-    if (spares.overdue !== undefined) {
-      spares.overdue.cancel();
-      spares.overdue = raft.committed < raft.lastIndex ? this.#timerOf(spares) : undefined;
+    this.#commitMs += (Math.min(nowMs - proposedMs, 2 * COMMIT_MS_MAX) - this.#commitMs) * WEIGHT;
+    for (const slow of region.peers) {
+      if (slow.id === peerId || raft.matchOf(slow.id) >= raft.committed || !raft.replicatesTo(slow.id)) continue;
+      for (const fast of region.peers) {
+        if (fast.id !== peerId && raft.matchOf(fast.id) >= raft.committed) this.#rankBefore(fast, slow);
+      }
     }
-    const behind: number[] = [];
-    for (const { id } of peer.region.peers) if (raft.matchOf(id) < raft.committed) behind.push(id);
-    // If the leader's own disk is the slowest, all followers are needed. If no member lags, keep the current spares.
-    if (behind.includes(peer.peerId)) spares.ids = NOBODY;
-    else if (behind.length > 0) spares.ids = behind;
   }
 
   tick(): void {
-    for (const peer of this.#byLeader.keys()) if (!this.#isBusy(peer) || peer.asleep) this.#forget(peer);
+    this.#commitsBefore = this.#commits;
+    this.#commits = 0;
     this.#owner.outbox.sendLate();
   }
 
   close(): void {
-    for (const { overdue } of this.#byLeader.values()) overdue?.cancel();
+    this.#timer?.cancel();
   }
 
-  #isBusy({ isLeader, destroyed, writers }: Peer): boolean {
-    const { batchWritersMin, defersSpares } = this.#owner.config;
-    return defersSpares && isLeader && !destroyed && writers >= batchWritersMin;
+  get #isBusy(): boolean {
+    const { config, batcher } = this.#owner;
+    const commits = Math.max(this.#commits, this.#commitsBefore);
+    return config.defersSpares && commits >= config.spareCommitsMin && batcher.fastestMs <= COMMIT_MS_MAX;
   }
 
-  #forget(peer: Peer): void {
-    const spares = this.#byLeader.get(peer);
-    if (spares === undefined) return;
-    spares.overdue?.cancel();
-    this.#byLeader.delete(peer);
-    this.#owner.outbox.sendLate();
+  get #overdueMs(): number {
+    return OVERDUE_MIN_MS + OVERDUE_FACTOR * this.#commitMs;
   }
 
-  #timerOf(spares: Spares): Timer {
+  /** All stores start in the order of their ids, so that the same store is everywhere a spare. */
+  #rankOf(member: MetaPeer | undefined): number {
+    return member === undefined ? Number.POSITIVE_INFINITY : (this.#ranks.get(member.storeId) ?? member.storeId);
+  }
+
+  #rankBefore(fast: MetaPeer, slow: MetaPeer): void {
+    const better = this.#rankOf(slow);
+    const worse = this.#rankOf(fast);
+    if (better < worse) this.#ranks.set(fast.storeId, better).set(slow.storeId, worse);
+  }
+
+  /** A commit does not cancel the timer, because Node.js wakes the process for a cancelled timer too. */
+  readonly #onTimer = (): void => {
     const owner = this.#owner;
-    return owner.env.clock.setTimer(OVERDUE_MIN_MS + OVERDUE_FACTOR * spares.commitMs, () => {
-      spares.overdue = undefined;
-      spares.ids = NOBODY;
-      owner.guard(() => owner.outbox.sendLate());
-    });
-  }
+    const { clock } = owner.env;
+    this.#timer = undefined;
+    this.#withheld = this.#withheld.filter(({ leader, index }) => leader.raft.committed < index);
+    const [oldest] = this.#withheld;
+    if (oldest === undefined) return;
+    const leftMs = oldest.sinceMs + this.#overdueMs - clock.monotonicMs();
+    if (leftMs > 0) {
+      this.#timer = clock.setTimer(leftMs, this.#onTimer);
+      return;
+    }
+    this.#withheld = [];
+    owner.guard(() => owner.outbox.sendLate());
+  };
 }

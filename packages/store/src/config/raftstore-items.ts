@@ -147,7 +147,7 @@ export const RAFTSTORE_ITEMS = {
   }),
   'raftstore.defer-spare-replicas': flag(
     true,
-    'When a region has many writers, batch the entries for replicas that the quorum does not need. They lag by at most one tick.',
+    'While a store commits many writes, batch the entries for replicas that the quorum does not need. They lag by at most one tick.',
   ),
   'raftstore.region-compact-check-interval': duration(
     5 * MINUTE,
