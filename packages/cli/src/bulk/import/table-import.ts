@@ -65,7 +65,8 @@ export async function importTable(name: string, paths: readonly string[], option
     async (client, signal) => {
       const table = given === undefined ? await existingTable(client, name) : await client.table(given);
       await table.indexBuild?.done;
-      const source = surveyed ?? (await sourceOf((await table.describe()).definition, signal));
+      const { definition, defaults = {} } = await table.describe();
+      const source = surveyed ?? (await sourceOf({ ...definition, defaults } as AnyDefinition, signal));
       if (options.dryRun === true) return await source.print();
       const bar = progressBar('import');
       const progress = { rows: 0 };

@@ -130,4 +130,8 @@ test('tables: export and import restore every value, bad records name their line
   const described = JSON.parse(await run(0, 'ctl', 'table', 'describe', 'later', '--json'));
   assert.deepEqual(described.defaults, { note: '', tag: '00FF' });
   assert.deepEqual(JSON.parse(await run(0, 'ctl', 'table', 'list', '--json'))[5], described);
+
+  writeFileSync(join(root, 'later.csv'), 'id\n7\n');
+  await run(0, 'import', join(root, 'later.csv'), '--table', 'later');
+  assert.deepEqual(await (await client.table('later')).get(7), { id: 7, note: '', tag: Uint8Array.of(0, 255) });
 });
