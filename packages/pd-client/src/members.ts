@@ -57,6 +57,10 @@ export class Members {
     return this.#leader?.address;
   }
 
+  get leaderEndpoint(): Endpoint | undefined {
+    return this.#leader;
+  }
+
   leader(): GrpcClient | undefined {
     return this.#leader === undefined ? undefined : this.#channel(this.#leader);
   }

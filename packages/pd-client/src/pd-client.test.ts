@@ -95,6 +95,23 @@ test('pd client: a change of leader is followed within a call', async () => {
   await stop(pd, client);
 });
 
+test('pd client: finds the leader although failing calls make the client forget it', async () => {
+  const env = createMemoryEnv();
+  const pd = await TestPd.start(env, { members: 3 });
+  const client = await PdClient.connect(env, { endpoints: pd.endpoints });
+  pd.leader = 2;
+  const failing = client.allocId();
+  const found = client.findLeader().then(({ address }) => [address, client.leaderAddress]);
+  assert.deepEqual(await until(env, found), ['127.0.0.1:2379', undefined]);
+  await until(env, failing);
+  await pd.members[2]?.stop();
+  pd.leader = 1;
+  assert.equal((await until(env, client.findLeader())).address, '127.0.0.1:2380');
+  for (const member of pd.members) await member.stop();
+  await assert.rejects(until(env, client.findLeader({ timeoutMs: 500 })), { name: 'PdError', kind: 'unavailable' });
+  client.close();
+});
+
 test('pd client: an idle client learns of new members before the old ones disappear', async () => {
   const env = createMemoryEnv();
   const pd = await TestPd.start(env, { members: 2 });

@@ -14,6 +14,7 @@ import * as pdpb from '@tessera/proto/pdpb';
 import type * as replication_modepb from '@tessera/proto/replication_modepb';
 import { BucketReports } from './bucket-reports.ts';
 import { Caller, type PdRequest, type PdResponse } from './caller.ts';
+import type { Endpoint } from './endpoint.ts';
 import { PdError } from './errors.ts';
 import { follow } from './follow.ts';
 import { Members } from './members.ts';
@@ -154,6 +155,19 @@ export class PdClient {
   /** Returns the PD members and their leader, as the leader sees them. */
   getMembers(options?: PdCallOptions): Promise<pdpb.GetMembersResponse> {
     return this.call(pdpb.PD.GetMembers, {}, options);
+  }
+
+  /** Returns the leader's address after it has responded. Unlike {@link leaderAddress}, it waits out a discovery. */
+  findLeader({ timeoutMs = this.#caller.timeoutMs, signal }: PdCallOptions = {}): Promise<Endpoint> {
+    const attempt = async (attemptMs: number): Promise<Endpoint> => {
+      // Another call that fails while this one is in flight makes the client forget the leader.
+      const [endpoint, channel] = [this.#members.leaderEndpoint, this.#members.leader()];
+      if (endpoint === undefined || channel === undefined) throw new PdError('unavailable', 'PD has no leader');
+      const request = { header: this.#caller.header() };
+      this.#caller.check(await channel.unary(pdpb.PD.GetMembers, request, { timeoutMs: attemptMs, signal }));
+      return endpoint;
+    };
+    return this.#caller.retry(attempt, 'find the PD leader', this.#env.clock.monotonicMs() + timeoutMs, signal);
   }
 
   // Regions

@@ -91,9 +91,7 @@ export class BulkCluster implements Disposable {
     const attempt = async (): Promise<T> => {
       try {
         if (this.#pd === undefined) {
-          await pd.getMembers();
-          const endpoint = parseEndpoint(pd.leaderAddress ?? '');
-          if (endpoint === undefined) throw new BackupError('Backup:Failed', 'PD has no leader');
+          const endpoint = await pd.findLeader();
           signal?.throwIfAborted();
           this.#pd ??= openChannel(this.client, endpoint);
         }

@@ -198,8 +198,6 @@ export async function readClusterMetadata(client: Client): Promise<ClusterMetada
   };
 }
 
-const LEADER_ATTEMPTS = 5;
-
 /** Sends one request to the HTTP API of the PD leader. */
 export async function requestPd(
   client: Client,
@@ -208,12 +206,6 @@ export async function requestPd(
   body?: unknown,
   timeoutMs = HTTP_TIMEOUT_MS,
 ): Promise<HttpResult> {
-  const { pd } = client;
-  for (let attempt = 0; attempt < LEADER_ATTEMPTS; attempt++) {
-    // This call waits for a leader, but another call that fails meanwhile makes the client forget it again.
-    await pd.getMembers();
-    const address = pd.leaderAddress;
-    if (address !== undefined) return await callHttp(client, address, path, { method, body, timeoutMs });
-  }
-  throw new RequestRejectedError(`cannot send ${method} ${path}, because PD has no stable leader: try again`);
+  const { address } = await client.pd.findLeader();
+  return await callHttp(client, address, path, { method, body, timeoutMs });
 }

@@ -1,10 +1,9 @@
 /** Finds the methods that the cluster's PD lacks. The new stores work with this PD until it is replaced too. */
 
-import { must, utf8 } from '@tessera/base';
+import { utf8 } from '@tessera/base';
 import { openChannel } from '@tessera/client/channels';
 import { PD_KEYS } from '@tessera/codec';
 import { GrpcError, Status } from '@tessera/grpc';
-import { parseEndpoint } from '@tessera/pd-client';
 import { Keyspace } from '@tessera/proto/keyspacepb';
 import { MetaStorage } from '@tessera/proto/meta_storagepb';
 import { PD } from '@tessera/proto/pdpb';
@@ -19,10 +18,8 @@ const USES_ETCD = "Tessera uses PD's etcd API instead, with the same results";
 /** Returns a sentence for each missing method, with its consequence. */
 export async function describeMissingPdMethods({ client }: BulkCluster): Promise<string[]> {
   const { pd } = client;
-  await pd.getMembers();
-  const endpoint = must(parseEndpoint(pd.leaderAddress ?? ''), 'the leader has just responded');
   // `pd.call` would hide the methods for which it has a fallback.
-  const leader = openChannel(client, endpoint);
+  const leader = openChannel(client, await pd.findLeader());
   const request = { header: { clusterId: pd.clusterId }, key: UNUSED_KEY, limit: 1 };
   const probes: readonly (readonly [name: string, response: Promise<unknown>, consequence: string])[] = [
     [
