@@ -112,6 +112,10 @@ test('placement rules: groups, bundles and batches', async () => {
     { id: 'pd' },
     { id: 'app', index: 40, override: true },
   ]);
+  assert.deepEqual(
+    ((await ask(f, 'GET', `${CONFIG}/rules`)) as Json[]).map(({ group_id }) => group_id),
+    ['app', 'pd'],
+  );
   // The group hides the default rule.
   assert.deepEqual(
     ((await ask(f, 'GET', `${CONFIG}/rules/region/2`)) as Json[]).map(({ id }) => id),

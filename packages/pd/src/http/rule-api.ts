@@ -90,7 +90,7 @@ function regionOf(pd: PdContext, { params }: RouteRequest): RegionInfo {
 }
 
 function registerQueries(on: On, pd: PdContext): void {
-  on('GET', RULES, () => setOf(pd).all().map(ruleJson));
+  on('GET', RULES, () => setOf(pd).listed().map(ruleJson));
   on('GET', `${RULES}/group/{group}`, ({ params }) =>
     setOf(pd)
       .ofGroup(params['group'] ?? '')

@@ -59,6 +59,11 @@ export class RuleSet {
     return [...this.#rules.values()];
   }
 
+  /** Returns all rules in the order of `GetAllRules` in TiKV's PD, which ignores the indexes of groups. */
+  listed(): readonly Rule[] {
+    return this.all().toSorted((a, b) => compareText(a.groupId, b.groupId));
+  }
+
   get(groupId: string, id: string): Rule | undefined {
     return this.#rules.get(ruleKey(groupId, id));
   }
