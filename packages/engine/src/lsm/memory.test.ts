@@ -51,7 +51,7 @@ test('memtables: pooled arenas can be dropped', async () => {
   const engine = await open();
   await fill(engine);
   assert.ok(engine.stats().memtableFreeBytes > 0);
-  assert.ok(engine.options.arenas.drop() > 0);
+  assert.ok(engine.options.arenas.trim() + engine.options.arenas.trim() > 0);
   assert.equal(engine.stats().memtableFreeBytes, 0);
   await fill(engine);
   await expectAll(engine);

@@ -36,15 +36,10 @@ export class Arenas {
     return free ?? new SharedArrayBuffer(sizeBytes);
   }
 
-  /** Empties the pool and returns the number of bytes dropped. V8 frees them at its next garbage collection. */
-  drop(): number {
-    const bytes = this.freeBytes;
-    this.#free.length = 0;
-    this.#unused = 0;
-    return bytes;
-  }
-
-  /** Like `drop`, but only for the arenas that were not needed since the previous call. */
+  /**
+   * Drops the arenas that were not needed since the previous call, and returns their size. V8 frees them at its next
+   * garbage collection.
+   */
   trim(): number {
     const dropped = this.#free.splice(0, this.#unused).length;
     this.#unused = this.#free.length;

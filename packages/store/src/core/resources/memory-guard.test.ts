@@ -21,7 +21,6 @@ class Fixture {
   raftCache = 0;
   raftProposed = 0;
   cacheBytes = budget.parts.blockCache;
-  arenasDropped = 0;
   arenaTrims = 0;
   held = [false, false];
   readonly guard: MemoryGuard;
@@ -53,7 +52,6 @@ class Fixture {
         setBlockCacheBytes: (bytes) => {
           this.cacheBytes = bytes;
         },
-        dropFreeMemtables: () => this.arenasDropped++,
         trimFreeMemtables: () => this.arenaTrims++,
         hold: (appends, writes) => {
           this.held = [appends, writes];
@@ -74,7 +72,7 @@ test('memory guard: below nine tenths of the high-water mark nothing is touched'
   fixture.raftCache = HIGH / 2;
   fixture.raftProposed = HIGH;
   fixture.later();
-  assert.deepEqual([fixture.raftCache, fixture.arenasDropped, fixture.held], [HIGH / 2, 0, [false, false]]);
+  assert.deepEqual([fixture.raftCache, fixture.guard.collections, fixture.held], [HIGH / 2, 0, [false, false]]);
   assert.equal(fixture.guard.usedBytes, fixture.used);
 });
 
@@ -105,7 +103,7 @@ test('memory guard: above the mark the block cache shrinks gradually and GC runs
   for (let i = 0; i < 60; i++) fixture.later();
   assert.equal(fixture.cacheBytes, Math.floor(full / 8));
   assert.equal(fixture.guard.collections, 3);
-  assert.ok(fixture.arenasDropped > 60);
+  assert.equal(fixture.arenaTrims, 1 + 3, 'between collections, writes reuse the pooled arenas');
   assert.deepEqual(fixture.held, [false, false], 'rejecting requests would not relieve this memory pressure');
   fixture.garbage = HIGH / 2;
   fixture.later(5000);
@@ -157,5 +155,5 @@ test('memory guard: unused arenas are trimmed twice a minute, even far below the
   const fixture = new Fixture();
   const before = fixture.arenaTrims;
   for (let i = 0; i < 300; i++) fixture.later();
-  assert.deepEqual([fixture.arenaTrims - before, fixture.arenasDropped], [2, 0]);
+  assert.equal(fixture.arenaTrims - before, 2);
 });

@@ -1,7 +1,7 @@
 /**
  * Keeps the process within its memory limit. The guard samples resident memory, and near the high-water mark it frees
  * memory and applies backpressure. As in TiKV, it evicts the raft entry cache and rejects appends from leaders and new
- * writes. It also shrinks the block cache, drops free arenas and forces a garbage collection, because the runtime does
+ * writes. It also shrinks the block cache, drops unused arenas and forces a garbage collection, because the runtime does
  * not release memory on its own.
  *
  * Work is rejected only while that kind of work is what fills the memory. Otherwise rejecting it would not help, and
@@ -37,7 +37,6 @@ export interface MemoryUsers {
   /** Returns the number of bytes that were evicted. */
   evictRaftCache(): number;
   setBlockCacheBytes(bytes: number): void;
-  dropFreeMemtables(): void;
   /** Drops the pooled arenas that were not needed since the previous call. */
   trimFreeMemtables(): void;
   /** Sets the backpressure that applies until the next call. */
@@ -145,7 +144,6 @@ export class MemoryGuard {
 
   #freeMemory(): void {
     const { memory, users, clock, log, budget } = this.#options;
-    users.dropFreeMemtables();
     this.#setCache(Math.max(this.#cacheBytes * CACHE_SHARE_MIN, this.#cacheNow * CACHE_STEP));
     const nowMs = clock.monotonicMs();
     if (nowMs - this.#warnedMs >= LINE_MS) {
@@ -158,6 +156,8 @@ export class MemoryGuard {
     }
     if (nowMs - this.#collectedMs < COLLECT_MS) return;
     this.#collectedMs = nowMs;
+    // Arenas that writes still need stay pooled. Otherwise every memtable would add garbage until the next collection.
+    users.trimFreeMemtables();
     this.collections++;
     memory.collect();
     this.#measure(memory.usedBytes());

@@ -65,9 +65,6 @@ export function guardMemory(
         raftBytes: () => store.replicas.memoryBytes,
         evictRaftCache: () => raftLog.evictCache(),
         setBlockCacheBytes,
-        dropFreeMemtables: () => {
-          if (engine instanceof LsmEngine) engine.options.arenas.drop();
-        },
         trimFreeMemtables: () => {
           if (engine instanceof LsmEngine) engine.options.arenas.trim();
         },
