@@ -5,7 +5,7 @@ import { pause } from '../../support/cluster.ts';
 import type { Server } from './deployment.ts';
 
 const ACCOUNTS = 20;
-const REST_MS = 50;
+const REST_MS = 100;
 
 function connect({ address }: Server): Promise<Connection> {
   const port = Number(address.split(':')[1]);
@@ -48,6 +48,8 @@ export class Bank {
       'create table bank.accounts (id int primary key, balance int not null)',
       'create table bank.transfers (id int primary key, start_ts bigint unsigned not null, amount int not null)',
       `insert into bank.accounts values ${Array.from({ length: ACCOUNTS }, (_, id) => `(${id}, 0)`)}`,
+      `split table bank.accounts by (0), (${ACCOUNTS / 2})`,
+      'split table bank.transfers by (0)',
     );
   }
 

@@ -13,9 +13,15 @@ import { MAIN } from '../../integration/program.ts';
 import { TestAuthority } from '../../support/certificates.ts';
 import { pause, unusedPort } from '../../support/cluster.ts';
 
-const WAIT_MS = 600_000;
-/** No program may ask a cloud's metadata service for credentials. */
-const env = { ...process.env, TZ: 'UTC', AWS_EC2_METADATA_DISABLED: 'true' };
+const WAIT_MS = 300_000;
+const env = {
+  ...process.env,
+  TZ: 'UTC',
+  // No program may query a cloud's metadata service for credentials.
+  AWS_EC2_METADATA_DISABLED: 'true',
+  // By default, DDL waits for a minute after its owner was killed.
+  tidb_manager_ttl: '20',
+};
 const { network } = createNodeEnv({ log: silentLogger });
 const TESSERA = process.env['TESSERA_BIN'] ? [process.env['TESSERA_BIN']] : [process.execPath, MAIN];
 
@@ -197,7 +203,9 @@ export class Deployment implements AsyncDisposable {
       ...(name === 'tidb' ? ['-store', 'tikv', '-path', this.pd] : ['-store', 'unistore', '-path', `${name}-data`]),
     ];
     const security = name === 'tidb' ? this.#security('cluster-ssl-ca', 'cluster-ssl-cert', 'cluster-ssl-key') : '';
-    return this.#start(name, port, command, `temp-dir = "${this.directory}/${name}-temp"\nsocket = ""\n${security}`);
+    // A region for each system table would only make the test slower.
+    const config = `temp-dir = "${this.directory}/${name}-temp"\nsocket = ""\nsplit-table = false\n${security}`;
+    return this.#start(name, port, command, config);
   }
 
   async startCdc(): Promise<Server> {
@@ -255,9 +263,9 @@ export class Deployment implements AsyncDisposable {
   }
 
   /** Polls until `probe` returns true. Fails at once if a server has exited. */
-  async until(what: string, probe: () => Promise<boolean>): Promise<void> {
+  async until(what: string, probe: () => Promise<boolean>, everyMs = 500): Promise<void> {
     let failure = '';
-    for (const endMs = performance.now() + WAIT_MS; performance.now() < endMs; await pause(1000)) {
+    for (const endMs = performance.now() + WAIT_MS; performance.now() < endMs; await pause(everyMs)) {
       const exited = this.#servers.find(({ hasExited }) => hasExited);
       if (exited !== undefined) throw new Error(`${exited.name} exited: ${exited.log.slice(-1500)}`);
       try {

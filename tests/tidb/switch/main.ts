@@ -3,11 +3,11 @@
  * guide describes it. See ../README.md.
  */
 import assert from 'node:assert/strict';
-import { mkdtempSync, rmSync } from 'node:fs';
+import { mkdtempSync, readdirSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { must } from '@tessera/base';
-import { pause, unusedPort } from '../../support/cluster.ts';
+import { until, unusedPort } from '../../support/cluster.ts';
 import { Bank, checksums, sql } from './bank.ts';
 import { Deployment, type Server } from './deployment.ts';
 
@@ -25,10 +25,12 @@ const VARIANTS: Readonly<Record<string, Variant>> = {
   kills: { kills: true, logBackup: true },
 };
 const PAUSE_MS_MAX = 10_000;
+/** The interval of a probe that starts a process. */
+const SLOW_POLL_MS = 5000;
 const BANK_TABLES = ['bank.accounts', 'bank.transfers'];
 /** The other tables of TPC-C would take the downstream minutes to load. */
 const TPCC_TABLES = ['tpcc.warehouse', 'tpcc.district', 'tpcc.orders', 'tpcc.new_order'];
-const { TIKV_BIN, TIKV_LACKS_FEEDS, TPC_BIN = '' } = process.env;
+const { TIKV_BIN, TPC_BIN = '' } = process.env;
 
 class Switch {
   readonly #variant: Variant;
@@ -59,46 +61,48 @@ class Switch {
 
   async #run(): Promise<void> {
     const { tpcc, logBackup, kills, reverts } = this.#variant;
-    const feedsFirst = !(TIKV_BIN && TIKV_LACKS_FEEDS);
     await this.#step('start', () => this.#start());
-    if (!feedsFirst) await this.#step('move the stores', () => this.#moveStores());
     await this.#step('start the changefeed', () => this.#startFeeds());
-    if (tpcc) await this.#step('load TPC-C', async () => void (await this.#tpc('prepare', '--no-check')));
+    if (tpcc) await this.#step('load TPC-C', () => this.#loadTpcc());
     const orders = tpcc ? this.#tpc('run', '--ignore-error', '--time', '24h') : undefined;
     orders?.catch(() => undefined);
-    if (TIKV_BIN && feedsFirst) await this.#step('move the stores', () => this.#moveStores());
+    process.once('exit', () => orders?.child.kill('SIGKILL'));
+    const ofStores = TIKV_BIN ? await this.#step('move the stores', () => this.#moveStores()) : undefined;
     const settings = await this.#settings();
-    if (kills) await this.#step('kill each kind of server', () => this.#killEach());
     const { longestPauseMs, errors } = await this.#movePd();
-    await this.#step('use what is new', () => this.#checkNewPd(settings));
-    if (kills) await this.#step('kill each kind of server again', () => this.#killEach());
+    await this.#step('use the new PD', () => this.#checkNewPd(settings));
+    if (kills) await this.#step('kill each kind of server', () => this.#killEach(this.#stores.slice(1, 2)));
     orders?.child.kill('SIGINT');
-    const summary = (await orders)?.stdout.split('\n').filter((line) => line.startsWith('[Summary]'));
+    const output = (await orders)?.stdout;
     await this.#bank.stop();
     await this.#compare();
-    if (tpcc) {
-      console.log(summary?.join('\n'));
-      const { stdout } = await this.#tpc('check');
-      assert.doesNotMatch(stdout, /fail|error/i);
-    }
+    if (output !== undefined) await this.#checkTpcc(output);
     if (logBackup) await this.#restoreLog();
+    else await this.#scheduleBackups();
     const foreign = this.#cluster.running.filter(({ name }) => name.startsWith('tikv'));
     assert.deepEqual(foreign, [], 'no process of TiKV or its PD is left');
-    if (reverts) await this.#step('return to the PD of TiKV', () => this.#revert());
+    if (reverts) {
+      await this.#step('return to the PD of TiKV', () => this.#revert());
+      await this.#bank.audit();
+    }
     if (kills) return;
-    assert.deepEqual(errors, []);
+    assert.deepEqual([...(ofStores?.errors ?? []), ...errors], []);
     assert.ok(longestPauseMs <= PAUSE_MS_MAX, `transactions paused for ${longestPauseMs} ms while PD moved`);
+  }
+
+  #untilTransfers(): Promise<void> {
+    const wanted = this.#bank.transfers + 10;
+    return this.#cluster.until('transfers are acknowledged', async () => this.#bank.transfers >= wanted);
   }
 
   /** Runs `work`, and then requires that transfers are acknowledged. */
   async #step(name: string, work: () => Promise<void>): Promise<ReturnType<Bank['takeReport']>> {
     const startMs = performance.now();
     await work();
-    const wanted = this.#bank.transfers + 10;
-    await this.#cluster.until('transfers are acknowledged', async () => this.#bank.transfers >= wanted);
+    await this.#untilTransfers();
     const report = this.#bank.takeReport();
     const seconds = (ms: number): string => `${(ms / 1000).toFixed(1)} s`;
-    const figures = `${wanted} transfers, longest pause ${seconds(report.longestPauseMs)}, ${report.errors.length} errors`;
+    const figures = `${this.#bank.transfers} transfers, longest pause ${seconds(report.longestPauseMs)}, ${report.errors.length} errors`;
     console.log(`  ${name}: ${seconds(performance.now() - startMs)}, ${figures}`);
     return report;
   }
@@ -106,6 +110,25 @@ class Switch {
   #tpc(...args: readonly string[]) {
     const server = ['-H', '127.0.0.1', '-P', this.#tidb.address.split(':')[1] ?? '', '-D', 'tpcc'];
     return this.#cluster.run(TPC_BIN, 'tpcc', ...server, '--warehouses', '1', '-T', '2', ...args);
+  }
+
+  async #loadTpcc(): Promise<void> {
+    await this.#tpc('prepare', '--no-check');
+    await sql(
+      this.#tidb,
+      'split table tpcc.customer by (1, 5, 1)',
+      'split table tpcc.orders by (1, 5, 1)',
+      'split table tpcc.stock between (1, 0) and (1, 100000) regions 3',
+    );
+  }
+
+  async #checkTpcc(output: string): Promise<void> {
+    const summary = output.split('\n').filter((line) => line.startsWith('[Summary]'));
+    console.log(summary.map((line) => `    ${line}`).join('\n'));
+    assert.match(summary.join(), /NEW_ORDER - .*Count: [1-9]/);
+    const { stdout } = await this.#tpc('check');
+    assert.match(stdout, /at condition/);
+    assert.doesNotMatch(stdout, /fail|error/i);
   }
 
   #untilSql(tidb: Server): Promise<void> {
@@ -146,7 +169,7 @@ class Switch {
       stores: (await this.#cluster.stores()).map(({ id, address }) => `${id} ${address}`).sort(),
       schedule: [schedule['max-store-down-time'], schedule['leader-schedule-limit']],
       storeLimits: await get('stores/limit'),
-      rules: rules.map((rule) => `${[rule['group_id'], rule['id'], rule['start_key'], rule['count']]}`).sort(),
+      rules: rules.map((rule) => `${[rule['group_id'], rule['id'], rule['start_key'], rule['count']]}`),
       labels: labels.map(({ id }) => id).sort(),
       keyspaces: keyspaces.map(({ id, name, state }) => [id ?? 0, name, state]),
       groups: await sql(
@@ -198,23 +221,26 @@ class Switch {
     await migrate('prepare');
     this.#stores = await cluster.startStores('tessera');
     const running = migrate('run');
-    if (this.#variant.kills) {
-      await new Promise((resolve) => running.child.stdout?.on('data', (text) => /tombstone/.test(text) && resolve(0)));
-      for (const server of [old.at(-1), this.#stores[0], this.#pds[0], this.#tidb]) {
-        await server?.restart();
-        await pause(5000);
-      }
-    }
-    assert.match((await running).stdout, /the migration is complete/);
+    const isTombstone = async (server: Server | undefined): Promise<boolean> =>
+      !(await cluster.stores()).some(({ address }) => address === server?.address);
+    const killing = async (): Promise<void> => {
+      // The command drains the stores in the order of their IDs, so the last one still has all its replicas.
+      const ids = new Map((await cluster.stores()).map(({ id, address }) => [address, id]));
+      const order = old.toSorted((a, b) => (ids.get(a.address) ?? 0) - (ids.get(b.address) ?? 0));
+      await cluster.until('the first store is a tombstone', () => isTombstone(order[0]));
+      await this.#killEach([...order.slice(-1), ...this.#stores.slice(0, 1)]);
+    };
+    const [{ stdout }] = await Promise.all([running, this.#variant.kills && killing()]);
+    assert.match(stdout, /the migration is complete/);
     for (const store of old) await store.exit('SIGKILL');
   }
 
-  async #killEach(): Promise<void> {
+  /** Kills and restarts `stores`, the PD leader, TiDB and TiCDC, one at a time. */
+  async #killEach(stores: readonly Server[]): Promise<void> {
     const { name } = await this.#cluster.askPd<{ name: string }>('GET', 'leader');
-    for (const server of [this.#pds.find((pd) => pd.name === name), this.#stores[1], this.#tidb, this.#feed?.cdc]) {
+    for (const server of [...stores, this.#pds.find((pd) => pd.name === name), this.#tidb, this.#feed?.cdc]) {
       await must(server, 'the server runs').restart();
-      const wanted = this.#bank.transfers + 10;
-      await this.#cluster.until('transfers are acknowledged', async () => this.#bank.transfers >= wanted);
+      await this.#untilTransfers();
     }
     await this.#caughtUp();
   }
@@ -261,7 +287,14 @@ class Switch {
     for (const server of old) {
       server.command = [...server.command, '--client-urls', this.#cluster.url(await unusedPort())];
     }
-    await Promise.all(old.map((server) => Promise.race([server.start().exit(), pause(20_000)]).then(() => server)));
+    for (const server of old) server.start();
+    // The last member may wait for its quorum forever.
+    await until(
+      'most old members have exited',
+      120_000,
+      async () => old.filter(({ hasExited }) => hasExited).length >= 2,
+    );
+    for (const server of old) await server.exit('SIGKILL');
     const logs = old.map(({ log }, i) => log.slice(lengths[i])).join('');
     assert.match(logs, /corrupt cluster/);
     assert.doesNotMatch(logs, /campaign PD leader ok/i);
@@ -281,9 +314,22 @@ class Switch {
       'split table test.later between (0) and (100000) regions 4',
       'admin check table bank.transfers',
     );
+    assert.match(await cluster.ask(this.#pds[0]?.address ?? '', 'GET', '/dashboard/'), /<html/);
     await cluster.askPd('GET', '/dashboard/api/overview');
-    await cluster.tessera('ctl', 'doctor', '--pd', cluster.pd, '--ignore-warnings');
-    await cluster.tessera('ctl', 'user', 'list', '--pd', cluster.pd);
+    const doctor = await cluster.tessera('ctl', 'doctor', '--pd', cluster.pd, '--ignore-warnings');
+    assert.doesNotMatch(doctor.stdout, /TiKV's PD/);
+    await cluster.tessera('ctl', 'user', 'add', 'auditor', '--read', '--pd', cluster.pd);
+    assert.match(JSON.stringify(await cluster.askPd('GET', 'users')), /auditor/);
+  }
+
+  async #scheduleBackups(): Promise<void> {
+    const cluster = this.#cluster;
+    const backup = (...args: string[]) => cluster.tessera('backup', ...args, '--pd', cluster.pd);
+    await backup('schedule', 'set', `${cluster.directory}/schedule`, '--every', '1d', '--keep', '7d');
+    const isRestorable = async () => Boolean(JSON.parse((await backup('status', '--json')).stdout).restorable);
+    await cluster.until('the schedule has a restorable time', isRestorable, SLOW_POLL_MS);
+    await backup('schedule', 'stop');
+    console.log('  the schedule has taken a backup');
   }
 
   async #now(): Promise<bigint> {
@@ -317,10 +363,11 @@ class Switch {
   async #restoreLog(): Promise<void> {
     const cluster = this.#cluster;
     const [expected, ts] = [await checksums(this.#tidb, BANK_TABLES), await this.#now()];
-    await cluster.until('the log has caught up', async () => {
-      const { stdout } = await cluster.br('log', 'status', '--json');
-      return BigInt(/"checkpoint":(\d+)/.exec(stdout)?.[1] ?? 0) > ts;
-    });
+    // BR restores up to the latest checkpoint that a store has written to the storage.
+    const checkpoints = join(cluster.directory, 'log/v1/global_checkpoint');
+    await cluster.until('the log has caught up', async () =>
+      readdirSync(checkpoints).some((file) => readFileSync(join(checkpoints, file)).readBigUInt64LE() > ts),
+    );
     await cluster.br('log', 'stop', '--task-name', 'log');
     // BR restores a log only into a cluster without tables.
     await sql(this.#tidb, 'drop database bank', 'drop table test.placed, test.later');
@@ -332,6 +379,7 @@ class Switch {
     ];
     await cluster.br('restore', 'point', '--filter', 'bank.*', ...sources, '--restored-ts', `${ts}`);
     assert.deepEqual(await checksums(this.#tidb, BANK_TABLES), expected);
+    await this.#bank.audit();
     console.log('  the restored log equals its source');
   }
 
@@ -341,10 +389,9 @@ class Switch {
     const port = await unusedPort();
     const [target] = (await cluster.startPds('tikv', 'tikv-again', [port])).servers as [Server];
     await this.#tidb.exit('SIGTERM');
-    await cluster.until('PD is handed over', async () => {
-      const { stdout } = await cluster.tessera('migrate', 'pd', 'revert', '--pd', cluster.pd, '--into', target.address);
-      return stdout.includes("TiKV's PD has the state");
-    });
+    // The command fails until the leases of TiDB have expired.
+    const revert = () => cluster.tessera('migrate', 'pd', 'revert', '--pd', cluster.pd, '--into', target.address);
+    await cluster.until('PD is handed over', async () => /has the state/.test((await revert()).stdout), SLOW_POLL_MS);
     for (const pd of this.#pds) await pd.exit('SIGTERM');
     target.command = [...target.command, '--client-urls', cluster.url(cluster.pdPorts[0] ?? 0)];
     await target.restart();
@@ -352,7 +399,6 @@ class Switch {
     await this.#untilSql(this.#tidb.start());
     assert.deepEqual(await this.#settings(), settings);
     await sql(this.#tidb, 'create table test.last (id int primary key)', 'split table test.last by (5)');
-    await this.#bank.audit();
     this.#bank.start();
   }
 }

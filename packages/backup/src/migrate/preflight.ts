@@ -100,7 +100,7 @@ export async function preflight(cluster: BulkCluster, admin: PdAdmin, options: P
     ),
     ...(options.needsTargets ? checkTargets(stores, pd, rules, options.to) : []),
     ...(await checkRegions(cluster, stores, options.to)),
-    ...(await checkFeeds(cluster)),
+    ...(options.to === 'tikv' ? await checkFeeds(cluster) : []),
   );
   const ignored: readonly Check[] = options.ignore;
   return findings.map((finding) => (ignored.includes(finding.check) ? { ...finding, severity: 'warning' } : finding));
@@ -310,7 +310,7 @@ async function checkFeeds(cluster: BulkCluster): Promise<Finding[]> {
   for (const [name, prefix] of Object.entries(FEED_PREFIXES)) {
     const request = { key: utf8(prefix), rangeEnd: prefixEnd(utf8(prefix)), limit: 1 };
     if ((await cluster.client.pd.call(MetaStorage.Get, request)).kvs.length === 0) continue;
-    const text = `the cluster has ${name}, which has been tested on Tessera stores, but not while they replace TiKV stores`;
+    const text = `the cluster has ${name}, which has been tested in a migration to Tessera, but not in one to TiKV`;
     findings.push(warning('tidb', `${text}: compare its output with the source afterward`));
   }
   return findings;

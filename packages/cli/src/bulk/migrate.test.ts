@@ -254,12 +254,15 @@ test('migrate check: reports settings that would corrupt, expose or stall data, 
       const findings = await cluster.command(options).check();
       return [...new Set(findings.filter(({ severity }) => severity === 'error').map(({ check }) => check))].sort();
     };
-    const ofTidb = async (key: string): Promise<string[]> => {
+    const ofTidb = async (key: string, to: 'tessera' | 'tikv'): Promise<string[]> => {
       await cluster.client.pd.call(MetaStorage.Put, { key: utf8(key), value: utf8('') });
-      return (await cluster.command().check()).filter(({ check }) => check === 'tidb').map(({ severity }) => severity);
+      return (await cluster.command().check(to))
+        .filter(({ check }) => check === 'tidb')
+        .map(({ severity }) => severity);
     };
-    assert.deepEqual(await ofTidb('/topology/tidb/host:4000/info'), []);
-    assert.deepEqual(await ofTidb('/tidb/cdc/default/default/changefeed/info/copy'), ['warning']);
+    assert.deepEqual(await ofTidb('/topology/tidb/host:4000/info', 'tikv'), []);
+    assert.deepEqual(await ofTidb('/tidb/cdc/default/default/changefeed/info/copy', 'tikv'), ['warning']);
+    assert.deepEqual(await ofTidb('/tidb/cdc/default/default/changefeed/info/copy', 'tessera'), []);
     assert.deepEqual(await errors(), ['store-config']);
     cluster.tesseraSettings = { 'security.cert-allowed-cn': ['prod-db'] };
     assert.deepEqual(await errors(), ['authentication', 'store-config']);
