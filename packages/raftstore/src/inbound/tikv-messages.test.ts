@@ -5,11 +5,11 @@ import { fromUtf8, must, utf8 } from '@tessera/base';
 import { dataKey } from '@tessera/codec';
 import { CF, WriteBatch } from '@tessera/engine';
 import { ConfChangeType } from '@tessera/proto/eraftpb';
-import { PeerRole } from '@tessera/proto/metapb';
+import { type Peer as MetaPeer, PeerRole } from '@tessera/proto/metapb';
 import { AdminCmdType, AdminRequest } from '@tessera/proto/raft_cmdpb';
 import type { RaftMessage } from '@tessera/proto/raft_serverpb';
 import { Message, MessageType } from '@tessera/raft';
-import { newPeer } from '../region/region.ts';
+import { newPeer, peerById } from '../region/region.ts';
 import { TestStores } from '../testing/test-stores.ts';
 
 test('outbox: only messages that can create a peer include the key range', async () => {
@@ -135,5 +135,37 @@ test('transfer: a TiKV peer is told to campaign only after it has applied the la
   assert.equal(await stores.admin(leader, order), undefined);
   await stores.advance(100);
   assert.equal(stores.leader(1), target);
+  await stores.close();
+});
+
+test('transfer: an incoming voter acknowledges the offer of a leader that is being demoted', async () => {
+  const acknowledging: number[] = [];
+  const stores = await TestStores.open({ count: 3 });
+  const leader = must(stores.leader(1), 'a leader');
+  const { storeId } = stores.nodeOf(leader).store;
+  const { store } = stores.node((storeId % 3) + 1);
+  const target = must(store.peers.get(1), 'a follower');
+  const add = store.outbox.add.bind(store.outbox);
+  store.outbox.add = (peer, message) => {
+    if (message.msgType === MessageType.MsgTransferLeader) acknowledging.push(message.from);
+    else add(peer, message);
+  };
+  const offerAfter = async (...peers: MetaPeer[]): Promise<void> => {
+    const changes = peers.map((peer) => ({
+      changeType: peer.role === PeerRole.Learner ? ConfChangeType.AddLearnerNode : ConfChangeType.AddNode,
+      peer,
+    }));
+    const request = AdminRequest.encode({ cmdType: AdminCmdType.ChangePeerV2, changePeerV2: { changes } });
+    assert.equal(await stores.admin(leader, AdminRequest.decode(request)), undefined);
+    await stores.advance(300);
+    const offer = { msgType: MessageType.MsgTransferLeader, from: leader.peerId, to: target.peerId };
+    stores.deliver(leader, target, Object.assign(new Message(), offer, { logTerm: leader.term }));
+    await stores.settle();
+  };
+  await offerAfter(newPeer(target.peerId, store.storeId, PeerRole.Learner));
+  assert.deepEqual(acknowledging, []);
+  await offerAfter(newPeer(target.peerId, store.storeId), newPeer(leader.peerId, storeId, PeerRole.Learner));
+  assert.equal(peerById(target.region, target.peerId)?.role, PeerRole.IncomingVoter);
+  assert.deepEqual(acknowledging, [target.peerId]);
   await stores.close();
 });

@@ -20,7 +20,9 @@ const COMMAND_REPLY = Uint8Array.of(1);
  */
 export function acceptTransfer(store: SendingStore, peer: Peer, isReply: boolean): void {
   const { raft, region, peerId } = peer;
-  const mayLead = peerById(region, peerId)?.role === PeerRole.Voter && peer.halted === undefined;
+  // To replace a leader, PD transfers its leadership to the incoming voter while the configuration is joint.
+  const role = peerById(region, peerId)?.role;
+  const mayLead = (role === PeerRole.Voter || role === PeerRole.IncomingVoter) && peer.halted === undefined;
   if (peer.isLeader || raft.leader === 0 || peer.installing || !mayLead) return;
   const acknowledgement = handshakeMessage(peer, raft.leader);
   acknowledgement.index = peer.applied;
