@@ -3,9 +3,9 @@ import { formatDurationMs, parseDurationMs } from '@tessera/base';
 import { storageText } from '@tessera/external-storage';
 import { SCHEDULE_TASK } from '@tessera/pd-client/log-task-keys';
 import { Command } from 'commander';
-import { UsageError } from '../common/failure.ts';
-import { timeText } from '../common/point-in-time.ts';
-import { json, print, printWarnings, terminal } from '../common/terminal.ts';
+import { UsageError } from '../../common/failure.ts';
+import { timeText } from '../../common/point-in-time.ts';
+import { json, print, printWarnings, terminal } from '../../common/terminal.ts';
 import {
   bytesOf,
   openDestination,
@@ -13,8 +13,8 @@ import {
   type StorageFlags,
   VERIFY_RATE_HELP,
   withSharedStorageOptions,
-} from './backup-storage.ts';
-import { type DatabaseOptions, withDatabase, withDatabaseOptions } from './database.ts';
+} from '../backup-storage.ts';
+import { type DatabaseOptions, withDatabase, withDatabaseOptions } from '../database.ts';
 import { SECRETS_WARNING } from './log-backup.ts';
 
 interface ScheduleFlags extends DatabaseOptions, StorageFlags {

@@ -11,12 +11,12 @@ import {
   addCredentialOptions,
   applyProfile,
   type CredentialFlags,
-} from '../common/connection-options.ts';
-import { UsageError } from '../common/failure.ts';
-import { parseEndpoints } from '../common/options.ts';
-import { print, terminal, visible } from '../common/terminal.ts';
-import { tlsOptions, tokenOf } from '../ctl/session.ts';
-import { stopOnSignal } from './database.ts';
+} from '../../common/connection-options.ts';
+import { UsageError } from '../../common/failure.ts';
+import { parseEndpoints } from '../../common/options.ts';
+import { print, terminal, visible } from '../../common/terminal.ts';
+import { tlsOptions, tokenOf } from '../../ctl/session.ts';
+import { stopOnSignal } from '../database.ts';
 
 /** A response has up to 2,000 keys of PD. */
 const MESSAGE_BYTES = 1 << 30;

@@ -5,9 +5,9 @@ import { join, relative } from 'node:path';
 import { after, type TestContext, test } from 'node:test';
 import { openEmbedded } from '@tessera/embedded';
 import type { Command } from 'commander';
-import { terminal } from '../common/terminal.ts';
+import { terminal } from '../../common/terminal.ts';
+import { exportCommand } from '../export/export.ts';
 import { backupCommand, listCommand, restoreCommand, verifyCommand } from './backup.ts';
-import { exportCommand } from './export/export.ts';
 
 const root = mkdtempSync(join(tmpdir(), 'tessera-backup-commands-'));
 after(() => rmSync(root, { recursive: true, force: true }));

@@ -4,10 +4,9 @@ import { join } from 'node:path';
 import type { ChainOptions, FileFlaw, Place, Progress } from '@tessera/backup';
 import { formatSize } from '@tessera/base';
 import { Command, Option } from 'commander';
-import { UsageError } from '../common/failure.ts';
-import { leadOf, onClusterClock, POINT_IN_TIME, parsePointInTime, timeText } from '../common/point-in-time.ts';
-import { json, print, printWarnings } from '../common/terminal.ts';
-import { backupStatusCommand, scheduleCommand } from './backup-schedule.ts';
+import { UsageError } from '../../common/failure.ts';
+import { leadOf, onClusterClock, POINT_IN_TIME, parsePointInTime, timeText } from '../../common/point-in-time.ts';
+import { json, print, printWarnings } from '../../common/terminal.ts';
 import {
   bytesOf,
   openDestination,
@@ -16,11 +15,12 @@ import {
   type StorageFlags,
   withSharedStorageOptions,
   withStorageOptions,
-} from './backup-storage.ts';
-import { type DatabaseOptions, withDatabase, withDatabaseOptions } from './database.ts';
-import { checkNewDatabase } from './destination.ts';
+} from '../backup-storage.ts';
+import { type DatabaseOptions, withDatabase, withDatabaseOptions } from '../database.ts';
+import { checkNewDatabase } from '../destination.ts';
+import { progressBar } from '../progress.ts';
+import { backupStatusCommand, scheduleCommand } from './backup-schedule.ts';
 import { logCommand } from './log-backup.ts';
-import { progressBar } from './progress.ts';
 
 interface BackupFlags extends DatabaseOptions, StorageFlags {
   readonly raw?: boolean;

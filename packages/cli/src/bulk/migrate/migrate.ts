@@ -10,11 +10,11 @@ import {
 import { TesseraError } from '@tessera/base';
 import { kindOfStore } from '@tessera/store/kinds';
 import { Command, Option } from 'commander';
-import { addConnectionOptions } from '../common/connection-options.ts';
-import { parseWord } from '../common/options.ts';
-import { json, print, terminal, visible } from '../common/terminal.ts';
-import { table } from '../ctl/listing.ts';
-import { type DatabaseOptions, withDatabase } from './database.ts';
+import { addConnectionOptions } from '../../common/connection-options.ts';
+import { parseWord } from '../../common/options.ts';
+import { json, print, terminal, visible } from '../../common/terminal.ts';
+import { table } from '../../ctl/listing.ts';
+import { type DatabaseOptions, withDatabase } from '../database.ts';
 import { migratePdCommand } from './migrate-pd.ts';
 
 /** Progress is printed as lines, because a migration runs for hours and its output usually goes to a log. */

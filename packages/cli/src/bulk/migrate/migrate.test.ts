@@ -11,7 +11,7 @@ import { type Network, sleep } from '@tessera/env';
 import { createMemoryEnv, withTime } from '@tessera/env/memory';
 import { MetaStorage } from '@tessera/proto/meta_storagepb';
 import type { StoreConfig } from '@tessera/store';
-import { InProcessCluster } from '../../../../tests/support/in-process-cluster.ts';
+import { InProcessCluster } from '../../../../../tests/support/in-process-cluster.ts';
 
 const PD = '127.0.0.1:2379';
 const [OLD, NEW] = [20_000, 21_000];

@@ -4,8 +4,8 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, before, test } from 'node:test';
 import { open } from '@tessera/kv';
-import { runCli } from '../cli.ts';
-import { terminal } from '../common/terminal.ts';
+import { runCli } from '../../cli.ts';
+import { terminal } from '../../common/terminal.ts';
 
 const root = mkdtempSync(join(tmpdir(), 'tessera-copy-'));
 const path = (name: string): string => join(root, name);

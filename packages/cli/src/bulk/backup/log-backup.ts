@@ -5,9 +5,9 @@ import type { Client } from '@tessera/client';
 import { physicalMsOf } from '@tessera/codec/timestamp';
 import { secretsOf, storageText } from '@tessera/external-storage';
 import { Command } from 'commander';
-import { UsageError } from '../common/failure.ts';
-import { POINT_IN_TIME, parsePointInTime, timeText } from '../common/point-in-time.ts';
-import { json, print, printWarnings, terminal } from '../common/terminal.ts';
+import { UsageError } from '../../common/failure.ts';
+import { POINT_IN_TIME, parsePointInTime, timeText } from '../../common/point-in-time.ts';
+import { json, print, printWarnings, terminal } from '../../common/terminal.ts';
 import {
   openDestination,
   openStorageUrl,
@@ -15,8 +15,8 @@ import {
   type StorageFlags,
   withSharedStorageOptions,
   withStorageOptions,
-} from './backup-storage.ts';
-import { type DatabaseOptions, withDatabase, withDatabaseOptions } from './database.ts';
+} from '../backup-storage.ts';
+import { type DatabaseOptions, withDatabase, withDatabaseOptions } from '../database.ts';
 
 interface TaskFlags extends DatabaseOptions, StorageFlags {
   readonly taskName?: string;
