@@ -1,5 +1,5 @@
 /**
- * Remembers the group of a row by the raw values of its keys. Columns such as a
+ * Remembers an integer, such as the group of a row, by the raw values of some columns. Columns such as a
  * status or a month have few distinct values, and finding one here costs less than building its key for a collation.
  */
 import type { Budget } from '@tessera/datum/budget';

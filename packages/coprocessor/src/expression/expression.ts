@@ -17,6 +17,7 @@ import { functionNamed, functionOf } from '../functions/index.ts';
 import type { Batch } from './batch.ts';
 import { readColumnOffset, readConstant } from './constant.ts';
 import type { FunctionDefinition } from './function.ts';
+import { RepeatedStrings } from './repeated-strings.ts';
 import { RowLoop } from './row-loop.ts';
 
 export interface Expression {
@@ -73,6 +74,7 @@ class Call implements Expression {
   readonly #args: readonly Expression[];
   readonly #types: readonly EvalType[];
   readonly #loop: RowLoop;
+  readonly #repeated = new RepeatedStrings();
   /** Whether the result is the same for all rows if the arguments are, and that result once it is known. */
   readonly #isFoldable: boolean;
   #folded: Vector | undefined;
@@ -128,7 +130,13 @@ class Call implements Expression {
     if (isConstant && context.warningCount === warningCount && out.payloadBytes(first) <= SHORT_BYTES_MAX) {
       budget.hold(out.keptBytes(first));
       this.#folded = Vector.constant(out.kind, out.owned(first));
-    } else yield* this.#loop.evaluate(context, vectors, out, rows, Number(isConstant));
+    } else {
+      const isCached = this.#repeated.appliesTo(vectors, out, rows);
+      const done = isCached
+        ? yield* this.#repeated.evaluate(this.#loop, context, vectors, out, rows)
+        : Number(isConstant);
+      yield* this.#loop.evaluate(context, vectors, out, rows, done);
+    }
     budget.scratchBytes -= argumentBytes;
     batch.releaseResults(resultsBefore);
     results.push(out);

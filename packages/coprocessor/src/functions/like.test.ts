@@ -13,6 +13,12 @@ import * as plans from '../testing/plan-builder.ts';
 const LETTERS = ['a', 'A', 'b', '\u00e4', '\u4e2d'];
 const folded = (text: string): string => text.toLowerCase().replaceAll('\u00e4', 'a');
 
+/** Some batches are large enough for the cache of results, with few or many distinct strings. */
+function drawTexts(prng: Prng, draw: () => string): string[] {
+  const distinct = Array.from({ length: prng.pick([5, 30, 200]) }, draw);
+  return Array.from({ length: prng.chance(0.1) ? 300 : 30 }, () => prng.pick(distinct));
+}
+
 test('LIKE: drawn patterns match what their regular expressions match, with and without case', () => {
   const prng = new Prng(1);
   const draw = (units: readonly string[]): string =>
@@ -22,7 +28,7 @@ test('LIKE: drawn patterns match what their regular expressions match, with and 
     const [collate, fold] = prng.pick([[-46, String] as const, [-45, folded] as const]);
     const type = new FieldType({ type: ColumnType.VarChar, collate });
     const pattern = draw([...LETTERS, '%', '%', '_']);
-    const texts = Array.from({ length: 30 }, () => draw(LETTERS));
+    const texts = drawTexts(prng, () => draw(LETTERS));
     const column = new Vector('Bytes', texts.length);
     for (const [row, text] of texts.entries()) column.set(row, utf8(text));
     const args = [plans.column(type, 0), plans.constant(type, utf8(pattern)), plans.constant(plans.BIGINT, 92n)];
