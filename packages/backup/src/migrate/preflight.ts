@@ -300,7 +300,8 @@ async function checkRegions(
   const single = regions.find(({ peers }) => peers.length === 1 && peers.some(({ storeId }) => sources.has(storeId)));
   if (single !== undefined) {
     const text = `region ${single.id} has only one replica, so there is no second copy to compare it with`;
-    findings.push(error('checksum', `${text}: raise max-replicas, and wait for PD to add the replicas`));
+    const advice = 'add stores and raise max-replicas, or take a backup and pass --ignore checksum';
+    findings.push(error('checksum', `${text}: ${advice}`));
   }
   return findings;
 }

@@ -37,7 +37,7 @@ export function migratePdCommand(): Command {
     (flags: MoveFlags) =>
       withMove(flags, async (move) => {
         await move.check();
-        print('PD is ready to move');
+        print('PD is ready to move; its config files, running operators and statistics will not carry over');
       }),
   );
   add('run', "fence TiKV's PD, copy its state, stop it, and wait until Tessera's PD serves; also resumes a move")
