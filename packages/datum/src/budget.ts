@@ -151,24 +151,42 @@ export function sliced<T>(budget: Budget, batch: () => Work<T | undefined>): () 
   };
 }
 
+/** The call of each result of {@link later}. */
+const postponed = new WeakMap<Work<unknown>, () => unknown>();
+
 /**
- * Runs a task whose `advance` returns undefined when the slice is used up. Unlike a generator, this allocates nothing
- * for a task that finishes at once.
+ * Yields, and then calls `run`. A loop that is no generator returns this when the slice is used up, with the arguments that
+ * continue it. Unlike a generator, such a loop allocates nothing if it finishes at once.
  */
-export function resumable<T>(task: { advance(): T | undefined }): T | Work<T> {
-  return task.advance() ?? resume(task);
+export function later<A extends unknown[], T>(run: (...args: A) => T | Work<T>, ...args: A): Work<T> {
+  const call = (): unknown => run(...args);
+  const work = resume<T>(call);
+  postponed.set(work, call);
+  return work;
 }
 
-function* resume<T>(task: { advance(): T | undefined }): Work<T> {
-  for (;;) {
+/** A call that is postponed again continues in this loop, so that the stack does not grow. */
+function* resume<T>(first: () => unknown): Work<T> {
+  for (let call = first; ; ) {
     yield;
-    const result = task.advance();
-    if (result !== undefined) return result;
+    const result = call() as T | Work<T>;
+    const next = isWork(result) ? postponed.get(result) : undefined;
+    if (next === undefined) return yield* finished(result);
+    call = next;
   }
 }
 
+/** Runs a task whose `advance` returns undefined when the slice is used up. */
+export function resumable<T>(task: { advance(): T | undefined }): T | Work<T> {
+  return task.advance() ?? later(resumable<T>, task);
+}
+
+/** Generators have no global constructor. A test for their method `next` would be slow, because it sees every type of result. */
+function AnyGenerator(): void {}
+AnyGenerator.prototype = Object.getPrototypeOf(resume.prototype);
+
 export function isWork<T>(result: T | Work<T>): result is Work<T> {
-  return typeof result === 'object' && result !== null && 'next' in result;
+  return result instanceof AnyGenerator;
 }
 
 /** Waits for a result that may be resumable work. */

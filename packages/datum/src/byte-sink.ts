@@ -29,7 +29,7 @@ export function copyRange(source: Uint8Array, start: number, end: number, target
 }
 
 export class ByteSink {
-  bytes: Uint8Array;
+  declare bytes: Uint8Array;
   length = 0;
   readonly #beforeGrowth: ((neededBytes: number) => void) | undefined;
 

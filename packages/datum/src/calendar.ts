@@ -6,7 +6,7 @@ const DAYS_TO_1970 = 719_468;
 const DAYS_OF_400_YEARS = 146_097;
 const SHIFTED_ERAS = 1000;
 
-export function isLeapYear(year: number): boolean {
+function isLeapYear(year: number): boolean {
   return year % 4 === 0 && (year % 100 !== 0 || year % 400 === 0);
 }
 
@@ -26,15 +26,15 @@ export function dayNumber(year: number, month: number, day: number): number {
 }
 
 export interface DateParts {
-  readonly year: number;
-  readonly month: number;
-  readonly day: number;
+  year: number;
+  month: number;
+  day: number;
 }
 
 export interface ClockParts {
-  readonly hour: number;
-  readonly minute: number;
-  readonly second: number;
+  hour: number;
+  minute: number;
+  second: number;
 }
 
 /** Returns the days since 1970-01-01. */
@@ -47,7 +47,7 @@ function epochDay(year: number, month: number, day: number): number {
   return days - SHIFTED_ERAS * DAYS_OF_400_YEARS - DAYS_TO_1970;
 }
 
-export function dateOfEpochDay(epoch: number): DateParts {
+function setEpochDay(epoch: number, out: DateParts): void {
   const days = epoch + DAYS_TO_1970;
   const era = Math.floor(days / DAYS_OF_400_YEARS);
   // The remaining numbers are small and not negative, so they use the faster integer division.
@@ -57,11 +57,9 @@ export function dateOfEpochDay(epoch: number): DateParts {
   const dayOfYear = rest - (365 * years + (years >> 2) - ((years / 100) | 0));
   const place = ((5 * dayOfYear + 2) / 153) | 0;
   const month = place < 10 ? place + 3 : place - 9;
-  return {
-    year: (years + era * 400 + (month <= 2 ? 1 : 0)) | 0,
-    month,
-    day: dayOfYear - (((153 * place + 2) / 5) | 0) + 1,
-  };
+  out.year = (years + era * 400 + (month <= 2 ? 1 : 0)) | 0;
+  out.month = month;
+  out.day = dayOfYear - (((153 * place + 2) / 5) | 0) + 1;
 }
 
 /** Returns the seconds since 1970-01-01 00:00:00 in the same time zone. */
@@ -69,18 +67,15 @@ export function secondsOf(date: DateParts, { hour, minute, second }: ClockParts)
   return epochDay(date.year, date.month, date.day) * DAY_SECONDS + hour * 3600 + minute * 60 + second;
 }
 
-export function partsOfSeconds(seconds: number): DateParts & ClockParts {
+/** The inverse of {@link secondsOf}. It overwrites `out`, and returns it. */
+export function partsOfSeconds<T extends DateParts & ClockParts>(seconds: number, out: T): T {
   const day = Math.floor(seconds / DAY_SECONDS);
   const rest = (seconds - day * DAY_SECONDS) | 0;
-  const date = dateOfEpochDay(day);
-  return {
-    year: date.year,
-    month: date.month,
-    day: date.day,
-    hour: (rest / 3600) | 0,
-    minute: ((rest / 60) | 0) % 60,
-    second: rest % 60,
-  };
+  setEpochDay(day, out);
+  out.hour = (rest / 3600) | 0;
+  out.minute = ((rest / 60) | 0) % 60;
+  out.second = rest % 60;
+  return out;
 }
 
 /** Returns 0 for Monday. Day 0 is the last day of the previous month, and month 0 is the previous December. */

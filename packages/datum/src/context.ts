@@ -45,8 +45,8 @@ export interface EvalConfig {
   readonly budget: Budget;
 }
 
-/** The work of creating an error object, and the memory of one that is kept, including its stack trace. */
-const WARNING_UNITS = 1024;
+/** The work of creating a warning, and the memory of one that is kept. */
+const WARNING_UNITS = 256;
 const WARNING_BYTES = 1024;
 const DEFAULT_WARNINGS_MAX = 64;
 const DEFAULT_DIV_PRECISION_INCREMENT = 4;

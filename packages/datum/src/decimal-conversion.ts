@@ -4,6 +4,7 @@ import { Decimal, DecimalResult, DIGITS_MAX, WORD_BASE, WORD_DIGITS, WORDS, word
 import { largestDecimal } from './decimal-arithmetic.ts';
 import { roundDecimal, shiftDecimal } from './decimal-rounding.ts';
 import { boundedInteger, digitsEnd, power, valueOfDigits } from './digits.ts';
+import { Pair } from './double-double.ts';
 import { invalidData, QueryError } from './eval-error.ts';
 import {
   addInts,
@@ -60,9 +61,22 @@ export function scaledOfDecimal({ intWords, fracDigits, words }: Decimal): numbe
 
 export function realOfDecimal(value: Decimal): number {
   const scaled = scaledOfDecimal(value);
-  if (!isExact(scaled) || value.fracDigits >= TENS.length) return Number(value.toString());
+  if (!isExact(scaled) || value.fracDigits >= TENS.length) return realOfWide(value);
   // Both operands are exact, so the quotient is the nearest double.
   return (value.isNegative ? -scaled : scaled) / (TENS[value.fracDigits] as number);
+}
+
+const [WIDE, TERM, BASE] = [new Pair(), new Pair(), new Pair(WORD_BASE, 0)];
+
+/** The error of a pair can change the rounding only next to the midpoint of two doubles. The text decides those cases. */
+function realOfWide(value: Decimal): number {
+  const { words, intWords, fracWords } = value;
+  WIDE.set(0);
+  for (let i = 0; i < intWords + fracWords; i++) WIDE.multiply(BASE).add(TERM.set(words[i] as number));
+  for (let i = 0; i < fracWords; i++) WIDE.divide(BASE);
+  const { high, low } = WIDE;
+  if (high + low * (1 + 2 ** -30) !== high) return Number(value.toString());
+  return value.isNegative ? -high : high;
 }
 
 /** Converts the shortest representation of a double. Throws {@link QueryError} if it has too many digits. */

@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { Prng } from '@tessera/base';
 import fc from 'fast-check';
 import { ByteSink } from './byte-sink.ts';
 import { ByteSource } from './byte-source.ts';
@@ -11,7 +12,7 @@ import {
   remainderOfDecimals,
   subtractDecimals,
 } from './decimal-arithmetic.ts';
-import { decimalOfInt, intOfDecimal, parseDecimal } from './decimal-conversion.ts';
+import { decimalOfInt, intOfDecimal, parseDecimal, realOfDecimal } from './decimal-conversion.ts';
 import { roundDecimal, shiftDecimal } from './decimal-rounding.ts';
 import { QueryError } from './eval-error.ts';
 import { intOf } from './int.ts';
@@ -181,4 +182,21 @@ test('decimal: integers round-trip', () => {
     }),
   );
   assert.deepEqual(intOfDecimal(decimalOfInt(2n ** 63n)), { value: 2n ** 63n - 1n, loss: 'overflow' });
+});
+
+test('decimal: a wide one becomes the nearest double, also next to the midpoint of two doubles', () => {
+  const prng = new Prng(5);
+  const digits = (count: number): string => Array.from({ length: count }, () => prng.int(0, 10)).join('');
+  for (let i = 0; i < 20_000; i++) {
+    // An odd integer of 54 bits is a midpoint, and so is its quotient by a power of two.
+    const scale = prng.int(0, 20);
+    const odd = (2n ** 53n + (BigInt(prng.u32()) << 20n) + 1n) * 5n ** BigInt(scale);
+    const extra = prng.int(1, 36);
+    const near = String(odd * 10n ** BigInt(extra) + prng.pick([-1n, 0n, 1n]));
+    const magnitude = prng.chance(0.5)
+      ? `${near.slice(0, -scale - extra)}.${near.slice(-scale - extra)}`
+      : `0${digits(prng.int(0, 35))}.${'0'.repeat(prng.int(0, 10))}${digits(prng.int(0, 25))}`;
+    const value = parseDecimal(`${prng.pick(['', '-'])}${magnitude}`)?.value as Decimal;
+    assert.equal(realOfDecimal(value), Number(String(value)), String(value));
+  }
 });

@@ -1,4 +1,7 @@
-/** MySQL's TIME type: a time of day or a duration of up to 838:59:59, with a fractional seconds precision. */
+/**
+ * MySQL's TIME type: a time of day or a duration of up to 838:59:59, with a fractional seconds precision. Like a time, it is
+ * changed in place by its owner.
+ */
 import { ByteSink } from './byte-sink.ts';
 import { power } from './digits.ts';
 import { truncatedWrongValue } from './eval-error.ts';
@@ -17,23 +20,20 @@ function checkedNanos(nanos: Int): number {
 }
 
 export class Duration {
-  static readonly zero: Duration = new Duration(0, 0);
-  readonly nanos: number;
-  readonly fsp: number;
+  nanos = 0;
+  fsp = 0;
 
   /** Neither checks nor rounds the value. See {@link fromNanos}. */
   constructor(nanos: number, fsp: number) {
-    // The addition turns -0 into 0.
-    this.nanos = nanos + 0;
-    this.fsp = fsp;
+    this.set(nanos, fsp);
   }
 
   /** Rounds half away from zero to `fsp` digits, where -1 means 0. Throws {@link EvaluationError} if out of range. */
-  static fromNanos(nanos: Int, fsp: number): Duration {
+  static fromNanos(nanos: Int, fsp: number, out: Duration = new Duration(0, 0)): Duration {
     const digits = checkedFsp(fsp);
     const step = power(9 - digits);
     const exact = checkedNanos(nanos);
-    return new Duration(checkedNanos(Math.trunc((exact + (Math.sign(exact) * step) / 2) / step) * step), digits);
+    return out.set(checkedNanos(Math.trunc((exact + (Math.sign(exact) * step) / 2) / step) * step), digits);
   }
 
   /** Returns the maximum duration with the given sign. */
@@ -41,24 +41,27 @@ export class Duration {
     return new Duration(isNegative ? -NANOS_MAX : NANOS_MAX, fsp);
   }
 
-  /** Returns the same duration with another display precision. */
-  withFsp(fsp: number): Duration {
-    return new Duration(this.nanos, fsp);
+  set(nanos: number, fsp: number): this {
+    // The addition turns -0 into 0.
+    this.nanos = nanos + 0;
+    this.fsp = fsp;
+    return this;
   }
 
-  rounded(fsp: number): Duration {
+  /** Sets the display precision. */
+  setFsp(fsp: number): this {
+    return this.set(this.nanos, fsp);
+  }
+
+  round(fsp: number): Duration {
     const digits = checkedFsp(fsp);
-    return digits >= this.fsp ? this.withFsp(digits) : Duration.fromNanos(this.nanos, digits);
+    return digits >= this.fsp ? this.setFsp(digits) : Duration.fromNanos(this.nanos, digits, this);
   }
 
-  /** Returns undefined if the sum is out of range. */
-  plus(other: Duration): Duration | undefined {
-    const sum = this.nanos + other.nanos;
-    return Math.abs(sum) > NANOS_MAX ? undefined : new Duration(sum, Math.max(this.fsp, other.fsp));
-  }
-
-  negated(): Duration {
-    return new Duration(-this.nanos, this.fsp);
+  /** Adds `sign * other`. It returns undefined and changes nothing if the sum is out of range. */
+  add(other: Duration, sign: 1 | -1): this | undefined {
+    const sum = this.nanos + sign * other.nanos;
+    return Math.abs(sum) > NANOS_MAX ? undefined : this.set(sum, Math.max(this.fsp, other.fsp));
   }
 
   get isNegative(): boolean {

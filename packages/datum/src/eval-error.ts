@@ -38,21 +38,11 @@ export const ErrorNumber = {
   cannotConvertString: 3854,
 } as const;
 
-export class EvaluationError extends QueryError {
-  override name = 'EvaluationError';
-  readonly number: number;
+/** Create it with {@link evaluationError}. */
+export abstract class EvaluationError extends QueryError {
+  declare readonly number: number;
   /** The message without the prefix "evaluation failed: ". */
-  readonly reason: string;
-
-  constructor(number: number, reason: string) {
-    // A query may warn about every row, and a stack trace would cost ten times as much as the rest of the error.
-    const { stackTraceLimit } = Error;
-    Reflect.set(Error, 'stackTraceLimit', 0);
-    super(`evaluation failed: ${reason}`, 'KV:Coprocessor:Eval');
-    Reflect.set(Error, 'stackTraceLimit', stackTraceLimit);
-    this.number = number;
-    this.reason = shortened(reason);
-  }
+  declare readonly reason: string;
 
   get isOverflow(): boolean {
     return this.number === ErrorNumber.dataOutOfRange;
@@ -63,61 +53,74 @@ export class EvaluationError extends QueryError {
   }
 }
 
+const NO_DETAILS = {};
+
+/** A query may warn about every row. The constructor of `Error` would cost more than the row, even without a stack trace. */
+export function evaluationError(number: number, reason: string): EvaluationError {
+  const error = Object.create(EvaluationError.prototype);
+  error.name = 'EvaluationError';
+  error.code = 'KV:Coprocessor:Eval';
+  error.details = NO_DETAILS;
+  error.message = shortened(`evaluation failed: ${reason}`);
+  error.number = number;
+  error.reason = shortened(reason);
+  return error;
+}
+
 export function overflow(type: string, expression: string): EvaluationError {
-  return new EvaluationError(ErrorNumber.dataOutOfRange, `${type} value is out of range in '${expression}'`);
+  return evaluationError(ErrorNumber.dataOutOfRange, `${type} value is out of range in '${expression}'`);
 }
 
 /** Reports a number that does not fit into its target type. */
 export function constantOverflow(value: string, type: string): EvaluationError {
-  return new EvaluationError(ErrorNumber.dataOutOfRange, `constant ${value} overflows ${type}`);
+  return evaluationError(ErrorNumber.dataOutOfRange, `constant ${value} overflows ${type}`);
 }
 
 export function negativeAsUnsigned(): EvaluationError {
   const reason = "Cast to unsigned converted negative integer to it's positive complement";
-  return new EvaluationError(ErrorNumber.unknown, reason);
+  return evaluationError(ErrorNumber.unknown, reason);
 }
 
 export function signedOverflow(): EvaluationError {
   const reason = "Cast to signed converted positive out-of-range integer to it's negative complement";
-  return new EvaluationError(ErrorNumber.unknown, reason);
+  return evaluationError(ErrorNumber.unknown, reason);
 }
 
 /** Reports a type whose scale exceeds its precision. */
 export function mBiggerThanD(): EvaluationError {
   const reason = "For float(M,D), double(M,D) or decimal(M,D), M must be >= D (column ').";
-  return new EvaluationError(ErrorNumber.mBiggerThanD, reason);
+  return evaluationError(ErrorNumber.mBiggerThanD, reason);
 }
 
 export function truncatedWrongValue(type: string, value: string): EvaluationError {
-  return new EvaluationError(ErrorNumber.truncatedWrongValue, `Truncated incorrect ${type} value: '${value}'`);
+  return evaluationError(ErrorNumber.truncatedWrongValue, `Truncated incorrect ${type} value: '${value}'`);
 }
 
-export function dataTruncated(): EvaluationError {
-  return new EvaluationError(ErrorNumber.dataTruncated, 'Data Truncated');
-}
+/** Ordinary queries cause these two for every row, so each is created once. */
+const DATA_TRUNCATED = evaluationError(ErrorNumber.dataTruncated, 'Data Truncated');
+const DIVISION_BY_ZERO = evaluationError(ErrorNumber.divisionByZero, 'Division by 0');
 
-export function divisionByZero(): EvaluationError {
-  return new EvaluationError(ErrorNumber.divisionByZero, 'Division by 0');
-}
+export const dataTruncated = (): EvaluationError => DATA_TRUNCATED;
+export const divisionByZero = (): EvaluationError => DIVISION_BY_ZERO;
 
 export function incorrectDatetime(value: string): EvaluationError {
-  return new EvaluationError(ErrorNumber.truncatedWrongValue, `Incorrect datetime value: '${value}'`);
+  return evaluationError(ErrorNumber.truncatedWrongValue, `Incorrect datetime value: '${value}'`);
 }
 
 export function invalidTimeFormat(value: string): EvaluationError {
-  return new EvaluationError(ErrorNumber.truncatedWrongValue, `invalid time format: '${value}'`);
+  return evaluationError(ErrorNumber.truncatedWrongValue, `invalid time format: '${value}'`);
 }
 
 export function datetimeFunctionOverflow(): EvaluationError {
-  return new EvaluationError(ErrorNumber.datetimeFunctionOverflow, 'Datetime function field overflow');
+  return evaluationError(ErrorNumber.datetimeFunctionOverflow, 'Datetime function field overflow');
 }
 
 export function dataTooLong(reason = 'Data Too Long'): EvaluationError {
-  return new EvaluationError(ErrorNumber.dataTooLong, reason);
+  return evaluationError(ErrorNumber.dataTooLong, reason);
 }
 
 export function incorrectParameters(name: string): EvaluationError {
-  return new EvaluationError(
+  return evaluationError(
     ErrorNumber.incorrectParameters,
     `Incorrect parameters in the call to native function '${name}'`,
   );

@@ -12,25 +12,18 @@ export function checkedFsp(fsp: number): number {
   return fsp;
 }
 
-export interface Fraction {
-  readonly micro: number;
-  /** Whether rounding carried into the next second. In that case `micro` is 0. */
-  readonly carries: boolean;
-}
-
-function fractionOf(micro: number): Fraction {
-  return micro >= 1_000_000 ? { micro: 0, carries: true } : { micro, carries: false };
-}
+/** A fraction that was rounded up to the next second has this many microseconds. */
+export const SECOND_MICROS = 1_000_000;
 
 /** Rounds half up. */
-export function roundMicros(micro: number, fsp: number): Fraction {
+export function roundMicros(micro: number, fsp: number): number {
   const unit = power(FSP_MAX - fsp);
-  return fractionOf((((micro + unit / 2) / unit) | 0) * unit);
+  return (((micro + unit / 2) / unit) | 0) * unit;
 }
 
-/** Parses the digits after a decimal point. */
-export function parseFraction(digits: string, fsp: number, isRounded: boolean): Fraction {
+/** Returns the microseconds for the digits after a decimal point. */
+export function parseFraction(digits: string, fsp: number, isRounded: boolean): number {
   const kept = digits.slice(0, fsp + (isRounded ? 1 : 0));
   const value = kept.length > fsp ? Math.trunc((Number(kept) + 5) / 10) : Number(kept) * power(fsp - kept.length);
-  return fractionOf(value * power(FSP_MAX - fsp));
+  return (value * power(FSP_MAX - fsp)) | 0;
 }

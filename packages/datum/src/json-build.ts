@@ -30,12 +30,11 @@ function release(sink: ByteSink): void {
   if (sink.bytes.length <= SPARE_BYTES_MAX && spareSinks.length < SPARE_SINKS_MAX) spareSinks.push(sink.clear());
 }
 
-/** `write` must write exactly `size` bytes. */
-function built(type: number, size: number, write: (sink: ByteSink) => void): Json {
+/** Sets `out` to a new payload, and returns the sink to which the caller writes exactly `size` bytes. */
+function payloadOf(type: number, size: number, out: Json): ByteSink {
   const start = (PAYLOAD.length = payloads.allocate(size));
-  PAYLOAD.bytes = payloads.bytes;
-  write(PAYLOAD);
-  return new Json().set(type, PAYLOAD.bytes, start, start + size);
+  out.set(type, (PAYLOAD.bytes = payloads.bytes), start, start + size);
+  return PAYLOAD;
 }
 
 export const JSON_NULL: Json = new Json();
@@ -44,23 +43,35 @@ const JSON_FALSE = new Json(JsonType.literal, Uint8Array.of(LITERAL_FALSE));
 
 export const jsonOfBoolean = (value: boolean): Json => (value ? JSON_TRUE : JSON_FALSE);
 
-export function jsonOfInt(value: Int, isUnsigned = false): Json {
-  return built(isUnsigned ? JsonType.uint : JsonType.int, 8, (sink) => sink.u64le(BigInt(value)));
+/** Like the following functions, this overwrites `out` and returns it. */
+export function jsonOfInt(value: Int, isUnsigned = false, out: Json = new Json()): Json {
+  const sink = payloadOf(isUnsigned ? JsonType.uint : JsonType.int, 8, out);
+  if (typeof value === 'bigint') sink.u64le(value);
+  else {
+    sink.u32le(value | 0);
+    sink.u32le(Math.floor(value / 2 ** 32));
+  }
+  return out;
 }
 
-export function jsonOfReal(value: number): Json {
-  return built(JsonType.double, 8, (sink) => sink.f64le(value));
+export function jsonOfReal(value: number, out: Json = new Json()): Json {
+  payloadOf(JsonType.double, 8, out).f64le(value);
+  return out;
 }
 
 /** With a `columnType`, the result is an opaque value instead of a string. */
-export function jsonOfBytes({ bytes, start, end }: Span, columnType?: number): Json {
+export function jsonOfBytes(text: Span, columnType?: number, out: Json = new Json()): Json {
   SCALAR.clear();
   if (columnType !== undefined) SCALAR.u8(columnType);
-  SCALAR.varU32(end - start);
-  return built(columnType === undefined ? JsonType.string : JsonType.opaque, SCALAR.length + end - start, (sink) => {
-    sink.raw(SCALAR.bytes, 0, SCALAR.length);
-    sink.raw(bytes, start, end);
-  });
+  SCALAR.varU32(text.length);
+  const sink = payloadOf(
+    columnType === undefined ? JsonType.string : JsonType.opaque,
+    SCALAR.length + text.length,
+    out,
+  );
+  sink.raw(SCALAR.bytes, 0, SCALAR.length);
+  sink.span(text);
+  return out;
 }
 
 export function jsonOfText(text: string): Json {
@@ -70,15 +81,16 @@ export function jsonOfText(text: string): Json {
   return json;
 }
 
-export function jsonOfTime(time: Time): Json {
-  return built(JsonType[time.type], 8, (sink) => sink.u64le(time.coreBits));
+export function jsonOfTime(time: Time, out: Json = new Json()): Json {
+  payloadOf(JsonType[time.type], 8, out).u64le(time.coreBits);
+  return out;
 }
 
-export function jsonOfDuration({ nanos, fsp }: Duration): Json {
-  return built(JsonType.time, 12, (sink) => {
-    sink.u64le(BigInt(nanos));
-    sink.u32le(fsp);
-  });
+export function jsonOfDuration({ nanos, fsp }: Duration, out: Json = new Json()): Json {
+  const sink = payloadOf(JsonType.time, 12, out);
+  sink.u64le(BigInt(nanos));
+  sink.u32le(fsp);
+  return out;
 }
 
 /** Collects the value entries and the values of a container. It is charged as scratch memory until it is written. */
@@ -114,18 +126,18 @@ class Values {
     const size = valuesAt + this.#values.length;
     checkLimit('valueBytes', size);
     const entries = this.#entries.bytes;
-    const json = built(type, size, (out) => {
-      out.u32le(this.count);
-      out.u32le(size);
-      out.raw(keyEntries.bytes, 0, keyEntries.length);
-      for (let at = 0; at < this.#entries.length; at += ENTRY_BYTES) {
-        out.u8(entries[at] as number);
-        // In the container, offsets count from its first byte.
-        out.u32le(i32leAt(entries, at + 1) + (entries[at] === JsonType.literal ? 0 : valuesAt));
-      }
-      out.raw(keys.bytes, 0, keys.length);
-      out.raw(this.#values.bytes, 0, this.#values.length);
-    });
+    const json = new Json();
+    const out = payloadOf(type, size, json);
+    out.u32le(this.count);
+    out.u32le(size);
+    out.raw(keyEntries.bytes, 0, keyEntries.length);
+    for (let at = 0; at < this.#entries.length; at += ENTRY_BYTES) {
+      out.u8(entries[at] as number);
+      // In the container, offsets count from its first byte.
+      out.u32le(i32leAt(entries, at + 1) + (entries[at] === JsonType.literal ? 0 : valuesAt));
+    }
+    out.raw(keys.bytes, 0, keys.length);
+    out.raw(this.#values.bytes, 0, this.#values.length);
     this.#budget.allocate(-2 * this.bytes);
     this.#budget.spend(ITEM_UNITS + size);
     release(this.#entries);

@@ -115,9 +115,9 @@ function textOfScalar(json: Json): string {
     case JsonType.opaque:
       return quoted(`base64:type${json.opaqueType}:${base64(json.textSpan.view())}`);
     case JsonType.time:
-      return quoted(json.duration.withFsp(FSP_MAX).toString());
+      return quoted(json.duration.setFsp(FSP_MAX).toString());
     default:
-      return quoted(json.time.withFsp(FSP_MAX).toString());
+      return quoted(json.time.setFsp(FSP_MAX).toString());
   }
 }
 

@@ -86,10 +86,10 @@ function checkedEnd(type: number, bytes: Uint8Array, start: number, limit: numbe
 /** The payload is `bytes[start, end)`, and has passed {@link jsonEnd}. Only the owner of a value may move it. */
 // HOT
 export class Json {
-  type: number;
-  bytes: Uint8Array;
+  declare type: number;
+  declare bytes: Uint8Array;
   start = 0;
-  end: number;
+  declare end: number;
 
   constructor(type: number = JsonType.literal, payload: Uint8Array = NULL_PAYLOAD) {
     this.type = type;

@@ -8,9 +8,10 @@ const CODES: number[][] = Array.from({ length: SHORT_TEXT_BYTES + 1 }, (_, lengt
 
 // HOT
 export class Span {
-  bytes: Uint8Array;
-  start: number;
-  end: number;
+  /** With `declare`, a field never holds undefined, so V8 need not check its type when it is read. */
+  declare bytes: Uint8Array;
+  declare start: number;
+  declare end: number;
 
   constructor(bytes: Uint8Array = EMPTY_BYTES, start = 0, end: number = bytes.length) {
     this.bytes = bytes;

@@ -3,23 +3,30 @@
 import { daysInMonth, secondsOf } from './calendar.ts';
 import { type EvalContext, Flag, SqlMode } from './context.ts';
 import { dataTruncated, incorrectDatetime } from './eval-error.ts';
-import { checkedFsp, FSP_MAX } from './fsp.ts';
+import { checkedFsp, FSP_MAX, SECOND_MICROS } from './fsp.ts';
 import { Time } from './time.ts';
 
 const TIMESTAMP_MAX = 2 ** 31 - 1;
 const YEAR_MAX = 9999;
 
-/** undefined means that the time is invalid. 'zero' means that it becomes the zero time without further checks. */
+/** undefined means that the time is invalid. Any other time is the zero time, and 'zero' skips further checks. */
 type Verdict = Time | 'zero' | undefined;
 
-/** Throws {@link EvaluationError} if the time is invalid or the SQL mode forbids it. */
+/** Like {@link validTime}, but throws {@link EvaluationError} for an invalid time. */
 export function checkedTime(context: EvalContext, time: Time): Time {
+  if (validTime(context, time) === undefined) throw incorrectDatetime(String(masked(time)));
+  return time;
+}
+
+/** Adjusts a time to its type and the SQL mode, and returns it. Returns undefined if it is invalid or the mode forbids it. */
+export function validTime(context: EvalContext, time: Time): Time | undefined {
   const fsp = checkedFsp(time.fsp);
   const found = time.type === 'timestamp' ? checkTimestamp(context, time) : checkDatetime(context, time);
-  if (found === undefined) throw incorrectDatetime(String(masked(time)));
-  if (found === 'zero') return Time.zero(time.type, time.type === 'date' ? 0 : fsp);
-  if (time.type === 'date') return new Time('date', 0, found.year, found.month, found.day);
-  return found.as(found.type, fsp);
+  if (found === undefined) return undefined;
+  if (found !== time) time.setDate(0, 0, 0);
+  if (found !== time || time.type === 'date') time.setClock(0, 0, 0, 0);
+  time.fsp = time.type === 'date' ? 0 : fsp;
+  return time;
 }
 
 /** Truncates each field to its bit width, as TiKV's error messages do. */
@@ -59,6 +66,7 @@ function invalidDate(context: EvalContext, { type, fsp }: Time): Verdict {
 
 function checkDatetime(context: EvalContext, time: Time): Verdict {
   const { year, month, day } = time;
+  if (year >= 0 && year <= YEAR_MAX && time.micro < SECOND_MICROS && isOnCalendar(time)) return time;
   let found: Verdict = time.isZero ? zeroDate(context, time) : time;
   if (found === undefined || found === 'zero') return found;
   if (month === 0 || day === 0) found = incompleteDate(context, found);
@@ -77,11 +85,15 @@ function checkTimestamp(context: EvalContext, time: Time): Verdict {
   return unix !== undefined && unix >= 0 && unix <= TIMESTAMP_MAX ? time : invalidDate(context, time);
 }
 
+/** Returns whether the date and the time of day exist. */
+export function isOnCalendar({ year, month, day, hour, minute, second }: Time): boolean {
+  if (month < 1 || month > 12 || day < 1 || hour > 23 || minute > 59 || second > 59) return false;
+  return day <= 28 || day <= daysInMonth(year, month);
+}
+
 /** Returns the local seconds since 1970, or undefined if the date or the time of day is invalid. */
 export function localSecondsOf(time: Time): number | undefined {
-  const { year, month, day, hour, minute, second } = time;
-  if (month < 1 || month > 12 || day < 1 || day > daysInMonth(year, month)) return undefined;
-  return hour > 23 || minute > 59 || second > 59 ? undefined : secondsOf(time, time);
+  return isOnCalendar(time) ? secondsOf(time, time) : undefined;
 }
 
 /** Returns the Unix time in seconds, or undefined if the time is invalid or skipped by a time zone transition. */

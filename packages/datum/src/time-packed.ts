@@ -3,7 +3,6 @@
  * followed by 24 bits of microseconds. Timestamps are stored in UTC.
  */
 
-import { partsOfSeconds } from './calendar.ts';
 import type { EvalContext } from './context.ts';
 import { dataTruncated, invalidData } from './eval-error.ts';
 import type { FieldType } from './field-type.ts';
@@ -39,7 +38,7 @@ export function packTime(context: EvalContext, time: Time): bigint {
   if (time.type === 'timestamp') {
     const unix = unixSecondsOf(context, time);
     if (unix === undefined) throw dataTruncated();
-    ({ year, month, day, hour, minute, second } = partsOfSeconds(unix));
+    ({ year, month, day, hour, minute, second } = Time.ofSeconds(time.type, time.fsp, unix, time.micro));
   }
   const date = ((year * 13 + month) << 5) | day;
   return (BigInt(date) << 41n) | (BigInt((hour << 12) | (minute << 6) | second) << 24n) | BigInt(time.micro);

@@ -3,12 +3,14 @@
  * all. A `T` may precede the time of day, and a time zone may follow it.
  */
 
+import { utf8 } from '@tessera/base';
 import type { EvalContext } from './context.ts';
-import { digitsEnd, valueOfDigits } from './digits.ts';
+import { digitsEnd, power, valueOfDigits } from './digits.ts';
 import { EvaluationError, incorrectDatetime } from './eval-error.ts';
-import { parseFraction } from './fsp.ts';
+import { FSP_MAX, parseFraction, roundMicros, SECOND_MICROS } from './fsp.ts';
+import type { Span } from './span.ts';
 import { Time, type TimeType } from './time.ts';
-import { checkedTime, localSecondsOf } from './time-check.ts';
+import { localSecondsOf, validTime } from './time-check.ts';
 
 const U32_MAX = 2 ** 32 - 1;
 const PARTS = 6;
@@ -22,7 +24,7 @@ export interface WantedTime {
 
 /** Throws {@link EvaluationError} if the string is not a valid time. */
 export function timeOfText(text: string, wanted: WantedTime, context: EvalContext): Time {
-  const found = attempt(() => parseTime(text.trim(), wanted, context));
+  const found = parseTime(text.trim(), wanted, context);
   if (found === undefined) throw incorrectDatetime(text);
   return found;
 }
@@ -37,24 +39,46 @@ export function attempt<T>(run: () => T): T | undefined {
   }
 }
 
-/** The form in which MySQL prints times. Its fields have fixed offsets. */
-const USUAL = /^\d{4}-\d\d-\d\d(?: \d\d:\d\d:\d\d(?:\.\d+)?)?$/;
+/** The form in which MySQL prints times, in which `0` stands for any digit. It may end after the date or the seconds. */
+const USUAL = utf8('0000-00-00 00:00:00.000000');
 const DATE_LENGTH = 10;
+const FRACTION_AT = 20;
+const ZERO = 0x30;
 
-function parseUsual(text: string, { type, fsp, isRounded }: WantedTime, context: EvalContext): Time | undefined {
-  const field = (at: number): number => (at < text.length ? valueOfDigits(text, at, at + 2) : 0);
-  const { micro, carries } = parseFraction(text.slice(20), fsp, isRounded);
-  const found = type ?? (text.length === DATE_LENGTH ? 'date' : 'datetime');
-  const year = valueOfDigits(text, 0, 4);
-  return carried(
+function isUsual({ bytes, start, length }: Span): boolean {
+  if (length !== DATE_LENGTH && (length < FRACTION_AT - 1 || length === FRACTION_AT || length > USUAL.length))
+    return false;
+  for (let i = 0; i < length; i++)
+    if (((bytes[start + i] as number) ^ (USUAL[i] as number)) > (USUAL[i] === ZERO ? 9 : 0)) return false;
+  return true;
+}
+
+/** Returns the value of `count` digits, of which those after the end of the string are 0. */
+function fieldOf({ bytes, start, end }: Span, offset: number, count: number): number {
+  let value = 0;
+  for (let at = start + offset; at < start + offset + count; at++)
+    value = 10 * value + (at < end ? (bytes[at] as number) - ZERO : 0);
+  return value;
+}
+
+const PARSED = new Time('date', 0);
+
+/** Like {@link timeOfText}, but without an allocation for the usual form. The result is valid until the next call. */
+export function timeOfSpan(text: Span, wanted: WantedTime, context: EvalContext): Time {
+  if (!isUsual(text)) return timeOfText(text.toString(), wanted, context);
+  const { type = text.length === DATE_LENGTH ? 'date' : 'datetime', fsp, isRounded } = wanted;
+  const exact = fieldOf(text, FRACTION_AT, FSP_MAX);
+  const micro = isRounded ? roundMicros(exact, fsp) : exact - (exact % power(FSP_MAX - fsp));
+  PARSED.setKind(type, fsp).setDate(fieldOf(text, 0, 4), fieldOf(text, 5, 2), fieldOf(text, 8, 2));
+  const found = carried(
     context,
-    new Time(found, fsp, year, field(5), field(8), field(11), field(14), field(17), micro),
-    carries,
+    PARSED.setClock(fieldOf(text, 11, 2), fieldOf(text, 14, 2), fieldOf(text, 17, 2), micro),
   );
+  if (found === undefined) throw incorrectDatetime(text.toString());
+  return found;
 }
 
 function parseTime(text: string, wanted: WantedTime, context: EvalContext): Time | undefined {
-  if (USUAL.test(text)) return parseUsual(text, wanted, context);
   const split = splitParts(text);
   const zoned = split && takeOffset(split);
   if (split === undefined || zoned === undefined) return undefined;
@@ -64,9 +88,9 @@ function parseTime(text: string, wanted: WantedTime, context: EvalContext): Time
   const type = wanted.type ?? guessedType(parts);
   const numbers = parts.length <= 2 ? numbersOfWhole(parts) : numbersOf(parts);
   if (numbers === undefined) return undefined;
-  const { micro, carries } = parseFraction(hasFraction ? (parts.at(-1) as string) : '', wanted.fsp, wanted.isRounded);
+  const micro = parseFraction(hasFraction ? (parts.at(-1) as string) : '', wanted.fsp, wanted.isRounded);
   const [year, month, day, hour, minute, second] = numbers;
-  const time = carried(context, new Time(type, wanted.fsp, year, month, day, hour, minute, second, micro), carries);
+  const time = carried(context, new Time(type, wanted.fsp, year, month, day, hour, minute, second, micro));
   return time && zoned.offset !== undefined ? moved(context, time, zoned.offset) : time;
 }
 
@@ -164,27 +188,23 @@ function numbersOfWhole([digits = '', fraction]: readonly string[]): number[] | 
   return [yearDigits === 2 ? fullYear(year) : year, ...rest.map(Number)];
 }
 
-/**
- * Adds a second if the fraction was rounded up, and checks the time. Returns undefined if the carry reaches a date with a
- * zero month or day. Throws {@link EvaluationError} if the time is invalid.
- */
-export function carried(context: EvalContext, time: Time, carries: boolean): Time | undefined {
-  const { type, fsp, hour, minute, second, micro } = time;
-  if (!carries) return checkedTime(context, time);
-  if (second < 59) return checkedTime(context, time.with({ second: second + 1 }));
-  if (second === 59 && minute < 59) return checkedTime(context, time.with({ second: 0, minute: minute + 1 }));
-  if (second === 59 && minute === 59 && hour < 23)
-    return checkedTime(context, time.with({ second: 0, minute: 0, hour: hour + 1 }));
+/** Carries a fraction that was rounded up into the next second. Returns undefined if that reaches an invalid date. */
+export function carry(time: Time): Time | undefined {
+  const { hour, minute, second, micro } = time;
+  if (micro < SECOND_MICROS) return time;
+  if (second < 59) return time.setClock(hour, minute, second + 1, 0);
+  if (second === 59 && minute < 59) return time.setClock(hour, minute + 1, 0, 0);
+  if (second === 59 && minute === 59 && hour < 23) return time.setClock(hour + 1, 0, 0, 0);
   const local = localSecondsOf(time);
-  return local === undefined ? undefined : checkedTime(context, Time.ofSeconds(type, fsp, local + 1, micro));
+  return local === undefined ? undefined : time.setSeconds(local + 1, 0);
 }
+
+/** Like {@link carry}, but also returns undefined for any other invalid time. */
+export const carried = (context: EvalContext, time: Time): Time | undefined => carry(time) && validTime(context, time);
 
 /** Converts from the time zone in the string to that of the request. */
 function moved(context: EvalContext, time: Time, offset: number): Time | undefined {
   const local = localSecondsOf(time);
   if (local === undefined) return undefined;
-  return checkedTime(
-    context,
-    Time.ofSeconds(time.type, time.fsp, context.config.timeZone.toLocal(local - offset), time.micro),
-  );
+  return validTime(context, time.setSeconds(context.config.timeZone.toLocal(local - offset), time.micro));
 }

@@ -22,7 +22,7 @@ test('calendar: seconds and dates convert as in JavaScript, also before year 0',
   const prng = new Prng(1);
   for (let i = 0; i < 20_000; i++) {
     const seconds = prng.int(-5_000_000, 7_000_000) * 86_400 + prng.int(0, 86_400);
-    const parts = partsOfSeconds(seconds);
+    const parts = partsOfSeconds(seconds, { year: 0, month: 0, day: 0, hour: 0, minute: 0, second: 0 });
     const date = new Date(seconds * 1000);
     assert.deepEqual(
       [parts.year, parts.month, parts.day],

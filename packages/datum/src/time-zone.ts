@@ -1,7 +1,7 @@
 /** Named and fixed time zones, which give the offset from UTC at a point in time. */
 
 import { secondsOf } from './calendar.ts';
-import { ErrorNumber, EvaluationError } from './eval-error.ts';
+import { ErrorNumber, type EvaluationError, evaluationError } from './eval-error.ts';
 
 const DAY_SECONDS = 86_400;
 /** The size of the offset cache of one zone, which is a power of two. This is about 90 years. */
@@ -119,5 +119,5 @@ function cachedByDay(offsetAt: Offset): Offset {
 }
 
 function unknownTimeZone(what: string): EvaluationError {
-  return new EvaluationError(ErrorNumber.unknownTimeZone, `unknown or incorrect time zone: ${what}`);
+  return evaluationError(ErrorNumber.unknownTimeZone, `unknown or incorrect time zone: ${what}`);
 }

@@ -1,4 +1,7 @@
-/** A date, datetime or timestamp, in the time zone of the request. */
+/**
+ * A date, datetime or timestamp, in the time zone of the request. Operations change a time in place, so that nothing is
+ * allocated. Only its owner may change a time.
+ */
 
 import { ByteSink } from './byte-sink.ts';
 import { type ClockParts, type DateParts, partsOfSeconds } from './calendar.ts';
@@ -9,10 +12,10 @@ import { FSP_MAX } from './fsp.ts';
 export type TimeType = 'date' | 'datetime' | 'timestamp';
 
 export interface TimeParts extends DateParts, ClockParts {
-  readonly type: TimeType;
-  readonly micro: number;
+  type: TimeType;
+  micro: number;
   /** The fractional seconds precision. */
-  readonly fsp: number;
+  fsp: number;
 }
 
 const TYPES = new Map<number, TimeType>([
@@ -31,38 +34,29 @@ export function timeTypeOf({ type, typeName }: FieldType): TimeType {
 /** The value of the lowest four core bits for a date. */
 export const DATE_KIND = 0b1110;
 
+// HOT
 export class Time implements TimeParts {
-  readonly type: TimeType;
-  readonly year: number;
-  readonly month: number;
-  readonly day: number;
-  readonly hour: number;
-  readonly minute: number;
-  readonly second: number;
-  readonly micro: number;
-  readonly fsp: number;
+  type: TimeType = 'date';
+  year = 0;
+  month = 0;
+  day = 0;
+  hour = 0;
+  minute = 0;
+  second = 0;
+  micro = 0;
+  fsp = 0;
 
   /** Does not validate the fields. See `checkedTime`. */
   constructor(type: TimeType, fsp: number, year = 0, month = 0, day = 0, hour = 0, minute = 0, second = 0, micro = 0) {
-    this.type = type;
-    this.year = year;
-    this.month = month;
-    this.day = day;
-    this.hour = hour;
-    this.minute = minute;
-    this.second = second;
-    this.micro = micro;
-    this.fsp = fsp;
+    this.setKind(type, fsp).setDate(year, month, day).setClock(hour, minute, second, micro);
   }
 
   static zero(type: TimeType, fsp: number): Time {
     return new Time(type, fsp);
   }
 
-  /** `seconds` counts from 1970-01-01 00:00:00 in the same time zone. */
   static ofSeconds(type: TimeType, fsp: number, seconds: number, micro: number): Time {
-    const { year, month, day, hour, minute, second } = partsOfSeconds(seconds);
-    return new Time(type, fsp, year, month, day, hour, minute, second, micro);
+    return new Time(type, fsp).setSeconds(seconds, micro);
   }
 
   /**
@@ -86,31 +80,54 @@ export class Time implements TimeParts {
     return new Time(type, fsp, date >>> 9, (date >>> 5) & 15, date & 31, hour, minute, seconds & 63, micro);
   }
 
+  /** Returns a copy with some other fields. */
   with(parts: Partial<TimeParts>): Time {
-    const { type = this.type, fsp = this.fsp, year = this.year, month = this.month, day = this.day } = parts;
-    const { hour = this.hour, minute = this.minute, second = this.second, micro = this.micro } = parts;
-    return new Time(type, fsp, year, month, day, hour, minute, second, micro);
+    return Object.assign(new Time('date', 0).copy(this), parts);
   }
 
-  /** Returns the same fields with another type and precision, without adjusting either. */
-  as(type: TimeType, fsp: number): Time {
-    if (type === this.type && fsp === this.fsp) return this;
-    return new Time(type, fsp, this.year, this.month, this.day, this.hour, this.minute, this.second, this.micro);
+  copy(other: Time): this {
+    const { type, fsp, year, month, day, hour, minute, second, micro } = other;
+    return this.setKind(type, fsp).setDate(year, month, day).setClock(hour, minute, second, micro);
   }
 
-  withDate(year: number, month: number, day: number): Time {
-    return new Time(this.type, this.fsp, year, month, day, this.hour, this.minute, this.second, this.micro);
+  /** Sets the type and the precision, without adjusting any field. */
+  setKind(type: TimeType, fsp: number): this {
+    this.type = type;
+    this.fsp = fsp;
+    return this;
   }
 
-  /** Returns the same time with another display precision. A date has no fractional seconds. */
-  withFsp(fsp: number): Time {
-    return this.type === 'date' ? this : this.as(this.type, Math.min(fsp, FSP_MAX));
+  setDate(year: number, month: number, day: number): this {
+    this.year = year;
+    this.month = month;
+    this.day = day;
+    return this;
   }
 
-  withType(type: TimeType): Time {
+  setClock(hour: number, minute: number, second: number, micro: number): this {
+    this.hour = hour;
+    this.minute = minute;
+    this.second = second;
+    this.micro = micro;
+    return this;
+  }
+
+  /** `seconds` counts from 1970-01-01 00:00:00 in the same time zone. */
+  setSeconds(seconds: number, micro: number): this {
+    this.micro = micro;
+    return partsOfSeconds(seconds, this);
+  }
+
+  /** Sets the display precision. A date has no fractional seconds. */
+  setFsp(fsp: number): this {
+    return this.type === 'date' ? this : this.setKind(this.type, Math.min(fsp, FSP_MAX));
+  }
+
+  /** Converts to a datetime, or to a date by dropping the time of day. */
+  convertTo(type: TimeType): this {
     if (type === this.type) return this;
     if (type === 'timestamp') throw new QueryError('can not convert datetime/date to timestamp');
-    return type === 'datetime' ? this.as(type, this.fsp) : new Time(type, 0, this.year, this.month, this.day);
+    return type === 'datetime' ? this.setKind(type, this.fsp) : this.setKind(type, 0).setClock(0, 0, 0, 0);
   }
 
   writeText(out: ByteSink): ByteSink {

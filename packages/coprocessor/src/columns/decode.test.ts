@@ -9,9 +9,8 @@ import { FieldType } from '@tessera/datum/field-type';
 import { writeKeyDatum } from '@tessera/datum/index';
 import { ROW_V2, RowV2, writeValueAsDatum } from '@tessera/datum/row-v2';
 import * as tipb from '@tessera/proto/tipb';
-import { firstRows } from '../expression/batch.ts';
 import { edgeCase } from '../testing/edge-plans.ts';
-import { decoderOf, IN_ROW, runDecoderOf } from './decode.ts';
+import { decoderOf, IN_ROW } from './decode.ts';
 import { Vector } from './vector.ts';
 
 const FLAGS = Object.values(DatumFlag).filter((flag) => flag !== DatumFlag.nil);
@@ -70,8 +69,6 @@ test('decode: a decoder accepts only what the general one reads alike, whatever 
         for (const bytes of damaged(prng, stored)) {
           const datum = (): Uint8Array => written((sink) => writeValueAsDatum(type, bytes, 0, bytes.length, sink));
           if (decoder(out, 0, IN_ROW, bytes, 0, bytes.length)) compare('row', datum());
-          [out.starts[0], out.ends[0]] = [0, bytes.length];
-          if (runDecoderOf(type, decoder, context)(out, [bytes], firstRows(1), 0, 1) === 1) compare('run', datum());
           for (const flag of FLAGS) checkDatum(concatBytes(Uint8Array.of(flag), bytes));
         }
         const datums = [written((sink) => writeValueAsDatum(type, stored, 0, stored.length, sink))];
@@ -96,16 +93,14 @@ test('decode: a decoder accepts only what the general one reads alike, whatever 
     Duration: [duration, varInt],
     Enum: [uint, varUint],
   };
-  const sources = Object.entries(expected).flatMap(([kind, flags]) =>
-    ['row', 'run', ...flags].map((one) => `${kind} ${one}`),
-  );
+  const sources = Object.entries(expected).flatMap(([kind, flags]) => ['row', ...flags].map((one) => `${kind} ${one}`));
   assert.deepEqual(accepted, new Set(sources));
 });
 
-test('decode: a run of decimals of any precision and scale accepts no group with too many digits', () => {
+test('decode: decimals of any precision and scale have no group with too many digits', () => {
   const context = new EvalContext(configOf(new tipb.DAGRequest(), { nowMs: () => 0, randomU32: () => 0 }));
   const type = new FieldType({ type: 246 });
-  const decode = runDecoderOf(type, decoderOf(type, context), context);
+  const decode = decoderOf(type, context);
   const out = new Vector('Decimal', 1);
   /** The bytes of one group of digits. */
   const group = (digits: number, value: number): number[] => {
@@ -119,8 +114,7 @@ test('decode: a run of decimals of any precision and scale accepts no group with
         const last = scale > 9 ? scale - 9 : scale;
         const digits = [...group(intDigits, 1), ...(scale > 9 ? group(9, 5) : []), ...group(last, 10 ** last + excess)];
         const bytes = Uint8Array.of(intDigits + scale, scale, (digits[0] as number) ^ 0x80, ...digits.slice(1));
-        [out.starts[0], out.ends[0]] = [0, bytes.length];
-        const isAccepted = decode(out, [bytes], firstRows(1), 0, 1) === 1;
+        const isAccepted = decode(out, 0, IN_ROW, bytes, 0, bytes.length);
         assert.ok(isAccepted || excess === 0, toHex(bytes));
         const datum = concatBytes(Uint8Array.of(DatumFlag.decimal), bytes);
         if (isAccepted) assert.deepEqual(out.get(0), decodeDatum(datum, 0, datum.length, type, 'Decimal', context));

@@ -3,27 +3,23 @@
  * warns. For anything else it returns false, and `decodeDatum` decides what the bytes mean.
  */
 import { decodedBytesLength } from '@tessera/codec';
-import { copyRange } from '@tessera/datum/byte-sink';
-import { ByteSource, i32beAt, i32leAt, orderedF64At, SIGN_BIT } from '@tessera/datum/byte-source';
+import { i32beAt, orderedF64At, SIGN_BIT } from '@tessera/datum/byte-source';
+import { secondsOf } from '@tessera/datum/calendar';
 import type { EvalContext } from '@tessera/datum/context';
 import { DatumFlag } from '@tessera/datum/datum';
-import { Decimal, groupAt, storedBytes, WORD_BASE, WORD_DIGITS } from '@tessera/datum/decimal';
 import { power } from '@tessera/datum/digits';
 import { SECONDS_MAX } from '@tessera/datum/duration';
 import { EnumValue } from '@tessera/datum/enum';
 import { ColumnType, type FieldType } from '@tessera/datum/field-type';
 import { FSP_MAX } from '@tessera/datum/fsp';
-import { EXACT_LIMIT } from '@tessera/datum/int';
 import { jsonEnd } from '@tessera/datum/json';
 import { datumFlagOf, highHalfOf, isIntSize, lowHalfOf } from '@tessera/datum/row-v2';
-import { slab } from '@tessera/datum/slab';
 import { Time, timeTypeOf } from '@tessera/datum/time';
-import { localSecondsOf } from '@tessera/datum/time-check';
+import { isOnCalendar } from '@tessera/datum/time-check';
 import { TimeZone } from '@tessera/datum/time-zone';
 import { DATE_UNIT, kindBitsOf, packTime, unpackTime } from './packed-time.ts';
-import { layoutOf, setScaled, ZERO_LAYOUT } from './scaled-decimal.ts';
+import { DecimalDecoder } from './stored-decimal.ts';
 import { TYPED, type Vector } from './vector.ts';
-import { decodeWide } from './wide-decimal.ts';
 
 /** Takes the place of a datum flag for a value in a row of format 2, which has none. */
 export const IN_ROW = -1;
@@ -38,18 +34,6 @@ export type Decoder = (
   end: number,
 ) => boolean;
 
-/**
- * Decodes the values of `rows[from, to)` in rows of format 2, whose offsets are in `out.starts` and `out.ends`. Returns
- * the index of the first value that it declines. Common types have such a loop, because it saves a call for each row.
- */
-export type RunDecoder = (
-  out: Vector,
-  sources: readonly Uint8Array[],
-  rows: Int32Array,
-  from: number,
-  to: number,
-) => number;
-
 /** The halves of the integer that {@link readInteger} read last. */
 const halves = new Int32Array(2);
 const LOW = 0;
@@ -57,12 +41,14 @@ const HIGH = 1;
 
 // HOT
 function readInteger(flag: number, bytes: Uint8Array, start: number, end: number, isSigned: boolean): boolean {
-  if (flag === IN_ROW) {
-    if (!isIntSize(end - start)) return false;
-    halves[LOW] = lowHalfOf(bytes, start, end, isSigned);
-    halves[HIGH] = highHalfOf(bytes, start, end, isSigned);
-    return true;
-  }
+  if (flag !== IN_ROW) return readDatum(flag, bytes, start, end);
+  if (!isIntSize(end - start)) return false;
+  halves[LOW] = lowHalfOf(bytes, start, end, isSigned);
+  halves[HIGH] = highHalfOf(bytes, start, end, isSigned);
+  return true;
+}
+
+function readDatum(flag: number, bytes: Uint8Array, start: number, end: number): boolean {
   if (flag === DatumFlag.varInt || flag === DatumFlag.varUint) return readVarint(flag, bytes, start, end);
   if (end - start < 8) return false;
   halves[LOW] = i32beAt(bytes, start + 4);
@@ -105,61 +91,18 @@ function realDecoder(isFloat: boolean): Decoder {
   };
 }
 
-const DECIMAL = new Decimal();
-
-const decodeDecimal: Decoder = (out, row, flag, bytes, start, end) => {
-  if (flag !== IN_ROW && flag !== DatumFlag.decimal) return false;
-  if (end - start > 2 && decodeWide(out, row, bytes, start, end)) return true;
-  try {
-    return out.setDecimal(row, Decimal.read(new ByteSource(bytes, start, end), DECIMAL));
-  } catch {
-    return false;
-  }
-};
-
-/** The values of a column have one precision and scale. If those give at most three groups, this scales them directly. */
-const decodeDecimals: RunDecoder = (out, sources, rows, from, to) => {
-  const { starts, ends } = out;
-  const sample = sources[rows[from] as number] as Uint8Array;
-  const sampleStart = starts[rows[from] as number] as number;
-  const precision = sample[sampleStart] ?? 0;
-  const scale = sample[sampleStart + 1] ?? 0;
-  const intDigits = Math.max(0, precision - scale);
-  const isShort = intDigits > 0 && intDigits <= 2 * WORD_DIGITS && scale <= WORD_DIGITS;
-  const topDigits = intDigits % WORD_DIGITS || WORD_DIGITS;
-  const topSize = storedBytes(topDigits);
-  const topLimit = power(topDigits);
-  const hasMiddle = intDigits > WORD_DIGITS;
-  const fractionSize = storedBytes(scale);
-  const size = isShort ? 2 + storedBytes(intDigits) + fractionSize : -1;
-  const unit = isShort ? power(scale) : 1;
-  for (let n = from; n < to; n++) {
-    const row = rows[n] as number;
-    const bytes = sources[row] as Uint8Array;
-    const start = starts[row] as number;
-    const end = ends[row] as number;
-    if (end - start === size && bytes[start] === precision && bytes[start + 1] === scale) {
-      const sign = ((bytes[start + 2] as number) >> 7) - 1;
-      const top = groupAt(bytes, start + 2, topSize, sign ^ SIGN_BIT);
-      const middle = hasMiddle ? i32beAt(bytes, start + 2 + topSize) ^ sign : 0;
-      const fraction = scale === 0 ? 0 : groupAt(bytes, end - fractionSize, fractionSize, sign);
-      if ((top | middle | fraction) < 0 || top >= topLimit || middle >= WORD_BASE || fraction >= unit) return n;
-      const scaled = (hasMiddle ? top * WORD_BASE + middle : top) * unit + fraction;
-      if (scaled < EXACT_LIMIT && (sign === 0 || scaled > 0)) {
-        const digits = top !== 0 ? intDigits : middle !== 0 ? WORD_DIGITS : 0;
-        setScaled(out, row, scaled * (sign | 1), digits + scale === 0 ? ZERO_LAYOUT : layoutOf(scale, scale, digits));
-        continue;
-      }
-    }
-    if (!decodeDecimal(out, row, IN_ROW, bytes, start, end)) return n;
-  }
-  return to;
-};
+function decimalDecoder(): Decoder {
+  const decoder = new DecimalDecoder();
+  return (out, row, flag, bytes, start, end) =>
+    (flag === IN_ROW || flag === DatumFlag.decimal) && decoder.decode(out, row, bytes, start, end);
+}
 
 const GROUP = 8;
 
-export const decodeString: Decoder = (out, row, flag, bytes, start, end) => {
-  if (flag === IN_ROW) return out.setBytes(row, bytes, start, end);
+export const decodeString: Decoder = (out, row, flag, bytes, start, end) =>
+  flag === IN_ROW ? out.setBytes(row, bytes, start, end) : decodeStringDatum(out, row, flag, bytes, start, end);
+
+const decodeStringDatum: Decoder = (out, row, flag, bytes, start, end) => {
   if (flag === DatumFlag.compactBytes) {
     if (!readVarint(DatumFlag.varInt, bytes, start, end) || halves[HIGH] !== 0) return false;
     let at = start;
@@ -170,10 +113,17 @@ export const decodeString: Decoder = (out, row, flag, bytes, start, end) => {
   const length = decodedBytesLength(bytes, start, end);
   if (length < 0 || bytes[end - 1] === 0xff) return false;
   if (length <= GROUP) return out.setBytes(row, bytes, start, start + length);
-  const at = slab.allocate(length);
-  const target = slab.bytes;
-  for (let i = 0, from = start; i < length; i += GROUP, from += GROUP + 1)
-    copyRange(bytes, from, from + Math.min(GROUP, length - i), target, at + i);
+  const at = out.slab.allocate(length + 3);
+  const target = out.slab.bytes;
+  // This copies half a group at a time, and so some of the padding. A marker follows each group.
+  for (let i = 0; i < length; i += 4) {
+    const to = at + i;
+    const from = start + i + (i >> 3);
+    target[to] = bytes[from] as number;
+    target[to + 1] = bytes[from + 1] as number;
+    target[to + 2] = bytes[from + 2] as number;
+    target[to + 3] = bytes[from + 3] as number;
+  }
   return out.setBytes(row, target, at, at + length);
 };
 
@@ -187,7 +137,6 @@ const decodeJson: Decoder = (out, row, flag, bytes, start, end) => {
 
 const TIME = new Time('date', 0);
 const DAY_SECONDS = 86_400;
-const TIMESTAMP_MAX = 2 ** 31 - 1;
 
 const kindBitsOfType = (type: FieldType): number => kindBitsOf(new Time(timeTypeOf(type), Math.max(0, type.decimal)));
 
@@ -217,11 +166,11 @@ function setTime(out: Vector, row: number, high: number, low: number, kindBits: 
 /** Converts a timestamp from UTC, unless it is invalid or close to the limits of the type. */
 function toLocalTime(out: Vector, row: number, zone: TimeZone): boolean {
   const time = unpackTime(out, row, TIME);
-  const unix = localSecondsOf(time) ?? 0;
-  if (unix < DAY_SECONDS || unix > TIMESTAMP_MAX) return false;
+  if (time.year <= 1970 || time.year >= 2038 || !isOnCalendar(time)) return false;
   if (zone === TimeZone.utc) return true;
+  const unix = secondsOf(time, time);
   const offset = zone.offsetAt(unix);
-  if (offset !== 0) packTime(out, row, Time.ofSeconds(time.type, time.fsp, unix + offset, time.micro));
+  if (offset !== 0) packTime(out, row, time.setSeconds(unix + offset, time.micro));
   return zone.offsetAt(unix + offset - DAY_SECONDS) === offset;
 }
 
@@ -263,7 +212,7 @@ export function decoderOf(type: FieldType, { config }: EvalContext): Decoder {
     case 'Real':
       return realDecoder(type.type === ColumnType.Float);
     case 'Decimal':
-      return decodeDecimal;
+      return decimalDecoder();
     case 'Bytes':
       return type.type === ColumnType.Null ? declines : decodeString;
     case 'Json':
@@ -277,66 +226,4 @@ export function decoderOf(type: FieldType, { config }: EvalContext): Decoder {
     default:
       return declines;
   }
-}
-
-const intRuns =
-  (isSigned: boolean): RunDecoder =>
-  (out, sources, rows, from, to) => {
-    for (let n = from; n < to; n++) {
-      const row = rows[n] as number;
-      const bytes = sources[row] as Uint8Array;
-      const start = out.starts[row] as number;
-      const end = out.ends[row] as number;
-      if (!isIntSize(end - start)) return n;
-      out.setHalves(row, highHalfOf(bytes, start, end, isSigned), lowHalfOf(bytes, start, end, isSigned));
-    }
-    return to;
-  };
-
-/** Only timestamps have a zone. */
-const timeRuns =
-  (kindBits: number, zone: TimeZone | undefined): RunDecoder =>
-  (out, sources, rows, from, to) => {
-    for (let n = from; n < to; n++) {
-      const row = rows[n] as number;
-      const bytes = sources[row] as Uint8Array;
-      const start = out.starts[row] as number;
-      const end = out.ends[row] as number;
-      if (end - start !== 8 || !setTime(out, row, i32leAt(bytes, start + 4), i32leAt(bytes, start), kindBits)) return n;
-      if (zone !== undefined && !toLocalTime(out, row, zone)) return n;
-    }
-    return to;
-  };
-
-const decodeStrings: RunDecoder = (out, sources, rows, from, to) => {
-  for (let n = from; n < to; n++) {
-    const row = rows[n] as number;
-    const bytes = sources[row] as Uint8Array;
-    const start = out.starts[row] as number;
-    const end = out.ends[row] as number;
-    out.setBytes(row, bytes, start, end);
-  }
-  return to;
-};
-
-const anyRuns =
-  (decoder: Decoder): RunDecoder =>
-  (out, sources, rows, from, to) => {
-    for (let n = from; n < to; n++) {
-      const row = rows[n] as number;
-      const bytes = sources[row] as Uint8Array;
-      const start = out.starts[row] as number;
-      const end = out.ends[row] as number;
-      if (!decoder(out, row, IN_ROW, bytes, start, end)) return n;
-    }
-    return to;
-  };
-
-/** `decoder` is the result of {@link decoderOf} for the type. */
-export function runDecoderOf(type: FieldType, decoder: Decoder, { config }: EvalContext): RunDecoder {
-  if (decoder === decodeDecimal) return decodeDecimals;
-  if (decoder === decodeString) return decodeStrings;
-  if (decoder === SIGNED || decoder === UNSIGNED) return intRuns(decoder === SIGNED);
-  if (decoder === declines || type.evalType !== 'DateTime') return anyRuns(decoder);
-  return timeRuns(kindBitsOfType(type), type.type === ColumnType.Timestamp ? config.timeZone : undefined);
 }

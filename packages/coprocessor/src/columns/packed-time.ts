@@ -1,5 +1,5 @@
 /** Times as two numbers: the upper 40 and the lower 24 of their core bits (see `Time.coreBits`). */
-import { DATE_KIND, type Time, type TimeParts } from '@tessera/datum/time';
+import { DATE_KIND, type Time } from '@tessera/datum/time';
 import type { Numbers } from './scaled-decimal.ts';
 
 /** The factor of the date in the upper number. The time of day takes the 17 bits below it. */
@@ -20,9 +20,8 @@ export function packTime(out: Numbers, row: number, time: Time): true {
   return true;
 }
 
-/** Overwrites `out`, and returns it. */
-export function unpackTime({ numbers, extras }: Numbers, at: number, out: Time): Time {
-  const time: { -readonly [part in keyof TimeParts]: TimeParts[part] } = out;
+/** Overwrites `time`, and returns it. */
+export function unpackTime({ numbers, extras }: Numbers, at: number, time: Time): Time {
   const date = ((numbers[at] as number) / DATE_UNIT) | 0;
   const clock = ((numbers[at] as number) - date * DATE_UNIT) | 0;
   const kind = (extras[at] as number) & 15;
@@ -35,5 +34,5 @@ export function unpackTime({ numbers, extras }: Numbers, at: number, out: Time):
   time.second = clock & 63;
   time.micro = (extras[at] as number) >> 4;
   time.fsp = kind === DATE_KIND ? 0 : kind >> 1;
-  return out;
+  return time;
 }

@@ -66,13 +66,16 @@ export function unpackScaled({ numbers, extras }: Numbers, at: number, out: Deci
   return out;
 }
 
+/** Returns whether a decimal has a scaled form. `magnitude` is its digits as an integer. */
+export const fitsScaled = (magnitude: number, isNegative: boolean, intDigits: number, scale: number): boolean =>
+  magnitude < EXACT_LIMIT && scale <= SCALE_MAX && intDigits <= INT_DIGITS_MAX && !(isNegative && magnitude === 0);
+
 /** Stores a decimal if {@link unpackScaled} gives exactly the same one back. */
 export function packScaled(out: Numbers, row: number, value: Decimal): boolean {
   const { words, intWords, fracWords, intDigits, fracDigits, shownFracDigits, isNegative } = value;
-  if (fracDigits > SCALE_MAX || intDigits > INT_DIGITS_MAX) return false;
   if (intWords > 0 && words[0] !== 0 && WORD_DIGITS * (intWords - 1) + fracDigits >= INEXACT_DIGITS) return false;
   const scaled = scaledOfDecimal(value);
-  if (scaled >= EXACT_LIMIT || (isNegative && scaled === 0)) return false;
+  if (!fitsScaled(scaled, isNegative, intDigits, fracDigits)) return false;
   const used = intWords + fracWords;
   let unused = fracWords === 0 ? 0 : (words[used - 1] as number) % power(WORD_DIGITS * fracWords - fracDigits);
   for (let i = used; i < WORDS; i++) unused |= words[i] as number;

@@ -5,17 +5,18 @@
 import { EMPTY_BYTES } from '@tessera/base';
 import { type Budget, ITEM_UNITS, type Work } from '@tessera/datum/budget';
 import { ByteSink } from '@tessera/datum/byte-sink';
-import { ByteSource, u16leAt } from '@tessera/datum/byte-source';
+import { ByteSource } from '@tessera/datum/byte-source';
 import type { EvalContext } from '@tessera/datum/context';
 import { DatumFlag, datumEnd, decodeDatum, NULL_DATUM } from '@tessera/datum/datum';
 import { QueryError } from '@tessera/datum/eval-error';
 import type { FieldType } from '@tessera/datum/field-type';
 import { checkLimit, Limits } from '@tessera/datum/limits';
-import { ROW_HEADER_BYTES, ROW_V2, RowV2, writeValueAsDatum } from '@tessera/datum/row-v2';
+import { ROW_V2, RowV2, writeValueAsDatum } from '@tessera/datum/row-v2';
 import type { Slab } from '@tessera/datum/slab';
 import { memoryBytes } from '@tessera/datum/value-size';
 import { handleStart, PREFIX_BYTES, setOrderedInt } from '../executors/table-keys.ts';
-import { type Decoder, decoderOf, IN_ROW, type RunDecoder, runDecoderOf } from './decode.ts';
+import { type Decoder, decoderOf, IN_ROW } from './decode.ts';
+import { decodeSmallRows, type SmallRows } from './small-rows.ts';
 import { ROW_BYTES, type Vector } from './vector.ts';
 
 /** The work of locating and decoding a value, and of skipping one in a row of format 1. */
@@ -23,9 +24,7 @@ const VALUE_UNITS = 6;
 const SKIP_UNITS = 4;
 const RUN_ROWS = 1024;
 const LONG_ROW_BYTES = 128;
-const SMALL_ID_MAX = 255;
 const INT_DATUM_BYTES = 9;
-const NO_SOURCES: readonly Uint8Array[] = [];
 
 /** The stored value that was located last: a datum flag or {@link IN_ROW}, and the bytes after the flag. */
 class Cell {
@@ -60,14 +59,10 @@ class Cell {
 
 export const cell: Cell = new Cell();
 
-/** The rows that were located last and are not NULL, and their indexes among the selected rows. */
-const run = { rows: new Int32Array(RUN_ROWS), indexes: new Int32Array(RUN_ROWS), count: 0, touched: 0 };
-
 /** A column of a scan. It holds what is prepared once for each request. */
 export class ScannedField {
   readonly type: FieldType;
   #decoder: Decoder | undefined;
-  #runDecoder: RunDecoder | undefined;
 
   constructor(type: FieldType) {
     this.type = type;
@@ -76,17 +71,11 @@ export class ScannedField {
   decoder(context: EvalContext): Decoder {
     return (this.#decoder ??= decoderOf(this.type, context));
   }
-
-  runDecoder(context: EvalContext): RunDecoder {
-    return (this.#runDecoder ??= runDecoderOf(this.type, this.decoder(context), context));
-  }
 }
 
 // HOT
 export abstract class StoredColumn {
   readonly field: ScannedField;
-  /** The buffer of each row, if the column is stored in the rows of a table. */
-  protected rowSources: readonly Uint8Array[] = NO_SOURCES;
 
   constructor(field: ScannedField) {
     this.field = field;
@@ -105,41 +94,24 @@ export abstract class StoredColumn {
     const { budget } = context;
     const decoder = this.field.decoder(context);
     budget.holdForBatch(ROW_BYTES * rows.length);
-    this.prefetch(rows);
     for (let i = 0; i < rows.length; ) {
       i = this.#decodeFrom(i, out, rows, decoder, context);
       if (budget.spend(0)) yield;
     }
   }
 
-  protected prefetch(_rows: Int32Array): void {}
-
-  /** Adds `rows[from, to)` to {@link run} or decodes them, and returns the first index for which it can do neither. */
-  protected locateRun(_out: Vector, _rows: Int32Array, from: number, _to: number, _decoder: Decoder): number {
-    return from;
-  }
-
-  /** Decodes `rows[from, to)` without locating them, and returns the first index that it cannot. */
-  protected decodeKeyRun(_out: Vector, _rows: Int32Array, from: number, _to: number): number {
+  /** Decodes `rows[from, to)` in a faster way, and returns the first index that needs {@link locate}. */
+  protected decodeRun(_out: Vector, _rows: Int32Array, from: number, _to: number, _decoder: Decoder): number {
     return from;
   }
 
   /** Returns the index at which the slice was used up. The loop runs faster outside the generator. */
   #decodeFrom(from: number, out: Vector, rows: Int32Array, decoder: Decoder, context: EvalContext): number {
     const { budget } = context;
-    const runDecoder = this.field.runDecoder(context);
-    for (let i = from, located = from, n = 0; i < rows.length; i++) {
-      if (this.rowSources.length > 0) {
-        const first = i;
-        if (i >= located) {
-          i = this.decodeKeyRun(out, rows, i, Math.min(rows.length, i + RUN_ROWS));
-          n = run.count = 0;
-          located = this.locateRun(out, rows, i, Math.min(rows.length, i + RUN_ROWS), decoder);
-        }
-        if (n < run.count) n = runDecoder(out, this.rowSources, run.rows, n, run.count);
-        i = n < run.count ? (run.indexes[n++] as number) : located;
-        if (budget.spend(VALUE_UNITS * (i - first)) || i === rows.length) return i;
-      }
+    for (let i = from; i < rows.length; i++) {
+      const first = i;
+      i = this.decodeRun(out, rows, i, Math.min(rows.length, i + RUN_ROWS), decoder);
+      if (i > first && (budget.spend(VALUE_UNITS * (i - first)) || i === rows.length)) return i;
       const row = rows[i] as number;
       this.locate(row);
       const { flag, bytes, start, end } = cell;
@@ -180,6 +152,11 @@ export class CellColumn extends StoredColumn {
     this.#cells.extras[row] = cell.flag;
   }
 
+  storeDatum(row: number, bytes: Uint8Array, start: number, end: number): void {
+    this.#cells.setBytes(row, bytes, start + 1, end);
+    this.#cells.extras[row] = bytes[start] as number;
+  }
+
   override locate(row: number): void {
     const { extras, sources, starts, ends } = this.#cells;
     cell.set(extras[row] as number, sources[row] as Uint8Array, starts[row] as number, ends[row] as number);
@@ -195,8 +172,8 @@ export class RowField extends ScannedField {
   readonly missing: Uint8Array | undefined;
   /** The index of the column in a clustered primary key, or -1. */
   readonly keyIndex: number;
-  /** The index that the value had in the last row of format 2. Most rows of a table have the same columns. */
   guess = 0;
+  reach = 0;
 
   constructor(type: FieldType, place: Pick<RowField, 'id' | 'offset' | 'missing' | 'keyIndex'>) {
     super(type);
@@ -211,29 +188,29 @@ const rowV2 = new RowV2();
 
 /** A column in the rows of a table, which may have either format. */
 // HOT
-export class RowColumn extends StoredColumn {
-  readonly #field: RowField;
-  /**
-   * For a row of format 1, `extras` has the offset at which the last search ended. For a small row of format 2 whose header was
-   * checked, it has the inverted bits of `values | IDs << 8`.
-   */
-  readonly #values: Vector;
+export class RowColumn extends StoredColumn implements SmallRows {
+  declare readonly field: RowField;
+  /** For a row of format 1, `extras` has the offset at which the last search ended. */
+  readonly values: Vector;
+  prefetched = 0;
   readonly #keys: Vector | undefined;
   readonly #budget: Budget;
 
   constructor(field: RowField, values: Vector, keys: Vector | undefined, budget: Budget) {
     super(field);
-    this.#field = field;
-    this.#values = values;
-    this.rowSources = values.sources;
+    this.values = values;
     this.#keys = keys;
     this.#budget = budget;
   }
 
+  protected override decodeRun(out: Vector, rows: Int32Array, from: number, to: number, decoder: Decoder): number {
+    const next = this.field.keyIndex >= 0 && out.kind === 'Int' ? this.#decodeKeyInts(out, rows, from, to) : from;
+    return decodeSmallRows(this, out, rows, next, to, decoder);
+  }
+
   /** Decodes a part of a clustered primary key that consists of signed integers up to it. TiDB stores those only in the key. */
-  protected override decodeKeyRun(out: Vector, rows: Int32Array, from: number, to: number): number {
-    const { keyIndex } = this.#field;
-    if (keyIndex < 0 || out.kind !== 'Int') return from;
+  #decodeKeyInts(out: Vector, rows: Int32Array, from: number, to: number): number {
+    const { keyIndex } = this.field;
     const { sources, starts, ends } = this.#keys as Vector;
     for (let i = from; i < to; i++) {
       const row = rows[i] as number;
@@ -247,69 +224,9 @@ export class RowColumn extends StoredColumn {
     return to;
   }
 
-  /** Long rows have left the CPU's cache since the scan. The loads of this short loop overlap. */
-  protected override prefetch(rows: Int32Array): void {
-    const { sources, starts, ends } = this.#values;
-    const first = rows[0] ?? 0;
-    if ((ends[first] as number) - (starts[first] as number) < LONG_ROW_BYTES) return;
-    let sum = 0;
-    for (let i = 0; i < rows.length; i++) {
-      const row = rows[i] as number;
-      sum |= (sources[row] as Uint8Array)[(starts[row] as number) + ROW_HEADER_BYTES] ?? 0;
-    }
-    run.touched = sum;
-  }
-
-  /** Locates the column in small rows of format 2, which list the IDs of their values and then those of their NULLs. */
-  protected override locateRun(out: Vector, rows: Int32Array, from: number, to: number, decoder: Decoder): number {
-    const { sources, starts, ends, extras } = this.#values;
-    const { id } = this.#field;
-    let { guess } = this.#field;
-    let found = 0;
-    let i = from;
-    for (; i < to; i++) {
-      const row = rows[i] as number;
-      const bytes = sources[row] as Uint8Array;
-      const start = starts[row] as number;
-      const end = ends[row] as number;
-      const ids = start + ROW_HEADER_BYTES;
-      let counts = ~(extras[row] as number);
-      if (counts < 0) {
-        if (ids >= end || bytes[start] !== ROW_V2 || bytes[start + 1] !== 0) break;
-        const values = u16leAt(bytes, start + 2);
-        const all = values + u16leAt(bytes, start + 4);
-        if (ids + all + 2 * values > end || all > SMALL_ID_MAX) break;
-        counts = values | (all << 8);
-        extras[row] = ~counts;
-      }
-      const count = counts & 0xff;
-      const offsets = ids + (counts >> 8);
-      const first = offsets + 2 * count;
-      if (guess >= count || bytes[ids + guess] !== id) {
-        const at = placeOfId(bytes, ids, ids + count, ids + guess, id);
-        if (at < 0) {
-          if (placeOfId(bytes, ids + count, offsets, ids + count, id) >= 0) out.setNull(row);
-          else if (id <= 0 || !this.#decodeMissing(out, row, decoder)) break;
-          continue;
-        }
-        guess = at - ids;
-      }
-      const valueStart = guess === 0 ? first : first + u16leAt(bytes, offsets + 2 * guess - 2);
-      const valueEnd = first + u16leAt(bytes, offsets + 2 * guess);
-      if (valueStart > valueEnd || valueEnd > end) break;
-      out.starts[row] = valueStart;
-      out.ends[row] = valueEnd;
-      run.rows[found] = row;
-      run.indexes[found++] = i;
-    }
-    run.count = found;
-    this.#field.guess = guess;
-    return i;
-  }
-
   /** TiDB omits a column from a row if it is NULL and has no default, if it is in the key, or if it was added later. */
-  #decodeMissing(out: Vector, row: number, decoder: Decoder): boolean {
-    const { keyIndex, missing, type } = this.#field;
+  decodeMissing(out: Vector, row: number, decoder: Decoder): boolean {
+    const { keyIndex, missing, type } = this.field;
     if (keyIndex < 0 && missing === undefined) return !type.isNotNull && out.setNull(row);
     this.#locateMissing(row);
     const { flag, bytes, start, end } = cell;
@@ -319,7 +236,7 @@ export class RowColumn extends StoredColumn {
   }
 
   override locate(row: number): void {
-    const values = this.#values;
+    const values = this.values;
     const bytes = values.sources[row] as Uint8Array;
     const start = values.starts[row] as number;
     const end = values.ends[row] as number;
@@ -329,7 +246,7 @@ export class RowColumn extends StoredColumn {
 
   #findV2(bytes: Uint8Array, start: number, end: number): boolean {
     rowV2.open(bytes, start, end);
-    const found = rowV2.find(this.#field.id);
+    const found = rowV2.find(this.field.id);
     if (found === 'absent') return false;
     if (found === 'null') cell.setDatum(NULL_DATUM, 0, 1);
     else cell.set(IN_ROW, bytes, rowV2.start, rowV2.end);
@@ -338,7 +255,7 @@ export class RowColumn extends StoredColumn {
 
   /** A row of format 1 is a sequence of column IDs, each followed by its value. */
   #findV1(row: number): boolean {
-    const values = this.#values;
+    const values = this.values;
     const bytes = values.sources[row] as Uint8Array;
     const start = values.starts[row] as number;
     const end = values.ends[row] as number;
@@ -350,7 +267,7 @@ export class RowColumn extends StoredColumn {
   }
 
   #search(bytes: Uint8Array, from: number, to: number, rowEnd: number): boolean {
-    const wanted = this.#field.id;
+    const wanted = this.field.id;
     let columns = 0;
     let isFound = false;
     for (let at = from; at < to && !isFound; ) {
@@ -368,7 +285,7 @@ export class RowColumn extends StoredColumn {
   }
 
   #locateMissing(row: number): void {
-    const { keyIndex, missing, offset, type } = this.#field;
+    const { keyIndex, missing, offset, type } = this.field;
     if (keyIndex >= 0) {
       const { sources, starts, ends } = this.#keys as Vector;
       const key = sources[row] as Uint8Array;
@@ -381,14 +298,6 @@ export class RowColumn extends StoredColumn {
     else if (!type.isNotNull) cell.setDatum(NULL_DATUM, 0, 1);
     else throw new QueryError(`Data is corrupted, missing data for NOT NULL column (offset = ${offset})`);
   }
-}
-
-/** Searches the sorted IDs `bytes[start, end)` from offset `near` on. Returns -1 if `id` is not among them. */
-function placeOfId(bytes: Uint8Array, start: number, end: number, near: number, id: number): number {
-  let at = Math.min(near, end);
-  while (at > start && (bytes[at - 1] as number) >= id) at--;
-  while (at < end && (bytes[at] as number) < id) at++;
-  return at < end && bytes[at] === id && id > 0 ? at : -1;
 }
 
 function longId(bytes: Uint8Array, start: number, end: number): number {

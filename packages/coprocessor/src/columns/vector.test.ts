@@ -15,7 +15,7 @@ import { Batch, firstRows } from '../expression/batch.ts';
 import { buildExpression } from '../expression/expression.ts';
 import { edgeCase } from '../testing/edge-plans.ts';
 import * as plans from '../testing/plan-builder.ts';
-import { decoderOf, IN_ROW, runDecoderOf } from './decode.ts';
+import { decoderOf, IN_ROW } from './decode.ts';
 import { KeyTable, keyWriterOf } from './key-table.ts';
 import { rowOrderOf } from './row-order.ts';
 import { addScaled, multiplyScaled, subtractScaled } from './scaled-decimal.ts';
@@ -43,12 +43,9 @@ test('vector: a decoder gives the value that its datum has', () => {
   for (const { type, id, rows, values } of drawnColumns(600)) {
     const decoder = decoderOf(type, newContext());
     for (const [i, row] of rows.entries()) {
-      const [single, run] = [new Vector(type.evalType, 1), new Vector(type.evalType, 1)];
+      const single = new Vector(type.evalType, 1);
       reader.open(row);
       reader.find(id);
-      [run.starts[0], run.ends[0]] = [reader.start, reader.end];
-      if (runDecoderOf(type, decoder, newContext())(run, [row], firstRows(1), 0, 1) === 1)
-        assert.deepEqual(run.get(0), values[i]);
       if (!decoder(single, 0, IN_ROW, row, reader.start, reader.end)) continue;
       assert.deepEqual(single.get(0), values[i]);
       decoded.add(type.evalType);

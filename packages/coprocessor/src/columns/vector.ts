@@ -14,7 +14,7 @@
  *   Json       like Bytes, for the payload         the type
  *
  * Vectors of floats are in `objects`. Except for decimals, `numbers` and then `extras >> 4` give the order of the numeric
- * types. Strings are views of engine blocks, so whatever outlives the batch must be copied.
+ * types. Strings are views of engine blocks or of the batch's slab, so whatever outlives the batch must be copied.
  *
  * A parameter `at` is an index that is already masked.
  */
@@ -27,7 +27,7 @@ import type { EvalType } from '@tessera/datum/field-type';
 import { FSP_MAX } from '@tessera/datum/fsp';
 import { type Int, isExact } from '@tessera/datum/int';
 import { Json } from '@tessera/datum/json';
-import type { Slab } from '@tessera/datum/slab';
+import { Slab } from '@tessera/datum/slab';
 import { Span } from '@tessera/datum/span';
 import { Time } from '@tessera/datum/time';
 import type { Value } from '@tessera/datum/value';
@@ -55,6 +55,9 @@ const POOLED_ROWS_MAX = 1024;
 const SPARE_MAX = 64;
 const NO_WORDS = new Int32Array(0);
 
+/** The slab of the vectors that belong to no batch. */
+const COMMON_SLAB = new Slab();
+
 /** Released vectors. Allocating the arrays of one costs as much as decoding a hundred values. */
 const spare: Vector[] = [];
 
@@ -76,16 +79,19 @@ export class Vector {
   hasObjects = false;
   /** The row of a batch is at index `row & mask`. The mask of a constant is 0. */
   mask = -1;
-  readonly states: Uint8Array;
-  readonly numbers: Float64Array;
-  readonly extras: Int32Array;
-  readonly starts: Int32Array;
-  readonly ends: Int32Array;
+  /** With `declare`, a field never holds undefined, so V8 need not check its type when it is read. */
+  declare readonly states: Uint8Array;
+  declare readonly numbers: Float64Array;
+  declare readonly extras: Int32Array;
+  declare readonly starts: Int32Array;
+  declare readonly ends: Int32Array;
   /** These two are not pooled, because V8 takes ten times as long to store a new object in an old array. */
   sources: Uint8Array[] = NO_SOURCES;
   objects: (Value | null)[] = NO_OBJECTS;
   /** Nine words for each row, once the vector has held a wide decimal. */
   words: Int32Array = NO_WORDS;
+  /** Holds the strings that are computed for this vector. */
+  slab: Slab = COMMON_SLAB;
   /** The number of rows that the vector was taken for, or -1 while it is released. */
   size = 0;
 
@@ -110,10 +116,11 @@ export class Vector {
   }
 
   /** Returns a vector for `size` rows, which are all unset. */
-  static take(kind: EvalType, size: number): Vector {
-    const vector = size <= POOLED_ROWS_MAX ? spare.pop() : new Vector(kind, 2 ** (32 - Math.clz32(size - 1)));
-    if (vector === undefined || vector.states.length < size) return new Vector(kind, size);
-    vector.#reset(kind, size);
+  static take(kind: EvalType, size: number, slab: Slab = COMMON_SLAB): Vector {
+    let vector = size <= POOLED_ROWS_MAX ? spare.pop() : new Vector(kind, 2 ** (32 - Math.clz32(size - 1)));
+    if (vector === undefined || vector.states.length < size) vector = new Vector(kind, size);
+    else vector.#reset(kind, size);
+    vector.slab = slab;
     return vector;
   }
 
@@ -143,6 +150,7 @@ export class Vector {
     // A spare vector must not keep engine blocks alive.
     this.sources = NO_SOURCES;
     this.objects = NO_OBJECTS;
+    this.slab = COMMON_SLAB;
     if (spare.length < SPARE_MAX && this.states.length <= POOLED_ROWS_MAX) spare.push(this);
   }
 
@@ -172,7 +180,7 @@ export class Vector {
     const layout = this.extras[at] as number;
     if (this.states[at] === TYPED) return unpackScaled(this, at, out);
     assert(this.states[at] === WIDE, 'the row has a decimal');
-    copyWords(out.words, 0, this.words, WORDS * at);
+    copyDigits(out.words, 0, this.words, WORDS * at);
     return out.setLayout(layout >= NEGATIVE_BIT, intDigitsOf(layout), scaleOf(layout), shownOf(layout));
   }
 
@@ -275,7 +283,7 @@ export class Vector {
     if (packScaled(this, row, value)) return true;
     const { isNegative, intDigits, fracDigits, shownFracDigits } = value;
     assert((intDigits | fracDigits | shownFracDigits) >>> 8 === 0, 'the digit counts of a decimal fit into bytes');
-    copyWords(this.reserveWords(), WORDS * row, value.words, 0);
+    copyDigits(this.reserveWords(), WORDS * row, value.words, 0);
     return this.setWide(row, value.isZero, isNegative, layoutOf(fracDigits, shownFracDigits, intDigits));
   }
 
@@ -365,7 +373,7 @@ export class Vector {
 }
 
 /** Copies the nine words of a decimal. */
-function copyWords(target: Int32Array, to: number, source: Int32Array, from: number): void {
+function copyDigits(target: Int32Array, to: number, source: Int32Array, from: number): void {
   for (let i = 0; i < WORDS; i += 3) {
     target[to + i] = source[from + i] as number;
     target[to + i + 1] = source[from + i + 1] as number;

@@ -7,12 +7,13 @@ import { ByteSource } from '@tessera/datum/byte-source';
 import { Decimal } from '@tessera/datum/decimal';
 import { addDecimals } from '@tessera/datum/decimal-arithmetic';
 import { parseDecimal } from '@tessera/datum/decimal-conversion';
+import { DecimalDecoder } from './stored-decimal.ts';
 import { Vector } from './vector.ts';
-import { accumulateWide, compareWide, decodeWide } from './wide-decimal.ts';
+import { accumulateWide, compareWide } from './wide-decimal.ts';
 
 /** Returns a function that draws the stored values of one column. Runs of 0 and 9 cause carries and empty words. */
 function drawColumn(prng: Prng): () => Uint8Array {
-  const length = prng.int(10, 66);
+  const length = prng.int(1, 66);
   const decimal = prng.int(0, Math.min(length, 31));
   const signs = prng.pick([[''], ['-'], ['', '-']]);
   const digits = (count: number): string => {
@@ -32,16 +33,21 @@ const read = (bytes: Uint8Array): Decimal => Decimal.read(new ByteSource(bytes))
 test('wide decimals: decoding gives the words of the general decoder, and declines what that rejects', () => {
   const prng = new Prng(1);
   const vector = new Vector('Decimal', 2);
+  const general = new Vector('Decimal', 2);
+  const decoder = new DecimalDecoder();
   let decoded = 0;
   for (let i = 0; i < 6000; i++) {
     const bytes = drawColumn(prng)();
     if (prng.chance(0.3)) bytes[prng.int(0, bytes.length)] = prng.int(0, 256);
     const end = prng.chance(0.05) ? bytes.length - 1 : bytes.length;
-    if (!decodeWide(vector, 1, bytes, 0, end)) continue;
-    assert.deepEqual(vector.get(1), read(bytes.subarray(0, end)));
+    if (!decoder.decode(vector, 1, bytes, 0, end)) continue;
+    general.set(1, read(bytes.subarray(0, end)));
+    assert.deepEqual(vector.get(1), general.get(1));
+    // Keys and orders depend on the form of a value.
+    for (const part of ['states', 'numbers', 'extras'] as const) assert.equal(vector[part][1], general[part][1], part);
     decoded++;
   }
-  assert.ok(decoded > 2000, `${decoded} values were decoded`);
+  assert.ok(decoded > 4000, `${decoded} values were decoded`);
 });
 
 test('wide decimals: orders and sums are those of the general arithmetic', () => {

@@ -4,7 +4,7 @@ import { fromUtf8, utf8 } from '@tessera/base';
 import type { Work } from '@tessera/datum/budget';
 import type { ByteSink } from '@tessera/datum/byte-sink';
 import type { EvalContext } from '@tessera/datum/context';
-import { ErrorNumber, EvaluationError, QueryError } from '@tessera/datum/eval-error';
+import { ErrorNumber, type EvaluationError, evaluationError, QueryError } from '@tessera/datum/eval-error';
 import type { FieldType } from '@tessera/datum/field-type';
 import { decodeGb18030, encodeGb18030, gb18030LengthAt } from '@tessera/datum/gb18030';
 import type { Span } from '@tessera/datum/span';
@@ -89,7 +89,7 @@ function cannotConvert(bytes: Uint8Array, charset: string): EvaluationError {
     byte < 0x80 ? String.fromCharCode(byte) : `\\x${byte.toString(16).toUpperCase()}`,
   ).join('');
   const rest = bytes.length > SHOWN_BYTES ? '...' : '';
-  return new EvaluationError(
+  return evaluationError(
     ErrorNumber.cannotConvertString,
     `Cannot convert string '${shown}${rest}' from binary to ${charset}`,
   );

@@ -1,12 +1,18 @@
 /** Parses durations from strings and numbers, such as `-2 18:30:00.5`, `18:30` and `183000`. */
 import type { EvalContext } from '@tessera/datum/context';
 import { Duration, HOURS_MAX } from '@tessera/datum/duration';
-import { ErrorNumber, EvaluationError, overflow, truncatedWrongValue } from '@tessera/datum/eval-error';
+import {
+  ErrorNumber,
+  EvaluationError,
+  evaluationError,
+  overflow,
+  truncatedWrongValue,
+} from '@tessera/datum/eval-error';
 import { checkedFsp } from '@tessera/datum/fsp';
 import type { Int } from '@tessera/datum/int';
 import type { Time } from '@tessera/datum/time';
 import { attempt, timeOfText } from '@tessera/datum/time-text';
-import { timeOfInt } from './time-number.ts';
+import { parseTimeNumber } from './time-number.ts';
 
 const U32_MAX = 2 ** 32 - 1;
 const INT_MAX = HOURS_MAX * 10_000 + 5959;
@@ -23,10 +29,13 @@ export interface WantedDuration {
   readonly rejectsOverflow?: boolean;
 }
 
+const CONVERTED = new Duration(0, 0);
+
+/** The result is valid until the next call. */
 export function durationOfTime(time: Time): Duration {
-  if (time.isZero) return Duration.zero;
+  if (time.isZero) return CONVERTED.set(0, 0);
   const seconds = time.hour * 3600 + time.minute * 60 + time.second;
-  return Duration.fromNanos(seconds * 1e9 + time.micro * 1000, time.fsp);
+  return Duration.fromNanos(seconds * 1e9 + time.micro * 1000, time.fsp, CONVERTED);
 }
 
 /** Throws {@link EvaluationError} if the string is not a duration. */
@@ -72,7 +81,8 @@ function parseDuration(trimmed: string, wanted: WantedDuration, context: EvalCon
   const text = trimmed.slice(isNegative ? 1 : 0).replace(/^[ \t]+/, '');
   const datetime = (): Duration | undefined => {
     if (!wanted.takesDatetime || !DATETIME.test(text)) return undefined;
-    return attempt(() => durationOfTime(timeOfText(text, { type: 'datetime', fsp, isRounded: true }, context)));
+    const found = attempt(() => durationOfTime(timeOfText(text, { type: 'datetime', fsp, isRounded: true }, context)));
+    return found && new Duration(found.nanos, found.fsp);
   };
   const clock = readClock(text);
   const [all, fraction] = /^[ \t]*(?:\.(\d+))?/.exec(clock?.rest ?? '') as RegExpExecArray;
@@ -94,25 +104,27 @@ function parseDuration(trimmed: string, wanted: WantedDuration, context: EvalCon
 }
 
 function longest(isNegative: boolean, fsp: number, context: EvalContext): Duration {
-  context.overflowed(new EvaluationError(ErrorNumber.dataOutOfRange, 'DURATION OVERFLOW'));
+  context.overflowed(evaluationError(ErrorNumber.dataOutOfRange, 'DURATION OVERFLOW'));
   return Duration.longest(isNegative, fsp);
 }
 
 /**
  * Converts the number hhmmss. A larger number is a datetime, whose time of day is used. Throws {@link EvaluationError}
- * if it is invalid.
+ * if it is invalid. The result is valid until the next call.
  */
 export function durationOfInt(value: Int, fsp: number, context: EvalContext): Duration {
   if (value > INT_MAX || value < -INT_MAX) {
-    const time = value >= DATETIME_MIN ? attempt(() => timeOfInt(value, 'datetime', fsp, context)) : undefined;
+    const time = value >= DATETIME_MIN ? parseTimeNumber(value, 'datetime', fsp, context) : undefined;
     if (time === undefined) throw overflow('Duration', String(value));
     return durationOfTime(time);
   }
   const digits = Math.abs(Number(value));
-  const [hours, minutes, seconds] = [Math.trunc(digits / 10_000), Math.trunc(digits / 100) % 100, digits % 100];
+  const hours = Math.trunc(digits / 10_000);
+  const minutes = Math.trunc(digits / 100) % 100;
+  const seconds = digits % 100;
   if (minutes > 59 || seconds > 59) {
-    throw new EvaluationError(ErrorNumber.truncatedWrongValue, `Truncated incorrect time value: '${value}'`);
+    throw evaluationError(ErrorNumber.truncatedWrongValue, `Truncated incorrect time value: '${value}'`);
   }
   const nanos = (hours * 3600 + minutes * 60 + seconds) * 1e9;
-  return Duration.fromNanos(value < 0 ? -nanos : nanos, fsp);
+  return Duration.fromNanos(value < 0 ? -nanos : nanos, fsp, CONVERTED);
 }

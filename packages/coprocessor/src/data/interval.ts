@@ -112,7 +112,8 @@ function integer(digits: string, complain: () => void): Int {
 
 const fits = (value: Int): boolean => typeof value === 'number' || (value >= I64_MIN && value <= I64_MAX);
 
-function singleOf(count: Int, name: string, isDuration: boolean): Interval | undefined {
+/** Returns `count` of a unit that has one field, or undefined if that is too many. */
+export function singleOf(count: Int, name: string, isDuration: boolean): Interval | undefined {
   const unit = SINGLE.get(name) as Unit;
   if (isDuration && (count > unit.most || count < -unit.most)) return undefined;
   const months = multiplyInts(count, unit.months ?? 0);

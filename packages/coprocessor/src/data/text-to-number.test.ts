@@ -1,11 +1,11 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { utf8 } from '@tessera/base';
+import { Prng, utf8 } from '@tessera/base';
 import { configOf, EvalContext, Flag } from '@tessera/datum/context';
 import { Span } from '@tessera/datum/span';
 import * as tipb from '@tessera/proto/tipb';
 import fc from 'fast-check';
-import { decimalOfText, intOfText, realOfText, unsignedOfText } from './text-to-number.ts';
+import { decimalOfText, intOfText, plainNumberOf, realOfText, unsignedOfText } from './text-to-number.ts';
 
 function contextWith(flags: number): EvalContext {
   const request = tipb.DAGRequest.decode(tipb.DAGRequest.encode({ flags }));
@@ -71,4 +71,17 @@ test('text to number: an integer that is out of range saturates', () => {
   assert.equal(unsignedOfText(spanOf('-1'), context), 0);
   assert.equal(context.warningCount, 4);
   assert.equal(String(decimalOfText(spanOf('12.50 apples'), context)), '12.50');
+});
+
+test('text to number: a plain number has the value that JavaScript parses, and any other string has none', () => {
+  const prng = new Prng(1);
+  for (let i = 0; i < 20_000; i++) {
+    const text = Array.from({ length: prng.int(0, 18) }, () =>
+      prng.pick([...(prng.chance(0.9) ? '0123456789' : '-../:')]),
+    ).join('');
+    const mayHavePoint = prng.chance(0.7);
+    const isPlain = (mayHavePoint ? /^-?\d*\.?\d+$/ : /^-?\d+$/).test(text) && text.replace('-', '').length <= 15;
+    const span = new Span(utf8(`-${text}1`), 1, text.length + 1);
+    assert.equal(plainNumberOf(span, mayHavePoint), isPlain ? Number(text) : Number.NaN, text);
+  }
 });

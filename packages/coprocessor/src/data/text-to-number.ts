@@ -5,7 +5,7 @@
 
 import type { EvalContext } from '@tessera/datum/context';
 import { Decimal, type DecimalResult } from '@tessera/datum/decimal';
-import { parseDecimal } from '@tessera/datum/decimal-conversion';
+import { parseDecimal, TENS } from '@tessera/datum/decimal-conversion';
 import { boundedInteger, digitsEnd } from '@tessera/datum/digits';
 import { overflow, truncatedWrongValue } from '@tessera/datum/eval-error';
 import { I64_MAX, I64_MIN, type Int, U64_MAX } from '@tessera/datum/int';
@@ -54,7 +54,29 @@ export function intPart(text: string, context: EvalContext): string {
   return validPart(text, end === start ? 0 : end, context);
 }
 
+const [MINUS, POINT, ZERO] = [0x2d, 0x2e, 0x30];
+const EXACT_DIGITS = 15;
+
+/** Returns the value of an optional minus sign and up to 15 digits, which may include a point. Any other string gives NaN. */
+// HOT
+export function plainNumberOf({ bytes, start, end }: Span, mayHavePoint: boolean): number {
+  const first = start < end && bytes[start] === MINUS ? start + 1 : start;
+  if (first === end || end - first > EXACT_DIGITS) return Number.NaN;
+  let digits = 0;
+  let scale = 0;
+  for (let at = first; at < end; at++) {
+    const digit = (bytes[at] as number) - ZERO;
+    if (digit >= 0 && digit <= 9) digits = 10 * digits + digit;
+    else if (digit === POINT - ZERO && mayHavePoint && scale === 0 && at + 1 < end) scale = end - at - 1;
+    else return Number.NaN;
+  }
+  // Both operands are exact, so the quotient is the nearest double.
+  return (first > start ? -digits : digits) / (TENS[scale] as number);
+}
+
 export function realOfText(bytes: Span, context: EvalContext): number {
+  const plain = plainNumberOf(bytes, true);
+  if (!Number.isNaN(plain)) return plain;
   const text = realPart(trimmedText(bytes, context), context);
   const value = Number(text);
   if (Number.isFinite(value)) return value;

@@ -92,7 +92,7 @@ const PERCENT = 0x25;
 /** Formats times. `advance` writes the rest of the layout, unless the slice is used up first. */
 export class TimeFormatter {
   readonly #budget: Budget;
-  #time = Time.zero('date', 0);
+  readonly #time = Time.zero('date', 0);
   #layout = new Span();
   #out: ByteSink | undefined;
 
@@ -102,7 +102,7 @@ export class TimeFormatter {
 
   /** This consumes `layout`. The month and the day must not be zero. */
   format(time: Time, layout: Span, out: ByteSink): ByteSink | Work<ByteSink> {
-    this.#time = time;
+    this.#time.copy(time);
     this.#layout = layout.isAscii ? layout : new Span(utf8(layout.toString()));
     this.#out = out;
     return resumable(this);

@@ -10,7 +10,7 @@ import { divideInts, type Int, intOfWhole, remainderOfInts } from '@tessera/datu
 import { plainTextOfReal } from '@tessera/datum/real';
 import { Span } from '@tessera/datum/span';
 import { Time, type TimeType } from '@tessera/datum/time';
-import { checkedTime } from '@tessera/datum/time-check';
+import { validTime } from '@tessera/datum/time-check';
 import { attempt, carried, type WantedTime } from '@tessera/datum/time-text';
 import { intOfText } from './text-to-number.ts';
 
@@ -30,22 +30,21 @@ function aligned(value: Int): Int | undefined {
   return value < 1_000_000_000_000 ? undefined : value;
 }
 
-function parseNumber(value: Int, type: TimeType, fsp: number, context: EvalContext): Time | undefined {
-  if (value === 0) return checkedTime(context, Time.zero(type, fsp));
-  const digits = aligned(value);
+const PARSED = new Time('date', 0);
+
+/** Returns undefined if the number is not a valid time. The results of this file are valid until the next call. */
+export function parseTimeNumber(value: Int, type: TimeType, fsp: number, context: EvalContext): Time | undefined {
+  const digits = value === 0 ? 0 : aligned(value);
   if (digits === undefined) return undefined;
   const date = Number(divideInts(digits, 1_000_000)) >>> 0;
   const clock = Number(remainderOfInts(digits, 1_000_000)) | 0;
-  const [year, month, day] = [(date / 10_000) | 0, ((date / 100) | 0) % 100, (date % 100) | 0];
-  return checkedTime(
-    context,
-    new Time(type, fsp, year, month, day, (clock / 10_000) | 0, ((clock / 100) | 0) % 100, clock % 100),
-  );
+  PARSED.setKind(type, fsp).setDate((date / 10_000) | 0, ((date / 100) | 0) % 100, (date % 100) | 0);
+  return validTime(context, PARSED.setClock((clock / 10_000) | 0, ((clock / 100) | 0) % 100, clock % 100, 0));
 }
 
 /** Throws {@link EvaluationError} if the number is not a valid time. */
-export function timeOfInt(value: Int, type: TimeType, fsp: number, context: EvalContext): Time {
-  const found = attempt(() => parseNumber(value, type, fsp, context));
+export function timeOfInt(value: Int, { type = 'datetime', fsp }: WantedTime, context: EvalContext): Time {
+  const found = parseTimeNumber(value, type, fsp, context);
   if (found === undefined) throw incorrectDatetime(String(value));
   return found;
 }
@@ -55,11 +54,11 @@ export function timeOfDigits(text: string, { type = 'datetime', fsp }: WantedTim
   const found = attempt(() => {
     const [, int, fraction] = /^(\d+)(?:\.(\d+))?$/.exec(text) ?? [];
     if (int === undefined) return undefined;
-    const whole = parseNumber(intOfText(new Span(utf8(int)), context), type, fsp, context);
+    const whole = parseTimeNumber(intOfText(new Span(utf8(int)), context), type, fsp, context);
     if (whole === undefined || whole.isZero) return whole;
     const hasClock = int.length >= 9 && int.length <= 14;
-    const { micro, carries } = parseFraction(hasClock ? (fraction ?? '') : '', fsp, true);
-    return carried(context, whole.with({ micro, type, fsp }), carries);
+    whole.micro = parseFraction(hasClock ? (fraction ?? '') : '', fsp, true);
+    return carried(context, whole.setKind(type, fsp));
   });
   if (found === undefined) throw incorrectDatetime(text);
   return found;
@@ -67,10 +66,12 @@ export function timeOfDigits(text: string, { type = 'datetime', fsp }: WantedTim
 
 /** The smallest number that includes a time of day. */
 const CLOCK_MIN = 101_000_000;
+const DATE: WantedTime = { type: 'date', fsp: 0, isRounded: true };
+const DATETIME: WantedTime = { ...DATE, type: 'datetime' };
 
 /** Returns a date or a datetime, depending on the number of digits. Throws {@link EvaluationError} if it is invalid. */
 export function anyTimeOfInt(value: Int, context: EvalContext): Time {
-  return timeOfInt(value, value >= CLOCK_MIN ? 'datetime' : 'date', 0, context);
+  return timeOfInt(value, value >= CLOCK_MIN ? DATETIME : DATE, context);
 }
 
 export function anyTimeOfReal(value: number, context: EvalContext): Time {
@@ -87,7 +88,7 @@ export function anyTimeOfDecimal(value: Decimal, context: EvalContext): Time {
   const time = loss === 'overflow' ? undefined : attempt(() => anyTimeOfInt(int, context));
   if (time === undefined) throw incorrectDatetime(shownText(value));
   const fsp = Math.min(FSP_MAX, value.fracDigits);
-  if (time.type === 'date' || fsp === 0) return time.withFsp(fsp);
+  if (time.type === 'date' || fsp === 0) return time.setFsp(fsp);
   const fraction = String(value).split('.')[1] ?? '';
   return time.with({ fsp, micro: Number(fraction.slice(0, FSP_MAX).padEnd(FSP_MAX, '0')) });
 }

@@ -3,12 +3,10 @@ import { type Budget, ITEM_UNITS, type Work } from '@tessera/datum/budget';
 import type { EvalContext } from '@tessera/datum/context';
 import { digitsEnd, valueOfDigits } from '@tessera/datum/digits';
 import { dataTruncated } from '@tessera/datum/eval-error';
-import { Time, type TimeParts } from '@tessera/datum/time';
-import { checkedTime } from '@tessera/datum/time-check';
-import { attempt, fullYear } from '@tessera/datum/time-text';
+import { Time } from '@tessera/datum/time';
+import { validTime } from '@tessera/datum/time-check';
+import { fullYear } from '@tessera/datum/time-text';
 import { MONTHS } from './time-format.ts';
-
-type Parts = { -readonly [K in keyof TimeParts]: TimeParts[K] };
 
 export interface Scanned {
   readonly isTime: boolean;
@@ -155,7 +153,7 @@ const READERS: Readonly<Record<string, Reader>> = {
 };
 
 class Scan {
-  readonly parts: Parts = Time.zero('datetime', 0);
+  readonly parts: Time = Time.zero('datetime', 0);
   hour12: number | undefined;
   hasHour24 = false;
   /** 'none' means that the string ended before AM or PM. */
@@ -204,11 +202,13 @@ function literal(token: string, text: string): string | undefined {
   return text.startsWith(token) ? text.slice(token.length) : undefined;
 }
 
+const CHECKED = new Time('date', 0);
+
 export function* scanTime(text: string, layout: string, context: EvalContext): Work<Scanned> {
   const scan = new Scan();
   const isRead = (yield* scan.read(text, layout, context.budget)) && scan.settleHour();
-  const time = scan.parts as Time;
-  const isTime = isRead && attempt(() => checkedTime(context, time)) !== undefined;
+  const time = scan.parts;
+  const isTime = isRead && validTime(context, CHECKED.copy(time)) !== undefined;
   if (isTime && scan.hasRest) context.warn(dataTruncated());
   return { isTime, time };
 }

@@ -21,6 +21,18 @@ function daysInYear(year: number): number {
   return year % 4 === 0 && (year % 100 !== 0 || (year % 400 === 0 && year !== 0)) ? 366 : 365;
 }
 
+const FOUND = { year: 0, week: 0 };
+
+function found(year: number, week: number): YearWeek {
+  FOUND.year = year;
+  FOUND.week = week;
+  return FOUND;
+}
+
+/** Returns whether week 1 begins after the first day of a year, which has this weekday. */
+const beginsLater = (weekday: number, isFromWeekday: boolean): boolean =>
+  isFromWeekday ? weekday !== 0 : weekday >= 4;
+
 function yearWeek({ year, month, day }: DateParts, mode: number): YearWeek {
   const isMondayFirst = (mode & WeekMode.mondayFirst) !== 0;
   // In the modes where Sunday is the first day, the last flag has the opposite meaning.
@@ -28,29 +40,29 @@ function yearWeek({ year, month, day }: DateParts, mode: number): YearWeek {
   let isOfYear = (mode & WeekMode.ofYear) !== 0;
   let first = dayNumber(year, 1, 1);
   let weekday = (first + 5 + (isMondayFirst ? 0 : 1)) % 7;
-  const beginsLater = (): boolean => (isFromWeekday ? weekday !== 0 : weekday >= 4);
   let counted = year;
   if (month === 1 && day <= 7 - weekday) {
-    if (!isOfYear && beginsLater()) return { year, week: 0 };
+    if (!isOfYear && beginsLater(weekday, isFromWeekday)) return found(year, 0);
     isOfYear = true;
     counted--;
     const days = daysInYear(counted);
     first -= days;
     weekday = (weekday + 53 * 7 - days) % 7;
   }
-  const days = dayNumber(year, month, day) - (beginsLater() ? first + 7 - weekday : first - weekday);
+  const days =
+    dayNumber(year, month, day) - (beginsLater(weekday, isFromWeekday) ? first + 7 - weekday : first - weekday);
   if (isOfYear && days >= 52 * 7) {
     weekday = (weekday + daysInYear(counted)) % 7;
-    if (!beginsLater()) return { year: counted + 1, week: 1 };
+    if (!beginsLater(weekday, isFromWeekday)) return found(counted + 1, 1);
   }
-  return { year: counted, week: Math.trunc(days / 7) + 1 };
+  return found(counted, Math.trunc(days / 7) + 1);
 }
 
 export function weekOf(date: DateParts, mode: number): number {
   return date.month === 0 || date.day === 0 ? 0 : yearWeek(date, mode).week;
 }
 
-/** The returned year is the one that the week belongs to. */
+/** The returned year is the one that the week belongs to. The result is valid until the next call. */
 export function yearWeekOf(date: DateParts, mode: number): YearWeek {
   return yearWeek(date, mode | WeekMode.ofYear);
 }

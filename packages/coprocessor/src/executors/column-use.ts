@@ -15,8 +15,13 @@ function isUnchanged({ tp }: tipb.Executor): boolean {
   return tp === tipb.ExecType.TypeSelection || tp === tipb.ExecType.TypeTopN || tp === tipb.ExecType.TypeLimit;
 }
 
-/** `executors` are those that follow the scan. The result has the offsets of the used columns. */
-export function usedColumns(executors: readonly tipb.Executor[], outputOffsets: readonly number[]): Set<number> {
+/** `executors` are those that follow the scan. The result has the offsets of the used columns, or is undefined for all. */
+export function usedColumns(
+  executors: readonly tipb.Executor[],
+  outputOffsets: readonly number[],
+): Set<number> | undefined {
+  // A lookup returns the entries that it leaves to the client.
+  if (executors.some(({ tp }) => tp === tipb.ExecType.TypeIndexLookUp)) return undefined;
   const used = new Set<number>();
   for (const executor of executors) {
     collect(expressionsOf(executor), used);

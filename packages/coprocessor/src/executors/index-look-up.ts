@@ -108,7 +108,7 @@ export class IndexLookUp implements Executor {
     if (left.length > 0) {
       const { schema, columns } = entries;
       this.#left.push(new Batch(schema, columns, Int32Array.from(left), false));
-    }
+    } else entries.release();
     if (keys.length === 0) return undefined;
     const ranges = keys.sort(Buffer.compare).map((key) => ({ start: key, end: keyAfter(key) }));
     return watch(

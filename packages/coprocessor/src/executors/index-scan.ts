@@ -11,14 +11,13 @@ import { invalidData, QueryError } from '@tessera/datum/eval-error';
 import { FieldType } from '@tessera/datum/field-type';
 import { checkLimit } from '@tessera/datum/limits';
 import { RowV2 } from '@tessera/datum/row-v2';
-import { slab } from '@tessera/datum/slab';
 import type * as tipb from '@tessera/proto/tipb';
 import { decodeString, IN_ROW } from '../columns/decode.ts';
 import { CellColumn, cell, ScannedField } from '../columns/stored-column.ts';
 import { Vector } from '../columns/vector.ts';
-import type { Column } from '../expression/batch.ts';
+import { type Column, UNUSED } from '../expression/batch.ts';
 import { hasPartitionId, IndexValue } from './index-entry.ts';
-import { type RangeScanner, type RowBlock, retainKeys } from './range-scanner.ts';
+import type { RangeScanner, RowBlock } from './range-scanner.ts';
 import { Scan } from './scan.ts';
 import { indexColumnsStart, setOrderedInt, TABLE_ID_AT } from './table-keys.ts';
 
@@ -48,16 +47,17 @@ export class IndexScan extends Scan {
   /** The number of indexed columns. The handle columns follow them. */
   readonly #indexed: number;
   readonly #hasIntHandle: boolean;
-  /** The indexed columns, and those of a clustered primary key. */
-  readonly #fields: readonly ScannedField[];
+  /** The indexed columns, and those of a clustered primary key. An unused one is undefined. */
+  readonly #fields: readonly (ScannedField | undefined)[];
   /** The offsets of the columns that an entry of version 1 restores. */
   readonly #restorable: readonly number[];
   /** The columns of the current batch. */
-  #stored: CellColumn[] = [];
+  #stored: (CellColumn | undefined)[] = [];
   #handles: Vector | undefined;
   #partitionIds: Vector | undefined;
 
-  constructor(plan: tipb.IndexScan, scanner: RangeScanner, budget: Budget) {
+  /** `used` has the offsets of the columns that the plan uses. The default is all of them. */
+  constructor(plan: tipb.IndexScan, scanner: RangeScanner, budget: Budget, used?: ReadonlySet<number>) {
     const { columns, primaryColumnIds } = plan;
     super(
       columns.map((column) => FieldType.ofColumn(column)),
@@ -76,14 +76,16 @@ export class IndexScan extends Scan {
     if (handles > end) throw new QueryError('The number of handle columns exceeds the length of `columns_info`');
     this.#indexed = end - handles;
     const stored = this.schema.slice(0, this.#hasIntHandle ? this.#indexed : end);
-    this.#fields = stored.map((type) => new ScannedField(type));
-    this.#restorable = [...stored.keys()].filter((i) => needsRestoring(stored[i] as FieldType));
+    this.#fields = stored.map((type, i) => (used?.has(i) === false ? undefined : new ScannedField(type)));
+    this.#restorable = this.#fields.flatMap((field, i) =>
+      field !== undefined && needsRestoring(field.type) ? [i] : [],
+    );
     this.addUnits = 12 + 8 * columns.length;
   }
 
   protected override begin(): Column[] {
-    this.#stored = this.#fields.map((field) => new CellColumn(field, this.newVector('Bytes')));
-    const columns: Column[] = [...this.#stored];
+    this.#stored = this.#fields.map((field) => field && new CellColumn(field, this.newVector('Bytes')));
+    const columns: Column[] = this.#stored.map((column) => column ?? UNUSED);
     if (this.#hasIntHandle) columns.push((this.#handles = this.newVector('Int')));
     if (columns.length < this.schema.length) this.#partitionIds = this.newVector('Int');
     while (columns.length < this.schema.length) columns.push(this.#partitionIds as Vector);
@@ -92,8 +94,8 @@ export class IndexScan extends Scan {
 
   protected override add(block: RowBlock, first: number): void {
     const { valueSources, places, count } = block;
-    const shift = retainKeys(block, this.budget);
-    const keys = slab.bytes;
+    const shift = this.retainKeys(block);
+    const keys = this.slab.bytes;
     const before = this.bytes;
     for (let i = 0; i < count; i++) {
       const keyStart = (places[4 * i] as number) + shift;
@@ -143,8 +145,9 @@ export class IndexScan extends Scan {
     let at = start;
     for (let i = from; i < to; i++) {
       if (at >= end) throw new QueryError(`${i - from}th column is missing value`);
-      cell.setDatum(bytes, at, (at = datumEnd(bytes, at, end)));
-      (this.#stored[i] as CellColumn).store(row);
+      const next = datumEnd(bytes, at, end);
+      this.#stored[i]?.storeDatum(row, bytes, at, next);
+      at = next;
     }
     return at;
   }
@@ -156,7 +159,7 @@ export class IndexScan extends Scan {
       if (found === 'absent') throw new QueryError(`Unexpected missing column ${this.#ids[i]}`);
       if (found === 'null') cell.setDatum(NULL_DATUM, 0, 1);
       else cell.set(IN_ROW, value, restored.start, restored.end);
-      (this.#stored[i] as CellColumn).store(row);
+      this.#stored[i]?.store(row);
     }
   }
 
@@ -178,6 +181,7 @@ export class IndexScan extends Scan {
       // A plan can name the same column many times, so the entry's size is no bound.
       this.budget.holdForBatch(length + spaces);
       checkLimit('argumentBytes', (this.bytes += length + spaces));
+      const { slab } = this;
       const at = slab.allocate(length + spaces);
       copyRange(
         sortKey.sources[0] as Uint8Array,

@@ -169,6 +169,7 @@ function buildScan(
   { ranges, reader, context, outputOffsets }: PlanOptions,
 ): { scanner: RangeScanner; scan: Executor } {
   checkRanges(ranges);
+  const used = outputOffsets && usedColumns(others, outputOffsets);
   if (executor.tp === ExecType.TypeTableScan && executor.tblScan !== undefined) {
     const { tblScan } = executor;
     const scanner = new RangeScanner(
@@ -178,13 +179,12 @@ function buildScan(
       tblScan.primaryColumnIds.length === 0,
       context.budget,
     );
-    const used = outputOffsets && usedColumns(others, outputOffsets);
     return { scanner, scan: new TableScan(tblScan, scanner, reader, context.budget, used) };
   }
   if (executor.tp === ExecType.TypeIndexScan && executor.idxScan !== undefined) {
     const { idxScan } = executor;
     const scanner = new RangeScanner(reader, ranges, idxScan.desc === true, idxScan.unique === true, context.budget);
-    return { scanner, scan: new IndexScan(idxScan, scanner, context.budget) };
+    return { scanner, scan: new IndexScan(idxScan, scanner, context.budget, used) };
   }
   throw new QueryError(`Unexpected first executor ${NAMES.get(executor.tp ?? 0) ?? executor.tp}`);
 }

@@ -2,7 +2,6 @@
 
 import { EMPTY_BYTES, successor } from '@tessera/base';
 import type { Budget } from '@tessera/datum/budget';
-import { slab } from '@tessera/datum/slab';
 import type { KeyRange } from '@tessera/proto/coprocessor';
 import type { ScanProgress } from './executor.ts';
 
@@ -59,14 +58,6 @@ function isSingleKey({ start, end }: KeyRange): boolean {
   if (end.length !== start.length + 1 || end[start.length] !== 0) return false;
   for (let i = start.length - 1; i >= 0; i--) if (start[i] !== end[i]) return false;
   return true;
-}
-
-/** Copies the keys of a block, which are only borrowed. Returns what to add to their offsets to find them in `slab.bytes`. */
-export function retainKeys({ keyBytes, places, count }: RowBlock, budget: Budget): number {
-  const start = places[0] as number;
-  const end = places[4 * count - 3] as number;
-  budget.holdForBatch(end - start);
-  return slab.copy(keyBytes, start, end) - start;
 }
 
 export class RangeScanner implements ScanProgress {

@@ -2,6 +2,7 @@
 
 import type { Budget, Work } from '@tessera/datum/budget';
 import type { EvalType, FieldType } from '@tessera/datum/field-type';
+import { Slab } from '@tessera/datum/slab';
 import { ROW_BYTES, Vector } from '../columns/vector.ts';
 import { Batch, type Column, firstRows } from '../expression/batch.ts';
 import type { Executor } from './executor.ts';
@@ -20,6 +21,8 @@ export abstract class Scan implements Executor {
   protected addUnits = 0;
   /** The size of the rows in the current batch. */
   protected bytes = 0;
+  /** Holds the keys and the computed strings of the current batch. */
+  protected slab: Slab = new Slab(true);
   readonly #scanner: RangeScanner;
   /** The batch under construction. It survives a cache miss. */
   #columns: Column[] | undefined;
@@ -42,9 +45,17 @@ export abstract class Scan implements Executor {
   /** Returns a vector that belongs to the new batch. */
   protected newVector(kind: EvalType): Vector {
     this.budget.holdForBatch(ROW_BYTES * this.#capacity);
-    const vector = Vector.take(kind, this.#capacity);
+    const vector = Vector.take(kind, this.#capacity, this.slab);
     this.#vectors.push(vector);
     return vector;
+  }
+
+  /** Copies the keys of a block, which are only borrowed. Returns what to add to their offsets to find them in `slab.bytes`. */
+  protected retainKeys({ keyBytes, places, count }: RowBlock): number {
+    const start = places[0] as number;
+    const end = places[4 * count - 3] as number;
+    this.budget.holdForBatch(end - start);
+    return this.slab.copy(keyBytes, start, end) - start;
   }
 
   *nextBatch(rows: number): Work<Batch> {
@@ -65,9 +76,18 @@ export abstract class Scan implements Executor {
       }
     }
     const { endsPage } = this.#scanner;
-    const batch = new Batch(this.schema, this.#columns, firstRows(this.#count), isLast, endsPage, this.#vectors);
+    const batch = new Batch(
+      this.schema,
+      this.#columns,
+      firstRows(this.#count),
+      isLast,
+      endsPage,
+      this.#vectors,
+      this.slab,
+    );
     this.#columns = undefined;
     this.#vectors = [];
+    this.slab = new Slab(true);
     this.#count = 0;
     this.bytes = 0;
     return batch;

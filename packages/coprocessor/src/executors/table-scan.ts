@@ -6,12 +6,11 @@
 import type { Budget } from '@tessera/datum/budget';
 import { invalidData } from '@tessera/datum/eval-error';
 import { FieldType } from '@tessera/datum/field-type';
-import { slab } from '@tessera/datum/slab';
 import type * as tipb from '@tessera/proto/tipb';
 import { RowColumn, RowField } from '../columns/stored-column.ts';
 import type { Vector } from '../columns/vector.ts';
 import { type Column, UNUSED } from '../expression/batch.ts';
-import { type RangeScanner, type RowBlock, type RowReader, retainKeys } from './range-scanner.ts';
+import type { RangeScanner, RowBlock, RowReader } from './range-scanner.ts';
 import { Scan } from './scan.ts';
 import { handleStart, holdsRowsOnly, PREFIX_BYTES, setOrderedInt, TABLE_ID_AT } from './table-keys.ts';
 
@@ -111,7 +110,7 @@ export class TableScan extends Scan {
 
   #addKeys(block: RowBlock, first: number): void {
     const { keyBytes, places, count } = block;
-    const shift = this.#keepsKeys ? retainKeys(block, this.budget) : 0;
+    const shift = this.#keepsKeys ? this.retainKeys(block) : 0;
     for (let i = 0; i < count; i++) {
       const start = places[4 * i] as number;
       const end = places[4 * i + 1] as number;
@@ -121,7 +120,7 @@ export class TableScan extends Scan {
         setOrderedInt(this.#handles, first + i, keyBytes, handle);
       }
       if (this.#tableIds !== undefined) setOrderedInt(this.#tableIds, first + i, keyBytes, start + TABLE_ID_AT);
-      this.#keys?.setBytes(first + i, slab.bytes, start + shift, end + shift);
+      this.#keys?.setBytes(first + i, this.slab.bytes, start + shift, end + shift);
     }
   }
 }

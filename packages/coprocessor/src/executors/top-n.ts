@@ -55,6 +55,8 @@ export class TopN implements Executor {
   readonly #runs: RunDetector;
   /** Whether a page is too small for the limit. Rows are then passed through, and the client sorts them. */
   readonly #passesOn: boolean;
+  /** Whether there are several keys that need not be evaluated for every row, because they cannot warn. */
+  readonly #defersKeys: boolean;
   readonly #orders: readonly RowOrder[];
   /** -1 for each descending key, and otherwise 1. */
   readonly #signs: readonly number[];
@@ -81,6 +83,9 @@ export class TopN implements Executor {
     );
     this.#passesOn = pagingSize > 0 && limit * (partitionBy.length > 0 ? 2 : 1) > pagingSize;
     this.#pageRows = partitionBy.length > 0 ? pagingSize : 0;
+    const isSilent = ({ columnOffset, type }: Expression, i: number): boolean =>
+      columnOffset !== undefined && (i === 0 || type.evalType !== 'DateTime');
+    this.#defersKeys = partitionBy.length === 0 && this.#sorts.length > 1 && this.#sorts.every(isSilent);
     this.#orders = this.#sorts.map(({ type }) => rowOrderOf(type));
     this.#signs = this.#sorts.map((_, i) => (orderBy[i]?.desc === true ? -1 : 1));
   }
@@ -118,7 +123,9 @@ export class TopN implements Executor {
 
   *#add(batch: Batch, done: Row[]): Work<void> {
     const { budget } = this.#context;
+    if (this.#defersKeys && this.#heap.size === this.#limit) yield* this.#keepCandidates(batch);
     const { rows } = batch;
+    if (rows.length === 0) return;
     const keys = yield* evaluateAll(this.#sorts, this.#context, batch);
     const partitions = yield* evaluateAll(this.#partitions, this.#context, batch);
     const part: Part = { batch, keys, rows: 0, bytes: 0 };
@@ -141,6 +148,18 @@ export class TopN implements Executor {
       row.part = copy;
       row.row = i;
     }
+  }
+
+  /** Deselects the rows that the first key rules out, so that the other keys are decoded for few rows. */
+  *#keepCandidates(batch: Batch): Work<void> {
+    const { rows } = batch;
+    const keys = yield* (this.#sorts[0] as Expression).evaluate(this.#context, batch);
+    const kept: number[] = [];
+    for (let i = this.#firstCandidate(keys, rows, 0); i < rows.length; i = this.#firstCandidate(keys, rows, i + 1)) {
+      kept.push(rows[i] as number);
+      if (this.#context.budget.spend(1)) yield;
+    }
+    batch.rows = Int32Array.from(kept);
   }
 
   /** Offers the rows from index `from` on to the heap, until the partition ends or the slice is used up. */

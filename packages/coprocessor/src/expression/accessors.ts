@@ -7,7 +7,6 @@ import { Decimal } from '@tessera/datum/decimal';
 import { Duration } from '@tessera/datum/duration';
 import type { EvalType } from '@tessera/datum/field-type';
 import { Json } from '@tessera/datum/json';
-import { slab } from '@tessera/datum/slab';
 import { Span } from '@tessera/datum/span';
 import { Time } from '@tessera/datum/time';
 import { packTime, unpackTime } from '../columns/packed-time.ts';
@@ -67,12 +66,10 @@ class Times implements Accessor {
 }
 
 class Durations implements Accessor {
-  readonly #value: { nanos: number; fsp: number } = new Duration(0, 0);
+  readonly #value = new Duration(0, 0);
 
   read(vector: Vector, at: number): unknown {
-    this.#value.nanos = vector.numbers[at] as number;
-    this.#value.fsp = vector.extras[at] as number;
-    return this.#value;
+    return this.#value.set(vector.numbers[at] as number, vector.extras[at] as number);
   }
 
   write(out: Vector, row: number, result: unknown): boolean {
@@ -93,13 +90,19 @@ class Strings implements Accessor {
 
   write(out: Vector, row: number, result: unknown): boolean {
     if (result instanceof Span) return out.setBytes(row, result.bytes, result.start, result.end);
-    if (result instanceof Uint8Array) return out.setBytes(row, result, 0, result.length);
-    const sink = typeof result === 'string' ? TEXT.clear().text(result) : result;
-    if (!(sink instanceof ByteSink)) return false;
-    const start = slab.copy(sink.bytes, 0, sink.length);
-    if (sink.bytes.length > KEPT_SINK_BYTES) sink.bytes = new Uint8Array(0);
-    return out.setBytes(row, slab.bytes, start, start + sink.length);
+    return result instanceof ByteSink ? writeSink(out, row, result) : writeOther(out, row, result);
   }
+}
+
+function writeSink(out: Vector, row: number, sink: ByteSink): true {
+  const start = out.slab.copy(sink.bytes, 0, sink.length);
+  if (sink.bytes.length > KEPT_SINK_BYTES) sink.bytes = new Uint8Array(0);
+  return out.setBytes(row, out.slab.bytes, start, start + sink.length);
+}
+
+function writeOther(out: Vector, row: number, result: unknown): boolean {
+  if (result instanceof Uint8Array) return out.setBytes(row, result, 0, result.length);
+  return typeof result === 'string' && writeSink(out, row, TEXT.clear().text(result));
 }
 
 class Documents implements Accessor {

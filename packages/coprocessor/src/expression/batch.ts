@@ -7,6 +7,7 @@ import { SIGN_BIT } from '@tessera/datum/byte-source';
 import type { EvalContext } from '@tessera/datum/context';
 import { DatumFlag, encodeDatum } from '@tessera/datum/datum';
 import type { EvalType, FieldType } from '@tessera/datum/field-type';
+import { Slab } from '@tessera/datum/slab';
 import { writeChunkColumn } from '../columns/chunk-column.ts';
 import type { StoredColumn } from '../columns/stored-column.ts';
 import { TYPED, Vector } from '../columns/vector.ts';
@@ -30,6 +31,7 @@ export class Batch {
   isPage: boolean;
   /** The vectors that hold the scanned and decoded columns. */
   readonly #owned: Vector[];
+  readonly #slab: Slab;
   /** The results of expressions, as a stack. */
   readonly results: Vector[] = [];
 
@@ -40,6 +42,7 @@ export class Batch {
     isLast: boolean,
     isPage = false,
     owned: Vector[] = [],
+    slab: Slab = new Slab(),
   ) {
     this.schema = schema;
     this.columns = columns;
@@ -47,11 +50,12 @@ export class Batch {
     this.isLast = isLast;
     this.isPage = isPage;
     this.#owned = owned;
+    this.#slab = slab;
   }
 
   /** Returns a vector that is large enough for the selected rows. */
   newVector(kind: EvalType): Vector {
-    return Vector.take(kind, this.rows.length === 0 ? 0 : (this.rows[this.rows.length - 1] as number) + 1);
+    return Vector.take(kind, this.rows.length === 0 ? 0 : (this.rows[this.rows.length - 1] as number) + 1, this.#slab);
   }
 
   /** Releases all results but the first `count`. */
@@ -63,6 +67,7 @@ export class Batch {
   release(): void {
     this.releaseResults(0);
     while (this.#owned.length > 0) this.#owned.pop()?.release();
+    this.#slab.release();
   }
 
   /** Returns a column, decoded for the selected rows. Later executors can only deselect rows. */

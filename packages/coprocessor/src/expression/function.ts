@@ -132,7 +132,7 @@ export function defineList<R extends EvalType>(
 }
 
 /**
- * Defines a function that only compares or chooses its arguments, whatever their type, and so needs no values. If it
+ * Defines a function that only compares, chooses or copies its arguments, and so needs no values. If it
  * returns one of the vectors, the result is that vector's row.
  */
 export function defineOnRows<R extends EvalType>(

@@ -4,12 +4,11 @@ import { type Budget, ITEM_UNITS, isWork, type Work } from '@tessera/datum/budge
 import type { EvalContext } from '@tessera/datum/context';
 import type { EvalType } from '@tessera/datum/field-type';
 import { checkLimit } from '@tessera/datum/limits';
-import { slab } from '@tessera/datum/slab';
 import type { ScaledOperation } from '../columns/scaled-decimal.ts';
 import { rowBytes, SHORT_BYTES_MAX, Vector } from '../columns/vector.ts';
+import { ownCopies } from '../own-copy.ts';
 import { type Accessor, accessorOf } from './accessors.ts';
 import type { FunctionDefinition } from './function.ts';
-import { ownCopy } from './own-copy.ts';
 
 type Run = (...args: unknown[]) => unknown;
 
@@ -64,8 +63,7 @@ function loop(call: RowLoop, context: EvalContext, out: Vector, rows: Int32Array
   return to;
 }
 
-/** The loop of each signature. */
-const COPIES = new Map<FunctionDefinition, typeof loop>();
+const loopOf = ownCopies(loop);
 
 /** The fixed work of the rows is charged in runs of this size. */
 const RUN_UNITS = 4096;
@@ -115,8 +113,7 @@ export class RowLoop {
     const isCheap = isInPlace || scaled !== undefined || [returns, ...types].every((type) => NUMBERS.has(type));
     this.#rowUnits = NUMBER_UNITS * types.length + (isCheap && !this.hasPayload ? 1 : ITEM_UNITS);
     this.#takesNulls = form === 'nullable';
-    this.#loop = COPIES.get(definition) ?? ownCopy(loop);
-    COPIES.set(definition, this.#loop);
+    this.#loop = loopOf(definition);
   }
 
   /** Sets `out` for `rows` from index `from` on. The results are charged as scratch memory. */
@@ -165,7 +162,7 @@ export class RowLoop {
     const outputBytes = out.payloadBytes(row);
     if (Math.max(inputBytes, outputBytes) <= SHORT_BYTES_MAX) return Math.max(inputBytes, outputBytes);
     checkLimit('valueBytes', outputBytes);
-    if (outputBytes < inputBytes) out.detach(row, slab);
+    if (outputBytes < inputBytes) out.detach(row, out.slab);
     return outputBytes;
   }
 

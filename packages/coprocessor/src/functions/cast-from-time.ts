@@ -22,7 +22,7 @@ function digitsOf(value: Time | Duration): string {
 
 export const castFromTimeFunctions: FunctionTable = {
   CastTimeAsInt: define(['DateTime'], 'Int', (context, time) => roundTime(time, 0, context).number),
-  CastDurationAsInt: define(['Duration'], 'Int', (_, value) => value.rounded(0).number * Math.sign(value.nanos)),
+  CastDurationAsInt: define(['Duration'], 'Int', (_, value) => Math.sign(value.nanos) * value.round(0).number),
   ...forTypes(
     (type, name) => {
       const args = [type as 'DateTime' | 'Duration'] as const;

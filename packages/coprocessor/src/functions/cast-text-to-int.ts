@@ -5,7 +5,7 @@ import { boundedInteger } from '@tessera/datum/digits';
 import { negativeAsUnsigned, overflow, signedOverflow, truncatedWrongValue } from '@tessera/datum/eval-error';
 import { I64_MAX, I64_MIN, type Int, U64_MAX } from '@tessera/datum/int';
 import type { Span } from '@tessera/datum/span';
-import { intPart, trimmedText } from '../data/text-to-number.ts';
+import { intPart, plainNumberOf, trimmedText } from '../data/text-to-number.ts';
 import type { FunctionCall } from '../expression/function.ts';
 
 const LITERAL_BYTES_MAX = 8;
@@ -35,6 +35,8 @@ interface Wanted {
 }
 
 export function intOfDigits(bytes: Span, { isUnsigned, isZeroed }: Wanted, context: EvalContext): Int {
+  const plain = plainNumberOf(bytes, false);
+  if (plain > 0 || Object.is(plain, 0) || (plain < 0 && !isUnsigned)) return plain;
   const text = trimmedText(bytes, context);
   const isNegative = text.startsWith('-');
   if (isZeroed && isNegative) return 0;

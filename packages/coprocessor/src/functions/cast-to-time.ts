@@ -10,8 +10,8 @@ import { type Json, JsonType } from '@tessera/datum/json';
 import { excerptOfJson } from '@tessera/datum/json-text';
 import { plainTextOfReal } from '@tessera/datum/real';
 import { Time, type TimeType, timeTypeOf } from '@tessera/datum/time';
-import { checkedTime } from '@tessera/datum/time-check';
-import { attempt, carried, timeOfText, type WantedTime } from '@tessera/datum/time-text';
+import { checkedTime, validTime } from '@tessera/datum/time-check';
+import { carry, timeOfSpan, type WantedTime } from '@tessera/datum/time-text';
 import { durationOfInt, durationOfText, durationOfTime } from '../data/duration-text.ts';
 import { timeOfDigits, timeOfInt } from '../data/time-number.ts';
 import { bound, type FunctionCall, type FunctionTable } from '../expression/function.ts';
@@ -21,26 +21,34 @@ const DAY_MS = 86_400_000;
 const YEAR_MIN = 1901;
 const YEAR_MAX = 2155;
 
-/** Adds a duration to the start of the current day in UTC. */
+const [OF_DURATION, ROUNDED] = [new Time('date', 0), new Time('date', 0)];
+
+/** Adds a duration to the start of the current day in UTC. The result is valid until the next call. */
 export function timeOfDuration({ nanos, fsp }: Duration, type: TimeType, context: EvalContext): Time {
   const today = (Math.floor(context.config.nowMs() / DAY_MS) * DAY_MS) / 1000;
   const micros = Math.trunc(nanos / 1000);
   const seconds = Math.floor(micros / 1e6);
-  return checkedTime(context, Time.ofSeconds(type, fsp, today + seconds, (micros - seconds * 1e6) | 0));
+  return checkedTime(context, OF_DURATION.setKind(type, fsp).setSeconds(today + seconds, (micros - seconds * 1e6) | 0));
 }
 
 /** Rounds to the given precision. Throws {@link EvaluationError} if the result is invalid. */
 export function roundTime(time: Time, wanted: number, context: EvalContext): Time {
   const fsp = checkedFsp(wanted);
   if (time.type === 'date' || time.isZero) return time;
-  if (fsp > time.fsp) return time.withFsp(fsp);
-  const { year, month, day, hour, minute, second, type } = time;
-  const { micro, carries } = roundMicros(time.micro, fsp);
-  const rounded = new Time(type, fsp, year, month, day, hour, minute, second, micro);
-  const found = attempt(() => carried(context, rounded, carries) ?? checkedTime(context, Time.zero(type, fsp)));
+  if (fsp > time.fsp) return time.setFsp(fsp);
+  ROUNDED.copy(time).setFsp(fsp).micro = roundMicros(time.micro, fsp);
+  const found = validTime(context, carry(ROUNDED) ?? Time.zero(time.type, fsp));
   if (found === undefined) throw incorrectDatetime(String(time));
   return found;
 }
+
+const roundedTimeOf = (value: Duration, { type, fsp }: Target, context: EvalContext): Time =>
+  roundTime(timeOfDuration(value, type, context), fsp, context);
+
+const timeOfReal = (value: number, target: Target, context: EvalContext): Time =>
+  value === 0
+    ? checkedTime(context, Time.zero(target.type, target.fsp))
+    : timeOfDigits(plainTextOfReal(value), target, context);
 
 interface Target extends WantedTime {
   readonly type: TimeType;
@@ -60,9 +68,9 @@ function timeOfYear(year: Int, { type, fsp }: Target, context: EvalContext): Tim
 }
 
 /** Returns NULL for an overflow or a truncation, if the statement tolerates it. */
-function lossy<T>(context: EvalContext, run: () => T): T | null {
+function lossy<A, B, T>(context: EvalContext, run: (a: A, b: B, context: EvalContext) => T, a: A, b: B): T | null {
   try {
-    return run();
+    return run(a, b, context);
   } catch (error) {
     if (!(error instanceof EvaluationError)) throw error;
     if (error.isOverflow) context.overflowed(error);
@@ -77,16 +85,15 @@ function isTime({ type }: Json): boolean {
 }
 
 function timeOfJson(json: Json, target: Target, context: EvalContext): Time | null {
-  if (isTime(json)) return json.time.withType(target.type);
-  if (json.type === JsonType.time)
-    return roundTime(timeOfDuration(json.duration, target.type, context), target.fsp, context);
-  if (json.type === JsonType.string) return lossy(context, () => timeOfText(json.text, target, context));
+  if (isTime(json)) return json.time.convertTo(target.type);
+  if (json.type === JsonType.time) return roundedTimeOf(json.duration, target, context);
+  if (json.type === JsonType.string) return lossy(context, timeOfSpan, json.textSpan, target);
   context.truncated(truncatedWrongValue('DURATION', excerptOfJson(json)));
   return null;
 }
 
 function durationOfJson(json: Json, fsp: number, context: EvalContext): Duration | null {
-  if (isTime(json)) return durationOfTime(json.time).rounded(fsp);
+  if (isTime(json)) return durationOfTime(json.time).round(fsp);
   if (json.type === JsonType.time) return json.duration;
   if (json.type === JsonType.string) return textAsDuration(json.text, fsp, context);
   context.truncated(truncatedWrongValue('TIME', excerptOfJson(json)));
@@ -94,43 +101,34 @@ function durationOfJson(json: Json, fsp: number, context: EvalContext): Duration
 }
 
 function textAsDuration(text: string, fsp: number, context: EvalContext, rejectsOverflow = false): Duration | null {
-  return lossy(context, () => durationOfText(text, { fsp, takesDatetime: true, rejectsOverflow }, context));
+  return lossy(context, durationOfText, text, { fsp, takesDatetime: true, rejectsOverflow });
 }
 
 export const castToTimeFunctions: FunctionTable = {
   CastIntAsTime: bound(['Int'], 'DateTime', (call) => {
     const target = targetOf(call);
     if (call.args[0]?.type === ColumnType.Year) return (context, value) => timeOfYear(value, target, context);
-    return (context, value) => orNull(context, () => timeOfInt(value, target.type, target.fsp, context));
+    return (context, value) => orNull(context, timeOfInt, value, target);
   }),
   CastRealAsTime: bound(['Real'], 'DateTime', (call) => {
     const target = targetOf(call);
-    return (context, value) =>
-      orNull(context, () =>
-        value === 0
-          ? checkedTime(context, Time.zero(target.type, target.fsp))
-          : timeOfDigits(plainTextOfReal(value), target, context),
-      );
+    return (context, value) => orNull(context, timeOfReal, value, target);
   }),
   CastDecimalAsTime: bound(['Decimal'], 'DateTime', (call) => {
     const target = targetOf(call);
-    return (context, value) => orNull(context, () => timeOfDigits(shownText(value), target, context));
+    return (context, value) => orNull(context, timeOfDigits, shownText(value), target);
   }),
   CastStringAsTime: bound(['Bytes'], 'DateTime', (call) => {
     const target = targetOf(call);
-    return (context, value) => orNull(context, () => timeOfText(value.toString(), target, context));
+    return (context, value) => orNull(context, timeOfSpan, value, target);
   }),
   CastTimeAsTime: bound(['DateTime'], 'DateTime', (call) => {
     const target = targetOf(call);
-    return (context, value) => {
-      const time = value.withType(target.type);
-      return orNull(context, () => roundTime(time, target.fsp, context));
-    };
+    return (context, value) => orNull(context, roundTime, value.convertTo(target.type), target.fsp);
   }),
   CastDurationAsTime: bound(['Duration'], 'DateTime', (call) => {
     const target = targetOf(call);
-    return (context, value) =>
-      orNull(context, () => roundTime(timeOfDuration(value, target.type, context), target.fsp, context));
+    return (context, value) => orNull(context, roundedTimeOf, value, target);
   }),
   CastJsonAsTime: bound(['Json'], 'DateTime', (call) => {
     const target = targetOf(call);
@@ -138,7 +136,7 @@ export const castToTimeFunctions: FunctionTable = {
   }),
 
   CastIntAsDuration: bound(['Int'], 'Duration', ({ returns: { decimal } }) => {
-    return (context, value) => lossy(context, () => durationOfInt(value, decimal, context));
+    return (context, value) => lossy(context, durationOfInt, value, decimal);
   }),
   CastRealAsDuration: bound(['Real'], 'Duration', ({ returns: { decimal } }) => {
     return (context, value) => textAsDuration(plainTextOfReal(value), decimal, context, true);
@@ -150,10 +148,10 @@ export const castToTimeFunctions: FunctionTable = {
     return (context, value) => textAsDuration(value.toString(), decimal, context);
   }),
   CastTimeAsDuration: bound(['DateTime'], 'Duration', ({ returns: { decimal } }) => {
-    return (_, value) => durationOfTime(value).rounded(decimal);
+    return (_, value) => durationOfTime(value).round(decimal);
   }),
   CastDurationAsDuration: bound(['Duration'], 'Duration', ({ returns: { decimal } }) => {
-    return (_, value) => value.rounded(decimal);
+    return (_, value) => value.round(decimal);
   }),
   CastJsonAsDuration: bound(['Json'], 'Duration', ({ returns: { decimal } }) => {
     return (context, value) => durationOfJson(value, decimal, context);

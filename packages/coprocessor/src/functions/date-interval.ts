@@ -13,7 +13,7 @@ import { settled } from '@tessera/datum/lossy';
 import { plainTextOfReal } from '@tessera/datum/real';
 import { Span } from '@tessera/datum/span';
 import type { Time } from '@tessera/datum/time';
-import { timeOfText } from '@tessera/datum/time-text';
+import { timeOfSpan, type WantedTime } from '@tessera/datum/time-text';
 import {
   type Interval,
   type IntervalUnit,
@@ -21,6 +21,7 @@ import {
   negated,
   parseInterval,
   parseIntervalDuration,
+  singleOf,
 } from '../data/interval.ts';
 import { addInterval } from '../data/time-arithmetic.ts';
 import { anyTimeOfDecimal, anyTimeOfInt, anyTimeOfReal } from '../data/time-number.ts';
@@ -73,6 +74,8 @@ function textOfBytes(bytes: Span, { name, isSingle }: IntervalUnit, context: Eva
 
 /** The largest argument that `toFixed` accepts. */
 const FIXED_DIGITS_MAX = 100;
+/** This many of any unit are exact in a double. */
+const COUNT_MAX = 2 ** 31 - 1;
 
 type IntervalType = 'Bytes' | 'Int' | 'Real' | 'Decimal';
 type Sign = 1 | -1;
@@ -88,6 +91,9 @@ class DateAdder {
   readonly #isConstant: boolean;
   /** A constant interval, once it has been parsed without a warning. */
   #known: Interval | null = null;
+  /** The interval for a count of 1, if the intervals are counts of a single unit. */
+  readonly #one: Interval | null;
+  readonly #countMin: number;
 
   constructor({ args, returns, constant }: FunctionCall, kind: IntervalType, sign: Sign) {
     const unit = constant(2);
@@ -98,6 +104,8 @@ class DateAdder {
     this.#sign = sign;
     this.#fsp = returns.decimal;
     this.#isConstant = constant(1) !== undefined;
+    this.#one = kind === 'Int' && this.#unit.isSingle ? (singleOf(sign, this.#unit.name, false) as Interval) : null;
+    this.#countMin = this.#type.isUnsigned ? 0 : -COUNT_MAX;
   }
 
   /** Returns the interval as text, or as a number if it is a small integer. */
@@ -121,13 +129,15 @@ class DateAdder {
     return interval;
   }
 
+  /** Changes `time`. */
   addToTime(context: EvalContext, time: Time, by: Argument): Time | null {
-    const interval = this.#known ?? this.#intervalOf(by, context);
+    const isCount = typeof by === 'number' && this.#one !== null && by >= this.#countMin && by <= COUNT_MAX;
+    const interval = isCount ? this.#one : (this.#known ?? this.#intervalOf(by, context));
     if (interval === null) return null;
-    const from = this.#unit.isClock || time.type === 'timestamp' ? time.withType('datetime') : time;
+    if (this.#unit.isClock || time.type === 'timestamp') time.convertTo('datetime');
     try {
-      const found = addInterval(from, interval, context);
-      return this.#fsp > FSP_MAX ? found : found.withFsp(Math.max(0, this.#fsp));
+      addInterval(time, interval, isCount ? by : 1, context);
+      return this.#fsp > FSP_MAX ? time : time.setFsp(Math.max(0, this.#fsp));
     } catch (error) {
       return nullFor(error, context);
     }
@@ -135,30 +145,31 @@ class DateAdder {
 
   addToDuration(context: EvalContext, value: Duration, by: Argument): Duration | null {
     const source = this.#sourceOf(by, context);
-    const added = orNull(context, () => parseIntervalDuration(source, this.#unit));
+    const added = orNull(context, parseIntervalDuration, source, this.#unit);
     if (added === null) return null;
-    const sum = value.plus(this.#sign > 0 ? added : added.negated());
+    const sum = value.add(added, this.#sign);
     if (sum === undefined) context.invalidTime(overflow('Duration', `(${value} - ${added})`));
     return sum ?? null;
   }
 }
 
 const ANY_TIME = { type: undefined, fsp: FSP_MAX, isRounded: true };
-const TIMES: Readonly<Record<IntervalType, (value: never, context: EvalContext) => Time>> = {
-  Bytes: (value: Span, context) => timeOfText(value.toString(), ANY_TIME, context),
-  Int: anyTimeOfInt,
-  Real: anyTimeOfReal,
-  Decimal: anyTimeOfDecimal,
+const TIMES: Readonly<Record<IntervalType, (value: never, wanted: WantedTime, context: EvalContext) => Time>> = {
+  Bytes: timeOfSpan,
+  Int: (value, _, context) => anyTimeOfInt(value, context),
+  Real: (value, _, context) => anyTimeOfReal(value, context),
+  Decimal: (value, _, context) => anyTimeOfDecimal(value, context),
 };
 
 /** If the date is a string or a number, the result is a string. */
 function ofText(from: IntervalType, interval: IntervalType, sign: Sign): FunctionDefinition {
   return bound([from, interval, 'Bytes'], 'Bytes', (call) => {
     const adder = new DateAdder(call, interval, sign);
+    const timeOf = TIMES[from];
     return (context, value, by) => {
-      const time = orNull(context, () => TIMES[from](value as never, context));
+      const time = orNull(context, timeOf, value as never, ANY_TIME);
       const found = time && adder.addToTime(context, time, by);
-      return found?.withFsp(found.micro === 0 ? 0 : FSP_MAX).writeText(context.newValue()) ?? null;
+      return found?.setFsp(found.micro === 0 ? 0 : FSP_MAX).writeText(context.newValue()) ?? null;
     };
   });
 }

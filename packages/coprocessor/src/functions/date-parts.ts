@@ -13,9 +13,9 @@ import {
   remainderOfInts,
   subtractInts,
 } from '@tessera/datum/int';
-import { Time } from '@tessera/datum/time';
+import type { Time } from '@tessera/datum/time';
 import { fullYear } from '@tessera/datum/time-text';
-import { addDuration, dateOfDays } from '../data/time-arithmetic.ts';
+import { addNanos, dateOfDays } from '../data/time-arithmetic.ts';
 import { dayOfYear, MONTHS, WEEKDAYS } from '../data/time-format.ts';
 import { weekOf, yearWeekOf } from '../data/week.ts';
 import { bound, define, type FunctionDefinition, type FunctionTable, type Result } from '../expression/function.ts';
@@ -40,13 +40,13 @@ function yearWeek(time: Time, mode: number): number {
   return Math.max(-1, year * 100 + week) >>> 0;
 }
 
-const DAY = new Duration(86_400e9, 0);
+const DAY_NANOS = 86_400e9;
 
 function lastDay(context: EvalContext, time: Time): Time | null {
   if (time.month === 0) return incorrect(time, context);
   // Day 0 is the last day of the previous month, so the following day is in this month.
-  const { type, fsp, year, month } = time.day > 0 ? time : (addDuration(time, DAY, context) ?? time);
-  return new Time(type, fsp, year, month, daysInMonth(year, month));
+  const date = time.day > 0 ? time : (addNanos(time, DAY_NANOS, context) ?? time);
+  return date.setDate(date.year, date.month, daysInMonth(date.year, date.month)).setClock(0, 0, 0, 0);
 }
 
 function makeDate(context: EvalContext, year: Int, day: Int): Time | null {
@@ -66,6 +66,8 @@ function monthsOf(period: Int): Int {
 const periodOf = (months: number): number =>
   months === 0 ? 0 : fullYear(Math.trunc(months / 12)) * 100 + (months % 12) + 1;
 
+const DURATION = new Duration(0, 0);
+
 const makeTime = bound(['Int', 'Int', 'Real'], 'Duration', ({ args, returns }) => (_, hour, minute, second) => {
   const whole = Math.trunc(second);
   if (minute < 0 || minute > 59 || whole < 0 || whole > 59) return null;
@@ -73,11 +75,11 @@ const makeTime = bound(['Int', 'Int', 'Real'], 'Duration', ({ args, returns }) =
   const hours = hour < 0 && !isNegative ? Number.POSITIVE_INFINITY : Math.abs(Number(hour));
   if (hours > HOURS_MAX) return Duration.longest(isNegative, Math.max(0, returns.decimal));
   const nanos = (hours * 3600 + Number(minute) * 60 + whole) * 1e9 + Math.trunc(Math.abs(second - whole) * 1e9);
-  return Duration.fromNanos(Math.min(nanos, NANOS_MAX) * (isNegative ? -1 : 1), returns.decimal);
+  return Duration.fromNanos(Math.min(nanos, NANOS_MAX) * (isNegative ? -1 : 1), returns.decimal, DURATION);
 });
 
 export const datePartFunctions: FunctionTable = {
-  Date: ofDate('DateTime', (time) => time.withType('date')),
+  Date: ofDate('DateTime', (time) => time.convertTo('date')),
   Year: define(['DateTime'], 'Int', (context, time) => unlessZero(time.year, time, context)),
   DayOfMonth: define(['DateTime'], 'Int', (context, time) => unlessZero(time.day, time, context)),
   Month: define(['DateTime'], 'Int', (_, { month }) => month),

@@ -5,7 +5,7 @@ import { constants, deflateRawSync, deflateSync, inflateSync } from 'node:zlib';
 import { concatBytes } from '@tessera/base';
 import type { Budget, Work } from '@tessera/datum/budget';
 import type { EvalContext } from '@tessera/datum/context';
-import { ErrorNumber, EvaluationError, incorrectParameters, overflow, QueryError } from '@tessera/datum/eval-error';
+import { ErrorNumber, evaluationError, incorrectParameters, overflow, QueryError } from '@tessera/datum/eval-error';
 import type { Int } from '@tessera/datum/int';
 import { checkLimit, Limits } from '@tessera/datum/limits';
 import { valueSink } from '@tessera/datum/value-writer';
@@ -62,7 +62,7 @@ function* compress(bytes: Uint8Array, budget: Budget): Work<Uint8Array> {
 }
 
 function corrupted(context: EvalContext): null {
-  context.warn(new EvaluationError(ErrorNumber.zlibDataCorrupted, 'ZLIB: Input data corrupted'));
+  context.warn(evaluationError(ErrorNumber.zlibDataCorrupted, 'ZLIB: Input data corrupted'));
   return null;
 }
 
@@ -87,7 +87,7 @@ function uncompress(context: EvalContext, bytes: Uint8Array): Uint8Array | null 
   } catch (error) {
     if ((error as NodeJS.ErrnoException).code !== 'ERR_BUFFER_TOO_LARGE') return corrupted(context);
     checkLimit('valueBytes', declared);
-    context.warn(new EvaluationError(ErrorNumber.zlibLengthCorrupted, TOO_LONG));
+    context.warn(evaluationError(ErrorNumber.zlibLengthCorrupted, TOO_LONG));
     return null;
   }
 }

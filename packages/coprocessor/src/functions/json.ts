@@ -1,6 +1,6 @@
 /** The JSON functions. */
 
-import { type Budget, finished, ITEM_UNITS, isWork, type Work } from '@tessera/datum/budget';
+import { type Budget, finished, ITEM_UNITS, isWork, later, type Work } from '@tessera/datum/budget';
 import type { ByteSink } from '@tessera/datum/byte-sink';
 import type { EvalContext } from '@tessera/datum/context';
 import { QueryError } from '@tessera/datum/eval-error';
@@ -197,11 +197,13 @@ const valid: FunctionDefinition = {
   bind: ({ args: [type] }) => (type?.evalType === 'Bytes' ? isJson : () => type?.evalType === 'Json'),
 };
 
-function* isMember({ budget }: EvalContext, value: Json, list: Json): Work<boolean> {
+const ITEM = new Json();
+
+function isMember(context: EvalContext, value: Json, list: Json, first = 0): boolean | Work<boolean> {
   if (list.type !== JsonType.array) return compareJson(list, value) === 0;
-  for (let i = 0, item = new Json(); i < list.count; i++) {
-    if (compareJson(list.child(i, item), value) === 0) return true;
-    if (budget.spend(ITEM_UNITS + item.length)) yield;
+  for (let i = first; i < list.count; i++) {
+    if (compareJson(list.child(i, ITEM), value) === 0) return true;
+    if (context.budget.spend(ITEM_UNITS + ITEM.length)) return later(isMember, context, value, list, i + 1);
   }
   return false;
 }

@@ -1,5 +1,5 @@
 /** Logarithms, powers, trigonometry, random numbers, CRC32 and CONV. */
-import { crc32 } from '@tessera/base';
+import { crc32OfRange } from '@tessera/base';
 import { ITEM_UNITS } from '@tessera/datum/budget';
 import { overflow } from '@tessera/datum/eval-error';
 import { plainTextOfReal } from '@tessera/datum/real';
@@ -58,7 +58,7 @@ export const mathFunctions: FunctionTable = {
 
   Rand: define([], 'Real', ({ config }) => config.randomU32() / 2 ** 32),
   RandWithSeedFirstGen: defineWithNulls(['Int'], 'Real', () => (_, seed) => new MysqlRandom(BigInt(seed ?? 0)).next()),
-  CRC32: define(['Bytes'], 'Int', (_, text) => crc32(text.view())),
+  CRC32: define(['Bytes'], 'Int', (_, { bytes, start, end }) => crc32OfRange(bytes, start, end)),
   Conv: define(['Bytes', 'Int', 'Int'], 'Bytes', (_, text, from, to) =>
     convertBase(text.toString(), Number(from), Number(to)),
   ),

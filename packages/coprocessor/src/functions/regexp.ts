@@ -1,11 +1,11 @@
 /** The regular expression functions. `../regexp/` runs a pattern without backtracking, so none takes exponential time. */
 
-import { ITEM_UNITS, type Work } from '@tessera/datum/budget';
+import { type Budget, ITEM_UNITS, later } from '@tessera/datum/budget';
 import type { ByteSink } from '@tessera/datum/byte-sink';
 import { compareSpans } from '@tessera/datum/byte-source';
 import { collationOf } from '@tessera/datum/collation';
 import type { EvalContext } from '@tessera/datum/context';
-import { ErrorNumber, EvaluationError, QueryError } from '@tessera/datum/eval-error';
+import { ErrorNumber, type EvaluationError, evaluationError, QueryError } from '@tessera/datum/eval-error';
 import type { EvalType } from '@tessera/datum/field-type';
 import type { Int } from '@tessera/datum/int';
 import { checkLimit } from '@tessera/datum/limits';
@@ -19,13 +19,13 @@ import {
   type FunctionTable,
   type Result,
 } from '../expression/function.ts';
-import { type Captures, RegexpMachine } from '../regexp/machine.ts';
+import { RegexpMachine } from '../regexp/machine.ts';
 import { type Pattern, parsePattern } from '../regexp/parser.ts';
 import { compile, sizeOf } from '../regexp/program.ts';
 import { PatternError } from '../regexp/scanner.ts';
 
 function wrong(reason: string): EvaluationError {
-  return new EvaluationError(ErrorNumber.regexp, reason);
+  return evaluationError(ErrorNumber.regexp, reason);
 }
 
 function flagsOf(letters: string, ignoresCase: boolean): string {
@@ -55,7 +55,7 @@ function parse(pattern: Span, letters: Span, ignoresCase: boolean): Pattern {
 /** The work of compiling one instruction. */
 const COMPILE_UNITS = 256;
 /** The memory of one instruction and of its thread in a search. */
-const INSTRUCTION_BYTES = 256;
+const INSTRUCTION_BYTES = 320;
 
 const NO_LETTERS = new Span();
 
@@ -66,6 +66,7 @@ const copyOf = (text: Span): Span => new Span(new Uint8Array(text.view()));
 function compilerOf(
   { args, returns, constant, budget }: FunctionCall,
   flagsAt: number,
+  groups: number,
 ): (pattern: Span, letters: Span) => RegexpMachine {
   const { ignoresCase } = collationOf(returns);
   const constants = [constant(1), args.length > flagsAt ? constant(flagsAt) : NO_LETTERS.bytes];
@@ -90,19 +91,13 @@ function compilerOf(
     latest = {
       pattern: copyOf(pattern),
       letters: copyOf(letters),
-      machine: new RegexpMachine(compile(parsed), budget, hold),
+      machine: new RegexpMachine(compile(parsed), groups, budget, hold),
     };
     return latest.machine;
   };
   // TiKV rejects an invalid constant pattern with the plan. Once the slice is used up, compilation waits for a row.
   if (isConstant && !budget.spend(0)) machineOf(new Span(constants[0]), new Span(constants[1]));
   return machineOf;
-}
-
-function* nth(machine: RegexpMachine, text: Span, occurrence: Int): Work<Captures | undefined> {
-  let match = yield* machine.next(text, undefined);
-  for (let left = Number(occurrence); left > 1 && match !== undefined; left--) match = yield* machine.next(text, match);
-  return match;
 }
 
 /** Drops the characters before the 1-based position `from`. */
@@ -117,17 +112,18 @@ const intAt = (values: Arguments, index: number, absent: number): Int => (values
 
 /**
  * `more` has the types of the arguments after the string and the pattern. The last one is the `match_type`. Any NULL
- * argument makes the result NULL.
+ * argument makes the result NULL. `groups` is the number of groups whose offsets the function needs.
  */
 function regexpFunction<R extends EvalType>(
   more: readonly EvalType[],
   returns: R,
+  groups: number,
   run: (machine: RegexpMachine, text: Span, values: Arguments, context: EvalContext) => Result<R>,
   least = 2,
 ): FunctionDefinition {
   const args: readonly EvalType[] = ['Bytes', 'Bytes', ...more];
   return defineList({ args, least }, returns, (call) => {
-    const machineOf = compilerOf(call, args.length - 1);
+    const machineOf = compilerOf(call, args.length - 1, groups);
     return (context, values) => {
       const letters = values.length === args.length ? values[args.length - 1] : NO_LETTERS;
       if (values[0] === null || values[1] === null || letters === null) return null;
@@ -139,56 +135,91 @@ function regexpFunction<R extends EvalType>(
   });
 }
 
-function* substr(machine: RegexpMachine, text: Span, values: Arguments): Work<Span | null> {
-  const match = yield* nth(machine, skipTo(text, intAt(values, 2, 1)), intAt(values, 3, 1));
-  return match === undefined ? null : text.narrow(match[0] as number, match[1] as number);
+/** Returns a machine that is prepared for a position and an occurrence, which are the arguments from index `at` on. */
+const begun = (machine: RegexpMachine, text: Span, values: Arguments, at: number): RegexpMachine =>
+  machine.begin(skipTo(text, intAt(values, at, 1)), Number(intAt(values, at + 1, 1)));
+
+function substr(machine: RegexpMachine, text: Span): Result<'Bytes'> {
+  const isFound = machine.find();
+  if (isFound === undefined) return later(substr, machine, text);
+  return isFound ? text.narrow(machine.captures[0] as number, machine.captures[1] as number) : null;
 }
 
-function* instr(machine: RegexpMachine, text: Span, values: Arguments): Work<number> {
-  const { bytes, start } = text;
-  skipTo(text, intAt(values, 2, 1));
-  const option = intAt(values, 4, 0);
+/** `start` is the offset of the first character. */
+function instr(machine: RegexpMachine, bytes: Uint8Array, start: number, option: Int): Result<'Int'> {
   if (option !== 0 && option !== 1) throw wrong(`Invalid regexp return option: ${option}`);
-  const match = yield* nth(machine, text, intAt(values, 3, 1));
-  return match === undefined ? 0 : 1 + countCharacters(bytes, start, match[option] as number);
+  const isFound = machine.find();
+  if (isFound === undefined) return later(instr, machine, bytes, start, option);
+  return isFound ? 1 + countCharacters(bytes, start, machine.captures[option] as number) : 0;
 }
 
 const BACKSLASH = 0x5c;
+/** A replacement can refer only to the groups 0 to 9. */
+const GROUPS_MAX = 10;
 
 /**
  * An occurrence of 0 replaces all matches. In the replacement, `\0` to `\9` refer to groups, and any other backslash
- * is dropped.
+ * is dropped. The text before the offset `done` is in `out`, and so is the replacement before `from`, unless that is -1.
  */
-function* replace(machine: RegexpMachine, text: Span, values: Arguments, context: EvalContext): Work<ByteSink> {
+function replace(
+  machine: RegexpMachine,
+  values: Arguments,
+  out: ByteSink,
+  budget: Budget,
+  done: number,
+  from = -1,
+): Result<'Bytes'> {
+  const text = values[0] as Span;
   const { bytes, start, end } = values[2] as Span;
-  const occurrence = intAt(values, 4, 0);
-  const out = context.newValue();
-  let last = text.start;
-  let match = yield* nth(machine, skipTo(text, intAt(values, 3, 1)), occurrence);
-  for (; match !== undefined; match = occurrence === 0 ? yield* machine.next(text, match) : undefined) {
-    out.raw(text.bytes, last, match[0]);
-    last = match[1] as number;
-    for (let at = start; at < end; at++) {
+  const { captures } = machine;
+  let last = done;
+  for (let at = from; ; at = -1) {
+    if (at < 0) {
+      const isFound = machine.find();
+      if (isFound === undefined) return later(replace, machine, values, out, budget, last);
+      if (!isFound) break;
+      out.raw(text.bytes, last, captures[0]);
+      last = captures[1] as number;
+      at = start;
+    }
+    while (at < end) {
       const before = out.length;
       const isEscaped = bytes[at] === BACKSLASH;
       if (isEscaped && ++at === end) break;
-      const group = (bytes[at] as number) - 0x30;
-      if (!isEscaped || group < 0 || group > 9) out.u8(bytes[at] as number);
-      else if ((match[2 * group] ?? -1) === -1) throw wrong(`Substitution number is out of range: ${group}`);
-      else out.raw(text.bytes, match[2 * group], match[2 * group + 1]);
-      if (context.budget.spend((isEscaped ? ITEM_UNITS : 1) + out.length - before)) yield;
+      const group = (bytes[at++] as number) - 0x30;
+      if (!isEscaped || group < 0 || group > 9) out.u8(group + 0x30);
+      else if ((captures[2 * group] ?? -1) === -1) throw wrong(`Substitution number is out of range: ${group}`);
+      else out.raw(text.bytes, captures[2 * group], captures[2 * group + 1]);
+      if (budget.spend((isEscaped ? ITEM_UNITS : 1) + out.length - before))
+        return later(replace, machine, values, out, budget, last, at);
     }
+    if (intAt(values, 4, 0) !== 0) break;
   }
-  return out.span(text.narrow(last, text.end));
+  out.raw(text.bytes, last, text.end);
+  return out;
 }
 
-const isLike = regexpFunction(['Bytes'], 'Int', (machine, text) => machine.test(text));
+const isLike = regexpFunction(['Bytes'], 'Int', 0, (machine, text) => machine.test(text));
 
 export const regexpFunctions: FunctionTable = {
   RegexpSig: isLike,
   RegexpUTF8Sig: isLike,
   RegexpLikeSig: isLike,
-  RegexpSubstrSig: regexpFunction(['Int', 'Int', 'Bytes'], 'Bytes', substr),
-  RegexpInStrSig: regexpFunction(['Int', 'Int', 'Int', 'Bytes'], 'Int', instr),
-  RegexpReplaceSig: regexpFunction(['Bytes', 'Int', 'Int', 'Bytes'], 'Bytes', replace, 3),
+  RegexpSubstrSig: regexpFunction(['Int', 'Int', 'Bytes'], 'Bytes', 1, (machine, text, values) =>
+    substr(begun(machine, text, values, 2), text),
+  ),
+  RegexpInStrSig: regexpFunction(['Int', 'Int', 'Int', 'Bytes'], 'Int', 1, (machine, text, values) => {
+    const { bytes, start } = text;
+    return instr(begun(machine, text, values, 2), bytes, start, intAt(values, 4, 0));
+  }),
+  RegexpReplaceSig: regexpFunction(
+    ['Bytes', 'Int', 'Int', 'Bytes'],
+    'Bytes',
+    GROUPS_MAX,
+    (machine, text, values, context) => {
+      const { start } = text;
+      return replace(begun(machine, text, values, 3), values, context.newValue(), context.budget, start);
+    },
+    3,
+  ),
 };

@@ -3,25 +3,26 @@
  * (`...UTF8`) counts characters.
  */
 
-import { type Budget, ITEM_UNITS, type Work } from '@tessera/datum/budget';
+import { type Budget, ITEM_UNITS, later, type Work } from '@tessera/datum/budget';
 import type { ByteSink } from '@tessera/datum/byte-sink';
 import { QueryError } from '@tessera/datum/eval-error';
 import type { Int } from '@tessera/datum/int';
 import { LimitError } from '@tessera/datum/limits';
 import { Span } from '@tessera/datum/span';
 import { characterAt, widthOf } from '@tessera/datum/utf8';
+import { Vector } from '../columns/vector.ts';
 import { indexOf, lastIndexOf, matchesAt } from '../data/substring-search.ts';
 import {
-  type Arguments,
   define,
   defineList,
+  defineOnRows,
   type FunctionDefinition,
   type FunctionTable,
 } from '../expression/function.ts';
 
 const EMPTY = new Span();
 const SPACE = new Span(Uint8Array.of(0x20));
-const COMMA = new Span(Uint8Array.of(0x2c));
+const COMMA = Vector.constant('Bytes', Uint8Array.of(0x2c));
 /** Above this size, SPACE, LPAD and RPAD return NULL, and REPEAT fails. */
 const BYTES_MAX = 16_777_216;
 const REPEAT_MAX = 2 ** 31 - 1;
@@ -121,15 +122,17 @@ function trim(text: Span, { bytes, start, end, length }: Span, side: Int): Span 
   return text;
 }
 
-/** `first` is the offset of the first occurrence. */
-function* replace(text: Span, first: number, from: Span, to: Span, out: ByteSink, budget: Budget): Work<ByteSink> {
-  for (let at = first; at !== -1; at = indexOf(text, from, text.start)) {
+type Text = Span | ByteSink;
+
+/** This consumes `text`. `from` must not be empty. */
+function replace(text: Span, from: Span, to: Span, out: ByteSink, budget: Budget): Text | Work<Text> {
+  for (let at = indexOf(text, from, text.start); at !== -1; at = indexOf(text, from, text.start)) {
     out.raw(text.bytes, text.start, at);
     out.span(to);
     text.start = at + from.length;
-    if (budget.spend(ITEM_UNITS + to.length)) yield;
+    if (budget.spend(ITEM_UNITS + to.length)) return later(replace, text, from, to, out, budget);
   }
-  return out.span(text);
+  return out.length === 0 ? text : out.span(text);
 }
 
 /**
@@ -146,12 +149,20 @@ function substringIndex(text: Span, delimiter: Span, count: Int): Span {
   return count > 0 ? text.narrow(text.start, at) : text.narrow(at + length, text.end);
 }
 
+/** Appends a string that is not NULL. */
+function append(strings: Vector, row: number, out: ByteSink): void {
+  const at = row & strings.mask;
+  out.raw(strings.sources[at] as Uint8Array, strings.starts[at] as number, strings.ends[at] as number);
+}
+
 /** Joins the strings after the first argument. It skips NULLs, and those whose bit in `mask` is not set. */
-function join(values: Arguments, separator: Span, mask: Int, out: ByteSink): ByteSink {
-  for (let i = 1, bits = mask, count = 0; i < values.length; i++) {
+function join(args: readonly Vector[], row: number, separator: Vector, mask: Int, out: ByteSink): ByteSink {
+  for (let i = 1, bits = mask, count = 0; i < args.length; i++) {
     const isSet = typeof bits === 'number' ? (bits & 1) === 1 : (bits & 1n) === 1n;
-    if (isSet && values[i] !== null) (count++ === 0 ? out : out.span(separator)).span(values[i] as Span);
     if (bits !== -1) bits = typeof bits === 'number' ? Math.floor(bits / 2) : bits >> 1n;
+    if (!isSet || (args[i] as Vector).isNull(row)) continue;
+    if (count++ > 0) append(separator, row, out);
+    append(args[i] as Vector, row, out);
   }
   return out;
 }
@@ -165,8 +176,7 @@ export const textPartFunctions: FunctionTable = {
   Trim2Args: define(['Bytes', 'Bytes'], 'Bytes', (_, text, pattern) => trim(text, pattern, Side.both)),
   Trim3Args: define(['Bytes', 'Bytes', 'Int'], 'Bytes', (_, text, pattern, side) => trim(text, pattern, side)),
   Replace: define(['Bytes', 'Bytes', 'Bytes'], 'Bytes', (context, text, from, to) => {
-    const first = from.length === 0 ? -1 : indexOf(text, from, text.start);
-    return first === -1 ? text : replace(text, first, from, to, context.newValue(), context.budget);
+    return from.length === 0 ? text : replace(text, from, to, context.newValue(), context.budget);
   }),
   SubstringIndex: define(['Bytes', 'Bytes', 'Int'], 'Bytes', (_, text, by, count) => substringIndex(text, by, count)),
   Repeat: define(['Bytes', 'Int'], 'Bytes', (context, text, count) => {
@@ -180,14 +190,19 @@ export const textPartFunctions: FunctionTable = {
   Space: define(['Int'], 'Bytes', (context, count) => {
     return count > BYTES_MAX ? null : repeat(SPACE, Math.max(0, Number(count)), context.newValue());
   }),
-  Concat: defineList({ rest: ['Bytes'], least: 1 }, 'Bytes', () => (context, values) => {
-    return values.includes(null) ? null : join(values, EMPTY, -1, context.newValue().span(values[0] as Span));
+  Concat: defineOnRows({ rest: ['Bytes'], least: 1 }, 'Bytes', () => (context, args, row) => {
+    for (let i = 0; i < args.length; i++) if ((args[i] as Vector).isNull(row)) return null;
+    const out = context.newValue();
+    for (let i = 0; i < args.length; i++) append(args[i] as Vector, row, out);
+    return out;
   }),
-  ConcatWS: defineList({ rest: ['Bytes'], least: 2 }, 'Bytes', () => (context, values) => {
-    return values[0] === null ? null : join(values, values[0] as Span, -1, context.newValue());
+  ConcatWS: defineOnRows({ rest: ['Bytes'], least: 2 }, 'Bytes', () => (context, args, row) => {
+    const separator = args[0] as Vector;
+    return separator.isNull(row) ? null : join(args, row, separator, -1, context.newValue());
   }),
-  MakeSet: defineList({ args: ['Int'], rest: ['Bytes'], least: 2 }, 'Bytes', () => (context, values) => {
-    return values[0] === null ? null : join(values, COMMA, values[0] as Int, context.newValue());
+  MakeSet: defineOnRows({ args: ['Int'], rest: ['Bytes'], least: 2 }, 'Bytes', () => (context, args, row) => {
+    const bits = args[0] as Vector;
+    return bits.isNull(row) ? null : join(args, row, COMMA, bits.int(row & bits.mask), context.newValue());
   }),
   Elt: defineList({ args: ['Int'], rest: ['Bytes'], least: 2 }, 'Bytes', () => (_, values) => {
     const index = Number(values[0]);

@@ -1,7 +1,7 @@
 /** String search functions: LOCATE, INSTR, FIND_IN_SET, FIELD, STRCMP and LIKE. */
 
 import { fromUtf8, utf8 } from '@tessera/base';
-import { type Budget, ITEM_UNITS, type Work } from '@tessera/datum/budget';
+import { type Budget, ITEM_UNITS, later, type Work } from '@tessera/datum/budget';
 import { compareSpans } from '@tessera/datum/byte-source';
 import { type Collation, CollationKey, collationOf } from '@tessera/datum/collation';
 import type { EvalContext } from '@tessera/datum/context';
@@ -11,6 +11,7 @@ import { countCharacters } from '@tessera/datum/utf8';
 import { mapChunks, valueSink } from '@tessera/datum/value-writer';
 import { indexOf, indexOfUnits } from '../data/substring-search.ts';
 import {
+  type Arguments,
   bound,
   define,
   defineList,
@@ -96,33 +97,32 @@ const compare = (collation: Collation, a: Span, b: Span): number =>
 
 const COMMA = 0x2c;
 
-/** `key` and `other` are reused for the wanted string and for the elements of the list. */
-function* findInSet(
-  collation: Collation,
-  key: CollationKey,
-  other: CollationKey,
-  wanted: Span,
-  { bytes, start, end }: Span,
-  budget: Budget,
-): Work<number> {
-  collation.buildKey(wanted.bytes, wanted.start, wanted.end, key, false);
-  for (let index = 1, from = start; from <= end; index++) {
+/** The sort keys of the wanted string and of an element of the list. */
+type Keys = Readonly<Record<'wanted' | 'other', CollationKey>>;
+
+/** `first` is the position of the first element of `list`. This consumes `list`. */
+function findInSet(collation: Collation, keys: Keys, list: Span, first: number, budget: Budget): number | Work<number> {
+  const { bytes, end } = list;
+  const { wanted, other } = keys;
+  for (let index = first; list.start <= end; index++) {
+    const from = list.start;
     let to = from;
     while (to < end && bytes[to] !== COMMA) to++;
     collation.buildKey(bytes, from, to, other, false);
-    if (compareSpans(key.bytes, key.start, key.end, other.bytes, other.start, other.end) === 0) return index;
-    if (budget.spend(ITEM_UNITS + to - from)) yield;
-    from = to + 1;
+    if (compareSpans(wanted.bytes, wanted.start, wanted.end, other.bytes, other.start, other.end) === 0) return index;
+    list.start = to + 1;
+    if (budget.spend(ITEM_UNITS + to - from)) return later(findInSet, collation, keys, list, index + 1, budget);
   }
   return 0;
 }
 
-function* fieldOfText(collation: Collation, values: readonly (Span | null)[], budget: Budget): Work<number> {
-  const value = values[0] ?? null;
-  for (let i = 1; value !== null && i < values.length; i++) {
-    const other = values[i] ?? null;
+function fieldOfText(collation: Collation, values: Arguments, first: number, budget: Budget): number | Work<number> {
+  const value = values[0] as Span | null;
+  for (let i = first; value !== null && i < values.length; i++) {
+    const other = values[i] as Span | null;
     if (other !== null && compare(collation, value, other) === 0) return i;
-    if (budget.spend(ITEM_UNITS + value.length + (other?.length ?? 0))) yield;
+    if (budget.spend(ITEM_UNITS + value.length + (other?.length ?? 0)))
+      return later(fieldOfText, collation, values, i + 1, budget);
   }
   return 0;
 }
@@ -138,14 +138,18 @@ export const textSearchFunctions: FunctionTable = {
   ),
   FindInSet: bound(['Bytes', 'Bytes'], 'Int', ({ returns, budget }) => {
     const collation = collationOf(returns);
-    const [key, other] = [new CollationKey(), new CollationKey()];
-    return (_, wanted, list) => (list.length === 0 ? 0 : findInSet(collation, key, other, wanted, list, budget));
+    const keys = { wanted: new CollationKey(), other: new CollationKey() };
+    return (_, { bytes, start, end }, list) => {
+      if (list.length === 0) return 0;
+      collation.buildKey(bytes, start, end, keys.wanted, false);
+      return findInSet(collation, keys, list, 1, budget);
+    };
   }),
   FieldInt: field('Int'),
   FieldReal: field('Real'),
   FieldString: defineList({ rest: ['Bytes'], least: 1 }, 'Int', ({ returns, budget }) => {
     const collation = collationOf(returns);
-    return (_, values) => fieldOfText(collation, values as readonly (Span | null)[], budget);
+    return (_, values) => fieldOfText(collation, values, 1, budget);
   }),
   Strcmp: bound(['Bytes', 'Bytes'], 'Int', ({ returns }) => {
     const collation = collationOf(returns);

@@ -7,13 +7,19 @@ import { incorrectDatetime, overflow, QueryError } from '@tessera/datum/eval-err
 import { FSP_MAX } from '@tessera/datum/fsp';
 import { addInts, divideInts, type Int, multiplyInts } from '@tessera/datum/int';
 import type { Span } from '@tessera/datum/span';
-import type { Time } from '@tessera/datum/time';
+import type { Time, TimeType } from '@tessera/datum/time';
 import { localSecondsOf } from '@tessera/datum/time-check';
 import { attempt, timeOfText } from '@tessera/datum/time-text';
 import { durationOfText } from '../data/duration-text.ts';
 import { intervalUnit } from '../data/interval.ts';
-import { addDuration } from '../data/time-arithmetic.ts';
-import { bound, define, type FunctionDefinition, type FunctionTable } from '../expression/function.ts';
+import { addNanos } from '../data/time-arithmetic.ts';
+import {
+  bound,
+  define,
+  type FunctionCall,
+  type FunctionDefinition,
+  type FunctionTable,
+} from '../expression/function.ts';
 import { incorrect } from './time-null.ts';
 
 type Sign = '+' | '-';
@@ -28,25 +34,30 @@ function tooLong(context: EvalContext, type: string, a: Time | Duration, sign: S
   return null;
 }
 
-const signed = (duration: Duration, sign: Sign): Duration => (sign === '+' ? duration : duration.negated());
+const factorOf = (sign: Sign): 1 | -1 => (sign === '+' ? 1 : -1);
 
-function moveTime(sign: Sign, type: string, finish: (moved: Time) => Time) {
-  return (context: EvalContext, time: Time, duration: Duration): Time | null => {
-    const moved = addDuration(time, signed(duration, sign), context);
-    return moved === undefined ? tooLong(context, type, time, sign, duration) : finish(moved);
-  };
+/** `type` is the name in an error, and `wanted` the type of the result. */
+function moveTime(sign: Sign, type: string, wanted: TimeType) {
+  return (context: EvalContext, time: Time, duration: Duration): Time | null =>
+    addNanos(time, factorOf(sign) * duration.nanos, context)?.convertTo(wanted) ??
+    tooLong(context, type, time, sign, duration);
 }
 
 function moveDuration(sign: Sign, type: string) {
   return (context: EvalContext, a: Duration, b: Duration): Duration | null =>
-    a.plus(signed(b, sign)) ?? tooLong(context, type, a, sign, b);
+    a.add(b, factorOf(sign)) ?? tooLong(context, type, a, sign, b);
 }
 
-/** Adapts a function so that it accepts the duration as a string. */
+/** Adapts a function so that it accepts the duration as a string. A constant is parsed once, unless it warns. */
 function withText<T extends Time | Duration>(run: (context: EvalContext, value: T, duration: Duration) => T | null) {
-  return (context: EvalContext, value: T, text: Span): T | null => {
-    const duration = parse(text, context);
-    return duration === undefined ? null : run(context, value, duration);
+  return ({ constant }: FunctionCall) => {
+    let known: Duration | undefined;
+    return (context: EvalContext, value: T, text: Span): T | null => {
+      const { warningCount } = context;
+      const duration = known ?? parse(text, context);
+      if (known === undefined && constant(1) !== undefined && context.warningCount === warningCount) known = duration;
+      return duration === undefined ? null : run(context, value, duration);
+    };
   };
 }
 
@@ -54,7 +65,6 @@ function withText<T extends Time | Duration>(run: (context: EvalContext, value: 
 function moveText(sign: Sign): FunctionDefinition {
   return define(['Bytes', 'Duration'], 'Bytes', (context, bytes, duration) => {
     const text = bytes.toString();
-    const by = signed(duration, sign);
     const left = attempt(() => durationOfText(text, { fsp: FSP_MAX, takesDatetime: false }, context));
     const time =
       left === undefined
@@ -64,23 +74,22 @@ function moveText(sign: Sign): FunctionDefinition {
       context.invalidTime(incorrectDatetime(text));
       return null;
     }
-    const moved = left === undefined ? addDuration(time as Time, by, context) : left.plus(by);
+    const moved =
+      left === undefined
+        ? addNanos(time as Time, factorOf(sign) * duration.nanos, context)
+        : left.add(duration, factorOf(sign));
     if (moved === undefined) {
       const type = left === undefined ? 'DATETIME' : 'DURATION';
       context.overflowed(overflow(type, `${left ?? time} ${sign} ${duration}`));
       return null;
     }
-    return moved.withFsp(moved.micro === 0 ? 0 : FSP_MAX).writeText(context.newValue());
+    return moved.setFsp(moved.micro === 0 ? 0 : FSP_MAX).writeText(context.newValue());
   });
 }
 
-const asDatetime = (time: Time): Time => time.withType('datetime');
-const asDate = (time: Time): Time => time.withType('date');
-const asItIs = (time: Time): Time => time;
-
 /** The difference saturates at the maximum duration. */
 function difference(_: EvalContext, a: Duration, b: Duration): Duration {
-  return a.plus(b.negated()) ?? Duration.longest(a.isNegative, Math.max(a.fsp, b.fsp));
+  return a.add(b, -1) ?? Duration.longest(a.isNegative, Math.max(a.fsp, b.fsp));
 }
 
 const none = (returns: 'DateTime' | 'Duration' | 'Bytes'): FunctionDefinition =>
@@ -89,8 +98,8 @@ const none = (returns: 'DateTime' | 'Duration' | 'Bytes'): FunctionDefinition =>
 const DAY_SECONDS = 86_400;
 
 function dateDiff(a: Time, b: Time): number | null {
-  const first = localSecondsOf(a.withType('date'));
-  const second = localSecondsOf(b.withType('date'));
+  const first = localSecondsOf(a.convertTo('date'));
+  const second = localSecondsOf(b.convertTo('date'));
   return first === undefined || second === undefined ? null : (first - second) / DAY_SECONDS;
 }
 
@@ -140,23 +149,23 @@ const timestampDiff = bound(['Bytes', 'DateTime', 'DateTime'], 'Int', ({ constan
 });
 
 export const timeArithmeticFunctions: FunctionTable = {
-  AddDatetimeAndDuration: define(['DateTime', 'Duration'], 'DateTime', moveTime('+', 'DATETIME', asDatetime)),
-  SubDatetimeAndDuration: define(['DateTime', 'Duration'], 'DateTime', moveTime('-', 'DATETIME', asDatetime)),
-  AddDatetimeAndString: define(['DateTime', 'Bytes'], 'DateTime', withText(moveTime('+', 'DATETIME', asItIs))),
-  SubDatetimeAndString: define(['DateTime', 'Bytes'], 'DateTime', withText(moveTime('-', 'DATETIME', asItIs))),
-  AddDateAndString: define(['DateTime', 'Bytes'], 'DateTime', withText(moveTime('+', 'DATE', asDate))),
+  AddDatetimeAndDuration: define(['DateTime', 'Duration'], 'DateTime', moveTime('+', 'DATETIME', 'datetime')),
+  SubDatetimeAndDuration: define(['DateTime', 'Duration'], 'DateTime', moveTime('-', 'DATETIME', 'datetime')),
+  AddDatetimeAndString: bound(['DateTime', 'Bytes'], 'DateTime', withText(moveTime('+', 'DATETIME', 'timestamp'))),
+  SubDatetimeAndString: bound(['DateTime', 'Bytes'], 'DateTime', withText(moveTime('-', 'DATETIME', 'timestamp'))),
+  AddDateAndString: bound(['DateTime', 'Bytes'], 'DateTime', withText(moveTime('+', 'DATE', 'date'))),
   AddStringAndDuration: moveText('+'),
   SubStringAndDuration: moveText('-'),
   AddDurationAndDuration: define(['Duration', 'Duration'], 'Duration', moveDuration('+', 'DURATION')),
   SubDurationAndDuration: define(['Duration', 'Duration'], 'Duration', moveDuration('-', 'Duration')),
-  AddDurationAndString: define(['Duration', 'Bytes'], 'Duration', withText(moveDuration('+', 'DURATION'))),
-  SubDurationAndString: define(['Duration', 'Bytes'], 'Duration', withText(moveDuration('-', 'DURATION'))),
+  AddDurationAndString: bound(['Duration', 'Bytes'], 'Duration', withText(moveDuration('+', 'DURATION'))),
+  SubDurationAndString: bound(['Duration', 'Bytes'], 'Duration', withText(moveDuration('-', 'DURATION'))),
   AddTimeDateTimeNull: none('DateTime'),
   AddTimeDurationNull: none('Duration'),
   AddTimeStringNull: none('Bytes'),
   NullTimeDiff: define([], 'Duration', () => null),
   DurationDurationTimeDiff: define(['Duration', 'Duration'], 'Duration', difference),
-  DurationStringTimeDiff: define(['Duration', 'Bytes'], 'Duration', withText(difference)),
+  DurationStringTimeDiff: bound(['Duration', 'Bytes'], 'Duration', withText(difference)),
   StringDurationTimeDiff: define(['Bytes', 'Duration'], 'Duration', (context, text, b) => {
     const a = parse(text, context);
     return a === undefined ? null : difference(context, a, b);

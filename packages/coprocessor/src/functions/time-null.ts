@@ -10,9 +10,15 @@ export function nullFor(error: unknown, context: EvalContext): null {
   return null;
 }
 
-export function orNull<T>(context: EvalContext, run: () => T): T | null {
+/** Calls `run` with two arguments and the context. A closure would be allocated for each row. */
+export function orNull<A, B, T>(
+  context: EvalContext,
+  run: (a: A, b: B, context: EvalContext) => T,
+  a: A,
+  b: B,
+): T | null {
   try {
-    return run();
+    return run(a, b, context);
   } catch (error) {
     return nullFor(error, context);
   }

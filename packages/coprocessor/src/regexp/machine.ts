@@ -13,8 +13,6 @@ import { holdsAt, NEIGHBOR_KINDS, neighborBefore } from './assertions.ts';
 import type { Assertion } from './parser.ts';
 import { type Instruction, Op, type Program } from './program.ts';
 
-/** A replacement can refer only to the groups 0 to 9. */
-const GROUPS_MAX = 10;
 const THREAD_UNITS = 4;
 const END = -1;
 
@@ -28,37 +26,42 @@ const ROW = 0x81;
 const CACHE_BYTES_MAX = 256 * 1024;
 const ENTRY_BYTES = 64;
 
-/** The start and end offsets of each group in the buffer, or -1. Threads share these arrays, so they are never modified. */
-export type Captures = readonly number[];
-const NO_CAPTURES: Captures = [];
-
-/** Threads in order of priority. */
+/** Threads in order of priority. Each has an instruction, and a row of `captures`. */
 class Threads {
-  readonly pcs: number[] = [];
-  readonly captures: Captures[] = [];
+  readonly pcs: Int32Array;
+  readonly captures: Int32Array;
   count = 0;
 
-  push(pc: number, captures: Captures): void {
-    this.pcs[this.count] = pc;
-    this.captures[this.count++] = captures;
+  constructor(capacity: number, width: number) {
+    this.pcs = new Int32Array(capacity);
+    this.captures = new Int32Array(capacity * width);
+  }
+
+  push(pc: number, captures: Int32Array): void {
+    for (let i = 0; i < captures.length; i++) this.captures[this.count * captures.length + i] = captures[i] as number;
+    this.pcs[this.count++] = pc;
   }
 }
 
 export class RegexpMachine {
+  /** The start and end offsets in the buffer of each group of the last match, or -1. */
+  readonly captures: Int32Array;
   readonly #program: Program;
   readonly #budget: Budget;
   readonly #reserve: (bytes: number) => void;
   /** Whether every match starts at the start of the text. */
   readonly #isAnchored: boolean;
   readonly #hasAssertions: boolean;
-  readonly #unset: Captures;
+  /** The captures of the thread that a step follows. */
+  readonly #followed: Int32Array;
   /** For each instruction, the last step that reached it. */
   readonly #reached: Float64Array;
   #steps = 0;
-  /** The threads before a step, those after it, and the alternatives that the step has yet to follow. */
-  #current = new Threads();
-  #next = new Threads();
-  readonly #stack = new Threads();
+  /** The threads before a step, and those after it. */
+  #current: Threads;
+  #next: Threads;
+  /** Pairs for what a step has yet to do: an alternative to follow, or an inverted slot and the offset to restore in it. */
+  readonly #stack: Int32Array;
 
   /** The instructions of the threads of each state, and the state for each such list and kind of preceding character. */
   #states: (readonly number[])[] = [];
@@ -69,13 +72,17 @@ export class RegexpMachine {
   #cacheBytes = 0;
   #reservedBytes = 0;
 
-  /** The position of {@link test}. */
+  /** The position of {@link test} or {@link find}. */
   #text = new Span();
   #at = 0;
   #state = 0;
+  /** For {@link find}: the matches to skip, the end of the previous one or -1, and whether `captures` has a candidate. */
+  #skipped = 0;
+  #previousEnd = -1;
+  #hasCandidate = false;
 
-  /** `reserve` charges the growth of the cache. */
-  constructor(program: Program, budget: Budget, reserve: (bytes: number) => void) {
+  /** The machine captures up to `groupsMax` groups, including the whole match. `reserve` charges the growth of the cache. */
+  constructor(program: Program, groupsMax: number, budget: Budget, reserve: (bytes: number) => void) {
     const { instructions, start, groups } = program;
     this.#program = program;
     this.#budget = budget;
@@ -84,7 +91,12 @@ export class RegexpMachine {
     while (first.op === Op.save) first = instructions[first.next] as Instruction;
     this.#isAnchored = first.assertion?.of === 'text' && first.assertion.isStart;
     this.#hasAssertions = instructions.some(({ op }) => op === Op.assert);
-    this.#unset = Array.from({ length: 2 * Math.min(GROUPS_MAX, groups + 1) }, () => -1);
+    const width = 2 * Math.min(groupsMax, groups + 1);
+    this.captures = new Int32Array(width);
+    this.#followed = new Int32Array(width);
+    this.#current = new Threads(instructions.length + 1, width);
+    this.#next = new Threads(instructions.length + 1, width);
+    this.#stack = new Int32Array(2 * instructions.length);
     this.#reached = new Float64Array(instructions.length);
     this.#clearCache();
   }
@@ -118,64 +130,123 @@ export class RegexpMachine {
     }
   }
 
-  /** Finds the match that follows `previous`, or the first match. An empty match never touches the previous one. */
-  *next(text: Span, previous: Captures | undefined): Work<Captures | undefined> {
-    const previousEnd = previous?.[1];
-    let best: Captures | undefined;
+  /** Prepares {@link find} for the match with a 1-based number. */
+  begin(text: Span, occurrence: number): this {
+    this.#text = text;
+    this.#at = text.start;
+    this.#skipped = occurrence - 1;
+    this.#previousEnd = -1;
+    this.#hasCandidate = false;
     this.#current.count = 0;
-    this.#budget.spend(ITEM_UNITS);
-    for (let at = previousEnd ?? text.start; ; ) {
-      if (this.#budget.spend(1)) yield;
-      const character = at < text.end ? characterAt(text.bytes, at, text.end) : END;
+    return this;
+  }
+
+  /**
+   * Finds the next match and sets {@link captures}. An empty match never touches the previous one. If this returns undefined,
+   * the slice is used up, and the next call continues.
+   */
+  // HOT
+  find(): boolean | undefined {
+    const text = this.#text;
+    const { bytes, end } = text;
+    const { captures } = this;
+    while (this.#at <= end) {
+      const at = this.#current.count > 0 ? this.#at : this.#skipIdle(text, this.#at);
+      const character = at < end ? characterAt(bytes, at, end) : END;
       const state = this.#current.count > 0 ? MATCH : this.#transition(this.#idleAt(text, at), text, at, character);
-      if (state === NO_MATCH) return undefined;
+      if (state === NO_MATCH) return false;
       if (state === MATCH || state > IDLE_MAX) {
-        if (best === undefined) this.#current.push(this.#program.start, this.#unset.with(0, at));
-        best = this.#step(text, at, character)?.with(1, at) ?? best;
+        if (!this.#hasCandidate) this.#startThread(at);
+        if (this.#step(text, at, character)) this.#hasCandidate = true;
       }
-      if (best !== undefined && this.#current.count === 0) {
-        if (best[1] !== previousEnd) return best;
-        best = undefined;
-        if (previousEnd === text.end) return undefined;
-        at = (previousEnd as number) + widthOf(characterAt(text.bytes, previousEnd as number, text.end));
-      } else if (character === END) return undefined;
-      else at += widthOf(character);
+      this.#at = at + widthOf(character);
+      if (this.#hasCandidate && this.#current.count === 0) {
+        const matchEnd = captures[1] as number;
+        const touches = matchEnd === this.#previousEnd;
+        this.#hasCandidate = false;
+        this.#previousEnd = matchEnd;
+        this.#at = touches ? matchEnd + (matchEnd < end ? widthOf(characterAt(bytes, matchEnd, end)) : 1) : matchEnd;
+        this.#budget.spend(ITEM_UNITS);
+        if (!touches && this.#skipped-- <= 0) return true;
+      }
+      if (this.#budget.spend(1)) return undefined;
     }
+    return false;
+  }
+
+  /** Skips the ASCII characters at which the cache knows that no match starts. */
+  #skipIdle(text: Span, from: number): number {
+    const { bytes, end } = text;
+    const transitions = this.#transitions;
+    let at = from;
+    for (let state = this.#idleAt(text, at); at < end && (bytes[at] as number) < 0x80; at++) {
+      state = transitions[ROW * state + (bytes[at] as number)] as number;
+      if (state <= UNKNOWN || state > IDLE_MAX) break;
+    }
+    this.#budget.spend(at - from);
+    return at;
+  }
+
+  #startThread(at: number): void {
+    const followed = this.#followed;
+    for (let i = 0; i < followed.length; i++) followed[i] = i === 0 ? at : -1;
+    this.#current.push(this.#program.start, followed);
   }
 
   /**
    * Moves the current threads over the character at an offset. If one of them matches before that character, this drops the
-   * threads of a lower priority and returns its captures.
+   * threads of a lower priority, sets {@link captures} and returns true.
    */
-  #step(text: Span, at: number, character: number): Captures | undefined {
-    const { instructions } = this.#program;
+  #step(text: Span, at: number, character: number): boolean {
     const current = this.#current;
-    const next = this.#next;
-    const stack = this.#stack;
-    const step = ++this.#steps;
-    this.#current = next;
+    const followed = this.#followed;
+    const { length: width } = followed;
+    this.#current = this.#next;
     this.#next = current;
-    next.count = stack.count = 0;
-    for (let i = current.count - 1; i >= 0; i--) stack.push(current.pcs[i] as number, current.captures[i] as Captures);
-    while (stack.count > 0) {
-      let captures = stack.captures[--stack.count] as Captures;
-      for (let pc = stack.pcs[stack.count] as number; this.#reached[pc] !== step; ) {
-        this.#reached[pc] = step;
-        this.#budget.spend(THREAD_UNITS);
+    this.#current.count = 0;
+    this.#steps++;
+    for (let thread = 0; thread < current.count; thread++) {
+      for (let i = 0; i < width; i++) followed[i] = current.captures[thread * width + i] as number;
+      if (!this.#follow(current.pcs[thread] as number, text, at, character)) continue;
+      for (let i = 0; i < width; i++) this.captures[i] = i === 1 ? at : (followed[i] as number);
+      return true;
+    }
+    return false;
+  }
+
+  /** Follows a thread and its alternatives in order of priority, and returns whether one of them matches. */
+  #follow(first: number, text: Span, at: number, character: number): boolean {
+    const { instructions } = this.#program;
+    const followed = this.#followed;
+    const stack = this.#stack;
+    const reached = this.#reached;
+    const step = this.#steps;
+    for (let pc = first, top = 0; ; pc = stack[top] as number) {
+      while (reached[pc] !== step) {
+        reached[pc] = step;
+        this.#budget.spend(THREAD_UNITS + followed.length);
         const instruction = instructions[pc] as Instruction;
         const { op, arg, set } = instruction;
         pc = instruction.next;
-        if (op === Op.match) return captures;
-        if (op === Op.split) stack.push(arg, captures);
-        else if (op === Op.save) captures = arg < captures.length ? captures.with(arg, at) : captures;
-        else if (op !== Op.assert) {
+        if (op === Op.match) return true;
+        if (op === Op.split) {
+          stack[top] = arg;
+          top += 2;
+        } else if (op === Op.save) {
+          if (arg >= followed.length) continue;
+          stack[top++] = ~arg;
+          stack[top++] = followed[arg] as number;
+          followed[arg] = at;
+        } else if (op !== Op.assert) {
           if (character !== END && (set === undefined ? character === arg : set.has(character)))
-            next.push(pc, captures);
+            this.#current.push(pc, followed);
           break;
         } else if (!holdsAt(instruction.assertion as Assertion, text, at)) break;
       }
+      for (top -= 2; top >= 0 && (stack[top] as number) < 0; top -= 2)
+        followed[~(stack[top] as number)] = stack[top + 1] as number;
+      if (top < 0) return false;
     }
-    return undefined;
   }
 
   #idleAt(text: Span, at: number): number {
@@ -190,10 +261,10 @@ export class RegexpMachine {
     if (known !== undefined && known !== UNKNOWN) return known;
     const isFull = this.#cacheBytes >= CACHE_BYTES_MAX;
     this.#current.count = 0;
-    for (const pc of this.#states[state] as readonly number[]) this.#current.push(pc, NO_CAPTURES);
-    this.#current.push(this.#program.start, NO_CAPTURES);
-    const isMatch = this.#step(text, at, character) !== undefined;
-    const pcs = this.#current.pcs.slice(0, this.#current.count);
+    for (const pc of this.#states[state] as readonly number[]) this.#current.push(pc, this.#followed);
+    this.#current.push(this.#program.start, this.#followed);
+    const isMatch = this.#step(text, at, character);
+    const pcs = Array.from(this.#current.pcs.subarray(0, this.#current.count));
     this.#current.count = 0;
     if (isFull) this.#clearCache();
     const isOver = character === END || (this.#isAnchored && pcs.length === 0);

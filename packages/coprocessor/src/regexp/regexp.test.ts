@@ -8,21 +8,23 @@ import { test } from 'node:test';
 import { Prng, utf8 } from '@tessera/base';
 import { Budget, complete } from '@tessera/datum/budget';
 import { Span } from '@tessera/datum/span';
-import { type Captures, RegexpMachine } from './machine.ts';
+import { RegexpMachine } from './machine.ts';
 import { parsePattern } from './parser.ts';
 import { compile, sizeOf } from './program.ts';
 import { PatternError } from './scanner.ts';
 
 const machineOf = (pattern: string, reserve: (bytes: number) => void = () => {}): RegexpMachine =>
-  new RegexpMachine(compile(parsePattern(pattern, '')), new Budget(), reserve);
+  new RegexpMachine(compile(parsePattern(pattern, '')), 10, new Budget(), reserve);
 
 /** Lists the byte ranges of the groups that took part in each match. */
 function matchesOf(machine: RegexpMachine, text: string): string {
   const matches: string[] = [];
   // The bytes around the text must not affect anchors.
   const span = new Span(utf8(`\ra${text}\n`), 2, 2 + utf8(text).length);
-  const next = (previous?: Captures) => complete(machine.next(span, previous));
-  for (let match = next(); match !== undefined; match = next(match)) {
+  machine.begin(span, 1);
+  for (let isFound = machine.find(); isFound !== false; isFound = machine.find()) {
+    if (isFound === undefined) continue;
+    const match = [...machine.captures];
     const groups = match.flatMap((start, i) =>
       i % 2 === 0 && start >= 0 ? [`${i / 2}:${start - 2}-${(match[i + 1] as number) - 2}`] : [],
     );

@@ -314,7 +314,7 @@ class Generator {
   }
 
   #time(type: FieldType): Time {
-    const zero = Time.zero(timeTypeOf(type), 0).withFsp(type.decimal);
+    const zero = Time.zero(timeTypeOf(type), 0).setFsp(type.decimal);
     if (this.#below(6) === 0) {
       const [year = 0, month = 0, day = 0] = zero.type === 'timestamp' ? [] : this.#pick(ODD_DATES);
       return zero.with({ year, month, day });

@@ -25,7 +25,7 @@ const document = (prng: Prng): string =>
 const COLUMNS: Readonly<Record<string, readonly [FieldType, (prng: Prng) => Value | string]>> = {
   count: [plans.BIGINT, (prng) => BigInt(prng.int(1, 20))],
   id: [plans.BIGINT, (prng) => BigInt(prng.int(1, 2e9))],
-  day: [plans.BIGINT, (prng) => BigInt(time(prng).withType('date').number)],
+  day: [plans.BIGINT, (prng) => BigInt(time(prng).convertTo('date').number)],
   ratio: [typeOf(ColumnType.Double), (prng) => prng.int(1, 1e6) / 1e6],
   score: [typeOf(ColumnType.Double), (prng) => 240_101 + prng.int(0, 160) / 8],
   price: [
@@ -42,7 +42,7 @@ const COLUMNS: Readonly<Record<string, readonly [FieldType, (prng: Prng) => Valu
     (prng) => prng.pick(['Z\u00fcrich', 'Oslo', '\u5317\u4eac', 'Lyon']),
   ],
   numberText: [TEXT, (prng) => digits(prng, 4)],
-  timeText: [TEXT, (prng) => String(time(prng).withFsp(0))],
+  timeText: [TEXT, (prng) => String(time(prng).setFsp(0))],
   clockText: [TEXT, (prng) => String(duration(prng))],
   address: [TEXT, (prng) => `10.${prng.int(0, 255)}.0.${prng.int(0, 255)}`],
   jsonText: [TEXT, document],
@@ -79,6 +79,8 @@ export interface TypicalCall {
   /** Plans that count the results of the call, and that only count the values of its arguments. */
   readonly plan: tipb.DAGRequestInit;
   readonly argumentPlan: tipb.DAGRequestInit;
+  /** A plan that returns the results. */
+  readonly resultPlan: tipb.DAGRequestInit;
 }
 
 const SAMPLE_ROWS = 8;
@@ -165,7 +167,9 @@ export class TypicalTable extends plans.TestTable {
     const collate = args.find((arg) => arg.type.evalType === 'Bytes')?.type.collate ?? TEXT.collate;
     const result = new FieldType({ ...type, collate, charset: 'utf8mb4', flag: TypeFlag.parseToJson });
     const call = plans.call(name as keyof typeof tipb.ScalarFuncSig, result, ...args);
-    return { text: `${name}(${labels.join(', ')})`, plan: this.#counting([call]), argumentPlan: this.#counting(args) };
+    const plan = this.#counting([call]);
+    const resultPlan = { ...plan, executors: [this.scan, plans.projection(call)] };
+    return { text: `${name}(${labels.join(', ')})`, plan, argumentPlan: this.#counting(args), resultPlan };
   }
 
   #counting(terms: readonly plans.Term[]): tipb.DAGRequestInit {

@@ -1,0 +1,66 @@
+/** Decodes stored decimals straight into the scaled or the wide form of a vector, with the result of `Decimal.read`. */
+import { SIGN_BIT } from '@tessera/datum/byte-source';
+import { groupAt, storedBytes, WORD_DIGITS, WORDS, wordsOf } from '@tessera/datum/decimal';
+import { power } from '@tessera/datum/digits';
+import { fitsScaled, INEXACT_DIGITS, layoutOf, setScaled, ZERO_LAYOUT } from './scaled-decimal.ts';
+import type { Vector } from './vector.ts';
+
+/** Each stored value begins with its precision and scale. They rarely differ within a column, so the last ones are cached. */
+// HOT
+export class DecimalDecoder {
+  #precision = -1;
+  #scale = 0;
+  /** The size of a value, or -1 if it has no digits or too many. */
+  #size = -1;
+  #intGroups = 0;
+  #groups = 0;
+  /** For each group of digits: its size in bytes, 10 to the number of its digits, and the factor that makes it a word. */
+  readonly #table = new Int32Array(3 * WORDS);
+
+  /** Returns false if the value is invalid or unusual. */
+  decode(out: Vector, row: number, bytes: Uint8Array, start: number, end: number): boolean {
+    if (bytes[start] !== this.#precision || bytes[start + 1] !== this.#scale) this.#prepare(bytes, start);
+    if (end - start !== this.#size) return false;
+    const table = this.#table;
+    const scale = this.#scale;
+    const words = this.#precision < INEXACT_DIGITS ? undefined : out.reserveWords();
+    const sign = ((bytes[start + 2] as number) >> 7) - 1;
+    let intDigits = this.#precision - scale;
+    let scaled = 0;
+    let to = WORDS * row;
+    for (let group = 0, at = start + 2, mask = sign ^ SIGN_BIT; group < this.#groups; group++, mask = sign) {
+      const size = table[3 * group] as number;
+      const limit = table[3 * group + 1] as number;
+      const value = groupAt(bytes, at, size, mask);
+      if (value < 0 || value >= limit) return false;
+      at += size;
+      scaled = scaled * limit + value;
+      if (scaled === 0 && group < this.#intGroups) intDigits = WORD_DIGITS * (this.#intGroups - group - 1);
+      else if (words !== undefined) words[to++] = Math.imul(value, table[3 * group + 2] as number);
+    }
+    if (intDigits + scale === 0) return setScaled(out, row, 0, ZERO_LAYOUT);
+    const layout = layoutOf(scale, scale, intDigits);
+    if (fitsScaled(scaled, sign !== 0, intDigits, scale)) return setScaled(out, row, scaled * (sign | 1), layout);
+    if (words === undefined) return false;
+    while (to < WORDS * (row + 1)) words[to++] = 0;
+    return out.setWide(row, scaled === 0, sign !== 0, layout);
+  }
+
+  #prepare(bytes: Uint8Array, start: number): void {
+    const scale = (this.#scale = bytes[start + 1] ?? 0);
+    const intDigits = (this.#precision = bytes[start] ?? 0) - scale;
+    this.#size = -1;
+    this.#intGroups = wordsOf(intDigits);
+    this.#groups = this.#intGroups + wordsOf(scale);
+    if (intDigits < 0 || this.#groups === 0 || this.#groups > WORDS) return;
+    this.#size = 2 + storedBytes(intDigits) + storedBytes(scale);
+    for (let group = 0; group < this.#groups; group++) {
+      const place = group - this.#intGroups;
+      const left = place < 0 ? intDigits + WORD_DIGITS * (place + 1) : scale - WORD_DIGITS * place;
+      const digits = Math.min(WORD_DIGITS, left);
+      this.#table[3 * group] = storedBytes(digits);
+      this.#table[3 * group + 1] = power(digits);
+      this.#table[3 * group + 2] = place < 0 ? 1 : power(WORD_DIGITS - digits);
+    }
+  }
+}
