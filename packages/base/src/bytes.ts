@@ -45,6 +45,12 @@ export function viewOf(bytes: Uint8Array): DataView {
   return new DataView(bytes.buffer, bytes.byteOffset, bytes.length);
 }
 
+/** Reads a little-endian signed 32-bit integer from a buffer that has no view. */
+export function i32leAt(bytes: Uint8Array, at: number): number {
+  const low = (bytes[at] as number) | ((bytes[at + 1] as number) << 8);
+  return low | ((bytes[at + 2] as number) << 16) | ((bytes[at + 3] as number) << 24);
+}
+
 /** Caches the DataView of the most recent buffer, because consecutive calls usually pass the same one. */
 export class LastView {
   #bytes: Uint8Array | undefined;

@@ -10,6 +10,7 @@
  * A rollback record is stored at its transaction's start timestamp. If its short value is "p", it is protected and is
  * never collapsed.
  */
+import { i32leAt } from '@tessera/base';
 import { CodecError } from './codec-error.ts';
 import { type LastChange, readLastChange, writeLastChange } from './last-change.ts';
 import { RecordReader, RecordWriter } from './record-bytes.ts';
@@ -198,8 +199,8 @@ export function writeStartTsSuffix(bytes: Uint8Array, start: number, suffix: Dat
   let at = start + 1;
   let shift = 0;
   // A timestamp from PD takes nine bytes, of which this decodes eight without a loop.
-  const first = wordAt(bytes, at);
-  const second = (first & CONTINUED) === CONTINUED ? wordAt(bytes, at + 4) : 0;
+  const first = i32leAt(bytes, at);
+  const second = (first & CONTINUED) === CONTINUED ? i32leAt(bytes, at + 4) : 0;
   if ((second & CONTINUED) === CONTINUED) {
     low = septetsOf(first) | (septetsOf(second) << 28);
     high = septetsOf(second) >> 4;
@@ -217,12 +218,6 @@ export function writeStartTsSuffix(bytes: Uint8Array, start: number, suffix: Dat
 
 /** The continuation bits of four bytes of a varint. */
 const CONTINUED = 0x8080_8080 | 0;
-
-const wordAt = (bytes: Uint8Array, at: number): number =>
-  (bytes[at] as number) |
-  ((bytes[at + 1] as number) << 8) |
-  ((bytes[at + 2] as number) << 16) |
-  ((bytes[at + 3] as number) << 24);
 
 /** Joins the lower seven bits of each byte of a little-endian word. */
 const septetsOf = (word: number): number =>

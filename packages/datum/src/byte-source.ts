@@ -1,5 +1,8 @@
 /** Reads numbers and strings from encoded bytes. Reading past the end throws {@link QueryError}. */
+import { i32leAt } from '@tessera/base';
 import { invalidData } from './eval-error.ts';
+
+export { i32leAt };
 
 export class ByteSource {
   readonly bytes: Uint8Array;
@@ -112,10 +115,6 @@ export function i32beAt(bytes: Uint8Array, at: number): number {
 
 export function u16leAt(bytes: Uint8Array, at: number): number {
   return (bytes[at] as number) | ((bytes[at + 1] as number) << 8);
-}
-
-export function i32leAt(bytes: Uint8Array, at: number): number {
-  return u16leAt(bytes, at) | (u16leAt(bytes, at + 2) << 16);
 }
 
 export function f64leAt(bytes: Uint8Array, at: number): number {
