@@ -97,6 +97,25 @@ export function compareRanges(
   return aLength - bLength;
 }
 
+/**
+ * Returns the first offset in `[known, length)` at which two keys differ, or else `length`. It compares whole words, so three
+ * bytes must follow each key.
+ */
+export function commonPrefix(
+  a: DataView,
+  aStart: number,
+  b: DataView,
+  bStart: number,
+  known: number,
+  length: number,
+): number {
+  for (let i = known; i < length; i += 4) {
+    const difference = a.getInt32(aStart + i) ^ b.getInt32(bStart + i);
+    if (difference !== 0) return Math.min(length, i + (Math.clz32(difference) >> 3));
+  }
+  return length;
+}
+
 /** Whether `a[start, end)` equals the bytes of `b` starting at `at`. */
 export function sameBytes(a: Uint8Array, start: number, end: number, b: Uint8Array, at: number): boolean {
   for (let i = start; i < end; i++) if (a[i] !== b[at + i - start]) return false;

@@ -1,6 +1,7 @@
 /** The interface of the iterators that are merged. */
 
 import type { RowTaker } from '../../kv-engine.ts';
+import type { DecodedEntries } from './decoded-entries.ts';
 import type { Rows } from './rows.ts';
 
 /**
@@ -30,10 +31,6 @@ export interface InternalIterator {
   valueBytes: Uint8Array;
   valueStart: number;
   valueEnd: number;
-  /** Whether `next` cannot miss. */
-  readonly stepsWithoutLoad: boolean;
-  /** Whether `prev` cannot miss. */
-  readonly stepsBackWithoutLoad: boolean;
 
   seekToFirst(): void;
   seekToLast(): void;
@@ -71,14 +68,18 @@ export interface InternalIterator {
 
 /** One sorted input of a merge. */
 export interface MergeInput extends InternalIterator {
-  /** After `next`, the length of the prefix that the user key shares with the one that it left. After `prev`, a lower bound. */
+  /** After `next`, the length of the prefix that the user key shares with the one that it left. */
   readonly common: number;
   /** A view of `valueBytes`. */
   readonly valueView: DataView;
-  /** The offset in `valueBytes` at which the entries of the current block end, or 0 if the run has no blocks. */
-  readonly entriesEnd: number;
-  /** The sequence number of all entries of the current block, or 0 if they have their own. */
-  readonly globalSequence: number;
-  /** Moves to the later entry of the current block at offset `at`. The prefix that its key omits is at `start` in `prefix`. */
-  resumeAt?(at: number, prefix: DataView, start: number): void;
+  /**
+   * Appends a stretch of about `most` entries whose values are in `valueBytes`. In the given direction, it follows entry `after`,
+   * which ended the last stretch, or begins with the current entry if `after` is -1. Returns its first entry in that direction,
+   * which is at either end. Returns -1 without any effect if the run has ended or would need a load, so it never misses.
+   *
+   * The iterator has no position until {@link resumeAt} is called.
+   */
+  decode(into: DecodedEntries, after: number, isBackward: boolean, most: number): number;
+  /** Moves to an entry of the last stretch. */
+  resumeAt(entries: DecodedEntries, entry: number): void;
 }

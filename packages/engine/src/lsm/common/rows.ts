@@ -4,9 +4,10 @@
  */
 import type { RowBatch } from '../../kv-engine.ts';
 import { compareRanges } from './coding.ts';
+import { DecodedEntries } from './decoded-entries.ts';
 
-/** About the number of rows in a 16 KiB block. Their keys fit in the L1 cache. */
-const ROWS_MAX = 128;
+/** Beginning and ending a merged batch costs as much as thirty rows. A larger batch would no longer fit in the L2 cache. */
+const ROWS_MAX = 512;
 const NO_BYTES = new Uint8Array(0);
 
 /** Batches of disposed iterators. Allocating their two buffers costs as much as reading twenty rows. */
@@ -14,11 +15,13 @@ const spare: Rows[] = [];
 const SPARE_MAX = 16;
 /** A full batch of keys of 60 bytes fits, as those of a table with a UUID as its primary key have. */
 const SCRATCH_BYTES = 8192;
+/** A spare batch keeps no larger buffer for the keys of a merge. */
+const DECODED_BYTES_MAX = 192 * 1024;
 
 // HOT
 export class Rows implements RowBatch {
   keyBytes: Uint8Array = NO_BYTES;
-  readonly valueSources: Uint8Array[] = Array.from({ length: ROWS_MAX }, () => NO_BYTES);
+  readonly valueSources: Uint8Array[] = new Array(ROWS_MAX).fill(NO_BYTES);
   readonly places = new Int32Array(4 * ROWS_MAX);
   begin = 0;
   end = 0;
@@ -38,6 +41,13 @@ export class Rows implements RowBatch {
   scratchView = new DataView(this.scratch.buffer);
   scratchWords = new Int32Array(this.scratch.buffer);
 
+  /** The entries from which a merged batch is made, which also hold its keys. */
+  #decoded: DecodedEntries | undefined;
+
+  get decoded(): DecodedEntries {
+    return (this.#decoded ??= new DecodedEntries());
+  }
+
   static take(): Rows {
     return spare.pop() ?? new Rows();
   }
@@ -47,6 +57,7 @@ export class Rows implements RowBatch {
     this.keyBytes = NO_BYTES;
     for (let i = 0; i < ROWS_MAX && this.valueSources[i] !== NO_BYTES; i++) this.valueSources[i] = NO_BYTES;
     this.limitBytes = NO_BYTES;
+    if (this.#decoded !== undefined && this.#decoded.keys.length > DECODED_BYTES_MAX) this.#decoded = undefined;
     if (spare.length < SPARE_MAX && this.scratch.length === SCRATCH_BYTES) spare.push(this);
   }
 

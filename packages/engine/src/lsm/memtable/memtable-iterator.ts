@@ -6,11 +6,23 @@
  * its snapshot does not see may also have been removed from the tree.
  */
 import type { ColumnFamily } from '../../kv-engine.ts';
-import { KIND_PUT } from '../common/coding.ts';
+import { KIND_PUT, TRAILER_BYTES } from '../common/coding.ts';
+import type { DecodedEntries } from '../common/decoded-entries.ts';
 import type { MergeInput } from '../common/internal-iterator.ts';
 import type { Rows } from '../common/rows.ts';
 import type { Memtable } from './memtable.ts';
-import { headerOf, IS_VERSION, keyEndOf, NEWER, NEWEST, OLDER, VALUE_LENGTH } from './memtable-entries.ts';
+import {
+  headerOf,
+  IS_VERSION,
+  KIND_MASK,
+  keyEndOf,
+  NEWER,
+  NEWEST,
+  OLDER,
+  SEQUENCE_HIGH,
+  SEQUENCE_LOW,
+  VALUE_LENGTH,
+} from './memtable-entries.ts';
 import { AGE_MAX, type MemtableTree } from './memtable-tree.ts';
 
 /** Maximum entries that one `fillRows` call examines, which matters if most are tombstones. */
@@ -28,10 +40,6 @@ export class MemtableIterator implements MergeInput {
   valueBytes: Uint8Array;
   valueStart = 0;
   valueEnd = 0;
-  readonly stepsWithoutLoad = true;
-  readonly stepsBackWithoutLoad = true;
-  readonly entriesEnd = 0;
-  readonly globalSequence = 0;
   readonly keyView: DataView;
   readonly valueView: DataView;
   readonly #memtable: Memtable;
@@ -132,7 +140,6 @@ export class MemtableIterator implements MergeInput {
   }
 
   prev(): void {
-    this.#previousKey = this.keyStart;
     const newer = this.#memtable.words[headerOf(this.#entry) + NEWER] as number;
     if (newer > 0) {
       this.#setVersion(newer);
@@ -180,35 +187,128 @@ export class MemtableIterator implements MergeInput {
     const bytes = this.keyBytes;
     rows.keyBytes = bytes;
     rows.push(this.keyStart, this.keyEnd, bytes, this.valueStart, this.valueEnd);
+    this.#settle(this.keyStart);
+    const { max, deletedBelow } = rows;
+    let leaf = this.#leaf;
+    let index = this.#index;
+    let key = this.keyStart;
+    let version = this.#entry;
+    let isLimitNear = this.#reachesLimit(leaf, rows);
     let decided = true;
-    for (let steps = 0; rows.end < rows.max && steps < FILL_STEPS_MAX; steps++) {
-      const header = headerOf(this.#entry);
-      if (((words[header] as number) & IS_VERSION) !== 0) {
-        this.#setVersion(words[header + OLDER] as number);
-      } else {
-        this.#settle(this.#entry);
-        let next = tree.entryAt(this.#leaf, this.#index + 1);
-        if (next !== 0) this.#index++;
+    for (let steps = 0; rows.end < max && steps < FILL_STEPS_MAX; steps++) {
+      if (((words[headerOf(version)] as number) & IS_VERSION) !== 0)
+        version = words[headerOf(version) + OLDER] as number;
+      else {
+        let next = tree.entryAt(leaf, index + 1);
+        if (next !== 0) index++;
         else {
-          const leaf = tree.nextNode(this.#leaf);
           // At the end, stay on the last entry and let `next` invalidate the iterator.
-          if (leaf === 0) break;
+          if (tree.nextNode(leaf) === 0) break;
+          leaf = tree.nextNode(leaf);
           tree.fetch(leaf);
-          this.#leaf = leaf;
-          this.#index = 0;
+          isLimitNear = this.#reachesLimit(leaf, rows);
+          index = 0;
           next = tree.entryAt(leaf, 0);
         }
-        this.#setKey(next);
-        this.#setVersion(words[headerOf(next) + NEWEST] as number);
+        key = next;
+        version = words[headerOf(key) + NEWEST] as number;
         decided = false;
-        if (rows.isBeyond(bytes, this.keyStart, this.keyEnd)) break;
+        if (isLimitNear && rows.isBeyond(bytes, key, keyEndOf(words, key))) break;
       }
-      if (decided || this.sequence > snapshot) continue;
-      if (this.sequence < rows.deletedBelow) break;
+      if (decided) continue;
+      const sequence = memtable.sequence(version);
+      if (sequence > snapshot) continue;
+      if (sequence < deletedBelow) break;
       decided = true;
-      if (this.kind === KIND_PUT) rows.push(this.keyStart, this.keyEnd, bytes, this.valueStart, this.valueEnd);
+      if (memtable.kind(version) !== KIND_PUT) continue;
+      const valueStart = memtable.valueAt(version);
+      rows.push(
+        key,
+        keyEndOf(words, key),
+        bytes,
+        valueStart,
+        valueStart + (words[headerOf(version) + VALUE_LENGTH] as number),
+      );
     }
+    this.#leaf = leaf;
+    this.#index = index;
+    this.#setKey(key);
+    this.#setVersion(version);
     return decided;
+  }
+
+  /** Whether the last key of a leaf is at or after the limit of a batch. */
+  #reachesLimit(leaf: number, rows: Rows): boolean {
+    const last = this.#tree.entryAt(leaf, this.#tree.count(leaf) - 1);
+    return rows.isBeyond(this.keyBytes, last, keyEndOf(this.#memtable.words, last));
+  }
+
+  /** A stretch stays within one leaf, and the position of an entry is its key entry. */
+  decode(into: DecodedEntries, after: number, isBackward: boolean, most: number): number {
+    const tree = this.#tree;
+    const { words, view } = this.#memtable;
+    if (after >= 0 && !this.#stepUnlessLast(isBackward)) return -1;
+    // A key that was removed from the tree has no slot to continue from.
+    let left = this.#settle(this.keyStart) ? most : 1;
+    into.reserve(left);
+    const first = into.end;
+    const leaf = this.#leaf;
+    const common = tree.commonIn(leaf);
+    let index = this.#index;
+    let key = this.keyStart;
+    let version = this.#entry;
+    let shared = 0;
+    let bytes = 0;
+    for (;;) {
+      const header = headerOf(version);
+      const flags = words[header] as number;
+      const low = words[header + SEQUENCE_LOW] as number;
+      const keyEnd = keyEndOf(words, key);
+      const valueStart = version + (flags >>> 4);
+      const valueEnd = valueStart + (words[header + VALUE_LENGTH] as number);
+      const high = ((words[header + SEQUENCE_HIGH] as number) << 8) | (low >>> 24);
+      into.add(shared, key + shared, keyEnd, valueStart, valueEnd, key, (low << 8) | (flags & KIND_MASK), high);
+      bytes += keyEnd - key + TRAILER_BYTES;
+      if (--left === 0) break;
+      const other = isBackward
+        ? (words[header + NEWER] as number)
+        : (flags & IS_VERSION) === 0
+          ? 0
+          : (words[header + OLDER] as number);
+      if (other > 0) {
+        version = other;
+        shared = keyEnd - key;
+        continue;
+      }
+      const slot = isBackward ? index - 1 : index + 1;
+      const next = slot < 0 ? 0 : tree.entryAt(leaf, slot);
+      if (next === 0) break;
+      index = slot;
+      key = next;
+      version = isBackward ? key : (words[headerOf(key) + NEWEST] as number);
+      shared = common;
+    }
+    this.#index = index;
+    this.#setKey(key);
+    this.#setVersion(version);
+    into.rebuildKeys(view, first, bytes, 0, 0);
+    return first;
+  }
+
+  /** Returns false, and stays on the current key, if no entry follows in that direction. */
+  #stepUnlessLast(isBackward: boolean): boolean {
+    const leaf = this.#leaf;
+    if (isBackward) this.prev();
+    else this.next();
+    if (!this.valid) this.#leaf = leaf;
+    return this.valid;
+  }
+
+  /** The slot may be left behind. The next move finds it again. */
+  resumeAt(entries: DecodedEntries, entry: number): void {
+    const key = entries.position(entry);
+    this.#setKey(key);
+    this.#setVersion(this.#memtable.versionAt(key, entries.sequence(entry)));
   }
 
   /** Finds the current slot of a key entry. If the key was removed, moves to the slot before it and returns false. */

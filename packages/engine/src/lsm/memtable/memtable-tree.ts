@@ -367,6 +367,11 @@ export class MemtableTree {
     return this.words[node + COUNT] as number;
   }
 
+  /** Returns the length of a prefix that all keys of the node share. */
+  commonIn(node: number): number {
+    return this.words[node + COMMON] as number;
+  }
+
   /** Returns an upper bound for the ages in the leaf, unless it has saturated at {@link AGE_MAX}. */
   newestAge(leaf: number): number {
     return this.words[leaf + NEWEST_HERE] as number;

@@ -4,6 +4,7 @@ import { fromLatin1, latin1, Prng } from '@tessera/base';
 import { CF } from '../../kv-engine.ts';
 import { WriteBatch } from '../../write-batch.ts';
 import { KIND_DELETE, KIND_PUT, SEQUENCE_MAX } from '../common/coding.ts';
+import { DecodedEntries, FIELDS } from '../common/decoded-entries.ts';
 import { Memtable } from './memtable.ts';
 import { EXPRESS, headerOf } from './memtable-entries.ts';
 import { MemtableIterator } from './memtable-iterator.ts';
@@ -221,4 +222,22 @@ it('memtable: deletes of transient keys count toward gaps only if they are adjac
   assert.equal(counted(CF.write, 997), 10_000);
   assert.equal(counted(CF.lock, 997), 0);
   assert.ok(counted(CF.lock, 1) > 9900);
+});
+
+it('memtable: decoded entries keep all bits of their sequence numbers', () => {
+  const memtable = Memtable.create(1 << 16);
+  const sequences = [2 ** 24 + 1, 2 ** 31 + 2 ** 25, 2 ** 52 + 2 ** 32 - 1];
+  for (const [i, sequence] of sequences.entries()) {
+    const batch = new WriteBatch();
+    batch.put(CF.default, Uint8Array.of(i), Uint8Array.of(i));
+    memtable.apply(batch.encoded(), sequence, 0);
+  }
+  const iterator = new MemtableIterator(memtable, CF.default);
+  const entries = new DecodedEntries();
+  iterator.seekToFirst();
+  iterator.decode(entries, -1, false, 8);
+  assert.deepEqual(
+    sequences.map((_, i) => entries.sequence(i * FIELDS)),
+    sequences,
+  );
 });

@@ -2,7 +2,14 @@ import assert from 'node:assert/strict';
 import { it } from 'node:test';
 import { fromLatin1, latin1, Prng } from '@tessera/base';
 import { MemoryDisk, microtasks } from '@tessera/env/memory';
-import { BlockMiss, CF, type EngineIterator, type EngineSnapshot, type RowTaker } from '../../kv-engine.ts';
+import {
+  BlockMiss,
+  CF,
+  type ColumnFamily,
+  type EngineIterator,
+  type EngineSnapshot,
+  type RowTaker,
+} from '../../kv-engine.ts';
 import { WriteBatch } from '../../write-batch.ts';
 import { LsmEngine } from '../lsm-engine.ts';
 
@@ -33,21 +40,21 @@ async function keyBatches(engine: LsmEngine, seek: 'seekToFirst' | 'seekToLast')
   return batches;
 }
 
-function randomBatch(random: Prng, model: Map<string, string>, ranges: boolean): WriteBatch {
+function randomBatch(random: Prng, cf: ColumnFamily, model: Map<string, string>, ranges: boolean): WriteBatch {
   const batch = new WriteBatch();
   for (let i = random.int(1, 80); i > 0; i--) {
     const key = randomKey(random);
     const dice = random.int(0, 100);
     if (ranges && dice < 2) {
       const end = randomKey(random);
-      batch.deleteRange(CF.default, fromLatin1(key), fromLatin1(end));
+      batch.deleteRange(cf, fromLatin1(key), fromLatin1(end));
       for (const other of model.keys()) if (other >= key && other < end) model.delete(other);
     } else if (dice < 20) {
-      batch.delete(CF.default, fromLatin1(key));
+      batch.delete(cf, fromLatin1(key));
       model.delete(key);
     } else {
       const value = String.fromCharCode(random.int(0, 256)).repeat(random.pick([0, 3, 40, 127, 128, 300, 2000]));
-      batch.put(CF.default, fromLatin1(key), fromLatin1(value));
+      batch.put(cf, fromLatin1(key), fromLatin1(value));
       model.set(key, value);
     }
   }
@@ -129,6 +136,7 @@ interface Seen {
 
 async function compare(
   engine: LsmEngine,
+  cf: ColumnFamily,
   { snapshot, model }: Seen,
   random: Prng,
   meanwhile: () => void,
@@ -139,7 +147,7 @@ async function compare(
   const expected = [...model]
     .filter(([key]) => key >= lower && key >= from && (upper === undefined || key < upper))
     .sort(([a], [b]) => (a < b ? -1 : 1));
-  using iterator = snapshot.iterator(CF.default, {
+  using iterator = snapshot.iterator(cf, {
     lower: fromLatin1(lower),
     upper: upper === undefined ? undefined : fromLatin1(upper),
   });
@@ -169,16 +177,18 @@ async function history(seed: number): Promise<void> {
     memtableBytes: 1 << 22,
     compression: ['none'],
     blockBytes: random.pick([128, 1024, 16_384]),
+    restartInterval: [16, 2, 40][seed % 3] as number,
     tableBytes: random.pick([4096, 65_536]),
     blockCacheBytes: random.pick([0, 20_000, 1 << 24]),
     automaticCompaction: false,
     blobs: { mode: 'normal', minBytes: random.pick([64, 1000, Number.MAX_SAFE_INTEGER]) },
   });
   const model = new Map<string, string>();
+  const cf = seed % 4 === 0 ? CF.lock : CF.default;
   const older: Seen[] = [];
   const ranges = random.chance(0.4);
   const write = (): void => {
-    engine.write(randomBatch(random, model, ranges));
+    engine.write(randomBatch(random, cf, model, ranges));
   };
   // Rows are offered only where runs are not interleaved.
   const compactions = seed % 3 === 0 ? 0.7 : 0.1;
@@ -186,10 +196,10 @@ async function history(seed: number): Promise<void> {
     write();
     if (random.chance(0.3)) older.push({ snapshot: engine.snapshot(), model: new Map(model) });
     if (random.chance(0.3)) await engine.flush();
-    if (random.chance(compactions)) await engine.compactRange(CF.default);
+    if (random.chance(compactions)) await engine.compactRange(cf);
     using snapshot = engine.snapshot();
-    await compare(engine, { snapshot, model: new Map(model) }, random, write);
-    for (const seen of older) if (random.chance(0.3)) await compare(engine, seen, random, write);
+    await compare(engine, cf, { snapshot, model: new Map(model) }, random, write);
+    for (const seen of older) if (random.chance(0.3)) await compare(engine, cf, seen, random, write);
   }
   for (const { snapshot } of older) snapshot[Symbol.dispose]();
   await engine.close();
@@ -275,3 +285,71 @@ it('returns large batches from interleaved runs, in both directions', async () =
   }
   await engine.close();
 });
+
+it('returns the rows of a snapshot while transient keys that it does not see come and go', async () => {
+  const keyOf = (i: number) => `key${String(i).padStart(3, '0')}`;
+  for (let seed = 0; seed < 40; seed++) {
+    const random = new Prng(seed);
+    const engine = await LsmEngine.open({ directory: '/db', disk: new MemoryDisk(), tasks: microtasks });
+    const write = (indexes: readonly number[], isPut: boolean): void => {
+      const batch = new WriteBatch();
+      for (const key of indexes.map(keyOf).map(fromLatin1)) {
+        if (isPut) batch.put(CF.lock, key, key);
+        else batch.delete(CF.lock, key);
+      }
+      engine.write(batch);
+    };
+    const all = Array.from({ length: 300 }, (_, i) => i);
+    const [seen, unseen] = [all.filter((i) => i % 3 === 0), all.filter((i) => i % 3 !== 0)];
+    const flushed = seen.filter(() => random.chance(0.7));
+    write(flushed, true);
+    await engine.flush();
+    write(
+      seen.filter((i) => !flushed.includes(i)),
+      true,
+    );
+    // A key is removed from the memtable only if the cached filters rule out an older version.
+    const snapshot = engine.snapshot();
+    for (const i of all) await insist(engine, () => snapshot.get(CF.lock, fromLatin1(keyOf(i))));
+    const iterator = snapshot.iterator(CF.lock);
+    const isBack = seed % 2 === 0;
+    await insist(engine, () => (isBack ? iterator.seekToLast() : iterator.seekToFirst()));
+    const found: string[] = [];
+    while (iterator.valid) {
+      write(
+        unseen.filter(() => random.chance(0.7)),
+        false,
+      );
+      const { keyBytes, places, begin, end } = iterator.rows(random.pick([2, 5]));
+      for (let i = begin; i < end; i++) found.push(latin1(keyBytes, places[4 * i], places[4 * i + 1]));
+      write(unseen, true);
+      await insist(engine, () => iterator.nextRows());
+    }
+    assert.deepEqual(found, (isBack ? seen.toReversed() : seen).map(keyOf), `seed ${seed}`);
+    snapshot[Symbol.dispose]();
+    await engine.close();
+  }
+});
+
+for (const [what, keyBytes, valueBytes] of [
+  ['keys', 2000, 5],
+  ['values', 5, 4000],
+] as const) {
+  it(`ends a merged batch of long ${what} early`, async () => {
+    const engine = await LsmEngine.open({ directory: '/db', disk: new MemoryDisk(), tasks: microtasks });
+    const all = Array.from({ length: 600 }, (_, i) => String(i).padStart(keyBytes, '0'));
+    for (let run = 0; run < 2; run++) {
+      const batch = new WriteBatch();
+      for (const key of all.filter((_, i) => i % 2 === run))
+        batch.put(CF.default, fromLatin1(key), new Uint8Array(valueBytes));
+      engine.write(batch);
+      await engine.flush();
+    }
+    for (const seek of ['seekToFirst', 'seekToLast'] as const) {
+      const batches = await keyBatches(engine, seek);
+      assert.deepEqual(batches.flat(), seek === 'seekToFirst' ? all : all.toReversed());
+      assert.ok(batches.every((keys) => keys.length < 128));
+    }
+    await engine.close();
+  });
+}

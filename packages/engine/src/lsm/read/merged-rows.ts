@@ -1,18 +1,25 @@
 /**
- * Fills a batch of rows from all runs of a merge, in either direction. Keys are rebuilt in the batch, and each value stays
- * in the block or memtable of its run. A batch ends before any run would need a block that is not cached, so it never misses.
+ * Fills a batch of rows from all runs of a merge, in either direction. The runs decode their entries into the batch, a stretch at
+ * a time, and the merge picks the rows from them. A batch ends with a run, or before a run would need a block that is not cached,
+ * so it never misses.
  *
  * A forward scan needs this only where runs are interleaved. Elsewhere one run fills the batch faster on its own.
  */
-import { copyWords, KIND_DELETE, KIND_PUT } from '../common/coding.ts';
+import { commonPrefix, KIND_DELETE, KIND_PUT } from '../common/coding.ts';
+import type { DecodedEntries } from '../common/decoded-entries.ts';
 import type { MergeInput } from '../common/internal-iterator.ts';
 import type { Rows } from '../common/rows.ts';
 import type { FoundVersion } from './found-version.ts';
-import { copyPieces, PIECE_BYTES, type RunHead, rankedHeads, releaseHeads, rerank } from './run-heads.ts';
-import { commonPrefix, type SavedKey } from './saved-key.ts';
+import { type RunHead, rankedHeads, releaseHeads, rerank } from './run-heads.ts';
+import type { SavedKey } from './saved-key.ts';
 
 /** A batch ends after this many entries without a row, so that the iterator can skip a longer run of them as a gap. */
 const IDLE_STEPS_MAX = 64;
+/** A batch also ends after this many bytes of keys or this many blocks. That bounds its work, and keeps it in the L2 cache. */
+const KEYS_BYTES_MAX = 60 * 1024;
+const BLOCKS_MAX = 16;
+/** A longer stretch saves little, and what is left of it at the end of the batch is decoded again. */
+const STRETCH_ENTRIES_MAX = 32;
 
 // HOT
 class MergedRows {
@@ -20,53 +27,51 @@ class MergedRows {
   switches = 0;
   /** The length of the prefix that the current key shares with the limit, or -1 without a limit. */
   #matched = -1;
+  /** The number of blocks that the runs have entered during the batch. */
+  #blocks = 0;
 
   /** The first run must be on a put that is before the limit. See `InternalIterator.fillRows` for the result. */
   forward(rows: Rows, runs: MergeInput[], snapshot: number): boolean {
-    let top: RunHead | undefined = rankedHeads(runs, false) as RunHead;
-    this.#begin(rows, top.keyView, top.keyStart, top.keyLength);
-    const { scratchView: keys, max, deletedBelow } = rows;
-    const keysEnd = rows.scratch.length - PIECE_BYTES;
-    // The current key is in `keys`. The next one is written at `free`, so it replaces a key without a row.
-    let start = 0;
+    const { decoded: entries, max, deletedBelow } = rows;
+    entries.clear();
+    this.#blocks = 0;
+    let top = rankedHeads(runs, entries, false, stretchEntries(rows, runs));
     let length = top.keyLength;
-    let free = length;
-    rows.push(0, length, top.valueBytes, top.valueStart, top.valueEnd);
+    this.#matched = matchedWithLimit(rows, entries, top.keyStart, length, 0);
+    rows.push(
+      top.keyStart,
+      top.keyStart + length,
+      top.valueBytes,
+      entries.valueStart(top.entry),
+      entries.valueEnd(top.entry),
+    );
     let isDecided = true;
     let switches = 0;
     for (let idle = 0; rows.end < max && idle < IDLE_STEPS_MAX; idle++) {
-      const last: RunHead = top;
-      if (top.stepInBlock(keys, start)) top = rerank(top, false);
-      else {
-        const run = top.settle(keys, start);
-        if (!run.stepsWithoutLoad) break;
-        run.next();
-        top = moved(top, run, keys, start, length, false);
+      if (!top.step(entries) && !this.#decodeMore(top, rows, runs, false)) break;
+      if (top.common <= top.next.common) {
+        const last = top;
+        top = rerank(top, entries, false);
+        if (top !== last) switches++;
       }
-      if (top === undefined) {
-        isDecided = false;
-        break;
-      }
-      if (top !== last) switches++;
-      const { common, keyLength, sequence, kind } = top;
+      const { common, keyStart, keyLength, entry } = top;
       if (common !== length || common !== keyLength) {
         isDecided = false;
-        if (free + keyLength > keysEnd || (common <= this.#matched && !this.#isBeforeLimit(rows, top))) break;
-        if (free !== start) copyPieces(keys, free, keys, start, common);
-        top.copyKey(keys, free, common);
-        start = free;
+        if (common <= this.#matched && !this.#isBeforeLimit(rows, entries, top)) break;
         length = keyLength;
-      }
-      if (isDecided || sequence > snapshot) continue;
+      } else if (isDecided) continue;
+      const sequence = entries.sequence(entry);
+      if (sequence > snapshot) continue;
+      const kind = entries.kind(entry);
       if (sequence < deletedBelow || (kind !== KIND_PUT && kind !== KIND_DELETE)) break;
       isDecided = true;
       if (kind === KIND_DELETE) continue;
-      free = start + length;
-      rows.push(start, free, top.valueBytes, top.valueStart, top.valueEnd);
+      rows.push(keyStart, keyStart + length, top.valueBytes, entries.valueStart(entry), entries.valueEnd(entry));
       idle = 0;
     }
     this.switches = switches;
-    releaseHeads(top, runs, keys, start);
+    rows.keyBytes = entries.keys;
+    releaseHeads(top, runs, entries);
     return isDecided;
   }
 
@@ -75,87 +80,101 @@ class MergedRows {
    * Returns true if the batch ends within a key, whose newest visible version so far is then in `key` and `version`.
    */
   backward(rows: Rows, runs: MergeInput[], snapshot: number, key: SavedKey, version: FoundVersion): boolean {
-    this.#begin(rows, key.view, 0, key.length);
-    const { scratchView: keys, max, deletedBelow } = rows;
-    const keysEnd = rows.scratch.length - PIECE_BYTES;
-    let start = 0;
+    const { decoded: entries, max, deletedBelow } = rows;
+    entries.clear();
+    this.#blocks = 0;
     let { length } = key;
-    let free = length;
-    rows.push(0, length, version.valueBytes, version.valueStart, version.valueEnd);
-    let top = rankedHeads(runs, true);
-    if (top !== undefined)
-      top.common = commonPrefix(keys, 0, top.keyView, top.keyStart, 0, Math.min(length, top.keyLength));
-    let isFound = false;
-    for (let idle = 0; rows.end < max && idle < IDLE_STEPS_MAX; idle++) {
-      if (top === undefined || top.common !== length || top.keyLength !== length) {
-        if (isFound) {
-          if (version.sequence < deletedBelow || (version.kind !== KIND_PUT && version.kind !== KIND_DELETE)) break;
-          isFound = false;
-          if (version.kind === KIND_PUT) {
-            free = start + length;
-            rows.push(start, free, version.valueBytes, version.valueStart, version.valueEnd);
+    let start = entries.addKey(key.view, length);
+    this.#matched = matchedWithLimit(rows, entries, start, length, 0);
+    rows.push(start, start + length, version.valueBytes, version.valueStart, version.valueEnd);
+    rows.keyBytes = entries.keys;
+    if (runs.length === 0 || max === 1) return false;
+    let top = rankedHeads(runs, entries, true, stretchEntries(rows, runs));
+    top.common = commonPrefix(
+      entries.keyView,
+      start,
+      entries.keyView,
+      top.keyStart,
+      0,
+      Math.min(length, top.keyLength),
+    );
+    /** The newest visible version of the current key so far, or -1. */
+    let found = -1;
+    let { valueBytes } = top;
+    for (let idle = 0; idle < IDLE_STEPS_MAX; idle++) {
+      const { common, keyLength, entry } = top;
+      if (common !== length || keyLength !== length) {
+        if (found >= 0) {
+          const kind = entries.kind(found);
+          if (kind !== KIND_PUT && kind !== KIND_DELETE) break;
+          if (deletedBelow > 0 && entries.sequence(found) < deletedBelow) break;
+          if (rows.end >= max) break;
+          if (kind === KIND_PUT) {
+            rows.push(start, start + length, valueBytes, entries.valueStart(found), entries.valueEnd(found));
             idle = 0;
           }
+          found = -1;
         }
-        if (top === undefined || free + top.keyLength > keysEnd) break;
-        if (top.common <= this.#matched && this.#isBeforeLimit(rows, top)) break;
-        start = free;
-        length = top.keyLength;
-        top.copyKey(keys, start, 0);
+        if (common <= this.#matched && this.#isBeforeLimit(rows, entries, top)) break;
+        start = top.keyStart;
+        length = keyLength;
       }
-      if (top.sequence <= snapshot) {
-        version.take(top);
-        isFound = true;
+      if (entries.sequence(entry) <= snapshot) {
+        found = entry;
+        valueBytes = top.valueBytes;
       }
-      const run = top.run as MergeInput;
-      if (!run.stepsBackWithoutLoad) break;
-      run.prev();
-      top = moved(top, run, keys, start, length, true);
+      if (!top.step(entries) && !this.#decodeMore(top, rows, runs, true)) break;
+      if (top.common <= top.next.common) top = rerank(top, entries, true);
     }
-    if (isFound) key.saveRange(keys, start, start + length);
-    releaseHeads(top, runs, keys, start);
-    return isFound;
+    rows.keyBytes = entries.keys;
+    releaseHeads(top, runs, entries);
+    if (found < 0) return false;
+    key.saveRange(entries.keyView, start, start + length);
+    version.take({
+      kind: entries.kind(found),
+      sequence: entries.sequence(found),
+      valueBytes,
+      valueStart: entries.valueStart(found),
+      valueEnd: entries.valueEnd(found),
+    });
+    return true;
   }
 
-  /** Copies the first key. */
-  #begin(rows: Rows, view: DataView, start: number, length: number): void {
-    rows.reserve(length);
-    rows.keyBytes = rows.scratch;
-    copyWords(rows.scratchView, 0, view, start, length);
-    this.#matched = rows.limitEnd < 0 ? -1 : matchedWithLimit(rows, view, start, length, 0);
+  /** Moves a head to its next stretch, and returns false if the batch must end instead. */
+  #decodeMore(head: RunHead, rows: Rows, runs: readonly MergeInput[], isBackward: boolean): boolean {
+    const { decoded } = rows;
+    const { valueBytes } = head;
+    if (decoded.keysEnd >= KEYS_BYTES_MAX || this.#blocks === BLOCKS_MAX) return false;
+    if (!head.decode(decoded, head.entry, isBackward, stretchEntries(rows, runs))) return false;
+    if (head.valueBytes !== valueBytes) this.#blocks++;
+    return true;
   }
 
   /** A key that shares more with its predecessor than that does with the limit is on the same side, and needs no check. */
-  #isBeforeLimit(rows: Rows, { keyView, keyStart, keyLength, common }: RunHead): boolean {
+  #isBeforeLimit(rows: Rows, entries: DecodedEntries, { keyStart, keyLength, common }: RunHead): boolean {
     const { limitBytes, limitStart, limitEnd } = rows;
-    const matched = matchedWithLimit(rows, keyView, keyStart, keyLength, common);
+    const matched = matchedWithLimit(rows, entries, keyStart, keyLength, common);
     this.#matched = matched;
     if (limitStart + matched === limitEnd) return false;
-    return matched === keyLength || keyView.getUint8(keyStart + matched) < (limitBytes[limitStart + matched] as number);
+    return (
+      matched === keyLength ||
+      (entries.keys[keyStart + matched] as number) < (limitBytes[limitStart + matched] as number)
+    );
   }
 }
 
-/** Returns the new top after the run of `top` has left the key of `length` bytes at `start` in `keys`. */
-function moved(
-  top: RunHead,
-  run: MergeInput,
-  keys: DataView,
-  start: number,
-  length: number,
-  isBackward: boolean,
-): RunHead | undefined {
-  if (!run.valid) return top.next;
-  top.load(run);
-  top.common = commonPrefix(keys, start, top.keyView, top.keyStart, run.common, Math.min(length, top.keyLength));
-  return rerank(top, isBackward);
+/** Stretches are short when a batch begins, because it may end at any row, and when it is nearly full. */
+function stretchEntries({ end, max }: Rows, runs: readonly MergeInput[]): number {
+  return Math.min(STRETCH_ENTRIES_MAX, 3 + ((Math.min(2 * end, (max - end) >> 1) / runs.length) | 0));
 }
 
-/** Returns the length of the prefix that a key shares with the limit, which is at least `known`. */
-function matchedWithLimit(rows: Rows, view: DataView, start: number, length: number, known: number): number {
+/** Returns the length of the prefix that a key shares with the limit, which is at least `known`, or -1 without a limit. */
+function matchedWithLimit(rows: Rows, { keys }: DecodedEntries, start: number, length: number, known: number): number {
   const { limitBytes, limitStart, limitEnd } = rows;
+  if (limitEnd < 0) return -1;
   const shorter = Math.min(length, limitEnd - limitStart);
   let matched = known;
-  while (matched < shorter && view.getUint8(start + matched) === limitBytes[limitStart + matched]) matched++;
+  while (matched < shorter && keys[start + matched] === limitBytes[limitStart + matched]) matched++;
   return matched;
 }
 

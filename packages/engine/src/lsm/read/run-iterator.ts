@@ -5,6 +5,7 @@
 import { fromLatin1, latin1 } from '@tessera/base';
 import type { RowTaker } from '../../kv-engine.ts';
 import { SEQUENCE_MAX } from '../common/coding.ts';
+import type { DecodedEntries } from '../common/decoded-entries.ts';
 import type { MergeInput } from '../common/internal-iterator.ts';
 import type { Rows } from '../common/rows.ts';
 import { BlockCursor } from '../table/block-cursor.ts';
@@ -43,19 +44,6 @@ export class RunIterator extends BlockCursor implements MergeInput {
 
   get newestSequence(): number {
     return this.#files[this.#fileIndex]?.largestSequence ?? SEQUENCE_MAX;
-  }
-
-  get stepsWithoutLoad(): boolean {
-    return this.nextAt < this.end || this.#isCached(this.ordinal + 1);
-  }
-
-  get stepsBackWithoutLoad(): boolean {
-    return this.at > 0 || (this.ordinal > 0 && this.#isCached(this.ordinal - 1));
-  }
-
-  /** Whether a block of the current file is in the cache and has entries. */
-  #isCached(ordinal: number): boolean {
-    return ((this.block as DataBlock).table.blocks[ordinal]?.restartsAt ?? 0) > 0;
   }
 
   /** `files` must be disjoint and in key order. `upper` only guides the read-ahead, and does not end the iteration. */
@@ -132,6 +120,29 @@ export class RunIterator extends BlockCursor implements MergeInput {
     if (!this.prevInBlock()) this.#backwardFrom(this.#fileIndex, (this.block as DataBlock).ordinal - 1);
   }
 
+  /** A reverse stretch is a restart interval, whatever `most` is. */
+  decode(into: DecodedEntries, after: number, isBackward: boolean, most: number): number {
+    if (isBackward) {
+      const to = after < 0 ? this.valueEnd : into.position(after);
+      if (to > 0) return this.decodeBefore(into, to);
+      return this.#enterCached(this.ordinal - 1) ? this.decodeBefore(into, this.end) : -1;
+    }
+    const { end, keyLength } = this;
+    if (after < 0) return this.decodeRange(into, this.at, end, most, into.addKey(this.keyView, keyLength), keyLength);
+    if (into.valueEnd(after) < end) return this.decodeAfter(into, after, end, most);
+    if (!this.#enterCached(this.ordinal + 1)) return -1;
+    this.#inRow++;
+    return this.decodeRange(into, 0, this.end, most, 0, 0);
+  }
+
+  /** Enters a block of the current file if it is in the cache and has entries. */
+  #enterCached(ordinal: number): boolean {
+    if (ordinal < 0 || ((this.block as DataBlock).table.blocks[ordinal]?.restartsAt ?? 0) === 0) return false;
+    this.#enterBlock(this.#fileIndex, ordinal);
+    this.prefetchFrom(0);
+    return true;
+  }
+
   leap(key: Uint8Array, sequence: number): void {
     let i = this.#fileIndex;
     if (this.valid && !this.#isOlder(i, sequence)) return;
@@ -193,7 +204,6 @@ export class RunIterator extends BlockCursor implements MergeInput {
         this.#enterBlock(i, ordinal);
         if (this.valid) this.prefetchFrom(0);
         this.valid = this.lastInBlock();
-        this.common = 0;
         if (this.valid) return;
       }
       ordinal = Number.MAX_SAFE_INTEGER;

@@ -1,6 +1,6 @@
 /** A copy of an iterator's key that stays valid after its run moves, and helpers for comparing keys. */
 import { copyRange, EMPTY_BYTES, latin1, successor, viewOf } from '@tessera/base';
-import { compareRanges } from '../common/coding.ts';
+import { commonPrefix, compareRanges } from '../common/coding.ts';
 import type { InternalIterator } from '../common/internal-iterator.ts';
 
 const EMPTY_VIEW = viewOf(EMPTY_BYTES);
@@ -79,25 +79,6 @@ export function orderOf(a: InternalIterator, b: InternalIterator): number {
   const common = commonPrefix(a.keyView, a.keyStart, b.keyView, b.keyStart, 0, shorter);
   if (common === shorter) return aLength - bLength;
   return a.keyView.getUint8(a.keyStart + common) - b.keyView.getUint8(b.keyStart + common);
-}
-
-/**
- * Returns the first offset in `[known, length)` at which two keys differ, or else `length`. It compares whole words, so three
- * bytes must follow each key.
- */
-export function commonPrefix(
-  a: DataView,
-  aStart: number,
-  b: DataView,
-  bStart: number,
-  known: number,
-  length: number,
-): number {
-  for (let i = known; i < length; i += 4) {
-    const difference = a.getInt32(aStart + i) ^ b.getInt32(bStart + i);
-    if (difference !== 0) return Math.min(length, i + (Math.clz32(difference) >> 3));
-  }
-  return length;
 }
 
 export function isBefore(a: Uint8Array, b: Uint8Array): boolean {

@@ -16,8 +16,10 @@ import {
   sameBytes,
   sequenceOf,
   TRAILER_BYTES,
+  trailerHigh,
+  trailerLow,
 } from '../common/coding.ts';
-import { PassedEntries } from '../common/passed-entries.ts';
+import { DecodedEntries, FIELDS } from '../common/decoded-entries.ts';
 import type { Rows } from '../common/rows.ts';
 import type { DataBlock } from './table.ts';
 
@@ -26,6 +28,9 @@ export type Found = (typeof Found)[keyof typeof Found];
 
 const EMPTY = new DataView(new ArrayBuffer(0));
 
+const LENGTH_MAX = 2 ** 31 - 1;
+/** The usual number of entries between two restart points. */
+const INTERVAL_ENTRIES = 16;
 const KEY_BYTES = 128;
 let keyPool = new ArrayBuffer(0);
 let keyPoolUsed = 0;
@@ -69,25 +74,20 @@ export class BlockCursor {
   protected end = 0;
   /** The length of the key in the scratch buffer, including its trailer. */
   protected keyLength = 0;
-  globalSequence = 0;
+  protected globalSequence = 0;
   protected reading = 0;
   /** The buffer in which keys are rebuilt. It is `keyBytes`, except while entries come from `#passed`. */
   #scratch = this.keyBytes;
   #scratchView = this.keyView;
   #matched = 0;
   #prefetchedTo = 0;
+  /** Whether the entries that were decoded last are puts and deletes whose whole trailer is stored with them. */
+  #hasPlainTrailers = true;
   /** During reverse iteration, the decoded entries of the restart interval that precede the current entry. */
-  #passed: PassedEntries | undefined;
-
-  get entriesEnd(): number {
-    return this.end;
-  }
+  #passed: DecodedEntries | undefined;
 
   enter(block: DataBlock): void {
-    if (this.#passed !== undefined) this.#passed.count = 0;
-    this.keyBytes = this.#scratch;
-    this.keyView = this.#scratchView;
-    this.keyStart = 0;
+    this.#leavePassed();
     this.block = block;
     this.valueBytes = block.bytes;
     this.valueView = block.view;
@@ -157,31 +157,126 @@ export class BlockCursor {
     return true;
   }
 
-  /** See `MergeInput.resumeAt`. The length of the prefix must be stored in one byte. */
-  resumeAt(at: number, prefix: DataView, start: number): void {
-    this.keyLength = this.valueBytes[at] as number;
-    copyWords(this.keyView, 0, prefix, start, this.keyLength);
-    this.nextAt = at;
-    this.nextInBlock();
-  }
-
   /**
    * The next move must be another `prevInBlock` or a seek, because the scratch buffer no longer holds the current key.
    */
   prevInBlock(): boolean {
-    const target = this.at;
-    if (target === 0) return false;
-    this.#passed ??= new PassedEntries();
-    const passed = this.#passed;
-    if (passed.count === 0) {
-      this.#restart(this.#restartBefore(target));
-      do {
-        this.nextInBlock();
-        passed.push(this, this.at);
-      } while (this.nextAt < target);
+    if (this.at === 0) return false;
+    const passed = (this.#passed ??= new DecodedEntries());
+    if (passed.end === 0) {
+      passed.clear();
+      this.decodeBefore(passed, this.at);
     }
-    this.at = passed.pop(this);
+    passed.end -= FIELDS;
+    this.keyBytes = passed.keys;
+    this.keyView = passed.keyView;
+    this.keyStart = passed.keyStart(passed.end);
+    this.keyEnd = passed.keyEnd(passed.end);
+    this.#take(passed, passed.end);
     return true;
+  }
+
+  /** See `MergeInput.resumeAt`. */
+  resumeAt(entries: DecodedEntries, entry: number): void {
+    this.#leavePassed();
+    this.keyEnd = entries.keyEnd(entry) - entries.keyStart(entry);
+    this.keyLength = this.keyEnd + TRAILER_BYTES;
+    if (this.keyLength > this.keyBytes.length - 3) this.#growKey(this.keyLength);
+    copyWords(this.keyView, 0, entries.keyView, entries.keyStart(entry), this.keyLength);
+    this.#take(entries, entry);
+  }
+
+  #take(entries: DecodedEntries, entry: number): void {
+    this.at = entries.position(entry);
+    this.kind = entries.kind(entry);
+    this.sequence = entries.sequence(entry);
+    this.valueStart = entries.valueStart(entry);
+    this.nextAt = this.valueEnd = entries.valueEnd(entry);
+  }
+
+  /** Appends the entries from the last restart point before offset `to` up to that offset, and returns the last one. */
+  protected decodeBefore(into: DecodedEntries, to: number): number {
+    const from = this.#offsetOfRestart(this.#restartBefore(to));
+    if (from >= to) this.#corrupt('malformed restart point');
+    this.decodeRange(into, from, to, INTERVAL_ENTRIES, 0, 0);
+    while (into.valueEnd(into.end - FIELDS) < to) this.decodeAfter(into, into.end - FIELDS, to, INTERVAL_ENTRIES);
+    if (into.valueEnd(into.end - FIELDS) > to) this.#corrupt('malformed restart point');
+    return into.end - FIELDS;
+  }
+
+  /** Appends up to `most` of the entries between `entry` and offset `to`, and returns the first one. */
+  protected decodeAfter(into: DecodedEntries, entry: number, to: number, most: number): number {
+    const start = into.keyStart(entry);
+    return this.decodeRange(into, into.valueEnd(entry), to, most, start, into.keyEnd(entry) + TRAILER_BYTES - start);
+  }
+
+  /**
+   * Appends up to `most` of the entries that begin in `[from, to)`, and returns the first one. The key before `from` is at `keyStart`
+   * in `into`, and has `keyLength` bytes with its trailer.
+   */
+  protected decodeRange(
+    into: DecodedEntries,
+    from: number,
+    to: number,
+    most: number,
+    keyStart: number,
+    keyLength: number,
+  ): number {
+    const first = into.end;
+    const bytes = this.#decodeHeaders(into, from, to, most, keyLength);
+    into.rebuildKeys(this.valueView, first, bytes, keyStart, keyLength === 0 ? 0 : keyLength - TRAILER_BYTES);
+    if (!this.#hasPlainTrailers) this.#decodeTrailers(into, first);
+    return first;
+  }
+
+  /** Appends entries without their keys, and returns the size of those; see `DecodedEntries.rebuildKeys`. */
+  #decodeHeaders(into: DecodedEntries, from: number, to: number, most: number, keyLength: number): number {
+    const { valueView: view, end } = this;
+    into.reserve(most);
+    const stop = to | 0;
+    let length = keyLength | 0;
+    let bytes = 0;
+    let isPlain = this.globalSequence === 0;
+    for (let at = from | 0, left = most | 0; at < stop && left > 0; left--) {
+      const header = view.getInt32(at, true);
+      // The length of a value has one or two bytes. They alternate unpredictably, so this avoids a branch.
+      const extra = (header >> 23) & 1;
+      let shared = header & 0xff;
+      let unshared = (header >> 8) & 0xff;
+      let valueLength = ((header >> 16) & 0x7f) | (((header >> 24) << 7) & -extra);
+      let keyAt = (at + 3 + extra) | 0;
+      if ((header & (0x8080 | (extra << 31))) !== 0) {
+        this.reading = at;
+        shared = this.#length() | 0;
+        unshared = this.#length() | 0;
+        valueLength = this.#length() | 0;
+        keyAt = this.reading | 0;
+      }
+      const valueStart = keyAt + unshared;
+      const valueEnd = valueStart + valueLength;
+      if (valueEnd > end || shared > length || shared + unshared < TRAILER_BYTES) this.#malformed();
+      length = (shared + unshared) | 0;
+      bytes += length;
+      const low = view.getInt32(valueStart - 8, true);
+      const high = view.getInt32(valueStart - 4, true);
+      if (unshared < TRAILER_BYTES || (low & 0xff) > KIND_PUT) isPlain = false;
+      into.add(shared, keyAt, valueStart - TRAILER_BYTES, valueStart, valueEnd, at, low, high);
+      at = valueEnd | 0;
+    }
+    this.#hasPlainTrailers = isPlain;
+    return bytes;
+  }
+
+  /** Sets the trailers of the entries from `first` on, in the general case. */
+  #decodeTrailers(entries: DecodedEntries, first: number): void {
+    const { globalSequence } = this;
+    for (let entry = first; entry < entries.end; entry += FIELDS) {
+      const low = entries.keyView.getInt32(entries.keyEnd(entry), true);
+      const high = entries.keyView.getInt32(entries.keyEnd(entry) + 4, true);
+      const kind = (low & 0xff) <= KIND_PUT ? low & 0xff : this.#otherKind(low & 0xff);
+      if (globalSequence > 0) entries.setTrailer(entry, trailerLow(globalSequence, kind), trailerHigh(globalSequence));
+      else entries.setTrailer(entry, (low & ~0xff) | kind, high);
+    }
   }
 
   /**
@@ -519,11 +614,15 @@ export class BlockCursor {
   #restart(restart: number): boolean {
     this.nextAt = this.#offsetOfRestart(restart);
     this.keyLength = 0;
-    if (this.#passed !== undefined) this.#passed.count = 0;
+    this.#leavePassed();
+    return this.nextAt < this.end;
+  }
+
+  #leavePassed(): void {
+    this.#passed?.clear();
     this.keyBytes = this.#scratch;
     this.keyView = this.#scratchView;
     this.keyStart = 0;
-    return this.nextAt < this.end;
   }
 
   #varint(): number {
@@ -535,6 +634,13 @@ export class BlockCursor {
       if (byte < 0x80) return value;
     }
     this.#corrupt('malformed length');
+  }
+
+  /** Reads a varint that fits a signed 32-bit integer. */
+  #length(): number {
+    const length = this.#varint();
+    if (length > LENGTH_MAX) this.#malformed();
+    return length;
   }
 
   #otherKind(kind: number): number {
