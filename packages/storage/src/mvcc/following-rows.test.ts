@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { mock, test } from 'node:test';
-import { concatBytes, latin1, Prng, utf8 } from '@tessera/base';
+import { concatBytes, latin1, Prng, utf8, viewOf } from '@tessera/base';
 import {
   encodeLockRecord,
   encodeWriteRecord,
@@ -13,6 +13,7 @@ import { BlockMiss, CF, LsmEngine, runRead, WriteBatch } from '@tessera/engine';
 import { MemoryDisk, microtasks } from '@tessera/env/memory';
 import { followingRows } from './following-rows.ts';
 import { MvccRows, readViewOf } from './index.ts';
+import { isSameKey } from './row-block.ts';
 
 const BASE_TS = 2n ** 58n;
 const KEYS = 400;
@@ -34,8 +35,8 @@ async function fill(engine: LsmEngine, prng: Prng, oddity: number): Promise<{ hi
     const share = round === 0 ? 0.95 : prng.pick([0, 0.02, 0.3, 1]);
     const usual = prng.pick(['put', 'put', 'put', 'long', round === 0 ? 'put' : 'lock'] as const);
     const batch = new WriteBatch();
-    // The timestamps of two rounds differ in their upper or only in their lower half.
-    const ts = BASE_TS + (BigInt(round >> 1) << 32n) + BigInt(10 * round + 5);
+    // The timestamps of two rounds differ in their upper half, their lower half or both.
+    const ts = BASE_TS + (BigInt(round >> 1) << 32n) + BigInt(10 * (round & 1) + 5);
     for (let index = 0; index < KEYS; index++) {
       if (!prng.chance(share)) continue;
       const key = keyOf(index);
@@ -100,7 +101,7 @@ test('rows: blocks from memtables and SST files have exactly the visible rows, w
     const { history, locked } = await fill(engine, prng, prng.pick([0, 0.03, 0.3]));
     for (let scan = 0; scan < 15; scan++) {
       using snapshot = engine.snapshot();
-      const ts = BASE_TS + prng.pick([4n, 5n, 14n, 15n, 2n ** 32n + 24n, 2n ** 32n + 25n, 2n ** 40n, 2n ** 40n]);
+      const ts = BASE_TS + prng.pick([4n, 5n, 14n, 15n, 2n ** 32n + 4n, 2n ** 32n + 5n, 2n ** 40n, 2n ** 40n]);
       const rows = new MvccRows(snapshot, readViewOf(undefined, ts), { onBlockedRow: 'report' });
       const cuts = Array.from({ length: prng.pick([0, 2, 30]) }, () => keyOf(prng.int(0, KEYS)));
       const bounds = [...new Set(['a', 'z', ...cuts])].sort();
@@ -209,3 +210,14 @@ for (const isReverse of [false, true]) {
     await engine.close();
   });
 }
+
+test('rows: two keys are the same unless a byte within their length differs', () => {
+  for (let length = 10; length < 50; length++) {
+    for (let at = -1; at <= length; at++) {
+      const other = new Uint8Array(length + 4);
+      other[3 + at] = 1;
+      const isSame = isSameKey(viewOf(new Uint8Array(length + 1)), 1, viewOf(other), 3, length);
+      assert.equal(isSame, at < 0 || at === length, `byte ${at} of ${length}`);
+    }
+  }
+});

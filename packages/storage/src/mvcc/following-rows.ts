@@ -5,12 +5,12 @@
 import { EMPTY_BYTES } from '@tessera/base';
 import { isDeleteRecord, isTxnKey, plainValueStart, TIMESTAMP_BYTES } from '@tessera/codec';
 import type { RowTaker } from '@tessera/engine';
+import { ReadTimestamp } from './read-timestamp.ts';
 import type { RowBlock } from './row-block.ts';
 
 const NO_VIEW = new DataView(new ArrayBuffer(0));
 /** About the number of index entries in a block. */
 const ROWS_MAX = 512;
-const SIGN = 1 << 31;
 
 // HOT
 class FollowingRows implements RowTaker {
@@ -23,9 +23,7 @@ class FollowingRows implements RowTaker {
   #most = 0;
   #withKeys = false;
   #keyOnly = false;
-  /** The halves of the read timestamp as a key suffix, as signed integers with the same order. */
-  #high = 0;
-  #low = 0;
+  #ts = new ReadTimestamp(0n);
   #stored: Uint8Array = EMPTY_BYTES;
   #view: DataView = NO_VIEW;
   /** The data key that was passed last is `#key[0, #keyLength)`. */
@@ -36,20 +34,19 @@ class FollowingRows implements RowTaker {
   #isAtRow = false;
   #rowKey: Uint8Array = EMPTY_BYTES;
 
-  /** The scan is on a version of a finished key of `keyLength` bytes. `suffix` is the read timestamp as a key suffix. */
+  /** The scan is on a version of a finished key of `keyLength` bytes. */
   prepare(
     block: RowBlock,
     most: number,
     keyLength: number,
-    suffix: Uint8Array,
+    ts: ReadTimestamp,
     keyOnly: boolean,
     withKeys: boolean,
   ): void {
     this.#block = block;
     this.#most = Math.min(most, ROWS_MAX);
     this.#keyLength = keyLength;
-    this.#high = orderedWordAt(suffix, 0);
-    this.#low = orderedWordAt(suffix, 4);
+    this.#ts = ts;
     this.#keyOnly = keyOnly;
     this.#withKeys = withKeys;
     this.#isAtRow = false;
@@ -74,7 +71,7 @@ class FollowingRows implements RowTaker {
     if (block.count === this.#most) return false;
     // The shape of a key is in its last two bytes. If one of them is shared, this is usually an older version.
     if (common > length - 2) return common >= length && length === this.#keyLength;
-    if (!isTxnKey(stored, keyAt, keyAt + length) || !this.#isVisible(keyAt + length)) return false;
+    if (!isTxnKey(stored, keyAt, keyAt + length) || !this.#ts.sees(this.#view, keyAt + length)) return false;
     const value = plainValueStart(stored, record, recordEnd);
     // The scan keeps track of a run of deleted keys that begins here.
     if (value < 0 && (block.count === 0 || !isDeleteRecord(stored, record))) {
@@ -92,11 +89,6 @@ class FollowingRows implements RowTaker {
     return true;
   }
 
-  #isVisible(suffixAt: number): boolean {
-    const high = this.#view.getInt32(suffixAt) ^ SIGN;
-    return high === this.#high ? (this.#view.getInt32(suffixAt + 4) ^ SIGN) >= this.#low : high > this.#high;
-  }
-
   #leaveRow(mayBeLast: boolean): void {
     const block = this.#block as RowBlock;
     if (this.#withKeys) block.setUserKey(block.count - 1, this.#keyView, 0, this.#keyLength);
@@ -111,12 +103,6 @@ class FollowingRows implements RowTaker {
     this.#view = NO_VIEW;
     return this.#rowKey;
   }
-}
-
-/** Returns four big-endian bytes as a signed integer with the same order. */
-export function orderedWordAt(bytes: Uint8Array, at: number): number {
-  const upper = (((bytes[at] as number) ^ 0x80) << 24) | ((bytes[at + 1] as number) << 16);
-  return upper | ((bytes[at + 2] as number) << 8) | (bytes[at + 3] as number);
 }
 
 /** All scans share this object, because it is used within one synchronous call. */

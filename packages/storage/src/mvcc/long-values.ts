@@ -5,6 +5,7 @@
 import { EMPTY_BYTES, viewOf } from '@tessera/base';
 import { TIMESTAMP_BYTES, writeStartTsSuffix } from '@tessera/codec';
 import { CF, type EngineSnapshot, type IteratorOptions, type RowBatch } from '@tessera/engine';
+import { isSameKey } from './row-block.ts';
 import { RowScanner } from './row-scanner.ts';
 
 /**
@@ -29,12 +30,9 @@ export class LongValues implements Disposable {
   readonly #bounds: IteratorOptions;
   readonly #isReverse: boolean;
   #cursor: RowScanner | undefined;
-  /** Whether the cursor has a position, and was not left behind by point lookups. */
-  #isNear = false;
+  /** The cursor, if it is on the last value and no point lookups are due. */
+  #near: RowScanner | undefined;
   #lookupsLeft = LOOKUPS;
-  /** Views of the key buffers of the write CF and of the cursor. */
-  readonly #writeKeys = new CachedView();
-  readonly #valueKeys = new CachedView();
 
   constructor(snapshot: EngineSnapshot, bounds: IteratorOptions, isReverse: boolean) {
     this.#snapshot = snapshot;
@@ -42,64 +40,55 @@ export class LongValues implements Disposable {
     this.#isReverse = isReverse;
   }
 
-  /** Finds the value of a row of the write CF. Returns false if it is missing. May throw BlockMiss. */
-  find({ keyBytes, valueSources, places }: RowBatch, row: number): boolean {
+  /** Finds the value of a row in the current batch of the write CF. Returns false if it is missing. May throw BlockMiss. */
+  find(writes: RowScanner, row: number): boolean {
+    const { keyBytes, valueSources, places } = writes.rows as RowBatch;
     writeStartTsSuffix(valueSources[row] as Uint8Array, places[4 * row + 2] as number, suffixView);
-    const keyStart = places[4 * row] as number;
-    const length = (places[4 * row + 1] as number) - keyStart - TIMESTAMP_BYTES;
-    const wasNear = this.#isNear;
-    this.#isNear = false;
-    const isFound =
-      this.#lookupsLeft > 0
-        ? this.#lookUp(valueKey(keyBytes, keyStart, length))
-        : this.#move(keyBytes, keyStart, length, wasNear);
-    if (this.end - this.start > LARGE_VALUE_BYTES) this.#lookupsLeft = LOOKUPS;
-    return isFound;
+    const start = places[4 * row] as number;
+    const length = (places[4 * row + 1] as number) - start - TIMESTAMP_BYTES;
+    const keys = writes.keyView();
+    const near = this.#near;
+    this.#near = undefined;
+    for (let steps = 0; near?.valid === true && steps < STEPS_MAX; steps++) {
+      near.step();
+      if (this.#takeFrom(near, keys, start, length)) return true;
+    }
+    const key = valueKey(keyBytes, start, length);
+    if (this.#lookupsLeft > 0) return this.#lookUp(key);
+    const cursor = (this.#cursor ??= new RowScanner(this.#snapshot.iterator(CF.default, this.#bounds)));
+    if (this.#isReverse) cursor.seekForPrev(key);
+    else cursor.seek(key);
+    return this.#takeFrom(cursor, keys, start, length);
   }
 
   #lookUp(key: Uint8Array): boolean {
     const value = this.#snapshot.get(CF.default, key);
     if (value === undefined) return false;
-    this.#lookupsLeft--;
+    this.#lookupsLeft = value.length > LARGE_VALUE_BYTES ? LOOKUPS : this.#lookupsLeft - 1;
     this.bytes = value;
     this.start = 0;
     this.end = value.length;
     return true;
   }
 
-  #move(keyBytes: Uint8Array, keyStart: number, length: number, isNear: boolean): boolean {
-    const cursor = (this.#cursor ??= new RowScanner(this.#snapshot.iterator(CF.default, this.#bounds)));
-    const keys = this.#writeKeys.of(keyBytes);
-    let isFound = false;
-    for (let steps = 0; isNear && !isFound && cursor.valid && steps < STEPS_MAX; steps++) {
-      cursor.step();
-      isFound = this.#isAt(cursor, keys, keyStart, length);
-    }
-    if (!isFound) {
-      const key = valueKey(keyBytes, keyStart, length);
-      if (this.#isReverse) cursor.seekForPrev(key);
-      else cursor.seek(key);
-      if (!this.#isAt(cursor, keys, keyStart, length)) return false;
-    }
+  /** Takes the cursor's value if it is on the data key of `length` bytes at `start`, with {@link suffix}. */
+  #takeFrom(cursor: RowScanner, key: DataView, start: number, length: number): boolean {
+    if (!cursor.valid) return false;
+    const { at } = cursor;
     const { valueSources, places } = cursor.rows as RowBatch;
-    this.bytes = valueSources[cursor.at] as Uint8Array;
-    this.start = places[4 * cursor.at + 2] as number;
-    this.end = places[4 * cursor.at + 3] as number;
-    this.#isNear = true;
+    const keyStart = places[4 * at] as number;
+    const suffixAt = keyStart + length;
+    if (places[4 * at + 1] !== suffixAt + TIMESTAMP_BYTES) return false;
+    const found = cursor.keyView();
+    if (found.getInt32(suffixAt + 4, true) !== suffixView.getInt32(4, true)) return false;
+    if (found.getInt32(suffixAt, true) !== suffixView.getInt32(0, true)) return false;
+    if (!isSameKey(found, keyStart, key, start, length)) return false;
+    this.bytes = valueSources[at] as Uint8Array;
+    this.start = places[4 * at + 2] as number;
+    this.end = places[4 * at + 3] as number;
+    if (this.end - this.start > LARGE_VALUE_BYTES) this.#lookupsLeft = LOOKUPS;
+    else this.#near = cursor;
     return true;
-  }
-
-  /** Returns whether the cursor is on the data key of `length` bytes at `start`, with {@link suffix}. */
-  #isAt({ valid, keyBytes, keyStart, keyEnd }: RowScanner, key: DataView, start: number, length: number): boolean {
-    if (!valid || keyEnd - keyStart !== length + TIMESTAMP_BYTES) return false;
-    const found = this.#valueKeys.of(keyBytes);
-    if (!isSameWord(found, keyEnd - 8, suffixView, 0)) return false;
-    // Adjacent keys usually differ near their end. A data key has at least ten bytes, so the last words may overlap.
-    let i = length - 8;
-    for (; i > 8; i -= 16)
-      if (!isSameWord(found, keyStart + i, key, start + i) || !isSameWord(found, keyStart + i - 8, key, start + i - 8))
-        return false;
-    return (i <= 0 || isSameWord(found, keyStart + i, key, start + i)) && isSameWord(found, keyStart, key, start);
   }
 
   [Symbol.dispose](): void {
@@ -107,22 +96,9 @@ export class LongValues implements Disposable {
   }
 }
 
-const isSameWord = (a: DataView, at: number, b: DataView, other: number): boolean =>
-  a.getBigInt64(at, true) === b.getBigInt64(other, true);
-
 /** Returns a copy of the data key of `length` bytes at `start`, followed by {@link suffix}. */
 function valueKey(bytes: Uint8Array, start: number, length: number): Uint8Array {
   const key = bytes.slice(start, start + length + TIMESTAMP_BYTES);
   key.set(suffix, length);
   return key;
-}
-
-class CachedView {
-  #bytes: Uint8Array = suffix;
-  #view: DataView = suffixView;
-
-  of(bytes: Uint8Array): DataView {
-    if (bytes !== this.#bytes) [this.#bytes, this.#view] = [bytes, viewOf(bytes)];
-    return this.#view;
-  }
 }

@@ -17,18 +17,18 @@ import {
   TIMESTAMP_BYTES,
   timestampOfKey,
   versionedKey,
-  writeU64Desc,
 } from '@tessera/codec';
 import { BlockMiss, CF, type EngineIterator, type IteratorOptions, type RowBatch } from '@tessera/engine';
 import * as kvrpcpb from '@tessera/proto/kvrpcpb';
 import { DeletedKeyRun } from './deleted-key-run.ts';
-import { followingRows, orderedWordAt } from './following-rows.ts';
+import { followingRows } from './following-rows.ts';
 import { type ReadView, readConflict } from './lock-info.ts';
 import { LongValues } from './long-values.ts';
 import type { MvccFailure } from './mvcc-error.ts';
 import type { MvccReader, Version } from './mvcc-reader.ts';
 import { newerThanRead } from './point-get.ts';
-import { copyKey, firstRowFrom, lastDifference, type RowBlock } from './row-block.ts';
+import { ReadTimestamp } from './read-timestamp.ts';
+import { copyKey, firstRowFrom, isSameKey, type RowBlock } from './row-block.ts';
 import { RowScanner } from './row-scanner.ts';
 import { txnIterator } from './txn-iterator.ts';
 
@@ -55,6 +55,7 @@ const BLOCK_BYTES_MAX = 256 * 1024;
 /** Where rows can be taken in place only in smaller numbers, batches are cheaper, and the scan uses this many of them. */
 const FOLLOWING_ROWS_MIN = 16;
 const FOLLOWING_RETRY_LOADS = 8;
+const NO_CHANGE: number = Scanned.noChange;
 const NO_VALUE = new Uint8Array(0);
 
 // HOT: every row of a scan passes here.
@@ -72,9 +73,7 @@ export class MvccScan implements Disposable {
   readonly #view: ReadView;
   readonly #keyOnly: boolean;
   readonly #reverse: boolean;
-  /** The read timestamp as a key suffix. Comparing bytes is ten times cheaper than comparing bigints. */
-  readonly #tsSuffix = new Uint8Array(TIMESTAMP_BYTES);
-  readonly #tsHigh: number;
+  readonly #ts: ReadTimestamp;
   readonly #writes: RowScanner;
   /** Absent if the isolation level ignores locks. See {@link MvccScan.#lockAhead}. */
   readonly #locks: EngineIterator | undefined;
@@ -96,8 +95,7 @@ export class MvccScan implements Disposable {
     this.#view = view;
     this.#keyOnly = keyOnly;
     this.#reverse = reverse;
-    writeU64Desc(this.#tsSuffix, 0, view.ts);
-    this.#tsHigh = orderedWordAt(this.#tsSuffix, 0);
+    this.#ts = new ReadTimestamp(view.ts);
     const bounds = { lower, upper, reach };
     this.#valueBounds = { lower, upper: reach ?? upper };
     this.#writes = new RowScanner(txnIterator(reader.snapshot, CF.write, bounds), options.expectedRows);
@@ -183,7 +181,7 @@ export class MvccScan implements Disposable {
     } while (block.count === 0 && this.#leaveKey);
     if (block.count === 0) return undefined;
     const lastKey = block.lastKey();
-    if (withKeys) block.decodeKeys();
+    if (withKeys) block.decodeKeys(walk.keyView());
     return lastKey;
   }
 
@@ -192,7 +190,7 @@ export class MvccScan implements Disposable {
     const walk = this.#writes;
     if (!walk.valid || this.#dead.rows > 0 || this.#locks?.valid === true || !this.#isVersionAt(walk.end - 1))
       return undefined;
-    followingRows.prepare(block, most, this.key.length, this.#tsSuffix, this.#keyOnly, withKeys);
+    followingRows.prepare(block, most, this.key.length, this.#ts, this.#keyOnly, withKeys);
     const hasMoved = walk.offer(followingRows);
     const rowKey = followingRows.finish();
     if (followingRows.hasDeclined && block.count < FOLLOWING_ROWS_MIN)
@@ -215,88 +213,67 @@ export class MvccScan implements Disposable {
   /**
    * Fills the block from the current batch. Leaves the iterator on the last key that was handled, or on one that needs
    * the slow path.
-   *
-   * Moving forward, the first visible change of a key decides it. In reverse the last one does, so a key is handled only
-   * when the next one begins.
    */
   #look(block: RowBlock, rows: RowBatch, most: number): void {
     const { keyBytes, valueSources, places } = rows;
     const { at: begin, end: ready } = this.#writes;
+    const keys = this.#writes.keyView();
     const isReverse = this.#reverse;
     const locks = this.#lockAhead();
     const end = locks === undefined ? ready : firstRowFrom(rows, begin, ready, TIMESTAMP_BYTES, locks.key(), isReverse);
-    const last = isReverse && end < ready ? end : end - 1;
     block.reset(keyBytes, end - begin);
     this.#blockBytes = 0;
-    let keyStart = 0;
-    let keyEnd = -1;
-    let differsAt = 0;
-    /** The first row of the current key. */
+    /** The first row of the next key, and the number of versions that were read before it. */
     let first = begin;
-    /** The row of the last key that was handled at which the iterator is left, or -1. */
-    let handled = -1;
-    /** The row that decides the current key so far, or -1, and what its record has. */
-    let chosen = -1;
-    let found = 0;
     let versions = 0;
-    let handledVersions = 0;
-    for (let at = begin; at <= last; at++) {
-      const start = places[4 * at] as number;
-      const userEnd = (places[4 * at + 1] as number) - TIMESTAMP_BYTES;
-      // Adjacent keys usually differ at the same offset as the previous pair.
-      const length = userEnd - start;
-      if (length !== keyEnd - keyStart) differsAt = 0;
-      else if (differsAt < 0 || keyBytes[keyStart + differsAt] === keyBytes[start + differsAt])
-        differsAt = lastDifference(keyBytes, keyStart, start, length);
-      if (differsAt >= 0) {
-        if (at > begin && handled < first) {
-          if (chosen >= 0 && !this.#addRow(block, rows, chosen, found)) break;
-          handled = at - 1;
-          handledVersions = versions;
+    while (first < end && block.count < most && this.#blockBytes <= BLOCK_BYTES_MAX) {
+      const start = places[4 * first] as number;
+      const versionedLength = (places[4 * first + 1] as number) - start;
+      const length = versionedLength - TIMESTAMP_BYTES;
+      let next = first + 1;
+      for (; next < end; next++) {
+        const other = places[4 * next] as number;
+        if (
+          (places[4 * next + 1] as number) - other !== versionedLength ||
+          !isSameKey(keys, start, keys, other, length)
+        )
+          break;
+      }
+      // The next batch may have further versions of the last key. In reverse they are newer.
+      if (next === ready && isReverse) break;
+      let row = first;
+      let found = NO_CHANGE;
+      let read = 0;
+      for (let i = first; i < next && found === NO_CHANGE; i++) {
+        row = isReverse ? first + next - 1 - i : i;
+        if (this.#ts.sees(keys, (places[4 * row] as number) + length)) {
+          const bytes = valueSources[row] as Uint8Array;
+          found = scanWriteRecord(bytes, places[4 * row + 2] as number, places[4 * row + 3] as number);
+          read++;
+        } else {
+          this.#reader.noteNewer();
+          this.#dead.open();
         }
-        if (at === end || block.count === most || this.#blockBytes > BLOCK_BYTES_MAX) break;
-        first = at;
-        keyStart = start;
-        keyEnd = userEnd;
-        chosen = -1;
-      } else if (handled >= first) {
-        handled = at;
-        continue;
       }
-      if (!this.#isVisible(keyBytes, userEnd)) {
-        this.#reader.noteNewer();
-        this.#dead.open();
-        continue;
-      }
-      const record = scanWriteRecord(
-        valueSources[at] as Uint8Array,
-        places[4 * at + 2] as number,
-        places[4 * at + 3] as number,
-      );
-      if (chosen < 0 || record === Scanned.noChange) versions++;
-      if (record === Scanned.noChange) continue;
-      chosen = at;
-      found = record;
-      if (isReverse) continue;
-      if (!this.#addRow(block, rows, at, record)) break;
-      handled = at;
-      handledVersions = versions;
+      if (found === NO_CHANGE ? next === ready : !this.#addRow(block, rows, row, found)) break;
+      first = next;
+      versions += read;
     }
-    if (handled < 0) return;
+    if (first === begin) return;
     const { stats } = this.#reader;
-    stats.totalVersions += handledVersions;
+    stats.totalVersions += versions;
     stats.processedVersions += block.count;
     stats.processedBytes += this.#blockBytes;
     this.#leaveKey = true;
-    this.key = keyOfRow(rows, handled);
-    this.#writes.passTo(handled);
-    if (block.count === 0) this.#dead.pass(keyOfRow(rows, begin), this.key, handled + 1 - begin);
+    this.key = keyOfRow(rows, first - 1);
+    this.#writes.passTo(first - 1);
+    if (block.count === 0) this.#dead.pass(keyOfRow(rows, begin), this.key, first - begin);
     else if (this.#dead.rows > 0) this.#dead.end(block.firstKey());
   }
 
   /** Adds the row that a visible change makes, if any. Returns false if its key needs the slow path. */
   #addRow(block: RowBlock, rows: RowBatch, row: number, found: number): boolean {
-    if (found === Scanned.deletion || found === Scanned.other) return found === Scanned.deletion;
+    if (found < 0 && found !== Scanned.longValue) return found === Scanned.deletion;
     const keyStart = rows.places[4 * row] as number;
     const keyEnd = (rows.places[4 * row + 1] as number) - TIMESTAMP_BYTES;
     let bytes = rows.valueSources[row] as Uint8Array;
@@ -305,7 +282,7 @@ export class MvccScan implements Disposable {
     if (this.#keyOnly) start = end = 0;
     else if (found >= 0) end += bytes[found - 1] as number;
     else {
-      const long = this.#findLongValue(block, rows, row);
+      const long = this.#findLongValue(block, row);
       if (long === undefined) return false;
       ({ bytes, start, end } = long);
     }
@@ -314,10 +291,10 @@ export class MvccScan implements Disposable {
     return true;
   }
 
-  #findLongValue(block: RowBlock, rows: RowBatch, row: number): LongValues | undefined {
+  #findLongValue(block: RowBlock, row: number): LongValues | undefined {
     const long = (this.#longValues ??= new LongValues(this.#reader.snapshot, this.#valueBounds, this.#reverse));
     try {
-      if (!long.find(rows, row)) return undefined;
+      if (!long.find(this.#writes, row)) return undefined;
     } catch (thrown) {
       // The rows so far are returned first, so that they need not be read again after the load.
       if (thrown instanceof BlockMiss && block.count > 0) return undefined;
@@ -350,10 +327,11 @@ export class MvccScan implements Disposable {
   #nextKey(): LockRecord | undefined | typeof END {
     const locks = this.#lockAhead();
     const hasLock = locks !== undefined;
-    const { valid, keyBytes, keyStart, keyEnd } = this.#writes;
+    const { valid } = this.#writes;
     if (!valid && !hasLock) return END;
     let order = 1;
     if (valid) {
+      const { keyBytes, keyStart, keyEnd } = this.#writes;
       const userEnd = keyEnd - TIMESTAMP_BYTES;
       assert(userEnd > keyStart, 'a versioned key has a timestamp');
       const key = copyKey(keyBytes, keyStart, userEnd);
@@ -401,7 +379,7 @@ export class MvccScan implements Disposable {
   #readForwards(): boolean {
     for (let step = 0; this.#inKey(); step++) {
       this.#reader.stats.totalVersions++;
-      if (this.#isVisible(this.#writes.keyBytes, this.#writes.keyEnd - TIMESTAMP_BYTES))
+      if (this.#ts.sees(this.#writes.keyView(), this.#writes.keyEnd - TIMESTAMP_BYTES))
         return this.#take(this.#writes.value());
       this.#reader.noteNewer();
       this.#dead.open();
@@ -421,7 +399,7 @@ export class MvccScan implements Disposable {
     let newest: Uint8Array | undefined;
     let commitTs = 0n;
     for (let step = 0; this.#inKey(); step++) {
-      const isVisible = this.#isVisible(writes.keyBytes, writes.keyEnd - TIMESTAMP_BYTES);
+      const isVisible = this.#ts.sees(writes.keyView(), writes.keyEnd - TIMESTAMP_BYTES);
       // Versions that are not read here may be too new for this read, too.
       if (!isVisible || step === STEPS_MAX) this.#dead.open();
       if (!isVisible) {
@@ -437,18 +415,6 @@ export class MvccScan implements Disposable {
       writes.step();
     }
     return newest !== undefined && this.#take(newest, commitTs);
-  }
-
-  /** Returns whether the version whose timestamp starts at offset `at` is at or before the read timestamp. */
-  #isVisible(keyBytes: Uint8Array, at: number): boolean {
-    const high = orderedWordAt(keyBytes, at);
-    if (high !== this.#tsHigh) return high > this.#tsHigh;
-    const wanted = this.#tsSuffix;
-    for (let i = 4; i < TIMESTAMP_BYTES; i++) {
-      const difference = (keyBytes[at + i] as number) - (wanted[i] as number);
-      if (difference !== 0) return difference > 0;
-    }
-    return true;
   }
 
   /** Returns the commit timestamp of the version under the write iterator. */

@@ -58,10 +58,9 @@ export class RowBlock {
     return copyKey(this.keyBytes, this.places[at] as number, this.places[at + 1] as number);
   }
 
-  /** Decodes the data keys to user keys, in a separate buffer. */
-  decodeKeys(): void {
-    const { keyBytes, places, count } = this;
-    const source = new DataView(keyBytes.buffer, keyBytes.byteOffset, keyBytes.length);
+  /** Decodes the data keys to user keys, in a separate buffer. `source` is a view of `keyBytes`. */
+  decodeKeys(source: DataView): void {
+    const { places, count } = this;
     for (let i = 0; i < count; i++) this.setUserKey(i, source, places[4 * i] as number, places[4 * i + 1] as number);
   }
 
@@ -106,14 +105,11 @@ export function copyKey(bytes: Uint8Array, start: number, end: number): Uint8Arr
   return key;
 }
 
-/**
- * Returns the last offset at which two keys of the same length in one buffer differ, or -1 if they are equal. It starts
- * from the end, because adjacent keys share long prefixes.
- */
-export function lastDifference(bytes: Uint8Array, first: number, second: number, length: number): number {
-  let at = length - 1;
-  while (at >= 0 && bytes[first + at] === bytes[second + at]) at--;
-  return at;
+/** Compares two data keys of the same length, which is at least eight. It starts at the end, where adjacent keys differ. */
+export function isSameKey(a: DataView, aStart: number, b: DataView, bStart: number, length: number): boolean {
+  for (let i = length - 8; i > 0; i -= 8)
+    if (a.getBigInt64(aStart + i, true) !== b.getBigInt64(bStart + i, true)) return false;
+  return a.getBigInt64(aStart, true) === b.getBigInt64(bStart, true);
 }
 
 /**

@@ -4,27 +4,28 @@
  *
  * If a move throws BlockMiss, the position is undefined and the operation must restart.
  */
-import { EMPTY_BYTES } from '@tessera/base';
+import { EMPTY_BYTES, viewOf } from '@tessera/base';
 import type { EngineIterator, RowBatch, RowTaker } from '@tessera/engine';
 import { copyKey } from './row-block.ts';
 
 /** The size of the first batch after a seek. Most seeks need only a row or two. */
 const ROWS_AT_FIRST = 4;
 const ROWS_OF_RANGE = 16;
-const ROWS_MAX = 256;
+/** Batches grow more slowly from this size on, because a scan may stop at any row. */
+const ROWS_DOUBLED_MIN = 64;
+const ROWS_MAX = 512;
 
 // HOT
 export class RowScanner implements Disposable {
   valid = false;
   keyBytes: Uint8Array = EMPTY_BYTES;
-  keyStart = 0;
-  keyEnd = 0;
   readonly #iterator: EngineIterator;
   /** The current batch. `at` is the current row, and `end` is exclusive. */
   rows: RowBatch | undefined;
   at = 0;
   end = 0;
   #wanted: number;
+  #keyView: DataView | undefined;
   /** If set, the cursor skips the gaps that earlier scans found to be empty at this timestamp. */
   gapsAt: bigint | undefined;
   /** The number of batches fetched so far, which identifies the current batch. */
@@ -34,6 +35,19 @@ export class RowScanner implements Disposable {
   constructor(iterator: EngineIterator, expectedRows = 0) {
     this.#iterator = iterator;
     this.#wanted = Math.min(Math.max(expectedRows, ROWS_AT_FIRST), ROWS_MAX);
+  }
+
+  get keyStart(): number {
+    return (this.rows as RowBatch).places[4 * this.at] as number;
+  }
+
+  get keyEnd(): number {
+    return (this.rows as RowBatch).places[4 * this.at + 1] as number;
+  }
+
+  /** Returns a view of `keyBytes`. */
+  keyView(): DataView {
+    return (this.#keyView ??= viewOf(this.keyBytes));
   }
 
   seekToFirst(): void {
@@ -66,12 +80,9 @@ export class RowScanner implements Disposable {
 
   /** Moves to the next row, or to the previous one after `seekToLast` or `seekForPrev`. */
   step(): void {
-    if (++this.at === this.end) {
-      this.#iterator.nextRows();
-      this.#load();
-      return;
-    }
-    this.#stand();
+    if (++this.at < this.end) return;
+    this.#iterator.nextRows();
+    this.#load();
   }
 
   /** Offers the rows after the current batch. If any is taken, the last of them becomes the batch. */
@@ -87,7 +98,6 @@ export class RowScanner implements Disposable {
   /** Moves to row `at` of the current batch. */
   passTo(at: number): void {
     this.at = at;
-    this.#stand();
   }
 
   /** Reports that `[first, end)` has no visible rows at timestamp `at` or later. */
@@ -123,17 +133,11 @@ export class RowScanner implements Disposable {
     this.valid = this.#iterator.valid;
     if (!this.valid) return;
     const rows = this.#iterator.rows(this.#wanted);
-    this.#wanted = Math.min(this.#wanted * 4, ROWS_MAX);
+    this.#wanted = Math.min(this.#wanted * (this.#wanted < ROWS_DOUBLED_MIN ? 4 : 2), ROWS_MAX);
     this.rows = rows;
     this.at = rows.begin;
     this.end = rows.end;
+    if (this.keyBytes !== rows.keyBytes) this.#keyView = undefined;
     this.keyBytes = rows.keyBytes;
-    this.#stand();
-  }
-
-  #stand(): void {
-    const { places } = this.rows as RowBatch;
-    this.keyStart = places[4 * this.at] as number;
-    this.keyEnd = places[4 * this.at + 1] as number;
   }
 }
