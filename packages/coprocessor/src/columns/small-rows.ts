@@ -15,8 +15,8 @@ export interface SmallRows {
     guess: number;
     reach: number;
   };
-  /** The number of selected rows that were prefetched. */
-  prefetched: number;
+  /** A bit for each part of 64 bytes that a column of this batch has prefetched. */
+  readonly loaded: { lines: number };
   /** Decodes the value of a row that does not have the column, or returns false. */
   decodeMissing(out: Vector, row: number, decoder: Decoder): boolean;
 }
@@ -67,33 +67,29 @@ function loop(column: SmallRows, out: Vector, rows: Int32Array, from: number, to
 
 const loopOf = ownCopies(loop);
 
-const LINE_BYTES = 64;
+const LINE_BITS = 6;
 const LONG_ROW_BYTES = 128;
-/** This keeps V8 from removing the loads of {@link prefetch}. */
+/** This keeps V8 from removing the loads of {@link touch}. */
 const touched = new Int32Array(1);
 
-/** Long rows have left the CPU's cache since the scan. The loads of this short loop overlap. */
-function prefetch(
-  { values: { sources, starts, ends }, field: { reach } }: SmallRows,
-  rows: Int32Array,
-  from: number,
-  to: number,
-): void {
-  const first = rows[from] as number;
-  if ((ends[first] as number) - (starts[first] as number) < LONG_ROW_BYTES) return;
+/** Loads a byte of each row into the CPU's cache. The loads of this short loop overlap. */
+function touch({ sources, starts, ends }: Vector, rows: Int32Array, offset: number): void {
   let sum = 0;
-  for (let n = from; n < to; n++) {
+  for (let n = 0; n < rows.length; n++) {
     const row = rows[n] as number;
-    const bytes = sources[row] as Uint8Array;
-    const start = starts[row] as number;
-    const last = (ends[row] as number) - 1;
-    if (last < start) continue;
-    sum |=
-      (bytes[start] as number) |
-      (bytes[Math.min(last, start + LINE_BYTES - 16)] as number) |
-      (bytes[Math.min(last, start + reach)] as number);
+    const at = (starts[row] as number) + offset;
+    if (at < (ends[row] as number)) sum |= (sources[row] as Uint8Array)[at] as number;
   }
   touched[0] = sum;
+}
+
+/** Long rows have left the CPU's cache since the scan. This loads their headers and the likely place of a value. */
+export function prefetch({ values, field: { reach }, loaded }: SmallRows, rows: Int32Array): void {
+  if (rows.length === 0 || values.payloadBytes(rows[0] as number) < LONG_ROW_BYTES) return;
+  const line = 1 << Math.min(30, reach >> LINE_BITS);
+  if (loaded.lines === 0) touch(values, rows, 0);
+  if ((loaded.lines & line) === 0) touch(values, rows, reach);
+  loaded.lines |= line;
 }
 
 /** Decodes `rows[from, to)`, and returns the first index whose row has another format or an unusual value. */
@@ -105,7 +101,5 @@ export function decodeSmallRows(
   to: number,
   decoder: Decoder,
 ): number {
-  if (column.field.id <= 0) return from;
-  if (from >= column.prefetched && from < to) prefetch(column, rows, from, (column.prefetched = to));
-  return loopOf(out.kind)(column, out, rows, from, to, decoder);
+  return column.field.id <= 0 ? from : loopOf(out.kind)(column, out, rows, from, to, decoder);
 }

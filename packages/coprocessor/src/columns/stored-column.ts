@@ -16,7 +16,7 @@ import type { Slab } from '@tessera/datum/slab';
 import { memoryBytes } from '@tessera/datum/value-size';
 import { handleStart, PREFIX_BYTES, setOrderedInt } from '../executors/table-keys.ts';
 import { type Decoder, decoderOf, IN_ROW } from './decode.ts';
-import { decodeSmallRows, type SmallRows } from './small-rows.ts';
+import { decodeSmallRows, prefetch, type SmallRows } from './small-rows.ts';
 import { ROW_BYTES, type Vector } from './vector.ts';
 
 /** The work of locating and decoding a value, and of skipping one in a row of format 1. */
@@ -192,18 +192,20 @@ export class RowColumn extends StoredColumn implements SmallRows {
   declare readonly field: RowField;
   /** For a row of format 1, `extras` has the offset at which the last search ended. */
   readonly values: Vector;
-  prefetched = 0;
+  readonly loaded: { lines: number };
   readonly #keys: Vector | undefined;
   readonly #budget: Budget;
 
-  constructor(field: RowField, values: Vector, keys: Vector | undefined, budget: Budget) {
+  constructor(field: RowField, values: Vector, keys: Vector | undefined, loaded: { lines: number }, budget: Budget) {
     super(field);
     this.values = values;
     this.#keys = keys;
+    this.loaded = loaded;
     this.#budget = budget;
   }
 
   protected override decodeRun(out: Vector, rows: Int32Array, from: number, to: number, decoder: Decoder): number {
+    if (from === 0) prefetch(this, rows);
     const next = this.field.keyIndex >= 0 && out.kind === 'Int' ? this.#decodeKeyInts(out, rows, from, to) : from;
     return decodeSmallRows(this, out, rows, next, to, decoder);
   }

@@ -5,6 +5,9 @@ import { power } from '@tessera/datum/digits';
 import { fitsScaled, INEXACT_DIGITS, layoutOf, setScaled, ZERO_LAYOUT } from './scaled-decimal.ts';
 import type { Vector } from './vector.ts';
 
+/** Nine integer digits and this many fractional ones are exact in a double. */
+const SHORT_SCALE_MAX = 6;
+
 /** Each stored value begins with its precision and scale. They rarely differ within a column, so the last ones are cached. */
 // HOT
 export class DecimalDecoder {
@@ -14,6 +17,12 @@ export class DecimalDecoder {
   #size = -1;
   #intGroups = 0;
   #groups = 0;
+  /** The offset of the last integer group, or -1 if the values are no amounts. */
+  #wholeAt = -1;
+  #wholeDigits = 0;
+  #wholeLimit = 1;
+  #fractionSize = 0;
+  #unit = 1;
   /** For each group of digits: its size in bytes, 10 to the number of its digits, and the factor that makes it a word. */
   readonly #table = new Int32Array(3 * WORDS);
 
@@ -21,6 +30,29 @@ export class DecimalDecoder {
   decode(out: Vector, row: number, bytes: Uint8Array, start: number, end: number): boolean {
     if (bytes[start] !== this.#precision || bytes[start + 1] !== this.#scale) this.#prepare(bytes, start);
     if (end - start !== this.#size) return false;
+    return this.#decodeAmount(out, row, bytes, start, end) || this.#decodeAny(out, row, bytes, start);
+  }
+
+  /** Decodes a positive number with one integer group after any zeros, and a short fraction, like most amounts of money. */
+  #decodeAmount(out: Vector, row: number, bytes: Uint8Array, start: number, end: number): boolean {
+    if (this.#wholeAt < 0) return false;
+    const wholeAt = start + this.#wholeAt;
+    let mask = SIGN_BIT;
+    for (let at = start + 2; at < wholeAt; at++, mask = 0) if (bytes[at] !== mask >>> 24) return false;
+    const size = this.#fractionSize;
+    const whole = groupAt(bytes, wholeAt, end - size - wholeAt, mask);
+    const fraction = groupAt(bytes, end - size, size, 0);
+    const scale = this.#scale;
+    if ((whole | fraction) < 0 || whole >= this.#wholeLimit || fraction >= this.#unit) return false;
+    return setScaled(
+      out,
+      row,
+      whole * this.#unit + fraction,
+      layoutOf(scale, scale, whole === 0 ? 0 : this.#wholeDigits),
+    );
+  }
+
+  #decodeAny(out: Vector, row: number, bytes: Uint8Array, start: number): boolean {
     const table = this.#table;
     const scale = this.#scale;
     const words = this.#precision < INEXACT_DIGITS ? undefined : out.reserveWords();
@@ -54,6 +86,12 @@ export class DecimalDecoder {
     this.#groups = this.#intGroups + wordsOf(scale);
     if (intDigits < 0 || this.#groups === 0 || this.#groups > WORDS) return;
     this.#size = 2 + storedBytes(intDigits) + storedBytes(scale);
+    this.#wholeDigits = Math.min(intDigits, WORD_DIGITS);
+    this.#wholeLimit = power(this.#wholeDigits);
+    this.#fractionSize = storedBytes(scale);
+    this.#unit = power(Math.min(scale, SHORT_SCALE_MAX));
+    const isAmount = intDigits > 0 && scale > 0 && scale <= SHORT_SCALE_MAX;
+    this.#wholeAt = isAmount ? this.#size - this.#fractionSize - storedBytes(this.#wholeDigits) : -1;
     for (let group = 0; group < this.#groups; group++) {
       const place = group - this.#intGroups;
       const left = place < 0 ? intDigits + WORD_DIGITS * (place + 1) : scale - WORD_DIGITS * place;

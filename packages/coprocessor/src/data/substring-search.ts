@@ -17,7 +17,11 @@ export function indexOfUnits(text: Units, from: number, to: number, needle: Unit
   if (length === 0) return from;
   const first = needle[start];
   const last = text instanceof Uint8Array ? Math.min(to - length, from + NATIVE_DISTANCE) : to - length;
-  for (let at = from; at <= last; at++) if (text[at] === first && matchesAt(text, at, needle, start, end)) return at;
+  for (let at = from; at <= last; at++) {
+    // Unrolled, because one iteration costs more than one comparison.
+    for (; at + 3 <= last; at += 3) if (text[at] === first || text[at + 1] === first || text[at + 2] === first) break;
+    if (text[at] === first && matchesAt(text, at, needle, start, end)) return at;
+  }
   return last === to - length ? -1 : searchNatively(text.subarray(last, to), needle.subarray(start, end), last);
 }
 

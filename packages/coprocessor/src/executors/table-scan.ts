@@ -73,6 +73,7 @@ export class TableScan extends Scan {
     this.#keys = this.#keepsKeys ? this.newVector('Bytes') : undefined;
     this.#values = this.#handles = this.#tableIds = this.#commitTimes = undefined;
     this.budget.spend(4 * this.#sources.length);
+    const loaded = { lines: 0 };
     return this.#sources.map((source) => {
       switch (source) {
         case 'unused':
@@ -84,7 +85,7 @@ export class TableScan extends Scan {
         case 'commitTs':
           return (this.#commitTimes ??= this.newVector('Int'));
         default:
-          return new RowColumn(source, (this.#values ??= this.newVector('Bytes')), this.#keys, this.budget);
+          return new RowColumn(source, (this.#values ??= this.newVector('Bytes')), this.#keys, loaded, this.budget);
       }
     });
   }
