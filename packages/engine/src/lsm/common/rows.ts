@@ -6,14 +6,14 @@ import type { RowBatch } from '../../kv-engine.ts';
 import { compareRanges } from './coding.ts';
 import { DecodedEntries } from './decoded-entries.ts';
 
-/** Beginning and ending a merged batch costs as much as thirty rows. A larger batch would no longer fit in the L2 cache. */
+/** With half as many rows, a merged scan is 3 to 6% slower, because every run is repositioned after each batch. */
 const ROWS_MAX = 512;
 const NO_BYTES = new Uint8Array(0);
 
 /** Batches of disposed iterators. Allocating their two buffers costs as much as reading twenty rows. */
 const spare: Rows[] = [];
 const SPARE_MAX = 16;
-/** A full batch of keys of 60 bytes fits, as those of a table with a UUID as its primary key have. */
+/** The keys of most blocks fit, even those of a table with a UUID as its primary key. */
 const SCRATCH_BYTES = 8192;
 /** A spare batch keeps no larger buffer for the keys of a merge. */
 const DECODED_BYTES_MAX = 192 * 1024;
