@@ -12,7 +12,9 @@ import { type BuiltConsole, buildConsole } from '@tessera/dashboard/build';
 import { type BuildOptions, build, type Plugin, transformSync } from 'esbuild';
 import { filesMatching, isTest, ROOT, readText } from '../house.ts';
 import { mergedChunks } from './chunks.ts';
+import { restoreConstants } from './constants.ts';
 import { replaceSourceMaps } from './source-index.ts';
+import { readSourceMaps } from './source-map.ts';
 
 const PROGRAM = 'packages/cli/src/main.ts';
 /** The first line of every file, so that `runtime.ts` runs before all other code. */
@@ -164,7 +166,9 @@ export async function bundle({ outDir, faces, external, target }: Bundle): Promi
   } satisfies BuildOptions;
   const first = await build({ ...options, plugins, write: false, sourcemap: false });
   const { metafile } = await build({ ...options, plugins: [mergedChunks(first.metafile), ...plugins] });
-  replaceSourceMaps(outDir);
+  const maps = readSourceMaps(outDir);
+  restoreConstants(outDir, maps);
+  replaceSourceMaps(outDir, maps);
   const runtime = transformSync(readText('tools/package/runtime.ts'), { loader: 'ts' });
   writeFileSync(join(outDir, 'runtime.js'), runtime.code);
   writeLicences(outDir, [...Object.keys(metafile.inputs), ...console.inputs]);
