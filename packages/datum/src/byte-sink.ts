@@ -165,6 +165,17 @@ export class ByteSink {
     return this;
   }
 
+  /** Writes a code point as UTF-8. */
+  character(code: number): void {
+    if (code < 0x80) {
+      this.u8(code);
+      return;
+    }
+    const more = code < 0x800 ? 1 : code < 0x1_0000 ? 2 : 3;
+    this.u8((0xff80 >> more) | (code >> (6 * more)));
+    for (let shift = 6 * (more - 1); shift >= 0; shift -= 6) this.u8(0x80 | ((code >> shift) & 0x3f));
+  }
+
   /** Writes the decimal digits of an integer from 0 to 2^53, with leading zeros up to `width` digits. */
   digits(value: number, width = 1): this {
     if (value >= 1e9) {

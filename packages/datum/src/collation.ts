@@ -7,7 +7,7 @@ import { gb18030Code, placeOfFourBytes } from './gb18030.ts';
 import { upperGb18030 } from './gb18030-case.ts';
 import { checkLimit } from './limits.ts';
 import { PINYIN_ORDER } from './pinyin-order.ts';
-import { characterAt, characterStart, INVALID, widthOf } from './utf8.ts';
+import { cachedByCharacter, characterAt, characterStart, INVALID, widthOf } from './utf8.ts';
 import { Weights } from './weights.ts';
 import { GBK, GBK_CHINESE_CI, GENERAL_CI, UNICODE_4, UNICODE_9 } from './weights-data.ts';
 
@@ -32,7 +32,6 @@ export interface Collation {
 }
 
 const itself = <T>(value: T): T => value;
-const CODE_POINTS = 0x11_0000;
 
 function endBeforeSpaces(text: Uint8Array, start: number, end: number): number {
   let at = end;
@@ -126,6 +125,7 @@ export class CollationKey {
 /** Keys are built without yielding, so all callers share these. */
 const [FIRST, SECOND] = [new CollationKey(), new CollationKey()];
 const FIRST_PREFIX_BYTES = 64;
+const SIMPLE_PREFIX_BYTES = 1024;
 
 /** A collation whose keys consist of weights. */
 abstract class KeyedCollation {
@@ -155,15 +155,6 @@ abstract class KeyedCollation {
       if (order !== 0 || isWhole) return order;
     }
   }
-}
-
-/** Caches a function of a character. The function's results must be below 2^32 - 1. */
-function cached(compute: (character: number) => number): (character: number) => number {
-  let results: Uint32Array | undefined;
-  return (character) => {
-    results ??= new Uint32Array(CODE_POINTS);
-    return (results[character] ||= compute(character) + 1) - 1;
-  };
 }
 
 /** A collation that is defined by a table of weights. */
@@ -196,19 +187,28 @@ class WeightCollation extends KeyedCollation implements Collation {
     }));
   }
 
-  /** Most strings differ within a prefix of simple characters, which needs no keys. */
+  /** Most strings differ within a prefix of characters that are equal or have one weight, which needs no keys. */
   override compare(a: Uint8Array, aStart: number, aEnd: number, b: Uint8Array, bStart: number, bEnd: number): number {
-    const simple = this.#simpleWeights;
+    const { all, starts, characters } = this.#weights;
     const aLast = this.#isPadded ? endBeforeSpaces(a, aStart, aEnd) : aEnd;
     const bLast = this.#isPadded ? endBeforeSpaces(b, bStart, bEnd) : bEnd;
-    let i = 0;
-    for (const count = Math.min(aLast - aStart, bLast - bStart, FIRST_PREFIX_BYTES); i < count; i++) {
-      const x = simple[a[aStart + i] as number] as number;
-      const y = simple[b[bStart + i] as number] as number;
-      if ((x | y) < 0) break;
-      if (x !== y) return x - y;
+    let i = aStart;
+    let j = bStart;
+    for (const stop = Math.min(aLast, aStart + SIMPLE_PREFIX_BYTES); i < stop && j < bLast; ) {
+      const x = (a[i] as number) < 0x80 ? (a[i] as number) : characterAt(a, i, aLast);
+      const y = (b[j] as number) < 0x80 ? (b[j] as number) : characterAt(b, j, bLast);
+      if (x === INVALID || y === INVALID) break;
+      if (x !== y) {
+        if (x >= characters || y >= characters || this.#options.isNarrow === true) break;
+        const xAt = starts[x] as number;
+        const yAt = starts[y] as number;
+        if (starts[x + 1] !== xAt + 1 || starts[y + 1] !== yAt + 1) break;
+        if (all[xAt] !== all[yAt]) return (all[xAt] as number) - (all[yAt] as number);
+      }
+      i += widthOf(x);
+      j += widthOf(y);
     }
-    return super.compare(a, aStart + i, aLast, b, bStart + i, bLast);
+    return super.compare(a, i, aLast, b, j, bLast);
   }
 
   buildKey(text: Uint8Array, start: number, end: number, key: CollationKey): void {
@@ -247,7 +247,7 @@ class WeightCollation extends KeyedCollation implements Collation {
     }
   }
 
-  readonly likeClass = cached((character) => {
+  readonly likeClass = cachedByCharacter((character) => {
     const { beyond, isOpaqueToLike } = this.#options;
     if (!this.ignoresCase) return character;
     const isInTable = character < this.#weights.characters;
@@ -323,7 +323,7 @@ class Gb18030Chinese extends KeyedCollation implements Collation {
   readonly like = 'characters';
   #places: ReadonlyMap<number, number> | undefined;
 
-  readonly #weight = cached((character) => {
+  readonly #weight = cachedByCharacter((character) => {
     this.#places ??= new Map(Array.from(PINYIN_ORDER, (one, i) => [one.codePointAt(0) as number, i + 1]));
     const place = this.#places.get(character);
     if (place !== undefined) return PINYIN_WEIGHTS + place;

@@ -1,8 +1,7 @@
 /** Builds JSON values in the binary format. */
-import { Heap } from '@tessera/base';
 import { type Budget, ITEM_UNITS, OBJECT_BYTES, type Work } from './budget.ts';
 import { ByteSink } from './byte-sink.ts';
-import { compareSpans, i32leAt } from './byte-source.ts';
+import { i32leAt, u16leAt } from './byte-source.ts';
 import type { Duration } from './duration.ts';
 import type { Int } from './int.ts';
 import { Json, JsonType, LITERAL_FALSE, LITERAL_TRUE } from './json.ts';
@@ -93,99 +92,96 @@ export function jsonOfDuration({ nanos, fsp }: Duration, out: Json = new Json())
   return out;
 }
 
-/** Collects the value entries and the values of a container. It is charged as scratch memory until it is written. */
-class Values {
+const ITEM = new Json();
+
+/**
+ * Builds an array, or an object whose members are added in the order of their keys. It is charged as scratch memory until it is
+ * finished. Like `Budget.spend`, the methods that add return true if the caller should yield.
+ */
+// HOT
+export class JsonBuilder {
   count = 0;
+  /** The parts of the container in their order. Their offsets count from the first key and from the first value. */
+  readonly #keyEntries = takeSink();
   readonly #entries = takeSink();
+  readonly #keys = takeSink();
   readonly #values = takeSink();
+  #bytes = 0;
   readonly #budget: Budget;
 
   constructor(budget: Budget) {
     this.#budget = budget;
   }
 
-  get bytes(): number {
-    return this.#entries.length + this.#values.length;
+  #charge(bytes: number): boolean {
+    checkLimit('valueBytes', (this.#bytes += bytes));
+    this.#budget.allocate(2 * bytes);
+    return this.#budget.spend(ITEM_UNITS + bytes);
   }
 
-  add({ type, bytes: source, start, end }: Json): void {
+  add({ type, bytes: source, start, end }: Json): boolean {
     const isInline = type === JsonType.literal;
-    const bytes = ENTRY_BYTES + (isInline ? 0 : end - start);
-    checkLimit('valueBytes', this.bytes + bytes);
-    this.#budget.allocate(2 * bytes);
-    this.#budget.spend(ITEM_UNITS + bytes);
+    const isDue = this.#charge(ENTRY_BYTES + (isInline ? 0 : end - start));
     this.count++;
     this.#entries.u8(type);
     this.#entries.u32le(isInline ? (source[start] as number) : this.#values.length);
     if (!isInline) this.#values.raw(source, start, end);
+    return isDue;
   }
 
-  /** Builds the container. `keyEntries` and `keys` are empty for an array. */
-  container(type: number, keyEntries: ByteSink, keys: ByteSink): Json {
-    const valuesAt = HEADER_BYTES + keyEntries.length + this.#entries.length + keys.length;
-    const size = valuesAt + this.#values.length;
+  addMember(key: Span, value: Json): boolean {
+    this.#charge(KEY_BYTES + key.length);
+    this.#keyEntries.u32le(this.#keys.length);
+    this.#keyEntries.u16le(key.length);
+    this.#keys.span(key);
+    return this.add(value);
+  }
+
+  *addItems(array: Json): Work<void> {
+    for (let i = 0; i < array.count; i++) if (this.add(array.child(i, ITEM))) yield;
+  }
+
+  /** The builder is unusable afterwards. */
+  finish(type: number = JsonType.array): Json {
+    const size = HEADER_BYTES + this.#bytes;
     checkLimit('valueBytes', size);
-    const entries = this.#entries.bytes;
     const json = new Json();
     const out = payloadOf(type, size, json);
+    const valuesAt = size - this.#values.length;
+    const keyEntries = this.#keyEntries.bytes;
+    const entries = this.#entries.bytes;
     out.u32le(this.count);
     out.u32le(size);
-    out.raw(keyEntries.bytes, 0, keyEntries.length);
+    for (let at = 0; at < this.#keyEntries.length; at += KEY_BYTES) {
+      out.u32le(i32leAt(keyEntries, at) + valuesAt - this.#keys.length);
+      out.u16le(u16leAt(keyEntries, at + 4));
+    }
     for (let at = 0; at < this.#entries.length; at += ENTRY_BYTES) {
       out.u8(entries[at] as number);
-      // In the container, offsets count from its first byte.
       out.u32le(i32leAt(entries, at + 1) + (entries[at] === JsonType.literal ? 0 : valuesAt));
     }
-    out.raw(keys.bytes, 0, keys.length);
+    out.raw(this.#keys.bytes, 0, this.#keys.length);
     out.raw(this.#values.bytes, 0, this.#values.length);
-    this.#budget.allocate(-2 * this.bytes);
+    this.#budget.allocate(-2 * this.#bytes);
     this.#budget.spend(ITEM_UNITS + size);
+    release(this.#keyEntries);
     release(this.#entries);
+    release(this.#keys);
     release(this.#values);
     return json;
   }
 }
 
-const NO_KEYS = new ByteSink(0);
-
-export class JsonArrayBuilder {
-  readonly #values: Values;
-  readonly #budget: Budget;
-
-  constructor(budget: Budget) {
-    this.#values = new Values(budget);
-    this.#budget = budget;
-  }
-
-  get count(): number {
-    return this.#values.count;
-  }
-
-  *add(item: Json): Work<void> {
-    this.#values.add(item);
-    if (this.#budget.spend(0)) yield;
-  }
-
-  /** Adds the elements of `array` with the indexes `[from, to)`. */
-  *addItems(array: Json, from = 0, to: number = array.count): Work<void> {
-    for (let i = from; i < to; i++) yield* this.add(array.child(i));
-  }
-
-  /** The builder is unusable afterwards. */
-  finish(): Json {
-    return this.#values.container(JsonType.array, NO_KEYS, NO_KEYS);
-  }
-}
-
 export function* jsonOfArray(items: readonly Json[], budget: Budget): Work<Json> {
-  const array = new JsonArrayBuilder(budget);
-  for (const item of items) yield* array.add(item);
+  const array = new JsonBuilder(budget);
+  for (const item of items) if (array.add(item)) yield;
   return array.finish();
 }
 
 /** The memory of a member: a map entry, a key, and a value with its view. */
 const MEMBER_BYTES = 3 * OBJECT_BYTES;
 
+/** Builds an object whose members are set in any order. */
 export class JsonObjectBuilder {
   readonly #members = new Map<string, Json>();
   readonly #budget: Budget;
@@ -199,7 +195,7 @@ export class JsonObjectBuilder {
   static *of(json: Json, budget: Budget): Work<JsonObjectBuilder> {
     const builder = new JsonObjectBuilder(budget);
     const count = json.type === JsonType.object ? json.count : 0;
-    for (let i = 0; i < count; i++) yield* builder.set(json.key(i), json.child(i));
+    for (let i = 0; i < count; i++) if (builder.set(json.key(i), json.child(i))) yield;
     return builder;
   }
 
@@ -207,13 +203,14 @@ export class JsonObjectBuilder {
     return this.#members.get(key);
   }
 
-  *set(key: string, value: Json): Work<void> {
+  /** Returns true if the caller should yield. */
+  set(key: string, value: Json): boolean {
     const old = this.#members.get(key);
     const bytes = value.length + (old === undefined ? MEMBER_BYTES + 2 * key.length : -old.length);
     this.#allocatedBytes += bytes;
     this.#budget.allocate(bytes);
     this.#members.set(key, value);
-    if (this.#budget.spend(2 * ITEM_UNITS + key.length)) yield;
+    return this.#budget.spend(2 * ITEM_UNITS + key.length);
   }
 
   delete(key: string): void {
@@ -222,31 +219,39 @@ export class JsonObjectBuilder {
 
   *finish(): Work<Json> {
     const budget = this.#budget;
-    // Keys are sorted by their bytes. Unlike `Array.sort`, a heap sort can yield.
-    const texts = takeSink();
-    const sorted = new Heap<{ readonly start: number; readonly end: number; readonly value: Json }>(
-      (a, b) => compareSpans(texts.bytes, a.start, a.end, texts.bytes, b.start, b.end) < 0,
-    );
-    for (const [key, value] of this.#members) {
-      sorted.push({ start: texts.length, end: texts.text(key).length, value });
-      checkLimit('valueBytes', texts.length);
-      if (budget.spend(4 * ITEM_UNITS + key.length)) yield;
+    let keys = [...this.#members.keys()];
+    // Unlike `Array.sort`, a merge sort can yield.
+    for (let run = 1; run < keys.length; run *= 2) {
+      const merged: string[] = [];
+      while (merged.length < keys.length) {
+        const middle = Math.min(keys.length, merged.length + run);
+        const end = Math.min(keys.length, middle + run);
+        for (let i = merged.length, j = middle; merged.length < end; ) {
+          const isLeft = j === end || (i < middle && precedes(keys[i] as string, keys[j] as string));
+          const key = keys[isLeft ? i++ : j++] as string;
+          merged.push(key);
+          if (budget.spend(4 + (key.length >> 2))) yield;
+        }
+      }
+      keys = merged;
     }
-    const keysAt = HEADER_BYTES + sorted.size * (KEY_BYTES + ENTRY_BYTES);
-    const keyEntries = takeSink();
-    const keys = takeSink();
-    const values = new Values(budget);
-    for (let member = sorted.pop(); member !== undefined; member = sorted.pop()) {
-      const { start, end, value } = member;
-      keyEntries.u32le(keysAt + keys.length);
-      keyEntries.u16le(end - start);
-      keys.raw(texts.bytes, start, end);
-      values.add(value);
-      if (budget.spend(8 * ITEM_UNITS + end - start)) yield;
+    const object = new JsonBuilder(budget);
+    const text = takeSink();
+    for (const key of keys) {
+      const { bytes, length } = text.clear().text(key);
+      if (object.addMember(KEY.set(bytes, 0, length), this.#members.get(key) as Json)) yield;
     }
+    release(text);
     budget.allocate(-this.#allocatedBytes);
-    const json = values.container(JsonType.object, keyEntries, keys);
-    for (const sink of [texts, keyEntries, keys]) release(sink);
-    return json;
+    return object.finish(JsonType.object);
   }
+}
+
+const KEY = new Span();
+
+/** Compares by code points, which is the order of UTF-8. */
+function precedes(a: string, b: string): boolean {
+  let i = 0;
+  while (i < a.length && i < b.length && a.charCodeAt(i) === b.charCodeAt(i)) i++;
+  return i < b.length && (i === a.length || (a.codePointAt(i) as number) < (b.codePointAt(i) as number));
 }

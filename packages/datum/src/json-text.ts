@@ -10,7 +10,7 @@ import { I64_MAX, I64_MIN, U64_MAX } from './int.ts';
 import { Json, JsonType } from './json.ts';
 import {
   JSON_NULL,
-  JsonArrayBuilder,
+  JsonBuilder,
   JsonObjectBuilder,
   jsonOfBoolean,
   jsonOfInt,
@@ -233,9 +233,9 @@ class Parser {
 
   *#array(depth: number): Recursion<Json> {
     this.#at++;
-    const items = new JsonArrayBuilder(this.#budget);
+    const items = new JsonBuilder(this.#budget);
     if (this.#accept(']')) return items.finish();
-    do yield* items.add(yield* nested(this.#value(depth + 1)));
+    do if (items.add(yield* nested(this.#value(depth + 1)))) yield;
     while (this.#accept(','));
     if (!this.#accept(']')) throw this.#fail('expected `,` or `]`');
     return items.finish();
@@ -250,7 +250,7 @@ class Parser {
       if (this.#text[this.#at] !== '"') throw this.#fail('key must be a string');
       const key = this.#string();
       if (!this.#accept(':')) throw this.#fail('expected `:`');
-      yield* members.set(key, yield* nested(this.#value(depth + 1)));
+      if (members.set(key, yield* nested(this.#value(depth + 1)))) yield;
     } while (this.#accept(','));
     if (!this.#accept('}')) throw this.#fail('expected `,` or `}`');
     return yield* members.finish();

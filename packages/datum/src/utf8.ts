@@ -35,7 +35,14 @@ export const INVALID = -1;
 export function characterAt(bytes: Uint8Array, at: number, end = bytes.length): number {
   const first = bytes[at] as number;
   if (first < 0x80) return first;
-  const length = first < 0xc2 || first >= 0xf5 ? 0 : first < 0xe0 ? 2 : first < 0xf0 ? 3 : 4;
+  if (first < 0xc2 || first >= 0xe0 || at + 2 > end) return longCharacterAt(bytes, at, end);
+  const second = (bytes[at + 1] as number) ^ 0x80;
+  return second < 0x40 ? ((first & 0x1f) << 6) | second : INVALID;
+}
+
+function longCharacterAt(bytes: Uint8Array, at: number, end: number): number {
+  const first = bytes[at] as number;
+  const length = first < 0xe0 || first >= 0xf5 ? 0 : first < 0xf0 ? 3 : 4;
   if (length === 0 || at + length > end) return INVALID;
   let character = first & (0x7f >>> length);
   for (let i = 1; i < length; i++) {
@@ -51,6 +58,17 @@ export function characterAt(bytes: Uint8Array, at: number, end = bytes.length): 
 /** Returns the number of bytes that encode a code point. {@link INVALID} stands for one byte. */
 export function widthOf(character: number): number {
   return character < 0x80 ? 1 : character < 0x800 ? 2 : character < 0x1_0000 ? 3 : 4;
+}
+
+const CODE_POINTS = 0x11_0000;
+
+/** Caches a function of a character. The function's results must be below 2^32 - 1. */
+export function cachedByCharacter(compute: (character: number) => number): (character: number) => number {
+  let results: Uint32Array | undefined;
+  return (character) => {
+    results ??= new Uint32Array(CODE_POINTS);
+    return (results[character] ||= compute(character) + 1) - 1;
+  };
 }
 
 const isContinuation = (byte: number | undefined): boolean => ((byte ?? 0) & 0xc0) === 0x80;
@@ -70,10 +88,16 @@ export function countCharacters(bytes: Uint8Array, start: number, end: number): 
 
 /** Returns the number of characters. Throws {@link QueryError} if the string is not valid UTF-8. */
 export function checkUtf8(bytes: Uint8Array, start: number, end: number): number {
-  const rest = asciiEnd(bytes, start, end);
-  if (rest === end) return end - start;
-  const valid = validUtf8End(bytes, rest, end);
-  if (valid === end) return rest - start + countCharacters(bytes, rest, end);
+  let valid = asciiEnd(bytes, start, end);
+  let count = valid - start;
+  while (valid < end) {
+    const character = characterAt(bytes, valid, end);
+    if (character === INVALID) break;
+    const next = valid + widthOf(character);
+    valid = next < end && (bytes[next] as number) < 0x80 ? asciiEnd(bytes, next, end) : next;
+    count += 1 + valid - next;
+  }
+  if (valid === end) return count;
   const length = wrongLength(bytes.subarray(valid, end));
   throw new QueryError(`invalid input value: Utf8Error { valid_up_to: ${valid - start}, error_len: ${length} }`);
 }

@@ -8,7 +8,6 @@
 import { assert } from '@tessera/base';
 import type { Budget, Work } from '@tessera/datum/budget';
 import { ByteSink } from '@tessera/datum/byte-sink';
-import type { ByteSource } from '@tessera/datum/byte-source';
 import { writeVector } from '@tessera/datum/datum';
 import { DECIMAL_CHUNK_BYTES, Decimal, WORDS } from '@tessera/datum/decimal';
 import { EnumValue } from '@tessera/datum/enum';
@@ -17,7 +16,7 @@ import type { Value } from '@tessera/datum/value';
 import { NULL, TYPED, type Vector } from './vector.ts';
 
 /** Returns the size of one value, or 0 for a variable-length type. */
-function fixedBytes(type: number): number {
+export function fixedBytes(type: number): number {
   switch (type) {
     case ColumnType.Tiny:
     case ColumnType.Short:
@@ -165,18 +164,4 @@ function writeBits(value: bigint, type: FieldType, out: ByteSink): void {
   const whole = new ByteSink();
   whole.u64be(value);
   out.raw(whole.bytes, Math.min(8, Math.max(0, Math.trunc((64 - type.length) / 8))), 8);
-}
-
-/** Returns the bytes of each value, or undefined for NULL. */
-export function readChunkColumn(source: ByteSource, type: FieldType): (Uint8Array | undefined)[] {
-  const rows = source.u32le();
-  const nulls = source.u32le();
-  const bitmap = nulls === 0 ? undefined : source.raw((rows + 7) >>> 3);
-  const fixed = fixedBytes(type.type);
-  const ends = Array.from({ length: rows + 1 }, (_, i) => (fixed > 0 ? i * fixed : Number(source.u64le())));
-  const data = source.raw(ends[rows] ?? 0);
-  return Array.from({ length: rows }, (_, i) => {
-    const isNull = bitmap !== undefined && (((bitmap[i >>> 3] as number) >>> (i & 7)) & 1) === 0;
-    return isNull ? undefined : data.subarray(ends[i], ends[i + 1]);
-  });
 }

@@ -5,7 +5,7 @@
 import { decodedBytesLength } from '@tessera/codec';
 import { i32beAt, orderedF64At, SIGN_BIT } from '@tessera/datum/byte-source';
 import { secondsOf } from '@tessera/datum/calendar';
-import type { EvalContext } from '@tessera/datum/context';
+import { type EvalContext, SqlMode } from '@tessera/datum/context';
 import { DatumFlag } from '@tessera/datum/datum';
 import { power } from '@tessera/datum/digits';
 import { SECONDS_MAX } from '@tessera/datum/duration';
@@ -137,17 +137,21 @@ const decodeJson: Decoder = (out, row, flag, bytes, start, end) => {
 
 const TIME = new Time('date', 0);
 const DAY_SECONDS = 86_400;
+const TIMESTAMP_MAX = 2 ** 31 - 1;
 
 const kindBitsOfType = (type: FieldType): number => kindBitsOf(new Time(timeTypeOf(type), Math.max(0, type.decimal)));
 
-/** Follows `unpackTime`. The zero time depends on the SQL mode, so `decodeDatum` decides. */
-function timeDecoder(type: FieldType, zone: TimeZone): Decoder {
+/** Follows `unpackTime`. If the SQL mode forbids the zero time, `decodeDatum` decides. */
+function timeDecoder(type: FieldType, context: EvalContext): Decoder {
+  const zone = context.config.timeZone;
+  const allowsZero = !context.hasMode(SqlMode.noZeroDate | SqlMode.noZeroInDate);
   const kindBits = kindBitsOfType(type);
   const isTimestamp = type.type === ColumnType.Timestamp;
   return (out, row, flag, bytes, start, end) => {
     if (!isUnsignedFlag(flag) || !readInteger(flag, bytes, start, end, false)) return false;
-    if (!setTime(out, row, halves[HIGH] as number, halves[LOW] as number, kindBits)) return false;
-    return !isTimestamp || toLocalTime(out, row, zone);
+    const high = halves[HIGH] as number;
+    if (!setTime(out, row, high, halves[LOW] as number, kindBits)) return false;
+    return high === 0 ? allowsZero && halves[LOW] === 0 : !isTimestamp || toLocalTime(out, row, zone);
   };
 }
 
@@ -155,7 +159,7 @@ function setTime(out: Vector, row: number, high: number, low: number, kindBits: 
   const months = high >>> 14;
   const year = (months / 13) | 0;
   const micro = low & 0xff_ffff;
-  if (high === 0 || year > 9999 || micro > 999_999) return false;
+  if (year > 9999 || micro > 999_999) return false;
   const date = (year << 9) | ((months - 13 * year) << 5) | ((high >>> 9) & 31);
   out.states[row] = TYPED;
   out.numbers[row] = date * DATE_UNIT + (((high & 0x1ff) << 8) | (low >>> 24));
@@ -163,12 +167,13 @@ function setTime(out: Vector, row: number, high: number, low: number, kindBits: 
   return true;
 }
 
-/** Converts a timestamp from UTC, unless it is invalid or close to the limits of the type. */
+/** Converts a timestamp from UTC, unless it is invalid or follows a transition of the zone. */
 function toLocalTime(out: Vector, row: number, zone: TimeZone): boolean {
   const time = unpackTime(out, row, TIME);
-  if (time.year <= 1970 || time.year >= 2038 || !isOnCalendar(time)) return false;
-  if (zone === TimeZone.utc) return true;
+  if (!isOnCalendar(time)) return false;
+  if (zone === TimeZone.utc && time.year >= 1970 && time.year < 2038) return true;
   const unix = secondsOf(time, time);
+  if (unix < 0 || unix > TIMESTAMP_MAX) return false;
   const offset = zone.offsetAt(unix);
   if (offset !== 0) packTime(out, row, time.setSeconds(unix + offset, time.micro));
   return zone.offsetAt(unix + offset - DAY_SECONDS) === offset;
@@ -204,7 +209,7 @@ const declines: Decoder = () => false;
 const SIGNED = intDecoder(true);
 const UNSIGNED = intDecoder(false);
 
-export function decoderOf(type: FieldType, { config }: EvalContext): Decoder {
+export function decoderOf(type: FieldType, context: EvalContext): Decoder {
   const hasFsp = type.decimal >= -1 && type.decimal <= FSP_MAX;
   switch (type.evalType) {
     case 'Int':
@@ -218,7 +223,7 @@ export function decoderOf(type: FieldType, { config }: EvalContext): Decoder {
     case 'Json':
       return decodeJson;
     case 'DateTime':
-      return hasFsp ? timeDecoder(type, config.timeZone) : declines;
+      return hasFsp ? timeDecoder(type, context) : declines;
     case 'Duration':
       return hasFsp ? durationDecoder(Math.max(0, type.decimal)) : declines;
     case 'Enum':

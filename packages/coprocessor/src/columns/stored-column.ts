@@ -14,7 +14,7 @@ import { checkLimit, Limits } from '@tessera/datum/limits';
 import { ROW_V2, RowV2, writeValueAsDatum } from '@tessera/datum/row-v2';
 import type { Slab } from '@tessera/datum/slab';
 import { memoryBytes } from '@tessera/datum/value-size';
-import { handleStart, PREFIX_BYTES, setOrderedInt } from '../executors/table-keys.ts';
+import { handleStart } from '../executors/table-keys.ts';
 import { type Decoder, decoderOf, IN_ROW } from './decode.ts';
 import { decodeSmallRows, prefetch, type SmallRows } from './small-rows.ts';
 import { ROW_BYTES, type Vector } from './vector.ts';
@@ -24,7 +24,6 @@ const VALUE_UNITS = 6;
 const SKIP_UNITS = 4;
 const RUN_ROWS = 1024;
 const LONG_ROW_BYTES = 128;
-const INT_DATUM_BYTES = 9;
 
 /** The stored value that was located last: a datum flag or {@link IN_ROW}, and the bytes after the flag. */
 class Cell {
@@ -206,24 +205,7 @@ export class RowColumn extends StoredColumn implements SmallRows {
 
   protected override decodeRun(out: Vector, rows: Int32Array, from: number, to: number, decoder: Decoder): number {
     if (from === 0) prefetch(this, rows);
-    const next = this.field.keyIndex >= 0 && out.kind === 'Int' ? this.#decodeKeyInts(out, rows, from, to) : from;
-    return decodeSmallRows(this, out, rows, next, to, decoder);
-  }
-
-  /** Decodes a part of a clustered primary key that consists of signed integers up to it. TiDB stores those only in the key. */
-  #decodeKeyInts(out: Vector, rows: Int32Array, from: number, to: number): number {
-    const { keyIndex } = this.field;
-    const { sources, starts, ends } = this.#keys as Vector;
-    for (let i = from; i < to; i++) {
-      const row = rows[i] as number;
-      const key = sources[row] as Uint8Array;
-      let at = (starts[row] as number) + PREFIX_BYTES;
-      const own = at + INT_DATUM_BYTES * keyIndex;
-      while (at < own && key[at] === DatumFlag.int) at += INT_DATUM_BYTES;
-      if (at < own || key[own] !== DatumFlag.int || own + INT_DATUM_BYTES > (ends[row] as number)) return i;
-      setOrderedInt(out, row, key, own + 1);
-    }
-    return to;
+    return decodeSmallRows(this, out, rows, from, to, decoder);
   }
 
   /** TiDB omits a column from a row if it is NULL and has no default, if it is in the key, or if it was added later. */

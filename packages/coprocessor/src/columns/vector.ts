@@ -25,7 +25,7 @@ import { Duration } from '@tessera/datum/duration';
 import { EnumValue } from '@tessera/datum/enum';
 import type { EvalType } from '@tessera/datum/field-type';
 import { FSP_MAX } from '@tessera/datum/fsp';
-import { type Int, isExact } from '@tessera/datum/int';
+import { bigOfHalves, type Int, isExact } from '@tessera/datum/int';
 import { Json } from '@tessera/datum/json';
 import { Slab } from '@tessera/datum/slab';
 import { Span } from '@tessera/datum/span';
@@ -172,7 +172,7 @@ export class Vector {
 
   int(at: number): Int {
     const number = this.numbers[at] as number;
-    return isExact(number) ? number : BigInt(number) + BigInt((this.extras[at] as number) >> 4);
+    return isExact(number) ? number : bigOfHalves(this.high(at), this.low(at));
   }
 
   /** Like the following methods, this loads a value that is not NULL into `out`, and returns that. */
@@ -266,7 +266,7 @@ export class Vector {
   }
 
   #setLarge(row: number, value: Int): true {
-    BITS[0] = BigInt(value);
+    BITS[0] = typeof value === 'bigint' ? value : BigInt(value);
     return this.setHalves(row, HALVES[1] as number, HALVES[0] as number);
   }
 

@@ -1,11 +1,13 @@
 /** Extracts, modifies, merges and searches parts of JSON documents. */
 
 import { type Budget, ITEM_UNITS, OBJECT_BYTES, type Work } from '@tessera/datum/budget';
+import { compareSpans } from '@tessera/datum/byte-source';
 import { QueryError } from '@tessera/datum/eval-error';
 import { Json, JsonType } from '@tessera/datum/json';
-import { JSON_NULL, JsonArrayBuilder, JsonObjectBuilder, jsonOfArray } from '@tessera/datum/json-build';
+import { JSON_NULL, JsonBuilder, JsonObjectBuilder, jsonOfArray } from '@tessera/datum/json-build';
 import { compareJson } from '@tessera/datum/json-order';
 import { nested, type Recursion, recurse } from '@tessera/datum/json-recursion';
+import { checkLimit } from '@tessera/datum/limits';
 import type { Span } from '@tessera/datum/span';
 import type { ArrayPosition, JsonPath, PathLeg } from './json-path.ts';
 
@@ -38,38 +40,50 @@ function selectedEnd({ count }: Json, leg: PathLeg, first: number): number {
   return leg.kind === 'key' || leg.kind === 'item' ? first + 1 : count;
 }
 
-interface Search {
-  readonly legs: readonly PathLeg[];
-  readonly budget: Budget;
-  /** The pairs of a value and a leg that were visited. Only a path with `**` can reach a pair twice. */
-  readonly visited: Set<number> | undefined;
-  readonly found: JsonArrayBuilder;
+/** The children of a container that remain to be searched with the legs from index `at` on. */
+interface Frame {
+  readonly json: Json;
+  readonly at: number;
+  next: number;
+  readonly end: number;
 }
 
-/** Reports each value that the legs from index `start` on select in `json`, once and in document order. */
-function* search(json: Json, start: number, state: Search): Recursion<void> {
-  const { legs, budget, visited } = state;
-  for (let at = start; ; at++) {
-    const leg = legs[at];
-    if (visited !== undefined && (leg === undefined || leg.kind === 'below')) {
-      const pair = json.start * (legs.length + 1) + at;
-      if (visited.has(pair)) return;
-      budget.allocate(OBJECT_BYTES);
-      visited.add(pair);
+/** Adds each value that the legs select in `root`, once and in document order. */
+function* search(root: Json, legs: readonly PathLeg[], found: JsonBuilder, budget: Budget): Work<void> {
+  // Only a path with `**` can reach a pair of a value and a leg twice.
+  const visited = legs.some(({ kind }) => kind === 'below') ? new Set<number>() : undefined;
+  const stack: Frame[] = [];
+  for (let json = root, start = 0; ; ) {
+    for (let at = start; ; at++) {
+      const leg = legs[at];
+      if (visited !== undefined && (leg === undefined || leg.kind === 'below')) {
+        const pair = json.start * (legs.length + 1) + at;
+        if (visited.has(pair)) break;
+        budget.allocate(OBJECT_BYTES);
+        visited.add(pair);
+      }
+      if (leg === undefined ? found.add(json) : budget.spend(ITEM_UNITS + (leg.kind === 'key' ? leg.key.length : 0)))
+        yield;
+      if (leg === undefined) break;
+      const isBelow = leg.kind === 'below';
+      const first = !isBelow ? firstSelected(json, leg) : json.isContainer ? 0 : SELF;
+      if (first >= 0) {
+        checkLimit(
+          'jsonDepth',
+          stack.push({ json, at: isBelow ? at : at + 1, next: first, end: selectedEnd(json, leg, first) }),
+        );
+        budget.allocate(2 * OBJECT_BYTES);
+      }
+      if (first !== SELF && !isBelow) break;
     }
-    if (leg === undefined) return yield* state.found.add(json);
-    if (budget.spend(ITEM_UNITS + (leg.kind === 'key' ? leg.key.length : 0))) yield;
-    if (leg.kind === 'below') {
-      yield* nested(search(json, at + 1, state));
-      const count = json.isContainer ? json.count : 0;
-      for (let i = 0; i < count; i++) yield* nested(search(json.child(i), at, state));
-      return;
+    let top = stack.at(-1);
+    for (; top !== undefined && top.next >= top.end; top = stack.at(-1)) {
+      stack.pop();
+      budget.allocate(-2 * OBJECT_BYTES);
     }
-    const first = firstSelected(json, leg);
-    if (first === SELF) continue;
-    const end = first === NONE ? NONE : selectedEnd(json, leg, first);
-    for (let i = first; i < end; i++) yield* nested(search(json.child(i), at + 1, state));
-    return;
+    if (top === undefined) return budget.allocate(-OBJECT_BYTES * (visited?.size ?? 0));
+    json = top.json.child(top.next++);
+    start = top.at;
   }
 }
 
@@ -95,112 +109,75 @@ export function extractJson(
 }
 
 function* extractAll(json: Json, paths: readonly JsonPath[], budget: Budget): Work<Json | null> {
-  const array = new JsonArrayBuilder(budget);
-  for (const { legs } of paths) {
-    const visited = legs.some(({ kind }) => kind === 'below') ? new Set<number>() : undefined;
-    yield* recurse(search(json, 0, { legs, budget, visited, found: array }), budget);
-    budget.allocate(-OBJECT_BYTES * (visited?.size ?? 0));
-  }
+  const array = new JsonBuilder(budget);
+  for (const { legs } of paths) yield* search(json, legs, array, budget);
   return array.count === 0 ? null : array.finish();
 }
 
 /** `insert` only adds a missing value, `replace` only changes an existing one, and `set` does both. */
 export type Change = 'set' | 'insert' | 'replace';
 
-/** Returns a copy of an object in which a member is set, or removed if `value` is undefined. */
-function* withMember(object: Json, key: string, value: Json | undefined, budget: Budget): Work<Json> {
-  const members = yield* JsonObjectBuilder.of(object, budget);
-  if (value === undefined) members.delete(key);
-  else yield* members.set(key, value);
-  return yield* members.finish();
+const ITEM = new Json();
+
+/** Returns a copy of a container in which the child with a key or an index is set, or removed if `value` is undefined. */
+function* withChild(parent: Json, place: Span | number, value: Json | undefined, budget: Budget): Work<Json> {
+  const copy = new JsonBuilder(budget);
+  const { count } = parent;
+  let missing = value;
+  for (let i = 0; i <= count; i++) {
+    const key = typeof place === 'number' || i === count ? undefined : parent.keySpan(i);
+    const order = i === count ? 1 : key === undefined ? i - (place as number) : compareKeys(key, place as Span);
+    if (order >= 0 && missing !== undefined) {
+      if (typeof place === 'number' ? copy.add(missing) : copy.addMember(place, missing)) yield;
+      missing = undefined;
+    }
+    if (order === 0 || i === count) continue;
+    if (key === undefined ? copy.add(parent.child(i, ITEM)) : copy.addMember(key, parent.child(i, ITEM))) yield;
+  }
+  return copy.finish(parent.type);
 }
 
-/** Returns a copy of an array in which an element is replaced, appended, or removed if `value` is undefined. */
-function* withItem(array: Json, index: number, value: Json | undefined, budget: Budget): Work<Json> {
-  const items = new JsonArrayBuilder(budget);
-  yield* items.addItems(array, 0, Math.min(index, array.count));
-  if (value !== undefined) yield* items.add(value);
-  yield* items.addItems(array, index + 1);
-  return items.finish();
-}
+const compareKeys = (a: Span, b: Span): number => compareSpans(a.bytes, a.start, a.end, b.bytes, b.start, b.end);
 
 function memberNamed(object: Json, key: Span): Json | undefined {
   const index = object.find(key);
   return index < 0 ? undefined : object.child(index);
 }
 
-export function changeJson(
+/** Replacing with undefined removes a value. */
+export function* changeJson(
   document: Json,
   { legs, hasAsterisk, hasRange }: JsonPath,
-  value: Json,
+  value: Json | undefined,
   change: Change,
   budget: Budget,
 ): Work<Json> {
   if (hasAsterisk || hasRange) throw new QueryError('Invalid path expression');
-  return recurse(changed(document, 0, { legs, value, change, budget }), budget);
-}
-
-interface Edit {
-  readonly legs: readonly PathLeg[];
-  readonly value: Json;
-  readonly change: Change;
-  readonly budget: Budget;
-}
-
-function* changed(json: Json, at: number, edit: Edit): Recursion<Json> {
-  const { legs, value, change, budget } = edit;
-  const leg = legs[at];
-  if (leg === undefined) return change === 'insert' ? json : value;
-  const mayAdd = at === legs.length - 1 && change !== 'replace';
-  if (leg.kind === 'key') {
-    if (json.type !== JsonType.object) return json;
-    const old = memberNamed(json, leg.bytes);
-    if (old === undefined && !mayAdd) return json;
-    return yield* withMember(
-      json,
-      leg.key,
-      old === undefined ? value : yield* nested(changed(old, at + 1, edit)),
-      budget,
-    );
+  const steps: { readonly parent: Json; readonly place: Span | number }[] = [];
+  let json: Json | undefined = document;
+  for (const leg of legs) {
+    if (budget.spend(ITEM_UNITS)) yield;
+    if (leg.kind === 'key' && json?.type === JsonType.object) {
+      steps.push({ parent: json, place: leg.bytes });
+      json = memberNamed(json, leg.bytes);
+    } else if (leg.kind !== 'item' || json === undefined) return document;
+    else if (json.type === JsonType.array) {
+      const index = indexOf(leg.place, json.count);
+      if (index < 0) return document;
+      steps.push({ parent: json, place: index });
+      json = index < json.count ? json.child(index) : undefined;
+    } else if (value === undefined || leg.place.fromEnd) return document;
+    else if (!isFirst(leg)) {
+      // Adding an element after a value that is not an array creates an array of both.
+      steps.push({ parent: yield* jsonOfArray([json], budget), place: 1 });
+      json = undefined;
+    }
   }
-  if (leg.kind !== 'item') return json;
-  if (json.type !== JsonType.array) {
-    if (isFirst(leg)) return yield* nested(changed(json, at + 1, edit));
-    // Adding an element after a value that is not an array creates an array of both.
-    return mayAdd && !leg.place.fromEnd ? yield* jsonOfArray([json, value], budget) : json;
-  }
-  const index = indexOf(leg.place, json.count);
-  if (index < 0 || (index >= json.count && !mayAdd)) return json;
-  return yield* withItem(
-    json,
-    index,
-    index < json.count ? yield* nested(changed(json.child(index), at + 1, edit)) : value,
-    budget,
-  );
-}
-
-function* without(json: Json, legs: readonly PathLeg[], at: number, budget: Budget): Recursion<Json> {
-  const leg = legs[at];
-  const isLast = at === legs.length - 1;
-  if (leg?.kind === 'key' && json.type === JsonType.object) {
-    const old = memberNamed(json, leg.bytes);
-    if (old === undefined) return json;
-    return yield* withMember(
-      json,
-      leg.key,
-      isLast ? undefined : yield* nested(without(old, legs, at + 1, budget)),
-      budget,
-    );
-  }
-  if (leg?.kind !== 'item' || json.type !== JsonType.array) return json;
-  const index = indexOf(leg.place, json.count);
-  if (index < 0 || index >= json.count) return json;
-  return yield* withItem(
-    json,
-    index,
-    isLast ? undefined : yield* nested(without(json.child(index), legs, at + 1, budget)),
-    budget,
-  );
+  if (change === (json === undefined ? 'replace' : 'insert')) return document;
+  let changed = value;
+  for (let step = steps.pop(); step !== undefined; step = steps.pop())
+    changed = yield* withChild(step.parent, step.place, changed, budget);
+  return changed as Json;
 }
 
 export function* removeFromJson(json: Json, paths: readonly JsonPath[], budget: Budget): Work<Json> {
@@ -208,7 +185,7 @@ export function* removeFromJson(json: Json, paths: readonly JsonPath[], budget: 
     throw new QueryError('Invalid path expression');
   }
   let left = json;
-  for (const { legs } of paths) left = yield* recurse(without(left, legs, 0, budget), budget);
+  for (const path of paths) left = yield* changeJson(left, path, undefined, 'replace', budget);
   return left;
 }
 
@@ -218,7 +195,7 @@ export function mergeJson(values: readonly Json[], budget: Budget): Work<Json> {
 }
 
 function* merged(values: readonly Json[], budget: Budget): Recursion<Json> {
-  const array = new JsonArrayBuilder(budget);
+  const array = new JsonBuilder(budget);
   for (let start = 0; start < values.length; ) {
     let part = values[start] as Json;
     let end = start + 1;
@@ -228,16 +205,15 @@ function* merged(values: readonly Json[], budget: Budget): Recursion<Json> {
         for (let i = 0; i < next.count; i++) {
           const key = next.key(i);
           const old = members.get(key);
-          yield* members.set(
-            key,
-            old === undefined ? next.child(i) : yield* nested(merged([old, next.child(i)], budget)),
-          );
+          const value = old === undefined ? next.child(i) : yield* nested(merged([old, next.child(i)], budget));
+          if (members.set(key, value)) yield;
         }
       }
       part = yield* members.finish();
     }
     if (start === 0 && end === values.length) return part;
-    yield* part.type === JsonType.array ? array.addItems(part) : array.add(part);
+    if (part.type === JsonType.array) yield* array.addItems(part);
+    else if (array.add(part)) yield;
     start = end;
   }
   return array.finish();
@@ -256,14 +232,13 @@ function* patched(target: Json, patch: Json, budget: Budget): Recursion<Json> {
     const value = patch.child(i);
     if (budget.spend(ITEM_UNITS + key.length)) yield;
     if (value.isNull) members.delete(key);
-    else yield* members.set(key, yield* nested(patched(members.get(key) ?? JSON_NULL, value, budget)));
+    else members.set(key, yield* nested(patched(members.get(key) ?? JSON_NULL, value, budget)));
   }
   return yield* members.finish();
 }
 
 /** An array of up to this many elements is searched for a scalar in one step. */
 const SHORT_ARRAY_MAX = 64;
-const ITEM = new Json();
 
 /** JSON_CONTAINS. For two arrays the cost is the product of their lengths. */
 export function containsJson(json: Json, target: Json, budget: Budget): boolean | Work<boolean> {

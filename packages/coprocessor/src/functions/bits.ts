@@ -1,6 +1,17 @@
 /** Bitwise operators and unary minus. */
 import { overflow } from '@tessera/datum/eval-error';
-import { asUnsigned, I64_MAX, I64_MIN, type Int, lowBits, multiplyInts, subtractInts } from '@tessera/datum/int';
+import {
+  asUnsigned,
+  bigOf,
+  bigOfHalves,
+  I64_MAX,
+  I64_MIN,
+  type Int,
+  intOf,
+  lowBits,
+  multiplyInts,
+  subtractInts,
+} from '@tessera/datum/int';
 import { bound, define, type FunctionTable } from '../expression/function.ts';
 
 const HALF = 2 ** 32;
@@ -8,10 +19,10 @@ const INTS = ['Int', 'Int'] as const;
 const POWERS = Float64Array.from({ length: 64 }, (_, bits) => 2 ** bits);
 
 /** Bitwise operators treat the two signed halves of an integer separately. */
-const high = (value: Int): number => (typeof value === 'number' ? Math.floor(value / HALF) : Number(value >> 32n));
+const high = (value: Int): number => (typeof value === 'number' ? Math.floor(value / HALF) : lowBits(value >> 32n, 32));
 const low = (value: Int): number => lowBits(value, 32);
 const joined = (upper: number, lower: number): Int =>
-  Math.abs(upper) < 2 ** 20 ? upper * HALF + (lower >>> 0) : (BigInt(upper) << 32n) | BigInt(lower >>> 0);
+  Math.abs(upper) < 2 ** 20 ? upper * HALF + (lower >>> 0) : bigOfHalves(upper, lower);
 
 function countBits(half: number): number {
   let count = 0;
@@ -31,7 +42,9 @@ export const bitFunctions: FunctionTable = {
   RightShift: define(INTS, 'Int', (_, value, count) => {
     if (count < 0 || count >= 64) return 0;
     const bits = asUnsigned(value);
-    return typeof bits === 'number' ? Math.floor(bits / (POWERS[Number(count)] as number)) : bits >> BigInt(count);
+    return typeof bits === 'number'
+      ? Math.floor(bits / (POWERS[Number(count)] as number))
+      : intOf(bits >> bigOf(count));
   }),
 
   UnaryMinusInt: bound(['Int'], 'Int', ({ args }) => {

@@ -13,13 +13,15 @@ export function convertBase(text: string, from: number, to: number): string | nu
 
   const trimmed = text.trim();
   const isNegative = trimmed.startsWith('-');
-  const digits = digitsOf(/^[-+]/.test(trimmed) ? trimmed.slice(1) : trimmed, fromBase);
-  if (digits === '') return '0';
+  const start = isNegative || trimmed.startsWith('+') ? 1 : 0;
+  let end = start;
   let value: Int = 0;
-  // A number with more than 64 significant digits overflows in every base.
-  for (const digit of digits.replace(/^0+/, '').slice(0, 65))
-    value = addInts(multiplyInts(value, fromBase), Number.parseInt(digit, 36));
-  if (value > U64_MAX) throw overflow('BIGINT UNSIGNED', `conv(${digits})`);
+  for (; end < trimmed.length && digitOf(trimmed.charCodeAt(end)) < fromBase; end++)
+    if (typeof value === 'number' || value <= U64_MAX)
+      value = addInts(multiplyInts(value, fromBase), digitOf(trimmed.charCodeAt(end)));
+  if (end === start) return '0';
+  if (typeof value === 'bigint' && value > U64_MAX)
+    throw overflow('BIGINT UNSIGNED', `conv(${trimmed.slice(start, end)})`);
   if (from < 0) {
     const limit = isNegative ? -I64_MIN : I64_MAX;
     if (value > limit) value = limit;
@@ -29,12 +31,8 @@ export function convertBase(text: string, from: number, to: number): string | nu
   return isNegative && to < 0 ? `-${written}` : written;
 }
 
-const NOT_DIGITS: RegExp[] = [];
-
-/** Returns the longest prefix that consists of digits of the base. */
-function digitsOf(text: string, base: number): string {
-  const end = text.search(
-    (NOT_DIGITS[base] ??= new RegExp(`[^${'0123456789abcdefghijklmnopqrstuvwxyz'.slice(0, base)}]`, 'i')),
-  );
-  return end === -1 ? text : text.slice(0, end);
+/** Returns the value of a digit or a letter, and 36 for any other character. */
+function digitOf(code: number): number {
+  if (code >= 0x30 && code <= 0x39) return code - 0x30;
+  return ((code | 0x20) - 0x61) >>> 0 < 26 ? (code | 0x20) - 0x61 + 10 : 36;
 }

@@ -6,7 +6,7 @@ import type { EvalContext } from '@tessera/datum/context';
 import { QueryError } from '@tessera/datum/eval-error';
 import { ColumnType, type EvalType } from '@tessera/datum/field-type';
 import { Json, JsonType } from '@tessera/datum/json';
-import { JSON_NULL, JsonArrayBuilder, JsonObjectBuilder, jsonOfArray, jsonOfText } from '@tessera/datum/json-build';
+import { JSON_NULL, JsonBuilder, JsonObjectBuilder, jsonOfArray, jsonOfText } from '@tessera/datum/json-build';
 import { compareJson } from '@tessera/datum/json-order';
 import { isPlainText, parseJsonText, QUOTE } from '@tessera/datum/json-text';
 import { checkLimit, LimitError } from '@tessera/datum/limits';
@@ -104,17 +104,19 @@ function checkPairs({ args }: FunctionCall, leading: number): void {
 }
 
 /** The arguments are a document, followed by alternating paths and values. */
+function* changeAll(values: Arguments, paths: readonly JsonPath[], kind: Change, budget: Budget): Work<Json> {
+  let json = jsonAt(values, 0);
+  for (let i = 0; i < paths.length; i++)
+    json = yield* changeJson(json, paths[i] as JsonPath, jsonAt(values, 2 * i + 2), kind, budget);
+  return json;
+}
+
 function change(kind: Change): FunctionDefinition {
   const definition = withPaths(
     { args: ['Json'], rest: ['Bytes', 'Json'], least: 2 },
     'Json',
     0,
-    function* (values, paths, budget) {
-      let json = jsonAt(values, 0);
-      for (const [i, path] of paths.entries())
-        json = yield* changeJson(json, path, jsonAt(values, 2 * i + 2), kind, budget);
-      return json;
-    },
+    (values, paths, budget) => changeAll(values, paths, kind, budget),
   );
   return {
     ...definition,
@@ -171,8 +173,8 @@ function* unescaped(text: string, context: EvalContext): Work<ByteSink> {
 
 function* keysOf(json: Json, _: Arguments, budget: Budget): Work<Json | null> {
   if (json.type !== JsonType.object) return null;
-  const array = new JsonArrayBuilder(budget);
-  for (let i = 0; i < json.count; i++) yield* array.add(jsonOfText(json.key(i)));
+  const array = new JsonBuilder(budget);
+  for (let i = 0; i < json.count; i++) if (array.add(jsonOfText(json.key(i)))) yield;
   return array.finish();
 }
 
@@ -240,7 +242,7 @@ function* objectOf({ budget }: EvalContext, values: Arguments): Work<Json> {
   const members = new JsonObjectBuilder(budget);
   for (let i = 0; i < values.length; i += 2) {
     if (values[i] === null) throw new QueryError('Data truncation: JSON documents may not contain NULL member names.');
-    yield* members.set(String(values[i]), jsonAt(values, i + 1));
+    if (members.set((values[i] as Span).toString(), jsonAt(values, i + 1))) yield;
   }
   return yield* members.finish();
 }

@@ -1,20 +1,32 @@
 /** Case mapping that maps each character to exactly one character. For example, `ß` is unchanged. */
+import { type Budget, later, type Work } from '@tessera/datum/budget';
 import type { ByteSink } from '@tessera/datum/byte-sink';
 import type { Span } from '@tessera/datum/span';
+import { cachedByCharacter, characterAt, widthOf } from '@tessera/datum/utf8';
 
-function each(text: string, change: (character: string) => string): string {
-  let changed = '';
-  for (const character of text) {
-    const other = change(character);
-    changed += other.length === 1 || Array.from(other).length === 1 ? other : character;
+export type CaseMapping = (character: number) => number;
+
+const mappingOf = (change: (character: string) => string): CaseMapping =>
+  cachedByCharacter((character) => {
+    const [first, second] = change(String.fromCodePoint(character));
+    return second === undefined ? (first?.codePointAt(0) as number) : character;
+  });
+
+export const lowerCase: CaseMapping = mappingOf((one) => (one === '\u0130' ? 'i' : one.toLowerCase()));
+export const upperCase: CaseMapping = mappingOf((one) => one.toUpperCase());
+
+const CHARACTER_UNITS = 4;
+
+/** Writes a string of valid UTF-8, which this consumes. */
+export function writeCase(text: Span, map: CaseMapping, out: ByteSink, budget: Budget): ByteSink | Work<ByteSink> {
+  while (text.start < text.end) {
+    const character = characterAt(text.bytes, text.start, text.end);
+    text.start += widthOf(character);
+    out.character(map(character));
+    if (budget.spend(CHARACTER_UNITS)) return later(writeCase, text, map, out, budget);
   }
-  return changed;
+  return out;
 }
-
-export const lowerCase = (text: string): string =>
-  each(text, (character) => (character === '\u0130' ? 'i' : character.toLowerCase()));
-
-export const upperCase = (text: string): string => each(text, (character) => character.toUpperCase());
 
 /** Writes an ASCII string, whose case is the same in every character set and mapping. */
 // HOT

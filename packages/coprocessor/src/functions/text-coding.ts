@@ -1,6 +1,5 @@
 /** String lengths and encodings: hexadecimal, base64, quoting, character sets and letter case. */
 
-import { fromUtf8 } from '@tessera/base';
 import { base64 } from '@tessera/datum/base64';
 import type { Budget, Work } from '@tessera/datum/budget';
 import type { ByteSink } from '@tessera/datum/byte-sink';
@@ -9,11 +8,11 @@ import { boundedInteger } from '@tessera/datum/digits';
 import { lowerGb18030, upperGb18030 } from '@tessera/datum/gb18030-case';
 import { asUnsigned, U64_MAX } from '@tessera/datum/int';
 import type { Span } from '@tessera/datum/span';
-import { characterAt, widthOf } from '@tessera/datum/utf8';
-import { escapesOf, mapChunks, quoteBytes } from '@tessera/datum/value-writer';
+import { cachedByCharacter, characterAt, widthOf } from '@tessera/datum/utf8';
+import { escapesOf, quoteBytes } from '@tessera/datum/value-writer';
 import { charsetOf, decodeCharset, encodeCharset } from '../data/charset.ts';
 import { bound, define, defineWithNulls, type FunctionDefinition, type FunctionTable } from '../expression/function.ts';
-import { lowerCase, upperCase, writeAsciiCase } from './letter-case.ts';
+import { lowerCase, upperCase, writeAsciiCase, writeCase } from './letter-case.ts';
 
 /** The bytes that make one line of 76 base64 characters. */
 const BASE64_LINE_BYTES = 57;
@@ -28,20 +27,16 @@ function letterCase(isUpper: boolean): FunctionDefinition {
   const [change, alone, inGb18030] = isUpper
     ? [upperCase, GBK_LOWER_ONLY, upperGb18030]
     : [lowerCase, GBK_UPPER_ONLY, lowerGb18030];
+  const inGbk = cachedByCharacter((character) =>
+    alone.test(String.fromCodePoint(character)) ? character : change(character),
+  );
   return bound(['Bytes'], 'Bytes', ({ args: [type] }) => {
     const charset = charsetOf(type);
-    const convert = (chunk: Uint8Array): string => {
-      const text = fromUtf8(chunk);
-      if (charset === 'gb18030')
-        return Array.from(text, (one) => String.fromCodePoint(inGb18030(one.codePointAt(0) as number))).join('');
-      return charset === 'gbk'
-        ? Array.from(text, (one) => (alone.test(one) ? one : change(one))).join('')
-        : change(text);
-    };
+    const map = charset === 'gb18030' ? inGb18030 : charset === 'gbk' ? inGbk : change;
     return (context, text) =>
       text.checkUtf8() === text.length
         ? writeAsciiCase(text, isUpper, context.newValue())
-        : mapChunks(text.view(), context.newValue(), context.budget, convert);
+        : writeCase(text, map, context.newValue(), context.budget);
   });
 }
 

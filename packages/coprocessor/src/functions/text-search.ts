@@ -1,14 +1,14 @@
 /** String search functions: LOCATE, INSTR, FIND_IN_SET, FIELD, STRCMP and LIKE. */
 
-import { fromUtf8, utf8 } from '@tessera/base';
-import { type Budget, ITEM_UNITS, later, type Work } from '@tessera/datum/budget';
+import { utf8 } from '@tessera/base';
+import { type Budget, finished, ITEM_UNITS, later, type Work } from '@tessera/datum/budget';
 import { compareSpans } from '@tessera/datum/byte-source';
 import { type Collation, CollationKey, collationOf } from '@tessera/datum/collation';
 import type { EvalContext } from '@tessera/datum/context';
 import type { Int } from '@tessera/datum/int';
 import { Span } from '@tessera/datum/span';
 import { countCharacters } from '@tessera/datum/utf8';
-import { mapChunks, valueSink } from '@tessera/datum/value-writer';
+import { valueSink } from '@tessera/datum/value-writer';
 import { indexOf, indexOfUnits } from '../data/substring-search.ts';
 import {
   type Arguments,
@@ -19,7 +19,7 @@ import {
   type FunctionDefinition,
   type FunctionTable,
 } from '../expression/function.ts';
-import { lowerCase, writeAsciiCase } from './letter-case.ts';
+import { lowerCase, writeAsciiCase, writeCase } from './letter-case.ts';
 import { like } from './like.ts';
 
 /** Returns the 1-based byte position of `wanted`, or 0 if it does not occur at or after the position `from`. */
@@ -55,7 +55,7 @@ function* loweredIndex(text: Span, wanted: Span, from: number, lower: Lowering, 
 }
 
 function* lowerEach(text: Span, budget: Budget): Work<Span> {
-  const out = yield* mapChunks(text.view(), valueSink(budget), budget, (chunk) => lowerCase(fromUtf8(chunk)));
+  const out = yield* finished(writeCase(text, lowerCase, valueSink(budget), budget));
   return new Span(out.bytes, 0, out.length);
 }
 
