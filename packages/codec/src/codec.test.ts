@@ -3,6 +3,7 @@ import { test } from 'node:test';
 import { compareBytes, concatBytes, fromHex, Prng, toHex, utf8 } from '@tessera/base';
 import fc from 'fast-check';
 import {
+  briefDataKey,
   CodecError,
   Crc64Xor,
   composeTimestamp,
@@ -23,6 +24,7 @@ import {
   readU64,
   readU64Desc,
   regionStateKey,
+  txnDataKey,
   V2_TOMBSTONE,
   writeU64Desc,
   writeU64DescHalves,
@@ -187,4 +189,10 @@ test('crc64: matches the XZ check value, and is independent of the order of entr
     expected ^= crc64(pair);
   }
   assert.equal(all.checksum, expected);
+});
+
+test('data keys: brief ones of any length equal owned ones, and are not overwritten by later ones', () => {
+  const prng = new Prng(1);
+  const keys = Array.from({ length: 1000 }, () => prng.bytes(prng.int(0, prng.pick([100, 600]))));
+  assert.deepEqual(keys.map(briefDataKey), keys.map(txnDataKey));
 });

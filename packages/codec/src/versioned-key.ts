@@ -17,6 +17,21 @@ export function txnDataKey(userKey: Uint8Array): Uint8Array {
   return out;
 }
 
+/** V8 allocates a longer array outside its heap, which costs as much as a lookup in the engine. */
+const HEAP_BYTES_MAX = 64;
+const SHARED_BYTES = 4096;
+let shared = new Uint8Array(0);
+let sharedAt = 0;
+
+/** Like {@link txnDataKey}, for a key that is used briefly. A long one shares its buffer with others, and keeps it alive. */
+export function briefDataKey(userKey: Uint8Array): Uint8Array {
+  const length = 1 + encodedBytesLength(userKey.length);
+  if (length <= HEAP_BYTES_MAX || length > SHARED_BYTES / 8) return txnDataKey(userKey);
+  if (sharedAt + length > shared.length) [shared, sharedAt] = [new Uint8Array(SHARED_BYTES), 0];
+  shared[sharedAt] = DATA_PREFIX;
+  return shared.subarray(sharedAt, (sharedAt = writeEncodedBytes(shared, sharedAt + 1, userKey)));
+}
+
 /** The user key of a data key with or without a timestamp, owned by the caller. Throws {@link CodecError}. */
 export function userKeyOfDataKey(dataKey: Uint8Array): Uint8Array {
   return decodeBytes(dataKey, 1);

@@ -264,7 +264,7 @@ export class MvccReader implements Disposable {
 
   /** Loads a value from the default CF. Throws like {@link loadValue}. */
   loadLongValue(key: Uint8Array, startTs: bigint): Uint8Array {
-    const value = this.snapshot.get(CF.default, versionedKey(key, startTs));
+    const value = this.snapshot.get(CF.default, targets.of(key, startTs));
     if (value === undefined) throw new DefaultNotFoundError(userKeyOfDataKey(key));
     this.stats.values++;
     return value;

@@ -4,7 +4,7 @@
  * A scan can stop and resume at any point: after a block miss or `pause`, it seeks past the last row that it returned.
  */
 import { compareBytes, EMPTY_BYTES } from '@tessera/base';
-import { txnDataKey, userKeyOfDataKey } from '@tessera/codec';
+import { briefDataKey, txnDataKey, userKeyOfDataKey } from '@tessera/codec';
 import { BlockMiss, type EngineSnapshot } from '@tessera/engine';
 import { afterVersions, DeletedKeyRun } from './deleted-key-run.ts';
 import type { ReadView } from './lock-info.ts';
@@ -104,7 +104,7 @@ export class MvccRows {
   }
 
   get(key: Uint8Array): boolean {
-    const dataKey = txnDataKey(key);
+    const dataKey = briefDataKey(key);
     const found = this.#read((reader) => {
       reader.findNewer(dataKey, this.#view.ts);
       return pointGet(reader, dataKey, this.#view, this.#withCommitTs);
