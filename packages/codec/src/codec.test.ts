@@ -193,6 +193,8 @@ test('crc64: matches the XZ check value, and is independent of the order of entr
 
 test('data keys: brief ones of any length equal owned ones, and are not overwritten by later ones', () => {
   const prng = new Prng(1);
-  const keys = Array.from({ length: 1000 }, () => prng.bytes(prng.int(0, prng.pick([100, 600]))));
+  const keys = Array.from({ length: 1000 }, () =>
+    Uint8Array.from({ length: prng.int(0, prng.pick([100, 600])) }, () => prng.int(0, 256)),
+  );
   assert.deepEqual(keys.map(briefDataKey), keys.map(txnDataKey));
 });
