@@ -167,13 +167,12 @@ export class ByteSink {
 
   /** Writes a code point as UTF-8. */
   character(code: number): void {
-    if (code < 0x80) {
-      this.u8(code);
-      return;
-    }
-    const more = code < 0x800 ? 1 : code < 0x1_0000 ? 2 : 3;
-    this.u8((0xff80 >> more) | (code >> (6 * more)));
-    for (let shift = 6 * (more - 1); shift >= 0; shift -= 6) this.u8(0x80 | ((code >> shift) & 0x3f));
+    const more = code < 0x80 ? 0 : code < 0x800 ? 1 : code < 0x1_0000 ? 2 : 3;
+    this.reserve(1 + more);
+    const { bytes, length } = this;
+    bytes[length] = more === 0 ? code : (0xff80 >> more) | (code >> (6 * more));
+    for (let i = 1; i <= more; i++) bytes[length + i] = 0x80 | ((code >> (6 * (more - i))) & 0x3f);
+    this.length = length + 1 + more;
   }
 
   /** Writes the decimal digits of an integer from 0 to 2^53, with leading zeros up to `width` digits. */

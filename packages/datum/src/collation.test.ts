@@ -46,7 +46,7 @@ test('collation: strings compare like their keys', () => {
 test('UTF-8: characters are counted and written, and invalid strings are rejected', () => {
   const prng = new Prng(2);
   for (let i = 0; i < 5000; i++) {
-    const text = concatBytes(drawText(prng), drawText(prng));
+    const text = concatBytes(drawText(prng), utf8('a\u00e4\u4e2d'.repeat(prng.pick([0, 30]))), drawText(prng));
     const count = (): number => checkUtf8(concatBytes(text, Uint8Array.of(0x80)), 0, text.length);
     if (!isUtf8(text)) {
       assert.throws(count, /Utf8Error/);

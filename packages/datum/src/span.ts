@@ -1,6 +1,6 @@
 /** A string as a range of a larger buffer. Unlike a `subarray`, it can be moved without allocating. */
 import { EMPTY_BYTES, fromUtf8 } from '@tessera/base';
-import { asciiEnd, checkUtf8 } from './utf8.ts';
+import { asciiEnd, checkUtf8, validUtf8End } from './utf8.ts';
 
 /** Up to this length, building an ASCII string in a loop is faster than a call of the native decoder. */
 const SHORT_TEXT_BYTES = 32;
@@ -46,6 +46,11 @@ export class Span {
   /** Returns the number of characters. Throws {@link QueryError} if the string is not valid UTF-8. */
   checkUtf8(): number {
     return checkUtf8(this.bytes, this.start, this.end);
+  }
+
+  /** Like {@link checkUtf8}, without counting. */
+  requireUtf8(): void {
+    if (validUtf8End(this.bytes, this.start, this.end) < this.end) this.checkUtf8();
   }
 
   /** Returns the offset in {@link bytes} that is `count` characters after the offset `from`, or the end. */

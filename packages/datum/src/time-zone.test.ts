@@ -31,3 +31,14 @@ test('calendar: seconds and dates convert as in JavaScript, also before year 0',
     assert.equal(secondsOf(parts, parts), seconds);
   }
 });
+
+test('time zone: every half hour of a year, and the second before it, has the offset that Intl gives', () => {
+  for (const timeZone of ['Australia/Lord_Howe', 'America/Santiago']) {
+    const zone = TimeZone.named(timeZone);
+    const format = new Intl.DateTimeFormat('sv', { timeZone, dateStyle: 'short', timeStyle: 'medium' });
+    for (let unix = unixOf('2023-01-01T00:00:00'); unix < unixOf('2024-01-01T00:00:00'); unix += 1800) {
+      for (const second of [unix - 1, unix])
+        assert.equal(zone.toLocal(second), unixOf(format.format(1000 * second).replace(' ', 'T')), `${second}`);
+    }
+  }
+});

@@ -7,8 +7,6 @@ const DAY_SECONDS = 86_400;
 /** The size of the offset cache of one zone, which is a power of two. This is about 90 years. */
 const CACHED_DAYS = 32_768;
 const NO_DAY = -(2 ** 30);
-/** Takes the place of the offset on a day with a transition. */
-const CHANGING = DAY_SECONDS;
 
 /** Requests share their zones, because creating one takes longer than running a small plan. */
 const NAMED = new Map<string, TimeZone>();
@@ -61,16 +59,20 @@ export class TimeZone {
 
   /** Returns the Unix time of the transition that skips this local time. */
   skippedAt(localSeconds: number): number {
-    let before = localSeconds - DAY_SECONDS;
-    let after = localSeconds + DAY_SECONDS;
-    const old = this.offsetAt(before);
-    while (after - before > 1) {
-      const middle = Math.floor((before + after) / 2);
-      if (this.offsetAt(middle) === old) before = middle;
-      else after = middle;
-    }
-    return after;
+    return transitionIn(this.offsetAt, localSeconds - DAY_SECONDS, localSeconds + DAY_SECONDS);
   }
+}
+
+/** Returns the first second after `from` that has another offset, or `to`. */
+function transitionIn(offsetAt: Offset, from: number, to: number): number {
+  const old = offsetAt(from);
+  let [before, after] = [from, to];
+  while (after - before > 1) {
+    const middle = Math.floor((before + after) / 2);
+    if (offsetAt(middle) === old) before = middle;
+    else after = middle;
+  }
+  return after;
 }
 
 function offsetsOf(parts: PartsFormat): Offset {
@@ -101,20 +103,22 @@ function formatOf(name: string): PartsFormat {
   }
 }
 
-/** Caches offsets by day, because finding one is slow and most days have no transition. */
+/** Caches offsets by day, because finding one is slow. No day has two transitions. */
 function cachedByDay(offsetAt: Offset): Offset {
-  // Each slot has a day and its offset.
-  const slots = new Int32Array(2 * CACHED_DAYS).fill(NO_DAY);
+  // Each slot has a day, its first and last offsets, and the second of the day at which the last one begins.
+  const slots = new Int32Array(4 * CACHED_DAYS).fill(NO_DAY);
   return (unixSeconds) => {
     const day = Math.floor(unixSeconds / DAY_SECONDS);
-    const slot = 2 * (day & (CACHED_DAYS - 1));
+    const start = day * DAY_SECONDS;
+    const slot = 4 * (day & (CACHED_DAYS - 1));
     if (slots[slot] !== day) {
-      const first = offsetAt(day * DAY_SECONDS);
-      slots[slot + 1] = first === offsetAt((day + 1) * DAY_SECONDS) ? first : CHANGING;
-      slots[slot] = day;
+      const [first, last] = [offsetAt(start), offsetAt(start + DAY_SECONDS)];
+      slots.set(
+        [day, first, last, first === last ? 0 : transitionIn(offsetAt, start, start + DAY_SECONDS) - start],
+        slot,
+      );
     }
-    const offset = slots[slot + 1] as number;
-    return offset === CHANGING ? offsetAt(unixSeconds) : offset;
+    return slots[unixSeconds - start < (slots[slot + 3] as number) ? slot + 1 : slot + 2] as number;
   };
 }
 

@@ -1,9 +1,10 @@
 /** Validates and decodes UTF-8, and converts between character and byte offsets. */
 import { isUtf8 } from 'node:buffer';
+import { i32leAt } from '@tessera/base';
 import { QueryError } from './eval-error.ts';
 
 /** For shorter strings, the call to the native validator costs more than it saves. */
-const NATIVE_CHECK_BYTES_MIN = 512;
+const NATIVE_CHECK_BYTES_MIN = 128;
 
 /** Returns the offset of the first byte that is not ASCII, or `end`. */
 export function asciiEnd(bytes: Uint8Array, start: number, end: number): number {
@@ -16,9 +17,12 @@ export function asciiEnd(bytes: Uint8Array, start: number, end: number): number 
   return at;
 }
 
+const isLongAndValid = (bytes: Uint8Array, start: number, end: number): boolean =>
+  end - start > NATIVE_CHECK_BYTES_MIN && isUtf8(bytes.subarray(start, end));
+
 /** Returns the offset of the first invalid byte, or `end` if the whole string is valid. */
 export function validUtf8End(bytes: Uint8Array, start = 0, end: number = bytes.length): number {
-  if (end - start > NATIVE_CHECK_BYTES_MIN && isUtf8(bytes.subarray(start, end))) return end;
+  if (isLongAndValid(bytes, start, end)) return end;
   let at = asciiEnd(bytes, start, end);
   while (at < end) {
     const character = characterAt(bytes, at, end);
@@ -81,15 +85,22 @@ export function characterStart(bytes: Uint8Array, at: number): number {
 
 /** Counts the characters of valid UTF-8. */
 export function countCharacters(bytes: Uint8Array, start: number, end: number): number {
-  let count = 0;
-  for (let at = start; at < end; at++) if (((bytes[at] as number) & 0xc0) !== 0x80) count++;
-  return count;
+  let continuations = 0;
+  let at = start;
+  // This counts the bytes 10xxxxxx without a branch.
+  for (; at + 4 <= end; at += 4) {
+    const word = i32leAt(bytes, at);
+    continuations += Math.imul(((word & ~(word << 1)) >>> 7) & 0x0101_0101, 0x0101_0101) >>> 24;
+  }
+  for (; at < end; at++) if (isContinuation(bytes[at])) continuations++;
+  return end - start - continuations;
 }
 
 /** Returns the number of characters. Throws {@link QueryError} if the string is not valid UTF-8. */
 export function checkUtf8(bytes: Uint8Array, start: number, end: number): number {
   let valid = asciiEnd(bytes, start, end);
   let count = valid - start;
+  if (isLongAndValid(bytes, valid, end)) return count + countCharacters(bytes, valid, end);
   while (valid < end) {
     const character = characterAt(bytes, valid, end);
     if (character === INVALID) break;

@@ -16,6 +16,9 @@ const EXCLUDED: Readonly<Record<string, RegExp>> = {
   'the result for unsorted bounds depends on the version of Rust': /^Interval/,
   'TiKV 8.5 checks the arguments earlier, or treats NULL differently':
     /^(Json(ArrayAppend|Set|Insert|Replace)|[LR]padUTF8)/,
+  'TiKV 8.5 treats invalid durations and invalid UTF-8 differently':
+    /String.*TimeDiff|(Add|Sub).*(AndString|StringAnd)/,
+  'the bytes depend on the version of zlib': /^Compress/,
   'numbers that are not times give other results': /^(Cast(Int|Real|Decimal)AsTime|(Add|Sub)DateReal)/,
 };
 

@@ -57,6 +57,8 @@ test('coprocessor: results, warnings and errors of every function are those of t
     const drawn = edgeCase(seed);
     // That release put equal values into different groups if their scales or precisions differed.
     if (drawn.hashedKinds.some((kind) => kind === 'Decimal' || kind === 'DateTime')) continue;
+    // It also compared a tiny JSON number with zero exactly.
+    if (drawn.functions.includes('UnaryNotJSON')) continue;
     const [ours, theirs] = [current, previous].map((side) =>
       JSON.stringify(respond(side, drawn), (_, value) => (typeof value === 'bigint' ? String(value) : value)),
     ) as [string, string];

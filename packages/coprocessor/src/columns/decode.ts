@@ -167,7 +167,7 @@ function setTime(out: Vector, row: number, high: number, low: number, kindBits: 
   return true;
 }
 
-/** Converts a timestamp from UTC, unless it is invalid or follows a transition of the zone. */
+/** Converts a timestamp from UTC, unless it is invalid or out of range. */
 function toLocalTime(out: Vector, row: number, zone: TimeZone): boolean {
   const time = unpackTime(out, row, TIME);
   if (!isOnCalendar(time)) return false;
@@ -176,7 +176,7 @@ function toLocalTime(out: Vector, row: number, zone: TimeZone): boolean {
   if (unix < 0 || unix > TIMESTAMP_MAX) return false;
   const offset = zone.offsetAt(unix);
   if (offset !== 0) packTime(out, row, time.setSeconds(unix + offset, time.micro));
-  return zone.offsetAt(unix + offset - DAY_SECONDS) === offset;
+  return zone.offsetAt(unix + offset - DAY_SECONDS) === offset || (zone.toUnix(unix + offset) ?? -1) >= 0;
 }
 
 /** A duration that its type would round is left to `decodeDatum`. */

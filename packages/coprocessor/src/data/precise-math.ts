@@ -114,7 +114,9 @@ function reduce(x: number): number {
   REST.set(x);
   if (quarters === 0) return 0;
   // Near a multiple of pi / 2, the remainder has too few significant digits.
-  const isExact = Math.abs(x) < 1000 && Math.abs(REST.add(TERM.set(quarters).multiply(HALF_PI), -1).high) > 2 ** -20;
+  const isExact =
+    Math.abs(x) < 2 ** 29 &&
+    Math.abs(REST.add(TERM.set(quarters).multiply(HALF_PI), -1).high) > Math.max(1024, Math.abs(x)) * 2 ** -30;
   return isExact ? quarters & 3 : reduceInBits(x);
 }
 

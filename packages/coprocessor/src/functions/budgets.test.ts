@@ -197,3 +197,11 @@ test('LIKE: it agrees with the equivalent regular expression', () => {
     { numRuns: 1000 },
   );
 });
+
+test('NOT: a JSON value is false if it compares as equal to zero', () => {
+  const texts = ['0', '-0.0', '1e-17', '1e-3', 'false', 'null', '"0"', '[]'];
+  assert.deepEqual(
+    texts.map((text) => call('UnaryNotJSON', [parseJson(text)])),
+    [1n, 1n, 1n, 0n, 0n, 0n, 0n, 0n],
+  );
+});

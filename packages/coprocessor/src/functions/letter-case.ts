@@ -15,15 +15,20 @@ const mappingOf = (change: (character: string) => string): CaseMapping =>
 export const lowerCase: CaseMapping = mappingOf((one) => (one === '\u0130' ? 'i' : one.toLowerCase()));
 export const upperCase: CaseMapping = mappingOf((one) => one.toUpperCase());
 
-const CHARACTER_UNITS = 4;
+const RUN_BYTES = 1024;
 
 /** Writes a string of valid UTF-8, which this consumes. */
 export function writeCase(text: Span, map: CaseMapping, out: ByteSink, budget: Budget): ByteSink | Work<ByteSink> {
   while (text.start < text.end) {
-    const character = characterAt(text.bytes, text.start, text.end);
-    text.start += widthOf(character);
-    out.character(map(character));
-    if (budget.spend(CHARACTER_UNITS)) return later(writeCase, text, map, out, budget);
+    const { bytes, start, end } = text;
+    let at = start;
+    for (const stop = Math.min(end, start + RUN_BYTES); at < stop; ) {
+      const character = characterAt(bytes, at, end);
+      at += widthOf(character);
+      out.character(map(character));
+    }
+    text.start = at;
+    if (budget.spend(2 * (at - start))) return later(writeCase, text, map, out, budget);
   }
   return out;
 }

@@ -129,7 +129,7 @@ function regexpFunction<R extends EvalType>(
       if (values[0] === null || values[1] === null || letters === null) return null;
       const machine = machineOf(values[1] as Span, letters as Span);
       if (values.includes(null)) return null;
-      (values[0] as Span).checkUtf8();
+      (values[0] as Span).requireUtf8();
       return run(machine, values[0] as Span, values, context);
     };
   });

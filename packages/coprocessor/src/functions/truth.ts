@@ -1,8 +1,13 @@
 /** AND, OR, XOR and NOT in three-valued logic, and the tests IS TRUE and IS FALSE with their variants that preserve NULL. */
 import type { EvalType } from '@tessera/datum/field-type';
+import { Json, JsonType } from '@tessera/datum/json';
+import { compareJson } from '@tessera/datum/json-order';
 import type { Vector } from '../columns/vector.ts';
 import { define, defineOnRows, type FunctionDefinition, type FunctionTable } from '../expression/function.ts';
 import { forTypes } from './value-types.ts';
+
+/** JSON numbers are equal within a tolerance. */
+const JSON_ZERO = new Json(JsonType.int, new Uint8Array(8));
 
 type Truth = boolean | null;
 
@@ -32,7 +37,7 @@ export const truthFunctions: FunctionTable = {
   LogicalAnd: connective(false),
   LogicalOr: connective(true),
   LogicalXor: define(['Int', 'Int'], 'Int', (_, a, b) => (a === 0) !== (b === 0)),
-  UnaryNotJSON: define(['Json'], 'Int', (_, value) => value.isZero),
+  UnaryNotJSON: define(['Json'], 'Int', (_, value) => compareJson(value, JSON_ZERO) === 0),
   ...forTypes(
     (type, name) => ({
       [`UnaryNot${name}`]: test(type, false, null),

@@ -25,6 +25,9 @@ const ROW = 0x81;
 /** The cache is cleared when it has this size. A pattern of 100 characters needs about a quarter of it. */
 const CACHE_BYTES_MAX = 256 * 1024;
 const ENTRY_BYTES = 64;
+const WIDE_BITS = 12;
+const NO_TRANSITIONS = new Int32Array(0);
+const wideSlotOf = (key: number): number => 2 * (Math.imul(key, 0x9e37_79b1) >>> (32 - WIDE_BITS));
 
 /** Threads in order of priority. Each has an instruction, and a row of `captures`. */
 class Threads {
@@ -67,8 +70,8 @@ export class RegexpMachine {
   #states: (readonly number[])[] = [];
   readonly #stateOfKey = new Map<string, number>();
   #transitions = new Int32Array(ROW * 2 * IDLE_MAX);
-  /** The transitions for other characters. */
-  readonly #wideTransitions = new Map<number, number>();
+  /** Some transitions for other characters, each after its state and character. A collision replaces one. */
+  #wideTransitions = NO_TRANSITIONS;
   #cacheBytes = 0;
   #reservedBytes = 0;
 
@@ -255,10 +258,14 @@ export class RegexpMachine {
 
   /** Returns the state after the character at an offset. Afterward there are no current threads. */
   #transition(state: number, text: Span, at: number, character: number): number {
-    const isWide = character >= 0x80;
-    const index = isWide ? (state << 21) | character : ROW * state + (character === END ? 0x80 : character);
-    const known = isWide ? this.#wideTransitions.get(index) : this.#transitions[index];
-    if (known !== undefined && known !== UNKNOWN) return known;
+    const key = character >= 0x80 ? (state << 21) | character : ROW * state + (character === END ? 0x80 : character);
+    const wide = this.#wideTransitions;
+    if (character < 0x80) return this.#transitions[key] || this.#learn(state, text, at, character, key);
+    const isKnown = wide.length > 0 && wide[wideSlotOf(key)] === key;
+    return isKnown ? (wide[wideSlotOf(key) + 1] as number) : this.#learn(state, text, at, character, key);
+  }
+
+  #learn(state: number, text: Span, at: number, character: number, key: number): number {
     const isFull = this.#cacheBytes >= CACHE_BYTES_MAX;
     this.#current.count = 0;
     for (const pc of this.#states[state] as readonly number[]) this.#current.push(pc, this.#followed);
@@ -269,9 +276,10 @@ export class RegexpMachine {
     if (isFull) this.#clearCache();
     const isOver = character === END || (this.#isAnchored && pcs.length === 0);
     const next = isMatch ? MATCH : isOver ? NO_MATCH : this.#stateOf(pcs, this.#idleAt(text, at + widthOf(character)));
-    if (isWide && !isFull) this.#wideTransitions.set(index, next);
-    else if (!isFull) this.#transitions[index] = next;
-    this.#charge(isWide ? ENTRY_BYTES : 0);
+    if (character >= 0x80 && this.#wideTransitions.length === 0)
+      this.#charge((this.#wideTransitions = new Int32Array(2 << WIDE_BITS)).byteLength);
+    if (!isFull && character >= 0x80) this.#wideTransitions.set([key, next], wideSlotOf(key));
+    else if (!isFull) this.#transitions[key] = next;
     return next;
   }
 
@@ -302,7 +310,7 @@ export class RegexpMachine {
     this.#states = Array.from({ length: 1 + IDLE_MAX }, () => []);
     this.#stateOfKey.clear();
     this.#transitions.fill(UNKNOWN);
-    this.#wideTransitions.clear();
+    this.#wideTransitions = NO_TRANSITIONS;
     this.#cacheBytes = 0;
   }
 }
