@@ -178,7 +178,8 @@ function* resume<T>(first: () => unknown): Work<T> {
 
 /** Runs a task whose `advance` returns undefined when the slice is used up. */
 export function resumable<T>(task: { advance(): T | undefined }): T | Work<T> {
-  return task.advance() ?? later(resumable<T>, task);
+  const result = task.advance();
+  return result === undefined ? later(resumable<T>, task) : result;
 }
 
 /** Generators have no global constructor. A test for their method `next` would be slow, because it sees every type of result. */

@@ -3,6 +3,7 @@
  * are in UTC.
  */
 
+import { utf8 } from '@tessera/base';
 import { encodeBytes } from '@tessera/codec';
 import { Budget, complete } from './budget.ts';
 import type { ByteSink } from './byte-sink.ts';
@@ -13,9 +14,11 @@ import { DatumFlag, datumEnd, decodeDatum, encodeDatum } from './datum.ts';
 import type { Decimal } from './decimal.ts';
 import { ColumnType, type FieldType } from './field-type.ts';
 import type { Json } from './json.ts';
-import { jsonToText, parseJsonText } from './json-text.ts';
+import { parseJsonText } from './json-parse.ts';
+import { jsonToText } from './json-text.ts';
 import { RowV2, writeValueAsDatum } from './row-v2.ts';
 import { type RowColumn, writeRowV2 } from './row-v2-writer.ts';
+import { Span } from './span.ts';
 import { TimeZone } from './time-zone.ts';
 import type { Value } from './value.ts';
 
@@ -107,7 +110,7 @@ export function* readRows(data: Uint8Array, types: readonly FieldType[]): Genera
 
 /** Parses JSON text into the binary form. Throws {@link QueryError} if the text is invalid. */
 export function parseJson(text: string): Json {
-  return complete(parseJsonText(text, new Budget()));
+  return complete(parseJsonText(new Span(utf8(text)), new Budget()));
 }
 
 /** Formats a JSON value as MySQL does. */

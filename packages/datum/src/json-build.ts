@@ -1,33 +1,28 @@
 /** Builds JSON values in the binary format. */
-import { type Budget, ITEM_UNITS, OBJECT_BYTES, type Work } from './budget.ts';
-import { ByteSink } from './byte-sink.ts';
-import { i32leAt, u16leAt } from './byte-source.ts';
+import { assert } from '@tessera/base';
+import { Budget, ITEM_UNITS, type Work } from './budget.ts';
+import { ByteSink, copyRange } from './byte-sink.ts';
+import { compareSpans } from './byte-source.ts';
 import type { Duration } from './duration.ts';
 import type { Int } from './int.ts';
 import { Json, JsonType, LITERAL_FALSE, LITERAL_TRUE } from './json.ts';
 import { checkLimit } from './limits.ts';
 import { Slab } from './slab.ts';
-import { Span } from './span.ts';
+import type { Span } from './span.ts';
 import type { Time } from './time.ts';
 
 const HEADER_BYTES = 8;
 const KEY_BYTES = 6;
 const ENTRY_BYTES = 5;
 
-/** A buffer of its own would cost more than building a short value, so values share buffers, and builders reuse theirs. */
+/** A buffer of its own would cost more than building a short value, so values share buffers, and builders are reused. */
 const payloads = new Slab();
-const spareSinks: ByteSink[] = [];
-const SPARE_SINKS_MAX = 32;
+const spareBuilders: JsonBuilder[] = [];
+const SPARE_BUILDERS_MAX = 16;
 const SPARE_BYTES_MAX = 4096;
 /** A payload is written without yielding, so all callers share these sinks. */
 const SCALAR = new ByteSink();
 const PAYLOAD = new ByteSink(0);
-
-const takeSink = (): ByteSink => spareSinks.pop() ?? new ByteSink();
-
-function release(sink: ByteSink): void {
-  if (sink.bytes.length <= SPARE_BYTES_MAX && spareSinks.length < SPARE_SINKS_MAX) spareSinks.push(sink.clear());
-}
 
 /** Sets `out` to a new payload, and returns the sink to which the caller writes exactly `size` bytes. */
 function payloadOf(type: number, size: number, out: Json): ByteSink {
@@ -73,13 +68,6 @@ export function jsonOfBytes(text: Span, columnType?: number, out: Json = new Jso
   return out;
 }
 
-export function jsonOfText(text: string): Json {
-  const sink = takeSink().text(text);
-  const json = jsonOfBytes(new Span(sink.bytes, 0, sink.length));
-  release(sink);
-  return json;
-}
-
 export function jsonOfTime(time: Time, out: Json = new Json()): Json {
   payloadOf(JsonType[time.type], 8, out).u64le(time.coreBits);
   return out;
@@ -93,165 +81,165 @@ export function jsonOfDuration({ nanos, fsp }: Duration, out: Json = new Json())
 }
 
 const ITEM = new Json();
+/** The memory of the bounds of a member. A key also has a place in two orders. */
+const BOUNDS_BYTES = 8;
+const ORDER_BYTES = 16;
+const NO_BUDGET = new Budget();
 
 /**
- * Builds an array, or an object whose members are added in the order of their keys. It is charged as scratch memory until it is
- * finished. Like `Budget.spend`, the methods that add return true if the caller should yield.
+ * Builds an array or an object. It is charged as scratch memory until it is finished. Like `Budget.spend`, the methods that
+ * return a boolean return true if the caller should yield.
  */
 // HOT
 export class JsonBuilder {
+  type: number = JsonType.array;
   count = 0;
-  /** The parts of the container in their order. Their offsets count from the first key and from the first value. */
-  readonly #keyEntries = takeSink();
-  readonly #entries = takeSink();
-  readonly #keys = takeSink();
-  readonly #values = takeSink();
+  /** The key, the type and the payload of each member, in the order in which they were added. */
+  readonly #parts = new ByteSink();
+  /** The offsets of the key and of the type of each member, followed by the end of the last one. */
+  #bounds = new Int32Array(16);
+  /** The members of an object, as runs of `#run` that are sorted by key. `#run` is 0 if the keys were added in order. */
+  #order: number[] = [];
+  #merged: number[] = [];
+  #run = 0;
   #bytes = 0;
-  readonly #budget: Budget;
+  #allocatedBytes = 0;
+  #budget = NO_BUDGET;
 
-  constructor(budget: Budget) {
-    this.#budget = budget;
+  static of(type: number, budget: Budget): JsonBuilder {
+    const builder = spareBuilders.pop() ?? new JsonBuilder();
+    builder.type = type;
+    builder.#budget = budget;
+    return builder;
   }
 
-  #charge(bytes: number): boolean {
+  #charge(bytes: number, overheadBytes: number): boolean {
     checkLimit('valueBytes', (this.#bytes += bytes));
-    this.#budget.allocate(2 * bytes);
+    this.#allocatedBytes += 2 * bytes + overheadBytes;
+    this.#budget.allocate(2 * bytes + overheadBytes);
     return this.#budget.spend(ITEM_UNITS + bytes);
   }
 
-  add({ type, bytes: source, start, end }: Json): boolean {
-    const isInline = type === JsonType.literal;
-    const isDue = this.#charge(ENTRY_BYTES + (isInline ? 0 : end - start));
-    this.count++;
-    this.#entries.u8(type);
-    this.#entries.u32le(isInline ? (source[start] as number) : this.#values.length);
-    if (!isInline) this.#values.raw(source, start, end);
+  /** Adds an element, or the value for the latest key. */
+  add(json: Json): boolean {
+    const isDue = this.#charge(ENTRY_BYTES + (json.type === JsonType.literal ? 0 : json.length), BOUNDS_BYTES);
+    const at = 2 * this.count++;
+    if (at + 4 > this.#bounds.length) {
+      const grown = new Int32Array(2 * this.#bounds.length);
+      grown.set(this.#bounds);
+      this.#bounds = grown;
+    }
+    this.#bounds[at + 1] = this.#parts.length;
+    json.write(this.#parts);
+    this.#bounds[at + 2] = this.#parts.length;
     return isDue;
   }
 
-  addMember(key: Span, value: Json): boolean {
-    this.#charge(KEY_BYTES + key.length);
-    this.#keyEntries.u32le(this.#keys.length);
-    this.#keyEntries.u16le(key.length);
-    this.#keys.span(key);
-    return this.add(value);
+  /** Keys may be in any order if {@link sort} is called. The last one of equal keys is kept. */
+  addKey(key: Span): this {
+    const { count } = this;
+    this.#charge(KEY_BYTES + key.length, ORDER_BYTES);
+    this.#bounds[2 * count + 1] = this.#parts.span(key).length;
+    this.#order[count] = count;
+    if (this.#run === 0 && count > 0 && this.#compare(count - 1, count) >= 0) this.#run = 1;
+    return this;
   }
 
   *addItems(array: Json): Work<void> {
     for (let i = 0; i < array.count; i++) if (this.add(array.child(i, ITEM))) yield;
   }
 
+  #bound(index: number): number {
+    return this.#bounds[index] as number;
+  }
+
+  #compare(a: number, b: number): number {
+    const { bytes } = this.#parts;
+    const i = 2 * a;
+    const j = 2 * b;
+    return compareSpans(bytes, this.#bound(i), this.#bound(i + 1), bytes, this.#bound(j), this.#bound(j + 1));
+  }
+
+  /** Sorts the keys, and must be called again after yielding. Unlike `Array.sort`, a merge sort can pause between passes. */
+  sort(): boolean {
+    const { count } = this;
+    while (this.#run > 0 && this.#run < count) {
+      const order = this.#order;
+      const merged = this.#merged;
+      for (let to = 0; to < count; ) {
+        const middle = Math.min(count, to + this.#run);
+        const end = Math.min(count, middle + this.#run);
+        for (let i = to, j = middle; to < end; ) {
+          const isLeft = j === end || (i < middle && this.#compare(order[i] as number, order[j] as number) <= 0);
+          merged[to++] = order[isLeft ? i++ : j++] as number;
+        }
+      }
+      this.#order = merged;
+      this.#merged = order;
+      this.#run *= 2;
+      if (this.#budget.spend(this.#parts.length)) return true;
+    }
+    return false;
+  }
+
+  /** Drops each member that the next one in the order overrides. */
+  #dropDuplicates(): void {
+    assert(this.#run >= this.count, 'the keys of an object are sorted');
+    const order = this.#order;
+    let kept = 0;
+    for (let i = 0; i < this.count; i++) {
+      const member = order[i] as number;
+      if (i + 1 === this.count || this.#compare(member, order[i + 1] as number) !== 0) order[kept++] = member;
+      else {
+        const isInline = this.#parts.bytes[this.#bound(2 * member + 1)] === JsonType.literal;
+        const partBytes = this.#bound(2 * member + 2) - this.#bound(2 * member);
+        this.#bytes -= KEY_BYTES + ENTRY_BYTES + partBytes - (isInline ? 2 : 1);
+      }
+    }
+    this.count = kept;
+  }
+
   /** The builder is unusable afterwards. */
-  finish(type: number = JsonType.array): Json {
+  finish(json: Json = new Json()): Json {
+    if (this.#run > 0) this.#dropDuplicates();
+    const { count, type } = this;
+    const { bytes } = this.#parts;
     const size = HEADER_BYTES + this.#bytes;
     checkLimit('valueBytes', size);
-    const json = new Json();
     const out = payloadOf(type, size, json);
-    const valuesAt = size - this.#values.length;
-    const keyEntries = this.#keyEntries.bytes;
-    const entries = this.#entries.bytes;
-    out.u32le(this.count);
+    const keyCount = type === JsonType.object ? count : 0;
+    let offset = HEADER_BYTES + keyCount * KEY_BYTES + count * ENTRY_BYTES;
+    out.u32le(count);
     out.u32le(size);
-    for (let at = 0; at < this.#keyEntries.length; at += KEY_BYTES) {
-      out.u32le(i32leAt(keyEntries, at) + valuesAt - this.#keys.length);
-      out.u16le(u16leAt(keyEntries, at + 4));
+    for (let i = 0; i < keyCount; i++) {
+      const at = 2 * (this.#order[i] as number);
+      const length = this.#bound(at + 1) - this.#bound(at);
+      out.u32le(offset);
+      out.u16le(length);
+      copyRange(bytes, this.#bound(at), this.#bound(at + 1), json.bytes, json.start + offset);
+      offset += length;
     }
-    for (let at = 0; at < this.#entries.length; at += ENTRY_BYTES) {
-      out.u8(entries[at] as number);
-      out.u32le(i32leAt(entries, at + 1) + (entries[at] === JsonType.literal ? 0 : valuesAt));
+    for (let i = 0; i < count; i++) {
+      const at = 2 * (keyCount > 0 ? (this.#order[i] as number) : i);
+      const start = this.#bound(at + 1) + 1;
+      const isInline = bytes[start - 1] === JsonType.literal;
+      out.u8(bytes[start - 1] as number);
+      out.u32le(isInline ? (bytes[start] as number) : offset);
+      if (isInline) continue;
+      copyRange(bytes, start, this.#bound(at + 2), json.bytes, json.start + offset);
+      offset += this.#bound(at + 2) - start;
     }
-    out.raw(this.#keys.bytes, 0, this.#keys.length);
-    out.raw(this.#values.bytes, 0, this.#values.length);
-    this.#budget.allocate(-2 * this.#bytes);
+    this.#budget.allocate(-this.#allocatedBytes);
     this.#budget.spend(ITEM_UNITS + size);
-    release(this.#keyEntries);
-    release(this.#entries);
-    release(this.#keys);
-    release(this.#values);
+    this.#budget = NO_BUDGET;
+    this.count = this.#run = this.#bytes = this.#allocatedBytes = this.#parts.length = 0;
+    if (bytes.length <= SPARE_BYTES_MAX && spareBuilders.length < SPARE_BUILDERS_MAX) spareBuilders.push(this);
     return json;
   }
 }
 
-export function* jsonOfArray(items: readonly Json[], budget: Budget): Work<Json> {
-  const array = new JsonBuilder(budget);
-  for (const item of items) if (array.add(item)) yield;
+export function* jsonOfArray(items: readonly (Json | null)[], budget: Budget): Work<Json> {
+  const array = JsonBuilder.of(JsonType.array, budget);
+  for (const item of items) if (array.add(item ?? JSON_NULL)) yield;
   return array.finish();
-}
-
-/** The memory of a member: a map entry, a key, and a value with its view. */
-const MEMBER_BYTES = 3 * OBJECT_BYTES;
-
-/** Builds an object whose members are set in any order. */
-export class JsonObjectBuilder {
-  readonly #members = new Map<string, Json>();
-  readonly #budget: Budget;
-  #allocatedBytes = 0;
-
-  constructor(budget: Budget) {
-    this.#budget = budget;
-  }
-
-  /** Returns a builder that starts with the members of `json`, or with none if that is not an object. */
-  static *of(json: Json, budget: Budget): Work<JsonObjectBuilder> {
-    const builder = new JsonObjectBuilder(budget);
-    const count = json.type === JsonType.object ? json.count : 0;
-    for (let i = 0; i < count; i++) if (builder.set(json.key(i), json.child(i))) yield;
-    return builder;
-  }
-
-  get(key: string): Json | undefined {
-    return this.#members.get(key);
-  }
-
-  /** Returns true if the caller should yield. */
-  set(key: string, value: Json): boolean {
-    const old = this.#members.get(key);
-    const bytes = value.length + (old === undefined ? MEMBER_BYTES + 2 * key.length : -old.length);
-    this.#allocatedBytes += bytes;
-    this.#budget.allocate(bytes);
-    this.#members.set(key, value);
-    return this.#budget.spend(2 * ITEM_UNITS + key.length);
-  }
-
-  delete(key: string): void {
-    this.#members.delete(key);
-  }
-
-  *finish(): Work<Json> {
-    const budget = this.#budget;
-    let keys = [...this.#members.keys()];
-    // Unlike `Array.sort`, a merge sort can yield.
-    for (let run = 1; run < keys.length; run *= 2) {
-      const merged: string[] = [];
-      while (merged.length < keys.length) {
-        const middle = Math.min(keys.length, merged.length + run);
-        const end = Math.min(keys.length, middle + run);
-        for (let i = merged.length, j = middle; merged.length < end; ) {
-          const isLeft = j === end || (i < middle && precedes(keys[i] as string, keys[j] as string));
-          const key = keys[isLeft ? i++ : j++] as string;
-          merged.push(key);
-          if (budget.spend(4 + (key.length >> 2))) yield;
-        }
-      }
-      keys = merged;
-    }
-    const object = new JsonBuilder(budget);
-    const text = takeSink();
-    for (const key of keys) {
-      const { bytes, length } = text.clear().text(key);
-      if (object.addMember(KEY.set(bytes, 0, length), this.#members.get(key) as Json)) yield;
-    }
-    release(text);
-    budget.allocate(-this.#allocatedBytes);
-    return object.finish(JsonType.object);
-  }
-}
-
-const KEY = new Span();
-
-/** Compares by code points, which is the order of UTF-8. */
-function precedes(a: string, b: string): boolean {
-  let i = 0;
-  while (i < a.length && i < b.length && a.charCodeAt(i) === b.charCodeAt(i)) i++;
-  return i < b.length && (i === a.length || (a.codePointAt(i) as number) < (b.codePointAt(i) as number));
 }

@@ -9,7 +9,7 @@ import { checkLimit } from './limits.ts';
 export type Recursion<T> = Generator<Recursion<unknown> | undefined, T, unknown>;
 
 /** The memory of a suspended call, including an empty builder. */
-const FRAME_BYTES = 1024;
+export const FRAME_BYTES = 1024;
 
 export function* nested<T>(call: Recursion<T>): Recursion<T> {
   return (yield call) as T;

@@ -1,24 +1,11 @@
-/** Formats JSON as MySQL does, and parses JSON text. */
+/** Formats JSON as MySQL does. */
 
 import { base64 } from './base64.ts';
 import { Budget, complete, ITEM_UNITS, type Work } from './budget.ts';
 import { ByteSink } from './byte-sink.ts';
-import { boundedInteger } from './digits.ts';
-import { QueryError } from './eval-error.ts';
 import { FSP_MAX } from './fsp.ts';
-import { I64_MAX, I64_MIN, U64_MAX } from './int.ts';
 import { Json, JsonType } from './json.ts';
-import {
-  JSON_NULL,
-  JsonBuilder,
-  JsonObjectBuilder,
-  jsonOfBoolean,
-  jsonOfInt,
-  jsonOfReal,
-  jsonOfText,
-} from './json-build.ts';
 import { nested, type Recursion, recurse } from './json-recursion.ts';
-import { checkLimit } from './limits.ts';
 import { Span } from './span.ts';
 import { characterAt, characterStart, widthOf } from './utf8.ts';
 
@@ -45,7 +32,7 @@ export function isPlainText(bytes: Uint8Array, start: number, end: number): bool
 }
 
 export const QUOTE = 0x22;
-const BACKSLASH = 0x5c;
+export const BACKSLASH = 0x5c;
 /** Strings are escaped in chunks of this length, because escaping can make a string six times as long. */
 const STRING_CHUNK_LENGTH = 16 * 1024;
 
@@ -123,141 +110,4 @@ function textOfScalar(json: Json): string {
 
 function quoted(text: string): string {
   return JSON.stringify(text);
-}
-
-const NUMBER = /^-?(?:0|[1-9]\d*)(\.\d+)?([eE][+-]?\d+)?/;
-
-/** Unlike `JSON.parse`, this parser preserves all digits of 64-bit integers. */
-class Parser {
-  readonly #text: string;
-  readonly #budget: Budget;
-  #at = 0;
-
-  constructor(text: string, budget: Budget) {
-    this.#text = text;
-    this.#budget = budget;
-  }
-
-  *whole(): Work<Json> {
-    const value = yield* recurse(this.#value(0), this.#budget);
-    this.#space();
-    if (this.#at < this.#text.length) throw this.#fail('trailing characters');
-    return value;
-  }
-
-  #fail(what: string): QueryError {
-    let line = 1;
-    let lineStart = 0;
-    for (let at = 0; at < this.#at; at++) {
-      if (this.#text.charCodeAt(at) !== 0x0a) continue;
-      line++;
-      lineStart = at + 1;
-    }
-    const isEnd = this.#at >= this.#text.length;
-    const where = `line: ${line}, column: ${this.#at - lineStart + (isEnd ? 0 : 1)}`;
-    return new QueryError(`invalid data type: Illegal Json text: Error("${what}", ${where})`);
-  }
-
-  #space(): void {
-    for (; this.#at < this.#text.length; this.#at++) {
-      const code = this.#text.charCodeAt(this.#at);
-      if (code !== 0x20 && code !== 0x09 && code !== 0x0a && code !== 0x0d) return;
-    }
-  }
-
-  #accept(mark: string): boolean {
-    this.#space();
-    if (this.#text[this.#at] !== mark) return false;
-    this.#at++;
-    return true;
-  }
-
-  #word(word: string, value: Json): Json {
-    if (!this.#text.startsWith(word, this.#at)) throw this.#fail('expected ident');
-    this.#at += word.length;
-    return value;
-  }
-
-  /** `depth` is the number of containers that enclose the value. */
-  *#value(depth: number): Recursion<Json> {
-    checkLimit('jsonTextDepth', depth);
-    this.#space();
-    switch (this.#text[this.#at]) {
-      case undefined:
-        throw this.#fail('EOF while parsing a value');
-      case '{':
-        return yield* this.#object(depth);
-      case '[':
-        return yield* this.#array(depth);
-      case '"':
-        return jsonOfText(this.#string());
-      case 't':
-        return this.#word('true', jsonOfBoolean(true));
-      case 'f':
-        return this.#word('false', jsonOfBoolean(false));
-      case 'n':
-        return this.#word('null', JSON_NULL);
-      default:
-        return this.#number();
-    }
-  }
-
-  #string(): string {
-    const start = this.#at;
-    let end = start + 1;
-    while (this.#text[end] !== '"') {
-      if (end >= this.#text.length) throw this.#fail('EOF while parsing a string');
-      end += this.#text[end] === '\\' ? 2 : 1;
-    }
-    this.#at = end + 1;
-    try {
-      return JSON.parse(this.#text.slice(start, this.#at)) as string;
-    } catch {
-      throw this.#fail('control character (\\u0000-\\u001F) found while parsing a string');
-    }
-  }
-
-  #number(): Json {
-    const found = NUMBER.exec(this.#text.slice(this.#at));
-    if (found === null) throw this.#fail('expected value');
-    const [text, point, exponent] = found;
-    this.#at += text.length;
-    if (point === undefined && exponent === undefined && text !== '-0') {
-      const value = boundedInteger(text);
-      if (value >= I64_MIN && value <= U64_MAX) return jsonOfInt(value, value >= I64_MAX);
-    }
-    const value = Number(text);
-    if (!Number.isFinite(value)) throw this.#fail('number out of range');
-    return jsonOfReal(value);
-  }
-
-  *#array(depth: number): Recursion<Json> {
-    this.#at++;
-    const items = new JsonBuilder(this.#budget);
-    if (this.#accept(']')) return items.finish();
-    do if (items.add(yield* nested(this.#value(depth + 1)))) yield;
-    while (this.#accept(','));
-    if (!this.#accept(']')) throw this.#fail('expected `,` or `]`');
-    return items.finish();
-  }
-
-  *#object(depth: number): Recursion<Json> {
-    this.#at++;
-    const members = new JsonObjectBuilder(this.#budget);
-    if (this.#accept('}')) return yield* members.finish();
-    do {
-      this.#space();
-      if (this.#text[this.#at] !== '"') throw this.#fail('key must be a string');
-      const key = this.#string();
-      if (!this.#accept(':')) throw this.#fail('expected `:`');
-      if (members.set(key, yield* nested(this.#value(depth + 1)))) yield;
-    } while (this.#accept(','));
-    if (!this.#accept('}')) throw this.#fail('expected `,` or `}`');
-    return yield* members.finish();
-  }
-}
-
-/** Throws {@link QueryError} if the text is not valid JSON. */
-export function parseJsonText(text: string, budget: Budget): Work<Json> {
-  return new Parser(text, budget).whole();
 }

@@ -210,12 +210,9 @@ export class Json {
     return Math.min(this.end, start + u16leAt(this.bytes, this.start + HEADER_BYTES + index * KEY_BYTES + 4));
   }
 
-  keySpan(index: number): Span {
-    return new Span(this.bytes, this.#keyStart(index), this.#keyEnd(index, this.#keyStart(index)));
-  }
-
-  key(index: number): string {
-    return this.keySpan(index).toString();
+  keySpan(index: number, out: Span = new Span()): Span {
+    const start = this.#keyStart(index);
+    return out.set(this.bytes, start, this.#keyEnd(index, start));
   }
 
   /** Returns the index of the member with this key, or -1. Keys are sorted bytewise. */

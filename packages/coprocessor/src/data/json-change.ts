@@ -1,14 +1,13 @@
 /** Extracts, modifies, merges and searches parts of JSON documents. */
 
 import { type Budget, ITEM_UNITS, OBJECT_BYTES, type Work } from '@tessera/datum/budget';
-import { compareSpans } from '@tessera/datum/byte-source';
 import { QueryError } from '@tessera/datum/eval-error';
 import { Json, JsonType } from '@tessera/datum/json';
-import { JSON_NULL, JsonBuilder, JsonObjectBuilder, jsonOfArray } from '@tessera/datum/json-build';
+import { JSON_NULL, JsonBuilder, jsonOfArray } from '@tessera/datum/json-build';
 import { compareJson } from '@tessera/datum/json-order';
 import { nested, type Recursion, recurse } from '@tessera/datum/json-recursion';
 import { checkLimit } from '@tessera/datum/limits';
-import type { Span } from '@tessera/datum/span';
+import { Span } from '@tessera/datum/span';
 import type { ArrayPosition, JsonPath, PathLeg } from './json-path.ts';
 
 /** The result is negative if the position is before the first element. */
@@ -109,7 +108,7 @@ export function extractJson(
 }
 
 function* extractAll(json: Json, paths: readonly JsonPath[], budget: Budget): Work<Json | null> {
-  const array = new JsonBuilder(budget);
+  const array = JsonBuilder.of(JsonType.array, budget);
   for (const { legs } of paths) yield* search(json, legs, array, budget);
   return array.count === 0 ? null : array.finish();
 }
@@ -118,26 +117,22 @@ function* extractAll(json: Json, paths: readonly JsonPath[], budget: Budget): Wo
 export type Change = 'set' | 'insert' | 'replace';
 
 const ITEM = new Json();
+const KEY = new Span();
 
 /** Returns a copy of a container in which the child with a key or an index is set, or removed if `value` is undefined. */
 function* withChild(parent: Json, place: Span | number, value: Json | undefined, budget: Budget): Work<Json> {
-  const copy = new JsonBuilder(budget);
+  const copy = JsonBuilder.of(parent.type, budget);
+  const isArray = typeof place === 'number';
+  const skipped = isArray ? place : parent.find(place);
   const { count } = parent;
-  let missing = value;
-  for (let i = 0; i <= count; i++) {
-    const key = typeof place === 'number' || i === count ? undefined : parent.keySpan(i);
-    const order = i === count ? 1 : key === undefined ? i - (place as number) : compareKeys(key, place as Span);
-    if (order >= 0 && missing !== undefined) {
-      if (typeof place === 'number' ? copy.add(missing) : copy.addMember(place, missing)) yield;
-      missing = undefined;
-    }
-    if (order === 0 || i === count) continue;
-    if (key === undefined ? copy.add(parent.child(i, ITEM)) : copy.addMember(key, parent.child(i, ITEM))) yield;
+  for (let i = 0; i < count; i++) {
+    const child = i === skipped ? value : parent.child(i, ITEM);
+    if (child !== undefined && (isArray ? copy : copy.addKey(parent.keySpan(i, KEY))).add(child)) yield;
   }
-  return copy.finish(parent.type);
+  if (value !== undefined && (skipped < 0 || skipped >= count)) (isArray ? copy : copy.addKey(place)).add(value);
+  while (copy.sort()) yield;
+  return copy.finish();
 }
-
-const compareKeys = (a: Span, b: Span): number => compareSpans(a.bytes, a.start, a.end, b.bytes, b.start, b.end);
 
 function memberNamed(object: Json, key: Span): Json | undefined {
   const index = object.find(key);
@@ -195,46 +190,63 @@ export function mergeJson(values: readonly Json[], budget: Budget): Work<Json> {
 }
 
 function* merged(values: readonly Json[], budget: Budget): Recursion<Json> {
-  const array = new JsonBuilder(budget);
-  for (let start = 0; start < values.length; ) {
+  const array = JsonBuilder.of(JsonType.array, budget);
+  for (let start = 0, end = 1; start < values.length; start = end++) {
     let part = values[start] as Json;
-    let end = start + 1;
-    if (part.type === JsonType.object && values[end]?.type === JsonType.object) {
-      const members = yield* JsonObjectBuilder.of(part, budget);
-      for (let next = values[end]; next?.type === JsonType.object; next = values[++end]) {
-        for (let i = 0; i < next.count; i++) {
-          const key = next.key(i);
-          const old = members.get(key);
-          const value = old === undefined ? next.child(i) : yield* nested(merged([old, next.child(i)], budget));
-          if (members.set(key, value)) yield;
-        }
-      }
-      part = yield* members.finish();
-    }
+    while (part.type === JsonType.object && values[end]?.type === JsonType.object) end++;
+    if (end > start + 1) part = yield* mergedObjects(values.slice(start, end), budget);
     if (start === 0 && end === values.length) return part;
     if (part.type === JsonType.array) yield* array.addItems(part);
     else if (array.add(part)) yield;
-    start = end;
   }
   return array.finish();
 }
 
-/** JSON_MERGE_PATCH (RFC 7396): members of the patch replace those of the target, and a null removes them. */
+function* mergedObjects(objects: readonly Json[], budget: Budget): Recursion<Json> {
+  const members = new Map<string, readonly [Span, Json]>();
+  const { scratchBytes } = budget;
+  for (const object of objects) {
+    for (let i = 0; i < object.count; i++) {
+      const key = object.keySpan(i);
+      const name = key.toLatin1();
+      const old = members.get(name)?.[1];
+      const value = old === undefined ? object.child(i) : yield* nested(merged([old, object.child(i)], budget));
+      budget.allocate(value.length + (old === undefined ? 3 * OBJECT_BYTES + key.length : -old.length));
+      members.set(name, [key, value]);
+      if (budget.spend(2 * ITEM_UNITS + key.length)) yield;
+    }
+  }
+  const all = JsonBuilder.of(JsonType.object, budget);
+  for (const [key, value] of members.values()) if (all.addKey(key).add(value)) yield;
+  while (all.sort()) yield;
+  const json = all.finish();
+  budget.scratchBytes = scratchBytes;
+  return json;
+}
+
+/** JSON_MERGE_PATCH (RFC 7396) with an object: its members replace those of the target, and a null removes them. */
 export function patchJson(target: Json, patch: Json, budget: Budget): Work<Json> {
   return recurse(patched(target, patch, budget), budget);
 }
 
 function* patched(target: Json, patch: Json, budget: Budget): Recursion<Json> {
-  if (patch.type !== JsonType.object) return patch;
-  const members = yield* JsonObjectBuilder.of(target, budget);
-  for (let i = 0; i < patch.count; i++) {
-    const key = patch.key(i);
-    const value = patch.child(i);
+  const object = JsonBuilder.of(JsonType.object, budget);
+  const count = target.type === JsonType.object ? target.count : 0;
+  for (let i = 0; i < count; i++) {
+    const key = target.keySpan(i, KEY);
+    if (patch.find(key) < 0) object.addKey(key).add(target.child(i, ITEM));
     if (budget.spend(ITEM_UNITS + key.length)) yield;
-    if (value.isNull) members.delete(key);
-    else members.set(key, yield* nested(patched(members.get(key) ?? JSON_NULL, value, budget)));
   }
-  return yield* members.finish();
+  for (let i = 0; i < patch.count; i++) {
+    const key = patch.keySpan(i);
+    let value = patch.child(i);
+    if (value.type === JsonType.object)
+      value = yield* nested(patched((count > 0 && memberNamed(target, key)) || JSON_NULL, value, budget));
+    if (!value.isNull) object.addKey(key).add(value);
+    if (budget.spend(ITEM_UNITS + key.length)) yield;
+  }
+  while (object.sort()) yield;
+  return object.finish();
 }
 
 /** An array of up to this many elements is searched for a scalar in one step. */

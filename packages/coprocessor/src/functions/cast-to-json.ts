@@ -11,7 +11,7 @@ import {
   jsonOfReal,
   jsonOfTime,
 } from '@tessera/datum/json-build';
-import { parseJsonText } from '@tessera/datum/json-text';
+import { parseJsonText } from '@tessera/datum/json-parse';
 import { Span } from '@tessera/datum/span';
 import { bound, define, type FunctionTable } from '../expression/function.ts';
 
@@ -39,8 +39,7 @@ export const castToJsonFunctions: FunctionTable = {
         return jsonOfBytes(new Span(padded), type.type);
       };
     }
-    if ((returns.flag & TypeFlag.parseToJson) !== 0)
-      return ({ budget }, value) => parseJsonText(value.toString(), budget);
+    if ((returns.flag & TypeFlag.parseToJson) !== 0) return ({ budget }, value) => parseJsonText(value, budget);
     return (_, value) => jsonOfBytes(value, undefined, RESULT);
   }),
 };

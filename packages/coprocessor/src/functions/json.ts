@@ -1,16 +1,18 @@
 /** The JSON functions. */
 
+import { utf8 } from '@tessera/base';
 import { type Budget, finished, ITEM_UNITS, isWork, later, type Work } from '@tessera/datum/budget';
 import type { ByteSink } from '@tessera/datum/byte-sink';
 import type { EvalContext } from '@tessera/datum/context';
 import { QueryError } from '@tessera/datum/eval-error';
 import { ColumnType, type EvalType } from '@tessera/datum/field-type';
 import { Json, JsonType } from '@tessera/datum/json';
-import { JSON_NULL, JsonBuilder, JsonObjectBuilder, jsonOfArray, jsonOfText } from '@tessera/datum/json-build';
+import { JSON_NULL, JsonBuilder, jsonOfArray, jsonOfBytes } from '@tessera/datum/json-build';
 import { compareJson } from '@tessera/datum/json-order';
-import { isPlainText, parseJsonText, QUOTE } from '@tessera/datum/json-text';
-import { checkLimit, LimitError } from '@tessera/datum/limits';
-import type { Span } from '@tessera/datum/span';
+import { parseJsonText, tryParseJsonText } from '@tessera/datum/json-parse';
+import { isPlainText, QUOTE } from '@tessera/datum/json-text';
+import { checkLimit } from '@tessera/datum/limits';
+import { Span } from '@tessera/datum/span';
 import { validUtf8End } from '@tessera/datum/utf8';
 import { escapesOf, quoteBytes } from '@tessera/datum/value-writer';
 import {
@@ -104,6 +106,8 @@ function checkPairs({ args }: FunctionCall, leading: number): void {
 }
 
 /** The arguments are a document, followed by alternating paths and values. */
+const CHANGES: Shape = { args: ['Json'], rest: ['Bytes', 'Json'], least: 2 };
+
 function* changeAll(values: Arguments, paths: readonly JsonPath[], kind: Change, budget: Budget): Work<Json> {
   let json = jsonAt(values, 0);
   for (let i = 0; i < paths.length; i++)
@@ -112,12 +116,7 @@ function* changeAll(values: Arguments, paths: readonly JsonPath[], kind: Change,
 }
 
 function change(kind: Change): FunctionDefinition {
-  const definition = withPaths(
-    { args: ['Json'], rest: ['Bytes', 'Json'], least: 2 },
-    'Json',
-    0,
-    (values, paths, budget) => changeAll(values, paths, kind, budget),
-  );
+  const definition = withPaths(CHANGES, 'Json', 0, (values, paths, budget) => changeAll(values, paths, kind, budget));
   return {
     ...definition,
     bind: (call) => {
@@ -163,18 +162,24 @@ function unquote(context: EvalContext, text: Span): Result<'Bytes'> {
   const { bytes, start, end } = text;
   if (end - start < 2 || bytes[start] !== QUOTE || bytes[end - 1] !== QUOTE)
     return validUtf8End(bytes, start, end) === end ? text : text.toString();
-  return isPlainText(bytes, start + 1, end - 1) ? text.narrow(start + 1, end - 1) : unescaped(text.toString(), context);
+  return isPlainText(bytes, start + 1, end - 1) ? text.narrow(start + 1, end - 1) : unescaped(text, context);
 }
 
-function* unescaped(text: string, context: EvalContext): Work<ByteSink> {
-  yield* parseJsonText(text, context.budget);
-  return yield* unescapedText(text.slice(1, -1), context.newValue(), context.budget);
+function* unescaped(text: Span, context: EvalContext): Work<ByteSink> {
+  yield* finished(parseJsonText(text, context.budget));
+  return yield* unescapedText(text.toString().slice(1, -1), context.newValue(), context.budget);
 }
+
+const ITEM = new Json();
+
+/** Replaces invalid UTF-8 with U+FFFD. */
+const wellFormed = (text: Span): Span =>
+  validUtf8End(text.bytes, text.start, text.end) === text.end ? text : new Span(utf8(text.toString()));
 
 function* keysOf(json: Json, _: Arguments, budget: Budget): Work<Json | null> {
   if (json.type !== JsonType.object) return null;
-  const array = new JsonBuilder(budget);
-  for (let i = 0; i < json.count; i++) if (array.add(jsonOfText(json.key(i)))) yield;
+  const array = JsonBuilder.of(JsonType.array, budget);
+  for (let i = 0; i < json.count; i++) if (array.add(jsonOfBytes(wellFormed(json.keySpan(i)), undefined, ITEM))) yield;
   return array.finish();
 }
 
@@ -183,13 +188,7 @@ const keys = ofPart(['Json'], 'Json', keysOf, () => {
 });
 
 function* isJson({ budget }: EvalContext, text: Span): Work<boolean> {
-  try {
-    yield* parseJsonText(text.toString(), budget);
-    return true;
-  } catch (error) {
-    if (!(error instanceof QueryError) || error instanceof LimitError) throw error;
-    return false;
-  }
+  return (yield* finished(tryParseJsonText(text, budget))) !== null;
 }
 
 /** JSON_VALID depends on the type of its argument, regardless of its signature. */
@@ -198,8 +197,6 @@ const valid: FunctionDefinition = {
   takesAll: true,
   bind: ({ args: [type] }) => (type?.evalType === 'Bytes' ? isJson : () => type?.evalType === 'Json'),
 };
-
-const ITEM = new Json();
 
 function isMember(context: EvalContext, value: Json, list: Json, first = 0): boolean | Work<boolean> {
   if (list.type !== JsonType.array) return compareJson(list, value) === 0;
@@ -222,29 +219,30 @@ function* mergePatch({ budget }: EvalContext, values: Arguments): Work<Json | nu
   return json;
 }
 
-function* arrayAppend({ budget }: EvalContext, values: Arguments): Work<Json | null> {
-  let json = values[0] as Json | null;
-  for (let i = 1; json !== null && i < values.length; i += 2) {
-    if (values[i] === null) return null;
-    const path = pathOf(values[i] as Span, budget);
-    if (budget.spend(0)) yield;
+function* arrayAppend(values: Arguments, paths: readonly JsonPath[], budget: Budget): Work<Json> {
+  let json = values[0] as Json;
+  for (let i = 0; i < paths.length; i++) {
+    const path = paths[i] as JsonPath;
     const part: Json | null = yield* finished(extractJson(json, [path], budget, new Json()));
     if (part === null) continue;
-    const value = jsonAt(values, i + 1);
-    const areObjects = part.type === JsonType.object && value.type === JsonType.object;
-    const appended: Json = yield* mergeJson([areObjects ? yield* jsonOfArray([part], budget) : part, value], budget);
-    json = yield* changeJson(json, path, appended, 'set', budget);
+    const value = jsonAt(values, 2 * i + 2);
+    const array = JsonBuilder.of(JsonType.array, budget);
+    for (const added of [part, value])
+      if (added.type === JsonType.array) yield* array.addItems(added);
+      else if (array.add(added)) yield;
+    json = yield* changeJson(json, path, array.finish(), 'set', budget);
   }
   return json;
 }
 
 function* objectOf({ budget }: EvalContext, values: Arguments): Work<Json> {
-  const members = new JsonObjectBuilder(budget);
+  const object = JsonBuilder.of(JsonType.object, budget);
   for (let i = 0; i < values.length; i += 2) {
     if (values[i] === null) throw new QueryError('Data truncation: JSON documents may not contain NULL member names.');
-    if (members.set((values[i] as Span).toString(), jsonAt(values, i + 1))) yield;
+    if (object.addKey(wellFormed(values[i] as Span)).add(jsonAt(values, i + 1))) yield;
   }
-  return yield* members.finish();
+  while (object.sort()) yield;
+  return object.finish();
 }
 
 const documentsOf = (values: Arguments): Json[] => values.map((_, i) => jsonAt(values, i));
@@ -257,7 +255,7 @@ export const jsonFunctions: FunctionTable = {
   JsonInsertSig: change('insert'),
   JsonReplaceSig: change('replace'),
   JsonArraySig: defineList({ rest: ['Json'] }, 'Json', ({ budget }) => (_, values) => {
-    return jsonOfArray(documentsOf(values), budget);
+    return jsonOfArray(values as readonly (Json | null)[], budget);
   }),
   JsonObjectSig: defineList({ rest: ['Bytes', 'Json'] }, 'Json', (call) => {
     checkPairs(call, 0);
@@ -282,7 +280,7 @@ export const jsonFunctions: FunctionTable = {
     containsJson(part, values[1] as Json, budget),
   ),
   JsonMemberOfSig: define(['Json', 'Json'], 'Int', isMember),
-  JsonArrayAppendSig: defineList({ args: ['Json'], rest: ['Bytes', 'Json'], least: 2 }, 'Json', () => arrayAppend),
+  JsonArrayAppendSig: withPaths(CHANGES, 'Json', 1, arrayAppend),
   JsonValidJsonSig: valid,
   JsonValidStringSig: valid,
   JsonValidOthersSig: valid,
