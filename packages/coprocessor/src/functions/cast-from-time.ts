@@ -1,6 +1,7 @@
 /** Casts of dates, times and durations to numbers and strings. */
-import { DecimalResult } from '@tessera/datum/decimal';
-import { parseDecimal } from '@tessera/datum/decimal-conversion';
+import { type Decimal, DecimalResult, WORD_BASE, WORD_DIGITS, wordsOf } from '@tessera/datum/decimal';
+import { decimalOfInt, realOfDecimal } from '@tessera/datum/decimal-conversion';
+import { power } from '@tessera/datum/digits';
 import { Duration } from '@tessera/datum/duration';
 import { FSP_MAX } from '@tessera/datum/fsp';
 import type { Time } from '@tessera/datum/time';
@@ -9,15 +10,18 @@ import { bound, define, type FunctionTable } from '../expression/function.ts';
 import { roundTime } from './cast-to-time.ts';
 import { forTypes } from './value-types.ts';
 
-const PARSED = new DecimalResult();
+const RESULT = new DecimalResult();
 
-/** Returns the numeric representation with its leading zeros, such as 20221224180000.5. */
-function digitsOf(value: Time | Duration): string {
+/** Returns the numeric representation, such as 20221224180000.5. Its leading zeros count as digits. */
+function decimalOf(value: Time | Duration): Decimal {
   const isDuration = value instanceof Duration;
-  if (!isDuration && value.isZero) return '0';
-  const whole = String(value.number).padStart(isDuration ? 6 : value.type === 'date' ? 8 : 14, '0');
-  const fraction = value.fsp === 0 ? '' : `.${String(value.micro).padStart(FSP_MAX, '0').slice(0, value.fsp)}`;
-  return `${isDuration && value.isNegative ? '-' : ''}${whole}${fraction}`;
+  const { words } = decimalOfInt(value.number, RESULT.value);
+  if (!isDuration && value.isZero) return RESULT.finish(false, 1, 0, 0, 'none').value;
+  const { number, micro, fsp } = value;
+  const digits = isDuration ? (number < 1e6 ? 6 : 7) : value.type === 'date' ? 8 : 14;
+  if (digits > WORD_DIGITS && number < WORD_BASE) words.set([0, number]);
+  words[wordsOf(digits)] = 1000 * (micro - (micro % power(FSP_MAX - fsp)));
+  return RESULT.finish(isDuration && value.isNegative, digits, fsp, fsp, 'none').value;
 }
 
 export const castFromTimeFunctions: FunctionTable = {
@@ -27,9 +31,9 @@ export const castFromTimeFunctions: FunctionTable = {
     (type, name) => {
       const args = [type as 'DateTime' | 'Duration'] as const;
       return {
-        [`Cast${name}AsReal`]: define(args, 'Real', (_, value) => Number(digitsOf(value))),
+        [`Cast${name}AsReal`]: define(args, 'Real', (_, value) => realOfDecimal(decimalOf(value))),
         [`Cast${name}AsDecimal`]: bound(args, 'Decimal', ({ returns }) => (context, value) => {
-          return fitDecimal((parseDecimal(digitsOf(value), PARSED) as DecimalResult).value, returns, context);
+          return fitDecimal(decimalOf(value), returns, context);
         }),
         [`Cast${name}AsString`]: bound(args, 'Bytes', ({ returns }) => (context, value) => {
           return fitWritten(value.writeText(context.newValue()), returns, context);

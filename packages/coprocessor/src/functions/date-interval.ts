@@ -1,7 +1,7 @@
 /** DATE_ADD and DATE_SUB. There is one signature for each combination of date type, interval type and result type. */
 import { fromUtf8 } from '@tessera/base';
 import type { EvalContext } from '@tessera/datum/context';
-import { Decimal } from '@tessera/datum/decimal';
+import { Decimal, DecimalResult } from '@tessera/datum/decimal';
 import { intOfDecimal, parseDecimal } from '@tessera/datum/decimal-conversion';
 import { roundDecimal } from '@tessera/datum/decimal-rounding';
 import type { Duration } from '@tessera/datum/duration';
@@ -51,10 +51,14 @@ const DECIMAL_FORMS: Readonly<Record<string, (digits: string) => string>> = {
   SECOND: (digits) => digits,
 };
 
-function textOfDecimal(value: Decimal, name: string, context: EvalContext): string {
+const ROUNDED = new DecimalResult();
+
+function sourceOfDecimal(value: Decimal, name: string, context: EvalContext): string | number {
   const form = DECIMAL_FORMS[name];
-  if (form === undefined)
-    return String(settled(intOfDecimal(settled(roundDecimal(value, 0, 'half'), context)), context));
+  if (form === undefined) {
+    const count = settled(intOfDecimal(settled(roundDecimal(value, 0, 'half', ROUNDED), context)), context);
+    return typeof count === 'number' ? count : String(count);
+  }
   const digits = String(value);
   return digits.startsWith('-') ? `-${form(digits.slice(1))}` : form(digits);
 }
@@ -111,7 +115,7 @@ class DateAdder {
   /** Returns the interval as text, or as a number if it is a small integer. */
   #sourceOf(value: Argument, context: EvalContext): string | number {
     if (value instanceof Span) return textOfBytes(value, this.#unit, context);
-    if (value instanceof Decimal) return textOfDecimal(value, this.#unit.name, context);
+    if (value instanceof Decimal) return sourceOfDecimal(value, this.#unit.name, context);
     const { decimal, isUnsigned } = this.#type;
     if (this.#kind === 'Real')
       return decimal < 0
