@@ -46,8 +46,7 @@ export async function run([seed = '1', pattern = '']: readonly string[]): Promis
     );
     for (const name of names.splice(0, CALLS_PER_TABLE)) {
       const { text, plan, argumentPlan } = typical.drawCall(name);
-      const call = await table.contenderOf(plan).catch((error: unknown) => console.log(`${text} is skipped: ${error}`));
-      if (call === undefined) continue;
+      const call = await table.contenderOf(plan);
       for (let i = 0; i < WARMING_RUNS; i++) call.run();
       const alone = await table.contenderOf(argumentPlan);
       const [ours, peer] = measureInterleaved([call, alone], { count: 3, ms: 3 });

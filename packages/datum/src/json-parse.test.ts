@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { Prng, utf8 } from '@tessera/base';
 import { Budget, complete, finished, SLICE_UNITS } from './budget.ts';
-import { JsonType } from './json.ts';
+import { type Json, JsonType } from './json.ts';
 import { parseJsonText, tryParseJsonText } from './json-parse.ts';
 import { Span } from './span.ts';
 
@@ -25,11 +25,12 @@ const STRINGS = [
 const SCALARS = ['true', 'false', 'null', '0', '-0', '-0.0', '1e3', '1.5E-7', '2e+30', '18446744073709551616'];
 const MARKS = [...'{}[],:"\\.-+e0 \n\tx', ''];
 
-function drawText(prng, depth) {
+function drawText(prng: Prng, depth: number): string {
   const space = () => prng.pick(['', '', ' ', '\r\n\t']);
   const string = () => `${space()}"${prng.pick(STRINGS)}${prng.pick(STRINGS)}"${space()}`;
-  const digits = (least) => Array.from({ length: prng.int(least, 12) }, () => prng.int(0, 10)).join('');
-  const items = (draw) => Array.from({ length: prng.int(0, prng.pick([3, 14])) }, draw).join(',') + space();
+  const digits = (least: number) => Array.from({ length: prng.int(least, 12) }, () => prng.int(0, 10)).join('');
+  const items = (draw: () => string) =>
+    Array.from({ length: prng.int(0, prng.pick([3, 14])) }, draw).join(',') + space();
   return prng.pick(
     [
       string,
@@ -42,24 +43,25 @@ function drawText(prng, depth) {
 }
 
 /** Also checks that the keys are sorted and unique, and that a container has no unused bytes. */
-function plainOf(json) {
+function plainOf(json: Json): unknown {
   if (json.type === JsonType.literal) return json.isNull ? null : json.isTrue;
   if (!json.isContainer) return json.isNumber ? json.number : json.text;
   const children = Array.from({ length: json.count }, (_, i) => json.child(i));
   const keys = json.type === JsonType.object ? children.map((_, i) => json.keySpan(i)) : [];
   const valueBytes = children.reduce((sum, child) => sum + 5 + (child.type === JsonType.literal ? 0 : child.length), 0);
   assert.equal(json.length, 8 + valueBytes + keys.reduce((sum, key) => sum + 6 + key.length, 0));
-  for (let i = 1; i < keys.length; i++) assert.equal(Buffer.compare(keys[i - 1].view(), keys[i].view()), -1);
+  for (let i = 1; i < keys.length; i++)
+    assert.equal(Buffer.compare(json.keySpan(i - 1).view(), json.keySpan(i).view()), -1);
   if (json.type === JsonType.array) return children.map(plainOf);
-  return Object.fromEntries(keys.map((key, i) => [key.toString(), plainOf(children[i])]));
+  return Object.fromEntries(keys.map((key, i) => [key.toString(), plainOf(json.child(i))]));
 }
 
 /** The text is followed by bytes that would continue it. */
-const spanOf = (text) => new Span(utf8(`[${text}1"]`), 1, 1 + utf8(text).length);
+const spanOf = (text: string) => new Span(utf8(`[${text}1"]`), 1, 1 + utf8(text).length);
 
 /** Returns undefined for invalid text. The binary format has no infinity and no unpaired surrogate. */
-function expectedOf(text) {
-  const wellFormed = (value) => {
+function expectedOf(text: string): unknown {
+  const wellFormed = (value: unknown) => {
     if (typeof value === 'string') return value.toWellFormed();
     if (value === null || typeof value !== 'object' || Array.isArray(value)) return value;
     return Object.fromEntries(Object.entries(value).map(([key, member]) => [key.toWellFormed(), member]));
@@ -107,7 +109,7 @@ test('interleaved parsers agree with JSON.parse on drawn and damaged text', () =
 });
 
 test('an error names the line and the column', () => {
-  const parse = (text) => () => complete(parseJsonText(spanOf(text), new Budget()));
+  const parse = (text: string) => () => complete(parseJsonText(spanOf(text), new Budget()));
   assert.throws(parse('{"é": 1,\n "b" 2}'), /expected `:`", line: 2, column: 6\)/);
   assert.throws(parse('[1, '), /EOF while parsing a value", line: 1, column: 4\)/);
   assert.throws(parse('[1e999]'), /number out of range/);

@@ -71,6 +71,7 @@ const CONSTANTS: readonly (readonly [name: RegExp, index: number, values: readon
   [/^(SubstringIndex|Replace|Instr|Trim[23])/, 1, ['/', '1']],
   [/^Locate/, 0, ['item', '1']],
   [/^SHA2/, 1, [256n]],
+  [/^SysDateWithFsp/, 0, [3n]],
 ];
 
 export interface TypicalCall {
@@ -149,12 +150,11 @@ export class TypicalTable extends plans.TestTable {
         labels.push(`'${value}'`);
         return typeof value === 'bigint' ? plans.constant(plans.BIGINT, value) : plans.constant(TEXT, utf8(value));
       }
-      const kind = name === 'JsonValidStringSig' ? 'Bytes' : wantedType(definition, i, count);
+      const kind = wantedType(definition, i, count);
       // A count would otherwise make huge strings.
       const isCount = kind === 'Int' && /^(Space|Repeat|[LR]pad)/.test(name);
-      const column = isCount
-        ? 'count'
-        : prng.pick(NAMES.filter((_name, at) => at > 0 && this.types[at]?.evalType === kind));
+      const fixed = /^(JsonValidString|CastStringAsJson)/.test(name) ? 'jsonText' : isCount ? 'count' : undefined;
+      const column = fixed ?? prng.pick(NAMES.filter((_name, at) => at > 0 && this.types[at]?.evalType === kind));
       const [type, draw] = COLUMNS[column] as (typeof COLUMNS)[string];
       const isConstant = i > 0 && prng.chance(0.5);
       labels.push(isConstant ? `'${column}'` : column);
