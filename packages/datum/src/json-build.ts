@@ -238,8 +238,8 @@ export class JsonBuilder {
   }
 }
 
-export function* jsonOfArray(items: readonly (Json | null)[], budget: Budget): Work<Json> {
+export function* jsonOfArray(items: readonly Json[], budget: Budget): Work<Json> {
   const array = JsonBuilder.of(JsonType.array, budget);
-  for (const item of items) if (array.add(item ?? JSON_NULL)) yield;
+  for (const item of items) if (array.add(item)) yield;
   return array.finish();
 }

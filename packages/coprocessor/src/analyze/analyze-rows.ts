@@ -8,7 +8,6 @@ import { DatumFlag, decodeDatum } from '@tessera/datum/datum';
 import { QueryError } from '@tessera/datum/eval-error';
 import type { FieldType } from '@tessera/datum/field-type';
 import { checkLimit } from '@tessera/datum/limits';
-import { Writer } from '@tessera/proto';
 import * as tipb from '@tessera/proto/tipb';
 import { decodeString } from '../columns/decode.ts';
 import { Vector } from '../columns/vector.ts';
@@ -21,9 +20,9 @@ const STEP_ROWS = 1024;
 /** The string that is being hashed, and its sort key. */
 const TEXT = new Vector('Bytes', 1);
 const KEY = new CollationKey();
-/** The tags of `AnalyzeColumnsResp.row_collector` and of `RowSampleCollector.samples`. */
+/** The tags of `AnalyzeColumnsResp.row_collector` and of both `RowSampleCollector.samples` and `RowSample.row`. */
 const COLLECTOR_TAG = (3 << 3) | 2;
-const SAMPLE_TAG = (1 << 3) | 2;
+const FIRST_TAG = (1 << 3) | 2;
 const SAMPLE_HEADER_BYTES = 6;
 
 interface Sample {
@@ -36,38 +35,37 @@ interface Sample {
 class Reservoir {
   readonly #sizeMax: number;
   /** A min-heap ordered by weight. */
-  readonly #samples: Sample[] = [];
+  readonly samples: Sample[] = [];
 
   constructor(sizeMax: number) {
     this.#sizeMax = sizeMax;
   }
 
   accepts(weight: number): boolean {
-    return this.#samples.length < this.#sizeMax || (this.#samples[0] as Sample).weight < weight;
+    return this.samples.length < this.#sizeMax || (this.samples[0] as Sample).weight < weight;
   }
 
   /** Adds a sample that the reservoir accepts. Returns the sample that it replaces. */
   add(sample: Sample): Sample | undefined {
-    const heap = this.#samples;
+    const heap = this.samples;
     if (heap.length < this.#sizeMax) {
       heap.push(sample);
       this.#rise(heap.length - 1);
       return undefined;
     }
     const lightest = heap[0] as Sample;
-
     heap[0] = sample;
     this.#sink();
     return lightest;
   }
 
   #swap(a: number, b: number): void {
-    const heap = this.#samples;
+    const heap = this.samples;
     [heap[a], heap[b]] = [heap[b] as Sample, heap[a] as Sample];
   }
 
   #isLess(a: number, b: number): boolean {
-    return (this.#samples[a] as Sample).weight < (this.#samples[b] as Sample).weight;
+    return (this.samples[a] as Sample).weight < (this.samples[b] as Sample).weight;
   }
 
   #rise(from: number): void {
@@ -80,7 +78,7 @@ class Reservoir {
   }
 
   #sink(): void {
-    const { length } = this.#samples;
+    const { length } = this.samples;
     for (let at = 0; ; ) {
       let child = 2 * at + 1;
       if (child >= length) return;
@@ -89,10 +87,6 @@ class Reservoir {
       this.#swap(at, child);
       at = child;
     }
-  }
-
-  get samples(): readonly Sample[] {
-    return this.#samples;
   }
 }
 
@@ -108,7 +102,8 @@ export class AnalyzeRows {
   readonly #context: EvalContext;
   readonly #sampleRate: number;
   readonly #reservoir: Reservoir | undefined;
-  readonly #chosen: Sample[] = [];
+  /** The encoded samples. Without a reservoir, a row is final as soon as it is chosen. */
+  readonly #samples = new ByteSink();
   readonly #columns: readonly Totals[];
   readonly #groups: readonly { readonly offsets: readonly number[]; readonly totals: Totals }[];
   /** By column: the collation of a string once it is known, and whether a group of several columns needs the key. */
@@ -232,13 +227,20 @@ export class AnalyzeRows {
     const weight = reservoir === undefined ? 0 : (randomU32() >>> 11) * 2 ** 32 + randomU32();
     if (reservoir === undefined ? !(randomU32() / 2 ** 32 < this.#sampleRate) : !reservoir.accepts(weight)) return;
     const ends = this.#ends.bytes;
-    const row = this.#columns.map((_, i) => this.#datums.bytes.subarray(ends[i], ends[i + 1]));
-    const encoded = tipb.RowSample.encode({ row, weight: weight === 0 ? undefined : weight });
-    // A short encoding shares its buffer with others, which the reservoir may discard.
-    const discarded = reservoir?.add({ weight, encoded: encoded.slice() });
-    if (reservoir === undefined) this.#chosen.push({ weight, encoded });
+    const row = this.#joined.clear();
+    for (let i = 0; i < this.#columns.length; i++)
+      writeField(row, this.#datums.bytes, ends[i] as number, ends[i + 1] as number);
+    budget.spend(ITEM_UNITS * this.#columns.length);
+    if (reservoir === undefined) {
+      // The sink doubles its capacity, and is copied into the response.
+      budget.hold(3 * (SAMPLE_HEADER_BYTES + row.length));
+      writeField(this.#samples, row.bytes, 0, row.length);
+      return;
+    }
+    if (weight !== 0) row.raw(tipb.RowSample.encode({ weight }));
+    const encoded = row.take();
+    const discarded = reservoir.add({ weight, encoded });
     budget.hold(bytesOf(encoded) - (discarded === undefined ? 0 : bytesOf(discarded.encoded)));
-    budget.spend(ITEM_UNITS * row.length);
   }
 
   #finish(): Uint8Array {
@@ -248,27 +250,29 @@ export class AnalyzeRows {
       'analyzeCounters',
       all.reduce((entries, { distinct }) => entries + distinct.size, 0),
     );
-    const samples = this.#reservoir?.samples ?? this.#chosen;
-    const writer = new Writer(
-      samples.reduce((bytes, { encoded }) => bytes + SAMPLE_HEADER_BYTES + encoded.length, 1024),
-    );
-    writer.tag(COLLECTOR_TAG);
-    const start = writer.begin();
-    for (const { encoded } of samples) {
-      writer.tag(SAMPLE_TAG);
-      writer.bytes(encoded);
-    }
+    const out = this.#samples;
+    for (const { encoded } of this.#reservoir?.samples ?? []) writeField(out, encoded, 0, encoded.length);
     const counters = {
       count: this.#count,
       nullCounts: all.map(({ nulls }) => nulls),
       totalSize: all.map(({ bytes }) => bytes),
       fmSketch: all.map(({ distinct }) => distinct.toMessage()),
     };
-    tipb.RowSampleCollector.write(counters, writer);
-    writer.end(start);
-    return writer.view();
+    const rest = tipb.RowSampleCollector.encode(counters);
+    const response = new ByteSink(SAMPLE_HEADER_BYTES + out.length + rest.length);
+    response.u8(COLLECTOR_TAG);
+    response.varU32(out.length + rest.length);
+    response.raw(out.bytes, 0, out.length);
+    response.raw(rest);
+    return response.bytes.subarray(0, response.length);
   }
 }
 
+function writeField(out: ByteSink, bytes: Uint8Array, start: number, end: number): void {
+  out.u8(FIRST_TAG);
+  out.varU32(end - start);
+  out.raw(bytes, start, end);
+}
+
 /** The memory of a sample, which is copied into the response. */
-const bytesOf = (encoded: Uint8Array): number => 2 * (OBJECT_BYTES + encoded.length);
+const bytesOf = (encoded: Uint8Array): number => 2 * OBJECT_BYTES + 4 * encoded.length;

@@ -52,8 +52,7 @@ function addToEachOther(): void {
 function finish(bytes: Uint8Array, start: number, end: number, length: number): void {
   const rest = end - ((end - start) % BLOCK);
   if (rest > start) addBlocks(input.of(bytes), start, rest, true);
-  for (let at = 0; at < BLOCK; at += 4) tailView.setInt32(at, 0);
-  for (let at = rest; at < end; at++) tail[at - rest] = bytes[at] as number;
+  for (let i = 0; i < BLOCK; i++) tail[i] = rest + i < end ? (bytes[rest + i] as number) : 0;
   addBlocks(tailView, 0, BLOCK, false);
   halves[0] = (halves[0] as number) ^ length;
   halves[2] = (halves[2] as number) ^ length;

@@ -70,7 +70,6 @@ export class CmSketch {
   readonly #rows: Uint32Array[];
   readonly #width: bigint;
   readonly #topN: tipb.CMSketchTopNInit[] = [];
-
   readonly #budget: Budget;
 
   constructor(depth: number, width: number, budget: Budget) {

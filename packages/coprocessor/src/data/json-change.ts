@@ -176,9 +176,8 @@ export function* changeJson(
 }
 
 export function* removeFromJson(json: Json, paths: readonly JsonPath[], budget: Budget): Work<Json> {
-  if (paths.some(({ legs, hasAsterisk, hasRange }) => legs.length === 0 || hasAsterisk || hasRange)) {
+  if (paths.some(({ legs, hasAsterisk, hasRange }) => legs.length === 0 || hasAsterisk || hasRange))
     throw new QueryError('Invalid path expression');
-  }
   let left = json;
   for (const path of paths) left = yield* changeJson(left, path, undefined, 'replace', budget);
   return left;

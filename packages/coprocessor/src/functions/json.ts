@@ -245,6 +245,7 @@ function* objectOf({ budget }: EvalContext, values: Arguments): Work<Json> {
   return object.finish();
 }
 
+const arrayOf = ({ budget }: EvalContext, values: Arguments): Work<Json> => jsonOfArray(documentsOf(values), budget);
 const documentsOf = (values: Arguments): Json[] => values.map((_, i) => jsonAt(values, i));
 const PATHS: Shape = { args: ['Json'], rest: ['Bytes'], least: 2 };
 
@@ -254,9 +255,7 @@ export const jsonFunctions: FunctionTable = {
   JsonSetSig: change('set'),
   JsonInsertSig: change('insert'),
   JsonReplaceSig: change('replace'),
-  JsonArraySig: defineList({ rest: ['Json'] }, 'Json', ({ budget }) => (_, values) => {
-    return jsonOfArray(values as readonly (Json | null)[], budget);
-  }),
+  JsonArraySig: defineList({ rest: ['Json'] }, 'Json', () => arrayOf),
   JsonObjectSig: defineList({ rest: ['Bytes', 'Json'] }, 'Json', (call) => {
     checkPairs(call, 0);
     return objectOf;
