@@ -31,6 +31,8 @@ interface Sample {
   readonly encoded: Uint8Array;
 }
 
+const parentOf = (at: number): number => (at - 1) >>> 1;
+
 /** A uniform sample of a fixed size. It keeps the rows with the largest random weights. */
 class Reservoir {
   readonly #sizeMax: number;
@@ -49,8 +51,8 @@ class Reservoir {
   add(sample: Sample): Sample | undefined {
     const heap = this.samples;
     if (heap.length < this.#sizeMax) {
-      heap.push(sample);
-      this.#rise(heap.length - 1);
+      for (let at = heap.push(sample) - 1; at > 0 && this.#isLess(at, parentOf(at)); at = parentOf(at))
+        this.#swap(at, parentOf(at));
       return undefined;
     }
     const lightest = heap[0] as Sample;
@@ -66,15 +68,6 @@ class Reservoir {
 
   #isLess(a: number, b: number): boolean {
     return (this.samples[a] as Sample).weight < (this.samples[b] as Sample).weight;
-  }
-
-  #rise(from: number): void {
-    for (let at = from; at > 0; ) {
-      const parent = (at - 1) >>> 1;
-      if (!this.#isLess(at, parent)) return;
-      this.#swap(at, parent);
-      at = parent;
-    }
   }
 
   #sink(): void {
