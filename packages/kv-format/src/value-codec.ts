@@ -8,7 +8,7 @@
  * that would not come back as it was written is rejected.
  */
 import { types } from 'node:util';
-import { copyBytes, viewOf } from '@tessera/base';
+import { copyBytes, parseUserJson, viewOf } from '@tessera/base';
 import { InvalidArgumentError } from '@tessera/client/errors';
 import { show } from '@tessera/client/option-check';
 import { UnreadableEntryError } from './unreadable-entry.ts';
@@ -157,7 +157,7 @@ export function decodeValue<T>(storedKey: Uint8Array, record: Uint8Array): T {
   if (kind === BYTES) return copyBytes(payload) as T;
   if (kind !== JSON_TEXT && kind !== TAGGED_JSON) throw new UnreadableEntryError(storedKey);
   try {
-    const parsed: unknown = JSON.parse(Buffer.from(payload.buffer, payload.byteOffset, payload.length).toString());
+    const parsed = parseUserJson(Buffer.from(payload.buffer, payload.byteOffset, payload.length).toString());
     return (kind === JSON_TEXT ? parsed : revive(parsed)) as T;
   } catch (error) {
     throw new UnreadableEntryError(storedKey, error);

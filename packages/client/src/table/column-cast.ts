@@ -1,5 +1,6 @@
 /** The conversions of `changeColumn` without a callback. Each is exact, or fails. */
 import { types } from 'node:util';
+import { parseUserJson } from '@tessera/base';
 import { InvalidArgumentError } from '../common/errors.ts';
 import { show } from '../common/option-check.ts';
 
@@ -25,7 +26,7 @@ export function cast(value: unknown, from: string, to: string): unknown {
 function parseJson(text: string): unknown {
   let parsed: unknown;
   try {
-    parsed = JSON.parse(text);
+    parsed = parseUserJson(text);
   } catch {
     throw new InvalidArgumentError(
       `${show(text)} is not JSON; pass a function that converts it, such as (text) => text to keep it as a string`,

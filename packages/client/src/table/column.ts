@@ -1,6 +1,6 @@
 /** Column types, and the conversion of their values between JavaScript and storage. */
 import { types } from 'node:util';
-import { AssertionError, copyBytes, fromUtf8, utf8 } from '@tessera/base';
+import { AssertionError, copyBytes, fromUtf8, parseUserJson, utf8 } from '@tessera/base';
 import {
   ColumnType,
   DECIMALS,
@@ -91,7 +91,7 @@ const KINDS: Readonly<Record<string, Kind>> = {
   json: {
     type: new FieldType({ type: ColumnType.Json, length: -1 }),
     toStored: jsonOf,
-    fromStored: (value) => JSON.parse(textOfJson(value as Json)) as unknown,
+    fromStored: (value) => parseUserJson(textOfJson(value as Json)),
   },
 };
 

@@ -2,6 +2,7 @@
  * Parses JSON without rounding its numbers. A number that is kept as text is written back unchanged by
  * `JSON.stringify`.
  */
+import { parseUserJson } from '@tessera/base';
 
 interface RawNumber {
   readonly rawJSON: string;
@@ -9,17 +10,13 @@ interface RawNumber {
 
 /** The "JSON.parse source text access" functions, which TypeScript's library does not declare yet. */
 const json = JSON as unknown as {
-  parse(
-    text: string,
-    reviver: (name: string, value: unknown, context: { readonly source: string }) => unknown,
-  ): unknown;
   rawJSON(text: string): RawNumber;
   isRawJSON(value: unknown): value is RawNumber;
 };
 
 /** Parses `text`, keeping every number for which `keeps` returns true as it was written. */
 export function parseKeepingNumbers(text: string, keeps: (source: string) => boolean): unknown {
-  return json.parse(text, (_, value, { source }) =>
+  return parseUserJson(text, (_, value, { source }) =>
     typeof value === 'number' && keeps(source) ? json.rawJSON(source) : value,
   );
 }

@@ -2,6 +2,7 @@
  * Reads JSON records: a sequence of objects (JSON Lines, with any line endings) or one array of objects. Objects are
  * delimited by counting brackets and parsed one at a time, so an array of any size needs the memory of one record.
  */
+import { parseUserJson } from '@tessera/base';
 import { fieldText, parseKeepingNumbers } from './exact-json.ts';
 import { type SourceRecord, shown } from './records.ts';
 import { tidy } from './template.ts';
@@ -101,8 +102,8 @@ export class JsonParser implements Parser<SourceRecord> {
     try {
       // A reviver is several times slower than plain parsing, so it is used only where it can matter.
       item = INEXACT_NUMBER.test(source)
-        ? parseKeepingNumbers(source, (number) => INEXACT_NUMBER.test(number))
-        : JSON.parse(source);
+        ? (parseKeepingNumbers(source, (number) => INEXACT_NUMBER.test(number)) as object)
+        : (parseUserJson(source) as object);
     } catch (error) {
       throw this.#file.error(line, `invalid JSON: ${(error as Error).message.replace(/\p{C}/gu, ' ')}`);
     }

@@ -3,7 +3,7 @@
  * ISO 8601, and in JSON a bigint is a string, because many parsers would round it.
  */
 // biome-ignore-all lint/style/noRestrictedGlobals: a Date is a column value here, not the clock
-import { fromHex, toHex } from '@tessera/base';
+import { fromHex, parseUserJson, toHex } from '@tessera/base';
 import type { AnyTable, Client, Columns } from '@tessera/client';
 import { UsageError } from '../../common/failure.ts';
 import { fieldText, isJsonObject, parseKeepingNumbers } from './exact-json.ts';
@@ -131,7 +131,7 @@ function parseDatetime(text: string, warn: Warn): Date | undefined {
 function parseJson(text: string, warn: Warn): unknown {
   let value: unknown;
   try {
-    value = JSON.parse(text);
+    value = parseUserJson(text);
   } catch {
     return undefined;
   }
