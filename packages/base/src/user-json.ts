@@ -7,7 +7,7 @@
 type Reviver = (key: string, value: unknown, context: { readonly source: string }) => unknown;
 
 const parse = JSON.parse as (text: string, reviver?: Reviver) => unknown;
-/** This matches the end of every key that has an escape sequence, and a few other texts. */
+/** This matches the end of every key that has an escape sequence, and can also match inside a string value. */
 const ESCAPED_KEY = /\\.[^"\\]*"\s*:/;
 const STRING = /("[^"\\]*(?:\\.[^"\\]*)*")(\s*:)?/g;
 

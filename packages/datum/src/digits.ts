@@ -24,7 +24,8 @@ export function valueOfDigits(text: string, from: number, to: number): number {
 
 /** Every 64-bit integer has fewer digits than this. */
 const DIGITS_MAX = 40;
-const EXACT_DIGITS = 15;
+/** A double holds every integer with this many digits. */
+export const EXACT_DIGITS = 15;
 
 /** Parses an optional sign and decimal digits. A magnitude of 10^40 or more is returned as 10^40. */
 export function boundedInteger(text: string): Int {

@@ -1,7 +1,7 @@
 /** Parses JSON text into the binary format. Unlike `JSON.parse`, this preserves all digits of 64-bit integers. */
 import { utf8 } from '@tessera/base';
 import { type Budget, resumable, type Work } from './budget.ts';
-import { boundedInteger } from './digits.ts';
+import { boundedInteger, EXACT_DIGITS } from './digits.ts';
 import { QueryError } from './eval-error.ts';
 import { I64_MAX, I64_MIN, U64_MAX } from './int.ts';
 import { Json, JsonType } from './json.ts';
@@ -14,7 +14,6 @@ import { Span } from './span.ts';
 const END = -1;
 const [PLUS, COMMA, MINUS, POINT, ZERO, COLON, LOWER_E] = [0x2b, 0x2c, 0x2d, 0x2e, 0x30, 0x3a, 0x65];
 const [OPEN_ARRAY, CLOSE_ARRAY, OPEN_OBJECT, CLOSE_OBJECT] = [0x5b, 0x5d, 0x7b, 0x7d];
-const EXACT_DIGITS = 15;
 const WORDS: ReadonlyMap<number, readonly [string, Json]> = new Map([
   [0x74, ['true', jsonOfBoolean(true)]],
   [0x66, ['false', jsonOfBoolean(false)]],

@@ -1,5 +1,6 @@
 /** ANALYZE with whole rows as samples, which TiDB has used since version 5.3. */
 
+import { Heap } from '@tessera/base';
 import { ITEM_UNITS, OBJECT_BYTES, type Work } from '@tessera/datum/budget';
 import { ByteSink } from '@tessera/datum/byte-sink';
 import { type Collation, CollationKey, collationOf } from '@tessera/datum/collation';
@@ -31,55 +32,28 @@ interface Sample {
   readonly encoded: Uint8Array;
 }
 
-const parentOf = (at: number): number => (at - 1) >>> 1;
-
 /** A uniform sample of a fixed size. It keeps the rows with the largest random weights. */
 class Reservoir {
   readonly #sizeMax: number;
-  /** A min-heap ordered by weight. */
-  readonly samples: Sample[] = [];
+  readonly #heap = new Heap<Sample>((a, b) => a.weight < b.weight);
 
   constructor(sizeMax: number) {
     this.#sizeMax = sizeMax;
   }
 
   accepts(weight: number): boolean {
-    return this.samples.length < this.#sizeMax || (this.samples[0] as Sample).weight < weight;
+    return this.#heap.size < this.#sizeMax || (this.#heap.peek() as Sample).weight < weight;
   }
 
   /** Adds a sample that the reservoir accepts. Returns the sample that it replaces. */
   add(sample: Sample): Sample | undefined {
-    const heap = this.samples;
-    if (heap.length < this.#sizeMax) {
-      for (let at = heap.push(sample) - 1; at > 0 && this.#isLess(at, parentOf(at)); at = parentOf(at))
-        this.#swap(at, parentOf(at));
-      return undefined;
-    }
-    const lightest = heap[0] as Sample;
-    heap[0] = sample;
-    this.#sink();
+    const lightest = this.#heap.size < this.#sizeMax ? undefined : this.#heap.pop();
+    this.#heap.push(sample);
     return lightest;
   }
 
-  #swap(a: number, b: number): void {
-    const heap = this.samples;
-    [heap[a], heap[b]] = [heap[b] as Sample, heap[a] as Sample];
-  }
-
-  #isLess(a: number, b: number): boolean {
-    return (this.samples[a] as Sample).weight < (this.samples[b] as Sample).weight;
-  }
-
-  #sink(): void {
-    const { length } = this.samples;
-    for (let at = 0; ; ) {
-      let child = 2 * at + 1;
-      if (child >= length) return;
-      if (child + 1 < length && this.#isLess(child + 1, child)) child++;
-      if (!this.#isLess(child, at)) return;
-      this.#swap(at, child);
-      at = child;
-    }
+  get samples(): readonly Sample[] {
+    return this.#heap.items;
   }
 }
 
