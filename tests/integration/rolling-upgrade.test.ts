@@ -89,7 +89,7 @@ async function upgradeFrom(commit: string): Promise<void> {
     const upgrades = [first, second, cluster.pd].map((member) => ({ member, main: undefined }));
     const downgrades = [cluster.pd, third, second, first].map((member) => ({ member, main: old }));
     // The manual promises a downgrade only to the last two releases.
-    const canDowngrade = commit === RELEASES['0.4.0'] || commit === RELEASES['0.5.0'];
+    const canDowngrade = version >= '0.4.0';
     for (const { member, main } of canDowngrade ? [...upgrades, ...downgrades] : upgrades) {
       const before = load.count;
       member.main = main;

@@ -11,6 +11,7 @@ export const RELEASES = {
   '0.3.0': '8107543',
   '0.4.0': '1f3cd58f',
   '0.5.0': 'f083f865',
+  '0.6.0': 'b386b52c',
 } as const;
 
 /** False in a checkout without history, such as a shallow clone or an archive. */
