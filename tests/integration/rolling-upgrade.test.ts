@@ -88,8 +88,8 @@ async function upgradeFrom(commit: string): Promise<void> {
 
     const upgrades = [first, second, cluster.pd].map((member) => ({ member, main: undefined }));
     const downgrades = [cluster.pd, third, second, first].map((member) => ({ member, main: old }));
-    // The manual promises a downgrade only to the last two releases.
-    const canDowngrade = version >= '0.4.0';
+    // The manual promises a downgrade only to the last three releases.
+    const canDowngrade = Object.values<string>(RELEASES).slice(-3).includes(commit);
     for (const { member, main } of canDowngrade ? [...upgrades, ...downgrades] : upgrades) {
       const before = load.count;
       member.main = main;
