@@ -25,7 +25,8 @@ jobs:
       - run: npm run test:package
       - run: npm pack
       - run: npm run build:executable
+      - run: npm run build:tiup
       - name: Create a draft release
         env:
           GH_TOKEN: ${{ github.token }}
-        run: gh release create "$GITHUB_REF_NAME" --draft --verify-tag --notes "See CHANGELOG.md." tessera-kv-*.tgz tessera-linux-*
+        run: gh release create "$GITHUB_REF_NAME" --draft --verify-tag --notes "See CHANGELOG.md." tessera-kv-*.tgz tessera-linux-* tessera-*-linux-*.tar.gz

@@ -8,6 +8,7 @@ import { createHash } from 'node:crypto';
 import {
   chmodSync,
   copyFileSync,
+  cpSync,
   mkdirSync,
   mkdtempSync,
   readdirSync,
@@ -27,7 +28,7 @@ const INJECTOR = 'postject@1.0.0-alpha.6';
 const FUSE = 'NODE_SEA_FUSE_fce680ab2cc467b6e072b8b5df1996b2';
 const TARGET = 'node24';
 
-function run(cwd: string, program: string, ...args: readonly string[]): void {
+export function run(cwd: string, program: string, ...args: readonly string[]): void {
   const { status, stdout, stderr, error } = spawnSync(program, args, { cwd, encoding: 'utf8' });
   if (status !== 0) throw new Error(`${program} ${args.join(' ')}: ${error?.message ?? ''}\n${stdout}${stderr}`);
 }
@@ -47,7 +48,8 @@ async function assetsIn(work: string): Promise<Readonly<Record<string, string>>>
   return { build: join(work, 'build'), ...Object.fromEntries(names.map((name) => [name, join(app, name)])) };
 }
 
-async function buildExecutable(file: string): Promise<void> {
+/** With `isUnpacked`, the code is also written next to the file, where the launcher finds it. Returns its directory then. */
+export async function buildExecutable(file: string, isUnpacked = false): Promise<string | undefined> {
   const work = mkdtempSync(join(tmpdir(), 'tessera-executable-'));
   try {
     const main = join(work, 'launcher.cjs');
@@ -75,11 +77,17 @@ async function buildExecutable(file: string): Promise<void> {
     mkdirSync(join(file, '..'), { recursive: true });
     rmSync(file, { force: true });
     copyFileSync(made, file);
+    if (!isUnpacked) return undefined;
+    const code = join(file, '..', `tessera-${readFileSync(join(work, 'build'), 'utf8')}`);
+    cpSync(join(work, 'app'), code, { recursive: true });
+    return code;
   } finally {
     rmSync(work, { recursive: true });
   }
 }
 
-const file = resolve(process.argv[2] ?? `tessera-${process.platform}-${process.arch}`);
-await buildExecutable(file);
-console.log(`built ${file}`);
+if (import.meta.main) {
+  const file = resolve(process.argv[2] ?? `tessera-${process.platform}-${process.arch}`);
+  await buildExecutable(file);
+  console.log(`built ${file}`);
+}

@@ -1,12 +1,12 @@
 /**
  * The entry point of the single executable. It extracts the embedded code to a cache directory and starts it from
  * there, because worker threads must be loaded from files. Each build has its own directory, which is created
- * atomically.
+ * atomically. A package for TiUP has that directory next to the executable, so that it needs no cache.
  */
 import { existsSync, mkdirSync, mkdtempSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { enableCompileCache } from 'node:module';
 import { homedir } from 'node:os';
-import { join } from 'node:path';
+import { dirname, join } from 'node:path';
 import { getAsset, getAssetKeys, getRawAsset } from 'node:sea';
 import { pathToFileURL } from 'node:url';
 import { constants, Script } from 'node:vm';
@@ -15,6 +15,8 @@ import { constants, Script } from 'node:vm';
 const BUILD = 'build';
 
 function unpacked(): string {
+  const packaged = join(dirname(process.execPath), `tessera-${getAsset(BUILD, 'utf8')}`);
+  if (existsSync(packaged)) return packaged;
   const caches = join(process.env['XDG_CACHE_HOME'] || join(homedir(), '.cache'), 'tessera');
   const directory = join(caches, getAsset(BUILD, 'utf8'));
   if (existsSync(directory)) return directory;

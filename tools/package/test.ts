@@ -141,8 +141,9 @@ async function playground(
 /**
  * Runs PD and a store as separate processes. The store uses threads and a low memory limit, which makes it relaunch.
  */
-async function servers(cwd: string, program: string, env: NodeJS.ProcessEnv): Promise<void> {
-  const start = async (...args: readonly string[]): Promise<{ readonly address: string; stop(): Promise<void> }> => {
+async function servers(cwd: string, commandOf: (server: string) => string[], env: NodeJS.ProcessEnv): Promise<void> {
+  const start = async (server: string, ...flags: string[]): Promise<{ address: string; stop(): Promise<void> }> => {
+    const [program = '', ...args] = [...commandOf(server), ...flags];
     const child = spawn(program, args, { cwd, env, stdio: ['ignore', 'pipe', 'ignore'] });
     const ended = new Promise<number | null>((resolve) => child.once('exit', resolve));
     const stop = async (): Promise<void> => {
@@ -250,8 +251,16 @@ try {
     // The PATH contains neither Node.js nor any other tool.
     const env = { XDG_CACHE_HOME: join(alone, 'cache'), PATH: alone };
     await playground(alone, [executable], env);
-    await servers(alone, executable, env);
+    await servers(alone, (server) => [executable, server], env);
     console.log('ok           playground, pd and store from a single file');
+    const tiup = folder('tiup');
+    step('npm run build:tiup', () => {
+      run(ROOT, process.execPath, 'tools/package/tiup.ts', tiup);
+      for (const name of readdirSync(tiup)) run(tiup, 'tar', '-xzf', name);
+    });
+    const homeless = { HOME: '/dev/null', PATH: '' };
+    await servers(tiup, (server) => [join(tiup, server === 'pd' ? 'pd-server' : 'tikv-server')], homeless);
+    console.log('ok           pd-server and tikv-server without a home directory');
   }
 } finally {
   rmSync(top, { recursive: true, force: true });

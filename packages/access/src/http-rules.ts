@@ -30,6 +30,8 @@ export const PD_ROUTES: HttpRules = table({
     GET /pd/api/v2/readyz/etcd-non-learner
     GET /pd/api/v2/readyz/etcd-serializable-read
     GET /pd/api/v2/readyz/leader-promotion
+    GET /pd/health
+    GET /pd/ping
     GET /ping
   `,
   // Key lookups are forwarded to the store that has the keys, and that store applies the user's permissions.

@@ -108,4 +108,7 @@ export const SINCE = {
   writerMarkers: '0.6.0',
   /** The handles of a shared directory revoke their leases on table definitions when another one migrates. */
   leaseRevocations: '0.6.0',
+
+  /** A server rejects the data directory of TiKV or its PD. */
+  tikvDirectories: '0.7.0',
 } as const;

@@ -5,15 +5,17 @@
  */
 import { enableCompileCache } from 'node:module';
 import { setFlagsFromString } from 'node:v8';
+import { commandArguments } from './common/server-names.ts';
 import { memoryLaunch, missingSettings, relaunch, threadFlags } from './server/memory-launch.ts';
 import { SERVER_FLAGS } from './server/v8-flags.ts';
 
-const launch = memoryLaunch(process.argv.slice(2));
+const args = commandArguments(process.argv);
+const launch = memoryLaunch(args);
 relaunch(launch && missingSettings(launch, process.env, process.execArgv));
 if (launch !== undefined) for (const flag of threadFlags(process.env, process.execArgv)) setFlagsFromString(flag);
 
 // `ctl` exits before these flags would have any effect.
-if (process.argv[2] !== 'ctl') for (const flag of SERVER_FLAGS) setFlagsFromString(flag);
+if (args[0] !== 'ctl') for (const flag of SERVER_FLAGS) setFlagsFromString(flag);
 
 // For users who start this file instead of `bin/tessera.js`.
 enableCompileCache();
@@ -26,10 +28,10 @@ process.stdout.on('error', (error: NodeJS.ErrnoException) => {
     process.exitCode = outputCode;
     process.stderr.write(`tessera: cannot write to standard output: ${error.message}\n`);
   }
-  if (process.argv[2] === 'ctl') process.exit(outputCode);
+  if (args[0] === 'ctl') process.exit(outputCode);
 });
 // An error on stderr cannot be reported anywhere.
 process.stderr.on('error', () => {});
 
 const { runCli } = await import('./cli.ts');
-process.exitCode = (await runCli(process.argv.slice(2))) || outputCode;
+process.exitCode = (await runCli(args)) || outputCode;

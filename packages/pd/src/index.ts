@@ -5,6 +5,7 @@ export {
   CONFIG,
   ConfigError,
   checkPdConfig,
+  dataDirectoryOf,
   defaultPdConfig,
   ignoredKeys,
   inertKeys,

@@ -2,6 +2,7 @@
 import { existsSync, realpathSync } from 'node:fs';
 import { basename, delimiter, dirname, join, relative, sep } from 'node:path';
 import { isSea } from 'node:sea';
+import { impliedCommand } from './server-names.ts';
 
 /** Describes how the process was started. */
 export interface Invocation {
@@ -34,6 +35,8 @@ function ownInvocation(): Invocation {
 
 /** Returns the command that starts `tessera` the way the user started it, relative to the user's directory. */
 export function programName({ node, script, cwd, env }: Invocation = ownInvocation()): string {
+  // `tikv-server` and `pd-server` take no command.
+  if (impliedCommand(script) !== undefined) return 'tessera';
   if (node === undefined) return quoted(script);
   const { npm_package_json: manifest = '', INIT_CWD: userDirectory = cwd, PATH: path = '' } = env;
   const name = basename(script);

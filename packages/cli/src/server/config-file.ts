@@ -3,6 +3,7 @@ import { expiriesOf } from '@tessera/access/notices';
 import { decodePemFile, decodeTextFile, describeError, isoTime } from '@tessera/base';
 import type { CertificateExpiry, Notices } from '@tessera/codec/store-report';
 import { inspectTls } from '@tessera/env/node';
+import { InvalidArgumentError, Option } from 'commander';
 import { UsageError } from '../common/failure.ts';
 import { readInput } from '../common/input.ts';
 import { print } from '../common/terminal.ts';
@@ -12,7 +13,9 @@ const CONFIG_BYTES_MAX = 1024 * 1024;
 
 /** Returns an empty string without a path. Throws a usage error if the file is missing, too large or not text. */
 export function readConfigFile(path: string | undefined): string {
-  return path === undefined ? '' : decodeTextFile(readInput('config file', path, CONFIG_BYTES_MAX), path);
+  return path === undefined || path === ''
+    ? ''
+    : decodeTextFile(readInput('config file', path, CONFIG_BYTES_MAX), path);
 }
 
 /**
@@ -52,6 +55,14 @@ export function printConfigCheck(ignored: readonly string[], { expiries, unkept 
   if (others.length === 0) return;
   print(`without effect here: ${others.length} ${others.length === 1 ? 'key' : 'keys'}`);
   for (const key of others.toSorted()) print(`  ${key}`);
+}
+
+/** Returns the option of TiKV and its PD that names a Prometheus Pushgateway. Only the empty value, for none, is valid. */
+export function metricsAddressOption(): Option {
+  return new Option('--metrics-addr <address>').hideHelp().argParser((address) => {
+    if (address === '') return address;
+    throw new InvalidArgumentError('Tessera does not push metrics. Let Prometheus scrape /metrics instead.');
+  });
 }
 
 /** Returns the entries whose value is not undefined. */

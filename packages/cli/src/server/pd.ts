@@ -1,10 +1,23 @@
 /** `tessera pd`: runs one PD member in this process. It accepts the flags and config file of TiKV's PD. */
-import { ignoredKeys, type PdConfig, parsePdConfig, samplePdConfig, unkeptPromisesOf } from '@tessera/pd';
+import { mkdirSync } from 'node:fs';
+import { join } from 'node:path';
+import type { Logger } from '@tessera/base';
+import {
+  dataDirectoryOf,
+  ignoredKeys,
+  type PdConfig,
+  parsePdConfig,
+  samplePdConfig,
+  unkeptPromisesOf,
+} from '@tessera/pd';
 import { createPd } from '@tessera/pd-services';
-import { Command } from 'commander';
+import { Command, type ParseOptionsResult } from 'commander';
+import { UsageError } from '../common/failure.ts';
+import { impliedCommand } from '../common/server-names.ts';
 import { print } from '../common/terminal.ts';
-import { checkCertificates, given, printConfigCheck, readConfigFile } from './config-file.ts';
+import { checkCertificates, given, metricsAddressOption, printConfigCheck, readConfigFile } from './config-file.ts';
 import { serve } from './serve.ts';
+import { rejectTikvDirectory } from './tikv-directory.ts';
 
 interface PdFlags {
   readonly config?: string;
@@ -30,8 +43,27 @@ interface PdFlags {
   readonly printSampleConfig?: boolean;
 }
 
+/** Accepts the command lines of TiKV's PD, whose switches can also be written as `--name=true` and `--name=false`. */
+class PdCommand extends Command {
+  override parseOptions(args: string[]): ParseOptionsResult {
+    if (this.parent?.args[1] === 'services') throw noMicroservices('the command "services"');
+    const plain = args.flatMap((word) => {
+      const [, name = '', value] = /^(.*)=(true|false)$/.exec(word) ?? [];
+      if (!this.options.some((option) => option.long === name && option.isBoolean())) return [word];
+      return value === 'true' ? [name] : [];
+    });
+    return super.parseOptions(plain);
+  }
+}
+
+function noMicroservices(cause: string): UsageError {
+  return new UsageError(
+    `${cause} selects PD's microservice mode, which Tessera does not have: deploy PD as one service`,
+  );
+}
+
 export function pdCommand(): Command {
-  return new Command('pd')
+  return new PdCommand('pd')
     .description('run a placement driver (PD), which manages cluster metadata, timestamps and scheduling')
     .option('--config <file>', "config file in TOML, with the same keys as TiKV's PD")
     .option('--name <name>', 'name of this PD member')
@@ -63,6 +95,7 @@ export function pdCommand(): Command {
     .option('--key <file>', 'private key of the TLS certificate (PEM)')
     .option('--config-check', 'validate the configuration and exit')
     .option('--print-sample-config', 'print a sample config file with all keys and their defaults, and exit')
+    .addOption(metricsAddressOption())
     .action(runPd);
 }
 
@@ -90,14 +123,30 @@ function pdConfig(flags: PdFlags): PdConfig {
   return parsePdConfig(readConfigFile(flags.config), changes, { file: flags.config });
 }
 
+/**
+ * The start script of TiDB Operator 1.x takes a directory without `member/wal` for that of a new member. It then waits
+ * for its discovery service, which may tell the member to found a cluster.
+ */
+function markAsMember(directory: string, log: Logger): void {
+  try {
+    mkdirSync(join(directory, 'member/wal'), { recursive: true });
+  } catch (error) {
+    log.warn?.('failed to create member/wal, by which TiDB Operator recognizes a member', { error });
+  }
+}
+
 async function runPd(flags: PdFlags): Promise<void> {
   if (flags.printSampleConfig === true) return print(samplePdConfig());
+  if (process.env['PD_SERVICE_MODE']?.toLowerCase() === 'api') throw noMicroservices('PD_SERVICE_MODE=api');
   const config = pdConfig(flags);
   const expiries = checkCertificates(config);
+  const directory = dataDirectoryOf(config);
+  rejectTikvDirectory(directory);
   if (flags.configCheck === true)
     return printConfigCheck(ignoredKeys(config), { expiries, unkept: unkeptPromisesOf(config) });
   await serve('pd', config, async (env, signal) => {
     const pd = await createPd(env, config, { signal, marksSnapshots: true });
+    if (impliedCommand(process.argv[1]) === 'pd') markAsMember(directory, env.log);
     print(`ready: pd ${pd.clientUrl}, cluster ${pd.clusterId}`);
     return pd;
   });

@@ -16,13 +16,15 @@ import {
 } from '@tessera/store';
 import { IDENT_FILE } from '@tessera/store/ident';
 import { Command, Option } from 'commander';
+import { UsageError } from '../common/failure.ts';
 import { parseEndpoints, parseLabels, parseThreads } from '../common/options.ts';
 import { json, print } from '../common/terminal.ts';
-import { checkCertificates, given, printConfigCheck, readConfigFile } from './config-file.ts';
+import { checkCertificates, given, metricsAddressOption, printConfigCheck, readConfigFile } from './config-file.ts';
 import { lowLimitLaunch, memoryLaunch, missingSettings, relaunch } from './memory-launch.ts';
 import { serve } from './serve.ts';
 import { slowLogOf } from './server-log.ts';
 import { StoreThreads, storeLayout, widenDiskPool } from './store-threads.ts';
+import { rejectTikvDirectory } from './tikv-directory.ts';
 
 interface StoreFlags {
   readonly config?: string;
@@ -31,6 +33,7 @@ interface StoreFlags {
   readonly statusAddr?: string;
   readonly advertiseStatusAddr?: string;
   readonly dataDir?: string;
+  readonly capacity?: string;
   /** Commander names an option with two long flags after the second one. */
   readonly pd?: string[];
   readonly labels?: Record<string, string>;
@@ -40,14 +43,17 @@ interface StoreFlags {
   readonly smallCache?: true;
   readonly replace?: boolean;
   readonly configCheck?: boolean;
-  readonly configInfo?: boolean;
+  readonly configInfo?: true | 'json';
   readonly printSampleConfig?: boolean;
 }
 
 const THREADS_MAX = 64;
 
+/** The other names that TiKV accepts for its options. */
+const ALIASES = { log: 'log-level', store: 'data-dir', 'pd-endpoint': 'pd-endpoints', label: 'labels' } as const;
+
 export function storeCommand(): Command {
-  return new Command('store')
+  const command = new Command('store')
     .description('run a store, the server that holds and replicates the data')
     .option('-C, --config <file>', 'config file in TOML, with the same keys as TiKV')
     .option('-A, --addr <address>', 'address to listen on for clients and other stores')
@@ -58,8 +64,17 @@ export function storeCommand(): Command {
     )
     .option('--advertise-status-addr <address>', 'status server address to advertise to the cluster')
     .option('-s, --data-dir <directory>', 'data directory of the store')
-    .option('--pd-endpoints, --pd <addresses>', 'comma-separated placement driver (PD) endpoints', parseEndpoints)
-    .option('--labels <labels>', 'store labels for replica placement, such as zone=a,host=b', parseLabels)
+    .option('--capacity <size>', 'storage capacity of the process, such as 500GiB; 0 means the size of the disk')
+    .option(
+      '--pd-endpoints, --pd <addresses>',
+      'comma-separated placement driver (PD) endpoints',
+      (text, earlier: string[] = []) => (text === '' ? earlier : [...earlier, ...parseEndpoints(text)]),
+    )
+    .option(
+      '--labels <labels>',
+      'store labels for replica placement, such as zone=a,host=b',
+      (text, earlier: StoreFlags['labels']) => ({ ...earlier, ...parseLabels(text) }),
+    )
     .option(
       '--threads <count>',
       'number of stores to run in this process, each with its own thread and port, or auto to derive it from the cores and the memory (default: the stores in the data directory, or 1)',
@@ -69,10 +84,16 @@ export function storeCommand(): Command {
     .option('-f, --log-file <file>', 'write logs to this file instead of stderr')
     .option('--replace', 'if the data is beyond repair, move it aside and get it again from the other stores')
     .option('--config-check', 'validate the configuration and exit')
-    .option('--config-info', 'print the effective configuration as JSON and exit')
+    .addOption(new Option('--config-info [format]', 'print the effective configuration and exit').choices(['json']))
     .option('--print-sample-config', 'print a sample config file with all keys and their defaults, and exit')
     .addOption(new Option('--small-cache', 'the playground shares its machine').hideHelp())
+    .addOption(metricsAddressOption())
     .action(runStore);
+  for (const [alias, name] of Object.entries(ALIASES)) {
+    command.addOption(new Option(`--${alias} <value>`).hideHelp());
+    command.on(`option:${alias}`, (value: string) => command.parseOptions([`--${name}`, value]));
+  }
+  return command;
 }
 
 /** Returns the settings for which flags override the file. */
@@ -84,7 +105,8 @@ function overridesOf(flags: StoreFlags): Readonly<Record<string, unknown>> {
     'server.advertise-status-addr': flags.advertiseStatusAddr,
     'storage.data-dir': flags.dataDir,
     'storage.block-cache.auto-size': flags.smallCache && false,
-    'pd.endpoints': flags.pd,
+    'raftstore.capacity': flags.capacity,
+    'pd.endpoints': flags.pd?.length === 0 ? undefined : flags.pd,
     'server.labels': flags.labels,
     'log.level': flags.logLevel,
     'log.file.filename': flags.logFile,
@@ -116,9 +138,13 @@ async function runStore(flags: StoreFlags): Promise<void> {
   if (flags.printSampleConfig === true) return print(sampleStoreConfig());
   const wanted = storeConfig(flags);
   const expiries = checkCertificates(wanted);
+  if (flags.configInfo !== undefined && flags.configCheck !== true) return print(json(wanted));
+  // TiUP checks the configuration before it restarts a store, so a TiKV store that it would replace keeps running.
+  rejectTikvDirectory(wanted['storage.data-dir'], wanted['raft-engine.dir']);
   if (flags.configCheck === true)
     return printConfigCheck(wanted.ignoredKeys, { expiries, unkept: wanted.unkeptPromises });
-  if (flags.configInfo === true) return print(json(wanted));
+  // TiUP passes the empty value to the check. A store that started with it might join the wrong cluster.
+  if (flags.pd?.length === 0) throw new UsageError('--pd is empty: specify the endpoints of PD, or omit the option');
   const { totalBytes } = nodeMemory(1);
   const machine = { cores: availableParallelism(), memoryBytes: memoryLimit(wanted, totalBytes) };
   const dataDir = wanted['storage.data-dir'];

@@ -44,6 +44,10 @@ export function defaultPdConfig(changes: Partial<PdConfig> = {}): PdConfig {
   return withChanges(CONFIG.defaults(), changes);
 }
 
+export function dataDirectoryOf(config: PdConfig): string {
+  return config['data-dir'] === '' ? `default.${config.name}` : config['data-dir'];
+}
+
 /** Returns `config` with the values that an operator has set. */
 export function withChanges(config: PdConfig, changes: Partial<PdConfig>): PdConfig {
   return {
@@ -91,6 +95,11 @@ function configOf(document: TomlTable, changes: Partial<PdConfig>, onIgnored?: (
     if (typeof value === 'string') Object.assign(values, readValues([[key, value]]));
   // As in TiKV PD, an empty string means that the key is not set.
   for (const [key, value] of Object.entries(values)) if (value === '') delete values[key];
+  // TiUP checks a file with certificates on its own, and passes the URLs only when it starts the member.
+  if ('security.cert-path' in values && !('client-urls' in values)) {
+    const defaults = CONFIG.defaults();
+    for (const key of ['client-urls', 'peer-urls'] as const) values[key] ??= defaults[key].replace('http:', 'https:');
+  }
   const config = defaultPdConfig(values as Partial<PdConfig>);
   return checkPdConfig(ignored.length === 0 ? config : { ...config, [IGNORED_SETTINGS]: ignored });
 }

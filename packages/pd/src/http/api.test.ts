@@ -332,6 +332,20 @@ test('http: metrics have the names of TiKV PD', async () => {
   await f.close();
 });
 
+test('http: the routes that TiUP, TiDB Operator and TiDB Dashboard read respond', async () => {
+  const f = await Fixture.bootstrapped();
+  await f.call(PD.StoreHeartbeat, { stats: { storeId: 1, capacity: 10 } });
+  const ofV1 = `version status health members leader cluster cluster/status config config/replicate config/schedule
+    config/replication-mode config/rules schedulers operators labels store/1 stores stores/limit regions region/id/2
+    regions/store/1 regions/readflow regions/writeflow regions/confver regions/version regions/size
+    regions/check/miss-peer regions/check/pending-peer hotspot/regions/read hotspot/regions/write hotspot/stores
+    admin/cluster/markers/snapshot-recovering`.split(/\s+/);
+  for (const path of ['/pd/ping', '/pd/health', '/pd/api/v2/ready', ...ofV1.map((name) => `${V1}/${name}`)]) {
+    assert.equal((await f.env.network.request(`http://127.0.0.1:2379${path}`)).status, 200, path);
+  }
+  await f.close();
+});
+
 test('http: sizes and durations are human-readable', () => {
   assert.deepEqual([0, 1023, 1024, 1_500_000_000, 100 * 2 ** 30].map(byteSize), [
     '0B',

@@ -10,8 +10,7 @@ export const V1 = '/pd/api/v1';
 export function registerMemberApi(router: Router, member: MemberContext): void {
   const { group } = member;
   const ping = () => rawResponse({ status: 200, body: '' });
-  router.on('GET', '/ping', ping);
-  router.on('GET', `${V1}/ping`, ping);
+  for (const prefix of ['', '/pd', V1]) router.on('GET', `${prefix}/ping`, ping);
   router.on('GET', `${V1}/version`, () => ({ version: PD_VERSION }));
   router.on('GET', '/version', () => ({ version: PD_VERSION }));
   router.on('GET', `${V1}/status`, () => ({
@@ -32,7 +31,7 @@ export function registerMemberApi(router: Router, member: MemberContext): void {
       disk: group.diskProblemOf(memberId),
     }));
   // Only the leader is in contact with all members, so its view of their health is preferred.
-  router.on('GET', `${V1}/health`, health, { leaderFirst: true });
+  for (const prefix of ['/pd', V1]) router.on('GET', `${prefix}/health`, health, { leaderFirst: true });
   router.on('GET', '/health', health);
   router.on('GET', `${V1}/members`, () => {
     const leader = group.leader === undefined ? null : memberJson(group.leader);
