@@ -3,7 +3,7 @@ groups:
   - name: tessera
     rules:
       - alert: StoreAway
-        expr: pd_cluster_status{type=~"store_(disconnected|down)_count"} > 0
+        expr: pd_cluster_status{type=~"store_(disconnected|unhealth|down)_count"} > 0
         for: 1m
         labels: { severity: critical }
         annotations: { summary: "A store has stopped sending heartbeats to PD." }
@@ -78,6 +78,16 @@ groups:
         for: 5m
         labels: { severity: warning }
         annotations: { summary: "{{ $labels.instance }} is CPU-bound: p99 event loop lag exceeds 200 ms." }
+      - alert: StoreSaturated
+        expr: rate(tikv_thread_cpu_seconds_total{name="event-loop"}[1m]) > 0.85
+        for: 5m
+        labels: { severity: warning }
+        annotations: { summary: "{{ $labels.instance }} uses all of its one core. Add stores." }
+      - alert: ServerBusy
+        expr: sum by (instance) (rate(tikv_storage_engine_async_request_total{status="err_server_is_busy"}[1m])) > 0
+        for: 5m
+        labels: { severity: warning }
+        annotations: { summary: "{{ $labels.instance }} rejects requests because one of its queues is full." }
       - alert: MemoryAlmostUsed
         expr: tikv_server_memory_usage > tessera_memory_high_water_bytes
         for: 5m
@@ -116,7 +126,7 @@ groups:
         labels: { severity: warning }
         annotations: { summary: "The p99 write latency on {{ $labels.instance }} exceeds one second." }
       - alert: GarbageStays
-        expr: time() - max(pd_gc_gc_safepoint{type="gc_safepoint"}) / 1000 > 86400
+        expr: time() - max(pd_gc_gc_safepoint{type="gc_safepoint"}) / 2^18 / 1000 > 86400
         for: 1h
         labels: { severity: warning }
         annotations:
@@ -146,7 +156,7 @@ groups:
         annotations:
           summary: "The copy of {{ $labels.source }} has not been proved equal to it recently. Run: tessera copy status"
       - alert: CriticalError
-        expr: increase(tikv_critical_error_total[5m]) > 0
+        expr: increase(tikv_critical_error_total{type="store"}[5m]) > 0
         labels: { severity: critical }
         annotations: { summary: "{{ $labels.instance }} is shutting down after a critical error." }
       - alert: CertificateExpiring

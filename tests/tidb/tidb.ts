@@ -27,6 +27,7 @@ export interface Tidb extends AsyncDisposable {
   readonly directory: string;
   /** The SQL port. */
   readonly port: number;
+  readonly statusPort: number;
   connect(options?: ConnectionOptions): Promise<Connection>;
   /** Runs statements in a new session, and returns the rows of the last one. */
   sql(...statements: readonly string[]): Promise<unknown[][]>;
@@ -99,6 +100,7 @@ export async function startTidb(options: TidbOptions): Promise<Tidb> {
     cluster,
     directory,
     port,
+    statusPort: status,
     connect,
     sql,
     br,

@@ -3,7 +3,6 @@ import { readFileSync } from 'node:fs';
 import { test } from 'node:test';
 import { factsFile } from '../../tests/support/reference-files.ts';
 import { readText } from '../house.ts';
-import { emptyPanels } from './boards.ts';
 import { linkProblems } from './links.ts';
 import { REASONS } from './metrics-ledger.ts';
 import { baseName, ledgerProblems, monitoringProblems, servedMetrics } from './monitoring.ts';
@@ -52,23 +51,6 @@ test("metrics: every metric in TiKV's and PD's dashboards is exported or has a r
     drawn.filter((name) => !known.has(name) && !known.has(baseName(name))),
     [],
   );
-});
-
-test('dashboards: panels without data are reported with their metrics', () => {
-  const panel = (title: string, ...queries: string[]) => ({ title, targets: queries.map((expr) => ({ expr })) });
-  const board = {
-    panels: [
-      panel('a', 'rate(tikv_a_bucket{instance=~"$i"}[1m])'),
-      {
-        title: 'row',
-        panels: [panel('b', 'sum(tikv_b_total) by (tikv_instance)'), panel('c', 'tikv_b', 'tikv_a_sum')],
-      },
-      panel('d', 'up'),
-    ],
-  };
-  assert.deepEqual(emptyPanels(JSON.stringify(board), new Set(['tikv_a'])), [
-    { title: 'b', metrics: ['tikv_b_total'] },
-  ]);
 });
 
 test('manual: a broken link is reported', () => {

@@ -19,7 +19,7 @@ export const NOT_SERVED: Readonly<Record<string, string>> = {
   'A store is a single event loop, without thread pools, workers or queues between them. See `nodejs_eventloop_lag_seconds` for scheduling delay and `tikv_thread_cpu_seconds_total` for CPU usage.': `
     pd_core_acquire_regions_lock_wait_duration_seconds pd_core_region_heartbeat_breakdown_handle_duration_seconds
     pd_ratelimit_runner_failed_tasks_total pd_ratelimit_runner_pending_tasks
-    pd_ratelimit_runner_task_max_waiting_duration_seconds pd_service_maxprocs tikv_backup_softlimit
+    pd_ratelimit_runner_task_max_waiting_duration_seconds tikv_backup_softlimit
     tikv_backup_thread_pool_size tikv_batch_system_fsm_count_per_poll tikv_batch_system_fsm_poll_rounds
     tikv_batch_system_fsm_poll_seconds tikv_batch_system_fsm_reschedule_total
     tikv_batch_system_fsm_schedule_wait_seconds tikv_broadcast_normal_duration_seconds tikv_channel_full_total
@@ -53,8 +53,8 @@ export const NOT_SERVED: Readonly<Record<string, string>> = {
     tikv_config_rocksdb_cf tikv_config_rocksdb_db tikv_gc_life_time tikv_gc_run_interval
     tikv_ttl_checker_poll_interval
   `,
-  "Flow control throttles writes in place of RocksDB's write stalls. See `tikv_scheduler_throttle_duration_seconds` and `tikv_scheduler_throttle_action_total`.": `
-    tikv_engine_stall_conditions_changed tikv_engine_write_stall tikv_engine_write_stall_reason
+  "Flow control throttles writes in place of RocksDB's write stalls. See `tikv_engine_write_stall` and `tikv_scheduler_throttle_action_total`.": `
+    tikv_engine_stall_conditions_changed tikv_engine_write_stall_reason
     tikv_scheduler_flush_flow tikv_scheduler_l0_avg tikv_scheduler_l0_flow tikv_scheduler_throttle_cf
   `,
   'The Raft log is the only write-ahead log (WAL). See `tikv_raftstore_append_log_duration_seconds`.': `
@@ -98,12 +98,12 @@ export const NOT_SERVED: Readonly<Record<string, string>> = {
     raft_engine_sync_log_duration_seconds raft_engine_write_apply_duration_seconds
     raft_engine_write_duration_seconds raft_engine_write_leader_duration_seconds
     raft_engine_write_preprocess_duration_seconds raft_engine_write_size tikv_raftstore_entry_fetches
-    tikv_raftstore_entry_fetches_task_duration_seconds tikv_raftstore_log_lag tikv_raftstore_raft_log_gc_failed
+    tikv_raftstore_entry_fetches_task_duration_seconds tikv_raftstore_raft_log_gc_failed
     tikv_raftstore_raft_log_gc_seek_operations_count tikv_raftstore_raft_log_gc_skipped
     tikv_raftstore_raft_log_gc_write_duration_secs
   `,
   'Resource groups share the event loop by weight, not by quota. See `tessera_resource_group_request_units` and `..._delayed_requests`.': `
-    pd_service_memory_quota_bytes tikv_coprocessor_memory_quota tikv_grpc_resource_group_total
+    tikv_coprocessor_memory_quota tikv_grpc_resource_group_total
     tikv_non_txn_command_throttle_time_total tikv_rate_limiter_max_bytes_per_sec
     tikv_rate_limiter_request_wait_duration_seconds tikv_resource_control_admission_currently_delayed
     tikv_resource_control_admission_delay_duration_seconds tikv_resource_control_admission_delayed_requests_total
@@ -130,15 +130,15 @@ export const NOT_SERVED: Readonly<Record<string, string>> = {
     tikv_load_base_split_duration_seconds tikv_load_base_split_region_load
   `,
   'PD uses its own replicated log instead of etcd. See `etcd_disk_wal_fsync_duration_seconds` and `pd_server_etcd_state`.': `
-    etcd_disk_backend_commit_duration_seconds etcd_mvcc_db_total_size_in_use_in_bytes
-    etcd_network_peer_round_trip_time_seconds pd_lease_keepalive_request_duration_seconds
+    etcd_disk_backend_commit_duration_seconds
+    pd_lease_keepalive_request_duration_seconds
     pd_lease_keepalive_response_interval_seconds pd_lease_keepalive_tick_interval_seconds
     pd_lease_local_ttl_remaining_seconds pd_lease_renewal_termination_total pd_server_etcd_client
     pd_server_etcd_endpoint_latency_seconds
   `,
-  'PD has no microservice mode. See `pd_server_handle_tso_duration_seconds` and `pd_service_audit_handling_seconds`.': `
+  'PD has no microservice mode. See `pd_server_handle_tso_duration_seconds` and `grpc_server_handling_seconds`.': `
     pd_client_request_handle_query_region_batch_size pd_client_request_handle_requests_duration_seconds
-    pd_client_request_handle_tso_batch_size pd_region_syncer_status pd_server_api_concurrency
+    pd_client_request_handle_tso_batch_size
     pd_server_tso_forward_stream_total tikv_pd_request_forwarded tso_server_handle_tso_duration_seconds
   `,
   'Garbage collection runs in compactions. See `tikv_gc_compaction_filtered` and `..._mvcc_rollback` for the versions that it removes.': `
@@ -166,7 +166,7 @@ export const NOT_SERVED: Readonly<Record<string, string>> = {
     tikv_raftstore_disk_probe_duration_seconds tikv_raftstore_inspect_duration_seconds tikv_raftstore_slow_trend_l0
   `,
   '`tessera ctl region explain` and the console show for each region why the scheduler did not choose a store.': `
-    pd_hotcache_status pd_schedule_source_filter pd_schedule_target_filter tikv_pd_validate_peer_total
+    pd_schedule_source_filter pd_schedule_target_filter tikv_pd_validate_peer_total
   `,
 };
 

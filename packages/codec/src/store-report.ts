@@ -64,6 +64,8 @@ export interface LoadReport extends RequestCounts {
   readonly intervalMs: number;
   /** The CPU time of the store's event loop, or undefined if it is not measured. */
   readonly cpuMs: number | undefined;
+  /** The CPU time that the machine and the process's limit had left, or undefined if it is not measured. */
+  readonly spareCpuMs?: number | undefined;
   /** The resident set size, or undefined if it is not measured. */
   readonly memoryBytes: number | undefined;
   /** The memory and the number of open files that the system allows the store, if they are known. */
@@ -132,6 +134,7 @@ function encodeLoad(report: LoadReport): Entry[] {
     'load-conflicts': report.conflicts || undefined,
     'load-failures': report.failures || undefined,
     'load-cpu-ms': report.cpuMs,
+    'load-spare-cpu-ms': report.spareCpuMs,
     'load-memory-bytes': report.memoryBytes,
     ...Object.fromEntries(report.latencies.map((count, bucket) => [`load-latency-${bucket}`, count || undefined])),
     'limit-memory-bytes': report.memoryTotalBytes,
@@ -158,6 +161,7 @@ function decodeLoad(values: ReadonlyMap<string, number>): LoadReport | undefined
     failures: count('load-failures'),
     latencies: Array.from({ length: LATENCY_BOUNDS.length + 1 }, (_, bucket) => count(`load-latency-${bucket}`)),
     cpuMs: values.get('load-cpu-ms'),
+    spareCpuMs: values.get('load-spare-cpu-ms'),
     memoryBytes: values.get('load-memory-bytes'),
     memoryTotalBytes: values.get('limit-memory-bytes'),
     descriptorsMax: values.get('limit-descriptors'),

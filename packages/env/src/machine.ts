@@ -13,6 +13,10 @@ export interface Machine {
   load(): Promise<readonly MachineItem[]>;
   /** Returns the number of cores that the process may use. A cgroup limit can make it a fraction. */
   cpuQuota(): number;
+  /** Returns the CPU time of all threads of the process. */
+  processCpuSeconds(): number;
+  /** Returns the time that all cores of the machine together have been idle, or undefined if it is unknown. */
+  idleCpuSeconds(): number | undefined;
   /** Returns the number of files that the process may open, or undefined if it is unknown or unlimited. */
   descriptorsMax?(): number | undefined;
   /** Returns kernel settings. */

@@ -12,7 +12,7 @@ import * as pdpb from '@tessera/proto/pdpb';
 import { readClusterId } from './cluster/identity.ts';
 import { RegionCache } from './cluster/region-cache.ts';
 import { Lifetime } from './common/lifetime.ts';
-import { checkPdConfig, ignoredKeys, splitUrls, unkeptPromisesOf } from './config/config.ts';
+import { checkPdConfig, dataDirectoryOf, ignoredKeys, splitUrls, unkeptPromisesOf } from './config/config.ts';
 import type { PdConfig } from './config/items.ts';
 import type { MemberContext } from './context.ts';
 import { openEncryptedFiles } from './encrypted-files.ts';
@@ -68,14 +68,14 @@ async function openPd(
 ): Promise<Pd> {
   checkPdConfig(config);
   const { signal, observer, isEmbedded = false } = options;
-  const directory = config['data-dir'] === '' ? `default.${config.name}` : config['data-dir'];
+  const directory = dataDirectoryOf(config);
   await makeDurableDirectory(env.disk, directory);
   await using components = new AsyncDisposableStack();
   const lock = await env.disk.lock(directory);
   components.defer(() => lock.release());
   const log = env.log.child({ component: 'pd' });
   warnOfUnapplied(log, ignoredKeys(config), unkeptPromisesOf(config));
-  const metrics = new Metrics(env.clock.wallMs(), config['quota-backend-bytes']);
+  const metrics = new Metrics(env, config['quota-backend-bytes']);
   const lifetime = new Lifetime(env.clock);
   components.defer(() => lifetime.end());
   const trust = await openTrust(env, config, log, lifetime);
@@ -137,7 +137,7 @@ async function openPd(
   components.defer(() => port.close());
   components.defer(() => port.server.drain(DRAIN_MS));
   const group = new Group(durable, withClientUrls(replica.self, config, port.url), replica.peerUrl);
-  if (!isEmbedded) lifetime.every(NOTICES_POLL_MS, () => notices.poll(group, channels));
+  if (!isEmbedded) lifetime.every(NOTICES_POLL_MS, () => notices.poll(group, channels, metrics));
   const watches = new WatchHub(durable.state.kv);
   durable.onApplied(() => watches.pump());
   const nowMs = () => env.clock.monotonicMs();

@@ -2,6 +2,7 @@
  * Prometheus metrics for hot paths. Samples are counted in plain arrays and formatted only on a scrape. By comparison,
  * prom-client hashes the label set on every observation, which takes about 1 us.
  */
+import type { Env } from '@tessera/env';
 
 export type Sample = readonly [labels: string, value: number | bigint];
 
@@ -120,5 +121,33 @@ export class GrowingHistogram {
     const [first = new HistogramFamily(this.#name, this.#help, this.#bounds), ...others] = this.#families.values();
     yield first.text();
     for (const one of others) yield one.text().replace(/^#.*\n/gm, '');
+  }
+}
+
+/** Prometheus's standard metrics of a process on which the official dashboards and alerts rely. */
+export const PROCESS_METRICS = [
+  'process_start_time_seconds',
+  'process_cpu_seconds_total',
+  'process_resident_memory_bytes',
+] as const;
+
+/** Create it when the server starts. A figure that the environment does not measure is left out. */
+export class ProcessMetrics {
+  readonly #env: Pick<Env, 'machine' | 'memory'>;
+  readonly #startSeconds: number;
+
+  constructor(env: Pick<Env, 'clock' | 'machine' | 'memory'>) {
+    this.#env = env;
+    this.#startSeconds = env.clock.wallMs() / 1000;
+  }
+
+  text(): string {
+    const [start, cpu, resident] = PROCESS_METRICS;
+    const { machine, memory } = this.#env;
+    return [
+      family(start, 'gauge', 'Start time of the server in Unix seconds', [['', this.#startSeconds]]),
+      family(cpu, 'counter', 'CPU time of the process', machine ? [['', machine.processCpuSeconds()]] : []),
+      family(resident, 'gauge', 'Resident memory of the process', memory ? [['', memory.usedBytes()]] : []),
+    ].join('');
   }
 }

@@ -1,4 +1,5 @@
 /** Cumulative read counters for metrics, by how the read was served. HOT: plain numbers. */
+import { Hook } from '@tessera/base';
 import type { RegionError, RegionRejection, RegionSnapshot } from '@tessera/storage';
 
 export class ReadCounts {
@@ -13,6 +14,8 @@ export class ReadCounts {
   /** Reads that waited because the lease had expired, or for committed entries to be applied. */
   leaseExpired = 0;
   behind = 0;
+  /** Called when a read that had to wait is granted. */
+  readonly waited = new Hook<(durationMs: number) => void>();
   /** Rejected reads, by reason. */
   readonly refused = { no_region: 0, no_lease: 0, epoch: 0, other: 0 };
 

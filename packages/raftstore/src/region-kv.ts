@@ -96,7 +96,11 @@ export class RegionKv implements RaftKv {
       return this.#view(peer);
     }
     reads.wait(context.replicaRead, leased);
-    const read = new WaitingRead(() => this.#again(context, readTs), check);
+    const sinceMs = this.#store.nowMs();
+    const read = new WaitingRead(() => {
+      reads.waited.current?.(this.#store.nowMs() - sinceMs);
+      return this.#again(context, readTs);
+    }, check);
     if (leased) peer.reads.addApplied(read);
     else if (!peer.reads.add(read)) return { kind: 'refused', error: raftstoreIsBusy() };
     this.#store.activate(peer, true);

@@ -33,7 +33,7 @@ export async function openInspection(host: ServiceHost, inspected: InspectedPart
   });
   parts.defer(() => profiling.close());
   new ResourceMetering(host).register(server);
-  const raft = new RaftMetrics();
+  const raft = new RaftMetrics(replication.kv.reads);
   observers.add(raft);
   const metrics = new StoreMetrics({
     ...inspected,
@@ -42,7 +42,7 @@ export async function openInspection(host: ServiceHost, inspected: InspectedPart
     pushDown: context.coprocessor,
     requests: context.metrics,
     txn: new TxnMetrics(context.txn),
-    machine: env.machine,
+    env,
     raft,
     cpuSeconds: options.cpuSeconds,
     safeTs: (regionId) => context.txn.safeTs(regionId),
@@ -55,6 +55,7 @@ export async function openInspection(host: ServiceHost, inspected: InspectedPart
     config: online,
     version: STORE_VERSION,
     gitHash: options.gitHash ?? '',
+    sharesProcess: options.processMetrics !== undefined,
     processMetrics: options.processMetrics ?? true,
   });
   parts.defer(async () => metrics.close());

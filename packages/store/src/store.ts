@@ -325,7 +325,9 @@ function startReporting(storeContext: StoreContext, replication: Replicated, ser
     pd,
     space,
     background,
-    load: reportsLoad ? new LoadReporter({ ...loadParts, cpuSeconds: options.cpuSeconds }) : undefined,
+    load: reportsLoad
+      ? new LoadReporter({ ...loadParts, machine: env.machine, cpuSeconds: options.cpuSeconds })
+      : undefined,
     storeId: ident.storeId,
     startSeconds: Math.floor(clock.wallMs() / 1000),
     written: () => store.written,

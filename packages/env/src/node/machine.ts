@@ -7,6 +7,7 @@ import { readFile, stat, statfs } from 'node:fs/promises';
 import { arch, cpus, freemem, hostname, loadavg, networkInterfaces, totalmem } from 'node:os';
 import { setTimeout as wait } from 'node:timers/promises';
 import type { Machine, MachineItem } from '../machine.ts';
+import { idleCpuSeconds, processCpuSeconds } from './cpu.ts';
 import { cpuQuota } from './cpu-quota.ts';
 import { descriptorsMax } from './descriptors.ts';
 import { statistic } from './statistic.ts';
@@ -125,4 +126,13 @@ async function fileSystemId(path: string): Promise<number | undefined> {
   return found && createHash('sha256').update(`${machine}/${found.dev}`).digest().readUIntBE(0, 6);
 }
 
-export const nodeMachine: Machine = { hardware, cpuQuota, descriptorsMax, load, system, fileSystemId };
+export const nodeMachine: Machine = {
+  hardware,
+  cpuQuota,
+  processCpuSeconds,
+  idleCpuSeconds,
+  descriptorsMax,
+  load,
+  system,
+  fileSystemId,
+};

@@ -66,6 +66,10 @@ export class Heat {
     return this.#stores[kind].get(storeId) ?? NO_FLOW;
   }
 
+  peerCount(kind: HotKind, storeId: number): number {
+    return this.#peers[kind].get(storeId)?.size ?? 0;
+  }
+
   peersOf(kind: HotKind, storeId: number): Iterable<HeatEntry> {
     return this.#peers[kind].get(storeId)?.values() ?? [];
   }

@@ -31,9 +31,10 @@ export interface HotBucket {
 export class HotBuckets {
   readonly #byRegion = new Map<number, { readonly version: number; readonly buckets: readonly HotBucket[] }>();
 
-  report({ regionId, version, keys, stats, periodInMs }: Buckets): void {
+  /** Returns the buckets of the report with their new degrees, or none if the report is outdated. */
+  report({ regionId, version, keys, stats, periodInMs }: Buckets): readonly HotBucket[] {
     const known = this.#byRegion.get(regionId);
-    if (known !== undefined && known.version > version) return;
+    if (known !== undefined && known.version > version) return [];
     const seconds = (periodInMs || USUAL_PERIOD_MS) / 1000;
     const before = known?.buckets ?? this.#overlapping(latin1(keys[0] ?? NO_KEY), latin1(keys.at(-1) ?? NO_KEY));
     const buckets = keys.slice(1).map((end, i) => {
@@ -55,6 +56,7 @@ export class HotBuckets {
     if (isWarm && (known !== undefined || this.#byRegion.size < REGIONS_MAX)) {
       this.#byRegion.set(regionId, { version, buckets });
     } else this.#byRegion.delete(regionId);
+    return buckets;
   }
 
   /** Returns the buckets with at least `degree`, by region. An empty `regionIds` selects all regions. */

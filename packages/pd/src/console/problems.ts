@@ -37,6 +37,13 @@ const DESCRIPTORS_MIN = 16_384;
 /** A machine with 1 GiB reports somewhat less. */
 const MEMORY_BYTES_MIN = 900 * 2 ** 20;
 
+/** From this share of a core, requests queue for a store's event loop. */
+const SATURATED_CORES = 0.85;
+/** With less, another store on the machine would add little. */
+const SPARE_CORES_MIN = 0.5;
+/** A shorter report, such as the first one after a start, can show a mere burst. */
+const SATURATED_MS_MIN = 5000;
+
 /** The share of the etcd quota from which live keys are reported. */
 const QUOTA_SHARE_MAX = 0.8;
 
@@ -175,7 +182,7 @@ function storeProblems(pd: PdContext, store: StoreRow): Problem[] {
   return problems;
 }
 
-/** Reports a clock that differs from the PD leader's, and limits that are too low for a store. */
+/** Reports a clock that differs from the PD leader's, limits that are too low, and cores that a busy store cannot use. */
 function hostProblems(pd: PdContext, storeId: number, { load }: StoreReport, name: string): Problem[] {
   const { stats, lastHeartbeatMs = 0 } = pd.cluster.stores.get(storeId) ?? {};
   const { descriptorsMax = Infinity, memoryTotalBytes = Infinity } = load ?? {};
@@ -188,6 +195,15 @@ function hostProblems(pd: PdContext, storeId: number, { load }: StoreReport, nam
       level: 'warn',
       what: `The clock of ${name} is ${span(Math.abs(aheadMs))} ${aheadMs > 0 ? 'ahead of' : 'behind'} that of the PD leader.`,
       todo: 'Synchronize all hosts with NTP. The expiry of raw keys and certificates depends on their clocks.',
+    });
+  }
+  const { intervalMs = 0, cpuMs = 0, spareCpuMs = 0 } = load ?? {};
+  const [busy, spare] = [cpuMs / intervalMs, spareCpuMs / intervalMs];
+  if (intervalMs >= SATURATED_MS_MIN && busy >= SATURATED_CORES && spare >= SPARE_CORES_MIN) {
+    problems.push({
+      level: 'warn',
+      what: `${name} is saturated: it uses ${Math.round(100 * busy)} % of one core, while ${spare.toFixed(1)} cores of its machine are idle.`,
+      todo: 'A store serves requests on one core. Run more stores on the machine, with --threads or as further TiUP instances. If the load is on few keys, see: tessera ctl region hot',
     });
   }
   if (descriptorsMax < DESCRIPTORS_MIN) {

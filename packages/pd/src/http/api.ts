@@ -45,8 +45,8 @@ export function createHttpApi(
   extensions: readonly ConsoleExtension[],
   log: Logger,
 ): (request: UserRequest) => Promise<HttpResponse> {
-  const router = new Router(pd.gate, pd.limits);
-  registerMetrics(router, () => pd.metrics.render(pd.group.log, pd.clock, pd), pd);
+  const router = new Router(pd.gate, pd.limits, pd.metrics);
+  registerMetrics(router, () => pd.metrics.render(pd, pd), pd);
   registerMemberApi(router, pd);
   registerReadyApi(router, pd);
   registerMembershipApi(router, pd);

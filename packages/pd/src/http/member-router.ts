@@ -7,8 +7,8 @@ import { registerProfileApi } from './profile-api.ts';
 import { registerReadyApi } from './ready-api.ts';
 
 export function createMemberApi(member: MemberContext): Router {
-  const router = new Router(member.gate);
-  registerMetrics(router, () => member.metrics.render(member.group.log, member.clock), member);
+  const router = new Router(member.gate, undefined, member.metrics);
+  registerMetrics(router, () => member.metrics.render(member), member);
   registerMemberApi(router, member);
   registerReadyApi(router, member);
   registerProfileApi(router, member);

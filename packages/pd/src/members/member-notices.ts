@@ -12,6 +12,11 @@ import type { MemberChannels } from './member-channels.ts';
 /** The same as the interval of store heartbeats, which carry the notices of stores. */
 export const NOTICES_POLL_MS = 10_000;
 
+interface RoundTrips {
+  /** Begins to time a request to a member. The result is called when the response arrives. */
+  roundTrip(memberId: bigint): () => void;
+}
+
 export class MemberNotices {
   readonly #config: PdConfig;
   readonly #tls: ServerTls | undefined;
@@ -36,18 +41,22 @@ export class MemberNotices {
   }
 
   /** Queries the other members if this one is the leader. */
-  poll({ log, members }: Group, channels: MemberChannels): void {
+  poll({ log, members }: Group, channels: MemberChannels, metrics: RoundTrips): void {
     for (const id of this.#received.keys()) {
       if (!members.some(({ memberId }) => memberId === id)) this.#received.delete(id);
     }
     if (!log.raft.isLeader) return;
     for (const { memberId, peerUrls } of members) {
       if (memberId === log.memberId || peerUrls[0] === undefined) continue;
+      const responded = metrics.roundTrip(memberId);
       channels
         .to(peerUrls[0])
         .unary(Peer.Notices, {}, { timeoutMs: NOTICES_POLL_MS })
         .then(
-          ({ values }) => this.#received.set(memberId, decodeNotices(values)),
+          ({ values }) => {
+            responded();
+            this.#received.set(memberId, decodeNotices(values));
+          },
           // The console reports an unreachable member separately, and releases before `SINCE.memberNotices` have no
           // notices.
           () => undefined,

@@ -36,6 +36,7 @@ export class ClusterMetrics {
   readonly #metadata: Gauge;
   readonly #labels: Gauge;
   readonly #hot: Gauge;
+  readonly #hotCache: Gauge;
   readonly #rules: Gauge;
   readonly #tsoGap: Gauge;
   readonly #lastId: Gauge;
@@ -56,6 +57,11 @@ export class ClusterMetrics {
       'Number of hot regions on a store, and their bytes, keys and queries per second',
       ['address', 'store', 'type'],
     );
+    this.#hotCache = gauge('pd_hotcache_status', 'Number of peers of a store whose load PD tracks', [
+      'name',
+      'store',
+      'type',
+    ]);
     this.#rules = gauge('pd_rule_manager_status', 'Number of placement rules and rule groups', ['type']);
     this.#tsoGap = gauge(
       'pd_cluster_tso_gap_millionseconds',
@@ -97,7 +103,8 @@ export class ClusterMetrics {
   /** Clears the metrics, for example because this member is not the leader. */
   reset(): void {
     const own = [this.#lastId, this.#isolation, this.#labelRules, this.#hotSummary, this.#atRisk, this.#events];
-    for (const each of [this.#metadata, this.#labels, this.#hot, this.#rules, this.#tsoGap, ...own]) each.reset();
+    for (const each of [this.#metadata, this.#labels, this.#hot, this.#hotCache, this.#rules, this.#tsoGap, ...own])
+      each.reset();
     this.#spanningGroups.remove();
   }
 
@@ -112,6 +119,10 @@ export class ClusterMetrics {
     await pacer.map(cluster.stores.all(), (store) => {
       for (const { key, value } of store.meta.labels)
         this.#labels.set({ type: 'label', name: `${key}:${value}`, store: store.meta.id }, 1);
+      for (const type of ['read', 'write'] as const) {
+        const labels = { name: 'total_length', store: `store-${store.meta.id}`, type };
+        this.#hotCache.set(labels, cluster.heat.peerCount(type, store.meta.id));
+      }
       eachReadPeer(cluster.regions.tree, store, read.add);
     });
     await this.#refreshHot(cluster, 'read', read, pacer);

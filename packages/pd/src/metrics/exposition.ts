@@ -29,8 +29,15 @@ export async function render(registry: Registry, pacer: Pacer, isKnown: (storeId
 }
 
 function labelsText(labels: Labels): string {
-  const pairs = Object.keys(labels).map((key) => `${key}="${escaped(String(labels[key]), /[\\\n"]/g)}"`);
-  return pairs.length === 0 ? '' : `{${pairs.join()}}`;
+  const pairs = labelPairs(labels);
+  return pairs === '' ? '' : `{${pairs}}`;
+}
+
+/** Formats labels without the braces. */
+export function labelPairs(labels: Labels): string {
+  return Object.keys(labels)
+    .map((key) => `${key}="${escaped(String(labels[key]), /[\\\n"]/g)}"`)
+    .join();
 }
 
 function escaped(text: string, special: RegExp): string {

@@ -3,10 +3,11 @@
  * histograms are updated as events occur. Gauges are computed on each scrape.
  */
 
-import { physicalMsOf } from '@tessera/codec/timestamp';
-import type { Clock } from '@tessera/env';
+import type { Env } from '@tessera/env';
+import { ProcessMetrics } from '@tessera/profiling/metrics';
 import { Counter, Gauge, Histogram, Registry } from 'prom-client';
 import type { Gc } from '../cluster/gc.ts';
+import type { RegionCache } from '../cluster/region-cache.ts';
 import { Survey } from '../cluster/region-scan.ts';
 import type { StoreStateName } from '../cluster/store-view.ts';
 import type { TsoEvent } from '../cluster/tso.ts';
@@ -16,9 +17,10 @@ import { PD_GIT_HASH, PD_VERSION } from '../common/version.ts';
 import type { ReplicationModes } from '../replication/replication-modes.ts';
 import type { ReplicatedLog } from '../state/replicated-log.ts';
 import { ClusterMetrics, type ClusterParts } from './cluster-metrics.ts';
-import { render } from './exposition.ts';
+import { labelPairs, render } from './exposition.ts';
 import { type RegionCensus, takeCensus } from './region-census.ts';
 import { replicationMetrics } from './replication-metrics.ts';
+import { ReportMetrics } from './report-metrics.ts';
 import { type ScheduledParts, ScheduleMetrics } from './schedule-metrics.ts';
 import { TimedMetrics } from './timed-metrics.ts';
 
@@ -43,6 +45,21 @@ const STATES: Readonly<Record<StoreStateName, string>> = {
   Tombstone: 'store_tombstone_count',
 };
 
+/** As in TiKV PD, a store is unhealthy after this time without a heartbeat, and slow from this score. */
+const UNHEALTHY_AFTER_MS = 600_000;
+const SLOW_SCORE = 80;
+const CONDITIONS = ['store_unhealth_count', 'store_slow_count', 'store_low_space_count'];
+const TOTALS = ['region_count', 'leader_count', 'storage_capacity', 'storage_size'];
+
+/** The labels under which TiKV PD's alert expects the event `clock_back`. */
+const SYSTEM_TIME_SLOW = { type: 'system_time_slow', dc: 'global' };
+
+/** What every member measures. */
+interface MemberParts {
+  readonly group: { readonly log: ReplicatedLog };
+  readonly regions: RegionCache;
+}
+
 /** The sources of the gauges. */
 interface MeasuredParts extends ScheduledParts, ClusterParts {
   readonly gc: Gc;
@@ -61,16 +78,19 @@ export interface ServiceGauge {
 export class Metrics {
   readonly #registry = new Registry();
   readonly #tsoEvents = this.#counter('pd_tso_events', 'Events of the timestamp oracle', ['type', 'dc']);
-  readonly #heartbeats = this.#counter('pd_scheduler_region_heartbeat', 'Region heartbeats received', [
-    'address',
-    'store',
-    'type',
-    'status',
-  ]);
-  /** Heartbeat counts by store since the last scrape. */
+  readonly #heartbeats = this.#counter(
+    'pd_scheduler_region_heartbeat',
+    'Region heartbeats received, streams opened for them, and commands sent on those streams',
+    ['address', 'store', 'type', 'status'],
+  );
   /** The census of each term as the leader, by that term's cluster. */
   readonly #surveys = new WeakMap<object, Survey<RegionCensus>>();
   #rendering: Promise<string> | undefined;
+  readonly #env: Pick<Env, 'clock'>;
+  readonly #process: ProcessMetrics;
+  /** The addresses of the stores that have opened a heartbeat stream, by ID. */
+  readonly #addresses = new Map<number, string>();
+  /** Heartbeat counts by store since the last scrape. */
   readonly #heartbeatsOk = new Map<number, number>();
   readonly #heartbeatsRefused = new Map<number, number>();
   readonly #calls = this.#counter('pd_service_audit_requests_total', 'Unary gRPC requests handled', [
@@ -85,12 +105,28 @@ export class Metrics {
     'event',
   ]);
   readonly #callSeconds = new Histogram({
-    name: 'pd_service_audit_handling_seconds',
+    name: 'grpc_server_handling_seconds',
     help: 'Time from the arrival of a unary gRPC request to its response',
-    labelNames: ['service', 'method'],
+    labelNames: ['grpc_service', 'grpc_method'],
     buckets: SECONDS,
     registers: [this.#registry],
   });
+  readonly #httpSeconds = this.#histogram(
+    'pd_service_audit_handling_seconds',
+    'Time to handle an HTTP request, by route',
+    SECONDS,
+    ['service', 'method'],
+  );
+  readonly #running = this.#gauge('pd_server_api_concurrency', 'Number of HTTP and unary gRPC requests in progress', [
+    'kind',
+    'api',
+  ]);
+  readonly #roundTrips = this.#histogram(
+    'etcd_network_peer_round_trip_time_seconds',
+    'Round-trip time from the PD leader to another member',
+    SECONDS,
+    ['To'],
+  );
   readonly #storeHeartbeatSeconds = this.#histogram(
     'pd_scheduler_handle_store_heartbeat_duration_seconds',
     'Time to handle a store heartbeat',
@@ -103,7 +139,7 @@ export class Metrics {
   );
   readonly #clusterStatus = this.#gauge(
     'pd_cluster_status',
-    'Number of stores by state, number of regions, and total storage capacity and usage',
+    'Number of stores by state, of peers (region_count) and of regions with a leader, and total storage capacity and usage',
     ['type', 'engine', 'store'],
   );
   readonly #tso = this.#gauge(
@@ -113,11 +149,23 @@ export class Metrics {
   );
   readonly #safePoint = this.#gauge(
     'pd_gc_gc_safepoint',
-    'Physical time of the GC and transaction safe points, in milliseconds',
+    'The GC and transaction safe points as timestamps; divide by 2^18 for Unix milliseconds',
     ['type'],
   );
   readonly #dbSize = this.#gauge('etcd_mvcc_db_total_size_in_bytes', 'Memory used by the etcd key-value store', []);
   readonly #liveSize = this.#gauge('tessera_pd_etcd_live_bytes', 'Memory used by etcd keys without their history', []);
+  readonly #sizeInUse = this.#gauge(
+    'etcd_mvcc_db_total_size_in_use_in_bytes',
+    'Memory used by the etcd key-value store, which frees memory at once',
+    [],
+  );
+  readonly #isLeader = this.#gauge('etcd_server_is_leader', '1 if this member leads the PD Raft group', []);
+  readonly #tsoRole = this.#gauge('pd_tso_role', '1 if this member allocates timestamps', ['dc']);
+  readonly #syncIndex = this.#gauge(
+    'pd_region_syncer_status',
+    'Index of the next region change that the leader sends (last_index) or a follower expects (sync_index)',
+    ['type'],
+  );
   readonly #hasLeader = this.#gauge('etcd_server_has_leader', '1 if this member knows a PD leader', []);
   readonly #etcdState = this.#gauge(
     'pd_server_etcd_state',
@@ -140,11 +188,28 @@ export class Metrics {
   ]);
 
   readonly times = new TimedMetrics();
-  readonly schedule = new ScheduleMetrics(this.#registry);
+  readonly reports = new ReportMetrics();
+  readonly schedule = new ScheduleMetrics(this.#registry, this.#heartbeats);
   readonly #cluster = new ClusterMetrics(this.#registry);
 
-  constructor(startedMs: number, quotaBytes: number) {
-    this.#gauge('process_start_time_seconds', 'Start time of this member in Unix seconds', []).set(startedMs / 1000);
+  constructor(env: Pick<Env, 'clock' | 'machine' | 'memory'>, quotaBytes: number) {
+    this.#env = env;
+    this.#process = new ProcessMetrics(env);
+    // The alert looks for a change, which the first value of a series is not.
+    this.#tsoEvents.inc(SYSTEM_TIME_SLOW, 0);
+    const cores = this.#gauge(
+      'pd_service_maxprocs',
+      'CPU cores on which PD can serve requests: one, or its cgroup limit if that is lower',
+      [],
+    );
+    cores.set(Math.min(1, env.machine?.cpuQuota() ?? 1));
+    const memory = this.#gauge(
+      'pd_service_memory_quota_bytes',
+      'Memory of the machine, or the cgroup limit if that is lower',
+      [],
+    );
+    if (env.memory === undefined) memory.remove();
+    else memory.set(env.memory.totalBytes);
     this.#gauge('etcd_server_quota_backend_bytes', 'Quota of the etcd key-value store', []).set(quotaBytes);
     this.#gauge('pd_server_info', 'PD version, in the labels', ['version', 'hash']).set(
       { version: PD_VERSION, hash: PD_GIT_HASH },
@@ -160,12 +225,44 @@ export class Metrics {
     return new Gauge({ name, help, labelNames, registers: [this.#registry] });
   }
 
-  #histogram(name: string, help: string, buckets: number[]): Histogram {
-    return new Histogram({ name, help, buckets, registers: [this.#registry] });
+  #histogram(name: string, help: string, buckets: number[], labelNames: string[] = []): Histogram {
+    return new Histogram({ name, help, buckets, labelNames, registers: [this.#registry] });
   }
 
   tsoEvent(type: TsoEvent): void {
     this.#tsoEvents.inc({ type, dc: 'global' });
+    if (type === 'clock_back') this.#tsoEvents.inc(SYSTEM_TIME_SLOW);
+  }
+
+  /** Counts a store's new heartbeat stream, and returns the labels of the store. */
+  streamBound({ id: store, address }: { readonly id: number; readonly address: string }): string {
+    this.#addresses.set(store, address);
+    this.#heartbeats.inc({ address, store, type: 'report', status: 'bind' });
+    return labelPairs({ address, store });
+  }
+
+  running(kind: 'grpc' | 'http', api: string): () => void {
+    this.#running.inc({ kind, api });
+    return () => this.#running.dec({ kind, api });
+  }
+
+  httpRequest(route: string): () => void {
+    const finished = this.running('http', route);
+    const observe = this.#timer(this.#httpSeconds, { service: route, method: 'HTTP' });
+    return () => {
+      finished();
+      observe();
+    };
+  }
+
+  roundTrip(memberId: bigint): () => void {
+    return this.#timer(this.#roundTrips, { To: memberId.toString(16) });
+  }
+
+  #timer(histogram: Histogram, labels: Readonly<Record<string, string>>): () => void {
+    const { clock } = this.#env;
+    const beganMs = clock.monotonicMs();
+    return () => histogram.observe(labels, (clock.monotonicMs() - beganMs) / 1000);
   }
 
   /** HOT: a labeled update costs more than the heartbeat itself, so labels are applied at scrape time. */
@@ -176,7 +273,8 @@ export class Metrics {
 
   async #countHeartbeats(counts: Map<number, number>, status: string, pacer: Pacer): Promise<void> {
     await pacer.map([...counts.keys()], (store) => {
-      this.#heartbeats.inc({ address: '', store, type: 'report', status }, counts.get(store));
+      const address = this.#addresses.get(store) ?? '';
+      this.#heartbeats.inc({ address, store, type: 'report', status }, counts.get(store));
       counts.delete(store);
     });
   }
@@ -187,7 +285,10 @@ export class Metrics {
       this.#regionRequests.inc({ request: method, caller_id: '', caller_component: '', event: 'success' });
     }
     this.#calls.inc({ service: 'grpc', method, caller_component: '' });
-    this.#callSeconds.observe({ service: 'grpc', method }, durationMs / 1000);
+    this.#callSeconds.observe(
+      { grpc_service: path.slice(1, -method.length - 1), grpc_method: method },
+      durationMs / 1000,
+    );
     if (method === 'StoreHeartbeat') this.#storeHeartbeatSeconds.observe(durationMs / 1000);
   }
 
@@ -216,20 +317,28 @@ export class Metrics {
   }
 
   /** Renders the Prometheus text format. `pd` is set only on the leader; followers omit the leader's metrics. */
-  render(log: ReplicatedLog, clock: Clock, pd?: MeasuredParts): Promise<string> {
+  render(member: MemberParts, pd?: MeasuredParts): Promise<string> {
     // Rendering resets the gauges and then pauses, so concurrent scrapes share one result.
-    this.#rendering ??= this.#render(log, new Pacer(clock), pd).finally(() => {
+    this.#rendering ??= this.#render(member, new Pacer(this.#env.clock), pd).finally(() => {
       this.#rendering = undefined;
     });
     return this.#rendering;
   }
 
-  async #render(log: ReplicatedLog, pacer: Pacer, pd: MeasuredParts | undefined): Promise<string> {
+  async #render(
+    { group: { log }, regions }: MemberParts,
+    pacer: Pacer,
+    pd: MeasuredParts | undefined,
+  ): Promise<string> {
     await this.#countHeartbeats(this.#heartbeatsOk, 'ok', pacer);
     await this.#countHeartbeats(this.#heartbeatsRefused, 'err', pacer);
     const { condition, directory } = log.disks.health;
     for (const name of ['slow', 'stalled']) this.#disk.set({ condition: name, directory }, Number(name === condition));
     this.#role.set({ service: 'PD' }, pd === undefined ? 0 : 1);
+    this.#tsoRole.set({ dc: 'global' }, pd === undefined ? 0 : 1);
+    this.#isLeader.set(Number(log.raft.isLeader));
+    this.#syncIndex.reset();
+    this.#syncIndex.set({ type: pd === undefined ? 'sync_index' : 'last_index' }, regions.history.next);
     if (pd === undefined) {
       for (const gauge of [this.#clusterStatus, this.#tso, this.#safePoint]) gauge.reset();
       this.#cluster.reset();
@@ -238,6 +347,8 @@ export class Metrics {
     // The series of removed stores are dropped. A follower does not track stores, so it drops those of all stores.
     const ids = new Set(pd?.cluster.stores.views().map(({ id }) => id));
     this.times.retainStores(ids);
+    for (const id of this.#addresses.keys()) if (!ids.has(id)) this.#addresses.delete(id);
+    this.#sizeInUse.set(log.state.kv.sizeBytes);
     this.#dbSize.set(log.state.kv.sizeBytes);
     this.#liveSize.set(log.state.kv.liveBytes);
     this.#hasLeader.set(Number(log.leaderId !== undefined));
@@ -246,7 +357,8 @@ export class Metrics {
     this.#etcdState.set({ type: 'term' }, log.term);
     this.#etcdState.set({ type: 'journalRecovering' }, log.raft.hasAmnesia ? 1 : 0);
     const replication = pd === undefined ? '' : replicationMetrics(pd.replication);
-    return `${await render(this.#registry, pacer, (id) => ids.has(id))}\n${await this.times.text(pacer)}${replication}`;
+    const others = this.reports.text() + this.#process.text() + replication;
+    return `${await render(this.#registry, pacer, (id) => ids.has(id))}\n${await this.times.text(pacer)}${others}`;
   }
 
   async #renderLeader(pd: MeasuredParts, pacer: Pacer): Promise<void> {
@@ -259,27 +371,29 @@ export class Metrics {
     this.#tso.set({ type: 'tso', dc: 'global' }, pd.tso.physicalMs);
     this.#tso.set({ type: 'save', dc: 'global' }, pd.tso.limitMs);
     const gc = pd.gc.state(undefined);
-    this.#safePoint.set({ type: 'gc_safepoint' }, physicalMsOf(gc.gcSafePoint));
-    this.#safePoint.set({ type: 'txn_safepoint' }, physicalMsOf(gc.txnSafePoint));
+    this.#safePoint.set({ type: 'gc_safepoint' }, Number(gc.gcSafePoint));
+    this.#safePoint.set({ type: 'txn_safepoint' }, Number(gc.txnSafePoint));
   }
 
-  #renderCluster(pd: MeasuredParts): void {
-    const { stores } = pd.cluster;
-    const counts = new Map<StoreStateName, number>();
-    let capacity = 0;
-    let used = 0;
+  /** Follows `observeStoreStatus` in TiKV PD's `pkg/statistics`, but reports totals instead of a series per store. */
+  #renderCluster({ cluster: { stores, regions }, settings, clock }: MeasuredParts): void {
+    const sums = new Map([...Object.values(STATES), ...CONDITIONS, ...TOTALS].map((type) => [type, 0]));
+    const add = (type: string, value = 1): unknown => sums.set(type, (sums.get(type) ?? 0) + value);
+    const freeShareMin = 1 - settings.current['schedule.low-space-ratio'];
     for (const store of stores.all()) {
-      const name = stores.reportedState(store);
-      counts.set(name, (counts.get(name) ?? 0) + 1);
-      if (name === 'Tombstone' || store.stats === undefined) continue;
-      capacity += store.stats.capacity;
-      used += store.stats.usedSize;
+      const state = stores.reportedState(store);
+      const { capacity = 0, available = 0, usedSize = 0, slowScore = 0 } = store.stats ?? {};
+      if (state === 'Disconnected' && clock.monotonicMs() - store.seenMs > UNHEALTHY_AFTER_MS)
+        add('store_unhealth_count');
+      else add(state === 'Up' && slowScore >= SLOW_SCORE ? 'store_slow_count' : STATES[state]);
+      if (state === 'Tombstone') continue;
+      if (state !== 'Down' && available < capacity * freeShareMin) add('store_low_space_count');
+      const load = regions.tree.byStore.loadOf(store.meta.id);
+      add('region_count', load.regions);
+      add('leader_count', load.leaders);
+      add('storage_capacity', capacity);
+      add('storage_size', usedSize);
     }
-    const set = (type: string, value: number): void =>
-      this.#clusterStatus.set({ type, engine: 'tikv', store: '' }, value);
-    for (const [name, type] of Object.entries(STATES)) set(type, counts.get(name as StoreStateName) ?? 0);
-    set('region_count', pd.cluster.regions.tree.size);
-    set('storage_capacity', capacity);
-    set('storage_size', used);
+    for (const [type, value] of sums) this.#clusterStatus.set({ type, engine: 'tikv', store: '' }, value);
   }
 }

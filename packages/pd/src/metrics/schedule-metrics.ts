@@ -35,6 +35,7 @@ export class ScheduleMetrics {
   readonly #schedulers: Counter;
   readonly #scatters: Counter;
   readonly #pushes: Counter;
+  readonly #heartbeats: Counter;
   readonly #regionsStatus: Gauge;
   readonly #storeStatus: Gauge;
   readonly #storeLimit: Gauge;
@@ -48,7 +49,9 @@ export class ScheduleMetrics {
   readonly #config: Gauge;
   readonly #moves: MoveMetrics;
 
-  constructor(registry: Registry) {
+  /** The dashboards also expect commands to stores in `heartbeats`, the counter of region heartbeats. */
+  constructor(registry: Registry, heartbeats: Counter) {
+    this.#heartbeats = heartbeats;
     this.#registry = registry;
     this.#moves = new MoveMetrics(registry);
     this.#operators = this.#counter('pd_schedule_operators_count', 'Operator events by operator type', [
@@ -87,7 +90,7 @@ export class ScheduleMetrics {
     ]);
     this.#storeStatus = this.#gauge(
       'pd_scheduler_store_status',
-      'Capacity, usage, region and leader counts, and scores of each store',
+      'Capacity, usage, region and leader counts, scores, and traffic per second of each store',
       ['address', 'store', 'type'],
     );
     this.#storeLimit = this.#gauge(
@@ -168,7 +171,9 @@ export class ScheduleMetrics {
   }
 
   pushed(storeId: number, ok: boolean): void {
-    this.#pushes.inc({ address: '', store: storeId, type: 'push', status: ok ? 'ok' : 'err' });
+    const labels = { address: '', store: storeId, type: 'push', status: ok ? 'ok' : 'err' };
+    this.#pushes.inc(labels);
+    this.#heartbeats.inc(labels);
   }
 
   scattered(ok: boolean): void {
@@ -179,6 +184,9 @@ export class ScheduleMetrics {
   async refresh(pd: ScheduledParts, census: RegionCensus | undefined, pacer: Pacer): Promise<void> {
     for (const [name, count] of census?.states ?? [])
       this.#regionsStatus.set({ type: `${name.replace(/-region$/, '')}-region-count` }, count);
+    // TiKV PD's alert on missing peers has this spelling, and its dashboards have the other one.
+    if (census !== undefined)
+      this.#regionsStatus.set({ type: 'miss_peer_region_count' }, census.states.get('miss-peer') ?? 0);
     await this.#refreshStores(pd, pacer);
     this.#refreshDrains(pd);
     await this.#moves.refresh(pd, pacer);
@@ -200,7 +208,7 @@ export class ScheduleMetrics {
   }
 
   async #refreshStores(pd: ScheduledParts, pacer: Pacer): Promise<void> {
-    const { stores, regions } = pd.cluster;
+    const { stores, regions, heat } = pd.cluster;
     const view = pd.scheduling.view(true);
     this.#storeStatus.reset();
     this.#storeLimit.reset();
@@ -219,6 +227,12 @@ export class ScheduleMetrics {
       set('leader_score', view.leaderScore(store));
       set('learner_count', load.learners);
       set('witness_count', load.witnesses);
+      for (const kind of ['read', 'write'] as const) {
+        const { bytes, keys, queries } = heat.storeFlow(kind, store.id);
+        set(`store_${kind}_rate_bytes`, bytes);
+        set(`store_${kind}_rate_keys`, keys);
+        set(`store_${kind}_query_rate`, queries);
+      }
       const limits = stores.settings.limitsOf(store.id);
       this.#storeLimit.set({ store: store.id, type: 'add-peer' }, limits['add-peer']);
       this.#storeLimit.set({ store: store.id, type: 'remove-peer' }, limits['remove-peer']);

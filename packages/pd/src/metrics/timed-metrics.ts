@@ -31,6 +31,11 @@ export class TimedMetrics {
     'Time to handle a region heartbeat, sampled for one heartbeat in 16',
     SECONDS,
   );
+  readonly #delays = new GrowingHistogram(
+    'pd_scheduler_region_heartbeat_latency_seconds',
+    'Whole seconds from the end of the interval that a region heartbeat reports until PD handles it',
+    exponentialBuckets(1, 2, 12),
+  );
   readonly #buckets = new GrowingHistogram(
     'pd_server_bucket_report_interval_seconds',
     'Interval between two bucket reports of a region',
@@ -65,13 +70,18 @@ export class TimedMetrics {
 
   /** Drops the series of all stores other than these. */
   retainStores(ids: ReadonlySet<number>): void {
-    for (const histogram of [this.#heartbeats, this.#buckets]) {
+    for (const histogram of [this.#heartbeats, this.#delays, this.#buckets]) {
       histogram.retain((labels) => ids.has(Number(/store="(\d+)"/.exec(labels)?.[1])));
     }
   }
 
-  heartbeat(storeId: number, durationMs: number): void {
-    this.#heartbeats.observe(`address="",store="${storeId}"`, durationMs / 1000);
+  /** `labels` are those of the store, as {@link Metrics.streamBound} returns them. */
+  heartbeat(labels: string, durationMs: number): void {
+    this.#heartbeats.observe(labels, durationMs / 1000);
+  }
+
+  heartbeatDelay(labels: string, seconds: number): void {
+    this.#delays.observe(labels, Math.max(0, seconds));
   }
 
   bucketReport(storeId: number, intervalMs: number): void {
@@ -98,7 +108,7 @@ export class TimedMetrics {
   async text(pacer: Pacer): Promise<string> {
     const fixed = [this.#tsoBatch, this.#tso, this.#txns, this.#queries, this.#queryParts].map((one) => one.text());
     const byStore: string[] = [];
-    for (const histogram of [this.#heartbeats, this.#buckets])
+    for (const histogram of [this.#heartbeats, this.#delays, this.#buckets])
       byStore.push((await pacer.map(histogram.texts(), String)).join(''));
     const queried = family(
       'pd_core_query_region_count',

@@ -53,13 +53,20 @@ interface Route {
   readonly leaderFirst: boolean;
 }
 
+export interface RouteObserver {
+  /** Called when a route begins to handle a request. The result is called when it has finished. */
+  httpRequest(route: string): () => void;
+}
+
 export class Router {
   readonly #routes: Route[] = [];
   readonly #gate: HttpGate | undefined;
   readonly #limits: CallLimits | undefined;
+  readonly #observer: RouteObserver | undefined;
 
   /** `gate` authorizes requests, and `limits` rate-limits them. */
-  constructor(gate: HttpGate | undefined, limits?: CallLimits) {
+  constructor(gate: HttpGate | undefined, limits?: CallLimits, observer?: RouteObserver) {
+    this.#observer = observer;
     this.#gate = gate;
     this.#limits = limits;
   }
@@ -118,6 +125,7 @@ export class Router {
       const params = unescapeParams(escapedParams);
       const name = nameOf(route);
       if (this.#limits?.begin('http', name) === false) return jsonResponse('rate limit exceeded', 429);
+      const finished = this.#observer?.httpRequest(name);
       let value: unknown;
       try {
         value = await route.handler({
@@ -130,6 +138,7 @@ export class Router {
         });
       } finally {
         this.#limits?.end('http', name);
+        finished?.();
       }
       return isRaw(value) ? value[RAW] : jsonResponse(value, 200);
     }

@@ -39,6 +39,13 @@ function classOf({ kind, priority }: OperatorSpec): LimitClass {
   return kind === 'replica' && priority >= Priority.medium ? 'repair' : 'balance';
 }
 
+/** The names that TiKV PD's dashboards have for the ends of operators, where they differ from the state. */
+const END_EVENTS: Partial<Record<OperatorState, string>> = {
+  success: 'finish',
+  cancelled: 'cancel',
+  replaced: 'replace',
+};
+
 export class Operators {
   readonly #ports: SchedulePorts;
   readonly #limits: StoreLimits;
@@ -130,6 +137,7 @@ export class Operators {
     this.#running.set(operator.regionId, operator);
     this.#count(operator, 1);
     this.#influence.set(operator, region);
+    this.#ports.events.operator(operator.desc, 'create');
     this.#ports.events.operator(operator.desc, 'start');
     this.#ports.events.operatorStarted(operator);
     this.#ports.events.note('operator started', { region: operator.regionId, operator: operator.describe() });
@@ -168,6 +176,7 @@ export class Operators {
   heartbeat(region: RegionInfo): void {
     const operator = this.#running.get(region.meta.id);
     if (operator === undefined) return;
+    this.#ports.events.operator(operator.desc, 'check');
     this.#advance(operator, region, this.#ports.nowMs());
   }
 
@@ -283,7 +292,7 @@ export class Operators {
     this.#lastOf.set(operator.regionId, operator);
     this.#forget();
     const durationMs = nowMs - operator.createdMs;
-    events.operator(operator.desc, state === 'success' ? 'finish' : state === 'cancelled' ? 'cancel' : state);
+    events.operator(operator.desc, END_EVENTS[state] ?? state);
     if (state === 'success') events.operatorFinished(operator, durationMs);
     const { regionId: region, desc, brief } = operator;
     events.note('operator ended', { region, desc, brief, state, outcome, durationMs: Math.round(durationMs) });

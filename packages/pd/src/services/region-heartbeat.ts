@@ -20,6 +20,8 @@ export class RegionHeartbeatStream implements StreamReceiver, HeartbeatTaker {
   readonly #queue: HeartbeatQueue;
   readonly #quiet: QuietHeartbeat;
   #storeId = 0;
+  /** The labels of the store in metrics. */
+  #labels = '';
   #taken = 0;
 
   constructor(rpc: Rpc, pd: LeaderContext, call: ServerCall, queue: HeartbeatQueue, quiet: QuietHeartbeat) {
@@ -38,7 +40,7 @@ export class RegionHeartbeatStream implements StreamReceiver, HeartbeatTaker {
     const isTimed = this.#taken++ % TIMED_EACH === 0;
     const beganMs = isTimed ? this.#pd.clock.monotonicMs() : 0;
     this.#takeAny(bytes);
-    if (isTimed) this.#pd.metrics.times.heartbeat(this.#storeId, this.#pd.clock.monotonicMs() - beganMs);
+    if (isTimed) this.#pd.metrics.times.heartbeat(this.#labels, this.#pd.clock.monotonicMs() - beganMs);
   }
 
   #takeAny(bytes: Uint8Array): void {
@@ -56,7 +58,7 @@ export class RegionHeartbeatStream implements StreamReceiver, HeartbeatTaker {
     if (region === undefined || leaderStore !== this.#storeId || clusterId !== this.#pd.clusterId) return false;
     if (this.#call.closed || this.#pd.cluster.missing !== undefined) return false;
     this.#pd.cluster.regions.quiet(region, this.#quiet);
-    countTraffic(this.#pd, region);
+    countTraffic(this.#pd, region, this.#labels);
     this.#pd.replication.regionReported(region.meta.id, undefined);
     this.#pd.metrics.regionHeartbeat(leaderStore, true);
     return true;
@@ -75,7 +77,7 @@ export class RegionHeartbeatStream implements StreamReceiver, HeartbeatTaker {
     const failure = problem ?? cluster.regions.heartbeat(request);
     const region = failure === undefined ? cluster.regions.tree.byId(request.region?.id ?? 0) : undefined;
     if (region !== undefined) {
-      countTraffic(this.#pd, region);
+      countTraffic(this.#pd, region, this.#labels);
       this.#pd.replication.regionReported(region.meta.id, request.replicationStatus);
     }
     this.#pd.metrics.regionHeartbeat(request.leader?.storeId ?? 0, failure === undefined);
@@ -87,11 +89,13 @@ export class RegionHeartbeatStream implements StreamReceiver, HeartbeatTaker {
   #bind(leader: metapb.Peer | undefined): Failure | undefined {
     if (leader === undefined) return unknown('invalid region heartbeat: region has no leader');
     if (leader.storeId === this.#storeId) return undefined;
-    if (this.#pd.cluster.stores.get(leader.storeId) === undefined) {
+    const store = this.#pd.cluster.stores.get(leader.storeId);
+    if (store === undefined) {
       this.#finish(Status.UNKNOWN, `invalid store ID ${leader.storeId}, not found`);
       return undefined;
     }
     this.#storeId = leader.storeId;
+    this.#labels = this.#pd.metrics.streamBound(store.meta);
     this.#pd.cluster.streams.bind(leader.storeId, this.#call);
     return undefined;
   }
@@ -110,11 +114,14 @@ export class RegionHeartbeatStream implements StreamReceiver, HeartbeatTaker {
   }
 }
 
-/** Records the traffic for the console's heat map. */
-function countTraffic({ cluster, clock }: LeaderContext, region: RegionInfo): void {
+/** Records the traffic for the console's heat map and for metrics. */
+function countTraffic({ cluster, clock, metrics }: LeaderContext, region: RegionInfo, labels: string): void {
   const { startKey, endKey, stats } = region;
   const { seconds, writtenBytes, readBytes, writtenKeys, readKeys } = stats;
-  cluster.traffic.add(clock.wallMs(), {
+  const nowMs = clock.wallMs();
+  metrics.reports.region(stats);
+  if (stats.reportedSeconds > 0) metrics.times.heartbeatDelay(labels, Math.floor(nowMs / 1000) - stats.reportedSeconds);
+  cluster.traffic.add(nowMs, {
     startKey,
     endKey,
     seconds,

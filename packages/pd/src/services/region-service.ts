@@ -35,7 +35,7 @@ function registerHeartbeats(rpc: Rpc, pd: LeaderContext): void {
         pd.cluster.regions.reportBuckets(buckets);
         const storeId = pd.cluster.regions.tree.byId(buckets.regionId)?.leader?.storeId ?? 0;
         pd.metrics.bucketReport(storeId, buckets.periodInMs);
-        pd.hotBuckets.report(buckets);
+        for (const { degree } of pd.hotBuckets.report(buckets)) pd.metrics.reports.bucket(degree);
       }
     },
     halfClosed: () => call.reply(pdpb.ReportBucketsResponse, { header: rpc.header }),

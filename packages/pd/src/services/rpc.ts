@@ -26,6 +26,8 @@ export const CLUSTER_MISMATCH_STATUS = Status.INVALID_ARGUMENT;
 
 export interface RpcObserver {
   call(path: string, durationMs: number): void;
+  /** Counts a call that does not finish at once as running, until the result is called. */
+  running(kind: 'grpc', name: string): () => void;
 }
 
 export class Rpc {
@@ -111,14 +113,17 @@ export class Rpc {
         this.#observer.call(method.path, this.#clock.monotonicMs() - call.receivedMs);
         return;
       }
+      const finished = this.#observer.running('grpc', name);
       answer
         .then(
           (response) => {
+            finished();
             limits?.end('grpc', name);
             call.reply(method.response, response);
             this.#observer.call(method.path, this.#clock.monotonicMs() - call.receivedMs);
           },
           (error: unknown) => {
+            finished();
             limits?.end('grpc', name);
             throw error;
           },

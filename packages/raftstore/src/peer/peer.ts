@@ -212,6 +212,13 @@ export class Peer implements PeerState, Replica {
     return this.raft.lastIndex;
   }
 
+  /** The number of entries that the slowest peer lacks. Only the leader knows it, once every peer has responded. */
+  get logLag(): number | undefined {
+    if (!this.isLeader) return undefined;
+    const matched = Math.min(...this.region.peers.map(({ id }) => this.raft.peer(id)?.match ?? 0));
+    return matched === 0 ? undefined : this.raft.lastIndex - matched;
+  }
+
   /** Whether a membership change has been proposed and not yet applied. */
   get changingMembers(): boolean {
     return this.raft.confChangePending;

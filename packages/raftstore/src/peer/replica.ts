@@ -16,6 +16,7 @@ export interface Replica {
   readonly leader: MetaPeer | undefined;
   readonly applied: number;
   readonly lastIndex: number;
+  readonly logLag: number | undefined;
   readonly merging: boolean;
   readonly merge: MergeState | undefined;
   readonly changingRange: boolean;

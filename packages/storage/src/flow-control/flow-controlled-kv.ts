@@ -3,6 +3,7 @@
  * ServerIsBusy. Reads are not affected. Writes that unblock other transactions (rollbacks, lock resolution) use
  * `direct`.
  */
+import { Hook } from '@tessera/base';
 import { type EngineSignals, WriteBatch } from '@tessera/engine';
 import type { Clock, Timer } from '@tessera/env';
 import type { ReadIndexRequestInit } from '@tessera/proto/raft_cmdpb';
@@ -47,6 +48,8 @@ export class FlowControlledKv implements RaftKv {
   /** The underlying `RaftKv`, without flow control. */
   readonly direct: RaftKv;
   readonly controller: FlowController;
+  /** Called when a write leaves the queue. */
+  readonly stalled = new Hook<(delayMs: number) => void>();
   readonly #options: FlowControlledKvOptions;
   /** In arrival order, which is also the order of their due times. */
   readonly #waiting: Waiting[] = [];
@@ -153,6 +156,7 @@ export class FlowControlledKv implements RaftKv {
       const next = this.#waiting[done] as Waiting;
       if (next.dueMs > nowMs) break;
       this.#waitingBytes -= next.batch.sizeBytes;
+      this.stalled.current?.(nowMs - next.sinceMs);
       if (nowMs >= next.deadlineMs) next.listener.written(deadlineExceeded());
       else {
         next.listener.throttled?.(nowMs - next.sinceMs);

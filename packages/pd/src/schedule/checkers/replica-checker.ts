@@ -30,6 +30,9 @@ export function lost(view: View, region: RegionInfo, peer: metapb.Peer): Loss | 
   return downSeconds(region, peer.id) > 0 || store.silentMs > limitMs ? 'down' : undefined;
 }
 
+/** The event on which TiKV PD's alert `PD_no_store_for_making_replica` fires. */
+const NO_STORE = 'no_target_store';
+
 export function checkReplicas(view: View, region: RegionInfo): Verdict {
   if (region.leader === undefined) return blocked('the region has no leader');
   return (
@@ -69,7 +72,10 @@ function giveUp(view: View, region: RegionInfo, peer: metapb.Peer, loss: Loss): 
   }
   const others = view.holders(region, storeId);
   const target = spareLearner(view, region) ?? view.bestStore(region, others)?.id;
-  if (target === undefined) return () => `${why}, but ${view.whyNoStore(region, others)}`;
+  if (target === undefined) {
+    view.count('replica', NO_STORE);
+    return () => `${why}, but ${view.whyNoStore(region, others)}`;
+  }
   const brief = `mv peer: store [${storeId}] to [${target}]`;
   return plan(view, region, replaced(region, storeId, target), {
     desc: `replace-${loss}-replica`,
@@ -99,7 +105,10 @@ function checkMissing(view: View, region: RegionInfo): Verdict {
     holders.push(best);
   }
   const have = `${region.meta.peers.length} of ${view.maxReplicas} replicas`;
-  if (chosen.length === 0) return () => `${have}, but ${view.whyNoStore(region, view.holders(region))}`;
+  if (chosen.length === 0) {
+    view.count('replica', NO_STORE);
+    return () => `${have}, but ${view.whyNoStore(region, view.holders(region))}`;
+  }
   const wanted: Wanted[] = [...present(region), ...chosen.map((storeId) => ({ storeId, role: 'voter' }) as const)];
   return plan(view, region, wanted, {
     desc: 'make-up-replica',

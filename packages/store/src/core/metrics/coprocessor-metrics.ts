@@ -3,13 +3,14 @@
  * with the cost of the request.
  */
 import { exponentialBuckets, family, HistogramFamily, type Sample } from '@tessera/profiling/metrics';
+import type * as coprocessor from '@tessera/proto/coprocessor';
 import type { RequestWork } from '@tessera/storage';
+import { COPROCESSOR_KINDS, coprocessorKind } from './coprocessor-kind.ts';
 import { snakeCase } from './import-metrics.ts';
 
 const SECONDS = exponentialBuckets(0.0005, 2, 20);
 const KEYS = exponentialBuckets(1, 2, 20);
-/** TiKV distinguishes request types here; Tessera reports all of them as `select`. */
-const REQ = 'req="select"';
+const REQS = COPROCESSOR_KINDS.map((kind) => `req="${kind}"`);
 
 interface Failures {
   readonly regionError?: object | undefined;
@@ -22,39 +23,41 @@ export class CoprocessorMetrics {
     'tikv_coprocessor_request_duration_seconds',
     'Latency of coprocessor requests, from arrival to response',
     SECONDS,
-    [REQ],
+    REQS,
   );
   readonly #handle = new HistogramFamily(
     'tikv_coprocessor_request_handle_seconds',
     'Processing time of coprocessor requests',
     SECONDS,
-    [REQ],
+    REQS,
   );
   readonly #wait = new HistogramFamily(
     'tikv_coprocessor_request_wait_seconds',
     'Wait time of coprocessor requests',
     SECONDS,
-    [`${REQ},type="all"`],
+    REQS.map((req) => `${req},type="all"`),
   );
   readonly #keys = new HistogramFamily(
     'tikv_coprocessor_scan_keys',
     'Number of keys processed by a coprocessor request',
     KEYS,
-    [`${REQ},kind="processed_keys"`],
+    REQS.map((req) => `${req},kind="processed_keys"`),
   );
   readonly #errors = new Map<string, number>();
   #answerBytes = 0;
-  #total = 0;
-  #processed = 0;
+  readonly #total = new Float64Array(REQS.length);
+  readonly #processed = new Float64Array(REQS.length);
 
-  answered({ times, totalVersions, processedVersions }: RequestWork, elapsedMs: number): void {
+  answered(request: coprocessor.Request, work: RequestWork, elapsedMs: number): void {
+    const { times, totalVersions, processedVersions } = work;
+    const kind = COPROCESSOR_KINDS.indexOf(coprocessorKind(request));
     const waitMs = times === undefined ? 0 : times.snapshotMs + times.scheduleWaitMs + times.blockReadMs;
-    this.#duration.observe(0, elapsedMs / 1000);
-    this.#handle.observe(0, Math.max(0, elapsedMs - waitMs) / 1000);
-    this.#wait.observe(0, waitMs / 1000);
-    this.#keys.observe(0, processedVersions);
-    this.#total += totalVersions;
-    this.#processed += processedVersions;
+    this.#duration.observe(kind, elapsedMs / 1000);
+    this.#handle.observe(kind, Math.max(0, elapsedMs - waitMs) / 1000);
+    this.#wait.observe(kind, waitMs / 1000);
+    this.#keys.observe(kind, processedVersions);
+    this.#total[kind] = (this.#total[kind] as number) + totalVersions;
+    this.#processed[kind] = (this.#processed[kind] as number) + processedVersions;
   }
 
   /** Records a response of `bytes` bytes that is being sent. */
@@ -78,13 +81,17 @@ export class CoprocessorMetrics {
       'tikv_coprocessor_scan_details',
       'counter',
       'Number of MVCC versions scanned by coprocessor requests',
-      [
-        [`${REQ},cf="write",tag="total_keys"`, this.#total],
-        [`${REQ},cf="write",tag="processed_keys"`, this.#processed],
-      ],
+      REQS.flatMap((req, kind): Sample[] => [
+        [`${req},cf="write",tag="total_keys"`, this.#total[kind] as number],
+        [`${req},cf="write",tag="processed_keys"`, this.#processed[kind] as number],
+      ]),
     );
     const plans = family('tikv_coprocessor_dag_request_count', 'counter', 'Number of DAG requests executed', [
-      ['vec_type="batch"', this.#duration.count(0)],
+      [
+        'vec_type="batch"',
+        this.#duration.count(COPROCESSOR_KINDS.indexOf('select')) +
+          this.#duration.count(COPROCESSOR_KINDS.indexOf('index')),
+      ],
     ]);
     const run = [...steps].map(
       ([name, count]): Sample => [`type="${snakeCase(name.replace('Type', 'Batch'))}"`, count],

@@ -12,6 +12,7 @@ import type { Clock } from '@tessera/env';
 import { exponentialBuckets, family, HistogramFamily, type Sample } from '@tessera/profiling/metrics';
 import type { KeyErrorInit } from '@tessera/proto/kvrpcpb';
 import { CoprocessorMetrics } from './coprocessor-metrics.ts';
+import { snakeCase } from './import-metrics.ts';
 import { RequestSources } from './request-sources.ts';
 import type { SlowLog } from './slow-log.ts';
 import { Traces } from './traces.ts';
@@ -90,6 +91,8 @@ export class RequestMetrics {
   /** The number of reads that an embedded client has run directly. They are not timed. */
   immediateReads = 0;
   #regionErrors = 0;
+  /** The number of region errors by the name of their field, and then by the request type. */
+  readonly #regionErrorsByName = new Map<string, Float64Array>();
   #conflicts = 0;
   #failures = 0;
   /** The number of requests that failed with a gRPC status, by type. */
@@ -230,7 +233,7 @@ export class RequestMetrics {
   countError(type: number, response: object): void {
     const { regionError, error, errors } = response as Outcome;
     const first = error || errors?.[0];
-    if (regionError !== undefined) this.#regionErrors++;
+    if (regionError !== undefined) this.#countRegionError(type, regionError);
     else if (first !== undefined) {
       if (typeof first === 'string' || first.abort) this.#failures++;
       else this.#conflicts++;
@@ -239,6 +242,23 @@ export class RequestMetrics {
       if (otherError) this.#failures++;
       else if (locked !== undefined) this.#conflicts++;
     }
+  }
+
+  #countRegionError(type: number, error: object): void {
+    this.#regionErrors++;
+    const [name = 'other'] = Object.entries(error).find(([, value]) => typeof value === 'object') ?? [];
+    const counts = this.#regionErrorsByName.get(name) ?? new Float64Array(REQUEST_TYPES.length);
+    this.#regionErrorsByName.set(name, counts);
+    counts[type] = (counts[type] as number) + 1;
+  }
+
+  /** Returns the numbers of region errors by TiKV's `status` label, such as `err_not_leader`, and by request type. */
+  regionErrors(): { readonly status: string; readonly type: RequestType; readonly count: number }[] {
+    return [...this.#regionErrorsByName].flatMap(([name, counts]) =>
+      REQUEST_TYPES.flatMap((type, i) =>
+        counts[i] === 0 ? [] : [{ status: `err_${snakeCase(name)}`, type, count: counts[i] as number }],
+      ),
+    );
   }
 
   /** Counts a request whose command has thrown. */

@@ -3,7 +3,7 @@ import { VERSION } from '@tessera/base/version';
 import type { DiskReport, LoadReport, RequestCounts } from '@tessera/codec/store-report';
 import type { Env } from '@tessera/env';
 
-export interface LoadReporterParts extends Pick<Env, 'clock' | 'memory'> {
+export interface LoadReporterParts extends Pick<Env, 'clock' | 'memory' | 'machine'> {
   readonly descriptorsMax?: number | undefined;
   readonly requests: { totals(): RequestCounts };
   readonly space: { readonly fileSystem: DiskReport | undefined };
@@ -14,6 +14,9 @@ export interface LoadReporterParts extends Pick<Env, 'clock' | 'memory'> {
 interface Reading extends RequestCounts {
   readonly atMs: number;
   readonly cpuMs: number;
+  readonly processCpuMs: number;
+  /** NaN if the machine does not report it. */
+  readonly idleMs: number;
 }
 
 export class LoadReporter {
@@ -38,6 +41,7 @@ export class LoadReporter {
       failures: now.failures - last.failures,
       latencies: now.latencies.map((count, bucket) => count - (last.latencies[bucket] ?? 0)),
       cpuMs: cpuSeconds === undefined ? undefined : now.cpuMs - last.cpuMs,
+      spareCpuMs: this.#spareCpuMs(last, now),
       memoryBytes: memory?.usedBytes(),
       // The limits of an embedded database are those of its application, which may be small by design.
       ...(!isEmbedded && { memoryTotalBytes: memory?.totalBytes, descriptorsMax }),
@@ -47,8 +51,21 @@ export class LoadReporter {
     };
   }
 
+  #spareCpuMs(last: Reading, now: Reading): number | undefined {
+    const { machine, isEmbedded } = this.#parts;
+    const idleMs = now.idleMs - last.idleMs;
+    if (machine === undefined || isEmbedded || Number.isNaN(idleMs)) return undefined;
+    return Math.min(idleMs, machine.cpuQuota() * (now.atMs - last.atMs) - (now.processCpuMs - last.processCpuMs));
+  }
+
   #read(): Reading {
-    const { clock, requests, cpuSeconds } = this.#parts;
-    return { ...requests.totals(), atMs: clock.monotonicMs(), cpuMs: 1000 * (cpuSeconds?.() ?? 0) };
+    const { clock, requests, cpuSeconds, machine } = this.#parts;
+    return {
+      ...requests.totals(),
+      atMs: clock.monotonicMs(),
+      cpuMs: 1000 * (cpuSeconds?.() ?? 0),
+      processCpuMs: 1000 * (machine?.processCpuSeconds() ?? 0),
+      idleMs: 1000 * (machine?.idleCpuSeconds() ?? Number.NaN),
+    };
   }
 }

@@ -91,6 +91,8 @@ const CPU_KEY = 'store-loop';
 export class StoreHeartbeat {
   sent = 0;
   failed = 0;
+  /** The total of the reads that heartbeats have reported. */
+  readonly read = { bytes: 0, keys: 0 };
   readonly #options: StoreHeartbeatOptions;
   #intervalMs = 10_000;
   #timer: Timer | undefined;
@@ -213,6 +215,8 @@ export class StoreHeartbeat {
     const now = this.#written();
     this.#reported = now;
     const reads = takeReads();
+    this.read.bytes += reads.bytesRead;
+    this.read.keys += reads.keysRead;
     const sent = snapshots.takeSent();
     this.#options.background.snapshotsSent(sent);
     const { count, busy } = regions();

@@ -4,13 +4,16 @@
  */
 
 import { readCounts } from '@tessera/engine';
-import { exponentialBuckets, family, HistogramFamily } from '@tessera/profiling/metrics';
-import type { Observer, RaftStoreApi } from '@tessera/raftstore';
+import { exponentialBuckets, family, HistogramFamily, type Sample } from '@tessera/profiling/metrics';
+import type { Observer, RaftStoreApi, ReadCounts } from '@tessera/raftstore';
 import type { RaftTransportStats } from './raft-transport.ts';
 
 const SECONDS = exponentialBuckets(1e-5, 2, 26);
 const BYTES = exponentialBuckets(8, 2, 22);
 const COUNTS = exponentialBuckets(1, 2, 20);
+
+/** The series of reads in the histogram of requests. */
+const SNAPSHOT = 1;
 
 type EndedProposal = Parameters<NonNullable<Observer['proposalApplied']>>[0];
 
@@ -32,10 +35,18 @@ export class RaftMetrics implements Observer {
   );
   readonly #request = new HistogramFamily(
     'tikv_storage_engine_async_request_duration_seconds',
-    'Time from proposing a raft entry until it is applied',
+    'Time from proposing a raft entry until it is applied, and time for which a read waits for its snapshot',
     SECONDS,
-    ['type="write"'],
+    ['type="write"', 'type="snapshot"'],
   );
+  readonly #logLag = new HistogramFamily(
+    'tikv_raftstore_log_lag',
+    'Number of raft entries that the slowest peer of a region lacks, sampled by its leader at each scrape',
+    COUNTS,
+  );
+  readonly #reads: ReadCounts;
+  /** The number of reads without a wait that the histogram includes. */
+  #immediateReads = 0;
   readonly #size = new HistogramFamily(
     'tikv_raftstore_propose_log_size',
     'Size of a proposed raft entry in bytes',
@@ -53,9 +64,15 @@ export class RaftMetrics implements Observer {
   );
   #splitsWanted = 0;
   #destroyed = 0;
-  #faults = 0;
+  /** The number of errors that have stopped the store. */
+  faults = 0;
   #applied = 0;
   #entries = 0;
+
+  constructor(reads: ReadCounts) {
+    this.#reads = reads;
+    reads.waited.install((durationMs) => this.#request.observe(SNAPSHOT, durationMs / 1000));
+  }
 
   proposalApplied({ proposedMs, persistedMs, committedMs, appliedMs, bytes, listeners }: EndedProposal): void {
     if (persistedMs > 0) this.#append.observe(0, (persistedMs - proposedMs) / 1000);
@@ -69,7 +86,7 @@ export class RaftMetrics implements Observer {
   }
 
   failed(): void {
-    this.#faults++;
+    this.faults++;
   }
 
   splitChecked(durationMs: number, isWanted: boolean): void {
@@ -81,10 +98,15 @@ export class RaftMetrics implements Observer {
     this.#destroyed++;
   }
 
-  text(store: RaftStoreApi, sent: RaftTransportStats, cpuSeconds: number | undefined): string {
+  /** `rejected` has the numbers of region errors, with the labels of `tikv_storage_engine_async_request_total`. */
+  text(store: RaftStoreApi, sent: RaftTransportStats, rejected: readonly Sample[]): string {
+    const immediateReads = this.#reads.leased + this.#reads.stale;
+    this.#request.observe(SNAPSHOT, 0, immediateReads - this.#immediateReads);
+    this.#immediateReads = immediateReads;
     let leaderless = 0;
     let inFlashback = 0;
-    for (const { leader, region } of store.replicas.all()) {
+    for (const { leader, region, logLag } of store.replicas.all()) {
+      if (logLag !== undefined) this.#logLag.observe(0, logLag);
       if (leader === undefined) leaderless++;
       if (region.isInFlashback) inFlashback++;
     }
@@ -96,6 +118,7 @@ export class RaftMetrics implements Observer {
       this.#commit,
       this.#apply,
       this.#request,
+      this.#logLag,
       this.#size,
       this.#writes,
       this.#splitChecks,
@@ -151,12 +174,16 @@ export class RaftMetrics implements Observer {
         ['type="sent"', sent.snapshotsSent],
         ['type="failed"', sent.snapshotsFailed],
       ]),
-      family('tikv_storage_engine_async_request_total', 'counter', 'Number of applied write requests', [
-        ['type="write",status="success"', this.#applied],
-      ]),
-      family('tikv_critical_error_total', 'counter', 'Number of fatal errors that stopped the store', [
-        ['type="store"', this.#faults],
-      ]),
+      family(
+        'tikv_storage_engine_async_request_total',
+        'counter',
+        'Number of applied writes, granted snapshots and region errors',
+        [
+          ['type="write",status="success"', this.#applied],
+          ['type="snapshot",status="success"', this.#request.count(SNAPSHOT)],
+          ...rejected,
+        ],
+      ),
       family('tikv_engine_cache_efficiency', 'counter', 'Number of block cache hits and misses', [
         ['db="kv",type="block_cache_hit"', hits],
         ['db="kv",type="block_cache_miss"', readCounts.blockReads],
@@ -173,11 +200,6 @@ export class RaftMetrics implements Observer {
         'Maximum pending compaction bytes in any column family',
         [['cf="all"', Math.max(0, ...pendingCompactionBytes)]],
       ),
-      cpuSeconds === undefined
-        ? ''
-        : family('tikv_thread_cpu_seconds_total', 'counter', 'CPU time of the event loop', [
-            ['name="event-loop"', cpuSeconds],
-          ]),
     ].join('');
   }
 }

@@ -4,7 +4,7 @@
  */
 import { assert, describeError } from '@tessera/base';
 import { Writer } from '@tessera/proto';
-import { Response as CoprocessorResponse } from '@tessera/proto/coprocessor';
+import { type Request as CoprocessorRequest, Response as CoprocessorResponse } from '@tessera/proto/coprocessor';
 import { type Lane, type Reply, type RequestWork, unitsOf, WorkTimes } from '@tessera/storage';
 import { COPROCESSOR, type RequestMetrics } from '../metrics/request-metrics.ts';
 import type { SlowSource } from '../metrics/slow-log.ts';
@@ -156,7 +156,7 @@ export abstract class CommandReply implements Reply<object>, RequestWork, SlowSo
     if (this.source !== undefined) sources.answered(this.source, elapsedMs);
     const { lane, command } = this;
     if (lane !== undefined) lane.group.charge(unitsOf(command.reads, this.processedBytes, this.writtenBytes));
-    if (this.command.type === COPROCESSOR) coprocessor.answered(this, elapsedMs);
+    if (this.command.type === COPROCESSOR) coprocessor.answered(this.request as CoprocessorRequest, this, elapsedMs);
     if (command.reads && buckets?.counts(this.regionId) === true)
       buckets.answered(this.regionId, command, this.request);
     this.meter?.finish(this);

@@ -24,7 +24,10 @@ const REASONS = [
   ['blobs', 'BlobFiles'],
 ] as const;
 
-export function engineMetrics(engine: KvEngine): string {
+/** The totals that the store has applied to the engine, and that requests have read from it. */
+type Traffic = Readonly<Record<'written' | 'read', { readonly bytes: number; readonly keys: number }>>;
+
+export function engineMetrics(engine: KvEngine, traffic: Traffic): string {
   if (!(engine instanceof LsmEngine)) return '';
   const stats = engine.stats();
   const signals = engine.signals();
@@ -54,14 +57,16 @@ export function engineMetrics(engine: KvEngine): string {
         ),
       ),
     ),
-    flowMetrics(stats),
+    flowMetrics(stats, traffic),
     family('tikv_engine_compaction_key_drop', 'counter', 'Count the reasons for key drop during compaction', [
       ['db="kv",type="compaction_key_drop_obsolete"', stats.entriesDropped],
       ['db="kv",type="compaction_key_drop_user"', stats.entriesFiltered],
     ]),
     family('tikv_engine_event_total', 'counter', 'Number of engine events', [
       ['db="kv",cf="all",type="flush"', stats.flushes],
-      ['db="kv",cf="all",type="compaction"', stats.compactions],
+      ...COLUMN_FAMILIES.map(
+        (cf): Sample => [`db="kv",cf="${CF_NAMES[cf]}",type="compaction"`, compactionsOf(stats, cf)],
+      ),
       ['db="kv",cf="all",type="failure"', stats.failures],
     ]),
     garbageMetrics(stats),
@@ -126,7 +131,7 @@ function compactionsOf({ compactionReasons }: EngineStats, cf: ColumnFamily): nu
   return Object.values(compactionReasons[cf] ?? {}).reduce((sum, count) => sum + count, 0);
 }
 
-function flowMetrics(stats: EngineStats): string {
+function flowMetrics(stats: EngineStats, { written, read }: Traffic): string {
   return [
     family('tikv_engine_compaction_flow_bytes', 'counter', 'Bytes of compaction read/written', [
       ['db="kv",type="bytes_read"', stats.compactionReadBytes],
@@ -134,6 +139,12 @@ function flowMetrics(stats: EngineStats): string {
     ]),
     family('tikv_engine_flow_bytes', 'counter', 'Bytes and keys of read/written', [
       ['db="kv",type="flush_write_bytes"', stats.flushedBytes],
+      // Dashboards show RocksDB's write-ahead log as the write throughput. It has each applied write once.
+      ['db="kv",type="wal_file_bytes"', written.bytes],
+      ['db="kv",type="bytes_written"', written.bytes],
+      ['db="kv",type="keys_written"', written.keys],
+      ['db="kv",type="bytes_read"', read.bytes],
+      ['db="kv",type="keys_read"', read.keys],
     ]),
     family('tikv_io_bytes', 'counter', 'Bytes of disk I/O by flushes and compactions', [
       ['type="flush",op="write"', stats.flushedBytes],

@@ -5,13 +5,19 @@ import { CF_NAMES } from '@tessera/engine';
 import type { Clock, Env } from '@tessera/env';
 import type { GrpcServerApi } from '@tessera/grpc';
 import type { PdClient } from '@tessera/pd-client';
-import { exponentialBuckets, HistogramFamily } from '@tessera/profiling/metrics';
+import {
+  exponentialBuckets,
+  HistogramFamily,
+  PROCESS_METRICS,
+  ProcessMetrics,
+  type Sample,
+} from '@tessera/profiling/metrics';
 import type { FlowControlledKv, ResourceControl } from '@tessera/storage';
 import { Counter, collectDefaultMetrics, Gauge, Registry } from 'prom-client';
 import type { OnlineConfig } from '../../config/online-config.ts';
 import type { PushDown } from '../../core/coprocessor/push-down.ts';
 import type { BackgroundMetrics } from '../../core/metrics/background-metrics.ts';
-import type { RequestMetrics } from '../../core/metrics/request-metrics.ts';
+import type { RequestMetrics, RequestType } from '../../core/metrics/request-metrics.ts';
 import type { RegionReporter } from '../../core/pd/region-reporter.ts';
 import type { StoreHeartbeat } from '../../core/pd/store-heartbeat.ts';
 import type { RaftMetrics } from '../../core/raft/raft-metrics.ts';
@@ -29,6 +35,7 @@ import { readMetrics } from './read-metrics.ts';
 import { resolvedTsMetrics } from './resolved-ts-metrics.ts';
 import { resourceMetrics } from './resource-metrics.ts';
 import type { TxnMetrics } from './txn-metrics.ts';
+import { WriteStalls } from './write-stalls.ts';
 
 const DATA_FAMILIES = [0, 1, 2] as const;
 /** The routes of the status port. Any other path is counted as `other`. */
@@ -47,6 +54,14 @@ export const STATUS_PATHS = [
   'other',
 ] as const;
 
+/** The requests that only take a snapshot. */
+const READS = /get|scan|coprocessor|checksum/;
+/** The names that transactional commands have in the scheduler's metrics, where they are not that of the request. */
+const COMMANDS: Partial<Record<RequestType, string>> = {
+  kv_pessimistic_lock: 'acquire_pessimistic_lock',
+  kv_batch_rollback: 'rollback',
+};
+
 type Collect = (set: (labels: Record<string, string>, value: number) => void) => void;
 
 export interface StoreMetricsParts {
@@ -55,7 +70,7 @@ export interface StoreMetricsParts {
   readonly background: BackgroundMetrics;
   readonly raft: RaftMetrics;
   readonly cpuSeconds: (() => number) | undefined;
-  readonly machine: Env['machine'];
+  readonly env: Pick<Env, 'clock' | 'machine' | 'memory'>;
   readonly feed: ChangeFeed;
   /** Returns the latest timestamp at which this store can serve stale reads of a region. */
   readonly safeTs: (regionId: number) => bigint;
@@ -77,6 +92,8 @@ export interface StoreMetricsParts {
   readonly gitHash: string;
   /** Whether to export process_* and Node.js metrics. Disable it if several stores share a process. */
   readonly processMetrics: boolean;
+  /** Whether other stores may run in this process, so that its other threads are not this store's. */
+  readonly sharesProcess: boolean;
 }
 
 export class StoreMetrics {
@@ -90,9 +107,13 @@ export class StoreMetrics {
   readonly #registry = new Registry();
   readonly #parts: StoreMetricsParts;
   readonly #lag: EventLoopLag | undefined;
+  readonly #process: ProcessMetrics | undefined;
+  readonly #stalls: WriteStalls;
 
   constructor(parts: StoreMetricsParts) {
     this.#parts = parts;
+    this.#stalls = new WriteStalls(parts.clock);
+    parts.flow.stalled.install((delayMs) => this.#stalls.add(delayMs));
     const { heartbeat, reporter, server, space } = parts;
     const { engine, store, raftLog } = parts.replication;
     this.#gauge('tikv_server_info', 'Version of the store', ['version', 'hash'], (set) => {
@@ -152,6 +173,17 @@ export class StoreMetrics {
       set({ type: 'leader' }, leaders);
       set({ type: 'buckets' }, buckets);
     });
+    this.#gauge(
+      'tikv_pd_heartbeat_tick_total',
+      'Number of regions and leaders, for the alert on lost leaders',
+      ['type'],
+      (set) => {
+        let leaders = 0;
+        for (const { isLeader } of store.replicas.all()) if (isLeader) leaders++;
+        set({ type: 'region' }, store.replicas.count);
+        set({ type: 'leader' }, leaders);
+      },
+    );
     this.#counter('tessera_elections_won_total', 'Number of leader elections won by peers on this store', [], (set) => {
       set({}, store.electionsWon);
     });
@@ -176,6 +208,15 @@ export class StoreMetrics {
         set({ type: 'rollback_merge', status: 'success' }, rollback);
       },
     );
+    this.#counter(
+      'tikv_critical_error_total',
+      'Number of errors that stopped the store, and of corrupt files',
+      ['type'],
+      (set) => {
+        set({ type: 'store' }, parts.raft.faults);
+        set({ type: 'corrupt_file' }, parts.repair.stats().corruptFiles ?? 0);
+      },
+    );
     this.#registerConfig(parts.config);
     this.#registerTrend(heartbeat);
     this.#registerCpu(parts);
@@ -194,6 +235,8 @@ export class StoreMetrics {
     if (parts.processMetrics) {
       // Its event loop samples are replaced by `EventLoopLag`, so prom-client only needs to sample rarely.
       collectDefaultMetrics({ register: this.#registry, eventLoopMonitoringPrecision: 60_000 });
+      for (const name of PROCESS_METRICS) this.#registry.removeSingleMetric(name);
+      this.#process = new ProcessMetrics(parts.env);
       this.#lag = new EventLoopLag(parts.clock);
       this.#lag.register(this.#registry);
     }
@@ -208,7 +251,7 @@ export class StoreMetrics {
     });
   }
 
-  #registerCpu({ clock, cpuSeconds, machine }: StoreMetricsParts): void {
+  #registerCpu({ clock, cpuSeconds, env: { machine }, sharesProcess }: StoreMetricsParts): void {
     this.#gauge(
       'tikv_server_cpu_cores_quota',
       'CPU cores that the process may use, given its cgroup limit',
@@ -218,6 +261,16 @@ export class StoreMetrics {
       },
     );
     if (cpuSeconds === undefined) return;
+    let othersSeconds = 0;
+    const threads = 'CPU time of the event loop and, if the store has its own process, of all other threads';
+    this.#counter('tikv_thread_cpu_seconds_total', threads, ['name'], (set) => {
+      const loopSeconds = cpuSeconds();
+      set({ name: 'event-loop' }, loopSeconds);
+      if (machine === undefined || sharesProcess) return;
+      // The two clocks are not read at the same instant, and Prometheus would take any decrease for a restart.
+      othersSeconds = Math.max(othersSeconds, machine.processCpuSeconds() - loopSeconds);
+      set({ name: 'background' }, othersSeconds);
+    });
     let last = { seconds: cpuSeconds(), atMs: clock.monotonicMs() };
     const help = 'CPU usage since the previous scrape, in percent of one core';
     this.#gauge('tikv_storage_process_stat_cpu_usage', help, [], (set) => {
@@ -304,7 +357,7 @@ export class StoreMetrics {
       requests,
       txn,
       raft,
-      cpuSeconds,
+      heartbeat,
       feed,
       replication,
       encryption,
@@ -315,13 +368,24 @@ export class StoreMetrics {
       config,
       resources,
     } = this.#parts;
+    const errors = requests.regionErrors();
+    const byStatus = totals(
+      errors.map(({ type, status, count }) => [
+        `type="${READS.test(type) ? 'snapshot' : 'write'}",status="${status}"`,
+        count,
+      ]),
+    );
+    const ofCommands = errors.filter(({ type }) => type.startsWith('kv_') && !READS.test(type));
+    const byCommand = totals(ofCommands.map(({ type, count }) => [`type="${COMMANDS[type] ?? type.slice(3)}"`, count]));
     const parts = [
-      `${await this.#registry.metrics()}\n${requests.text(this.#parts.pushDown.steps)}${txn.text()}`,
+      `${await this.#registry.metrics()}\n${requests.text(this.#parts.pushDown.steps)}${txn.text(byCommand)}`,
       readMetrics(replication.kv.reads, txn.earlyReads),
       resolvedTsMetrics(replication.store.replicas.all(), safeTs, clock.wallMs()),
       feedMetrics(feed, config.current['cdc.sink-memory-quota'], clock.wallMs()),
-      engineMetrics(replication.engine),
-      raft.text(replication.store, replication.sent, cpuSeconds?.()),
+      engineMetrics(replication.engine, { written: replication.store.written, read: heartbeat.read }),
+      this.#stalls.text(),
+      this.#process?.text() ?? '',
+      raft.text(replication.store, replication.sent, byStatus),
       memoryMetrics(memory, replication),
       await this.#encryption.text(encryption),
       this.#parts.repair.metrics(),
@@ -337,4 +401,11 @@ export class StoreMetrics {
     this.#lag?.close();
     this.#registry.clear();
   }
+}
+
+/** Adds up the counts that have the same labels. */
+function totals(counts: readonly (readonly [labels: string, count: number])[]): Sample[] {
+  const sums = new Map<string, number>();
+  for (const [labels, count] of counts) sums.set(labels, (sums.get(labels) ?? 0) + count);
+  return [...sums];
 }

@@ -119,7 +119,8 @@ export class TxnMetrics {
     );
   }
 
-  text(): string {
+  /** `rejected` has the numbers of commands that failed with a region error, with their `type` label. */
+  text(rejected: readonly Sample[] = []): string {
     const histograms = [
       this.#durations,
       this.#latchWaits,
@@ -135,7 +136,7 @@ export class TxnMetrics {
       this.#queues,
     ];
     return (
-      this.#scheduler() +
+      this.#scheduler(rejected) +
       histograms.map((one) => one.text()).join('') +
       this.#scanDetails() +
       this.#locks() +
@@ -143,19 +144,17 @@ export class TxnMetrics {
     );
   }
 
-  #scheduler(): string {
+  #scheduler(rejected: readonly Sample[]): string {
     const { stats, running } = this.#txn;
     const priorities = ['normal', 'low', 'high'].map(
       (name, i): Sample => [`priority="${name}"`, stats.byPriority[i] as number],
     );
     return [
       family('tikv_storage_command_total', 'counter', 'Total number of commands received.', byKind(stats.commands)),
-      family(
-        'tikv_scheduler_stage_total',
-        'counter',
-        'Total number of commands on each stage.',
-        byKind(stats.commands).map(([type, count]): Sample => [`${type},stage="new"`, count]),
-      ),
+      family('tikv_scheduler_stage_total', 'counter', 'Total number of commands on each stage.', [
+        ...byKind(stats.commands).map(([type, count]): Sample => [`${type},stage="new"`, count]),
+        ...rejected.map(([type, count]): Sample => [`${type},stage="snapshot_err"`, count]),
+      ]),
       family('tikv_scheduler_too_busy_total', 'counter', 'Total count of too busy schedulers', byKind(stats.tooBusy)),
       family('tikv_scheduler_commands_pri_total', 'counter', 'Total count of different priority commands', priorities),
       family('tikv_scheduler_contex_total', 'gauge', 'Total number of pending commands.', [['', running.commands]]),
@@ -163,6 +162,9 @@ export class TxnMetrics {
       family('tikv_scheduler_writing_bytes', 'gauge', 'Total number of writing kv.', [['', running.writingBytes]]),
       family('tikv_unified_read_pool_running_tasks', 'gauge', 'The number of running tasks in the unified read pool', [
         ['name="unified-read-pool",priority="medium"', running.reads],
+      ]),
+      family('tikv_coprocessor_pending_request', 'gauge', 'Number of coprocessor requests and scans in progress', [
+        ['', running.reads],
       ]),
       this.#maxTs(),
     ].join('');
