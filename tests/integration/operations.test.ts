@@ -33,6 +33,7 @@ function commands(page: string, marker: string, omitted?: RegExp): string[] {
 /** The pages that this test does not run, and the reason. */
 const OTHER_PAGES: Readonly<Record<string, string>> = {
   kubernetes: 'It does not use init.',
+  tiup: 'It needs TiUP. tests/tiup runs it.',
   memory: 'It starts an application.',
   'migrating-from-tikv': 'It needs TiKV.',
   'pd-high-availability': 'It starts members manually. deployment.test.ts adds one with init.',

@@ -169,12 +169,12 @@ export class Machines implements AsyncDisposable {
   }
 
   /** Runs a shell script on a machine, and returns its output. It rejects at the first command that fails. */
-  run(script: string, address = WORKSTATION): Promise<string> {
+  run(script: string, address = WORKSTATION, timeoutMs = 300_000): Promise<string> {
     const pid = readFileSync(join(this.#root, address, 'pid'), 'utf8');
     const namespaces = ['-t', pid, '-n', '-m', ...(address === WORKSTATION ? [] : ['-p'])];
     const args = [...namespaces, 'sh', '-ec', `cd ${join(this.#root, address, 'home')}\n${script}`];
     return new Promise((resolve, reject) => {
-      execFile('nsenter', args, { env: this.#env, timeout: 300_000 }, (error, out, err) => {
+      execFile('nsenter', args, { env: this.#env, timeout: timeoutMs, maxBuffer: 2 ** 26 }, (error, out, err) => {
         if (error === null) resolve(out);
         else reject(new Error(`${script}\n${out}${err}\n${this.#logs()}`));
       });

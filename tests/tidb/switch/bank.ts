@@ -2,14 +2,18 @@
 import assert from 'node:assert/strict';
 import { type Connection, createConnection } from 'mysql2/promise';
 import { pause } from '../../support/cluster.ts';
-import type { Server } from './deployment.ts';
+
+interface Server {
+  /** The SQL address of TiDB. */
+  readonly address: string;
+}
 
 const ACCOUNTS = 20;
 const REST_MS = 100;
 
 function connect({ address }: Server): Promise<Connection> {
-  const port = Number(address.split(':')[1]);
-  return createConnection({ host: '127.0.0.1', port, user: 'root', rowsAsArray: true, supportBigNumbers: true });
+  const [host = '', port] = address.split(':');
+  return createConnection({ host, port: Number(port), user: 'root', rowsAsArray: true, supportBigNumbers: true });
 }
 
 /** Runs statements in a new session, and returns the rows of the last one. */
