@@ -17,6 +17,11 @@ const REQUIRED = [
   'bug corrected',
   'confirmed',
   'abandoned',
+  'rebuild',
+  'same step confirmed',
+  'merge applied',
+  'merge refused',
+  'baseline',
 ];
 
 test('migration model: every release leaves the schema and the data of the reference', async () => {

@@ -1,6 +1,7 @@
 /**
  * Draws the releases of an application, and deploys them to one database with kills, paused runners, bugs, edits of the
- * unfinished migration and starts of earlier releases. After each release, the schema, the rows and the entries must
+ * unfinished migration, rebuilt code, merged branches, baselines and starts of earlier releases.
+ * After each release, the schema, the rows and the entries must
  * equal a plain reference, and so must those of a new database that runs the same list.
  *
  *   npm run test:migrations -- [SEED] [--minutes N] [--trace]
@@ -13,10 +14,11 @@ import { parseArgs } from 'node:util';
 import { Prng } from '@tessera/base';
 import { TestCluster } from '@tessera/client/testing/cluster';
 import { coreOf } from '@tessera/client/testing/internals';
-import { MigrationLog } from '@tessera/client/testing/tables';
+import { identify, MigrationLog } from '@tessera/client/testing/tables';
 import { sleep } from '@tessera/env';
 import { type Database, type KvMigration, type KvMigrator, MigrationError, open, TableChangedError } from '@tessera/kv';
 import {
+  baselineOf,
   type DrawnStep,
   definitionOf,
   type Edits,
@@ -29,8 +31,7 @@ const RELEASES = 6;
 const HISTORY_MS_MAX = 7_200_000;
 /** A loop whose work is done makes no call at all. */
 const LOOP_REFUSAL = /shares its callback|recorded as transaction\(\) and has completed/;
-/** Replacing a loop edits `up`, so a later step that has changed part of its data must be confirmed. */
-const UNCONFIRMED = /recorded as (update\w+)\((.*?)\) and has stopped .* pass \{ id: '(#\w+)'/;
+const UNCONFIRMED = /pass \{ id: '(#\w+)'/;
 const REFUSAL = /was recorded as|shares its callback/;
 
 /** A step as it is written in a release. One that is `abandoned` has left the effect on its first `count` rows. */
@@ -39,11 +40,17 @@ interface Written extends Edits {
   readonly abandoned?: { readonly id: string; readonly count: number };
 }
 
+interface Listed {
+  readonly name: string;
+  readonly steps: readonly Written[];
+  readonly replaces?: readonly string[];
+}
+
 /** Runs in the runner's next transitions: just before each commits, and just after. */
 type Interruption = (when: 'before' | 'after') => Promise<void>;
 
 /** Writes `up` as a developer would: one statement for each step, with its callback in place. */
-function compileUp(steps: readonly Written[], db: Database): KvMigration['up'] {
+function compileUp(steps: readonly Written[], db: Database, build: number): KvMigration['up'] {
   const values: unknown[] = [];
   const textOf = (value: unknown): string =>
     typeof value === 'function' ? `${value}` : `values[${values.push(value) - 1}]`;
@@ -59,9 +66,23 @@ function compileUp(steps: readonly Written[], db: Database): KvMigration['up'] {
   for (const one of steps) {
     if (one.abandoned !== undefined) void m.abandon(one.abandoned.id);
     else if (one.step.source !== undefined) statements.push(one.step.source);
-    else void one.step.run?.(m, one);
+    else void one.step.run?.(m, { ...one, build });
   }
   return new Function('db, values', `return async function up(m) {\n${statements.join('\n')}\n}`)(db, values);
+}
+
+/** The id that a step without one has in a build. The developer needs it to find the step that an error means. */
+function derivedId({ step, id: _, ...edits }: Written, build: number): string | undefined {
+  let id: string | undefined;
+  const note = async (name: string, values: string | undefined, callback: () => void) =>
+    void (id = identify('data', name, values, callback).id);
+  const m = {
+    transaction: (work: () => void) => note('transaction()', undefined, work),
+    updateEntries: (_: unknown, change: () => void) => note("updateEntries([ 'done' ])", undefined, change),
+    updateRows: (table: string, change: () => void) => note(`updateRows(${table})`, "'inserts'", change),
+  };
+  if (step.kind === 'data') void step.run?.(m as never, { ...edits, build });
+  return id;
 }
 
 export class MigrationModel {
@@ -69,15 +90,18 @@ export class MigrationModel {
   readonly #prng: Prng;
   readonly #counts: Map<string, number>;
   readonly #drawer: StepDrawer;
-  readonly #list: (readonly Written[])[] = [];
-  /** The tables as each release declares them. */
-  readonly #declared: Reference['tables'][] = [];
+  #list: readonly Listed[] = [];
+  /** The migrations of each release, and its tables as it declares them. */
+  readonly #releases: { readonly list: readonly Listed[]; readonly tables: Reference['tables'] }[] = [];
   #reference: Reference = { tables: {}, todo: {}, done: {} };
   #cluster!: TestCluster;
   #interruption: Interruption | undefined;
   #isLockExpired = false;
   #hasAdoptedBackfill = false;
-  #hasReplacedLoop = false;
+  #isAnticipated = false;
+  /** Whether the source code of the unfinished migration has changed without an edit of its steps. */
+  #hasOtherCode = false;
+  #build = 0;
   #lastId = 0;
 
   constructor(seed: number, counts: Map<string, number>) {
@@ -146,16 +170,22 @@ export class MigrationModel {
     return db;
   }
 
-  #migrations(db: Database, list: readonly (readonly Written[])[]): KvMigration[] {
-    return list.map((steps, i) => ({ name: `release-${i}`, up: compileUp(steps, db) }));
+  #migrations(db: Database, list: readonly Listed[]): KvMigration[] {
+    return list.map(({ steps, ...rest }) => ({ ...rest, up: compileUp(steps, db, this.#build) }));
+  }
+
+  #listWith(steps: readonly Written[]): Listed[] {
+    return [...this.#list, { name: `release-${this.#releases.length}`, steps }];
   }
 
   async #history(): Promise<void> {
     for (let release = 0; release < RELEASES; release++) {
       const steps = await this.#deploy(await this.#drawRelease());
-      this.#list.push(steps);
+      this.#list = this.#listWith(steps);
+      if (!this.#isAnticipated && this.#prng.chance(0.6)) await this.#merge();
       for (const { step, abandoned } of steps) step.apply(this.#reference, abandoned?.count);
-      this.#declared.push(structuredClone(this.#reference.tables));
+      if (this.#prng.chance(0.15)) await this.#replaceWithBaseline();
+      this.#releases.push({ list: this.#list, tables: structuredClone(this.#reference.tables) });
       await this.#verify(this.#reference);
       await this.#write();
       if (this.#prng.chance(0.7)) await this.#rollBack();
@@ -164,10 +194,41 @@ export class MigrationModel {
     }
   }
 
+  /**
+   * Merges a branch in front of the migration that was just applied, which the reference still lacks. It is either
+   * refused without a write, or has the effect that it has in the order of the list.
+   */
+  async #merge(): Promise<void> {
+    const step = this.#prng.chance(0.5) ? this.#drawer.data(this.#reference) : this.#drawer.schema(this.#reference);
+    const list = this.#list.toSpliced(-1, 0, { name: `branch-${this.#releases.length}`, steps: [{ step }] });
+    await using db = await this.#start();
+    const before = await this.#read(db);
+    const failure = await db.migrate(this.#migrations(db, list)).then(() => undefined, String);
+    this.#note(failure === undefined ? 'merge applied' : 'merge refused', `${step.title} ${failure}`);
+    if (failure === undefined) {
+      step.apply(this.#reference);
+      this.#list = list;
+    } else {
+      assert.match(failure, /which follows it in the list/);
+      assert.deepEqual(await this.#read(db), before);
+    }
+  }
+
+  async #replaceWithBaseline(): Promise<void> {
+    this.#note('baseline');
+    const replaces = this.#list.flatMap(({ name, replaces = [] }) => [name, ...replaces]);
+    this.#list = [
+      { name: `baseline-${this.#releases.length}`, steps: [{ step: baselineOf(this.#reference) }], replaces },
+    ];
+    await using db = await this.#start();
+    await db.migrate(this.#migrations(db, this.#list));
+  }
+
   async #drawRelease(): Promise<Written[]> {
     const [prng, drawer] = [this.#prng, this.#drawer];
     const scratch = structuredClone(this.#reference);
     const steps: Written[] = [];
+    const hasIds = prng.chance(0.25);
     for (let count = prng.int(1, 6); steps.length < count; ) {
       const mayLoop = steps.every(({ step }) => step.kind !== 'loop') && prng.chance(0.1);
       const step = mayLoop
@@ -176,14 +237,16 @@ export class MigrationModel {
           ? drawer.data(scratch)
           : drawer.schema(scratch);
       step.apply(scratch);
-      steps.push({ step });
+      steps.push({ step, ...(hasIds && step.kind === 'data' && { id: step.title }) });
     }
     this.#note('release', steps.map(({ step }) => step.title).join('; '));
     const first = steps[0]?.step;
     this.#hasAdoptedBackfill = false;
-    this.#hasReplacedLoop = false;
+    this.#hasOtherCode = false;
+    this.#isAnticipated = false;
     if (first?.anticipate !== undefined && prng.chance(0.7)) {
       this.#note('definition before its step');
+      this.#isAnticipated = true;
       first.anticipate(this.#reference);
       this.#hasAdoptedBackfill = first.kind === 'backfill';
       await this.#write();
@@ -197,7 +260,7 @@ export class MigrationModel {
     const { closed } = coreOf(db.client);
     if (interrupt !== undefined) this.#interruption = interrupt(db);
     try {
-      await db.migrate(this.#migrations(db, [...this.#list, steps]));
+      await db.migrate(this.#migrations(db, this.#listWith(steps)));
       return undefined;
     } catch (error) {
       if (closed.aborted) return 'killed';
@@ -226,10 +289,16 @@ export class MigrationModel {
       if (failure === undefined) return steps.map(({ failsFrom: _, ...fixed }) => fixed);
       this.trace.push(`  ${failure}`);
       if (prng.chance(0.3)) await this.#rollBack();
-      if (LOOP_REFUSAL.test(failure)) steps = this.#replaceLoop(steps, failure);
+      const confirmed = this.#confirm(steps, failure);
+      if (confirmed !== undefined) steps = confirmed;
       else if (failure.includes('a bug')) steps = await this.#correct(steps, failure);
-      else if (this.#hasReplacedLoop && UNCONFIRMED.test(failure)) steps = await this.#confirm(steps, failure);
+      else if (LOOP_REFUSAL.test(failure)) steps = this.#replaceLoop(steps, failure);
       else assert.equal(failure, 'killed');
+      if (failure === 'killed' && prng.chance(0.25)) {
+        this.#note('rebuild');
+        this.#build++;
+        this.#hasOtherCode = true;
+      }
       const edited = this.#mayEdit(steps) && prng.chance(0.6) ? this.#edit(steps) : undefined;
       if (edited !== undefined && (await this.#tryEdit(edited)) === undefined) return edited;
     }
@@ -263,7 +332,7 @@ export class MigrationModel {
   /** Follows the advice of the error. */
   #replaceLoop(steps: readonly Written[], failure: string): Written[] {
     this.#note('loop refused');
-    this.#hasReplacedLoop = true;
+    this.#hasOtherCode = true;
     assert.ok(
       steps.some(({ step }) => step.title === 'loop without ids'),
       failure,
@@ -277,24 +346,29 @@ export class MigrationModel {
     );
   }
 
-  async #confirm(steps: readonly Written[], failure: string): Promise<readonly Written[]> {
-    const [, method, argument, id] = UNCONFIRMED.exec(failure) as string[];
-    await using db = await this.#start();
-    const done = (await db.migrations()).at(-1)?.steps.filter((name) => name.endsWith(`${method}(${argument})`));
-    const title = method === 'updateRows' ? `${method} ${argument} ` : `${method} `;
-    const stopped = steps.filter(({ step }) => step.title.startsWith(title))[done?.length ?? 0];
-    return steps.map((one) => (one === stopped ? { ...one, id: id as string } : one));
+  /** Passes the id that a refusal names to its step. Unchanged code is refused only if `up` reads data. */
+  #confirm(steps: readonly Written[], failure: string): readonly Written[] | undefined {
+    const id = UNCONFIRMED.exec(failure)?.[1];
+    const builds = Array.from({ length: this.#build + 1 }, (_, build) => build);
+    const at = steps.findIndex((one) => one.id === undefined && builds.some((build) => derivedId(one, build) === id));
+    if (id === undefined || at < 0 || failure.includes('a bug')) return undefined;
+    const mayDoubt = steps.some(({ step }) => step.kind === 'loop') && /possibly shares/.test(failure);
+    assert.ok(this.#hasOtherCode || mayDoubt, failure);
+    this.#note('same step confirmed');
+    this.#hasOtherCode = true;
+    return steps.with(at, { ...(steps[at] as Written), id });
   }
 
   /** Removes the bug. A step that has changed part of its data must be confirmed or abandoned. */
   async #correct(steps: readonly Written[], failure: string): Promise<readonly Written[]> {
     const at = steps.findIndex(({ failsFrom }) => failsFrom !== undefined);
-    const { step } = steps[at] as Written;
+    const { step, id: given } = steps[at] as Written;
     const [, count, id] = /stopped after (\d+) .* id: '(#\w+)'/.exec(failure) ?? [];
     const corrected = steps.with(at, { step });
     if (id === undefined) {
       this.#note('bug corrected');
-      return corrected;
+      this.#hasOtherCode = true;
+      return steps.with(at, { step, ...(given && { id: given }) });
     }
     assert.match((await this.#tryEdit(corrected)) ?? 'applied', REFUSAL);
     const isAbandoned = this.#prng.chance(0.4);
@@ -307,8 +381,9 @@ export class MigrationModel {
    * hold in place: transactions with ids of their own, and the values that a failed backfill keeps in an adopted column.
    */
   #mayEdit(steps: readonly Written[]): boolean {
-    const isLoose = ({ step, failsFrom }: Written): boolean =>
-      failsFrom !== undefined || step.title === 'loop with ids';
+    const hasLoop = steps.some(({ step }) => step.kind === 'loop');
+    const isLoose = ({ step, failsFrom, id }: Written): boolean =>
+      failsFrom !== undefined || step.title === 'loop with ids' || (hasLoop && id === step.title);
     return !steps.some(isLoose) && !this.#hasAdoptedBackfill;
   }
 
@@ -339,12 +414,12 @@ export class MigrationModel {
 
   /** Starts an earlier release, which may be unable to open a table. */
   async #rollBack(): Promise<void> {
-    if (this.#list.length === 0) return;
-    const release = this.#prng.int(0, this.#list.length);
-    this.#note('rollback', `to ${release}`);
+    if (this.#releases.length === 0) return;
+    const { list, tables } = this.#prng.pick(this.#releases);
+    this.#note('rollback', `to ${list.at(-1)?.name}`);
     await using db = await this.#start();
-    assert.deepEqual(await db.migrate(this.#migrations(db, this.#list.slice(0, release + 1))), []);
-    for (const [name, table] of Object.entries(this.#declared[release] ?? {})) {
+    assert.deepEqual(await db.migrate(this.#migrations(db, list)), []);
+    for (const [name, table] of Object.entries(tables)) {
       try {
         await (await db.table(definitionOf(name, table))).count();
         this.#note('rollback opened');
@@ -418,7 +493,9 @@ export class MigrationModel {
     assert.equal((await Promise.all([start(), start(), start(), start()])).flat().length, this.#list.length);
     assert.ok(clock.monotonicMs() - startMs < 4000, `a new database took ${clock.monotonicMs() - startMs} ms`);
     const reference: Reference = { tables: {}, todo: {}, done: {} };
-    for (const { step, abandoned } of this.#list.flat()) step.apply(reference, abandoned && 0);
+    for (const { step, abandoned } of this.#list.flatMap(({ steps }) => steps)) step.apply(reference, abandoned && 0);
+    await using earlier = await this.#start(namespace);
+    assert.deepEqual(await earlier.migrate(this.#migrations(earlier, this.#prng.pick(this.#releases).list)), []);
     await this.#verify(reference, namespace);
   }
 }

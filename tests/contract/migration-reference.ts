@@ -24,6 +24,8 @@ export interface Reference {
 export interface Edits extends StepOptions {
   /** The callback throws for this id and larger ones. */
   readonly failsFrom?: number;
+  /** Each build has other source code with the same meaning. */
+  readonly build?: number;
 }
 
 export interface DrawnStep {
@@ -56,13 +58,35 @@ export function definitionOf(name: string, { columns, indexes, ttl }: PlainTable
 }
 
 /** Compiles a callback, so that each step has its own source code, as in an application. */
-function compile(parameters: string, id: string, body: string, { failsFrom }: Edits): never {
+function compile(parameters: string, id: string, body: string, { failsFrom, build = 0 }: Edits): never {
   const bug = failsFrom === undefined ? '' : `if (${id} >= ${failsFrom}) throw new Error('a bug');`;
-  return new Function(parameters, `${bug} ${body}`) as never;
+  return new Function(parameters, `void ${build}; ${bug} ${body}`) as never;
 }
 
 function optionsOf({ id }: Edits): StepOptions {
   return id === undefined ? {} : { id };
+}
+
+/** Creates the tables of `reference` without their rows. Only `addColumn` stores a default. */
+export function baselineOf(reference: Reference): DrawnStep {
+  const empty = Object.entries(structuredClone(reference.tables)).map(
+    ([name, one]) => [name, { ...one, rows: [] as PlainRow[] }] as const,
+  );
+  return {
+    title: 'baseline',
+    kind: 'schema',
+    async run(m) {
+      for (const [name, table] of empty) {
+        const columns = Object.fromEntries(Object.entries(table.columns).filter(([one]) => !(one in table.defaults)));
+        void m.createTable(definitionOf(name, { ...table, columns, indexes: {} }));
+        for (const [column, value] of Object.entries(table.defaults))
+          void m.addColumn(name, column, table.columns[column] as 'int', { default: value as number });
+        for (const [index, one] of Object.entries(table.indexes))
+          void m.addIndex(name, index, one.columns, { unique: one.unique });
+      }
+    },
+    apply: ({ tables }) => void Object.assign(tables, structuredClone(Object.fromEntries(empty))),
+  };
 }
 
 export class StepDrawer {

@@ -1,4 +1,4 @@
-/** Release 0.5.0 leaves migrations applied, interrupted or failed in a directory, and this release continues them. */
+/** Releases 0.5.0 and 0.6.0 leave migrations applied, interrupted or failed in a directory, and this release continues them. */
 import assert from 'node:assert/strict';
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -10,8 +10,9 @@ import { hasRelease, RELEASES, unpackRelease } from '../support/release.ts';
 
 const ROOT = mkdtempSync(join(tmpdir(), 'tessera-migration-upgrade-'));
 after(() => rmSync(ROOT, { recursive: true, force: true }));
-const skip = !hasRelease(RELEASES['0.5.0']) && 'the checkout has no history';
-if (!skip) unpackRelease(RELEASES['0.5.0'], join(ROOT, 'old'));
+const OLD = ['0.5.0', '0.6.0'] as const;
+const skip = !OLD.every((release) => hasRelease(RELEASES[release])) && 'the checkout has no history';
+if (!skip) for (const release of OLD) unpackRelease(RELEASES[release], join(ROOT, release));
 
 const ITEMS = {
   name: 'items',
@@ -26,14 +27,14 @@ const listOf = (up: KvMigration['up']): KvMigration[] => [
 ];
 let directories = 0;
 
-async function openOld(directory: string): Promise<Database> {
-  return await (await import(pathToFileURL(join(ROOT, 'old/packages/kv/src/index.ts')).href)).open(directory);
+async function openOld(directory: string, release = '0.5.0'): Promise<Database> {
+  return await (await import(pathToFileURL(join(ROOT, release, 'packages/kv/src/index.ts')).href)).open(directory);
 }
 
-/** Fills a directory with release 0.5.0, which runs `up` as far as it gets. Returns it opened with this release. */
-async function leftBy(up: KvMigration['up'], state: string, signal?: AbortSignal): Promise<Database> {
+/** Fills a directory with an old release, which runs `up` as far as it gets. Returns it opened with this release. */
+async function leftBy(up: KvMigration['up'], state: string, signal?: AbortSignal, release?: string): Promise<Database> {
   const directory = join(ROOT, `data-${++directories}`);
-  const old = await openOld(directory);
+  const old = await openOld(directory, release);
   await old.migrate(listOf(up).slice(0, 1));
   await (await old.table(ITEMS)).insert(IDS.map((id) => ({ id, price: id, tags: `[${id}]`, at: new Date(0) })));
   await old.migrate(listOf(up), { signal }).catch(() => {});
@@ -58,20 +59,26 @@ test('migration upgrade: a definition does not undo what 0.5.0 has applied', { s
   assert.deepEqual([(await items.describe()).indexes, await items.count()], [[], IDS.length]);
 });
 
-for (const stopAt of ['price', 'tags']) {
-  test(`migration upgrade: a migration that was interrupted in its step on ${stopAt} continues`, { skip }, async () => {
+for (const [release, stopAt] of OLD.flatMap((one) => [
+  [one, 'price'],
+  [one, 'tags'],
+])) {
+  test(`migration upgrade: a migration that ${release} left in its step on ${stopAt} continues`, { skip }, async () => {
     const stop = new AbortController();
     const passing = <T>(column: string, id: number, value: T): T => {
       if (column === stopAt && id === 1200) stop.abort();
       return value;
     };
     const up: KvMigration['up'] = async (m) => {
+      await m.addColumn('items', 'since', 'datetime', { default: new Date() });
+      if (release !== '0.5.0')
+        await m.addIndex('items', 'byAt', ['at']).then(() => m.updateEntries(["it's", 1], () => {}));
       await m.transaction((tx) => tx.increment('runs'));
       await m.updateRows('items', ({ id, price }) => passing('price', id, { price: price * 100 }));
       await m.changeColumn('items', 'tags', 'json', (tags, { id }) => passing('tags', id, JSON.parse(tags)));
       await m.updateRows('items', ({ price }) => ({ price: price + 1 }));
     };
-    await using db = await leftBy(up, 'unfinished', stop.signal);
+    await using db = await leftBy(up, 'unfinished', stop.signal, release);
     assert.deepEqual(await db.migrate(listOf(up)), ['change']);
     assert.deepEqual(
       [await db.get('runs'), await valuesOf(db, 'price'), await valuesOf(db, 'tags')],
@@ -82,7 +89,7 @@ for (const stopAt of ['price', 'tags']) {
 
 test('migration upgrade: a step that failed continues after its correction', { skip }, async () => {
   await using db = await leftBy((m) => toCents(m, 1200), 'failed');
-  await db.migrate(listOf((m) => m.updateRows('items', ({ price }) => ({ price: price * 100 }))));
+  await db.migrate(listOf((m) => m.updateRows('items', ({ price }) => ({ price: price * 100 }), { id: '#step1' })));
   assert.deepEqual(
     await valuesOf(db, 'price'),
     IDS.map((id) => id * 100),
@@ -98,7 +105,7 @@ test('migration upgrade: a step in front of one that failed does not make it run
   };
   await assert.rejects(db.migrate(listOf(inline)), /pass \{ id: '#step1' \}/);
   const hidden: KvMigration['up'] = (m) => m.updateRows('items', () => undefined).then(() => toCents(m));
-  await assert.rejects(db.migrate(listOf(hidden)), /failed before Tessera 0\.6\.0/);
+  await assert.rejects(db.migrate(listOf(hidden)), /pass \{ id: '#step1' \}/);
   assert.deepEqual(await valuesOf(db, 'price'), before);
 });
 
@@ -112,6 +119,34 @@ test('migration upgrade: an interrupted loop is refused, and can be abandoned', 
   await assert.rejects(db.migrate(listOf(loop(5))), /m\.abandon\('#step1-3'\)/);
   await db.migrate(listOf((m) => m.abandon('#step1-3')));
   assert.equal(await db.get('runs'), 3);
+});
+
+test('migration upgrade: a late migration is checked against what 0.6.0 has applied', { skip }, async (t) => {
+  t.mock.method(process, 'emitWarning', () => {});
+  await using db = await leftBy((m) => toCents(m), 'applied', undefined, '0.6.0');
+  const merged = (up: KvMigration['up']) => listOf(toCents).toSpliced(1, 0, { name: 'late', up });
+  await assert.rejects(db.migrate(merged((m) => toCents(m))), /both may touch table items/);
+  assert.deepEqual(await db.migrate(merged((m) => m.transaction((tx) => tx.set('k', 1)))), ['late']);
+});
+
+test('migration upgrade: a late migration that 0.6.0 has begun continues', { skip }, async (t) => {
+  t.mock.method(process, 'emitWarning', () => {});
+  const directory = join(ROOT, 'late');
+  let failsAt = 1200;
+  const list = listOf((m) => m.updateRows('items', ({ price }) => ({ price: price + 1e6 })));
+  const merged = list.toSpliced(1, 0, { name: 'late', up: (m) => toCents(m, failsAt) });
+  const old = await openOld(directory, '0.6.0');
+  await old.migrate(list);
+  await (await old.table(ITEMS)).insert(IDS.map((id) => ({ id, price: id, tags: '', at: new Date(0) })));
+  await assert.rejects(old.migrate(merged), /stopped after 128 rows/);
+  await old.close();
+  failsAt = 0;
+  await using db = await open(directory);
+  assert.deepEqual(await db.migrate(merged), ['late']);
+  assert.deepEqual(
+    await valuesOf(db, 'price'),
+    IDS.map((id) => id * 100),
+  );
 });
 
 describe('migration upgrade: a handle of 0.5.0 indexes its first row of a new table', {

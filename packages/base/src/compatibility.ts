@@ -109,6 +109,8 @@ export const SINCE = {
   /** The handles of a shared directory revoke their leases on table definitions when another one migrates. */
   leaseRevocations: '0.6.0',
 
+  /** The record of a migration has the data that it has touched, and ids that do not depend on Node.js. */
+  touchedData: '0.7.0',
   /** A server rejects the data directory of TiKV or its PD. */
   tikvDirectories: '0.7.0',
 } as const;

@@ -314,7 +314,8 @@ export class Database extends Entries implements AsyncDisposable {
       this.transaction((tx) => work(attemptOf(tx, this.#scope.context).source, tx));
     return await this.withClient(async (client) => {
       const walkEntries = (await import('./entry-migration.ts')).entryWalker(this.#scope.context);
-      const scope = { prefix: this.#tablePrefix, transact, walkEntries };
+      const settle = (tx: KvTransaction): Promise<unknown> => attemptOf(tx, this.#scope.context).settle();
+      const scope = { prefix: this.#tablePrefix, transact, settle, walkEntries };
       return await migrateIn(client, scope, migrations as readonly Migration<KvTransaction>[], options);
     });
   }

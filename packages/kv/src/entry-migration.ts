@@ -1,5 +1,5 @@
 /** The step `updateEntries` of migrations. The client runs its batches (`entry-batches.ts`). */
-import { inspect } from 'node:util';
+import { isDate } from 'node:util/types';
 import { InvalidArgumentError } from '@tessera/client';
 import type { EntryWalk } from '@tessera/client/extension';
 import { expiryOf, isLive, type KeyPart } from '@tessera/kv-format';
@@ -10,6 +10,20 @@ import { attemptOf, type Context, type TransactionHandle } from './scope.ts';
 
 type Walker = (prefix: unknown, change: (...args: never[]) => unknown) => EntryWalk<TransactionHandle>;
 
+/** The label is part of a step's stored name. It is therefore spelled out here, as `util.inspect` of Node.js 24 prints it. */
+export function labelOf(part: unknown): string {
+  if (part instanceof Uint8Array) return `Uint8Array(${part.length}) ${labelOf([...part])}`;
+  if (Array.isArray(part)) return part.length === 0 ? '[]' : `[ ${part.map(labelOf).join(', ')} ]`;
+  if (isDate(part)) return part.toISOString();
+  if (typeof part !== 'string') return typeof part === 'bigint' ? `${part}n` : String(part);
+  const quote = ["'", '"', ...(part.includes('${') ? [] : ['`'])].find((one) => !part.includes(one)) ?? "'";
+  const hex = (char: string): string => `\\x${char.charCodeAt(0).toString(16).toUpperCase().padStart(2, '0')}`;
+  const escaped = part
+    .replace(/[\\\p{Cc}]/gu, (char) => ('\\\b\t\n\f\r'.includes(char) ? JSON.stringify(char).slice(1, -1) : hex(char)))
+    .replaceAll(quote, `\\${quote}`);
+  return quote + escaped + quote;
+}
+
 export function entryWalker(context: Context): Walker {
   const { data } = context.layout;
   return (given, change) => {
@@ -17,7 +31,7 @@ export function entryWalker(context: Context): Walker {
     const prefix = data.key(given as KeyPart[]);
     const parts = data.parts(prefix);
     return {
-      label: inspect(parts, { breakLength: Infinity, compact: true }),
+      label: labelOf(parts),
       prefix,
       range: data.range(parts),
       describe: (key) => `the entry ${show(data.parts(key))}`,

@@ -5,7 +5,7 @@ import type { StoreRange } from '../routing/fan-out.ts';
 import type { KvPair } from '../routing/kv-pair.ts';
 import type { Transaction } from '../txn/transaction.ts';
 import type { TxnContext } from '../txn/txn-context.ts';
-import type { Progress } from './migration-log.ts';
+import type { Progress } from './migration-record.ts';
 import { BATCH_BYTES, BATCH_MS, BATCH_ROWS, failureOf } from './row-rewrite.ts';
 
 export interface EntryWalk<Tx> {

@@ -751,3 +751,115 @@ tableTest('identity: a loop of updateRows that stops after its first call is ref
   await assert.rejects(client.migrate(loop([2, 3])), /killed/);
   await assert.rejects(client.migrate(loop([3])), /possibly shares its callback/);
 });
+
+tableTest(
+  'identity: a column step resumes with another default, and restarts if it was interrupted',
+  async (client) => {
+    const table = await client.table(V1);
+    await table.insert([...products(300), { id: 300, name: 'p0' }]);
+    const stop = new AbortController();
+    const list = (now: number): Migration[] =>
+      one(async (m) => {
+        const backfill = (): Date => {
+          stop.abort();
+          return new Date(now);
+        };
+        await m.addColumn('products', 'since', 'datetime', { default: new Date(now), backfill });
+        await m.addIndex('products', 'byName', ['name'], { unique: true });
+      });
+    await assert.rejects(client.migrate(list(1000), { signal: stop.signal }), { name: 'AbortedError' });
+    await assert.rejects(client.migrate(list(2000)), /a row with name p0/);
+    await table.delete(300);
+    await client.migrate(list(3000));
+    assert.equal(await (await client.table('products')).where({ since: new Date(2000) }).count(), 300);
+  },
+);
+
+tableTest('identity: after a kill, a loop over data is refused, and a single step resumes', async (client, cluster) => {
+  const table = await client.table(V1);
+  await table.insert(products(2));
+  let calls = 0;
+  const loop = (own: Client, after: () => unknown) => async (m: Migrator) => {
+    const rows = await own.table(V1);
+    for (const { id } of await rows.all()) await m.transaction((txn) => rows.within(txn).delete(id)).then(after);
+  };
+  const single = (own: Client, after: () => unknown) => async (m: Migrator) => {
+    await own.table(V1);
+    await m.transaction(() => calls++).then(after);
+  };
+  const done = one(
+    single(client, () => {}),
+    'single',
+  );
+  for (const [before, name, up] of [
+    [[], 'single', single],
+    [done, 'loop', loop],
+  ] as const) {
+    const killed = await cluster.client();
+    await assert.rejects(
+      killed.migrate([
+        ...before,
+        ...one(
+          up(killed, () => killed.close()),
+          name,
+        ),
+      ]),
+    );
+    const resumed = client.migrate([
+      ...before,
+      ...one(
+        up(client, () => {}),
+        name,
+      ),
+    ]);
+    await (name === 'loop' ? assert.rejects(resumed, /possibly shares its callback/) : resumed);
+  }
+  assert.deepEqual([calls, await table.count()], [1, 1]);
+});
+
+tableTest('order: a late step is refused if it shares data with a later migration', async (client, _, warnings) => {
+  const [table, other] = [await client.table(V1), await client.table({ ...V1, name: 'other' })];
+  for (const handle of [table, other]) await handle.insert({ id: 1, name: 'Pen', price: 20 });
+  const deployed = one(async (m) => {
+    await m.transaction((txn) => table.within(txn).update(1, { price: 2000 }));
+    await m.transaction(async (txn) => txn.put('copy', (await txn.get('original')) ?? 'none'));
+  }, '009');
+  await client.migrate(deployed);
+  const priceOf = async (): Promise<object> => ({ price: (await table.get(1))?.price });
+  const conflicting: Migration['up'][] = [
+    (m) => m.updateRows('products', ({ price }) => ({ price: price + 5 })),
+    (m) => m.addColumn('products', 'gross', 'int?', { backfill: ({ price }) => price }),
+    (m) => m.transaction((txn) => table.within(txn).delete(1)),
+    (m) => m.transaction((txn) => txn.put('original', 'late')),
+    (m) => m.transaction(async (txn) => other.within(txn).update(1, await priceOf())),
+    (m) => priceOf().then((changes) => m.updateRows('other', () => changes)),
+    (m) => m.dropTtl('products'),
+    (m) => m.updateRows('other', priceOf),
+  ];
+  const before = [await table.all(), await other.all()];
+  for (const up of conflicting) {
+    await assert.rejects(client.migrate([...one(up), ...deployed]), /after migration "009".* outOfOrder: true/);
+    assert.deepEqual([await table.all(), await other.all()], before);
+  }
+  const allowed = { name: '001', up: conflicting.at(-1) as Migration['up'], outOfOrder: true };
+  const independent = one(async (m) => {
+    await m.addColumn('products', 'stock', 'int', { default: 0 });
+    await m.transaction((txn) => txn.put('another key', 'late'));
+  }, '002');
+  assert.deepEqual(await client.migrate([allowed, ...independent, ...deployed]), ['001', '002']);
+  assert.deepEqual(
+    warnings.map((text) => /"(\d+)" has run after "009"/.exec(text)?.[1]),
+    ['002'],
+  );
+});
+
+tableTest('baseline: it runs only in a database that has none of its migrations', async (client) => {
+  const old = [...one((m) => m.createTable(V1)), ...one((m) => m.dropColumn('products', 'price'), '002')];
+  const baseline: Migration = { name: 'baseline', replaces: ['001', '002'], up: () => assert.fail('it has run') };
+  await assert.rejects(client.migrate([...old, baseline]), /two migrations have the name "001"/);
+  await assert.rejects(client.migrate([baseline]), /it has run/);
+  await client.migrate(old.slice(0, 1));
+  await assert.rejects(client.migrate([baseline]), /lacks "002"/);
+  await client.migrate(old);
+  assert.deepEqual(await client.migrate([baseline, ...one(() => {}, '003')]), ['baseline', '003']);
+});

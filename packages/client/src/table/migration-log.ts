@@ -10,65 +10,13 @@ import type { Transaction } from '../txn/transaction.ts';
 import type { TxnContext } from '../txn/txn-context.ts';
 import { LOG_TABLE, readStored } from './catalog.ts';
 import { dateOfTime, timeOfMs } from './dates.ts';
-import { jsonColumn, type Row } from './definition.ts';
+import { COLUMNS, type MigrationRecord } from './migration-record.ts';
 import type { MigrationInfo } from './migration-types.ts';
+import { inCurrentFormat } from './old-migration-records.ts';
 import { openTable, type Table } from './table.ts';
 import type { TableClient } from './table-client.ts';
 import { DuplicateRowError } from './table-errors.ts';
 import { metadataKey } from './table-keys.ts';
-
-/** How far a step of several transactions has come. See `row-rewrite.ts` for the phases. */
-export interface Progress {
-  readonly step: string;
-  /** The id of the step (`step-identity.ts`). A release before `SINCE.stepIds` recorded none. */
-  readonly id?: string;
-  /** The hash of the source code of `up` when the step began. */
-  readonly code?: string;
-  /** See {@link RecordedIdentity.isAssumed}. */
-  readonly isAssumed?: true;
-  /** The name of the table, which is empty for `updateEntries`. */
-  readonly table: string;
-  /** The id of the table's rewrite. A step that changes no rows has none. */
-  readonly rewriteId?: number;
-  /** The indexes that the step has added, which it drops if it is cancelled. */
-  readonly indexIds?: readonly number[];
-  /** The table whose keys the step has yet to delete. */
-  readonly droppedTableId?: number;
-  /** The table that clients may still write under its former name, until their leases have expired. */
-  readonly renamedTableId?: number;
-  /** The step changes data in place, so cancelling it does not undo its batches. */
-  readonly isInPlace?: true;
-  /** An index is built in the phase `build`, and `updateEntries` has only the phase `entries`. */
-  readonly phase:
-    | 'announced'
-    | 'scan'
-    | 'catch-up'
-    | 'sealed'
-    | 'drain'
-    | 'build'
-    | 'entries'
-    | 'cleanup'
-    | 'cancelled';
-  /** The handles that remain in the current pass, as a half-open range in hexadecimal. */
-  readonly range?: readonly [start: string, end: string];
-  readonly rows: number;
-}
-
-/** The identity of a completed step. */
-export interface RecordedIdentity {
-  readonly id: string;
-  /** The step is in a loop, or `up` has called another step with the same callback after it. */
-  readonly isRepeated?: true;
-  /** The step may be in a loop, and `up` has not called another one yet. */
-  readonly mayRepeat?: true;
-  /** The step has a chosen id, but every run of `up` calls it, so it keeps its place among the others. */
-  readonly isFixed?: true;
-  /**
-   * The step has continued one that failed under a release before `SINCE.stepIds`, with which it may have shared only
-   * the name.
-   */
-  readonly isAssumed?: true;
-}
 
 /** Another runner has changed the record, so what this one knows is out of date. */
 export class Superseded extends Error {
@@ -77,25 +25,8 @@ export class Superseded extends Error {
   }
 }
 
-const COLUMNS = {
-  name: 'text',
-  position: 'int',
-  version: 'int',
-  startedAt: 'datetime',
-  finishedAt: 'datetime?',
-  steps: jsonColumn<readonly string[]>(),
-  progress: jsonColumn<Progress>({ nullable: true }),
-  error: 'text?',
-  /**
-   * One element for each of `steps`. It is null or missing for a step that a release before `SINCE.stepIds` has
-   * completed.
-   */
-  identities: jsonColumn<readonly (RecordedIdentity | null)[]>({ nullable: true }),
-} as const;
-
-export type MigrationRecord = Row<typeof COLUMNS>;
 export type RecordChanges = Partial<
-  Pick<MigrationRecord, 'finishedAt' | 'steps' | 'identities' | 'progress' | 'error'>
+  Pick<MigrationRecord, 'finishedAt' | 'steps' | 'identities' | 'touched' | 'progress' | 'error'>
 >;
 /** Runs a function in a transaction, and retries it after conflicts. */
 export type Transact<Tx> = <T>(work: (txn: Transaction, tx: Tx) => Promise<T>) => Promise<T>;
@@ -123,8 +54,8 @@ export class MigrationLog {
     return await new MigrationLog(client, txn, await openTable(client, txn, prefix + LOG_TABLE, undefined)).records();
   }
 
-  records(): Promise<MigrationRecord[]> {
-    return this.#table.orderBy('position').orderBy('name').all();
+  async records(): Promise<MigrationRecord[]> {
+    return (await this.#table.orderBy('position').orderBy('name').all()).map(inCurrentFormat);
   }
 
   /** The key that a runner locks. It is never written. */
@@ -161,10 +92,12 @@ export class MigrationLog {
       const table = this.#table.within(txn);
       // An empty update locks the newest version, whereas `get` reads the snapshot.
       const locked = txn.isPessimistic ? await table.update(seen.name, {}, { returning: true }) : undefined;
-      const record = locked ?? (await this.#read(table, seen.name));
+      const record = locked ? inCurrentFormat(locked) : await this.#read(table, seen.name);
       if (record.version !== seen.version) throw new Superseded(seen.name);
       assert(record.finishedAt === null, 'an applied migration does not change');
-      const changes = { ...(await effect(txn, tx)), version: record.version + 1 };
+      // The parts of a converted record are stored together, or its next conversion would be incomplete.
+      const { identities, progress, touched } = record;
+      const changes = { identities, progress, touched, ...(await effect(txn, tx)), version: record.version + 1 };
       assert((changes.steps ?? record.steps).length >= record.steps.length, 'a completed step stays in the record');
       assert(!changes.finishedAt || record.progress === null, 'a migration finishes between steps');
       await table.update(seen.name, changes);
@@ -172,10 +105,18 @@ export class MigrationLog {
     });
   }
 
+  /** Records the migrations that a baseline replaces as applied, in the transaction that finishes it. */
+  async addReplaced(txn: Transaction, names: readonly string[], baseline: MigrationRecord): Promise<void> {
+    const { position, startedAt, finishedAt } = baseline;
+    // No runner of a replaced migration can have seen this version.
+    const rows = names.map((name) => ({ name, position, version: -1, startedAt, finishedAt, steps: [] }));
+    if (rows.length > 0) await this.#table.within(txn).upsert(rows);
+  }
+
   async #read(table: Table<typeof COLUMNS, 'name'>, name: string): Promise<MigrationRecord> {
     const record = await table.get(name);
     if (record === undefined) throw new Error(`its row was deleted from the table ${LOG_TABLE}`);
-    return record;
+    return inCurrentFormat(record);
   }
 }
 

@@ -9,6 +9,7 @@ import { orAborted } from '@tessera/env';
 import { isInCallbackOf, runCallback } from '../common/callback-context.ts';
 import { AbortedError, ClosedError, InvalidArgumentError } from '../common/errors.ts';
 import { warnOnce } from '../common/option-check.ts';
+import { observeReads } from '../common/read-observer.ts';
 import type { RunOptions } from '../txn/run-transaction.ts';
 import type { Transaction } from '../txn/transaction.ts';
 import type { TxnContext } from '../txn/txn-context.ts';
@@ -20,24 +21,26 @@ import { IdGenerator } from './generated.ts';
 import { buildIndexes } from './index-build.ts';
 import { finishDrops, markedDropped } from './index-drop.ts';
 import { awaitLeases, LiveTable } from './live-table.ts';
-import {
-  type MigrationLog,
-  type MigrationRecord,
-  type Progress,
-  type RecordChanges,
-  type RecordedIdentity,
-  Superseded,
-  type Transact,
-} from './migration-log.ts';
+import { type MigrationLog, type RecordChanges, Superseded, type Transact } from './migration-log.ts';
+import type { MigrationRecord, Progress, RecordedIdentity } from './migration-record.ts';
+import type { Migration } from './migration-types.ts';
 import { historyOf } from './open-stored.ts';
 import { renameTable } from './rename-table.ts';
 import { startTracking } from './rewrite-states.ts';
 import { convertDefault, RewriteFailure, type RewritePlan, RowRewrite } from './row-rewrite.ts';
-import { adviceAfterFailure, assumedError, Replay, type StepIdentity, StepMismatch } from './step-identity.ts';
+import {
+  adviceAfterFailure,
+  Replay,
+  restsOnSource,
+  type StepIdentity,
+  StepMismatch,
+  sourceOf,
+} from './step-identity.ts';
 import { findNamed, type StoredIndex, type StoredRewrite, type StoredTable } from './stored-table.ts';
 import { LOCKING, type TableClient } from './table-client.ts';
 import { DuplicateRowError, MigrationError } from './table-errors.ts';
 import { rangeOfPrefix } from './table-keys.ts';
+import { conflictOf, KeyCollector, type TouchedData, touchedByStep, unionOf } from './touched-data.ts';
 
 /** A transition loses only to other runners, to other schema changes and to deadlocks. */
 const ATTEMPTS = 20;
@@ -48,6 +51,8 @@ export interface MigrationScope<Tx> {
   readonly prefix: string;
   /** Runs the transactions that callbacks receive, which must be optimistic. */
   readonly transact: Transact<Tx>;
+  /** Waits for the calls that a callback has not awaited. */
+  readonly settle?: (tx: Tx) => Promise<unknown>;
   /** Checks the arguments of `updateEntries`, which only a scope with this function has. */
   readonly walkEntries?: (prefix: unknown, change: (...args: never[]) => unknown) => EntryWalk<Tx>;
 }
@@ -98,19 +103,38 @@ export class MigrationRun<Tx> {
   readonly #log: MigrationLog;
   readonly #rewrite: RowRewrite;
   readonly #replay: Replay;
+  readonly #migration: Migration<Tx>;
+  readonly #later: readonly MigrationRecord[];
+  readonly #reads: KeyCollector;
+  readonly #writes: KeyCollector;
   #record: MigrationRecord;
+  /** What the migration has touched, including what the current step has not committed yet. */
+  #touched: TouchedData;
   /** Settles after the last step that was called. Once a step has failed, all later ones do. */
   #steps: Promise<void> = Promise.resolve();
   #isOver = false;
   #hasAdvanced = false;
+  /** Whether `up` has read data outside of its steps. */
+  #hasRead = false;
 
-  /** `source` is the source code of `up`. */
-  constructor(context: MigrationContext<Tx>, log: MigrationLog, record: MigrationRecord, source: string) {
+  /** `later` has the records of the migrations that follow this one in the list, but have run before it. */
+  constructor(
+    context: MigrationContext<Tx>,
+    log: MigrationLog,
+    migration: Migration<Tx>,
+    record: MigrationRecord,
+    later: readonly MigrationRecord[],
+  ) {
     assert(record.finishedAt === null, 'only a pending migration runs');
     this.#context = context;
     this.#log = log;
     this.#record = record;
-    this.#replay = new Replay(record, source);
+    this.#migration = migration;
+    this.#later = later;
+    this.#touched = record.touched;
+    this.#reads = new KeyCollector(context.client, context.prefix);
+    this.#writes = new KeyCollector(context.client, context.prefix);
+    this.#replay = new Replay(record, sourceOf(migration.up));
     this.#rewrite = new RowRewrite(context.client, context.txn);
   }
 
@@ -123,7 +147,7 @@ export class MigrationRun<Tx> {
   async run(up: () => unknown): Promise<void> {
     try {
       try {
-        await up();
+        await observeReads((start, end) => void (this.#reads.add(start, end) && (this.#hasRead = true)), up);
       } finally {
         for (let last: unknown; last !== this.#steps; ) {
           last = this.#steps;
@@ -154,8 +178,11 @@ export class MigrationRun<Tx> {
   }
 
   /** Calls a callback of the application. A step that it awaited would wait for the callback forever. */
-  call<T>(callback: () => T | Promise<T>): T | Promise<T> {
-    return runCallback(this, callback);
+  call<T>(callback: () => T | Promise<T>): Promise<T> {
+    return observeReads(
+      (start, end) => void this.#reads.add(start, end),
+      () => runCallback(this, callback),
+    );
   }
 
   /** Runs a step after the earlier ones. `define` checks its arguments at once. */
@@ -171,7 +198,7 @@ export class MigrationRun<Tx> {
     this.#steps = this.#steps.then(async () => {
       const step = await defined;
       if (step.kind === 'abandon') this.#replay.abandon(step.id);
-      else await this.#perform(step);
+      else await observeReads(undefined, () => this.#perform(step));
     });
     // `run` reports the failure of a step that `up` does not await.
     this.#steps.catch(() => {});
@@ -182,17 +209,24 @@ export class MigrationRun<Tx> {
     this.#replay.checkComplete();
     await this.#takeOver(undefined);
     const finishedAt = await this.#log.now();
-    await this.#advance(async () => ({ finishedAt, error: null }));
+    await this.#advance(async (txn) => {
+      await this.#log.addReplaced(txn, this.#migration.replaces ?? [], { ...this.#record, finishedAt });
+      return { finishedAt, error: null };
+    });
   }
 
   async #perform(step: Work<Tx>): Promise<void> {
     const { identity } = step;
     const match = this.#replay.match(identity);
     if (match === 'completed') return;
-    const isResumed = await this.#takeOver(step);
-    if (!isResumed) this.#checkNotAssumed(identity);
+    await this.#takeOver(identity);
     if (match === 'repeated') await this.#markRepeated(identity);
     await this.#settleRepetition();
+    for (const collector of [this.#reads, this.#writes]) collector.forgetNames();
+    const columns = 'columns' in step ? step.columns : [];
+    if (step.kind === 'entries') this.#writes.add(step.walk.range.start, step.walk.range.end);
+    this.#touched = unionOf(this.#touched, touchedByStep(identity.name, identity.hasCallback, columns));
+    await this.#checkOrder(identity.name);
     for (const count = this.#record.steps.length; this.#record.steps.length === count; ) {
       this.#checkNotAborted();
       const { progress } = this.#record;
@@ -208,82 +242,78 @@ export class MigrationRun<Tx> {
     if (signal?.aborted === true) throw new AbortedError('migrate was aborted', { cause: signal.reason });
   }
 
-  #checkNotAssumed({ name, origin }: StepIdentity): void {
-    const { steps, identities } = this.#record;
-    const assumed = steps.findIndex((one, i) => one === name && identities?.[i]?.isAssumed === true);
-    if (assumed >= 0 && origin === 'derived') throw assumedError(assumed + 1, name);
+  /** Adds what the application's code has touched, and refuses a step whose result depends on the order of migrations. */
+  async #checkOrder(step: string): Promise<void> {
+    this.#touched = unionOf(this.#touched, { reads: await this.#reads.take(), writes: await this.#writes.take() });
+    for (const { name, touched } of this.#migration.outOfOrder === true ? [] : this.#later) {
+      const data = conflictOf(this.#touched, this.#record.touched, touched);
+      if (data === undefined) continue;
+      throw new InvalidArgumentError(
+        `${step} would run after migration "${name}", which follows it in the list, and both may touch ${data}. The ` +
+          `result could differ from that of a new database. Move "${this.#record.name}" to the end of the list, and adapt ` +
+          'it to that order. If the order does not matter, add outOfOrder: true to the migration',
+      );
+    }
   }
 
-  /**
-   * Deals with the progress that an earlier run has left, before `step` or the end of `up`. Returns true if the step
-   * continues it. Otherwise the progress is undone, if its step was abandoned, or has failed without changing anything.
-   */
-  async #takeOver(step: Work<Tx> | undefined): Promise<boolean> {
-    const { progress: left, error } = this.#record;
-    if (left === null) return false;
-    const isPartial = left.isInPlace === true && left.rows > 0;
-    const abandonedId = this.#replay.abandonedIdOf(left);
-    if (abandonedId !== undefined && left.phase !== 'cancelled' && left.phase !== 'cleanup') {
-      // The step is recorded in the transaction that cancels it, so that its former code cannot start it again.
+  /** Before `step` or the end of `up`, undoes the progress that an earlier run has left, unless the step continues it. */
+  async #takeOver(step: StepIdentity | undefined): Promise<void> {
+    const { progress: left } = this.#record;
+    if (left === null) return;
+    const takeover = left.phase === 'cancelled' ? undefined : this.#replay.takeoverOf(left, step);
+    if (takeover?.kind === 'continue') {
+      const { id, digest } = must(step, 'only a step continues');
+      const { isNameOnly, ...progress } = { ...left, id, digest, code: this.#replay.code };
+      if (isNameOnly || left.id !== id) await this.#advance(async () => ({ progress }));
+      return;
+    }
+    if (takeover !== undefined && left.phase !== 'cleanup') {
+      // An abandoned step is recorded in the transaction that cancels it, so that its former code cannot start it again.
       await this.#advance(async (txn) => ({
-        ...this.#complete(`abandoned ${left.step}`, { id: abandonedId }),
+        ...(takeover.kind === 'abandon' && this.#complete(`abandoned ${left.step}`, { id: takeover.id, digest: '' })),
         progress: await this.#cancel(txn, left),
       }));
-    } else if (abandonedId === undefined && left.phase !== 'cancelled') {
-      const isLegacy = left.id === undefined;
-      const progress: Progress = { ...left, ...(isLegacy && isPartial && error !== null && { isAssumed: true }) };
-      if (step !== undefined && this.#replay.mayContinue(progress, step.identity)) {
-        if (!isLegacy) return true;
-        // A release before `SINCE.stepIds` converted text to json differently, and lost the default, so the hidden
-        // column is filled again.
-        if (!left.step.startsWith('changeColumn(') || left.phase === 'cleanup') {
-          const { isAssumed: _, ...confirmed } = progress;
-          const { id, origin } = step.identity;
-          const kept = origin === 'derived' ? progress : confirmed;
-          await this.#advance(async () => ({ progress: { ...kept, id, code: this.#replay.code } }));
-          return true;
-        }
-      } else if (error === null || isPartial || left.phase === 'cleanup') {
-        throw this.#replay.progressError(left, step?.identity);
-      }
-      await this.#advance(async (txn) => ({ progress: await this.#cancel(txn, left) }));
     }
     await this.#end(must(this.#record.progress, 'a cancelled step has progress'));
-    return false;
   }
 
   /** A later run may make only one of the calls, and must still know that there were several. */
   async #markRepeated({ name, id }: StepIdentity): Promise<void> {
-    const identities = this.#record.identities ?? [];
-    const first = identities.findIndex((one) => one?.id === id);
+    const { identities } = this.#record;
+    const first = identities.findIndex((one) => one.id === id);
     assert(first >= 0, 'the earlier call has completed');
     warnOnce(
       `migration "${this.#record.name}" calls ${name} several times with one callback, so it cannot resume after an ` +
         'interruption; use updateRows() or updateEntries(), or pass a different { id } to each call',
     );
-    if (identities[first]?.isRepeated === true) return;
-    await this.#advance(async () => ({ identities: identities.with(first, { id, isRepeated: true }) }));
+    const earlier = identities[first] as RecordedIdentity;
+    if (earlier.isRepeated) return;
+    await this.#advance(async () => ({ identities: identities.with(first, { ...earlier, isRepeated: true }) }));
   }
 
   /** Records that the previous step was not followed by one with the same callback. */
   async #settleRepetition(): Promise<void> {
-    const identities = this.#record.identities ?? [];
-    const { mayRepeat, ...last } = identities.at(-1) ?? { id: '' };
+    const { identities } = this.#record;
+    const { mayRepeat, ...last } = identities.at(-1) ?? { id: '', digest: '' };
     if (mayRepeat) await this.#advance(async () => ({ identities: identities.with(-1, last) }));
   }
 
-  #complete(name: string, identity: RecordedIdentity | null): RecordChanges {
+  #complete(name: string, identity: RecordedIdentity): RecordChanges {
     const { steps, identities } = this.#record;
-    const earlier = steps.map((_, i) => identities?.[i] ?? null);
-    return { steps: [...steps, name], identities: [...earlier, identity], progress: null, error: null };
+    return { steps: [...steps, name], identities: [...identities, identity], progress: null, error: null };
+  }
+
+  #recordOf(step: StepIdentity): RecordedIdentity {
+    const { id, digest } = step;
+    return { id, digest, ...(restsOnSource(step) && { mayRepeat: true }), ...(this.#hasRead && { followsRead: true }) };
   }
 
   /** The first transition of a step. It completes a step that needs only one transaction. */
   async #begin(step: Work<Tx>): Promise<void> {
-    const { name, id } = step.identity;
-    const done = this.#complete(name, this.#replay.recordOf(step.identity));
+    const { name, id, digest } = step.identity;
+    const done = this.#complete(name, this.#recordOf(step.identity));
     if (step.kind === 'transaction') {
-      return await this.#advanceWith(this.#context.transact, async (_, tx) => {
+      return await this.#advanceInCallback(name, async (_, tx) => {
         await step.work(tx);
         return done;
       });
@@ -292,8 +322,8 @@ export class MigrationRun<Tx> {
     await this.#advance(async (txn) => {
       const begun = await this.#start(txn, step);
       const table = step.kind === 'entries' ? '' : step.table;
-      if (begun === undefined) return done;
-      return { progress: { step: name, id, code: this.#replay.code, table, rows: 0, ...begun }, error: null };
+      const progress = begun && { step: name, id, digest, code: this.#replay.code, table, rows: 0, ...begun };
+      return { ...(progress ? { progress, error: null } : done), touched: this.#touched };
     });
   }
 
@@ -377,10 +407,10 @@ export class MigrationRun<Tx> {
   async #continue(progress: Progress, step: Work<Tx>): Promise<void> {
     if (step.kind === 'entries') {
       let attempt = 0;
-      return await this.#advanceWith(this.#context.transact, async (txn, tx) => {
+      return await this.#advanceInCallback(progress.step, async (txn, tx) => {
         const next = await visitBatch(this.#context.txn, txn, tx, step.walk, progress, attempt++);
         if (next.range) return { progress: next, error: null };
-        return this.#complete(progress.step, this.#replay.recordOf(step.identity));
+        return this.#complete(progress.step, this.#recordOf(step.identity));
       });
     }
     if (step.kind === 'schema') {
@@ -390,10 +420,11 @@ export class MigrationRun<Tx> {
     }
     assert(step.kind === 'rewrite', 'the other steps have only a cleanup');
     await this.#rewrite.prepare(progress);
-    const effect = async (txn: Transaction): Promise<RecordChanges> => ({
-      progress: await this.#rewrite.advance(txn, progress, step.plan),
-      error: null,
-    });
+    const effect = async (txn: Transaction): Promise<RecordChanges> => {
+      const next = await this.#rewrite.advance(txn, progress, step.plan);
+      await this.#checkOrder(progress.step);
+      return { progress: next, touched: this.#touched, error: null };
+    };
     await (progress.range === undefined ? this.#advance(effect) : this.#advanceBatch(effect));
   }
 
@@ -446,7 +477,7 @@ export class MigrationRun<Tx> {
 
   /** Deletes what a step has replaced, or what a cancelled step has added. */
   async #end(progress: Progress, identity?: StepIdentity): Promise<void> {
-    const { phase, step, isAssumed, droppedTableId, renamedTableId } = progress;
+    const { phase, step, id, digest, droppedTableId, renamedTableId } = progress;
     assert(phase === 'cleanup' || phase === 'cancelled', 'a step ends after it has taken effect or was cancelled');
     const { client, txn: context } = this.#context;
     const leasedId = droppedTableId ?? renamedTableId;
@@ -458,8 +489,7 @@ export class MigrationRun<Tx> {
     await this.#advance(async (txn) => {
       await this.#rewrite.end(txn, progress);
       if (phase === 'cancelled') return { progress: null };
-      const recorded = identity === undefined ? idOf(progress) : this.#replay.recordOf(identity);
-      return this.#complete(step, recorded && { ...recorded, ...(isAssumed && { isAssumed }) });
+      return this.#complete(step, identity ? this.#recordOf(identity) : { id, digest });
     });
   }
 
@@ -472,6 +502,19 @@ export class MigrationRun<Tx> {
       if (!hasLost) throw error;
       await this.#advance(effect, { maxAttempts: ATTEMPTS, ...LOCKING });
     }
+  }
+
+  /** Performs a transition in a transaction that the application's callback reads and writes in. */
+  #advanceInCallback(step: string, effect: (txn: Transaction, tx: Tx) => Promise<RecordChanges>): Promise<void> {
+    const { transact, settle, txn: context } = this.#context;
+    return this.#advanceWith(transact, async (txn, tx) => {
+      const changes = await effect(txn, tx);
+      await settle?.(tx);
+      await txn.enqueue(async () => {});
+      for (const key of txn.footprint().keys) this.#writes.add(context.keys.userKey(key));
+      await this.#checkOrder(step);
+      return { ...changes, touched: this.#touched };
+    });
   }
 
   #advance(
@@ -491,9 +534,4 @@ export class MigrationRun<Tx> {
     this.#record = await this.#log.advance(this.#record, transact, effect);
     this.#hasAdvanced = true;
   }
-}
-
-/** A release before `SINCE.stepIds` recorded no id. */
-function idOf({ id }: Progress): RecordedIdentity | null {
-  return id === undefined ? null : { id };
 }

@@ -24,7 +24,7 @@ import type { BackfillOptions, Migrator, StepOptions } from './migration-types.t
 import { addPlainColumn, type Target } from './rewrite-states.ts';
 import type { RewritePlan } from './row-rewrite.ts';
 import { addIndex, adoptTable, dropOwnedIndex, hasShape, setGenerator } from './schema-owner.ts';
-import { identify, type StepIdentity } from './step-identity.ts';
+import { identify, jsonOf, type StepIdentity } from './step-identity.ts';
 import { findNamed, type IndexShape, type StoredIndex, type StoredTable } from './stored-table.ts';
 import { tableOf, ttlOf } from './table-definition.ts';
 
@@ -54,7 +54,7 @@ export function migratorOf<Tx>(run: MigrationRun<Tx>, { prefix, walkEntries }: M
     });
   const alter =
     (change: SchemaStep['change'], parts: Partial<SchemaStep> = {}, values?: unknown): Define<Tx> =>
-    (name, table) => ({ ...parts, kind: 'schema', identity: identify(name, values), table, change });
+    (name, table) => ({ ...parts, kind: 'schema', identity: identify('schema', name, jsonOf(values)), table, change });
   const fill = (identity: StepIdentity, table: string, target: Target, options: BackfillOptions): Step<Tx> => {
     const { backfill, default: fallback } = options;
     const compute = backfill === undefined ? () => fallback : (row: object) => run.call(() => backfill(row));
@@ -74,20 +74,20 @@ export function migratorOf<Tx>(run: MigrationRun<Tx>, { prefix, walkEntries }: M
     },
     dropTable(table) {
       return add('dropTable', arguments, { table }, 0, (name, qualified) => {
-        return { kind: 'drop table', identity: identify(name, undefined), table: qualified };
+        return { kind: 'drop table', identity: identify('schema', name), table: qualified };
       });
     },
     renameTable(table, to) {
       return add('renameTable', arguments, { table, to }, 0, (name, qualified) => {
         if ([table, to].includes(LOG_TABLE)) throw new InvalidArgumentError(`renameTable: ${LOG_TABLE} is reserved`);
-        return { kind: 'rename table', identity: identify(name, undefined), table: qualified, to: prefix + to };
+        return { kind: 'rename table', identity: identify('schema', name), table: qualified, to: prefix + to };
       });
     },
     addColumn(table, column, type, given = {}) {
       return add('addColumn', arguments, { table, column, type }, 1, (name, qualified) => {
         const options = backfillOptions('addColumn', given);
         const { isNullable } = new Column(0, column, type, 0);
-        const identity = identify(name, options.default, options.backfill, options.id);
+        const identity = identify('column', name, jsonOf(options.default), options.backfill, options.id);
         if (options.backfill !== undefined || options.default !== undefined) {
           return fill(identity, qualified, { kind: 'add', name: column, type, default: options.default }, options);
         }
@@ -102,7 +102,7 @@ export function migratorOf<Tx>(run: MigrationRun<Tx>, { prefix, walkEntries }: M
     makeRequired(table, column, given = {}) {
       return add('makeRequired', arguments, { table, column }, 1, (name, qualified) => {
         const options = backfillOptions('makeRequired', given);
-        const identity = identify(name, options.default, options.backfill, options.id);
+        const identity = identify('column', name, jsonOf(options.default), options.backfill, options.id);
         const target: Target = { kind: 'require', name: column, default: options.default };
         const backfill = (): never => {
           throw new InvalidArgumentError(`column ${column} is null; pass { default } or { backfill }`);
@@ -125,7 +125,7 @@ export function migratorOf<Tx>(run: MigrationRun<Tx>, { prefix, walkEntries }: M
         };
         return {
           kind: 'rewrite',
-          identity: identify(name, options.default, convert, options.id),
+          identity: identify('column', name, jsonOf(options.default), convert, options.id),
           table: qualified,
           tracks: 'writes',
           plan: { target: { kind: 'change', name: column, type, default: options.default }, compute },
@@ -141,7 +141,7 @@ export function migratorOf<Tx>(run: MigrationRun<Tx>, { prefix, walkEntries }: M
         const tracks = options.revisit === true ? 'writes' : 'inserts';
         return {
           kind: 'rewrite',
-          identity: identify(name, tracks, change, options.id),
+          identity: identify('data', name, `'${tracks}'`, change, options.id),
           table: qualified,
           tracks,
           plan: { target: undefined, compute: (row) => run.call(() => change(row)) },
@@ -209,7 +209,7 @@ export function migratorOf<Tx>(run: MigrationRun<Tx>, { prefix, walkEntries }: M
       return add('transaction', arguments, {}, 2, (name) => {
         checkArgument('transaction', 'the first argument', work, FUNCTION);
         checkOptions('transaction', options, STEP_RULES);
-        const identity = identify(name, undefined, work, options.id);
+        const identity = identify('data', name, undefined, work, options.id);
         return { kind: 'transaction', identity, work: (tx) => run.call(() => work(tx)) };
       });
     },
@@ -224,7 +224,7 @@ export function migratorOf<Tx>(run: MigrationRun<Tx>, { prefix, walkEntries }: M
       checkOptions('updateEntries', options, STEP_RULES);
       const guarded: Callback = (...args) => run.call(() => change(...args));
       const walk = walkEntries?.(keyPrefix, guarded) as EntryWalk<Tx>;
-      const identity = identify(`updateEntries(${walk.label})`, undefined, change, options.id);
+      const identity = identify('data', `updateEntries(${walk.label})`, undefined, change, options.id);
       return { kind: 'entries', identity, walk };
     });
   }

@@ -24,13 +24,24 @@ export interface Migration<Tx = Transaction, M = Migrator<Tx>> {
    * only in steps. If the steps differ from those that were recorded, `migrate` rejects before it writes.
    */
   up(m: M): unknown;
+  /**
+   * Makes this migration a baseline for the migrations with these names, which are no longer in the list. A new database
+   * runs it in their place. A database that has applied all of them skips it, and one that has applied some rejects it.
+   */
+  readonly replaces?: readonly string[];
+  /**
+   * Allows the migration to run after those that follow it in the list, even if they have touched the same data.
+   * Default: false, which rejects such a step before it writes.
+   */
+  readonly outOfOrder?: boolean;
 }
 
 /** Options of every step that has a callback. */
 export interface StepOptions {
   /**
-   * Identifies the step within its migration, so that it resumes even if its callback was edited. Default: a hash of the
-   * arguments and the callback's source code, such as `'#3fa9c1d2'`, which error messages show.
+   * Identifies the step within its migration, so that it resumes after its code was edited or rebuilt. Give one to every
+   * `updateRows`, `updateEntries` and `transaction`. Their default is a hash of the callback's source code, such as
+   * `'#3fa9c1d2'`, which error messages show.
    */
   readonly id?: string;
 }

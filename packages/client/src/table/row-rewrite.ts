@@ -31,7 +31,7 @@ import { batchesOf } from './index-audit.ts';
 import { finishDrops } from './index-drop.ts';
 import { type Assignments, defaultOf, Layout, type PlainRow, type Values } from './layout.ts';
 import { LiveTable } from './live-table.ts';
-import type { Progress } from './migration-log.ts';
+import type { Progress } from './migration-record.ts';
 import { changeOf } from './query-write.ts';
 import {
   asRewritten,

@@ -9,6 +9,7 @@ import '../table/table.ts';
 export { Layout } from '../table/layout.ts';
 export { LiveTable } from '../table/live-table.ts';
 export { MigrationLog } from '../table/migration-log.ts';
+export { identify } from '../table/step-identity.ts';
 export { indexPrefix, rangeOfPrefix } from '../table/table-keys.ts';
 export { ReadSet } from '../txn/read-set.ts';
 export { ReadValidator } from '../txn/read-validator.ts';

@@ -7,6 +7,7 @@ import { EMPTY_BYTES, must } from '@tessera/base';
 import type { ClientError } from '../common/errors.ts';
 import { checkArgument, LIST } from '../common/option-check.ts';
 import { PageEntries } from '../common/page-entries.ts';
+import { reportRead } from '../common/read-observer.ts';
 import type {
   CallTarget,
   Command,
@@ -89,6 +90,7 @@ export class Snapshot implements ReadMarks {
     CALL_OPTIONS.check('snapshot.batchGet', options);
     const storeKeys = Array.from(keys, (key) => this.#context.keys.storeKey(toBytes(key)));
     this.#hooks?.reads?.addKeys(storeKeys);
+    for (const key of storeKeys) reportRead(this.#context.keys, key);
     let values = this.#immediate()?.getAll(storeKeys, this.ts, options);
     const pause = values === undefined ? this.#immediate()?.nextIteration() : undefined;
     if (pause !== undefined) {
@@ -111,6 +113,7 @@ export class Snapshot implements ReadMarks {
   /** For internal use. Reads a value by its store key. */
   async getStoreKey(key: Uint8Array, options: ReadOptions): Promise<Uint8Array | undefined> {
     this.#hooks?.reads?.addKeys([key]);
+    reportRead(this.#context.keys, key);
     let value = this.#getNow(key, options);
     const pause = value === 'declined' ? this.#immediate()?.nextIteration() : undefined;
     if (pause !== undefined) {
@@ -137,6 +140,7 @@ export class Snapshot implements ReadMarks {
   ): Promise<PlanPage> {
     const { keys, commands } = this.#context;
     const operation = this.#context.operation('query', options);
+    reportRead(keys, must(ranges[0], 'a range').start);
     const request = {
       tp: DAG_REQUEST,
       startTs: this.ts,
@@ -183,6 +187,7 @@ export class Snapshot implements ReadMarks {
     const { keys, commands, safePoints } = this.#context;
     if (safePoints.needsCheck(this.ts)) await safePoints.check(this.ts);
     this.#hooks?.reads?.addKeys(storeKeys);
+    for (const key of storeKeys) reportRead(keys, key);
     const found = new Map<string, Uint8Array>();
     const request = (part: readonly Uint8Array[]) => ({ keys: part, version: this.ts });
     let wanted: readonly Uint8Array[] = storeKeys;
@@ -206,6 +211,7 @@ export class Snapshot implements ReadMarks {
   /** For internal use. Yields pages with user keys, each with the part of the range that it covers. */
   steps(range: StoreRange, options: TxnScanOptions, limit: number): AsyncGenerator<Step, void, undefined> {
     const { reverse = false, keyOnly = false } = options;
+    reportRead(this.#context.keys, range.start, range.end);
     const pageSize = Math.min(this.#context.core.batchSize(pageSizeOf(options)), limit);
     const steps = walk(this.#context.keys, { range, reverse, limit, pageSize }, async (part, most, stop) => {
       let page = reverse ? undefined : this.#immediate()?.page(part, most, keyOnly, this.ts, options);

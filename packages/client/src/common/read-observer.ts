@@ -1,0 +1,25 @@
+/** Reports the reads that a piece of the application's code makes, through any client. Migrations use it. */
+import { AsyncLocalStorage } from 'node:async_hooks';
+import type { KeySpace } from './key-space.ts';
+
+/** Called with a user key, or with the bounds of a range. The bytes are borrowed for the call. */
+export type ReadObserver = (start: Uint8Array, end?: Uint8Array) => void;
+
+const observers = new AsyncLocalStorage<ReadObserver | undefined>();
+let running = 0;
+
+/** Calls `work`, and reports its reads to `observer` instead of the caller's observer. */
+export async function observeReads<T>(observer: ReadObserver | undefined, work: () => T | Promise<T>): Promise<T> {
+  running++;
+  try {
+    return await observers.run(observer, work);
+  } finally {
+    // Before Node.js 24, an enabled storage slows down every promise of the process.
+    if (--running === 0) observers.disable();
+  }
+}
+
+// HOT: every read calls this function.
+export function reportRead(keys: KeySpace, start: Uint8Array, end?: Uint8Array): void {
+  if (running > 0) observers.getStore()?.(keys.userKey(start), end && keys.userKey(end));
+}
