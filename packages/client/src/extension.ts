@@ -14,6 +14,7 @@ import type { Inspector } from './inspector.ts';
 import type { Replication } from './replication.ts';
 import type { MigrationScope } from './table/migration-run.ts';
 import type { MigrateOptions, Migration, MigrationInfo } from './table/migration-types.ts';
+import type { TableInfo } from './table/table-info.ts';
 import type { Transaction } from './txn/transaction.ts';
 import type { TxnContext } from './txn/txn-context.ts';
 
@@ -132,4 +133,12 @@ export async function migrateIn<Tx>(
 /** Lists the migrations of the tables whose names have this prefix. */
 export async function migrationsIn(client: Client, prefix: string): Promise<MigrationInfo[]> {
   return await (await import('./table/migrate.ts')).listMigrations(client, txnOf(client), prefix);
+}
+
+/** Creates a table as `table.describe()` has described it, unless it exists. */
+export async function createWithDefaults(
+  client: Client,
+  { definition, defaults = {} }: Pick<TableInfo, 'definition' | 'defaults'>,
+): Promise<void> {
+  await (await import('./table/stored-defaults.ts')).createWithDefaults(client, definition, defaults);
 }

@@ -8,7 +8,7 @@ import { terminal } from '../../common/terminal.ts';
 import { type DatabaseOptions, withDatabase } from '../database.ts';
 import { escapeFormula, type Format, formatOfName } from '../formats/formats.ts';
 import { shown, shownNames } from '../formats/records.ts';
-import { baseType, existingTable, jsonRow, textOf } from '../formats/table-values.ts';
+import { baseType, existingTable, jsonRow, NULL_TEXT, textOf } from '../formats/table-values.ts';
 import { progressBar } from '../progress.ts';
 import { type EncoderOptions, quoted } from './export-encoder.ts';
 import { OutputFile } from './output-file.ts';
@@ -86,7 +86,7 @@ function jsonEncoder(columns: Columns, format: 'json' | 'jsonl'): RowEncoder {
   };
 }
 
-/** As in PostgreSQL, null is an empty field, and an empty string is a pair of quotes. */
+/** As in PostgreSQL, null is an empty field, and a text that looks like a null marker has quotes. */
 function csvEncoder(columns: Columns, format: 'csv' | 'tsv', { escapeFormulas, bom }: EncoderOptions): RowEncoder {
   const lineOf = (cells: readonly string[]): string => `${cells.join(format === 'csv' ? ',' : '\t')}\r\n`;
   const types = Object.entries(columns);
@@ -104,7 +104,8 @@ function csvEncoder(columns: Columns, format: 'csv' | 'tsv', { escapeFormulas, b
       const text = textOf(row[name], type);
       if (text === undefined) return '';
       if (type.startsWith('real') || type.startsWith('decimal')) return numberOf(text);
-      return text === '' ? '""' : quoted(escapeFormulas && baseType(type) === 'text' ? escapeFormula(text) : text);
+      if (baseType(type) !== 'json' && NULL_TEXT.test(text)) return `"${text}"`;
+      return quoted(escapeFormulas && baseType(type) === 'text' ? escapeFormula(text) : text);
     });
     // Quotes distinguish this row from a repeated header.
     return lineOf(lineOf(cells) === header ? cells.map((cell) => (cell.startsWith('"') ? cell : `"${cell}"`)) : cells);

@@ -4,7 +4,7 @@
  */
 import { UsageError } from '../../common/failure.ts';
 import { type CsvRow, CsvRowParser } from './csv-rows.ts';
-import { unescapeFormula } from './formats.ts';
+import { type Quoting, unescapeFormula } from './formats.ts';
 import { type SourceRecord, shown, shownNames, type Warnings } from './records.ts';
 import { SummaryRows } from './summary-rows.ts';
 import { isSameName, tidy } from './template.ts';
@@ -12,7 +12,16 @@ import type { TextFile } from './text-file.ts';
 
 /** The header must be among this many non-blank rows at the top of the file. */
 const HEADER_ROWS_MAX = 20;
+const QUOTING_ADVICE =
+  'The text format of PostgreSQL or MySQL needs --quoting backslash, and the CSV format of MySQL --quoting both';
 const SEPARATORS = [',', ';', '\t', '|'];
+
+export interface CsvLayout {
+  readonly separator: string;
+  /** Whether the first row ends with CR or CRLF. */
+  readonly hasCr: boolean;
+  readonly hasQuotedHeader: boolean;
+}
 
 export interface CsvOptions {
   /** The columns that the header must have. */
@@ -22,49 +31,62 @@ export interface CsvOptions {
   readonly warnings: Warnings;
   readonly isSkipped: (line: number) => boolean;
   /**
-   * Set if the records are the rows of a table. An empty field without quotes is then null, and formulas are unescaped
-   * by default. With `hasEmptyKeys`, a row of empty fields is a record if one of them is quoted.
+   * Set if the records are the rows of a table. They then tell which fields are quoted, and formulas are unescaped by
+   * default. With `hasEmptyKeys`, a row of empty fields is a record if one of them is quoted.
    */
   readonly table?: { readonly hasEmptyKeys: boolean; readonly nullableStrings: readonly string[] } | undefined;
-  /** Called with the separator before the first record. */
-  readonly onSeparator?: ((separator: string) => void) | undefined;
+  /** The names of the fields, if the file has no header. */
+  readonly names?: readonly string[] | undefined;
+  /** Default: `quotes`. With any other, a program has written the file, so spaces and apostrophes are data by default. */
+  readonly quoting?: Quoting | undefined;
+  /** Called before the first record. */
+  readonly onLayout?: ((layout: CsvLayout) => void) | undefined;
   /** The remaining options are detected from the header if they are undefined. */
   readonly separator?: string | undefined;
   readonly trim?: boolean | undefined;
   readonly escapeFormulas?: boolean | undefined;
 }
 
-export async function* csvRecords(file: TextFile, options: CsvOptions): AsyncGenerator<readonly SourceRecord[]> {
+export async function* csvRecords(file: TextFile, given: CsvOptions): AsyncGenerator<readonly SourceRecord[]> {
+  const { quoting = 'quotes', names, trim = false, escapeFormulas = false } = given;
+  const options = quoting === 'quotes' ? given : { ...given, trim, escapeFormulas };
   const head = await file.head();
   if (head === '') return;
   // Excel's convention: a first line such as `sep=;` specifies the separator.
   const declared = /^sep=(.)[\r\n]/i.exec(head)?.[1];
-  const separator = options.separator ?? declared ?? detectSeparator(file.name, head, options.columns);
-  options.onSeparator?.(separator);
+  const separator = options.separator ?? declared ?? detectSeparator(file.name, head, options);
   let table: CsvTable | undefined;
   const above: CsvRow[] = [];
-  for await (const rows of file.records(new CsvRowParser(file.name, separator, options.trim !== false))) {
+  for await (const rows of file.records(new CsvRowParser(file.name, separator, options.trim !== false, quoting))) {
     const records: SourceRecord[] = [];
     for (const row of rows) {
-      const isEmptyRecord = table !== undefined && options.table?.hasEmptyKeys === true && row.isQuoted.includes(true);
+      const isInBody = table !== undefined || names !== undefined;
+      // A database writes no blank rows, and need not quote an empty string.
+      const isDeliberate =
+        row.isQuoted.includes(true) || (quoting !== 'quotes' && (names ?? table?.names)?.length === row.cells.length);
+      const isEmptyRecord = isInBody && options.table?.hasEmptyKeys === true && isDeliberate;
       if ((isBlank(row) && !isEmptyRecord) || options.isSkipped(row.line) || (declared !== undefined && row.line === 1))
         continue;
       if (table !== undefined) table.add(row, records);
-      else if (hasColumns(row, options.columns)) table = new CsvTable(file, row, above, options);
-      else if (above.push(row) === HEADER_ROWS_MAX) throw noHeader(file.name, options, above);
+      else if (names !== undefined || hasColumns(row, options.columns)) {
+        const header = names === undefined ? row : { ...row, cells: [...names], isQuoted: [], spacedCells: 0 };
+        options.onLayout?.({ separator, hasCr: row.endsWithCr, hasQuotedHeader: header.isQuoted.includes(true) });
+        table = new CsvTable(file, header, above, options);
+        if (names !== undefined) table.add(row, records);
+      } else if (above.push(row) === HEADER_ROWS_MAX) throw noHeader(file.name, options, above);
     }
     yield records;
   }
-  if (table === undefined) throw noHeader(file.name, options, above);
-  table.finish();
+  if (table === undefined && names === undefined) throw noHeader(file.name, options, above);
+  table?.finish();
 }
 
 /** Turns the rows below a header into records. */
 class CsvTable {
+  readonly names: readonly string[];
   readonly #file: TextFile;
   readonly #options: CsvOptions;
   readonly #header: CsvRow;
-  readonly #names: readonly string[];
   readonly #trims: boolean;
   readonly #unescapes: boolean;
   readonly #summaryRows: SummaryRows | undefined;
@@ -77,7 +99,7 @@ class CsvTable {
     this.#file = file;
     this.#options = options;
     this.#header = header;
-    this.#names = names;
+    this.names = names;
     this.#trims = options.trim ?? (header.spacedCells > 0 && header.spacedCells >= names.length - 1);
     // `tessera export` names its first column "key".
     this.#unescapes = options.escapeFormulas ?? (header.cells[0] === 'key' || options.table !== undefined);
@@ -89,7 +111,10 @@ class CsvTable {
     const warnOfRow = (line: number, kind: string): void =>
       this.#warn(line, `this looks like a row of ${kind}. Use --skip-lines ${line} if it is not a record`);
     // In a file of keys and values, any text is plausible in any row.
-    this.#summaryRows = names.join() === 'key,value' ? undefined : new SummaryRows(warnOfRow);
+    this.#summaryRows =
+      names.join() === 'key,value' || (options.quoting ?? 'quotes') !== 'quotes'
+        ? undefined
+        : new SummaryRows(warnOfRow);
     for (const { line, cells } of above) {
       if (names.length > 1 && cells.filter((cell) => cell !== '').length === names.length) {
         this.#warn(line, `this row is above the header (line ${header.line}) and is not imported`);
@@ -99,25 +124,26 @@ class CsvTable {
 
   add(row: CsvRow, records: SourceRecord[]): void {
     const { cells, line } = row;
-    if (this.#repeatsHeader(row)) {
+    if (this.#options.names === undefined && this.#repeatsHeader(row)) {
       this.#warn(line, 'this row repeats the header and is not imported');
       return;
     }
     this.#check(row);
     const fields = new Map<string, string | undefined>();
+    const quoted = this.#options.table && new Set<string>();
     for (let i = 0; i < cells.length; i++) {
-      const name = this.#names[i] ?? '';
+      const name = this.names[i] ?? '';
       if (name !== '') {
         const cell = this.#cell(row, i);
-        const isNull = cell === '' && this.#options.table !== undefined && row.isQuoted[i] !== true;
-        fields.set(name, isNull ? undefined : cell);
-        if (cell === '' && !isNull) this.#checkEmpty(name, line);
+        fields.set(name, cell);
+        if (row.isQuoted[i] === true) quoted?.add(name);
+        if (cell === '' && row.isQuoted[i] === true) this.#checkEmpty(name, line);
       } else if (this.#options.usesAllColumns && cells[i]?.trim() !== '') {
         this.#warnOnce('unnamed', line, `column ${i + 1} has no name in the header, so it is not imported`);
       }
     }
     this.#summaryRows?.add(line, cells);
-    records.push({ fields, line });
+    records.push({ fields, line, ...(quoted && { quoted }) });
   }
 
   finish(): void {
@@ -127,7 +153,7 @@ class CsvTable {
   /** A program that quotes every field may write null in the same way as an empty string. */
   #checkEmpty(name: string, line: number): void {
     const isNullable = this.#options.table?.nullableStrings.some((column) => isSameName(column, name)) === true;
-    if (!isNullable || this.#header.isQuoted.includes(false)) return;
+    if (!isNullable || this.#options.names !== undefined || this.#header.isQuoted.includes(false)) return;
     this.#warnOnce(
       'empty',
       line,
@@ -145,14 +171,15 @@ class CsvTable {
 
   #check({ cells, line, isMalformed, hasSpacedQuote }: CsvRow): void {
     const fail = (problem: string): never => {
-      throw this.#file.error(line, problem);
+      const mayBeText = this.#options.table !== undefined && this.#options.quoting === undefined;
+      throw this.#file.error(line, mayBeText ? `${problem}. ${QUOTING_ADVICE}` : problem);
     };
     if (isMalformed) fail('a quote is not closed, or a quote inside a quoted field is not doubled');
     if (hasSpacedQuote && !this.#trims) {
       fail('a space precedes a quote. Use --trim if the field is quoted, or --no-trim if the quote is data');
     }
     const width = this.#header.cells.length;
-    if (cells.length < this.#names.length || (cells.length > width && cells.slice(width).join('').trim() !== '')) {
+    if (cells.length < this.names.length || (cells.length > width && cells.slice(width).join('').trim() !== '')) {
       fail(`the row has ${cells.length} fields, but the header has ${width}. Correct it, or use --skip-lines ${line}`);
     }
   }
@@ -202,23 +229,33 @@ function hasColumns({ cells, isMalformed }: CsvRow, columns: readonly string[]):
 
 function noHeader(file: string, { columns, table }: CsvOptions, [first]: readonly CsvRow[]): UsageError {
   const found = first === undefined ? '' : ` (line ${first.line} has ${shownNames(first.cells)})`;
-  const advice = table === undefined ? 'Use its column names in --key and --value' : 'Name its columns as in the table';
-  return new UsageError(`${file} has no header with ${shownNames(columns)}${found}. ${advice}, or set --separator`);
+  const advice =
+    table === undefined
+      ? 'Use its column names in --key and --value'
+      : `Name its columns as in the table, list them with --columns if it has no header`;
+  return new UsageError(
+    `${file} has no header with ${shownNames(columns)}${found}. ${advice}, or set --separator${table === undefined ? '' : `. ${QUOTING_ADVICE}`}`,
+  );
 }
 
 /** Returns the separator that yields the earliest header. A file with a single column has none, so any will do. */
-function detectSeparator(file: string, head: string, columns: readonly string[]): string {
-  const lines = SEPARATORS.map((separator) => headerLine(new CsvRowParser(file, separator, true), head, columns));
+function detectSeparator(file: string, head: string, { columns, names, quoting }: CsvOptions): string {
+  const isHeader = (row: CsvRow): boolean =>
+    names === undefined ? hasColumns(row, columns) : row.cells.length === names.length && !row.isMalformed;
+  const lines = SEPARATORS.map((separator) =>
+    headerLine(new CsvRowParser(file, separator, true, quoting), head, isHeader),
+  );
   const earliest = Math.min(...lines);
-  if (earliest === Number.POSITIVE_INFINITY) return ',';
+  if (earliest === Number.POSITIVE_INFINITY) return quoting === 'backslash' ? '\t' : ',';
   const fitting = SEPARATORS.filter((_, i) => lines[i] === earliest);
+  if (quoting === 'backslash' && fitting.includes('\t')) return '\t';
   if (fitting.length === 1) return fitting[0] as string;
   const choices = fitting.map((separator) => JSON.stringify(separator)).join(' or ');
   throw new UsageError(`${file}, line ${earliest}: the separator could be ${choices}. Specify it with --separator`);
 }
 
 /** Returns Infinity if `parser` finds no header with at least two columns. */
-function headerLine(parser: CsvRowParser, head: string, columns: readonly string[]): number {
+function headerLine(parser: CsvRowParser, head: string, isHeader: (row: CsvRow) => boolean): number {
   const text = `${head}\n`;
   let at: number | undefined = 0;
   for (let seen = 0; at !== undefined && at < text.length && seen <= HEADER_ROWS_MAX; ) {
@@ -226,7 +263,7 @@ function headerLine(parser: CsvRowParser, head: string, columns: readonly string
     at = parser.parseRow(text, at, false, rows);
     const [row] = rows;
     if (row === undefined || isBlank(row)) continue;
-    if (row.cells.length > 1 && hasColumns(row, columns)) return row.line;
+    if (row.cells.length > 1 && isHeader(row)) return row.line;
     seen++;
   }
   return Number.POSITIVE_INFINITY;

@@ -3,19 +3,34 @@
  * programs have appended to mix them. A quote inside an unquoted cell is an ordinary character, as in `5" disk`.
  *
  * Unlike a general CSV library, this parser reports which cells were quoted. Only that distinguishes padding from data.
+ * It also reads the text formats of databases, which protect special characters in other ways (`Quoting`).
  */
 import { UsageError } from '../../common/failure.ts';
+import { hasEscapes, type Quoting } from './formats.ts';
 import { lineBreaksIn, type Parser } from './text-file.ts';
 
 /** Four times the columns of a spreadsheet. It bounds the memory of a row that consists of separators. */
 const CELLS_MAX = 65_536;
 
-const [TAB, LF, CR, SPACE, QUOTE] = [0x09, 0x0a, 0x0d, 0x20, 0x22];
+const [TAB, LF, CR, SPACE, QUOTE, BACKSLASH] = [0x09, 0x0a, 0x0d, 0x20, 0x22, 0x5c];
+/** The escapes that PostgreSQL's COPY and MySQL's INTO OUTFILE write. Any other character stands for itself. */
+const ESCAPES: Readonly<Record<string, string>> = {
+  0: '\0',
+  b: '\b',
+  f: '\f',
+  n: '\n',
+  r: '\r',
+  t: '\t',
+  v: '\v',
+  Z: '\x1a',
+};
 
 export interface CsvRow {
   readonly line: number;
   readonly cells: string[];
+  /** Whether each cell has quotes or escapes. */
   readonly isQuoted: boolean[];
+  endsWithCr: boolean;
   /** The number of cells after the first that start with a space outside quotes. */
   spacedCells: number;
   /** Whether an opening quote follows a space. RFC 4180 would read that quote as data. */
@@ -30,9 +45,13 @@ export class CsvRowParser implements Parser<CsvRow> {
   readonly #file: string;
   readonly #separator: string;
   readonly #allowsSpacedQuotes: boolean;
+  readonly #quoting: Quoting;
+  /** Without quotes a CR is data, unless all of the first lines end with CRLF. */
+  #hasCrlf: boolean | undefined;
 
   /** Without `allowsSpacedQuotes`, a quote after a space is an ordinary character. */
-  constructor(file: string, separator: string, allowsSpacedQuotes: boolean) {
+  constructor(file: string, separator: string, allowsSpacedQuotes: boolean, quoting: Quoting = 'quotes') {
+    this.#quoting = quoting;
     this.#file = file;
     this.#separator = separator;
     this.#allowsSpacedQuotes = allowsSpacedQuotes;
@@ -51,12 +70,24 @@ export class CsvRowParser implements Parser<CsvRow> {
   /** Appends the row that starts at `start` and returns the offset after it, or undefined if it is incomplete. */
   parseRow(text: string, start: number, isLast: boolean, rows: CsvRow[]): number | undefined {
     const { line } = this;
-    const row: CsvRow = { line, cells: [], isQuoted: [], spacedCells: 0, hasSpacedQuote: false, isMalformed: false };
+    this.#hasCrlf ??= /\n.*\n/s.test(text) && !/(?<!\r)\n/.test(text);
+    const row: CsvRow = {
+      line,
+      cells: [],
+      isQuoted: [],
+      endsWithCr: false,
+      spacedCells: 0,
+      hasSpacedQuote: false,
+      isMalformed: false,
+    };
     let at = start;
     for (; ; at += this.#separator.length) {
       if (row.cells.length === CELLS_MAX) throw this.#error(`the row has more than ${CELLS_MAX} fields`);
-      const end = this.#cell(text, at, isLast, row);
-      if (end === undefined && isLast) throw this.#error('a quote is not closed');
+      const end = this.#quoting === 'quotes' ? this.#cell(text, at, isLast, row) : this.#databaseCell(text, at, row);
+      if (end === undefined && isLast)
+        throw this.#error(
+          'a quote is not closed. If it is data in the export of a database, use --table with --quoting',
+        );
       if (end === undefined) return undefined;
       at = end;
       if (!text.startsWith(this.#separator, at)) break;
@@ -64,7 +95,9 @@ export class CsvRowParser implements Parser<CsvRow> {
     const isCr = text.charCodeAt(at) === CR;
     if (!isLast && at + Number(isCr) >= text.length) return undefined;
     this.line++;
-    for (const [i, cell] of row.cells.entries()) if (row.isQuoted[i]) this.line += lineBreaksIn(cell);
+    if (this.#quoting !== 'quotes') this.line += text.slice(start, at).split('\n').length - 1;
+    else for (const [i, cell] of row.cells.entries()) if (row.isQuoted[i]) this.line += lineBreaksIn(cell);
+    row.endsWithCr = isCr;
     rows.push(row);
     return at + (isCr && text.charCodeAt(at + 1) === LF ? 2 : 1);
   }
@@ -96,6 +129,33 @@ export class CsvRowParser implements Parser<CsvRow> {
     row.hasSpacedQuote ||= open > start;
     row.isMalformed ||= end > after;
     return end;
+  }
+
+  /** Like `#cell`, for the other kinds of quoting. The null marker `\N` is kept as it is written. */
+  #databaseCell(text: string, start: number, row: CsvRow): number | undefined {
+    const mayEscape = hasEscapes(this.#quoting);
+    const isEnclosed = this.#quoting === 'both' && text.charCodeAt(start) === QUOTE;
+    let at = isEnclosed ? start + 1 : start;
+    for (; at < text.length; at++) {
+      const code = text.charCodeAt(at);
+      if (code === BACKSLASH && mayEscape && at + 1 < text.length) at++;
+      else if (isEnclosed ? code === QUOTE : this.#endsCell(text, at)) break;
+    }
+    if (isEnclosed && at === text.length) return undefined;
+    const raw = text.slice(isEnclosed ? start + 1 : start, at);
+    const isEscaped = mayEscape && raw.includes('\\') && (isEnclosed || raw !== '\\N');
+    row.isQuoted.push(isEnclosed || isEscaped);
+    row.cells.push(isEscaped ? raw.replace(/\\(.)/gs, (_, letter: string) => ESCAPES[letter] ?? letter) : raw);
+    if (!isEnclosed) return at;
+    const end = this.#cellEnd(text, at + 1);
+    row.isMalformed ||= end > at + 1;
+    return end;
+  }
+
+  #endsCell(text: string, at: number): boolean {
+    const code = text.charCodeAt(at);
+    if (code === CR) return this.#hasCrlf === true && text.charCodeAt(at + 1) === LF;
+    return code === LF || text.startsWith(this.#separator, at);
   }
 
   #skipSpaces(text: string, start: number): number {

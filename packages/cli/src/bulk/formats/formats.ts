@@ -3,6 +3,17 @@
 export const FORMATS = ['csv', 'tsv', 'jsonl', 'json', 'pairs'] as const;
 export type Format = (typeof FORMATS)[number];
 
+/**
+ * How a field of a CSV or TSV file protects separators and line breaks: with quotes as in RFC 4180, with backslashes as in
+ * the text formats of PostgreSQL and MySQL, with both as in MySQL's CSV, or not at all as in SQLite's list mode.
+ */
+export const QUOTINGS = ['quotes', 'backslash', 'both', 'none'] as const;
+export type Quoting = (typeof QUOTINGS)[number];
+
+export function hasEscapes(quoting: Quoting | undefined): boolean {
+  return quoting === 'backslash' || quoting === 'both';
+}
+
 const EXTENSIONS: ReadonlyMap<string, Format> = new Map([
   ...FORMATS.map((format) => [format, format] as const),
   ['tab', 'tsv'],

@@ -6,6 +6,8 @@ import { terminal, visible } from '../../common/terminal.ts';
 export interface SourceRecord {
   /** A JSON `null` is a field whose value is undefined. */
   readonly fields: ReadonlyMap<string, string | undefined>;
+  /** The CSV fields of a table's row that have quotes or escapes, so they are values even if they look like null. */
+  readonly quoted?: ReadonlySet<string>;
   /** The record as JSON, if it was JSON. */
   readonly json?: string;
   /** The line on which the record starts. */

@@ -18,10 +18,17 @@ const INTEGER = /^([+-]?\d+)(?:\.00?)?$/;
 export const NULL_TEXT = /^(?:|null|\\N)$/i;
 const REAL = /^[+-]?(?:\d+\.?\d*|\.\d+)(?:e[+-]?\d+)?$/i;
 const DATETIME =
-  /^(\d{4})[-/](\d\d)[-/](\d\d)(?:[T ](\d\d:\d\d)(?::(\d\d)(?:\.(\d+))?)? ?(Z|UTC|[+-]\d\d(?::?\d\d)?)?)?$/i;
+  /^(\d{4})[-/](\d\d)[-/](\d\d)(?:[T ](\d\d:\d\d)(?::(\d\d)(?:\.(\d+))?)? ?(Z|UTC|[+-]\d\d(?::?\d\d|:\d\d:\d\d)?)?)?$/i;
+/** A time of MySQL or PostgreSQL, or an interval of PostgreSQL without months, such as `-1 days +02:00:00.5`. */
+export const CLOCK_DURATION = /^(?=.)(?:([+-]?\d+) days?(?: |$))?(?:([+-]?)(\d+):([0-5]\d):([0-5]\d)(?:[.,](\d+))?)?$/;
+/** True and false as databases write them, and as spreadsheets do in their languages. No word is in both lists. */
 const BOOLEANS = new Map([
-  ...['true', 't', 'yes', '1'].map((word) => [word, true] as const),
-  ...['false', 'f', 'no', '0'].map((word) => [word, false] as const),
+  ...'TRUE T YES 1 WAHR VRAI VERDADERO VERDADEIRO VERO WAAR SANT SAND SANN TOSI PRAWDA PRAVDA IGAZ DOĞRU ИСТИНА'
+    .split(' ')
+    .map((word) => [word, true] as const),
+  ...'FALSE F NO 0 FALSCH FAUX FALSO ONWAAR FALSKT FALSK USANN EPÄTOSI FAŁSZ NEPRAVDA HAMIS YANLIŞ ЛОЖЬ'
+    .split(' ')
+    .map((word) => [word, false] as const),
 ]);
 
 interface Parser {
@@ -37,12 +44,12 @@ const INT: Parser = {
 
 const PARSERS: Readonly<Record<string, Parser>> = {
   int: INT,
-  duration: { ...INT, example: '1500 (milliseconds)' },
+  duration: { example: '1500 (milliseconds) or 01:30:00', parse: parseDuration },
   bigint: { example: '1234', parse: (text) => (INTEGER.test(text) ? BigInt(text.replace(INTEGER, '$1')) : undefined) },
   real: { example: '1234.5', parse: (text) => (REAL.test(text) ? Number(text) : undefined) },
   decimal: { example: '1234.5', parse: parseDecimal },
-  bytes: { example: '00FF (hexadecimal)', parse: fromHex },
-  boolean: { example: 'true or false', parse: (text) => BOOLEANS.get(text.toLowerCase()) },
+  bytes: { example: '00FF (hexadecimal)', parse: (text) => fromHex(text.replace(/^(?:\\x|0x)|^X'(.*)'$/i, '$1')) },
+  boolean: { example: 'true or false', parse: (text) => BOOLEANS.get(text.toUpperCase()) },
   date: {
     example: '2024-12-31',
     parse: (text) => /^(\d{4})[-/](\d\d)[-/](\d\d)(?:[T ]00:00(?::00)?)?$/.exec(text)?.slice(1).join('-'),
@@ -123,9 +130,23 @@ function parseDatetime(text: string, warn: Warn): Date | undefined {
   if (Number.isNaN(date.getTime()) || date.toISOString() !== local) return undefined;
   if (zone === undefined) warn('a time without a time zone is read as UTC');
   if (/[1-9]/.test(fraction.slice(3))) warn('fractions of a millisecond are truncated');
-  const [, sign = '+', hours = '0', minutes = '0'] = /^([+-])(\d\d):?(\d\d)?$/.exec(zone ?? '') ?? [];
-  if (Number(hours) > 14 || Number(minutes) > 59) return undefined;
-  return new Date(date.getTime() - Number(`${sign}1`) * (60 * Number(hours) + Number(minutes)) * 60_000);
+  const [, sign = '+', hours = '0', minutes = '0', seconds = '0'] =
+    /^([+-])(\d\d):?(\d\d)?:?(\d\d)?$/.exec(zone ?? '') ?? [];
+  if (Number(hours) > 15 || Number(minutes) > 59) return undefined;
+  return new Date(date.getTime() - signedMs(sign, hours, minutes, seconds));
+}
+
+function signedMs(sign: string, hours: string, minutes: string, seconds: string): number {
+  return Number(`${sign}1000`) * (3600 * Number(hours) + 60 * Number(minutes) + Number(seconds));
+}
+
+function parseDuration(text: string, warn: Warn): unknown {
+  const match = CLOCK_DURATION.exec(text);
+  if (match === null) return INT.parse(text, warn);
+  const [, days = '0', sign = '', hours = '0', minutes = '0', seconds = '0', fraction = ''] = match;
+  if (/[1-9]/.test(fraction.slice(3))) warn('fractions of a millisecond are truncated');
+  const fractionMs = Number(sign + fraction.padEnd(3, '0').slice(0, 3));
+  return Number(days) * 86_400_000 + signedMs(sign, hours, minutes, seconds) + fractionMs;
 }
 
 function parseJson(text: string, warn: Warn): unknown {

@@ -11,9 +11,9 @@ import { UsageError } from '../../common/failure.ts';
 import { parsePositive } from '../../common/options.ts';
 import { json, print, terminal } from '../../common/terminal.ts';
 import { type DatabaseOptions, withDatabase, withDatabaseOptions } from '../database.ts';
-import { FORMATS } from '../formats/formats.ts';
+import { FORMATS, QUOTINGS } from '../formats/formats.ts';
 import { RECORD_LENGTH_MAX } from '../formats/text-file.ts';
-import { DATE_ORDERS, DECIMAL_SEPARATORS, TRAILING_MINUS_MEANINGS } from '../notation/choices.ts';
+import { DASH_MEANINGS, DATE_ORDERS, DECIMAL_SEPARATORS, TRAILING_MINUS_MEANINGS } from '../notation/choices.ts';
 import { type NotationOptions, notationFlagIn } from '../notation/file-notation.ts';
 import { Locale } from '../notation/locale.ts';
 import { progressBar } from '../progress.ts';
@@ -48,6 +48,23 @@ export function importCommand(): Command {
     )
     .option('--definition <file>', 'create the --table from this output of tessera ctl table describe --json')
     .option('--skip-columns <names>', 'fields that are not columns of the --table, separated by commas')
+    .option(
+      '--columns <names>',
+      'the fields of a CSV file for a --table that has no header, separated by commas',
+      (text) => text.split(','),
+    )
+    .option('--null <text>', "null marker in the CSV file of a --table, such as '\\N', NULL or '' (default: detected)")
+    .addOption(
+      new Option(
+        '--quoting <style>',
+        'how the CSV file of a --table protects separators and line breaks in a field (default: quotes)',
+      ).choices(QUOTINGS),
+    )
+    .addOption(
+      new Option('--dash <meaning>', 'what a lone dash means in a number column of the CSV file of a --table').choices(
+        DASH_MEANINGS,
+      ),
+    )
     .addOption(
       new Option(
         '--decimal-separator <name>',

@@ -1,5 +1,5 @@
 /** `tessera import --table` upserts the records of data files as rows, in transactions that maintain the indexes. */
-import { createReadStream, createWriteStream, mkdtempSync, readFileSync, rmSync, statSync } from 'node:fs';
+import { createReadStream, createWriteStream, existsSync, mkdtempSync, readFileSync, rmSync, statSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { basename, join } from 'node:path';
 import { pipeline } from 'node:stream/promises';
@@ -9,13 +9,15 @@ import {
   type AnyTable,
   DuplicateRowError,
   InvalidArgumentError,
+  type TableInfo,
   TxnTooLargeError,
 } from '@tessera/client';
+import { createWithDefaults } from '@tessera/client/extension';
 import { UsageError } from '../../common/failure.ts';
 import { json, print, terminal } from '../../common/terminal.ts';
 import { type DatabaseOptions, withDatabase } from '../database.ts';
-import { csvRecords } from '../formats/csv-records.ts';
-import { isJsonObject, parseKeepingNumbers } from '../formats/exact-json.ts';
+import { type CsvLayout, csvRecords } from '../formats/csv-records.ts';
+import { fieldText, isJsonObject, parseKeepingNumbers } from '../formats/exact-json.ts';
 import { formatOfName } from '../formats/formats.ts';
 import { JsonParser } from '../formats/json-records.ts';
 import { type SourceRecord, shown, shownNames, Warnings } from '../formats/records.ts';
@@ -37,6 +39,8 @@ interface TableImportOptions extends DatabaseOptions, SourceOptions, NotationOpt
   readonly json?: boolean;
 }
 
+type Description = Pick<TableInfo, 'definition' | 'defaults'>;
+
 interface SourceRow {
   readonly row: Readonly<Record<string, unknown>>;
   readonly file: TextFile;
@@ -46,27 +50,32 @@ interface SourceRow {
 export async function importTable(name: string, paths: readonly string[], options: TableImportOptions): Promise<void> {
   checkOptions(paths, options);
   const sizeBytes = paths.reduce((sum, path) => sum + (path === '-' ? 0 : sizeOf(path)), 0);
-  const given = options.definition === undefined ? undefined : { ...readDefinition(options.definition), name };
+  const given = options.definition === undefined ? undefined : readDescription(options.definition, name);
   const flag = notationFlagIn(options);
   if (flag !== undefined && paths.every((path) => isJsonFile(path, options))) {
     throw new UsageError(`${flag} applies only to CSV and TSV files`);
   }
   using cleanup = new DisposableStack();
-  const sourceOf = async (definition: AnyDefinition, signal?: AbortSignal): Promise<RowSource> => {
-    const source = cleanup.use(new RowSource(definition, paths, options));
+  const sourceOf = async ({ definition, defaults }: Description, signal?: AbortSignal): Promise<RowSource> => {
+    const withDefaults = { ...definition, defaults: { ...defaults, ...definition.defaults } } as AnyDefinition;
+    const source = cleanup.use(new RowSource(withDefaults, paths, options));
     await source.survey(signal);
     return source;
   };
-  // A file that allows two readings must not even create the table.
-  const surveyed = given && (await sourceOf(given));
-  if (options.dryRun === true && surveyed !== undefined) return await surveyed.print();
+  if (options.dryRun === true && given !== undefined) return await (await sourceOf(given)).print();
+  // A file that allows two readings must not even create the database or the table.
+  const isNew = given !== undefined && options.embedded !== undefined && !existsSync(options.embedded);
+  const surveyed = isNew ? await sourceOf(given) : undefined;
   await withDatabase(
     { ...options, createIfMissing: given !== undefined, detectFor: 'transactional' },
     async (client, signal) => {
-      const table = given === undefined ? await existingTable(client, name) : await client.table(given);
+      const stored = (await client.tables()).find((one) => one.name === name);
+      const defaults = (stored ?? given)?.defaults;
+      const definition = given?.definition ?? (await (await existingTable(client, name)).describe()).definition;
+      const source = surveyed ?? (await sourceOf({ definition, ...(defaults && { defaults }) }, signal));
+      if (stored === undefined && defaults !== undefined) await createWithDefaults(client, { definition, defaults });
+      const table = await (given === undefined ? client.table(name) : client.table(definition));
       await table.indexBuild?.done;
-      const { definition, defaults = {} } = await table.describe();
-      const source = surveyed ?? (await sourceOf({ ...definition, defaults } as AnyDefinition, signal));
       if (options.dryRun === true) return await source.print();
       const bar = progressBar('import');
       const progress = { rows: 0 };
@@ -116,7 +125,7 @@ async function write(table: AnyTable, rows: readonly SourceRow[], progress: { ro
 }
 
 /** Accepts a definition as `client.table` takes it, or the whole output of `ctl table describe --json`. */
-function readDefinition(path: string): AnyDefinition {
+function readDescription(path: string, name: string): Description {
   let parsed: unknown;
   try {
     parsed = JSON.parse(new TextDecoder().decode(readFileSync(path)));
@@ -125,7 +134,23 @@ function readDefinition(path: string): AnyDefinition {
   }
   const definition = isJsonObject(parsed) ? (parsed['definition'] ?? parsed) : undefined;
   if (isJsonObject(definition) && isJsonObject(definition['columns']) && definition['primaryKey'] !== undefined) {
-    return definition as unknown as AnyDefinition;
+    const { columns } = definition as unknown as AnyDefinition;
+    const valuesOf = (defaults: unknown): Record<string, unknown> =>
+      Object.fromEntries(
+        Object.entries(defaults as object).map(([column, value]) => {
+          const type = columns[column];
+          if (type === undefined) throw new UsageError(`${path} has a default for the unknown column ${shown(column)}`);
+          const text =
+            baseType(type) === 'json' ? JSON.stringify(value) : value === null ? undefined : fieldText(value);
+          return [column, parseValue(column, type, text, () => {})];
+        }),
+      );
+    const stored = definition === parsed ? undefined : (parsed as Record<string, unknown>)['defaults'];
+    const own = isJsonObject(definition['defaults']) && { defaults: valuesOf(definition['defaults']) };
+    return {
+      definition: { ...definition, ...own, name } as never,
+      ...(isJsonObject(stored) && { defaults: valuesOf(stored) }),
+    };
   }
   throw new UsageError(`${path} has no columns and primaryKey: write it with tessera ctl table describe --json`);
 }
@@ -168,28 +193,49 @@ class RowSource {
     if (this.#directory !== undefined) rmSync(this.#directory, { recursive: true, force: true });
   }
 
-  /** Reads the CSV files once to decide how their numbers and dates are written. Throws UsageError. */
+  /** Reads the CSV files once to decide how their values are written. Throws one UsageError with all problems. */
   async survey(signal: AbortSignal | undefined): Promise<void> {
     const warnings = new Warnings(this.#options.strict === true, true);
+    const problems: string[] = [];
     for (const [index, path] of this.#paths.entries()) {
       if (isJsonFile(path, this.#options)) continue;
       if (path === '-' || statSync(path).isFIFO()) await this.#copy(index, path, signal);
       const file = this.#open(index, path);
       const notation = new FileNotation(file, this.#options);
-      const onSeparator = (separator: string): void => notation.setSeparator(separator);
-      for await (const records of this.#records(path, file, warnings, onSeparator)) {
-        signal?.throwIfAborted();
-        for (const { fields, line } of records) {
-          for (const [field, text] of fields) {
-            const name = this.#columnAt(file, line, field);
-            if (name !== undefined && text !== undefined)
-              notation.observe(name, this.#definition.columns[name] as string, line, text);
+      const unknown = new Map<string, number>();
+      try {
+        for await (const records of this.#records(path, file, warnings, (layout) => notation.setLayout(layout))) {
+          signal?.throwIfAborted();
+          for (const { fields, quoted, line } of records) {
+            for (const [field, text = ''] of fields) {
+              const column = unknown.has(field) ? undefined : this.#column(field, () => unknown.set(field, line));
+              if (column === undefined) continue;
+              notation.observe(
+                { column, line, text },
+                this.#definition.columns[column] as string,
+                quoted?.has(field) === true,
+              );
+            }
           }
         }
+      } catch (error) {
+        if (!(error instanceof UsageError)) throw error;
+        // The rest of the file is unknown, but what is missing for its beginning can be named too.
+        problems.push(error.message);
       }
-      notation.decide();
+      const [line] = unknown.values();
+      if (line !== undefined) problems.push(`${file.where(line)}: ${this.#unknownFields([...unknown.keys()])}`);
+      problems.push(...notation.decide());
       this.#notations.set(index, notation);
+      const empty = problems.length === 0 ? notation.doubtfulEmpty : undefined;
+      if (empty !== undefined) {
+        const advice = "Use --null '' to confirm, or --quoting backslash if it is the empty string of a database";
+        this.warnings.add(
+          `${file.where(empty.line)}: the empty field of column ${shown(empty.column)} is read as null. ${advice}`,
+        );
+      }
     }
+    if (problems.length > 0) throw new UsageError(problems.join('\n'));
   }
 
   async #copy(index: number, path: string, signal: AbortSignal | undefined): Promise<void> {
@@ -250,7 +296,7 @@ class RowSource {
     path: string,
     file: TextFile,
     warnings: Warnings,
-    onSeparator?: (separator: string) => void,
+    onLayout?: (layout: CsvLayout) => void,
   ): AsyncIterable<readonly SourceRecord[]> {
     const { format = formatOfName(path), skipLines = [], separator, trim, escapeFormulas } = this.#options;
     const isSkipped = (line: number): boolean => skipLines.some(([first, last]) => first <= line && line <= last);
@@ -264,7 +310,9 @@ class RowSource {
       columns: this.#required.map(tidy),
       usesAllColumns: true,
       warnings,
-      onSeparator,
+      onLayout,
+      names: this.#options.columns,
+      quoting: this.#options.quoting,
       isSkipped,
       table: {
         hasEmptyKeys: this.#primaryKey.every(isString),
@@ -287,22 +335,24 @@ class RowSource {
     const row = new Map<string, unknown>();
     const problems: string[] = [];
     try {
-      for (const [field, text] of record.fields) {
-        const name = this.#column(field);
-        if (
-          name === undefined ||
-          (text === undefined && Object.hasOwn(generated, name) && !columns[name]?.endsWith('?'))
-        )
-          continue;
+      for (const [field, given] of record.fields) {
+        const name = this.#column(field, () => {
+          throw new UsageError(this.#unknownFields([field]));
+        });
+        if (name === undefined) continue;
         const type = columns[name] as string;
+        const text =
+          notation === undefined ? given : notation.plain(type, given ?? '', record.quoted?.has(field) === true);
+        if (text === undefined && Object.hasOwn(generated, name) && !type.endsWith('?')) continue;
         if (row.has(name)) throw new UsageError(`two fields name the column ${shown(name)}`);
         const isJson = record.json !== undefined;
-        if (isJson && text === undefined && !type.endsWith('?') && type !== 'json') {
+        // An empty field is the empty string in a required column, and JSON's null is a value of a json column.
+        if (text === undefined && !type.endsWith('?') && (isJson ? type !== 'json' : given !== '')) {
           throw new UsageError(`column ${shown(name)} is null, but is not nullable`);
         }
         const source = isJson && baseType(type) === 'json' ? memberOf(record.json as string, field) : text;
         const note = (problem: string): void => void problems.push(problem);
-        row.set(name, parseValue(name, type, (source && notation?.plain(type, source)) ?? source, note));
+        row.set(name, parseValue(name, type, source, note));
       }
       const missing = this.#required.find((name) => !row.has(name));
       if (missing !== undefined)
@@ -314,23 +364,19 @@ class RowSource {
     return Object.fromEntries(row);
   }
 
-  #columnAt(file: TextFile, line: number, field: string): string | undefined {
-    try {
-      return this.#column(field);
-    } catch (error) {
-      throw error instanceof UsageError ? file.error(line, error.message) : error;
-    }
+  #unknownFields(fields: readonly string[]): string {
+    const names = shownNames(Object.keys(this.#definition.columns));
+    return `the table has no column ${shownNames(fields)}, but ${names}. Rename the field, or use --skip-columns`;
   }
 
   /** Matches a field to a column. Case and spacing are ignored if that leaves a single match. */
-  #column(field: string): string | undefined {
+  #column(field: string, onUnknown: () => void): string | undefined {
     if (this.#columnOf.has(field)) return this.#columnOf.get(field);
     const names = Object.keys(this.#definition.columns);
     const matching = names.includes(field) ? [field] : names.filter((name) => isSameName(tidy(name), field));
     if (matching.length !== 1) {
-      throw new UsageError(
-        `the table has no column ${shown(field)}, but ${shownNames(names)}. Rename the field, or use --skip-columns`,
-      );
+      onUnknown();
+      return undefined;
     }
     this.#columnOf.set(field, matching[0]);
     return matching[0];

@@ -22,7 +22,7 @@ const COLUMNS = {
   span: 'duration?',
   json: 'json?',
 } as const;
-const TEXTS = ['=1+1', "'-x", ' padded ', 'a,"b"\r\nc', 'NULL', '\u0000\u001a\ufeff😀', 'note'];
+const TEXTS = ['=1+1', "'-x", ' padded ', 'a,"b"\r\nc', 'NULL', '\\N', 'C:\\new', '\u0000\u001a\ufeff😀', 'note'];
 const ROWS = [
   { id: '' },
   { id: 'empty', note: '', bytes: new Uint8Array(0), json: '', n: 0, flag: false },
@@ -134,4 +134,17 @@ test('tables: export and import restore every value, bad records name their line
   writeFileSync(join(root, 'later.csv'), 'id\n7\n');
   await run(0, 'import', join(root, 'later.csv'), '--table', 'later');
   assert.deepEqual(await (await client.table('later')).get(7), { id: 7, note: '', tag: Uint8Array.of(0, 255) });
+  // The defaults of a description go into a new table, and those of an existing table apply without them.
+  for (const [table, description] of [
+    ['copy', described],
+    ['later', described.definition],
+  ]) {
+    writeFileSync(definition, JSON.stringify(description));
+    await run(0, 'import', join(root, 'later.csv'), '--table', table, '--definition', definition);
+    assert.deepEqual(await (await client.table(table)).get(7), { id: 7, note: '', tag: Uint8Array.of(0, 255) });
+    assert.deepEqual(
+      JSON.parse(await run(0, 'ctl', 'table', 'describe', table, '--json')).defaults,
+      described.defaults,
+    );
+  }
 });

@@ -81,6 +81,20 @@ const CASES: readonly Case[] = [
   ['int', ',', ['1.5'], /not a valid int/],
   ['int', ';', ['1,5'], /not a valid int/],
   ['bigint', ',', ['9,007,199,254,740,993'], ['9007199254740993']],
+  ['decimal(9,2)', ',', [' $-   ', ' $1,200.50 ', '-', '$-??'], ['0', '1200.50', '0', '0']],
+  ['real?', ';', [' -   ', '1,5'], [0, 1.5]],
+  ['int?', ',', ['-'], /0 \(--dash zero\) or null \(--dash null\)/],
+  ['int?', ',', ['-'], [null], '--dash', 'null'],
+  ['boolean', ';', ['WAHR', 'Falsch', 'VRAI', 'YANLIŞ', 't'], [true, false, true, false, true]],
+  ['bytes', ',', ['\\x6162', '\\x', '0x00ff', "X'61'"], ['6162', '', '00FF', '61']],
+  [
+    'duration',
+    ',',
+    ['01:30:00', '-26:00:00.5', '-1 days +02:00:00', '3 days', '1500'],
+    [5_400_000, -93_600_500, -79_200_000, 259_200_000, 1500],
+  ],
+  ['duration', ',', ['1 mon'], /not a valid duration/],
+  ['datetime', ',', ['1890-01-01 00:53:28+00:53:28'], ['1890-01-01T00:00:00.000Z']],
   ['date', ',', ['3/4/2026', '12/29/2026', '2026-01-02'], ['2026-03-04', '2026-12-29', '2026-01-02']],
   ['date', ',', ['3/4/2026', '29/12/2026'], ['2026-04-03', '2026-12-29']],
   [
@@ -152,6 +166,60 @@ test('import: a file with two readings writes nothing, however late the doubtful
   const cells = [...Array<string>(60_000).fill('1/1/2026'), '1/2/2026'];
   assert.match(String(await read('date', ',', cells, '--embedded', directory)), /line 60002: .*--date-order/);
   assert.equal(existsSync(directory), false);
+});
+
+/** Each file has the columns `n`, an int, and `v`, a text. */
+const FILES: readonly (readonly [rows: string, expected: unknown[] | RegExp, ...flags: string[]])[] = [
+  ['n,v\n\\N,\\N\n1,"\\N"\n2,\n3,NULL', [null, '\\N', '', 'NULL']],
+  ['n,v\nNULL,NULL\n1,\\N\n2,', [null, '\\N', '']],
+  ['n,v\n,a\n0,\n1,NULL\n2,\\N\n3,""', ['a', null, 'NULL', '\\N', '']],
+  ['"n","v"\n"NULL","NULL"\n"1","a"', [null, 'a']],
+  ['n,v\n1,\n2,a', [null, 'a']],
+  ['n,v\n1,\\N', /line 2: .*null \(--null '\\N'\) or text \(--null ''\)/],
+  ['n,v\n1,NULL', ['NULL'], '--null', ''],
+  ['n,v\n,a\nNULL,NULL', /line 3: .*--null 'NULL'/],
+  ['n,v\nNA,NA\n1,', [null, ''], '--null', 'NA'],
+  ['n,v\n\\N,NULL', /the null marker is "NULL"/, '--null', 'NULL'],
+  ['n\tv\n1\ta\\nb', /--quoting backslash/],
+  ['n\tv\n1\t"a"', /--quoting backslash/],
+  ['n,v\n\\N,"a\\\\b"', /--quoting both/],
+  ['n\tv\n1\tC:\\Users\\new', ['C:\\Users\\new']],
+  ['n\tv\r\n1\tC:\\new\r\n', ['C:\\new']],
+  ['1\t"a\\\n\\\\N\r\n2\t\\N\r\n3\t\r\n', ['"a\n\\N', null, ''], '--quoting', 'backslash', '--columns', 'n,v'],
+];
+
+test('import: a file has one null marker and one kind of quoting, or the option is named', async () => {
+  const [file, definition] = [join(ROOT, 'nulls.csv'), join(ROOT, 'nulls.json')];
+  const columns = { id: 'int', n: 'int?', v: 'text?' };
+  writeFileSync(definition, JSON.stringify({ columns, primaryKey: 'id', generated: { id: 'increment' } }));
+  for (const [rows, expected, ...flags] of FILES) {
+    writeFileSync(file, rows);
+    const result = await importFile(file, definition, ['--dry-run', ...flags]);
+    if (expected instanceof RegExp) assert.match(String(result), expected, `${rows}: ${result}`);
+    else assert.deepEqual(result, expected, `${rows}: ${result}`);
+  }
+});
+
+test('import: one refusal names all missing options', async () => {
+  const [file, definition] = [join(ROOT, 'all.csv'), join(ROOT, 'all.json')];
+  const columns = { a: 'real', b: 'int', c: 'date', d: 'int', v: 'text?' };
+  writeFileSync(definition, JSON.stringify({ columns, primaryKey: 'a' }));
+  writeFileSync(file, 'a;b;c;d;v;x;y\n1.234;500-;3/4/26;-;NULL;1;2\n');
+  const refusal = String(await importFile(file, definition, ['--dry-run']));
+  const flags = [
+    '--decimal-separator=comma',
+    '--trailing-minus=whole',
+    '--date-order=dmy',
+    '--century-start=1950',
+    '--dash=zero',
+    '--null=NULL',
+    '--skip-columns=x,y',
+  ];
+  assert.deepEqual(
+    flags.filter((flag) => !refusal.includes(flag.replace(/=.*/, ''))),
+    [],
+  );
+  assert.deepEqual(await importFile(file, definition, ['--dry-run', ...flags]), [null]);
 });
 
 test('import: the columns of a file share one notation', async () => {

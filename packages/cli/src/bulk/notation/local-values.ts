@@ -58,7 +58,7 @@ export function plainNumber(amount: string, separator: DecimalSeparator, minus: 
 }
 
 const TIME =
-  /(?:T|,?\s+(?:at\s+)?)(\d\d?):(\d\d)(?::(\d\d)(?:[.,](\d+))?)?\s*(?:([ap])\.?\s?m\.?)?\s*(Z|UTC|GMT|[+-]\d\d(?::?\d\d)?)?$/i;
+  /(?:T|,?\s+(?:at\s+)?)(\d\d?):(\d\d)(?::(\d\d)(?:[.,](\d+))?)?\s*(?:([ap])\.?\s?m\.?)?\s*(Z|UTC|GMT|[+-]\d\d(?::?\d\d|:\d\d:\d\d)?)?$/i;
 /** Words between the parts of a date, as in "29th of December" and "29 de diciembre de 2026". */
 const FILLERS = new Set(['st', 'nd', 'rd', 'th', 'of', 'de', 'er', 'г', '年', '月', '日', '년', '월', '일']);
 /** These years are the present in the Buddhist calendar of Thailand, so only `--locale` or ISO 8601 makes them certain. */

@@ -32,11 +32,12 @@ function allLocales(): string[] {
 /** Returns the values of a column, or the message of the refusal. */
 function read(type: string, separator: string, cells: readonly string[], options: NotationOptions): unknown[] | string {
   const notation = new FileNotation(FILE, options);
-  notation.setSeparator(separator);
+  notation.setLayout({ hasCr: true, hasQuotedHeader: false, separator });
   try {
-    for (const [i, cell] of cells.entries()) notation.observe('v', type, i + 2, cell);
-    notation.decide();
-    return cells.map((cell) => parseValue('v', type, notation.plain(type, cell), assert.fail));
+    for (const [i, cell] of cells.entries()) notation.observe({ column: 'v', line: i + 2, text: cell }, type, false);
+    const problems = notation.decide();
+    if (problems.length > 0) return problems.join('\n');
+    return cells.map((cell) => parseValue('v', type, notation.plain(type, cell, false), assert.fail));
   } catch (error) {
     if (error instanceof UsageError) return error.message;
     throw error;
