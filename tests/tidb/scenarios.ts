@@ -5,6 +5,7 @@ import { KEYSPACES, keyspaceBackup } from './scenarios/keyspace-backup.ts';
 import { logBackup } from './scenarios/log-backup.ts';
 import { rollingRestart } from './scenarios/rolling-restart.ts';
 import { METERING, topSql } from './scenarios/top-sql.ts';
+import { unicode } from './scenarios/unicode.ts';
 import type { Tidb, TidbOptions } from './tidb.ts';
 
 interface Scenario extends Omit<TidbOptions, 'directory'> {
@@ -25,4 +26,5 @@ export const SCENARIOS: Readonly<Record<string, Scenario>> = {
   },
   'rolling-restart': { stores: 3, run: rollingRestart },
   'top-sql': { stores: 1, ...METERING, run: topSql },
+  unicode: { stores: 1, run: unicode },
 };

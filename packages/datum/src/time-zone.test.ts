@@ -42,3 +42,15 @@ test('time zone: every half hour of a year, and the second before it, has the of
     }
   }
 });
+
+test('time zone: all zones stay cached, and each has its own offsets', () => {
+  const names = Intl.supportedValuesOf('timeZone').filter((_, i) => i % 10 === 0);
+  const zones = names.map((name) => TimeZone.named(name));
+  const time = unixOf('2024-01-15T12:00:00');
+  const offsets = zones.map((zone) => zone.offsetAt(time));
+  assert.ok(new Set(offsets).size > 10);
+  for (const [i, name] of names.entries()) {
+    assert.equal(TimeZone.named(name.toUpperCase()), zones[i]);
+    assert.equal(zones[i]?.offsetAt(time), offsets[i]);
+  }
+});

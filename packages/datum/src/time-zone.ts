@@ -4,13 +4,19 @@ import { secondsOf } from './calendar.ts';
 import { ErrorNumber, type EvaluationError, evaluationError } from './eval-error.ts';
 
 const DAY_SECONDS = 86_400;
-/** The size of the offset cache of one zone, which is a power of two. This is about 90 years. */
-const CACHED_DAYS = 32_768;
-const NO_DAY = -(2 ** 30);
+/** The size of the offset cache, which all zones share. It is a power of two, and holds about 360 years in 2.5 MiB. */
+const CACHED_DAYS = 131_072;
+/** The distance between the slots of two zones for one day. The golden ratio spreads any number of zones evenly. */
+const ZONE_STRIDE = Math.round(CACHED_DAYS * 0.618_034);
+const SLOT_LENGTH = 5;
 
-/** Requests share their zones, because creating one takes longer than running a small plan. */
+/**
+ * Requests share their zones, because creating one takes longer than running a small plan. The keys are in lower case, so
+ * there are at most as many as the time zone database has names, which is about 600.
+ */
 const NAMED = new Map<string, TimeZone>();
-const CACHED_ZONES_MAX = 16;
+/** Each slot has the number of a zone, a day, its first and last offsets, and the second at which the last one begins. */
+let offsetCache: Int32Array | undefined;
 
 /** Returns the offset from UTC in seconds at a Unix time. */
 type Offset = (unixSeconds: number) => number;
@@ -31,13 +37,13 @@ export class TimeZone {
   /** Returns a zone by its IANA name. `system` is the time zone of this machine. */
   static named(name: string): TimeZone {
     if (name === 'UTC') return TimeZone.utc;
-    let zone = NAMED.get(name);
+    const key = name.replace(/[A-Z]+/g, (letters) => letters.toLowerCase());
+    let zone = NAMED.get(key);
     if (zone === undefined) {
       const format = formatOf(name);
       const isUtc = format.resolvedOptions().timeZone === 'UTC';
-      zone = isUtc ? TimeZone.utc : new TimeZone(cachedByDay(offsetsOf(format)));
-      if (NAMED.size >= CACHED_ZONES_MAX) NAMED.clear();
-      NAMED.set(name, zone);
+      zone = isUtc ? TimeZone.utc : new TimeZone(cachedByDay(offsetsOf(format), NAMED.size + 1));
+      NAMED.set(key, zone);
     }
     return zone;
   }
@@ -103,22 +109,19 @@ function formatOf(name: string): PartsFormat {
   }
 }
 
-/** Caches offsets by day, because finding one is slow. No day has two transitions. */
-function cachedByDay(offsetAt: Offset): Offset {
-  // Each slot has a day, its first and last offsets, and the second of the day at which the last one begins.
-  const slots = new Int32Array(4 * CACHED_DAYS).fill(NO_DAY);
+/** Caches offsets by day, because finding one is slow. No day has two transitions. `zone` is a unique number above 0. */
+function cachedByDay(offsetAt: Offset, zone: number): Offset {
+  const slots = (offsetCache ??= new Int32Array(SLOT_LENGTH * CACHED_DAYS));
   return (unixSeconds) => {
     const day = Math.floor(unixSeconds / DAY_SECONDS);
     const start = day * DAY_SECONDS;
-    const slot = 4 * (day & (CACHED_DAYS - 1));
-    if (slots[slot] !== day) {
+    const slot = SLOT_LENGTH * ((day + zone * ZONE_STRIDE) & (CACHED_DAYS - 1));
+    if (slots[slot] !== zone || slots[slot + 1] !== day) {
       const [first, last] = [offsetAt(start), offsetAt(start + DAY_SECONDS)];
-      slots.set(
-        [day, first, last, first === last ? 0 : transitionIn(offsetAt, start, start + DAY_SECONDS) - start],
-        slot,
-      );
+      const change = first === last ? 0 : transitionIn(offsetAt, start, start + DAY_SECONDS) - start;
+      slots.set([zone, day, first, last, change], slot);
     }
-    return slots[unixSeconds - start < (slots[slot + 3] as number) ? slot + 1 : slot + 2] as number;
+    return slots[unixSeconds - start < (slots[slot + 4] as number) ? slot + 2 : slot + 3] as number;
   };
 }
 

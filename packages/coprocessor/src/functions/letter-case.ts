@@ -1,19 +1,9 @@
-/** Case mapping that maps each character to exactly one character. For example, `ß` is unchanged. */
+/** Changes the letter case of strings. */
 import { type Budget, later, type Work } from '@tessera/datum/budget';
 import type { ByteSink } from '@tessera/datum/byte-sink';
 import type { Span } from '@tessera/datum/span';
-import { cachedByCharacter, characterAt, widthOf } from '@tessera/datum/utf8';
-
-export type CaseMapping = (character: number) => number;
-
-const mappingOf = (change: (character: string) => string): CaseMapping =>
-  cachedByCharacter((character) => {
-    const [first, second] = change(String.fromCodePoint(character));
-    return second === undefined ? (first?.codePointAt(0) as number) : character;
-  });
-
-export const lowerCase: CaseMapping = mappingOf((one) => (one === '\u0130' ? 'i' : one.toLowerCase()));
-export const upperCase: CaseMapping = mappingOf((one) => one.toUpperCase());
+import type { CaseMapping } from '@tessera/datum/unicode';
+import { characterAt, widthOf } from '@tessera/datum/utf8';
 
 const RUN_BYTES = 1024;
 

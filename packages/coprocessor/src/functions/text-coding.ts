@@ -8,11 +8,12 @@ import { boundedInteger } from '@tessera/datum/digits';
 import { lowerGb18030, upperGb18030 } from '@tessera/datum/gb18030-case';
 import { asUnsigned, U64_MAX } from '@tessera/datum/int';
 import type { Span } from '@tessera/datum/span';
+import { lowerCase, upperCase } from '@tessera/datum/unicode';
 import { cachedByCharacter, characterAt, widthOf } from '@tessera/datum/utf8';
 import { escapesOf, quoteBytes } from '@tessera/datum/value-writer';
 import { charsetOf, decodeCharset, encodeCharset } from '../data/charset.ts';
 import { bound, define, defineWithNulls, type FunctionDefinition, type FunctionTable } from '../expression/function.ts';
-import { lowerCase, upperCase, writeAsciiCase, writeCase } from './letter-case.ts';
+import { writeAsciiCase, writeCase } from './letter-case.ts';
 
 /** The bytes that make one line of 76 base64 characters. */
 const BASE64_LINE_BYTES = 57;

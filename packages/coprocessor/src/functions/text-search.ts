@@ -1,12 +1,12 @@
 /** String search functions: LOCATE, INSTR, FIND_IN_SET, FIELD, STRCMP and LIKE. */
 
-import { utf8 } from '@tessera/base';
 import { type Budget, finished, ITEM_UNITS, later, type Work } from '@tessera/datum/budget';
 import { compareSpans } from '@tessera/datum/byte-source';
 import { type Collation, CollationKey, collationOf } from '@tessera/datum/collation';
 import type { EvalContext } from '@tessera/datum/context';
 import type { Int } from '@tessera/datum/int';
 import { Span } from '@tessera/datum/span';
+import { lowerCase } from '@tessera/datum/unicode';
 import { countCharacters } from '@tessera/datum/utf8';
 import { valueSink } from '@tessera/datum/value-writer';
 import { indexOf, indexOfUnits } from '../data/substring-search.ts';
@@ -19,7 +19,7 @@ import {
   type FunctionDefinition,
   type FunctionTable,
 } from '../expression/function.ts';
-import { lowerCase, writeAsciiCase, writeCase } from './letter-case.ts';
+import { writeAsciiCase, writeCase } from './letter-case.ts';
 import { like } from './like.ts';
 
 /** Returns the 1-based byte position of `wanted`, or 0 if it does not occur at or after the position `from`. */
@@ -34,39 +34,21 @@ function characterIndex(text: Span, wanted: Span, from: number): number {
   return at === -1 ? 0 : from + countCharacters(text.bytes, text.start, at);
 }
 
-type Lowering = (text: Span, budget: Budget) => Work<Span>;
-
-/** Like {@link characterIndex}, in lower case. `lower` converts a string that is not ASCII. */
-function caselessIndex(
-  context: EvalContext,
-  text: Span,
-  wanted: Span,
-  from: number,
-  lower: Lowering,
-): number | Work<number> {
-  if (!text.isAscii || !wanted.isAscii) return loweredIndex(text, wanted, from, lower, context.budget);
+/** Like {@link characterIndex}, in lower case. */
+function caselessIndex(context: EvalContext, text: Span, wanted: Span, from: number): number | Work<number> {
+  if (!text.isAscii || !wanted.isAscii) return loweredIndex(text, wanted, from, context.budget);
   const { bytes, length } = writeAsciiCase(wanted, false, writeAsciiCase(text, false, context.newValue()));
   const at = indexOfUnits(bytes, 0, text.length, bytes, text.length, length);
   return at === -1 ? 0 : from + at;
 }
 
-function* loweredIndex(text: Span, wanted: Span, from: number, lower: Lowering, budget: Budget): Work<number> {
-  return characterIndex(yield* lower(text, budget), yield* lower(wanted, budget), from);
+function* loweredIndex(text: Span, wanted: Span, from: number, budget: Budget): Work<number> {
+  return characterIndex(yield* lowered(text, budget), yield* lowered(wanted, budget), from);
 }
 
-function* lowerEach(text: Span, budget: Budget): Work<Span> {
+function* lowered(text: Span, budget: Budget): Work<Span> {
   const out = yield* finished(writeCase(text, lowerCase, valueSink(budget), budget));
   return new Span(out.bytes, 0, out.length);
-}
-
-/** INSTR uses the full Unicode case mapping. That depends on neighboring characters, so it cannot run in chunks. */
-function* lowerWhole(text: Span, budget: Budget): Work<Span> {
-  budget.allocate(4 * text.length);
-  const decoded = text.toString();
-  if (budget.spend(text.length)) yield;
-  const lower = decoded.toLowerCase();
-  if (budget.spend(text.length)) yield;
-  return new Span(utf8(lower));
 }
 
 /** `from` is the 1-based character position at which the search starts. */
@@ -80,7 +62,7 @@ function locate({
     if (from > text.checkUtf8() + 1) return 0;
     text.start = text.skipCharacters(text.start, Number(from) - 1);
     return ignoresCase
-      ? caselessIndex(context, text, wanted, Number(from), lowerEach)
+      ? caselessIndex(context, text, wanted, Number(from))
       : characterIndex(text, wanted, Number(from));
   };
 }
@@ -133,9 +115,7 @@ export const textSearchFunctions: FunctionTable = {
   Locate2ArgsUTF8: bound(['Bytes', 'Bytes'], 'Int', locate),
   Locate3ArgsUTF8: bound(['Bytes', 'Bytes', 'Int'], 'Int', locate),
   Instr: define(['Bytes', 'Bytes'], 'Int', (_, text, wanted) => byteIndex(text, wanted, 1)),
-  InstrUTF8: define(['Bytes', 'Bytes'], 'Int', (context, text, wanted) =>
-    caselessIndex(context, text, wanted, 1, lowerWhole),
-  ),
+  InstrUTF8: define(['Bytes', 'Bytes'], 'Int', (context, text, wanted) => caselessIndex(context, text, wanted, 1)),
   FindInSet: bound(['Bytes', 'Bytes'], 'Int', ({ returns, budget }) => {
     const collation = collationOf(returns);
     const keys = { wanted: new CollationKey(), other: new CollationKey() };

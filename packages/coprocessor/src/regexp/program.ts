@@ -1,19 +1,55 @@
 /** Compiles the tree of a pattern into the instructions that `machine.ts` runs. */
+import { isAssigned, lowerCase, upperCase } from '@tessera/datum/unicode';
 import type { Assertion, Node, Pattern, Repetition } from './parser.ts';
 
-/** Tests single characters against a class, and remembers the results for ASCII. */
+/** No version of Unicode has assigned this code point. */
+const UNASSIGNED = 0x5_0000;
+/** Later versions have changed the category of these characters. Each has a neighbor that still has its former one. */
+const LOOKALIKES: ReadonlyMap<number, number> = new Map([
+  [0x295, 0x296],
+  [0x1171e, 0x1171d],
+]);
+const SHARP_S = 0xdf;
+
+/**
+ * Tests single characters against a class, and remembers the results for ASCII. The runtime may know a later version of
+ * Unicode than TiDB does, so a character that differs there is tested with the properties of another one.
+ */
 export class CharacterSet {
-  readonly #regexp: RegExp;
+  readonly #source: string;
+  readonly #exact: RegExp;
+  readonly #folding: RegExp;
+  /** The class for the characters that have the properties of the key. */
+  #substitutes: Map<number, RegExp> | undefined;
   /** Each entry is 0 if it is unknown, and otherwise 1 or -1. */
   readonly #ascii = new Int8Array(0x80);
 
   constructor(source: string, ignoresCase = false) {
-    this.#regexp = new RegExp(source, ignoresCase ? 'iv' : 'v');
+    this.#source = source;
+    this.#exact = new RegExp(source, 'v');
+    this.#folding = ignoresCase ? new RegExp(source, 'iv') : this.#exact;
   }
 
   has(character: number): boolean {
-    if (character >= 0x80) return this.#regexp.test(String.fromCodePoint(character));
-    return (this.#ascii[character] ||= this.#regexp.test(String.fromCharCode(character)) ? 1 : -1) === 1;
+    if (character >= 0x80) return this.#regexpFor(character).test(String.fromCodePoint(character));
+    return (this.#ascii[character] ||= this.#folding.test(String.fromCharCode(character)) ? 1 : -1) === 1;
+  }
+
+  #regexpFor(character: number): RegExp {
+    const model = isAssigned(character) ? LOOKALIKES.get(character) : UNASSIGNED;
+    if (model !== undefined) return this.#substituteFor(model);
+    if (this.#folding === this.#exact) return this.#exact;
+    const hasCase = upperCase(character) !== character || lowerCase(character) !== character || character === SHARP_S;
+    return hasCase ? this.#folding : this.#exact;
+  }
+
+  #substituteFor(model: number): RegExp {
+    this.#substitutes ??= new Map();
+    const decide = (property: string): string =>
+      new RegExp(property, 'v').test(String.fromCodePoint(model)) ? String.raw`\p{Any}` : '[]';
+    const regexp = this.#substitutes.get(model) ?? new RegExp(this.#source.replace(/\\p\{[^}]*\}/g, decide), 'v');
+    this.#substitutes.set(model, regexp);
+    return regexp;
   }
 }
 

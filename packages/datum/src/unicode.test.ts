@@ -1,0 +1,30 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { isAssigned, lowerCase, upperCase } from './unicode.ts';
+
+test('unicode: the case of a character is that of Unicode 15, whatever the runtime knows', () => {
+  const mapped = (text: string, map: (character: number) => number): string =>
+    String.fromCodePoint(...Array.from(text, (one) => map(one.codePointAt(0) as number)));
+  assert.equal(mapped('aéßǆıῇᾠᾳƛɤ𐐨', upperCase), 'AÉßǄIῇᾨᾼƛɤ𐐀');
+  assert.equal(mapped('AİẞΣᾨ\ua7cb\ua7dc\u{10d50}', lowerCase), 'aißσᾠ\ua7cb\ua7dc\u{10d50}');
+});
+
+test('unicode: the tables have the sizes of Unicode 15, and agree with the runtime where it maps a known character', () => {
+  const counts = { assigned: 0, upper: 0, lower: 0 };
+  for (let character = 0; character <= 0x10_ffff; character++) {
+    if (!isAssigned(character)) continue;
+    counts.assigned++;
+    const [upper, lower] = [upperCase(character), lowerCase(character)];
+    if (upper === character && lower === character) continue;
+    counts.upper += Number(upper !== character);
+    counts.lower += Number(lower !== character);
+    const text = String.fromCodePoint(character);
+    for (const [own, runtime] of [
+      [upper, text.toUpperCase()],
+      [lower, text.toLowerCase()],
+    ] as const) {
+      if ([...runtime].length === 1) assert.equal(String.fromCodePoint(own), runtime);
+    }
+  }
+  assert.deepEqual(counts, { assigned: 288_767, upper: 1450, lower: 1433 });
+});
