@@ -57,7 +57,10 @@ async function checkFiles(url: string): Promise<void> {
   assert.equal(fromUtf8(await storage.read('1/a b+c.sst', 20, 100)), '');
   assert.equal(fromUtf8(await storage.read('empty')), '');
   assert.deepEqual(await namesIn(storage, ''), ['1/a b+c.sst', '1/pieces', 'empty']);
-  assert.deepEqual(await storage.list('1/p'), [{ name: '1/pieces', sizeBytes: 7 }]);
+  assert.deepEqual(
+    (await storage.list('1/p')).map(({ name, sizeBytes }) => [name, sizeBytes]),
+    [['1/pieces', 7]],
+  );
   await storage.remove('1/pieces');
   await storage.remove('1/pieces');
   assert.deepEqual([await storage.exists('1/a b+c.sst'), await storage.exists('1/pieces')], [true, false]);

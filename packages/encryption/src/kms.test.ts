@@ -17,7 +17,14 @@ delete process.env['AWS_PROFILE'];
 
 const generated = new Map<string, { readonly keyId: string; readonly key: string }>();
 let isDown = false;
+/** The number of requests for credentials that fail before one succeeds. */
+let credentialFailures = 0;
 const server = createServer(async (request, response) => {
+  if (request.url?.startsWith('/latest/') === true) {
+    const credentials = { AccessKeyId: 'K', SecretAccessKey: 'S', Token: 'T', Expiration: '2999-01-01T00:00:00Z' };
+    if (credentialFailures-- > 0) return response.writeHead(503).end();
+    return response.end(request.url.endsWith('/role') ? JSON.stringify(credentials) : 'role');
+  }
   const { KeyId, CiphertextBlob } = (await json(request)) as { KeyId: string; CiphertextBlob?: string };
   if (isDown) return response.destroy();
   const blob = CiphertextBlob ?? randomBytes(48).toString('base64');
@@ -35,7 +42,14 @@ const FILE = { type: 'file', path: '/master' } as const;
 const PLAIN = { type: 'plaintext', path: '' } as const;
 
 function envOf(disk: MemoryDisk): MemoryEnv {
-  return createMemoryEnv({ clock: Object.assign(new ManualClock(), { isRealTime: true }), disk });
+  const clock = Object.assign(new ManualClock(), { isRealTime: true });
+  const setTimer = clock.setTimer.bind(clock);
+  // The pauses between attempts take no time.
+  clock.setTimer = (delayMs, callback) => {
+    if (delayMs <= 10_000) setImmediate(() => clock.advance(delayMs));
+    return setTimer(delayMs, callback);
+  };
+  return createMemoryEnv({ clock, disk });
 }
 
 async function open(disk: MemoryDisk, masterKey: MasterKeyConfig, previous: MasterKeyConfig = PLAIN) {
@@ -127,4 +141,26 @@ test('KMS: if it is unreachable, the error says so and the dictionary is unchang
   const message = /AWS KMS at http:.* failed for master key "one" .*check that KMS is reachable/;
   await assert.rejects(open(disk, kms('one'), FILE), { code: 'KV:Encryption:Kms', message });
   assert.deepEqual(await disk.readFile('/data/key.dict'), before);
+});
+
+test('KMS: an outage of the credential service is retried', async (t) => {
+  const disk = await diskWithSecret(kms('one'));
+  const variables = { ...process.env };
+  const clear = (): void => {
+    for (const name of Object.keys(process.env)) if (name.startsWith('AWS_')) delete process.env[name];
+  };
+  t.after(() => {
+    clear();
+    Object.assign(process.env, variables);
+  });
+  clear();
+  Object.assign(process.env, {
+    AWS_EC2_METADATA_SERVICE_ENDPOINT: endpoint,
+    AWS_CONFIG_FILE: '/none',
+    AWS_SHARED_CREDENTIALS_FILE: '/none',
+  });
+  credentialFailures = 20;
+  await assertReadable(await open(disk, kms('one')));
+  credentialFailures = Number.POSITIVE_INFINITY;
+  await assert.rejects(open(disk, kms('one')), /the credential service is unavailable/);
 });

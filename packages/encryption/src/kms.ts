@@ -4,6 +4,9 @@
  */
 import { DecryptCommand, GenerateDataKeyCommand, KMSClient } from '@aws-sdk/client-kms';
 import { describeError } from '@tessera/base';
+import type { Clock } from '@tessera/env';
+import { awsCredentials } from '@tessera/env/aws-credentials';
+import { CredentialError, OUTAGE_MS, retryOutage, UNREACHABLE_MS } from '@tessera/env/cloud-credentials';
 import { EncryptionError } from './data-key.ts';
 
 export interface KmsConfig {
@@ -15,28 +18,44 @@ export interface KmsConfig {
 }
 
 const KEY_BYTES = 32;
-const ATTEMPTS = 5;
 const WRONG_KEY = ['IncorrectKeyException', 'InvalidCiphertextException'];
 
+/** How long a failure is retried. An endpoint that does not even accept a connection is usually a mistake. */
+function retryMsOf(error: unknown): number {
+  if (error instanceof CredentialError) return error.isOutage ? OUTAGE_MS : 0;
+  const { $metadata, name, code } = error as { $metadata?: { httpStatusCode?: number }; name: string; code?: string };
+  const status = $metadata?.httpStatusCode ?? 0;
+  if (status >= 500 || status === 429 || /^(Throttl|ECONNRESET|EPIPE)/.test(code ?? name)) return OUTAGE_MS;
+  return status === 0 && (code !== undefined || name === 'TimeoutError') ? UNREACHABLE_MS : 0;
+}
+
 /** Credentials come from the SDK's default provider chain: the environment, a profile or a role. */
-async function withKms<T>(config: KmsConfig, action: string, call: (client: KMSClient) => Promise<T>): Promise<T> {
+async function withKms<T>(
+  clock: Clock,
+  config: KmsConfig,
+  action: string,
+  call: (client: KMSClient) => Promise<T>,
+): Promise<T> {
   const { keyId, endpoint } = config;
   const region = config.region || /^arn:[^:]+:kms:([^:]+):/.exec(keyId)?.[1];
   let client: KMSClient | undefined;
   try {
-    client = new KMSClient({
+    const opened = new KMSClient({
       ...(region !== undefined && { region }),
       ...(endpoint !== '' && { endpoint }),
-      maxAttempts: ATTEMPTS,
+      credentials: awsCredentials(),
+      maxAttempts: 1,
       requestHandler: { connectionTimeout: 5000, socketTimeout: 10_000 },
     });
-    return await call(client);
+    client = opened;
+    return await retryOutage(clock, () => call(opened), retryMsOf);
   } catch (error) {
     const { name } = error as Error;
     const reason = `${name === 'Error' ? '' : `${name}: `}${describeError(error)}`;
     const advice = `check that KMS is reachable, that the key is enabled, and that this server may call kms:${action}`;
-    const what = `AWS KMS${endpoint === '' ? '' : ` at ${endpoint}`} failed for master key "${keyId}" (${reason})`;
-    throw new EncryptionError('KV:Encryption:Kms', `${what}: ${advice}`, { details: { keyId } });
+    const what = `AWS KMS${endpoint === '' ? '' : ` at ${endpoint}`} failed for master key "${keyId}"`;
+    const message = error instanceof CredentialError ? `${what}: ${error.message}` : `${what} (${reason}): ${advice}`;
+    throw new EncryptionError('KV:Encryption:Kms', message, { details: { keyId } });
   } finally {
     client?.destroy();
   }
@@ -47,8 +66,8 @@ function checkKey(key: Uint8Array | undefined): Uint8Array {
   return key;
 }
 
-export function generateKmsKey(config: KmsConfig): Promise<{ key: Uint8Array; wrapped: Uint8Array }> {
-  return withKms(config, 'GenerateDataKey', async (client) => {
+export function generateKmsKey(clock: Clock, config: KmsConfig): Promise<{ key: Uint8Array; wrapped: Uint8Array }> {
+  return withKms(clock, config, 'GenerateDataKey', async (client) => {
     const command = new GenerateDataKeyCommand({ KeyId: config.keyId, KeySpec: 'AES_256' });
     const { Plaintext, CiphertextBlob: wrapped } = await client.send(command);
     if (wrapped === undefined || wrapped.length === 0) throw new Error('the response has no encrypted key');
@@ -57,8 +76,8 @@ export function generateKmsKey(config: KmsConfig): Promise<{ key: Uint8Array; wr
 }
 
 /** Returns undefined if another KMS key encrypted `wrapped`. */
-export function decryptKmsKey(config: KmsConfig, wrapped: Uint8Array): Promise<Uint8Array | undefined> {
-  return withKms(config, 'Decrypt', async (client) => {
+export function decryptKmsKey(clock: Clock, config: KmsConfig, wrapped: Uint8Array): Promise<Uint8Array | undefined> {
+  return withKms(clock, config, 'Decrypt', async (client) => {
     try {
       const { Plaintext } = await client.send(new DecryptCommand({ KeyId: config.keyId, CiphertextBlob: wrapped }));
       return checkKey(Plaintext);

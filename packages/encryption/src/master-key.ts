@@ -58,7 +58,7 @@ export const NO_MASTER_KEY = new MasterKey(new Uint8Array(KEY_BYTES), new Uint8A
 /** Returns the key with which to write a dictionary. For the type `kms`, it is a new key. */
 export async function createMasterKey(env: MasterKeyEnv, config: MasterKeyConfig): Promise<MasterKey> {
   if (config.type !== 'kms') return (await loadMasterKey(env.disk, config)) ?? NO_MASTER_KEY;
-  const { key, wrapped } = await (await loadKms(env)).generateKmsKey(config);
+  const { key, wrapped } = await (await loadKms(env)).generateKmsKey(env.clock, config);
   return new MasterKey(key, wrapped);
 }
 
@@ -70,7 +70,7 @@ export async function recoverMasterKey(
 ): Promise<MasterKey | undefined> {
   if (config.type !== 'kms') return await loadMasterKey(env.disk, config);
   if (wrapped === undefined) return undefined;
-  const key = await (await loadKms(env)).decryptKmsKey(config, wrapped);
+  const key = await (await loadKms(env)).decryptKmsKey(env.clock, config, wrapped);
   return key && new MasterKey(key, wrapped);
 }
 

@@ -2,6 +2,8 @@
  * Azure Blob Storage, through `@azure/storage-blob`. The SDK is an optional peer dependency, so this file declares the
  * part of its interface that it uses. `npm run test:cloud` runs it against the real package.
  */
+import type { Clock } from '@tessera/env';
+import { type CredentialSource, fetchCredentials } from '@tessera/env/cloud-credentials';
 import { nodeVariables } from '@tessera/env/node';
 import type { AzureBlobStorage } from '@tessera/proto/backup';
 import { type Bucket, type Failure, md5, partsOf, requireSdk, type Send } from './bucket.ts';
@@ -21,7 +23,12 @@ interface BlobClient {
 
 interface BlobPage {
   readonly continuationToken?: string;
-  readonly segment: { readonly blobItems: readonly { name: string; properties: { contentLength: number } }[] };
+  readonly segment: {
+    readonly blobItems: readonly {
+      name: string;
+      properties: { contentLength: number; lastModified?: { getTime(): number } };
+    }[];
+  };
 }
 
 interface ContainerClient {
@@ -34,13 +41,26 @@ interface BlobSdk {
   readonly StorageSharedKeyCredential: new (account: string, key: string) => unknown;
 }
 
+interface AccessToken {
+  readonly expiresOnTimestamp: number;
+}
+
+interface TokenCredential {
+  getToken(scopes: unknown, options?: { readonly tenantId?: string }): Promise<AccessToken>;
+}
+
+const SCOPE = 'https://storage.azure.com/.default';
+/** The SDK asks for a new token two minutes before the old one expires. */
+const RENEWAL_MS = 180_000;
+
 export class AzureBucket implements Bucket {
+  readonly #identity: TokenCredential | undefined;
   readonly #container: ContainerClient;
   readonly #tier: string | undefined;
   /** The options for server-side encryption, which reads need as well as writes. */
   readonly #encryption: object;
 
-  constructor(azure: AzureBlobStorage) {
+  constructor(clock: Clock, azure: AzureBlobStorage) {
     const sdk = requireSdk<BlobSdk>('@azure/storage-blob', 'Azure Blob Storage');
     const account = azure.accountName || nodeVariables['AZURE_STORAGE_ACCOUNT'] || '';
     if (!/^[a-z0-9]+$/i.test(account)) {
@@ -49,7 +69,9 @@ export class AzureBucket implements Bucket {
     }
     const service = azure.endpoint.replace(/\/+$/, '') || `https://${account}.blob.core.windows.net`;
     const signature = azure.accessSig.replace(/^\??(?=.)/, '?');
-    const credential = signature === '' ? credentialOf(sdk, account, azure.sharedKey) : undefined;
+    const sharedKey = signature === '' ? azure.sharedKey || nodeVariables['AZURE_STORAGE_KEY'] : undefined;
+    this.#identity = signature === '' && !sharedKey ? identityOf(clock) : undefined;
+    const credential = sharedKey ? new sdk.StorageSharedKeyCredential(account, sharedKey) : this.#identity;
     const url = `${service}/${encodeURIComponent(azure.bucket)}${signature}`;
     this.#container = new sdk.ContainerClient(url, credential, { retryOptions: { maxTries: 1 } });
     this.#tier = azure.storageClass || undefined;
@@ -60,6 +82,10 @@ export class AzureBucket implements Bucket {
         ? { encryptionKey: key.encryptionKey, encryptionKeySha256: key.encryptionKeySha256 }
         : undefined,
     };
+  }
+
+  async authorize(): Promise<unknown> {
+    return await this.#identity?.getToken(SCOPE);
   }
 
   async put(send: Send, key: string, bytes: Buffer): Promise<void> {
@@ -98,7 +124,7 @@ export class AzureBucket implements Bucket {
         this.#container.listBlobsFlat({ prefix, abortSignal }).byPage({ continuationToken, maxPageSize: 1000 }).next(),
       );
       for (const { name, properties } of page.segment.blobItems) {
-        found.push({ name, sizeBytes: properties.contentLength });
+        found.push({ name, sizeBytes: properties.contentLength, modifiedMs: properties.lastModified?.getTime() });
       }
       continuationToken = page.continuationToken;
     } while (continuationToken);
@@ -120,10 +146,27 @@ export class AzureBucket implements Bucket {
 }
 
 /** Without an account key, the process authenticates with its Microsoft Entra identity. */
-function credentialOf(sdk: BlobSdk, account: string, sharedKey: string): unknown {
-  const key = sharedKey || nodeVariables['AZURE_STORAGE_KEY'];
-  if (key) return new sdk.StorageSharedKeyCredential(account, key);
+function identityOf(clock: Clock): TokenCredential {
   const purpose = 'Azure Blob Storage with neither account-key nor sas-token';
-  const identity = requireSdk<{ DefaultAzureCredential: new () => unknown }>('@azure/identity', purpose);
-  return new identity.DefaultAzureCredential();
+  const sdk = requireSdk<{ DefaultAzureCredential: new () => TokenCredential }>('@azure/identity', purpose);
+  const identity = new sdk.DefaultAzureCredential();
+  const source: CredentialSource = {
+    name: 'azure',
+    isConfigured: ['IDENTITY_ENDPOINT', 'MSI_ENDPOINT', 'AZURE_POD_IDENTITY_AUTHORITY_HOST', 'AZURE_CLIENT_ID'].some(
+      (name) => nodeVariables[name],
+    ),
+    advice: 'set account-key or sas-token, or give this process a managed identity',
+  };
+  // Some of the SDK's credentials start a program for every token.
+  let token: AccessToken | undefined;
+  return {
+    async getToken(scopes, options) {
+      // A challenge of the service names another tenant.
+      if (options?.tenantId !== undefined) return await identity.getToken(scopes, options);
+      if (token === undefined || token.expiresOnTimestamp - RENEWAL_MS < clock.wallMs()) {
+        token = await fetchCredentials(source, () => identity.getToken(scopes, options));
+      }
+      return token;
+    },
+  };
 }

@@ -17,6 +17,8 @@ export interface Failure {
 
 /** A bucket or container. Keys include the prefix. Methods make every request through `send`. */
 export interface Bucket {
+  /** Obtains credentials, unless it has valid ones. Rejects with `CredentialError`. */
+  authorize(): Promise<unknown>;
   /** Uploads an object with checksums that the service verifies. The object appears atomically. */
   put(send: Send, key: string, bytes: Buffer): Promise<void>;
   /** Reads from `offset` to the end of the object, or at most `length` bytes. */

@@ -12,7 +12,7 @@ import { fromUtf8, silentLogger, utf8 } from '@tessera/base';
 import { createMemoryEnv, ManualClock } from '@tessera/env/memory';
 import { createNodeEnv } from '@tessera/env/node';
 import { md5, PART_BYTES, requireSdk } from './bucket.ts';
-import { type ExternalStorage, openStorage, resolveStorage, storageOf } from './index.ts';
+import { type ExternalStorage, openStorage, resolveStorage, type StorageEnv, storageOf } from './index.ts';
 
 type Handler = (request: IncomingMessage, response: ServerResponse, body: Buffer) => unknown;
 
@@ -25,7 +25,7 @@ const PAUSES = new Set([400, 800, 1600, 3200, 6400, 10_000]);
 async function mock(
   t: TestContext,
   handle: Handler,
-): Promise<{ storage: ExternalStorage; pauses: number[]; url: string; server: Server }> {
+): Promise<{ storage: ExternalStorage; pauses: number[]; url: string; server: Server; env: StorageEnv }> {
   const server = createServer(async (request, response) => {
     handle(request, response, Buffer.concat(await request.toArray()));
   }).listen(0, '127.0.0.1');
@@ -40,7 +40,8 @@ async function mock(
   };
   const endpoint = `http://127.0.0.1:${(server.address() as AddressInfo).port}`;
   const url = `s3://b/copy(1)?endpoint=${endpoint}&access-key=K&secret-access-key=HIDDEN+1&session-token=HIDDEN2`;
-  return { storage: openStorage({ disk, clock: { ...clock, setTimer } }, storageOf(url)), pauses, url, server };
+  const env = { disk, clock: { ...clock, setTimer } };
+  return { storage: openStorage(env, storageOf(url)), pauses, url, server, env };
 }
 
 test('S3: an upload has a checksum, the session token and a strictly encoded path', async (t) => {
@@ -226,4 +227,39 @@ test('cloud storage: no request is made on virtual time', async (t) => {
 
 test('cloud storage: the error for a missing SDK names the package to install', () => {
   assert.throws(() => requireSdk('@tessera/absent', 'Some storage'), /run "npm install @tessera\/absent"/);
+});
+
+test('S3: an outage of the credential service is retried, and a denial is not', async (t) => {
+  const variables = { ...process.env };
+  t.after(() => {
+    for (const name of Object.keys(process.env)) if (name.startsWith('AWS_')) delete process.env[name];
+    Object.assign(process.env, variables);
+  });
+  let statuses: number[] = [];
+  const { url, env } = await mock(t, ({ url: path = '' }, response) => {
+    if (!path.startsWith('/latest/') || path.endsWith('/token')) return response.end('token');
+    if (path.endsWith('/')) return response.writeHead(statuses.shift() ?? 200).end('role');
+    return response.end(
+      JSON.stringify({ AccessKeyId: 'K', SecretAccessKey: 'S', Token: 'T', Expiration: '2999-01-01T00:00:00Z' }),
+    );
+  });
+  const endpoint = new URL(url).searchParams.get('endpoint') as string;
+  for (const name of Object.keys(process.env)) if (name.startsWith('AWS_')) delete process.env[name];
+  const noFile = join(tmpdir(), 'tessera-no-such-file');
+  Object.assign(process.env, {
+    AWS_EC2_METADATA_SERVICE_ENDPOINT: endpoint,
+    AWS_CONFIG_FILE: noFile,
+    AWS_SHARED_CREDENTIALS_FILE: noFile,
+  });
+  const write = (folder: string) =>
+    openStorage(env, storageOf(`s3://b/${folder}?endpoint=${endpoint}`)).write('a', utf8('x'));
+  statuses = Array(100).fill(503);
+  await assert.rejects(write('long'), /the credential service is unavailable .*503/);
+  statuses = Array(100).fill(404);
+  await assert.rejects(write('denied'), /no credentials .* set AWS_ACCESS_KEY_ID/);
+  assert.ok(statuses.length > 90);
+  statuses = Array(20).fill(503);
+  await write('short');
+  statuses = Array(20).fill(503);
+  await resolveStorage(env, `s3://b/sent?endpoint=${endpoint}`, {}, 'all');
 });

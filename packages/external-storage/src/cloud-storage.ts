@@ -5,6 +5,7 @@
 
 import { describeError } from '@tessera/base';
 import { backoffMs, sleep, type Timer } from '@tessera/env';
+import { CredentialError, OUTAGE_MS, OUTAGE_PAUSE, retryOutage, UNREACHABLE_MS } from '@tessera/env/cloud-credentials';
 import type { Bucket, Failure, Send } from './bucket.ts';
 import { type CloudBackend, secretsOf } from './credentials.ts';
 import {
@@ -18,11 +19,8 @@ import {
 } from './external-storage.ts';
 import { SCHEMES } from './storage-url.ts';
 
-const PAUSE = { baseMs: 400, capMs: 10_000 };
-/** The total of the pauses for one request. S3 can answer SlowDown for a minute or more while it scales a prefix. */
-const RETRY_MS = 180_000;
-/** The retry period for an endpoint that has never responded, which is usually a mistake in the URL. */
-const UNREACHABLE_RETRY_MS = 6000;
+/** The time limit of a request for credentials, within which the SDKs make several attempts. */
+const AUTHORIZATION_MS = 60_000;
 /** The time limit of an attempt that transfers no data. */
 const ATTEMPT_MS_MIN = 30_000;
 /** The time limit of a download of unknown size. It is long enough for a large SST file over a slow link. */
@@ -63,23 +61,23 @@ const clients = new Map<string, Bucket>();
 /** The clients whose endpoint has responded. If it becomes unreachable, that is an outage. */
 const reached = new WeakSet<Bucket>();
 
-async function connect({ disk }: StorageEnv, backend: CloudBackend): Promise<Bucket> {
+async function connect({ disk, clock }: StorageEnv, backend: CloudBackend): Promise<Bucket> {
   switch (backend.kind) {
     case 's3':
       return await (await import('./s3-bucket.ts')).S3Bucket.open(disk, backend.value);
     case 'gcs':
       return new (await import('./gcs-bucket.ts')).GcsBucket(backend.value);
     case 'azureBlobStorage':
-      return new (await import('./azure-bucket.ts')).AzureBucket(backend.value);
+      return new (await import('./azure-bucket.ts')).AzureBucket(clock, backend.value);
   }
 }
 
 /** How long a request that fails in this way is retried. */
 function retryMsOf({ status, code }: Failure, wasReached: boolean): number {
-  if (code === HANGS || UNREACHABLE.test(code)) return wasReached ? RETRY_MS : UNREACHABLE_RETRY_MS;
-  if (status === 409 && CONFLICT.test(code)) return RETRY_MS;
+  if (code === HANGS || UNREACHABLE.test(code)) return wasReached ? OUTAGE_MS : UNREACHABLE_MS;
+  if (status === 409 && CONFLICT.test(code)) return OUTAGE_MS;
   const isBusy = status === 408 || status === 429 || (status >= 500 && status !== 501);
-  return isBusy || INTERRUPTED.test(code) || TRANSIENT.test(code) ? RETRY_MS : 0;
+  return isBusy || INTERRUPTED.test(code) || TRANSIENT.test(code) ? OUTAGE_MS : 0;
 }
 
 /** The SDKs use real sockets and timers, and find endpoints and credentials themselves. A simulation must not. */
@@ -141,6 +139,7 @@ export class CloudStorage implements ExternalStorage {
       return await operation(opened, (name, request) => this.#send(opened, name, request, limitMs));
     } catch (error) {
       if (error instanceof StorageError) throw error;
+      if (error instanceof CredentialError) throw new StorageError('Io', this.#redacted(`${what}: ${error.message}`));
       const failure = bucket?.failureOf(error) ?? { status: 0, code: '' };
       const result = NO_BUCKET.test(failure.code) ? undefined : recover?.(failure);
       if (result === undefined) throw this.#explain(what, failure, error);
@@ -151,6 +150,8 @@ export class CloudStorage implements ExternalStorage {
   async #send<T>(bucket: Bucket, name: string, request: Request<T>, limitMs: number): Promise<T> {
     const { clock } = this.#env;
     for (let attempt = 0, pausedMs = 0, waitedMs = 0; ; attempt++) {
+      // This comes first, so that a slow credential service is not taken for a silent endpoint.
+      await retryOutage(clock, () => this.#authorize(bucket));
       const startMs = clock.monotonicMs();
       try {
         const result = await this.#attempt(bucket, name, request, limitMs);
@@ -162,13 +163,23 @@ export class CloudStorage implements ExternalStorage {
         if (TIMED_OUT.test(failure.code)) waitedMs += clock.monotonicMs() - startMs;
         // A first attempt that has taken all the time may just have had a bad connection.
         const spentMs = pausedMs === 0 && reached.has(bucket) ? 0 : pausedMs + waitedMs;
-        if (spentMs >= retryMsOf(failure, reached.has(bucket)) || (failure.code === HANGS && !reached.has(bucket)))
-          throw error;
-        const pauseMs = backoffMs(PAUSE, attempt);
+        // The credentials may have expired since they were checked.
+        const retryMs = error instanceof CredentialError ? OUTAGE_MS : retryMsOf(failure, reached.has(bucket));
+        if (spentMs >= retryMs || (failure.code === HANGS && !reached.has(bucket))) throw error;
+        const pauseMs = backoffMs(OUTAGE_PAUSE, attempt);
         await sleep(clock, pauseMs);
         pausedMs += pauseMs;
       }
     }
+  }
+
+  async #authorize(bucket: Bucket): Promise<void> {
+    const { promise, resolve, reject } = Promise.withResolvers<unknown>();
+    const timer = this.#env.clock.setTimer(AUTHORIZATION_MS, () =>
+      reject(new CredentialError('the credential service does not respond: check that service, and try again', true)),
+    );
+    bucket.authorize().then(resolve, reject);
+    await promise.finally(() => timer.cancel());
   }
 
   /**
@@ -186,7 +197,7 @@ export class CloudStorage implements ExternalStorage {
       abort.abort();
     };
     const probeLater = (): Timer => {
-      const waitMs = reached.has(bucket) ? ATTEMPT_MS_MIN : UNREACHABLE_RETRY_MS / 2;
+      const waitMs = reached.has(bucket) ? ATTEMPT_MS_MIN : UNREACHABLE_MS / 2;
       return clock.setTimer(waitMs, () => {
         probing = clock.setTimer(waitMs, () => timeOut(2 * waitMs));
         const responded = (): void => {
@@ -219,20 +230,21 @@ export class CloudStorage implements ExternalStorage {
     const advice = ADVICE.find(([pattern]) => pattern.test(response))?.[1];
     let detail =
       status === 0 ? `: ${describeError(error)}` : ` returned ${response}: ${advice ?? describeError(error)}`;
-    if (code === 'CredentialsProviderError') {
-      detail += ': set AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, or give this process a role or profile';
-    }
     if (code === HANGS) detail += ': check the endpoint, and any firewall or proxy in between';
     if (UNTRUSTED.test(code)) {
       detail +=
         ': name the file of your CA in NODE_EXTRA_CA_CERTS, or for S3 in AWS_CA_BUNDLE, for this command and for every store';
     }
-    for (const secret of secretsOf(this.#backend)) {
-      detail = detail.replaceAll(secret, '***').replaceAll(encodeURIComponent(secret.toWellFormed()), '***');
-    }
-    detail = detail.replace(/\bsig=[^&\s]+/g, 'sig=***');
-    const message = `${what}: bucket "${bucket}"${endpoint === '' ? '' : ` at ${endpoint}`}${detail}`;
+    const message = `${what}: bucket "${bucket}"${endpoint === '' ? '' : ` at ${endpoint}`}${this.#redacted(detail)}`;
     return status === 403 ? new StorageDeniedError(message) : new StorageError('Io', message);
+  }
+
+  #redacted(message: string): string {
+    let text = message;
+    for (const secret of secretsOf(this.#backend)) {
+      text = text.replaceAll(secret, '***').replaceAll(encodeURIComponent(secret.toWellFormed()), '***');
+    }
+    return text.replace(/\bsig=[^&\s]+/g, 'sig=***');
   }
 
   /**
@@ -293,7 +305,7 @@ export class CloudStorage implements ExternalStorage {
     // Consoles and file system gateways create an empty object for each folder.
     return found
       .filter(({ name }) => !name.endsWith('/'))
-      .map(({ name, sizeBytes }) => ({ name: name.slice(this.#prefix.length), sizeBytes }))
+      .map((file) => ({ ...file, name: file.name.slice(this.#prefix.length) }))
       .sort((a, b) => (a.name < b.name ? -1 : 1));
   }
 

@@ -21,7 +21,10 @@ test('local storage: writes are atomic and survive a power loss; files are read 
   const after = openStorage({ ...env, disk: env.disk.afterCrash() }, storageOf('/backups/monday'));
   assert.equal(fromUtf8(await after.read('backupmeta')), 'new');
   assert.equal(fromUtf8(await after.read('1/a_write.sst', 8, 5)), '89');
-  assert.deepEqual(await after.list('1/a'), [{ name: '1/a_write.sst', sizeBytes: 10 }]);
+  assert.deepEqual(
+    (await after.list('1/a')).map(({ name, sizeBytes }) => [name, sizeBytes]),
+    [['1/a_write.sst', 10]],
+  );
   assert.deepEqual(
     (await after.list('')).map(({ name }) => name),
     ['1/a_write.sst', '1/b_write.sst', 'backupmeta'],

@@ -39,6 +39,8 @@ export function ifDenied(error: unknown): undefined {
 export interface StoredFile {
   readonly name: string;
   readonly sizeBytes: number;
+  /** When the file was written, by the clock of the storage, if it reports that. */
+  readonly modifiedMs?: number | undefined;
 }
 
 /**

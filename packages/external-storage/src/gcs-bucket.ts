@@ -2,13 +2,15 @@
  * Google Cloud Storage, through `@google-cloud/storage`. The SDK is an optional peer dependency, so this file declares
  * the part of its interface that it uses. `npm run test:cloud` runs it against the real package.
  */
+import { type CredentialSource, fetchCredentials } from '@tessera/env/cloud-credentials';
+import { nodeVariables, setDefaultVariable } from '@tessera/env/node';
 import type { GCS } from '@tessera/proto/backup';
 import { type Bucket, type Failure, md5, PART_BYTES, requireSdk, type Send } from './bucket.ts';
 import { StorageError, type StoredFile } from './external-storage.ts';
 
 interface GcsFile {
   readonly name: string;
-  readonly metadata: { readonly size?: string | number };
+  readonly metadata: { readonly size?: string | number; readonly updated?: string };
   save(bytes: Buffer, options: object): Promise<void>;
   download(options: object): Promise<[Buffer]>;
   getMetadata(): Promise<unknown>;
@@ -21,6 +23,7 @@ interface BucketClient {
 }
 
 interface AuthClient {
+  getAccessToken(): Promise<unknown>;
   request(options: { readonly signal?: AbortSignal }): Promise<unknown>;
 }
 
@@ -47,7 +50,13 @@ export function parseGoogleKey(json: string): object | undefined {
   }
 }
 
+function timeOf(text: string | undefined): number | undefined {
+  // biome-ignore lint/style/noRestrictedGlobals: this parses a given time and does not read the clock
+  return text === undefined ? undefined : Date.parse(text);
+}
+
 export class GcsBucket implements Bucket {
+  readonly authorize: Bucket['authorize'];
   readonly #gcs: GCS;
   /** Returns a client whose requests end when the signal aborts. */
   readonly #bucket: (signal: AbortSignal) => BucketClient;
@@ -70,8 +79,19 @@ export class GcsBucket implements Bucket {
       projectId: 'unused',
       retryOptions: { autoRetry: false, maxRetries: 0 },
     };
+    // The SDK probes for the metadata server once, and after one failure would never use it in this process.
+    if (nodeVariables['GCE_METADATA_HOST'] || nodeVariables['GCE_METADATA_IP'])
+      setDefaultVariable('METADATA_SERVER_DETECTION', 'assume-present');
     const shared = new Storage(options);
     const auth = shared.storageTransport?.authClient;
+    // Without credentials the SDK fails before it sends anything, so a service that does not respond is a configured one.
+    const source: CredentialSource = {
+      name: 'gcs',
+      isConfigured: true,
+      advice: 'set credentials-file or GOOGLE_APPLICATION_CREDENTIALS, or give this process a service account',
+    };
+    this.authorize = async () =>
+      'apiKey' in options || fetchCredentials(source, async () => await auth?.getAccessToken());
     // The SDK accepts no signal, and a request without a response would keep its socket and the process alive. All
     // requests pass through the client for authentication, which is shared because it caches the access token.
     this.#bucket = (signal) => {
@@ -119,7 +139,8 @@ export class GcsBucket implements Bucket {
     do {
       const query = { prefix, autoPaginate: false, maxResults: 1000, ...(pageToken !== undefined && { pageToken }) };
       const [files, next] = await send('list_objects', (signal) => this.#bucket(signal).getFiles(query));
-      for (const { name, metadata } of files) found.push({ name, sizeBytes: Number(metadata.size ?? 0) });
+      for (const { name, metadata } of files)
+        found.push({ name, sizeBytes: Number(metadata.size ?? 0), modifiedMs: timeOf(metadata.updated) });
       pageToken = next?.pageToken;
     } while (pageToken);
     return found;

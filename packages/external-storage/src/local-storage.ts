@@ -169,7 +169,7 @@ export class LocalStorage implements ExternalStorage {
       const stat = await this.#stat(`${this.#path}/${name}`);
       if (stat?.directory === true) await this.#walk(`${name}/`, prefix, found);
       else if (stat !== undefined && name.startsWith(prefix) && !name.endsWith(TEMPORARY)) {
-        found.push({ name, sizeBytes: stat.sizeBytes });
+        found.push({ name, sizeBytes: stat.sizeBytes, modifiedMs: stat.modifiedMs });
       }
     }
   }

@@ -1,5 +1,6 @@
 /** Turns a storage URL into the backend that a command uses itself and the backend that it sends to the stores. */
 import { describeError, fromUtf8 } from '@tessera/base';
+import { retryOutage } from '@tessera/env/cloud-credentials';
 import type { StorageBackend } from '@tessera/proto/backup';
 import { checkRealTime } from './cloud-storage.ts';
 import { createBackend, withoutCredentials } from './credentials.ts';
@@ -70,9 +71,8 @@ async function withDefaultCredentials(
   if (backend?.kind === 's3' && backend.value.accessKey === '' && backend.value.secretAccessKey === '') {
     checkRealTime(env);
     const { baseCredentials } = await import('./s3-bucket.ts');
-    const found = await baseCredentials(backend.value)().catch((error) => {
-      const advice = 'specify access-key and secret-access-key, or give this process a role or profile';
-      throw new StorageError('Invalid', `${storageText(place)}: no credentials (${describeError(error)}): ${advice}`);
+    const found = await retryOutage(env.clock, baseCredentials(backend.value)).catch((error: Error) => {
+      throw new StorageError('Invalid', `${storageText(place)}: ${error.message}`);
     });
     const { accessKeyId: accessKey, secretAccessKey, sessionToken = '' } = found;
     Object.assign(backend.value, { accessKey, secretAccessKey, sessionToken, profile: '' });

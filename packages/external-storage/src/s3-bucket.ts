@@ -15,9 +15,11 @@ import {
   type StorageClass,
   UploadPartCommand,
 } from '@aws-sdk/client-s3';
-import { fromNodeProviderChain, fromTemporaryCredentials } from '@aws-sdk/credential-providers';
+import { fromTemporaryCredentials } from '@aws-sdk/credential-providers';
 import { fromUtf8 } from '@tessera/base';
 import type { Disk } from '@tessera/env';
+import { type AwsCredentials, awsCredentials } from '@tessera/env/aws-credentials';
+import { fetchCredentials } from '@tessera/env/cloud-credentials';
 import { nodeVariables } from '@tessera/env/node';
 import type { S3 } from '@tessera/proto/backup';
 import { readAwsProfile } from './aws-profile.ts';
@@ -27,11 +29,9 @@ import type { StoredFile } from './external-storage.ts';
 const TIMEOUTS = { connectionTimeout: 30_000, socketTimeout: 60_000 };
 const UPLOADS_MAX = 3;
 
-type CredentialProvider = ReturnType<typeof fromNodeProviderChain>;
-
 /** The credentials before any `role-arn` is assumed: the given keys, or else the SDK's default provider chain. */
-export function baseCredentials({ accessKey, secretAccessKey, sessionToken, profile }: S3): CredentialProvider {
-  if (accessKey === '') return fromNodeProviderChain(profile === '' ? {} : { profile });
+export function baseCredentials({ accessKey, secretAccessKey, sessionToken, profile }: S3): AwsCredentials {
+  if (accessKey === '') return awsCredentials(profile);
   return async () => ({ accessKeyId: accessKey, secretAccessKey, ...(sessionToken !== '' && { sessionToken }) });
 }
 
@@ -93,6 +93,13 @@ export class S3Bucket implements Bucket {
       },
       { step: 'initialize', priority: 'high' },
     );
+  }
+
+  authorize(): Promise<unknown> {
+    const { roleArn } = this.#s3;
+    const advice = 'check role-arn and external-id, and that this process may assume the role';
+    // The SDK keeps the credentials until they expire.
+    return fetchCredentials({ name: roleArn, isConfigured: true, advice }, () => this.#client.config.credentials());
   }
 
   async put(send: Send, key: string, bytes: Buffer): Promise<void> {
@@ -168,7 +175,8 @@ export class S3Bucket implements Bucket {
       const page = await send('list_objects', (abortSignal) =>
         this.#client.send(new ListObjectsV2Command(input), { abortSignal }),
       );
-      for (const { Key = '', Size = 0 } of page.Contents ?? []) found.push({ name: Key, sizeBytes: Size });
+      for (const { Key = '', Size = 0, LastModified } of page.Contents ?? [])
+        found.push({ name: Key, sizeBytes: Size, modifiedMs: LastModified?.getTime() });
       token = page.NextContinuationToken;
       if (page.IsTruncated === true && !token) throw new Error('the listing is truncated and cannot be continued');
     } while (token);

@@ -20,7 +20,7 @@ export { realPathOf } from './real-path.ts';
 export { readSmallFile } from './small-file.ts';
 export { HEAP_SAMPLE_BYTES } from './thread-profiler.ts';
 export { inspectTls } from './tls-material.ts';
-export { nodeVariables } from './variables.ts';
+export { nodeVariables, setDefaultVariable } from './variables.ts';
 export { warnProgram } from './warning.ts';
 
 export interface NodeEnvOptions {
