@@ -8,6 +8,7 @@ import { fromUtf8, utf8 } from '@tessera/base';
 import type { Client } from '@tessera/client';
 import { inKeyspace, keyLayoutOf } from '@tessera/client/extension';
 import { encodeBytes, physicalMsOf } from '@tessera/codec';
+import { Keyspace, KeyspaceState } from '@tessera/proto/keyspacepb';
 import { PD } from '@tessera/proto/pdpb';
 import { withoutJournal } from '../support/irregular-history.ts';
 import { makeKeyspace } from '../support/keyspaces.ts';
@@ -270,11 +271,39 @@ test('copy: a standby fails while its source has moved elsewhere, or has raw key
     await follower.stop();
   }));
 
+test('copy: a standby refuses changes of its keyspaces, and gets those of its source', () =>
+  VirtualHost.run(async (host) => {
+    const [source, standby] = [await host.open('a', { apiVersion: 2 }), await host.open('b', { apiVersion: 2 })];
+    const used = await host.open('used', { apiVersion: 2 });
+    await requestPd(used, 'POST', '/pd/api/v2/keyspaces', { name: 'mine' });
+    await assert.rejects(run(source, used, 'follow'), /the target has the keyspace "mine"/);
+    for (const name of ['shop', 'closed']) await requestPd(source, 'POST', '/pd/api/v2/keyspaces', { name });
+    await requestPd(source, 'PUT', '/pd/api/v2/keyspaces/closed/state', { state: 'disabled' });
+    const follower = await follow(source, standby);
+    for (const [method, path, body] of [
+      ['POST', '', { name: 'mine' }],
+      ['POST', '/id', { name: 'mine', id: 3 }],
+      ['PUT', '/shop/state', { state: 'disabled' }],
+    ] as const) {
+      assert.match((await requestPd(standby, method, `/pd/api/v2/keyspaces${path}`, body)).text, /it is a copy of/);
+    }
+    const change = { keyspace: { kind: 'id', value: 1 }, state: KeyspaceState.DISABLED } as const;
+    await assert.rejects(standby.pd.call(Keyspace.UpdateKeyspaceState, change), /it is a copy of/);
+    await requestPd(source, 'POST', '/pd/api/v2/keyspaces', { name: 'theirs' });
+    await host.sleep(40_000);
+    const stateOf = async (name: string) =>
+      JSON.parse((await requestPd(standby, 'GET', `/pd/api/v2/keyspaces/${name}`)).text).state;
+    assert.deepEqual([await stateOf('theirs'), await stateOf('closed')], ['ENABLED', 'DISABLED']);
+    await follower.stop();
+  }));
+
 test('copy: a follower that cannot continue leaves the reason in the status', () =>
   VirtualHost.run(async (host) => {
     const [source, standby] = [await host.open('a', { apiVersion: 2 }), await host.open('b', { apiVersion: 2 })];
     const { ended } = await follow(source, standby);
-    await requestPd(standby, 'POST', '/pd/api/v2/keyspaces', { name: 'mine' });
+    // Only a caller that poses as the copy can cause this conflict.
+    const writer = encodeURIComponent((await copyStatus(standby)).incoming?.writer ?? '');
+    await requestPd(standby, 'POST', `/pd/api/v2/keyspaces?writer=${writer}`, { name: 'mine' });
     await requestPd(source, 'POST', '/pd/api/v2/keyspaces', { name: 'theirs' });
     await assert.rejects(ended, /cannot keep its ID/);
     for (const waitMs of [0, 20_000]) {

@@ -111,6 +111,8 @@ export const SINCE = {
 
   /** The record of a migration has the data that it has touched, and ids that do not depend on Node.js. */
   touchedData: '0.7.0',
+  /** A copy names itself when it changes the keyspaces of its target, so that PD can refuse all other callers. */
+  standbyKeyspaces: '0.7.0',
   /** A server rejects the data directory of TiKV or its PD. */
   tikvDirectories: '0.7.0',
 } as const;

@@ -49,6 +49,8 @@ export interface IncomingCopy {
   readonly outcome?: 'snapshot' | 'cutover' | 'promotion' | undefined;
   /** The only `request_source` whose writes the stores admit. */
   readonly writer: string;
+  /** Equals `writer` if the command names itself when it changes keyspaces, which it did not before `SINCE.standbyKeyspaces`. */
+  readonly keyspaceWriter?: string | undefined;
   /** The target has all transactions of the source up to this timestamp. */
   readonly appliedTs: string;
   /** The target may have transactions up to this timestamp, so the next batch must not end before it. */
@@ -98,6 +100,19 @@ export type ReadKey = (key: string) => Uint8Array | undefined;
 export function recordAt<T>(read: ReadKey, key: string): T | undefined {
   const value = read(key);
   return value && (JSON.parse(fromUtf8(value)) as T);
+}
+
+/**
+ * Returns why the keyspaces of this database must not change, if it is a copy: its source may use any name and ID, and its
+ * changes need the keyspace to be enabled. `isAsCopy` is whether a copy would make such a request, and `writer` is the caller.
+ */
+export function keyspaceFenceOf(read: ReadKey, isAsCopy: boolean, writer?: string): string | undefined {
+  const incoming = recordAt<IncomingCopy>(read, PD_KEYS.incomingCopy);
+  if (incoming === undefined || incoming.phase === 'done' || writer === incoming.writer) return undefined;
+  if (isAsCopy && incoming.keyspaceWriter !== incoming.writer) return undefined;
+  const advice =
+    'Create a keyspace in the source, and make other changes after "tessera copy cutover" or "tessera copy promote"';
+  return `the keyspaces of this database cannot be changed, because it is a copy of ${incoming.source}. ${advice}`;
 }
 
 export function writeFenceOf(read: ReadKey): WriteFenceState | undefined {

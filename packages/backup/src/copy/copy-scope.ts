@@ -22,25 +22,28 @@ export class CopyScope {
   readonly api: RawApi;
   readonly #source: BulkCluster;
   readonly #target: Client;
+  readonly #writer: string;
   readonly #hasTransactions: boolean;
   #inventory: Inventory;
 
   private constructor(
     source: BulkCluster,
     target: Client,
+    writer: string,
     inventory: Inventory,
     api: RawApi,
     hasTransactions: boolean,
   ) {
     this.#source = source;
     this.#target = target;
+    this.#writer = writer;
     this.#inventory = inventory;
     this.api = api;
     this.#hasTransactions = hasTransactions;
   }
 
   /** Rejects if the target cannot hold the data of the source. It changes nothing. */
-  static async open(source: BulkCluster, target: BulkCluster): Promise<CopyScope> {
+  static async open(source: BulkCluster, target: BulkCluster, writer: string): Promise<CopyScope> {
     const [inventory, other] = [await readInventory(source.client), await readInventory(target.client)];
     const [api, targetApi] = [await detectStorageApi(source.client), await detectStorageApi(target.client)];
     if (api !== targetApi) {
@@ -48,7 +51,7 @@ export class CopyScope {
       throw new BackupError('Backup:Refused', `${text}: start a target with the same storage settings`);
     }
     missingKeyspaces(inventory, other);
-    return new CopyScope(source, target.client, inventory, api, await canHoldTransactions(source));
+    return new CopyScope(source, target.client, writer, inventory, api, await canHoldTransactions(source));
   }
 
   /** The transactional data sets in key order. Each can be scanned up to its end. */
@@ -68,7 +71,8 @@ export class CopyScope {
     if (this.api !== 'V2') return;
     const inventory = await readInventory(this.#source.client);
     for (const keyspace of missingKeyspaces(inventory, await readInventory(this.#target))) {
-      if ((await createKeyspace(this.#target, keyspace, true)) !== keyspace.id) throw keyspaceConflict(keyspace);
+      if ((await createKeyspace(this.#target, keyspace, true, this.#writer)) !== keyspace.id)
+        throw keyspaceConflict(keyspace);
     }
     this.#inventory = inventory;
   }
@@ -89,6 +93,14 @@ export class CopyScope {
       'the source holds raw keys of API V1, which have no versions and therefore no change feed that can be resumed. ' +
         'Stop their writers, and run "tessera copy" without --follow',
     );
+  }
+
+  /** Rejects if the target has a keyspace whose name or ID the source could give to another one later. */
+  async checkNoOwnKeyspaces(): Promise<void> {
+    const [own] = missingKeyspaces(await readInventory(this.#target), this.#inventory);
+    if (own === undefined) return;
+    const text = `the target has the keyspace "${own.name}", which would conflict with the next keyspace of the source`;
+    throw new BackupError('Backup:Refused', `${text}. Copy into a cluster without keyspaces of its own`);
   }
 
   /** Rejects if the target has any key. */

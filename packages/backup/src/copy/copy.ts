@@ -125,7 +125,7 @@ class CopyCommand {
     using source = new BulkCluster(this.#source);
     const isFirst = this.#copyId === undefined;
     const open = async (): Promise<CopyScope> => {
-      const scope = await CopyScope.open(source, lease.cluster);
+      const scope = await CopyScope.open(source, lease.cluster, writer);
       if (isFirst) await this.#checkSource(source, scope, lease.signal);
       return scope;
     };
@@ -239,6 +239,7 @@ class CopyCommand {
       throw new BackupError('Backup:Refused', text);
     }
     await must(scope, 'the first attempt has checked the source').checkTargetEmpty(signal);
+    if (mode === 'follow') await scope?.checkNoOwnKeyspaces();
     const savedTs = `${await this.#target.pd.getTimestamp()}`;
     const positions = { appliedTs: '0', pendingTs: '0', rawTs: '0', lagMs: 0, mustVerify: true };
     return {

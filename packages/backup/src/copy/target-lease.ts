@@ -86,7 +86,7 @@ export class TargetLease implements Disposable {
       if (chosen === undefined) return false;
       const silentMs = physicalMsOf(await client.pd.getTimestamp()) - physicalMsOf(BigInt(chosen.savedTs));
       this.#currentAtMs = clock.monotonicMs() - chosen.lagMs - silentMs;
-      const record = { ...chosen, writer: this.#writer };
+      const record = { ...chosen, writer: this.#writer, keyspaceWriter: this.#writer };
       try {
         await this.#save(record);
         this.#record = record;

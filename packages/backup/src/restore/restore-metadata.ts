@@ -2,19 +2,23 @@
 
 import type { Client } from '@tessera/client';
 import type { KeyspaceInfo } from '@tessera/pd-client';
-import { Keyspace, KeyspaceState } from '@tessera/proto/keyspacepb';
+import { KeyspaceState } from '@tessera/proto/keyspacepb';
 import { BackupError } from '../common/backup-error.ts';
 import { type ClusterMetadata, readClusterMetadata, requestPd, TOO_MANY_KEYS } from '../common/inventory.ts';
 import { listContents, warnOfPdContents } from '../common/omitted-keys.ts';
 import { hasRestoredKeys, restoreApplicationKeys } from './restore-application-keys.ts';
 
-/** Returns the ID of the new keyspace. An older PD cannot be asked to keep the ID. */
+/** Returns the ID of the new keyspace. An older PD cannot be asked to keep the ID. A copy passes its `writer`. */
 export async function createKeyspace(
   client: Client,
   { id, name, config, state }: KeyspaceInfo,
   keepsId: boolean,
+  writer?: string,
 ): Promise<number> {
-  let response = keepsId ? await requestPd(client, 'POST', '/pd/api/v2/keyspaces/id', { id, name, config }) : undefined;
+  const query = writer === undefined ? '' : `?writer=${encodeURIComponent(writer)}`;
+  let response = keepsId
+    ? await requestPd(client, 'POST', `/pd/api/v2/keyspaces/id${query}`, { id, name, config })
+    : undefined;
   if (response === undefined || response.status === 404 || response.status === 405) {
     response = await requestPd(client, 'POST', '/pd/api/v2/keyspaces', { name, config });
   }
@@ -23,9 +27,13 @@ export async function createKeyspace(
     throw new BackupError('Backup:Failed', `${text}. Run the same command again`);
   }
   const created = (JSON.parse(response.text) as { readonly id: number }).id;
-  for (const next of [KeyspaceState.DISABLED, KeyspaceState.ARCHIVED]) {
-    if (next <= state)
-      await client.pd.call(Keyspace.UpdateKeyspaceState, { keyspace: { kind: 'id', value: created }, state: next });
+  for (const next of ['DISABLED', 'ARCHIVED'] as const) {
+    if (KeyspaceState[next] > state) break;
+    const { status, text } = await requestPd(client, 'PUT', `/pd/api/v2/keyspaces/${name}/state${query}`, {
+      state: next,
+    });
+    if (status !== 200)
+      throw new BackupError('Backup:Failed', `PD did not disable keyspace "${name}" (HTTP ${status}: ${text})`);
   }
   return created;
 }

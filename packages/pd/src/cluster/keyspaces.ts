@@ -1,6 +1,7 @@
 /** Keyspaces of API V2. `DEFAULT` (id 0) always exists; others are created over HTTP. */
 import { fromLatin1 } from '@tessera/base';
 import type { Clock } from '@tessera/env';
+import { keyspaceFenceOf } from '@tessera/pd-client/copy-records';
 import * as keyspacepb from '@tessera/proto/keyspacepb';
 import * as pdpb from '@tessera/proto/pdpb';
 import { KEYSPACE_NAME, type Keys, MAX_KEYSPACE_ID } from '../state/keys.ts';
@@ -42,8 +43,15 @@ export class Keyspaces {
   /** Creates `DEFAULT` and the named keyspaces if they do not exist. */
   async ensure(names: readonly string[]): Promise<void> {
     for (const name of [DEFAULT_KEYSPACE, ...names]) {
-      if (this.byName(name) === undefined) await this.create(name, new Map());
+      if (this.byName(name) === undefined && this.refusalAsCopy(false) === undefined)
+        await this.create(name, new Map());
     }
+  }
+
+  /** Call this before a client's request creates a keyspace or changes its state. See {@link keyspaceFenceOf}. */
+  refusalAsCopy(isAsCopy: boolean, writer?: string): Failure | undefined {
+    const reason = keyspaceFenceOf((key) => this.#storage.get(key), isAsCopy, writer);
+    return reason === undefined ? undefined : unknown(reason);
   }
 
   byId(id: number): keyspacepb.KeyspaceMeta | undefined {

@@ -169,6 +169,7 @@ function registerKeyspaces(router: Router, pd: PdContext): void {
     if (hasId && !(typeof id === 'number' && Number.isSafeInteger(id) && id >= 0 && id <= MAX_KEYSPACE_ID))
       throw new HttpError(400, `id must be a whole number up to ${MAX_KEYSPACE_ID}`);
     const config = new Map(labelsOf(body.config ?? {}).map(({ key, value }) => [key ?? '', value ?? '']));
+    orThrow(keyspaces.refusalAsCopy(hasId, request.query.get('writer') ?? undefined));
     const made = await createKeyspace(pd, body.name, config, id as number | undefined);
     if (made === 'timeout') throw new HttpError(500, 'region split timeout');
     return keyspaceJson(orThrow(made));
@@ -185,6 +186,7 @@ function registerKeyspaces(router: Router, pd: PdContext): void {
     const wanted = String((request.json() as { state?: unknown } | null)?.state ?? '').toUpperCase();
     const state = Object.entries(keyspacepb.KeyspaceState).find(([name]) => name === wanted)?.[1];
     if (state === undefined) throw new HttpError(400, `unknown keyspace state ${wanted}`);
+    orThrow(keyspaces.refusalAsCopy(false, request.query.get('writer') ?? undefined));
     return keyspaceJson(orThrow(await keyspaces.setState(keyspaceIdOf(named(request)), state)));
   });
   router.on('PATCH', `${V2}/keyspaces/{name}/config`, async (request) => {

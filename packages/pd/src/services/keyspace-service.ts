@@ -28,7 +28,7 @@ export function registerKeyspaceService(rpc: Rpc, pd: LeaderContext): void {
     keyspaces: keyspaces.all(idOf(startKeyspace), limit),
   }));
   rpc.pd(Keyspace.UpdateKeyspaceState, async ({ keyspace, state }) => {
-    const meta = await keyspaces.setState(idOf(keyspace), state);
+    const meta = keyspaces.refusalAsCopy(true) ?? (await keyspaces.setState(idOf(keyspace), state));
     return meta instanceof Failure ? meta : { keyspace: meta };
   });
 
