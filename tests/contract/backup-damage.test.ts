@@ -138,6 +138,74 @@ for (const { kind, index, restorable, heals } of CASES) {
     }));
 }
 
+/** Replaces the files under a prefix with those that it has now, when the result is called. */
+async function copyOf({ storage }: Place, prefix: string): Promise<() => Promise<void>> {
+  const files = await Promise.all(
+    (await storage.list(prefix)).map(async ({ name }) => [name, await storage.read(name)] as const),
+  );
+  return async () => {
+    for (const { name } of await storage.list(prefix)) await storage.remove(name);
+    for (const [name, bytes] of files) await storage.write(name, bytes);
+  };
+}
+
+const lastOf = (kind: keyof typeof FILE_KINDS, how: 'flip' | 'remove') => async (rig: Rig) =>
+  await damageFile(rig.root, (await rig.files(kind)).at(-1) as string, how);
+/** `putBack` restores the folder of the log as it was two values earlier. */
+const LOSSES: Record<string, (rig: Rig, putBack: () => Promise<void>) => Promise<void>> = {
+  'a lost log file': lastOf('log data', 'remove'),
+  'a corrupt log file': lastOf('log data', 'flip'),
+  'a lost metadata file': lastOf('log metadata', 'remove'),
+  'a corrupt metadata file': lastOf('log metadata', 'flip'),
+  'a corrupt SST file': lastOf('SST file', 'flip'),
+  'a lost manifest': lastOf('manifest', 'remove'),
+  'a lost manifest of the log': async ({ root }) => {
+    for (const { name } of await root.storage.list('log-'))
+      if (name.endsWith('/backupmeta')) await root.storage.remove(name);
+  },
+  'a log folder that was put back': (_, putBack) => putBack(),
+};
+
+for (const [what, lose] of Object.entries(LOSSES)) {
+  test(`backup damage: ${what} fails the status as soon as the comparison encounters it`, () =>
+    simulate(async (simulation, open) => {
+      const rig = await Rig.create(simulation, open);
+      const putBack = await copyOf(rig.root, 'log-');
+      for (let i = 0; i < 2; i++) await rig.increment();
+      await simulation.sleep(30_000);
+      assert.equal(await rig.failures(), '');
+      await lose(rig, putBack);
+      await flushLog(rig.source.client());
+      await simulation.sleep(40_000);
+      assert.notEqual(await rig.failures(), '');
+      const [promised, restorable] = [await rig.promised(), await rig.restorable()];
+      assert.deepEqual(
+        promised.filter((n) => !restorable.includes(n)),
+        [],
+      );
+    }));
+}
+
+test('backup damage: a comparison makes no more requests if more backups are kept', () =>
+  simulate(async (simulation, open) => {
+    const rig = await Rig.create(simulation, open);
+    const requestsOfPass = async (): Promise<number> => {
+      await simulation.sleep(60_000);
+      const before = await backupStatus(rig.source.client());
+      await flushLog(rig.source.client());
+      for (;;) {
+        await simulation.sleep(1000);
+        const { verifiedMs, reads } = await backupStatus(rig.source.client());
+        if (verifiedMs !== before.verifiedMs) return Number(reads?.requests) - Number(before.reads?.requests);
+      }
+    };
+    await rig.fullBackup();
+    const few = await requestsOfPass();
+    for (let i = 0; i < 8; i++) await (i % 4 === 3 ? rig.fullBackup() : rig.increment());
+    assert.ok(few > 0);
+    assert.equal(await requestsOfPass(), few);
+  }));
+
 test('backup damage: a lost range deletion is noticed even if the link to it is lost too', () =>
   simulate(async (simulation, open) => {
     const rig = await Rig.create(simulation, open);

@@ -72,8 +72,13 @@ test('backup: resource groups, label rules and application keys are restored, bu
     await addLabel(source, 'temporary', { ttl: '1h' });
     const granted = await source.pd.callWithoutHeader(Lease.LeaseGrant, { ttl: 3600 });
     await source.pd.call(MetaStorage.Put, { key: utf8('/app/lock'), value: utf8('held'), lease: granted.id });
-    for (const key of ['/tidb/ddl/global_schema_version', '/tidb/cdc/default/changefeed'])
+    for (const key of ['/tidb/ddl/global_schema_version', '/tidb/cdc/default/__cdc_meta__/meta/meta-version'])
       await source.pd.call(MetaStorage.Put, { key: utf8(key), value: utf8('1') });
+    assert.doesNotMatch((await backup(source, simulation.newLocation('idle'))).warnings.join(), /TiCDC/);
+    await source.pd.call(MetaStorage.Put, {
+      key: utf8('/tidb/cdc/default/default/changefeed/info/a'),
+      value: utf8('{}'),
+    });
     const full = simulation.newLocation('full');
     const { warnings, meta } = await backup(source, full);
     assert.match(warnings.join(), /also has TiCDC changefeeds/);

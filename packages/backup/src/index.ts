@@ -25,10 +25,12 @@ export {
   stopLog,
 } from './log/log-tasks.ts';
 export { type RestoreLogOptions, restoreLog } from './log/restore-log.ts';
+export { readSourceClock } from './log/source-clock.ts';
 export { truncateLog } from './log/truncate-log.ts';
 export { type RestoreResult, restore, restoreChain } from './restore/restore-cluster.ts';
 export { readPlan, verifyChain, withFallbacks } from './restore/restore-plan.ts';
 export { resolveSchedule } from './schedule/catalog.ts';
+export { MetadataCache } from './schedule/metered-storage.ts';
 export { runSchedule } from './schedule/run-schedule.ts';
 export { findScheduleFlaws } from './schedule/scrub.ts';
 export { setSchedule, stopSchedule } from './schedule/set-schedule.ts';

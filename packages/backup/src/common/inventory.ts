@@ -184,18 +184,21 @@ export async function readClusterMetadata(client: Client): Promise<ClusterMetada
   const { pd, clusterId } = client;
   const others = await readOtherKeys(pd);
   const omitted = others === undefined ? [TOO_MANY_KEYS] : [];
-  for (const [prefix, what] of [
-    [`/pd/${clusterId}/${AFFINITY_RULES}`, 'affinity groups'],
-    ['/tidb/cdc/', 'TiCDC changefeeds'],
-  ] as const) {
-    if ((await scanPrefix(pd, prefix).next()).done !== true) omitted.push(what);
-  }
+  if ((await scanPrefix(pd, `/pd/${clusterId}/${AFFINITY_RULES}`).next()).done !== true)
+    omitted.push('affinity groups');
+  if (await hasChangefeeds(pd)) omitted.push('TiCDC changefeeds');
   return {
     keys: { ...(await readGroupsAndLabels(pd, clusterId)), ...others },
     omitted,
     users: users.map(({ name, grants, common_names }) => ({ name, grants, common_names })),
     placementGroups: groups.filter(({ rules }) => rules.length > 0),
   };
+}
+
+/** TiCDC keeps the keys of its servers and its upstream after the last changefeed was removed. */
+async function hasChangefeeds(pd: Client['pd']): Promise<boolean> {
+  for await (const { key } of scanPrefix(pd, '/tidb/cdc/')) if (key.includes('/changefeed/info/')) return true;
+  return false;
 }
 
 /** Sends one request to the HTTP API of the PD leader. */

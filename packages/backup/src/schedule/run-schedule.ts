@@ -30,12 +30,15 @@ import { SnapshotLostError } from '../common/history-errors.ts';
 import type { Place } from '../format/backup-storage.ts';
 import { positionOf } from '../format/manifest.ts';
 import { readTruncation } from '../log/log-manifest.ts';
-import { flushLog, pauseLog, readBackupKeys, readLogTask, startLog, stopLog } from '../log/log-tasks.ts';
+import { backupStatus, flushLog, pauseLog, readBackupKeys, readLogTask, startLog, stopLog } from '../log/log-tasks.ts';
 import { truncateLog } from '../log/truncate-log.ts';
-import { readWithdrawal } from '../log/withdrawal.ts';
+import { readWithdrawal, writeWithdrawal } from '../log/withdrawal.ts';
 import { backup } from '../snapshot/backup.ts';
 import { type Catalog, type FullBackup, readCatalog } from './catalog.ts';
+import { DAMAGED_MAX, lastFlushOf, lostMetadata, unreadableFolders, wasPutBack } from './damage.ts';
 import { expireFolder, folderName, listFolders, nextFolderName, OWNER_FILE, removeFolder } from './folders.ts';
+import { MetadataCache, MeteredStorage } from './metered-storage.ts';
+import { ReadBudget } from './read-budget.ts';
 import { restorableTimes } from './restorable.ts';
 import { isLeased } from './restore-lease.ts';
 import { scrub } from './scrub.ts';
@@ -49,19 +52,36 @@ const RESUME_MS_MAX = 24 * 3_600_000;
 /** A full backup that a range deletion has spoiled is started again at once, up to this number of attempts. */
 const ATTEMPTS_MAX = 3;
 
+/** The number of cached metadata files that each run fetches again. */
+const REFETCHED_FILES = 32;
+
 export type Report = (progress: Partial<ScheduleProgress>) => Promise<void>;
+
+export interface JobOptions {
+  readonly signal: AbortSignal;
+  /** What earlier jobs of this schedule have fetched. */
+  readonly cache?: MetadataCache | undefined;
+}
+
+export interface OpenedSchedule {
+  readonly task: { readonly startTs: bigint };
+  readonly root: Place & { readonly storage: MeteredStorage };
+  readonly logFolder: string;
+}
 
 /** The definition of the schedule's log backup has the storage, its credentials and the encryption key. */
 export async function openSchedule(
   env: ServiceEnv,
   client: Client,
-): Promise<{ readonly task: { readonly startTs: bigint }; readonly root: Place; readonly logFolder: string }> {
+  cache = new MetadataCache(),
+): Promise<OpenedSchedule> {
   const task = await readLogTask(client, SCHEDULE_TASK);
   if (task?.storage === undefined) throw new BackupError('Backup:Refused', 'its log backup has been stopped');
   const { parent: place, folder: logFolder } = parentOf(task.storage);
   const { encryption } = task.securityConfig ?? {};
   const cipher = encryption?.kind === 'plaintextDataKey' ? encryption.value : undefined;
-  return { task, root: { place, storage: openStorage(env, place), cipher, random: env.random }, logFolder };
+  const storage = new MeteredStorage(openStorage(env, place), cache);
+  return { task, root: { place, storage, cipher, random: env.random }, logFolder };
 }
 
 /** Calls `report` whenever the restorable range changes. Returns the time at which the next run is due. */
@@ -70,9 +90,33 @@ export async function runSchedule(
   client: Client,
   schedule: BackupSchedule,
   report: Report,
-  signal: AbortSignal,
+  { signal, cache }: JobOptions,
 ): Promise<number> {
-  const { task, root, logFolder } = await openSchedule(env, client);
+  for (;;) {
+    const opened = await openSchedule(env, client, cache);
+    const { progress } = await backupStatus(client);
+    const budget = new ReadBudget(env.clock, opened.root.storage, 'scrub', schedule.setMs, progress?.reads);
+    if (budget.balanceBytes > 0) cache?.expire(REFETCHED_FILES);
+    const nextRunMs = await runOnTimeline({ ...opened, env, client, schedule, report, signal, budget }).finally(() =>
+      report({ reads: budget.settle() }),
+    );
+    if (nextRunMs !== 'log ended') return nextRunMs;
+    await report({ restorable: [], restorableFromMs: undefined });
+    await startNewTimeline(client, opened.root, physicalMsOf(await client.pd.getTimestamp()));
+  }
+}
+
+interface Run extends OpenedSchedule {
+  readonly env: ServiceEnv;
+  readonly client: Client;
+  readonly schedule: BackupSchedule;
+  readonly report: Report;
+  readonly signal: AbortSignal;
+  readonly budget: ReadBudget;
+}
+
+async function runOnTimeline(run: Run): Promise<number | 'log ended'> {
+  const { env, client, schedule, report, signal, budget, task, root, logFolder } = run;
   if (!(await root.storage.exists(OWNER_FILE)) && (await root.storage.list(`${logFolder}/backup`)).length === 0) {
     throw new BackupError(
       'Backup:Failed',
@@ -87,7 +131,7 @@ export async function runSchedule(
 
   const journal = new HistoryJournal(client.pd);
   const keys = await readBackupKeys(client);
-  const { progress = {}, log } = backupStatusOf(keys, await now());
+  const { progress, log } = backupStatusOf(keys, await now());
   const logged = log?.checkpoint ?? task.startTs;
   // A later log is from another timeline, which ran while this one was stopped. New full backups would be paired with it.
   const isOvertaken = (await listFolders(root, 'log')).some(({ name }) => name > logFolder);
@@ -99,18 +143,32 @@ export async function runSchedule(
     log?.hasForked === true ||
     (await logForkOf(journal, logged, () => readLogTimeline(logStorage))) !== undefined
   ) {
-    await report({ restorable: [], restorableFromMs: undefined });
-    await startNewTimeline(client, root, await now());
-    return await runSchedule(env, client, schedule, report, signal);
+    return 'log ended';
   }
   const restarts = await journal.timelineSince(task.startTs);
   await repairLog(client, subfolder(root, logFolder), logged);
   let catalog = await readCatalog(root);
-  const { state, missing } = await scrub(root, catalog, progress, { ...schedule, clock: env.clock, signal });
+  const running = catalog.logs.find(({ name }) => name === logFolder);
+  if (running !== undefined && wasPutBack(running, progress?.lastFlush)) {
+    const message = `${progress?.lastFlush} has vanished, so the folder of the log was replaced by an older copy`;
+    await report({ difference: { message, atMs: await now() } });
+    // Nothing shows up to which time that copy is complete.
+    await writeWithdrawal(logStorage, { afterTs: 0n, reason: message });
+    return 'log ended';
+  }
+  budget.measure(catalog);
+  // While times are uncertain, nothing may delay their publication.
+  const bytesMax = uncertainTimesOf(keys).length > 0 ? 0 : budget.balanceBytes;
+  const { state, missing } = await scrub(root, catalog, progress ?? {}, {
+    ...schedule,
+    clock: env.clock,
+    signal,
+    bytesMax,
+  });
   const corrupt = new Set([...missing, ...(state.corruptFiles ?? [])]);
   const publish = async (kept: Catalog): Promise<ScheduleProgress['restorable']> => {
     const found = await assess(env, kept, corrupt, logFolder);
-    await report({ ...state, ...found });
+    await report({ ...state, ...found, lastFlush: running && lastFlushOf(running) });
     return found.restorable;
   };
   const newest = (await publish(catalog))?.at(-1);
@@ -122,6 +180,7 @@ export async function runSchedule(
   if (heals || (await now()) >= dueMs(last) || last?.sstFiles.some(({ name }) => corrupt.has(name))) {
     await takeFull(client, root, schedule, await now(), signal);
     catalog = await readCatalog(root);
+    budget.measure(catalog);
     await publish(catalog);
   }
   // The new backup becomes a starting point when the log has passed it.
@@ -169,8 +228,10 @@ async function assess(
   runningLog: string,
 ): Promise<Partial<ScheduleProgress>> {
   const { intervals, gaps } = await restorableTimes(tasks, catalog, corrupt, runningLog);
+  const unreadable = unreadableFolders(catalog, runningLog);
+  const damaged = [...unreadable, ...lostMetadata(catalog)].map(({ name }) => name);
   const causes = [
-    ...catalog.unreadable.map(({ name, flaw }) =>
+    ...unreadable.map(({ name, flaw }) =>
       name === runningLog
         ? `${name} is corrupt (${flaw}): stop the schedule and set it again`
         : `${name} is corrupt (${flaw})`,
@@ -182,6 +243,7 @@ async function assess(
     restorable: intervals,
     restorableFromMs: newest?.toMs === undefined ? newest?.fromMs : undefined,
     lastFullMs: last && physicalMsOf(last.endVersion),
+    damaged: [...damaged, ...corrupt].slice(0, DAMAGED_MAX),
     corruption: causes.length > 1 ? `${causes[0]} (and ${causes.length - 1} more)` : causes[0],
   };
 }

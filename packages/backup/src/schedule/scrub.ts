@@ -10,12 +10,14 @@ import { checkLogParts } from '../log/check-log.ts';
 import { type Catalog, readCatalog } from './catalog.ts';
 import type { ScheduleProgress } from './status.ts';
 
-/** With a run every hour, this verifies about 100 GiB a day. */
+/** With a run every hour, this verifies at most about 100 GiB a day. */
 const BYTES_MAX = 4 * 1024 ** 3;
 /** A slow storage must not delay a full backup for longer than this. */
 const DURATION_MS_MAX = 5 * 60_000;
 /** This many files that were corrupt before are read first, so that a repair is noticed in the next run. */
 const RECHECKS_MAX = 16;
+/** A smaller file counts as this size, which limits the requests of a run. */
+const FILE_BYTES_MIN = 4096;
 const NO_COMMITS = { from: 0n, to: 0n, ranges: [] };
 
 export type ScrubState = Pick<ScheduleProgress, 'corruptFiles' | 'verifiedUpTo'>;
@@ -30,7 +32,8 @@ export interface ScrubOptions {
   readonly clock: Clock;
   readonly signal: AbortSignal;
   readonly bytesPerSec?: number | undefined;
-  readonly bytesMax?: number | undefined;
+  /** Files are read until they have this size together. Files that were corrupt before are read in any case. */
+  readonly bytesMax: number;
 }
 
 /** `missing` has the files that are absent or have the wrong size. Every run finds them again, so they are not state. */
@@ -38,7 +41,7 @@ export async function scrub(
   root: Location,
   catalog: Catalog,
   before: ScrubState,
-  { clock, signal, bytesPerSec = 0, bytesMax = BYTES_MAX }: ScrubOptions,
+  { clock, signal, bytesPerSec = 0, bytesMax }: ScrubOptions,
 ): Promise<{ readonly state: ScrubState; readonly missing: readonly string[] }> {
   const files = filesOf(root, catalog);
   const missing = new Set((await findMissingFiles(root.storage, files)).map(({ name }) => name));
@@ -58,10 +61,10 @@ export async function scrub(
   const { ahead = [], behind = [] } = Object.groupBy(present, ({ name }) => (name > verifiedUpTo ? 'ahead' : 'behind'));
   let bytes = 0;
   for (const file of [...ahead, ...behind]) {
+    if (bytes >= Math.min(bytesMax, BYTES_MAX) || clock.monotonicMs() >= endMs) break;
     await verify(file);
     verifiedUpTo = file.name;
-    bytes += file.size;
-    if (bytes >= bytesMax || clock.monotonicMs() >= endMs) break;
+    bytes += Math.max(file.size, FILE_BYTES_MIN);
   }
   return { state: { corruptFiles: [...corrupt], verifiedUpTo }, missing: [...missing] };
 }

@@ -7,7 +7,7 @@
  *   /tessera/backup/schedule           {@link BackupSchedule} as JSON, written by the command
  *   /tessera/backup/schedule-progress  {@link ScheduleProgress} as JSON, written by the PD leader
  *   /tessera/backup/last               the Unix time in milliseconds, in decimal, at which the last backup finished
- *   /tessera/backup/uncertain/TS-END   empty; a range deletion or a difference has made times after TS uncertain. The
+ *   /tessera/backup/uncertain/TS-END   empty; a range deletion, a difference or damage has made times after TS uncertain. The
  *                                      schedule removes the key when its progress accounts for that
  */
 
@@ -48,7 +48,7 @@ export interface BackupSchedule {
   readonly everyMs: number;
   readonly keepMs: number;
   readonly bytesPerSec?: number | undefined;
-  /** The rate of the comparison with the cluster. By default its CPU time is limited instead. */
+  /** The rate of the comparison with the cluster. By default its CPU time and its reads are limited instead. */
   readonly verifyBytesPerSec?: number | undefined;
   /** When the schedule was last set. */
   readonly setMs: number;
@@ -58,6 +58,19 @@ export interface BackupSchedule {
 export interface RestorableInterval {
   readonly fromMs: number;
   readonly toMs?: number | undefined;
+}
+
+/** What a schedule has read from its storage, and may still read. See `read-budget.ts`. */
+export interface ScheduleReads {
+  /** The `setMs` of the schedule when the balances were last renewed. */
+  readonly setMs: number;
+  /** The balances in bytes, as of `atMs`. */
+  readonly comparison: number;
+  readonly scrub: number;
+  readonly atMs: number;
+  /** The size of the newest full backup and of the log after it. */
+  readonly backupBytes: number;
+  readonly hours: readonly { readonly startMs: number; readonly bytes: number; readonly requests: number }[];
 }
 
 export interface ScheduleProgress {
@@ -77,6 +90,11 @@ export interface ScheduleProgress {
   readonly corruption?: string | undefined;
   /** The files whose checksum has differed, relative to the storage. */
   readonly corruptFiles?: readonly string[] | undefined;
+  /** The missing or corrupt files and folders for which `restorable` accounts. */
+  readonly damaged?: readonly string[] | undefined;
+  /** The newest metadata file of the log that has been seen, relative to the storage. */
+  readonly lastFlush?: string | undefined;
+  readonly reads?: ScheduleReads | undefined;
   /** The file after which the next run continues to verify checksums. */
   readonly verifiedUpTo?: string | undefined;
   /** The progress of the comparison with the cluster, which applies to the log in the folder `log`. */
@@ -99,6 +117,8 @@ export interface BackupStatus {
   readonly restorable: BackupStatus['intervals'][number] | undefined;
   /** The time as of which the schedule's backups were last proved equal to the cluster. */
   readonly verifiedMs: number | undefined;
+  /** What the schedule has read from its storage in the last 24 hours, and the size of the backup that it compares. */
+  readonly reads: { readonly bytes: number; readonly requests: number; readonly backupBytes: number } | undefined;
   /** Whether something has happened that the schedule must handle at once. */
   readonly needsRun: boolean;
   readonly failures: readonly { readonly kind: 'log' | 'full' | 'verification'; readonly message: string }[];
@@ -178,9 +198,16 @@ export function backupStatusOf(keys: BackupKeys, nowMs: number): BackupStatus {
     intervals,
     restorable: intervals.at(-1),
     verifiedMs: verifiedMsOf(progress?.verification),
+    reads: progress?.reads && readsOfLastDay(progress.reads, nowMs),
     needsRun: hasLog && (task.hasForked || uncertain.length > 0),
     failures,
   };
+}
+
+function readsOfLastDay({ hours, backupBytes }: ScheduleReads, nowMs: number): BackupStatus['reads'] {
+  const recent = hours.filter(({ startMs }) => startMs > nowMs - 24 * 3_600_000);
+  const total = (field: 'bytes' | 'requests'): number => recent.reduce((sum, hour) => sum + hour[field], 0);
+  return { bytes: total('bytes'), requests: total('requests'), backupBytes };
 }
 
 /**

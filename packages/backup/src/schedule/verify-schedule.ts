@@ -9,8 +9,19 @@
  *
  * After a difference, the log's times since the last complete pass are withdrawn. Nothing in that log can be trusted any
  * longer, so the next run of the schedule starts another one and takes a full backup.
+ *
+ * Damage that a round encounters fails the status at once, and suspends the restorable times until a run has assessed it.
  */
-import { EMPTY_BYTES, earlierEnd, isBeforeEnd, type KeyRange, must, rangesOverlap, utf8 } from '@tessera/base';
+import {
+  describeError,
+  EMPTY_BYTES,
+  earlierEnd,
+  isBeforeEnd,
+  type KeyRange,
+  must,
+  rangesOverlap,
+  utf8,
+} from '@tessera/base';
 import type { Client } from '@tessera/client';
 import { inKeyspace } from '@tessera/client/extension';
 import { DEFAULT_KEYSPACE_ID, PD_KEYS, physicalMsOf } from '@tessera/codec';
@@ -26,6 +37,7 @@ import { BulkCluster } from '../common/bulk-cluster.ts';
 import { describeRange, timestampText } from '../common/describe.ts';
 import { type DataSet, dataSetsOf, type Inventory, readInventory } from '../common/inventory.ts';
 import type { Chain } from '../format/chain.ts';
+import type { FileFlaw } from '../format/files.ts';
 import { backupStatus, flushLog } from '../log/log-tasks.ts';
 import { writeWithdrawal } from '../log/withdrawal.ts';
 import { type RestorePlan, readPlan } from '../restore/restore-plan.ts';
@@ -33,9 +45,12 @@ import { type Checksum, NO_KEYS, type RangeChecksum, readChecksum } from '../ver
 import { findDifference, InconclusiveError } from '../verify/difference.ts';
 import { advancePass, nextRange, PASS_REST_MS, restMsAfter } from '../verify/pass.ts';
 import { rebuildChecksum } from '../verify/rebuild-range.ts';
-import { type FullBackup, logAfter, readCatalog, type ScheduledLog } from './catalog.ts';
-import { openSchedule, type Report } from './run-schedule.ts';
-import type { BackupSchedule } from './status.ts';
+import { type Catalog, type FullBackup, logAfter, readCatalog, type ScheduledLog } from './catalog.ts';
+import { DAMAGED_MAX, lacksPublishedFull, lastFlushOf, lostMetadata, unreadableFolders, wasPutBack } from './damage.ts';
+import type { MeteredStorage } from './metered-storage.ts';
+import { ReadBudget } from './read-budget.ts';
+import { type JobOptions, openSchedule, type Report } from './run-schedule.ts';
+import type { BackupSchedule, ScheduleProgress } from './status.ts';
 
 /** A round holds no GC, so it takes a new checkpoint well within the usual ten minutes of `gc.life-time`. */
 const ROUND_MS = 5 * 60_000;
@@ -47,9 +62,12 @@ const CHANGES_BYTES_MAX = 32 * 1024 * 1024;
 const EXPIRY_MARGIN_SECONDS = 3600;
 /** The rest after a second difference. A cause that persists must not fill the storage with full backups. */
 const REPEATED_REST_MS = 3_600_000;
+/** The number of cached metadata files that each round fetches again. */
+const REFETCHED_FILES = 4;
+/** A pass that has begun pauses only when it has overdrawn its budget by this many times the size of the backup. */
+const OVERDRAFT_SIZES = 1.5;
 
-export interface VerifyOptions {
-  readonly signal: AbortSignal;
+export interface VerifyOptions extends JobOptions {
   /** The memory for the logged changes of a step. Tests reduce it. */
   readonly bytesMax?: number | undefined;
 }
@@ -59,26 +77,74 @@ export async function verifySchedule(
   env: ServiceEnv,
   client: Client,
   schedule: BackupSchedule,
-  report: Report,
+  save: Report,
   options: VerifyOptions,
 ): Promise<number> {
   const beganMs = env.clock.monotonicMs();
   const { progress, log: task } = await backupStatus(client);
-  const { root, logFolder } = await openSchedule(env, client);
+  const { root, logFolder } = await openSchedule(env, client, options.cache);
   const verification: Verification = progress?.verification?.log === logFolder ? progress.verification : {};
-  if (task === undefined || task.checkpoint <= BigInt(verification.verifiedTs ?? 0)) return PASS_REST_MS;
-  const catalog = await readCatalog(root);
-  const log = catalog.logs.find(({ name }) => name === logFolder);
-  const fulls = catalog.fulls.filter((full) => !full.isExpired && log !== undefined && logAfter(catalog, full) === log);
   const provedTs = BigInt(verification.verifiedTs ?? 0);
-  const inventory = await readInventory(client);
-  const restMs = restMsAfter(env.clock.monotonicMs() - beganMs, 0, schedule.verifyBytesPerSec);
-  if (log === undefined) return Math.max(restMs, PASS_REST_MS);
-  const isRepeated = env.clock.wallMs() - (progress?.difference?.atMs ?? 0) < 2 * REPEATED_REST_MS;
-  using round = new Round({ ...options, env, client, schedule, report, log, inventory, isRepeated }, verification);
-  const usable = fulls.filter(({ finishedTs }) => finishedTs <= log.manifest.checkpoint);
-  const first = usable.findLastIndex(({ finishedTs }) => finishedTs <= provedTs);
-  return Math.max(restMs + (await round.run(usable.slice(Math.max(0, first)))), PASS_REST_MS);
+  if (progress === undefined || task === undefined || task.checkpoint <= provedTs) return PASS_REST_MS;
+  const budget = new ReadBudget(env.clock, root.storage, 'comparison', schedule.setMs, progress.reads);
+  const budgetMs = (isInPass: boolean): number =>
+    schedule.verifyBytesPerSec ? 0 : budget.waitMs(isInPass ? OVERDRAFT_SIZES : 0);
+  const waitMs = budgetMs(verification.nextKey !== undefined);
+  // A run may find that the backup has grown, which shortens the wait.
+  if (waitMs > 0) return Math.min(Math.max(waitMs, PASS_REST_MS), REPEATED_REST_MS);
+  const report: Report = (changes) => save({ ...changes, reads: budget.settle() });
+  const noteDamage = damageReporter(client, progress, report);
+  try {
+    options.cache?.expire(REFETCHED_FILES);
+    const catalog = await readCatalog(root);
+    budget.measure(catalog);
+    const log = catalog.logs.find(({ name }) => name === logFolder);
+    if (await noteDamage(damageIn(catalog, logFolder, progress))) return PASS_REST_MS;
+    if (log === undefined) return PASS_REST_MS;
+    // A run rewrites checkpoint files that are behind.
+    if (log.manifest.checkpoint < task.checkpoint)
+      await markUncertain(client, log.manifest.checkpoint, task.checkpoint);
+    await report({ lastFlush: lastFlushOf(log) });
+    const inventory = await readInventory(client);
+    const restMs = restMsAfter(env.clock.monotonicMs() - beganMs, 0, schedule.verifyBytesPerSec);
+    const isRepeated = env.clock.wallMs() - (progress.difference?.atMs ?? 0) < 2 * REPEATED_REST_MS;
+    const context = { env, client, schedule, report, log, inventory, isRepeated, budgetMs, noteDamage };
+    using round = new Round({ ...options, ...context, storage: root.storage }, verification);
+    const usable = catalog.fulls.filter(
+      (full) => !full.isExpired && logAfter(catalog, full) === log && full.finishedTs <= log.manifest.checkpoint,
+    );
+    const first = usable.findLastIndex(({ finishedTs }) => finishedTs <= provedTs);
+    return Math.max(restMs + (await round.run(usable.slice(Math.max(0, first)))), PASS_REST_MS);
+  } finally {
+    await report({});
+  }
+}
+
+function damageIn(catalog: Catalog, runningLog: string, progress: ScheduleProgress): FileFlaw[] {
+  const flaws = [...unreadableFolders(catalog, runningLog), ...lostMetadata(catalog)];
+  const { lastFlush = '' } = progress;
+  if (catalog.logs.some((log) => wasPutBack(log, lastFlush)))
+    flaws.push({ name: lastFlush, flaw: 'the file is missing' });
+  if (lacksPublishedFull(catalog, progress)) flaws.push({ name: 'a full backup', flaw: 'the folder is missing' });
+  return flaws;
+}
+
+/** The result reports the flaws for which the restorable times do not account yet, and returns whether there were any. */
+function damageReporter(client: Client, progress: ScheduleProgress, report: Report): RoundContext['noteDamage'] {
+  const { damaged = [], corruptFiles = [] } = progress;
+  return async (flaws) => {
+    const news = damaged.length < DAMAGED_MAX ? flaws.find(({ name }) => !damaged.includes(name)) : undefined;
+    if (news === undefined) return false;
+    // A run reads the corrupt files first, and drops those that it finds intact or that are no data files.
+    await report({ corruption: `${news.name}: ${news.flaw}`, corruptFiles: [news.name, ...corruptFiles] });
+    await markUncertain(client, 0n, await client.pd.getTimestamp());
+    return true;
+  };
+}
+
+/** Removes the times after `afterTs` from the status, and makes the schedule run. */
+async function markUncertain({ pd }: Client, afterTs: bigint, ts: bigint): Promise<void> {
+  await pd.call(MetaStorage.Put, { key: utf8(`${PD_KEYS.uncertainTimes}${afterTs}-${ts}`), value: EMPTY_BYTES });
 }
 
 interface RoundContext extends VerifyOptions {
@@ -90,6 +156,10 @@ interface RoundContext extends VerifyOptions {
   readonly inventory: Inventory;
   /** Whether a difference has been found recently. */
   readonly isRepeated: boolean;
+  readonly storage: MeteredStorage;
+  /** Returns how long the limit on reads delays the next step. */
+  budgetMs(isInPass: boolean): number;
+  noteDamage(flaws: readonly FileFlaw[]): Promise<boolean>;
 }
 
 interface Step {
@@ -120,16 +190,21 @@ class Round implements Disposable {
     this.#expirySeconds = Math.floor(env.clock.wallMs() / 1000) + EXPIRY_MARGIN_SECONDS;
   }
 
-  /** Uses the first backup that can restore the checkpoint. Damage fails the round only if there is none. */
+  /** Uses the first backup that can restore the checkpoint. Known damage fails the round only if there is none. */
   async run(fulls: readonly FullBackup[]): Promise<number> {
+    const { storage, noteDamage } = this.#context;
     let damage: unknown;
     for (const full of fulls) {
       try {
         return await this.#compareFrom(full);
       } catch (error) {
-        if (isDamage(error)) damage = error;
         // The schedule knows of other gaps, and closes them with a full backup.
-        else if (!(error instanceof BackupError) || error.code === 'Backup:Failed') throw error;
+        if (!isDamage(error) && error instanceof BackupError && error.code !== 'Backup:Failed') continue;
+        if (!isDamage(error)) throw error;
+        // The catalog has already shown the damage of metadata.
+        const isData = /\.(sst|log)$/.test(storage.lastRead) && !isOfMetadata(error);
+        if (isData && (await noteDamage([{ name: storage.lastRead, flaw: describeError(error) }]))) return 0;
+        damage = error;
       }
     }
     if (damage !== undefined) throw damage;
@@ -137,7 +212,7 @@ class Round implements Disposable {
   }
 
   async #compareFrom(full: FullBackup): Promise<number> {
-    const { env, schedule, report, log, signal, isRepeated } = this.#context;
+    const { env, schedule, report, log, signal, isRepeated, budgetMs } = this.#context;
     const { clock } = env;
     const endMs = clock.monotonicMs() + ROUND_MS;
     let beganMs = clock.monotonicMs();
@@ -153,7 +228,8 @@ class Round implements Disposable {
       this.#verification = advancePass(this.#sets, previous, this.#ts, rebuilt.endKey);
       const restMs = restMsAfter(clock.monotonicMs() - beganMs, rebuilt.bytes, schedule.verifyBytesPerSec);
       await report({ verification: { ...this.#verification, log: log.name }, verificationError: undefined });
-      if (this.#verification.nextKey === undefined || clock.monotonicMs() + restMs > endMs) return restMs;
+      if (this.#verification.nextKey === undefined || clock.monotonicMs() + restMs > endMs || budgetMs(true) > 0)
+        return restMs;
       await sleep(clock, restMs, signal);
       beganMs = clock.monotonicMs();
     }
@@ -209,8 +285,7 @@ class Round implements Disposable {
     // Until the file has been written, the next round would find the difference again.
     await report({ difference: { message, atMs: physicalMsOf(await client.pd.getTimestamp()) } });
     await writeWithdrawal(log.storage, { afterTs, reason: message });
-    const key = utf8(`${PD_KEYS.uncertainTimes}${afterTs}-${this.#ts}`);
-    await client.pd.call(MetaStorage.Put, { key, value: EMPTY_BYTES });
+    await markUncertain(client, afterTs, this.#ts);
   }
 
   [Symbol.dispose](): void {
@@ -231,8 +306,12 @@ function firstFiles({ first }: Chain, range: KeyRange): KeyRange {
   return { startKey: range.startKey, endKey: range.endKey };
 }
 
+function isOfMetadata(error: unknown): boolean {
+  return error instanceof BackupError && error.code === 'Backup:Damaged';
+}
+
 function isDamage(error: unknown): boolean {
-  if (error instanceof BackupError && error.code === 'Backup:Damaged') return true;
+  if (isOfMetadata(error)) return true;
   const cause = error instanceof Error && error.cause instanceof StorageError ? error.cause : error;
   return isCorruption(cause) || (cause instanceof StorageError && /:(NotFound|Damaged)$/.test(cause.code));
 }

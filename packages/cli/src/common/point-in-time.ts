@@ -18,7 +18,7 @@ export function parsePointInTime(name: string, text: string, nowMs: number): big
 }
 
 /** A timestamp trails the wall clock by less, unless the clocks differ or PD has skipped ahead in a recovery. */
-const SKEW_MS_MAX = 2000;
+export const SKEW_MS_MAX = 2000;
 
 /**
  * Corrects `ts`, the result of parsing `text`, for a cluster whose timestamps are `leadMs` ahead of this machine's clock.
@@ -31,7 +31,7 @@ export function onClusterClock(
 ): { readonly ts: bigint; readonly warnings: readonly string[] } {
   const word = text.trim().toLowerCase();
   if (Math.abs(leadMs) <= SKEW_MS_MAX || TIMESTAMP.test(word)) return { ts, warnings: [] };
-  if (ago(word, 0) !== undefined) return { ts: composeTimestamp(physicalMsOf(ts) + leadMs, 0), warnings: [] };
+  if (isDuration(text)) return { ts: composeTimestamp(physicalMsOf(ts) + leadMs, 0), warnings: [] };
   const lead = `${Math.round(Math.abs(leadMs) / 1000)} s ${leadMs > 0 ? 'ahead of' : 'behind'}`;
   const advice = 'A duration such as 30m, or a timestamp, is exact';
   return {
@@ -40,6 +40,10 @@ export function onClusterClock(
       `the cluster's timestamps are ${lead} this machine's clock, so ${text} may be off by that much. ${advice}`,
     ],
   };
+}
+
+export function isDuration(text: string): boolean {
+  return ago(text.trim().toLowerCase(), 0) !== undefined;
 }
 
 function ago(word: string, nowMs: number): number | undefined {

@@ -5,8 +5,8 @@ import type { RawChange, Watch, WatchOptions } from '@tessera/client';
 import { physicalMsOf } from '@tessera/codec/timestamp';
 import { Command, Option } from 'commander';
 import { parsePositive } from '../common/options.ts';
-import { POINT_IN_TIME, parsePointInTime } from '../common/point-in-time.ts';
-import { print } from '../common/terminal.ts';
+import { leadOf, onClusterClock, POINT_IN_TIME, parsePointInTime } from '../common/point-in-time.ts';
+import { print, printWarnings } from '../common/terminal.ts';
 import { jsonKey, type KeyForm, readKey, shownKey, withKeyForm } from './key-text.ts';
 import { checkKeysExist, detectionFor, isJson, withClient } from './session.ts';
 
@@ -51,7 +51,12 @@ export function watchCommand(): Command {
         command,
         async (client, output) => {
           await checkKeysExist(client, prefix, flags.raw === true);
-          const watch: Watch<RawChange> = flags.raw === true ? client.raw.watch(options) : client.watch(options);
+          const { from } = options;
+          const start =
+            typeof from === 'bigint' ? onClusterClock(flags.from ?? '', from, await leadOf(client.pd)) : undefined;
+          printWarnings(start?.warnings ?? []);
+          const timed = { ...options, ...(start && { from: start.ts }) };
+          const watch: Watch<RawChange> = flags.raw === true ? client.raw.watch(timed) : client.watch(timed);
           let left = flags.count ?? Number.POSITIVE_INFINITY;
           for await (const change of watch) {
             print(isJson(output) ? jsonLine(change, watch.token, flags) : line(change, flags));

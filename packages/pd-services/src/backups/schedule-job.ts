@@ -14,15 +14,17 @@ export interface ScheduleWork {
   /** The credentials of the member when the job began. If they stop working, the job fails and the next one resumes it. */
   readonly tls: TlsTexts | undefined;
   readonly token: string | undefined;
+  /** The metadata that earlier jobs have fetched, as the last one has returned it through `ask`. */
+  readonly cache: SharedArrayBuffer | undefined;
 }
 
 /** A run results in the time at which the next one is due, and a comparison in the time to rest. */
 export const job: Job<ScheduleWork, number> = {
   module: import.meta.url,
-  async run({ kind, schedule, pdEndpoints, tls, token }, { service, ask }) {
+  async run({ kind, schedule, pdEndpoints, tls, token, cache: saved }, { service, ask }) {
     const { env, signal } = must(service, 'the schedule runs as a service');
     // The leader imports this module too, and must not load the backup code on its event loop.
-    const [{ runSchedule, verifySchedule }, { connect }] = await Promise.all([
+    const [{ MetadataCache, runSchedule, verifySchedule }, { connect }] = await Promise.all([
       import('@tessera/backup'),
       import('@tessera/client'),
     ]);
@@ -36,8 +38,11 @@ export const job: Job<ScheduleWork, number> = {
     signal.throwIfAborted();
     signal.addEventListener('abort', () => void client.close(), { once: true });
     const report = async (changes: Partial<ScheduleProgress>): Promise<void> => void (await ask(changes));
-    return kind === 'run'
-      ? await runSchedule(env, client, schedule, report, signal)
-      : await verifySchedule(env, client, schedule, report, { signal });
+    const cache = new MetadataCache(saved);
+    try {
+      return await (kind === 'run' ? runSchedule : verifySchedule)(env, client, schedule, report, { signal, cache });
+    } finally {
+      await ask(cache.save());
+    }
   },
 };

@@ -25,6 +25,7 @@ export function backupScheduler(host: PdServiceHost): void {
   let hasRun = false;
   /** The monotonic time at which the comparison continues, unless the schedule is set again. */
   let rest = { setMs: 0, untilMs: 0 };
+  let cache: Work['cache'] = { setMs: 0 };
   host.closing.addEventListener('abort', () => running?.stop.abort());
   host.every(TICK_MS, () => {
     const { schedule, progress, needsRun } = backupStatus(host);
@@ -37,7 +38,8 @@ export function backupScheduler(host: PdServiceHost): void {
     if (running !== undefined || (!isDue && rest.setMs === setMs && clock.monotonicMs() < rest.untilMs)) return;
     hasRun = true;
     running = { kind: isDue ? 'run' : 'verification', setMs, stop: new AbortController() };
-    const work = { host, schedule, signal: running.stop.signal };
+    if (cache.setMs !== setMs) cache = { setMs };
+    const work = { host, schedule, cache, signal: running.stop.signal };
     const verify = async (): Promise<void> => {
       const restMs = await verifyOnce(work);
       rest = { setMs, untilMs: clock.monotonicMs() + restMs };
@@ -56,6 +58,8 @@ interface Work {
   readonly host: PdServiceHost;
   readonly schedule: BackupSchedule;
   readonly signal: AbortSignal;
+  /** What the jobs have fetched since the schedule was set. */
+  readonly cache: { readonly setMs: number; saved?: SharedArrayBuffer };
 }
 
 async function save({ host, schedule: { setMs } }: Work, changes: Partial<ScheduleProgress>): Promise<void> {
@@ -67,18 +71,21 @@ async function save({ host, schedule: { setMs } }: Work, changes: Partial<Schedu
 
 function runJob(
   kind: ScheduleWork['kind'],
-  { host, schedule, signal }: Work,
+  { host, schedule, signal, cache }: Work,
   report: (changes: Partial<ScheduleProgress>) => Promise<void>,
 ): Promise<number> {
   const { env, pdEndpoints, tls, token } = host.clientOptions();
   return env.helpers.run(
     job,
-    { kind, schedule, pdEndpoints, tls: tls?.material(), token: token?.() },
+    { kind, schedule, pdEndpoints, tls: tls?.material(), token: token?.(), cache: cache.saved },
     {
       disk: env.disk,
       cancellation: new Cancellation(),
       service: { env, signal },
-      answer: (changes) => report(changes as Partial<ScheduleProgress>),
+      async answer(message) {
+        if (message instanceof SharedArrayBuffer) cache.saved = message;
+        else await report(message as Partial<ScheduleProgress>);
+      },
     },
   );
 }
@@ -105,6 +112,8 @@ async function verifyOnce(work: Work): Promise<number> {
     const report = (changes: Partial<ScheduleProgress>): Promise<void> => {
       if (changes.difference !== undefined)
         env.log.error?.('the scheduled backups differ from the cluster', { difference: changes.difference.message });
+      if (changes.corruption !== undefined)
+        env.log.error?.('the scheduled backups are damaged', { damage: changes.corruption });
       return save(work, changes);
     };
     return await runJob('verification', work, report);

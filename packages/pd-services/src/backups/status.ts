@@ -28,6 +28,7 @@ export function backupStatus({ storage, clock }: PdServiceHost): BackupStatus {
       intervals: [],
       restorable: undefined,
       verifiedMs: undefined,
+      reads: undefined,
       needsRun: false,
       failures: [failure],
     };

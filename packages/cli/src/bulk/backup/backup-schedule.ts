@@ -1,5 +1,5 @@
 /** `tessera backup schedule` and `tessera backup status`: backups that the cluster takes, and their state. */
-import { formatDurationMs, parseDurationMs } from '@tessera/base';
+import { formatDurationMs, formatSize, parseDurationMs } from '@tessera/base';
 import { storageText } from '@tessera/external-storage';
 import { SCHEDULE_TASK } from '@tessera/pd-client/log-task-keys';
 import { Command } from 'commander';
@@ -135,7 +135,8 @@ export function backupStatusCommand(): Command {
     const flags = flagsOf(command);
     const { BackupError, backupStatus } = await import('@tessera/backup');
     await withDatabase(flags, async (client) => {
-      const { log, schedule, progress, restorable, intervals, verifiedMs, failures } = await backupStatus(client);
+      const { log, schedule, progress, restorable, intervals, verifiedMs, reads, failures } =
+        await backupStatus(client);
       const lastFullMs = progress?.lastFullMs;
       const iso = (ms: number): string => new Date(ms).toISOString();
       if (flags.json === true) {
@@ -148,6 +149,7 @@ export function backupStatusCommand(): Command {
             intervals,
             verifiedMs,
             verificationError: progress?.verificationError,
+            reads,
             failures,
           }),
         );
@@ -163,6 +165,12 @@ export function backupStatusCommand(): Command {
           print(`proved equal to the cluster: ${verifiedMs === undefined ? 'not yet' : `as of ${iso(verifiedMs)}`}`);
           if (progress?.verificationError !== undefined)
             print(`  the last comparison failed, and will be retried: ${progress.verificationError}`);
+          if (reads !== undefined) {
+            const amount = `${formatSize(reads.bytes)} in ${reads.requests} requests`;
+            print(
+              `read from the storage in the last 24 hours: ${amount}, for a backup of ${formatSize(reads.backupBytes)}`,
+            );
+          }
         }
         if (log !== undefined) print(`log backup: ${log.state}, complete up to ${timeText(log.checkpoint)}`);
       }

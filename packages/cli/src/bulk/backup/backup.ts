@@ -21,6 +21,7 @@ import { checkNewDatabase } from '../destination.ts';
 import { progressBar } from '../progress.ts';
 import { backupStatusCommand, scheduleCommand } from './backup-schedule.ts';
 import { logCommand } from './log-backup.ts';
+import { parseLogTime } from './log-time.ts';
 
 interface BackupFlags extends DatabaseOptions, StorageFlags {
   readonly raw?: boolean;
@@ -51,6 +52,12 @@ const CHAIN = `the storage of a schedule, or a full backup and then its incremen
 
 function timestampOf(name: string, text: string | undefined): bigint | undefined {
   return text === undefined ? undefined : parsePointInTime(name, text, Date.now());
+}
+
+function onClock(text: string | undefined, ts: bigint | undefined, leadMs: number): bigint | undefined {
+  const corrected = ts === undefined ? undefined : onClusterClock(text ?? '', ts, leadMs);
+  printWarnings(corrected?.warnings ?? []);
+  return corrected?.ts;
 }
 
 async function withProgress<T>(name: string, work: (progress: (done: Progress) => void) => Promise<T>): Promise<T> {
@@ -93,11 +100,10 @@ export function backupCommand(): Command {
     };
     const { backup } = await import('@tessera/backup');
     await withDatabase(flags, async (client, signal) => {
-      const at =
-        options.ts === undefined ? undefined : onClusterClock(flags.at ?? '', options.ts, await leadOf(client.pd));
-      printWarnings(at?.warnings ?? []);
+      const leadMs = (options.ts ?? options.since) === undefined ? 0 : await leadOf(client.pd);
+      const [at, since] = [onClock(flags.at, options.ts, leadMs), onClock(flags.since, options.since, leadMs)];
       const result = await withProgress('backup', (progress) =>
-        backup(client, { ...options, ts: at?.ts, signal, progress }),
+        backup(client, { ...options, ts: at, since, signal, progress }),
       );
       const { files, pairs, bytes, resumed, omitted, warnings, meta } = result;
       const ts = meta.endVersion ?? 0n;
@@ -117,14 +123,17 @@ function withChainOptions(command: Command): Command {
     .option('--to <time>', `target time for --log or a schedule (default: the end of the log): ${POINT_IN_TIME}`);
 }
 
-async function openChain(urls: readonly string[], flags: ChainFlags, send: 'all' | 'none'): Promise<ChainOptions> {
+async function openChain(urls: readonly string[], flags: ChainFlags, target?: DatabaseOptions): Promise<ChainOptions> {
   const { resolveSchedule } = await import('@tessera/backup');
-  const chain = await resolveSchedule({
-    backups: await Promise.all(urls.map((url) => openStorageUrl(url, flags, send))),
-    log: flags.log === undefined ? undefined : await openStorageUrl(flags.log, flags, send),
-    fromKeyspace: flags.fromKeyspace,
-    to: timestampOf('--to', flags.to),
-  });
+  const send = target === undefined ? 'none' : 'all';
+  // A mistake in the time is reported before the storage is opened.
+  timestampOf('--to', flags.to);
+  const backups = await Promise.all(urls.map((url) => openStorageUrl(url, flags, send)));
+  const log = flags.log === undefined ? undefined : await openStorageUrl(flags.log, flags, send);
+  const cluster = target?.embedded === undefined ? target : undefined;
+  const to =
+    flags.to === undefined ? undefined : await parseLogTime('--to', flags.to, log ?? (backups[0] as Place), cluster);
+  const chain = await resolveSchedule({ backups, log, fromKeyspace: flags.fromKeyspace, to });
   if (chain.to !== undefined && chain.log === undefined) {
     throw new UsageError('--to needs --log: without a log, a backup restores only its own timestamp');
   }
@@ -141,7 +150,7 @@ export function restoreCommand(): Command {
     .addOption(new Option('--no-check').hideHelp());
   return withSharedStorageOptions(withDatabaseOptions(command)).action(async (urls: string[], flags: RestoreFlags) => {
     const options = {
-      ...(await openChain(urls, flags, 'all')),
+      ...(await openChain(urls, flags, flags)),
       allowNonEmpty: flags.allowNonEmpty ?? flags.over,
       intoKeyspace: flags.keyspace !== undefined,
       checksum: flags.checksum && flags.check,
@@ -186,7 +195,7 @@ export function verifyCommand(): Command {
     'check a backup, a log backup or a whole chain for missing or corrupt files; no cluster is needed',
   );
   return withStorageOptions(command).action(async (urls: string[], flags: ChainFlags) => {
-    const options = await openChain(urls, flags, 'none');
+    const options = await openChain(urls, flags);
     const { BackupError, checkLog, findScheduleFlaws, isLog, readLog, verifyChain } = await import('@tessera/backup');
     const { storage, cipher } = options.backups[0] as Place;
     const {

@@ -6,7 +6,7 @@ import { physicalMsOf } from '@tessera/codec/timestamp';
 import { secretsOf, storageText } from '@tessera/external-storage';
 import { Command } from 'commander';
 import { UsageError } from '../../common/failure.ts';
-import { POINT_IN_TIME, parsePointInTime, timeText } from '../../common/point-in-time.ts';
+import { POINT_IN_TIME, timeText } from '../../common/point-in-time.ts';
 import { json, print, printWarnings, terminal } from '../../common/terminal.ts';
 import {
   openDestination,
@@ -17,6 +17,7 @@ import {
   withStorageOptions,
 } from '../backup-storage.ts';
 import { type DatabaseOptions, withDatabase, withDatabaseOptions } from '../database.ts';
+import { parseLogTime } from './log-time.ts';
 
 interface TaskFlags extends DatabaseOptions, StorageFlags {
   readonly taskName?: string;
@@ -188,9 +189,9 @@ function truncateCommand(): Command {
     const options = flagsOf<StorageFlags & { readonly until?: string }>(self);
     if (options.until === undefined)
       throw new UsageError('--until is required: pass the timestamp of the oldest backup that you keep');
-    const { storage } = await openStorageUrl(text, options, 'none');
+    const log = await openStorageUrl(text, options, 'none');
     const { truncateLog } = await import('@tessera/backup');
-    const { files, bytes } = await truncateLog(storage, parsePointInTime('--until', options.until, Date.now()));
+    const { files, bytes } = await truncateLog(log.storage, await parseLogTime('--until', options.until, log));
     print(options.json === true ? json({ files, bytes }) : `${files} files removed, ${formatSize(bytes)}`);
   });
 }
