@@ -30,7 +30,7 @@ export async function readSourceClock(location: Location): Promise<SourceClock |
   for (const { name, modifiedMs } of [...checkpointFiles, ...(await storage.list(LOG_FOLDERS.metadata)).slice(-1)]) {
     const timeMs = physicalMsOf(checkpoints.get(name) ?? flushTsOf(name));
     reachedMs = Math.max(reachedMs, timeMs);
-    if (modifiedMs) leadMs = Math.max(leadMs, timeMs - modifiedMs);
+    if (modifiedMs) leadMs = Math.max(leadMs, Math.floor(timeMs - modifiedMs));
   }
   return { clusterId, reachedMs, leadMs };
 }

@@ -70,7 +70,7 @@ export class CsvRowParser implements Parser<CsvRow> {
   /** Appends the row that starts at `start` and returns the offset after it, or undefined if it is incomplete. */
   parseRow(text: string, start: number, isLast: boolean, rows: CsvRow[]): number | undefined {
     const { line } = this;
-    this.#hasCrlf ??= /\n.*\n/s.test(text) && !/(?<!\r)\n/.test(text);
+    this.#hasCrlf ??= /\r\n.*\r\n/s.test(text) && !/(?<![\r\\])\n/.test(text);
     const row: CsvRow = {
       line,
       cells: [],
