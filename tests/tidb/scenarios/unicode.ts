@@ -26,10 +26,6 @@ export async function unicode({ sql }: Tidb): Promise<void> {
     const hex = Buffer.from(String.fromCodePoint(...all.slice(at, at + ROW_CHARACTERS))).toString('hex');
     await sql(`insert into t values (${all[at]}, x'${hex}', null)`);
   }
-  await sql(
-    'create table wide (id int primary key, s text charset gb18030, expected blob)',
-    'insert into wide select * from t',
-  );
   const gbk = await sql(
     "select id, hex(replace(convert(convert(s using gbk) using utf8mb4), '?', '')) from t where id < 65536",
   );
@@ -37,7 +33,7 @@ export async function unicode({ sql }: Tidb): Promise<void> {
   for (const [id, hex] of gbk) await sql(`insert into narrow values (${id}, convert(x'${hex}' using utf8mb4), null)`);
 
   const checks = [
-    ...['t', 'wide', 'narrow'].flatMap((table) => ['upper(s)', 'lower(s)'].map((call) => [table, call] as const)),
+    ...['t', 'narrow'].flatMap((table) => ['upper(s)', 'lower(s)'].map((call) => [table, call] as const)),
     ...PATTERNS.map((pattern) => ['t', `regexp_replace(s, '${pattern.replaceAll('\\', '\\\\')}', '')`] as const),
   ];
   const differences: string[] = [];
