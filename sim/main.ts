@@ -11,6 +11,7 @@ import { compareSchedulers } from './balance/compare-schedulers.ts';
 import { checkSettling } from './balance/settling.ts';
 import { checkCopies } from './copy/copy-run.ts';
 import { runMutants } from './mutants/mutation.ts';
+import { runProcedures } from './pd/procedures.ts';
 import { type Command, HELP, parseCommand, UsageError } from './runner/options.ts';
 import { formatIds } from './runner/plan.ts';
 import { type RunOptions, type RunResult, replayLine, runOnce } from './runner/run.ts';
@@ -78,6 +79,23 @@ async function runSeeds(command: RunCommand): Promise<boolean> {
   return failed === 0;
 }
 
+async function runMemberSeeds({ from, seeds, minutes, trace }: Command & { kind: 'members' }): Promise<boolean> {
+  const endMs = process.uptime() * 1000 + (minutes ?? Number.POSITIVE_INFINITY) * 60_000;
+  // Every new client warns that the timestamps are ahead after a recovery.
+  process.removeAllListeners('warning');
+  let [runs, failed] = [0, 0];
+  for (let seed = from; seed < from + seeds && process.uptime() * 1000 < endMs; seed++, runs++) {
+    const result = await runProcedures(seed);
+    if (trace) print(result.trace.join('\n'));
+    print(`members ${seed}: ${result.summary}`);
+    if (result.failure === undefined) continue;
+    failed++;
+    print(`  replay: npm run sim -- --members ${seed} --trace`);
+  }
+  print(`${runs - failed} of ${runs} runs passed`);
+  return failed === 0;
+}
+
 async function run(command: Command): Promise<boolean> {
   switch (command.kind) {
     case 'help':
@@ -95,6 +113,8 @@ async function run(command: Command): Promise<boolean> {
       return await checkSettling(command, print);
     case 'copy':
       return await checkCopies(command, print);
+    case 'members':
+      return await runMemberSeeds(command);
     case 'run':
       return await runSeeds(command);
   }

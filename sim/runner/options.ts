@@ -10,6 +10,7 @@ export const HELP = `usage: npm run sim -- [SEED] [options]         runs seeds f
        npm run sim -- --schedulers [LOAD]     schedulers beside each other on model stores, under loads of days
        npm run sim -- --settling [SEED]       checks that the schedulers stop moving under a steady load
        npm run sim -- --copy [SEED]           runs "tessera copy" between two clusters under faults
+       npm run sim -- --members [SEED]        runs the procedures for PD's members under power loss
        npm run sim -- --list                  scenarios by name
 
   --scenario NAME[,NAME...]|all   where seeds run (mix)
@@ -34,6 +35,13 @@ export type Command =
       readonly from: number;
       readonly seeds: number;
       readonly seconds: number;
+      readonly trace: boolean;
+    }
+  | {
+      readonly kind: 'members';
+      readonly from: number;
+      readonly seeds: number;
+      readonly minutes: number | undefined;
       readonly trace: boolean;
     }
   | { readonly kind: 'mutants'; readonly name: string | undefined; readonly seeds: number; readonly seconds: number }
@@ -80,6 +88,10 @@ export function parseCommand(args: readonly string[]): Command {
   if (values.copy)
     return { kind: 'copy', from: numberOf('the seed', first) ?? 1, seeds: seeds ?? 1, seconds, trace: values.trace };
   const minutes = numberOf('--minutes', values.minutes);
+  if (values.members) {
+    const count = seeds ?? (minutes === undefined ? 1 : Number.POSITIVE_INFINITY);
+    return { kind: 'members', from: numberOf('the seed', first) ?? 1, seeds: count, minutes, trace: values.trace };
+  }
   const keep = values.keep === undefined ? undefined : parseIds(values.keep);
   if (values.keep !== undefined && keep === undefined) {
     throw new UsageError(`--keep takes ids and ranges as in 3-7,12, not "${values.keep}"`);
@@ -116,6 +128,7 @@ function parse(args: readonly string[]) {
         mutants: { type: 'boolean', default: false },
         schedulers: { type: 'boolean', default: false },
         settling: { type: 'boolean', default: false },
+        members: { type: 'boolean', default: false },
         copy: { type: 'boolean', default: false },
         help: { type: 'boolean', short: 'h', default: false },
       },

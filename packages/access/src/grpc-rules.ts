@@ -147,7 +147,7 @@ export function storeRules(hasPlainRawKeys: boolean): GrpcRules {
     // Resource group tags identify the statements of all users.
     ...rows('admin', ResourceMeteringPubSub.Subscribe),
     ...rows('cluster', Tikv.Raft, Tikv.BatchRaft, Tikv.Snapshot, Tikv.ReadIndex, Tikv.CheckLeader, Deadlock.Detect),
-    ...rows('cluster', Repair.FetchRange, Repair.GetChecksums, Repair.Survey),
+    ...rows('cluster', Repair.FetchRange, Repair.GetChecksums, Repair.Survey, Repair.Witness),
   ]);
 }
 

@@ -115,4 +115,6 @@ export const SINCE = {
   standbyKeyspaces: '0.7.0',
   /** A server rejects the data directory of TiKV or its PD. */
   tikvDirectories: '0.7.0',
+  /** Each recovery of PD begins a generation, which members, stores and clients compare. */
+  pdGenerations: '0.7.0',
 } as const;

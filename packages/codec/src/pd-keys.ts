@@ -47,6 +47,8 @@ export const PD_KEYS = {
   /** The state of `tessera migrate`, and a key that it reads but never writes (`backup/src/migrate`). */
   migration: '/tessera/migration',
   migrationProbe: '/tessera/migration-probe',
+  /** The generation of PD's state, in decimal (`pd/src/state/generation.ts`). */
+  generation: '/tessera/pd-generation',
   /** The record of a committed move of PD, in TiKV's PD and then in Tessera's (`pd/src/takeover`). */
   pdMove: '/tessera/pd-move',
   pdTakenOver: '/tessera/pd-taken-over',

@@ -92,6 +92,11 @@ export class HistoryJournal {
     return stored === undefined ? 0 : Number(fromUtf8(stored.value));
   }
 
+  /** Whether PD records its own starts and recoveries, which TiKV's PD does not. */
+  async isKeptByPd(): Promise<boolean> {
+    return (await this.#keys.list(START_KEY)).length > 0;
+  }
+
   /** Records that everything after `ts` is being removed from the cluster. */
   async recordRollback(ts: bigint): Promise<void> {
     const gapEndTs = laterTs(await this.#pd.getTimestamp(this.#options), ts + 1n);

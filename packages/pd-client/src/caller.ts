@@ -29,7 +29,7 @@ export interface PdRequest {
   readonly header?: pdpb.RequestHeaderInit | undefined;
 }
 export interface PdResponse {
-  readonly header: pdpb.ResponseHeader | undefined;
+  readonly header: (Omit<pdpb.ResponseHeader, 'generation'> & { readonly generation?: number }) | undefined;
 }
 
 export class Caller {
@@ -135,6 +135,7 @@ export class Caller {
       const ids = `${header.clusterId}, not ${this.#members.clusterId}`;
       throw new PdError('cluster-mismatch', `the PD response is from cluster ${ids}`);
     }
+    this.#members.checkGeneration(header?.generation ?? 0);
     return response;
   }
 

@@ -50,6 +50,14 @@ export class PdError extends TesseraError {
   }
 }
 
+/** A member belongs to a PD that a recovery has replaced. Callers treat it as unavailable, and look for another one. */
+export class SupersededPdError extends PdError {
+  constructor(generation: number, known: number) {
+    const text = `its generation is ${generation}, and the cluster has reached ${known}`;
+    super('unavailable', `PD was superseded by a recovery: ${text}`);
+  }
+}
+
 /** A rejection handler that returns undefined if PD lacks the method, and rethrows every other error. */
 export function ifUnimplemented(error: unknown): undefined {
   if (!(error instanceof PdError) || error.kind !== 'unimplemented') throw error;

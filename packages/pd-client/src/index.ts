@@ -1,6 +1,6 @@
 /** The placement driver (PD) client: leader discovery, calls with retries, timestamps and heartbeat streams. */
 export { type Endpoint, parseEndpoint } from './endpoint.ts';
-export { ifUnimplemented, PdError, type PdErrorKind } from './errors.ts';
+export { ifUnimplemented, PdError, type PdErrorKind, SupersededPdError } from './errors.ts';
 export { gcSafePoints, holdAllKeyspaces, keyspaceGcStates } from './keyspace-gc.ts';
 export { type KeyspaceInfo, listKeyspaces } from './keyspaces.ts';
 export type { PdCallOptions, PdClientOptions, PdEnv } from './options.ts';

@@ -3,6 +3,7 @@
  *
  * Invariants:
  * - Every accepted response has the ID of the cluster that the client connected to.
+ * - No accepted response is from an earlier generation of PD than any member has reported.
  * - At most one leader discovery runs at a time, and all callers share it.
  * - A channel is closed when its address is neither a member nor a configured endpoint.
  */
@@ -11,14 +12,16 @@ import type { Timer } from '@tessera/env';
 import { GrpcClient, GrpcError, Status } from '@tessera/grpc';
 import * as pdpb from '@tessera/proto/pdpb';
 import { type Endpoint, parseEndpoint } from './endpoint.ts';
-import { PdError } from './errors.ts';
-import { DEFAULT_ATTEMPT_TIMEOUT_MS, type PdClientOptions, type PdEnv } from './options.ts';
+import { PdError, SupersededPdError } from './errors.ts';
+import { DEFAULT_ATTEMPT_TIMEOUT_MS, type PdClientOptions, type PdEnv, type PdProgress } from './options.ts';
 
 /**
  * The interval at which the list of members is updated even though the leader has not changed. Otherwise a client would
  * know only removed members when it next needs to find a leader. client-go uses 30 s for etcd and a minute for PD.
  */
 const MEMBERS_REFRESH_MS = 30_000;
+/** The generation of a PD that has never been recovered. */
+const FIRST_GENERATION = 1;
 
 export class Members {
   readonly #env: PdEnv;
@@ -28,6 +31,7 @@ export class Members {
   #known: readonly Endpoint[];
   #leader: Endpoint | undefined;
   #clusterId: bigint;
+  #generation = FIRST_GENERATION;
   #refreshing: Promise<void> | undefined;
   /** The number of leader discoveries, in total and by outcome. */
   readonly searches = { try_connect: 0, success: 0, no_need: 0, failure: 0 };
@@ -46,6 +50,31 @@ export class Members {
   /** 0 until the first member responds. */
   get clusterId(): bigint {
     return this.#clusterId;
+  }
+
+  /** The highest generation that a member of the cluster has reported. */
+  get generation(): number {
+    return Math.max(this.#generation, this.seen?.generation ?? 0);
+  }
+
+  /** What an earlier process has seen of this cluster. */
+  get seen(): PdProgress | undefined {
+    const { seen } = this.#options;
+    return seen?.clusterId === this.#clusterId ? seen : undefined;
+  }
+
+  /** The `host:port` of the configured endpoints and of the members. */
+  get addresses(): string[] {
+    return this.#known.map(({ address }) => address);
+  }
+
+  /** Throws if a response is from a PD that a recovery has superseded. TiKV's PD has no generation, and reports 0. */
+  checkGeneration(generation: number): void {
+    const known = this.generation;
+    if (generation === 0 || generation === known) return;
+    if (generation < known) throw new SupersededPdError(generation, known);
+    this.#generation = generation;
+    this.#options.onGeneration?.(this.#clusterId, generation);
   }
 
   get closed(): boolean {
@@ -107,6 +136,8 @@ export class Members {
     if (this.#clusterId === 0n) this.#clusterId = await this.#agreeOnCluster(answers);
     try {
       const answer = await Promise.any(answers.map(async (pending) => this.#check(await pending)));
+      // Another member may have responded in the meantime.
+      this.checkGeneration(generationOf(answer));
       if (!this.#closed) this.#adopt(answer);
     } catch (error) {
       throw unavailable(error);
@@ -142,9 +173,14 @@ export class Members {
 
   #check(answer: pdpb.GetMembersResponse): pdpb.GetMembersResponse {
     const id = answer.header?.clusterId ?? 0n;
+    // A member of TiKV's PD responds before it has loaded the cluster ID.
+    if (id === 0n) throw new PdError('unavailable', 'the PD member is starting');
     if (id !== this.#clusterId) {
       throw new PdError('cluster-mismatch', `PD belongs to cluster ${id}, not ${this.#clusterId}`);
     }
+    // A late response can show that the leader which an earlier one has named is superseded.
+    if (generationOf(answer) > this.generation) this.#leader = undefined;
+    this.checkGeneration(generationOf(answer));
     const error = answer.header?.error;
     if (error !== undefined && error.type !== pdpb.ErrorType.OK) {
       throw new PdError('refused', error.message, { type: error.type });
@@ -202,6 +238,11 @@ export class Members {
   }
 }
 
+/** A PD of Tessera before `SINCE.pdGenerations` reports none, but is behind every PD that was recovered since. */
+function generationOf({ header, members }: pdpb.GetMembersResponse): number {
+  return header?.generation || (members.some(({ gitHash }) => gitHash === 'tessera') ? FIRST_GENERATION : 0);
+}
+
 function seed(text: string): Endpoint {
   const endpoint = parseEndpoint(text);
   if (endpoint !== undefined) return endpoint;
@@ -218,7 +259,10 @@ function unavailable(error: unknown): PdError {
   const denied = reasons.find((reason) => reason instanceof GrpcError && isDenied(reason));
   if (denied instanceof GrpcError) return new PdError('refused', 'PD denied access', { cause: denied });
   if (error instanceof PdError && error.kind === 'aborted') return error;
-  return new PdError('unavailable', 'no PD member reported a leader', { cause: reasons[0] });
+  // What a member has said explains more than a failed connection to another one.
+  const said = reasons.filter((reason) => reason instanceof PdError);
+  const cause = said.find((reason) => reason instanceof SupersededPdError) ?? said[0] ?? reasons[0];
+  return new PdError('unavailable', 'no PD member reported a leader', { cause });
 }
 
 /** Whether authentication or authorization failed. Retrying does not help. */

@@ -9,6 +9,13 @@ export type PdEnv = Pick<Env, 'clock' | 'random' | 'network' | 'tasks' | 'log'>;
 /** Allocates `count` consecutive timestamps and returns the first, or returns undefined if that would have to wait. */
 export type DirectTso = (count: number) => bigint | undefined;
 
+/** The newest that a client has seen of its cluster's PD. It rejects a PD that is behind in either. */
+export interface PdProgress {
+  /** It increases with every recovery of PD. */
+  readonly generation: number;
+  readonly timestamp: bigint;
+}
+
 export interface PdClientOptions {
   /** The addresses of any PD members, as `host:port` or `http(s)://host:port`. One reachable member is enough. */
   readonly endpoints: readonly string[];
@@ -21,6 +28,10 @@ export interface PdClientOptions {
   readonly attemptTimeoutMs?: number | undefined;
   /** The expected cluster ID. Connecting to any other cluster fails. */
   readonly clusterId?: bigint | undefined;
+  /** @internal What an earlier process has seen of a cluster. It is ignored if the endpoints belong to another one. */
+  readonly seen?: (PdProgress & { readonly clusterId: bigint }) | undefined;
+  /** @internal Called when the client learns of a later generation of PD. */
+  readonly onGeneration?: ((clusterId: bigint, generation: number) => void) | undefined;
   /** Called with the method path and the duration of each unary call that gets a response. */
   readonly onCall?: ((path: string, durationMs: number) => void) | undefined;
   /** Identifies the caller in PD's statistics. The default is 'tessera'. */

@@ -18,7 +18,13 @@ import type { Endpoint } from './endpoint.ts';
 import { PdError } from './errors.ts';
 import { follow } from './follow.ts';
 import { Members } from './members.ts';
-import { DEFAULT_ATTEMPT_TIMEOUT_MS, type PdCallOptions, type PdClientOptions, type PdEnv } from './options.ts';
+import {
+  DEFAULT_ATTEMPT_TIMEOUT_MS,
+  type PdCallOptions,
+  type PdClientOptions,
+  type PdEnv,
+  type PdProgress,
+} from './options.ts';
 import type { PdRegion, PdStore, ServiceSafePoint } from './pd-types.ts';
 import { type RegionHeartbeatEvents, RegionHeartbeats } from './region-heartbeats.ts';
 import { TsoClient, type TsoStats } from './tso.ts';
@@ -68,6 +74,11 @@ export class PdClient {
   /** The leader's `host:port`, or undefined during leader discovery. */
   get leaderAddress(): string | undefined {
     return this.#members.leaderAddress;
+  }
+
+  /** @internal What this client has seen of PD, and the addresses at which it looks for PD. */
+  get progress(): PdProgress & { readonly addresses: readonly string[] } {
+    return { generation: this.#members.generation, timestamp: this.#tso.last, addresses: this.#members.addresses };
   }
 
   /** Closes the client. Pending calls reject with kind 'aborted'. Idempotent. */

@@ -93,6 +93,11 @@ export class TsoClient {
     this.#attemptTimeoutMs = attemptTimeoutMs;
   }
 
+  /** The latest timestamp that the stream has delivered, or 0. */
+  get last(): bigint {
+    return this.#last;
+  }
+
   get time(): TsoTime | undefined {
     return this.#time;
   }
@@ -245,7 +250,11 @@ export class TsoClient {
     }
     const largest = composeTimestamp(timestamp.physical, timestamp.logical);
     let next = largest - BigInt(count - 1);
-    if (next <= this.#last) throw new PdError('failed', `PD's timestamps went backward: ${next} after ${this.#last}`);
+    const seen = this.#last || (this.#members.seen?.timestamp ?? 0n);
+    if (next <= seen) {
+      const advice = `Stop this PD if another one has replaced it, and otherwise run "tessera ctl reset-ts ${seen + 1n}"`;
+      throw new PdError('failed', `PD's timestamps went backward: ${next} after ${seen}. ${advice}`);
+    }
     this.#last = largest;
     this.#time = timeOf(timestamp.physical, response);
     this.#timestamps += count;

@@ -30,7 +30,9 @@ import type { LeaderContext } from './context.ts';
 import { CallLimits } from './limits/call-limits.ts';
 import type { Forwarding } from './members/forwarding.ts';
 import type { Group } from './members/group.ts';
+import type { MemberChannels } from './members/member-channels.ts';
 import type { MemberNotices } from './members/member-notices.ts';
+import { type Verdicts, Witnesses } from './members/witnesses.ts';
 import type { Metrics } from './metrics/metrics.ts';
 import type { PdObserver } from './observer.ts';
 import { RuleStore } from './placement/rule-store.ts';
@@ -41,6 +43,7 @@ import type { PdService, PdServiceHost } from './service-host.ts';
 import { registerLeaderServices } from './services/register.ts';
 import { Rpc } from './services/rpc.ts';
 import { AutoCompactor } from './state/auto-compactor.ts';
+import { generationOf, isRecoveredByTool, skipAhead } from './state/generation.ts';
 import { Keys } from './state/keys.ts';
 import { LeaderLog } from './state/leader-log.ts';
 import { LeaseClock } from './state/lease-clock.ts';
@@ -69,6 +72,8 @@ export interface MemberParts extends Trust {
   readonly group: Group;
   readonly regions: RegionCache;
   readonly forwarding: Forwarding;
+  readonly channels: MemberChannels;
+  readonly verdicts: Verdicts;
   readonly notices: MemberNotices;
   readonly metrics: Metrics;
   readonly watches: WatchHub;
@@ -115,12 +120,20 @@ export async function startLeading(parts: MemberParts, term: number, scope: Scop
   });
   const clusterId = await loadClusterId(storage, env.clock, env.random);
   if (group.introduction !== undefined) await storage.log.submit(group.introduction);
+  const { kv } = storage.log.state;
+  if (isRecoveredByTool(kv)) {
+    const writes = skipAhead(kv, new Keys(clusterId), env.clock.wallMs() + config['tso-save-interval']);
+    await storage.write(writes.map(([key, value]) => ({ key, value })));
+  }
   const pd = build(parts, storage, clusterId, scope);
+  // An embedded database shares its directory with its only store.
+  if (!parts.isEmbedded) new Witnesses(pd, parts.channels, parts.verdicts, scope);
   pd.every(HISTORY_MS, () => void pd.hotHistory.tick());
   await pd.keyspaces.ensure(config['keyspace.pre-alloc']);
   await pd.users.seed(env.disk, config['security.initial-users-path']);
   const methods = new MethodTable();
-  const rpc = new Rpc({ server: methods, clock: env.clock, log, clusterId, observer: metrics, limits: pd.limits });
+  const origin = { clusterId, generation: generationOf(kv) };
+  const rpc = new Rpc({ server: methods, clock: env.clock, log, ...origin, observer: metrics, limits: pd.limits });
   registerLeaderServices(rpc, pd);
   const extensions = startServices(parts, pd, scope);
   const management = new OnDemand(async () => {

@@ -32,6 +32,7 @@ import { StateFile } from './replication/state-file.ts';
 import { NOT_FOUND, registerRegionLookups } from './services/region-lookup.ts';
 import { registerMemberServices } from './services/register.ts';
 import { Rpc } from './services/rpc.ts';
+import { generationOf } from './state/generation.ts';
 import { Keys } from './state/keys.ts';
 import type { ReplicatedLog } from './state/replicated-log.ts';
 import { SnapshotMarkers } from './state/snapshot-markers.ts';
@@ -149,6 +150,8 @@ async function openPd(
     group,
     regions,
     forwarding,
+    channels,
+    verdicts: replica.verdicts,
     notices,
     metrics,
     watches,
@@ -195,9 +198,10 @@ async function openPd(
   }
 
   const clusterId = must(readClusterId(durable.state.kv), 'a cluster with a leader has an id');
-  const rpc = new Rpc({ server: port.server, clock: env.clock, log, clusterId, observer: metrics });
+  const generation = generationOf(durable.state.kv);
+  const rpc = new Rpc({ server: port.server, clock: env.clock, log, clusterId, generation, observer: metrics });
   const member = memberContext(parts, clusterId, lifetime);
-  registerMemberServices(rpc, member);
+  registerMemberServices(rpc, member, forwarding);
   leadership.member = member;
   followRegions(member, forwarding, channels, lifetime, log);
   const key = new Keys(clusterId).replicationMode('dr-auto-sync');
@@ -207,6 +211,8 @@ async function openPd(
   held?.resolve();
   held = undefined;
   replica.successor?.serving();
+  const fault = await orAborted(Promise.race([lifetime.stopping, untilInOffice(group, leadership)]), signal);
+  if (fault instanceof Error) throw fault;
   log.info?.('PD is ready', { clientUrl: port.url, clusterId: clusterId.toString(), directory });
   const all = components.move();
   const stopped = lifetime.stopping.then(async (error) => {
@@ -255,7 +261,8 @@ function followRegions(
   lifetime.atEnd(() => sync.stop());
   sync.follow();
   const { clock, clusterId, metrics, regions } = member;
-  const rpc = new Rpc({ server: forwarding.own, clock, log, clusterId, observer: metrics });
+  const generation = generationOf(member.group.log.state.kv);
+  const rpc = new Rpc({ server: forwarding.own, clock, log, clusterId, generation, observer: metrics });
   registerRegionLookups(rpc, {
     tree: regions.tree,
     clock,
@@ -279,6 +286,20 @@ async function handOver({ clock }: Env, log: ReplicatedLog, leadership: Leadersh
 function isServed({ log, leader }: Group, leadership: Leadership): boolean {
   if (readClusterId(log.state.kv) === undefined || leader === undefined) return false;
   return leader.memberId === log.memberId ? leadership.leading !== undefined : leader.clientUrls.length > 0;
+}
+
+/**
+ * Resolves when the start of this member has had its effect. A leader has consulted the stores, and a member that joins
+ * is a voter and will know that after a power loss.
+ */
+async function untilInOffice(group: Group, leadership: Leadership): Promise<void> {
+  const { log } = group;
+  if (log.raft.isLeader) await new Promise((resolve) => log.lease.confirm(resolve));
+  const awaitsPromotion = (): boolean =>
+    group.isLearner(log.memberId) && log.state.members.get(log.memberId)?.staysLearner === false;
+  if (!awaitsPromotion()) return;
+  await leadership.until(() => !awaitsPromotion());
+  await log.idle();
 }
 
 const STARTING: MethodEntry = {

@@ -105,7 +105,7 @@ async function openStore(
   parts.defer(() => clusterState.close());
   const { facts } = clusterState;
   const saved = options.pdClient === undefined ? await identForStartWithoutPd(bootOptions, facts) : undefined;
-  const trust = await openTrust(bootOptions, options.pdClient, parts, background, saved?.clusterId);
+  const trust = await openTrust(bootOptions, options.pdClient, parts, background, clusterState, saved?.clusterId);
   const { certificates, pd, isPdDown } = trust;
   const { configPath: path, overriddenKeys = [] } = options;
   const memoryBytes = env.memory?.totalBytes;
@@ -351,6 +351,7 @@ function startReporting(storeContext: StoreContext, replication: Replicated, ser
         throw error;
       }),
     recordLoss: () => storeContext.losses.record(),
+    beforeUnsafeRecovery: () => storeContext.losses.recordUnsafeRecovery(),
     onResponse: () => {
       const { mode } = store.replicationMode;
       void clusterState.update({

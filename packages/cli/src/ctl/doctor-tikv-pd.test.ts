@@ -3,6 +3,8 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { silentLogger } from '@tessera/base';
 import { createNodeEnv } from '@tessera/env/node';
+import { GrpcServer, Status } from '@tessera/grpc';
+import { PD } from '@tessera/proto/pdpb';
 import { runCli } from '../cli.ts';
 import { terminal } from '../common/terminal.ts';
 
@@ -27,10 +29,25 @@ const HEALTHY = {
 
 async function doctor(
   responses: Readonly<Record<string, unknown>>,
+  tsoError?: string,
 ): Promise<[exitCode: number, ...problems: string[]]> {
-  const listener = await createNodeEnv({ log: silentLogger }).network.listen({
+  const env = createNodeEnv({ log: silentLogger });
+  const server = new GrpcServer(env);
+  const header = { clusterId: 7n };
+  server.unary(PD.GetMembers, (call) => {
+    call.reply(PD.GetMembers.response, { header, leader: { clientUrls: [`http://127.0.0.1:${listener.port}`] } });
+  });
+  server.stream(PD.Tso, (call) => ({
+    message: () => {
+      if (tsoError === undefined) call.send(PD.Tso.response, { header, count: 1, timestamp: { physical: 1 } });
+      else call.finish(Status.UNKNOWN, tsoError);
+    },
+    halfClosed: () => call.finish(),
+  }));
+  const listener = await env.network.listen({
     host: '127.0.0.1',
     port: 0,
+    onSocket: (socket) => server.onSocket(socket),
     onHttpRequest: ({ target }) => {
       const response = responses[target.replace('/pd/api/v1/', '')];
       return response === undefined
@@ -46,12 +63,14 @@ async function doctor(
     return [exitCode, ...out.split('\n').filter((line) => /^(critical|warning)/.test(line))];
   } finally {
     Object.assign(terminal, original);
+    server.close();
     await listener.close();
   }
 }
 
 test("ctl doctor: checks members, stores, regions and safe points under TiKV's PD", async () => {
   assert.deepEqual(await doctor(HEALTHY), [0]);
+  assert.match(`${await doctor(HEALTHY, 'no window')}`, /^1,critical: PD issues no timestamps.*no window/);
   assert.deepEqual(await doctor({ ...HEALTHY, 'cluster/status': { raft_bootstrap_time: '0001-01-01T00:00:00Z' } }), [
     1,
     'critical: The cluster has no store yet.',

@@ -1,14 +1,15 @@
 /** `ctl doctor` and `ctl events`: the console's lists of problems and of recent events, for terminals and scripts. */
 
 import { setTimeout } from 'node:timers/promises';
-import { TesseraError } from '@tessera/base';
+import { describeError, TesseraError } from '@tessera/base';
 import { type ClusterEvent, type Overview, type Problem, REGIONS_NOT_CHECKED } from '@tessera/dashboard/api';
 import { Command } from 'commander';
+import { UsageError } from '../common/failure.ts';
 import { json, print, visible } from '../common/terminal.ts';
 import { isTikvPd, problemsUnderTikvPd } from './doctor-tikv-pd.ts';
 import { table } from './listing.ts';
 import { type PdApi, withPd } from './pd-api.ts';
-import { isJson } from './session.ts';
+import { isJson, timeoutOf, withPdOf } from './session.ts';
 
 const LEVELS = { bad: 'critical', warn: 'warning', info: 'info' } as const;
 const SURVEY_ATTEMPTS = 60;
@@ -22,9 +23,13 @@ export function doctorCommand(): Command {
     .option('--ignore-warnings', 'exit with code 1 only for critical problems')
     .action(({ ignoreWarnings }: { readonly ignoreWarnings?: boolean }, command: Command) =>
       withPd(command, async (api, options) => {
-        const problems = (await isTikvPd(api))
-          ? await problemsUnderTikvPd(api, Date.now())
-          : await problemsOfConsole(api);
+        const ofClient = await problemsOfClient(api);
+        const reported = await reportedProblems(api).catch((error: unknown) => {
+          // A PD that has no leader cannot report anything else.
+          if (ofClient.length === 0 || !(error instanceof TesseraError) || error.code !== 'CLI:PdRefused') throw error;
+          return [];
+        });
+        const problems = [...ofClient, ...reported];
         const found = problems.map(({ level, what, todo }) => ({ level: LEVELS[level], problem: what, remedy: todo }));
         if (isJson(options)) print(json({ problems: found }));
         else if (found.length === 0) print('no problems found');
@@ -37,6 +42,25 @@ export function doctorCommand(): Command {
           throw new TesseraError('CLI:Unhealthy', `found ${length} ${length === 1 ? 'problem' : 'problems'}`);
       }),
     );
+}
+
+/** Does what every client does first: it finds the leader of PD, and obtains a timestamp. */
+async function problemsOfClient({ target }: PdApi): Promise<Problem[]> {
+  try {
+    await withPdOf(target, (pd) => pd.getTimestamp({ timeoutMs: timeoutOf(target.options) }));
+    return [];
+  } catch (error) {
+    if (!(error instanceof TesseraError) || error instanceof UsageError || error.name === 'RefusedError') throw error;
+    const reason = describeError(error);
+    const todo = reason.includes('retired')
+      ? 'Stop Tessera\'s PD, and restart TiKV\'s PD and the stores, to complete "migrate pd revert".'
+      : "Check the logs of PD's members, and that clients can reach their advertised URLs. A majority must be running.";
+    return [{ level: 'bad', what: `PD issues no timestamps, so no transaction can begin: ${reason}.`, todo }];
+  }
+}
+
+async function reportedProblems(api: PdApi): Promise<readonly Problem[]> {
+  return (await isTikvPd(api)) ? await problemsUnderTikvPd(api, Date.now()) : await problemsOfConsole(api);
 }
 
 /** In a large cluster, PD responds before it has checked all regions. A verdict without them would be wrong. */

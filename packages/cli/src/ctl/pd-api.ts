@@ -125,6 +125,9 @@ export class PdApi {
     try {
       value = text === '' ? undefined : JSON.parse(text, keepExact as Parameters<typeof JSON.parse>[1]);
     } catch {
+      // This is how TiKV's PD responds to a route that it lacks. It serves its own dashboard under every other path.
+      if (text === '404 page not found' || (status === 200 && path.startsWith('/dashboard/')))
+        throw new RefusedError(`${path}: this command needs Tessera's PD, and the cluster has TiKV's PD`, status);
       throw new RefusedError(
         `${path}: PD returned HTTP ${status} with a body that is not JSON: ${JSON.stringify(text.slice(0, 200))}`,
         status,

@@ -1,4 +1,5 @@
 /** `ctl scheduler`: lists, adds, removes, pauses and configures PD's schedulers. */
+import { TesseraError } from '@tessera/base';
 import { Command } from 'commander';
 import { UsageError } from '../common/failure.ts';
 import { parseId, parsePositive } from '../common/options.ts';
@@ -72,12 +73,21 @@ function showCommand(): Command {
     .description('list all schedulers with their status and the result of their last run')
     .action((_, command: Command) =>
       withPd(command, async (api, options) => {
-        const names = [
-          ...(await api.get<string[]>('/schedulers')),
-          ...(await api.get<string[]>('/schedulers?status=disabled')),
-        ];
+        const disabled = (await api.get<string[] | null>('/schedulers?status=disabled')) ?? [];
+        const names = [...new Set([...(await api.get<string[]>('/schedulers')), ...disabled])];
         const found: DiagnosticJson[] = [];
-        for (const name of names) found.push(await api.get(`/schedulers/diagnostic/${segment(name)}`));
+        const paused = await api.get<string[] | null>('/schedulers?status=paused');
+        for (const name of names) {
+          const diagnostic = api
+            .get<DiagnosticJson>(`/schedulers/diagnostic/${segment(name)}`)
+            .catch((error: unknown) => {
+              // TiKV's PD diagnoses only two schedulers, and none that has not run yet.
+              if (!(error instanceof TesseraError) || !/PD:diagnostic:/.test(error.message)) throw error;
+              const status = disabled.includes(name) ? 'disabled' : paused?.includes(name) ? 'paused' : 'normal';
+              return { name, status, summary: '' };
+            });
+          found.push(await diagnostic);
+        }
         if (isJson(options)) return print(json(found));
         print(
           table(

@@ -177,7 +177,13 @@ export async function withPdClient(
   action: (pd: PdClient, options: CtlOptions) => Promise<void>,
 ): Promise<void> {
   await using target = await openTarget(command);
-  const { options, env } = target;
+  await withPdOf(target, action);
+}
+
+export async function withPdOf(
+  { options, env }: Pick<Target, 'options' | 'env'>,
+  action: (pd: PdClient, options: CtlOptions) => Promise<unknown>,
+): Promise<void> {
   const { connectPd } = await import('@tessera/client/pd');
   const pd = await connectPd(env, clientSettings(options));
   try {

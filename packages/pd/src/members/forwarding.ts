@@ -51,7 +51,7 @@ export interface ForwardingOptions {
 
 export class Forwarding {
   readonly #options: ForwardingOptions;
-  readonly #entry: MethodEntry = { kind: 'stream', handler: (call) => this.#forward(call) };
+  readonly #entry: MethodEntry = { kind: 'stream', handler: (call) => this.forward(call) };
 
   /** The methods that a follower serves itself if the client allows it. */
   readonly own = new MethodTable();
@@ -70,7 +70,8 @@ export class Forwarding {
     return leader === undefined || leader.memberId === self.memberId ? undefined : leader.clientUrls[0];
   }
 
-  #forward(call: ServerCall): StreamReceiver {
+  /** Forwards or rejects a call that only the leader serves. */
+  forward(call: ServerCall): StreamReceiver {
     const { metadata } = call;
     const isEtcd = call.path.startsWith('/etcdserverpb.');
     const isWanted = isEtcd || metadata.has(FORWARDED_HOST);
@@ -78,7 +79,8 @@ export class Forwarding {
     if (own !== undefined) return own.kind === 'stream' ? own.handler(call) : new UnaryReceiver(call, own.handler);
     if (!isWanted || metadata.has(REDIRECTOR)) {
       // etcd's client treats its own text, "etcdserver: not leader", as final. It retries any other UNAVAILABLE read.
-      return refused(call, isEtcd ? 'not leader' : REFUSALS.notLeader.message);
+      const isPlain = isEtcd || call.path.startsWith('/meta_storagepb.');
+      return refused(call, isPlain ? 'not leader' : REFUSALS.notLeader.message);
     }
     const url = this.#leaderUrl();
     if (url === undefined) return refused(call, REFUSALS.noLeader.message);

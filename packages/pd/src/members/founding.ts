@@ -3,19 +3,26 @@
  * `initial-cluster`, or joins an existing one (with `join`, or with `initial-cluster-state = "existing"` after an
  * operator has added it through the etcd API).
  */
-import { ignoreFault, type Logger } from '@tessera/base';
+import { ignoreFault, type Logger, must } from '@tessera/base';
+import { physicalMsOf } from '@tessera/codec/timestamp';
 import { type Clock, sleep } from '@tessera/env';
 import { GrpcError, Status } from '@tessera/grpc';
 import * as etcd from '@tessera/proto/etcdserverpb';
+import * as metapb from '@tessera/proto/metapb';
 import * as pdpb from '@tessera/proto/pdpb';
 import { Peer } from '@tessera/proto/pdpeer';
 import { memberIdOf, readClusterId } from '../cluster/identity.ts';
+import { PD_GIT_HASH } from '../common/version.ts';
 import { initialMembers, sharesUrl, splitUrls } from '../config/config.ts';
 import type { PdConfig } from '../config/items.ts';
-import type { Founding } from '../state/log-start.ts';
+import { generationOf } from '../state/generation.ts';
+import { Keys } from '../state/keys.ts';
+import type { Founding, RecoveryBounds } from '../state/log-start.ts';
+import type { PdState } from '../state/pd-state.ts';
 import type { ReplicatedLog } from '../state/replicated-log.ts';
 import type { MemberChannels } from './member-channels.ts';
 import { JoinError, type MemberIdentity, ownClusterError } from './rejections.ts';
+import { askWitness, isWitness, SEARCH_TIMEOUT_MS } from './witnesses.ts';
 
 const CALL_TIMEOUT_MS = 3000;
 const RETRY_MS = 500;
@@ -30,6 +37,8 @@ export interface JoinOptions {
   /** The URLs at which other members will reach this member. */
   readonly peerUrls: readonly string[];
   readonly signal: AbortSignal | undefined;
+  /** Records that a store knows of a later generation, and returns the error with which this member exits. */
+  readonly supersede: (witness: string, generation: number) => Promise<Error>;
 }
 
 /** `self` is this member as its config describes it. */
@@ -37,7 +46,7 @@ export function foundingOf(options: JoinOptions, self: pdpb.MemberInit): Foundin
   const { config } = options;
   const recovery = {
     forceNewCluster: config['force-new-cluster'],
-    reservedUntilMs: () => options.clock.wallMs() + config['tso-save-interval'],
+    boundsOfRecovery: (state: PdState) => boundsOfRecovery(options, state),
     rebuild:
       config['rebuild-from'] === '' ? undefined : async () => (await import('./rebuild.ts')).rebuildState(options),
   };
@@ -50,6 +59,36 @@ export function foundingOf(options: JoinOptions, self: pdpb.MemberInit): Foundin
   const memberId = memberIdOf(config.name, token);
   const members = others.map(({ name, peerUrls }) => ({ name, peerUrls, memberId: memberIdOf(name, token) }));
   return { memberId, members: members.length > 1 ? members : [{ ...self, memberId }], ...recovery };
+}
+
+/**
+ * Asks the stores what the lost members have issued. Rejects if they are served by a later generation, as when a former
+ * member returns with `--force-new-cluster` still among its options.
+ */
+async function boundsOfRecovery(options: JoinOptions, { kv }: PdState): Promise<RecoveryBounds> {
+  const { config, channels, clock } = options;
+  const clusterId = must(readClusterId(kv), 'a state that is recovered has a cluster ID');
+  const { storePrefix } = new Keys(clusterId);
+  const stored = kv.range({ from: storePrefix, to: `${storePrefix}\u0100` });
+  const stores = typeof stored === 'string' ? [] : stored.kvs.map(({ value }) => metapb.Store.decode(value));
+  let [issuedMs, generationMin] = [0, 0];
+  const ask = async (store: metapb.Store): Promise<void> => {
+    const seen = await askWitness(channels, clusterId, store, {}, CALL_TIMEOUT_MS);
+    if (seen === undefined) return;
+    issuedMs = Math.max(issuedMs, physicalMsOf(seen.maxTs));
+    generationMin = Math.max(generationMin, seen.generation + 1);
+    if (seen.generation <= generationOf(kv)) return;
+    if ((await askWitness(channels, clusterId, store, { probesPd: true }, SEARCH_TIMEOUT_MS))?.hasPd === true)
+      running = { witness: `store ${store.id} (${store.address})`, generation: seen.generation };
+  };
+  let running = undefined as { readonly witness: string; readonly generation: number } | undefined;
+  await Promise.all(stores.filter(isWitness).map(ask));
+  if (running !== undefined) throw await options.supersede(running.witness, running.generation);
+  const nowMs = clock.wallMs();
+  return {
+    reservedUntilMs: Math.max(nowMs + config['tso-save-interval'], issuedMs),
+    generationMin: Math.max(nowMs, generationMin),
+  };
 }
 
 /**
@@ -123,6 +162,22 @@ function endpointsOf({ config, peerUrls }: JoinOptions): string[] {
 /** Adds this member to the cluster through the client URL of an existing member. */
 async function addSelf({ config, channels, peerUrls }: JoinOptions, url: string): Promise<bigint> {
   const call = { timeoutMs: CALL_TIMEOUT_MS };
+  const rejectOtherServer = (error: unknown): never => {
+    if (!(error instanceof GrpcError) || error.status !== Status.UNIMPLEMENTED) throw error;
+    throw new JoinError(`cannot join ${url}: it is not the client URL of a PD. Nothing was changed.`);
+  };
+  // The etcd of TiKV's PD would accept the new member as a voter, which can cost it its quorum.
+  const { header, members: running } = await channels
+    .to(url)
+    .unary(pdpb.PD.GetMembers, {}, call)
+    .catch(rejectOtherServer);
+  if ((header?.clusterId ?? 0n) === 0n) throw new GrpcError(Status.UNAVAILABLE, 'the member is starting');
+  if (!running.some(({ gitHash }) => gitHash === PD_GIT_HASH)) {
+    throw new JoinError(
+      `cannot join ${url}: it runs TiKV's PD, with which Tessera's PD cannot replicate. Nothing was changed. To ` +
+        'replace that PD, start this member with --take-over in place of --join, and run "tessera migrate pd".',
+    );
+  }
   const { members } = await channels.to(url).unary(etcd.Cluster.MemberList, { linearizable: true }, call);
   const known = members.find((member) => sharesUrl(member.peerURLs, peerUrls));
   const clientUrls = splitUrls(config['advertise-client-urls']);

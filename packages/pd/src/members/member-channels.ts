@@ -22,6 +22,7 @@ export class MemberChannels {
   readonly #env: ChannelEnv;
   readonly #credentials: Credentials;
   readonly #channels = new Map<string, GrpcClient>();
+  #opened = 0;
 
   constructor(env: ChannelEnv, { tls, clusterToken }: Pick<Trust, 'tls' | 'clusterToken'>) {
     this.#env = env;
@@ -32,7 +33,10 @@ export class MemberChannels {
    * `isQuiet` selects a separate connection with a longer keepalive interval, for update streams that tolerate delay.
    */
   to(url: string, isQuiet = false): GrpcClient {
-    const key = isQuiet ? `quiet ${url}` : url;
+    return this.#channel(isQuiet ? `quiet ${url}` : url, url, isQuiet);
+  }
+
+  #channel(key: string, url: string, isQuiet: boolean): GrpcClient {
     let channel = this.#channels.get(key);
     if (channel === undefined) {
       channel = new GrpcClient({
@@ -49,6 +53,12 @@ export class MemberChannels {
       this.#channels.set(key, channel);
     }
     return channel;
+  }
+
+  /** Returns a connection of its own, for a caller that needs it only briefly. */
+  open(url: string): Disposable & { readonly client: GrpcClient } {
+    const key = `${this.#opened++} ${url}`;
+    return { client: this.#channel(key, url, false), [Symbol.dispose]: () => this.end(key) };
   }
 
   /** Closes the connection to `url` and cancels its calls. */

@@ -3,6 +3,7 @@ import { type GrpcServer, type ServerCall, Status, type StreamReceiver } from '@
 import { MembersResponse, Peer, RaftMessages, SnapshotChunk, SnapshotDone } from '@tessera/proto/pdpeer';
 import { Message as RaftMessage } from '@tessera/raft';
 import { readClusterId } from '../cluster/identity.ts';
+import { FIRST_GENERATION, generationOf } from '../state/generation.ts';
 import { raftIdOf } from '../state/members.ts';
 import type { ReplicatedLog } from '../state/replicated-log.ts';
 import { type PeerTransport, REMOVED_STATUS } from './peer-transport.ts';
@@ -21,6 +22,7 @@ export function registerPeerService(
     message: (bytes) => {
       const received = RaftMessages.decode(bytes);
       const [first] = received.messages;
+      if (rejectsGeneration(log, guard, call, received, first?.from ?? 0)) return;
       if (!rejectsSender(log, call, received.clusterId, first?.from ?? 0)) transport.take(call, received);
       else if (first !== undefined) guard.addressedByOtherCluster(first);
     },
@@ -32,6 +34,7 @@ export function registerPeerService(
     const isVoter = log.confState.voters.includes(raft.id);
     call.reply(MembersResponse, {
       clusterId: readClusterId(log.state.kv) ?? 0n,
+      generation: generationOf(log.state.kv),
       leaderMemberId: log.leaderId ?? 0n,
       members: log.state.members.all(),
       removedMemberId: log.state.members.removed(),
@@ -42,6 +45,27 @@ export function registerPeerService(
       lastTerm: isVoter ? (raft.termAt(raft.lastIndex) ?? 0) : 0,
     });
   });
+}
+
+/** The member with the earlier generation exits. Nothing that either of them knows applies to the other. */
+function rejectsGeneration(
+  log: ReplicatedLog,
+  guard: RestartGuard,
+  call: ServerCall,
+  { clusterId, generation, senderUrl }: RaftMessages,
+  from: number,
+): boolean {
+  const own = generationOf(log.state.kv);
+  if (generation === own || clusterId === 0n || clusterId !== readClusterId(log.state.kv)) return false;
+  if (generation > own) {
+    guard.superseded(`the member at ${senderUrl}`, generation);
+    return true;
+  }
+  // A sender before `SINCE.pdGenerations` is judged by the member list, which only the leader is sure to have in full.
+  if (generation === 0 && (own === FIRST_GENERATION || log.state.members.byRaftId(from) !== undefined)) return false;
+  call.send(RaftMessages, { clusterId, generation: own });
+  call.finish(generation > 0 || log.raft.isLeader ? REMOVED_STATUS : Status.UNAVAILABLE, 'the member was superseded');
+  return true;
 }
 
 function rejectsSender(log: ReplicatedLog, call: ServerCall, clusterId: bigint, from: number): boolean {
@@ -69,7 +93,12 @@ class SnapshotReceiver implements StreamReceiver {
   }
 
   message(bytes: Uint8Array): void {
-    const { clusterId, data } = SnapshotChunk.decode(bytes);
+    const { clusterId, generation, data } = SnapshotChunk.decode(bytes);
+    const { kv } = this.#log.state;
+    if (generation !== 0 && clusterId === readClusterId(kv) && generation !== generationOf(kv)) {
+      this.#call.finish(Status.INVALID_ARGUMENT, 'the snapshot is from another generation of PD');
+      return;
+    }
     if (this.#sizeBytes === 0 && rejectsSender(this.#log, this.#call, clusterId, 0)) return;
     this.#sizeBytes += data.length;
     if (this.#sizeBytes > SNAPSHOT_BYTES_MAX) this.#call.finish(Status.RESOURCE_EXHAUSTED, 'the snapshot is too large');

@@ -23,8 +23,10 @@ export interface PeerTransportOptions {
   readonly urlOf: (raftId: number) => string | undefined;
   /** The peer URL of this member. */
   readonly ownUrl: string;
-  /** Returns 0n until the cluster ID is known. */
-  readonly clusterId: () => bigint;
+  /** Returns the cluster ID, which is 0n until it is known, and the generation of this member's state. */
+  readonly origin: () => { readonly clusterId: bigint; readonly generation: number };
+  /** Called when the member at `url` responds that it has a later generation. */
+  readonly onSuperseded: (url: string, generation: number) => void;
   /** Called with each incoming message. The callee owns its bytes. */
   readonly receive: (message: Message) => void;
   /** Returns the marks to attach to outgoing messages. */
@@ -123,25 +125,29 @@ export class PeerTransport implements Transport {
   }
 
   #sendTo(to: number, messages: readonly Message[], nowMs: number): void {
-    const { clusterId, ownUrl } = this.#options;
+    const { origin, ownUrl } = this.#options;
     const marks = this.#options.marks();
     const disk = this.#options.disk();
     const caller = this.#callers.get(to);
     if (caller?.call.closed === false && caller.call.writable && nowMs - caller.lastContactMs < RESPONSE_TIMEOUT_MS) {
-      caller.call.send(RaftMessages, { clusterId: clusterId(), messages, marks, disk });
+      caller.call.send(RaftMessages, { ...origin(), messages, marks, disk });
       return;
     }
     const own = this.#streams.get(to) ?? this.#open(to);
     if (own === undefined || own.stream.bufferedBytes > BUFFER_BYTES_MAX) return;
     own.usedMs = nowMs;
-    own.stream.send({ clusterId: clusterId(), messages, marks, disk, senderUrl: ownUrl });
+    own.stream.send({ ...origin(), messages, marks, disk, senderUrl: ownUrl });
   }
 
   #open(to: number): OwnStream | undefined {
     const url = this.#urlOf(to);
     if (url === undefined || this.#closed) return undefined;
     const stream = this.#options.channels.to(url).stream(Peer.Raft, {
-      message: (received) => this.#receive(received),
+      message: (received) => {
+        const { clusterId, generation } = this.#options.origin();
+        if (clusterId !== received.clusterId || received.generation <= generation) this.#receive(received);
+        else this.#options.onSuperseded(url, received.generation);
+      },
       end: (error) => {
         if (this.#streams.get(to)?.stream === stream) this.#ended(to, error);
       },
@@ -166,7 +172,7 @@ export class PeerTransport implements Transport {
   }
 
   async #sendSnapshot(message: Message): Promise<void> {
-    const { log, channels, clusterId, onSnapshotSent } = this.#options;
+    const { log, channels, origin, onSnapshotSent } = this.#options;
     const url = this.#urlOf(message.to);
     const bytes = RaftMessage.encode(message);
     try {
@@ -175,7 +181,7 @@ export class PeerTransport implements Transport {
         let position = 0;
         const push = (): void => {
           while (position < bytes.length && stream.writable && !stream.closed) {
-            stream.send({ clusterId: clusterId(), data: bytes.subarray(position, position + CHUNK_BYTES) });
+            stream.send({ ...origin(), data: bytes.subarray(position, position + CHUNK_BYTES) });
             position += CHUNK_BYTES;
             if (position >= bytes.length) stream.halfClose();
           }

@@ -7,6 +7,7 @@
  * `force-new-cluster`, which covers what PD had issued and no store that responded has seen.
  */
 import { describeError, type Logger, must, SINCE, TesseraError, utf8 } from '@tessera/base';
+import { PD_KEYS } from '@tessera/codec';
 import { composeTimestamp, laterTs, physicalMsOf } from '@tessera/codec/timestamp';
 import type { Clock } from '@tessera/env';
 import { GrpcError, Status } from '@tessera/grpc';
@@ -61,6 +62,7 @@ export async function rebuildState(options: RebuildOptions): Promise<ReadonlyMap
     [keys.bootstrapTime, u64Bytes((clusterId >> 32n) * 1_000_000_000n)],
     [keys.allocId, u64Bytes(BigInt(maxId))],
     [keys.timestamp, u64Bytes(BigInt(physicalMsOf(maxTs) + 1) * 1_000_000n)],
+    [PD_KEYS.generation, utf8(`${Math.max(...surveys.map(({ generation }) => generation))}`)],
     [`${keys.gcRoot()}/safe_point`, utf8(safePoint.toString(16))],
   ]);
   const stores = storesOf(surveys);

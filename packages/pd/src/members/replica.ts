@@ -12,6 +12,7 @@ import { PD_GIT_HASH, PD_VERSION } from '../common/version.ts';
 import { initialMembers, splitUrls } from '../config/config.ts';
 import type { PdConfig } from '../config/items.ts';
 import type { Metrics } from '../metrics/metrics.ts';
+import { generationOf } from '../state/generation.ts';
 import { JournalCorruptError } from '../state/journal-format.ts';
 import type { LogStart } from '../state/log-start.ts';
 import { DISK_CHECK_MS } from '../state/member-disks.ts';
@@ -29,6 +30,8 @@ import { registerPeerService } from './peer-service.ts';
 import { PeerTransport } from './peer-transport.ts';
 import { dataLossError, type MemberIdentity, removedError, TruncatedJournalError } from './rejections.ts';
 import { RestartGuard } from './restart-guard.ts';
+import { recordSuperseded, rejectIfSuperseded } from './superseded.ts';
+import type { Verdicts } from './witnesses.ts';
 
 /** The state of an embedded database is tiny, and its journal is replayed at every opening. */
 const EMBEDDED_JOURNAL_BYTES = 128 * 1024;
@@ -64,16 +67,22 @@ export interface Replica {
   /** Resolves with the reason if this member must exit: it has lost data, was removed, or duplicates another member. */
   readonly rejected: Promise<Error>;
   reject(error: Error): void;
+  readonly verdicts: Verdicts;
 }
 
 /** The interval at which a member without a leader checks whether it was removed. */
 const REMOVAL_CHECK_MS = 2000;
+/** The first warning follows the second poll, by when an election has usually ended. */
+const POLLS_PER_WARNING = 10;
 /** Together they last as long as the default election timeout. */
 const EARLY_CAMPAIGNS = 10;
 const EARLY_CAMPAIGN_MS = 100;
 
 export async function openReplica(options: ReplicaOptions): Promise<Replica> {
   const { env, config, directory, tls, users, log, channels, metrics, lifetime, components, signal } = options;
+  const marker = { disk: env.disk, log, name: config.name, directory };
+  await rejectIfSuperseded(marker);
+  const supersede = (witness: string, generation: number) => recordSuperseded(marker, witness, generation);
   const isAlone = config.join === '' && splitUrls(config['initial-cluster']).length <= 1;
   const port = await openPeerPort(env, config, { tls, isOptional: isAlone && config['take-over'] === '', users });
   components.defer(() => port.close());
@@ -91,7 +100,11 @@ export async function openReplica(options: ReplicaOptions): Promise<Replica> {
     log,
     urlOf: (raftId) => durable?.state.members.byRaftId(raftId)?.member?.peerUrls[0],
     ownUrl: peerUrls[0] ?? '',
-    clusterId: () => (durable === undefined ? 0n : (readClusterId(durable.state.kv) ?? 0n)),
+    origin: () => {
+      const kv = durable?.state.kv;
+      return { clusterId: (kv && readClusterId(kv)) ?? 0n, generation: kv === undefined ? 0 : generationOf(kv) };
+    },
+    onSuperseded: (url, generation) => guard?.superseded(`the member at ${url}`, generation),
     receive: (message) => guard?.receive(message),
     marks: () => guard?.marks ?? [],
     onMarks: (received) => guard?.learn(received),
@@ -109,7 +122,7 @@ export async function openReplica(options: ReplicaOptions): Promise<Replica> {
   components.defer(() => transport.close());
   const { placeholder } = await SpacePlaceholder.open(env, directory);
   const { tasks, clock, random } = env;
-  const joinOptions = { config, channels, clock, log, peerUrls, signal };
+  const joinOptions = { config, channels, clock, log, peerUrls, signal, supersede };
   components.defer(() => marks?.close());
   let successor: Successor | undefined;
   let isFirstTurn = false;
@@ -204,12 +217,13 @@ export async function openReplica(options: ReplicaOptions): Promise<Replica> {
     closing: lifetime.ending,
     onRejected: rejection.resolve,
     onAmnesia: () => repair.record(),
+    supersede,
   });
   guard = restartGuard;
   options.notices.serve(port.server);
   registerPeerService(port.server, durable, transport, guard);
   if (isFirstTurn) campaignEarly(opened, clock, lifetime.ending).catch(() => undefined);
-  watchForRemoval(opened, channels, lifetime, onRemoved);
+  watchOthers(options, opened, restartGuard, onRemoved);
   lifetime.every(DISK_CHECK_MS, () => {
     opened.checkDisk();
     // Once the log is settled, the term and the entries with which the amnesia ended are durable.
@@ -224,6 +238,7 @@ export async function openReplica(options: ReplicaOptions): Promise<Replica> {
     successor,
     rejected: rejection.promise,
     reject: (error) => restartGuard.reject(error),
+    verdicts: restartGuard,
   };
 }
 
@@ -267,25 +282,39 @@ async function openMarks(
 }
 
 /**
- * A member may miss its own removal, and is not notified later. It therefore polls the others while it has no leader.
- * A learner always polls, because it never campaigns and so never forgets its leader. Every member is demoted to a
- * learner before it is removed.
+ * A member may miss its own removal or a recovery, and is not notified later. It therefore polls the others while it has
+ * no leader, and logs which of them it is waiting for. A learner always polls, because it never campaigns and so never
+ * forgets its leader. Every member is demoted to a learner before it is removed.
  */
-function watchForRemoval(
-  log: ReplicatedLog,
-  channels: MemberChannels,
-  lifetime: Lifetime,
+function watchOthers(
+  { channels, lifetime, log }: ReplicaOptions,
+  durable: ReplicatedLog,
+  guard: RestartGuard,
   onRemoved: () => void,
 ): void {
+  let pollsWithoutLeader = 0;
+  /** Returns the member's name if it does not respond. */
+  const poll = async ({ name, peerUrls: [url] }: pdpb.Member): Promise<string[]> => {
+    if (url === undefined) return [];
+    const call = channels.to(url).unary(Peer.Members, {}, { timeoutMs: REMOVAL_CHECK_MS });
+    const response = await call.catch(ignoreFault);
+    if (response === undefined || !guard.isSameGeneration(url, response)) return [`${name} (${url})`];
+    if (response.removedMemberId.includes(durable.memberId)) onRemoved();
+    return [];
+  };
   lifetime.every(REMOVAL_CHECK_MS, () => {
-    if (log.raft.leader !== 0 && log.confState.voters.includes(log.raft.id)) return;
-    for (const { member } of log.state.members.all()) {
-      const url = member?.peerUrls[0];
-      if (url === undefined || raftIdOf(member?.memberId ?? 0n) === log.raft.id) continue;
-      channels
-        .to(url)
-        .unary(Peer.Members, {}, { timeoutMs: REMOVAL_CHECK_MS })
-        .then(({ removedMemberId }) => removedMemberId.includes(log.memberId) && onRemoved(), ignoreFault);
-    }
+    const { raft, confState, state } = durable;
+    pollsWithoutLeader = raft.leader === 0 ? pollsWithoutLeader + 1 : 0;
+    if (raft.leader !== 0 && confState.voters.includes(raft.id)) return;
+    const members = state.members.all().flatMap(({ member }) => member ?? []);
+    const isLogged = pollsWithoutLeader % POLLS_PER_WARNING === 2;
+    void Promise.all(members.filter(({ memberId }) => memberId !== durable.memberId).map(poll)).then((silent) => {
+      if (!isLogged || raft.leader !== 0 || lifetime.ending.aborted) return;
+      const voters = members.filter(({ memberId }) => confState.voters.includes(raftIdOf(memberId)));
+      log.warn?.('PD has no leader: start a majority of its voters, or recover from the quorum loss', {
+        voters: voters.map(({ name }) => name).join(', '),
+        unreachable: silent.flat().join(', '),
+      });
+    });
   });
 }

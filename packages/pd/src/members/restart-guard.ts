@@ -19,6 +19,7 @@ import { type Clock, sleep } from '@tessera/env';
 import { type MembersResponse, Peer } from '@tessera/proto/pdpeer';
 import { type Message, MessageType, newMessage } from '@tessera/raft';
 import { readClusterId } from '../cluster/identity.ts';
+import { FIRST_GENERATION, generationOf } from '../state/generation.ts';
 import { Keys } from '../state/keys.ts';
 import { idOf, raftIdOf } from '../state/members.ts';
 import type { ReplicatedLog } from '../state/replicated-log.ts';
@@ -26,6 +27,7 @@ import type { MemberChannels } from './member-channels.ts';
 import type { Mark, MemberMarks } from './member-marks.ts';
 import { defectOf } from './message-check.ts';
 import { dataLossError, type MemberIdentity, removedError, strangerError } from './rejections.ts';
+import type { Verdicts } from './witnesses.ts';
 
 export interface RestartGuardOptions {
   readonly durable: ReplicatedLog;
@@ -41,6 +43,8 @@ export interface RestartGuardOptions {
   readonly onRejected: (error: Error) => void;
   /** Called when this member has turned out to lack entries. The loss must be recorded on disk. */
   readonly onAmnesia: () => void;
+  /** Records that a later generation exists, and returns the error with which this member must exit. */
+  readonly supersede: (witness: string, generation: number) => Promise<Error>;
 }
 
 interface LogEnd {
@@ -54,7 +58,7 @@ const POLL_TIMEOUT_MS = 1000;
 /** A leader resends a dropped message several times per second, so the log lines are limited. */
 const DEFECT_LOG_INTERVAL_MS = 10_000;
 
-export class RestartGuard {
+export class RestartGuard implements Verdicts {
   readonly #options: RestartGuardOptions;
   readonly #termAtStart: number;
   #phase: 'polling' | 'catching-up' | 'trusted' | 'rejected';
@@ -138,6 +142,30 @@ export class RestartGuard {
     this.#options.onRejected(error);
   }
 
+  superseded(witness: string, generation: number): void {
+    const { durable, supersede, onRejected } = this.#options;
+    durable.lease.forbid();
+    if (this.#phase === 'rejected') return;
+    this.#phase = 'rejected';
+    void supersede(witness, generation).then(onRejected);
+  }
+
+  outdated(evidence: string): void {
+    this.#options.durable.lease.forbid();
+    this.#lostData(evidence, false);
+  }
+
+  /** Returns whether a member's response is about this member's generation. If it is a later one, this member exits. */
+  isSameGeneration(url: string, { clusterId, generation, node }: MembersResponse): boolean {
+    const { kv, members } = this.#options.durable.state;
+    if (clusterId !== readClusterId(kv)) return true;
+    const own = generationOf(kv);
+    if (generation > own) this.superseded(`the member at ${url}`, generation);
+    // A member before `SINCE.pdGenerations` reports none.
+    if (generation === 0) return own === FIRST_GENERATION || members.byRaftId(node) !== undefined;
+    return generation === own;
+  }
+
   #isInvalid(message: Message): boolean {
     const { durable, clock, log } = this.#options;
     const defect = defectOf(message, durable.term);
@@ -164,11 +192,11 @@ export class RestartGuard {
     onAmnesia();
   }
 
-  #lostData(evidence: string): void {
+  #lostData(evidence: string, hasOthers = true): void {
     if (this.#phase === 'rejected') return;
     this.#phase = 'rejected';
     const { marks, identity, onRejected } = this.#options;
-    void marks.recordDataLoss(evidence).then(() => onRejected(dataLossError(identity, evidence, true)));
+    void marks.recordDataLoss(evidence).then(() => onRejected(dataLossError(identity, evidence, hasOthers)));
   }
 
   /** A member that has not been checked yet does not announce its start, which may be that of an impostor. */
@@ -251,6 +279,7 @@ export class RestartGuard {
     const response = await channels.to(url).unary(Peer.Members, {}, { timeoutMs: POLL_TIMEOUT_MS }).catch(ignoreFault);
     this.#responses.delete(url);
     if (response === undefined || !this.#isOnProbation || !this.#isFromOwnCluster(url, response)) return;
+    if (!this.isSameGeneration(url, response)) return;
     this.#checkMembership(url, response);
     this.learn(response.marks);
     if (this.#phase === 'rejected') return;

@@ -133,10 +133,8 @@ class WatchStream implements StreamReceiver {
     for (const { watch } of this.#watches.values()) watch.pump();
   }
 
-  halfClosed(): void {
-    this.#end();
-    this.#call.finish();
-  }
+  /** As in etcd, the watches continue when the client has no more requests. */
+  halfClosed(): void {}
 
   cancelled(): void {
     this.#end();

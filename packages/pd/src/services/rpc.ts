@@ -49,6 +49,7 @@ export class Rpc {
     clock: Clock;
     log: Logger;
     clusterId: bigint;
+    generation: number;
     observer: RpcObserver;
     /** If omitted, these calls cannot be rate-limited. */
     limits?: CallLimits;
@@ -59,7 +60,7 @@ export class Rpc {
     this.#clusterId = options.clusterId;
     this.#observer = options.observer;
     this.#limits = options.limits;
-    this.header = { clusterId: options.clusterId };
+    this.header = { clusterId: options.clusterId, generation: options.generation };
   }
 
   /** Returns the error message for a wrong cluster ID, or undefined if it matches. A missing header counts as ID 0. */

@@ -22,6 +22,8 @@ const REFUSALS: Readonly<Record<TsoError, readonly [Status, string]>> = {
   stopped: [Status.UNAVAILABLE, 'server is stopping'],
 };
 
+const RETIRED = "this PD is retired: it has handed the cluster to TiKV's PD";
+
 class TsoStream implements StreamReceiver, TsoConsumer {
   readonly #rpc: Rpc;
   readonly #pd: LeaderContext;
@@ -83,7 +85,7 @@ class TsoStream implements StreamReceiver, TsoConsumer {
 
   refused(reason: TsoError): void {
     const [status, message] = REFUSALS[reason];
-    this.#call.finish(status, message);
+    this.#call.finish(status, this.#pd.storage.log.state.isRetired ? RETIRED : message);
   }
 
   halfClosed(): void {

@@ -3,6 +3,9 @@
  * majority acknowledges a round of heartbeats, the lease extends to almost an election timeout after the round started,
  * because none of those members votes for another candidate before then. Check the lease before allocating timestamps,
  * serving reads or sending commands to stores.
+ *
+ * Raft cannot exclude the leader of a later generation, which a recovery has made without this member. The lease is
+ * therefore also limited to the time for which the stores vouch (`members/witnesses.ts`).
  */
 import type { Clock } from '@tessera/env';
 
@@ -10,8 +13,12 @@ import type { Clock } from '@tessera/env';
 const DRIFT = 0.05;
 
 export class LeaderLease {
-  /** The monotonic expiry time: infinite for the only voter, and 0 if there is no lease. */
+  /** The monotonic expiry time, which is the earlier of the next two. It is 0 if there is no lease. */
   untilMs = 0;
+  /** It is infinite for the only voter. */
+  #electedUntilMs = 0;
+  #vouchedUntilMs = Number.POSITIVE_INFINITY;
+  #isForbidden = false;
   readonly #clock: Clock;
   readonly #lengthMs: number;
   /** The start times of the rounds in flight, oldest first. */
@@ -31,7 +38,23 @@ export class LeaderLease {
 
   /** Whether the lease is due for renewal. This leaves time for a second attempt if the first is lost. */
   get isAging(): boolean {
-    return this.#clock.monotonicMs() > this.untilMs - this.#lengthMs / 2;
+    return this.#clock.monotonicMs() > this.#electedUntilMs - this.#lengthMs / 2;
+  }
+
+  get isHeldForever(): boolean {
+    return this.#electedUntilMs === Number.POSITIVE_INFINITY;
+  }
+
+  /** Limits the lease to a monotonic time, whatever Raft confirms. */
+  vouchUntil(untilMs: number): void {
+    this.#vouchedUntilMs = this.#isForbidden ? 0 : untilMs;
+    this.#holdUntil(this.#electedUntilMs);
+  }
+
+  /** Invalidates the lease permanently, because the member is about to exit. */
+  forbid(): void {
+    this.#isForbidden = true;
+    this.vouchUntil(0);
   }
 
   /** Calls `done` immediately if the lease is valid, and otherwise when it is renewed or leadership is lost. */
@@ -55,7 +78,7 @@ export class LeaderLease {
     const round = this.#rounds.find((one) => one.id === id);
     if (round === undefined) return;
     this.#rounds = this.#rounds.filter((one) => one.id > id);
-    this.#holdUntil(Math.max(this.untilMs, round.startedMs + this.#lengthMs));
+    this.#holdUntil(Math.max(this.#electedUntilMs, round.startedMs + this.#lengthMs));
   }
 
   /** Makes the lease permanent, because no other member can be elected. */
@@ -64,7 +87,8 @@ export class LeaderLease {
   }
 
   #holdUntil(untilMs: number): void {
-    this.untilMs = untilMs;
+    this.#electedUntilMs = untilMs;
+    this.untilMs = Math.min(untilMs, this.#vouchedUntilMs);
     if (!this.isValid) return;
     for (const done of this.#waiting.splice(0)) done(true);
   }
@@ -75,6 +99,7 @@ export class LeaderLease {
    */
   revoke(): void {
     this.untilMs = 0;
+    this.#electedUntilMs = 0;
     this.#rounds = [];
   }
 

@@ -10,21 +10,26 @@
  * - With `rebuild`, the initial snapshot has the state that the stores report.
  * - With `takeOver`, every member creates the same initial snapshot from the state of TiKV's PD.
  */
-import { EMPTY_BYTES, TesseraError } from '@tessera/base';
-import { PD_KEYS } from '@tessera/codec';
+import { TesseraError } from '@tessera/base';
 import type * as pdpb from '@tessera/proto/pdpb';
 import { MemberRecord } from '@tessera/proto/pdpeer';
 import { ConfState, type Entry, EntryType, HardState } from '@tessera/raft';
+import { nextGeneration, skipAhead } from './generation.ts';
 import type { Journal } from './journal.ts';
 import type { StoredSnapshot } from './journal-format.ts';
 import type { Recovered } from './journal-recovery.ts';
 import { FIRST_TERM } from './journal-v1.ts';
-import { CLUSTER_ID_KEY, Keys, MAX_KEYSPACE_ID } from './keys.ts';
-import { nextKeyspaceId } from './keyspace-ids.ts';
+import { CLUSTER_ID_KEY, Keys } from './keys.ts';
 import { headOf, LogStorage } from './log-storage.ts';
 import { idOf, raftIdOf } from './members.ts';
 import { PdState } from './pd-state.ts';
-import { readU64, u64Bytes } from './stored-values.ts';
+import { readU64 } from './stored-values.ts';
+
+export interface RecoveryBounds {
+  /** The Unix time in milliseconds up to which a lost member may have reserved timestamps. */
+  readonly reservedUntilMs: number;
+  readonly generationMin: number;
+}
 
 export interface Founding {
   /** The ID that this member uses if it has no log yet. */
@@ -33,8 +38,8 @@ export interface Founding {
   readonly members: readonly pdpb.MemberInit[];
   /** Recover from quorum loss by continuing as a single-member cluster with the local data. */
   readonly forceNewCluster?: boolean;
-  /** Returns the Unix time in milliseconds up to which a lost member may have reserved timestamps. */
-  readonly reservedUntilMs?: () => number;
+  /** Returns what a recovery of `state` must exceed. Rejects if the state must not be recovered. */
+  readonly boundsOfRecovery?: (state: PdState) => Promise<RecoveryBounds>;
   /** Returns the keys and values with which a new member continues a cluster that has lost its PD. */
   readonly rebuild?: (() => Promise<ReadonlyMap<string, Uint8Array>>) | undefined;
   /** Resolves with the state of TiKV's PD once that PD is fenced. */
@@ -87,7 +92,7 @@ async function found(journal: Journal, founding: Founding): Promise<LogStart> {
   for (const member of members) state.members.put(recordOf(member));
   if (founding.rebuild !== undefined) {
     for (const [key, value] of await founding.rebuild()) state.kv.write(() => state.kv.put(key, value, 0n));
-    markAsRecovered(state, founding.reservedUntilMs?.() ?? 0);
+    await markAsRecovered(state, founding);
   }
   return await beginWith(journal, memberId, state, { index: FIRST_INDEX, term: FIRST_TERM, isRestart: false });
 }
@@ -111,45 +116,21 @@ async function startSingleMember(journal: Journal, recovered: Recovered, foundin
   const others = state.members.all().map(idOf);
   const removed = [...state.members.removed(), ...others.filter((id) => id !== memberId)];
   state.members.restore([self ?? recordOf({ ...member, memberId })], removed);
-  if (!recovered.isV1) markAsRecovered(state, founding.reservedUntilMs?.() ?? 0);
+  if (!recovered.isV1) await markAsRecovered(state, founding);
   const last = entries.at(-1);
   const index = Math.max(FIRST_INDEX, last?.index ?? snapshot?.index ?? 0);
   const term = Math.max(FIRST_TERM, recovered.hardState?.term ?? 0, last?.term ?? 0);
   return await beginWith(journal, memberId, state, { index, term, isRestart: true });
 }
 
-/** An upper estimate of the IDs allocated after the last window that this member knows. */
-const SKIPPED_IDS = 1_000_000;
-const SKIPPED_KEYSPACE_IDS = 10_000;
-/**
- * More IDs are skipped for each second by which the state is out of date. A second recovery from the same copy then also
- * skips those that were allocated after the first one.
- */
-const IDS_PER_SECOND = 1000;
-const KEYSPACE_IDS_PER_SECOND = 0.1;
-/** This also covers a lost member whose clock was ahead by less. */
-const SKIPPED_MS = 60_000;
-const NS_PER_MS = 1_000_000n;
-
-/**
- * Skips far ahead in IDs and timestamps so that none is allocated twice, because the lost members may have known later
- * allocation windows than this one. The next leader records that the history journal may be incomplete.
- */
-function markAsRecovered(state: PdState, reservedUntilMs: number): void {
-  const clusterId = readU64(state.kv.get(CLUSTER_ID_KEY)?.value);
+/** Begins a new generation, which continues after everything that the lost members may have allocated. */
+async function markAsRecovered(state: PdState, founding: Founding): Promise<void> {
+  const { kv } = state;
+  const clusterId = readU64(kv.get(CLUSTER_ID_KEY)?.value);
   if (clusterId === undefined) return;
-  const keys = new Keys(clusterId);
-  const read = (key: string): bigint => readU64(state.kv.get(key)?.value) ?? 0n;
-  const put = (key: string, value: Uint8Array): unknown => state.kv.write(() => state.kv.put(key, value, 0n));
-  const savedMs = Number(read(keys.timestamp) / NS_PER_MS);
-  const limitMs = Math.max(savedMs, Math.floor(reservedUntilMs));
-  const ageSeconds = savedMs === 0 ? 0 : (limitMs - savedMs) / 1000;
-  const keyspaceId = nextKeyspaceId(state.kv, keys) + SKIPPED_KEYSPACE_IDS;
-  const moreKeyspaceIds = Math.min(ageSeconds * KEYSPACE_IDS_PER_SECOND, Math.max(0, MAX_KEYSPACE_ID - keyspaceId) / 2);
-  put(keys.allocId, u64Bytes(read(keys.allocId) + BigInt(SKIPPED_IDS + Math.ceil(ageSeconds * IDS_PER_SECOND))));
-  put(keys.keyspaceIdFloor, u64Bytes(BigInt(keyspaceId + Math.ceil(moreKeyspaceIds))));
-  put(keys.timestamp, u64Bytes(BigInt(limitMs + SKIPPED_MS) * NS_PER_MS));
-  put(PD_KEYS.historyLost, EMPTY_BYTES);
+  const { reservedUntilMs = 0, generationMin = 0 } = (await founding.boundsOfRecovery?.(state)) ?? {};
+  const writes = [...skipAhead(kv, new Keys(clusterId), reservedUntilMs), nextGeneration(kv, generationMin)];
+  for (const [key, value] of writes) kv.write(() => kv.put(key, value, 0n));
 }
 
 async function beginWith(

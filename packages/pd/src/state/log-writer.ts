@@ -53,6 +53,9 @@ export class LogWriter {
   readonly #journal: Journal;
   readonly #owner: LogWriterOwner;
   #hardState: HardState;
+  /** The commit index in the journal, and the one that must get there without waiting for the next entry. */
+  #savedCommit: number;
+  #dueCommit = 0;
   #queue: StorageAppend[] = [];
   #running = false;
   #stopped = false;
@@ -68,6 +71,7 @@ export class LogWriter {
     this.health = new DiskHealth({ ...options, logDirectory: options.directory, checkMs: DISK_CHECK_MS });
     this.#journal = journal;
     this.#hardState = hardState;
+    this.#savedCommit = hardState.commit;
     this.#owner = owner;
   }
 
@@ -79,6 +83,16 @@ export class LogWriter {
   push(append: StorageAppend): void {
     this.#queue.push(append);
     if (!this.#full) this.#start();
+  }
+
+  /** Persists the commit index as soon as an append has raised it to `index`. */
+  saveCommit(index: number): void {
+    this.#dueCommit = index;
+    if (!this.#full && this.#isCommitDue(this.#hardState)) this.#start();
+  }
+
+  #isCommitDue({ commit }: HardState): boolean {
+    return this.#savedCommit < this.#dueCommit && this.#dueCommit <= commit;
   }
 
   /** Retries the queued appends. When it resolves, `full` has the outcome. */
@@ -99,7 +113,7 @@ export class LogWriter {
   async #run(): Promise<void> {
     this.#running = true;
     try {
-      while (this.#queue.length > 0 && !this.#stopped) {
+      while ((this.#queue.length > 0 || this.#isCommitDue(this.#hardState)) && !this.#stopped) {
         const batch = this.#takeBatch();
         if (!(await this.#write(batch))) {
           this.#queue = [...batch, ...this.#queue];
@@ -133,8 +147,8 @@ export class LogWriter {
   async #write(batch: readonly StorageAppend[]): Promise<boolean> {
     const entries = joined(batch);
     const hardState = batch.findLast((append) => append.hardState !== undefined)?.hardState ?? this.#hardState;
-    // A change of only the commit index can wait for the next frame, because the next leader re-establishes it.
-    const mustWrite = batch.some(({ mustSync }) => mustSync);
+    // A change of only the commit index can usually wait for the next frame, because the next leader re-establishes it.
+    const mustWrite = batch.some(({ mustSync }) => mustSync) || this.#isCommitDue(hardState);
     const { clock, onSync } = this.#options;
     const startedMs = clock.monotonicMs();
     if (mustWrite) {
@@ -142,6 +156,7 @@ export class LogWriter {
       const isWritten = await this.#withReservedSpace(() => this.#store(batch, hardState, entries));
       this.health.endSync(isSampled);
       if (!isWritten) return false;
+      this.#savedCommit = hardState.commit;
       onSync?.(clock.monotonicMs() - startedMs, entries.length);
     }
     this.#hardState = hardState;

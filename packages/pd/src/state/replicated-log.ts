@@ -333,7 +333,7 @@ export class ReplicatedLog implements LogWriterOwner {
     this.#pending.refuse(REFUSALS.leaderChanged, (proposal) => !isLeader || proposal.term !== term);
     if (!isLeader) this.lease.end();
     else if (this.isOnlyVoter) this.lease.holdForever();
-    else if (this.lease.untilMs === Number.POSITIVE_INFINITY) this.lease.revoke();
+    else if (this.lease.isHeldForever) this.lease.revoke();
     this.#tickLater();
     staggerElection(this.raft, this.#confState, this.#options.random);
     const leadingTerm = isLeader && this.#appliedTerm === term ? term : undefined;
@@ -381,6 +381,8 @@ export class ReplicatedLog implements LogWriterOwner {
       assert(change !== 'malformed', 'a committed configuration change can be decoded');
       this.#confState = this.raft.applyConfChange(change);
       this.state.members.changed(change);
+      // After a restart, a member would otherwise count votes by the previous configuration.
+      this.#writer.saveCommit(entry.index);
     }
     return { kind: 'done', revision: this.state.kv.revision };
   }
@@ -432,6 +434,11 @@ export class ReplicatedLog implements LogWriterOwner {
     this.lease.end();
     this.#pending.refuse(REFUSALS.stopped);
     this.#held.refuse(REFUSALS.stopped);
+  }
+
+  /** Resolves when nothing is being written to the journal. */
+  idle(): Promise<void> {
+    return this.#writer.idle();
   }
 
   /** Persists the pending proposals, then closes the journal. Later proposals are rejected. */

@@ -9,6 +9,7 @@ import type { Env } from '@tessera/env';
 import { GrpcError, GrpcServer, Status } from '@tessera/grpc';
 import type { Method } from '@tessera/proto';
 import * as etcd from '@tessera/proto/etcdserverpb';
+import { MetaStorage } from '@tessera/proto/meta_storagepb';
 import type * as metapb from '@tessera/proto/metapb';
 import * as pdpb from '@tessera/proto/pdpb';
 import { toEvent } from '../services/etcd-watch.ts';
@@ -31,6 +32,8 @@ export class TikvPdModel {
   readonly etcdClusterId: bigint;
   readonly regions: metapb.RegionInit[] = [];
   isFrozen = false;
+  /** The members that respond before they have loaded the cluster ID. */
+  readonly starting = new Set<number>();
   /** Called when a request has taken effect, before its response is sent. */
   onRequest: (path: string) => void = () => undefined;
   readonly #env: Env;
@@ -77,7 +80,7 @@ export class TikvPdModel {
     const machine = new Machine();
     const { network, clock, tasks } = machine.wrapEnv(this.#env);
     const server = new GrpcServer({ clock, tasks, log: silentLogger });
-    this.#register(server);
+    this.#register(server, member);
     const listening = network.listen({ host: '127.0.0.1', port, onSocket: (socket) => server.onSocket(socket) });
     if ((await listening.catch(() => undefined)) === undefined) return false;
     this.#running.set(member, machine);
@@ -126,7 +129,7 @@ export class TikvPdModel {
     if (ts !== undefined) this.#leader = { member, lease, ts, untilMs: nowMs + LEASE_MS };
   }
 
-  #register(server: GrpcServer): void {
+  #register(server: GrpcServer, member: number): void {
     const { kv, leases } = this.state;
     const header = () => ({ clusterId: this.etcdClusterId, revision: kv.revision });
     const unary = <Q, QI, R, RI>(method: Method<Q, QI, R, RI>, handler: (request: Q) => RI): void =>
@@ -137,6 +140,8 @@ export class TikvPdModel {
         call.reply(method.response, response);
       });
     unary(pdpb.PD.GetMembers, () => {
+      if (this.starting.has(member))
+        return { header: { error: { type: pdpb.ErrorType.UNKNOWN, message: 'not started' } } };
       const members = this.#ports.map((port, i) => ({ name: `old${i}`, clientUrls: [`http://127.0.0.1:${port}`] }));
       return { header: { clusterId: this.#clusterId }, members, leader: members[this.leader ?? -1] };
     });
@@ -156,6 +161,22 @@ export class TikvPdModel {
       if (result.kind !== 'txn') throw new GrpcError(Status.INVALID_ARGUMENT, 'invalid transaction');
       this.#watches.pump();
       return { ...result.response, header: header() };
+    });
+    const remove = (key: Uint8Array, rangeEnd?: Uint8Array) => {
+      this.apply({
+        kind: 'txn',
+        request: { success: [{ request: { kind: 'requestDeleteRange', value: { key, rangeEnd } } }] },
+      });
+      return {};
+    };
+    unary(etcd.KV.DeleteRange, ({ key, rangeEnd }) => remove(key, rangeEnd));
+    // tests/real-pd/recorded has what the real service responds.
+    unary(MetaStorage.Delete, ({ key }) => remove(key));
+    unary(MetaStorage.Get, ({ key, rangeEnd }) => {
+      const found = kv.range(keyRange(key, rangeEnd));
+      return {
+        kvs: typeof found === 'string' ? [] : found.kvs.map((one) => ({ key: fromLatin1(one.key), value: one.value })),
+      };
     });
     unary(etcd.Maintenance.Alarm, ({ action, alarm }) => {
       if (alarm === etcd.AlarmType.CORRUPT) this.isFrozen = action === etcd.AlarmRequest_AlarmAction.ACTIVATE;

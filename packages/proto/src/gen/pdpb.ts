@@ -528,16 +528,19 @@ export class RequestHeader {
 export interface ResponseHeaderInit {
   readonly clusterId?: bigint | undefined;
   readonly error?: ErrorInit | undefined;
+  readonly generation?: number | undefined;
 }
 
 export class ResponseHeader {
   static readonly typeName = 'pdpb.ResponseHeader';
   declare clusterId: bigint;
   declare error: Error | undefined;
+  declare generation: number;
 
   constructor() {
     this.clusterId = 0n;
     this.error = undefined;
+    this.generation = 0;
   }
 
   static merge(m: ResponseHeader, r: Reader): ResponseHeader {
@@ -546,6 +549,7 @@ export class ResponseHeader {
       switch (tag >>> 3) {
         case 1: { if (tag !== 8) break; m.clusterId = r.uint64Big(); continue; }
         case 2: { if (tag !== 18) break; const outer = r.enter(); m.error = Error.merge(m.error ?? new Error(), r); r.leave(outer); continue; }
+        case 10101: { if (tag !== 80808) break; m.generation = r.uint64(); continue; }
       }
       r.skip(tag);
     }
@@ -555,6 +559,7 @@ export class ResponseHeader {
   static write(m: ResponseHeaderInit, w: Writer): void {
     { const v = m.clusterId; if (v !== undefined && v !== 0n) { w.tag(8); w.big(v); } }
     { const v = m.error; if (v !== undefined) { w.tag(18); const at = w.begin(); Error.write(v, w); w.end(at); } }
+    { const v = m.generation; if (v !== undefined && v !== 0) { w.tag(80808); w.unsigned(v); } }
   }
 
   static shapeOf(n: number): FieldShape {

@@ -214,6 +214,7 @@ export interface RaftMessagesInit {
   readonly senderUrl?: string | undefined;
   readonly marks?: readonly MemberMarkInit[] | undefined;
   readonly disk?: DiskStatusInit | undefined;
+  readonly generation?: number | undefined;
 }
 
 export class RaftMessages {
@@ -223,6 +224,7 @@ export class RaftMessages {
   declare senderUrl: string;
   declare marks: readonly MemberMark[];
   declare disk: DiskStatus | undefined;
+  declare generation: number;
 
   constructor() {
     this.clusterId = 0n;
@@ -230,6 +232,7 @@ export class RaftMessages {
     this.senderUrl = '';
     this.marks = EMPTY_LIST;
     this.disk = undefined;
+    this.generation = 0;
   }
 
   static merge(m: RaftMessages, r: Reader): RaftMessages {
@@ -241,6 +244,7 @@ export class RaftMessages {
         case 3: { if (tag !== 26) break; m.senderUrl = r.string(); continue; }
         case 4: { if (tag !== 34) break; const outer = r.enter(); if (m.marks === EMPTY_LIST) m.marks = []; (m.marks as MemberMark[]).push(MemberMark.merge(new MemberMark(), r)); r.leave(outer); continue; }
         case 5: { if (tag !== 42) break; const outer = r.enter(); m.disk = DiskStatus.merge(m.disk ?? new DiskStatus(), r); r.leave(outer); continue; }
+        case 6: { if (tag !== 48) break; m.generation = r.uint64(); continue; }
       }
       r.skip(tag);
     }
@@ -253,6 +257,7 @@ export class RaftMessages {
     { const v = m.senderUrl; if (v !== undefined && v !== '') { w.tag(26); w.string(v); } }
     { const v = m.marks; if (v !== undefined) { for (let i = 0; i < v.length; i++) { w.tag(34); const at = w.begin(); MemberMark.write(v[i] as MemberMarkInit, w); w.end(at); } } }
     { const v = m.disk; if (v !== undefined) { w.tag(42); const at = w.begin(); DiskStatus.write(v, w); w.end(at); } }
+    { const v = m.generation; if (v !== undefined && v !== 0) { w.tag(48); w.unsigned(v); } }
   }
 
   static shapeOf(n: number): FieldShape {
@@ -332,16 +337,19 @@ export class DiskStatus {
 export interface SnapshotChunkInit {
   readonly clusterId?: bigint | undefined;
   readonly data?: Uint8Array | undefined;
+  readonly generation?: number | undefined;
 }
 
 export class SnapshotChunk {
   static readonly typeName = 'pdpeer.SnapshotChunk';
   declare clusterId: bigint;
   declare data: Uint8Array;
+  declare generation: number;
 
   constructor() {
     this.clusterId = 0n;
     this.data = EMPTY_BYTES;
+    this.generation = 0;
   }
 
   static merge(m: SnapshotChunk, r: Reader): SnapshotChunk {
@@ -350,6 +358,7 @@ export class SnapshotChunk {
       switch (tag >>> 3) {
         case 1: { if (tag !== 8) break; m.clusterId = r.uint64Big(); continue; }
         case 2: { if (tag !== 18) break; m.data = r.bytes(); continue; }
+        case 3: { if (tag !== 24) break; m.generation = r.uint64(); continue; }
       }
       r.skip(tag);
     }
@@ -359,6 +368,7 @@ export class SnapshotChunk {
   static write(m: SnapshotChunkInit, w: Writer): void {
     { const v = m.clusterId; if (v !== undefined && v !== 0n) { w.tag(8); w.big(v); } }
     { const v = m.data; if (v !== undefined && v.length > 0) { w.tag(18); w.bytes(v); } }
+    { const v = m.generation; if (v !== undefined && v !== 0) { w.tag(24); w.unsigned(v); } }
   }
 
   static shapeOf(): FieldShape { return undefined; }
@@ -450,6 +460,7 @@ export interface MembersResponseInit {
   readonly term?: number | undefined;
   readonly lastIndex?: number | undefined;
   readonly lastTerm?: number | undefined;
+  readonly generation?: number | undefined;
 }
 
 export class MembersResponse {
@@ -463,6 +474,7 @@ export class MembersResponse {
   declare term: number;
   declare lastIndex: number;
   declare lastTerm: number;
+  declare generation: number;
 
   constructor() {
     this.clusterId = 0n;
@@ -474,6 +486,7 @@ export class MembersResponse {
     this.term = 0;
     this.lastIndex = 0;
     this.lastTerm = 0;
+    this.generation = 0;
   }
 
   static merge(m: MembersResponse, r: Reader): MembersResponse {
@@ -497,6 +510,7 @@ export class MembersResponse {
         case 7: { if (tag !== 56) break; m.term = r.uint64(); continue; }
         case 8: { if (tag !== 64) break; m.lastIndex = r.uint64(); continue; }
         case 9: { if (tag !== 72) break; m.lastTerm = r.uint64(); continue; }
+        case 10: { if (tag !== 80) break; m.generation = r.uint64(); continue; }
       }
       r.skip(tag);
     }
@@ -513,6 +527,7 @@ export class MembersResponse {
     { const v = m.term; if (v !== undefined && v !== 0) { w.tag(56); w.unsigned(v); } }
     { const v = m.lastIndex; if (v !== undefined && v !== 0) { w.tag(64); w.unsigned(v); } }
     { const v = m.lastTerm; if (v !== undefined && v !== 0) { w.tag(72); w.unsigned(v); } }
+    { const v = m.generation; if (v !== undefined && v !== 0) { w.tag(80); w.unsigned(v); } }
   }
 
   static shapeOf(n: number): FieldShape {

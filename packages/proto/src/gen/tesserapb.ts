@@ -71,6 +71,125 @@ export class RefreshWriteFenceResponse {
   }
 }
 
+export interface WitnessRequestInit {
+  readonly generation?: number | undefined;
+  readonly probesPd?: boolean | undefined;
+}
+
+export class WitnessRequest {
+  static readonly typeName = 'tesserapb.WitnessRequest';
+  declare generation: number;
+  declare probesPd: boolean;
+
+  constructor() {
+    this.generation = 0;
+    this.probesPd = false;
+  }
+
+  static merge(m: WitnessRequest, r: Reader): WitnessRequest {
+    while (r.position < r.limit) {
+      const tag = r.tag();
+      switch (tag >>> 3) {
+        case 1: { if (tag !== 8) break; m.generation = r.uint64(); continue; }
+        case 2: { if (tag !== 16) break; m.probesPd = r.bool(); continue; }
+      }
+      r.skip(tag);
+    }
+    return m;
+  }
+
+  static write(m: WitnessRequestInit, w: Writer): void {
+    { const v = m.generation; if (v !== undefined && v !== 0) { w.tag(8); w.unsigned(v); } }
+    { const v = m.probesPd; if (v !== undefined && v) { w.tag(16); w.bool(v); } }
+  }
+
+  static shapeOf(): FieldShape { return undefined; }
+
+  static read(r: Reader): WitnessRequest {
+    return WitnessRequest.merge(new WitnessRequest(), r);
+  }
+
+  static decode(bytes: Uint8Array): WitnessRequest {
+    return WitnessRequest.merge(new WitnessRequest(), new Reader(bytes));
+  }
+
+  static encode(m: WitnessRequestInit): Uint8Array {
+    return encodeWith(WitnessRequest.write, m);
+  }
+}
+
+export interface WitnessResponseInit {
+  readonly clusterId?: bigint | undefined;
+  readonly generation?: number | undefined;
+  readonly lastTs?: bigint | undefined;
+  readonly pdAddresses?: readonly string[] | undefined;
+  readonly hasPd?: boolean | undefined;
+  readonly maxTs?: bigint | undefined;
+}
+
+export class WitnessResponse {
+  static readonly typeName = 'tesserapb.WitnessResponse';
+  declare clusterId: bigint;
+  declare generation: number;
+  declare lastTs: bigint;
+  declare pdAddresses: readonly string[];
+  declare hasPd: boolean;
+  declare maxTs: bigint;
+
+  constructor() {
+    this.clusterId = 0n;
+    this.generation = 0;
+    this.lastTs = 0n;
+    this.pdAddresses = EMPTY_LIST;
+    this.hasPd = false;
+    this.maxTs = 0n;
+  }
+
+  static merge(m: WitnessResponse, r: Reader): WitnessResponse {
+    while (r.position < r.limit) {
+      const tag = r.tag();
+      switch (tag >>> 3) {
+        case 1: { if (tag !== 8) break; m.clusterId = r.uint64Big(); continue; }
+        case 2: { if (tag !== 16) break; m.generation = r.uint64(); continue; }
+        case 3: { if (tag !== 24) break; m.lastTs = r.uint64Big(); continue; }
+        case 4: { if (tag !== 34) break; if (m.pdAddresses === EMPTY_LIST) m.pdAddresses = []; (m.pdAddresses as string[]).push(r.string()); continue; }
+        case 5: { if (tag !== 40) break; m.hasPd = r.bool(); continue; }
+        case 6: { if (tag !== 48) break; m.maxTs = r.uint64Big(); continue; }
+      }
+      r.skip(tag);
+    }
+    return m;
+  }
+
+  static write(m: WitnessResponseInit, w: Writer): void {
+    { const v = m.clusterId; if (v !== undefined && v !== 0n) { w.tag(8); w.big(v); } }
+    { const v = m.generation; if (v !== undefined && v !== 0) { w.tag(16); w.unsigned(v); } }
+    { const v = m.lastTs; if (v !== undefined && v !== 0n) { w.tag(24); w.big(v); } }
+    { const v = m.pdAddresses; if (v !== undefined) { for (let i = 0; i < v.length; i++) { w.tag(34); w.string(v[i] as string); } } }
+    { const v = m.hasPd; if (v !== undefined && v) { w.tag(40); w.bool(v); } }
+    { const v = m.maxTs; if (v !== undefined && v !== 0n) { w.tag(48); w.big(v); } }
+  }
+
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 4: return 'list';
+      default: return undefined;
+    }
+  }
+
+  static read(r: Reader): WitnessResponse {
+    return WitnessResponse.merge(new WitnessResponse(), r);
+  }
+
+  static decode(bytes: Uint8Array): WitnessResponse {
+    return WitnessResponse.merge(new WitnessResponse(), new Reader(bytes));
+  }
+
+  static encode(m: WitnessResponseInit): Uint8Array {
+    return encodeWith(WitnessResponse.write, m);
+  }
+}
+
 export interface SurveyRequestInit {
 }
 
@@ -113,6 +232,7 @@ export interface StoreSurveyInit {
   readonly safePoint?: bigint | undefined;
   readonly knowsSafePoint?: boolean | undefined;
   readonly keyspaceIds?: readonly number[] | undefined;
+  readonly generation?: number | undefined;
 }
 
 export class StoreSurvey {
@@ -126,6 +246,7 @@ export class StoreSurvey {
   declare safePoint: bigint;
   declare knowsSafePoint: boolean;
   declare keyspaceIds: readonly number[];
+  declare generation: number;
 
   constructor() {
     this.clusterId = 0n;
@@ -137,6 +258,7 @@ export class StoreSurvey {
     this.safePoint = 0n;
     this.knowsSafePoint = false;
     this.keyspaceIds = EMPTY_LIST;
+    this.generation = 0;
   }
 
   static merge(m: StoreSurvey, r: Reader): StoreSurvey {
@@ -168,6 +290,7 @@ export class StoreSurvey {
           r.leave(outer);
           continue;
         }
+        case 10: { if (tag !== 80) break; m.generation = r.uint64(); continue; }
       }
       r.skip(tag);
     }
@@ -184,6 +307,7 @@ export class StoreSurvey {
     { const v = m.safePoint; if (v !== undefined && v !== 0n) { w.tag(56); w.big(v); } }
     { const v = m.knowsSafePoint; if (v !== undefined && v) { w.tag(64); w.bool(v); } }
     { const v = m.keyspaceIds; if (v !== undefined && v.length > 0) { w.tag(74); const at = w.begin(); for (let i = 0; i < v.length; i++) w.unsigned(v[i] as number); w.end(at); } }
+    { const v = m.generation; if (v !== undefined && v !== 0) { w.tag(80); w.unsigned(v); } }
   }
 
   static shapeOf(n: number): FieldShape {
@@ -1526,6 +1650,13 @@ export const Repair = {
     serverStreaming: false,
     request: SurveyRequest,
     response: StoreSurvey,
+  },
+  Witness: {
+    path: '/tesserapb.Repair/Witness',
+    clientStreaming: false,
+    serverStreaming: false,
+    request: WitnessRequest,
+    response: WitnessResponse,
   },
 } as const satisfies Service;
 

@@ -13,7 +13,7 @@ import * as pdpb from '@tessera/proto/pdpb';
 import { DRAutoSyncState } from '@tessera/proto/replication_modepb';
 import type { StoreConfig } from '../../config/items.ts';
 import type { ClusterFacts } from '../common/cluster-state.ts';
-import { isPdUnreachable } from '../common/pd-errors.ts';
+import { isPdSuperseded, isPdUnreachable } from '../common/pd-errors.ts';
 import { readIdent, regionOf, StoreError, type StoreIdent, writeIdent } from '../common/store-ident.ts';
 import { gitHashForPd } from '../common/store-kinds.ts';
 import type { BootOptions } from '../store-context.ts';
@@ -50,25 +50,31 @@ const RETRIES_BEFORE_STARTING_ALONE = 1;
 export async function connectPd(
   options: BootOptions,
   credentials: Credentials,
-  onCall: PdClientOptions['onCall'],
+  hooks: Pick<PdClientOptions, 'onCall' | 'seen' | 'onGeneration'>,
   knownClusterId: bigint | undefined,
 ): Promise<{ readonly pd: PdClient; readonly isPdDown: boolean }> {
   const { env, config, log } = options;
-  const clientOptions = { endpoints: config['pd.endpoints'], ...credentials, onCall, callerId: 'tikv-store' };
+  const clientOptions = { endpoints: config['pd.endpoints'], ...credentials, ...hooks, callerId: 'tikv-store' };
   // The timeout is short, so that the retries happen in `retryWhilePdIsDown`, which counts and logs them.
   const timeoutMs = 2000;
   const pdEnv = { ...env, log: log.child({ name: 'pd-client' }) };
   const retries = knownClusterId === undefined ? config['pd.retry-max-count'] : RETRIES_BEFORE_STARTING_ALONE;
-  try {
-    const limited = { ...options, config: { ...config, 'pd.retry-max-count': retries } };
-    const pd = await retryWhilePdIsDown(limited, 'connect', (abortable) =>
-      PdClient.connect(pdEnv, clientOptions, { ...abortable, timeoutMs }),
-    );
-    return { pd, isPdDown: false };
-  } catch (error) {
-    if (knownClusterId === undefined || !isPdUnreachable(error)) throw error;
-    log.warn?.('PD is unreachable: starting with the saved cluster state, and registering when PD returns');
-    return { pd: PdClient.create(pdEnv, { ...clientOptions, clusterId: knownClusterId }), isPdDown: true };
+  const limited = { ...options, config: { ...config, 'pd.retry-max-count': retries } };
+  for (;;) {
+    try {
+      const pd = await retryWhilePdIsDown(limited, 'connect', (abortable) =>
+        PdClient.connect(pdEnv, clientOptions, { ...abortable, timeoutMs }),
+      );
+      return { pd, isPdDown: false };
+    } catch (error) {
+      if (knownClusterId === undefined || !isPdUnreachable(error)) throw error;
+      if (!isPdSuperseded(error)) {
+        log.warn?.('PD is unreachable: starting with the saved cluster state, and registering when PD returns');
+        return { pd: PdClient.create(pdEnv, { ...clientOptions, clusterId: knownClusterId }), isPdDown: true };
+      }
+      // Clients may have timestamps from that PD, at which they would read old data.
+      log.error?.('only a superseded PD responds: stop its members, and start the recovered PD', { error });
+    }
   }
 }
 

@@ -6,7 +6,9 @@
 import { ClusterTokens } from '@tessera/access/cluster';
 import { ServerTls, TLS_REFRESH_MS } from '@tessera/access/tls';
 import type { Credentials } from '@tessera/grpc';
-import type { PdClient } from '@tessera/pd-client';
+import type { PdClient, PdClientOptions } from '@tessera/pd-client';
+import type { ClusterState } from '../common/cluster-state.ts';
+import { readIdent } from '../common/store-ident.ts';
 import type { BackgroundMetrics } from '../metrics/background-metrics.ts';
 import type { BootOptions } from '../store-context.ts';
 import { Users } from '../users/users.ts';
@@ -29,18 +31,35 @@ export async function openTrust(
   given: PdClient | undefined,
   parts: AsyncDisposableStack,
   background: BackgroundMetrics,
+  clusterState: ClusterState,
   knownClusterId: bigint | undefined,
 ): Promise<Trust> {
   const { certificates, clusterTokens } = await openCredentialFiles(options, parts);
   const credentials = { tls: certificates?.clientOptions, token: clusterTokens?.current };
+  const hooks = { onCall: background.pdCall.bind(background), ...(await rememberPd(options, clusterState)) };
   const { pd, isPdDown } =
-    given === undefined
-      ? await connectPd(options, credentials, background.pdCall.bind(background), knownClusterId)
-      : { pd: given, isPdDown: false };
+    given === undefined ? await connectPd(options, credentials, hooks, knownClusterId) : { pd: given, isPdDown: false };
   if (given === undefined) parts.defer(async () => pd.close());
   const users = await Users.open({ ...options, pd, credentials, clusterTokens });
   parts.defer(async () => users?.close());
   return { certificates, credentials, pd, isPdDown, users };
+}
+
+/** Makes the PD client reject a PD that is behind what this store has seen before it restarted. */
+async function rememberPd(
+  { env, config }: BootOptions,
+  clusterState: ClusterState,
+): Promise<Pick<PdClientOptions, 'seen' | 'onGeneration'>> {
+  const { pdGeneration: saved, pdTimestamp = 0, address } = clusterState.facts;
+  const own = address === '' ? undefined : (await readIdent(env.disk, config['storage.data-dir']))?.clusterId;
+  const generation = saved !== undefined && saved.clusterId === `${own}` ? saved.generation : 0;
+  return {
+    seen: own === undefined ? undefined : { clusterId: own, generation, timestamp: BigInt(pdTimestamp) },
+    onGeneration: (clusterId, later) => {
+      if (clusterId === (own ?? clusterId))
+        void clusterState.update({ pdGeneration: { clusterId: `${clusterId}`, generation: later } });
+    },
+  };
 }
 
 /** Reads the certificates and the cluster token, and reloads them until `parts` is disposed. */

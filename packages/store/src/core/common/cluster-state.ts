@@ -4,6 +4,7 @@
  * missing or corrupt, the store waits for PD.
  */
 import { crc32c, describeError, fromUtf8, type Logger, utf8 } from '@tessera/base';
+import { physicalMsOf } from '@tessera/codec/timestamp';
 import { type Disk, replaceFile, salvageFile } from '@tessera/env';
 import type { StoreKind } from '@tessera/raftstore';
 
@@ -36,6 +37,10 @@ export interface ClusterFacts {
   readonly unrecordedLoss?: 'corrupt-log' | 'older-copy' | undefined;
   /** An upper bound for how far PD's timestamps were ahead of this store's clock. A rebuilt PD continues after them. */
   readonly timestampLeadMs?: number | undefined;
+  /** The highest generation of PD that this store has seen, if PD was ever recovered. */
+  readonly pdGeneration?: { readonly clusterId: string; readonly generation: number } | undefined;
+  /** A timestamp of PD, in decimal, that was ahead of this store's clock. An outdated PD would issue it again. */
+  readonly pdTimestamp?: string | undefined;
   /** Maps key prefixes in hex to the timestamp before which they have no history (`store-journal.ts`). */
   readonly historyStarts?: Readonly<Record<string, string>>;
 }
@@ -79,9 +84,12 @@ export class ClusterState {
   }
 
   /** The lead is saved in steps, so a cluster whose timestamps follow its clocks causes no writes. */
-  learnTimestampLead(leadMs: number): void {
+  learnTimestamp(ts: bigint, wallMs: number): void {
+    const leadMs = physicalMsOf(ts) - wallMs;
     const timestampLeadMs = leadMs > LEAD_STEP_MS ? Math.ceil(leadMs / LEAD_STEP_MS) * LEAD_STEP_MS : undefined;
-    if (timestampLeadMs !== this.#facts.timestampLeadMs) void this.update({ timestampLeadMs });
+    const isDue = leadMs > LEAD_STEP_MS && physicalMsOf(ts - BigInt(this.#facts.pdTimestamp ?? 0)) > LEAD_STEP_MS;
+    if (timestampLeadMs !== this.#facts.timestampLeadMs || isDue)
+      void this.update({ timestampLeadMs, pdTimestamp: timestampLeadMs === undefined ? undefined : `${ts}` });
   }
 
   learnStore(store: KnownStore): void {

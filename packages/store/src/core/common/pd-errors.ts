@@ -1,6 +1,11 @@
 /** Classifies the failures of PD calls. */
-import { PdError } from '@tessera/pd-client';
+import { PdError, SupersededPdError } from '@tessera/pd-client';
 
 export function isPdUnreachable(error: unknown): boolean {
   return error instanceof PdError && (error.kind === 'unavailable' || error.kind === 'deadline');
+}
+
+/** Whether PD counts as unreachable although a member responds, because a recovery has replaced that member. */
+export function isPdSuperseded(error: unknown): boolean {
+  return error instanceof SupersededPdError || (error instanceof PdError && isPdSuperseded(error.cause));
 }

@@ -48,6 +48,8 @@ export interface StoreHeartbeatOptions {
   confirmOnlyVoters(): Promise<void>;
   /** Records in PD a loss of writes that the store has found while running. The only voters serve again after it. */
   recordLoss(): Promise<void>;
+  /** Called before a plan of an unsafe recovery takes effect. If it rejects, the plan is dropped, and PD repeats it. */
+  beforeUnsafeRecovery(): Promise<void>;
   readonly snapshots: {
     readonly sendingCount: number;
     readonly receivingCount: number;
@@ -141,7 +143,7 @@ export class StoreHeartbeat {
       const { recoveryPlan, replicationStatus } = await this.#options.pd.storeHeartbeat(this.#stats(), options);
       this.sent++;
       if (this.#report === storeReport) this.#report = undefined;
-      if (recoveryPlan !== undefined) this.#executePlan(recoveryPlan);
+      if (recoveryPlan !== undefined) await this.#executePlan(recoveryPlan);
       await replication.applyStatus(replicationStatus);
       this.#options.onResponse();
       const { amnesia, pd } = this.#options;
@@ -173,9 +175,13 @@ export class StoreHeartbeat {
     this.#timer = clock.setTimer(this.#isOutdated ? 0 : delayMs, () => void this.start());
   }
 
-  #executePlan(plan: pdpb.RecoveryPlan): void {
+  async #executePlan(borrowed: pdpb.RecoveryPlan): Promise<void> {
+    const plan = pdpb.RecoveryPlan.decode(pdpb.RecoveryPlan.encode(borrowed));
     this.#plannedMs = this.#options.clock.monotonicMs();
-    this.#options.recovery.start(pdpb.RecoveryPlan.decode(pdpb.RecoveryPlan.encode(plan)), (report) => {
+    // Only these steps make a region serve again.
+    if (plan.demotes.length + plan.creates.length > 0) await this.#options.beforeUnsafeRecovery();
+    if (this.#closed) return;
+    this.#options.recovery.start(plan, (report) => {
       this.#report = report;
     });
   }

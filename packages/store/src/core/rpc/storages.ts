@@ -1,6 +1,6 @@
 /** Opens the raw and the transactional storage, which execute commands on the same regions. */
 import { type Logger, throttledLog } from '@tessera/base';
-import { type GcSafePoints, physicalMsOf } from '@tessera/codec';
+import type { GcSafePoints } from '@tessera/codec';
 import { CF, LsmEngine, WriteBatch } from '@tessera/engine';
 import type { Env } from '@tessera/env';
 import { gcSafePoints, type PdClient } from '@tessera/pd-client';
@@ -98,7 +98,7 @@ export function openStorages(
     timestamp: async () => {
       const ts = await pd.getTimestamp({ timeoutMs: PD_TIMEOUT_MS });
       // The PD of an embedded database is never rebuilt.
-      if (options.embedded === undefined) clusterState.learnTimestampLead(physicalMsOf(ts) - clock.wallMs());
+      if (options.embedded === undefined) clusterState.learnTimestamp(ts, clock.wallMs());
       return ts;
     },
     config: maxTs,

@@ -1,6 +1,8 @@
 /**
  * Reports what a PD that is rebuilt must know of this store (`rebuild.ts` in the pd package): its registration, and the
  * IDs and timestamps that must never be issued again. The keys are read in pages, so the store stays responsive.
+ *
+ * It also tells any PD what this store has seen of PD, so that a superseded one stops (`witnesses.ts` there).
  */
 import { copyBytes, describeError, ignoreFault } from '@tessera/base';
 import {
@@ -16,7 +18,14 @@ import {
 } from '@tessera/codec';
 import { CF, type EngineIterator, runRead } from '@tessera/engine';
 import { Status } from '@tessera/grpc';
-import { Repair, StoreSurvey, type StoreSurveyInit } from '@tessera/proto/tesserapb';
+import {
+  Repair,
+  StoreSurvey,
+  type StoreSurveyInit,
+  WitnessRequest,
+  WitnessResponse,
+  type WitnessResponseInit,
+} from '@tessera/proto/tesserapb';
 import { mvcc } from '@tessera/storage';
 import { describeStore } from '../../core/boot/boot.ts';
 import { STORE_VERSION } from '../../core/common/version.ts';
@@ -27,12 +36,40 @@ const PAGE_ROWS = 4096;
 /** A PD that is electing a leader responds within this time. */
 const PD_TIMEOUT_MS = 3000;
 
+async function hasPd({ pd }: ServiceHost): Promise<boolean> {
+  return (await pd.getTimestamp({ timeoutMs: PD_TIMEOUT_MS }).catch(ignoreFault)) !== undefined;
+}
+
+/** An upper bound for the timestamps of PD, as far as this store knows. */
+function timestampBound({ clusterState: { facts }, env, pd }: ServiceHost): bigint {
+  const { timestampLeadMs } = facts;
+  const leadTs =
+    timestampLeadMs === undefined ? 0n : composeTimestamp(Math.floor(env.clock.wallMs()) + timestampLeadMs, 0);
+  return [leadTs, BigInt(facts.pdTimestamp ?? 0), pd.progress.timestamp].reduce(laterTs);
+}
+
+/** A store accepts a generation only from its own PD. The caller may be a copy of that PD in another deployment. */
+async function witness(host: ServiceHost, request: WitnessRequest): Promise<WitnessResponseInit> {
+  const { pd, clusterState, ident } = host;
+  if (request.generation > pd.progress.generation) await pd.getMembers({ timeoutMs: PD_TIMEOUT_MS }).catch(ignoreFault);
+  const isRunning = request.probesPd && (await hasPd(host));
+  const { generation, timestamp, addresses } = pd.progress;
+  if (generation > 1 && generation === request.generation) await clusterState.update({});
+  const seen = { generation, lastTs: timestamp, maxTs: timestampBound(host) };
+  return { clusterId: ident.clusterId, ...seen, pdAddresses: addresses, hasPd: isRunning };
+}
+
 export function openSurvey(host: ServiceHost): void {
+  host.server.unary(Repair.Witness, (call, bytes) => {
+    witness(host, WitnessRequest.decode(bytes)).then(
+      (response) => call.reply(WitnessResponse, response),
+      (error: unknown) => call.finish(Status.INTERNAL, describeError(error)),
+    );
+  });
   host.server.unary(Repair.Survey, (call) => {
     const respond = async (): Promise<void> => {
       // Two PDs of one cluster would issue the same IDs and timestamps.
-      if ((await host.pd.getTimestamp({ timeoutMs: PD_TIMEOUT_MS }).catch(ignoreFault)) === undefined)
-        call.reply(StoreSurvey, await survey(host));
+      if (!(await hasPd(host))) call.reply(StoreSurvey, await survey(host));
       else call.finish(Status.FAILED_PRECONDITION, 'its PD is running: stop all PD members of the cluster first');
     };
     respond().catch((error: unknown) => call.finish(Status.INTERNAL, describeError(error)));
@@ -42,12 +79,10 @@ export function openSurvey(host: ServiceHost): void {
 async function survey(host: ServiceHost): Promise<StoreSurveyInit> {
   const { ident, clusterState, online, replication, storages } = host;
   const { maxTs, keyspaceIds } = await surveyKeys(host);
-  const { address, startSeconds, stores, timestampLeadMs } = clusterState.facts;
+  const { address, startSeconds, stores } = clusterState.facts;
   const regions = [...replication.store.replicas.all()].map(({ region }) => region);
   const peers = regions.flatMap((region) => region.peers);
   const addresses = { address, statusAddress: `${online.chosen['server.advertise-status-addr'] ?? ''}` };
-  const leadTs =
-    timestampLeadMs === undefined ? 0n : composeTimestamp(Math.floor(host.env.clock.wallMs()) + timestampLeadMs, 0);
   const safePoint = storages.txn.gc?.polledSafePoint;
   return {
     clusterId: ident.clusterId,
@@ -58,10 +93,11 @@ async function survey(host: ServiceHost): Promise<StoreSurveyInit> {
     others: stores.map((other) => ({ id: other.id, address: other.address })),
     peerStoreIds: [...new Set(peers.map(({ storeId }) => storeId))],
     maxId: [...stores, ...regions, ...peers].reduce((max, { id }) => Math.max(max, id), ident.storeId),
-    maxTs: [maxTs, leadTs, storages.txn.concurrency.maxTs].reduce(laterTs),
+    maxTs: [maxTs, timestampBound(host), storages.txn.concurrency.maxTs].reduce(laterTs),
     safePoint: safePoint ?? 0n,
     knowsSafePoint: safePoint !== undefined,
     keyspaceIds,
+    generation: host.pd.progress.generation,
   };
 }
 

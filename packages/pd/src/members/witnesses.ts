@@ -1,0 +1,171 @@
+/**
+ * Asks the stores whether this PD has been superseded. Its members cannot tell by themselves: after a recovery, a majority
+ * of the former members may return with their disks and elect a leader, whose timestamps are behind the data.
+ *
+ * A leader's lease is valid only after a round of questions. The round is repeated if the process was suspended for long
+ * enough that a recovery may have happened, and a store that sends no heartbeats is asked every second.
+ *
+ * A round ends when a majority of the stores has responded. The first round of a recovered PD makes those stores save its
+ * generation, so any two rounds have a store in common. A round also ends when the other stores turn out to be
+ * unreachable, because stores need PD in order to start. PD only asks: no request can make it stop.
+ */
+import { ignoreFault } from '@tessera/base';
+import { PD_KEYS } from '@tessera/codec';
+import { physicalMsOf } from '@tessera/codec/timestamp';
+import type { Clock } from '@tessera/env';
+import { parseEndpoint } from '@tessera/pd-client';
+import * as metapb from '@tessera/proto/metapb';
+import { Repair, type WitnessRequestInit, type WitnessResponse } from '@tessera/proto/tesserapb';
+import type { Cluster } from '../cluster/cluster.ts';
+import type { Scope } from '../common/scope.ts';
+import { PD_GIT_HASH } from '../common/version.ts';
+import { generationOf } from '../state/generation.ts';
+import type { Keys } from '../state/keys.ts';
+import type { PdStorage } from '../state/pd-storage.ts';
+import { readU64 } from '../state/stored-values.ts';
+import type { Group } from './group.ts';
+import type { MemberChannels } from './member-channels.ts';
+
+const POLL_MS = 1000;
+/** No operator notices a failure and completes a recovery within this time. */
+const VOUCHED_MS = 3000;
+/** A store that hangs delays a failover by this time if there is no majority without it. */
+const CALL_TIMEOUT_MS = 1000;
+/** A store that must first look for its PD does so for three seconds. */
+export const SEARCH_TIMEOUT_MS = 5000;
+
+/** What a member does with the evidence against its state. Both end its lease permanently, and make it exit. */
+export interface Verdicts {
+  /** `witness` has seen a later generation. */
+  superseded(witness: string, generation: number): void;
+  outdated(evidence: string): void;
+}
+
+/** TiKV's stores know nothing of generations. */
+export function isWitness({ state, gitHash }: metapb.Store): boolean {
+  return state !== metapb.StoreState.Tombstone && gitHash.startsWith(PD_GIT_HASH);
+}
+
+/** Returns undefined if the store is unreachable, belongs to another cluster, or predates `SINCE.pdGenerations`. */
+export async function askWitness(
+  channels: MemberChannels,
+  clusterId: bigint,
+  { address }: metapb.Store,
+  request: WitnessRequestInit,
+  timeoutMs: number,
+): Promise<WitnessResponse | undefined> {
+  const url = `http://${address}`;
+  if (!URL.canParse(url)) return undefined;
+  using channel = channels.open(url);
+  const response = await channel.client.unary(Repair.Witness, request, { timeoutMs }).catch(ignoreFault);
+  return response?.clusterId === clusterId ? response : undefined;
+}
+
+/** The components of the leader. */
+export interface WitnessParts {
+  readonly clusterId: bigint;
+  readonly clock: Clock;
+  readonly group: Group;
+  readonly storage: PdStorage;
+  readonly keys: Keys;
+  readonly cluster: Cluster;
+  readonly closing: AbortSignal;
+}
+
+export class Witnesses {
+  readonly #pd: WitnessParts;
+  readonly #clock: Clock;
+  readonly #channels: MemberChannels;
+  readonly #verdicts: Verdicts;
+  /** The stores to which a poll is in flight. */
+  readonly #polled = new Set<number>();
+  /** Undefined during a round. */
+  #vouchedUntilMs: number | undefined;
+
+  /** Must be created before the leader serves a request. */
+  constructor(pd: WitnessParts, channels: MemberChannels, verdicts: Verdicts, scope: Scope) {
+    this.#pd = pd;
+    this.#clock = pd.clock;
+    this.#channels = channels;
+    this.#verdicts = verdicts;
+    const isRecovered = pd.storage.get(PD_KEYS.historyLost) !== undefined;
+    void this.#round(isRecovered ? SEARCH_TIMEOUT_MS : CALL_TIMEOUT_MS);
+    scope.every(POLL_MS, () => this.#tick());
+  }
+
+  get #stores(): metapb.Store[] {
+    return this.#pd.cluster.stores
+      .all()
+      .map(({ meta }) => meta)
+      .filter(isWitness);
+  }
+
+  #tick(): void {
+    if (this.#vouchedUntilMs === undefined) return;
+    if (this.#clock.monotonicMs() >= this.#vouchedUntilMs) {
+      void this.#round(CALL_TIMEOUT_MS);
+      return;
+    }
+    this.#vouch();
+    const { stores } = this.#pd.cluster;
+    for (const store of stores.all()) {
+      const { meta } = store;
+      const isSilent = ['Disconnected', 'Down'].includes(stores.stateName(store));
+      if (!isSilent || !isWitness(meta) || this.#polled.has(meta.id)) continue;
+      this.#polled.add(meta.id);
+      void this.#ask(meta, CALL_TIMEOUT_MS).then(() => this.#polled.delete(meta.id));
+    }
+  }
+
+  #vouch(): void {
+    if (this.#pd.closing.aborted) return;
+    const untilMs = this.#clock.monotonicMs() + VOUCHED_MS;
+    this.#vouchedUntilMs = untilMs;
+    this.#pd.group.log.lease.vouchUntil(untilMs);
+  }
+
+  async #round(timeoutMs: number): Promise<void> {
+    const stores = this.#stores;
+    const startedMs = this.#clock.monotonicMs();
+    if (stores.length > 0 && !this.#pd.closing.aborted) {
+      this.#vouchedUntilMs = undefined;
+      this.#pd.group.log.lease.vouchUntil(0);
+      const majority = Promise.withResolvers<void>();
+      let responses = 0;
+      const ask = async (store: metapb.Store): Promise<void> => {
+        if ((await this.#ask(store, timeoutMs)) && 2 * ++responses > stores.length) majority.resolve();
+      };
+      await Promise.race([majority.promise, Promise.all(stores.map(ask))]);
+    }
+    // If the process was suspended during the round, its responses and timeouts say nothing about the present.
+    if (this.#clock.monotonicMs() - startedMs > timeoutMs + POLL_MS) await this.#round(timeoutMs);
+    else this.#vouch();
+  }
+
+  /** Returns whether the store has responded. Never rejects. */
+  async #ask(store: metapb.Store, timeoutMs: number): Promise<boolean> {
+    const { clusterId, storage, closing } = this.#pd;
+    const generation = generationOf(storage.log.state.kv);
+    const seen = await askWitness(this.#channels, clusterId, store, { generation }, timeoutMs);
+    if (seen === undefined || closing.aborted) return false;
+    const name = `store ${store.id} (${store.address})`;
+    if (seen.generation > generation) this.#verdicts.superseded(name, seen.generation);
+    else if (seen.generation === generation && (await this.#isBehind(seen))) {
+      const evidence = `${name} has received the timestamp ${seen.lastTs}, which this PD has not issued`;
+      this.#verdicts.outdated(evidence);
+    }
+    return true;
+  }
+
+  /** Whether the store has a timestamp from this PD's address that is beyond every window of this state. */
+  async #isBehind({ lastTs, pdAddresses }: WitnessResponse): Promise<boolean> {
+    const { group, storage, keys } = this.#pd;
+    const isBeyond = (): boolean =>
+      lastTs > 0n && BigInt(physicalMsOf(lastTs)) * 1_000_000n >= (readU64(storage.get(keys.timestamp)) ?? 0n);
+    // A copy of a cluster that runs at other addresses still lists the stores of the original.
+    const own = group.members.flatMap(({ clientUrls }) => clientUrls.map((url) => parseEndpoint(url)?.address));
+    if (!isBeyond() || !pdAddresses.some((address) => own.includes(address))) return false;
+    // The timestamp may be from a later leader of the same group, unless this member can still commit.
+    return (await storage.log.submit({ kind: 'txn', request: {} })).kind !== 'refused' && isBeyond();
+  }
+}
