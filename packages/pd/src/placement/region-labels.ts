@@ -56,7 +56,7 @@ function readLabel(json: unknown, nowWallMs: number): RegionLabel {
   if (ttl === '') return { key, value, ttl, startAt: '', untilWallMs: Number.POSITIVE_INFINITY };
   const durationMs = parseDurationMs(ttl);
   const given = fields.text('start_at');
-  const startMs = given === '' ? nowWallMs : parseUnixDate(given);
+  const startMs = given === '' ? nowWallMs : parseUnixDate(given, nowWallMs)[0];
   if (durationMs === undefined || startMs === undefined) {
     throw content(`region label with invalid ttl info ${durationMs === undefined ? ttl : given}`);
   }

@@ -4,7 +4,7 @@
  */
 import { describeError, fromUtf8 } from '@tessera/base';
 import { CONFIG, checkPdConfig, configJson, defaultPdConfig, readValues } from '../config/config.ts';
-import { CONFIG_KEYS } from '../config/items.ts';
+import type { PdConfig } from '../config/items.ts';
 import { HOT_REGION } from '../schedule/schedulers/hot-region.ts';
 import { BALANCE_RANGE, SCATTER_RANGE, SCATTER_RANGE_PREFIX } from '../schedule/schedulers/range-balance.ts';
 import type { SchedulerConfig } from '../schedule/schedulers/scheduler.ts';
@@ -21,6 +21,7 @@ type Written = [key: string, value: string];
 const SECTIONS = ['schedule', 'replication', 'pd-server', 'replication-mode', 'keyspace'];
 /** TiKV's PD chooses these values itself, so a difference from the default is not worth a finding. */
 const DERIVED = ['pd-server.dashboard-address', 'pd-server.enable-gogc-tuner', 'schedule.store-balance-rate'];
+const HALT = 'schedule.halt-scheduling';
 
 interface TikvConfig extends Json {
   readonly schedule?: Json & {
@@ -37,15 +38,18 @@ function readJson<T = Json>({ kv }: PdState, key: string): T | undefined {
 
 const isSame = (a: unknown, b: unknown): boolean => JSON.stringify(a) === JSON.stringify(b);
 
+/** Returns the plain settings of a document, without the store limits and the schedulers. */
+function sectionsOf(config: TikvConfig): Json {
+  const { 'store-limit': _, 'schedulers-v2': __, ...schedule } = config.schedule ?? {};
+  return Object.fromEntries(SECTIONS.map((name) => [name, name === 'schedule' ? schedule : (config[name] ?? {})]));
+}
+
 /** Returns Tessera's keys for the settings of TiKV's PD, and adds to `findings` what has no equivalent. */
 export function settingsFromTikv(state: PdState, keys: Keys, findings: Finding[]): Written[] {
   const config = readJson<TikvConfig>(state, keys.config) ?? {};
-  const { 'store-limit': limits, 'schedulers-v2': schedulers, ...schedule } = config.schedule ?? {};
-  const sections = Object.fromEntries(
-    SECTIONS.map((name) => [name, name === 'schedule' ? schedule : (config[name] ?? {})]),
-  );
+  const { 'store-limit': limits, 'schedulers-v2': schedulers } = config.schedule ?? {};
   return [
-    [keys.config, JSON.stringify(changedSettings(sections, findings))],
+    [keys.config, JSON.stringify(changedSettings(sectionsOf(config), findings))],
     [keys.storeLimits, JSON.stringify(limits ?? {})],
     [keys.labelProperties, JSON.stringify(config['label-property'] ?? {})],
     ...callLimits(state, keys),
@@ -141,26 +145,53 @@ function schedulerConfig(name: string, config: Json): SchedulerConfig {
   return completeConfig(name, Object.fromEntries(Object.entries(config).filter(([key]) => key in known)));
 }
 
-/** Returns the document for TiKV's PD, which uses its own defaults for the settings that it lacks. */
-export function settingsForTikv(state: PdState, keys: Keys): string {
-  const changed = readValues(CONFIG.leaves(readJson(state, keys.config) ?? {}));
-  const config = defaultPdConfig(changed);
-  const shown = new Map(CONFIG.leaves(configJson(config)));
-  const document: Record<string, unknown> = {};
-  for (const key of CONFIG_KEYS.filter((one) => one in changed && SECTIONS.includes(one.split('.')[0] ?? ''))) {
-    const path = key.split('.');
-    const table = path.slice(0, -1).reduce((outer, name) => (outer[name] ??= {}) as Record<string, unknown>, document);
-    table[path.at(-1) ?? ''] = shown.get(key);
+/** Names the settings for which the config file of a successor overrides the value that TiKV's PD has. */
+export function overriddenSettings(state: PdState, keys: Keys, config: PdConfig): Finding[] {
+  const stored = readJson(state, keys.config) ?? {};
+  const saved = changedSettings(sectionsOf(stored), []);
+  const overridden = CONFIG.leaves(sectionsOf(stored)).flatMap(([key, value]) => {
+    if (!CONFIG.has(key) || key in saved || value === null || DERIVED.includes(key)) return [];
+    const { default: usual, online } = CONFIG.item(key);
+    if (online !== true || isSame(config[key], usual)) return [];
+    return [
+      `${key} = ${JSON.stringify(value)}, which its config sets to ${JSON.stringify(CONFIG.shown(key, config[key]))}`,
+    ];
+  });
+  return overridden.map((text) => leftBehind(`while ${config.name} leads, the setting ${text}`));
+}
+
+/** The responses to `GET /pd/api/v1/config`, which have the effective settings, whether from a file or changed online. */
+export interface ShownConfigs {
+  readonly own: Json;
+  readonly tikv: Json;
+}
+
+/**
+ * Returns the document for TiKV's PD. It must have every setting, because that PD ignores its config file once a document
+ * is stored, and gives a missing setting a value that is not always its default.
+ */
+export function settingsForTikv({ own, tikv }: ShownConfigs, findings: Finding[]): string {
+  const document = structuredClone(tikv) as Record<string, unknown>;
+  const known = new Set(CONFIG.leaves(sectionsOf(tikv)).map(([key]) => key));
+  const usual = new Map(CONFIG.leaves(configJson(defaultPdConfig())));
+  const lost: string[] = [];
+  for (const [key, value] of CONFIG.leaves({ ...sectionsOf(own), gc: own['gc'] ?? {} })) {
+    if (DERIVED.includes(key) || !CONFIG.has(key)) continue;
+    // TiKV's PD shows the flag only while it is set.
+    if ((known.has(key) || key === HALT) && CONFIG.item(key).online === true) {
+      const path = key.split('.');
+      const table = path
+        .slice(0, -1)
+        .reduce((outer, name) => (outer[name] ??= {}) as Record<string, unknown>, document);
+      table[path.at(-1) ?? ''] = key === HALT ? String(value) : value;
+    } else if (!isSame(value, usual.get(key))) lost.push(`${key} = ${JSON.stringify(value)}`);
   }
-  const usual = {
-    'add-peer': config['schedule.default-store-limit.add-peer'],
-    'remove-peer': config['schedule.default-store-limit.remove-peer'],
-  };
-  const limits = Object.entries(readJson(state, keys.storeLimits) ?? {});
-  const storeLimits = Object.fromEntries(limits.map(([id, own]) => [id, { ...usual, ...(own as Json) }]));
+  if (lost.length > 0) findings.push(leftBehind(`the settings ${lost.join(', ')}`));
+  const { schedule, 'label-property': labelProperties, 'cluster-version': version } = own as TikvConfig;
   return JSON.stringify({
     ...document,
-    schedule: { ...(document['schedule'] as Json), 'store-limit': storeLimits },
-    'label-property': readJson(state, keys.labelProperties) ?? {},
+    schedule: { ...(document['schedule'] as Json), 'store-limit': schedule?.['store-limit'] ?? {} },
+    'label-property': labelProperties ?? {},
+    'cluster-version': version,
   });
 }

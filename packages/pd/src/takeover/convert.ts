@@ -4,7 +4,7 @@
  *
  * The writes depend only on the copied state, because every member must derive the same ones.
  */
-import { describeError, fromUtf8, latin1, must, utf8 } from '@tessera/base';
+import { describeError, fromUtf8, latin1, must, parseDurationMs, utf8 } from '@tessera/base';
 import { PD_KEYS } from '@tessera/codec';
 import * as metapb from '@tessera/proto/metapb';
 import { formatBarrier, GC_WORKER, parseBarrier, parseGcSafePoint } from '../cluster/gc-records.ts';
@@ -13,12 +13,14 @@ import { PD_GIT_HASH } from '../common/version.ts';
 import { readLabelRule } from '../placement/region-labels.ts';
 import { readGroup, readRule } from '../placement/rule.ts';
 import { RuleSet } from '../placement/rule-set.ts';
+import { parseUnixDate, unixDate } from '../placement/unix-date.ts';
+import { nextGeneration } from '../state/generation.ts';
 import { Keys } from '../state/keys.ts';
 import { nextKeyspaceId } from '../state/keyspace-ids.ts';
 import type { PdState } from '../state/pd-state.ts';
 import { readHex, readU64, u64Bytes } from '../state/stored-values.ts';
 import { blocker, type Finding, leftBehind } from './common.ts';
-import { settingsForTikv, settingsFromTikv } from './convert-settings.ts';
+import { type ShownConfigs, settingsForTikv, settingsFromTikv } from './convert-settings.ts';
 import { type EtcdCopy, liveKeys } from './etcd-copy.ts';
 
 /** The keys below `/pd/CLUSTER-ID/` that have the same format in both PDs. */
@@ -59,7 +61,12 @@ export function convertFromTikv({ state, etcdClusterId }: EtcdCopy, windowEndNs:
     findings.push(leftBehind(`the keys under ${[...unknown].join(', ')}, which Tessera does not use`));
   const temporary = liveKeys(state, '/config/ttl/').map(({ key }) => key.slice('/config/ttl/'.length));
   if (temporary.length > 0) findings.push(leftBehind(`the temporary values of ${temporary.join(', ')}`));
-  for (const [key, value] of [...settingsFromTikv(state, keys, findings), ...safePointsFromTikv(state, keys)])
+  const labelRules = labelRulesFromTikv(state, keys, Number(windowEndNs / 1_000_000n), findings);
+  for (const [key, value] of [
+    ...settingsFromTikv(state, keys, findings),
+    ...safePointsFromTikv(state, keys),
+    ...labelRules,
+  ])
     writes.set(key, value);
   for (const { key, value } of liveKeys(state, keys.storePrefix)) {
     const store = metapb.Store.decode(value);
@@ -69,6 +76,8 @@ export function convertFromTikv({ state, etcdClusterId }: EtcdCopy, windowEndNs:
   const keyspaceIdEnd = readU64(state.kv.get(`${keys.root}/keyspaces/alloc_id`)?.value);
   if (keyspaceIdEnd !== undefined) writes.set(keys.keyspaceIdFloor, u64Bytes(keyspaceIdEnd + 1n));
   writes.set(keys.timestamp, u64Bytes(windowEndNs + 1_000_000n));
+  // The stores may have seen a generation of an earlier PD of Tessera, of which TiKV's PD has no record.
+  writes.set(...nextGeneration(state.kv, Number(windowEndNs / 1_000_000n)));
   writes.set(PD_KEYS.etcdClusterId, u64Bytes(etcdClusterId));
   writes.set(PD_KEYS.pdMove, undefined);
   applyWrites(state, writes);
@@ -128,6 +137,30 @@ function checkPlacement(state: PdState, keys: Keys): Finding[] {
   return findings;
 }
 
+/** Restates the start of each TTL in UTC. If its zone is ambiguous, the label lasts for the longest time that is possible. */
+function* labelRulesFromTikv(
+  state: PdState,
+  keys: Keys,
+  nowMs: number,
+  findings: Finding[],
+): Generator<[string, string]> {
+  // The rules may be unreadable.
+  if (findings.some(({ check }) => check === 'placement')) return;
+  for (const { key, value } of liveKeys(state, keys.regionLabelPrefix)) {
+    const rule = JSON.parse(fromUtf8(value)) as { id: string; labels: { ttl?: string; start_at?: string }[] };
+    const timed = rule.labels.filter(({ ttl, start_at: startAt }) => ttl && startAt);
+    for (const label of timed) {
+      const [startMs = nowMs, otherMs] = parseUnixDate(label.start_at ?? '', nowMs);
+      if (otherMs !== undefined && otherMs + (parseDurationMs(label.ttl ?? '') ?? 0) > nowMs) {
+        const text = `the time zone of the label rule ${rule.id}: "${label.start_at}" is taken for "${unixDate(startMs)}"`;
+        findings.push(leftBehind(text));
+      }
+      label.start_at = unixDate(startMs);
+    }
+    if (timed.length > 0) yield [key, JSON.stringify(rule)];
+  }
+}
+
 /** TiKV's PD stores the txn safe point as the service `gc_worker`, which here would be a barrier that never expires. */
 function* safePointsFromTikv(state: PdState, keys: Keys): Generator<[string, string | undefined]> {
   const workerKey = `${keys.gcRoot()}/safe_point/service/${GC_WORKER}`;
@@ -152,18 +185,42 @@ function* safePointsFromTikv(state: PdState, keys: Keys): Generator<[string, str
 }
 
 /** Returns the keys with which an empty PD of TiKV continues the cluster, except for the cluster ID. */
-export function convertForTikv(state: PdState): Map<string, Uint8Array> {
+export function convertForTikv(state: PdState, configs: ShownConfigs, findings: Finding[]): Map<string, Uint8Array> {
   const keys = keysOf(state);
+  findings.push(...lossesForTikv(state, keys, configs));
   const result = new Map<string, Uint8Array>();
   for (const { key, value, lease } of liveKeys(state)) {
     const own = ownPart(keys, key);
     const isKept = own === undefined ? !key.startsWith('/pd/') && !TESSERA_ONLY.test(key) : SHARED.test(own);
     if (key === keys.timestamp || (isKept && lease === 0n)) result.set(key, value);
   }
-  result.set(keys.config, utf8(settingsForTikv(state, keys)));
+  result.set(keys.config, utf8(settingsForTikv(configs, findings)));
   result.set(`${keys.root}/keyspaces/alloc_id`, u64Bytes(BigInt(nextKeyspaceId(state.kv, keys))));
   for (const [key, value] of safePointsForTikv(state, keys)) result.set(key, utf8(value));
   return result;
+}
+
+function* lossesForTikv(state: PdState, keys: Keys, { own }: ShownConfigs): Generator<Finding> {
+  const schedulers = liveKeys(state, keys.schedulerPrefix).map(({ key }) => key.slice(keys.schedulerPrefix.length));
+  if (schedulers.length > 0)
+    yield leftBehind(
+      `the addition, removal or settings of ${schedulers.join(', ')}: TiKV's PD runs its default schedulers`,
+    );
+  const features = [
+    [keys.callLimits, 'the rate limits'],
+    [keys.temporaryConfig, 'the temporary settings'],
+    [PD_KEYS.users, 'the users'],
+    [PD_KEYS.backupSchedule, 'the backup schedule'],
+  ] as const;
+  for (const [key, what] of features) if (state.kv.get(key) !== undefined) yield leftBehind(what);
+  const { 'location-labels': levels = '' } = (own['replication'] ?? {}) as Readonly<Record<string, string>>;
+  const unlabeled = liveKeys(state, keys.storePrefix)
+    .map(({ value }) => metapb.Store.decode(value))
+    .filter((store) => store.state !== metapb.StoreState.Tombstone && !store.labels.some(({ key }) => key === 'host'));
+  if (levels.split(',').includes('host') && unlabeled.length > 1) {
+    const advice = "TiKV's PD does not derive it from the address, so set the label host where stores share a machine";
+    yield leftBehind(`the host of the stores ${unlabeled.map(({ id }) => id).join(', ')}: ${advice}`);
+  }
 }
 
 function* safePointsForTikv(state: PdState, keys: Keys): Generator<[string, string]> {

@@ -2,7 +2,9 @@
  * The steps of `tessera migrate pd check` and `run`. The command talks only to the peer ports of the successors, and
  * keeps no state, so running it again continues a move from any point:
  *
- *   rehearse on every member -> commit -> wait for equal copies -> stop TiKV's PD -> wait until all members serve
+ *   rehearse on every member -> commit -> wait for equal copies -> stop TiKV's PD -> wait until the members serve
+ *
+ * The commit needs all successors. After it, a majority is enough.
  */
 import { describeError, must } from '@tessera/base';
 import { type Clock, sleep } from '@tessera/env';
@@ -10,7 +12,7 @@ import { GrpcError, Status } from '@tessera/grpc';
 import type * as pdpb from '@tessera/proto/pdpb';
 import { Takeover, TakeoverPhase, type TakeoverStatus } from '@tessera/proto/pdpeer';
 import { sharesUrl } from '../config/config.ts';
-import { blocker, type Connect, type Finding, requireNoErrors, TakeoverError } from './common.ts';
+import { blocker, type Connect, type Finding, leftBehind, requireNoErrors, TakeoverError } from './common.ts';
 
 const STATUS_CALL = { timeoutMs: 3000 };
 /** A rehearsal reads all regions, and a member tries every endpoint of TiKV's PD. */
@@ -18,7 +20,19 @@ const LONG_CALL = { timeoutMs: 120_000 };
 const POLL_MS = 25;
 /** Longer than the members wait for a predecessor that has not stopped. */
 const PHASE_LIMIT_MS = 60_000;
+/** The time for a supervisor to restart a successor, after which a majority continues without it. */
+const ABSENCE_MS = 5000;
+/** A member of TiKV's PD that runs for this long after the stop command has begun is reported. */
+const STOP_MS = 1500;
 const PAUSED = 'The cluster is paused until the move is complete: remove the cause, and run the command again';
+
+/** Stops all members of TiKV's PD. */
+export interface StopCommand {
+  /** Returns what can be found out about the command without stopping anything. */
+  check(): Promise<readonly Finding[]>;
+  /** It is called again if the move is repeated. */
+  run(): Promise<void>;
+}
 
 export interface MoveOptions {
   readonly clock: Clock;
@@ -39,21 +53,20 @@ export class PdMove {
   }
 
   /** Changes nothing. Reports the findings, and rejects if any is an error. */
-  async check(): Promise<void> {
+  async check(stop?: StopCommand): Promise<void> {
     const members = await this.#members();
     if (members.every(({ phase }) => phase === TakeoverPhase.SERVING)) throw new TakeoverError('PD has already moved');
     if (members.some(isCommitted))
       throw new TakeoverError('the move is already committed: complete it with "migrate pd run"');
-    await this.#rehearse(members);
+    await this.#rehearse(members, stop);
   }
 
-  /** `stopPredecessors` must stop all members of TiKV's PD. It is called again if the command is repeated. */
-  async run(stopPredecessors: () => Promise<void>): Promise<void> {
+  async run(stop: StopCommand): Promise<void> {
     const { clock, connect, successor, onStep, signal } = this.#options;
     const members = await this.#members();
     const { peerUrls } = must(members[0], 'a successor lists itself');
     if (!members.some(isCommitted)) {
-      await this.#rehearse(members).catch(async (error: unknown) => {
+      await this.#rehearse(members, stop).catch(async (error: unknown) => {
         // An earlier command may have committed just before it was killed.
         if (!(await this.#members()).some(isCommitted)) throw error;
       });
@@ -66,21 +79,28 @@ export class PdMove {
     }
     const committedMs = clock.monotonicMs();
     onStep("the move is committed: TiKV's PD is fenced");
-    const copied = await this.#reach(TakeoverPhase.COPIED, peerUrls, 'copied the state', "Do not stop TiKV's PD yet");
-    if (new Set(copied.map(({ checksum }) => checksum)).size > 1) {
+    const copied = await this.#reach(TakeoverPhase.COPIED, peerUrls);
+    if (new Set(copied.statuses.map(({ checksum }) => checksum)).size > 1) {
       const advice = "Leave TiKV's PD running, and restart all new members with empty data directories";
       throw new TakeoverError(`the members have copied different states. ${advice}. ${PAUSED}`);
     }
-    if (copied.some(({ phase }) => phase === TakeoverPhase.COPIED)) {
-      onStep("every member has copied the state: stopping TiKV's PD");
-      // The ports show whether the members have stopped. A repeated command may fail because some are already gone.
-      await stopPredecessors().catch((error: unknown) =>
-        onStep(`${describeError(error)}: stop all members of TiKV's PD now`),
-      );
+    let stopping: Promise<void> | undefined;
+    if (copied.statuses.some(({ phase }) => phase === TakeoverPhase.COPIED)) {
+      onStep(`${copied.silent.length === 0 ? 'every member' : 'a majority'} has copied the state: stopping TiKV's PD`);
+      // The ports show whether the members have stopped. The command may fail, or hang, for a member that is gone.
+      stopping = stop
+        .run()
+        .catch((error: unknown) => onStep(`${describeError(error)}: stop all members of TiKV's PD now`));
     }
-    await this.#reach(TakeoverPhase.SERVING, peerUrls, 'begun to serve', "Stop all members of TiKV's PD");
+    const { silent } = await this.#reach(TakeoverPhase.SERVING, peerUrls, copied.silent.length > 0);
     const seconds = ((clock.monotonicMs() - committedMs) / 1000).toFixed(1);
     onStep(`the move is complete after ${seconds} s: Tessera's PD serves the cluster`);
+    for (const { url } of silent) {
+      const advice =
+        'If it does not start again, remove it with "tessera ctl member delete", and add a member with --join';
+      onStep(`PD runs without the member at ${url}, which does not respond. ${advice}`);
+    }
+    await stopping;
   }
 
   async #status(url: string): Promise<TakeoverStatus> {
@@ -94,12 +114,28 @@ export class PdMove {
     }
   }
 
-  async #members(): Promise<TakeoverStatus[]> {
-    const { peerUrls } = await this.#status(this.#options.successor);
-    return await Promise.all(peerUrls.map((url) => this.#status(url)));
+  async #poll(peerUrls: readonly string[]): Promise<Poll> {
+    const poll: Poll = { statuses: [], silent: [] };
+    const results = await Promise.allSettled(peerUrls.map((url) => this.#status(url)));
+    for (const [i, result] of results.entries()) {
+      if (result.status === 'fulfilled') poll.statuses.push(result.value);
+      else poll.silent.push({ url: must(peerUrls[i], 'each result has a URL'), error: result.reason });
+    }
+    return poll;
   }
 
-  async #rehearse(members: readonly TakeoverStatus[]): Promise<void> {
+  /** Before the commit, every member must respond. A member learns of the commit only when TiKV's PD has a quorum. */
+  async #members(): Promise<TakeoverStatus[]> {
+    const { clock, successor, signal } = this.#options;
+    const { peerUrls } = await this.#status(successor);
+    for (const untilMs = clock.monotonicMs() + ABSENCE_MS; ; await sleep(clock, POLL_MS, signal)) {
+      const { statuses, silent } = await this.#poll(peerUrls);
+      if (silent.length === 0 || statuses.some(isCommitted)) return statuses;
+      if (clock.monotonicMs() >= untilMs) throw silent[0]?.error;
+    }
+  }
+
+  async #rehearse(members: readonly TakeoverStatus[], stop: StopCommand | undefined): Promise<void> {
     const { peerUrls } = must(members[0], 'a successor lists itself');
     const findings = new Map<string, Finding>();
     // One member at a time, because TiKV's PD is serving the cluster.
@@ -117,25 +153,51 @@ export class PdMove {
       ])
         findings.set(message, { check, isError, message });
     }
+    for (const finding of (await stop?.check()) ?? []) findings.set(finding.message, finding);
     for (const finding of findings.values()) if (!finding.isError) this.#options.onFinding(finding);
     requireNoErrors([...findings.values()]);
   }
 
-  /** Waits until every member has reached `phase`. A member may be down for a while. */
-  async #reach(phase: number, peerUrls: readonly string[], what: string, advice: string): Promise<TakeoverStatus[]> {
-    const { clock } = this.#options;
-    for (const untilMs = clock.monotonicMs() + PHASE_LIMIT_MS; ; await sleep(clock, POLL_MS)) {
-      const results = await Promise.allSettled(peerUrls.map((url) => this.#status(url)));
-      const statuses = results.flatMap((result) => (result.status === 'fulfilled' ? [result.value] : []));
-      const late = results.flatMap((result) => {
-        if (result.status === 'rejected') return [describeError(result.reason)];
-        const { name, phase: reached, problem } = result.value;
-        return reached >= phase ? [] : [`${name} has not ${what}${problem === '' ? '' : ` (${problem})`}`];
-      });
-      if (late.length === 0) return statuses;
-      if (clock.monotonicMs() >= untilMs) throw new TakeoverError(`${late.join('; ')}. ${advice}. ${PAUSED}`);
+  /**
+   * Waits until every member has reached `phase`. A minority that does not respond is given up after a while, or at once
+   * if it `isKnownAbsent`. Members of TiKV's PD that outlast the stop command are reported.
+   */
+  async #reach(phase: number, peerUrls: readonly string[], isKnownAbsent = false): Promise<Poll> {
+    const { clock, onStep } = this.#options;
+    const startedMs = clock.monotonicMs();
+    const reported = new Set<string>();
+    for (; ; await sleep(clock, POLL_MS)) {
+      const { statuses, silent } = await this.#poll(peerUrls);
+      const waitedMs = clock.monotonicMs() - startedMs;
+      const late = statuses.filter((status) => status.phase < phase);
+      const mayProceed = 2 * statuses.length > peerUrls.length && (isKnownAbsent || waitedMs >= ABSENCE_MS);
+      if (late.length === 0 && (silent.length === 0 || mayProceed)) return { statuses, silent };
+      const blocked = waitedMs < STOP_MS ? [] : late.filter((status) => status.phase === TakeoverPhase.COPIED);
+      for (const status of blocked.filter(({ name }) => !reported.has(name))) {
+        reported.add(status.name);
+        onStep(`${describeDelay(status)}. Disable its service, and kill it now`);
+      }
+      if (waitedMs < PHASE_LIMIT_MS) continue;
+      const reasons = [...late.map(describeDelay), ...silent.map(({ error }) => describeError(error))];
+      const advice =
+        phase === TakeoverPhase.COPIED
+          ? "Keep TiKV's PD running, and start a majority of the successors"
+          : "Stop all members of TiKV's PD";
+      throw new TakeoverError(`${reasons.join('; ')}. ${advice}. ${PAUSED}`);
     }
   }
+}
+
+interface Poll {
+  readonly statuses: TakeoverStatus[];
+  readonly silent: { readonly url: string; readonly error: unknown }[];
+}
+
+function describeDelay({ name, phase, clientUrls, problem }: TakeoverStatus): string {
+  if (phase === TakeoverPhase.COPIED)
+    return `the member of TiKV's PD at ${clientUrls[0]} still runs, and keeps ${name} from taking its port`;
+  const what = phase < TakeoverPhase.COPIED ? 'copied the state' : 'begun to serve';
+  return `${name} has not ${what}${problem === '' ? '' : ` (${problem})`}`;
 }
 
 function isCommitted({ phase }: TakeoverStatus): boolean {
@@ -166,5 +228,21 @@ function checkMembers(members: readonly TakeoverStatus[], predecessors: readonly
   if (new Set(members.map(({ peerUrls }) => peerUrls.join())).size > 1)
     problems.push('the new members differ in initial-cluster');
   if (new Set(members.map(({ release }) => release)).size > 1) problems.push('the new members run different releases');
-  return problems.map((problem) => blocker('members', problem));
+  // A successor listens on one port, whatever it advertises.
+  const served = members.flatMap(({ clientUrls }) => clientUrls.filter((url) => portOf(url) === portOf(clientUrls[0])));
+  const dropped = predecessors
+    .filter((old) => members.some((member) => succeeds(member, old)))
+    .flatMap(({ name, clientUrls }) =>
+      clientUrls.filter((url) => !sharesUrl([url], served)).map((url) => `${url} of ${name}`),
+    );
+  return [
+    ...problems.map((problem) => blocker('members', problem)),
+    ...dropped.map((url) =>
+      leftBehind(`the client URL ${url}: give the stores and clients that use it another one first`),
+    ),
+  ];
+}
+
+function portOf(url = ''): string {
+  return URL.canParse(url) ? new URL(url).port : '';
 }

@@ -9,7 +9,6 @@
  */
 import { describeError, fromUtf8, must, utf8 } from '@tessera/base';
 import { PD_KEYS } from '@tessera/codec';
-import type { GrpcClient } from '@tessera/grpc';
 import * as etcd from '@tessera/proto/etcdserverpb';
 import { readClusterId } from '../cluster/identity.ts';
 import { CLUSTER_ID_KEY, Keys } from '../state/keys.ts';
@@ -17,21 +16,37 @@ import type { PdState } from '../state/pd-state.ts';
 import { readU64, u64Bytes } from '../state/stored-values.ts';
 import { blocker, type Connect, type Finding, requireNoErrors, TakeoverError } from './common.ts';
 import { convertForTikv } from './convert.ts';
+import type { ShownConfigs } from './convert-settings.ts';
 import { CALL, copyEtcd, isAtRevision, isTesseraPd, liveKeys, putOf, readHeader, readKey } from './etcd-copy.ts';
 
 /** etcd accepts 128 operations and, by default, 1.5 MiB in a transaction. */
 const BATCH_KEYS = 100;
 const BATCH_BYTES = 512 << 10;
 
-/** `endpoints` are members of Tessera's PD, and `into` is one of TiKV's. May be repeated. */
-export async function revertPd(
-  connect: Connect,
-  endpoints: readonly string[],
-  into: string,
-  onStep: (text: string) => void,
-): Promise<void> {
-  const source = await reach(connect, endpoints, true);
-  const target = await reach(connect, [into], false);
+export interface RevertOptions {
+  readonly connect: Connect;
+  /** Returns the response of a PD to `GET /pd/api/v1/config`. */
+  readonly readConfig: (endpoint: string) => Promise<ShownConfigs['own']>;
+  /** Members of Tessera's PD. */
+  readonly endpoints: readonly string[];
+  /** The member of TiKV's PD. */
+  readonly into: string;
+  /** Only reports the findings, and changes nothing. */
+  readonly isCheck?: boolean | undefined;
+  /** Called before the commit point with everything that does not carry over. */
+  readonly onFinding: (finding: Finding) => void;
+  readonly onStep: (text: string) => void;
+}
+
+/** May be repeated. */
+export async function revertPd(options: RevertOptions): Promise<void> {
+  const { connect, readConfig, into, isCheck, onFinding, onStep } = options;
+  const endpoint = await reach(connect, options.endpoints, true);
+  const [source, target] = [connect(endpoint), connect(await reach(connect, [into], false))];
+  const readConfigs = async (): Promise<ShownConfigs> => ({
+    own: await readConfig(endpoint),
+    tikv: await readConfig(into),
+  });
   const targetName = `${(await readHeader(target)).clusterId}`;
   const targetId = readU64((await readKey(target, CLUSTER_ID_KEY))?.value);
   const before = (await copyEtcd(source, 0)).state;
@@ -44,13 +59,17 @@ export async function revertPd(
       );
     requireNoErrors(checkSource(before));
     // A state that cannot be converted must fail before the commit point.
-    convertForTikv(before);
+    const findings: Finding[] = [];
+    convertForTikv(before, await readConfigs(), findings);
+    for (const finding of findings) onFinding(finding);
+    if (isCheck === true) return onStep("PD is ready to return to TiKV's PD; nothing was changed");
     const retire = {
       compare: [isAtRevision(PD_KEYS.pdRetired, 0)],
       success: [putOf(PD_KEYS.pdRetired, utf8(targetName))],
     };
     await source.unary(etcd.KV.Txn, retire, CALL);
-  }
+  } else if (isCheck === true)
+    throw new TakeoverError("Tessera's PD is already retired: repeat the command without --check");
   const { state } = await copyEtcd(source, 0);
   if (fromUtf8(must(state.kv.get(PD_KEYS.pdRetired), 'the PD was retired').value) !== targetName)
     throw new TakeoverError('the cluster has been handed to another PD than the one at --into: continue with that one');
@@ -58,7 +77,7 @@ export async function revertPd(
   // Once the target has the cluster ID, it may have moved on, and the keys would take it back in time.
   if (targetId !== clusterId) {
     const compare = [isAtRevision(new Keys(clusterId).leader, 0)];
-    const keys = [...convertForTikv(state), [CLUSTER_ID_KEY, u64Bytes(clusterId)] as const];
+    const keys = [...convertForTikv(state, await readConfigs(), []), [CLUSTER_ID_KEY, u64Bytes(clusterId)] as const];
     for (const success of batchesOf(keys)) {
       if (!(await target.unary(etcd.KV.Txn, { compare, success }, CALL)).succeeded)
         throw new TakeoverError('the PD at --into already serves the cluster');
@@ -67,15 +86,14 @@ export async function revertPd(
   onStep("TiKV's PD has the state: stop Tessera's PD, and then restart TiKV's PD and the stores");
 }
 
-async function reach(connect: Connect, endpoints: readonly string[], isTessera: boolean): Promise<GrpcClient> {
+async function reach(connect: Connect, endpoints: readonly string[], isTessera: boolean): Promise<string> {
   const reasons: string[] = [];
   for (const endpoint of endpoints) {
-    const channel = connect(endpoint);
-    const reason = await isTesseraPd(channel).then(
+    const reason = await isTesseraPd(connect(endpoint)).then(
       (is) => (is === isTessera ? undefined : 'it is the other kind'),
       describeError,
     );
-    if (reason === undefined) return channel;
+    if (reason === undefined) return endpoint;
     reasons.push(`${endpoint}: ${reason}`);
   }
   throw new TakeoverError(`cannot reach ${isTessera ? "Tessera's" : "TiKV's"} PD at ${reasons.join('; ')}`);

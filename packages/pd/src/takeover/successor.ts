@@ -17,13 +17,16 @@ import type { Method } from '@tessera/proto';
 import * as metapb from '@tessera/proto/metapb';
 import * as pdpb from '@tessera/proto/pdpb';
 import { Takeover, TakeoverPhase, type TakeoverRehearsalInit, type TakeoverStatusInit } from '@tessera/proto/pdpeer';
+import { readClusterId } from '../cluster/identity.ts';
 import { initialMembers, splitUrls } from '../config/config.ts';
 import type { PdConfig } from '../config/items.ts';
 import { addressOf } from '../port/client-port.ts';
+import { Keys } from '../state/keys.ts';
 import { FIRST_INDEX, type LogStart } from '../state/log-start.ts';
 import type { PdState } from '../state/pd-state.ts';
 import { blocker, type Connect, type Finding, TakeoverError } from './common.ts';
 import { applyWrites, convertFromTikv } from './convert.ts';
+import { overriddenSettings } from './convert-settings.ts';
 import { CALL, copyEtcd, isTesseraPd, liveKeys, readHeader } from './etcd-copy.ts';
 import { commitMove, draftRecord, freeze, type MoveRecord, readRecord } from './fence.ts';
 
@@ -31,6 +34,7 @@ import { commitMove, draftRecord, freeze, type MoveRecord, readRecord } from './
 const RECORD_POLL_MS = 1000;
 /** The cluster is paused while a member waits for its port and for the other members. */
 const TURN_POLL_MS = 25;
+const POLLS_PER_WARNING = 400;
 const PEER_CALL = { timeoutMs: 1000 };
 const REGIONS_PER_SCAN = 10_000;
 
@@ -139,17 +143,41 @@ export class Successor {
 
   /** Obtaining the port proves that the predecessor has stopped only if the predecessor holds it now. */
   async #checkPort(): Promise<Finding[]> {
-    const { env, config } = this.#options;
+    const { config } = this.#options;
     const url = config['client-urls'];
-    let reason = 'the port is free';
-    try {
-      await (await env.network.listen({ ...addressOf(new URL(url)), onSocket: (socket) => socket.destroy() })).close();
-    } catch (error) {
-      if (isInUse(error)) return [];
-      reason = describeError(error);
-    }
+    const fault = await this.#probePort();
+    if (isInUse(fault)) return [];
+    const reason = fault === undefined ? 'the port is free' : describeError(fault);
     const text = `${config.name} must run on the machine of a running member of TiKV's PD, with its client URL`;
     return [blocker('members', `${text}, but none listens at ${url}: ${reason}`)];
+  }
+
+  /** Returns the error with which listening on the client port fails, if it does. */
+  async #probePort(): Promise<unknown> {
+    const { env, config } = this.#options;
+    const address = addressOf(new URL(config['client-urls']));
+    try {
+      await (await env.network.listen({ ...address, onSocket: (socket) => socket.destroy() })).close();
+      return undefined;
+    } catch (error) {
+      return error;
+    }
+  }
+
+  /**
+   * A fenced member that its supervisor starts again holds the port while it waits for a quorum, which it never gets.
+   * Exiting would leave the port to it.
+   */
+  async #awaitFreePort(): Promise<void> {
+    const { env, config, log, signal } = this.#options;
+    for (let polls = 0; isInUse(await this.#probePort()); polls++) {
+      if (polls % POLLS_PER_WARNING === 0) {
+        const text =
+          "the client port is in use: if a member of TiKV's PD has started again, disable its service and kill it";
+        log.warn?.(text, { url: config['client-urls'] });
+      }
+      await sleep(env.clock, TURN_POLL_MS, signal);
+    }
   }
 
   async #checkPeers(): Promise<Finding[]> {
@@ -171,6 +199,7 @@ export class Successor {
       const text = `${config.name} would fill over half of quota-backend-bytes with ${state.kv.liveBytes} bytes of keys`;
       findings.push(blocker('capacity', `${text}: raise it`));
     }
+    findings.push(...overriddenSettings(state, new Keys(readClusterId(state.kv) ?? 0n), config));
     const wasEncrypted = state.kv.get('encryption_keys') !== undefined;
     if (wasEncrypted && config['security.encryption.data-encryption-method'] === 'plaintext')
       findings.push({
@@ -247,11 +276,12 @@ export class Successor {
     }
     const { peerUrls, checksum, quietMs } = JSON.parse(fromUtf8(stored.value)) as TakenOver;
     [this.#peerUrls, this.#checksum] = [peerUrls, checksum];
+    this.#phase = TakeoverPhase.COPIED;
     if (storage.lastIndex() > FIRST_INDEX) {
+      await this.#awaitFreePort();
       this.#phase = TakeoverPhase.LISTENING;
       return;
     }
-    this.#phase = TakeoverPhase.COPIED;
     log.info?.("copied the state of TiKV's PD, and waiting for its member to stop", { url: config['client-urls'] });
     while (!(await this.#tryListen())) await sleep(env.clock, TURN_POLL_MS, signal);
     this.#phase = TakeoverPhase.LISTENING;

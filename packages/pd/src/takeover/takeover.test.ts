@@ -13,6 +13,7 @@ import * as pdpb from '@tessera/proto/pdpb';
 import * as resource from '@tessera/proto/resource_manager';
 import { checkPdConfig } from '../config/config.ts';
 import type { PdConfig } from '../config/items.ts';
+import { unixDate } from '../placement/unix-date.ts';
 import { addressOf } from '../port/client-port.ts';
 import { CLUSTER_ID_KEY } from '../state/keys.ts';
 import { readU64, u64Bytes } from '../state/stored-values.ts';
@@ -20,7 +21,7 @@ import { createPd } from '../testing/create-pd.ts';
 import { Machine } from '../testing/machine.ts';
 import { TikvPdModel } from '../testing/tikv-pd-model.ts';
 import { Trio } from '../testing/trio.ts';
-import type { Connect } from './common.ts';
+import type { Connect, Finding } from './common.ts';
 import { copyEtcd, liveKeys } from './etcd-copy.ts';
 import { PdMove } from './move.ts';
 import { revertPd } from './revert.ts';
@@ -87,6 +88,8 @@ class Scene {
   readonly trio = new Trio();
   readonly old: TikvPdModel;
   readonly findings: string[] = [];
+  readonly steps: string[] = [];
+  stopFindings: Finding[] = [];
   readonly failures = new Map<number, unknown>();
   /** Called at every point at which a process can be killed. */
   onEvent: () => void = () => undefined;
@@ -192,7 +195,10 @@ class Scene {
       connect: this.connect(env),
       successor: 'http://127.0.0.1:2380',
       signal,
-      onStep: () => this.onEvent(),
+      onStep: (message) => {
+        this.steps.push(message);
+        this.onEvent();
+      },
       onFinding: ({ message }) => this.findings.push(message),
     });
   }
@@ -200,13 +206,14 @@ class Scene {
   run(): Promise<void> {
     const move = this.move();
     const { command } = this;
-    return move.run(async () => {
+    const run = async (): Promise<void> => {
       for (const member of this.stops) {
         if (this.command !== command) return;
         this.old.kill(member);
         this.onEvent();
       }
-    });
+    };
+    return move.run({ check: async () => this.stopFindings, run });
   }
 
   /** Waits for the first timestamp of the new PD, and returns its leader. */
@@ -381,6 +388,8 @@ test('takeover: waits for the lease of an old leader that is not stopped, which 
   const { old } = scene;
   scene.stops = MEMBERS.filter((member) => member !== old.leader);
   const running = scene.run();
+  await scene.pass(2500);
+  assert.match(scene.steps.at(-1) ?? '', /TiKV's PD at http:\/\/127.0.0.1:2379 still runs/);
   await scene.served();
   await scene.pass(2000);
   old.kill(0);
@@ -398,6 +407,51 @@ test('takeover: waits for the lease of an old leader that is not stopped, which 
   assert.equal(old.leader, undefined);
 });
 
+test('takeover: a majority completes the move if a machine is lost after the commit', async () => {
+  await using scene = await Scene.start();
+  const { old, trio } = scene;
+  old.onRequest = (path) => {
+    if (path !== etcd.KV.Txn.path) return;
+    trio.kill(2);
+    old.kill(2);
+  };
+  await scene.during(scene.run());
+  await scene.served();
+  assert.match(scene.steps.at(-1) ?? '', /without the member at http:\/\/127.0.0.1:2400/);
+  assert.equal((await scene.get('/tidb/cdc/checkpoint')).text, `${scene.written}`);
+  await scene.during(scene.run());
+});
+
+test('takeover: a restarted member waits for its port while a fenced member holds it', async () => {
+  await using scene = await Scene.start();
+  await scene.during(scene.run());
+  await scene.trio.stop(2);
+  const fenced = await scene.env.network.listen({ host: '127.0.0.1', port: 2399, onSocket: (one) => one.destroy() });
+  scene.startSuccessor(2);
+  await scene.pass(500);
+  await fenced.close();
+  await scene.until(() => scene.trio.running.has(2));
+});
+
+test('takeover: the TTL of a label ends at the same time in every time zone', async () => {
+  await using scene = await Scene.start((member) => (member === 1 ? { 'schedule.enable-one-way-merge': true } : {}));
+  const startMs = Math.floor(scene.trio.clock.wallMs() / 1000) * 1000 - 60_000;
+  const zones = { EST: -5, CST: 8, IST: 5.5, '-03': -3, '+0545': 5.75, PST: -8 };
+  const labels = Object.entries(zones).map(([zone, hours]) => {
+    const local = unixDate(startMs + hours * 3600_000).replace('UTC', zone);
+    return { key: zone, value: 'v', ttl: '20h', start_at: local };
+  });
+  scene.old.put(`${ROOT}/region_label/t`, JSON.stringify({ ...(OWN_KEYS['region_label/t'] as object), labels }));
+  await scene.during(scene.run());
+  const { json } = await scene.trio.http(await scene.served(), '/config/region-label/rule/t');
+  assert.deepEqual(
+    (json as { labels: unknown }).labels,
+    labels.map((label) => ({ ...label, start_at: unixDate(startMs) })),
+  );
+  assert.equal(scene.findings.filter((text) => /time zone/.test(text)).length, 1, 'PST is also used in Manila');
+  assert.match(scene.findings.join(), /while pd2 leads, the setting schedule.enable-one-way-merge = "false"/);
+});
+
 test('takeover: commits the window that is current, if the old leader saves one at the same time', async () => {
   await using scene = await Scene.start();
   let saves = 0;
@@ -411,7 +465,10 @@ test('takeover: an interrupted command abandons the move, and leaves the old PD 
   await using scene = await Scene.start();
   const interrupt = new AbortController();
   scene.onEvent = () => interrupt.abort(new Error('interrupted'));
-  await assert.rejects(scene.during(scene.move(interrupt.signal).run(() => assert.fail())), /interrupted/);
+  await assert.rejects(
+    scene.during(scene.move(interrupt.signal).run({ check: async () => [], run: () => assert.fail() })),
+    /interrupted/,
+  );
   await scene.pass(1500);
   assert.ok(!scene.old.isFrozen && scene.old.state.kv.get(PD_KEYS.pdMove) === undefined);
   assert.equal(scene.longestPauseMs, STEP_MS);
@@ -429,12 +486,14 @@ test('takeover: names every reason why PD cannot move, and does not commit', asy
   old.put('/ms/1/tso/registry/a', '{}', SESSION);
   old.put(`${ROOT}/rules/x`, '{"group_id":"g","id":"x","role":"spectator","count":1}');
   old.put(old.keys.config, JSON.stringify({ schedule: { 'leader-schedule-policy': 'luck' } }));
+  scene.stopFindings = [{ check: 'stop-command', isError: true, message: 'the stop command does not exist' }];
   const error = await scene.during(scene.run()).then(() => assert.fail(), String);
   const reasons = [
     /migration of the stores is in progress/,
     /store 2 \(b:1\) does not run Tessera/,
     /store 3 \(a:1\) is being removed/,
     /microservices/,
+    /stop command does not exist/,
     /cannot use .*rules\/x/,
     /leader-schedule-policy must be/,
     /old2 of TiKV's PD needs one successor/,
@@ -489,7 +548,8 @@ test('copyEtcd: copies as much history as the source has and the limits allow', 
 });
 
 test("revert: retires Tessera's PD permanently, and can be repeated after a kill at any step", async () => {
-  await using scene = await Scene.start();
+  const file = { 'schedule.leader-schedule-limit': 9, 'schedule.max-store-group-size': 12 };
+  await using scene = await Scene.start(() => file);
   const { trio } = scene;
   for (let i = 0; i < 150; i++) scene.old.put(`/many/${i}`, '');
   await scene.during(scene.run());
@@ -497,11 +557,27 @@ test("revert: retires Tessera's PD permanently, and can be repeated after a kill
   const targets = [5000, 5001].map((port) => new TikvPdModel(scene.env, BigInt(port), [port]));
   const [target] = targets as [TikvPdModel];
   for (const one of targets) await one.start(0);
-  const revert = (port: number, env = scene.env) =>
-    revertPd(scene.connect(env), URLS, `http://127.0.0.1:${port}`, () => undefined);
+  const ofTikv = {
+    schedule: { 'max-store-down-time': '30m0s', 'leader-schedule-limit': 4, 'schedulers-v2': [{ type: 'hot-region' }] },
+    replication: { 'location-labels': '' },
+  };
+  const own = (await trio.http(leader, '/config')).json as typeof ofTikv;
+  const revert = (port: number, env = scene.env, isCheck = false) =>
+    revertPd({
+      connect: scene.connect(env),
+      readConfig: async (endpoint) => (URLS.includes(endpoint) ? own : ofTikv),
+      endpoints: URLS,
+      into: `http://127.0.0.1:${port}`,
+      isCheck,
+      onFinding: ({ message }) => scene.findings.push(message),
+      onStep: () => undefined,
+    });
   await assert.rejects(scene.during(revert(2389)), /cannot reach TiKV's PD/);
   await assert.rejects(scene.during(revert(5000)), /a client holds the key \/tidb\/ddl\/fg\/owner\/1/);
   await scene.during(trio.client(0).unary(etcd.Lease.LeaseRevoke, { id: SESSION }));
+  await scene.during(revert(5000, scene.env, true));
+  for (const loss of [/schedule.max-store-group-size = 12/, /evict-leader-scheduler/, /the rate limits/])
+    assert.match(scene.findings.slice(-3).join(), loss);
   const lastTs = await trio.timestamp(leader);
   const lastId = (await trio.call(leader, pdpb.PD.AllocID, {})).id;
 
@@ -524,6 +600,10 @@ test("revert: retires Tessera's PD permanently, and can be repeated after a kill
     assert.equal(text(`${ROOT}/${key}`), OWN_KEYS[key]);
   const { schedule, replication } = JSON.parse(text(`${ROOT}/config`));
   assert.deepEqual([schedule['max-store-down-time'], replication['location-labels']], ['47m0s', 'zone,rack']);
+  assert.deepEqual(
+    [schedule['leader-schedule-limit'], schedule['schedulers-v2']],
+    [9, ofTikv.schedule['schedulers-v2']],
+  );
   await assert.rejects(scene.during(revert(5001)), /handed to another PD/);
 
   for (const member of MEMBERS) await trio.stop(member);

@@ -1,10 +1,10 @@
 /** `tessera migrate pd`: replaces TiKV's PD with Tessera's, or back. */
-import { spawn } from 'node:child_process';
-import { silentLogger } from '@tessera/base';
+import { silentLogger, TesseraError } from '@tessera/base';
 import { createNodeEnv } from '@tessera/env/node';
 import { GrpcClient } from '@tessera/grpc';
-import { type Connect, PdMove, revertPd } from '@tessera/pd/takeover';
+import { type Connect, type Finding, PdMove, revertPd } from '@tessera/pd/takeover';
 import { parseEndpoint } from '@tessera/pd-client';
+import { requestHttp } from '@tessera/pd-client/http';
 import { Command } from 'commander';
 import {
   addConnectionOptions,
@@ -17,9 +17,11 @@ import { parseEndpoints } from '../../common/options.ts';
 import { print, terminal, visible } from '../../common/terminal.ts';
 import { tlsOptions, tokenOf } from '../../ctl/session.ts';
 import { stopOnSignal } from '../database.ts';
+import { stopCommandOf } from './stop-command.ts';
 
 /** A response has up to 2,000 keys of PD. */
 const MESSAGE_BYTES = 1 << 30;
+const HTTP_TIMEOUT_MS = 10_000;
 
 interface MoveFlags extends CredentialFlags {
   readonly successor: string;
@@ -33,31 +35,65 @@ export function migratePdCommand(): Command {
     addCredentialOptions(command.command(name).description(description))
       .requiredOption('--successor <endpoint>', 'peer address of any member that was started with "pd --take-over"')
       .hook('preAction', (_, action) => applyProfile(action));
-  add('check', 'rehearse the move without changing anything, and name what does not carry over').action(
-    (flags: MoveFlags) =>
-      withMove(flags, async (move) => {
-        await move.check();
+  add('check', 'rehearse the move without changing anything, and name what does not carry over')
+    .option('--stop-command <command>', 'the stop command of "run", which is checked without stopping anything')
+    .action((flags: MoveFlags & { readonly stopCommand?: string }) => {
+      const stop = flags.stopCommand === undefined ? undefined : stopCommandOf(flags.stopCommand);
+      return withMove(flags, async (move) => {
+        await move.check(stop);
         print('PD is ready to move; its config files, running operators and statistics will not carry over');
-      }),
-  );
+      });
+    });
   add('run', "fence TiKV's PD, copy its state, stop it, and wait until Tessera's PD serves; also resumes a move")
-    .requiredOption('--stop-command <command>', "shell command that kills all members of TiKV's PD")
+    .requiredOption(
+      '--stop-command <command>',
+      "shell command that kills all members of TiKV's PD; {signal} in it becomes 0 for a trial before the commit, and then 9",
+    )
     .action((flags: MoveFlags & { readonly stopCommand: string }) => {
-      if (flags.stopCommand.trim() === '') throw new UsageError('--stop-command must not be empty');
-      return withMove(flags, (move) => move.run(() => runInShell(flags.stopCommand)));
+      const stop = stopCommandOf(flags.stopCommand);
+      return withMove(flags, (move) => move.run(stop));
     });
   addConnectionOptions(command.command('revert'))
     .description("retire Tessera's PD, and write its state into an empty PD of TiKV; TiDB and TiCDC must be stopped")
     .requiredOption('--into <endpoint>', "client address of TiKV's PD, which was started with an empty data directory")
-    .action((flags: CredentialFlags & { readonly pd: string; readonly into: string }) =>
-      withConnections(flags, (connect) => revertPd(connect, parseEndpoints(flags.pd), flags.into, print)),
-    );
+    .option('--check', 'only name what does not carry over, and change nothing')
+    .action(revert);
   return command;
+}
+
+function warn({ check, message }: Finding): void {
+  terminal.err(`warning: [${check}] ${visible(message)}\n`);
+}
+
+function revert(
+  flags: CredentialFlags & { readonly pd: string; readonly into: string; readonly check?: boolean },
+): Promise<void> {
+  return withConnections(flags, (connect, { network }) => {
+    const readConfig = async (endpoint: string): Promise<Record<string, unknown>> => {
+      const options = { tls: tlsOptions(flags), token: tokenOf(flags), timeoutMs: HTTP_TIMEOUT_MS };
+      const { status, text } = await requestHttp(network, endpoint, '/pd/api/v1/config', options);
+      if (status === 200) return JSON.parse(text);
+      throw new TesseraError(
+        'CLI:PdRefused',
+        `cannot read the settings of the PD at ${endpoint}: ${text}. Run the command again`,
+      );
+    };
+    const { pd, into, check: isCheck } = flags;
+    return revertPd({
+      connect,
+      readConfig,
+      endpoints: parseEndpoints(pd),
+      into,
+      isCheck,
+      onFinding: warn,
+      onStep: print,
+    });
+  });
 }
 
 function withMove(flags: MoveFlags, action: (move: PdMove) => Promise<void>): Promise<void> {
   const signal = stopOnSignal('run the same command again, at once if the move was committed');
-  return withConnections(flags, (connect, clock) =>
+  return withConnections(flags, (connect, { clock }) =>
     action(
       new PdMove({
         clock,
@@ -65,7 +101,7 @@ function withMove(flags: MoveFlags, action: (move: PdMove) => Promise<void>): Pr
         signal,
         successor: flags.successor,
         onStep: (message) => print(visible(message)),
-        onFinding: ({ check, message }) => terminal.err(`warning: [${check}] ${visible(message)}\n`),
+        onFinding: warn,
       }),
     ),
   );
@@ -73,7 +109,7 @@ function withMove(flags: MoveFlags, action: (move: PdMove) => Promise<void>): Pr
 
 async function withConnections(
   flags: CredentialFlags,
-  action: (connect: Connect, clock: ReturnType<typeof createNodeEnv>['clock']) => Promise<void>,
+  action: (connect: Connect, env: ReturnType<typeof createNodeEnv>) => Promise<void>,
 ): Promise<void> {
   const env = createNodeEnv({ log: silentLogger });
   const limits = { receiveMessageBytes: MESSAGE_BYTES };
@@ -87,18 +123,8 @@ async function withConnections(
     return channel;
   };
   try {
-    await action(connect, env.clock);
+    await action(connect, env);
   } finally {
     for (const channel of channels.values()) channel.close();
   }
-}
-
-function runInShell(command: string): Promise<void> {
-  return new Promise((resolve, reject) => {
-    spawn(command, { shell: true, stdio: 'inherit' })
-      .on('error', reject)
-      .on('exit', (code, signal) =>
-        code === 0 ? resolve() : reject(new Error(`the stop command ended with ${signal ?? `code ${code}`}`)),
-      );
-  });
 }
