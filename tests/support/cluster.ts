@@ -341,8 +341,7 @@ export function pause(ms: number): Promise<void> {
 }
 
 /** These ports are below the kernel's ephemeral range, so no outgoing connection takes one while its owner is down. */
-const PORT_MIN = 21_000;
-const PORT_MAX = 32_000;
+const [PORT_MIN = 0, PORT_MAX = 0] = (process.env['TEST_PORTS'] ?? '21000-32000').split('-').map(Number);
 
 export async function unusedPort(): Promise<number> {
   for (let attempt = 0; attempt < 100; attempt++) {

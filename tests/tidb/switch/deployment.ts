@@ -155,6 +155,7 @@ export class Deployment implements AsyncDisposable {
     kind: 'tikv' | 'tessera',
     name: string,
     ports = this.pdPorts,
+    settings = '',
   ): Promise<{ servers: Server[]; peerPorts: number[] }> {
     const peerPorts: number[] = [];
     for (const _ of ports) peerPorts.push(await unusedPort());
@@ -166,15 +167,15 @@ export class Deployment implements AsyncDisposable {
         ...['--name', `${name}-${i}`, '--data-dir', `${name}-${i}`, '--initial-cluster', cluster],
         ...['--client-urls', this.url(port), '--peer-urls', this.url(peerPorts[i] ?? 0)],
       ];
-      const config = this.#security('cacert-path', 'cert-path', 'key-path') + this.#encryption;
+      const config = settings + this.#security('cacert-path', 'cert-path', 'key-path') + this.#encryption;
       return this.#start(`${name}-${i}`, port, command, config);
     });
     return { servers, peerPorts };
   }
 
-  async startStores(kind: 'tikv' | 'tessera'): Promise<Server[]> {
+  async startStores(kind: 'tikv' | 'tessera', count = 3): Promise<Server[]> {
     const servers: Server[] = [];
-    for (const name of [0, 1, 2].map((i) => `${kind}-store-${i}`)) {
+    for (const name of [0, 1, 2].slice(0, count).map((i) => `${kind}-store-${i}`)) {
       const port = await unusedPort();
       const command = [
         ...(kind === 'tikv' ? [programOf('TIKV_BIN')] : [...TESSERA, 'store']),
