@@ -23,8 +23,11 @@ export function doctorCommand(): Command {
     .option('--ignore-warnings', 'exit with code 1 only for critical problems')
     .action(({ ignoreWarnings }: { readonly ignoreWarnings?: boolean }, command: Command) =>
       withPd(command, async (api, options) => {
+        // This fails at once if no member is reachable, whereas a client would keep trying.
+        const isTikv = await isTikvPd(api);
         const ofClient = await problemsOfClient(api);
-        const reported = await reportedProblems(api).catch((error: unknown) => {
+        const reporting = isTikv ? problemsUnderTikvPd(api, Date.now()) : problemsOfConsole(api);
+        const reported = await reporting.catch((error: unknown) => {
           // A PD that has no leader cannot report anything else.
           if (ofClient.length === 0 || !(error instanceof TesseraError) || error.code !== 'CLI:PdRefused') throw error;
           return [];
@@ -57,10 +60,6 @@ async function problemsOfClient({ target }: PdApi): Promise<Problem[]> {
       : "Check the logs of PD's members, and that clients can reach their advertised URLs. A majority must be running.";
     return [{ level: 'bad', what: `PD issues no timestamps, so no transaction can begin: ${reason}.`, todo }];
   }
-}
-
-async function reportedProblems(api: PdApi): Promise<readonly Problem[]> {
-  return (await isTikvPd(api)) ? await problemsUnderTikvPd(api, Date.now()) : await problemsOfConsole(api);
 }
 
 /** In a large cluster, PD responds before it has checked all regions. A verdict without them would be wrong. */

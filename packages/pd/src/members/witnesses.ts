@@ -3,9 +3,9 @@
  * of the former members may return with their disks and elect a leader, whose timestamps are behind the data.
  *
  * A leader's lease is valid only after a round of questions. The round is repeated if the process was suspended for long
- * enough that a recovery may have happened, and a store that sends no heartbeats is asked every second.
+ * enough that a recovery may have happened, and the stores that send no heartbeats are polled.
  *
- * A round ends when a majority of the stores has responded. The first round of a recovered PD makes those stores save its
+ * A round ends when a majority of its stores has responded. The first round of a recovered PD makes those stores save its
  * generation, so any two rounds have a store in common. A round also ends when the other stores turn out to be
  * unreachable, because stores need PD in order to start. PD only asks: no request can make it stop.
  */
@@ -31,6 +31,8 @@ const POLL_MS = 1000;
 const VOUCHED_MS = 3000;
 /** A store that hangs delays a failover by this time if there is no majority without it. */
 const CALL_TIMEOUT_MS = 1000;
+/** Each question takes a connection, and a failover must not wait for hundreds of them. */
+const STORES_MAX = 9;
 /** A store that must first look for its PD does so for three seconds. */
 export const SEARCH_TIMEOUT_MS = 5000;
 
@@ -79,6 +81,7 @@ export class Witnesses {
   readonly #verdicts: Verdicts;
   /** The stores to which a poll is in flight. */
   readonly #polled = new Set<number>();
+  #polls = 0;
   /** Undefined during a round. */
   #vouchedUntilMs: number | undefined;
 
@@ -93,11 +96,13 @@ export class Witnesses {
     scope.every(POLL_MS, () => this.#tick());
   }
 
+  /** The oldest stores, which the former members are the most likely to know too. */
   get #stores(): metapb.Store[] {
     return this.#pd.cluster.stores
       .all()
       .map(({ meta }) => meta)
-      .filter(isWitness);
+      .filter(isWitness)
+      .slice(0, STORES_MAX);
   }
 
   #tick(): void {
@@ -108,10 +113,12 @@ export class Witnesses {
     }
     this.#vouch();
     const { stores } = this.#pd.cluster;
-    for (const store of stores.all()) {
-      const { meta } = store;
-      const isSilent = ['Disconnected', 'Down'].includes(stores.stateName(store));
-      if (!isSilent || !isWitness(meta) || this.#polled.has(meta.id)) continue;
+    const silent = stores
+      .all()
+      .filter((store) => isWitness(store.meta) && ['Disconnected', 'Down'].includes(stores.stateName(store)));
+    const from = STORES_MAX * (this.#polls++ % Math.max(1, Math.ceil(silent.length / STORES_MAX)));
+    for (const { meta } of silent.slice(from, from + STORES_MAX)) {
+      if (this.#polled.has(meta.id)) continue;
       this.#polled.add(meta.id);
       void this.#ask(meta, CALL_TIMEOUT_MS).then(() => this.#polled.delete(meta.id));
     }
