@@ -79,7 +79,7 @@ export class Caller {
         if (channel === undefined) throw new PdError('unavailable', 'PD has no leader');
         const callOptions: CallOptions = { timeoutMs, signal: options.signal };
         const startMs = this.#env.clock.monotonicMs();
-        const response = await unaryOrEtcd(channel, method, message, callOptions);
+        const response = await unaryOrEtcd(channel, method, message, callOptions, this.#members.isTessera);
         this.#options.onCall?.(method.path, this.#env.clock.monotonicMs() - startMs);
         return this.check(response);
       },

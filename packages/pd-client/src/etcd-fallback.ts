@@ -30,6 +30,7 @@ export async function unaryOrEtcd<Q, QI, R, RI>(
   method: Method<Q, QI, R, RI>,
   request: QI,
   options: CallOptions,
+  isTessera: boolean,
 ): Promise<R> {
   const name = ETCD_METHODS[method.path];
   if (name === undefined) {
@@ -37,10 +38,17 @@ export async function unaryOrEtcd<Q, QI, R, RI>(
     return method.path.startsWith('/etcdserverpb.') ? withoutClusterId(response) : response;
   }
   const deletesRange = name === 'DeleteRange' && ((request as DeleteRequestInit).rangeEnd?.length ?? 0) > 0;
-  const response = deletesRange ? undefined : await channel.unary(method, request, options).catch(unlessUnimplemented);
-  if (response !== undefined && isComplete(response as Partial<GetResponse>)) return response;
+  const response = await channel.unary(method, request, options).catch(unlessUnimplemented);
+  const isServed = isTessera || (!deletesRange && isComplete((response ?? {}) as Partial<GetResponse>));
+  if (response !== undefined && isServed) return response;
   const { KV } = await import('@tessera/proto/etcdserverpb');
-  return withoutClusterId(await channel.unary(KV[name] as AnyMethod as Method<Q, QI, R, RI>, request, options));
+  try {
+    return withoutClusterId(await channel.unary(KV[name] as AnyMethod as Method<Q, QI, R, RI>, request, options));
+  } catch (error) {
+    // A server without etcd's API is not TiKV's PD, so its response stands.
+    if (response !== undefined && isUnimplementedStatus(error)) return response;
+    throw error;
+  }
 }
 
 function unlessUnimplemented(error: unknown): undefined {

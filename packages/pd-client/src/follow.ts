@@ -31,10 +31,8 @@ export async function follow(
       if (leader === undefined) await members.refresh();
       const channel = members.leader();
       if (channel === undefined) throw new PdError('unavailable', 'PD has no leader');
-      const { header, kvs } = await unaryOrEtcd(channel, MetaStorage.Get, range, {
-        timeoutMs: caller.timeoutMs,
-        signal,
-      });
+      const options = { timeoutMs: caller.timeoutMs, signal };
+      const { header, kvs } = await unaryOrEtcd(channel, MetaStorage.Get, range, options, members.isTessera);
       // A poll returns the same keys most of the time.
       const revisions = kvs.map(({ modRevision }) => modRevision).join();
       if (revisions !== polled) take(kvs);

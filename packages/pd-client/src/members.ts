@@ -32,6 +32,8 @@ export class Members {
   #leader: Endpoint | undefined;
   #clusterId: bigint;
   #generation = FIRST_GENERATION;
+  /** Whether the leader is a PD of Tessera. */
+  isTessera = false;
   #refreshing: Promise<void> | undefined;
   /** The number of leader discoveries, in total and by outcome. */
   readonly searches = { try_connect: 0, success: 0, no_need: 0, failure: 0 };
@@ -203,6 +205,7 @@ export class Members {
     for (const seed of this.#seeds) known.set(seed.address, seed);
     if (this.#leader?.address !== leader.address) this.#env.log.info?.('PD leader', { address: leader.address });
     this.#leader = leader;
+    this.isTessera = generationOf(answer) > 0;
     this.#known = [...known.values()];
     // A PD in the same process has no other members.
     if (this.#timer === undefined && this.#options.directTso === undefined) this.#refreshLater();
