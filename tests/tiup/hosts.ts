@@ -20,7 +20,7 @@ exec nsenter -t "$(cat "$MACHINES/$host/pid")" -n -m -p \\
   env -i PATH=/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin AWS_EC2_METADATA_DISABLED=true runuser -u $user -- bash -c "cd; $command"`,
   scp: `${SKIP_OPTIONS}
 exec ssh "\${2%%:*}" "cat >\${2#*:}" <"$1"`,
-  tiup: `[ "$1" != cluster ] || set -- "$@" --yes --ssh system
+  tiup: `[ "$1" != cluster ] || set -- "$@" --yes --ssh system --wait-timeout 600
 exec "$TIUP_BIN" "$@"`,
 };
 
@@ -50,6 +50,7 @@ case $verb in
   start) start ;;
   stop) stop ;;
   restart) stop; sleep 0.1; start ;;
+  reload) kill -HUP $(cat $state.pid) ;;
   kill) kill -$signal $(cat $state.pid) ;;
   is-active | status) runs pid && state=active || state=inactive; [ $verb = status ] && echo "Active: $state" || echo $state ;;
   *) exit 1 ;;

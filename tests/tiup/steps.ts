@@ -82,11 +82,12 @@ async function startLoad(run: Run): Promise<void> {
 }
 
 async function assertAllUp({ hosts }: Run, count: number): Promise<void> {
-  const statuses = async (): Promise<string[]> => {
+  await until('TiUP shows all instances as up', WAIT_MS / 5, async () => {
     const { instances } = JSON.parse(await hosts.run('tiup cluster display db --format json'));
-    return instances.map(({ status }: { status: string }) => status.split('|')[0]);
-  };
-  assert.deepEqual(await statuses(), new Array(count).fill('Up'));
+    const statuses = instances.map(({ status }: { status: string }) => status.split('|')[0]);
+    assert.deepEqual(statuses, new Array(count).fill('Up'));
+    return true;
+  });
 }
 
 const destroy: Step = {
@@ -128,7 +129,7 @@ export const LIFECYCLE: readonly Step[] = [
     },
   },
   { name: 'reload', run: ({ hosts }) => hosts.run(block('cluster reload')) },
-  { name: 'patch', run: ({ hosts }) => hosts.run(block('--overwrite')) },
+  { name: 'patch', run: ({ hosts }) => hosts.run(block('patch db tessera-tikv')) },
   { name: 'upgrade', interrupts: true, run: ({ hosts }) => hosts.run(block('cluster upgrade')) },
   {
     name: 'scale out',
@@ -174,7 +175,7 @@ export const MOVE: readonly Step[] = [
     async run(run) {
       const { hosts, hasTikv } = run;
       const [prepare = '', scaleOut = '', migrate = '', ...removal] = lines('migrate prepare');
-      await hosts.run(saved('stores.yaml', block('source: tessera-tikv')) + (hasTikv ? `${prepare}\n` : '') + scaleOut);
+      await hosts.run(saved('stores.yaml', block('20181, source')) + (hasTikv ? `${prepare}\n` : '') + scaleOut);
       if (hasTikv) await hosts.run(migrate);
       else {
         // `migrate` has nothing to do between Tessera's stores. This leaves the same tombstones.
