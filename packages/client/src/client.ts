@@ -126,7 +126,7 @@ export interface ConnectOptions {
 }
 
 /** The system interfaces that the client uses. */
-export type ClientEnv = Pick<Env, 'clock' | 'random' | 'network' | 'tasks' | 'log'>;
+export type ClientEnv = Pick<Env, 'clock' | 'random' | 'network' | 'tasks' | 'log'> & Partial<Pick<Env, 'memory'>>;
 
 /** The retry budget that client-go uses for one raw operation. */
 const DEFAULT_TIMEOUT_MS = 20_000;

@@ -68,6 +68,8 @@ export interface LoadReport extends RequestCounts {
   readonly spareCpuMs?: number | undefined;
   /** The resident set size, or undefined if it is not measured. */
   readonly memoryBytes: number | undefined;
+  /** The bytes that each kind of work and each cache holds, for those that hold any. */
+  readonly memoryHolders?: Readonly<Record<string, number>> | undefined;
   /** The memory and the number of open files that the system allows the store, if they are known. */
   readonly memoryTotalBytes?: number | undefined;
   readonly descriptorsMax?: number | undefined;
@@ -85,6 +87,7 @@ interface Entry {
 /** Entries hold only numbers, so the release is part of a key. */
 const RELEASE = 'release/';
 const RELEASE_LENGTH_MAX = 64;
+const HOLDER = 'memory-held:';
 const UNKEPT = 'unkept-setting:';
 /** A heartbeat stays small even if the file sets every such key. The log has all of them. */
 const UNKEPT_MAX = 20;
@@ -137,6 +140,7 @@ function encodeLoad(report: LoadReport): Entry[] {
     'load-spare-cpu-ms': report.spareCpuMs,
     'load-memory-bytes': report.memoryBytes,
     ...Object.fromEntries(report.latencies.map((count, bucket) => [`load-latency-${bucket}`, count || undefined])),
+    ...Object.fromEntries(Object.entries(report.memoryHolders ?? {}).map(([name, bytes]) => [HOLDER + name, bytes])),
     'limit-memory-bytes': report.memoryTotalBytes,
     'limit-descriptors': report.descriptorsMax,
     'disk-id': report.disk?.id,
@@ -153,6 +157,9 @@ function decodeLoad(values: ReadonlyMap<string, number>): LoadReport | undefined
   const count = (key: string): number => values.get(key) ?? 0;
   const id = values.get('disk-id');
   const release = [...values.keys()].find((key) => key.startsWith(RELEASE)) ?? '';
+  const holders = [...values].flatMap(([key, bytes]) =>
+    key.startsWith(HOLDER) ? [[key.slice(HOLDER.length), bytes]] : [],
+  );
   return {
     intervalMs,
     requests: count('load-requests'),
@@ -163,6 +170,7 @@ function decodeLoad(values: ReadonlyMap<string, number>): LoadReport | undefined
     cpuMs: values.get('load-cpu-ms'),
     spareCpuMs: values.get('load-spare-cpu-ms'),
     memoryBytes: values.get('load-memory-bytes'),
+    ...(holders.length > 0 && { memoryHolders: Object.fromEntries(holders) }),
     memoryTotalBytes: values.get('limit-memory-bytes'),
     descriptorsMax: values.get('limit-descriptors'),
     disk:

@@ -36,6 +36,8 @@ export interface DagOptions {
   readonly reader: RowReader;
   /** The number of rows after which the response ends and reports the range it covered. 0 disables paging. */
   readonly pagingSize: number;
+  /** With paging, the memory for rows, groups and the response at which a page ends sooner. 0 means no limit. */
+  readonly pageBytes?: number;
   /** Returns whether the reader can read a row key outside the ranges. If it is absent, index lookups read no rows. */
   readonly holds?: ((key: Uint8Array) => boolean) | undefined;
   /** Reserves the memory that the request uses. If it is absent, memory is unlimited. */
@@ -160,7 +162,7 @@ export class DagRun {
     batch.release();
     if (this.#asked < this.#batchRows && !batch.isLast) return undefined;
     this.#asked = 0;
-    const { pagingSize } = this.#options;
+    const { pagingSize, pageBytes = 0 } = this.#options;
     const isPage = pagingSize > 0 && this.#rows >= pagingSize;
     const sink = this.#sink;
     if (sink.length > 0) {
@@ -173,7 +175,9 @@ export class DagRun {
     this.#batchRows = Math.min(BATCH_ROWS_MAX, this.#batchRows * 2);
     if (!batch.isLast && !isPage) {
       // The scan then reports the end of a page, so that the other executors return what they have.
-      if (pagingSize > 0 && !this.#context.budget.hasHeadroom()) this.#plan.scanner.endsPage = true;
+      const { budget } = this.#context;
+      const isFull = pagingSize > 0 && ((pageBytes > 0 && budget.heldBytes >= pageBytes) || !budget.hasHeadroom());
+      if (isFull) this.#plan.scanner.endsPage = true;
       return undefined;
     }
     return {

@@ -77,6 +77,11 @@ export class Budget {
     this.#check();
   }
 
+  /** The memory that outlasts a batch, such as groups and the response. */
+  get heldBytes(): number {
+    return this.#heldBytes;
+  }
+
   /** A negative size releases memory. */
   hold(bytes: number): void {
     this.#heldBytes += bytes;

@@ -108,6 +108,11 @@ export function* readRows(data: Uint8Array, types: readonly FieldType[]): Genera
   }
 }
 
+/** Encodes one row as {@link readRows} reads it. */
+export function writeDatums(row: readonly (Value | null)[], types: readonly FieldType[], sink: ByteSink): void {
+  for (const [i, type] of types.entries()) encodeDatum(row[i] ?? null, type, type.evalType, CONTEXT, sink);
+}
+
 /** Parses JSON text into the binary form. Throws {@link QueryError} if the text is invalid. */
 export function parseJson(text: string): Json {
   return complete(parseJsonText(new Span(utf8(text)), new Budget()));

@@ -171,8 +171,11 @@ export interface EngineSnapshot extends Disposable {
    * Returns the value, which is read-only and borrowed until the snapshot is disposed. `key` is borrowed for the call.
    */
   get(cf: ColumnFamily, key: Uint8Array): Uint8Array | undefined;
-  /** Returns the result of `get` for each key, in order. One miss lists the missing blocks of all keys. */
-  multiGet(cf: ColumnFamily, keys: readonly Uint8Array[]): (Uint8Array | undefined)[];
+  /**
+   * Returns the result of `get` for each key, in order. One miss lists the missing blocks of all keys. Once the values
+   * have reached `bytesMax`, the engine may leave out the remaining keys.
+   */
+  multiGet(cf: ColumnFamily, keys: readonly Uint8Array[], bytesMax?: number): (Uint8Array | undefined)[];
   /**
    * Returns the first row at or after `key` if it shares the first `prefixLength` bytes with `key`. This is a seek
    * without an iterator. The result is borrowed until the next lookup on any snapshot. Rows at or after `end` may be

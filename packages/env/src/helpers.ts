@@ -82,6 +82,8 @@ export interface Helpers {
    * {@link HelperDied} if the thread dies, and with `KV:Helper:Busy` if too many jobs are queued.
    */
   run<I, O>(job: Job<I, O>, input: I, call: JobCall): Promise<O>;
+  /** Asks every thread to collect its garbage, which a busy one does at its next pause. */
+  collectGarbage?(): void;
 }
 
 /** The thread that ran the job exited without a result, because it ran out of memory or had an uncaught exception. */

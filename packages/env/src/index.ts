@@ -13,6 +13,7 @@ export { isForeignChange, isFromBrowser, unknownHost } from './foreign-page.ts';
 export * from './helpers.ts';
 export * from './lost-and-found.ts';
 export * from './machine.ts';
+export * from './memory-budget.ts';
 export { MonitoredDisk } from './monitored-disk.ts';
 export * from './network.ts';
 export * from './ownership.ts';

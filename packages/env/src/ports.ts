@@ -141,10 +141,12 @@ export interface Tasks {
 export interface Memory {
   /** The machine's memory, or the cgroup limit if that is lower. */
   readonly totalBytes: number;
+  /** The size at which the JavaScript heap is full, or `totalBytes` if that is lower. */
+  readonly heapLimitBytes?: number;
   /** Returns the resident set size. Costs a system call. */
   usedBytes(): number;
-  /** Forces a full garbage collection, which takes tens of milliseconds. */
-  collect(): void;
+  /** Forces a full garbage collection, which takes tens of milliseconds, or a cheap one of the young generation. */
+  collect(generation?: 'young'): void;
   /** Reports a buffer that will soon be garbage. Real sockets report their received bytes automatically. */
   received?(bytes: number): void;
 }

@@ -1,8 +1,8 @@
 /**
  * Tracks a connection's streams that are blocked by flow control, and the handlers that wait to become writable.
- * `queuedBytes` is the total over the blocked streams and counts toward the host's memory budget.
+ * `queuedBytes` is the total over the blocked streams and counts toward the host's buffered bytes.
  */
-import type { MemoryBudget } from './limits.ts';
+import type { BufferedBytes } from './limits.ts';
 
 /** The send side of a stream. */
 export interface QueuedStream {
@@ -27,25 +27,27 @@ export interface Outlet {
 
 export class Backlog {
   queuedBytes = 0;
-  readonly #memory: MemoryBudget;
+  readonly #memory: BufferedBytes;
   /** In round-robin order. */
   readonly #blocked = new Set<QueuedStream>();
   /** Streams whose owner found `writable` false and must be notified. */
   readonly #waiting = new Set<QueuedStream>();
 
-  constructor(memory: MemoryBudget) {
+  constructor(memory: BufferedBytes) {
     this.#memory = memory;
   }
 
   enqueued(stream: QueuedStream, count: number): void {
     this.queuedBytes += count;
     this.#memory.usedBytes += count;
+    this.#memory.unsent?.add(count);
     this.#blocked.add(stream);
   }
 
   dequeued(stream: QueuedStream, count: number): void {
     this.queuedBytes -= count;
     this.#memory.usedBytes -= count;
+    this.#memory.unsent?.add(-count);
     if (stream.queuedBytes === 0) this.#blocked.delete(stream);
   }
 

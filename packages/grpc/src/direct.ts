@@ -5,8 +5,11 @@ import type { GrpcError } from './status.ts';
 export interface DirectStore {
   /** `raftstore.raft-entry-max-size`, which limits the size of one write. */
   readonly entryBytesMax: number;
-  /** Starts a command, or returns false. The caller must never modify the request's bytes afterwards. */
-  call(method: object, request: object, receiver: DirectReceiver): boolean;
+  /**
+   * Starts a command, or returns false. `sizeBytes` is the size of its keys and values, which the caller must never
+   * modify afterwards.
+   */
+  call(method: object, request: object, receiver: DirectReceiver, sizeBytes?: number): boolean;
   /** Reads a transactional key at the leader immediately. The value is borrowed until the next call. */
   get(context: object, key: Uint8Array, ts: bigint): Uint8Array | undefined | 'declined';
   /**

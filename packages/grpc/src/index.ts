@@ -7,6 +7,13 @@ export { DEFAULT_BUDGET, DEFAULT_LIMITS } from './limits.ts';
 export { MethodTable } from './method-table.ts';
 export { PushedStream } from './pushed-stream.ts';
 export { GrpcServer } from './server.ts';
+export {
+  requestCost,
+  type ServerMemory,
+  SMALL_REQUEST_BYTES,
+  serverMemory,
+  WORKING_BYTES_MAX,
+} from './server-memory.ts';
 export * from './status.ts';
 export * from './token.ts';
 export type * from './types.ts';

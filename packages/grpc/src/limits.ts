@@ -1,5 +1,5 @@
 /** Limits and the counters that enforce them. */
-import type { Clock } from '@tessera/env';
+import type { Clock, MemoryShare } from '@tessera/env';
 import type { Limits, RequestBudget } from './types.ts';
 
 const MIB = 1024 * 1024;
@@ -42,27 +42,36 @@ export const HEALTH_BUDGET: RequestBudget = {
   elements: SMALL_MESSAGE_BYTES,
 };
 
+/** Beyond this part of a server's budget, an overdraft fails calls, because waiting has not been enough. */
+const OVERDRAFT_SHARE = 1 / 8;
+
 /** The bytes that all connections of one server or client buffer for their peers. */
-export class MemoryBudget {
+export class BufferedBytes {
   readonly limitBytes: number;
   usedBytes = 0;
+  /** The share of a memory budget that records unsent bytes. */
+  readonly unsent: MemoryShare | undefined;
 
-  constructor(limitBytes: number) {
+  constructor(limitBytes: number, unsent: MemoryShare | undefined) {
     this.limitBytes = limitBytes;
+    this.unsent = unsent;
   }
 
   get exhausted(): boolean {
-    return this.usedBytes > this.limitBytes;
+    if (this.usedBytes > this.limitBytes) return true;
+    const { unsent } = this;
+    if (unsent === undefined || unsent.usedBytes <= unsent.capBytes) return false;
+    return unsent.budget.overdraftBytes > unsent.budget.limitBytes * OVERDRAFT_SHARE;
   }
 }
 
-/** The memory that one connection uses for partially received messages. It counts toward the shared budget. */
+/** The memory that one connection uses for partially received messages. It counts toward the bytes of all. */
 export class AssemblyMemory {
   readonly #limitBytes: number;
-  readonly #all: MemoryBudget;
+  readonly #all: BufferedBytes;
   #usedBytes = 0;
 
-  constructor(limitBytes: number, all: MemoryBudget) {
+  constructor(limitBytes: number, all: BufferedBytes) {
     this.#limitBytes = limitBytes;
     this.#all = all;
   }

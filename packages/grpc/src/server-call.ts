@@ -6,8 +6,10 @@
  * exception from a handler, including a failed assertion, fails this call only. Code that owns durable state stops its
  * server explicitly and does not rely on an exception reaching the event loop.
  */
+
 import { assert, describeError, type Logger } from '@tessera/base';
-import { BudgetError, checkBudget, DecodeError } from '@tessera/proto';
+import { Reservation } from '@tessera/env';
+import { BudgetError, checkBudget, countElements, DecodeError } from '@tessera/proto';
 import type { Connection } from './connection.ts';
 import type { DecompressionQuota } from './decompression-quota.ts';
 import { ACCEPTED_ENCODINGS } from './gzip.ts';
@@ -16,8 +18,17 @@ import { ConstantField } from './hpack-encoder.ts';
 import { ErrorCode, Flag, FrameType } from './http2.ts';
 import { SMALL_MESSAGE_BYTES } from './limits.ts';
 import { encodeMessage, encodeMetadata } from './metadata.ts';
+import {
+  ELEMENT_BYTES,
+  ELEMENTS_FACTOR,
+  requestBytesMax,
+  requestCost,
+  type ServerMemory,
+  SMALL_REQUEST_BYTES,
+} from './server-memory.ts';
+import { type MemoryNeeds, Stall } from './stall.ts';
 import { GrpcError, type Metadata, Status } from './status.ts';
-import { Stream } from './stream.ts';
+import { type Admitted, BUFFER_OVERHEAD_BYTES, Stream } from './stream.ts';
 import type { Admission, AnyMethod, Encoder, MethodEntry, RequestBudget, ServerCall, StreamReceiver } from './types.ts';
 
 const STATUS_200 = new ConstantField(':status', '200');
@@ -64,6 +75,10 @@ export interface CallHost {
   /** A rate-limited log for failures that requests cause. */
   readonly requestLog: Logger;
   readonly decompression: DecompressionQuota;
+  /** Undefined if the server has no memory budget. */
+  readonly shares: ServerMemory | undefined;
+  /** The size to which the window of a busy stream may grow. */
+  readonly windowBytesMax: number;
   budgetOf(path: string): RequestBudget;
   batchEnd(): void;
 }
@@ -72,10 +87,13 @@ export interface CallHost {
 interface HeldMessage {
   readonly bytes: Uint8Array;
   readonly isCompressed: boolean;
+  readonly memory: Reservation | undefined;
 }
 
-/** Charged for each held message in addition to its bytes, so that empty messages count. */
-const HELD_MESSAGE_OVERHEAD_BYTES = 128;
+/** The most by which deflate can expand its input. */
+const EXPANSION_MAX = 1032;
+/** A window doubles if it needs replenishing twice within this time. */
+const BUSY_WINDOW_MS = 50;
 
 export class ServerStream extends Stream implements ServerCall {
   readonly receivedMs: number;
@@ -93,6 +111,18 @@ export class ServerStream extends Stream implements ServerCall {
   #headersSent = false;
   /** The status to send once the queue is empty. */
   #end: CallEnd | undefined = undefined;
+  /** Set for the streams between servers, whose messages never wait for memory. */
+  #isUrgent = false;
+  /** The reservation of the message that is arriving, and of the one that the handler has received. */
+  #arriving: Reservation | undefined = undefined;
+  #delivered: Reservation | undefined = undefined;
+  /** Whether the arriving message waits with a reservation that includes its elements. */
+  #isCounted = false;
+  /** The size of a large message that will be admitted when the call is resumed. */
+  #pausedBytes = 0;
+  #window: Reservation | undefined = undefined;
+  #replenishedMs = Number.NEGATIVE_INFINITY;
+  #stall: Stall | undefined = undefined;
 
   constructor(server: CallHost, entry: MethodEntry, head: HeaderList, receivedMs: number) {
     super();
@@ -134,7 +164,11 @@ export class ServerStream extends Stream implements ServerCall {
     }
     try {
       if (admission !== undefined) this.#entry = admission(this, this.#entry);
-      if (this.#entry.kind === 'stream') this.#receiver = this.#entry.handler(this);
+      if (this.#entry.kind !== 'stream') return;
+      this.#isUrgent = this.#server.shares !== undefined && this.#server.budgetOf(this.path).isUrgent === true;
+      this.#receiver = this.#entry.handler(this);
+      if (this.#isUrgent && !this.closed)
+        this.enlargeWindow(this.#server.windowBytesMax - connection.host.limits.streamWindowBytes);
     } catch (error) {
       this.#failed(error);
     }
@@ -142,31 +176,141 @@ export class ServerStream extends Stream implements ServerCall {
 
   // ---- events from the client
 
-  protected override sizeLimit(length: number): number {
-    const limit = super.sizeLimit(length);
-    return length <= SMALL_MESSAGE_BYTES ? limit : Math.min(limit, this.#server.budgetOf(this.path).messageBytes);
+  protected override sizeFault(length: number): string | undefined {
+    const fault = super.sizeFault(length);
+    if (fault !== undefined || length <= SMALL_MESSAGE_BYTES) return fault;
+    const { shares } = this.#server;
+    const fitting = shares === undefined || this.#isUrgent ? length : requestBytesMax(shares);
+    return (
+      super.sizeFault(length, this.#server.budgetOf(this.path).messageBytes) ??
+      (length > fitting
+        ? `message of ${length} bytes does not fit into the server's memory limit, which allows ${fitting}: send less at a time`
+        : undefined)
+    );
+  }
+
+  protected override admit(length: number, isCompressed: boolean): Admitted {
+    if (this.#server.shares === undefined || this.#isUrgent) return 'unreserved';
+    // The reservation shrinks when the message has been decompressed.
+    const expandedBytes = isCompressed ? Math.min(length * EXPANSION_MAX, this.#decompressedBytesMax()) : 0;
+    return this.#reserveMessage(this.#server.shares, Math.max(length, expandedBytes)) ? 'reserved' : 'waits';
+  }
+
+  #reserveMessage(shares: ServerMemory, messageBytes: number): boolean {
+    const isSmall = messageBytes <= SMALL_REQUEST_BYTES;
+    this.#pausedBytes = this.paused && !isSmall ? messageBytes : 0;
+    if (this.#pausedBytes > 0) return false;
+    const share = isSmall ? shares.smallRequests : shares.largeRequests;
+    const bytes = Math.min(requestCost(messageBytes), share.maxBytes);
+    const reservation = new Reservation(share);
+    this.#arriving = reservation;
+    if (reservation.tryResize(bytes)) return true;
+    this.#waitFor(reservation, bytes);
+    return false;
+  }
+
+  /** Ten bytes on the wire can become hundreds in memory, so a message also reserves for its elements. */
+  protected override admitComplete(message: Uint8Array): boolean {
+    const reservation = this.#arriving;
+    if (reservation === undefined || this.#isCounted) {
+      this.#isCounted = false;
+      return true;
+    }
+    const bytes = this.#costOf(message, reservation);
+    if (bytes === undefined) return false;
+    if (bytes <= reservation.bytes) return true;
+    reservation.release();
+    // The message takes memory while it waits, so it goes before those that have not been received.
+    const first = new Reservation(reservation.share, -1);
+    this.#arriving = first;
+    if (first.tryResize(bytes)) return true;
+    this.#isCounted = true;
+    this.#waitFor(first, bytes);
+    return false;
+  }
+
+  /** Returns the memory for a message and its elements. Fails the call and returns undefined if they can never fit. */
+  #costOf(message: Uint8Array, { share, bytes }: Reservation): number | undefined {
+    // Counting takes time, which is saved while even the worst case would fit.
+    if (this.#method === undefined || share.usedBytes * ELEMENTS_FACTOR <= share.capBytes) return bytes;
+    const elements = countElements(this.#method.request, message, this.#server.budgetOf(this.path).elements);
+    // A quarter of the estimate is for the decoded request, without which nothing can be done.
+    const fitting = Math.floor((4 * share.maxBytes) / ELEMENT_BYTES);
+    if (elements <= fitting) return Math.min(bytes + elements * ELEMENT_BYTES, share.maxBytes);
+    const text = `message with ${elements} elements does not fit into the server's memory limit, which allows ${fitting}: send fewer keys at a time`;
+    this.onReceiveFault(new GrpcError(Status.RESOURCE_EXHAUSTED, text));
+    return undefined;
+  }
+
+  #waitFor(reservation: Reservation, bytes: number): void {
+    this.#arriving = reservation;
+    reservation.wait(bytes, () => {
+      this.admitted();
+      this.#server.batchEnd();
+    });
+  }
+
+  takeMemory(): Reservation | undefined {
+    const reservation = this.#delivered;
+    this.#delivered = undefined;
+    return reservation;
+  }
+
+  protected override holdsUnreserved(changeBytes: number): void {
+    this.#server.shares?.received.add(changeBytes);
+  }
+
+  protected override windowGrowth(windowBytes: number): number {
+    const { shares, windowBytesMax } = this.#server;
+    const { lastReadMs } = this.connection;
+    const isBusy = lastReadMs - this.#replenishedMs <= BUSY_WINDOW_MS;
+    this.#replenishedMs = lastReadMs;
+    const bytes = Math.min(windowBytes, windowBytesMax - windowBytes);
+    if (shares === undefined || !isBusy || bytes <= 0) return 0;
+    this.#window ??= new Reservation(shares.windows);
+    return this.#window.tryResize(this.#window.bytes + bytes) ? bytes : 0;
+  }
+
+  /** Fails the call if it has stalled with memory that other calls need. Returns whether it depends on its client. */
+  evictIfStalled(needs: MemoryNeeds): boolean {
+    const isUnread = this.queuedBytes > 0;
+    const holdsMemory = isUnread || this.awaitsReservedBytes;
+    this.#stall ??= new Stall();
+    if (!this.#stall.check(holdsMemory, this.movedBytes) || !(isUnread ? needs.responses : needs.requests))
+      return holdsMemory;
+    const reason = `the client has stopped ${isUnread ? 'reading' : 'sending'}, and other calls need its memory`;
+    this.#server.requestLog.warn?.('call stopped', { path: this.path, peer: this.peerAddress, reason });
+    if (this.closed) this.connection.resetStream(this.id, ErrorCode.ENHANCE_YOUR_CALM);
+    else this.#stop(new GrpcError(Status.UNAVAILABLE, reason), ErrorCode.ENHANCE_YOUR_CALM);
+    return false;
   }
 
   protected onMessage(message: Uint8Array): void {
     if (this.holdsMessages) this.#hold(message, false);
-    else this.#dispatch(message);
+    else this.#dispatch(message, this.#takeArriving());
   }
 
   /** A call is paused while its token is being verified, so nothing is decompressed for an unauthenticated caller. */
   protected override onCompressedMessage(bytes: Uint8Array): void {
     if (this.holdsMessages || this.paused || this.#server.decompression.isUsedUp) this.#hold(bytes, true);
-    else this.#dispatchCompressed(bytes);
+    else this.#dispatchCompressed(bytes, this.#takeArriving());
+  }
+
+  #takeArriving(): Reservation | undefined {
+    const reservation = this.#arriving;
+    this.#arriving = undefined;
+    return reservation;
   }
 
   #hold(bytes: Uint8Array, isCompressed: boolean): void {
-    if (!this.connection.assembly.reserve(bytes.length + HELD_MESSAGE_OVERHEAD_BYTES)) {
+    if (!this.connection.assembly.reserve(bytes.length + BUFFER_OVERHEAD_BYTES)) {
       this.onReceiveFault(
         new GrpcError(Status.RESOURCE_EXHAUSTED, 'too many bytes of messages wait for decompression'),
       );
       return;
     }
     this.#held ??= [];
-    this.#held.push({ bytes, isCompressed });
+    this.#held.push({ bytes, isCompressed, memory: this.#takeArriving() });
     if (this.holdsMessages) return;
     this.holdsMessages = true;
     if (!this.paused) this.#deliverLater();
@@ -176,6 +320,10 @@ export class ServerStream extends Stream implements ServerCall {
     const wasPaused = this.paused;
     super.resume();
     if (wasPaused && this.holdsMessages) this.#deliverLater();
+    const share = this.#server.shares?.largeRequests;
+    if (share === undefined || this.#pausedBytes === 0 || this.closed) return;
+    this.#waitFor(new Reservation(share), Math.min(requestCost(this.#pausedBytes), share.maxBytes));
+    this.#pausedBytes = 0;
   }
 
   #deliverLater(): void {
@@ -187,14 +335,14 @@ export class ServerStream extends Stream implements ServerCall {
     while (!this.closed && !this.paused && !this.#server.decompression.isUsedUp) {
       const message = this.#takeHeld();
       if (message === undefined) break;
-      if (message.isCompressed) this.#dispatchCompressed(message.bytes);
-      else this.#dispatch(message.bytes);
+      if (message.isCompressed) this.#dispatchCompressed(message.bytes, message.memory);
+      else this.#dispatch(message.bytes, message.memory);
     }
     if (this.#held !== undefined) {
       if (!this.closed && !this.paused) this.#deliverLater();
     } else if (!this.closed) {
       this.holdsMessages = false;
-      if (this.remoteEnded) this.onRemoteEnd();
+      if (this.remoteEnded) this.remoteEnd();
       else if (!this.paused) super.resume();
     }
     this.#server.batchEnd();
@@ -209,22 +357,36 @@ export class ServerStream extends Stream implements ServerCall {
       this.#held = undefined;
       this.#heldFrom = 0;
     }
-    this.connection.assembly.release(message.bytes.length + HELD_MESSAGE_OVERHEAD_BYTES);
+    this.connection.assembly.release(message.bytes.length + BUFFER_OVERHEAD_BYTES);
     return message;
   }
 
   override release(): void {
     super.release();
-    while (this.#held !== undefined) this.#takeHeld();
+    while (this.#held !== undefined) this.#takeHeld()?.memory?.release();
+    this.#takeArriving()?.release();
+    this.takeMemory()?.release();
+    this.#window?.release();
   }
 
-  #dispatchCompressed(bytes: Uint8Array): void {
+  #decompressedBytesMax(): number {
+    const { shares } = this.#server;
     const { messageBytes, decompressedBytes } = this.#server.budgetOf(this.path);
-    const limit = Math.min(messageBytes, decompressedBytes, this.connection.host.limits.receiveMessageBytes);
+    const fitting = shares === undefined || this.#isUrgent ? messageBytes : requestBytesMax(shares);
+    return Math.min(messageBytes, decompressedBytes, fitting, this.connection.host.limits.receiveMessageBytes);
+  }
+
+  #dispatchCompressed(bytes: Uint8Array, memory: Reservation | undefined): void {
+    const limit = this.#decompressedBytesMax();
     const message = this.decompress(bytes, limit);
     // A rejected message may have been expanded up to the limit. Setting zlib up costs as much as a small message.
     this.#server.decompression.charge(Math.max(SMALL_MESSAGE_BYTES, message?.length ?? limit));
-    if (message !== undefined) this.#dispatch(message);
+    memory?.resize(message === undefined ? 0 : Math.min(memory.bytes, requestCost(message.length)));
+    if (message === undefined) return;
+    // The decompressed message cannot wait in flow control, so its elements may overdraw the budget.
+    memory?.resize(this.#costOf(message, memory) ?? 0);
+    if (!this.closed) this.#dispatch(message, memory);
+    else memory?.release();
   }
 
   #isWithinBudget(message: Uint8Array): boolean {
@@ -238,7 +400,9 @@ export class ServerStream extends Stream implements ServerCall {
     }
   }
 
-  #dispatch(message: Uint8Array): void {
+  #dispatch(message: Uint8Array, memory: Reservation | undefined): void {
+    this.takeMemory()?.release();
+    this.#delivered = memory;
     if (message.length > SMALL_MESSAGE_BYTES && !this.#isWithinBudget(message)) return;
     if (this.#entry.kind === 'unary') {
       if (this.#request === undefined) this.#request = message;
@@ -250,6 +414,8 @@ export class ServerStream extends Stream implements ServerCall {
     } catch (error) {
       this.#failed(error);
     }
+    // The request of a unary method keeps its memory until the call ends, however its handler was registered.
+    if (this.#method?.clientStreaming !== false || this.#method.serverStreaming) this.takeMemory()?.release();
   }
 
   protected onRemoteEnd(): void {
@@ -413,6 +579,8 @@ export class ServerStream extends Stream implements ServerCall {
     else this.#end = { status, message, pairs: trailers === undefined ? NO_PAIRS : encodeMetadata(trailers) };
     this.closed = true;
     this.connection.host.wheel.remove(this);
+    this.#takeArriving()?.release();
+    this.takeMemory()?.release();
     if (this.queuedBytes > 0) this.ending = true;
     else this.writeEnd();
   }

@@ -1,4 +1,5 @@
 /** The server side of a connection. It checks the preface, accepts or rejects requests, and shuts down gracefully. */
+
 import type { Socket } from '@tessera/env';
 import { Connection } from './connection.ts';
 import { isAcceptedEncoding } from './gzip.ts';
@@ -9,6 +10,7 @@ import type { ConnectionHost } from './host.ts';
 import { ConnectionError, ErrorCode, Flag, MAX_STREAM_ID, PREFACE, Setting } from './http2.ts';
 import { RateLimit } from './limits.ts';
 import { type CallHost, ServerStream, writeTrailers } from './server-call.ts';
+import { type MemoryNeeds, Stall } from './stall.ts';
 import { GrpcError, Status } from './status.ts';
 import { TextResponse } from './text-response.ts';
 import type { Admission, MethodEntry } from './types.ts';
@@ -46,6 +48,7 @@ export class ServerConnection extends Connection {
   #takenBytes = 0;
   #movedMs: number;
   #probedMs = 0;
+  readonly #stall = new Stall();
 
   constructor(host: ServerHost, socket: Socket, refusal: string | undefined, admission: Admission | undefined) {
     super(host, socket);
@@ -261,6 +264,22 @@ export class ServerConnection extends Connection {
     ) {
       this.#probe(nowMs, stallMs);
     }
+  }
+
+  /** Frees the memory of a stalled client if other calls need it. Returns whether any memory depends on the client. */
+  evictIfStalled(needs: MemoryNeeds): boolean {
+    const { bufferedBytes } = this.socket;
+    if (this.#stall.check(bufferedBytes > 0, this.output.writtenBytes - bufferedBytes) && needs.responses) {
+      const reason = 'the client has stopped reading, and other calls need its memory';
+      this.server.requestLog.warn?.('connection closed', { peer: this.socket.peerAddress, reason });
+      this.destroy(new GrpcError(Status.UNAVAILABLE, reason));
+      return false;
+    }
+    let holdsMemory = bufferedBytes > 0;
+    for (const stream of this.streams.all()) {
+      if (stream instanceof ServerStream && stream.evictIfStalled(needs)) holdsMemory = true;
+    }
+    return holdsMemory;
   }
 
   #probe(nowMs: number, stallMs: number): void {

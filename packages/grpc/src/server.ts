@@ -1,13 +1,16 @@
 /**
  * The gRPC server for one port: methods, connections and graceful shutdown. The owner listens and passes in sockets.
  */
+
 import { type Logger, throttledLog } from '@tessera/base';
 import type { Socket, Timer } from '@tessera/env';
 import { DecompressionQuota } from './decompression-quota.ts';
 import { Host } from './host.ts';
-import { DEFAULT_BUDGET, HEALTH_BUDGET } from './limits.ts';
+import { DEFAULT_BUDGET, DEFAULT_LIMITS, HEALTH_BUDGET } from './limits.ts';
 import { MethodTable } from './method-table.ts';
 import { ServerConnection, type ServerHost } from './server-connection.ts';
+import type { ServerMemory } from './server-memory.ts';
+import { memoryNeeds, STALL_CHECK_MS } from './stall.ts';
 import { GrpcError, Status } from './status.ts';
 import type {
   Admission,
@@ -29,6 +32,8 @@ export class GrpcServer extends Host implements GrpcServerApi, ServerHost {
   readonly gzipFromBytes: number;
   readonly requestLog: Logger;
   readonly decompression: DecompressionQuota;
+  readonly shares: ServerMemory | undefined;
+  readonly windowBytesMax: number;
   readonly #budgetOf: ServerOptions['budgetOf'];
   readonly #authorize: ((socket: Socket) => string | undefined) | undefined;
   readonly #admit: ((socket: Socket) => Admission) | undefined;
@@ -40,13 +45,19 @@ export class GrpcServer extends Host implements GrpcServerApi, ServerHost {
   loadMethods: ServerHost['loadMethods'] = undefined;
   #calls = 0;
   #sweeper: Timer | undefined = undefined;
+  #stallTimer: Timer | undefined = undefined;
   #drained: Promise<void> | undefined = undefined;
   #closed = false;
   /** Resolves `drain` when the last connection has closed. */
   #empty: (() => void) | undefined = undefined;
 
   constructor(options: ServerOptions) {
-    super(options);
+    const { shares } = options;
+    const windowBytesMax = options.limits?.streamWindowBytes ?? DEFAULT_LIMITS.streamWindowBytes;
+    const streamWindowBytes = Math.min(windowBytesMax, shares?.initialWindowBytes ?? windowBytesMax);
+    super({ ...options, limits: { ...options.limits, streamWindowBytes }, unsent: shares?.responses });
+    this.shares = shares;
+    this.windowBytesMax = windowBytesMax;
     this.gzipFromBytes = options.gzipFromBytes ?? Number.POSITIVE_INFINITY;
     this.requestLog = throttledLog(options.log, options.clock);
     this.decompression = new DecompressionQuota(options.tasks);
@@ -97,6 +108,8 @@ export class GrpcServer extends Host implements GrpcServerApi, ServerHost {
     if (this.#connections.size > 0) return;
     this.#sweeper?.cancel();
     this.#sweeper = undefined;
+    this.#stallTimer?.cancel();
+    this.#stallTimer = undefined;
     this.#empty?.();
   }
 
@@ -107,6 +120,16 @@ export class GrpcServer extends Host implements GrpcServerApi, ServerHost {
       const nowMs = this.clock.monotonicMs();
       for (const connection of [...this.#connections]) connection.sweep(nowMs);
       if (this.#connections.size > 0) this.#sweepLater();
+    });
+  }
+
+  dependsOnPeer(): void {
+    const { shares } = this;
+    if (shares === undefined || this.#stallTimer !== undefined) return;
+    this.#stallTimer = this.clock.setTimer(STALL_CHECK_MS, () => {
+      this.#stallTimer = undefined;
+      const needs = memoryNeeds(shares);
+      for (const connection of [...this.#connections]) if (connection.evictIfStalled(needs)) this.dependsOnPeer();
     });
   }
 

@@ -3,11 +3,11 @@
  * queues the data that flow control blocks. Server and client calls extend it.
  *
  * A message that is contained in one chunk is a view of that chunk. Any other message is assembled in a buffer that
- * grows with the bytes received, never with the length that the peer announces.
+ * grows with the bytes received. It takes the length that the peer announces only if that memory is reserved.
  * HOT: no allocation per message except its view.
  */
 
-import { concatBytes, EMPTY_BYTES } from '@tessera/base';
+import { concatBytes, copyBytes, EMPTY_BYTES } from '@tessera/base';
 import type { WheelEntry } from '@tessera/env';
 import type { Connection } from './connection.ts';
 import { compress, decompress } from './gzip.ts';
@@ -25,6 +25,13 @@ const FIRST_ASSEMBLY_BYTES = 64 * 1024;
 const ASSEMBLY_FACTOR = 32;
 /** A message of at least this size is not copied into the queue. It keeps the buffer into which it was encoded. */
 const LARGE_BYTES = 256 * 1024;
+const WRITE_BYTES_MAX = 1024 * 1024;
+
+/** Counted for each buffer that waits in addition to its bytes, so that tiny ones count too. */
+export const BUFFER_OVERHEAD_BYTES = 128;
+
+/** Whether the next message may be read. 'reserved' means that its memory is reserved. */
+export type Admitted = 'reserved' | 'unreserved' | 'waits';
 
 const NOT_READING = 'the peer does not read: too many bytes are waiting for it';
 
@@ -49,13 +56,21 @@ export abstract class Stream implements OpenStream<Connection>, WheelEntry {
   protected paused = false;
   /** Received messages wait to be delivered, so the peer is granted no more window. */
   protected holdsMessages = false;
+  /** The window that the peer has used and not got back. It is negative after an advance for a large message. */
   #owedBytes = 0;
+  /** The part of the window that exceeds the initial size. */
+  #addedWindowBytes = 0;
+  /** The bytes after the prefix of a message that waits to be admitted. Undefined if none waits. */
+  #waiting: Uint8Array[] | undefined = undefined;
+  /** The bytes that were received or sent from the queue. It shows whether the peer makes progress. */
+  protected movedBytes = 0;
 
   #prefixHave = 0;
   #compressed = 0;
   #length = 0;
   #assembly: Uint8Array | undefined = undefined;
   #assemblyHave = 0;
+  #isReserved = false;
 
   /** Created on demand, because most calls never need a queue. */
   #queue: SendQueue | undefined = undefined;
@@ -83,6 +98,9 @@ export abstract class Stream implements OpenStream<Connection>, WheelEntry {
     while (at < end && !this.closed) {
       if (this.#assembly !== undefined) {
         at = this.#assemble(this.#assembly, bytes, at, end);
+      } else if (this.#waiting !== undefined) {
+        this.#keepWaiting(this.#waiting, bytes.subarray(at, end));
+        return;
       } else if (this.#prefixHave === 0 && end - at >= PREFIX_BYTES) {
         this.#compressed = bytes[at] as number;
         this.#length = readU32(bytes, at + 1);
@@ -98,28 +116,86 @@ export abstract class Stream implements OpenStream<Connection>, WheelEntry {
     }
   }
 
-  /** Returns the size limit that applies to a message of `length` bytes. */
-  protected sizeLimit(_length: number): number {
-    return this.connection.host.limits.receiveMessageBytes;
+  /** Returns the reason if a message of `length` bytes is too large. */
+  protected sizeFault(length: number, limit = this.connection.host.limits.receiveMessageBytes): string | undefined {
+    return length > limit ? `message of ${length} bytes is larger than the limit of ${limit}` : undefined;
+  }
+
+  /** Decides whether a message may be read now. After 'waits', the stream continues when {@link admitted} is called. */
+  protected admit(_length: number, _isCompressed: boolean): Admitted {
+    return 'unreserved';
+  }
+
+  /** Decides whether a complete message may be delivered now. If not, it waits in the same way. */
+  protected admitComplete(_message: Uint8Array): boolean {
+    return true;
+  }
+
+  /** Records a change of the received bytes that have no reservation. */
+  protected holdsUnreserved(_changeBytes: number): void {}
+
+  /** Returns the number of bytes by which to enlarge a window that is about to be replenished. */
+  protected windowGrowth(_windowBytes: number): number {
+    return 0;
+  }
+
+  /** Whether part of a message has arrived whose memory is reserved. */
+  protected get awaitsReservedBytes(): boolean {
+    return this.#assembly !== undefined && this.#isReserved;
   }
 
   /** Returns the offset in `bytes` at which to continue. */
   #startMessage(bytes: Uint8Array, at: number, end: number): number {
-    const length = this.#length;
-    const limit = this.sizeLimit(length);
-    if (length > limit) {
-      this.#refuse(Status.RESOURCE_EXHAUSTED, `message of ${length} bytes is larger than the limit of ${limit}`);
+    const fault = this.sizeFault(this.#length);
+    if (fault !== undefined) {
+      this.#refuse(Status.RESOURCE_EXHAUSTED, fault);
       return end;
     }
+    const admitted = this.admit(this.#length, this.#compressed !== 0);
+    if (admitted !== 'waits') return this.#readMessage(bytes, at, end, admitted === 'reserved');
+    this.#waiting = [];
+    return at;
+  }
+
+  #keepWaiting(waiting: Uint8Array[], bytes: Uint8Array): void {
+    if (!this.#reserve(bytes.length + BUFFER_OVERHEAD_BYTES, false)) return;
+    // A view would keep the rest of its chunk alive.
+    waiting.push(bytes.length * 2 < bytes.buffer.byteLength ? copyBytes(bytes) : bytes);
+  }
+
+  #takeWaiting(): Uint8Array[] {
+    const waiting = this.#waiting ?? [];
+    this.#waiting = undefined;
+    for (const { length } of waiting) this.#unreserve(length + BUFFER_OVERHEAD_BYTES, false);
+    return waiting;
+  }
+
+  /** Continues with the message that has waited, whose memory is now reserved. */
+  protected admitted(): void {
+    const [first = EMPTY_BYTES, ...rest] = this.#takeWaiting();
+    this.receive(first, this.#readMessage(first, 0, first.length, true), first.length);
+    for (const bytes of rest) this.receive(bytes, 0, bytes.length);
+    if (this.remoteEnded) this.remoteEnd();
+    else if (!this.closed) this.consumed(0);
+  }
+
+  #readMessage(bytes: Uint8Array, at: number, end: number, isReserved: boolean): number {
+    const length = this.#length;
     if (end - at >= length) {
       this.#deliver(length === 0 ? EMPTY_BYTES : bytes.subarray(at, at + length));
       return at + length;
     }
-    const capacity = Math.min(length, Math.max((end - at) * ASSEMBLY_FACTOR, FIRST_ASSEMBLY_BYTES));
-    if (!this.#reserve(capacity)) return end;
+    const expectedBytes = isReserved ? length : Math.max((end - at) * ASSEMBLY_FACTOR, FIRST_ASSEMBLY_BYTES);
+    const capacity = Math.min(length, expectedBytes);
+    if (!this.#reserve(capacity, isReserved)) return end;
+    this.#isReserved = isReserved;
     this.#assembly = new Uint8Array(capacity);
     this.#assembly.set(bytes.subarray(at, end));
     this.#assemblyHave = end - at;
+    if (isReserved) {
+      this.#advanceWindow(length - this.#assemblyHave - this.receiveWindow);
+      this.connection.host.dependsOnPeer?.();
+    }
     return end;
   }
 
@@ -129,13 +205,14 @@ export abstract class Stream implements OpenStream<Connection>, WheelEntry {
     let target = assembly;
     if (needed > assembly.length) {
       const capacity = Math.min(this.#length, Math.max(needed, assembly.length * 2));
-      if (!this.#reserve(capacity - assembly.length)) return end;
+      if (!this.#reserve(capacity - assembly.length, false)) return end;
       target = new Uint8Array(capacity);
       target.set(assembly.subarray(0, this.#assemblyHave));
       this.#assembly = target;
     }
     target.set(bytes.subarray(at, at + taken), this.#assemblyHave);
     this.#assemblyHave = needed;
+    this.movedBytes += taken;
     if (needed === this.#length) {
       this.#dropAssembly();
       this.#deliver(target);
@@ -143,15 +220,23 @@ export abstract class Stream implements OpenStream<Connection>, WheelEntry {
     return at + taken;
   }
 
-  #reserve(count: number): boolean {
-    if (this.connection.assembly.reserve(count)) return true;
-    this.#refuse(Status.RESOURCE_EXHAUSTED, 'too many bytes of unfinished messages');
-    return false;
+  #reserve(count: number, isReserved: boolean): boolean {
+    if (!this.connection.assembly.reserve(count)) {
+      this.#refuse(Status.RESOURCE_EXHAUSTED, 'too many bytes of unfinished messages');
+      return false;
+    }
+    if (!isReserved) this.holdsUnreserved(count);
+    return true;
+  }
+
+  #unreserve(count: number, isReserved: boolean): void {
+    this.connection.assembly.release(count);
+    if (!isReserved) this.holdsUnreserved(-count);
   }
 
   #dropAssembly(): void {
     if (this.#assembly === undefined) return;
-    this.connection.assembly.release(this.#assembly.length);
+    this.#unreserve(this.#assembly.length, this.#isReserved);
     this.#assembly = undefined;
     this.#assemblyHave = 0;
   }
@@ -159,6 +244,12 @@ export abstract class Stream implements OpenStream<Connection>, WheelEntry {
   #deliver(bytes: Uint8Array): void {
     if (this.#compressed !== 0 && (this.#compressed !== 1 || this.encoding === 'identity')) {
       this.#refuse(Status.INTERNAL, 'compressed message without an encoding');
+      return;
+    }
+    if (this.#compressed === 0 && !this.admitComplete(bytes)) {
+      if (this.closed) return;
+      this.#waiting = [];
+      this.#keepWaiting(this.#waiting, bytes);
       return;
     }
     this.connection.delivered();
@@ -189,7 +280,7 @@ export abstract class Stream implements OpenStream<Connection>, WheelEntry {
   /** Called when the peer sends END_STREAM. */
   remoteEnd(): void {
     this.remoteEnded = true;
-    if (this.closed) return;
+    if (this.closed || this.#waiting !== undefined) return;
     if (this.#assembly !== undefined || this.#prefixHave > 0) {
       this.#refuse(Status.INTERNAL, 'the last message is truncated');
     } else {
@@ -204,10 +295,23 @@ export abstract class Stream implements OpenStream<Connection>, WheelEntry {
   }
 
   #grant(): void {
-    if (this.remoteEnded || this.#owedBytes <= this.connection.host.limits.streamWindowBytes >> 1) return;
-    this.connection.writeWindowUpdate(this.id, this.#owedBytes);
-    this.receiveWindow += this.#owedBytes;
-    this.#owedBytes = 0;
+    const windowBytes = this.connection.host.limits.streamWindowBytes + this.#addedWindowBytes;
+    if (this.remoteEnded || this.#owedBytes <= windowBytes >> 1 || this.#waiting !== undefined) return;
+    this.enlargeWindow(this.windowGrowth(windowBytes));
+  }
+
+  /** Enlarges the window permanently, and replenishes it. */
+  protected enlargeWindow(bytes: number): void {
+    this.#addedWindowBytes += bytes;
+    this.#owedBytes += bytes;
+    this.#advanceWindow(this.#owedBytes);
+  }
+
+  #advanceWindow(bytes: number): void {
+    if (bytes <= 0 || this.remoteEnded) return;
+    this.connection.writeWindowUpdate(this.id, bytes);
+    this.receiveWindow += bytes;
+    this.#owedBytes -= bytes;
   }
 
   pause(): void {
@@ -274,7 +378,9 @@ export abstract class Stream implements OpenStream<Connection>, WheelEntry {
     writer.buffer[start + FRAME_HEADER_BYTES] = compressed;
     writeU32(writer.buffer, start + FRAME_HEADER_BYTES + 1, size);
     const total = size + PREFIX_BYTES;
-    if (this.queuedBytes === 0 && total <= this.sendWindow && total <= connection.sendWindow) {
+    const hasWindow = total <= this.sendWindow && total <= connection.sendWindow;
+    // The socket reports progress only for whole writes, so a larger one could make a slow reader look stalled.
+    if (this.queuedBytes === 0 && hasWindow && (total <= WRITE_BYTES_MAX || host.dependsOnPeer === undefined)) {
       this.sendWindow -= total;
       connection.sendWindow -= total;
       output.closeFrame(start, FrameType.DATA, flags, this.id, connection.peerFrameBytes);
@@ -332,6 +438,7 @@ export abstract class Stream implements OpenStream<Connection>, WheelEntry {
   #enqueued(count: number): void {
     this.queuedBytes += count;
     this.connection.backlog.enqueued(this, count);
+    this.connection.host.dependsOnPeer?.();
     this.connection.scheduleFlush();
   }
 
@@ -349,6 +456,7 @@ export abstract class Stream implements OpenStream<Connection>, WheelEntry {
     this.sendWindow -= count;
     this.connection.sendWindow -= count;
     queue.passed(count);
+    this.movedBytes += count;
     this.#dequeue(count);
     if (this.queuedBytes === 0 && this.ending) this.writeEnd();
     return true;
@@ -372,6 +480,7 @@ export abstract class Stream implements OpenStream<Connection>, WheelEntry {
   release(): void {
     this.closed = true;
     this.#dropAssembly();
+    if (this.#waiting !== undefined) this.#takeWaiting();
     this.dropQueue();
     this.connection.host.wheel.remove(this);
   }

@@ -133,7 +133,7 @@ export abstract class Transport implements Outlet {
   protected flush(): void {
     if (this.dead) return;
     this.output.flush(this.socket);
-    this.socketBufferedBytes = this.socket.bufferedBytes;
+    this.#setSocketBytes(this.socket.bufferedBytes);
     const over = this.socketBufferedBytes > this.host.limits.connectionBufferBytes;
     if (over && !this.#socketPaused) {
       // Stop reading from a peer that does not read its responses. The limit is far above what two busy peers buffer
@@ -145,9 +145,16 @@ export abstract class Transport implements Outlet {
     if (this.backlog.anyWritable(this.host.limits.streamBufferBytes)) this.#later();
   }
 
+  #setSocketBytes(bytes: number): void {
+    if (bytes === this.socketBufferedBytes) return;
+    this.host.memory.unsent?.add(bytes - this.socketBufferedBytes);
+    this.socketBufferedBytes = bytes;
+    if (bytes > 0) this.host.dependsOnPeer?.();
+  }
+
   #onDrained(): void {
     if (this.dead) return;
-    this.socketBufferedBytes = 0;
+    this.#setSocketBytes(0);
     if (this.#socketPaused) {
       this.#socketPaused = false;
       this.socket.resume();
@@ -223,6 +230,7 @@ export abstract class Transport implements Outlet {
   protected teardown(error: GrpcError): void {
     if (this.dead) return;
     this.dead = true;
+    this.#setSocketBytes(0);
     this.onDead();
     this.loseCalls(error);
   }

@@ -7,8 +7,9 @@
  */
 
 import type { Logger } from '@tessera/base';
-import type { Clock, Network, Socket, Tasks, TlsOptions } from '@tessera/env';
+import type { Clock, MemoryShare, Network, Reservation, Socket, Tasks, TlsOptions } from '@tessera/env';
 import type { MessageType, Method } from '@tessera/proto';
+import type { ServerMemory } from './server-memory.ts';
 import type { GrpcError, Metadata, Status } from './status.ts';
 import type { Token } from './token.ts';
 
@@ -75,6 +76,11 @@ export interface ServerCall {
    */
   pause(): void;
   resume(): void;
+  /**
+   * Takes over the reservation of the message that is being delivered, which the caller must then release. Otherwise
+   * the server releases it when a unary call ends, or when the receiver of a stream returns.
+   */
+  takeMemory(): Reservation | undefined;
 }
 
 /**
@@ -118,6 +124,8 @@ export interface RequestBudget {
   readonly decompressedBytes: number;
   /** Maximum number of nested messages and entries of repeated fields, at all depths together. */
   readonly elements: number;
+  /** Set for a stream between servers that must never wait for memory, because it carries heartbeats. */
+  readonly isUrgent?: boolean;
 }
 
 /**
@@ -179,6 +187,8 @@ export interface ServerOptions {
   readonly tasks: Tasks;
   readonly log: Logger;
   readonly limits?: Partial<Limits>;
+  /** Makes requests wait for memory. `limits.streamWindowBytes` is then the size to which a busy window grows. */
+  readonly shares?: ServerMemory | undefined;
   /**
    * Returns the budget of a method's request messages. Default: `DEFAULT_BUDGET`, and a small one for health checks.
    */
@@ -237,6 +247,8 @@ export interface ClientOptions {
   /** `alpn` is set to `h2` when absent. */
   readonly tls?: TlsOptions | undefined;
   readonly limits?: Partial<Limits>;
+  /** Records the bytes that the server has not taken yet. */
+  readonly unsent?: MemoryShare | undefined;
   readonly connectTimeoutMs?: number;
   /**
    * After a failed connection attempt, calls fail immediately with UNAVAILABLE until the backoff expires. The backoff

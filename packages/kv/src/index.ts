@@ -84,6 +84,7 @@ export {
   LockWaitTimeoutError,
   MigrationError,
   OverloadedError,
+  QueryTooLargeError,
   ReadConflictError,
   RegionUnavailableError,
   RequestRejectedError,

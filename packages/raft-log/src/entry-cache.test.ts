@@ -28,6 +28,37 @@ test('entry cache: stays within its budget, evicts the oldest first, and evicted
   await log.close();
 });
 
+test('entry cache: an evicted entry is read without the rest of its batch, also after a restart', async () => {
+  const env = createMemoryEnv({ seed: 1 });
+  const open = env.disk.open.bind(env.disk);
+  let readBytes = 0;
+  env.disk.open = async (...args) => {
+    const file = await open(...args);
+    const read = file.read.bind(file);
+    file.read = (target, position) => {
+      readBytes += target.length;
+      return read(target, position);
+    };
+    return file;
+  };
+  const options = { directory: '/log', cacheBytes: 0 };
+  const regions = Array.from({ length: 200 }, (_, i) => i + 1);
+  let log = await RaftLog.open(env, options);
+  for (const region of regions) log.append(region, [{ index: 1, term: 1, data: new Uint8Array(BYTES).fill(region) }]);
+  await log.flushed();
+  for (let start = 0; start < 2; start++) {
+    log.evictCache();
+    readBytes = 0;
+    for (const region of regions) {
+      assert.deepEqual((await log.load(region, 1, 2))[0]?.data, new Uint8Array(BYTES).fill(region));
+    }
+    assert.equal(readBytes, regions.length * BYTES);
+    await log.close();
+    log = await RaftLog.open(env, options);
+  }
+  await log.close();
+});
+
 test('entry cache: memory pressure evicts everything except entries that are not on disk yet', async () => {
   const log = await RaftLog.open(createMemoryEnv({ seed: 1 }), { directory: '/log', segmentBytes: 1 << 16 });
   const append = (index: number) => log.append(1, [{ index, term: 1, data: new Uint8Array(BYTES).fill(index) }]);

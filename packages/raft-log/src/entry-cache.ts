@@ -8,7 +8,7 @@ import type { RegionIndex, Slot } from './region-index.ts';
 const CUT_MIN = 1024;
 
 export class EntryCache {
-  readonly #bytesMax: number;
+  bytesMax: number;
   /** Oldest first. All slots before `head` are evicted, and some later ones may be. */
   #slots: Slot[] = [];
   #head = 0;
@@ -17,7 +17,7 @@ export class EntryCache {
   bytes = 0;
 
   constructor(bytesMax: number) {
-    this.#bytesMax = bytesMax;
+    this.bytesMax = bytesMax;
   }
 
   add(slot: Slot): void {
@@ -26,7 +26,7 @@ export class EntryCache {
   }
 
   /** Evicts entries of batches up to `syncedSequence` until the cache fits in `bytesMax`. Returns the evicted bytes. */
-  evict(syncedSequence: number, bytesMax = this.#bytesMax): number {
+  evict(syncedSequence: number, bytesMax = this.bytesMax): number {
     const before = this.bytes;
     while (this.bytes > bytesMax && this.#head < this.#slots.length) {
       if (!this.remove(this.#slots[this.#head] as Slot, syncedSequence)) break;

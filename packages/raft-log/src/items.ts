@@ -39,7 +39,7 @@ export interface LogEntry {
 /** Enough for one event-loop iteration of a moderately loaded store. */
 const FIRST_BYTES = 64 << 10;
 /** If a huge batch grows the buffer beyond this size, the buffer is released afterwards. */
-const KEPT_BYTES = 8 << 20;
+const KEPT_BYTES = 4 << 20;
 
 /** A growable payload buffer that is reused across batches: `clear` keeps the memory. */
 export class PayloadWriter {
@@ -107,12 +107,12 @@ export class PayloadWriter {
     this.position += bytes.length;
   }
 
-  /** Calls `placed(i, position, length)` for each entry with the offset of its bytes in the block and their length. */
+  /** Calls `placed` for each entry with the offset of its bytes in `block` and their length. */
   entries(
     kind: typeof ITEM.entries | typeof ITEM.rewrite,
     region: number,
     entries: readonly LogEntry[],
-    placed: (i: number, position: number, length: number) => void,
+    placed: (i: number, position: number, length: number, block: Uint8Array) => void,
   ): void {
     this.items++;
     this.#varint(kind);
@@ -126,7 +126,7 @@ export class PayloadWriter {
       const position = this.position;
       if (head !== undefined) this.#raw(head);
       this.#raw(data);
-      placed(i, position, this.position - position);
+      placed(i, position, this.position - position, this.#buffer);
     }
   }
 

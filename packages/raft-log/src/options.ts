@@ -1,10 +1,14 @@
 /** The location of a Raft log and its disk and memory limits. */
+import type { MemoryShare } from '@tessera/env';
+
 export interface RaftLogOptions {
   readonly directory: string;
   /** Size of a segment file. Larger segments rotate less often but retain garbage longer. Default 64 MiB. */
   readonly segmentBytes?: number;
   /** Capacity of the entry cache. Default 64 MiB. */
   readonly cacheBytes?: number;
+  /** Recovery reserves one segment at a time from this share. */
+  readonly memory?: MemoryShare | undefined;
   /** `purge` keeps the total size of the segments below this limit. Default 1 GiB. */
   readonly purgeBytes?: number;
   /**

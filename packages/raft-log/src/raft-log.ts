@@ -24,8 +24,16 @@ import {
 import { ITEM, type LogEntry, PayloadWriter, UNSYNCED_ITEM_BYTES } from './items.ts';
 import type { RaftLogOptions } from './options.ts';
 import { foreignSegments, type Recovered, recover } from './recovery.ts';
-import { type BatchLocation, type Live, liveIn, RegionIndex, runsOf, type Slot } from './region-index.ts';
-import { RECYCLED_SUFFIX, SegmentFiles, writeDurably } from './segments.ts';
+import {
+  type BatchLocation,
+  entryChecksum,
+  type Live,
+  liveIn,
+  RegionIndex,
+  runsOf,
+  type Slot,
+} from './region-index.ts';
+import { extendsSpan, offsetOf, RECYCLED_SUFFIX, SegmentFiles, writeDurably } from './segments.ts';
 import { WriteOverlap } from './write-overlap.ts';
 
 const SEGMENT_BYTES = 64 << 20;
@@ -37,6 +45,13 @@ const SHRINK_LIVE_SHARE = 1 / 16;
 
 /** A rewrite adds about this many entries to one batch, so that it delays other writes by only a millisecond. */
 const REWRITE_STEP_ENTRIES = 512;
+/** A rewrite has about this many bytes of entries in memory at a time. */
+const REWRITE_BYTES = 2 << 20;
+/** One read covers entries that are this close, or twice their size apart, so a load reads little more than it returns. */
+const GAP_BYTES = 1024;
+
+/** The heap memory of a slot, its place in an array, and its part of a batch location. */
+const SLOT_BYTES = 160;
 
 /** The last segments of a corrupt log may be missing. If they are put back, they must not replace newer ones. */
 const SKIPPED_IDS = 100;
@@ -63,7 +78,7 @@ export class RaftLog {
   /** The active segment at the last call of `dropUnusedFiles`. */
   #checkedSegment = 0;
   #pending: PayloadWriter;
-  #pendingLocation: BatchLocation = { segment: 0, offset: 0, bytes: 0, sequence: 0 };
+  #pendingLocation: BatchLocation = { segment: 0, offset: 0, sequence: 0 };
   #pendingDone: FlushDone[] = [];
   readonly #spares: PayloadWriter[] = [];
   readonly #newPayload: () => PayloadWriter;
@@ -139,7 +154,7 @@ export class RaftLog {
     ids.sort((a, b) => a - b);
     const damage: RaftLogError[] = [];
     const onCorruption = options.salvage === true ? (error: RaftLogError) => void damage.push(error) : undefined;
-    const recovered = await recover(env.disk, directory, ids, env.log, onCorruption);
+    const recovered = await recover(env.disk, directory, ids, env.log, onCorruption, options.memory);
     const foreign = damage.length === 0 ? [] : await foreignSegments(env.disk, directory, ids, recovered);
     if (foreign.length > 0) {
       const lostAndFound = new LostAndFound(env.disk, directory, env.log);
@@ -183,14 +198,8 @@ export class RaftLog {
    */
   async salvage(region: number, low: number): Promise<LogEntry[][]> {
     const runs: LogEntry[][] = [];
-    let batch: { readonly place: BatchLocation; readonly bytes: Uint8Array } | undefined;
     for (const slots of [...(this.#earlierRuns.get(region) ?? []), this.#regions.get(region)?.slots() ?? []]) {
-      const run: LogEntry[] = [];
-      for (const { index, term, place, position, length } of slots) {
-        if (index < low) continue;
-        if (batch?.place !== place) batch = { place, bytes: await this.#files.readBatch(place) };
-        run.push({ index, term, data: copyBytes(batch.bytes.subarray(position, position + length)) });
-      }
+      const run = await this.#read([...slots].filter(({ index }) => index >= low));
       if (run.length > 0) runs.push(run);
     }
     return runs;
@@ -251,6 +260,20 @@ export class RaftLog {
     return this.#pending.payloadBytes;
   }
 
+  /** Bytes that are not durable yet, which the log holds both as entries and in a batch. */
+  get unsyncedBytes(): number {
+    let bytes = this.#pending.payloadBytes;
+    for (const { payload } of this.#inFlight) bytes += payload.payloadBytes;
+    return bytes;
+  }
+
+  /** The memory of the index, which grows with the number of entries. Takes time proportional to the number of regions. */
+  get indexBytes(): number {
+    let entries = 0;
+    for (const region of this.#regions.values()) entries += region.length;
+    return entries * SLOT_BYTES;
+  }
+
   /** Size of all segment files. */
   get totalBytes(): number {
     return this.#files.totalBytes;
@@ -264,6 +287,12 @@ export class RaftLog {
   /** Evicts all entries that are on disk, to relieve memory pressure. Returns the evicted bytes. */
   evictCache(): number {
     return this.cache.evict(this.#syncedSequence, 0);
+  }
+
+  /** Changes the capacity of the entry cache. */
+  resizeCache(bytes: number): void {
+    this.cache.bytesMax = bytes;
+    this.cache.evict(this.#syncedSequence);
   }
 
   /** Hints that the region's entries up to `index` are unlikely to be read again, and evicts them. */
@@ -291,9 +320,10 @@ export class RaftLog {
     if (entries.length === 0) return;
     const index = this.#region(region);
     const place = this.#pendingLocation;
-    this.#pending.entries(ITEM.entries, region, entries, (i, position, length) => {
+    this.#pending.entries(ITEM.entries, region, entries, (i, position, length, block) => {
       const { index: at, term, data, head } = entries[i] as LogEntry;
-      const slot: Slot = { region, index: at, term, place, position, length, data, head };
+      const checksum = entryChecksum(block, position, length);
+      const slot: Slot = { region, index: at, term, place, position, length, checksum, data, head };
       index.append(slot);
       this.cache.add(slot);
     });
@@ -366,7 +396,7 @@ export class RaftLog {
     const batch = { payload: this.#pending, place: this.#pendingLocation, done: this.#pendingDone, isFinished: false };
     this.#pendingDone = [];
     this.#pending = this.#spares.pop() ?? this.#newPayload();
-    this.#pendingLocation = { segment: 0, offset: 0, bytes: 0, sequence: 0 };
+    this.#pendingLocation = { segment: 0, offset: 0, sequence: 0 };
     this.#inFlight.push(batch);
     try {
       if (batch.payload.items > 0 && this.#failure === undefined) await this.#writeBatch(batch.payload, batch.place);
@@ -421,7 +451,6 @@ export class RaftLog {
     sealBatch(block, { nonce: segment.nonce, sequence, payloadBytes: payload.payloadBytes, items: payload.items });
     place.segment = segment.id;
     place.offset = segment.writeOffset;
-    place.bytes = payload.position;
     place.sequence = sequence;
     segment.writeOffset += length;
     const startedAtMs = this.#clock.monotonicMs();
@@ -449,28 +478,62 @@ export class RaftLog {
   }
 
   /**
-   * Like `entries`, but reads from disk where needed. Rejects with Corruption if a batch cannot be read back, and with
+   * Like `entries`, but reads from disk where needed. Rejects with Corruption if an entry cannot be read back, and with
    * Invalid if the range was compacted or overwritten in the meantime.
    */
   async load(region: number, low: number, high: number, maxBytes = Number.POSITIVE_INFINITY): Promise<LogEntry[]> {
-    const entries: LogEntry[] = [];
-    let bytes = 0;
-    let batch: { readonly place: BatchLocation; readonly bytes: Uint8Array } | undefined;
-    for (let index = low; index < high; index++) {
+    const slots = this.#slotsOf(region, low, high, maxBytes);
+    if (slots.length === 0 && low < high) throw noLongerInLog(region, low);
+    return await this.#read(slots, {
+      check: (slot) => {
+        if (this.#regions.get(region)?.at(slot.index) !== slot) throw noLongerInLog(region, slot.index);
+      },
+    });
+  }
+
+  /** Returns the size of the entries that `load` would return. */
+  loadBytes(region: number, low: number, high: number, maxBytes: number): number {
+    return this.#slotsOf(region, low, high, maxBytes).reduce((sum, { length }) => sum + length, 0);
+  }
+
+  /** Returns no slots if part of the range is not in the log. */
+  #slotsOf(region: number, low: number, high: number, maxBytes: number): Slot[] {
+    const slots: Slot[] = [];
+    for (let index = low, bytes = 0; index < high; index++) {
       const slot = this.#regions.get(region)?.at(index);
-      if (slot === undefined)
-        throw new RaftLogError('KV:RaftLog:Invalid', `entry ${index} of region ${region} is no longer in the log`);
+      if (slot === undefined) return [];
       bytes += slot.length;
-      if (bytes > maxBytes && entries.length > 0) break;
-      let data = slot.data;
-      if (data === undefined) {
-        // A rewrite may move the slot during the read, but the original batch still contains its bytes.
-        const { place, position } = slot;
-        assert(place.segment !== 0, 'raft log: an entry stays in memory until its batch is written');
-        if (batch?.place !== place) batch = { place, bytes: await this.#files.readBatch(place) };
-        data = copyBytes(batch.bytes.subarray(position, position + slot.length));
+      if (bytes > maxBytes && slots.length > 0) break;
+      slots.push(slot);
+    }
+    return slots;
+  }
+
+  /** Returns the entries of `slots`, and reads those that are not cached. `check` is called before a slot is used. */
+  async #read(
+    slots: readonly Slot[],
+    { gapBytes = GAP_BYTES, check }: { readonly gapBytes?: number; readonly check?: (slot: Slot) => void } = {},
+  ): Promise<LogEntry[]> {
+    const entries: LogEntry[] = [];
+    while (entries.length < slots.length) {
+      const span: Slot[] = [];
+      for (let at = entries.length; at < slots.length; at++) {
+        const slot = slots[at] as Slot;
+        check?.(slot);
+        const { index, term, data, head } = slot;
+        if (data !== undefined && span.length === 0) entries.push({ index, term, data, head });
+        else if (data !== undefined || !extendsSpan(span, slot, Math.max(gapBytes, 2 * slot.length))) break;
+        else {
+          assert(slot.place.segment !== 0, 'raft log: an entry stays in memory until its batch is written');
+          // A rewrite may move the slot during the read, but the original batch still contains its bytes.
+          span.push({ ...slot });
+        }
       }
-      entries.push({ index, term: slot.term, data, head: slot.head });
+      if (span.length === 0) break;
+      for (const [i, data] of (await this.#files.readEntries(span)).entries()) {
+        const { index, term } = span[i] as Slot;
+        entries.push({ index, term, data, head: undefined });
+      }
     }
     return entries;
   }
@@ -535,6 +598,21 @@ export class RaftLog {
 
   /** Rewrites the entries and states of `live` that are still in the log to its end, and makes them durable. */
   async #rewrite(segment: number, live: readonly Live[]): Promise<void> {
+    let part: Live[] = [];
+    let bytes = 0;
+    for (const one of live) {
+      if (bytes >= REWRITE_BYTES) {
+        await this.#rewritePart(segment, part);
+        part = [];
+        bytes = 0;
+      }
+      part.push(one);
+      for (const { length } of one.slots) bytes += length;
+    }
+    await this.#rewritePart(segment, part);
+  }
+
+  async #rewritePart(segment: number, live: readonly Live[]): Promise<void> {
     const contents = await this.#contentsOf(live.flatMap(({ slots }) => slots));
     let next = 0;
     do {
@@ -580,24 +658,12 @@ export class RaftLog {
     return uncached;
   }
 
-  /** Returns the entries of `slots`. A batch is read only for entries that are not cached, and once for all regions. */
+  /** Returns the entries of `slots`, which are in one segment. Those of all regions share reads. */
   async #contentsOf(slots: readonly Slot[]): Promise<Map<Slot, LogEntry>> {
-    const contents = new Map<Slot, LogEntry>();
-    const evicted = new Map<BatchLocation, Slot[]>();
-    for (const slot of slots) {
-      const { index, term, data, head, place } = slot;
-      if (data !== undefined) contents.set(slot, { index, term, data, head });
-      else if (evicted.has(place)) evicted.get(place)?.push(slot);
-      else evicted.set(place, [slot]);
-    }
-    await this.#files.readBatches([...evicted.keys()], (place, bytes) => {
-      for (const slot of evicted.get(place) ?? []) {
-        const { index, term, position, length } = slot;
-        const data = copyBytes(bytes.subarray(position, position + length));
-        contents.set(slot, { index, term, data, head: undefined });
-      }
-    });
-    return contents;
+    const sorted = slots.toSorted((a, b) => offsetOf(a) - offsetOf(b));
+    const entries = await this.#read(sorted, { gapBytes: Number.POSITIVE_INFINITY });
+    // The copy keeps an entry from holding the rest of its span in memory.
+    return new Map(entries.map((entry, i) => [sorted[i] as Slot, { ...entry, data: copyBytes(entry.data) }]));
   }
 
   /** The promise form of `flush`. Rejects if the log has failed. */
@@ -616,4 +682,8 @@ export class RaftLog {
     await this.#extent.close();
     await this.#files.close();
   }
+}
+
+function noLongerInLog(region: number, index: number): RaftLogError {
+  return new RaftLogError('KV:RaftLog:Invalid', `entry ${index} of region ${region} is no longer in the log`);
 }

@@ -12,7 +12,7 @@
  *   recovery continues and keeps everything that is readable.
  */
 import { copyBytes, type Logger, must, silentLogger } from '@tessera/base';
-import { type Disk, salvageFile } from '@tessera/env';
+import { type Disk, type MemoryShare, salvageFile } from '@tessera/env';
 import { readExtent } from './extent.ts';
 import {
   ALIGNMENT,
@@ -29,7 +29,7 @@ import {
   ZERO_FILLED_OFFSET,
 } from './format.ts';
 import { ITEM, readPayload, unsyncedBefore } from './items.ts';
-import { type BatchLocation, RegionIndex, type Slot } from './region-index.ts';
+import { type BatchLocation, entryChecksum, RegionIndex, type Slot } from './region-index.ts';
 
 export interface RecoveredSegment extends SegmentHeader {
   /** The offset of the next batch. */
@@ -95,6 +95,7 @@ export async function recover(
   ids: readonly number[],
   log: Logger,
   onCorruption: OnCorruption = refuse,
+  memory?: MemoryShare,
 ): Promise<Recovered> {
   const replay = new Replay(onCorruption);
   const segments: RecoveredSegment[] = [];
@@ -114,6 +115,7 @@ export async function recover(
       replay.damaged(corruption(pathOf(before + 1), 0, 'segment is missing'));
     }
     const { bytes, badSectors } = await salvageFile(disk, file);
+    using _ = await memory?.reserve(bytes.length);
     const stored = decodeSegmentHeader(file, bytes);
     // A recycled file keeps its old header until the new one is written.
     const header = stored?.id === id ? stored : replay.lostHeader(file, id, bytes);
@@ -233,7 +235,7 @@ class Replay {
       this.#orphans = undefined;
       this.#checkSequence(file, offset, batch.sequence);
       const end = offset + BATCH_HEADER_BYTES + batch.payloadBytes;
-      const place = { segment: header.id, offset, bytes: end - offset, sequence: batch.sequence };
+      const place = { segment: header.id, offset, sequence: batch.sequence };
       if (!this.#batch(bytes, end, batch.items, place)) this.damaged(corruption(file, offset, 'malformed batch'));
       offset += alignUp(end - offset);
       this.nextSequence = batch.sequence + 1;
@@ -325,6 +327,7 @@ class Replay {
           place,
           position: position - place.offset,
           length,
+          checksum: entryChecksum(bytes, position, length),
           data: undefined,
           head: undefined,
         };

@@ -3,7 +3,7 @@
  *
  * Invariant: the slots are the live entries `firstIndex .. lastIndex`, without gaps.
  */
-import { assert, must } from '@tessera/base';
+import { assert, crc32OfRange, must } from '@tessera/base';
 import type { LogEntry } from './items.ts';
 
 /** The location of a batch, filled in when the batch is written. */
@@ -11,8 +11,6 @@ export interface BatchLocation {
   segment: number;
   /** Offset of the batch's header in the file. */
   offset: number;
-  /** Total size of the header and the payload. */
-  bytes: number;
   sequence: number;
 }
 
@@ -24,10 +22,17 @@ export interface Slot {
   /** Offset of the entry's bytes from the start of the batch. */
   position: number;
   readonly length: number;
+  /** The checksum of the entry's bytes, with which it is verified without the rest of its batch. */
+  readonly checksum: number;
   /** Absent once evicted. */
   data: Uint8Array | undefined;
   /** As in {@link LogEntry}; absent once evicted. */
   head: Uint8Array | undefined;
+}
+
+/** Returns the checksum of an entry as a signed number, which V8 stores without an allocation. */
+export function entryChecksum(bytes: Uint8Array, position: number, length: number): number {
+  return crc32OfRange(bytes, position, position + length) | 0;
 }
 
 export class RegionIndex {

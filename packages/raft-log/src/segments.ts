@@ -18,7 +18,6 @@ import {
 import {
   alignUp,
   corruption,
-  decodeBatchHeader,
   encodeSegmentHeader,
   HEADER_BYTES,
   parseSegmentFileName,
@@ -26,7 +25,7 @@ import {
   segmentFileName,
 } from './format.ts';
 import type { RecoveredSegment } from './recovery.ts';
-import type { BatchLocation } from './region-index.ts';
+import { type BatchLocation, entryChecksum, type Slot } from './region-index.ts';
 
 /** The suffix of files that are kept for reuse. Such files are also reused after a restart. */
 export const RECYCLED_SUFFIX = '.recycled';
@@ -42,7 +41,7 @@ const FREE_SPACE_SHARE = 1 / 8;
 const SHORTEST_SEGMENT_BYTES = 64 << 10;
 /** The interval between attempts to create a segment on a full disk. */
 const SPACE_RETRY_MS = 100;
-/** The maximum size of one read of several batches. Verifying and copying them takes about a millisecond. */
+/** The maximum size of one read of several entries. Verifying and copying them takes about a millisecond. */
 const SPAN_BYTES = 256 << 10;
 
 export interface Segment {
@@ -131,39 +130,24 @@ export class SegmentFiles {
   }
 
   /**
-   * Reads and verifies a batch. Rejects with Corruption if it is unreadable, or with Invalid if its segment was purged.
+   * Reads and verifies the entries of a span with one read, and returns views of their bytes. Rejects with Corruption
+   * if one is unreadable, or with Invalid if the segment was purged.
    */
-  async readBatch(place: BatchLocation): Promise<Uint8Array> {
-    const segment = this.#segmentOf(place);
-    const bytes = new Uint8Array(place.bytes);
-    if (!(await readInto(segment, bytes, place.offset)) || !isBatchAt(segment, bytes, place)) {
-      throw corruption(segment.file.path, place.offset, 'unreadable batch');
+  async readEntries(span: readonly EntryLocation[]): Promise<Uint8Array[]> {
+    const [first, last] = [span[0], span.at(-1)] as [EntryLocation, EntryLocation];
+    const segment = this.#segmentOf(first.place);
+    const bytes = new Uint8Array(offsetOf(last) + last.length - offsetOf(first));
+    const isRead = await readInto(segment, bytes, offsetOf(first));
+    const entries: Uint8Array[] = [];
+    for (const entry of span) {
+      const at = offsetOf(entry) - offsetOf(first);
+      if (isRead && entryChecksum(bytes, at, entry.length) === entry.checksum) {
+        entries.push(bytes.subarray(at, at + entry.length));
+      } else if (span.length === 1) throw corruption(segment.file.path, entry.place.offset, 'unreadable batch');
+      // A bad sector between the entries must not fail them, so they are then read one by one.
+      else entries.push(...(await this.readEntries([entry])));
     }
-    return bytes;
-  }
-
-  /**
-   * Like `readBatch` for many batches of one segment, with one read for those that are close together. `visit` borrows
-   * the bytes of each batch until it returns.
-   */
-  async readBatches(
-    places: readonly BatchLocation[],
-    visit: (place: BatchLocation, bytes: Uint8Array) => void,
-  ): Promise<void> {
-    let buffer: Uint8Array | undefined;
-    for (const span of spansOf(places)) {
-      const [first, last] = [span[0], span.at(-1)] as [BatchLocation, BatchLocation];
-      const segment = this.#segmentOf(first);
-      const length = last.offset + last.bytes - first.offset;
-      const whole = span.length === 1 ? undefined : (buffer ??= new Uint8Array(SPAN_BYTES)).subarray(0, length);
-      // A bad sector between the batches must not fail them, so they are then read one by one.
-      const isRead = whole !== undefined && (await readInto(segment, whole, first.offset));
-      for (const place of span) {
-        const at = place.offset - first.offset;
-        const bytes = isRead ? whole.subarray(at, at + place.bytes) : undefined;
-        visit(place, bytes !== undefined && isBatchAt(segment, bytes, place) ? bytes : await this.readBatch(place));
-      }
-    }
+    return entries;
   }
 
   #segmentOf(place: BatchLocation): Segment {
@@ -365,20 +349,20 @@ async function readInto(segment: Segment, bytes: Uint8Array, offset: number): Pr
   return (await read.finally(() => segment.reads.delete(read)).catch(unlessUnreadable)) === bytes.length;
 }
 
-function isBatchAt(segment: Segment, bytes: Uint8Array, place: BatchLocation): boolean {
-  return decodeBatchHeader(bytes, 0, segment.nonce)?.sequence === place.sequence;
+/** A copy of a slot's position, which stays valid while a rewrite moves the slot. */
+export type EntryLocation = Readonly<Pick<Slot, 'place' | 'position' | 'length' | 'checksum'>>;
+
+export function offsetOf({ place, position }: EntryLocation): number {
+  return place.offset + position;
 }
 
-/** Sorts the batches of one segment and groups them into spans of at most `SPAN_BYTES`, or of one larger batch. */
-function spansOf(places: readonly BatchLocation[]): BatchLocation[][] {
-  const spans: BatchLocation[][] = [];
-  for (const place of places.toSorted((a, b) => a.offset - b.offset)) {
-    const span = spans.at(-1);
-    const start = span?.[0]?.offset ?? Number.NEGATIVE_INFINITY;
-    if (place.offset + place.bytes - start <= SPAN_BYTES) span?.push(place);
-    else spans.push([place]);
-  }
-  return spans;
+/** Whether one read should cover `span` and `next`, which may be at most `gapBytesMax` after it. */
+export function extendsSpan(span: readonly EntryLocation[], next: EntryLocation, gapBytesMax: number): boolean {
+  const [first, last] = [span[0], span.at(-1)];
+  if (first === undefined || last === undefined) return true;
+  const gapBytes = offsetOf(next) - offsetOf(last) - last.length;
+  const isNear = next.place.segment === first.place.segment && gapBytes >= 0 && gapBytes <= gapBytesMax;
+  return isNear && offsetOf(next) + next.length - offsetOf(first) <= SPAN_BYTES;
 }
 
 /**

@@ -5,6 +5,7 @@ export { batchSplit, fittingSplitKeys, type SplitIds } from './admin/split-check
 export { type OpenedRaftStore, openRaftStore, type RaftStoreApi } from './api.ts';
 export { DEFAULT_RAFTSTORE_CONFIG, type RaftstoreConfig } from './common/config.ts';
 export type { ChangeListener, ImportedTables, Observer, RaftStoreOptions, Transport } from './common/ports.ts';
+export { type RaftMemory, raftMemory } from './common/raft-memory.ts';
 export type { StoreKind } from './common/remote-stores.ts';
 export { SlowTrend } from './common/slow-trend.ts';
 export { QUERY_KINDS, type QueryKind, type ReadTraffic, readQueriesOf } from './peer/peer-stats.ts';

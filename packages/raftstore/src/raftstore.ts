@@ -16,7 +16,7 @@
 
 import { assert } from '@tessera/base';
 import type { FlushOptions, KvEngine } from '@tessera/engine';
-import { DiskHealth, type Env } from '@tessera/env';
+import { DiskHealth, type Env, MemoryBudget } from '@tessera/env';
 import type { Region } from '@tessera/proto/metapb';
 import type { StorageAppend } from '@tessera/raft';
 import type { RaftLog } from '@tessera/raft-log';
@@ -30,7 +30,8 @@ import { ConsistencyCheck } from './apply/consistency.ts';
 import { LogGc } from './apply/log-gc.ts';
 import { DEFAULT_RAFTSTORE_CONFIG, type RaftstoreConfig } from './common/config.ts';
 import { undetermined } from './common/errors.ts';
-import type { Observer, RaftStoreOptions } from './common/ports.ts';
+import type { Observer, RaftStoreOptions, Transport } from './common/ports.ts';
+import { type RaftMemory, raftMemory } from './common/raft-memory.ts';
 import { RemoteStores } from './common/remote-stores.ts';
 import { SlowScore } from './common/slow-score.ts';
 import { PeerLifecycle } from './lifecycle/peer-lifecycle.ts';
@@ -45,7 +46,7 @@ import { PeerStorage } from './peer/peer-storage.ts';
 import { ProposalBatcher } from './peer/proposal-batcher.ts';
 import { RegionIndex } from './peer/region-index.ts';
 import type { ApplyState, Tombstone } from './region/local-state.ts';
-import { confStateOf, peerOnStore } from './region/region.ts';
+import { confStateOf, peerById, peerOnStore } from './region/region.ts';
 import { RegionPause } from './region/region-pause.ts';
 import { Repairs } from './repair/repairs.ts';
 import { ReplicaCommands } from './replica-commands.ts';
@@ -98,7 +99,9 @@ export class RaftStore {
   readonly diskHealth: DiskHealth;
   readonly diskFailover = new DiskFailover(this);
   readonly plannedStops = new PlannedStops(this);
-  readonly pressure = new MemoryPressure();
+  readonly memory: RaftMemory;
+  readonly pressure: MemoryPressure;
+  readonly #transport: Transport;
   readonly space = new DiskSpace(this);
   readonly pause = new RegionPause(() => this.nowMs());
   #dirty: Peer[] = [];
@@ -121,6 +124,9 @@ export class RaftStore {
     this.raftLog = options.raftLog;
     this.observer = options.observer ?? {};
     this.config = { ...DEFAULT_RAFTSTORE_CONFIG, ...options.config };
+    this.memory = options.memory ?? raftMemory(new MemoryBudget(env));
+    this.pressure = new MemoryPressure(this);
+    this.#transport = options.transport;
     this.diskHealth =
       options.diskHealth ?? new DiskHealth({ ...env, logDirectory: 'the raft log', checkMs: this.config.tickMs });
     this.diskHealth.onChange(() => this.#announceStatus());
@@ -129,6 +135,7 @@ export class RaftStore {
       engine: options.engine,
       config: this.config,
       transport: options.transport,
+      memory: this.memory.snapshots,
       directory: options.snapshotDirectory,
       formatOf: (storeId) => (this.remoteStores.kindOf(storeId) === 'release1' ? 'release1' : 'tikv'),
     });
@@ -195,6 +202,12 @@ export class RaftStore {
         this.markDirty(peer);
       },
       failed: (error) => this.fail(error),
+      memory: this.memory.logReads,
+      tasks: this.env.tasks,
+      isCongested: (reader) => {
+        const storeId = peerById(peer.region, reader)?.storeId ?? this.storeId;
+        return storeId !== this.storeId && this.#transport.isCongested?.(storeId) === true;
+      },
       snapshot: (to) => this.lifecycle.snapshot(peer, to),
     });
     const random = (bound: number): number => this.env.random.u32() % bound;
@@ -232,7 +245,7 @@ export class RaftStore {
 
   /** Whether apply is stalled on an engine flush. New writes are rejected meanwhile. */
   get busy(): boolean {
-    return this.applies.blocked;
+    return this.applies.isStalled;
   }
 
   nowMs(): number {
@@ -285,6 +298,7 @@ export class RaftStore {
     this.batcher.endIteration(nowMs);
     this.outbox.flush();
     this.applyContext.reply();
+    if (!this.#stopped) this.pressure.update(this.applies.waitingBytes);
   }
 
   #runPeer(peer: Peer, nowMs: number, appends: PendingAppend[]): void {
@@ -393,6 +407,8 @@ export class RaftStore {
     this.#ticker.close();
     this.#spares.close();
     this.batcher.close();
+    this.pressure.close();
+    this.gc.close();
     // The writes of an interrupted iteration are committed and may become visible after a restart.
     this.applyContext.reply(undetermined('the store has stopped'));
     for (const peer of this.peers.values()) peer.end(storeIsClosing());

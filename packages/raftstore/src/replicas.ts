@@ -7,7 +7,6 @@ import { type ReportingStore, silentMs } from './admin/region-stats.ts';
 import type { Hibernation } from './liveness/hibernation.ts';
 import type { Peer } from './peer/peer.ts';
 import type { Replica } from './peer/replica.ts';
-import { raftMemoryBytes } from './store/memory-pressure.ts';
 
 interface QueriedStore extends ReportingStore {
   readonly hibernation: Hibernation;
@@ -40,11 +39,6 @@ export class Replicas {
   /** Whether any region has a member on another store. */
   get hasRemoteMembers(): boolean {
     return this.#store.regions.stores.size > 0;
-  }
-
-  /** The size of the entries that raft holds in memory. */
-  get memoryBytes(): number {
-    return raftMemoryBytes(this.#store);
   }
 
   /** The regions whose replica was removed or merged, by region id. */

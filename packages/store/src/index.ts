@@ -18,5 +18,5 @@ export { StoreError } from './core/common/store-ident.ts';
 export type { StoreOptions } from './core/common/store-options.ts';
 export { STORE_VERSION } from './core/common/version.ts';
 export { loadPushDown } from './core/coprocessor/push-down.ts';
-export { engineMemory, memoryLimit } from './core/resources/memory-budget.ts';
+export { engineMemory, memoryLimit } from './core/resources/memory-plan.ts';
 export { createStore, type Store } from './create-store.ts';

@@ -13,7 +13,7 @@ import { StoreMetrics, type StoreMetricsParts } from './services/status/store-me
 import { TxnMetrics } from './services/status/txn-metrics.ts';
 
 export interface InspectedParts
-  extends Pick<StoreMetricsParts, 'feed' | 'repair' | 'heartbeat' | 'space' | 'reporter' | 'memory'>,
+  extends Pick<StoreMetricsParts, 'feed' | 'repair' | 'heartbeat' | 'space' | 'reporter' | 'memory' | 'memoryGuard'>,
     Pick<StoreContext, 'options' | 'users' | 'certificates'>,
     Pick<Rpc, 'context'> {
   readonly busyKeys: BusyKeys;

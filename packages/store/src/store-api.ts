@@ -1,4 +1,5 @@
 /** The published type of a store. It is separate so that its declarations import none of the store's components. */
+import type { MemoryBudget } from '@tessera/env';
 import type { DirectStore } from '@tessera/grpc';
 
 /** @internal Repeats the interface of `SpaceReclaimer`, so that the published declarations need none of its imports. */
@@ -14,6 +15,8 @@ export interface Store {
   readonly address: string;
   /** Empty if there is no status port. */
   readonly statusAddress: string;
+  /** @internal The memory budget, in which the simulator checks that every reservation is returned. */
+  readonly memory: MemoryBudget;
   /** @internal Serves a client in the same process without gRPC. */
   readonly direct: DirectStore;
   /** @internal Reclaims disk space when an embedded database requests it. Only the LSM engine has one. */

@@ -47,8 +47,8 @@ import { StoreHeartbeat } from './core/pd/store-heartbeat.ts';
 import { type Replicated, replicate } from './core/raft/replicate.ts';
 import { DiskGuard } from './core/resources/disk-guard.ts';
 import { diskHealthMetrics, monitorDisk } from './core/resources/disk-monitor.ts';
-import { guardMemory, resolveMemoryBudget } from './core/resources/memory.ts';
-import type { MemoryGuard } from './core/resources/memory-guard.ts';
+import { guardMemory, manageCaches, memoryHolders, planMemory } from './core/resources/memory.ts';
+import { openStoreMemory } from './core/resources/store-memory.ts';
 import { DirectService } from './core/rpc/direct-service.ts';
 import { drain } from './core/rpc/drain.ts';
 import { openRpc, type Rpc } from './core/rpc/open-rpc.ts';
@@ -94,7 +94,7 @@ async function openStore(
   modules: ServiceModules,
 ): Promise<Store | undefined> {
   const log = env.log.child({ name: 'store' });
-  const { config, budget } = resolveMemoryBudget(env, given, log);
+  const { config, plan } = planMemory(env, given, log);
   await using parts = new AsyncDisposableStack();
   const bootOptions: BootOptions = { env, config, log, signal: options.signal ?? new AbortController().signal };
   warnOfUnapplied(log, config.ignoredKeys, config.unkeptPromises);
@@ -116,6 +116,9 @@ async function openStore(
       ? undefined
       : { path, overriddenKeys, save: options.saveConfig ?? configFileEditor(env.disk, path, memoryBytes) },
   );
+  const memory = openStoreMemory(env, plan, online);
+  const memoryGuard = guardMemory(env, plan, memory.budget, online, log);
+  parts.defer(() => memoryGuard?.close());
   const observers = new Observers();
   const losses = new LossRecorder({ log, random: env.random, pd, clusterState });
   observers.add(losses);
@@ -140,7 +143,8 @@ async function openStore(
     observers,
     losses,
     background,
-    budget,
+    memory,
+    memoryGuard,
     parts,
     stopTime,
   };
@@ -155,6 +159,7 @@ async function openStore(
     parts.defer(async () => imports.close());
     const context = isReplacing ? { ...storeContext, ident: { ...known, engineUsed: false } } : storeContext;
     replication = await replicate(context, isPdDown ? facts.stores : stores.map(knownStoreOf), imports);
+    manageCaches(memoryGuard, online, replication);
     if (isReplacing) await finishReplacement(storeContext, replication.store);
     await checkForOlderCopy(storeContext, replication.store, stores);
   } catch (error) {
@@ -194,7 +199,7 @@ async function openStore(
   service.context.forwarder.ownAddress = address;
   online.chosen['server.addr'] = withPort(config['server.addr'], listener.port);
   online.chosen['server.advertise-addr'] = address;
-  if (budget !== undefined) online.chosen['memory-usage-limit'] = budget.limitBytes;
+  if (plan !== undefined) online.chosen['memory-usage-limit'] = plan.limitBytes;
 
   const reporting = startReporting(storeContext, replication, service);
   const serveStatus = await service.optional.startInspection({ ...storeContext, ...service, ...reporting });
@@ -250,6 +255,7 @@ async function openStore(
     address,
     statusAddress,
     direct,
+    memory: memory.budget,
     reclaimer: openSpaceReclaimer(service.host, space),
     stopped,
     evictLeaders: () => {
@@ -291,7 +297,6 @@ interface Reporting {
   readonly space: DiskGuard;
   readonly heartbeat: StoreHeartbeat;
   readonly reporter: RegionReporter;
-  readonly memory: MemoryGuard | undefined;
 }
 
 function startReporting(storeContext: StoreContext, replication: Replicated, service: Service): Reporting {
@@ -326,7 +331,12 @@ function startReporting(storeContext: StoreContext, replication: Replicated, ser
     space,
     background,
     load: reportsLoad
-      ? new LoadReporter({ ...loadParts, machine: env.machine, cpuSeconds: options.cpuSeconds })
+      ? new LoadReporter({
+          ...loadParts,
+          machine: env.machine,
+          cpuSeconds: options.cpuSeconds,
+          memoryHolders: () => memoryHolders(storeContext.memory.budget, replication),
+        })
       : undefined,
     storeId: ident.storeId,
     startSeconds: Math.floor(clock.wallMs() / 1000),
@@ -368,8 +378,6 @@ function startReporting(storeContext: StoreContext, replication: Replicated, ser
       reporter.close();
     },
   });
-  const memory = guardMemory(env, storeContext.budget, online, replication, log);
-  parts.defer(async () => memory?.close());
   background.more.push(() => logLossMetrics(store.amnesia));
   background.more.push(() => diskHealthMetrics(store.diskHealth));
   store.diskHealth.onChange(() => heartbeat.expedite());
@@ -379,5 +387,5 @@ function startReporting(storeContext: StoreContext, replication: Replicated, ser
     heartbeat.intervalMs = changed['raftstore.pd-store-heartbeat-tick-interval'];
     reporter.intervalMs = changed['raftstore.pd-heartbeat-tick-interval'];
   });
-  return { eviction: { clock, store, instruct }, heartbeat, space, reporter, memory };
+  return { eviction: { clock, store, instruct }, heartbeat, space, reporter };
 }

@@ -18,7 +18,7 @@ import { PageEntries } from '../common/page-entries.ts';
 import { ValueSlab } from '../common/value-slab.ts';
 import type { Command, RegionRequest, RegionResponse } from '../routing/call.ts';
 import {
-  fanOutKeys,
+  fanOutGets,
   fanOutRange,
   fanOutWrite,
   KEY,
@@ -39,6 +39,7 @@ import {
 } from '../routing/key-arguments.ts';
 import type { KvPair } from '../routing/kv-pair.ts';
 import type { CallOptions, Router } from '../routing/router.ts';
+import { PAGE_BYTES } from '../routing/scan.ts';
 import type { RawChange } from '../watch/change.ts';
 import { type WatchContext, watchRaw } from '../watch/open-watch.ts';
 import type { Watch, WatchOptions } from '../watch/watch.ts';
@@ -158,10 +159,10 @@ export class RawClient {
     RAW_OPTIONS.check('raw.batchGet', options);
     const storeKeys = Array.from(keys, (key) => this.#storeKey(key));
     const { cf = '' } = options;
-    const request = (piece: readonly Uint8Array[]) => ({ keys: piece, cf });
+    const request = (piece: readonly Uint8Array[]) => ({ keys: piece, cf, pageBytes: PAGE_BYTES });
     const limits = this.#router.limits(options);
     const found = new Map<string, Uint8Array>();
-    for (const pairs of await fanOutKeys(this.#route, this.#commands.batchGet, KEY, request, storeKeys, limits)) {
+    for (const { pairs } of await fanOutGets(this.#route, this.#commands.batchGet, request, storeKeys, limits)) {
       for (const { key, value } of pairs) found.set(this.#keys.regionKey(key), value);
     }
     return storeKeys.map((key) => found.get(this.#keys.regionKey(key)));

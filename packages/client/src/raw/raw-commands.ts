@@ -2,12 +2,14 @@
  * The raw store commands: how each is sent, whether it is idempotent, and how its response becomes a result. Values are
  * copied, and the keys of scans are converted to user keys.
  */
+
 import type * as kvrpcpb from '@tessera/proto/kvrpcpb';
 import * as tikvpb from '@tessera/proto/tikvpb';
 import { type ClientError, RefusedError } from '../common/errors.ts';
 import type { KeySpace } from '../common/key-space.ts';
 import type { ValueSlab } from '../common/value-slab.ts';
 import type { Command, RegionRequest } from '../routing/call.ts';
+import type { BatchPage } from '../routing/fan-out.ts';
 import type { KvPair, Page } from '../routing/kv-pair.ts';
 import type { CachedRegion } from '../routing/region-cache.ts';
 
@@ -68,14 +70,19 @@ export function rawCommands(keys: KeySpace, slab: ValueSlab) {
   };
 
   /** Returns only the keys that exist. They are store keys, for the caller to match. */
-  const batchGet: Command<Open<kvrpcpb.RawBatchGetRequestInit>, kvrpcpb.RawBatchGetResponse, readonly KvPair[]> = {
+  const batchGet: Command<
+    Open<kvrpcpb.RawBatchGetRequestInit>,
+    kvrpcpb.RawBatchGetResponse,
+    BatchPage & { readonly pairs: readonly KvPair[] }
+  > = {
     name: 'RawBatchGet',
     kind: 'rawBatchGet',
     method: tikvpb.Tikv.RawBatchGet,
     effect: 'read',
-    output: ({ pairs }) =>
-      failure('RawBatchGet', pairs) ??
-      pairs.map(({ key, value }) => ({ key: slab.copy(key), value: slab.copy(value) })),
+    output: ({ pairs, hasMore }) => {
+      const found = pairs.map(({ key, value }) => ({ key: slab.copy(key), value: slab.copy(value) }));
+      return failure('RawBatchGet', pairs) ?? { pairs: found, last: hasMore ? found.at(-1)?.key : undefined };
+    },
   };
 
   const scan: Command<Open<kvrpcpb.RawScanRequestInit>, kvrpcpb.RawScanResponse, Page> = {
@@ -83,9 +90,9 @@ export function rawCommands(keys: KeySpace, slab: ValueSlab) {
     kind: 'rawScan',
     method: tikvpb.Tikv.RawScan,
     effect: 'read',
-    output: ({ kvs }, { region, request }) => {
+    output: ({ kvs, hasMore }, { region, request }) => {
       const pairs = kvs.map(({ key, value }) => ({ key: slab.copy(keys.userKey(key)), value: slab.copy(value) }));
-      const last = kvs.length >= (request.limit ?? 0) ? kvs.at(-1) : undefined;
+      const last = hasMore || kvs.length >= (request.limit ?? 0) ? kvs.at(-1) : undefined;
       return failure('RawScan', kvs) ?? { pairs, region: region as CachedRegion, last: last && slab.copy(last.key) };
     },
   };

@@ -3,7 +3,15 @@ import type { KeySpace } from '../common/key-space.ts';
 import type { CallLimits } from '../routing/call.ts';
 import type { KvPair, Page } from '../routing/kv-pair.ts';
 import type { Router } from '../routing/router.ts';
-import { BEYOND_KEYS, type FetchPage, scanPosition, type WalkPlan, walk, withStop } from '../routing/scan.ts';
+import {
+  BEYOND_KEYS,
+  type FetchPage,
+  PAGE_BYTES,
+  scanPosition,
+  type WalkPlan,
+  walk,
+  withStop,
+} from '../routing/scan.ts';
 import type { RawCommands } from './raw-commands.ts';
 
 export interface RawScanPlan extends WalkPlan {
@@ -26,7 +34,7 @@ export async function* scanPages(
     const bounds = reverse
       ? { startKey: end.length === 0 ? BEYOND_KEYS : end, endKey: start }
       : { startKey: start, endKey: end };
-    const request = { ...bounds, limit, keyOnly, reverse, cf };
+    const request = { ...bounds, limit, keyOnly, reverse, cf, pageBytes: PAGE_BYTES };
     // Only pinned calls settle with MOVED.
     return router.run(
       commands.scan,

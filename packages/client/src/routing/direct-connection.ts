@@ -114,7 +114,7 @@ export class DirectConnection implements StoreTransport {
 
   #start(call: AnyCall): void {
     const attempt = new Attempt(call, this.#sink, this.#tasks);
-    if (!this.#store.call(call.command.method, call.request, attempt)) this.#fallback.submit(call);
+    if (!this.#store.call(call.command.method, call.request, attempt, call.sizeBytes)) this.#fallback.submit(call);
   }
 
   get #fallback(): StoreTransport {

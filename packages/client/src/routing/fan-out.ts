@@ -6,7 +6,7 @@
  * operation rejects only when those in flight have finished, so that nothing happens after the error is reported.
  */
 
-import type { KeySpan } from '@tessera/base';
+import { compareBytes, type KeySpan } from '@tessera/base';
 import { ClientError, UndeterminedError } from '../common/errors.ts';
 import type { KeySpace } from '../common/key-space.ts';
 import { Budget } from './budget.ts';
@@ -227,6 +227,36 @@ export function fanOutKeys<Item, Request extends RegionRequest, Response extends
     router.run(command, request(piece), place, within),
   );
   return fanOut(operation, items, limits);
+}
+
+/** The output of a batch get. `last` is set if the response has ended early, and is the last key that it covers. */
+export interface BatchPage {
+  readonly last: Uint8Array | undefined;
+}
+
+/** Like {@link fanOutKeys}, for a batch get, which continues with the keys that did not fit into a response. */
+export async function fanOutGets<
+  Request extends RegionRequest,
+  Response extends RegionResponse,
+  Output extends BatchPage,
+>(
+  route: Route,
+  command: Command<Request, Response, Output>,
+  request: (keys: readonly Uint8Array[]) => Request,
+  keys: readonly Uint8Array[],
+  limits: CallLimits,
+): Promise<Output[]> {
+  const left: Uint8Array[] = [];
+  const operation = keyedFanOut<Uint8Array, Output>(route, command.name, KEY, async (piece, place, within) => {
+    const output = await route.router.run(command, request(piece), place, within);
+    const last = output === MOVED ? undefined : output.last;
+    // The keys of a sub-request are sorted.
+    if (last !== undefined) left.push(...piece.filter((key) => compareBytes(key, last) > 0));
+    return output;
+  });
+  const outputs = await fanOut(operation, keys, limits);
+  while (left.length > 0) for (const output of await fanOut(operation, left.splice(0), limits)) outputs.push(output);
+  return outputs;
 }
 
 /**

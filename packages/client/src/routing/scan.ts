@@ -11,6 +11,12 @@ import type { CallLimits } from './call.ts';
 import type { StoreRange } from './fan-out.ts';
 import type { KvPair, Page } from './kv-pair.ts';
 
+/**
+ * A Tessera store ends the response of a scan or a batch get at this size, however many entries were requested. A larger
+ * one would be no faster, and would take more memory on both sides.
+ */
+export const PAGE_BYTES: number = 1024 * 1024;
+
 export interface WalkPlan {
   readonly range: StoreRange;
   readonly reverse: boolean;

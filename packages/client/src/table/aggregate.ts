@@ -1,6 +1,6 @@
 /** Aggregation. Each region returns partial aggregates of its rows, and the client merges them. */
 
-import { latin1 } from '@tessera/base';
+import { fromLatin1, latin1 } from '@tessera/base';
 import {
   ByteSink,
   ColumnType,
@@ -9,8 +9,10 @@ import {
   FieldType,
   orderOf,
   REALS,
+  readRows,
   shownText,
   type Value,
+  writeDatums,
   writeKeyDatum,
 } from '@tessera/datum';
 import * as tipb from '@tessera/proto/tipb';
@@ -162,38 +164,77 @@ export async function aggregate(
   const aggFunc = folds.map(({ expression }) => expression);
   plan.add({ tp: ExecType.TypeAggregation, aggregation: { groupBy, aggFunc } });
   const types = [...folds.flatMap((fold) => fold.types), ...columns.map(({ type }) => type)];
-  const found = new Map<string, Group>();
-  for await (const rows of readPartials(source, terms, plan, types)) {
-    for (const row of rows) {
-      let at = 0;
-      const parts = folds.map((fold) => row.slice(at, (at += fold.types.length)));
-      const group: Group = { keys: row.slice(at), parts };
-      const name = nameOf(group.keys, columns);
-      const known = found.get(name);
-      if (known === undefined) found.set(name, group);
-      else known.parts = folds.map((fold, i) => fold.merge(known.parts[i] as Values, parts[i] as Values));
+  const found = await mergeGroups(source, readPartials(source, terms, plan, types), types, folds, columns);
+  if (columns.length === 0 && found.size === 0) found.set('', '');
+  const { work } = source;
+  const names = Object.keys(aggregates);
+  const results: object[] = [];
+  for await (const slice of work.slices(await work.sorted([...found.keys()], (a, b) => (a < b ? -1 : 1)))) {
+    for (const name of slice) {
+      const row = decoded(found.get(name) as string, types);
+      found.set(name, '');
+      const keys = row.slice(-columns.length);
+      const parts = partsOf(row, folds);
+      const entries = [
+        ...columns.map((column, i) => [column.name, column.fromStored(keys[i] ?? null)]),
+        ...folds.map((fold, i) => [names[i], fold.result(parts[i] as Values)]),
+      ];
+      results.push(Object.fromEntries(entries) as object);
     }
   }
-  if (columns.length === 0 && found.size === 0) found.set('', { keys: [], parts: folds.map(() => []) });
-  const names = Object.keys(aggregates);
-  return [...found.keys()].sort().map((name) => {
-    const { keys, parts } = found.get(name) as Group;
-    return Object.fromEntries([
-      ...columns.map((column, i) => [column.name, column.fromStored(keys[i] ?? null)]),
-      ...folds.map((fold, i) => [names[i], fold.result(parts[i] as Values)]),
-    ]) as object;
-  });
+  return results;
 }
 
-interface Group {
-  readonly keys: Values;
-  /** The partial result of each aggregate. */
-  parts: readonly Values[];
+/** The estimated heap size of a group without its bytes: two strings, its places in a map and a sort, and its result. */
+const GROUP_BYTES = 240;
+
+/**
+ * Returns one row for each group, by {@link nameOf}. A row has the partial results, followed by the group's keys. It is
+ * kept as a string of its datums, which takes a tenth of the memory of its values.
+ */
+async function mergeGroups(
+  { work }: RowSource,
+  partials: AsyncIterable<Values[]>,
+  types: readonly FieldType[],
+  folds: readonly Fold[],
+  columns: readonly Column[],
+): Promise<Map<string, string>> {
+  const found = new Map<string, string>();
+  const sink = new ByteSink();
+  let bytes = 0;
+  const merged = (earlier: Values, later: Values): Values => {
+    const [a, b] = [partsOf(earlier, folds), partsOf(later, folds)];
+    const parts = folds.flatMap((fold, i) => fold.merge(a[i] as Values, b[i] as Values));
+    return parts.concat(earlier.slice(parts.length));
+  };
+  for await (const rows of partials) {
+    for (const row of rows) {
+      const name = nameOf(row.slice(row.length - columns.length), columns, sink);
+      const known = found.get(name);
+      sink.clear();
+      writeDatums(known === undefined ? row : merged(decoded(known, types), row), types, sink);
+      found.set(name, latin1(sink.bytes, 0, sink.length));
+      if (known === undefined) bytes += GROUP_BYTES + name.length + 2 * sink.length;
+    }
+    work.checkSize('groups', found.size, bytes);
+  }
+  return found;
+}
+
+function decoded(datums: string, types: readonly FieldType[]): Values {
+  const [row = []] = readRows(fromLatin1(datums), types);
+  return row;
+}
+
+/** Returns the partial result of each aggregate. */
+function partsOf(row: Values, folds: readonly Fold[]): Values[] {
+  let at = 0;
+  return folds.map((fold) => row.slice(at, (at += fold.types.length)));
 }
 
 /** Encodes a group key as a string that is equal for equal values and sorts like them. */
-export function nameOf(keys: Values, columns: readonly Column[]): string {
-  const sink = new ByteSink(64);
+export function nameOf(keys: Values, columns: readonly Column[], sink: ByteSink = new ByteSink(64)): string {
+  sink.clear();
   for (const [i, { type }] of columns.entries()) writeKeyDatum(keys[i] ?? null, type, sink);
-  return latin1(sink.take());
+  return latin1(sink.bytes, 0, sink.length);
 }

@@ -1,6 +1,7 @@
 /**
  * One execution of a query: it binds the query to the table's current layout, and converts rows for the application.
  */
+
 import type { Value } from '@tessera/datum';
 import type { CallOptions } from '../routing/router.ts';
 import type { Transaction } from '../txn/transaction.ts';
@@ -9,6 +10,7 @@ import { nameOf } from './aggregate.ts';
 import type { Column } from './column.ts';
 import { type Term, termsOf } from './condition.ts';
 import type { Values } from './layout.ts';
+import { STEP_ROWS } from './long-query.ts';
 import type { RowSource } from './row-source.ts';
 import { openSource, type TableContext } from './table-context.ts';
 import { columnsNamed } from './table-options.ts';
@@ -83,6 +85,7 @@ export class QueryRun {
 
   /** Converts rows, and adds their related rows. */
   output(rows: readonly Values[]): OutputRow[] | Promise<OutputRow[]> {
+    if (rows.length > STEP_ROWS) return this.#outputInSteps(rows);
     const { layout } = this.source;
     const output = rows.map((values) => layout.rowOf(values, this.#selected));
     if (this.#relations.length === 0) return output;
@@ -94,6 +97,12 @@ export class QueryRun {
         ...Object.fromEntries(this.#relations.map(({ name }, i) => [name, joined[i]?.[place]])),
       })),
     );
+  }
+
+  async #outputInSteps(rows: readonly Values[]): Promise<OutputRow[]> {
+    const output: OutputRow[] = [];
+    for await (const slice of this.source.work.slices(rows)) output.push(...(await this.output(slice)));
+    return output;
   }
 
   /** Returns the value of the relation for each row. */

@@ -5,9 +5,11 @@
  * A source is fixed when the query starts. Rows that the transaction changes while the application iterates over the
  * result are neither skipped nor returned twice.
  */
+
 import { compareBytes, equalBytes, partitionPoint } from '@tessera/base';
 import type { StoreRange } from '../routing/fan-out.ts';
 import type { KvPair } from '../routing/kv-pair.ts';
+import { PAGE_BYTES } from '../routing/scan.ts';
 import { gatherPlan, walkPlan } from '../txn/plan-walk.ts';
 import type { Snapshot } from '../txn/snapshot.ts';
 import type { PendingWrite, ReadView } from '../txn/transaction.ts';
@@ -15,9 +17,10 @@ import type { TxnContext } from '../txn/txn-context.ts';
 import { type Term, unexpiredTerm } from './condition.ts';
 import type { Index } from './index-entry.ts';
 import type { Layout } from './layout.ts';
+import { LongQuery } from './long-query.ts';
 
 const PAGE_ROWS = 1024;
-const PAGES = { first: 128, most: PAGE_ROWS };
+const PAGES = { first: 128, most: PAGE_ROWS, bytes: PAGE_BYTES };
 
 export interface SourcePlan {
   /** An encoded `tipb.DAGRequest`. */
@@ -27,7 +30,7 @@ export interface SourcePlan {
   readonly reverse: boolean;
   /** Whether each range selects only its start key. */
   readonly arePoints: boolean;
-  /** Whether rows arrive in pages. Otherwise each region responds once. */
+  /** Whether rows arrive in pages. Otherwise the regions respond concurrently, in any order. */
   readonly isPaged: boolean;
 }
 
@@ -35,6 +38,7 @@ export class RowSource {
   /** The indexes that are complete in the snapshot. */
   readonly indexes: readonly Index[];
   readonly layout: Layout;
+  readonly work: LongQuery;
   readonly #context: TxnContext;
   readonly #view: ReadView;
   readonly #nowMs: number | undefined;
@@ -49,6 +53,7 @@ export class RowSource {
   ) {
     this.indexes = indexes;
     this.layout = layout;
+    this.work = new LongQuery(context.env, view.options.signal);
     this.#context = context;
     this.#view = view;
     this.#nowMs = nowMs;
@@ -115,7 +120,7 @@ export class RowSource {
     const inStore = ranges.map(({ start, end }) => ({ start: keys.storeKey(start), end: keys.storeKey(end) }));
     const plan = { ...rest, ranges: inStore };
     if (plan.isPaged) yield* walkPlan(snapshot, keys, plan, PAGES, options);
-    else yield* await gatherPlan(this.#context, snapshot, plan, options);
+    else yield* gatherPlan(this.#context, snapshot, plan, options);
   }
 
   async *#runLocally({ data, ranges, reverse, arePoints }: SourcePlan): AsyncGenerator<Uint8Array> {

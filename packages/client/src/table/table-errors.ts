@@ -16,6 +16,23 @@ export class DuplicateRowError extends TransactionError {
   }
 }
 
+/** A query has more groups, or more rows to sort, than fit into half of the process's JavaScript heap. */
+export class QueryTooLargeError extends ClientError {
+  override name = 'QueryTooLargeError';
+  /** The memory that one query may use for its groups or its sort. */
+  readonly limitBytes: number;
+  constructor(kind: 'groups' | 'rows', count: number, limitBytes: number) {
+    const advice =
+      kind === 'groups' ? 'aggregate one range of the groups at a time' : 'add a limit, or sort by an index';
+    super(
+      'Client:QueryTooLarge',
+      `the query holds ${count} ${kind} and exceeds its memory limit of ${Math.floor(limitBytes / 2 ** 20)} MiB: ` +
+        `${advice}, or raise Node's --max-old-space-size`,
+    );
+    this.limitBytes = limitBytes;
+  }
+}
+
 /** A migration has failed, and `cause` is the reason. Its completed steps remain, and the next `migrate` resumes it. */
 export class MigrationError extends ClientError {
   override name = 'MigrationError';

@@ -3,7 +3,8 @@
  * rows of a batch are fetched together: a small batch with a plain batch get, whose rows the client filters, and a
  * large one by a plan, so that the stores filter it.
  */
-import { compareBytes, equalBytes, latin1, successor } from '@tessera/base';
+
+import { compareBytes, EMPTY_BYTES, equalBytes, latin1, successor } from '@tessera/base';
 import { type FieldType, readRows, type Value } from '@tessera/datum';
 import * as tipb from '@tessera/proto/tipb';
 import { RefusedError } from '../common/errors.ts';
@@ -15,6 +16,7 @@ import { afterTerm } from './cursor.ts';
 import type { Index } from './index-entry.ts';
 import { IndexScan } from './index-scan.ts';
 import type { Values } from './layout.ts';
+import { bytesOfRow, STEP_ROWS } from './long-query.ts';
 import { TablePlan } from './plan.ts';
 import type { RowSource, SourcePlan } from './row-source.ts';
 
@@ -61,7 +63,9 @@ export function openReader(source: RowSource, query: RowQuery): RowReader {
           path.order === 'sort' && limit > 0 ? Number.POSITIVE_INFINITY : limit,
         ),
   );
-  return path.order === 'scan' ? (readers[0] as RowReader) : new PageReader(sortRows(readers, query), limit === 0);
+  return path.order === 'scan'
+    ? (readers[0] as RowReader)
+    : new PageReader(sortRows(source, readers, query), limit === 0);
 }
 
 export async function readAll(reader: RowReader): Promise<Values[]> {
@@ -200,7 +204,11 @@ function inPlaces(columns: readonly Column[], row: Values): Values {
   return values;
 }
 
-async function* sortRows(readers: readonly RowReader[], { ordering, limit }: RowQuery): AsyncGenerator<Values[], void> {
+async function* sortRows(
+  { work }: RowSource,
+  readers: readonly RowReader[],
+  { ordering, limit }: RowQuery,
+): AsyncGenerator<Values[], void> {
   const compare = (a: Values, b: Values): number => {
     for (const { column, isDescending } of ordering) {
       const result = column.order(a[column.place] ?? null, b[column.place] ?? null);
@@ -209,15 +217,25 @@ async function* sortRows(readers: readonly RowReader[], { ordering, limit }: Row
     return 0;
   };
   let rows: Values[] = [];
+  let bytes = 0;
   const drain = async (reader: RowReader): Promise<void> => {
     while (!reader.isDone) {
-      for (const row of await reader.next()) rows.push(row);
-      // Rows that are beyond the limit now can never enter the result.
-      if (rows.length > 2 * limit) rows = rows.sort(compare).slice(0, limit);
+      for (const row of await reader.next()) {
+        rows.push(row);
+        bytes += bytesOfRow(row);
+      }
+      work.checkSize('rows', rows.length, bytes);
+      if (rows.length <= 2 * limit) continue;
+      // Rows that are beyond the limit now can never enter the result. Other readers add rows during the sort.
+      const candidates = rows;
+      [rows, bytes] = [[], 0];
+      const first = (await work.sorted(candidates, compare)).slice(0, limit);
+      rows = first.concat(rows);
+      for (const row of first) bytes += bytesOfRow(row);
     }
   };
   await Promise.all(readers.map(drain));
-  yield rows.sort(compare).slice(0, limit);
+  yield* work.slices((await work.sorted(rows, compare)).slice(0, limit));
 }
 
 /** Runs an aggregating plan over the rows that may satisfy `terms`, and yields the partial results in any order. */
@@ -251,7 +269,16 @@ async function* runPlan(
   for await (const response of source.run(plan)) {
     const { error, chunks } = tipb.SelectResponse.decode(response);
     if (error !== undefined) throw new RefusedError(`Coprocessor: ${error.msg} (${error.code})`);
-    yield chunks.flatMap(({ rowsData }) => (rowsData === undefined ? [] : [...readRows(rowsData, types)]));
+    let rows: Values[] = [];
+    for (const { rowsData = EMPTY_BYTES } of chunks) {
+      for (const row of readRows(rowsData, types)) {
+        if (rows.push(row) < STEP_ROWS) continue;
+        yield rows;
+        rows = [];
+        await source.work.pause();
+      }
+    }
+    yield rows;
   }
 }
 

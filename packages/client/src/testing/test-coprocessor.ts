@@ -13,9 +13,9 @@ const failed = ({ locked, abort }: KeyErrorInit): Response =>
 
 function runPlan(request: coprocessor.Request, { data }: RegionSnapshot): Response {
   const reader = new mvcc.MvccRows(data, mvcc.readViewOf(request.context, request.startTs));
-  const { ranges, pagingSize } = request;
+  const { ranges, pagingSize, pagingSizeBytes: pageBytes } = request;
   const ports = { nowMs: () => 0, randomU32: () => 0, monotonicMs: () => 0 };
-  const run = openRequest(request.tp, request.data, { ranges, reader, pagingSize, ports });
+  const run = openRequest(request.tp, request.data, { ranges, reader, pagingSize, pageBytes, ports });
   let answer: CoprocessorResult | undefined;
   try {
     while (answer === undefined) answer = run.step();

@@ -12,6 +12,7 @@ export interface PlanPart {
   readonly reverse: boolean;
   /** The number of rows after which the response ends, or 0 for the whole region. */
   readonly pagingSize: number;
+  readonly pageBytes?: number;
 }
 
 /** Returns the parts of `ranges` within `[start, end)`. An empty end means unbounded. */

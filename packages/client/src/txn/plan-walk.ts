@@ -3,7 +3,7 @@
  * current one is consumed, and leaving the loop cancels it. Every row is returned once, even during splits and merges,
  * because each response reports the range that it covers.
  */
-import { EMPTY_BYTES } from '@tessera/base';
+import { EMPTY_BYTES, must } from '@tessera/base';
 import type { KeySpace } from '../common/key-space.ts';
 import { cutAtRegions, type StoreRange } from '../routing/fan-out.ts';
 import { cutRanges } from './plan-ranges.ts';
@@ -20,13 +20,17 @@ export interface WalkedPlan {
   readonly reverse: boolean;
 }
 
-/** The number of rows in the first response, and the maximum in later ones. 0 means a whole region. */
 export interface PageSizes {
+  /** The number of rows in the first response, and the maximum in later ones. 0 means a whole region. */
   readonly first: number;
   readonly most: number;
+  /** A store ends a page sooner when it holds this much memory for it. */
+  readonly bytes: number;
 }
 
-export const WHOLE_REGIONS: PageSizes = { first: 0, most: 0 };
+export const WHOLE_REGIONS: PageSizes = { first: 0, most: 0, bytes: 0 };
+/** Each page repeats the groups of earlier ones, so these pages are large. */
+const UNORDERED_PAGES: PageSizes = { first: 2 ** 30, most: 2 ** 30, bytes: 16 * 1024 * 1024 };
 /** The number of regions that are queried concurrently. */
 const CONCURRENCY = 16;
 
@@ -43,7 +47,7 @@ export async function* walkPlan(
   let pagingSize = pages.first;
   const fetch = (ranges: readonly StoreRange[]): Promise<PlanPage> | undefined => {
     if (ranges.length === 0) return undefined;
-    const page = snapshot.runPlan(data, { ranges, reverse, pagingSize }, options, stop.signal);
+    const page = snapshot.runPlan(data, { ranges, reverse, pagingSize, pageBytes: pages.bytes }, options, stop.signal);
     // The page may never be awaited, if the reader leaves the loop or an earlier page fails.
     page.catch(() => {});
     pagingSize = Math.min(pages.most, pagingSize * 2);
@@ -62,32 +66,57 @@ export async function* walkPlan(
   }
 }
 
-/** Like {@link walkPlan}, but queries many regions concurrently and without paging. The results are unordered. */
-export async function gatherPlan(
+/** Like {@link walkPlan}, but queries many regions concurrently. The results are unordered. */
+export async function* gatherPlan(
   context: TxnContext,
   snapshot: Snapshot,
   plan: WalkedPlan,
   options: ReadOptions,
-): Promise<Uint8Array[]> {
+): AsyncGenerator<Uint8Array, void, undefined> {
   const { router, keys } = context;
   const pieces = await cutAtRegions(router, keys, 'query', plan.ranges, context.operation('query', options).limits);
   const parts = [...Map.groupBy(pieces, ({ region }) => region).values()];
-  const answers: Uint8Array[] = [];
-  const work = async (): Promise<void> => {
+  async function* walkParts(): Walk {
     for (let part = parts.pop(); part !== undefined; part = parts.pop()) {
       const ranges = part.flatMap(({ items }) => items);
-      // A region that has split in the meantime yields several responses.
-      for await (const answer of walkPlan(snapshot, keys, { ...plan, ranges }, WHOLE_REGIONS, options)) {
-        answers.push(answer);
-      }
+      yield* walkPlan(snapshot, keys, { ...plan, ranges }, UNORDERED_PAGES, options);
     }
-  };
+  }
+  const walks = Array.from({ length: Math.min(CONCURRENCY, parts.length) }, walkParts);
   try {
-    await Promise.all(Array.from({ length: CONCURRENCY }, work));
+    yield* interleave(walks);
   } finally {
     parts.length = 0;
+    // A walk ends when its current request does, whose failure no longer matters.
+    for (const walk of walks) walk.return().catch(() => {});
   }
-  return answers;
+}
+
+type Walk = AsyncGenerator<Uint8Array, void, undefined>;
+
+/** Yields the pages of all walks as they arrive. A walk continues only when its page has been consumed. */
+async function* interleave(walks: readonly Walk[]): Walk {
+  const arrived: [Walk, Promise<IteratorResult<Uint8Array, void>>][] = [];
+  let wake = (): void => {};
+  const advance = (walk: Walk): void => {
+    const next = walk.next();
+    const arrive = (): void => {
+      arrived.push([walk, next]);
+      wake();
+    };
+    next.then(arrive, arrive);
+  };
+  walks.forEach(advance);
+  for (let left = walks.length; left > 0; ) {
+    if (arrived.length === 0) await new Promise<void>((resolve) => (wake = resolve));
+    const [walk, next] = must(arrived.shift(), 'a page has arrived');
+    const { done, value } = await next;
+    if (done === true) left--;
+    else {
+      yield value;
+      advance(walk);
+    }
+  }
 }
 
 /** Returns the key range that follows a response, in the direction of the scan. */

@@ -16,10 +16,10 @@ import type {
   RegionResponse,
   ReplicaChoice,
 } from '../routing/call.ts';
-import { fanOutKeys, KEY, type Route, type StoreRange } from '../routing/fan-out.ts';
+import { fanOutGets, type Route, type StoreRange } from '../routing/fan-out.ts';
 import { type Bytes, ownRange, toBytes } from '../routing/key-arguments.ts';
 import type { KvPair, Page } from '../routing/kv-pair.ts';
-import { type Step, scanPosition, walk, withStop } from '../routing/scan.ts';
+import { PAGE_BYTES, type Step, scanPosition, walk, withStop } from '../routing/scan.ts';
 import type { ImmediateReads } from './immediate-reads.ts';
 import { type Lock, Locked } from './key-errors.ts';
 import type { LockResolver, ReadMarks } from './lock-resolver.ts';
@@ -134,7 +134,7 @@ export class Snapshot implements ReadMarks {
   /** For internal use. Runs a coprocessor plan on the first region of `ranges`, or in reverse on the last. */
   async runPlan(
     data: Uint8Array,
-    { ranges, reverse, pagingSize }: PlanPart,
+    { ranges, reverse, pagingSize, pageBytes = 0 }: PlanPart,
     options: ReadOptions,
     stop: AbortSignal,
   ): Promise<PlanPage> {
@@ -146,6 +146,7 @@ export class Snapshot implements ReadMarks {
       startTs: this.ts,
       data,
       pagingSize: this.#context.core.batchSize(pagingSize),
+      pagingSizeBytes: pageBytes,
       wanted: ranges,
       ranges: [],
     };
@@ -189,10 +190,10 @@ export class Snapshot implements ReadMarks {
     this.#hooks?.reads?.addKeys(storeKeys);
     for (const key of storeKeys) reportRead(keys, key);
     const found = new Map<string, Uint8Array>();
-    const request = (part: readonly Uint8Array[]) => ({ keys: part, version: this.ts });
+    const request = (part: readonly Uint8Array[]) => ({ keys: part, version: this.ts, pageBytes: PAGE_BYTES });
     let wanted: readonly Uint8Array[] = storeKeys;
     for (;;) {
-      const answers = await fanOutKeys(this.#route, commands.batchGet, KEY, request, wanted, operation.limits);
+      const answers = await fanOutGets(this.#route, commands.batchGet, request, wanted, operation.limits);
       if (safePoints.needsCheck(this.ts)) await safePoints.check(this.ts);
       const locks: Lock[] = [];
       let all = false;
@@ -239,7 +240,17 @@ export class Snapshot implements ReadMarks {
     if (safePoints.needsCheck(this.ts)) await safePoints.check(this.ts);
     for (;;) {
       const version = this.ts;
-      const request = { startKey: start, endKey: end, lower: start, upper: end, limit, version, keyOnly, reverse };
+      const request = {
+        startKey: start,
+        endKey: end,
+        lower: start,
+        upper: end,
+        limit,
+        version,
+        keyOnly,
+        reverse,
+        pageBytes: PAGE_BYTES,
+      };
       const place = this.#replica(scanPosition(keys, reverse, range));
       const page = await router.run(commands.scan, request, place, operation.limits);
       if (safePoints.needsCheck(this.ts)) await safePoints.check(this.ts);

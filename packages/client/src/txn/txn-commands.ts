@@ -12,7 +12,7 @@ import { type ClientError, RefusedError } from '../common/errors.ts';
 import type { KeySpace } from '../common/key-space.ts';
 import type { ValueSlab } from '../common/value-slab.ts';
 import type { AnyCall, Command, RegionRequest } from '../routing/call.ts';
-import type { StoreRange } from '../routing/fan-out.ts';
+import type { BatchPage, StoreRange } from '../routing/fan-out.ts';
 import type { KvPair } from '../routing/kv-pair.ts';
 import type { CachedRegion } from '../routing/region-cache.ts';
 import { BEYOND_KEYS } from '../routing/scan.ts';
@@ -22,7 +22,7 @@ import { cutRanges } from './plan-ranges.ts';
 type Open<Init> = Omit<Init, 'context'> & RegionRequest;
 
 /** The result of a batch read: the entries found, with store keys, and the locks that blocked other keys. */
-export interface BatchRead {
+export interface BatchRead extends BatchPage {
   readonly pairs: readonly KvPair[];
   readonly locks: readonly Lock[];
   /** Whether the whole request was rejected, rather than individual keys. */
@@ -121,16 +121,18 @@ function readCommands(keys: KeySpace, slab: ValueSlab) {
     kind: 'batchGet',
     method: tikvpb.Tikv.KvBatchGet,
     effect: 'read',
-    output: ({ error, pairs }) => {
+    output: ({ error, pairs, hasMore }) => {
       const failed = error === undefined ? pairs.flatMap((pair) => pair.error ?? []) : [error];
       const failure = keyErrors('KvBatchGet', keys, failed);
       if (failure !== undefined && !(failure instanceof Locked)) return failure;
+      const last = hasMore ? pairs.at(-1) : undefined;
       const found = pairs.filter((pair) => pair.error === undefined);
       return {
         pairs:
           error === undefined ? found.map(({ key, value }) => ({ key: slab.copy(key), value: slab.copy(value) })) : [],
         locks: failure?.locks ?? [],
         all: error !== undefined,
+        last: last && slab.copy(last.error?.locked?.key ?? last.key),
       };
     },
   };
@@ -141,7 +143,7 @@ function readCommands(keys: KeySpace, slab: ValueSlab) {
     method: tikvpb.Tikv.KvScan,
     effect: 'read',
     fit: (request, region) => fitScan(keys, request, region),
-    output: ({ error, pairs }, call) => {
+    output: ({ error, pairs, hasMore }, call) => {
       const region = call.region as CachedRegion;
       if (error !== undefined) {
         if (error.locked === undefined) return keyFailure('KvScan', keys, error);
@@ -153,7 +155,7 @@ function readCommands(keys: KeySpace, slab: ValueSlab) {
         else if (pair.error.locked !== undefined) entries.push(toLock(pair.error.locked));
         else return keyFailure('KvScan', keys, pair.error);
       }
-      return { entries, refusedFor: undefined, region, full: pairs.length >= (call.request.limit ?? 0) };
+      return { entries, refusedFor: undefined, region, full: hasMore || pairs.length >= (call.request.limit ?? 0) };
     },
   };
 

@@ -20,7 +20,7 @@ import { SafePoints } from './safe-points.ts';
 import { Turns } from './turns.ts';
 import { type TxnCommands, txnCommands } from './txn-commands.ts';
 
-export type TxnEnv = Pick<Env, 'clock' | 'random' | 'log'> & Partial<Pick<Env, 'network'>>;
+export type TxnEnv = Pick<Env, 'clock' | 'random' | 'tasks' | 'log'> & Partial<Pick<Env, 'network' | 'memory'>>;
 
 export class TxnContext {
   readonly env: TxnEnv;

@@ -98,7 +98,7 @@ export class LsmEngine implements KvEngine {
     this.cache = new BlockCache(parts.options.blockCacheBytes);
     const pool = new BlockBufferPool(this.#snapshots);
     this.inlineReader = new InlineBlockReader(this.cache, pool);
-    this.#loads = new Loads(this.cache, pool, parts.options.tasks);
+    this.#loads = new Loads(this.cache, pool, parts.options.tasks, parts.options.shares?.blockReads);
     this.#view = new LiveView(parts.options, parts.versions, parts.wal, () => this.#changed());
     this.#scanner = new TombstoneScanner(this, this.#view, this.#snapshots);
     this.#transientFilters = new TransientFilters(
@@ -189,6 +189,7 @@ export class LsmEngine implements KvEngine {
       if (!engine.#kept.hasLeftovers) options.tasks.defer(() => engine.#compactor.schedule());
       return engine;
     } catch (error) {
+      options.arenas.close();
       await opened?.close();
       await lock.release();
       throw error;
@@ -210,6 +211,7 @@ export class LsmEngine implements KvEngine {
 
   write(batch: WriteBatch): number {
     this.health.check();
+    if (batch.hasRangeDeletions) this.options.onRangeDeletion?.();
     return this.#writes.write(batch);
   }
 
@@ -413,6 +415,7 @@ export class LsmEngine implements KvEngine {
     await this.#obsolete.sweep(this.options, this.cache);
     // Snapshots can hold files that the current version no longer lists.
     for (const version of [this.#versions.current, ...this.#snapshots.versions()]) await version.closeFiles();
+    this.options.arenas.close();
     await this.#versions.close();
     await this.#lock.release();
   }

@@ -1,6 +1,6 @@
 /** The options of the LSM engine, and the reasons for their defaults. */
 import type { Logger } from '@tessera/base';
-import { type Clock, type Disk, type Helpers, InlineHelpers, type Tasks } from '@tessera/env';
+import { type Clock, type Disk, type Helpers, InlineHelpers, type MemoryShare, type Tasks } from '@tessera/env';
 import type { ColumnFamily, EngineError } from '../kv-engine.ts';
 import { GAP_KEYS_MIN } from './common/gaps.ts';
 import { DEFAULT_KEY_SCHEMA, type KeySchema } from './common/key-schema.ts';
@@ -95,6 +95,8 @@ export interface LsmOptions extends Partial<KeySchema> {
    */
   readonly memtablesBytesMax?: number;
   readonly blockCacheBytes?: number;
+  /** The shares of the owner's memory budget that record the memtables, and that reads from disk wait for. */
+  readonly shares?: { readonly memtables: MemoryShare; readonly blockReads: MemoryShare } | undefined;
   /**
    * Data block size, 16 KiB by default. Halving it doubles the index, and doubling it doubles the decoding work of a
    * cold point read.
@@ -123,6 +125,8 @@ export interface LsmOptions extends Partial<KeySchema> {
   readonly policy?: { readonly module: PolicyModule; settings(): unknown } | undefined;
   /** Thresholds for compacting an SST file to drop its garbage. */
   readonly garbage?: GarbageOptions;
+  /** Called for each write that deletes a range, whose space only a flush and `collectGarbage` reclaim. */
+  readonly onRangeDeletion?: (() => void) | undefined;
   /** If false, compactions run only on request. */
   readonly automaticCompaction?: boolean;
   /**
@@ -143,11 +147,21 @@ export interface LsmOptions extends Partial<KeySchema> {
 export type ResolvedOptions = Required<
   Omit<
     LsmOptions,
-    'log' | 'stopped' | 'mirroredFamily' | 'clock' | 'helpers' | 'policy' | 'blobs' | 'disk' | keyof KeySchema
+    | 'log'
+    | 'stopped'
+    | 'onRangeDeletion'
+    | 'shares'
+    | 'mirroredFamily'
+    | 'clock'
+    | 'helpers'
+    | 'policy'
+    | 'blobs'
+    | 'disk'
+    | keyof KeySchema
   >
 > &
   KeySchema &
-  Pick<LsmOptions, 'log' | 'stopped' | 'mirroredFamily' | 'clock' | 'policy'> & {
+  Pick<LsmOptions, 'log' | 'stopped' | 'onRangeDeletion' | 'shares' | 'mirroredFamily' | 'clock' | 'policy'> & {
     blobs: BlobSettings;
     /**
      * A compaction is aborted if it would leave less free disk space than this, which reserves the space for flushes
@@ -190,7 +204,7 @@ export function resolveOptions(options: LsmOptions): ResolvedOptions {
     levelSizes: new LevelSizes(levels),
     memtableBytes,
     memtablesMax,
-    arenas: new Arenas(Memtable.arenaBytes(memtableBytes), memtablesMax),
+    arenas: new Arenas(Memtable.arenaBytes(memtableBytes), memtablesMax, options.shares?.memtables),
     openFilesMax,
     freeBytesMin: 0,
     helpers,

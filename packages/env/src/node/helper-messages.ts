@@ -21,6 +21,7 @@ export type ToHelper =
       readonly logLevels: readonly LogLevel[] | undefined;
     }
   | { readonly kind: 'abort' }
+  | { readonly kind: 'collect' }
   | { readonly kind: 'profile'; readonly order: ProfileOrder }
   | { readonly kind: 'answer'; readonly value: unknown }
   | { readonly kind: 'refusal'; readonly error: SentError };

@@ -1,4 +1,5 @@
 /** The thread of the helper pool (helpers.ts): runs the one job it is given, then waits for the next. */
+
 import { readlinkSync } from 'node:fs';
 import { setPriority } from 'node:os';
 import { basename } from 'node:path';
@@ -6,6 +7,7 @@ import { type MessagePort, receiveMessageOnPort, workerData } from 'node:worker_
 import type { LogFields, Logger } from '@tessera/base';
 import { Cancellation, type Job, type JobService, openRemoteDisk } from '../helpers.ts';
 import { type FromHelper, type LogLevel, receiveError, sendError, type ToHelper } from './helper-messages.ts';
+import { collectGarbage } from './memory.ts';
 import { ThreadProfiler } from './thread-profiler.ts';
 
 const { pool } = workerData as { readonly pool: MessagePort };
@@ -93,6 +95,10 @@ pool.on('message', hear);
 function hear(message: ToHelper): void {
   if (message.kind === 'profile') {
     send({ kind: 'profile', profile: profiler.execute(message.order, isIdle) });
+    return;
+  }
+  if (message.kind === 'collect') {
+    collectGarbage();
     return;
   }
   if (message.kind === 'abort') {

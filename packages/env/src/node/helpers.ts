@@ -125,6 +125,10 @@ class Helper {
 
   readonly #abort = (): void => this.#send({ kind: 'abort' });
 
+  collectGarbage(): void {
+    this.#send({ kind: 'collect' });
+  }
+
   #send(message: ToHelper): void {
     this.#port.postMessage(message);
   }
@@ -269,6 +273,10 @@ export class NodeHelpers implements Helpers {
   async profile(order: ProfileOrder): Promise<readonly (ThreadProfile | undefined)[]> {
     const profiles = await Promise.all(this.#helpers.map((helper) => helper.profile(order)));
     return profiles.map((profile, i) => profile && { ...profile, thread: `${profile.thread}-${i + 1}` });
+  }
+
+  collectGarbage(): void {
+    for (const helper of this.#helpers) helper.collectGarbage();
   }
 
   #dispatch(): void {

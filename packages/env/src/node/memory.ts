@@ -1,6 +1,6 @@
 /** Memory of this process and of the machine. */
 import { totalmem } from 'node:os';
-import { setFlagsFromString } from 'node:v8';
+import { getHeapStatistics, setFlagsFromString } from 'node:v8';
 import { runInNewContext } from 'node:vm';
 import type { Memory } from '../ports.ts';
 import { cgroupMemoryBytes } from './cgroups.ts';
@@ -17,11 +17,9 @@ export function nodeMemory(loops: number): Memory {
   const total = confined > 0 ? Math.min(confined, machine) : machine;
   return {
     totalBytes: Math.floor(total / loops),
+    heapLimitBytes: Math.min(total, getHeapStatistics().heap_size_limit),
     usedBytes: statistic(() => process.memoryUsage.rss() / loops, 0),
-    collect: () => {
-      collect ??= collector();
-      collect();
-    },
+    collect: collectGarbage,
     received,
   };
 }
@@ -29,6 +27,14 @@ export function nodeMemory(loops: number): Memory {
 type Collect = (options?: { readonly type: 'minor' }) => void;
 
 let collect: Collect | undefined;
+
+/** Collects the garbage of the calling thread. */
+export function collectGarbage(generation?: 'young'): void {
+  collect ??= collector();
+  if (generation === undefined) collect();
+  // Another thread frees the buffers that a collection has found. The next collection waits for it.
+  collect({ type: 'minor' });
+}
 
 /** Leaves V8's flags as it found them. Returns a function that does nothing on a runtime without them, such as Bun. */
 function collector(): Collect {
@@ -60,6 +66,5 @@ export function received(bytes: number): void {
   receivedBytes += bytes;
   if (receivedBytes < RECEIVED_BYTES) return;
   receivedBytes = 0;
-  collect ??= collector();
-  collect({ type: 'minor' });
+  collectGarbage('young');
 }

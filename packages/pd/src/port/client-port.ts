@@ -2,8 +2,8 @@
 
 import type { ServerTls } from '@tessera/access/tls';
 import { must } from '@tessera/base';
-import type { Env, HttpResponse, TlsOptions } from '@tessera/env';
-import { DEFAULT_BUDGET, DEFAULT_LIMITS, GrpcServer, type MethodEntry } from '@tessera/grpc';
+import { type Env, type HttpResponse, type Memory, MemoryBudget, type TlsOptions } from '@tessera/env';
+import { DEFAULT_BUDGET, DEFAULT_LIMITS, GrpcServer, type MethodEntry, serverMemory } from '@tessera/grpc';
 import { PD } from '@tessera/proto/pdpb';
 import { checkUrl, splitUrls } from '../config/config.ts';
 import type { PdConfig } from '../config/items.ts';
@@ -57,6 +57,7 @@ export async function openClientPort({
       receiveMessageBytes: config['max-request-bytes'],
       streamWindowBytes: Math.min(STREAM_WINDOW_BYTES, DEFAULT_LIMITS.streamWindowBytes),
     },
+    shares: env.memory && serverMemory(new MemoryBudget(env, budgetBytes(env.memory)), DEFAULT_LIMITS.totalBufferBytes),
     authorize: (socket) => tls?.allowedNames.reject(socket),
     budgetOf: (path) => (path === PD.StoreHeartbeat.path ? STORE_REPORT_BUDGET : undefined),
     admit: users?.grpc.admit,
@@ -94,4 +95,9 @@ export function listenerTls({ material }: ServerTls): TlsOptions {
 export function addressOf(url: URL): { readonly host: string; readonly port: number } {
   const usual = url.protocol === 'https:' ? 443 : 80;
   return { host: url.hostname.replace(/^\[(.*)\]$/, '$1'), port: url.port === '' ? usual : Number(url.port) };
+}
+
+/** Requests and responses may take a third of the memory. The rest is for the process and the state of the cluster. */
+function budgetBytes({ totalBytes }: Memory): number {
+  return Math.floor(totalBytes / 3);
 }

@@ -272,6 +272,7 @@ export interface ScanRequestInit {
   readonly reverse?: boolean | undefined;
   readonly endKey?: Uint8Array | undefined;
   readonly sampleStep?: number | undefined;
+  readonly pageBytes?: number | undefined;
 }
 
 export class ScanRequest {
@@ -284,6 +285,7 @@ export class ScanRequest {
   declare reverse: boolean;
   declare endKey: Uint8Array;
   declare sampleStep: number;
+  declare pageBytes: number;
 
   constructor() {
     this.context = undefined;
@@ -294,6 +296,7 @@ export class ScanRequest {
     this.reverse = false;
     this.endKey = EMPTY_BYTES;
     this.sampleStep = 0;
+    this.pageBytes = 0;
   }
 
   static merge(m: ScanRequest, r: Reader): ScanRequest {
@@ -308,6 +311,7 @@ export class ScanRequest {
         case 6: { if (tag !== 48) break; m.reverse = r.bool(); continue; }
         case 7: { if (tag !== 58) break; m.endKey = r.bytes(); continue; }
         case 8: { if (tag !== 64) break; m.sampleStep = r.uint32(); continue; }
+        case 10001: { if (tag !== 80008) break; m.pageBytes = r.uint32(); continue; }
       }
       r.skip(tag);
     }
@@ -323,6 +327,7 @@ export class ScanRequest {
     { const v = m.reverse; if (v !== undefined && v) { w.tag(48); w.bool(v); } }
     { const v = m.endKey; if (v !== undefined && v.length > 0) { w.tag(58); w.bytes(v); } }
     { const v = m.sampleStep; if (v !== undefined && v !== 0) { w.tag(64); w.unsigned(v); } }
+    { const v = m.pageBytes; if (v !== undefined && v !== 0) { w.tag(80008); w.unsigned(v); } }
   }
 
   static shapeOf(n: number): FieldShape {
@@ -351,6 +356,7 @@ export interface ScanResponseInit {
   readonly regionError?: errorpb.ErrorInit | undefined;
   readonly pairs?: readonly KvPairInit[] | undefined;
   readonly error?: KeyErrorInit | undefined;
+  readonly hasMore?: boolean | undefined;
 }
 
 export class ScanResponse {
@@ -358,11 +364,13 @@ export class ScanResponse {
   declare regionError: errorpb.Error | undefined;
   declare pairs: readonly KvPair[];
   declare error: KeyError | undefined;
+  declare hasMore: boolean;
 
   constructor() {
     this.regionError = undefined;
     this.pairs = EMPTY_LIST;
     this.error = undefined;
+    this.hasMore = false;
   }
 
   static merge(m: ScanResponse, r: Reader): ScanResponse {
@@ -372,6 +380,7 @@ export class ScanResponse {
         case 1: { if (tag !== 10) break; const outer = r.enter(); m.regionError = errorpb.Error.merge(m.regionError ?? new errorpb.Error(), r); r.leave(outer); continue; }
         case 2: { if (tag !== 18) break; const outer = r.enter(); if (m.pairs === EMPTY_LIST) m.pairs = []; (m.pairs as KvPair[]).push(KvPair.merge(new KvPair(), r)); r.leave(outer); continue; }
         case 3: { if (tag !== 26) break; const outer = r.enter(); m.error = KeyError.merge(m.error ?? new KeyError(), r); r.leave(outer); continue; }
+        case 10001: { if (tag !== 80008) break; m.hasMore = r.bool(); continue; }
       }
       r.skip(tag);
     }
@@ -382,6 +391,7 @@ export class ScanResponse {
     { const v = m.regionError; if (v !== undefined) { w.tag(10); const at = w.begin(); errorpb.Error.write(v, w); w.end(at); } }
     { const v = m.pairs; if (v !== undefined) { for (let i = 0; i < v.length; i++) { w.tag(18); const at = w.begin(); KvPair.write(v[i] as KvPairInit, w); w.end(at); } } }
     { const v = m.error; if (v !== undefined) { w.tag(26); const at = w.begin(); KeyError.write(v, w); w.end(at); } }
+    { const v = m.hasMore; if (v !== undefined && v) { w.tag(80008); w.bool(v); } }
   }
 
   static shapeOf(n: number): FieldShape {
@@ -1948,6 +1958,7 @@ export interface BatchGetRequestInit {
   readonly keys?: readonly Uint8Array[] | undefined;
   readonly version?: bigint | undefined;
   readonly needCommitTs?: boolean | undefined;
+  readonly pageBytes?: number | undefined;
 }
 
 export class BatchGetRequest {
@@ -1956,12 +1967,14 @@ export class BatchGetRequest {
   declare keys: readonly Uint8Array[];
   declare version: bigint;
   declare needCommitTs: boolean;
+  declare pageBytes: number;
 
   constructor() {
     this.context = undefined;
     this.keys = EMPTY_LIST;
     this.version = 0n;
     this.needCommitTs = false;
+    this.pageBytes = 0;
   }
 
   static merge(m: BatchGetRequest, r: Reader): BatchGetRequest {
@@ -1972,6 +1985,7 @@ export class BatchGetRequest {
         case 2: { if (tag !== 18) break; if (m.keys === EMPTY_LIST) m.keys = []; (m.keys as Uint8Array[]).push(r.bytes()); continue; }
         case 3: { if (tag !== 24) break; m.version = r.uint64Big(); continue; }
         case 4: { if (tag !== 32) break; m.needCommitTs = r.bool(); continue; }
+        case 10001: { if (tag !== 80008) break; m.pageBytes = r.uint32(); continue; }
       }
       r.skip(tag);
     }
@@ -1983,6 +1997,7 @@ export class BatchGetRequest {
     { const v = m.keys; if (v !== undefined) { for (let i = 0; i < v.length; i++) { w.tag(18); w.bytes(v[i] as Uint8Array); } } }
     { const v = m.version; if (v !== undefined && v !== 0n) { w.tag(24); w.big(v); } }
     { const v = m.needCommitTs; if (v !== undefined && v) { w.tag(32); w.bool(v); } }
+    { const v = m.pageBytes; if (v !== undefined && v !== 0) { w.tag(80008); w.unsigned(v); } }
   }
 
   static shapeOf(n: number): FieldShape {
@@ -2013,6 +2028,7 @@ export interface BatchGetResponseInit {
   readonly pairs?: readonly KvPairInit[] | undefined;
   readonly execDetailsV2?: ExecDetailsV2Init | undefined;
   readonly error?: KeyErrorInit | undefined;
+  readonly hasMore?: boolean | undefined;
 }
 
 export class BatchGetResponse {
@@ -2021,12 +2037,14 @@ export class BatchGetResponse {
   declare pairs: readonly KvPair[];
   declare execDetailsV2: ExecDetailsV2 | undefined;
   declare error: KeyError | undefined;
+  declare hasMore: boolean;
 
   constructor() {
     this.regionError = undefined;
     this.pairs = EMPTY_LIST;
     this.execDetailsV2 = undefined;
     this.error = undefined;
+    this.hasMore = false;
   }
 
   static merge(m: BatchGetResponse, r: Reader): BatchGetResponse {
@@ -2037,6 +2055,7 @@ export class BatchGetResponse {
         case 2: { if (tag !== 18) break; const outer = r.enter(); if (m.pairs === EMPTY_LIST) m.pairs = []; (m.pairs as KvPair[]).push(KvPair.merge(new KvPair(), r)); r.leave(outer); continue; }
         case 4: { if (tag !== 34) break; const outer = r.enter(); m.execDetailsV2 = ExecDetailsV2.merge(m.execDetailsV2 ?? new ExecDetailsV2(), r); r.leave(outer); continue; }
         case 5: { if (tag !== 42) break; const outer = r.enter(); m.error = KeyError.merge(m.error ?? new KeyError(), r); r.leave(outer); continue; }
+        case 10001: { if (tag !== 80008) break; m.hasMore = r.bool(); continue; }
       }
       r.skip(tag);
     }
@@ -2048,6 +2067,7 @@ export class BatchGetResponse {
     { const v = m.pairs; if (v !== undefined) { for (let i = 0; i < v.length; i++) { w.tag(18); const at = w.begin(); KvPair.write(v[i] as KvPairInit, w); w.end(at); } } }
     { const v = m.execDetailsV2; if (v !== undefined) { w.tag(34); const at = w.begin(); ExecDetailsV2.write(v, w); w.end(at); } }
     { const v = m.error; if (v !== undefined) { w.tag(42); const at = w.begin(); KeyError.write(v, w); w.end(at); } }
+    { const v = m.hasMore; if (v !== undefined && v) { w.tag(80008); w.bool(v); } }
   }
 
   static shapeOf(n: number): FieldShape {
@@ -3074,6 +3094,7 @@ export interface RawBatchGetRequestInit {
   readonly context?: ContextInit | undefined;
   readonly keys?: readonly Uint8Array[] | undefined;
   readonly cf?: string | undefined;
+  readonly pageBytes?: number | undefined;
 }
 
 export class RawBatchGetRequest {
@@ -3081,11 +3102,13 @@ export class RawBatchGetRequest {
   declare context: Context | undefined;
   declare keys: readonly Uint8Array[];
   declare cf: string;
+  declare pageBytes: number;
 
   constructor() {
     this.context = undefined;
     this.keys = EMPTY_LIST;
     this.cf = '';
+    this.pageBytes = 0;
   }
 
   static merge(m: RawBatchGetRequest, r: Reader): RawBatchGetRequest {
@@ -3095,6 +3118,7 @@ export class RawBatchGetRequest {
         case 1: { if (tag !== 10) break; const outer = r.enter(); m.context = RECENT_CONTEXTS.merge(m.context, r); r.leave(outer); continue; }
         case 2: { if (tag !== 18) break; if (m.keys === EMPTY_LIST) m.keys = []; (m.keys as Uint8Array[]).push(r.bytes()); continue; }
         case 3: { if (tag !== 26) break; m.cf = r.string(); continue; }
+        case 10001: { if (tag !== 80008) break; m.pageBytes = r.uint32(); continue; }
       }
       r.skip(tag);
     }
@@ -3105,6 +3129,7 @@ export class RawBatchGetRequest {
     { const v = m.context; if (v !== undefined) { w.tag(10); const at = w.begin(); Context.write(v, w); w.end(at); } }
     { const v = m.keys; if (v !== undefined) { for (let i = 0; i < v.length; i++) { w.tag(18); w.bytes(v[i] as Uint8Array); } } }
     { const v = m.cf; if (v !== undefined && v !== '') { w.tag(26); w.string(v); } }
+    { const v = m.pageBytes; if (v !== undefined && v !== 0) { w.tag(80008); w.unsigned(v); } }
   }
 
   static shapeOf(n: number): FieldShape {
@@ -3133,16 +3158,19 @@ export class RawBatchGetRequest {
 export interface RawBatchGetResponseInit {
   readonly regionError?: errorpb.ErrorInit | undefined;
   readonly pairs?: readonly KvPairInit[] | undefined;
+  readonly hasMore?: boolean | undefined;
 }
 
 export class RawBatchGetResponse {
   static readonly typeName = 'kvrpcpb.RawBatchGetResponse';
   declare regionError: errorpb.Error | undefined;
   declare pairs: readonly KvPair[];
+  declare hasMore: boolean;
 
   constructor() {
     this.regionError = undefined;
     this.pairs = EMPTY_LIST;
+    this.hasMore = false;
   }
 
   static merge(m: RawBatchGetResponse, r: Reader): RawBatchGetResponse {
@@ -3151,6 +3179,7 @@ export class RawBatchGetResponse {
       switch (tag >>> 3) {
         case 1: { if (tag !== 10) break; const outer = r.enter(); m.regionError = errorpb.Error.merge(m.regionError ?? new errorpb.Error(), r); r.leave(outer); continue; }
         case 2: { if (tag !== 18) break; const outer = r.enter(); if (m.pairs === EMPTY_LIST) m.pairs = []; (m.pairs as KvPair[]).push(KvPair.merge(new KvPair(), r)); r.leave(outer); continue; }
+        case 10001: { if (tag !== 80008) break; m.hasMore = r.bool(); continue; }
       }
       r.skip(tag);
     }
@@ -3160,6 +3189,7 @@ export class RawBatchGetResponse {
   static write(m: RawBatchGetResponseInit, w: Writer): void {
     { const v = m.regionError; if (v !== undefined) { w.tag(10); const at = w.begin(); errorpb.Error.write(v, w); w.end(at); } }
     { const v = m.pairs; if (v !== undefined) { for (let i = 0; i < v.length; i++) { w.tag(18); const at = w.begin(); KvPair.write(v[i] as KvPairInit, w); w.end(at); } } }
+    { const v = m.hasMore; if (v !== undefined && v) { w.tag(80008); w.bool(v); } }
   }
 
   static shapeOf(n: number): FieldShape {
@@ -3689,6 +3719,7 @@ export interface RawScanRequestInit {
   readonly cf?: string | undefined;
   readonly reverse?: boolean | undefined;
   readonly endKey?: Uint8Array | undefined;
+  readonly pageBytes?: number | undefined;
 }
 
 export class RawScanRequest {
@@ -3700,6 +3731,7 @@ export class RawScanRequest {
   declare cf: string;
   declare reverse: boolean;
   declare endKey: Uint8Array;
+  declare pageBytes: number;
 
   constructor() {
     this.context = undefined;
@@ -3709,6 +3741,7 @@ export class RawScanRequest {
     this.cf = '';
     this.reverse = false;
     this.endKey = EMPTY_BYTES;
+    this.pageBytes = 0;
   }
 
   static merge(m: RawScanRequest, r: Reader): RawScanRequest {
@@ -3722,6 +3755,7 @@ export class RawScanRequest {
         case 5: { if (tag !== 42) break; m.cf = r.string(); continue; }
         case 6: { if (tag !== 48) break; m.reverse = r.bool(); continue; }
         case 7: { if (tag !== 58) break; m.endKey = r.bytes(); continue; }
+        case 10001: { if (tag !== 80008) break; m.pageBytes = r.uint32(); continue; }
       }
       r.skip(tag);
     }
@@ -3736,6 +3770,7 @@ export class RawScanRequest {
     { const v = m.cf; if (v !== undefined && v !== '') { w.tag(42); w.string(v); } }
     { const v = m.reverse; if (v !== undefined && v) { w.tag(48); w.bool(v); } }
     { const v = m.endKey; if (v !== undefined && v.length > 0) { w.tag(58); w.bytes(v); } }
+    { const v = m.pageBytes; if (v !== undefined && v !== 0) { w.tag(80008); w.unsigned(v); } }
   }
 
   static shapeOf(n: number): FieldShape {
@@ -3763,16 +3798,19 @@ export class RawScanRequest {
 export interface RawScanResponseInit {
   readonly regionError?: errorpb.ErrorInit | undefined;
   readonly kvs?: readonly KvPairInit[] | undefined;
+  readonly hasMore?: boolean | undefined;
 }
 
 export class RawScanResponse {
   static readonly typeName = 'kvrpcpb.RawScanResponse';
   declare regionError: errorpb.Error | undefined;
   declare kvs: readonly KvPair[];
+  declare hasMore: boolean;
 
   constructor() {
     this.regionError = undefined;
     this.kvs = EMPTY_LIST;
+    this.hasMore = false;
   }
 
   static merge(m: RawScanResponse, r: Reader): RawScanResponse {
@@ -3781,6 +3819,7 @@ export class RawScanResponse {
       switch (tag >>> 3) {
         case 1: { if (tag !== 10) break; const outer = r.enter(); m.regionError = errorpb.Error.merge(m.regionError ?? new errorpb.Error(), r); r.leave(outer); continue; }
         case 2: { if (tag !== 18) break; const outer = r.enter(); if (m.kvs === EMPTY_LIST) m.kvs = []; (m.kvs as KvPair[]).push(KvPair.merge(new KvPair(), r)); r.leave(outer); continue; }
+        case 10001: { if (tag !== 80008) break; m.hasMore = r.bool(); continue; }
       }
       r.skip(tag);
     }
@@ -3790,6 +3829,7 @@ export class RawScanResponse {
   static write(m: RawScanResponseInit, w: Writer): void {
     { const v = m.regionError; if (v !== undefined) { w.tag(10); const at = w.begin(); errorpb.Error.write(v, w); w.end(at); } }
     { const v = m.kvs; if (v !== undefined) { for (let i = 0; i < v.length; i++) { w.tag(18); const at = w.begin(); KvPair.write(v[i] as KvPairInit, w); w.end(at); } } }
+    { const v = m.hasMore; if (v !== undefined && v) { w.tag(80008); w.bool(v); } }
   }
 
   static shapeOf(n: number): FieldShape {

@@ -42,11 +42,24 @@ export function checkBudget(type: Shaped, bytes: Uint8Array, elementsMax: number
   new BudgetScan(type.typeName, bytes, elementsMax).message(type);
 }
 
+/** Returns the number of elements in `bytes`, or an estimate if the message is malformed or has more than `elementsMax`. */
+export function countElements(type: Shaped, bytes: Uint8Array, elementsMax: number): number {
+  if (type.shapeOf === undefined) return 0;
+  const scan = new BudgetScan(type.typeName, bytes, elementsMax);
+  try {
+    scan.message(type);
+    return scan.elements;
+  } catch (error) {
+    if (!(error instanceof DecodeError)) throw error;
+    return Math.min(elementsMax, Math.max(scan.elements, bytes.length >> 4));
+  }
+}
+
 class BudgetScan {
   readonly #name: string;
   readonly #reader: Reader;
   readonly #elementsMax: number;
-  #elements = 0;
+  elements = 0;
   #fields = 0;
 
   constructor(name: string, bytes: Uint8Array, elementsMax: number) {
@@ -104,10 +117,10 @@ class BudgetScan {
   }
 
   #count(elements: number, fields: number): void {
-    this.#elements += elements;
+    this.elements += elements;
     this.#fields += fields;
     const limit = this.#elementsMax;
-    if (this.#elements > limit) throw this.#over(`${limit} elements (nested messages and entries of repeated fields)`);
+    if (this.elements > limit) throw this.#over(`${limit} elements (nested messages and entries of repeated fields)`);
     if (this.#fields > limit * FIELDS_PER_ELEMENT) throw this.#over(`${limit * FIELDS_PER_ELEMENT} fields`);
   }
 

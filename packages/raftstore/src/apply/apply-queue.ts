@@ -1,5 +1,5 @@
 /**
- * Queues the committed entries of all regions and applies them in one engine batch, unless the engine is stalled. If a
+ * Queues the committed entries of all regions and applies them in as few engine batches as possible, unless the engine is stalled. If a
  * region's next entry must wait, for a local merge source or for SST ingestion, its later entries wait too.
  */
 import type { StorageApply } from '@tessera/raft';
@@ -15,6 +15,9 @@ interface ApplyingStore extends IngestingStore {
   readonly gc: { onWritten(peer: Peer, sequence: number): void };
   readonly merging: { mayGoOn(peer: Peer): boolean };
 }
+
+/** A batch ends at this size, so that a backlog needs neither a large batch nor an oversized memtable. */
+const BATCH_BYTES = 1024 * 1024;
 
 interface Queued {
   readonly peer: Peer;
@@ -43,8 +46,23 @@ export class ApplyQueue {
     if (this.blocked && !this.#lacksMemory()) this.#unblock();
   }
 
+  /** Whether apply is stalled at the maximum number of memtables. Waiting only for the memory budget is not a stall. */
+  get isStalled(): boolean {
+    return this.blocked && this.#store.engine.signals().immutableMemtables >= this.#store.config.memtablesMax;
+  }
+
+  /** The size of the entries that wait to be applied. */
+  get waitingBytes(): number {
+    let bytes = 0;
+    for (const { apply } of this.#queued) bytes += apply.sizeBytes;
+    if (this.#held.size > 0) for (const { apply } of [...this.#held.values()].flat()) bytes += apply.sizeBytes;
+    return bytes;
+  }
+
   #lacksMemory(): boolean {
-    return this.#store.engine.signals().immutableMemtables >= this.#store.config.memtablesMax;
+    const { engine, config, memory } = this.#store;
+    const { immutableMemtables } = engine.signals();
+    return immutableMemtables >= config.memtablesMax || (immutableMemtables > 0 && memory.entries.budget.freeBytes < 0);
   }
 
   #unblock(): void {
@@ -66,27 +84,36 @@ export class ApplyQueue {
 
   /** Applies all queued entries. */
   drain(): void {
-    const store = this.#store;
     if (this.blocked) return;
     this.#release();
-    if (this.#queued.length === 0) return;
-    if (this.#lacksMemory()) {
-      this.blocked = true;
-      // The flush stays rate-limited although all writers are waiting. Otherwise they would only refill the memtables
-      // faster.
-      store.flushEngine(() => this.#unblock(), { inBackground: true });
-      return;
-    }
-    const touched = new Set<Queued>();
     while (this.#queued.length > 0) {
+      if (this.#lacksMemory()) {
+        this.blocked = true;
+        // The flush stays rate-limited although all writers are waiting. Otherwise they would only refill the
+        // memtables faster.
+        this.#store.flushEngine(() => this.#unblock(), { inBackground: true });
+        return;
+      }
+      this.#applyBatch();
+    }
+  }
+
+  #applyBatch(): void {
+    const store = this.#store;
+    const { batch } = store.applyContext;
+    const touched = new Set<Queued>();
+    do {
       const queued = this.#queued;
       this.#queued = [];
-      for (const one of queued) {
+      let next = 0;
+      do {
+        const one = queued[next++] as Queued;
         this.#apply(one);
         touched.add(one);
-      }
+      } while (next < queued.length && batch.sizeBytes < BATCH_BYTES);
+      if (next < queued.length) this.#queued = queued.slice(next).concat(this.#queued);
       this.#release();
-    }
+    } while (this.#queued.length > 0 && batch.sizeBytes < BATCH_BYTES);
     const sequence = store.applyContext.write();
     this.ingestion.onWritten(sequence);
     const nowMs = store.nowMs();

@@ -2,7 +2,7 @@
  * Raft log GC. The leader proposes CompactLog, so that all replicas agree on the log's first index. Each store drops
  * the entries once its engine has persisted their effects.
  */
-import { isNoSpace } from '@tessera/env';
+import { isNoSpace, Reservation } from '@tessera/env';
 import { AdminCmdType } from '@tessera/proto/raft_cmdpb';
 import type { Peer } from '../peer/peer.ts';
 import { encodeAdmin } from '../region/command.ts';
@@ -37,6 +37,7 @@ function neededByNobody({ applied, region, peerId, raft }: Peer): number {
 
 export class LogGc {
   readonly #store: StoreWithSpace;
+  readonly #index: Reservation;
   #ticks = 0;
   #checks = 0;
   /** The peers that the current check has not visited yet. */
@@ -49,6 +50,16 @@ export class LogGc {
 
   constructor(store: StoreWithSpace) {
     this.#store = store;
+    this.#index = new Reservation(store.memory.logIndex);
+  }
+
+  close(): void {
+    this.#index.release();
+  }
+
+  /** Whether the index of the raft log has exceeded its share of the memory. */
+  get #isIndexFull(): boolean {
+    return this.#index.bytes > this.#index.share.capBytes;
   }
 
   onTruncated(peer: Peer): void {
@@ -69,6 +80,7 @@ export class LogGc {
   tick(): void {
     const { peers, config } = this.#store;
     if (++this.#ticks % config.logGcTicks === 0 && this.#unchecked.length === 0) {
+      this.#index.resize(this.#store.raftLog.indexBytes);
       this.#unchecked = [...peers.values()];
       this.#peersPerTick = Math.max(PEERS_PER_TICK_MIN, Math.ceil(peers.size / config.logGcTicks));
     } else if (this.#unchecked.length === 0) return;
@@ -80,7 +92,7 @@ export class LogGc {
     const { raftLog, config } = this.#store;
     this.#checks++;
     const liveBytesMax = config.logTrimBytes * TRIM_LIVE_SHARE;
-    if (raftLog.totalBytes > config.logBytesMax) void this.#purge();
+    if (raftLog.totalBytes > config.logBytesMax || this.#isIndexFull) void this.#purge();
     else if (this.#store.space.isTight) void this.#trim(() => raftLog.shrink());
     else if (this.#checks % RECYCLED_CHECKS === 0) void this.#trim(() => raftLog.dropUnusedFiles());
     else if (raftLog.totalBytes > config.logTrimBytes) {
@@ -119,9 +131,15 @@ export class LogGc {
     if (applied - truncatedIndex > config.logGcCountLimit) {
       index = Math.max(index, applied - Math.floor(config.logGcCountLimit / 2));
     }
+    if (this.#isIndexFull && applied - truncatedIndex > 2 * config.logGcThreshold) {
+      index = Math.max(index, Math.floor((applied + truncatedIndex) / 2));
+    }
     // With many regions, logs below the usual threshold add up to gigabytes if their entries are large.
     const isUrgent =
-      isForced || space.isTight || raftLog.isInOldSegment(peer.region.id, truncatedIndex + 1, config.logTrimBytes);
+      isForced ||
+      this.#isIndexFull ||
+      space.isTight ||
+      raftLog.isInOldSegment(peer.region.id, truncatedIndex + 1, config.logTrimBytes);
     // CompactLog is itself an entry, so the threshold must be above one.
     const threshold = isUrgent ? Math.min(config.logGcThreshold, TIGHT_THRESHOLD) : config.logGcThreshold;
     if (index - truncatedIndex < threshold) return;

@@ -104,6 +104,11 @@ export interface RaftstoreConfig {
   readonly consistencyCheckTicks: number;
   /** `max-peer-down-duration`: a member that has not responded for this long is reported to PD as down. */
   readonly maxPeerDownMs: number;
+  /**
+   * `reject-messages-on-memory-ratio`: appends that do not fit into the memory budget are dropped only while raft entries
+   * take more than this part of it. With 0, none are dropped.
+   */
+  readonly rejectAppendsRatio: number;
   /** Apply stalls at this many immutable memtables. The engine itself rejects writes at 16. */
   memtablesMax: number;
   /**
@@ -169,6 +174,7 @@ export const DEFAULT_RAFTSTORE_CONFIG: RaftstoreConfig = {
   mergeCheckTicks: 20,
   consistencyCheckTicks: 0,
   maxPeerDownMs: 600_000,
+  rejectAppendsRatio: 0.2,
   memtablesMax: 8,
   isRecovering: false,
   acceptsLogLoss: false,

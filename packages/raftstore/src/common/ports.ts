@@ -12,6 +12,7 @@ import type { Entry } from '@tessera/raft';
 import type { RaftLog } from '@tessera/raft-log';
 import type { RaftstoreConfig } from './config.ts';
 import type { Proposal } from './proposals.ts';
+import type { RaftMemory } from './raft-memory.ts';
 import type { StoreKind } from './remote-stores.ts';
 
 export interface RaftStoreOptions {
@@ -29,6 +30,8 @@ export interface RaftStoreOptions {
   readonly otherStores?: ReadonlyMap<number, StoreKind>;
   /** Pass it if other files are monitored too. By default, the store judges its disk by the raft log's syncs alone. */
   readonly diskHealth?: DiskHealth;
+  /** By default, memory is not limited. */
+  readonly memory?: RaftMemory;
   readonly observer?: Observer;
   readonly config?: Partial<RaftstoreConfig>;
   /** Without it, an IngestSST entry halts its peer. */
@@ -47,6 +50,8 @@ export interface ImportedTables {
 export interface Transport {
   /** Sends all messages of one iteration to one store. The transport takes ownership of them. */
   send(storeId: number, messages: readonly RaftMessage[]): void;
+  /** Whether so much waits to be sent to the store that no entries should be read from disk for it now. */
+  isCongested?(storeId: number): boolean;
   /**
    * Sends `head`, whose raft message carries the snapshot, and then the chunks. Calls `done` exactly once, with true if
    * the other store accepted the whole snapshot.

@@ -125,8 +125,7 @@ function step(store: ReceivingStore, peer: Peer, envelope: RaftMessage): void {
   // A TiKV leader with a valid lease builds this response outside of raft, and leaves the sender unset.
   if (message.msgType === MessageType.MsgReadIndexResp && message.from === 0) message.from = fromPeer.id;
   if (fromPeer.id !== message.from || message.to !== peer.peerId) return;
-  if (store.pressure.rejectAppends && message.msgType === MessageType.MsgAppend) {
-    store.pressure.appendsRejected++;
+  if (message.msgType === MessageType.MsgAppend && !store.pressure.admitAppend(message.entries)) {
     // TiKV panics on the rejection message (`unimplemented!`). Its leader detects the gap with its next append instead.
     if (store.remoteStores.isOurs(fromPeer.storeId)) store.outbox.rejectAppend(peer, fromPeer);
     return;

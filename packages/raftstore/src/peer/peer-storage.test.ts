@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { MemoryBudget } from '@tessera/env';
 import { createMemoryEnv, MemoryDisk } from '@tessera/env/memory';
 import { Entry, EntryType, newEntry, type StorageAppend } from '@tessera/raft';
 import { RaftLog } from '@tessera/raft-log';
@@ -7,7 +8,15 @@ import { INITIAL_APPLY_STATE } from '../region/local-state.ts';
 import { PeerStorage } from './peer-storage.ts';
 
 const FIRST = INITIAL_APPLY_STATE.truncatedIndex + 1;
-const OWNER = { fetched: () => {}, failed: assert.fail, snapshot: () => undefined };
+const ENV = createMemoryEnv();
+const OWNER = {
+  memory: new MemoryBudget(ENV).share('reads'),
+  tasks: ENV.tasks,
+  isCongested: () => false,
+  fetched: () => {},
+  failed: assert.fail,
+  snapshot: () => undefined,
+};
 
 /** Entries of every kind, with sizes around the thresholds at which their representation changes. */
 function entriesOf(message: Uint8Array): Entry[] {

@@ -4,7 +4,9 @@
  * Invariant: truncatedIndex <= applied, and the entries [truncatedIndex + 1, lastIndex] are in the raft log. The raft
  * log keeps older entries until the engine has persisted their effects.
  */
+
 import { assert, copyBytes, must } from '@tessera/base';
+import { type MemoryShare, Reservation, type Tasks } from '@tessera/env';
 import { Writer } from '@tessera/proto';
 import {
   type ConfState,
@@ -23,11 +25,19 @@ import { AwaitedSplit } from './awaited-split.ts';
 /** A read can race with compaction or truncation a few times. More failures than this indicate a bug. */
 const LOAD_RETRIES = 10;
 
+/** A read covers the gaps between its entries, and the entries are then copied into a message or a batch. */
+const LOAD_COPIES = 2;
+
 /** Callbacks from a storage to its owner. */
 export interface StorageOwner {
   /** Called when entries have been read from disk and raft can request them again. */
   fetched(reader: number): void;
   failed(error: unknown): void;
+  /** The share from which reads reserve their entries. */
+  readonly memory: MemoryShare;
+  readonly tasks: Tasks;
+  /** Whether the entries for a reader would only wait in the transport. */
+  isCongested(reader: number): boolean;
   snapshot(to: number): Snapshot | undefined;
 }
 
@@ -41,10 +51,10 @@ export class PeerStorage implements RaftStorage {
   #hardState: HardState;
   #truncatedIndex: number;
   #truncatedTerm: number;
-  /** Entries read from disk, by reader. */
+  /** Entries read from disk, by reader. They are kept for one iteration of the ready loop. */
   readonly #loaded = new Map<number, readonly Entry[]>();
   readonly #loading = new Set<number>();
-  /** Readers whose last read failed and is retried on the next tick. */
+  /** Readers whose last read failed or was postponed, and is retried on the next tick. */
   readonly #retry = new Set<number>();
   /** The number of consecutive failed reads. */
   #failures = 0;
@@ -113,22 +123,43 @@ export class PeerStorage implements RaftStorage {
   #load(low: number, high: number, maxBytes: number, reader: number): void {
     if (this.#loading.has(reader)) return;
     this.#loading.add(reader);
-    this.#log.load(this.regionId, low, high, maxBytes).then(
-      (entries) => {
-        this.#loading.delete(reader);
-        this.#failures = 0;
-        this.#loaded.set(reader, entries.map(decodeEntry));
-        this.#owner.fetched(reader);
-      },
-      (error) => {
-        this.#loading.delete(reader);
-        // The entries were compacted or overwritten meanwhile. An immediate retry could spin, so wait for the next
-        // tick. Any other error is a disk failure.
-        const gone = (error as { code?: string }).code === 'KV:RaftLog:Invalid';
-        if (gone && ++this.#failures <= LOAD_RETRIES) this.#retry.add(reader);
-        else this.#owner.failed(error);
-      },
-    );
+    const { memory, tasks } = this.#owner;
+    const reservation = new Reservation(memory);
+    const ended = (): void => {
+      this.#loading.delete(reader);
+      reservation.release();
+    };
+    const loaded = (entries: readonly LogEntry[]): void => {
+      const decoded = entries.map(decodeEntry);
+      this.#loading.delete(reader);
+      this.#failures = 0;
+      this.#loaded.set(reader, decoded);
+      this.#owner.fetched(reader);
+      // The iteration that takes the entries is scheduled by now. It records them in the share of its next step.
+      tasks.defer(() => {
+        if (this.#loaded.get(reader) === decoded) this.#loaded.delete(reader);
+        reservation.release();
+      });
+    };
+    const failed = (error: unknown): void => {
+      ended();
+      // The entries were compacted or overwritten meanwhile. An immediate retry could spin, so wait for the next
+      // tick. Any other error is a disk failure.
+      const gone = (error as { code?: string }).code === 'KV:RaftLog:Invalid';
+      if (gone && ++this.#failures <= LOAD_RETRIES) this.#retry.add(reader);
+      else this.#owner.failed(error);
+    };
+    const read = (): void => {
+      if (!this.#owner.isCongested(reader)) {
+        this.#log.load(this.regionId, low, high, maxBytes).then(loaded, failed);
+        return;
+      }
+      ended();
+      this.#retry.add(reader);
+    };
+    const bytes = LOAD_COPIES * this.#log.loadBytes(this.regionId, low, high, maxBytes);
+    if (reservation.tryResize(bytes)) read();
+    else reservation.wait(bytes, read);
   }
 
   tick(): void {

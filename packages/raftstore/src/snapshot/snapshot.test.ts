@@ -4,7 +4,7 @@ import { concatBytes, fromUtf8, Prng, utf8 } from '@tessera/base';
 import { dataKey } from '@tessera/codec';
 import { CF, readExternalTable, WriteBatch } from '@tessera/engine';
 import { MemoryEngine } from '@tessera/engine/testing/memory-engine';
-import type { Disk } from '@tessera/env';
+import { type Disk, MemoryBudget } from '@tessera/env';
 import { createMemoryEnv, type MemoryEnv } from '@tessera/env/memory';
 import { RaftMessage, RaftSnapshotData } from '@tessera/proto/raft_serverpb';
 import { Message, Snapshot, SnapshotMetadata } from '@tessera/raft';
@@ -234,6 +234,7 @@ function snapshotsOf({ env }: Made): Snapshots {
     engine: new MemoryEngine(),
     config,
     transport,
+    memory: new MemoryBudget(env).share('snapshots'),
     directory: '/snap',
     formatOf: () => 'tikv',
   });

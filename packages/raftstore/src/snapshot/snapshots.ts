@@ -6,9 +6,11 @@
  * The directory is exclusive to this store. At startup, all snapshot files are removed except those of interrupted
  * installations.
  */
+
 import { describeError, must, TesseraError } from '@tessera/base';
-import type { EngineSnapshot, KvEngine } from '@tessera/engine';
-import { type Env, makeDurableDirectory } from '@tessera/env';
+import { dataEndKey, dataKey } from '@tessera/codec';
+import { CF, type EngineSnapshot, type KvEngine } from '@tessera/engine';
+import { type Env, type MemoryShare, makeDurableDirectory, Reservation } from '@tessera/env';
 import type { Region } from '@tessera/proto/metapb';
 import type { RaftMessage, RaftSnapshotData } from '@tessera/proto/raft_serverpb';
 import { Snapshot, SnapshotMetadata } from '@tessera/raft';
@@ -37,6 +39,7 @@ interface Outgoing {
   readonly data: EngineSnapshot;
   readonly region: Region;
   readonly key: SnapshotKey;
+  readonly memory: Reservation;
   sending: boolean;
   /** The stream that the transport reads. */
   chunks: AsyncGenerator<Uint8Array> | undefined;
@@ -63,12 +66,17 @@ export interface SentSnapshot {
 
 /** The maximum number of sent snapshots to remember for the next report to PD. */
 const SENT_MAX = 1024;
+/** A transfer holds one chunk that it has read, and one that waits in the transport. */
+const SENDING_BYTES = 2 * 1024 * 1024;
+/** While a file is generated, the largest value is in the engine's cache, in a page and in a block. */
+const VALUE_COPIES = 3;
 
 export interface SnapshotsOptions {
   readonly env: Env;
   readonly engine: KvEngine;
   readonly config: RaftstoreConfig;
   readonly transport: Transport;
+  readonly memory: MemoryShare;
   readonly directory: string;
   /** Returns the format that the given store sends and accepts. */
   readonly formatOf: (storeId: number) => SnapshotFormat;
@@ -167,10 +175,10 @@ export class Snapshots {
   make(peer: Peer, to: number): Snapshot | undefined {
     const old = this.#outgoing.get(to);
     if (old?.sending === true) return undefined;
-    const free = this.#options.config.snapshotsMax - this.#outgoing.size;
-    if (old === undefined && !this.#sendQueue.take(to, free)) return undefined;
-    old?.data[Symbol.dispose]();
     const { region } = peer;
+    const memory = old?.memory ?? this.#takeSlot(region, to);
+    if (memory === undefined) return undefined;
+    old?.data[Symbol.dispose]();
     const metadata = new SnapshotMetadata();
     metadata.index = peer.applied;
     metadata.term = must(peer.raft.termAt(peer.applied), 'the applied entry has a term');
@@ -181,12 +189,26 @@ export class Snapshots {
       data: this.#options.engine.snapshot(),
       region,
       key: { regionId: region.id, term: metadata.term, index: metadata.index },
+      memory,
       sending: false,
       chunks: undefined,
       old: false,
       keys: 0,
     });
     return snapshot;
+  }
+
+  #takeSlot(region: Region, to: number): Reservation | undefined {
+    const { config, engine, memory } = this.#options;
+    const free = config.snapshotsMax - this.#outgoing.size;
+    const [start, end] = [dataKey(region.startKey), dataEndKey(region.endKey)];
+    const valueBytes = free > 0 ? engine.approximateStats(CF.default, start, end).sizeBytes : 0;
+    const bytes = SENDING_BYTES + VALUE_COPIES * Math.min(valueBytes, config.entryBytesMax);
+    const fitting = memory.admits(bytes) ? Math.max(1, Math.floor((memory.capBytes - memory.usedBytes) / bytes)) : 0;
+    if (!this.#sendQueue.take(to, Math.min(free, fitting))) return undefined;
+    const reservation = new Reservation(memory);
+    reservation.resize(bytes);
+    return reservation;
   }
 
   /** Sends the snapshot that `make` prepared. Calls `done` exactly once. */
@@ -203,6 +225,7 @@ export class Snapshots {
     const name = snapshotName('gen', outgoing.key, this.#names++);
     const ended = (delivered: boolean): void => {
       if (this.#outgoing.get(to) === outgoing) this.#outgoing.delete(to);
+      outgoing.memory.release();
       done(delivered);
     };
     const reportOutcome = (delivered: boolean): void => env.tasks.defer(() => ended(delivered));
@@ -212,6 +235,7 @@ export class Snapshots {
     generated.then(
       (files) => {
         if (files === undefined || this.#closed) return reportOutcome(false);
+        outgoing.memory.resize(SENDING_BYTES);
         const generatedMs = env.clock.monotonicMs();
         const seconds = Math.floor((generatedMs - started) / 1000);
         must(head.message?.snapshot, 'a message of a snapshot').data = encodeSnapshotData(
@@ -331,6 +355,7 @@ export class Snapshots {
     for (const [to, outgoing] of this.#outgoing) {
       if (outgoing.old && !outgoing.sending) {
         outgoing.data[Symbol.dispose]();
+        outgoing.memory.release();
         this.#outgoing.delete(to);
       }
       outgoing.old = true;
@@ -345,7 +370,8 @@ export class Snapshots {
     this.#closed = true;
     this.#writeLimiter.close();
     this.#sendLimiter.close();
-    for (const { data, sending, chunks } of this.#outgoing.values()) {
+    for (const { data, memory, sending, chunks } of this.#outgoing.values()) {
+      memory.release();
       if (!sending) data[Symbol.dispose]();
       // Close the stream's file even if the transport never requests another chunk.
       if (chunks !== undefined) this.underWay.add(chunks.return(undefined));

@@ -2,7 +2,8 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { must, Prng, utf8 } from '@tessera/base';
 import { dataKey } from '@tessera/codec';
-import { CF, runRead } from '@tessera/engine';
+import { CF, LsmEngine, runRead } from '@tessera/engine';
+import { Reservation } from '@tessera/env';
 import type { Peer } from '../peer/peer.ts';
 import { TestStores } from '../testing/test-stores.ts';
 
@@ -13,11 +14,23 @@ async function valueAt(stores: TestStores, storeId: number, key: string): Promis
   return value === undefined ? undefined : Buffer.from(value).toString();
 }
 
+const BUDGET_BYTES = 1 << 20;
+const OPTIONS = { count: 3, memoryBytes: BUDGET_BYTES, config: { rejectAppendsRatio: 1e-9 } };
+
+/** Takes this many times the store's budget away from it, in place of what an earlier call has taken. */
+const taken = new WeakMap<object, Reservation>();
+function take(stores: TestStores, storeId: number, budgets: number): void {
+  const { entries } = stores.node(storeId).store.memory;
+  const reservation = taken.get(entries) ?? new Reservation(entries);
+  taken.set(entries, reservation);
+  reservation.resize(budgets * BUDGET_BYTES);
+}
+
 const leaderOf = (stores: TestStores): Peer => must(stores.leader(1), 'a leader');
 const put = (stores: TestStores, key: string, value = key) => stores.put(leaderOf(stores), [[utf8(key), utf8(value)]]);
 
 test('memory pressure: a follower rejects appends but not heartbeats, is not flooded, and catches up afterwards', async () => {
-  const stores = await TestStores.open({ count: 3 });
+  const stores = await TestStores.open(OPTIONS);
   const leader = leaderOf(stores);
   const { term } = leader;
   const follower = must(
@@ -25,29 +38,29 @@ test('memory pressure: a follower rejects appends but not heartbeats, is not flo
     'a follower',
   );
   const { pressure } = stores.node(follower).store;
-  pressure.rejectAppends = true;
+  take(stores, follower, 1);
   for (let i = 0; i < 100; i++) assert.equal(await put(stores, `k${i}`), undefined);
   await stores.advance(3000);
   assert.equal(await valueAt(stores, follower, 'k99'), undefined);
   assert.ok(pressure.appendsRejected > 3 && pressure.appendsRejected < 60, `${pressure.appendsRejected} were rejected`);
   assert.equal(leaderOf(stores), leader);
   assert.equal(leader.term, term, 'no election');
-  pressure.rejectAppends = false;
+  take(stores, follower, 0);
   await stores.advance(1000);
   for (const key of ['k0', 'k50', 'k99']) assert.equal(await valueAt(stores, follower, key), key);
   await stores.close();
 });
 
 test('memory pressure: a write waits while no quorum accepts entries, and commits when memory is available again', async () => {
-  const stores = await TestStores.open({ count: 3 });
+  const stores = await TestStores.open(OPTIONS);
   const leader = leaderOf(stores);
   const others = [1, 2, 3].filter((id) => stores.nodeOf(leader) !== stores.node(id));
-  for (const id of others) stores.node(id).store.pressure.rejectAppends = true;
+  for (const id of others) take(stores, id, 1);
   let atRelease = 'not yet';
   stores.clock.setTimer(2000, () => {
     const { lastIndex } = leader.raft;
     atRelease = leader.applied < lastIndex ? 'waits' : 'made';
-    for (const id of others) stores.node(id).store.pressure.rejectAppends = false;
+    for (const id of others) take(stores, id, 0);
   });
   assert.equal(await put(stores, 'k'), undefined);
   assert.equal(atRelease, 'waits');
@@ -57,15 +70,15 @@ test('memory pressure: a write waits while no quorum accepts entries, and commit
 });
 
 test('memory pressure: a leader rejects writes with ServerIsBusy, applies pending entries, and recovers', async () => {
-  const stores = await TestStores.open({ count: 3 });
+  const stores = await TestStores.open(OPTIONS);
   assert.equal(await put(stores, 'a'), undefined);
-  const { pressure } = stores.nodeOf(leaderOf(stores)).store;
-  pressure.rejectWrites = true;
+  const { pressure, storeId } = stores.nodeOf(leaderOf(stores)).store;
+  take(stores, storeId, 2);
   const refused = await put(stores, 'b');
   assert.equal(refused?.serverIsBusy?.reason, 'raftstore is busy');
-  assert.match(refused?.message ?? '', /memory usage is above its high water mark/);
+  assert.match(refused?.message ?? '', /the memory budget is overdrawn/);
   assert.equal(pressure.writesRejected, 1);
-  pressure.rejectWrites = false;
+  take(stores, storeId, 0);
   assert.equal(await put(stores, 'b'), undefined);
   await stores.advance(500);
   for (const id of [1, 2, 3]) assert.equal(await valueAt(stores, id, 'b'), 'b');
@@ -74,24 +87,19 @@ test('memory pressure: a leader rejects writes with ServerIsBusy, applies pendin
 
 test('memory pressure: no acknowledged write is lost under intermittent pressure and restarts on all stores', async () => {
   for (let seed = 1; seed <= 2; seed++) {
-    const stores = await TestStores.open({ count: 3 });
+    const stores = await TestStores.open(OPTIONS);
     const random = new Prng(seed);
     const acknowledged = new Map<string, string>();
     for (let i = 0; i < 200; i++) {
       const id = random.int(1, 4);
-      const { pressure } = stores.node(id).store;
-      const held = [...stores.nodes.values()].filter(({ store }) => store.pressure.rejectAppends).length;
       // If two stores rejected entries, every write would block forever.
-      pressure.rejectAppends = !pressure.rejectAppends && held === 0;
-      pressure.rejectWrites = random.int(0, 4) === 0;
+      for (const other of [1, 2, 3]) take(stores, other, other === id ? random.int(0, 3) : 0);
       if (i % 60 === 59) await stores.restart(id);
       await stores.until(() => stores.leader(1) !== undefined);
       const key = `k${random.int(0, 40)}`;
       if ((await put(stores, key, `${i}`)) === undefined) acknowledged.set(key, `${i}`);
     }
-    for (const { store } of stores.nodes.values()) {
-      Object.assign(store.pressure, { rejectAppends: false, rejectWrites: false });
-    }
+    for (const id of [1, 2, 3]) take(stores, id, 0);
     await stores.until(() => stores.leader(1) !== undefined);
     // This follows all entries of earlier leaders.
     assert.equal(await put(stores, 'end'), undefined);
@@ -104,4 +112,68 @@ test('memory pressure: no acknowledged write is lost under intermittent pressure
     }
     await stores.close();
   }
+});
+
+test('memory pressure: with a ratio of 0, a follower accepts appends that do not fit', async () => {
+  const stores = await TestStores.open({ ...OPTIONS, config: { rejectAppendsRatio: 0 } });
+  const { storeId } = stores.nodeOf(leaderOf(stores)).store;
+  for (const id of [1, 2, 3]) take(stores, id, id === storeId ? 0 : 1);
+  assert.equal(await put(stores, 'k'), undefined);
+  await stores.close();
+});
+
+test('memory pressure: a follower catches up with many regions while reads of the log stay within their share', async () => {
+  const regions = 40;
+  const stores = await TestStores.open({ ...OPTIONS, regions, config: {}, memoryBytes: 4 * BUDGET_BYTES });
+  const ids = Array.from({ length: regions }, (_, i) => i + 1);
+  stores.cut.add(3);
+  const leaderOfRegion = (id: number) =>
+    [1, 2].map((at) => stores.node(at).store.peers.get(id)).find((peer) => peer?.isLeader);
+  await stores.until(() => ids.every((id) => leaderOfRegion(id) !== undefined));
+  const value = 'v'.repeat(50_000);
+  const keyOf = (id: number): string => `${String(id - 1).padStart(6, '0')}k`;
+  for (const id of ids) {
+    assert.equal(await stores.put(must(leaderOfRegion(id), 'a leader'), [[utf8(keyOf(id)), utf8(value)]]), undefined);
+  }
+  let peakBytes = 0;
+  const shares = [1, 2].map((id) => stores.node(id).store.memory.logReads);
+  for (const id of [1, 2]) {
+    const { raftLog } = stores.node(id);
+    raftLog.evictCache();
+    const load = raftLog.load.bind(raftLog);
+    raftLog.load = (...range) => {
+      peakBytes = Math.max(peakBytes, ...shares.map((share) => share.usedBytes));
+      return load(...range);
+    };
+  }
+  stores.cut.delete(3);
+  await stores.advance(5000);
+  for (const id of ids) assert.equal(await valueAt(stores, 3, keyOf(id)), value);
+  assert.ok(peakBytes > 0 && peakBytes <= must(shares[0], 'a share').capBytes, `${peakBytes} bytes were read at once`);
+  assert.ok(shares.some((share) => share.waits > 0));
+  assert.deepEqual(
+    shares.map((share) => share.usedBytes),
+    [0, 0],
+  );
+  await stores.close();
+});
+
+test('memory pressure: a log is truncated past an absent follower when its index outgrows its share', async () => {
+  const stores = await TestStores.open({
+    ...OPTIONS,
+    config: {},
+    engine: (_, { disk, tasks }) => LsmEngine.open({ directory: '/db', disk, tasks }),
+  });
+  const leader = leaderOf(stores);
+  const { storeId, raftLog, memory } = stores.nodeOf(leader).store;
+  const absent = (storeId % 3) + 1;
+  stores.cut.add(absent);
+  for (let i = 0; raftLog.indexBytes < 2 * memory.logIndex.capBytes; i++)
+    assert.equal(await put(stores, `k${i}`), undefined);
+  await stores.advance(20_000);
+  assert.ok(raftLog.indexBytes <= memory.logIndex.capBytes);
+  stores.cut.delete(absent);
+  await stores.advance(5000);
+  assert.equal(await valueAt(stores, absent, 'k0'), 'k0');
+  await stores.close();
 });

@@ -2,11 +2,13 @@
  * The view of the store that its components share. Each component extends it with the other components that it needs,
  * so that none depends on the whole store.
  */
+
 import type { FlushOptions, KvEngine } from '@tessera/engine';
 import type { DiskHealth, Env } from '@tessera/env';
 import type { RaftLog } from '@tessera/raft-log';
 import type { RaftstoreConfig } from '../common/config.ts';
 import type { Observer } from '../common/ports.ts';
+import type { RaftMemory } from '../common/raft-memory.ts';
 import type { RemoteStores } from '../common/remote-stores.ts';
 import type { Peer } from '../peer/peer.ts';
 import type { RegionIndex } from '../peer/region-index.ts';
@@ -20,6 +22,7 @@ export interface StoreCore {
   readonly engine: KvEngine;
   readonly raftLog: RaftLog;
   readonly config: RaftstoreConfig;
+  readonly memory: RaftMemory;
   readonly observer: Observer;
   /** The peers by region id. */
   readonly peers: Map<number, Peer>;

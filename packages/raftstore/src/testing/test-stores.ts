@@ -6,7 +6,7 @@ import { must, utf8 } from '@tessera/base';
 import { dataKey } from '@tessera/codec';
 import { CF, type ColumnFamily, type KvEngine, WriteBatch } from '@tessera/engine';
 import { MemoryEngine } from '@tessera/engine/testing/memory-engine';
-import type { Disk, Env } from '@tessera/env';
+import { type Disk, type Env, MemoryBudget } from '@tessera/env';
 import { createMemoryEnv, ManualClock } from '@tessera/env/memory';
 import { Context } from '@tessera/proto/kvrpcpb';
 import type { Region } from '@tessera/proto/metapb';
@@ -18,6 +18,7 @@ import { RaftLog } from '@tessera/raft-log';
 import type { RegionError } from '@tessera/storage';
 import type { RaftstoreConfig } from '../common/config.ts';
 import type { ImportedTables, Observer, Transport } from '../common/ports.ts';
+import { raftMemory } from '../common/raft-memory.ts';
 import { finishSnapshot, openSnapshot, receiveMessages } from '../inbound/receive.ts';
 import type { Peer } from '../peer/peer.ts';
 import { RaftStore } from '../raftstore.ts';
@@ -40,6 +41,8 @@ export interface TestStoresOptions {
   readonly configOf?: (storeId: number) => Partial<RaftstoreConfig>;
   readonly onSend?: (messages: readonly RaftMessage[]) => void;
   readonly observer?: (storeId: number) => Observer;
+  /** The size of each store's memory budget. By default, it has no limit. */
+  readonly memoryBytes?: number;
   readonly disk?: (storeId: number) => Disk;
   readonly imports?: (storeId: number) => ImportedTables | undefined;
   readonly engine?: (storeId: number, env: Env) => KvEngine | Promise<KvEngine>;
@@ -115,6 +118,7 @@ export class TestStores {
       engine,
       raftLog,
       transport: this.#transport(id),
+      memory: raftMemory(new MemoryBudget(env, this.#options.memoryBytes)),
       snapshotDirectory: '/snap',
       observer: observer?.(id) ?? {},
       ...definedImports(imports?.(id)),

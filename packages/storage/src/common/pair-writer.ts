@@ -8,13 +8,17 @@ import { copyPart } from '@tessera/base';
 import { fieldBytes, type Writer } from '@tessera/proto';
 import * as kvrpcpb from '@tessera/proto/kvrpcpb';
 import type { ReadFlow } from './raft-kv.ts';
-import type { Reply } from './reply.ts';
+import type { ReadMemory, Reply } from './reply.ts';
 import { RESPONSE_BYTES_MAX, responseTooLarge } from './response-limit.ts';
 
 const PAIR_TAG = (2 << 3) | 2;
 const KEY_TAG = (2 << 3) | 2;
 const VALUE_TAG = (3 << 3) | 2;
 const COMMIT_TS_TAG = 4 << 3;
+/** The field `has_more` of all responses that can be cut into pages. */
+const HAS_MORE_TAG = 10_001 << 3;
+/** Most responses fit into their first reservation. */
+const FIRST_BYTES = 4096;
 /** The space for the tags, lengths and timestamp of a pair. */
 const OVERHEAD_BYTES = 32;
 /** Below this a loop is cheaper than the call into native code. */
@@ -25,34 +29,60 @@ const SHORT_BYTES = 64;
  */
 const PIECE_BYTES = 256 * 1024;
 
+export interface PairWriterOptions {
+  /** Counts the keys and bytes that are added. */
+  readonly reads?: ReadFlow;
+  readonly memory?: ReadMemory | undefined;
+  /**
+   * The size at which the response ends with `has_more`, after at least one pair. With 0, it never does, because TiKV's
+   * clients take a short response for the end of the range.
+   */
+  readonly pageBytes?: number;
+}
+
 // HOT: every scanned row passes here.
 export class PairWriter {
   readonly #writer: Writer;
   readonly #reads: ReadFlow | undefined;
   readonly #bytesMax: number;
+  readonly #memory: ReadMemory | undefined;
+  readonly #pageBytes: number;
+  /** The size up to which the response may grow without another check. */
+  #reservedBytes = 0;
   #full = false;
+  #hasMore = false;
   #pieces: Uint8Array[] | undefined;
   #piecesBytes = 0;
   count = 0;
 
-  /** If `reads` is given, the keys and bytes that are added are counted there. */
-  constructor(writer: Writer, reads?: ReadFlow, bytesMax = RESPONSE_BYTES_MAX) {
+  constructor(writer: Writer, { reads, memory, pageBytes = 0 }: PairWriterOptions = {}) {
     this.#writer = writer;
     this.#reads = reads;
-    this.#bytesMax = bytesMax;
+    this.#memory = memory;
+    this.#pageBytes = pageBytes || Number.POSITIVE_INFINITY;
+    this.#bytesMax = Math.min(RESPONSE_BYTES_MAX, memory?.responseBytesMax ?? RESPONSE_BYTES_MAX);
   }
 
   get sizeBytes(): number {
     return this.#piecesBytes + this.#writer.position;
   }
 
-  /** True if the size limit was exceeded, in which case the response must be an error. */
+  /** Whether the read must end, because a pair was left out. */
+  get isClosed(): boolean {
+    return this.#full || this.#hasMore;
+  }
+
+  /** True if the size limit was exceeded or memory is short, in which case the response must be an error. */
   get full(): boolean {
     return this.#full;
   }
 
   get fullText(): string {
-    return responseTooLarge(this.#bytesMax);
+    const isByMemory = this.#bytesMax < RESPONSE_BYTES_MAX;
+    return responseTooLarge(
+      this.#bytesMax,
+      isByMemory ? ", which is all that the store's memory-usage-limit allows" : '',
+    );
   }
 
   /** Adds a user key and the first `valueLength` bytes of `value`. */
@@ -72,10 +102,8 @@ export class PairWriter {
   ): void {
     const writer = this.#writer;
     if (writer.position >= PIECE_BYTES) this.#cut();
-    if (this.sizeBytes + keyLength + valueLength > this.#bytesMax) {
-      this.#full = true;
-      return;
-    }
+    const bytes = this.sizeBytes + keyLength + valueLength;
+    if (bytes > this.#reservedBytes && !this.#grow(bytes)) return;
     if (this.#reads !== undefined) {
       this.#reads.keysRead++;
       this.#reads.bytesRead += keyLength + valueLength;
@@ -95,6 +123,7 @@ export class PairWriter {
 
   /** Adds the error for a key that could not be read. */
   addError(error: kvrpcpb.KeyErrorInit): void {
+    if (this.isClosed) return;
     const writer = this.#writer;
     writer.tag(PAIR_TAG);
     const at = writer.begin();
@@ -102,6 +131,19 @@ export class PairWriter {
     writer.end(at);
     this.count++;
     this.#full = this.sizeBytes > this.#bytesMax;
+  }
+
+  /** Returns false if the response cannot grow to `bytes`. It then takes no further pair, however small. */
+  #grow(bytes: number): boolean {
+    if (this.isClosed) return false;
+    this.#reservedBytes = -1;
+    this.#hasMore = bytes > this.#pageBytes && this.count > 0;
+    if (this.#hasMore) return false;
+    const aheadBytes = Math.min(Math.max(bytes, FIRST_BYTES), PIECE_BYTES);
+    const reservedBytes = Math.min(bytes + aheadBytes, Math.max(bytes, this.#pageBytes), this.#bytesMax);
+    this.#full = bytes > this.#bytesMax || this.#memory?.reserveResponse?.(reservedBytes) === false;
+    if (!this.#full) this.#reservedBytes = reservedBytes;
+    return !this.#full;
   }
 
   /** Finishes the current chunk and continues in a new buffer. */
@@ -116,6 +158,10 @@ export class PairWriter {
 
   /** Sends the pairs as the response. */
   answer(reply: Pick<Reply<never>, 'doneEncoded'>): void {
+    if (this.#hasMore) {
+      this.#writer.unsigned(HAS_MORE_TAG);
+      this.#writer.unsigned(1);
+    }
     reply.doneEncoded(this.#writer.view(), this.#pieces);
   }
 }

@@ -3,10 +3,23 @@ import type { BlockLoads } from '@tessera/engine';
 import type { ReadWait, WriteStages } from './raft-kv.ts';
 
 /**
+ * The memory of a read. If a reservation returns false, the read must end at once with any response. That response is
+ * discarded, and the command runs again when the memory is available. The members are absent if memory is not limited.
+ */
+export interface ReadMemory {
+  /** The size of the largest response that fits into the store's memory limit. */
+  readonly responseBytesMax?: number;
+  /** Reserves memory for a response that is about to grow to `bytes`. */
+  reserveResponse?(bytes: number): boolean;
+  /** Reserves memory for what a read keeps between its steps, in addition to its response. */
+  reserveCursors?(bytes: number): boolean;
+}
+
+/**
  * Receives a command's response. The service creates one object per request, which knows the connection, the message
  * type and the arrival time, so commands need no promise or closure.
  */
-export interface Reply<Response> {
+export interface Reply<Response> extends ReadMemory {
   /** The monotonic arrival time of the request, from which its deadline is measured. */
   readonly receivedMs: number;
   /** Records the cost of the request before the response is sent. Absent if the response does not report it. */

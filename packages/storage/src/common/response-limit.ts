@@ -7,6 +7,6 @@
 /** Larger than the message size limit of any client. */
 export const RESPONSE_BYTES_MAX: number = 256 * 1024 * 1024;
 
-export function responseTooLarge(bytesMax: number = RESPONSE_BYTES_MAX): string {
-  return `the response exceeds ${bytesMax} bytes: ask for fewer keys at a time`;
+export function responseTooLarge(bytesMax: number = RESPONSE_BYTES_MAX, cause = ''): string {
+  return `the response exceeds ${bytesMax} bytes${cause}: ask for fewer keys at a time`;
 }

@@ -89,9 +89,13 @@ test('flow control: writers are throttled, then get ServerIsBusy; the engine rej
   }
 
   gate.resolve();
-  for (let i = 0; i < 2000 && engine.signals().immutableMemtables > 0; i++) await undefined;
-  assert.equal(engine.signals().immutableMemtables, 0);
-  clock.advance(20_000);
+  // The writes that have waited fill further memtables.
+  for (let second = 0; second < 20; second++) {
+    for (let i = 0; i < 2000 && engine.signals().immutableMemtables > 0; i++) await undefined;
+    assert.equal(engine.signals().immutableMemtables, 0);
+    clock.advance(1000);
+  }
+  assert.equal(engine.stats().writesRejected, 0);
   assert.equal(kv.waitingBytes, 0);
   assert.equal(counts.done + counts.busy, counts.sent);
   const before = counts.done;

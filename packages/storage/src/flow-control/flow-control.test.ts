@@ -182,10 +182,23 @@ test('flow-controlled kv: queued writes proceed sooner when the limit rises, and
   assert.equal(made.written.length, 100);
 });
 
+test('flow-controlled kv: writes wait in order while the memtables are full, and proceed after a flush', () => {
+  const made = fixture();
+  made.now = signals({ memtables: 10 });
+  for (const bytes of [10, 20, 30]) made.write(bytes);
+  made.clock.advance(5000);
+  assert.deepEqual([made.answers, made.written], [[], []]);
+  made.now = signals({});
+  made.clock.advance(100);
+  assert.deepEqual(made.answers, [undefined, undefined, undefined]);
+  assert.deepEqual(made.written, [...made.written].sort());
+});
+
 test('flow-controlled kv: rejections are ServerIsBusy with TiKV’s reason, and direct writes pass', () => {
   const made = fixture();
   made.now = signals({ memtables: 10 });
   made.write(10);
+  made.clock.advance(10_100);
   assert.equal(made.answers[0]?.serverIsBusy?.reason, 'scheduler is busy');
   assert.match(made.answers[0]?.message ?? '', /10 memtables/);
   made.kv.direct.write(EMPTY_CONTEXT, new WriteBatch(), { written: (error) => made.answers.push(error) });

@@ -1,7 +1,8 @@
 /**
  * A `RaftKv` that applies flow control to writes: they pass immediately, wait in a queue or are rejected with
- * ServerIsBusy. Reads are not affected. Writes that unblock other transactions (rollbacks, lock resolution) use
- * `direct`.
+ * ServerIsBusy. A write that the controller cannot admit yet waits as well, and is rejected only if that takes too
+ * long, because the client would otherwise send its bytes again and again. Reads are not affected. Writes that unblock
+ * other transactions (rollbacks, lock resolution) use `direct`.
  */
 import { Hook } from '@tessera/base';
 import { type EngineSignals, WriteBatch } from '@tessera/engine';
@@ -17,7 +18,7 @@ import type {
   WriteListener,
 } from '../common/raft-kv.ts';
 import { deadlineExceeded, storeIsClosing } from '../common/region-errors.ts';
-import { type FlowControlConfig, FlowController, REFUSED, shortened } from './flow-controller.ts';
+import { type FlowControlConfig, FlowController, REFUSED, shortened, WAIT_MS_MAX } from './flow-controller.ts';
 
 /** The interval at which the engine's signals are sampled while writes arrive or wait. */
 const OBSERVE_MS = 50;
@@ -26,9 +27,13 @@ const OBSERVE_BYTES = 512 * 1024;
 /** Limits the memory of queued batches, which are copies. Corresponds to TiKV's scheduler-pending-write-threshold. */
 const WAITING_BYTES_MAX = 100 * 1024 * 1024;
 
+const UNADMITTED = Number.POSITIVE_INFINITY;
+
 interface Waiting {
   readonly sinceMs: number;
+  /** Infinity until the controller has admitted the write. */
   dueMs: number;
+  isRejected: boolean;
   readonly deadlineMs: number;
   readonly context: kvrpcpb.Context;
   readonly batch: WriteBatch;
@@ -97,7 +102,8 @@ export class FlowControlledKv implements RaftKv {
     const { controller } = this;
     this.#unobservedBytes += batch.sizeBytes;
     if (nowMs - this.#observedMs >= OBSERVE_MS || this.#unobservedBytes >= OBSERVE_BYTES) this.#observe(nowMs);
-    const waitMs = controller.admit(batch.sizeBytes, nowMs);
+    const isBlocked = controller.isBlocked(nowMs) || this.#waiting.at(-1)?.dueMs === UNADMITTED;
+    const waitMs = isBlocked ? UNADMITTED : controller.admit(batch.sizeBytes, nowMs);
     if (waitMs === 0 && this.#waiting.length === 0) {
       this.direct.write(context, batch, listener, term);
       return;
@@ -120,7 +126,10 @@ export class FlowControlledKv implements RaftKv {
     this.#observedMs = nowMs;
     this.#unobservedBytes = 0;
     const left = this.controller.observe(this.#options.signals(), nowMs);
-    if (left < 1) for (const waiting of this.#waiting) waiting.dueMs = shortened(waiting.dueMs, nowMs, left);
+    if (left === 1) return;
+    for (const waiting of this.#waiting) {
+      if (waiting.dueMs !== UNADMITTED) waiting.dueMs = shortened(waiting.dueMs, nowMs, left);
+    }
   }
 
   #wait(
@@ -137,7 +146,7 @@ export class FlowControlledKv implements RaftKv {
     const dueMs = Math.max(nowMs + waitMs, this.#waiting.at(-1)?.dueMs ?? 0);
     const limitMs = context.maxExecutionDurationMs;
     const deadlineMs = limitMs > 0 ? nowMs + limitMs : Number.POSITIVE_INFINITY;
-    this.#waiting.push({ sinceMs: nowMs, dueMs, deadlineMs, context, batch: copy, listener, term });
+    this.#waiting.push({ sinceMs: nowMs, dueMs, isRejected: false, deadlineMs, context, batch: copy, listener, term });
     this.#waitingBytes += copy.sizeBytes;
     listener.held?.();
     if (this.#waiting.length === 1) this.#arm(dueMs - nowMs);
@@ -147,26 +156,47 @@ export class FlowControlledKv implements RaftKv {
     this.#timer = this.#options.clock.setTimer(Math.min(Math.max(1, delayMs), OBSERVE_MS), () => this.#due());
   }
 
+  #admitWaiting(nowMs: number): void {
+    let dueMs = nowMs;
+    for (const waiting of this.#waiting) {
+      if (waiting.dueMs === UNADMITTED) {
+        if (this.controller.isBlocked(nowMs) && !hasWaitedEnough(waiting, nowMs)) return;
+        const waitMs = this.controller.admit(waiting.batch.sizeBytes, nowMs);
+        waiting.isRejected = waitMs === REFUSED;
+        waiting.dueMs = Math.max(dueMs, nowMs + waitMs);
+      }
+      dueMs = Math.max(dueMs, waiting.dueMs);
+    }
+  }
+
   #due(): void {
     const nowMs = this.#options.clock.monotonicMs();
     this.#observe(nowMs);
+    this.#admitWaiting(nowMs);
     let done = 0;
     // Listeners may issue writes, which are appended to the queue during this loop.
     for (; done < this.#waiting.length; done++) {
       const next = this.#waiting[done] as Waiting;
-      if (next.dueMs > nowMs) break;
+      if (next.dueMs > nowMs || (this.controller.isFull && !hasWaitedEnough(next, nowMs))) break;
       this.#waitingBytes -= next.batch.sizeBytes;
       this.stalled.current?.(nowMs - next.sinceMs);
       if (nowMs >= next.deadlineMs) next.listener.written(deadlineExceeded());
+      else if (next.isRejected || this.controller.isFull) next.listener.written(tooMuchToDo(this.controller.reason));
       else {
+        this.#unobservedBytes += next.batch.sizeBytes;
+        if (this.#unobservedBytes >= OBSERVE_BYTES) this.#observe(nowMs);
         next.listener.throttled?.(nowMs - next.sinceMs);
         this.direct.write(next.context, next.batch, next.listener, next.term);
       }
     }
     this.#waiting.splice(0, done);
     const [first] = this.#waiting;
-    if (first !== undefined && !this.#closed) this.#arm(first.dueMs - nowMs);
+    if (first !== undefined && !this.#closed) this.#arm(this.controller.isFull ? OBSERVE_MS : first.dueMs - nowMs);
   }
+}
+
+function hasWaitedEnough({ sinceMs, deadlineMs }: Waiting, nowMs: number): boolean {
+  return nowMs >= Math.min(sinceMs + WAIT_MS_MAX, deadlineMs);
 }
 
 /** `reason` in the result is TiKV's, which clients recognize. The message gives the actual cause. */

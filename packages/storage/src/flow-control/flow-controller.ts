@@ -4,7 +4,7 @@
  *
  * - If the number of memtables or L0 files exceeds its threshold, writes are rate-limited. The limit starts at the
  *   recent write throughput, or at the flush throughput if that is lower, and falls smoothly to a tenth of it at twice
- *   the threshold. At twice the memtable threshold, writes are rejected to bound memory use. A flush frees all of its
+ *   the threshold. At twice the memtable threshold, writes stop to bound memory use. A flush frees all of its
  *   memtables at once, so the limit also spreads the remaining memtables over the time that the flush may still take.
  * - Between the soft and hard limits for pending compaction bytes, a growing fraction of writes is rejected. At the
  *   hard limit, all are.
@@ -43,7 +43,7 @@ const LAST_MEMTABLE_SHARE = 1 / 8;
 const SAMPLE_MS = 100;
 const SAMPLES = 50;
 /** A write that would wait longer than this is rejected, because most clients time out by then. */
-const WAIT_MS_MAX = 10_000;
+export const WAIT_MS_MAX = 10_000;
 /** The weight of a new sample of pending compaction bytes in the moving average, as in TiKV. */
 const PENDING_WEIGHT = 0.6;
 
@@ -165,6 +165,16 @@ export class FlowController {
     return (leftBytes * 1000) / Math.max(FLUSH_MS_MIN, this.#speed.runningMs);
   }
 
+  /** True while there is no memory for more memtables. */
+  get isFull(): boolean {
+    return this.#isFull;
+  }
+
+  /** Whether {@link admit} would reject a write now, for a reason that the next flush or compaction may remove. */
+  isBlocked(nowMs: number): boolean {
+    return this.#severity > 0 && (this.#isFull || this.#paidUntilMs - nowMs > WAIT_MS_MAX);
+  }
+
   /** Returns the delay in milliseconds for a write of `bytes`, or {@link REFUSED}. */
   admit(bytes: number, nowMs: number): number {
     if (this.#discards()) return this.#refuse(`${this.#pendingBytes} bytes are pending compaction`);
@@ -173,7 +183,7 @@ export class FlowController {
       return 0;
     }
     const waitMs = Math.max(0, this.#paidUntilMs - nowMs);
-    if (this.#isFull || waitMs > WAIT_MS_MAX) return this.#refuse(this.#reason);
+    if (this.isBlocked(nowMs)) return this.#refuse(this.#reason);
     this.#paidUntilMs = nowMs + waitMs + (bytes * 1000) / this.#rate;
     this.#count(bytes, nowMs);
     if (waitMs > 0) this.delayed++;

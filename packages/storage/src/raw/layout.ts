@@ -34,6 +34,7 @@ export interface RawLayout {
     snapshot: EngineSnapshot,
     cf: ColumnFamily,
     keys: readonly Uint8Array[],
+    bytesMax: number,
   ): readonly (Uint8Array | undefined)[];
   /** With `keysOnly`, values need not be read. */
   rows(snapshot: EngineSnapshot, cf: ColumnFamily, range: DataRange, reverse: boolean, keysOnly: boolean): RawRows;
@@ -75,10 +76,12 @@ export class PlainLayout implements RawLayout {
     snapshot: EngineSnapshot,
     cf: ColumnFamily,
     keys: readonly Uint8Array[],
+    bytesMax: number,
   ): readonly (Uint8Array | undefined)[] {
     return snapshot.multiGet(
       cf,
       keys.map((key) => dataKey(key)),
+      bytesMax,
     );
   }
 

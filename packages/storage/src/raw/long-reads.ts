@@ -9,7 +9,7 @@ import type { Writer } from '@tessera/proto';
 import type { kvrpcpb } from '../common/messages.ts';
 import { PairWriter } from '../common/pair-writer.ts';
 import type { RegionSnapshot } from '../common/raft-kv.ts';
-import type { Reply } from '../common/reply.ts';
+import type { ReadMemory, Reply } from '../common/reply.ts';
 import type { LongTask } from '../read-pool/long-tasks.ts';
 import type { RawRows } from './layout.ts';
 import { keyOutside, type RawRequest } from './point-reads.ts';
@@ -29,6 +29,8 @@ const STEP_ROWS = 128;
 const STEP_BYTES = 64 * 1024;
 /** The number of lookups per multi-get, whose block misses are loaded together. */
 const STEP_LOOKUPS = 64;
+/** The values of one multi-get stay in memory together. It ends at this size, which 64 blocks of the usual size have. */
+const LOOKUP_BYTES = 1024 * 1024;
 
 export interface LongRead<Request extends RawRequest, Response> {
   readonly kind: RawCommandKind;
@@ -42,6 +44,7 @@ export interface LongRead<Request extends RawRequest, Response> {
     region: RegionSnapshot,
     env: RawEnv,
     arena: Writer,
+    memory: ReadMemory,
   ): LongTask<Response> | string | RegionFailure;
   fail(text: string): Response;
 }
@@ -62,33 +65,37 @@ class BatchGetTask implements LongTask<kvrpcpb.RawBatchGetResponseInit> {
   #foundFrom = 0;
   #next = 0;
 
-  constructor(keys: readonly Uint8Array[], cf: ColumnFamily, region: RegionSnapshot, env: RawEnv, arena: Writer) {
+  constructor(keys: readonly Uint8Array[], cf: ColumnFamily, region: RegionSnapshot, env: RawEnv, out: PairWriter) {
     this.#keys = keys;
     this.#cf = cf;
     this.#region = region;
     this.#env = env;
-    this.#out = new PairWriter(arena, region.flow);
+    this.#out = out;
+  }
+
+  get progress(): number {
+    return this.#next;
   }
 
   step(): boolean {
     const keys = this.#keys;
     if (this.#next === this.#foundFrom + this.#found.length) {
       const wanted = keys.slice(this.#next, this.#next + STEP_LOOKUPS);
-      this.#found = this.#env.layout.findMany(this.#region.data, this.#cf, wanted);
+      this.#found = this.#env.layout.findMany(this.#region.data, this.#cf, wanted, LOOKUP_BYTES);
       this.#foundFrom = this.#next;
     }
     const now = this.#env.api === 'V1' ? 0 : this.#env.nowSeconds();
     const out = this.#out;
     const bytesAtMost = out.sizeBytes + STEP_BYTES;
     const end = this.#foundFrom + this.#found.length;
-    while (this.#next < end && out.sizeBytes < bytesAtMost) {
+    while (this.#next < end && out.sizeBytes < bytesAtMost && !out.isClosed) {
       const stored = this.#found[this.#next - this.#foundFrom];
       const key = keys[this.#next++] as Uint8Array;
       if (stored === undefined) continue;
       const length = liveValueLength(this.#env.api, stored, now);
       if (length >= 0) out.add(key, stored, length);
     }
-    return this.#next === keys.length || out.full;
+    return this.#next === keys.length || out.isClosed;
   }
 
   answer(reply: Reply<kvrpcpb.RawBatchGetResponseInit>): void {
@@ -101,14 +108,15 @@ export const rawBatchGet: LongRead<kvrpcpb.RawBatchGetRequest, kvrpcpb.RawBatchG
   kind: 'raw_batch_get',
   check: (request, env) => checkKeysApi('raw_batch_get', request.context, env, request.keys),
   fail: (text) => ({ pairs: [failedPair(text)] }),
-  open(request, region, env, arena) {
+  open(request, region, env, arena, memory) {
     const cf = rawColumnFamily(request.cf, env);
     if (typeof cf === 'string') return cf;
     for (const key of request.keys) {
       const outside = keyOutside(key, region, env);
       if (outside !== undefined) return outside;
     }
-    return new BatchGetTask(request.keys, cf, region, env, arena);
+    const out = new PairWriter(arena, { reads: region.flow, memory, pageBytes: request.pageBytes });
+    return new BatchGetTask(request.keys, cf, region, env, out);
   },
 };
 
@@ -131,12 +139,18 @@ class ScanTask implements LongTask<kvrpcpb.RawScanResponseInit> {
   #rowsOfRange = 0;
   #cursor: RawRows | undefined;
 
-  constructor(ranges: readonly DataRange[], options: ScanOptions, region: RegionSnapshot, env: RawEnv, arena: Writer) {
+  constructor(
+    ranges: readonly DataRange[],
+    options: ScanOptions,
+    region: RegionSnapshot,
+    env: RawEnv,
+    out: PairWriter,
+  ) {
     this.#ranges = ranges;
     this.#options = options;
     this.#region = region;
     this.#env = env;
-    this.#out = new PairWriter(arena, region.flow);
+    this.#out = out;
   }
 
   step(): boolean {
@@ -164,7 +178,7 @@ class ScanTask implements LongTask<kvrpcpb.RawScanResponseInit> {
           out.add(cursor.key(), stored, keyOnly ? 0 : length);
           this.#rowsOfRange++;
         }
-        if (out.full) return true;
+        if (out.isClosed) return true;
         if (++rows >= STEP_ROWS || out.sizeBytes >= bytesAtMost) return false;
       }
       cursor[Symbol.dispose]();
@@ -187,13 +201,14 @@ export const rawScan: LongRead<kvrpcpb.RawScanRequest, kvrpcpb.RawScanResponseIn
     return checkRangeApi('raw_scan', context, env, startKey, endKey.length === 0 ? undefined : endKey);
   },
   fail: (text) => ({ kvs: [failedPair(text)] }),
-  open(request, region, env, arena) {
+  open(request, region, env, arena, memory) {
     const cf = rawColumnFamily(request.cf, env);
     if (typeof cf === 'string') return cf;
     const { limit, keyOnly, reverse } = request;
     const range = openRange(env.layout, request.startKey, request.endKey, reverse, region.region);
     if ('regionError' in range) return range;
-    return new ScanTask([range], { cf, limit, keyOnly, reverse }, region, env, arena);
+    const out = new PairWriter(arena, { reads: region.flow, memory, pageBytes: request.pageBytes });
+    return new ScanTask([range], { cf, limit, keyOnly, reverse }, region, env, out);
   },
 };
 
@@ -201,13 +216,19 @@ export const rawBatchScan: LongRead<kvrpcpb.RawBatchScanRequest, kvrpcpb.RawBatc
   kind: 'raw_batch_scan',
   check: (request, env) => checkRangesApi('raw_batch_scan', request.context, env, request.ranges),
   fail: (text) => ({ kvs: [failedPair(text)] }),
-  open(request, region, env, arena) {
+  open(request, region, env, arena, memory) {
     const cf = rawColumnFamily(request.cf, env);
     if (typeof cf === 'string') return cf;
     const { eachLimit: limit, keyOnly, reverse } = request;
     const ranges = resolveRanges(env.layout, request.ranges, reverse, region.region);
     if (typeof ranges === 'string' || 'regionError' in ranges) return ranges;
-    return new ScanTask(ranges, { cf, limit, keyOnly, reverse }, region, env, arena);
+    return new ScanTask(
+      ranges,
+      { cf, limit, keyOnly, reverse },
+      region,
+      env,
+      new PairWriter(arena, { reads: region.flow, memory }),
+    );
   },
 };
 

@@ -129,7 +129,7 @@ export class ReadDriver {
     reply: Reply<R | RegionErrorResponse>,
   ): void {
     const arena = takeArena();
-    const task = command.open(request, region, this.#env, arena);
+    const task = command.open(request, region, this.#env, arena, reply);
     if (typeof task === 'string' || 'regionError' in task) {
       giveArena(arena);
       reply.done(typeof task === 'string' ? command.fail(task) : task);

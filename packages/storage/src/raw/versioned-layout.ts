@@ -93,6 +93,7 @@ export class VersionedLayout implements RawLayout {
     snapshot: EngineSnapshot,
     cf: ColumnFamily,
     keys: readonly Uint8Array[],
+    bytesMax: number,
   ): readonly (Uint8Array | undefined)[] {
     using cursor = snapshot.iterator(cf);
     const newest: Uint8Array[] = [];
@@ -114,9 +115,9 @@ export class VersionedLayout implements RawLayout {
       places.push(i);
     }
     if (missing !== undefined) throw missing;
-    const values = snapshot.multiGet(cf, newest);
-    const found: (Uint8Array | undefined)[] = new Array(keys.length).fill(undefined);
-    for (let i = 0; i < places.length; i++) found[places[i] as number] = values[i];
+    const values = snapshot.multiGet(cf, newest, bytesMax);
+    const found: (Uint8Array | undefined)[] = new Array(places[values.length] ?? keys.length).fill(undefined);
+    for (let i = 0; i < values.length; i++) found[places[i] as number] = values[i];
     return found;
   }
 

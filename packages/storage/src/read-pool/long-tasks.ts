@@ -2,7 +2,7 @@
  * Runs reads of many keys in bounded steps on one retained snapshot, yielding to the event loop between steps, so that
  * a long scan does not block other requests. `read-pool.ts` decides which task runs next.
  */
-import { addLoads, BlockMiss } from '@tessera/engine';
+import { addLoads, BlockMiss, readCounts } from '@tessera/engine';
 import type { kvrpcpb } from '../common/messages.ts';
 import type { RegionSnapshot } from '../common/raft-kv.ts';
 import { markReads } from '../common/read-mark.ts';
@@ -54,11 +54,17 @@ export interface TaskStart<Response> {
 
 /** A task that waits for the disk delays the unpinning of another task's blocks by at most this many steps. */
 const PINNED_STEPS_MAX = 4;
+/** The iterators of a task and the first buffer of its response. */
+const CURSOR_BYTES = 64 * 1024;
+/** Iterators keep their current blocks and their read-ahead alive, even if the cache has evicted them. */
+const CURSOR_BLOCKS_BYTES_MAX = 2 * 1024 * 1024;
 
 /** The progress of a task after its last step, and the number of steps with progress since it last unpinned its blocks. */
 interface Pins {
   progress: number | undefined;
   steps: number;
+  /** The size of the blocks that the task has read from disk. */
+  diskBytes: number;
 }
 
 export class LongTasks {
@@ -76,7 +82,7 @@ export class LongTasks {
   start<Response>(task: LongTask<Response>, start: TaskStart<Response>): void {
     const { region, context, startTs, ended } = start;
     region.retain();
-    const pins: Pins = { progress: task.progress, steps: 0 };
+    const pins: Pins = { progress: task.progress, steps: 0, diskBytes: 0 };
     const run = (): void => {
       if (!this.#step(task, start, read, pins)) return;
       this.pool.end(read);
@@ -100,6 +106,7 @@ export class LongTasks {
       return true;
     }
     markReads();
+    const { blockReadBytes } = readCounts;
     try {
       const isDone = task.step();
       this.#advanced(task, region, pins);
@@ -108,6 +115,7 @@ export class LongTasks {
         task.answer(reply);
         return true;
       }
+      if (!reserveCursors(reply, pins, readCounts.blockReadBytes - blockReadBytes)) return true;
       const { waitsFor } = task;
       if (waitsFor === undefined) this.pool.again(read);
       else this.#awaitClient(waitsFor, read, this.#leftMs(task, start));
@@ -118,6 +126,7 @@ export class LongTasks {
         return true;
       }
       if (task.progress !== pins.progress) this.#advanced(task, region, pins);
+      if (!reserveCursors(reply, pins, readCounts.blockReadBytes - blockReadBytes)) return true;
       // If the load fails, make the next step throw its error.
       const failed = (error: unknown): void => {
         task.step = () => {
@@ -130,6 +139,7 @@ export class LongTasks {
         .load(thrown)
         .catch(failed)
         .then(() => {
+          pins.diskBytes += thrown.loaded.blockReadBytes;
           noteLoad(reply.work, thrown, this.#options.clock.monotonicMs() - missedMs);
           this.pool.resume(read);
         });
@@ -168,6 +178,14 @@ export class LongTasks {
     if (limitMs === undefined) return Number.POSITIVE_INFINITY;
     return limitMs - (this.#options.clock.monotonicMs() - reply.receivedMs);
   }
+}
+
+/** Reserves what a task keeps until its next step. Returns false after ending the task for lack of memory. */
+function reserveCursors(reply: Reply<RegionErrorResponse>, pins: Pins, readBytes: number): boolean {
+  pins.diskBytes += readBytes;
+  if (reply.reserveCursors?.(CURSOR_BYTES + Math.min(pins.diskBytes, CURSOR_BLOCKS_BYTES_MAX)) !== false) return true;
+  reply.done({});
+  return false;
 }
 
 function noteLoad(work: RequestWork | undefined, { loaded }: BlockMiss, tookMs: number): void {

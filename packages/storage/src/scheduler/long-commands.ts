@@ -4,7 +4,7 @@
  */
 import { txnDataKey, userKeyOfDataKey } from '@tessera/codec';
 import type { kvrpcpb } from '../common/messages.ts';
-import { PairWriter } from '../common/pair-writer.ts';
+import { PairWriter, type PairWriterOptions } from '../common/pair-writer.ts';
 import type { RegionSnapshot } from '../common/raft-kv.ts';
 import type { Reply, RequestWork } from '../common/reply.ts';
 import { giveArena, takeArena } from '../common/spare-arenas.ts';
@@ -74,7 +74,7 @@ interface PairsRead {
 /** A read whose pairs are encoded as they are found. */
 class PairsTask implements LongTask<PairsResponse> {
   readonly #arena = takeArena();
-  readonly #out = new PairWriter(this.#arena);
+  readonly #out: PairWriter;
   readonly #read: PairsRead;
   readonly #count: () => void;
 
@@ -83,7 +83,9 @@ class PairsTask implements LongTask<PairsResponse> {
     region: RegionSnapshot,
     dependencies: ReadDependencies,
     work: RequestWork | undefined,
+    options: PairWriterOptions,
   ) {
+    this.#out = new PairWriter(this.#arena, options);
     this.#read = open(this.#out);
     this.#count = () => dependencies.count(this.#read.rows, region, work);
   }
@@ -127,11 +129,14 @@ export const kvBatchGet: TxnLongRead<kvrpcpb.BatchGetRequest, kvrpcpb.BatchGetRe
   readTs: (request) => request.version,
   ranges: (request) => request.keys.map(rangeOfKey),
   failed: failedPairs,
-  open(request, region, dependencies, work) {
+  open(request, region, dependencies, work, memory) {
     const regionError = checkKeysInRegion(request.keys, region.region);
     if (regionError !== undefined) return { regionError };
     if (work !== undefined) work.keysRequested = request.keys.length;
-    return new PairsTask((out) => new KvBatchGet(request, region.data, out), region, dependencies, work);
+    return new PairsTask((out) => new KvBatchGet(request, region.data, out), region, dependencies, work, {
+      memory,
+      pageBytes: request.pageBytes,
+    });
   },
 };
 
@@ -150,12 +155,15 @@ export const kvScan: TxnLongRead<kvrpcpb.ScanRequest, kvrpcpb.ScanResponseInit> 
     return request.reverse ? prepareScan(end, start, request, env) : prepareScan(start, end, request, env);
   },
   failed: failedPairs,
-  open(request, region, dependencies, work) {
+  open(request, region, dependencies, work, memory) {
     const range = rangeInRegion(request.startKey, openBound(request.endKey), request.reverse, region.region);
     if ('regionError' in range) return range;
     const error = endBeyondRegion(request, region.region);
     if (error !== undefined) return this.failed(error);
-    return new PairsTask((out) => new KvScan(request, range, region.data, out), region, dependencies, work);
+    return new PairsTask((out) => new KvScan(request, range, region.data, out), region, dependencies, work, {
+      memory,
+      pageBytes: request.pageBytes,
+    });
   },
 };
 

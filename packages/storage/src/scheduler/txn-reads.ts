@@ -14,7 +14,14 @@ import type { MissingHistory } from '../common/missing-history.ts';
 import type { ReadGrant, ReadWait, RegionRejection, RegionSnapshot } from '../common/raft-kv.ts';
 import { markReads } from '../common/read-mark.ts';
 import { corruptReplica, dataIsNotReady, deadlineExceeded } from '../common/region-errors.ts';
-import { continueRequest, noteSnapshot, type Reply, type RequestWork, WorkTimes } from '../common/reply.ts';
+import {
+  continueRequest,
+  noteSnapshot,
+  type ReadMemory,
+  type Reply,
+  type RequestWork,
+  WorkTimes,
+} from '../common/reply.ts';
 import { failureOfFault, keyErrorOf } from '../mvcc/mvcc-error.ts';
 import { MvccReader, newMvccStats } from '../mvcc/mvcc-reader.ts';
 import { type DriverOptions, isLate, type RegionErrorResponse } from '../read-pool/driver.ts';
@@ -48,6 +55,7 @@ export interface TxnLongRead<Request extends TxnRequest, Response extends object
     region: RegionSnapshot,
     dependencies: ReadDependencies,
     work: RequestWork | undefined,
+    memory: ReadMemory,
   ): LongTask<Response> | Response | RegionErrorResponse;
   failed(error: kvrpcpb.KeyErrorInit): Response;
   /** The ServerIsBusy reason when the read pool is full. The default is that of KV reads. */
@@ -311,7 +319,7 @@ export class TxnReads {
     try {
       task =
         regionError === undefined
-          ? command.open(request, region, this.#options.dependencies, reply.work)
+          ? command.open(request, region, this.#options.dependencies, reply.work, reply)
           : { regionError };
     } catch (thrown) {
       task = fail(thrown);

@@ -62,7 +62,7 @@ export class KvScan {
       }
       block.clear();
       if (out.full) this.error = { abort: out.fullText };
-      if (this.error !== undefined) return true;
+      if (this.error !== undefined || out.isClosed) return true;
     }
     return false;
   }

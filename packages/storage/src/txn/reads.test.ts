@@ -23,7 +23,7 @@ function pairsOf(
   open: (data: EngineSnapshot, out: PairWriter) => PairsRead,
   { work, bytesMax }: { readonly work?: number; readonly bytesMax?: number } = {},
 ): kvrpcpb.ScanResponseInit {
-  const out = new PairWriter(new Writer(), undefined, bytesMax);
+  const out = new PairWriter(new Writer(), { memory: bytesMax === undefined ? {} : { responseBytesMax: bytesMax } });
   const inner = store.engine.snapshot();
   using data = store.misses === undefined ? inner : new MissingSnapshot(inner, store.misses);
   const read = open(data, out);

@@ -134,10 +134,8 @@ export class KvBatchGet {
       if (!isThere) continue;
       if (rows.failure !== undefined) out.addError(keyErrorOf(rows.failure));
       else out.add(key, rows.value, rows.value.length, rows.commitTs);
-      if (out.full) {
-        this.error = { abort: out.fullText };
-        return true;
-      }
+      if (out.full) this.error = { abort: out.fullText };
+      if (out.isClosed) return true;
     }
     return this.#next === this.#keys.length;
   }

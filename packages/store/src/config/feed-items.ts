@@ -35,7 +35,7 @@ export const FEED_ITEMS = {
   }),
   'cdc.sink-memory-quota': size(
     128 * MIB,
-    'Maximum memory of all change feeds, for unread changes and tracked locks. The default in TiKV is 512MB.',
+    'Maximum memory of all change feeds, for unread changes and tracked locks. A small memory-usage-limit lowers the default. The default in TiKV is 512MB.',
     {
       min: MIB,
       ...ONLINE,

@@ -22,7 +22,7 @@ export const IMPORT_ITEMS = {
   ),
   'backup.sst-max-size': size(
     64 * MIB,
-    'Maximum amount of data in one SST file of a backup. Each file is built in memory. The default in TiKV is 384MB.',
+    'Maximum amount of data in one SST file of a backup. Each file is built in memory, so a small memory-usage-limit lowers the default. The default in TiKV is 384MB.',
     {
       min: 64 * KIB,
       max: 1024 * MIB,

@@ -53,7 +53,7 @@ export const ITEMS = {
   ),
   'memory-usage-high-water': float(
     0.9,
-    'Fraction of memory-usage-limit at which caches shrink. If that is not enough, writes are rejected.',
+    'Fraction of memory-usage-limit at which garbage is collected. If that is not enough, caches shrink and work waits.',
     { min: 0.1, max: 1 },
   ),
 

@@ -23,7 +23,7 @@ export const LOG_BACKUP_ITEMS = {
   ),
   'log-backup.file-size-limit': size(
     32 * MIB,
-    'Flush a log backup immediately when this much data is buffered in memory. The default in TiKV is 256MB.',
+    'Flush a log backup immediately when this much data is buffered in memory. A small memory-usage-limit lowers the default. The default in TiKV is 256MB.',
     {
       min: MIB,
       ...ONLINE,

@@ -40,10 +40,14 @@ export const SERVER_ITEMS = {
     min: 1,
     max: 1_000_000,
   }),
-  'server.grpc-stream-initial-window-size': size(2 * MIB, 'Initial HTTP/2 flow control window of a gRPC call.', {
-    min: 65_535,
-    max: 2 ** 31 - 1,
-  }),
+  'server.grpc-stream-initial-window-size': size(
+    2 * MIB,
+    'Initial HTTP/2 flow control window of a gRPC call. Unless it is set, windows start smaller, and grow to the default on busy calls.',
+    {
+      min: 65_535,
+      max: 2 ** 31 - 1,
+    },
+  ),
   'server.grpc-memory-pool-quota': size(
     1024 * MIB,
     'Maximum memory for incomplete requests and unread responses on all gRPC connections. Values above the default have the effect of the default.',
@@ -67,7 +71,7 @@ export const SERVER_ITEMS = {
   ),
   'server.reject-messages-on-memory-ratio': float(
     0.2,
-    'When memory usage is above the high-water mark, reject raft appends if entries take at least this fraction of the memory. 0 disables this.',
+    'When the memory budget is used up, reject raft appends if entries take at least this fraction of it. 0 disables this.',
     { min: 0, max: 1, ...ONLINE },
   ),
   'server.end-point-max-concurrency': integer(

@@ -12,7 +12,10 @@ import type { RequestHooks } from './rpc/service-context.ts';
 import type { StoreContext } from './store-context.ts';
 
 /** The ports, the configuration and the identity of the store. */
-type Resources = Pick<StoreContext, 'env' | 'log' | 'online' | 'ident' | 'pd' | 'encryption' | 'clusterState'>;
+type Resources = Pick<
+  StoreContext,
+  'env' | 'log' | 'online' | 'ident' | 'pd' | 'encryption' | 'clusterState' | 'memory'
+>;
 
 /** A service registers raftstore observers, metrics and its shutdown step with these. */
 type Registries = Pick<StoreContext, 'observers' | 'background' | 'parts'>;

@@ -15,7 +15,8 @@ import type { StopTime } from './common/stop-time.ts';
 import type { StoreIdent } from './common/store-ident.ts';
 import type { StoreOptions } from './common/store-options.ts';
 import type { BackgroundMetrics } from './metrics/background-metrics.ts';
-import type { MemoryBudget } from './resources/memory-budget.ts';
+import type { MemoryGuard } from './resources/memory-guard.ts';
+import type { StoreMemory } from './resources/store-memory.ts';
 import type { Users } from './users/users.ts';
 
 /** What a store has before it contacts PD. */
@@ -49,7 +50,9 @@ export interface StoreContext extends BootOptions {
   readonly observers: Observers;
   readonly losses: LossRecorder;
   readonly background: BackgroundMetrics;
-  readonly budget: MemoryBudget | undefined;
+  readonly memory: StoreMemory;
+  /** Undefined if the environment cannot report the memory usage. */
+  readonly memoryGuard: MemoryGuard | undefined;
   readonly parts: AsyncDisposableStack;
   readonly stopTime: StopTime;
 }

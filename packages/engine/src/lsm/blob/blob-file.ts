@@ -13,6 +13,8 @@ import type { BlockBufferPool } from '../table/block-buffer-pool.ts';
 import { CacheEntry } from '../table/block-cache.ts';
 import { LazyFile } from '../table/lazy-file.ts';
 
+const AHEAD_VALUE_BYTES_MAX = 2 * 1024 * 1024;
+
 /** A blob value that a read is missing. */
 export interface MissingBlob {
   readonly blob: BlobFile;
@@ -116,7 +118,8 @@ export class BlobFile implements BlobSummary {
   async #load(offset: number, size: number, ahead: number): Promise<BlobValue[]> {
     const bytes = await this.read(offset, Math.max(size, ahead));
     const found: BlobValue[] = [];
-    for (let at = 0; at < bytes.length; ) {
+    // Compressed values could expand the read-ahead a thousandfold.
+    for (let at = 0, valueBytes = 0; at < bytes.length && valueBytes <= AHEAD_VALUE_BYTES_MAX; ) {
       const length = at === 0 ? size : blobRecordSize(bytes, at);
       if (length === undefined) break;
       const { value } = readBlobRecord(bytes, at, length, this, offset + at);
@@ -124,6 +127,7 @@ export class BlobFile implements BlobSummary {
       const owned = value.buffer === bytes.buffer && bytes.length > size ? value.slice() : value;
       found.push(new BlobValue(this, offset + at, owned));
       at += length;
+      valueBytes += value.length;
     }
     return found;
   }

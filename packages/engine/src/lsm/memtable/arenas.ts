@@ -6,6 +6,7 @@
  * A value borrowed from a snapshot may point into an arena, so it can be overwritten at any time after the snapshot is
  * disposed.
  */
+import type { MemoryShare } from '@tessera/env';
 
 export class Arenas {
   /** A stack, because the most recently returned arena has all of its pages resident. */
@@ -14,12 +15,17 @@ export class Arenas {
   readonly #freeMax: number;
   /** The number of arenas at the bottom of the stack that have not been taken since the last `trim`. */
   #unused = 0;
+  readonly #memory: MemoryShare | undefined;
+  /** The size of the arenas that are in use, including those of flushed memtables that snapshots still read. */
+  #takenBytes = 0;
+  #isClosed = false;
 
   /**
    * The pool keeps up to `freeMax` arenas. Use the maximum memtable count, because a write burst needs all of them
    * again.
    */
-  constructor(sizeBytes: number, freeMax: number) {
+  constructor(sizeBytes: number, freeMax: number, memory?: MemoryShare) {
+    this.#memory = memory;
     this.#sizeBytes = sizeBytes;
     this.#freeMax = freeMax;
   }
@@ -33,6 +39,7 @@ export class Arenas {
   take(sizeBytes: number): SharedArrayBuffer {
     const free = sizeBytes === this.#sizeBytes ? this.#free.pop() : undefined;
     this.#unused = Math.min(this.#unused, this.#free.length);
+    this.#record(sizeBytes);
     return free ?? new SharedArrayBuffer(sizeBytes);
   }
 
@@ -48,6 +55,25 @@ export class Arenas {
 
   /** Returns an arena that no thread reads any more. An oversized arena, created for one large batch, is not kept. */
   give(arena: SharedArrayBuffer): void {
+    this.#record(-arena.byteLength);
     if (arena.byteLength === this.#sizeBytes && this.#free.length < this.#freeMax) this.#free.push(arena);
+  }
+
+  /** Drops pooled arenas until they take at most `bytes`. */
+  shrink(bytes: number): void {
+    this.#free.splice(0, Math.max(0, this.#free.length - Math.floor(bytes / this.#sizeBytes)));
+    this.#unused = Math.min(this.#unused, this.#free.length);
+  }
+
+  /** Returns the memory of all arenas to the budget. */
+  close(): void {
+    this.#record(-this.#takenBytes);
+    this.#isClosed = true;
+  }
+
+  #record(bytes: number): void {
+    if (this.#isClosed) return;
+    this.#takenBytes += bytes;
+    this.#memory?.add(bytes);
   }
 }

@@ -53,8 +53,8 @@ export class BorrowedSnapshot implements EngineSnapshot {
     return value === undefined ? undefined : this.#loans.lend(value);
   }
 
-  multiGet(cf: ColumnFamily, keys: readonly Uint8Array[]): (Uint8Array | undefined)[] {
-    const values = this.#inner.multiGet(cf, keys);
+  multiGet(cf: ColumnFamily, keys: readonly Uint8Array[], bytesMax?: number): (Uint8Array | undefined)[] {
+    const values = this.#inner.multiGet(cf, keys, bytesMax);
     return values.map((value) => (value === undefined ? undefined : this.#loans.lend(value)));
   }
 

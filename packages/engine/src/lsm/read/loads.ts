@@ -2,30 +2,34 @@
  * Loads missing blocks and tracks all file reads in progress, so that the engine can wait for them before it closes
  * files.
  */
-import { Cancellation, type Tasks } from '@tessera/env';
+import { Cancellation, type MemoryShare, Reservation, type Tasks } from '@tessera/env';
 import type { BlockLoads, BlockMiss } from '../../kv-engine.ts';
 import type { MissingBlob } from '../blob/blob-file.ts';
 import type { BlockBufferPool } from '../table/block-buffer-pool.ts';
 import type { BlockCache, CacheEntry } from '../table/block-cache.ts';
 import type { MissingBlocks, Table } from '../table/table.ts';
 import { lossError } from '../version/lost-ranges.ts';
-import { type LsmSnapshot, type MissingRange, PAUSE } from './lsm-snapshot.ts';
+import { type LsmSnapshot, type Missing, type MissingRange, missingBytes, PAUSE } from './lsm-snapshot.ts';
 
 /**
  * Maximum read-ahead per load. The event loop verifies and copies these blocks without yielding, and the snapshot pins
  * them.
  */
 const LOAD_BYTES_MAX = 1024 * 1024;
+/** A block is read, and then copied or decompressed. */
+const LOAD_COPIES = 2;
 
 export class Loads {
   readonly #cache: BlockCache;
   readonly #pool: BlockBufferPool;
   readonly #tasks: Tasks;
+  readonly #memory: MemoryShare | undefined;
   readonly #inProgress = new Set<Promise<unknown>>();
   /** Cancels reads in helper threads. */
   readonly cancellation = new Cancellation();
 
-  constructor(cache: BlockCache, pool: BlockBufferPool, tasks: Tasks) {
+  constructor(cache: BlockCache, pool: BlockBufferPool, tasks: Tasks, memory?: MemoryShare) {
+    this.#memory = memory;
     this.#cache = cache;
     this.#pool = pool;
     this.#tasks = tasks;
@@ -33,7 +37,14 @@ export class Loads {
 
   /** Loads everything that a miss lists. If one part fails, it rejects after the other parts have finished. */
   async run({ snapshot, blocks, loaded }: BlockMiss): Promise<void> {
-    const missing = blocks as readonly (MissingBlocks | MissingBlob | MissingRange | typeof PAUSE)[];
+    const missing = blocks as readonly Missing[];
+    // The reservation ends with the load. The block cache then accounts for the blocks.
+    using memory = this.#memory && new Reservation(this.#memory);
+    const bytes = LOAD_COPIES * missingBytes(missing, LOAD_BYTES_MAX);
+    if (memory?.tryResize(bytes) === false) {
+      await this.during(new Promise<void>((resolve) => memory.wait(bytes, resolve)));
+      if (this.cancellation.cancelled) return;
+    }
     const parts = missing.map((one) =>
       one === PAUSE
         ? new Promise<void>((resolve) => this.#tasks.defer(resolve))
@@ -106,7 +117,9 @@ async function loadBlobs(
   snapshot: LsmSnapshot,
   loaded: BlockLoads,
 ): Promise<void> {
-  for (const value of await blob.load(offset, size, ahead)) {
+  // Another read may have loaded the value while this one waited for memory.
+  const cached = blob.values.get(offset);
+  for (const value of cached === undefined ? await blob.load(offset, size, ahead) : [cached]) {
     const known = blob.values.get(value.offset);
     if (known !== undefined) {
       snapshot.pin(known);

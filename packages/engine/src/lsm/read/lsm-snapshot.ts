@@ -54,6 +54,22 @@ export interface MissingRange {
   readonly lost: LostRange;
 }
 
+export type Missing = MissingBlocks | MissingBlob | MissingRange | typeof PAUSE;
+
+/** Returns the stored size of what a miss lists, with at most `aheadBytes` of read-ahead for each SST file. */
+export function missingBytes(missing: readonly Missing[], aheadBytes: number): number {
+  let bytes = 0;
+  for (const one of missing) {
+    if (one === PAUSE || 'lost' in one) continue;
+    if ('blob' in one) bytes += Math.max(one.size, one.ahead);
+    else if (one.first >= 0) {
+      const blockBytes = one.table.storedBytes(one.first);
+      bytes += Math.max(blockBytes, Math.min(aheadBytes, blockBytes * (one.last - one.first + 1)));
+    }
+  }
+  return bytes;
+}
+
 /** The parts of the engine that a snapshot needs. */
 export interface SnapshotOwner {
   readonly cache: BlockCache;
@@ -96,16 +112,25 @@ export class LsmSnapshot implements EngineSnapshot, BlockSource {
     return this.#getFromTables(cf, key);
   }
 
-  multiGet(cf: ColumnFamily, keys: readonly Uint8Array[]): (Uint8Array | undefined)[] {
+  multiGet(
+    cf: ColumnFamily,
+    keys: readonly Uint8Array[],
+    bytesMax = Number.POSITIVE_INFINITY,
+  ): (Uint8Array | undefined)[] {
     const values: (Uint8Array | undefined)[] = [];
     let missing: unknown[] | undefined;
+    let bytes = 0;
     for (const key of keys) {
+      if (bytes >= bytesMax) break;
       try {
-        values.push(this.get(cf, key));
+        const value = this.get(cf, key);
+        values.push(value);
+        bytes += value?.length ?? 0;
       } catch (thrown) {
         if (!(thrown instanceof BlockMiss)) throw thrown;
         missing ??= [];
         missing.push(...thrown.blocks);
+        bytes += missingBytes(thrown.blocks as readonly Missing[], 0);
       }
     }
     if (missing !== undefined) throw new BlockMiss(this, missing);

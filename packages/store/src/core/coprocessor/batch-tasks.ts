@@ -4,12 +4,13 @@
  */
 
 import { concatBytes } from '@tessera/base';
+import { Reservation } from '@tessera/env';
 import * as coprocessor from '@tessera/proto/coprocessor';
 import * as kvrpcpb from '@tessera/proto/kvrpcpb';
 import type { Reply, RequestWork } from '@tessera/storage';
 import { continueRequest } from '@tessera/storage';
 import type { CoprocessorContext } from './coprocessor-read.ts';
-import { quotaExceeded } from './memory-quota.ts';
+import { quotaExceeded, resizeWithinQuota } from './memory-quota.ts';
 import { TaskWork } from './task-details.ts';
 
 type Run = (request: coprocessor.Request, reply: Reply<coprocessor.ResponseInit>) => void;
@@ -21,11 +22,11 @@ const START_BYTES_MAX = 64 * 1024;
 const TASK_BYTES = 4096;
 
 function requestOf(
-  { context, tp, data, startTs, pagingSize }: coprocessor.Request,
+  { context, tp, data, startTs, pagingSize, pagingSizeBytes }: coprocessor.Request,
   { regionId, regionEpoch, peer, ranges }: coprocessor.StoreBatchTask,
 ): coprocessor.Request {
   const request = new coprocessor.Request();
-  Object.assign(request, { tp, data, startTs, pagingSize, ranges });
+  Object.assign(request, { tp, data, startTs, pagingSize, pagingSizeBytes, ranges });
   request.context = Object.assign(new kvrpcpb.Context(), context, { regionId, regionEpoch, peer });
   return request;
 }
@@ -51,7 +52,7 @@ export function runWithTasks(
   const batchResponses: coprocessor.StoreBatchTaskResponseInit[] = [];
   let open = tasks.length + 1;
   // A finished task has released its reservation, but its response stays in memory until all tasks have finished.
-  const memory = limits.memory.open();
+  const memory = new Reservation(limits.memory);
   let heldBytes = 0;
   const { receivedMs } = reply;
 
@@ -70,13 +71,13 @@ export function runWithTasks(
       if (--open > 0) {
         // The task releases its own reservation after this call, so the response is charged afterward.
         eventLoop.defer(() => {
-          if (open === 0 || memory.set(heldBytes)) return;
+          if (open === 0 || resizeWithinQuota(memory, heldBytes)) return;
           heldBytes -= bytes;
           keep(quotaExceeded());
         });
         return;
       }
-      memory.set(0);
+      memory.release();
       reply.done({ ...first, batchResponses });
     };
     const part: Reply<coprocessor.ResponseInit> = {

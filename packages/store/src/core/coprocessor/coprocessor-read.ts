@@ -15,7 +15,7 @@ import {
   type StreamStep,
 } from '@tessera/coprocessor';
 import { readCounts } from '@tessera/engine';
-import type { Clock, Memory, Random, Tasks } from '@tessera/env';
+import { type Clock, type Memory, type MemoryShare, type Random, Reservation, type Tasks } from '@tessera/env';
 import type * as coprocessor from '@tessera/proto/coprocessor';
 import type { KeyRange } from '@tessera/proto/coprocessor';
 import type { KeyErrorInit } from '@tessera/proto/kvrpcpb';
@@ -30,7 +30,7 @@ import {
   type TxnLongRead,
   txn,
 } from '@tessera/storage';
-import { type MemoryQuota, type MemoryShare, quotaExceeded } from './memory-quota.ts';
+import { quotaBytesOf, quotaExceeded, resizeWithinQuota } from './memory-quota.ts';
 
 type Response = coprocessor.ResponseInit;
 
@@ -47,7 +47,7 @@ export interface CoprocessorContext {
 }
 
 export interface CoprocessorLimits {
-  readonly memory: MemoryQuota;
+  readonly memory: MemoryShare;
   /** Returns the timeout of a request that does not specify one. */
   readonly durationMs: () => number;
 }
@@ -129,7 +129,7 @@ class RowsTask implements LongTask<Response> {
   readonly #count: (rows: mvcc.MvccRows) => void;
   readonly #bucketsVersion: number | undefined;
   readonly limits: TaskLimits;
-  readonly #memory: MemoryShare;
+  readonly #memory: Reservation;
   readonly #heap: Memory | undefined;
 
   #answer: CoprocessorResult | undefined;
@@ -140,7 +140,7 @@ class RowsTask implements LongTask<Response> {
     request: coprocessor.Request,
     region: RegionSnapshot,
     { clock, random, limits, bucketsOf, runs, memory: heap }: CoprocessorContext,
-    memory: MemoryShare,
+    memory: Reservation,
     count: (rows: mvcc.MvccRows) => void,
     sink: StreamSink | undefined,
   ) {
@@ -158,8 +158,8 @@ class RowsTask implements LongTask<Response> {
     const looksUp = request.context?.replicaRead !== true && request.context?.staleRead !== true;
     const reserve = (usedBytes: number): void => {
       const bytes = requestBytes(request) + usedBytes;
-      if (memory.set(bytes)) return;
-      const quotaBytes = limits.memory.limitBytes();
+      if (resizeWithinQuota(memory, bytes)) return;
+      const quotaBytes = quotaBytesOf(limits.memory);
       if (bytes <= quotaBytes) throw new QuotaBusy();
       throw new LimitError(
         `coprocessor limit exceeded: the request needs at least ${bytes} bytes, which exceeds the memory quota of ${quotaBytes} bytes (server.end-point-memory-quota); use paging, process fewer rows, or raise the quota`,
@@ -171,6 +171,7 @@ class RowsTask implements LongTask<Response> {
       ranges: request.ranges,
       reader: this.#rows,
       pagingSize: sink === undefined ? request.pagingSize : 0,
+      pageBytes: request.pagingSizeBytes,
       ports: {
         nowMs: () => clock.wallMs(),
         randomU32: () => random.u32(),
@@ -226,7 +227,7 @@ class RowsTask implements LongTask<Response> {
 
   end(): void {
     this.#rows.close();
-    this.#memory.set(0);
+    this.#memory.release();
     // The rows of a response are in its chunks and in its message.
     this.#heap?.received?.(2 * (this.#answer?.data.length ?? 0));
   }
@@ -283,8 +284,8 @@ export function coprocessorRead(
       if (sink === undefined && request.isCacheEnabled && request.cacheIfMatchVersion === appliedIndex) {
         return { isCacheHit: true, cacheLastVersion: appliedIndex };
       }
-      const memory = dependencies.limits.memory.open();
-      if (!memory.set(requestBytes(request))) return quotaExceeded();
+      const memory = new Reservation(dependencies.limits.memory);
+      if (!resizeWithinQuota(memory, requestBytes(request))) return quotaExceeded();
       try {
         const task = new RowsTask(
           request,
@@ -300,7 +301,7 @@ export function coprocessorRead(
         task.end();
         return failed(blocked);
       } catch (thrown) {
-        memory.set(0);
+        memory.release();
         return rejection(thrown);
       }
     },

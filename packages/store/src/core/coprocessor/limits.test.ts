@@ -1,18 +1,21 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { MemoryBudget, Reservation } from '@tessera/env';
+import { createMemoryEnv } from '@tessera/env/memory';
 import { Tikv } from '@tessera/proto/tikvpb';
 import * as tipb from '@tessera/proto/tipb';
 import { TestCluster } from '../../testing/test-cluster.ts';
-import { MemoryQuota } from './memory-quota.ts';
+import { resizeWithinQuota } from './memory-quota.ts';
 
 test('memory quota: reservations grow and shrink within the limit, and can be released', () => {
   let limitBytes = 100;
-  const quota = new MemoryQuota(() => limitBytes);
-  const [a, b] = [quota.open(), quota.open()];
-  assert.deepEqual([a.set(60), b.set(50), b.set(40), a.set(61)], [true, false, true, false]);
-  assert.deepEqual([a.set(10), b.set(90), quota.usedBytes], [true, true, 100]);
+  const quota = new MemoryBudget(createMemoryEnv()).share('coprocessor', { capBytes: () => limitBytes });
+  const open = () => resizeWithinQuota.bind(undefined, new Reservation(quota));
+  const [a, b] = [open(), open()];
+  assert.deepEqual([a(101), a(60), b(50), b(40), a(61)], [false, true, false, true, false]);
+  assert.deepEqual([a(10), b(90), quota.usedBytes], [true, true, 100]);
   limitBytes = 50;
-  assert.deepEqual([b.set(91), b.set(20), a.set(0), b.set(0), quota.usedBytes], [false, true, true, true, 0]);
+  assert.deepEqual([b(91), b(20), a(0), b(0), quota.usedBytes], [false, true, true, true, 0]);
 });
 
 test('coprocessor: a plan that exceeds the quota gets other_error, and one that cannot start gets ServerIsBusy', async () => {

@@ -9,6 +9,7 @@ export interface LoadReporterParts extends Pick<Env, 'clock' | 'memory' | 'machi
   readonly space: { readonly fileSystem: DiskReport | undefined };
   readonly cpuSeconds: (() => number) | undefined;
   readonly isEmbedded: boolean;
+  memoryHolders(): readonly (readonly [name: string, bytes: number])[];
 }
 
 interface Reading extends RequestCounts {
@@ -43,6 +44,7 @@ export class LoadReporter {
       cpuMs: cpuSeconds === undefined ? undefined : now.cpuMs - last.cpuMs,
       spareCpuMs: this.#spareCpuMs(last, now),
       memoryBytes: memory?.usedBytes(),
+      memoryHolders: memory && Object.fromEntries(this.#parts.memoryHolders().filter(([, bytes]) => bytes > 0)),
       // The limits of an embedded database are those of its application, which may be small by design.
       ...(!isEmbedded && { memoryTotalBytes: memory?.totalBytes, descriptorsMax }),
       disk: space.fileSystem,

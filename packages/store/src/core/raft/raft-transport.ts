@@ -5,11 +5,11 @@
  *
  *   address unknown       -> look it up in PD; messages wait in a bounded queue
  *   stream closed         -> the next message looks up the address again, because the store may have moved
- *   peer reads too slowly -> messages are dropped until it has caught up
+ *   peer reads too slowly -> appends are dropped until it has caught up
  *   unused for a minute   -> the connection is closed, because the stores no longer share a region
  */
 import { describeError, type Logger, reportUnexpected, TesseraError } from '@tessera/base';
-import type { Clock, Network, Tasks, Timer } from '@tessera/env';
+import type { Clock, MemoryShare, Network, Tasks, Timer } from '@tessera/env';
 import { type ClientReceiver, type ClientStream, type Credentials, GrpcClient, GrpcError, Status } from '@tessera/grpc';
 import { exponentialBuckets, HistogramFamily } from '@tessera/profiling/metrics';
 import type { Done, RaftMessage } from '@tessera/proto/raft_serverpb';
@@ -21,11 +21,17 @@ import { STORE_IS_STOPPING } from '../common/peer-streams.ts';
 
 /** The maximum number of messages that wait for an address: those of a few event-loop iterations. */
 const WAITING_MAX = 4096;
+const WAITING_ENTRY_BYTES_MAX = 4096;
 /**
- * Messages to a store are dropped above this many unsent bytes. On any network, they would arrive after an election
- * timeout.
+ * Appends to a store are dropped above this many unsent bytes. On any network, they would arrive after an election
+ * timeout. A small memory budget lowers the limit to {@link BUFFER_SHARE} of it.
  */
 const BUFFER_BYTES_MAX = 64 * 1024 * 1024;
+const BUFFER_SHARE = 1 / 8;
+/** The space beyond that limit for messages without entries, so that a leader's heartbeats still arrive. */
+const HEARTBEAT_BYTES = 16 * 1024 * 1024;
+/** A batch ends at this size, so that neither store needs a large buffer for it. */
+const BATCH_BYTES = 1024 * 1024;
 /** After a failure, there is no address lookup or connection attempt for this long. */
 const RETRY_MS = 200;
 /** A chunk of a few megabytes arrives within this time even from a slow disk. */
@@ -39,6 +45,8 @@ export interface RaftTransportOptions {
   readonly tasks: Tasks;
   readonly log: Logger;
   readonly credentials: Credentials;
+  /** Records the messages that other stores have not taken yet. */
+  readonly unsent?: MemoryShare;
   /** Returns the address of a store as registered in PD. Rejects if PD does not respond or the store was removed. */
   addressOf(storeId: number): Promise<string>;
 }
@@ -81,6 +89,10 @@ export class RaftTransport implements Transport {
 
   send(storeId: number, messages: readonly RaftMessage[]): void {
     if (!this.#closed) this.#link(storeId).send(messages);
+  }
+
+  isCongested(storeId: number): boolean {
+    return this.#links.get(storeId)?.isCongested === true;
   }
 
   sendSnapshot(
@@ -173,6 +185,12 @@ export class RaftTransport implements Transport {
   }
 }
 
+function entryBytesOf({ message }: RaftMessage): number {
+  let bytes = 0;
+  if (message !== undefined) for (const { data } of message.entries) bytes += data.length;
+  return bytes;
+}
+
 /** A graceful shutdown of the other store is not a failure. */
 function isShutdown(error: unknown): boolean {
   return error instanceof GrpcError && error.message === STORE_IS_STOPPING;
@@ -222,6 +240,7 @@ class Link {
   readonly #storeId: number;
   readonly #options: RaftTransportOptions;
   readonly #stats: RaftTransportStats;
+  readonly #bufferBytesMax: number;
   #client: GrpcClient | undefined;
   #address = '';
   #stream: ClientStream<BatchRaftMessageInit> | undefined;
@@ -235,6 +254,10 @@ class Link {
     this.#storeId = storeId;
     this.#options = options;
     this.#stats = stats;
+    this.#bufferBytesMax = Math.min(
+      BUFFER_BYTES_MAX,
+      (options.unsent?.budget.limitBytes ?? Number.POSITIVE_INFINITY) * BUFFER_SHARE,
+    );
   }
 
   /** Whether the last stream ended because the store was stopped gracefully, and no new one is open. */
@@ -242,15 +265,43 @@ class Link {
     return this.#isShutDown;
   }
 
+  /** Entries are read from disk only while the buffer is less than half full, so that none is read and then dropped. */
+  get isCongested(): boolean {
+    return this.#stream?.closed === false && this.#stream.bufferedBytes > this.#bufferBytesMax / 2;
+  }
+
+  #sendBatches(stream: ClientStream<BatchRaftMessageInit>, messages: readonly RaftMessage[]): void {
+    let batch: RaftMessage[] = [];
+    let batchBytes = 0;
+    let { bufferedBytes } = stream;
+    for (const message of messages) {
+      const bytes = entryBytesOf(message);
+      if (bufferedBytes > this.#bufferBytesMax + (bytes === 0 ? HEARTBEAT_BYTES : 0)) {
+        this.#stats.dropped++;
+        continue;
+      }
+      if (batchBytes >= BATCH_BYTES) {
+        this.#sendBatch(stream, batch);
+        batch = [];
+        batchBytes = 0;
+      }
+      batch.push(message);
+      batchBytes += bytes;
+      bufferedBytes += bytes;
+    }
+    if (batch.length > 0) this.#sendBatch(stream, batch);
+  }
+
+  #sendBatch(stream: ClientStream<BatchRaftMessageInit>, msgs: readonly RaftMessage[]): void {
+    stream.send({ msgs });
+    this.#stats.batches.observe(0, msgs.length);
+    this.#stats.sent += msgs.length;
+  }
+
   send(messages: readonly RaftMessage[]): void {
     const stream = this.#stream;
     if (stream !== undefined && !stream.closed) {
-      if (stream.bufferedBytes > BUFFER_BYTES_MAX) this.#stats.dropped += messages.length;
-      else {
-        stream.send({ msgs: messages });
-        this.#stats.batches.observe(0, messages.length);
-        this.#stats.sent += messages.length;
-      }
+      this.#sendBatches(stream, messages);
       return;
     }
     const mayWait = this.#options.clock.monotonicMs() >= this.#retryAtMs || this.#connecting !== undefined;
@@ -258,7 +309,11 @@ class Link {
       this.#stats.dropped += messages.length;
       return;
     }
-    this.#waiting.push(...messages);
+    for (const message of messages) {
+      // The entries would stay in memory for as long as the connection attempt takes.
+      if (entryBytesOf(message) > WAITING_ENTRY_BYTES_MAX) this.#stats.dropped++;
+      else this.#waiting.push(message);
+    }
     if (this.#connecting === undefined) void this.#open();
   }
 
@@ -309,6 +364,7 @@ class Link {
       ...address,
       ...backoff,
       ...credentials,
+      unsent: this.#options.unsent,
     });
     return this.#client;
   }

@@ -51,6 +51,7 @@ export async function replicate(
     tasks,
     credentials,
     addressOf,
+    unsent: storeContext.memory.raftMessages,
     log: log.child({ name: 'raft-client' }),
   });
   parts.defer(async () => transport.close());

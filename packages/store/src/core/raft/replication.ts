@@ -3,6 +3,7 @@
  * TiKV's: `{data-dir}/db` for the engine, `{data-dir}/raft-engine` for the raft log, and `{data-dir}/snap` for
  * snapshots in transit.
  */
+
 import { describeError, EMPTY_BYTES, type Logger } from '@tessera/base';
 import { STORE_IDENT_KEY } from '@tessera/codec';
 import { CF, type EngineError, type KvEngine, LmdbEngine, LsmEngine, runRead, WriteBatch } from '@tessera/engine';
@@ -24,6 +25,7 @@ import type { OnlineConfig } from '../../config/online-config.ts';
 import type { Observers } from '../common/observers.ts';
 import type { StopTime } from '../common/stop-time.ts';
 import { StoreError, type StoreIdent } from '../common/store-ident.ts';
+import type { StoreMemory } from '../resources/store-memory.ts';
 import { EngineFlush } from './engine-flush.ts';
 import { EngineGc, garbageOptions } from './engine-gc.ts';
 
@@ -50,6 +52,7 @@ export interface ReplicationOptions {
   /** Defaults to the LSM engine in `db`. The caller must close an engine that it supplies. */
   readonly engine: KvEngine | undefined;
   readonly stopTime: StopTime;
+  readonly memory: StoreMemory;
 }
 
 /** Opens the existing data or creates it. Disposing `parts` closes everything that was opened. */
@@ -62,7 +65,10 @@ export async function openReplication(options: ReplicationOptions, parts: AsyncD
   if (options.engine === undefined && engine instanceof LsmEngine) gc.start(engine);
   parts.defer(async () => gc.close());
   await checkEngineIdent(engine, ident, config['storage.data-dir']);
-  const raftLog = await RaftLog.open({ ...env, log: log.child({ name: 'raft-log' }) }, raftLogOptions(config));
+  const raftLog = await RaftLog.open(
+    { ...env, log: log.child({ name: 'raft-log' }) },
+    { ...raftLogOptions(config), memory: options.memory.raft.logReads },
+  );
   parts.defer(() => raftLog.close());
   const { store, kv, recovery } = await openRaftStore(
     { ...env, log: log.child({ name: 'raftstore' }) },
@@ -72,6 +78,7 @@ export async function openReplication(options: ReplicationOptions, parts: AsyncD
       raftLog,
       transport,
       observer: observers,
+      memory: options.memory.raft,
       config: { ...raftstoreConfig(config), isRecovering },
       diskHealth: options.diskHealth,
       imports: options.imports,
@@ -108,7 +115,7 @@ async function flushAtEnd(engine: KvEngine, { env, log, stopTime }: ReplicationO
 }
 
 async function openEngine(
-  { env, config, online, log }: ReplicationOptions,
+  { env, config, online, log, memory }: ReplicationOptions,
   gc: EngineGc,
   stopped: (error: EngineError) => void,
 ): Promise<KvEngine> {
@@ -127,6 +134,7 @@ async function openEngine(
     stopped,
     memtableBytes: config['rocksdb.defaultcf.write-buffer-size'],
     blockCacheBytes: config['storage.block-cache.capacity'],
+    shares: memory.engine,
     memtablesBytesMax: config['rocksdb.write-buffer-limit'],
     openFilesMax: openFilesMax(config),
     ...levelOptions(config),
@@ -180,6 +188,7 @@ function raftstoreConfig(config: StoreConfig): Partial<RaftstoreConfig> {
     heartbeatTicks: config['raftstore.raft-heartbeat-ticks'],
     leaseMs: leaderLeaseMs(config),
     entryBytesMax: config['raftstore.raft-entry-max-size'],
+    rejectAppendsRatio: config['server.reject-messages-on-memory-ratio'],
     inflightMax: config['raftstore.raft-max-inflight-msgs'],
     messageBytesMax: config['raftstore.raft-max-size-per-msg'],
     logGcTicks: Math.max(1, Math.round(config['raftstore.raft-log-gc-tick-interval'] / tickMs)),

@@ -49,8 +49,10 @@ export class SnapshotCall implements StreamReceiver {
   #chunk(receiver: SnapshotReceiver, data: Uint8Array): void {
     this.#waitingBytes += data.length;
     if (this.#waitingBytes > WAITING_BYTES_MAX) this.#call.pause();
-    // Copy the data, because it is a view of a receive buffer that is reused before the disk write completes.
-    receiver.chunk(data.slice()).then(
+    const memory = this.#call.takeMemory();
+    memory?.resize(data.length);
+    const written = receiver.chunk(data).finally(() => memory?.release());
+    written.then(
       () => {
         const wasFull = this.#waitingBytes > WAITING_BYTES_MAX;
         this.#waitingBytes -= data.length;

@@ -1,68 +1,69 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { silentLogger } from '@tessera/base';
-import { ManualClock } from '@tessera/env/memory';
+import { MemoryBudget, Reservation } from '@tessera/env';
+import { createMemoryEnv } from '@tessera/env/memory';
 import { parseStoreConfig } from '../../config/config.ts';
-import { divideMemory } from './memory-budget.ts';
-import { MemoryGuard } from './memory-guard.ts';
+import { type Caches, MemoryGuard } from './memory-guard.ts';
+import { budgetBytesOf, divideMemory } from './memory-plan.ts';
 
 const MIB = 1024 * 1024;
-const { budget } = divideMemory(parseStoreConfig('memory-usage-limit = "1GB"'), {
+const { plan } = divideMemory(parseStoreConfig('memory-usage-limit = "1GB"'), {
   totalBytes: 1024 * MIB,
   helperThreads: 2,
 });
-const HIGH = budget.highWaterBytes;
+const HIGH = plan.highWaterBytes;
 
 class Fixture {
-  readonly clock = new ManualClock();
+  readonly env = createMemoryEnv();
+  readonly budget = new MemoryBudget(this.env, budgetBytesOf(plan));
+  readonly work = new Reservation(this.budget.share('work'));
   used = 100 * MIB;
-  /** The part of the used memory that a garbage collection frees. */
+  /** The part of the used memory that a full garbage collection frees. */
   garbage = 0;
   raftCache = 0;
-  raftProposed = 0;
-  cacheBytes = budget.parts.blockCache;
+  sizes = { blocks: 0, raftEntries: 0, freeMemtables: 0 };
   arenaTrims = 0;
-  held = [false, false];
+  helperCollections = 0;
   readonly guard: MemoryGuard;
+  readonly caches: Caches = {
+    raftCacheBytes: () => this.raftCache,
+    evictRaftCache: () => {
+      const bytes = this.raftCache;
+      this.used -= bytes;
+      this.raftCache = 0;
+      return bytes;
+    },
+    resize: (sizes) => {
+      this.sizes = sizes;
+    },
+    trimFreeMemtables: () => this.arenaTrims++,
+  };
 
-  constructor(rejectRatio = 0.2) {
+  constructor() {
     this.guard = new MemoryGuard({
-      clock: this.clock,
+      clock: this.env.clock,
       log: silentLogger,
-      budget,
+      plan,
+      budget: this.budget,
       evictRatio: 0.1,
-      rejectRatio,
+      collectInHelpers: () => this.helperCollections++,
       memory: {
         totalBytes: 1024 * MIB,
         usedBytes: () => this.used,
-        collect: () => {
+        collect: (generation) => {
+          if (generation === 'young') return;
           this.used -= this.garbage;
           this.garbage = 0;
         },
       },
-      users: {
-        raftCacheBytes: () => this.raftCache,
-        raftBytes: () => this.raftCache + this.raftProposed,
-        evictRaftCache: () => {
-          const bytes = this.raftCache;
-          this.used -= bytes;
-          this.raftCache = 0;
-          return bytes;
-        },
-        setBlockCacheBytes: (bytes) => {
-          this.cacheBytes = bytes;
-        },
-        trimFreeMemtables: () => this.arenaTrims++,
-        hold: (appends, writes) => {
-          this.held = [appends, writes];
-        },
-      },
     });
     this.guard.start();
+    this.guard.manage(this.caches, plan.parts.blockCache);
   }
 
   later(ms = 200): void {
-    this.clock.advance(ms);
+    this.env.clock.advance(ms);
   }
 }
 
@@ -70,9 +71,9 @@ test('memory guard: below nine tenths of the high-water mark nothing is touched'
   const fixture = new Fixture();
   fixture.used = HIGH * 0.89;
   fixture.raftCache = HIGH / 2;
-  fixture.raftProposed = HIGH;
   fixture.later();
-  assert.deepEqual([fixture.raftCache, fixture.guard.collections, fixture.held], [HIGH / 2, 0, [false, false]]);
+  assert.deepEqual([fixture.raftCache, fixture.guard.collections], [HIGH / 2, 0]);
+  assert.deepEqual([fixture.sizes.blocks, fixture.sizes.raftEntries], [plan.parts.blockCache, plan.parts.raftEntries]);
   assert.equal(fixture.guard.usedBytes, fixture.used);
 });
 
@@ -86,69 +87,58 @@ test('memory guard: near the mark a large entry cache is emptied, a small one is
   fixture.later();
   assert.equal(fixture.raftCache, 0);
   assert.ok(fixture.guard.evictedBytes > 0);
-  assert.deepEqual(fixture.held, [false, false]);
 });
 
-test('memory guard: above the mark the block cache shrinks gradually and GC runs periodically, and both revert afterwards', () => {
+test('memory guard: caches give way when memory is reserved, without waiting for a sample, and grow back', () => {
   const fixture = new Fixture();
-  const full = fixture.cacheBytes;
-  fixture.used = HIGH + MIB;
-  let last = full;
-  for (let i = 0; i < 5; i++) {
-    fixture.later();
-    assert.ok(fixture.cacheBytes < last);
-    last = fixture.cacheBytes;
+  const { limitBytes } = fixture.budget;
+  for (let bytes = 0; bytes <= limitBytes - 8 * MIB; bytes += 8 * MIB) {
+    assert.ok(fixture.work.tryResize(bytes));
+    const { blocks, raftEntries, freeMemtables } = fixture.sizes;
+    assert.equal(bytes + blocks + raftEntries + freeMemtables, limitBytes);
+    assert.ok(freeMemtables === 0 || blocks === plan.parts.blockCache, 'unused memtables give way first');
   }
-  assert.equal(fixture.guard.collections, 1, 'once in five seconds');
-  for (let i = 0; i < 60; i++) fixture.later();
-  assert.equal(fixture.cacheBytes, Math.floor(full / 8));
-  assert.equal(fixture.guard.collections, 3);
-  assert.equal(fixture.arenaTrims, 1 + 3, 'between collections, writes reuse the pooled arenas');
-  assert.deepEqual(fixture.held, [false, false], 'rejecting requests would not relieve this memory pressure');
-  fixture.garbage = HIGH / 2;
-  fixture.later(5000);
-  assert.ok(fixture.used < HIGH);
+  assert.equal(fixture.sizes.blocks, 8 * MIB);
+  fixture.work.release();
   fixture.later();
-  assert.equal(fixture.cacheBytes, full);
+  assert.equal(fixture.sizes.blocks, plan.parts.blockCache);
+});
+
+test('memory guard: garbage is collected before a reservation that would pass the mark is allocated', () => {
+  const fixture = new Fixture();
+  fixture.used = HIGH - 20 * MIB;
+  fixture.garbage = HIGH / 2;
+  fixture.work.resize(10 * MIB);
+  assert.equal(fixture.guard.collections, 0);
+  fixture.work.resize(40 * MIB);
+  assert.deepEqual([fixture.garbage, fixture.helperCollections, fixture.guard.withheldBytes], [0, 1, 0]);
+});
+
+test('memory guard: memory that no share explains is withheld from the caches and the budget, and returned later', () => {
+  const fixture = new Fixture();
+  const { freeBytes } = fixture.budget;
+  fixture.used = HIGH + MIB;
+  fixture.later(4000);
+  assert.equal(fixture.guard.collections, 1, 'a collection that would find nothing waits five seconds');
+  assert.ok(fixture.guard.withheldBytes > 0);
+  assert.equal(fixture.budget.freeBytes, freeBytes - fixture.guard.withheldBytes);
+  fixture.later(60_000);
+  assert.deepEqual([fixture.budget.freeBytes, fixture.sizes.blocks], [0, 8 * MIB]);
+  fixture.used = HIGH / 2;
+  fixture.later(5000);
+  assert.deepEqual([fixture.budget.freeBytes, fixture.sizes.blocks], [freeBytes, plan.parts.blockCache]);
   assert.ok(fixture.guard.peakBytes > HIGH);
 });
 
-test('memory guard: backpressure applies while raft entries fill the memory', () => {
+test('memory guard: a changed capacity takes effect, and a closed guard stops sampling', () => {
   const fixture = new Fixture();
-  fixture.raftProposed = HIGH * 0.15;
-  fixture.used = HIGH + MIB;
-  fixture.later();
-  assert.deepEqual(fixture.held, [false, true], 'writes above their part');
-  fixture.raftProposed = HIGH * 0.25;
-  fixture.later();
-  assert.deepEqual(fixture.held, [true, true]);
-  fixture.raftProposed = 0;
-  fixture.later();
-  assert.deepEqual(fixture.held, [false, false]);
-  fixture.raftProposed = HIGH * 0.25;
-  fixture.later();
-  fixture.used = HIGH / 2;
-  fixture.later();
-  assert.deepEqual(fixture.held, [false, false]);
-});
-
-test('memory guard: a ratio of 0 rejects no append, a closed guard stops sampling, and a changed capacity is restored', () => {
-  const fixture = new Fixture(0);
-  fixture.used = HIGH + MIB;
-  fixture.raftProposed = HIGH;
-  fixture.later();
-  assert.equal(fixture.held[0], false);
-  fixture.guard.setCacheBytes(50 * MIB);
-  assert.equal(fixture.cacheBytes, 50 * MIB);
-  fixture.later();
-  assert.ok(fixture.cacheBytes < 50 * MIB);
-  fixture.used = 0;
-  fixture.later();
-  assert.equal(fixture.cacheBytes, 50 * MIB);
+  fixture.guard.manage(fixture.caches, 50 * MIB);
+  assert.equal(fixture.sizes.blocks, 50 * MIB);
   fixture.guard.close();
   fixture.used = HIGH * 2;
   fixture.later(10_000);
-  assert.equal(fixture.guard.usedBytes, 0);
+  fixture.work.resize(10 * MIB);
+  assert.equal(fixture.guard.usedBytes, 100 * MIB);
 });
 
 test('memory guard: unused arenas are trimmed twice a minute, even far below the limit', () => {

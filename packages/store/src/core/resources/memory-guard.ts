@@ -1,26 +1,34 @@
 /**
- * Keeps the process within its memory limit. The guard samples resident memory, and near the high-water mark it frees
- * memory and applies backpressure. As in TiKV, it evicts the raft entry cache and rejects appends from leaders and new
- * writes. It also shrinks the block cache, drops unused arenas and forces a garbage collection, because the runtime does
- * not release memory on its own.
+ * Keeps the resident memory of the process in line with its budget. The budget calls the guard before reserved memory is
+ * allocated, and a timer calls it in between.
  *
- * Work is rejected only while that kind of work is what fills the memory. Otherwise rejecting it would not help, and
- * would never stop.
+ * - The caches get what the budget has not reserved, up to their configured sizes.
+ * - Released memory stays resident until V8 collects it, so the guard forces collections near the high-water mark.
+ * - What is still resident afterwards belongs to no share: fragmentation, the heap, or an embedding application. The
+ *   guard withholds that much from the caches and the budget until the usage has fallen.
  */
 import { formatSize, type Logger } from '@tessera/base';
-import type { Clock, Memory, Timer } from '@tessera/env';
-import type { MemoryBudget } from './memory-budget.ts';
+import type { Clock, Memory, MemoryBudget, Timer } from '@tessera/env';
+import type { MemoryPlan } from './memory-plan.ts';
 
-/** The sampling interval. A sample takes 10 us. At 100 MB/s of writes, 20 MB arrive between two samples. */
+const MIB = 1024 * 1024;
+/** The sampling interval. A sample takes 10 us. */
 const SAMPLE_MS = 200;
 /** As in TiKV, cache eviction starts at 90% of the high-water mark, but no more than 1 GiB below it. */
 const NEAR = 0.9;
-const NEAR_BYTES_MAX = 1024 ** 3;
-/** The minimum interval between forced garbage collections. One takes tens of milliseconds, about 1% of this. */
+const NEAR_BYTES_MAX = 1024 * MIB;
+/**
+ * A full collection takes tens of milliseconds. It is repeated after this time, or when the usage has grown by
+ * {@link REGROWTH_SHARE} of the limit, because otherwise it would find little garbage.
+ */
 const COLLECT_MS = 5000;
-/** Each sample shrinks the block cache by this factor, down to an eighth of its configured size. */
-const CACHE_STEP = 0.75;
-const CACHE_SHARE_MIN = 1 / 8;
+const REGROWTH_SHARE = 1 / 32;
+/** A collection of the young generation takes a millisecond, and frees the buffers of most requests. */
+const YOUNG_REGROWTH_BYTES = 2 * MIB;
+/** Each sample below the mark returns this part of the distance from it to the budget. */
+const RETURN_SHARE = 1 / 8;
+/** With a smaller block cache, a store spends most of its time on cache misses. */
+const CACHE_BYTES_MIN = 8 * MIB;
 /** The minimum interval between two warnings. */
 const LINE_MS = 60_000;
 /**
@@ -29,46 +37,47 @@ const LINE_MS = 60_000;
  */
 const TRIM_MS = 30_000;
 
-export interface MemoryUsers {
+export interface Caches {
   /** Returns the size of the raft entry cache. */
   raftCacheBytes(): number;
-  /** Returns the size of the raft entries and proposals in memory. */
-  raftBytes(): number;
   /** Returns the number of bytes that were evicted. */
   evictRaftCache(): number;
-  setBlockCacheBytes(bytes: number): void;
+  resize(sizes: { readonly blocks: number; readonly raftEntries: number; readonly freeMemtables: number }): void;
   /** Drops the pooled arenas that were not needed since the previous call. */
   trimFreeMemtables(): void;
-  /** Sets the backpressure that applies until the next call. */
-  hold(rejectAppends: boolean, rejectWrites: boolean): void;
 }
 
 export interface MemoryGuardOptions {
   readonly clock: Clock;
   readonly memory: Memory;
   readonly log: Logger;
+  readonly plan: MemoryPlan;
   readonly budget: MemoryBudget;
-  readonly users: MemoryUsers;
+  /** Asks the helper threads to collect their garbage. */
+  collectInHelpers(): void;
   /**
    * `raftstore.evict-cache-on-memory-ratio`: a cache below this share of the used memory is not evicted. With 0, it is
    * always evicted.
    */
   readonly evictRatio: number;
-  /** `server.reject-messages-on-memory-ratio`, as a share of the used memory. With 0, appends are never rejected. */
-  readonly rejectRatio: number;
 }
 
 export class MemoryGuard {
-  readonly budget: MemoryBudget;
+  readonly plan: MemoryPlan;
   readonly #options: MemoryGuardOptions;
   readonly #nearBytes: number;
+  #caches: Caches | undefined;
   #timer: Timer | undefined;
   #collectedMs = Number.NEGATIVE_INFINITY;
   #trimmedMs = Number.NEGATIVE_INFINITY;
   #warnedMs = Number.NEGATIVE_INFINITY;
-  /** The configured and the current size of the block cache. */
-  #cacheBytes: number;
-  #cacheNow: number;
+  /** The lowest usage since the last full collection, and since the last one of any kind. */
+  #lowBytes = 0;
+  #youngLowBytes = 0;
+  /** `storage.block-cache.capacity` */
+  #blockCacheBytes: number;
+  /** The memory that is taken from the caches and the budget, because the process has used it for something else. */
+  withheldBytes = 0;
   /** The resident memory at the last sample. */
   usedBytes = 0;
   peakBytes = 0;
@@ -77,96 +86,102 @@ export class MemoryGuard {
 
   constructor(options: MemoryGuardOptions) {
     this.#options = options;
-    this.budget = options.budget;
-    const { highWaterBytes, parts } = options.budget;
+    this.plan = options.plan;
+    const { highWaterBytes, parts } = options.plan;
     this.#nearBytes = Math.max(highWaterBytes * NEAR, highWaterBytes - NEAR_BYTES_MAX);
-    this.#cacheBytes = parts.blockCache;
-    this.#cacheNow = parts.blockCache;
+    this.#blockCacheBytes = parts.blockCache;
   }
 
   start(): void {
-    this.look();
-    this.#arm();
+    this.#options.budget.onGrowth = (bytes) => this.#check(bytes);
+    this.#sample();
   }
 
   close(): void {
+    this.#options.budget.onGrowth = undefined;
     this.#timer?.cancel();
     this.#timer = undefined;
   }
 
-  /** Called when `storage.block-cache.capacity` changes. */
-  setCacheBytes(bytes: number): void {
-    if (bytes === this.#cacheBytes) return;
-    this.#cacheBytes = bytes;
-    this.#setCache(bytes);
+  /** Called when the engine and the raft log are open, and whenever `storage.block-cache.capacity` may have changed. */
+  manage(caches: Caches, blockCacheBytes: number): void {
+    this.#caches = caches;
+    this.#blockCacheBytes = blockCacheBytes;
+    this.#fitCaches();
   }
 
-  #arm(): void {
-    this.#timer = this.#options.clock.setTimer(SAMPLE_MS, () => {
-      this.look();
-      if (this.#timer !== undefined) this.#arm();
+  #sample(): void {
+    const { clock } = this.#options;
+    if (clock.monotonicMs() - this.#trimmedMs >= TRIM_MS) {
+      this.#trimmedMs = clock.monotonicMs();
+      this.#caches?.trimFreeMemtables();
+    }
+    this.#check(0);
+    if (this.withheldBytes > 0 && this.usedBytes < this.#nearBytes) {
+      this.#withhold(this.withheldBytes - Math.max(MIB, (this.#nearBytes - this.usedBytes) * RETURN_SHARE));
+    }
+    this.#timer = clock.setTimer(SAMPLE_MS, () => this.#sample());
+  }
+
+  /** `comingBytes` have been reserved and are about to be allocated. */
+  #check(comingBytes: number): void {
+    const { clock, memory, plan, evictRatio } = this.#options;
+    const caches = this.#caches;
+    this.#fitCaches();
+    if (this.#measure() + comingBytes < this.#nearBytes) return;
+    if (caches !== undefined && caches.raftCacheBytes() > this.usedBytes * evictRatio) {
+      this.evictedBytes += caches.evictRaftCache();
+    }
+    if (this.usedBytes >= this.#youngLowBytes + YOUNG_REGROWTH_BYTES) {
+      memory.collect('young');
+      this.#youngLowBytes = this.#measure();
+    }
+    if (this.usedBytes + comingBytes < plan.highWaterBytes) return;
+    const hasRegrown = this.usedBytes >= this.#lowBytes + plan.limitBytes * REGROWTH_SHARE;
+    if (hasRegrown || clock.monotonicMs() - this.#collectedMs >= COLLECT_MS) this.#collect();
+  }
+
+  #collect(): void {
+    const { clock, memory, log, plan, budget, collectInHelpers } = this.#options;
+    this.#collectedMs = clock.monotonicMs();
+    this.collections++;
+    collectInHelpers();
+    memory.collect();
+    this.#lowBytes = this.#measure();
+    this.#youngLowBytes = this.usedBytes;
+    if (this.usedBytes < this.#nearBytes) return;
+    this.#withhold(this.withheldBytes + this.usedBytes - this.#nearBytes);
+    if (this.usedBytes < plan.highWaterBytes || this.#collectedMs - this.#warnedMs < LINE_MS) return;
+    this.#warnedMs = this.#collectedMs;
+    log.warn?.('memory usage is above the high-water mark: shrinking caches and delaying work', {
+      used: formatSize(this.usedBytes),
+      limit: formatSize(plan.limitBytes),
+      reserved: formatSize(budget.usedBytes),
     });
   }
 
-  look(): void {
-    const { clock, memory, users, budget } = this.#options;
-    if (clock.monotonicMs() - this.#trimmedMs >= TRIM_MS) {
-      this.#trimmedMs = clock.monotonicMs();
-      users.trimFreeMemtables();
-    }
-    this.#measure(memory.usedBytes());
-    if (this.usedBytes < this.#nearBytes) {
-      this.#setCache(this.#cacheBytes);
-      users.hold(false, false);
-      return;
-    }
-    if (users.raftCacheBytes() > this.usedBytes * this.#options.evictRatio) {
-      this.evictedBytes += users.evictRaftCache();
-    }
-    if (this.usedBytes < budget.highWaterBytes) {
-      users.hold(false, false);
-      return;
-    }
-    this.#freeMemory();
-    const over = this.usedBytes >= budget.highWaterBytes;
-    const raftBytes = users.raftBytes();
-    const { rejectRatio } = this.#options;
-    users.hold(
-      over && rejectRatio > 0 && raftBytes > this.usedBytes * rejectRatio,
-      over && raftBytes > Math.min(budget.parts.writes, this.usedBytes * (rejectRatio || 1)),
-    );
-  }
-
-  #measure(bytes: number): void {
+  #measure(): number {
+    const bytes = this.#options.memory.usedBytes();
     this.usedBytes = bytes;
     this.peakBytes = Math.max(this.peakBytes, bytes);
+    this.#lowBytes = Math.min(this.#lowBytes, bytes);
+    this.#youngLowBytes = Math.min(this.#youngLowBytes, bytes);
+    return bytes;
   }
 
-  #freeMemory(): void {
-    const { memory, users, clock, log, budget } = this.#options;
-    this.#setCache(Math.max(this.#cacheBytes * CACHE_SHARE_MIN, this.#cacheNow * CACHE_STEP));
-    const nowMs = clock.monotonicMs();
-    if (nowMs - this.#warnedMs >= LINE_MS) {
-      this.#warnedMs = nowMs;
-      log.warn?.('memory usage is above the high-water mark: shrinking caches', {
-        used: formatSize(this.usedBytes),
-        limit: formatSize(budget.limitBytes),
-        raftEntries: formatSize(users.raftBytes()),
-      });
-    }
-    if (nowMs - this.#collectedMs < COLLECT_MS) return;
-    this.#collectedMs = nowMs;
-    // Arenas that writes still need stay pooled. Otherwise every memtable would add garbage until the next collection.
-    users.trimFreeMemtables();
-    this.collections++;
-    memory.collect();
-    this.#measure(memory.usedBytes());
+  #withhold(bytes: number): void {
+    const { budget } = this.#options;
+    this.withheldBytes = Math.floor(Math.max(0, Math.min(bytes, budget.limitBytes)));
+    budget.withhold(this.withheldBytes);
+    this.#fitCaches();
   }
 
-  #setCache(bytes: number): void {
-    const next = Math.floor(bytes);
-    if (next === this.#cacheNow) return;
-    this.#cacheNow = next;
-    this.#options.users.setBlockCacheBytes(next);
+  #fitCaches(): void {
+    const { budget, plan } = this.#options;
+    const spareBytes = Math.max(0, budget.limitBytes - this.withheldBytes - budget.usedBytes);
+    const blocksMin = Math.min(CACHE_BYTES_MIN, this.#blockCacheBytes);
+    const raftEntries = Math.min(plan.parts.raftEntries, Math.max(0, spareBytes - blocksMin));
+    const blocks = Math.min(this.#blockCacheBytes, Math.max(blocksMin, spareBytes - raftEntries));
+    this.#caches?.resize({ blocks, raftEntries, freeMemtables: Math.max(0, spareBytes - raftEntries - blocks) });
   }
 }

@@ -1,12 +1,12 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { utf8 } from '@tessera/base';
-import type { Memory } from '@tessera/env';
+import { must, utf8 } from '@tessera/base';
+import type { Memory, MemoryShare } from '@tessera/env';
 import { Tikv } from '@tessera/proto/tikvpb';
 import { ConfigError } from '../../config/config.ts';
 import type { StoreConfig } from '../../config/items.ts';
 import type { Store } from '../../store-api.ts';
-import { settle, TestCluster } from '../../testing/test-cluster.ts';
+import { TestCluster } from '../../testing/test-cluster.ts';
 
 const MIB = 1024 * 1024;
 
@@ -24,6 +24,12 @@ class FakeMemory implements Memory {
   }
 }
 
+const shareOf = (store: Store, name: string): MemoryShare =>
+  must(
+    store.memory.shares.find((share) => share.name === name),
+    name,
+  );
+
 async function open(
   memory: FakeMemory,
   changes: Partial<StoreConfig>,
@@ -33,41 +39,24 @@ async function open(
   return { cluster, store: await cluster.startStore(changes) };
 }
 
-test('memory: pressure evicts the entry cache and rejects writes; clients retry, and no acknowledged write is lost', async () => {
+test('memory: above the mark, the store collects garbage and still serves large writes, one after another', async () => {
   const memory = new FakeMemory();
-  // Any entry exceeds the threshold and stays in the cache, so that a little data is enough to reject writes.
-  const { cluster } = await open(memory, {
-    'memory-usage-limit': 512 * MIB,
-    'raftstore.evict-cache-on-memory-ratio': 1,
-    'server.reject-messages-on-memory-ratio': 1e-9,
-  });
-  const client = cluster.client();
-  const put = async (name: string) => {
-    const call = client.unary(Tikv.RawPut, { context: cluster.context(), key: utf8(name), value: utf8(name) });
-    return (await cluster.withTime(call)).regionError;
-  };
-  assert.equal(await put('a'), undefined);
-  memory.used = 500 * MIB;
-  cluster.env.clock.advance(200);
-  await settle();
-  const refused = await put('b');
-  assert.equal(refused?.serverIsBusy?.reason, 'raftstore is busy');
+  const { cluster, store } = await open(memory, { 'memory-usage-limit': 512 * MIB });
+  memory.used = 900 * MIB;
+  await cluster.advance(1000);
   assert.ok(cluster.log.lines.some((line) => /WARN memory usage is above the high-water mark/.test(line)));
   assert.ok(memory.collections >= 1);
-  const read = await client.unary(Tikv.RawGet, { context: cluster.context(), key: utf8('a') });
-  assert.deepEqual(Buffer.from(read.value), Buffer.from('a'), 'reads continue');
-  // The client keeps retrying, and memory becomes available after a while.
-  let tries = 0;
-  for (let error: typeof refused | undefined = refused; error !== undefined; tries++) {
-    if (tries === 5) memory.used = 200 * MIB;
-    cluster.env.clock.advance(200);
-    error = await put('b');
-  }
-  assert.ok(tries >= 5);
-  for (const name of ['a', 'b']) {
-    const { value } = await client.unary(Tikv.RawGet, { context: cluster.context(), key: utf8(name) });
-    assert.equal(Buffer.from(value).toString(), name);
-  }
+  const client = cluster.client();
+  const large = shareOf(store, 'large requests');
+  let mostBytes = 0;
+  const puts = Array.from({ length: 8 }, async (_, i) => {
+    const request = { context: cluster.context(), key: utf8(`k${i}`), value: new Uint8Array(MIB).fill(i) };
+    const { regionError } = await client.unary(Tikv.RawPut, request);
+    mostBytes = Math.max(mostBytes, large.usedBytes);
+    return regionError;
+  });
+  assert.deepEqual(await cluster.withTime(Promise.all(puts)), Array(8).fill(undefined));
+  assert.ok(large.waits >= 7 && mostBytes < 5 * MIB, `${large.waits} waited, and ${mostBytes} bytes were held`);
   await cluster.close();
 });
 

@@ -2,16 +2,16 @@
 
 import { formatSize, type Logger } from '@tessera/base';
 import { type KvEngine, LsmEngine } from '@tessera/engine';
-import type { Env } from '@tessera/env';
+import type { Env, MemoryBudget, MemoryShare } from '@tessera/env';
 import { family, type Sample } from '@tessera/profiling/metrics';
 import type { RaftLog } from '@tessera/raft-log';
 import type { RaftStoreApi } from '@tessera/raftstore';
 import type { StoreConfig } from '../../config/items.ts';
 import type { OnlineConfig } from '../../config/online-config.ts';
-import { described, divideMemory, type MemoryBudget, type MemoryParts } from './memory-budget.ts';
-import { MemoryGuard } from './memory-guard.ts';
+import { type Caches, MemoryGuard } from './memory-guard.ts';
+import { described, divideMemory, type MemoryParts, type MemoryPlan } from './memory-plan.ts';
 
-/** The components whose memory the guard measures and limits. */
+/** The components that have caches. */
 interface Consumers {
   readonly engine: KvEngine;
   readonly raftLog: RaftLog;
@@ -22,68 +22,102 @@ export interface ResolvedMemory {
   /** The configuration with the sizes derived from the limit. */
   readonly config: StoreConfig;
   /** Undefined if there is no limit. */
-  readonly budget: MemoryBudget | undefined;
+  readonly plan: MemoryPlan | undefined;
 }
 
 /** Throws ConfigError if the configured sizes exceed the configured limit. */
-export function resolveMemoryBudget({ memory, helpers }: Env, config: StoreConfig, log: Logger): ResolvedMemory {
-  if (memory === undefined && config['memory-usage-limit'] === 0) return { config, budget: undefined };
+export function planMemory({ memory, helpers }: Env, config: StoreConfig, log: Logger): ResolvedMemory {
+  if (memory === undefined && config['memory-usage-limit'] === 0) return { config, plan: undefined };
   const machine = { totalBytes: memory?.totalBytes ?? Number.POSITIVE_INFINITY, helperThreads: helpers.threads ?? 0 };
   const divided = divideMemory(config, machine);
   for (const warning of divided.warnings) log.warn?.(warning);
-  const { limitBytes, parts } = divided.budget;
+  const { limitBytes, parts } = divided.plan;
   log.info?.('memory', { limit: formatSize(limitBytes), parts: described(parts) });
   return divided;
 }
 
 /** Starts monitoring memory, if the environment can report its usage. */
 export function guardMemory(
-  { memory, clock }: Env,
-  budget: MemoryBudget | undefined,
+  { memory, clock, helpers }: Env,
+  plan: MemoryPlan | undefined,
+  budget: MemoryBudget,
   online: OnlineConfig,
-  { engine, raftLog, store }: Consumers,
   log: Logger,
 ): MemoryGuard | undefined {
-  const setBlockCacheBytes = (bytes: number): void => {
-    if (engine instanceof LsmEngine) engine.cache.resize(bytes);
-  };
-  let guard: MemoryGuard | undefined;
-  if (memory !== undefined && budget !== undefined) {
-    guard = new MemoryGuard({
-      clock,
-      memory,
-      log,
-      budget,
-      get evictRatio(): number {
-        return online.current['raftstore.evict-cache-on-memory-ratio'];
-      },
-      get rejectRatio(): number {
-        return online.current['server.reject-messages-on-memory-ratio'];
-      },
-      users: {
-        raftCacheBytes: () => raftLog.cache.bytes,
-        raftBytes: () => store.replicas.memoryBytes,
-        evictRaftCache: () => raftLog.evictCache(),
-        setBlockCacheBytes,
-        trimFreeMemtables: () => {
-          if (engine instanceof LsmEngine) engine.options.arenas.trim();
-        },
-        hold: (rejectAppends, rejectWrites) => Object.assign(store.pressure, { rejectAppends, rejectWrites }),
-      },
-    });
-    guard.start();
-  }
-  online.subscribe((changed) => {
-    const bytes = changed['storage.block-cache.capacity'];
-    if (guard === undefined) setBlockCacheBytes(bytes);
-    else guard.setCacheBytes(bytes);
+  if (memory === undefined || plan === undefined) return undefined;
+  const guard = new MemoryGuard({
+    clock,
+    memory,
+    log,
+    plan,
+    budget,
+    collectInHelpers: () => helpers.collectGarbage?.(),
+    get evictRatio(): number {
+      return online.current['raftstore.evict-cache-on-memory-ratio'];
+    },
   });
+  guard.start();
   return guard;
 }
 
-export function memoryMetrics(guard: MemoryGuard | undefined, { store, raftLog }: Consumers): string {
+/** Lets the caches follow the configuration and, if there is a guard, give way to work. */
+export function manageCaches(
+  guard: MemoryGuard | undefined,
+  online: OnlineConfig,
+  { engine, raftLog }: Consumers,
+): void {
+  const lsm = engine instanceof LsmEngine ? engine : undefined;
+  const caches: Caches = {
+    raftCacheBytes: () => raftLog.cache.bytes,
+    evictRaftCache: () => raftLog.evictCache(),
+    resize: ({ blocks, raftEntries, freeMemtables }) => {
+      lsm?.cache.resize(blocks);
+      lsm?.options.arenas.shrink(freeMemtables);
+      raftLog.resizeCache(raftEntries);
+    },
+    trimFreeMemtables: () => lsm?.options.arenas.trim(),
+  };
+  online.subscribe((changed) => {
+    const bytes = changed['storage.block-cache.capacity'];
+    if (guard === undefined) lsm?.cache.resize(bytes);
+    else guard.manage(caches, bytes);
+  });
+}
+
+/** Returns the memory of each share and cache, by name. */
+export function memoryHolders(budget: MemoryBudget, { engine, raftLog }: Consumers): [name: string, bytes: number][] {
+  return [
+    ...budget.shares.map(({ name, usedBytes }): [string, number] => [name, usedBytes]),
+    ['block cache', engine instanceof LsmEngine ? engine.cache.usedBytes : 0],
+    ['raft entry cache', raftLog.cache.bytes],
+  ];
+}
+
+export function memoryMetrics(budget: MemoryBudget, guard: MemoryGuard | undefined, consumers: Consumers): string {
+  const { store, raftLog } = consumers;
+  const label = (name: string): string => `holder="${name.replaceAll(' ', '_')}"`;
+  const byShare = (value: (share: MemoryShare) => number): Sample[] =>
+    budget.shares.map((share) => [label(share.name), value(share)]);
   const { pressure } = store;
   const always = [
+    family(
+      'tessera_memory_held_bytes',
+      'gauge',
+      'Memory that each kind of work has reserved, and that each cache holds',
+      memoryHolders(budget, consumers).map(([name, bytes]) => [label(name), bytes]),
+    ),
+    family(
+      'tessera_memory_waiting',
+      'gauge',
+      'Number of reservations that are waiting for memory',
+      byShare((share) => share.waiting),
+    ),
+    family(
+      'tessera_memory_waits_total',
+      'counter',
+      'Number of reservations that have had to wait for memory',
+      byShare((share) => share.waits),
+    ),
     family('tikv_raft_entries_caches', 'gauge', 'Size of the raft entry cache in bytes', [['', raftLog.cache.bytes]]),
     family('tikv_server_raft_append_rejects', 'counter', 'Number of raft appends rejected because of memory pressure', [
       ['', pressure.appendsRejected],
@@ -93,7 +127,7 @@ export function memoryMetrics(guard: MemoryGuard | undefined, { store, raftLog }
     ]),
   ];
   if (guard === undefined) return always.join('');
-  const { limitBytes, highWaterBytes, parts } = guard.budget;
+  const { limitBytes, highWaterBytes, parts } = guard.plan;
   const names = Object.keys(parts) as (keyof MemoryParts)[];
   return [
     ...always,
@@ -105,7 +139,10 @@ export function memoryMetrics(guard: MemoryGuard | undefined, { store, raftLog }
       'Bytes evicted from the raft entry cache because of memory pressure',
       [['', guard.evictedBytes]],
     ),
-    family('tessera_memory_high_water_bytes', 'gauge', 'Memory usage above which work may be rejected', [
+    family('tessera_memory_budget_bytes', 'gauge', 'Memory that is available to reservations and caches', [
+      ['', budget.limitBytes - guard.withheldBytes],
+    ]),
+    family('tessera_memory_high_water_bytes', 'gauge', 'Memory usage above which garbage is collected and work waits', [
       ['', highWaterBytes],
     ]),
     family('tessera_memory_peak_bytes', 'gauge', 'Peak sampled resident memory of the process', [

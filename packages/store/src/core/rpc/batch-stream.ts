@@ -12,14 +12,15 @@
 
 import type { Guard, Verdict } from '@tessera/access';
 import { assert } from '@tessera/base';
-import { type ServerCall, Status, type StreamReceiver } from '@tessera/grpc';
+import type { Reservation } from '@tessera/env';
+import { type ServerCall, Status, type StreamReceiver, WORKING_BYTES_MAX } from '@tessera/grpc';
 import { type DecodeError, Writer } from '@tessera/proto';
 import * as kvrpcpb from '@tessera/proto/kvrpcpb';
 import * as tikvpb from '@tessera/proto/tikvpb';
 import { REQUEST_TYPES } from '../metrics/request-metrics.ts';
 import { decodeBatch } from './batch-decoding.ts';
 import type { BatchCommand, ContextRequest } from './command.ts';
-import { CommandReply } from './command-reply.ts';
+import { BACKLOG_BYTES, CommandReply } from './command-reply.ts';
 import { type CommandKind, denial, failure } from './denial.ts';
 import { notServed } from './not-served.ts';
 import { RAW_BATCH_COMMANDS } from './raw-commands.ts';
@@ -52,12 +53,48 @@ const FEEDBACK_TAG = (4 << 3) | 2;
 
 const HEALTH_FEEDBACK = REQUEST_TYPES.indexOf('get_health_feedback');
 
+/** The decoded request and the reply of a command. */
+const COMMAND_BYTES = 512;
+
+interface ReceivedBatch {
+  readonly batch: ReturnType<typeof decodeBatch>;
+  readonly count: number;
+  /** The number of commands that run concurrently. */
+  readonly groupSize: number;
+  readonly memory: Reservation | undefined;
+}
+
+/** Commands that arrived in one message, and share its reservation. */
+class CommandGroup {
+  /** The commands without a response, plus one until all have started. */
+  #pending = 1;
+  readonly #memory: Reservation | undefined;
+  readonly #next: (() => void) | undefined;
+
+  /** When all commands have their responses, the group calls `next` or, without one, releases the memory. */
+  constructor(memory: Reservation | undefined, next: (() => void) | undefined) {
+    this.#memory = memory;
+    this.#next = next;
+  }
+
+  add(): void {
+    this.#pending++;
+  }
+
+  done(): void {
+    if (--this.#pending > 0) return;
+    if (this.#next === undefined) this.#memory?.release();
+    else this.#next();
+  }
+}
+
 class BatchReply extends CommandReply {
   readonly receivedMs: number;
   readonly #stream: BatchStream;
   readonly #kind: CommandKind;
   readonly #tag: number;
   readonly #id: number;
+  readonly #group: CommandGroup;
 
   constructor(
     stream: BatchStream,
@@ -67,13 +104,29 @@ class BatchReply extends CommandReply {
     receivedMs: number,
     request: ContextRequest,
     context: ServiceContext,
+    group: CommandGroup,
   ) {
     super(command, request, context);
+    this.#group = group;
+    group.add();
     this.#kind = kind;
     this.#stream = stream;
     this.#tag = command.tag;
     this.#id = id;
     this.receivedMs = receivedMs;
+  }
+
+  protected override get isBacklogged(): boolean {
+    return this.#stream.call.bufferedBytes > BACKLOG_BYTES;
+  }
+
+  protected override get isAbandoned(): boolean {
+    return this.#stream.call.closed;
+  }
+
+  protected override answered(elapsedMs: number): void {
+    super.answered(elapsedMs);
+    this.#group.done();
   }
 
   protected override respondFailed(message: string): void {
@@ -114,7 +167,7 @@ class BatchReply extends CommandReply {
 
 export class BatchStream implements StreamReceiver {
   writer = new Writer(256);
-  readonly #call: ServerCall;
+  readonly call: ServerCall;
   readonly #context: ServiceContext;
   /** Undefined if authorization is disabled. */
   readonly #guard: Guard | undefined;
@@ -132,7 +185,7 @@ export class BatchStream implements StreamReceiver {
   #feedback: kvrpcpb.HealthFeedbackInit | undefined;
 
   constructor(call: ServerCall, context: ServiceContext) {
-    this.#call = call;
+    this.call = call;
     this.#context = context;
     this.#guard = context.gate?.guardOf(call);
     context.streams.add(this);
@@ -158,21 +211,47 @@ export class BatchStream implements StreamReceiver {
     const { metrics, clock } = this.#context;
     const nowMs = clock.monotonicMs();
     metrics.begin(nowMs);
-    const { requests, requestIds, errors } = decodeBatch(bytes);
-    metrics.requestBatch(requests.length);
-    const count = Math.min(requests.length, requestIds.length);
+    const batch = decodeBatch(bytes);
+    metrics.requestBatch(batch.requests.length);
+    const count = Math.min(batch.requests.length, batch.requestIds.length);
+    const memory = this.call.takeMemory();
+    memory?.resize(memory.bytes + count * COMMAND_BYTES);
+    // The reservation of a very large message covers the work on only a part of it at a time.
+    const groupSize = bytes.length <= WORKING_BYTES_MAX ? count : Math.ceil((count * WORKING_BYTES_MAX) / bytes.length);
+    this.#serveGroup({ batch, count, groupSize, memory }, 0, nowMs);
+  }
+
+  #serveLater(message: ReceivedBatch, from: number): () => void {
+    // The remaining commands keep a closing stream open.
+    this.#inFlight++;
+    return () =>
+      this.#context.tasks.defer(() => {
+        const nowMs = this.#context.clock.monotonicMs();
+        this.#inFlight--;
+        this.#context.metrics.begin(nowMs);
+        this.#serveGroup(message, from, nowMs);
+        this.#context.metrics.endEvent();
+      });
+  }
+
+  #serveGroup(message: ReceivedBatch, from: number, nowMs: number): void {
+    const { batch, count, groupSize, memory } = message;
+    const { requests, requestIds, errors } = batch;
+    const end = Math.min(count, from + groupSize);
+    const group = new CommandGroup(memory, end < count ? this.#serveLater(message, end) : undefined);
     this.#receiving = true;
-    for (let i = 0; i < count && !this.#call.closed; i++) {
+    for (let i = from; i < end && !this.call.closed; i++) {
       const { cmd } = requests[i] as tikvpb.BatchCommandsRequest_Request;
-      this.#serve(cmd, requestIds[i] as number, nowMs, errors?.get(i));
+      this.#serve(cmd, requestIds[i] as number, nowMs, group, errors?.get(i));
     }
+    group.done();
     this.#receiving = false;
     this.#flush(nowMs);
-    if (!this.#call.writable) this.#call.pause();
+    if (!this.call.writable) this.call.pause();
   }
 
   drained(): void {
-    this.#call.resume();
+    this.call.resume();
   }
 
   halfClosed(): void {
@@ -189,10 +268,16 @@ export class BatchStream implements StreamReceiver {
 
   #end(status: Status, message: string): void {
     this.#context.streams.delete(this);
-    this.#call.finish(status, message);
+    this.call.finish(status, message);
   }
 
-  #serve(cmd: tikvpb.BatchCommandsRequest_Request['cmd'], id: number, nowMs: number, malformed?: DecodeError): void {
+  #serve(
+    cmd: tikvpb.BatchCommandsRequest_Request['cmd'],
+    id: number,
+    nowMs: number,
+    group: CommandGroup,
+    malformed?: DecodeError,
+  ): void {
     this.#inFlight++;
     if (cmd === undefined) {
       this.#answer(undefined, id, nowMs);
@@ -211,9 +296,9 @@ export class BatchStream implements StreamReceiver {
       this.#context.metrics.failed(command.type);
       return;
     }
-    const reply = new BatchReply(this, cmd.kind, command, id, nowMs, request, this.#context);
+    const reply = new BatchReply(this, cmd.kind, command, id, nowMs, request, this.#context, group);
     if (malformed !== undefined) {
-      const fields = { path: command.method.path, peer: this.#call.peerAddress, error: malformed.message };
+      const fields = { path: command.method.path, peer: this.call.peerAddress, error: malformed.message };
       this.#context.requestLog.warn?.('malformed request', fields);
       reply.done(denial(cmd.kind, `malformed request: ${malformed.message}`));
     } else if (this.#inFlight > IN_FLIGHT_MAX) {
@@ -317,9 +402,9 @@ export class BatchStream implements StreamReceiver {
       }
       this.#attachFeedback(nowMs);
       this.#context.metrics.responseBatch(ids.length);
-      if (this.#large.length === 0) this.#call.sendBytes(writer.view());
+      if (this.#large.length === 0) this.call.sendBytes(writer.view());
       else {
-        this.#call.sendLarge([...this.#large, writer.finish()]);
+        this.call.sendLarge([...this.#large, writer.finish()]);
         this.#large = [];
       }
       ids.length = 0;

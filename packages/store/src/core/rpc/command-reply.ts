@@ -5,11 +5,20 @@
 import { assert, describeError } from '@tessera/base';
 import { Writer } from '@tessera/proto';
 import { type Request as CoprocessorRequest, Response as CoprocessorResponse } from '@tessera/proto/coprocessor';
-import { type Lane, type Reply, type RequestWork, unitsOf, WorkTimes } from '@tessera/storage';
+import {
+  continueRequest,
+  type Lane,
+  type Reply,
+  type RequestWork,
+  serverIsBusy,
+  unitsOf,
+  WorkTimes,
+} from '@tessera/storage';
 import { COPROCESSOR, type RequestMetrics } from '../metrics/request-metrics.ts';
 import type { SlowSource } from '../metrics/slow-log.ts';
 import type { Command, ContextRequest } from './command.ts';
 import { writeExecDetails } from './exec-details.ts';
+import { ResponseMemory } from './response-memory.ts';
 import type { RequestMeter, ServiceContext } from './service-context.ts';
 
 /** Buffer space for the execution details of a response. */
@@ -18,6 +27,12 @@ const LARGE_DATA_BYTES = 64 * 1024;
 /** The tag of `data`, the first field of a coprocessor response. */
 const DATA_TAG = (1 << 3) | 2;
 const NO_DATA = { data: undefined };
+/** A client that has this many unread bytes is not keeping up. */
+export const BACKLOG_BYTES: number = 64 * 1024;
+/** A response up to this size goes straight to the socket, unless its client has stopped reading. */
+const UNRESERVED_BYTES = 16 * 1024;
+/** A response with values up to this size takes no more memory than its request has reserved. */
+const TINY_BYTES = 256;
 
 // HOT: one object per request, which records the request's cost and encodes its response.
 export abstract class CommandReply implements Reply<object>, RequestWork, SlowSource {
@@ -52,6 +67,9 @@ export abstract class CommandReply implements Reply<object>, RequestWork, SlowSo
   protected readonly metrics: RequestMetrics;
   readonly #context: ServiceContext;
   #isAnswered = false;
+  /** The request, if the command may have to run again because of its response's size. */
+  readonly #repeatable: ContextRequest | undefined;
+  #memory: ResponseMemory | undefined = undefined;
 
   constructor(command: Command, request: ContextRequest, context: ServiceContext) {
     const { metrics } = context;
@@ -64,18 +82,65 @@ export abstract class CommandReply implements Reply<object>, RequestWork, SlowSo
       this.request = request;
       this.times = new WorkTimes();
     }
+    this.#repeatable = command.reads || command.valueBytes !== undefined ? request : undefined;
     this.metrics = metrics;
     if (metrics.sources.takes()) this.source = request.context?.requestSource ?? '';
   }
 
   abstract get receivedMs(): number;
+  /** Whether the client has not read earlier responses. */
+  protected abstract get isBacklogged(): boolean;
+  /** Whether the client has cancelled the request. */
+  protected abstract get isAbandoned(): boolean;
   /** Encodes and sends the response. Nothing is sent if encoding throws. */
   protected abstract respond(response: object): void;
   /** Sends an error for a command other than a coprocessor request. */
   protected abstract respondFailed(message: string): void;
 
+  get responseBytesMax(): number {
+    return this.#context.memory.responses.maxBytes;
+  }
+
+  reserveResponse(bytes: number): boolean {
+    if (bytes <= UNRESERVED_BYTES && !this.isBacklogged) return true;
+    const memory = this.#openMemory();
+    if (memory !== undefined) memory.responseBytes = bytes;
+    return memory?.reserve() ?? true;
+  }
+
+  reserveCursors(bytes: number): boolean {
+    const memory = this.#openMemory();
+    if (memory !== undefined) memory.cursorBytes = bytes;
+    return memory?.reserve() ?? true;
+  }
+
+  #openMemory(): ResponseMemory | undefined {
+    if (this.#repeatable === undefined || this.#isAnswered) return undefined;
+    this.#memory ??= new ResponseMemory(this.#context.memory.responses, this.receivedMs);
+    return this.#memory;
+  }
+
+  /** Returns true if the response is discarded, and the command will run again when there is memory for it. */
+  #waitsForMemory(response: object): boolean {
+    const valueBytes = this.command.valueBytes?.(response) ?? 0;
+    if (valueBytes > TINY_BYTES) this.reserveResponse(valueBytes);
+    if (this.#memory?.isDenied !== true) return false;
+    this.#repeatWhenGranted(this.#memory, this.#repeatable as ContextRequest, valueBytes > 0);
+    return true;
+  }
+
+  #repeatWhenGranted(memory: ResponseMemory, request: ContextRequest, isExact: boolean): void {
+    const context = this.#context;
+    const limitMs = request.context?.maxExecutionDurationMs || Number.POSITIVE_INFINITY;
+    memory.wait(isExact, limitMs - (context.clock.monotonicMs() - this.receivedMs), (isGranted) => {
+      if (isGranted && !this.isAbandoned) continueRequest(this, () => this.command.run(context, request, this));
+      else this.done({ regionError: serverIsBusy('the store has no memory for the response', 0) });
+    });
+  }
+
   /** Never throws, because the caller may be the raftstore in the middle of applying entries. */
   done(response: object): void {
+    if (this.#repeatable !== undefined && this.#waitsForMemory(response)) return;
     if (this.hasPassedFence) this.#leaveFence();
     if (this.#isAnswered) return;
     try {
@@ -97,6 +162,7 @@ export abstract class CommandReply implements Reply<object>, RequestWork, SlowSo
     const stack = thrown instanceof Error ? thrown.stack : undefined;
     this.#context.requestLog.error?.('request failed', { method: this.method, region: this.regionId, error, stack });
     if (this.#isAnswered) return;
+    this.#memory?.release();
     this.metrics.countException();
     if (this.command.response === CoprocessorResponse) this.respond({ otherError: error });
     else this.respondFailed(`${this.method} failed: ${error}`);
@@ -151,6 +217,8 @@ export abstract class CommandReply implements Reply<object>, RequestWork, SlowSo
   protected answered(elapsedMs: number): void {
     assert(!this.#isAnswered, 'a command gets one response');
     this.#isAnswered = true;
+    // The server records the response from now on, until the client has read it.
+    this.#memory?.release();
     const { slowLog, traces, coprocessor, sources } = this.metrics;
     const buckets = this.metrics.buckets.current;
     if (this.source !== undefined) sources.answered(this.source, elapsedMs);

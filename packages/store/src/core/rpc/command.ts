@@ -56,6 +56,8 @@ export interface Command {
   readonly isRawWrite: boolean;
   /** Whether the command is read-only. */
   readonly reads: boolean;
+  /** Returns the size of the values in a response, if the command can be repeated when they do not fit into memory. */
+  readonly valueBytes: ((response: object) => number) | undefined;
   /** False if the command releases locks that other requests wait for. Resource control never queues such a command. */
   readonly mayWait: boolean;
   /** Builds the response of a write that the write fence rejects. It is undefined if the command always passes. */
@@ -137,6 +139,23 @@ const FENCED_KINDS: Partial<Record<RequestType, CommandKind>> = {
   kv_flashback_to_version: 'flashbackToVersion',
 };
 
+const bytesOfValue = ({ value }: { readonly value?: Uint8Array | undefined }): number => value?.length ?? 0;
+
+/** The commands that respond with stored values, other than those that reserve their responses as they build them. */
+const VALUE_BYTES: Partial<Record<RequestType, (response: never) => number>> = {
+  raw_get: bytesOfValue,
+  kv_get: bytesOfValue,
+  kv_buffer_batch_get: ({ pairs = [] }: kvrpcpb.BufferBatchGetResponseInit) =>
+    pairs.reduce((sum, pair) => sum + bytesOfValue(pair), 0),
+  // The previous value of a successful swap was part of the request.
+  raw_compare_and_swap: ({ succeed, previousValue }: kvrpcpb.RawCASResponseInit) =>
+    succeed === true ? 0 : (previousValue?.length ?? 0),
+  // Acquiring a lock again changes nothing, as when a client repeats a request whose response was lost.
+  kv_pessimistic_lock: ({ values = [], results = [] }: kvrpcpb.PessimisticLockResponseInit) =>
+    values.reduce((sum, { length }) => sum + length, 0) +
+    results.reduce((sum, result) => sum + bytesOfValue(result), 0),
+};
+
 const BATCH_GETS: ReadonlySet<RequestType> = new Set(['raw_batch_get', 'kv_batch_get', 'kv_buffer_batch_get']);
 
 /** The field `exec_details_v2` of the responses in which TiKV fills it. */
@@ -211,6 +230,7 @@ export function command<Q extends ContextRequest, QI, R, RI extends object>(
     isRaw: type.startsWith('raw_'),
     isRawWrite: RAW_WRITES.has(type),
     reads: READS.has(kind),
+    valueBytes: VALUE_BYTES[type],
     mayWait: !ENDS_LOCKS.has(type),
     name: method.path.slice(method.path.lastIndexOf('/') + 1),
     type: REQUEST_TYPES.indexOf(type),

@@ -63,6 +63,19 @@ class StreamReply extends CommandReply implements StreamSink {
     return this.#call.receivedMs;
   }
 
+  protected override get isBacklogged(): boolean {
+    return !this.#call.writable;
+  }
+
+  protected override get isAbandoned(): boolean {
+    return this.#call.closed;
+  }
+
+  /** A stream cannot start over, because its client has received part of it. Its plan has a reservation of its own. */
+  override reserveCursors(): boolean {
+    return true;
+  }
+
   get closed(): boolean {
     return this.#call.closed;
   }

@@ -5,9 +5,19 @@
  *
  * HOT: one reply object and one converted message in each direction per call.
  */
+
 import { concatBytes } from '@tessera/base';
 import { TS_MAX } from '@tessera/codec';
-import { type DirectReceiver, type DirectScan, type DirectStore, GrpcError, Status } from '@tessera/grpc';
+import { Reservation } from '@tessera/env';
+import {
+  type DirectReceiver,
+  type DirectScan,
+  type DirectStore,
+  GrpcError,
+  requestCost,
+  SMALL_REQUEST_BYTES,
+  Status,
+} from '@tessera/grpc';
 import type * as kvrpcpb from '@tessera/proto/kvrpcpb';
 import { schedulerIsBusy } from '@tessera/storage';
 import type { Command, ContextRequest } from './command.ts';
@@ -57,9 +67,10 @@ export class DirectService implements DirectStore {
 
   /**
    * Starts a command. The caller must never modify the request's bytes afterwards. Returns false, without running
-   * anything, if the call must be made through gRPC, which authorizes requests and rejects those that exceed a limit.
+   * anything, if the call must be made through gRPC, which authorizes requests rejects those that exceed a limit,
+   * and makes those wait for which there is no memory.
    */
-  call(method: object, init: object, receiver: DirectReceiver): boolean {
+  call(method: object, init: object, receiver: DirectReceiver, sizeBytes = 0): boolean {
     const context = this.#context;
     const route = this.#routes.get(method);
     if (route === undefined || this.#isStopped || context.gate !== undefined) return false;
@@ -67,7 +78,9 @@ export class DirectService implements DirectStore {
     const type = command.method.request as unknown as MessageClass;
     const request = converter.convert(type, init) as ContextRequest | undefined;
     if (request?.context?.clusterId !== context.clusterId) return false;
-    const reply = new DirectReply(route, request, context, receiver, this.#calls);
+    const memory = sizeBytes > SMALL_REQUEST_BYTES ? new Reservation(context.memory.largeRequests) : undefined;
+    if (memory?.tryResize(requestCost(sizeBytes)) === false) return false;
+    const reply = new DirectReply(route, request, context, receiver, this.#calls, memory);
     if (this.#calls.inFlight > IN_FLIGHT_MAX) reply.done({ regionError: schedulerIsBusy() });
     else serve(context, command, request, reply);
     return true;
@@ -117,6 +130,7 @@ class DirectReply extends CommandReply {
   readonly #route: Route;
   readonly #receiver: DirectReceiver;
   readonly #calls: { inFlight: number };
+  readonly #requestMemory: Reservation | undefined;
 
   constructor(
     route: Route,
@@ -124,13 +138,23 @@ class DirectReply extends CommandReply {
     context: ServiceContext,
     receiver: DirectReceiver,
     calls: { inFlight: number },
+    memory: Reservation | undefined,
   ) {
     super(route.command, request, context);
     this.receivedMs = context.clock.monotonicMs();
     this.#route = route;
     this.#receiver = receiver;
     this.#calls = calls;
+    this.#requestMemory = memory;
     calls.inFlight++;
+  }
+
+  protected override get isBacklogged(): boolean {
+    return false;
+  }
+
+  protected override get isAbandoned(): boolean {
+    return false;
   }
 
   protected override respond(response: object): void {
@@ -154,12 +178,14 @@ class DirectReply extends CommandReply {
       return;
     }
     this.#calls.inFlight--;
+    this.#requestMemory?.release();
     this.metrics.failed(command.type);
     this.#receiver.failed(new GrpcError(Status.INTERNAL, message));
   }
 
   #deliver(response: object): void {
     this.#calls.inFlight--;
+    this.#requestMemory?.release();
     this.answered(this.metrics.done(this.command.type, this.receivedMs));
     this.#receiver.responded(response);
   }

@@ -3,13 +3,14 @@ import type { GrpcGate } from '@tessera/access';
 import type { AllowedNames } from '@tessera/access/tls';
 import type { Logger } from '@tessera/base';
 import type { Env } from '@tessera/env';
-import { DEFAULT_LIMITS, GrpcServer } from '@tessera/grpc';
+import { DEFAULT_LIMITS, GrpcServer, type ServerMemory } from '@tessera/grpc';
 import type { StoreConfig } from '../../config/items.ts';
 import { requestBudgets } from './request-budgets.ts';
 
 export function newGrpcServer(
   { clock, tasks }: Env,
   config: StoreConfig,
+  shares: ServerMemory,
   log: Logger,
   gate: GrpcGate | undefined,
   allowedNames: AllowedNames | undefined,
@@ -28,6 +29,7 @@ export function newGrpcServer(
       streamWindowBytes,
       connectionWindowBytes: Math.max(streamWindowBytes, DEFAULT_LIMITS.connectionWindowBytes),
     },
+    shares,
     budgetOf: requestBudgets(config['raftstore.raft-entry-max-size']),
     admit: gate?.admit,
     authorize: (socket) => {

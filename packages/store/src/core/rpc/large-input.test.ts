@@ -148,7 +148,7 @@ test('ten thousand locks: reported individually, scanned, and resolved in batche
   assert.equal((await ask('scan', { ...range, version: MAX, limit: 20_000, keyOnly: true })).pairs.length, 10_000);
 });
 
-test('a hundred megabytes: rejected in one request, and admitted in chunks as far as memory allows', async () => {
+test('a hundred megabytes: rejected in one request, and admitted in chunks one after another', async () => {
   const startVersion = 40n << 18n;
   const start = { context, startVersion, primaryLock: key('big00'), lockTtl: 3000 };
   const seven = new Uint8Array(7 * MIB);
@@ -158,30 +158,15 @@ test('a hundred megabytes: rejected in one request, and admitted in chunks as fa
   assert.ok((regionError?.raftEntryTooLarge?.entrySize ?? 0) > 100 * MIB);
   assert.deepEqual((await ask('scanLock', { maxVersion: MAX })).locks, [], 'nothing half done');
 
-  const waiting = new Set(all.keys());
-  let refused = 0;
-  for (let round = 0; waiting.size > 0 && round < 20; round++) {
-    const batch = new TestBatch(client);
-    const ids = [...waiting];
-    const commands = ids.map((i) => {
-      const value = { ...start, mutations: [all[i] as kvrpcpb.MutationInit] };
-      return { kind: 'prewrite', value } as const;
-    });
-    await batch.send(commands);
-    for (let i = 0; i < 50 && batch.answers.size < ids.length; i++) await settle();
-    assert.equal(batch.answers.size, ids.length, 'every request gets a response');
-    for (const [id, answer] of batch.answers) {
-      assert.equal(answer?.kind, 'prewrite');
-      const { regionError: busy, errors } = answer.value;
-      assert.deepEqual(errors, []);
-      if (busy === undefined) waiting.delete(ids[id - 1] as number);
-      else assert.match(busy.serverIsBusy?.reason ?? busy.message, /^(scheduler|raftstore) is busy$/);
-      if (busy !== undefined) refused++;
-    }
-    batch.stream.cancel();
-  }
-  assert.equal(waiting.size, 0, 'it gets through');
-  assert.ok(refused > 0, 'no more than 100 MiB are in flight at once');
+  const batch = new TestBatch(client);
+  await batch.send(all.map((mutation) => ({ kind: 'prewrite', value: { ...start, mutations: [mutation] } })));
+  for (let i = 0; i < 500 && batch.answers.size < all.length; i++) await settle();
+  // The scheduler would reject some of them if more than 100 MiB were in flight at once.
+  assert.deepEqual(
+    [...batch.answers.values()].map((cmd) => cmd?.kind === 'prewrite' && [cmd.value.regionError, cmd.value.errors]),
+    all.map(() => [undefined, []]),
+  );
+  batch.stream.cancel();
   assert.equal((await ask('scanLock', { maxVersion: MAX })).locks.length, 15);
   assert.equal((await ask('resolveLock', { startVersion })).error, undefined);
   assert.deepEqual((await ask('scanLock', { maxVersion: MAX })).locks, []);

@@ -42,7 +42,14 @@ export function openRpc(storeContext: StoreContext, replication: Replicated): Rp
   const opened = openStorages(storeContext, replication, parts);
   const storages = { ...opened, ...openHistory(storeContext, replication, opened) };
   users?.stores.serveLocally(ident.storeId, storages.txn);
-  const server = newGrpcServer(env, config, log, users?.grpc, storeContext.certificates?.allowedNames);
+  const server = newGrpcServer(
+    env,
+    config,
+    storeContext.memory.grpc,
+    log,
+    users?.grpc,
+    storeContext.certificates?.allowedNames,
+  );
   const fence = new WriteFence({ clock, log, pd, clusterState: storeContext.clusterState });
   parts.defer(async () => fence.close());
   fence.register(server, () => storages.journal.refreshRestores());
@@ -53,6 +60,7 @@ export function openRpc(storeContext: StoreContext, replication: Replicated): Rp
     metrics: new RequestMetrics(clock, openSlowLog(storeContext)),
     health: new Health(ident.storeId, clock),
     fence,
+    memory: storeContext.memory.grpc,
     forwarder,
     gate: users?.grpc,
     clock,

@@ -18,7 +18,7 @@ const DATA_METHODS = [
   ImportSST.Write,
   ImportSST.RawWrite,
 ];
-const RAFT_METHODS = [Tikv.Raft, Tikv.BatchRaft, Tikv.Snapshot];
+const RAFT_METHODS = [Tikv.Raft, Tikv.BatchRaft];
 
 /** Requests that carry keys, ranges and plans, but no values. */
 const KEYS_BUDGET: RequestBudget = { ...DEFAULT_BUDGET, messageBytes: 64 * MIB };
@@ -35,7 +35,8 @@ export function requestBudgets(entryBytesMax: number): (path: string) => Request
   };
   const budgets = new Map<string, RequestBudget>([
     ...DATA_METHODS.map(({ path }) => [path, dataBudget] as const),
-    ...RAFT_METHODS.map(({ path }) => [path, RAFT_BUDGET] as const),
+    ...RAFT_METHODS.map(({ path }) => [path, { ...RAFT_BUDGET, isUrgent: true }] as const),
+    [Tikv.Snapshot.path, RAFT_BUDGET],
   ]);
   // The server has its own budget for health checks.
   return (path) => budgets.get(path) ?? (path.startsWith('/grpc.health.') ? undefined : KEYS_BUDGET);

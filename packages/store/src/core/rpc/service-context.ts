@@ -3,6 +3,7 @@
 import type { GrpcGate } from '@tessera/access';
 import type { Hook } from '@tessera/base';
 import type { Clock, Tasks } from '@tessera/env';
+import type { ServerMemory } from '@tessera/grpc';
 import type { RequestWork } from '@tessera/storage';
 import type { WriteFence } from '../common/write-fence.ts';
 import type { RequestMetrics } from '../metrics/request-metrics.ts';
@@ -41,6 +42,7 @@ export interface ServiceContext extends CommandTargets, RequestHooks {
   readonly clusterId: bigint;
   readonly storeId: number;
   readonly health: Health;
+  readonly memory: ServerMemory;
   readonly forwarder: Forwarder;
   /** Undefined if authorization is disabled. */
   readonly gate: GrpcGate | undefined;

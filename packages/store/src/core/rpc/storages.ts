@@ -1,4 +1,5 @@
 /** Opens the raw and the transactional storage, which execute commands on the same regions. */
+
 import { type Logger, throttledLog } from '@tessera/base';
 import type { GcSafePoints } from '@tessera/codec';
 import { CF, LsmEngine, WriteBatch } from '@tessera/engine';
@@ -27,6 +28,7 @@ import type { StoreOptions } from '../common/store-options.ts';
 import { PushDown } from '../coprocessor/push-down.ts';
 import type { BackgroundMetrics } from '../metrics/background-metrics.ts';
 import type { Replication } from '../raft/replication.ts';
+import type { StoreMemory } from '../resources/store-memory.ts';
 import type { Storages } from './command.ts';
 import { coprocessorLimits, openReadPool } from './read-limits.ts';
 import { openResourceControl } from './resource-groups.ts';
@@ -48,11 +50,12 @@ export interface StoragesOptions {
   readonly background: BackgroundMetrics;
   readonly options: StoreOptions;
   readonly clusterState: ClusterState;
+  readonly memory: StoreMemory;
 }
 
 /** Disposing `parts` closes everything that was opened. */
 export function openStorages(
-  { env, online, pd, log, observers, background, options, clusterState }: StoragesOptions,
+  { env, online, pd, log, observers, background, options, clusterState, memory }: StoragesOptions,
   { kv: regions, store, engine, gc: engineGc }: Replication,
   parts: AsyncDisposableStack,
 ): OpenedStorages {
@@ -137,7 +140,7 @@ export function openStorages(
     gc.compactionFilter = changed['gc.enable-compaction-filter'] && engine instanceof LsmEngine;
   });
   const bucketsOf = (regionId: number) => store.replicas.get(regionId)?.buckets;
-  const coprocessor = new PushDown({ ...env, limits: coprocessorLimits(online), bucketsOf });
+  const coprocessor = new PushDown({ ...env, limits: coprocessorLimits(online, memory.coprocessor), bucketsOf });
   return { storage, txn, flow: kv, resources, coprocessor, timestamp, requestLog };
 }
 

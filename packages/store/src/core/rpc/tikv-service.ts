@@ -18,7 +18,7 @@ import { Tikv } from '@tessera/proto/tikvpb';
 import { REQUEST_TYPES } from '../metrics/request-metrics.ts';
 import { BatchStream } from './batch-stream.ts';
 import type { Command, ContextRequest } from './command.ts';
-import { CommandReply } from './command-reply.ts';
+import { BACKLOG_BYTES, CommandReply } from './command-reply.ts';
 import { CoprocessorStream } from './coprocessor-stream.ts';
 import { RAW_COMMANDS } from './raw-commands.ts';
 import { serve } from './serve.ts';
@@ -39,6 +39,14 @@ class UnaryReply extends CommandReply {
 
   override get receivedMs(): number {
     return this.#call.receivedMs;
+  }
+
+  protected override get isBacklogged(): boolean {
+    return this.#call.bufferedBytes > BACKLOG_BYTES;
+  }
+
+  protected override get isAbandoned(): boolean {
+    return this.#call.closed;
   }
 
   protected override respondFailed(message: string): void {

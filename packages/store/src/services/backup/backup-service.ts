@@ -15,7 +15,7 @@ import {
 } from '@tessera/base';
 import { keyAtBoundary } from '@tessera/codec';
 import { columnFamilyByName } from '@tessera/engine';
-import type { Clock, Disk, Random } from '@tessera/env';
+import type { Clock, Disk, MemoryShare, Random } from '@tessera/env';
 import { openStorage } from '@tessera/external-storage';
 import { type GrpcServerApi, PushedStream, type ServerCall } from '@tessera/grpc';
 import { Backup, BackupRequest, BackupResponse, CompressionType } from '@tessera/proto/backup';
@@ -29,6 +29,8 @@ import { type BackupPlan, backUpRegion, type RegionBackupContext } from './regio
 
 /** One request works on this many regions, so that one is read while the files of another are written. */
 const REGIONS_AT_ONCE = 2;
+/** The iterators, pages and blocks of one region's backup, with values of the largest size. */
+const REGION_BYTES = 24 * 1024 * 1024;
 const APIS: readonly (StorageApi | undefined)[] = ['V1', 'V1ttl', 'V2'];
 
 /** A replica on this store. */
@@ -46,6 +48,7 @@ export interface BackupServiceOptions extends RegionBackupContext {
   readonly clusterId: bigint;
   readonly api: StorageApi;
   readonly resources: ResourceControl;
+  readonly memory: MemoryShare;
   /** `backup.sst-max-size` */
   fileBytes(): number;
   peers(): readonly LocalPeer[];
@@ -105,6 +108,9 @@ export class BackupService {
     const work = async (): Promise<void> => {
       for (const part of next) {
         if (!(await stream.ready())) return;
+        // A helper thread writes the files of a directory as it builds them. Other files are built in memory.
+        const isBuffered = !plan.isChecksumOnly && plan.storage.remote === undefined;
+        using _ = await this.#options.memory.reserve(REGION_BYTES + (isBuffered ? plan.fileBytes : 0));
         await this.#backUpPart(call, plan, part);
       }
     };

@@ -29,7 +29,8 @@ export function openBackup(host: ServiceHost): void {
     storeId: ident.storeId,
     clusterId: ident.clusterId,
     log: log.child({ name: 'backup' }),
-    fileBytes: () => online.current['backup.sst-max-size'],
+    fileBytes: () => host.memory.sizeWithin('backup.sst-max-size', 1 / 8),
+    memory: host.memory.jobs,
     flushCausalTs: async () => (api === 'V2' ? await timestamp() : undefined),
     streams: peerStreams,
   }).register(server);

@@ -11,7 +11,7 @@
  */
 import { EMPTY_BYTES, type KeyRange, type Logger, rangeCovers } from '@tessera/base';
 import { logicalOf, type RawApi } from '@tessera/codec';
-import type { Clock } from '@tessera/env';
+import type { Clock, MemoryShare } from '@tessera/env';
 import { type GrpcServerApi, type ServerCall, Status, type StreamReceiver } from '@tessera/grpc';
 import {
   type HistoryJournal,
@@ -48,6 +48,8 @@ export interface ChangeFeedConfig extends ScanConfig {
 }
 
 export interface ChangeFeedOptions {
+  /** Records what the regions hold. */
+  readonly memory: MemoryShare;
   readonly clock: Clock;
   readonly log: Logger;
   readonly clusterId: bigint;
@@ -79,6 +81,7 @@ export class ChangeFeed implements Observer, Isolated {
   readonly #streams = new Set<FeedStream>();
   readonly #quota = new FeedQuota({
     quotaBytes: () => this.#options.config.bufferBytesMax,
+    regionsChanged: (deltaBytes) => this.#options.memory.add(deltaBytes),
     regions: () => this.#feeds.values(),
     streams: () => this.#streams,
   });
@@ -88,6 +91,10 @@ export class ChangeFeed implements Observer, Isolated {
   #closed = false;
   /** The timestamp of the last round, for metrics. */
   resolvedTs = 0n;
+
+  get quotaBytes(): number {
+    return this.#options.config.bufferBytesMax;
+  }
 
   constructor(options: ChangeFeedOptions) {
     this.#options = options;

@@ -23,6 +23,8 @@ export interface StreamHolder {
 
 export interface FeedQuotaOptions {
   quotaBytes(): number;
+  /** Called with each change of what the regions hold. */
+  regionsChanged?(deltaBytes: number): void;
   regions(): Iterable<RegionHolder>;
   streams(): Iterable<StreamHolder>;
 }
@@ -48,6 +50,7 @@ export class FeedQuota {
   regionChanged(deltaBytes: number): void {
     this.#regionBytes += deltaBytes;
     assert(this.#regionBytes >= 0, 'a region releases only what it has reported');
+    this.#options.regionsChanged?.(deltaBytes);
     const limitBytes = this.#options.quotaBytes() * REGIONS_SHARE;
     if (deltaBytes <= 0 || this.#regionBytes <= limitBytes) return;
     for (const release of ['dropLockKeys', 'congested'] as const) {

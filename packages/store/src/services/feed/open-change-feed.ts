@@ -20,7 +20,7 @@ export function openChangeFeed(host: ServiceHost, resolvedTs: ResolvedTs): Chang
     config.scansMax = changed['cdc.incremental-scan-concurrency'];
     config.pendingScansMax = changed['cdc.incremental-scan-concurrency-limit'];
     config.scanBytesPerSecond = changed['cdc.incremental-scan-speed-limit'];
-    config.bufferBytesMax = changed['cdc.sink-memory-quota'];
+    config.bufferBytesMax = host.memory.sizeWithin('cdc.sink-memory-quota', 1 / 4);
   });
   const { txn, flow, ranges, journal, timestamp } = storages;
   const log = parent.child({ name: 'change-feed' });
@@ -38,6 +38,7 @@ export function openChangeFeed(host: ServiceHost, resolvedTs: ResolvedTs): Chang
     config,
     streams: host.requests.streams,
     ranges,
+    memory: host.memory.changes,
     heldBytes: () => flow.waitingBytes,
     defer: (task) => env.tasks.defer(task),
   });

@@ -36,6 +36,7 @@ export class ClientStream implements StreamReceiver {
     // HOT: most messages of an upload are only copied, which needs no promise.
     const begun = this.#waitingSteps === 0 ? this.#begin(bytes) : () => this.#work.message(bytes);
     if (begun === undefined) return;
+    const memory = this.#call.takeMemory();
     this.#waitingBytes += bytes.length;
     if (this.#waitingBytes > WAITING_BYTES_MAX) this.#call.pause();
     this.#then(async () => {
@@ -44,6 +45,8 @@ export class ClientStream implements StreamReceiver {
       this.#waitingBytes -= bytes.length;
       if (wasFull && this.#waitingBytes <= WAITING_BYTES_MAX) this.#call.resume();
     });
+    // A step that follows a failure does not run.
+    void this.#last.then(() => memory?.release());
   }
 
   /** Returns undefined if the message was processed synchronously. */

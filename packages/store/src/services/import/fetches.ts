@@ -1,4 +1,5 @@
 /** The ImportSST methods that read from external storage: Download, BatchDownload and Apply. */
+import type { MemoryShare } from '@tessera/env';
 import type { Encoder, GrpcServerApi, ServerCall } from '@tessera/grpc';
 import * as sst from '@tessera/proto/import_sstpb';
 import { LogRestore } from '@tessera/proto/tesseraimport';
@@ -11,10 +12,15 @@ import { errorMessage, ImportError } from './import-error.ts';
 
 const { ImportSST } = sst;
 
+/** A piece of a file as it is read and decrypted, and the blocks that are validated or rewritten. */
+const FETCH_BYTES = 16 * 1024 * 1024;
+
 type FetchContext = ApplyLogContext & DownloadContext;
 
 export interface FetchOptions extends Omit<FetchContext, 'throttle'> {
   readonly fence: WriteFence;
+  /** The share from which each request reserves its buffers. */
+  readonly jobs: MemoryShare;
   /** Returns a throttle for the speed limit that is in effect when a request arrives. */
   readonly throttle: () => FetchContext['throttle'];
   /** Removes the files of a download that the client has repeated. */
@@ -32,6 +38,8 @@ export function registerFetches(server: GrpcServerApi, options: FetchOptions): v
   const begin = async <T>(call: ServerCall, work: (dependencies: FetchContext) => Promise<T>): Promise<T> => {
     options.background.imports.began(call.path);
     options.checkSpace();
+    using _ = await options.jobs.reserve(FETCH_BYTES);
+    if (call.closed) throw new ImportError('the client cancelled the call');
     return await work({ ...options, throttle: options.throttle() });
   };
   server.unary(ImportSST.Download, (call, bytes) => {

@@ -25,7 +25,7 @@ export function openImport(host: ServiceHost, imports: ImportFiles, feed: Change
   const replicaOf = (regionId: number) => store.replicas.get(regionId);
   const isDiskFull = (): boolean => store.space.usage !== DiskUsage.Normal;
   const flush = (): Promise<void> => engine.flush({ inBackground: true });
-  const buffers = new SstBufferPool(disk);
+  const buffers = new SstBufferPool(disk, host.memory.jobs);
   const rules = { api: apiOf(online.current), keyBytesMax: engineKeyBytesMax(online.current) };
   const cleanUp = new CleanUp(
     { clock, log, files: imports, buffers, replicaOf, isDiskFull, flush },
@@ -42,6 +42,7 @@ export function openImport(host: ServiceHost, imports: ImportFiles, feed: Change
     background,
     helpers,
     memory,
+    jobs: host.memory.jobs,
     cancellation,
     fence: host.requests.fence,
     files: imports,

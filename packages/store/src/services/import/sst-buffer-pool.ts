@@ -2,7 +2,7 @@
  * Buffers that each hold one whole uploaded SST file. The file is validated in its buffer and written from there
  * without a copy. Buffers are reused, because every allocation of this size triggers a garbage collection.
  */
-import type { Disk } from '@tessera/env';
+import type { Disk, MemoryShare } from '@tessera/env';
 
 /** Fits a file of the size that compactions produce (`target-file-size-base`, 8 MiB) with its index and filter. */
 const BUFFER_BYTES = 9 * 1024 * 1024;
@@ -11,16 +11,20 @@ const BUFFERS_MAX = 4;
 
 export class SstBufferPool {
   readonly #disk: Disk;
+  readonly #memory: MemoryShare;
   readonly #free: Uint8Array[] = [];
   #lent = 0;
 
-  constructor(disk: Disk) {
+  constructor(disk: Disk, memory: MemoryShare) {
+    this.#memory = memory;
     this.#disk = disk;
   }
 
-  /** Returns undefined if the file is too large, its size is unknown (0), or all buffers are in use. */
+  /** Returns undefined if the file is too large, its size is unknown (0), or no buffer is available. */
   take(fileBytes: number): Uint8Array | undefined {
     if (fileBytes === 0 || fileBytes > BUFFER_BYTES || this.#lent === BUFFERS_MAX) return undefined;
+    if (!this.#memory.admits(BUFFER_BYTES)) return undefined;
+    this.#memory.add(BUFFER_BYTES);
     this.#lent++;
     return this.#free.pop() ?? this.#disk.memory?.(BUFFER_BYTES) ?? new Uint8Array(BUFFER_BYTES);
   }
@@ -28,7 +32,8 @@ export class SstBufferPool {
   /** Returns a buffer to the pool. No disk write from it may still be in flight. */
   give(buffer: Uint8Array): void {
     this.#lent--;
-    this.#free.push(buffer);
+    this.#memory.add(-BUFFER_BYTES);
+    if (!this.#memory.budget.isContended) this.#free.push(buffer);
   }
 
   /** Frees the buffers that are not in use. */

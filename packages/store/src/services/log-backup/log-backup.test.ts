@@ -3,6 +3,7 @@ import { test } from 'node:test';
 import { EMPTY_BYTES, silentLogger, utf8 } from '@tessera/base';
 import { encodeWriteRecord, txnDataKey, versionedKey, WRITE_DEFAULTS } from '@tessera/codec';
 import { CF, LsmEngine, WriteBatch } from '@tessera/engine';
+import { MemoryBudget } from '@tessera/env';
 import { createMemoryEnv } from '@tessera/env/memory';
 import { openStorage, storageOf } from '@tessera/external-storage';
 import { StreamBackupTaskInfo } from '@tessera/proto/backup';
@@ -38,6 +39,7 @@ async function openBackup() {
   const backup = new LogBackup({
     ...env,
     log: silentLogger,
+    memory: new MemoryBudget(env).share('changes'),
     pd: { getTimestamp: async () => 40n },
     journal: { mark: async () => 41n, restartsSince: async () => [], ingestions: { since: async () => [] } },
     store: {

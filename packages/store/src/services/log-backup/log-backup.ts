@@ -14,7 +14,7 @@
 import { assert, describeError, ignoreFault, type KeyRange, type Logger, overlapOf } from '@tessera/base';
 import { earlierTs, keyAtBoundary } from '@tessera/codec';
 import type { DataRange } from '@tessera/engine';
-import { type Clock, type Disk, type Random, sleep, type Tasks, type Timer } from '@tessera/env';
+import { type Clock, type Disk, type MemoryShare, type Random, sleep, type Tasks, type Timer } from '@tessera/env';
 import { forkText, type HistoryJournal, type RangeDeletion, type Restart } from '@tessera/history';
 import type { PdClient } from '@tessera/pd-client';
 import { LOG_FORKED } from '@tessera/pd-client/log-task-keys';
@@ -45,6 +45,8 @@ export interface LogBackupConfig {
 }
 
 export interface LogBackupOptions {
+  /** Records the buffered changes. */
+  readonly memory: MemoryShare;
   readonly clock: Clock;
   readonly tasks: Tasks;
   readonly random: Random;
@@ -313,7 +315,7 @@ export class LogBackup implements Observer, Isolated, IngestionLog {
     if (log === undefined) return;
     log.isOver = true;
     this.#regions.delete(regionId);
-    this.#bytes -= log.sizeBytes;
+    this.#resize(-log.sizeBytes);
     this.#options.store.commands.stopListening(regionId, log);
   }
 
@@ -404,9 +406,15 @@ export class LogBackup implements Observer, Isolated, IngestionLog {
     }
   }
 
+  #resize(changeBytes: number): void {
+    this.#bytes += changeBytes;
+    assert(this.#bytes >= 0, 'every buffered change was counted');
+    this.#options.memory.add(changeBytes);
+  }
+
   #grow(log: RegionLog, bytes: number): void {
     if (log.isOver) return;
-    this.#bytes += bytes;
+    this.#resize(bytes);
     const { bufferBytes } = this.#options.config;
     if (this.#bytes > bufferBytes * BUFFERS_MAX) {
       this.#options.tasks.defer(() => {
@@ -467,8 +475,7 @@ export class LogBackup implements Observer, Isolated, IngestionLog {
           checkpoint = settledWithRaw(rawClock, store.replicas.hasNoWritesInFlight(regionId), log, checkpoint, rawTs);
         if (checkpoint !== undefined && scanned.has(log))
           moved.push({ log, checkpoint: this.#held(regionId, checkpoint) });
-        this.#bytes -= log.sizeBytes;
-        assert(this.#bytes >= 0, 'every buffered change was counted');
+        this.#resize(-log.sizeBytes);
         changes.push(log.take());
       }
       const least = leastTs([flushTs, ...moved.map(({ checkpoint }) => checkpoint)]);

@@ -25,7 +25,7 @@ export function openLogBackup(host: ServiceHost, resolvedTs: ResolvedTs): void {
   online.subscribe((changed) => {
     config.flushIntervalMs = changed['log-backup.max-flush-interval'];
     config.checkpointIntervalMs = changed['log-backup.min-ts-interval'];
-    config.bufferBytes = changed['log-backup.file-size-limit'];
+    config.bufferBytes = host.memory.sizeWithin('log-backup.file-size-limit', 1 / 16);
     config.scanBytesPerSecond = changed['log-backup.initial-scan-rate-limit'];
   });
   const { clock, tasks, random, disk } = env;
@@ -35,6 +35,7 @@ export function openLogBackup(host: ServiceHost, resolvedTs: ResolvedTs): void {
   const hasVersions = online.current['storage.api-version'] === 2;
   const rawClock = hasVersions ? { timestamp, heldBytes: () => flow.waitingBytes } : undefined;
   const backup = new LogBackup({
+    memory: host.memory.changes,
     clock,
     tasks,
     random,

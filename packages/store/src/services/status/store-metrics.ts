@@ -25,6 +25,7 @@ import type { Replicated } from '../../core/raft/replicate.ts';
 import type { DiskGuard } from '../../core/resources/disk-guard.ts';
 import { memoryMetrics } from '../../core/resources/memory.ts';
 import type { MemoryGuard } from '../../core/resources/memory-guard.ts';
+import type { StoreMemory } from '../../core/resources/store-memory.ts';
 import type { ChangeFeed } from '../feed/change-feed.ts';
 import { feedMetrics } from '../feed/feed-metrics.ts';
 import type { SelfRepair } from '../repair/self-repair.ts';
@@ -77,7 +78,8 @@ export interface StoreMetricsParts {
   readonly clock: Clock;
   readonly flow: FlowControlledKv;
   readonly resources: ResourceControl;
-  readonly memory: MemoryGuard | undefined;
+  readonly memory: StoreMemory;
+  readonly memoryGuard: MemoryGuard | undefined;
   readonly server: GrpcServerApi;
   readonly encryption: Encryption;
   readonly repair: SelfRepair;
@@ -363,9 +365,9 @@ export class StoreMetrics {
       encryption,
       flow,
       memory,
+      memoryGuard,
       safeTs,
       clock,
-      config,
       resources,
     } = this.#parts;
     const errors = requests.regionErrors();
@@ -381,12 +383,12 @@ export class StoreMetrics {
       `${await this.#registry.metrics()}\n${requests.text(this.#parts.pushDown.steps)}${txn.text(byCommand)}`,
       readMetrics(replication.kv.reads, txn.earlyReads),
       resolvedTsMetrics(replication.store.replicas.all(), safeTs, clock.wallMs()),
-      feedMetrics(feed, config.current['cdc.sink-memory-quota'], clock.wallMs()),
+      feedMetrics(feed, feed.quotaBytes, clock.wallMs()),
       engineMetrics(replication.engine, { written: replication.store.written, read: heartbeat.read }),
       this.#stalls.text(),
       this.#process?.text() ?? '',
       raft.text(replication.store, replication.sent, byStatus),
-      memoryMetrics(memory, replication),
+      memoryMetrics(memory.budget, memoryGuard, replication),
       await this.#encryption.text(encryption),
       this.#parts.repair.metrics(),
       flowControlMetrics(flow),

@@ -1,7 +1,7 @@
 /**
- * Divides `memory-usage-limit`. The memory that remains after the fixed overhead of the process is shared among
- * memtables, raft entries, in-flight writes and the block cache. Sizes that the operator has set are kept, and the
- * other sizes are adjusted to fit. The functions are pure.
+ * Divides `memory-usage-limit`. The memory that remains after the fixed overhead of the process is the store's budget
+ * (`store-memory.ts`). The memtables and the caches are sized so that they leave part of it to requests even when they
+ * are full. Sizes that the operator has set are kept, and the other sizes are adjusted to fit. The functions are pure.
  *
  * If no limit is configured, it is 75% of the memory of the machine or cgroup, as in TiKV.
  */
@@ -36,6 +36,8 @@ const CACHE_BYTES_MIN = 8 * MIB;
 const WRITES_BYTES_MIN = 8 * MIB;
 const WRITES_BYTES_MAX = 1024 * MIB;
 const RAFT_BYTES_MIN = 4 * MIB;
+/** A store on a machine that is too small starts with a warning, and with a budget that fits the largest write. */
+const BUDGET_BYTES_MIN = 32 * MIB;
 /** TiKV's default limit, as a share of the machine's memory. */
 const MACHINE_SHARE = 0.75;
 
@@ -49,9 +51,9 @@ export interface MemoryParts {
   readonly blockCache: number;
 }
 
-export interface MemoryBudget {
+export interface MemoryPlan {
   readonly limitBytes: number;
-  /** Above this usage, caches shrink and work is rejected. */
+  /** Above this usage, garbage is collected, caches shrink and work waits. */
   readonly highWaterBytes: number;
   readonly parts: MemoryParts;
 }
@@ -64,7 +66,7 @@ export interface MemoryMachine {
 export interface DividedMemory {
   /** The configuration with the sizes derived from the limit. */
   readonly config: StoreConfig;
-  readonly budget: MemoryBudget;
+  readonly plan: MemoryPlan;
   /** Warnings for the operator. */
   readonly warnings: readonly string[];
 }
@@ -73,6 +75,11 @@ export interface DividedMemory {
 export function memoryLimit(config: StoreConfig, machineBytes: number): number {
   const wanted = config['memory-usage-limit'];
   return wanted > 0 ? Math.min(wanted, machineBytes) : Math.floor(machineBytes * MACHINE_SHARE);
+}
+
+/** Returns the size of the budget from which work reserves, and of which the caches use the rest. */
+export function budgetBytesOf({ limitBytes, parts }: MemoryPlan): number {
+  return Math.max(BUDGET_BYTES_MIN, limitBytes - parts.program - parts.runtime - parts.helpers);
 }
 
 /** Returns the worst-case memory use of the engine when `memtablesWaiting` memtables are waiting to be flushed. */
@@ -135,7 +142,7 @@ export function divideMemory(config: StoreConfig, machine: MemoryMachine): Divid
   const highWaterBytes = Math.floor(limitBytes * config['memory-usage-high-water']);
   return {
     config: { ...config, [MEMTABLE]: memtableBytes, [RAFT_CACHE]: raftEntries, [CACHE]: blockCache },
-    budget: { limitBytes, highWaterBytes, parts },
+    plan: { limitBytes, highWaterBytes, parts },
     warnings,
   };
 }
@@ -151,7 +158,7 @@ const PART_NAMES: Readonly<Record<keyof MemoryParts, string>> = {
   helpers: 'helper threads',
   memtables: `memtables (${MEMTABLE})`,
   raftEntries: RAFT_CACHE,
-  writes: 'in-flight writes',
+  writes: 'requests in flight',
   blockCache: CACHE,
 };
 

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { ConfigError, defaultStoreConfig, parseStoreConfig } from '../../config/config.ts';
-import { divideMemory, type MemoryParts } from './memory-budget.ts';
+import { divideMemory, type MemoryParts } from './memory-plan.ts';
 
 const MIB = 1024 * 1024;
 const GIB = 1024 * MIB;
@@ -15,16 +15,16 @@ function sum(parts: MemoryParts): number {
   return Object.values(parts).reduce((total, bytes) => total + bytes, 0);
 }
 
-test('memory budget: the default limit gives the same cache as writing it down', () => {
-  assert.deepEqual(divide('').budget, divide('memory-usage-limit = "18GiB"').budget);
-  assert.ok(divide('').budget.parts.blockCache > 10 * GIB);
+test('memory plan: the default limit gives the same cache as writing it down', () => {
+  assert.deepEqual(divide('').plan, divide('memory-usage-limit = "18GiB"').plan);
+  assert.ok(divide('').plan.parts.blockCache > 10 * GIB);
 });
 
-test('memory budget: the default limit is three quarters of the machine, and without auto-size the sizes are the defaults', () => {
-  const { config, budget, warnings } = divide('[storage.block-cache]\nauto-size = false\n');
+test('memory plan: the default limit is three quarters of the machine, and without auto-size the sizes are the defaults', () => {
+  const { config, plan, warnings } = divide('[storage.block-cache]\nauto-size = false\n');
   const usual = defaultStoreConfig();
-  assert.equal(budget.limitBytes, 18 * GIB);
-  assert.equal(budget.highWaterBytes, Math.floor(0.9 * 18 * GIB));
+  assert.equal(plan.limitBytes, 18 * GIB);
+  assert.equal(plan.highWaterBytes, Math.floor(0.9 * 18 * GIB));
   for (const key of [
     'storage.block-cache.capacity',
     'rocksdb.defaultcf.write-buffer-size',
@@ -45,28 +45,28 @@ const TABLE: readonly (readonly [limit: string, memtable: number, raft: number, 
   ['16GB', 64, 64, 9830],
 ];
 
-test('memory budget: parts follow from the limit and fit it; the cache is at most three fifths, as TiKV’s', () => {
+test('memory plan: parts follow from the limit and fit it; the cache is at most three fifths, as TiKV’s', () => {
   for (const [limit, memtable, raft, cache] of TABLE) {
-    const { config, budget, warnings } = divide(`memory-usage-limit = "${limit}"`);
+    const { config, plan, warnings } = divide(`memory-usage-limit = "${limit}"`);
     const found = [
       config['rocksdb.defaultcf.write-buffer-size'],
       config['raft-engine.memory-limit'],
       config['storage.block-cache.capacity'],
     ].map((bytes) => Math.floor(bytes / MIB));
     assert.deepEqual(found, [memtable, raft, cache], limit);
-    assert.ok(sum(budget.parts) <= budget.limitBytes, `${limit}: ${sum(budget.parts) / MIB}`);
+    assert.ok(sum(plan.parts) <= plan.limitBytes, `${limit}: ${sum(plan.parts) / MIB}`);
     assert.deepEqual(warnings, []);
   }
 });
 
-test('memory budget: the parts fit any accepted limit and grow with it, and a rejection lists the parts', () => {
+test('memory plan: the parts fit any accepted limit and grow with it, and a rejection lists the parts', () => {
   let refused = 0;
   let before = 0;
   for (let mib = 128; mib < 6000; mib += 7) {
     try {
-      const { config, budget } = divide(`memory-usage-limit = "${mib}MB"`);
-      assert.ok(sum(budget.parts) <= mib * MIB, `${mib}`);
-      const data = config['storage.block-cache.capacity'] + budget.parts.memtables;
+      const { config, plan } = divide(`memory-usage-limit = "${mib}MB"`);
+      assert.ok(sum(plan.parts) <= mib * MIB, `${mib}`);
+      const data = config['storage.block-cache.capacity'] + plan.parts.memtables;
       assert.ok(data >= before - 16 * MIB, `${mib}: ${data} after ${before}`);
       before = data;
     } catch (error) {
@@ -82,35 +82,35 @@ test('memory budget: the parts fit any accepted limit and grow with it, and a re
   assert.ok(refused > 5);
 });
 
-test('memory budget: configured sizes are kept, and the other sizes shrink to fit', () => {
+test('memory plan: configured sizes are kept, and the other sizes shrink to fit', () => {
   const cache = divide('memory-usage-limit = "1GB"\n[storage.block-cache]\ncapacity = "500MB"\n');
   assert.equal(cache.config['storage.block-cache.capacity'], 500 * MIB);
   const memtables = divide('memory-usage-limit = "2GB"\n[rocksdb.defaultcf]\nwrite-buffer-size = "100MB"\n');
   assert.equal(memtables.config['rocksdb.defaultcf.write-buffer-size'], 100 * MIB);
   assert.ok(memtables.config['storage.block-cache.capacity'] < 500 * MIB);
-  assert.ok(sum(memtables.budget.parts) <= 2 * GIB);
+  assert.ok(sum(memtables.plan.parts) <= 2 * GIB);
 });
 
-test('memory budget: sizes that do not fit are an error with a configured limit, and a warning without one', () => {
+test('memory plan: sizes that do not fit are an error with a configured limit, and a warning without one', () => {
   assert.throws(
     () => divide('memory-usage-limit = "1GB"\n[storage.block-cache]\ncapacity = "900MB"\n'),
     /^ConfigError: memory-usage-limit: 1GiB is less than .* storage.block-cache.capacity 900MiB$/,
   );
   const small = { totalBytes: GIB, helperThreads: 2 };
-  const { budget, warnings } = divide('[storage.block-cache]\ncapacity = "900MB"\n', small);
-  assert.equal(budget.limitBytes, 768 * MIB);
+  const { plan, warnings } = divide('[storage.block-cache]\ncapacity = "900MB"\n', small);
+  assert.equal(plan.limitBytes, 768 * MIB);
   assert.match(warnings.join(), /768MiB is less than/);
 });
 
-test('memory budget: a small machine gets small parts, an excessive limit causes a warning, and threads are counted', () => {
+test('memory plan: a small machine gets small parts, an excessive limit causes a warning, and threads are counted', () => {
   const small = divide('', { totalBytes: 512 * MIB, helperThreads: 2 });
   assert.ok(small.config['storage.block-cache.capacity'] < 100 * MIB);
   assert.ok(small.config['rocksdb.defaultcf.write-buffer-size'] <= 4 * MIB);
-  assert.ok(sum(small.budget.parts) <= small.budget.limitBytes);
+  assert.ok(sum(small.plan.parts) <= small.plan.limitBytes);
   const large = divide('memory-usage-limit = "4GB"', { totalBytes: 2 * GIB, helperThreads: 2 });
-  assert.equal(large.budget.limitBytes, 2 * GIB);
+  assert.equal(large.plan.limitBytes, 2 * GIB);
   assert.match(large.warnings.join(), /4GiB is more than the 2GiB/);
   const four = divide('memory-usage-limit = "1GB"', { ...MACHINE, helperThreads: 4 });
   const two = divide('memory-usage-limit = "1GB"');
-  assert.equal(four.budget.parts.helpers, 2 * two.budget.parts.helpers);
+  assert.equal(four.plan.parts.helpers, 2 * two.plan.parts.helpers);
 });

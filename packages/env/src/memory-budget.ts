@@ -1,0 +1,332 @@
+/**
+ * The memory budget of a server. Work whose size depends on the load or on the data reserves its memory here before it
+ * allocates, and otherwise waits. The design follows CockroachDB's memory monitors (`pkg/util/mon`), with a queue
+ * instead of an error.
+ *
+ * Each kind of work has a share. A share has a floor that no other share can take, and borrows the rest from a common
+ * part, up to its own cap:
+ *
+ *     | floor of raft | floor of requests | floor of ... |               common               |
+ *
+ * - Floors prevent deadlock. The work that frees memory never depends on the common part.
+ * - The common part is granted in order of arrival, so small reservations do not starve a large one.
+ * - The oldest waiter is also granted when no other work that will finish holds common memory. Every reservation up to
+ *   `MemoryShare.maxBytes` is therefore granted eventually.
+ * - Memory that already exists, or that cannot wait, is recorded with `add`. It may overdraw the budget, and then delays
+ *   all later reservations.
+ */
+import { assert } from '@tessera/base';
+import type { Clock, Tasks } from './ports.ts';
+
+export interface ShareOptions {
+  /** The memory that is set aside for this share. The default is 0. */
+  readonly floorBytes?: number;
+  /** Returns the maximum that the share may reserve. A single reservation is granted even if it is larger. */
+  readonly capBytes?: () => number;
+  /** Set if the share may hold its memory indefinitely, so that no waiter can count on its release. */
+  readonly isLasting?: boolean;
+  /**
+   * Set if other work depends on this share. It takes free common memory ahead of the waiters of other shares, and is
+   * granted one reservation even if no memory is free.
+   */
+  readonly isUrgent?: boolean;
+}
+
+/** `onGrowth` is called after this many bytes were reserved. A sample of the resident memory takes 10 us. */
+const GROWTH_STEP_BYTES = 1024 * 1024;
+const NEVER = Number.POSITIVE_INFINITY;
+
+export class MemoryBudget {
+  readonly limitBytes: number;
+  readonly shares: MemoryShare[] = [];
+  readonly clock: Clock;
+  /** Called with the size of a reservation before its owner allocates, so that caches and garbage can be freed. */
+  onGrowth: ((bytes: number) => void) | undefined;
+  readonly #tasks: Tasks;
+  #commonBytes: number;
+  #commonUsedBytes = 0;
+  #withheldBytes = 0;
+  #grownBytes = 0;
+  #waiters = 0;
+  /** The arrival time of the oldest waiter that lacks common memory. */
+  #blockedSinceMs = NEVER;
+  #isGrantDue = false;
+
+  constructor({ clock, tasks }: { readonly clock: Clock; readonly tasks: Tasks }, limitBytes = NEVER) {
+    this.clock = clock;
+    this.#tasks = tasks;
+    this.limitBytes = limitBytes;
+    this.#commonBytes = limitBytes;
+  }
+
+  /** Creates a share. All shares must exist before the first reservation. */
+  share(name: string, options: ShareOptions = {}): MemoryShare {
+    const share = new MemoryShare(this, name, options);
+    this.#commonBytes -= share.floorBytes;
+    assert(this.#commonBytes >= 0, 'the floors of all shares fit into the memory budget');
+    this.shares.push(share);
+    return share;
+  }
+
+  get usedBytes(): number {
+    return this.shares.reduce((sum, share) => sum + share.usedBytes, 0);
+  }
+
+  /** The size of the part that all shares can use. */
+  get commonBytes(): number {
+    return this.#commonBytes;
+  }
+
+  /** The common memory that is free. It is negative if the budget is overdrawn. */
+  get freeBytes(): number {
+    return this.#commonBytes - this.#withheldBytes - this.#commonUsedBytes;
+  }
+
+  /** How far `add` has taken the shares beyond the limit. */
+  get overdraftBytes(): number {
+    return Math.max(0, this.#commonUsedBytes - this.#commonBytes);
+  }
+
+  /** Whether any work waits for memory. */
+  get isContended(): boolean {
+    return this.#waiters > 0;
+  }
+
+  /** Takes memory out of the common part, because the process uses it for something that no share records. */
+  withhold(bytes: number): void {
+    this.#withheldBytes = Math.min(bytes, this.#commonBytes);
+    this.#grantLater();
+  }
+
+  /** @internal Records that a share has changed by `bytes`, of which `commonBytes` are above its floor. */
+  changed(bytes: number, commonBytes: number): void {
+    this.#commonUsedBytes += commonBytes;
+    if (bytes < 0) {
+      this.#grantLater();
+      return;
+    }
+    this.#grownBytes += bytes;
+    if (this.#grownBytes < GROWTH_STEP_BYTES) return;
+    this.#grownBytes = 0;
+    this.onGrowth?.(bytes);
+  }
+
+  /** @internal Whether work that arrived at `sinceMs` may take common memory now. */
+  lends(bytes: number, sinceMs: number): boolean {
+    return bytes <= this.freeBytes && (this.#waiters === 0 || sinceMs < this.#blockedSinceMs);
+  }
+
+  /** @internal Records that a waiter was added or removed. */
+  queued(change: 1 | -1): void {
+    this.#waiters += change;
+    this.#grantLater();
+  }
+
+  /** Waiters continue at the end of the event-loop iteration, so that releasing memory never calls other code. */
+  #grantLater(): void {
+    if (this.#waiters === 0 || this.#isGrantDue) return;
+    this.#isGrantDue = true;
+    this.#tasks.defer(() => {
+      this.#isGrantDue = false;
+      // What the waiters release while they run is granted in the next iteration.
+      for (let left = this.#waiters; left > 0; left--) {
+        const next = this.#nextToGrant();
+        if (next === undefined) return;
+        next.grantFirst();
+      }
+    });
+  }
+
+  #nextToGrant(): MemoryShare | undefined {
+    this.#blockedSinceMs = NEVER;
+    const waiting = this.shares.filter((share) => share.waiting > 0).sort((a, b) => a.firstSinceMs - b.firstSinceMs);
+    for (const share of waiting) {
+      const bytes = share.firstCommonBytes;
+      if (bytes === undefined) continue;
+      const isOldest = this.#blockedSinceMs === NEVER;
+      if (bytes === 0 || ((isOldest || share.isUrgent) && bytes <= this.freeBytes)) return share;
+      if (isOldest && this.shares.every((one) => one.isLasting || one.usedBytes <= one.floorBytes)) return share;
+      if (isOldest) this.#blockedSinceMs = share.firstSinceMs;
+    }
+    return undefined;
+  }
+}
+
+interface Waiter {
+  readonly bytes: number;
+  readonly sinceMs: number;
+  granted(): void;
+}
+
+// HOT
+export class MemoryShare {
+  readonly budget: MemoryBudget;
+  readonly name: string;
+  readonly floorBytes: number;
+  readonly isLasting: boolean;
+  readonly isUrgent: boolean;
+  readonly #capBytes: (() => number) | undefined;
+  #usedBytes = 0;
+  /** The oldest waiter is first. */
+  readonly #waiters: Waiter[] = [];
+  /** The number of reservations that have had to wait. */
+  waits = 0;
+
+  /** @internal Use {@link MemoryBudget.share}. */
+  constructor(budget: MemoryBudget, name: string, options: ShareOptions) {
+    this.budget = budget;
+    this.name = name;
+    this.floorBytes = Math.floor(options.floorBytes ?? 0);
+    this.isLasting = options.isLasting ?? false;
+    this.isUrgent = options.isUrgent ?? false;
+    this.#capBytes = options.capBytes;
+  }
+
+  get usedBytes(): number {
+    return this.#usedBytes;
+  }
+
+  get capBytes(): number {
+    return this.#capBytes?.() ?? NEVER;
+  }
+
+  /** The largest reservation that fits into the budget. Work that needs more must be rejected. */
+  get maxBytes(): number {
+    return this.floorBytes + this.budget.commonBytes;
+  }
+
+  /** The number of reservations that are waiting. */
+  get waiting(): number {
+    return this.#waiters.length;
+  }
+
+  /** Records memory that cannot wait or, if `bytes` is negative, its release. */
+  add(bytes: number): void {
+    if (bytes === 0) return;
+    const commonBytes = this.#commonBytesFor(bytes);
+    this.#usedBytes += bytes;
+    assert(this.#usedBytes >= 0, 'a share releases no more memory than it has reserved');
+    this.budget.changed(bytes, commonBytes);
+  }
+
+  /** Whether work that arrived at `sinceMs` may reserve `bytes` now. By default, every waiter is older. */
+  admits(bytes: number, sinceMs = NEVER): boolean {
+    if (this.#waiters.length > 0 && this.firstSinceMs <= sinceMs) return false;
+    if (this.#exceedsCap(bytes)) return false;
+    const commonBytes = this.#neededFor(bytes);
+    return commonBytes === 0 || this.budget.lends(commonBytes, this.isUrgent ? -1 : sinceMs);
+  }
+
+  /** Resolves when `bytes` are reserved. */
+  reserve(bytes: number): Promise<Reservation> {
+    const reservation = new Reservation(this);
+    if (reservation.tryResize(bytes)) return Promise.resolve(reservation);
+    return new Promise((resolve) => reservation.wait(bytes, () => resolve(reservation)));
+  }
+
+  #exceedsCap(bytes: number): boolean {
+    return this.#usedBytes > 0 && this.#usedBytes + bytes > this.capBytes;
+  }
+
+  #neededFor(bytes: number): number {
+    return this.isUrgent && this.#usedBytes === 0 ? 0 : this.#commonBytesFor(bytes);
+  }
+
+  #commonBytesFor(bytes: number): number {
+    const overBytes = this.#usedBytes - this.floorBytes;
+    return Math.max(0, overBytes + bytes) - Math.max(0, overBytes);
+  }
+
+  /** @internal */
+  get firstSinceMs(): number {
+    return (this.#waiters[0] as Waiter).sinceMs;
+  }
+
+  /** @internal The common memory that the first waiter needs, or undefined while the cap holds it back. */
+  get firstCommonBytes(): number | undefined {
+    const { bytes } = this.#waiters[0] as Waiter;
+    return this.#exceedsCap(bytes) ? undefined : this.#neededFor(bytes);
+  }
+
+  /** @internal */
+  grantFirst(): void {
+    const waiter = this.#waiters.shift() as Waiter;
+    this.budget.queued(-1);
+    waiter.granted();
+  }
+
+  /** @internal */
+  enqueue(waiter: Waiter): void {
+    this.waits++;
+    this.#waiters.splice(this.#waiters.findLastIndex(({ sinceMs }) => sinceMs <= waiter.sinceMs) + 1, 0, waiter);
+    this.budget.queued(1);
+  }
+
+  /** @internal */
+  dequeue(waiter: Waiter): void {
+    this.#waiters.splice(this.#waiters.indexOf(waiter), 1);
+    this.budget.queued(-1);
+  }
+}
+
+/** The memory that one piece of work holds in a share. */
+// HOT
+export class Reservation implements Disposable {
+  readonly share: MemoryShare;
+  readonly #sinceMs: number | undefined;
+  #bytes = 0;
+  #waiter: Waiter | undefined = undefined;
+
+  /** `sinceMs` is the monotonic arrival time of the work, which keeps its place in the queue whenever it waits. */
+  constructor(share: MemoryShare, sinceMs?: number) {
+    this.share = share;
+    this.#sinceMs = sinceMs;
+  }
+
+  get bytes(): number {
+    return this.#bytes;
+  }
+
+  /** Changes the size. Returns false and changes nothing if growing would have to wait. */
+  tryResize(bytes: number): boolean {
+    if (bytes > this.#bytes && !this.share.admits(bytes - this.#bytes, this.#sinceMs)) return false;
+    this.resize(bytes);
+    return true;
+  }
+
+  /** Changes the size, even if that overdraws the budget. */
+  resize(bytes: number): void {
+    const changeBytes = bytes - this.#bytes;
+    this.#bytes = bytes;
+    this.share.add(changeBytes);
+  }
+
+  /**
+   * Calls `granted` in a later task, when `bytes` are reserved. It first releases what it holds, because work that waits
+   * with memory could deadlock. `granted` must not throw.
+   */
+  wait(bytes: number, granted: () => void): void {
+    this.release();
+    this.#waiter = {
+      bytes,
+      sinceMs: this.#sinceMs ?? this.share.budget.clock.monotonicMs(),
+      granted: () => {
+        this.#waiter = undefined;
+        this.resize(bytes);
+        granted();
+      },
+    };
+    this.share.enqueue(this.#waiter);
+  }
+
+  /** Returns the memory, or stops waiting for it. It may be called more than once. */
+  release(): void {
+    if (this.#waiter !== undefined) this.share.dequeue(this.#waiter);
+    this.#waiter = undefined;
+    this.resize(0);
+  }
+
+  [Symbol.dispose](): void {
+    this.release();
+  }
+}

@@ -1,0 +1,130 @@
+/** A server with a memory budget, frame by frame. */
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { MemoryBudget } from '@tessera/env';
+import { ManualClock } from '@tessera/env/memory';
+import { Flag } from './http2.ts';
+import { serverMemory } from './server-memory.ts';
+import { BYTES, TEST } from './testing/bytes-service.ts';
+import { dataFrame, message, type RawPeer, reset } from './testing/raw-peer.ts';
+import { ServerFixture } from './testing/server-fixture.ts';
+import type { ServerCall } from './types.ts';
+
+const KIB = 1024;
+/** The cap of large requests, a third of the budget, admits one of these at a time. */
+const LARGE = message(new Uint8Array(60 * KIB));
+
+function open() {
+  const due: (() => void)[] = [];
+  const budget = new MemoryBudget(
+    { clock: new ManualClock(), tasks: { defer: (task) => void due.push(task) } },
+    1 << 20,
+  );
+  const shares = serverMemory(budget, 1 << 30);
+  const fixture = new ServerFixture({ shares });
+  const calls: ServerCall[] = [];
+  fixture.server.unary(TEST.unary, (call) => void calls.push(call));
+  const run = (ms = 0): void => {
+    for (let passed = 0; passed <= ms; passed += 100) {
+      if (passed > 0) fixture.clock.advance(100);
+      do fixture.runDeferred();
+      while (due.splice(0).map((task) => task()).length > 0);
+    }
+  };
+  return { budget, shares, fixture, calls, run };
+}
+
+function begin(peer: RawPeer, id: number, bytes = LARGE): void {
+  peer.send(peer.request(id, TEST.unary.path), dataFrame(id, bytes.subarray(0, KIB)));
+}
+
+function finish(peer: RawPeer, id: number): void {
+  for (let at = KIB; at < LARGE.length; at += 16 * KIB) peer.send(dataFrame(id, LARGE.subarray(at, at + 16 * KIB)));
+  peer.send(dataFrame(id, new Uint8Array(), Flag.END_STREAM));
+}
+
+const windows = (peer: RawPeer): string[] =>
+  peer.lines().flatMap((line) => /^WINDOW_UPDATE (\d+)/.exec(line)?.[1] ?? []);
+
+test('server memory: a large request gets its window only with its memory, and small requests pass it', () => {
+  const { budget, fixture, calls, run } = open();
+  const peer = fixture.connect();
+  for (const id of [1, 3, 5]) begin(peer, id);
+  peer.send(peer.request(7, TEST.unary.path), dataFrame(7, message(new Uint8Array(10)), Flag.END_STREAM));
+  run();
+  assert.deepEqual([windows(peer), calls.length], [['1'], 1]);
+  finish(peer, 1);
+  run();
+  assert.deepEqual([windows(peer).filter((id) => id !== '1'), calls.length], [[], 2]);
+  peer.send(reset(3, 8));
+  for (const call of calls.splice(0)) call.reply(BYTES, new Uint8Array(1));
+  run();
+  assert.deepEqual(windows(peer), ['5']);
+  finish(peer, 5);
+  calls[0]?.reply(BYTES, new Uint8Array(1));
+  run();
+  assert.deepEqual([budget.usedBytes, budget.isContended], [0, false]);
+});
+
+test('server memory: a request with many elements waits for their memory, and keeps the order of its stream', () => {
+  const { budget, shares, fixture, run } = open();
+  const method = { ...TEST.both, request: { ...BYTES, shapeOf: () => 'list' as const } };
+  const lengths: number[] = [];
+  fixture.server.stream(method, () => ({
+    message: ({ length }) => void lengths.push(length),
+    halfClosed: () => void lengths.push(-1),
+    cancelled: () => {},
+  }));
+  const keys = (count: number): Uint8Array => message(Buffer.alloc(3 * count, Uint8Array.of(10, 1, 0)));
+  const peer = fixture.connect();
+  shares.smallRequests.add(64 * KIB);
+  peer.send(
+    peer.request(1, method.path),
+    dataFrame(1, Buffer.concat([keys(10), keys(1000), keys(1)]), Flag.END_STREAM),
+  );
+  run();
+  assert.deepEqual(lengths, [30]);
+  shares.smallRequests.add(-64 * KIB);
+  run();
+  assert.deepEqual(lengths, [30, 3000, 3, -1]);
+  peer.send(peer.request(3, method.path), dataFrame(3, keys(5000)));
+  run();
+  assert.match(peer.lines().join(), /grpc-status=8 .*5000 elements does not fit/);
+  assert.equal(budget.usedBytes, 0);
+});
+
+test('server memory: a request that can never fit is rejected at its prefix, with the reason', () => {
+  const { fixture, run } = open();
+  const peer = fixture.connect();
+  begin(peer, 1, message(new Uint8Array(1 << 20)));
+  run();
+  assert.match(peer.lines().join(), /grpc-status=8 .*memory/);
+});
+
+test('server memory: a client that stops sending keeps its memory until another request needs it', () => {
+  const { fixture, run } = open();
+  const [stalled, other] = [fixture.connect(), fixture.connect()];
+  begin(stalled, 1);
+  run(10_000);
+  assert.deepEqual(
+    stalled.lines().filter((line) => !line.startsWith('WINDOW_UPDATE') && !line.startsWith('PING')),
+    [],
+  );
+  begin(other, 1);
+  run(1000);
+  assert.match(stalled.lines().join(), /grpc-status=14 .*stopped sending/);
+  assert.deepEqual(windows(other), ['1']);
+});
+
+test('server memory: a response that its client does not read is dropped when another response needs the memory', async () => {
+  const { shares, fixture, calls, run } = open();
+  const peer = fixture.connect();
+  peer.send(peer.request(1, TEST.unary.path), dataFrame(1, message(new Uint8Array(1)), Flag.END_STREAM));
+  calls[0]?.reply(BYTES, new Uint8Array(400 * KIB));
+  run(10_000);
+  assert.ok(shares.responses.usedBytes > 300 * KIB);
+  const waiting = shares.responses.reserve(200 * KIB);
+  run(1000);
+  assert.equal((await waiting).bytes, shares.responses.usedBytes);
+  assert.match(peer.lines().join(), /RST_STREAM 1 11/);
+});

@@ -1,0 +1,82 @@
+/** Concurrent reads and writes that together are many times larger than the store's memory budget. */
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { must, Prng, utf8 } from '@tessera/base';
+import { Tikv } from '@tessera/proto/tikvpb';
+import { TestBatch, TestCluster } from '../../testing/test-cluster.ts';
+
+const KIB = 1024;
+const MIB = 1024 * KIB;
+const keyOf = (i: number): Uint8Array => utf8(`k${String(i).padStart(4, '0')}`);
+
+/** A store with a budget of 48 MiB, and `count` values. */
+async function open(count: number, bytesOf: (i: number) => number) {
+  const cluster = new TestCluster();
+  await cluster.startPd();
+  const store = await cluster.startStore({ 'memory-usage-limit': 224 * MIB });
+  const budget = store.memory;
+  const peak = { bytes: 0 };
+  budget.onGrowth = () => {
+    peak.bytes = Math.max(peak.bytes, budget.usedBytes);
+  };
+  const client = cluster.client();
+  const context = cluster.context();
+  const puts = Array.from({ length: count }, (_, i) =>
+    client.unary(Tikv.RawPut, { context, key: keyOf(i), value: new Uint8Array(bytesOf(i)).fill(i) }),
+  );
+  for (const { regionError } of await cluster.withTime(Promise.all(puts), 10)) assert.equal(regionError, undefined);
+  const share = (name: string) =>
+    must(
+      budget.shares.find((one) => one.name === name),
+      name,
+    );
+  return { cluster, client, context, budget, peak, share };
+}
+
+test('overload: writes and scans wait for memory, are never rejected or cut, and return all of it', async () => {
+  const prng = new Prng(1);
+  const sizes = Array.from({ length: 160 }, () => prng.pick([10, 20 * KIB, 300 * KIB, 800 * KIB]));
+  const { cluster, client, context, budget, peak, share } = await open(160, (i) => sizes[i] as number);
+  assert.ok(share('large requests').waits > 20);
+  const scans = Array.from({ length: 40 }, async () => {
+    const from = prng.int(0, 140);
+    const { kvs, regionError } = await client.unary(Tikv.RawScan, { context, startKey: keyOf(from), limit: 20 });
+    assert.equal(regionError, undefined);
+    assert.deepEqual(
+      kvs.map(({ value }) => [value.length, value.at(-1)]),
+      sizes.slice(from, from + 20).map((bytes, i) => [bytes, from + i]),
+    );
+  });
+  await cluster.withTime(Promise.all(scans), 10);
+  assert.ok(share('responses').waits > 10);
+  assert.ok(peak.bytes <= budget.limitBytes, `${peak.bytes} of ${budget.limitBytes} bytes were reserved`);
+  await cluster.close();
+  assert.equal(budget.usedBytes, 0);
+});
+
+test('overload: the commands of one batch share the budget', async () => {
+  const { cluster, client, context, budget, peak } = await open(1, () => 2 * MIB);
+  const batch = new TestBatch(client);
+  await batch.send(Array.from({ length: 100 }, () => ({ kind: 'rawGet', value: { context, key: keyOf(0) } })));
+  for (let i = 0; i < 2000 && batch.answers.size < 100; i++) await cluster.withTime(new Promise(setImmediate), 1);
+  const lengths = [...batch.answers.values()].map((cmd) => cmd?.kind === 'rawGet' && cmd.value.value.length);
+  assert.deepEqual(lengths, Array(100).fill(2 * MIB));
+  assert.ok(peak.bytes <= budget.limitBytes, `${peak.bytes} of ${budget.limitBytes} bytes were reserved`);
+  await cluster.close();
+});
+
+test('overload: a response that can never fit names the limit, and a page of it says that more follows', async () => {
+  const { cluster, client, context } = await open(1, () => 2 * MIB);
+  const keys = Array(40).fill(keyOf(0));
+  const get = (pageBytes: number) => cluster.withTime(client.unary(Tikv.RawBatchGet, { context, keys, pageBytes }), 10);
+  const whole = await get(0);
+  assert.match(JSON.stringify([whole.regionError, whole.pairs.map(({ error }) => error)]), /memory-usage-limit/);
+  for (const [pageBytes, count] of [
+    [1, 1],
+    [5 * MIB, 2],
+  ] as const) {
+    const { pairs, hasMore } = await get(pageBytes);
+    assert.deepEqual([pairs.length, hasMore], [count, true]);
+  }
+  await cluster.close();
+});

@@ -1,0 +1,71 @@
+/** The memory budget of a store, and the share of each kind of work in it. */
+import { type Env, MemoryBudget, type MemoryShare } from '@tessera/env';
+import { type ServerMemory, serverMemory } from '@tessera/grpc';
+import { type RaftMemory, raftMemory } from '@tessera/raftstore';
+import { MIB } from '../../config/item-kinds.ts';
+import type { ConfigKey } from '../../config/items.ts';
+import type { OnlineConfig } from '../../config/online-config.ts';
+import { budgetBytesOf, type MemoryPlan } from './memory-plan.ts';
+
+/** The quota of the coprocessor if there is no memory limit. */
+const COPROCESSOR_BYTES_MAX = 512 * MIB;
+
+export interface StoreMemory {
+  readonly budget: MemoryBudget;
+  readonly grpc: ServerMemory;
+  readonly raft: RaftMemory;
+  /** The messages that other stores have not taken yet. */
+  readonly raftMessages: MemoryShare;
+  readonly engine: { readonly memtables: MemoryShare; readonly blockReads: MemoryShare };
+  readonly coprocessor: MemoryShare;
+  /** The regions that are being backed up, and the files that are being downloaded or uploaded. */
+  readonly jobs: MemoryShare;
+  /** What change feeds and the log backup keep for their regions. Unread events are responses. */
+  readonly changes: MemoryShare;
+  /** Returns a size setting if the operator has set it. Its default is reduced to `part` of the budget. */
+  sizeWithin(key: SizeKey, part: number): number;
+}
+
+type SizeKey = ConfigKey & ('cdc.sink-memory-quota' | 'log-backup.file-size-limit' | 'backup.sst-max-size');
+
+/** Without a plan, only the caps that the configuration sets limit the shares. */
+export function openStoreMemory(env: Env, plan: MemoryPlan | undefined, online: OnlineConfig): StoreMemory {
+  const budget = new MemoryBudget(env, plan && budgetBytesOf(plan));
+  const { limitBytes } = budget;
+  const config = online.current;
+  const grpc = serverMemory(budget, config['server.grpc-memory-pool-quota']);
+  const windowKey = 'server.grpc-stream-initial-window-size';
+  const coprocessorBytes = plan === undefined ? COPROCESSOR_BYTES_MAX : plan.limitBytes / 8;
+  return {
+    budget,
+    grpc: config.configuredKeys.includes(windowKey) ? { ...grpc, initialWindowBytes: config[windowKey] } : grpc,
+    raft: raftMemory(budget),
+    raftMessages: budget.share('raft messages', { isLasting: true }),
+    engine: {
+      // The floor is for the active memtable and one that is being flushed. Snapshots keep flushed ones alive.
+      memtables: budget.share('memtables', {
+        floorBytes: Math.min(2 * config['rocksdb.defaultcf.write-buffer-size'], limitBytes / 4),
+        isLasting: true,
+      }),
+      blockReads: budget.share('block reads', {
+        floorBytes: Math.min(limitBytes / 64, 16 * MIB),
+        capBytes: () => limitBytes / 8,
+        isUrgent: true,
+      }),
+    },
+    coprocessor: budget.share('coprocessor', {
+      floorBytes: Math.min(limitBytes / 32, 64 * MIB),
+      capBytes: () => online.current['server.end-point-memory-quota'] || coprocessorBytes,
+      // It is rejected instead of queued, so a queue that is never empty would starve it.
+      isUrgent: true,
+    }),
+    jobs: budget.share('backups and imports', { capBytes: () => limitBytes / 3, isLasting: true }),
+    changes: budget.share('change feeds and log backup', { isLasting: true }),
+    sizeWithin: (key, part) => {
+      const { current } = online;
+      return current.configuredKeys.includes(key)
+        ? current[key]
+        : Math.min(current[key], Math.floor(limitBytes * part));
+    },
+  };
+}
