@@ -76,6 +76,29 @@ test('engine gc: a new safe point triggers a flush of the memtables, at most onc
   await engine.close();
 });
 
+test('engine gc: a range deletion frees its SST files within ten seconds, without another write', async () => {
+  const env = createMemoryEnv();
+  const gc = new EngineGc(env, silentLogger, defaultStoreConfig());
+  const engine = await LsmEngine.open({ directory: '/db', disk: env.disk, tasks: env.tasks, ...gc.engineOptions });
+  gc.start(engine);
+  for (const prefix of ['a', 'b']) {
+    const batch = new WriteBatch();
+    for (let i = 0; i < 100; i++) batch.put(CF.default, Buffer.from(`z${prefix}${i}`), new Uint8Array(1000));
+    engine.write(batch);
+    await engine.flush();
+    batch.clear();
+    batch.deleteRange(CF.default, Buffer.from(`z${prefix}`), Buffer.from('zz'));
+    engine.write(batch);
+    assert.ok(engine.approximateStats(CF.default).keys === 0 && engine.storedBytes > 0);
+    env.clock.advance(10_000);
+    for (let i = 0; i < 500; i++) await new Promise((resolve) => setImmediate(resolve));
+    await engine.settle();
+    assert.ok([...engine.version.files()].every((file) => file.entries < 100));
+  }
+  gc.close();
+  await engine.close();
+});
+
 test('engine gc: a negative ratio-threshold keeps a delete until its older put has arrived and been flushed', async () => {
   const env = createMemoryEnv();
   const config = defaultStoreConfig();

@@ -1,6 +1,7 @@
 /**
  * Garbage collection inside the engine. Compactions drop MVCC versions below the GC safe point, and SST files with much
- * garbage are compacted. `advance` is called for each new safe point, and SST files are also checked periodically.
+ * garbage are compacted. `advance` is called for each new safe point, and SST files are also checked periodically and
+ * soon after a range deletion.
  */
 import { describeError, type Logger } from '@tessera/base';
 import { type GcSafePoints, hasAdvanced } from '@tessera/codec';
@@ -20,6 +21,8 @@ const INTERVAL = 'raftstore.region-compact-check-interval';
  */
 const FLUSHED_BYTES_MIN = 1024 * 1024;
 const FLUSH_PAUSE_MS = 60_000;
+/** The check after a range deletion flushes the memtables. Deletions within this time share one check. */
+const RANGE_DELETION_DELAY_MS = 5000;
 
 export class EngineGc {
   readonly #clock: Clock;
@@ -28,6 +31,7 @@ export class EngineGc {
   #safePoints: GcSafePoints = { safePoint: 0n };
   #engine: LsmEngine | undefined;
   #timer: Timer | undefined;
+  #deletionTimer: Timer | undefined;
   #checking = false;
   #again = false;
   /** Set while `gc.ratio-threshold` is negative, and afterwards until the memtables have been flushed. */
@@ -51,10 +55,11 @@ export class EngineGc {
   }
 
   /** The options to pass to `LsmEngine.open`. */
-  get engineOptions(): Pick<LsmOptions, 'policy' | 'garbage'> {
+  get engineOptions(): Pick<LsmOptions, 'policy' | 'garbage' | 'onRangeDeletion'> {
     return {
       policy: { module: mvccPolicy, settings: () => this.#settings() },
       garbage: garbageOptions(this.#config),
+      onRangeDeletion: () => this.#checkSoon(),
     };
   }
 
@@ -110,6 +115,7 @@ export class EngineGc {
   close(): void {
     this.#timer?.cancel();
     this.#timer = undefined;
+    this.#deletionTimer?.cancel();
     this.#engine = undefined;
   }
 
@@ -126,6 +132,14 @@ export class EngineGc {
       if (this.#config['gc.ratio-threshold'] >= 0) this.#resume();
       this.#check();
       if (this.#engine !== undefined) this.#arm();
+    });
+  }
+
+  #checkSoon(): void {
+    if (this.#engine === undefined) return;
+    this.#deletionTimer ??= this.#clock.setTimer(RANGE_DELETION_DELAY_MS, () => {
+      this.#deletionTimer = undefined;
+      this.#check();
     });
   }
 
