@@ -79,6 +79,7 @@ export function OverviewPage({ route }: { readonly route: Route }): JSX.Element 
         </div>
       )}
       <Stores stores={stores} isEmbedded={isEmbedded} />
+      <MemoryHolders stores={stores} />
       {stores.map(({ id, leaving }) => leaving && <LeavingStore key={id} id={id} leaving={leaving} />)}
       <p class="quiet">
         Tessera {data.version}, {isEmbedded ? 'embedded' : `cluster ${data.clusterId}`}, as of {time(data.nowMs)}
@@ -176,6 +177,25 @@ function Stores({ stores, isEmbedded }: Pick<Overview, 'stores' | 'isEmbedded'>)
         );
       })}
     </Table>
+  );
+}
+
+/** Shows what holds the memory of each store. The last values of a store that is down may explain why it is. */
+function MemoryHolders({ stores }: Pick<Overview, 'stores'>): JSX.Element | null {
+  const reporting = stores.filter(({ memoryHolders }) => memoryHolders.length > 0);
+  if (reporting.length === 0) return null;
+  return (
+    <>
+      <h2>Memory</h2>
+      <Table label="Memory" heads={['Store', 'Held at the last heartbeat']}>
+        {reporting.map(({ id, memoryHolders }) => (
+          <tr key={id}>
+            <th scope="row">{id}</th>
+            <td>{memoryHolders.map((holder) => `${holder.name} ${bytes(holder.bytes)}`).join(', ')}</td>
+          </tr>
+        ))}
+      </Table>
+    </>
   );
 }
 

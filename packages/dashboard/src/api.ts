@@ -108,6 +108,8 @@ export interface StoreRow {
   readonly version: string;
   /** The most recent load. Absent while the store sends no heartbeats. */
   readonly load?: LoadPoint | undefined;
+  /** The kinds of work and the caches that held memory at the last heartbeat, largest first. */
+  readonly memoryHolders: readonly { readonly name: string; readonly bytes: number }[];
   readonly capacityBytes: number;
   readonly availableBytes: number;
   readonly usedBytes: number;

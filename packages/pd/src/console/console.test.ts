@@ -336,13 +336,21 @@ test('console: slow requests are grouped by type and cause, the most expensive g
   assert.deepEqual([medianMs, maxMs, lastMs, storeIds, slowest.length], [115, 130, 130, [1, 2], 10]);
 });
 
-test('console: a shared disk is counted once, and each store is listed with its own release', async () => {
+test('console: a shared disk is counted once, and each store is listed with its own release and memory', async () => {
   const f = await Fixture.bootstrapped();
   const counts = { intervalMs: 10_000, requests: 0, regionErrors: 0, conflicts: 0, failures: 0, latencies: [] };
   const report = (id: number) => {
     const disk = { id, totalBytes: 1000, freeBytes: 900 };
     return encodeStoreReport({
-      load: { ...counts, cpuMs: 0, memoryBytes: 0, disk, release: '0.3.1-rc.1', isEmbedded: false },
+      load: {
+        ...counts,
+        cpuMs: 0,
+        memoryBytes: 0,
+        memoryHolders: { responses: id, memtables: 99 },
+        disk,
+        release: '0.3.1-rc.1',
+        isEmbedded: false,
+      },
     });
   };
   const stores: readonly (readonly [gitHash: string, stats: Partial<pdpb.StoreStatsInit>])[] = [
@@ -363,6 +371,10 @@ test('console: a shared disk is counted once, and each store is listed with its 
   assert.deepEqual(
     overview.stores.slice(3).map(({ version }) => version),
     ['0.3.1-rc.1', 'before 0.3.0', 'TiKV 8.5.4'],
+  );
+  assert.deepEqual(
+    overview.stores.slice(3).map(({ memoryHolders }) => memoryHolders.map(({ name, bytes }) => `${name} ${bytes}`)),
+    [['memtables 99', 'responses 8'], [], []],
   );
   await f.close();
 });

@@ -115,6 +115,7 @@ function storeRow(pd: PdContext, store: StoreInfo): StoreRow {
   const isSilent = seen.state === 'Disconnected' || seen.state === 'Down';
   const rate = (amount = 0): number => (isSilent || seconds <= 0 ? 0 : amount / seconds);
   const load = pd.cluster.regions.tree.byStore.loadOf(meta.id);
+  const holders = Object.entries(decodeStoreReport(stats?.opLatencies).load?.memoryHolders ?? {});
   return {
     id: meta.id,
     address: meta.address,
@@ -122,6 +123,7 @@ function storeRow(pd: PdContext, store: StoreInfo): StoreRow {
     labels: meta.labels.map(({ key, value }) => `${key}=${value}`),
     version: releaseOf(store),
     load: isSilent ? undefined : pd.cluster.load.latest(meta.id),
+    memoryHolders: holders.map(([name, bytes]) => ({ name, bytes })).sort((a, b) => b.bytes - a.bytes),
     capacityBytes: seen.capacityBytes,
     availableBytes: seen.availableBytes,
     usedBytes: seen.usedBytes,
