@@ -54,13 +54,14 @@ export class Cluster extends Simulation<SimStore> {
 
   #addStore(): SimStore {
     const { mutant } = this.options;
-    const { paces = [{}], guests = false } = this.scenario;
+    const { paces = [{}], guests = false, budgetKib } = this.scenario;
     const id = this.stores.size + 1;
     const store = new SimStore({
       ...this.machineOptions(id),
       config: { ...this.#settings.raftstore, ...paces[id % paces.length], ...mutant?.config },
       memtableBytes: this.#settings.memtableBytes,
       segmentBytes: this.#settings.segmentBytes,
+      budgetBytes: budgetKib && 1024 * this.setup.pick(budgetKib),
       ...(guests && { otherStores: kindsFor(id, STORES_MAX) }),
       transport: (from) => {
         const transport = this.#net.transport(from);

@@ -2,6 +2,7 @@
  * A whole-product run: the real PD, stores and client, over gRPC on the simulated network. PD decides on replicas,
  * leader transfers and splits. The plan only requests them.
  */
+
 import { concatBytes, must, Prng, silentLogger, utf8 } from '@tessera/base';
 import type { ClientEnv } from '@tessera/client';
 import { type Client, connect } from '@tessera/client';
@@ -44,6 +45,7 @@ import {
   pdMachines,
   StoreRegistry,
 } from './product-nodes.ts';
+import { denyMemory } from './scarce-memory.ts';
 import { slownessOf, useWires, windowConfig, wiresOf } from './wires.ts';
 
 const CLIENT_ID = 200;
@@ -134,9 +136,11 @@ export class ProductCluster extends Simulation<ProductStore> {
   override async run(): Promise<string> {
     const stop = this.#registry.watch();
     const restoreWires = useWires(wiresOf(this.options.seed, this.scenario));
+    const restoreMemory = denyMemory(this.options.seed, this.scenario.memoryDenials ?? 0);
     try {
       return await super.run();
     } finally {
+      restoreMemory();
       stop();
       restoreWires();
     }

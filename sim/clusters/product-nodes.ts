@@ -1,4 +1,5 @@
 /** PD and stores on simulated machines, built with `createPd` and `createStore`. */
+
 import { LsmEngine } from '@tessera/engine';
 import type { Clock, Tasks } from '@tessera/env';
 import { defaultPdConfig, type Pd, type PdConfig, type PdObserver } from '@tessera/pd';
@@ -11,6 +12,7 @@ import type { SimInternet } from '../world/sim-internet.ts';
 import { type MachineOptions, SimMachine } from '../world/sim-machine.ts';
 import type { SimProcess } from '../world/sim-process.ts';
 import { hostOf } from '../world/sim-socket.ts';
+import { leakedMemory } from './scarce-memory.ts';
 import { smallLog, smallLsm } from './small-engines.ts';
 
 export const PD_ID = 100;
@@ -205,8 +207,9 @@ export class ProductStore extends ProductNode {
   async close(): Promise<string | undefined> {
     const { process } = this;
     if (process === undefined) return undefined;
-    await this.#product?.close();
-    return await this.leftovers(process);
+    const product = this.#product;
+    await product?.close();
+    return (await this.leftovers(process)) ?? leakedMemory(this.label, product?.memory);
   }
 }
 

@@ -1,7 +1,8 @@
 /** One store of the simulation, from the raft log up to raw commands, without gRPC. */
+
 import { describeError } from '@tessera/base';
 import { CF, type KvEngine, LsmEngine } from '@tessera/engine';
-import type { Env, Network } from '@tessera/env';
+import { type Env, MemoryBudget, type Network } from '@tessera/env';
 import type { Region } from '@tessera/proto/metapb';
 import { RaftLog } from '@tessera/raft-log';
 import {
@@ -9,12 +10,14 @@ import {
   RaftStore,
   type RaftstoreConfig,
   RegionKv,
+  raftMemory,
   type StoreKind,
   type Transport,
 } from '@tessera/raftstore';
 import { RawStorage } from '@tessera/storage';
 import type { ServedCall, WireAnswer } from '../raw/raw-calls.ts';
 import { type MachineOptions, SimMachine } from '../world/sim-machine.ts';
+import { leakedMemory } from './scarce-memory.ts';
 import { countSnapshots, smallLog, smallLsm } from './small-engines.ts';
 
 export interface SimStoreOptions extends MachineOptions {
@@ -22,6 +25,7 @@ export interface SimStoreOptions extends MachineOptions {
   readonly otherStores?: ReadonlyMap<number, StoreKind>;
   readonly memtableBytes: number;
   readonly segmentBytes: number;
+  readonly budgetBytes?: number | undefined;
   readonly transport: (id: number) => Transport;
   readonly observer: (store: SimStore) => Observer;
   /** Lets a mutant wrap the engine. */
@@ -91,6 +95,7 @@ export class SimStore extends SimMachine {
       snapshotDirectory: '/snap',
       observer,
       config,
+      memory: raftMemory(new MemoryBudget(env, this.#options.budgetBytes)),
       ...(otherStores !== undefined && { otherStores }),
     });
     await Promise.all(bootstrap.map((region) => store.bootstrap(region)));
@@ -148,6 +153,7 @@ export class SimStore extends SimMachine {
     const { openFiles } = this.disk;
     if (openFiles.length > 0) return `store ${this.id} left files open: ${openFiles.join(' ')}`;
     if (process.timers !== 0) return `store ${this.id} left ${process.timers} timers`;
-    return this.#pending === 0 ? undefined : `store ${this.id} left ${this.#pending} calls without a response`;
+    if (this.#pending !== 0) return `store ${this.id} left ${this.#pending} calls without a response`;
+    return leakedMemory(`store ${this.id}`, store.memory.entries.budget);
   }
 }

@@ -3,7 +3,9 @@
  * --mutants`). They are injected from outside, through configuration, faulty disks and replaced methods, so the product
  * needs no hooks for them.
  */
+
 import { must } from '@tessera/base';
+import { Reservation } from '@tessera/env';
 import { RegionKv } from '@tessera/raftstore';
 import { Checkers } from '../checks/checkers.ts';
 import { TABLE_MUTANTS } from '../tables/table-mutants.ts';
@@ -39,6 +41,20 @@ export const MUTANTS: readonly Mutant[] = [
         remoteStores.leaseMs = (_region, own) => own;
         remoteStores.electionMs = (_region, own) => own;
       }),
+  },
+  {
+    name: 'reservation-kept',
+    what: 'work that ends does not return its memory',
+    scenario: 'low-memory',
+    apply: () => {
+      const { release } = Reservation.prototype;
+      Reservation.prototype.release = function () {
+        if (this.bytes === 0) release.call(this);
+      };
+      return () => {
+        Reservation.prototype.release = release;
+      };
+    },
   },
   {
     name: 'tikv-is-ours',

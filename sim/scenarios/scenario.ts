@@ -63,6 +63,10 @@ export interface Scenario extends Rates {
   readonly guests?: boolean;
   /** The probability that a snapshot stream breaks during its last checks. Store-only runs. Default 0. */
   readonly lateBreaks?: number;
+  /** The possible sizes of a store's memory budget. Store-only runs. By default, it has no limit. */
+  readonly budgetKib?: readonly number[];
+  /** The probability that a reservation of memory is denied at first. Whole-product runs. Default 0. */
+  readonly memoryDenials?: number;
 }
 
 export const BASE: Omit<Scenario, 'about' | 'faults'> = {
