@@ -1,0 +1,147 @@
+/** The operations of the clients of one load. */
+import assert from 'node:assert/strict';
+import type { Prng } from '@tessera/base';
+import { type Client, UndeterminedError } from '@tessera/client';
+import { type Load, logUniform, MIB, type Operation } from './load.ts';
+import { Keys } from './model.ts';
+import { PageTooLarge, type WireReads } from './wire-reads.ts';
+
+/** One operation reads about this much at most, and one writes a tenth of it. */
+const READ_BYTES_MAX = 96 * MIB;
+/** The reads of all clients hold about this much at most, so that the process of the clients stays within its memory. */
+const ALL_READS_BYTES_MAX = 3072 * MIB;
+const TABLE = { name: 'rows', columns: { id: 'int', kind: 'int', data: 'bytes' }, primaryKey: 'id' } as const;
+const ROW_BYTES_MAX = MIB;
+
+export class Workload {
+  readonly raw: Keys;
+  readonly txn: Keys;
+  readonly counts = new Map<string, number>();
+  /** Set while a server may be killed or paused, which can leave the outcome of a write unknown. */
+  mayBeUndetermined = false;
+  readonly #load: Load;
+  readonly #random: Prng;
+  readonly #wire: WireReads;
+  readonly #readBytesMax: number;
+  readonly #readKeysMax: number;
+
+  constructor(load: Load, random: Prng, wire: WireReads) {
+    this.#load = load;
+    this.#random = random;
+    this.#wire = wire;
+    this.raw = new Keys('r', load, random);
+    this.txn = new Keys('x', load, random);
+    this.#readBytesMax = Math.min(READ_BYTES_MAX, ALL_READS_BYTES_MAX / load.clients);
+    this.#readKeysMax = Math.max(1, Math.min(2000, Math.floor(this.#readBytesMax / load.valueBytesMax)));
+  }
+
+  /** Runs one drawn operation of the client with the given number. */
+  async step(client: Client, number: number): Promise<void> {
+    const operation = this.#random.pick(this.#load.operations);
+    let outcome: string = operation;
+    try {
+      await this.#run(operation, client, number);
+    } catch (error) {
+      if (error instanceof PageTooLarge) outcome = 'refused as too large';
+      else if (error instanceof UndeterminedError && this.mayBeUndetermined) outcome = 'undetermined';
+      else throw new Error(`${operation}: ${error}`, { cause: error });
+    }
+    this.counts.set(outcome, (this.counts.get(outcome) ?? 0) + 1);
+  }
+
+  /** Returns distinct keys of a client. They are interleaved with those of the others, so that they span regions. */
+  #ownKeys(number: number, most: number): number[] {
+    const { clients, keysPerClient } = this.#load;
+    const first = this.#random.int(0, keysPerClient);
+    const length = logUniform(this.#random, 1, Math.max(1, Math.min(most, keysPerClient)));
+    return Array.from({ length }, (_, i) => ((first + i) % keysPerClient) * clients + number);
+  }
+
+  async #run(operation: Operation, client: Client, number: number): Promise<void> {
+    const { raw, txn } = this;
+    const one = this.#ownKeys(number, 1);
+    const several = this.#ownKeys(number, Math.floor(this.#readBytesMax / 10 / this.#load.valueBytesMax));
+    const from = this.#random.int(0, raw.count);
+    const to = Math.min(raw.count, from + logUniform(this.#random, 1, this.#readKeysMax));
+    const range = (keys: Keys) => ({ start: keys.name(from), end: keys.name(to) });
+    const getAll = async (keys: Keys, read: (names: string[]) => Promise<readonly (Uint8Array | undefined)[]>) => {
+      const check = keys.expect(from, to);
+      const values = await read(Array.from({ length: to - from }, (_, i) => keys.name(from + i)));
+      for (const [i, value] of values.entries()) check(from + i, value);
+    };
+    switch (operation) {
+      case 'put':
+        return await raw.write(one, ([pair]) => client.raw.put(...(pair as [string, Uint8Array])));
+      case 'batchPut':
+        return await raw.write(several, (pairs) => client.raw.batchPut(pairs));
+      case 'swap':
+        return await this.#swap(client, one[0] as number);
+      case 'transaction':
+        return await txn.write(several, (pairs) => client.transaction((own) => own.batchPut(pairs)));
+      case 'lockAndPut':
+        return await this.#lockAndPut(client, one[0] as number);
+      case 'deleteRange':
+        await client.raw.put(`s${number}/`, raw.value(from, 1) as Uint8Array);
+        await client.raw.deleteRange(`s${number}/`, `s${number}0`);
+        return assert.equal(await client.raw.get(`s${number}/`), undefined);
+      case 'upsert': {
+        const data = (raw.value(from, 1) as Uint8Array).subarray(0, ROW_BYTES_MAX);
+        await (await client.table(TABLE)).upsert(several.map((id) => ({ id, kind: id % 100, data })));
+        return;
+      }
+      case 'get':
+        return await getAll(raw, async ([name]) => [await client.raw.get(name as string)]);
+      case 'batchGet':
+        return await getAll(raw, (names) => client.raw.batchGet(names));
+      case 'scan':
+        return await raw.checkScan(from, to, () => client.raw.scan(range(raw)));
+      case 'txnGet':
+        return await getAll(txn, async ([name]) => [await (await client.snapshot()).get(name as string)]);
+      case 'txnBatchGet':
+        return await getAll(txn, async (names) => (await client.snapshot()).batchGet(names));
+      case 'txnScan':
+        return await txn.checkScan(from, to, () => scanSnapshot(client, range(txn)));
+      case 'wholeScan': {
+        const connection = String(number % this.#load.connections);
+        return await raw.checkScan(from, to, () => this.#wire.scan(connection, raw.name(from), raw.name(to)));
+      }
+      case 'query': {
+        const rows = (await client.table(TABLE)).where({ id: { '>=': from, '<': to } });
+        await rows.groupBy('kind').aggregate({ rows: 'count' });
+        for await (const { id, kind } of rows) assert.equal(kind, id % 100);
+      }
+    }
+  }
+
+  /** The first attempt expects a wrong value, so that its response has the current one. */
+  async #swap(client: Client, key: number): Promise<void> {
+    const check = this.raw.expect(key, key + 1);
+    const { previous } = await client.raw.compareAndSwap(this.raw.name(key), 'a value that no key has', 'x');
+    check(key, previous);
+    await this.raw.write([key], ([pair]) => client.raw.put(...(pair as [string, Uint8Array])));
+  }
+
+  async #lockAndPut(client: Client, key: number): Promise<void> {
+    const check = this.txn.expect(key, key + 1);
+    await this.txn.write([key], (pairs) =>
+      client.transaction(
+        async (own) => {
+          check(key, await own.getForUpdate(this.txn.name(key)));
+          await own.batchPut(pairs);
+        },
+        { pessimistic: true },
+      ),
+    );
+  }
+
+  /** Checks every key. */
+  async verify(client: Client): Promise<void> {
+    const { raw, txn } = this;
+    await raw.checkScan(0, raw.count, () => client.raw.scan({ prefix: raw.prefix }));
+    await txn.checkScan(0, txn.count, () => scanSnapshot(client, { start: txn.name(0), end: txn.name(txn.count) }));
+  }
+}
+
+async function* scanSnapshot(client: Client, range: { readonly start: string; readonly end: string }) {
+  yield* (await client.snapshot()).scan(range);
+}
