@@ -5,7 +5,7 @@
 import assert from 'node:assert/strict';
 import type { Tidb } from '../tidb.ts';
 
-const ROW_CHARACTERS = 1024;
+const ROW_CHARACTERS = 8192;
 const CATEGORIES = 'L Lu Ll Lt Lm Lo M Mn Mc Me N Nd Nl No P Pc Pd Ps Pe Pi Pf Po S Sm Sc Sk So Z Zs Cc Cf Co';
 const SCRIPTS = 'Latin Greek Cyrillic Arabic Hebrew Han Hiragana Katakana Hangul Devanagari Thai Common Inherited';
 /** `\w`, `\d`, `\s` and `\b` are left out: they are ASCII in TiDB, and Unicode in TiKV, whose behavior the store has. */
@@ -26,8 +26,9 @@ export async function unicode({ sql }: Tidb): Promise<void> {
     const hex = Buffer.from(String.fromCodePoint(...all.slice(at, at + ROW_CHARACTERS))).toString('hex');
     await sql(`insert into t values (${all[at]}, x'${hex}', null)`);
   }
+  // TiDB maps ǹ, ɑ and ɡ to capitals that GBK lacks, and then fails.
   const gbk = await sql(
-    "select id, hex(replace(convert(convert(s using gbk) using utf8mb4), '?', '')) from t where id < 65536",
+    "select id, hex(replace(convert(convert(regexp_replace(s, '[ǹɑɡ]', '') using gbk) using utf8mb4), '?', '')) from t where id < 65536",
   );
   await sql('create table narrow (id int primary key, s text charset gbk, expected blob)');
   for (const [id, hex] of gbk) await sql(`insert into narrow values (${id}, convert(x'${hex}' using utf8mb4), null)`);
