@@ -129,7 +129,9 @@ export class Caller {
     const header = response.header;
     const error = header?.error;
     if (error !== undefined && error.type !== pdpb.ErrorType.OK) {
-      throw new PdError('refused', error.message, { type: error.type });
+      // TiKV's PD reports this to the store that loses the race to bootstrap, and when it loses its leadership.
+      const kind = error.message.includes('ErrEtcdTxnConflict') ? 'unavailable' : 'refused';
+      throw new PdError(kind, error.message, { type: error.type });
     }
     if (header !== undefined && header.clusterId !== 0n && header.clusterId !== this.#members.clusterId) {
       const ids = `${header.clusterId}, not ${this.#members.clusterId}`;

@@ -140,3 +140,11 @@ test("client: obtains revisions from the meta storage of TiKV's PD, and deletes 
   assert.deepEqual(await revisions(), []);
   client.close();
 });
+
+test("client: learns from TiKV's PD that another store has won the race to bootstrap", async () => {
+  const trio = new Trio();
+  await startTikvPd(trio, [2379]);
+  const client = await connect(trio, [2379]);
+  await assert.rejects(trio.during(client.bootstrap({}, {})), { code: 'KV:Pd:ClusterBootstraped' });
+  client.close();
+});

@@ -145,6 +145,12 @@ export class TikvPdModel {
       const members = this.#ports.map((port, i) => ({ name: `old${i}`, clientUrls: [`http://127.0.0.1:${port}`] }));
       return { header: { clusterId: this.#clusterId }, members, leader: members[this.leader ?? -1] };
     });
+    // Another store has begun to bootstrap the cluster, and has finished by the next request.
+    const conflict = { type: pdpb.ErrorType.UNKNOWN, message: '[PD:etcd:ErrEtcdTxnConflict]etcd transaction failed' };
+    const bootstrapErrors = [conflict];
+    unary(pdpb.PD.Bootstrap, () => ({
+      header: { error: bootstrapErrors.pop() ?? { type: pdpb.ErrorType.ALREADY_BOOTSTRAPPED } },
+    }));
     unary(pdpb.PD.ScanRegions, ({ startKey }) => ({
       regionMetas: this.regions
         .filter((one) => latin1(one.startKey ?? new Uint8Array()) >= latin1(startKey))
