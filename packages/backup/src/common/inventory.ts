@@ -196,7 +196,7 @@ export async function readClusterMetadata(client: Client): Promise<ClusterMetada
 }
 
 /** TiCDC keeps the keys of its servers and its upstream after the last changefeed was removed. */
-async function hasChangefeeds(pd: Client['pd']): Promise<boolean> {
+export async function hasChangefeeds(pd: Client['pd']): Promise<boolean> {
   for await (const { key } of scanPrefix(pd, '/tidb/cdc/')) if (key.includes('/changefeed/info/')) return true;
   return false;
 }

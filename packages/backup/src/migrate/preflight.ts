@@ -1,8 +1,10 @@
 /** Checks, without changing anything, whether a cluster can be migrated safely. */
+
 import { describeError, formatSize, parseDurationMs, parseSize, prefixEnd, SINCE, utf8 } from '@tessera/base';
 import { PD_KEYS } from '@tessera/codec';
 import { MetaStorage } from '@tessera/proto/meta_storagepb';
 import type { BulkCluster } from '../common/bulk-cluster.ts';
+import { hasChangefeeds } from '../common/inventory.ts';
 import { runConcurrently } from '../common/run-concurrently.ts';
 import {
   IMPLEMENTATION_NAMES,
@@ -65,8 +67,6 @@ const TIKV_ELECTION_MS_MIN = 10_000;
  * (`SINCE.sharedRegions`).
  */
 const KEY_OF_FIRST_SAFE_RELEASE = 'gc.ratio-threshold';
-/** The keys that show a client of the stores' change feeds. */
-const FEED_PREFIXES = { TiCDC: '/tidb/cdc/', 'a log backup': PD_KEYS.logBackupTasks };
 const NO_KEY = new Uint8Array(0);
 
 const error = (check: Check, message: string): Finding => ({ check, severity: 'error', message });
@@ -307,12 +307,12 @@ async function checkRegions(
 }
 
 async function checkFeeds(cluster: BulkCluster): Promise<Finding[]> {
-  const findings: Finding[] = [];
-  for (const [name, prefix] of Object.entries(FEED_PREFIXES)) {
-    const request = { key: utf8(prefix), rangeEnd: prefixEnd(utf8(prefix)), limit: 1 };
-    if ((await cluster.client.pd.call(MetaStorage.Get, request)).kvs.length === 0) continue;
+  const { pd } = cluster.client;
+  const tasks = utf8(PD_KEYS.logBackupTasks);
+  const { kvs } = await pd.call(MetaStorage.Get, { key: tasks, rangeEnd: prefixEnd(tasks), limit: 1 });
+  const names = [...((await hasChangefeeds(pd)) ? ['TiCDC'] : []), ...(kvs.length > 0 ? ['a log backup'] : [])];
+  return names.map((name) => {
     const text = `the cluster has ${name}, which has been tested in a migration to Tessera, but not in one to TiKV`;
-    findings.push(warning('tidb', `${text}: compare its output with the source afterward`));
-  }
-  return findings;
+    return warning('tidb', `${text}: compare its output with the source afterward`);
+  });
 }

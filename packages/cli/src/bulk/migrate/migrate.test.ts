@@ -261,6 +261,7 @@ test('migrate check: reports settings that would corrupt, expose or stall data, 
         .map(({ severity }) => severity);
     };
     assert.deepEqual(await ofTidb('/topology/tidb/host:4000/info', 'tikv'), []);
+    assert.deepEqual(await ofTidb('/tidb/cdc/default/__cdc_meta__/meta/meta-version', 'tikv'), []);
     assert.deepEqual(await ofTidb('/tidb/cdc/default/default/changefeed/info/copy', 'tikv'), ['warning']);
     assert.deepEqual(await ofTidb('/tidb/cdc/default/default/changefeed/info/copy', 'tessera'), []);
     assert.deepEqual(await errors(), ['store-config']);
