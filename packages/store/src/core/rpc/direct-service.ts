@@ -67,7 +67,7 @@ export class DirectService implements DirectStore {
 
   /**
    * Starts a command. The caller must never modify the request's bytes afterwards. Returns false, without running
-   * anything, if the call must be made through gRPC, which authorizes requests rejects those that exceed a limit,
+   * anything, if the call must be made through gRPC, which authorizes requests, rejects those that exceed a limit,
    * and makes those wait for which there is no memory.
    */
   call(method: object, init: object, receiver: DirectReceiver, sizeBytes = 0): boolean {
