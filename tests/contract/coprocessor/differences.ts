@@ -20,5 +20,6 @@ export const DIFFERENCES: ReadonlyMap<string, string> = new Map([
   ['scalar/JsonKeys2ArgsSig/x2/error1', MESSAGE],
   ['scalar/Compress/x1', 'another build of zlib produces different bytes that decompress to the same data'],
   ['scalar/InsertUTF8/x1', 'TiKV counts bytes instead of characters and splits them; Tessera matches MySQL'],
+  ['scalar/InstrUTF8/x1', 'TiKV counts U+0130 as two characters in lower case; Tessera matches TiDB'],
   ['scalar/SubstringIndex/x1', 'TiKV treats the minimum count as zero; Tessera matches MySQL'],
 ]);
