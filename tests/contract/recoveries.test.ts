@@ -51,11 +51,12 @@ for (const [name, runbook] of Object.entries<Runbook>(RUNBOOKS)) {
       await runbook.run(source, simulation, async () => {
         await put(source, 'last');
         await source.client().deleteRange('d', 'e');
-        // A split flushes the engine, and the loss of the raft log would then cost nothing.
-        if (!name.endsWith('raft log'))
+        // A split flushes the engine, as a range deletion does after 5 s. The loss of the raft log would then cost nothing.
+        const mayFlush = !name.endsWith('raft log');
+        if (mayFlush)
           await source.client().pd.call(PD.SplitRegions, { splitKeys: [encodeBytes(utf8('l'))], retryLimit: 1 });
         await flushLog(source.client());
-        await simulation.sleep(10_000);
+        await simulation.sleep(mayFlush ? 10_000 : 2000);
       });
       const client = source.client();
       await put(source, 'later');
