@@ -22,7 +22,7 @@ export function registerPeerService(
     message: (bytes) => {
       const received = RaftMessages.decode(bytes);
       const [first] = received.messages;
-      if (rejectsGeneration(log, guard, call, received, first?.from ?? 0)) return;
+      if (rejectsGeneration(log, call, received, first?.from ?? 0)) return;
       if (!rejectsSender(log, call, received.clusterId, first?.from ?? 0)) transport.take(call, received);
       else if (first !== undefined) guard.addressedByOtherCluster(first);
     },
@@ -47,18 +47,20 @@ export function registerPeerService(
   });
 }
 
-/** The member with the earlier generation exits. Nothing that either of them knows applies to the other. */
+/**
+ * Nothing that a member knows applies to one of another generation. The one with the earlier generation exits when a
+ * response to its own call shows that, because a request must not be able to stop a member.
+ */
 function rejectsGeneration(
   log: ReplicatedLog,
-  guard: RestartGuard,
   call: ServerCall,
-  { clusterId, generation, senderUrl }: RaftMessages,
+  { clusterId, generation }: RaftMessages,
   from: number,
 ): boolean {
   const own = generationOf(log.state.kv);
   if (generation === own || clusterId === 0n || clusterId !== readClusterId(log.state.kv)) return false;
   if (generation > own) {
-    guard.superseded(`the member at ${senderUrl}`, generation);
+    call.finish(Status.UNAVAILABLE, `this member has the earlier generation ${own}`);
     return true;
   }
   // A sender before `SINCE.pdGenerations` is judged by the member list, which only the leader is sure to have in full.
