@@ -10,6 +10,7 @@ import { defaultPdConfig } from '../config/config.ts';
 import type { PdConfig } from '../config/items.ts';
 import type { Pd } from '../pd-api.ts';
 import { createPd } from './create-pd.ts';
+import { useInstantScrypt } from './instant-scrypt.ts';
 import { Machine } from './machine.ts';
 
 /** The tasks of the real event loop. All in-memory work completes between two of them. */
@@ -29,6 +30,7 @@ export class Trio {
 
   constructor(log: Logger = silentLogger) {
     this.#log = log;
+    useInstantScrypt();
   }
 
   static names = ['pd1', 'pd2', 'pd3', 'pd4'];
