@@ -12,7 +12,21 @@ import { isTest, readText, sourceFiles } from './house.ts';
  * the longest path that contains it. The remaining files directly in `src` are above all layers.
  */
 const FOLDER_LAYERS: Readonly<Record<string, readonly string[]>> = {
-  client: ['common', 'routing', 'txn', 'watch', 'raw', 'table'],
+  client: [
+    'common',
+    'routing',
+    'txn',
+    'watch',
+    'raw',
+    'table/definition',
+    'table/read',
+    'table/catalog',
+    'table/write',
+    'table/query',
+    'table/schema',
+    'table',
+    'table/migration',
+  ],
   engine: [
     'column-family.ts',
     'engine-error.ts',

@@ -8,7 +8,7 @@ import type { Client } from './client.ts';
 import { RequestRejectedError } from './common/errors.ts';
 import { inKeyspace, keyLayoutOf } from './extension.ts';
 import type { CallOptions } from './routing/router.ts';
-import { hasCatalog } from './table/catalog.ts';
+import { hasCatalog } from './table/catalog/catalog.ts';
 import { WRONG_KEY_MODE } from './txn/key-errors.ts';
 import type { Snapshot } from './txn/snapshot.ts';
 

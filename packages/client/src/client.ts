@@ -25,11 +25,11 @@ import { type Bytes, rangeToDelete } from './routing/key-arguments.ts';
 import type { RequestTrace } from './routing/request-trace.ts';
 import { type CallOptions, Router } from './routing/router.ts';
 import { StoreConnection } from './routing/store-connection.ts';
-import type { AnyDefinition, ColumnName, Columns, PrimaryKey, TableDefinition } from './table/definition.ts';
-import type { MigrationScope } from './table/migration-run.ts';
-import type { MigrateOptions, Migration, MigrationInfo } from './table/migration-types.ts';
+import type { AnyDefinition, ColumnName, Columns, PrimaryKey, TableDefinition } from './table/definition/definition.ts';
+import type { TableInfo } from './table/definition/table-info.ts';
+import type { MigrationScope } from './table/migration/migration-run.ts';
+import type { MigrateOptions, Migration, MigrationInfo } from './table/migration/migration-types.ts';
 import type { AnyTable, Table } from './table/table.ts';
-import type { TableInfo } from './table/table-info.ts';
 import { type TlsCertificates, tlsOptionsOf } from './tls-options.ts';
 import {
   collectGarbage,
@@ -387,14 +387,14 @@ export class Client {
       prefix: '',
       transact: (work) => this.transaction((txn) => work(txn, txn), { maxAttempts: MIGRATION_ATTEMPTS }),
     };
-    const { migrate } = await import('./table/migrate.ts');
+    const { migrate } = await import('./table/migration/migrate.ts');
     return await migrate(this, this.#txn, scope, migrations, options);
   }
 
   /** Lists the migrations that have been applied or begun, in that order. */
   async migrations(): Promise<MigrationInfo[]> {
     checkArity('migrations', arguments, 0);
-    const { listMigrations } = await import('./table/migrate.ts');
+    const { listMigrations } = await import('./table/migration/migrate.ts');
     return await listMigrations(this, this.#txn, '');
   }
 

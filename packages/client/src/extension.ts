@@ -12,14 +12,14 @@ import type { DatabaseStamp } from './common/database-stamp.ts';
 import type { SchemaLeases } from './common/schema-leases.ts';
 import type { Inspector } from './inspector.ts';
 import type { Replication } from './replication.ts';
-import type { MigrationScope } from './table/migration-run.ts';
-import type { MigrateOptions, Migration, MigrationInfo } from './table/migration-types.ts';
-import type { TableInfo } from './table/table-info.ts';
+import type { TableInfo } from './table/definition/table-info.ts';
+import type { MigrationScope } from './table/migration/migration-run.ts';
+import type { MigrateOptions, Migration, MigrationInfo } from './table/migration/migration-types.ts';
 import type { Transaction } from './txn/transaction.ts';
 import type { TxnContext } from './txn/txn-context.ts';
 
 export { isInCallbackOf, runCallback } from './common/callback-context.ts';
-export type { EntryWalk } from './table/entry-batches.ts';
+export type { EntryWalk } from './table/migration/entry-batches.ts';
 export { type KeyLayout, PARTS };
 
 const txnOf = (client: Client): TxnContext => client[PARTS].watching.txn;
@@ -127,12 +127,18 @@ export async function migrateIn<Tx>(
   migrations: readonly Migration<Tx>[],
   options?: MigrateOptions,
 ): Promise<string[]> {
-  return await (await import('./table/migrate.ts')).migrate(client, txnOf(client), scope, migrations, options);
+  return await (await import('./table/migration/migrate.ts')).migrate(
+    client,
+    txnOf(client),
+    scope,
+    migrations,
+    options,
+  );
 }
 
 /** Lists the migrations of the tables whose names have this prefix. */
 export async function migrationsIn(client: Client, prefix: string): Promise<MigrationInfo[]> {
-  return await (await import('./table/migrate.ts')).listMigrations(client, txnOf(client), prefix);
+  return await (await import('./table/migration/migrate.ts')).listMigrations(client, txnOf(client), prefix);
 }
 
 /** Creates a table as `table.describe()` has described it, unless it exists. */
@@ -140,5 +146,5 @@ export async function createWithDefaults(
   client: Client,
   { definition, defaults = {} }: Pick<TableInfo, 'definition' | 'defaults'>,
 ): Promise<void> {
-  await (await import('./table/stored-defaults.ts')).createWithDefaults(client, definition, defaults);
+  await (await import('./table/schema/stored-defaults.ts')).createWithDefaults(client, definition, defaults);
 }

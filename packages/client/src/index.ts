@@ -10,15 +10,7 @@ export type { Bytes } from './routing/key-arguments.ts';
 export type { KvPair } from './routing/kv-pair.ts';
 export type { RequestTrace } from './routing/request-trace.ts';
 export type { CallOptions } from './routing/router.ts';
-export type {
-  Aggregate,
-  Aggregates,
-  GroupRow,
-  NumericName,
-  Result as AggregateResult,
-  Results as AggregateResults,
-} from './table/aggregate.ts';
-export type { Condition, Test as ColumnTest } from './table/condition.ts';
+export type { Condition, Test as ColumnTest } from './table/definition/condition.ts';
 export {
   type AnyDefinition,
   type Changes,
@@ -38,8 +30,10 @@ export {
   type TableDefinition,
   type TableTtl,
   type ValueOf,
-} from './table/definition.ts';
-export type { IndexBuild } from './table/index-build.ts';
+} from './table/definition/definition.ts';
+export * from './table/definition/table-errors.ts';
+export type { IndexInfo, TableInfo } from './table/definition/table-info.ts';
+export type { Returned, Returning, TableWriteOptions, UpsertOptions } from './table/definition/table-options.ts';
 export type {
   AddIndexOptions,
   BackfillOptions,
@@ -51,13 +45,19 @@ export type {
   Migrator,
   StepOptions,
   UpdateRowsOptions,
-} from './table/migration-types.ts';
-export type { Direction, JoinColumns, PageOptions, Query, QueryPlan, RowPage, Selection } from './table/query.ts';
+} from './table/migration/migration-types.ts';
+export type {
+  Aggregate,
+  Aggregates,
+  GroupRow,
+  NumericName,
+  Result as AggregateResult,
+  Results as AggregateResults,
+} from './table/query/aggregate.ts';
+export type { Direction, JoinColumns, PageOptions, Query, QueryPlan, RowPage, Selection } from './table/query/query.ts';
+export type { IndexBuild } from './table/schema/index-build.ts';
+export type { TableCheck, TableCheckOptions, TableProblem } from './table/schema/table-check.ts';
 export type { AnyTable, Table } from './table/table.ts';
-export type { TableCheck, TableCheckOptions, TableProblem } from './table/table-check.ts';
-export * from './table/table-errors.ts';
-export type { IndexInfo, TableInfo } from './table/table-info.ts';
-export type { Returned, Returning, TableWriteOptions, UpsertOptions } from './table/table-options.ts';
 export type { RowChange, TableChange, TableWatch, TableWatchOptions } from './table/table-watch.ts';
 export type { TlsCertificates } from './tls-options.ts';
 export type { GcOptions, GcResult, ResolveLocksOptions } from './txn/gc.ts';

@@ -2,9 +2,9 @@
 import { fromUtf8 } from '@tessera/base';
 import { TS_MAX } from '@tessera/codec';
 import { sleep } from '@tessera/env';
-import { storedTables } from './table/catalog.ts';
-import type { TableClient } from './table/table-client.ts';
-import { metadataKey } from './table/table-keys.ts';
+import { storedTables } from './table/catalog/catalog.ts';
+import type { TableClient } from './table/catalog/table-client.ts';
+import { metadataKey } from './table/definition/table-keys.ts';
 import { resolveLocks } from './txn/gc.ts';
 import type { Lock } from './txn/key-errors.ts';
 import { PipelinedTransaction } from './txn/pipelined-transaction.ts';

@@ -7,10 +7,10 @@ import type { Client } from '../client.ts';
 import { AbortedError, DeadlineExceededError, InvalidArgumentError } from '../common/errors.ts';
 import { TestCluster } from '../testing/test-cluster.ts';
 import { Snapshot } from '../txn/snapshot.ts';
-import { jsonColumn } from './definition.ts';
-import { Layout } from './layout.ts';
-import type { Query } from './query.ts';
-import { DuplicateRowError, TableChangedError } from './table-errors.ts';
+import { jsonColumn } from './definition/definition.ts';
+import { Layout } from './definition/layout.ts';
+import { DuplicateRowError, TableChangedError } from './definition/table-errors.ts';
+import type { Query } from './query/query.ts';
 
 /** Runs a test while virtual time advances. */
 function tableTest(title: string, body: (client: Client, cluster: TestCluster, t: TestContext) => Promise<void>): void {

@@ -7,7 +7,7 @@ import type { Client } from '../client.ts';
 import { coreOf } from '../testing/internals.ts';
 import { TestCluster } from '../testing/test-cluster.ts';
 import { TxnTooLargeError } from '../txn/txn-errors.ts';
-import { DuplicateRowError, TableChangedError } from './table-errors.ts';
+import { DuplicateRowError, TableChangedError } from './definition/table-errors.ts';
 
 const PLAIN = { name: 't', columns: { id: 'int', a: 'int?', b: 'int?', note: 'text?' }, primaryKey: 'id' } as const;
 const INDEXED = { ...PLAIN, indexes: { byA: ['a'] }, uniqueIndexes: { byB: ['b'] } } as const;

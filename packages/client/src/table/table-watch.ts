@@ -1,9 +1,9 @@
 /** Watches the rows of a table, by decoding the changes of its row keys. */
 import type { Change } from '../watch/change.ts';
 import type { Watch, WatchOptions, WatchRange } from '../watch/watch.ts';
-import type { PlainRow } from './layout.ts';
-import type { LiveTable } from './live-table.ts';
-import { TableChangedError } from './table-errors.ts';
+import type { LiveTable } from './catalog/live-table.ts';
+import type { PlainRow } from './definition/layout.ts';
+import { TableChangedError } from './definition/table-errors.ts';
 
 /** Options of `table.watch()`. They have the same meaning as in `client.watch()`. */
 export type TableWatchOptions = Omit<WatchOptions, keyof WatchRange | 'previous'>;

@@ -5,8 +5,8 @@ import { encodeBytes } from '@tessera/codec';
 import type { Client } from '../client.ts';
 import { InvalidArgumentError } from '../common/errors.ts';
 import { TestCluster } from '../testing/test-cluster.ts';
-import { DuplicateRowError, TableChangedError } from './table-errors.ts';
-import { orderedInt, rowPrefix } from './table-keys.ts';
+import { DuplicateRowError, TableChangedError } from './definition/table-errors.ts';
+import { orderedInt, rowPrefix } from './definition/table-keys.ts';
 
 const openPeople = (client: Client) =>
   client.table({

@@ -8,6 +8,11 @@ import type { CallOptions } from '../routing/router.ts';
 import { Snapshot } from '../txn/snapshot.ts';
 import type { Transaction } from '../txn/transaction.ts';
 import type { TxnContext } from '../txn/txn-context.ts';
+import { changeTable, forgetStored, readStored, storedTables } from './catalog/catalog.ts';
+import { IdGenerator } from './catalog/generated.ts';
+import { awaitLeases, LiveTable } from './catalog/live-table.ts';
+import type { TableClient } from './catalog/table-client.ts';
+import { runWrite, type TableContext, timeOf } from './catalog/table-context.ts';
 import {
   checkNotRewriting,
   dropColumn,
@@ -17,8 +22,7 @@ import {
   renameColumn,
   renameIndex,
   setTtl,
-} from './alter-table.ts';
-import { changeTable, forgetStored, readStored, storedTables } from './catalog.ts';
+} from './definition/alter-table.ts';
 import type {
   AnyDefinition,
   Changes,
@@ -29,26 +33,13 @@ import type {
   PrimaryKey,
   Row,
   TableTtl,
-} from './definition.ts';
-import { deleteExpired, startSweeper } from './expiry.ts';
-import { IdGenerator } from './generated.ts';
-import { beginBuild, buildIndexes, type IndexBuild } from './index-build.ts';
-import { dropIndex, warnOfRepeatedDrop } from './index-drop.ts';
-import type { Assignments, Layout, PlainRow } from './layout.ts';
-import { awaitLeases, LiveTable } from './live-table.ts';
-import { openStored } from './open-stored.ts';
-import { Query } from './query.ts';
-import { changedRows, changeOf } from './query-write.ts';
-import { NewRows } from './row-insert.ts';
-import { writeRows } from './row-writer.ts';
-import type { StoredTable } from './stored-table.ts';
-import { checkTable, type TableCheck, type TableCheckOptions } from './table-check.ts';
-import type { TableClient } from './table-client.ts';
-import { runWrite, type TableContext, timeOf } from './table-context.ts';
-import { tableOf, ttlOf } from './table-definition.ts';
-import { TableChangedError } from './table-errors.ts';
-import { infoOf, type TableInfo } from './table-info.ts';
-import { rangeOfPrefix } from './table-keys.ts';
+} from './definition/definition.ts';
+import type { Assignments, Layout, PlainRow } from './definition/layout.ts';
+import type { StoredTable } from './definition/stored-table.ts';
+import { tableOf, ttlOf } from './definition/table-definition.ts';
+import { TableChangedError } from './definition/table-errors.ts';
+import { infoOf, type TableInfo } from './definition/table-info.ts';
+import { rangeOfPrefix } from './definition/table-keys.ts';
 import {
   limited,
   optionsOf,
@@ -59,8 +50,17 @@ import {
   UPSERT_RULES,
   type UpsertOptions,
   WRITE_RULES,
-} from './table-options.ts';
+} from './definition/table-options.ts';
+import { Query } from './query/query.ts';
+import { changedRows, changeOf } from './query/query-write.ts';
+import { beginBuild, buildIndexes, type IndexBuild } from './schema/index-build.ts';
+import { dropIndex, warnOfRepeatedDrop } from './schema/index-drop.ts';
+import { openStored } from './schema/open-stored.ts';
+import { checkTable, type TableCheck, type TableCheckOptions } from './schema/table-check.ts';
 import { TableWatch, type TableWatchOptions } from './table-watch.ts';
+import { deleteExpired, startSweeper } from './write/expiry.ts';
+import { NewRows } from './write/row-insert.ts';
+import { writeRows } from './write/row-writer.ts';
 
 const NO_OPTIONS: CallOptions = {};
 const USE_WITHIN = 'use within(txn) for a transaction';

@@ -1,0 +1,72 @@
+/** The row that records a migration in the table of `migration-log.ts`. */
+import { jsonColumn, type Row } from '../definition/definition.ts';
+import type { TouchedData } from './touched-data.ts';
+
+/** How far a step of several transactions has come. See `row-rewrite.ts` for the phases. */
+export interface Progress extends Pick<RecordedIdentity, 'id' | 'digest' | 'isNameOnly'> {
+  readonly step: string;
+  /** The hash of the source code of `up` when the step began. */
+  readonly code: string;
+  /** The name of the table, which is empty for `updateEntries`. */
+  readonly table: string;
+  /** The id of the table's rewrite. A step that changes no rows has none. */
+  readonly rewriteId?: number;
+  /** The indexes that the step has added, which it drops if it is cancelled. */
+  readonly indexIds?: readonly number[];
+  /** The table whose keys the step has yet to delete. */
+  readonly droppedTableId?: number;
+  /** The table that clients may still write under its former name, until their leases have expired. */
+  readonly renamedTableId?: number;
+  /** The step changes data in place, so cancelling it does not undo its batches. */
+  readonly isInPlace?: true;
+  /** An index is built in the phase `build`, and `updateEntries` has only the phase `entries`. */
+  readonly phase:
+    | 'announced'
+    | 'scan'
+    | 'catch-up'
+    | 'sealed'
+    | 'drain'
+    | 'build'
+    | 'entries'
+    | 'cleanup'
+    | 'cancelled';
+  /** The handles that remain in the current pass, as a half-open range in hexadecimal. */
+  readonly range?: readonly [start: string, end: string];
+  readonly rows: number;
+}
+
+/** The identity of a completed step. See `step-identity.ts`. */
+export interface RecordedIdentity {
+  readonly id: string;
+  /** The hash of the step's arguments and callback. It is empty if that is not known. */
+  readonly digest: string;
+  /** The id cannot be computed again, so any step with the same name matches. */
+  readonly isNameOnly?: true;
+  /** `up` has called another step without an id, and with the same callback, after this one. */
+  readonly isRepeated?: true;
+  /** The step has no id, and `up` has not called another one yet. */
+  readonly mayRepeat?: true;
+  /** `up` had read data before it called the step, so another run may make other calls. */
+  readonly followsRead?: true;
+}
+
+export const COLUMNS = {
+  name: 'text',
+  position: 'int',
+  version: 'int',
+  startedAt: 'datetime',
+  finishedAt: 'datetime?',
+  steps: jsonColumn<readonly string[]>(),
+  progress: jsonColumn<Progress>({ nullable: true }),
+  error: 'text?',
+  /** One element for each of `steps`. */
+  identities: jsonColumn<readonly (RecordedIdentity | null)[]>({ nullable: true }),
+  touched: jsonColumn<TouchedData>({ nullable: true }),
+} as const;
+
+/** A record as any release may have written it. */
+export type StoredRecord = Row<typeof COLUMNS>;
+export interface MigrationRecord extends StoredRecord {
+  readonly identities: readonly RecordedIdentity[];
+  readonly touched: TouchedData;
+}

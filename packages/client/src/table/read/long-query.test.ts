@@ -1,0 +1,72 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { Prng } from '@tessera/base';
+import { tableTest } from '../../testing/table-test.ts';
+import { LongQuery, STEP_ROWS } from './long-query.ts';
+
+test('long query: a sort equals the native one, and no step compares more than a bounded number of rows', async () => {
+  const prng = new Prng(1);
+  for (const length of [0, 1, STEP_ROWS, STEP_ROWS + 1, 5 * STEP_ROWS - 3, 50 * STEP_ROWS]) {
+    const items = Array.from({ length }, (_, place) => ({ place, key: prng.int(0, 1000) }));
+    let [compared, most] = [0, 0];
+    const defer = (task: () => void): void => {
+      compared = 0;
+      queueMicrotask(task);
+    };
+    const sorted = await new LongQuery({ tasks: { defer } }, undefined).sorted(items, (a, b) => {
+      most = Math.max(most, ++compared);
+      return a.key - b.key;
+    });
+    assert.deepEqual(
+      sorted,
+      items.toSorted((a, b) => a.key - b.key),
+    );
+    assert.ok(most < 12 * STEP_ROWS, `${most} comparisons in one step`);
+  }
+});
+
+test('long query: an abort takes effect at the end of a step', async () => {
+  const query = new LongQuery({ tasks: { defer: queueMicrotask } }, AbortSignal.abort());
+  await assert.rejects(
+    query.sorted(Array(2 * STEP_ROWS).fill(0), () => 0),
+    { name: 'AbortedError' },
+  );
+});
+
+tableTest(
+  'long query: groups and sorted rows have a memory limit, and other queries do not',
+  async (client, cluster) => {
+    const definition = { name: 'things', columns: { id: 'int', kind: 'int' }, primaryKey: 'id' } as const;
+    const count = 3 * STEP_ROWS;
+    const table = await client.table(definition);
+    await table.insert(Array.from({ length: count }, (_, id) => ({ id, kind: (id * 7919) % count })));
+    const expected = Array.from({ length: count }, (_, kind) => ({ kind, rows: 1 }));
+    assert.deepEqual(await table.groupBy('kind').aggregate({ rows: 'count' }), expected);
+    assert.deepEqual(
+      (await table.orderBy('kind').all()).map(({ kind }) => kind),
+      expected.map(({ kind }) => kind),
+    );
+
+    const memory = { totalBytes: 2 ** 30, heapLimitBytes: 2 ** 21, usedBytes: () => 0, collect: () => {} };
+    const small = await (await cluster.client({ env: { ...cluster.env, memory } })).table(definition);
+    await assert.rejects(small.groupBy('kind').aggregate({ rows: 'count' }), {
+      code: 'Client:QueryTooLarge',
+      message: /holds \d+ groups and exceeds its memory limit of 1 MiB/,
+    });
+    await assert.rejects(small.orderBy('kind').all(), { name: 'QueryTooLargeError', message: /sort by an index/ });
+    assert.equal((await small.orderBy('kind').limit(100).all()).length, 100);
+    assert.equal((await small.orderBy('id').all()).length, count);
+  },
+);
+
+tableTest('long query: a page of wide rows is bounded in bytes', async (client) => {
+  const table = await client.table({ name: 'files', columns: { id: 'int', data: 'bytes' }, primaryKey: 'id' });
+  for (let id = 0; id < 60; id++) await table.insert({ id, data: new Uint8Array(256 * 1024) });
+  const lengths: number[] = [];
+  for await (const page of table.orderBy('id').pages()) lengths.push(page.length);
+  assert.equal(
+    lengths.reduce((sum, length) => sum + length),
+    60,
+  );
+  assert.ok(Math.max(...lengths) <= 20, `${lengths}`);
+});

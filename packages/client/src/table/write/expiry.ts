@@ -1,0 +1,82 @@
+/**
+ * Deletes expired rows with their index entries. Reads and writes already ignore expired rows, so this only
+ * reclaims space, which the garbage collection of old versions then frees.
+ */
+
+import { physicalMsOf } from '@tessera/codec';
+import { RequestRejectedError } from '../../common/errors.ts';
+import type { CallOptions } from '../../routing/router.ts';
+import type { TableContext } from '../catalog/table-context.ts';
+import type { Term } from '../definition/condition.ts';
+import { TableChangedError } from '../definition/table-errors.ts';
+import { RowSource } from '../read/row-source.ts';
+import { openReader } from '../read/table-read.ts';
+import { deleteIfExpired } from './row-writer.ts';
+
+const BATCH_ROWS = 256;
+const SWEEP_INTERVAL_MS = 30_000;
+/**
+ * The pause is at least this multiple of the last sweep's duration, which limits the load of scanning a large table.
+ */
+const PAUSE_FACTOR = 20;
+
+/** Returns the number of rows that it deleted. */
+export async function deleteExpired(
+  { client, live, txn }: TableContext,
+  options: CallOptions,
+  isRequested = true,
+): Promise<number> {
+  const layout = await live.refresh(options);
+  if (layout.ttl === undefined) return 0;
+  const snapshot = await client.snapshot(undefined, options);
+  // A test that sets a fake date in the future must not lose the rows of its directory to the background sweep.
+  const nowMs = Math.min(txn.core.clock.calendarMs(snapshot.ts), isRequested ? Infinity : physicalMsOf(snapshot.ts));
+  const indexes = await live.completeIndexes(layout, snapshot, options);
+  const source = new RowSource(txn, layout, indexes, { snapshot, writes: [], options }, undefined);
+  const isExpired: Term = {
+    kind: 'test',
+    column: layout.ttl.column,
+    operator: '<=',
+    values: [layout.expiryCutoff(nowMs)],
+  };
+  const reader = openReader(source, {
+    terms: [isExpired],
+    ordering: [],
+    limit: Number.POSITIVE_INFINITY,
+    columns: layout.primary,
+  });
+  let deleted = 0;
+  try {
+    while (!reader.isDone) {
+      const handles = (await reader.next()).map((row) => layout.handleOf(row));
+      while (handles.length > 0) {
+        const batch = handles.splice(0, txn.core.batchSize(BATCH_ROWS));
+        deleted += await client.transaction((own) => deleteIfExpired(own, live, batch, nowMs), options);
+      }
+    }
+  } finally {
+    await reader.close();
+  }
+  return deleted;
+}
+
+/** Sweeps a table periodically until the client closes, the table is dropped, or it no longer has a TTL. */
+export function startSweeper(context: TableContext): Promise<void> {
+  const run = async (): Promise<boolean> => {
+    try {
+      await deleteExpired(context, {}, false);
+    } catch (error) {
+      if (error instanceof TableChangedError) return false;
+      // A user who may only read the table leaves the sweep to the clients that write it.
+      if (!(error instanceof RequestRejectedError)) throw error;
+    }
+    return context.live.cachedLayout.ttl !== undefined;
+  };
+  const name = `table ${context.live.cachedLayout.id}`;
+  context.txn.core.sweeper.schedule(name, {
+    run,
+    intervalMs: SWEEP_INTERVAL_MS,
+    pauseFactor: PAUSE_FACTOR,
+  });
+  return context.txn.core.sweeper.finishFirstRun(name);
+}
