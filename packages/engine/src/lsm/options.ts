@@ -96,7 +96,7 @@ export interface LsmOptions extends Partial<KeySchema> {
   readonly memtablesBytesMax?: number;
   readonly blockCacheBytes?: number;
   /** The shares of the owner's memory budget that record the memtables, and that reads from disk wait for. */
-  readonly shares?: { readonly memtables: MemoryShare; readonly blockReads: MemoryShare } | undefined;
+  readonly shares?: Readonly<Record<'memtables' | 'blockReads' | 'compactions', MemoryShare>> | undefined;
   /**
    * Data block size, 16 KiB by default. Halving it doubles the index, and doubling it doubles the decoding work of a
    * cold point read.

@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { test } from 'node:test';
+import { mock, test } from 'node:test';
 import { fromUtf8, must, utf8 } from '@tessera/base';
 import { encodeBytes } from '@tessera/codec';
 import { CF } from '@tessera/engine';
@@ -96,6 +96,19 @@ test('split check: finds the middle of a region of any size, except with a singl
     await stores.put(leader, rows(1, 9, 10));
     const middle = fromUtf8(must(await splits.halve(leader), 'a key'));
     assert.ok(['k0004', 'k0005'].includes(middle), middle);
+  }));
+
+test('split check: a page of the scan for split keys has few large values', () =>
+  withStores({}, async (stores) => {
+    const leader = must(stores.leader(1), 'a leader');
+    for (let i = 0; i < 12; i++) await stores.put(leader, rows(i, i + 1, 512 * 1024));
+    const { splits, engine } = stores.node(1).store;
+    const snapshot = engine.snapshot();
+    const pages = mock.method(snapshot, 'iterator');
+    mock.method(engine, 'snapshot', () => snapshot, { times: 1 });
+    mock.method(engine, 'approximateSplitKeys', () => []);
+    assert.equal(fromUtf8(must(await splits.halve(leader), 'a key')), 'k0006');
+    assert.equal(pages.mock.callCount(), 12);
   }));
 
 test('split keys: timestamps are stripped, and duplicate or out-of-range keys are dropped', () => {

@@ -18,6 +18,8 @@ import type { StoreCore } from '../store/store-core.ts';
 
 /** The number of keys to scan before yielding. This takes about a millisecond. */
 const PAGE_ROWS = 4096;
+/** A page also ends at this size, because its snapshot pins the values that it has loaded. */
+const PAGE_BYTES = 1024 * 1024;
 
 export class SplitCheck {
   readonly #store: StoreCore;
@@ -187,7 +189,7 @@ class Walk {
     let piece = this.#piece;
     let rows = 0;
     iterator.seekToFirst();
-    for (; iterator.valid && rows < PAGE_ROWS; iterator.next()) {
+    for (; iterator.valid && rows < PAGE_ROWS && sizeBytes - this.sizeBytes < PAGE_BYTES; iterator.next()) {
       if (piece >= this.#pieceBytes) {
         const [key] = fittingSplitKeys(this.region, [rowOf(iterator.key())]);
         const last = keys.at(-1) ?? this.keys.at(-1);

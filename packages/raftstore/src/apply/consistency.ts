@@ -24,6 +24,8 @@ import type { StoreCore } from '../store/store-core.ts';
 
 /** The number of keys to hash before yielding to the event loop. */
 const PAGE_ROWS = 2048;
+/** A page also ends at this size, because its snapshot pins the values that it has loaded. */
+const PAGE_BYTES = 1024 * 1024;
 /** The maximum number of hashes awaiting verification. An evicted region is checked in a later round. */
 const REMEMBERED_MAX = 64;
 
@@ -167,12 +169,14 @@ function hashPage(snapshot: EngineSnapshot, cf: ColumnFamily, lower: Uint8Array,
   using iterator = snapshot.iterator(cf, { lower, upper: dataEndKey(region.endKey) });
   let crc = before;
   let rows = 0;
+  let bytes = 0;
   for (iterator.seekToFirst(); iterator.valid; iterator.next()) {
-    if (rows++ === PAGE_ROWS) return { crc, next: new Uint8Array(iterator.key()) };
+    if (rows++ === PAGE_ROWS || bytes >= PAGE_BYTES) return { crc, next: new Uint8Array(iterator.key()) };
     const key = iterator.key();
     crc = crc32c(key, 0, key.length, crc);
     const value = iterator.value();
     crc = crc32c(value, 0, value.length, crc);
+    bytes += value.length;
   }
   return { crc, next: undefined };
 }

@@ -1,6 +1,7 @@
 /** Runs compactions one at a time, and serializes them with all other changes to the levels below level 0. */
+
 import { assert } from '@tessera/base';
-import { isNoSpace } from '@tessera/env';
+import { isNoSpace, Reservation } from '@tessera/env';
 import { CF_NAMES, type ColumnFamily } from '../../kv-engine.ts';
 import { syncDirectory } from '../common/files.ts';
 import type { Health } from '../common/health.ts';
@@ -19,6 +20,7 @@ import {
 import { coveredTables, hasRangeDeletions } from './covered-ssts.ts';
 import { OutOfSpaceCompactions } from './disk-space.ts';
 import { Garbage } from './garbage.ts';
+import { groupsWithin, runBytes } from './input-memory.ts';
 import { compactionTask, type Merged, type MergeRunner } from './merge-runner.ts';
 
 export interface CompactorOwner {
@@ -257,6 +259,19 @@ export class Compactor {
       this.#owner.runner.statistics.compacted(compaction.cf, reason);
       return inputs;
     }
+    const { options, health } = this.#owner.context;
+    const share = options.shares?.compactions;
+    if (share === undefined || level > 0 || outputLevel === 0) return await this.#rewrite(compaction, reason);
+    let outputs: readonly TableFile[] = [];
+    for (const group of await groupsWithin(inputs, share.capBytes)) {
+      health.check();
+      outputs = await this.#rewrite(compactionOf(this.#owner.current(), compaction.cf, 0, outputLevel, group), reason);
+    }
+    return outputs;
+  }
+
+  async #rewrite(compaction: Compaction, reason: CompactionReason): Promise<readonly TableFile[]> {
+    const { level, outputLevel, inputs, overlapped } = compaction;
     const version = this.#owner.current().retain();
     let merged: Merged;
     try {
@@ -282,6 +297,11 @@ export class Compactor {
     const { options } = this.#owner.context;
     const runs = level === 0 ? inputs.map((file) => [file]) : [inputs];
     if (overlapped.length > 0) runs.push(overlapped);
+    // A compaction frees memory, so it does not wait for any. The caches and other work give way to it.
+    using memory = options.shares && new Reservation(options.shares.compactions);
+    if (memory !== undefined) {
+      for (const run of runs) memory.resize(Math.min(memory.bytes + (await runBytes(run)), memory.share.capBytes));
+    }
     const task = compactionTask(version, cf, runs, outputLevel, options);
     const [merged] = await this.#owner.runner.run([task], false);
     assert(merged !== undefined, 'one task has one outcome');

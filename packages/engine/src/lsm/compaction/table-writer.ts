@@ -23,7 +23,9 @@ const WRITE_CHUNK_BYTES = 512 * 1024;
  */
 const SYNC_BYTES = 2 * 1024 * 1024;
 /** The size of one input read. */
-const READ_CHUNK_BYTES = 512 * 1024;
+export const READ_CHUNK_BYTES: number = 512 * 1024;
+/** The chunks of blob files shrink when a merge reads so many files that they would take more than about this much. */
+const BLOB_CHUNKS_BYTES = 16 * READ_CHUNK_BYTES;
 
 /** Thrown when a job's next input is not loaded. It is like BlockMiss, but has no snapshot. */
 class InputMiss {
@@ -54,6 +56,8 @@ export class JobSource implements BlockSource {
   readonly #blobs: ReadonlyMap<number, BlobFile>;
   /** The latest chunk of each blob file. */
   readonly #blobRuns = new Map<number, { readonly offset: number; readonly bytes: Uint8Array }>();
+  /** The blob file whose chunk is in the buffer for large values. */
+  #largeBlobRun: number | undefined;
 
   constructor(blockBytes: number, blobs: ReadonlyMap<number, BlobFile> = new Map()) {
     this.#runBlocks = Math.max(1, Math.floor(READ_CHUNK_BYTES / blockBytes));
@@ -126,9 +130,14 @@ export class JobSource implements BlockSource {
   }
 
   async #loadBlobs({ number, offset, size }: BlobReference): Promise<void> {
-    const buffer = this.#blobRuns.get(number)?.bytes.buffer;
+    // A value that is larger than a chunk is read once, so all files share one buffer for such values.
+    const reused = size > READ_CHUNK_BYTES ? (this.#largeBlobRun ?? number) : number;
+    if (size > READ_CHUNK_BYTES) this.#largeBlobRun = number;
+    const buffer = this.#blobRuns.get(reused)?.bytes.buffer;
+    this.#blobRuns.delete(reused);
     this.#blobRuns.delete(number);
-    const bytes = await this.#blob(number).read(offset, Math.max(size, READ_CHUNK_BYTES), buffer);
+    const chunkBytes = Math.min(READ_CHUNK_BYTES, Math.floor(BLOB_CHUNKS_BYTES / (this.#blobRuns.size + 1)));
+    const bytes = await this.#blob(number).read(offset, Math.max(size, chunkBytes), buffer);
     // A reference past the last record would otherwise miss forever.
     if (bytes.length < size) throw corruption(this.#blob(number).path, offset, 'truncated blob record');
     this.#blobRuns.set(number, { offset, bytes });

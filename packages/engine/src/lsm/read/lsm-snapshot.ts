@@ -56,14 +56,15 @@ export interface MissingRange {
 
 export type Missing = MissingBlocks | MissingBlob | MissingRange | typeof PAUSE;
 
-/** Returns the stored size of what a miss lists, with at most `aheadBytes` of read-ahead for each SST file. */
+/** Returns the estimated size in memory of what a miss lists, with at most `aheadBytes` of read-ahead for each file. */
 export function missingBytes(missing: readonly Missing[], aheadBytes: number): number {
   let bytes = 0;
   for (const one of missing) {
     if (one === PAUSE || 'lost' in one) continue;
-    if ('blob' in one) bytes += Math.max(one.size, one.ahead);
+    if ('blob' in one)
+      bytes += Math.max(Math.ceil((one.size * one.blob.valueBytes) / one.blob.recordBytes), one.size, one.ahead);
     else if (one.first >= 0) {
-      const blockBytes = one.table.storedBytes(one.first);
+      const blockBytes = Math.ceil(one.table.storedBytes(one.first) * one.table.expansion);
       bytes += Math.max(blockBytes, Math.min(aheadBytes, blockBytes * (one.last - one.first + 1)));
     }
   }

@@ -20,7 +20,7 @@ import { crc32 } from '@tessera/base';
 import type { ColumnFamily } from '../../kv-engine.ts';
 import { ByteReader, type ByteWriter, corruption, readU32, sameBytes, writeU32 } from '../common/coding.ts';
 import { type Compression, checksumContextOf, placeOf } from './sealed-block.ts';
-import { compressZstd, unpackZstd } from './zstd.ts';
+import { compressZstd, KEPT_STREAM_BYTES_MAX, unpackZstd } from './zstd.ts';
 
 export const BLOB_HEADER_BYTES = 28;
 export const BLOB_FOOTER_BYTES = 36;
@@ -32,6 +32,9 @@ const PLACE_MAGIC = Uint8Array.of(0xff, 0x54, 0x53, 0x52, 0x50, 0x4c, 0x43, 0xfe
 const PLACE_BYTES = PLACE_MAGIC.length + 4;
 /** Compression is kept only if it saves at least an eighth. */
 const COMPRESSED_SHARE_MAX = 0.875;
+/** The samples are spread evenly over a value, and together are at most an eighth of it. */
+const SAMPLES = 8;
+const SAMPLE_BYTES = 16 * 1024;
 
 const INDEX_TYPE = 1;
 const COMPRESSION_NONE = 0;
@@ -89,7 +92,7 @@ export function appendBlobRecord(
 ): number {
   const valueLength = valueEnd - valueStart;
   let packed: Uint8Array | undefined;
-  if (compression === 'zstd') {
+  if (compression === 'zstd' && mayCompress(valueBytes, valueStart, valueEnd)) {
     // Copy the value, because zlib does not accept the shared memory of a memtable.
     packed = compressZstd(valueBytes.slice(valueStart, valueEnd));
     if (packed.length > valueLength * COMPRESSED_SHARE_MAX) packed = undefined;
@@ -110,6 +113,16 @@ export function appendBlobRecord(
   else out.append(packed);
   writeU32(out.bytes, start, crc32(out.bytes.subarray(start + 4, out.length)));
   return out.length - start;
+}
+
+/** Compressing a large value allocates twice its size, so it is tried only if one of its samples gets smaller. */
+function mayCompress(bytes: Uint8Array, start: number, end: number): boolean {
+  if (end - start <= KEPT_STREAM_BYTES_MAX) return true;
+  const stepBytes = Math.floor((end - start - SAMPLE_BYTES) / (SAMPLES - 1));
+  for (let i = 0, at = start; i < SAMPLES; i++, at += stepBytes) {
+    if (compressZstd(bytes.slice(at, at + SAMPLE_BYTES)).length <= SAMPLE_BYTES * COMPRESSED_SHARE_MAX) return true;
+  }
+  return false;
 }
 
 /** Returns the unverified size of the record at `at`, or the size of a record header if `bytes` ends within it. */

@@ -57,6 +57,12 @@ export function checkFileNumber(layout: Layout, path: string): void {
   if (found !== 0 && found !== named) throw corruption(path, 0, `found the contents of SST file ${found}`);
 }
 
+/** Returns the mean factor by which the data blocks grow when they are decompressed, and at least 1. */
+export function expansionOf(layout: Layout): number {
+  const rawBytes = propertyNumber(layout, 'rocksdb.raw.key.size') + propertyNumber(layout, 'rocksdb.raw.value.size');
+  return Math.max(1, rawBytes / (propertyNumber(layout, 'rocksdb.data.size') || Number.POSITIVE_INFINITY));
+}
+
 function indexKindOf({ properties }: Layout): number {
   return properties.get('rocksdb.block.based.table.index.type')?.[0] ?? 0;
 }

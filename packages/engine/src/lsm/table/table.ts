@@ -27,7 +27,14 @@ import {
   startsWithin,
   type TableIndex,
 } from './table-format.ts';
-import { checkFileNumber, checkSupported, hasTwoLevels, indexShapeOf, type Layout } from './table-layout.ts';
+import {
+  checkFileNumber,
+  checkSupported,
+  expansionOf,
+  hasTwoLevels,
+  indexShapeOf,
+  type Layout,
+} from './table-layout.ts';
 
 /**
  * The size of the first read. It covers the footer, metaindex, properties and range deletions of nearly every file,
@@ -196,6 +203,9 @@ export class TableMeta extends CacheEntry {
   }
 }
 
+/** Rows and index keys compress by up to this factor. A large value can compress a thousandfold. */
+const USUAL_EXPANSION = 8;
+
 export class Table {
   readonly path: string;
   readonly sizeBytes: number;
@@ -211,6 +221,8 @@ export class Table {
   bounds: { readonly smallest: Uint8Array; readonly largest: Uint8Array } | undefined;
   /** Whether the last block read was compressed, which predicts that the next one is. */
   packs = false;
+  /** The mean factor by which decompression enlarges a block. It is 1 until the file is first read. */
+  expansion = 1;
   #layout: Layout | undefined;
   /** The checksum type of every block. It is set from the footer, which is read first. */
   #checksum: Checksum = Checksum.crc32c;
@@ -253,12 +265,17 @@ export class Table {
     return (this.#sizes[ordinal] ?? 0) + BLOCK_TRAILER_BYTES;
   }
 
+  /** Returns the estimated size of the largest block in memory, or 0 if the index has never been loaded. */
+  largestBlockBytes(): number {
+    return Math.ceil(this.#sizes.reduce((largest, size) => Math.max(largest, size), 0) * this.expansion);
+  }
+
   /**
    * Returns the last block in `[first, last]` that a read of `bytes` covers, and at least `first`. Large values make
-   * blocks large.
+   * blocks large. The read is shorter if its blocks would take much more memory than usual when they are decompressed.
    */
   lastWithin(first: number, last: number, bytes: number): number {
-    const end = this.offsetOf(first) + bytes;
+    const end = this.offsetOf(first) + bytes / Math.max(1, this.expansion / USUAL_EXPANSION);
     let found = first;
     while (found < last && found + 1 < this.blockCount && this.#endOf(found + 1) <= end) found++;
     return found;
@@ -474,6 +491,7 @@ export class Table {
     checkSupported(layout, this.path);
     if (this.globalSequence === 0) checkFileNumber(layout, this.path);
     this.tombstones = tombstones;
+    this.expansion = expansionOf(layout);
     this.#layout = layout;
     return layout;
   }

@@ -22,6 +22,8 @@ import { mvcc } from '@tessera/storage';
 import { ImportError } from './import-error.ts';
 
 const PAGE_PAIRS = 256;
+/** A page also ends at this size, because its snapshot pins the values that it has loaded. */
+const PAGE_BYTES = 1024 * 1024;
 /** A suffix that sorts after every version of a key. */
 const AFTER_VERSIONS = new Uint8Array(9).fill(0xff);
 
@@ -45,16 +47,18 @@ export function findDuplicates(
   const upper = endKey.length === 0 ? DATA_END_KEY : dataKey(encodeBytes(endKey));
   using records = mvcc.txnIterator(snapshot, CF.write, { lower: from, upper });
   const pairs: KvPairInit[] = [];
+  let bytes = 0;
   records.seekToFirst();
   for (let passed = 0; records.valid; passed++) {
     const key = new Uint8Array(records.key().subarray(0, -TIMESTAMP_BYTES));
-    if (pairs.length >= PAGE_PAIRS || passed >= PAGE_PAIRS * 16) return { pairs, next: key };
+    if (pairs.length >= PAGE_PAIRS || passed >= PAGE_PAIRS * 16 || bytes >= PAGE_BYTES) return { pairs, next: key };
     const versions = versionsOf(records, key, minCommitTs);
     if (versions.length < 2) continue;
     // In key-only mode TiKV omits the newest version, and clients rely on that.
     for (const { commitTs, write } of keyOnly ? versions.slice(1) : versions) {
       const value = keyOnly ? EMPTY_BYTES : storedValue(snapshot, key, write);
       pairs.push({ key: userKeyOfDataKey(key), value, commitTs });
+      bytes += value.length;
     }
   }
   return { pairs, next: undefined };
