@@ -8,16 +8,39 @@ const VALUE_BYTES_MAX = 6 * MIB - 64;
 const IN_FLIGHT_BYTES_MAX = 1024 * MIB;
 const DATA_BYTES_MAX = 1536 * MIB;
 const KEYS_MAX = 400_000;
+/** The results that an embedding application holds are its own memory. They get this part of the container. */
+const RESULTS_SHARE = 1 / 16;
+/** The reads of all clients of a cluster hold about this much at most. */
+const RESULTS_BYTES_MAX = 3072 * MIB;
+/** The clients may queue a gigabyte for servers that share a few cores with them. */
+export const TIMEOUT_MS = 240_000;
 
 export const WRITES = ['put', 'batchPut', 'swap', 'transaction', 'lockAndPut', 'deleteRange', 'upsert'] as const;
 export const READS = ['get', 'batchGet', 'scan', 'txnGet', 'txnBatchGet', 'txnScan', 'wholeScan', 'query'] as const;
-export const FAULTS = ['pausedReaders', 'slowSyncs', 'kill', 'absence', 'pause', 'backup', 'newStore'] as const;
+/** The operations of the key-value API, which only embedded loads have. */
+const ENTRIES = ['setEntry', 'getEntry', 'enqueue'] as const;
+/** A client that does one of these holds a value while it waits for the next. */
+const HOLDING: readonly Operation[] = ['scan', 'txnScan', 'query', 'batchGet', 'txnBatchGet', 'swap', 'lockAndPut'];
+export const FAULTS = [
+  'pausedReaders',
+  'slowSyncs',
+  'kill',
+  'absence',
+  'pause',
+  'backup',
+  'newStore',
+  'logBackup',
+  'watch',
+  'import',
+  'restore',
+] as const;
 
-export type Operation = (typeof WRITES)[number] | (typeof READS)[number];
+export type Operation = (typeof WRITES)[number] | (typeof READS)[number] | (typeof ENTRIES)[number];
 export type Fault = (typeof FAULTS)[number];
 
 export interface Load {
   readonly containerBytes: number;
+  /** The number of store processes, or 0 for an embedded database. */
   readonly stores: number;
   /** The number of stores in the one process. */
   readonly threads: number;
@@ -28,7 +51,11 @@ export interface Load {
   readonly keysPerClient: number;
   readonly valueBytesMin: number;
   readonly valueBytesMax: number;
+  /** The reads of all clients together return about this much at most. */
+  readonly resultBytesMax: number;
   readonly isCompressible: boolean;
+  /** Without blob files, as in a store with TTL or API V2, compactions read every value. */
+  readonly hasBlobFiles: boolean;
   readonly operations: readonly Operation[];
   readonly faults: readonly Fault[];
   readonly seconds: number;
@@ -41,11 +68,25 @@ export function logUniform(random: Prng, low: number, high: number): number {
 export function drawLoad(random: Prng): Load {
   const extreme = (low: number, high: number): number => (random.chance(0.3) ? high : logUniform(random, low, high));
   const containerBytes = random.pick([512, 512, 1024, 1024, 4096]) * MIB;
-  const stores = random.pick([1, 3]);
+  const stores = random.pick([0, 1, 1, 3, 3]);
   const valueBytesMax = extreme(random.pick([8, 4096, 64 * 1024]), VALUE_BYTES_MAX);
-  const clients = Math.min(extreme(8, 1000), Math.floor(IN_FLIGHT_BYTES_MAX / valueBytesMax));
   const some = <T>(all: readonly T[], chance: number): T[] => all.filter(() => random.chance(chance));
+  const operations: Operation[] = [
+    random.pick(WRITES.slice(0, 5)),
+    ...some(WRITES, 0.3),
+    ...some(READS, random.pick([0, 0.3, 0.8])).filter((read) => stores > 0 || read !== 'wholeScan'),
+    ...some(ENTRIES, stores === 0 ? 0.5 : 0),
+  ];
+  const resultBytesMax = stores === 0 ? containerBytes * RESULTS_SHARE : RESULTS_BYTES_MAX;
+  const holdsResults = stores === 0 && operations.some((operation) => HOLDING.includes(operation));
+  const clients = Math.min(
+    extreme(8, 1000),
+    Math.floor((holdsResults ? resultBytesMax : IN_FLIGHT_BYTES_MAX) / valueBytesMax),
+  );
   const needsOthers: readonly Fault[] = ['absence', 'pause', 'newStore'];
+  const faults = some(FAULTS, 0.25).filter((fault) =>
+    stores === 0 ? fault === 'slowSyncs' : stores > 1 || !needsOthers.includes(fault),
+  );
   return {
     containerBytes,
     stores,
@@ -63,9 +104,11 @@ export function drawLoad(random: Prng): Load {
     ),
     valueBytesMin: random.chance(0.5) ? valueBytesMax : logUniform(random, 1, valueBytesMax),
     valueBytesMax,
+    resultBytesMax,
     isCompressible: random.chance(0.25),
-    operations: [random.pick(WRITES.slice(0, 5)), ...some(WRITES, 0.3), ...some(READS, random.pick([0, 0.3, 0.8]))],
-    faults: some(FAULTS, 0.3).filter((fault) => stores > 1 || !needsOthers.includes(fault)),
+    hasBlobFiles: random.chance(0.7),
+    operations,
+    faults,
     seconds: random.int(10, 30),
   };
 }

@@ -1,13 +1,16 @@
 /**
- * `npm run test:overload -- [SEED] [--minutes N] [--trace]` runs drawn loads on the built program, with every server in
- * a memory cgroup. A load passes if no store's resident memory has ever exceeded its `memory-usage-limit`, every
+ * `npm run test:overload -- [SEED] [--minutes N] [--trace]` runs drawn loads on the built program, with every server, or
+ * the application of an embedded database, in a memory cgroup. A load passes if no store's resident memory has ever exceeded its `memory-usage-limit`, every
  * operation has completed, and every acknowledged write can be read. It needs Linux, a C compiler, and the right to
  * create cgroups.
  */
+
 import assert from 'node:assert/strict';
-import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
+import { appendFileSync, mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { Writable } from 'node:stream';
+import { pipeline } from 'node:stream/promises';
 import { Prng } from '@tessera/base';
 import { type Client, connect } from '@tessera/client';
 import { type DiskFaults, withDiskFaults } from '../../bench/harness/programs.ts';
@@ -16,7 +19,7 @@ import { killAll, Program } from '../integration/program.ts';
 import { Cluster, type Member, pause } from '../support/cluster.ts';
 import { runSeeds } from '../support/seeds.ts';
 import { MemoryCgroup } from './cgroup.ts';
-import { drawLoad, type Fault, type Load, logUniform, MIB } from './load.ts';
+import { drawLoad, type Fault, type Load, logUniform, MIB, TIMEOUT_MS } from './load.ts';
 import { WireReads } from './wire-reads.ts';
 import { Workload } from './workload.ts';
 
@@ -24,8 +27,10 @@ const MAIN = process.env['TESSERA_MAIN'] ?? join(ROOT, 'bin/tessera.js');
 /** The default of `memory-usage-limit`, as a part of the container. */
 const LIMIT_SHARE = 0.75;
 const PD_BYTES = 512 * MIB;
-/** The clients may queue a gigabyte for servers that share a few cores with them. */
-const TIMEOUT_MS = 240_000;
+/** An import has this much data at most. */
+const IMPORT_BYTES_MAX = 200 * MIB;
+/** Faults that stop no server and delay no write. */
+const HARMLESS: readonly Fault[] = ['pausedReaders', 'backup', 'logBackup', 'watch', 'import', 'restore'];
 
 class Episode {
   readonly trace: string[] = [];
@@ -55,6 +60,41 @@ class Episode {
     console.log(`seed ${this.#seed}: ${JSON.stringify(load)}`);
     await using parts = new AsyncDisposableStack();
     const disk = withDiskFaults(this.#directory);
+    if (load.stores === 0) await this.#runEmbedded(disk, parts);
+    else await this.#runCluster(disk, parts);
+    await parts.disposeAsync();
+    rmSync(this.#directory, { recursive: true });
+    console.log(`  ${this.trace.slice(-2).join('\n  ')}`);
+  }
+
+  async #runEmbedded(disk: DiskFaults, parts: AsyncDisposableStack): Promise<void> {
+    const load = this.#load;
+    const cgroup = parts.use(new MemoryCgroup('application', load.containerBytes));
+    const directory = join(this.#directory, 'database');
+    const args = [join(MAIN, '../..'), directory, String(this.#seed), JSON.stringify(load)];
+    const application = new Program(
+      args,
+      [...cgroup.within, ...disk.within],
+      join(import.meta.dirname, 'embedded-load.ts'),
+    );
+    parts.defer(async () => void (await application.stop('SIGKILL')));
+    await application.waitFor(/the load starts/);
+    this.#note(`the load starts in ${this.#directory}`);
+    if (load.faults.includes('slowSyncs')) await this.#slowSyncs(disk, directory);
+    const { code, out, err } = await application.finished;
+    assert.equal(code, 0, `the application has failed: ${err.slice(-2000)}`);
+    const { peakBytes, counts } = JSON.parse(out.trim().split('\n').at(-1) as string) as {
+      peakBytes: number;
+      counts: [string, number][];
+    };
+    this.#peaks.set('application', peakBytes);
+    this.#completed(counts);
+    const limitBytes = load.containerBytes * LIMIT_SHARE;
+    assert.ok(peakBytes <= limitBytes, `the application has exceeded ${limitBytes / MIB} MiB`);
+  }
+
+  async #runCluster(disk: DiskFaults, parts: AsyncDisposableStack): Promise<void> {
+    const load = this.#load;
     const places = Array.from({ length: load.stores + 2 }, (_, i) => {
       const cgroup = parts.use(new MemoryCgroup(String(i), i === 0 ? PD_BYTES : load.containerBytes));
       return { host: '127.0.0.1', within: [...cgroup.within, ...disk.within] };
@@ -64,6 +104,7 @@ class Episode {
       stores: load.stores,
       places,
       status: load.threads === 1,
+      storeConfig: `rocksdb.titan.enabled = ${load.hasBlobFiles}`,
       pdConfig: 'schedule.max-merge-region-size = 0',
       mainOf: () => MAIN,
       argsOf: (name) => (name !== 'pd' && load.threads > 1 ? ['--threads', String(load.threads)] : []),
@@ -82,9 +123,12 @@ class Episode {
       const limitBytes = (name === 'pd' ? PD_BYTES : load.containerBytes) * LIMIT_SHARE;
       assert.ok((this.#peaks.get(name) as number) <= limitBytes, `${name} has exceeded ${limitBytes / MIB} MiB`);
     }
-    await parts.disposeAsync();
-    rmSync(this.#directory, { recursive: true });
-    console.log(`  ${this.trace.slice(-2).join('\n  ')}`);
+  }
+
+  #completed(counts: readonly (readonly [string, number])[]): void {
+    this.#note(`the load has completed: ${JSON.stringify(Object.fromEntries(counts))}`);
+    for (const [name, count] of [...counts, ...this.#load.faults.map((fault) => [fault, 1] as const)])
+      this.#counts.set(name, (this.#counts.get(name) ?? 0) + count);
   }
 
   /** The kernel keeps the peak of each process, so only the last moments before a kill could be missed. */
@@ -100,7 +144,7 @@ class Episode {
     const load = this.#load;
     const wire = parts.use(new WireReads(cluster));
     const workload = new Workload(load, this.#random, wire);
-    workload.mayBeUndetermined = load.faults.some((fault) => !['pausedReaders', 'backup'].includes(fault));
+    workload.mayBeUndetermined = load.faults.some((fault) => !HARMLESS.includes(fault));
     await cluster.replicated(load.stores, TIMEOUT_MS);
     const borders = Array.from({ length: load.regions - 1 }, (_, i) => {
       const keys = i % 2 === 0 ? workload.raw : workload.txn;
@@ -123,7 +167,7 @@ class Episode {
       for (const fault of load.faults) {
         await pause(this.#random.int(0, (load.seconds * 1000) / load.faults.length));
         this.#note(fault);
-        await this.#inject(fault, cluster, disk, workload, wire);
+        await this.#inject(fault, cluster, disk, workload, wire, clients[0] as Client);
       }
       await pause(Math.max(0, endMs - performance.now()));
     };
@@ -134,14 +178,19 @@ class Episode {
     for (const outcome of await Promise.allSettled(all.map((one) => one.finally(stop)))) {
       if (outcome.status === 'rejected') throw outcome.reason;
     }
-    this.#note(`the load has completed: ${JSON.stringify(Object.fromEntries(workload.counts))}`);
-    for (const [name, count] of [...workload.counts, ...load.faults.map((fault) => [fault, 1] as const)])
-      this.#counts.set(name, (this.#counts.get(name) ?? 0) + count);
+    this.#completed([...workload.counts]);
     if (this.#random.chance(0.5)) await Promise.all(cluster.stores.map((store) => this.#restart(cluster, store, 0)));
     await workload.verify(clients[0] as Client);
   }
 
-  async #inject(fault: Fault, cluster: Cluster, disk: DiskFaults, { raw }: Workload, wire: WireReads): Promise<void> {
+  async #inject(
+    fault: Fault,
+    cluster: Cluster,
+    disk: DiskFaults,
+    { raw, txn }: Workload,
+    wire: WireReads,
+    client: Client,
+  ): Promise<void> {
     const random = this.#random;
     const store = random.pick(cluster.stores);
     switch (fault) {
@@ -153,9 +202,7 @@ class Episode {
         }
         return;
       case 'slowSyncs':
-        disk.setRule(`sync ${random.pick([-1, 20, 200, 800])} ${store.dataDir}`);
-        await pause(random.int(500, 6000));
-        return disk.setRule(undefined);
+        return await this.#slowSyncs(disk, store.dataDir);
       case 'kill':
         return await this.#restart(cluster, store, 0);
       case 'absence':
@@ -168,7 +215,48 @@ class Episode {
         return await this.#command(cluster, 'backup', join(this.#directory, 'backup'));
       case 'newStore':
         return await (await cluster.newStore()).start();
+      case 'logBackup':
+        return await this.#command(cluster, 'backup', 'log', 'start', join(this.#directory, 'log'));
+      case 'watch': {
+        // A watch that is not read ends at its own limit, or when its client closes.
+        const watch = client.watch({ prefix: txn.prefix, previous: random.chance(0.5), order: 'key' });
+        if (random.chance(0.5))
+          void pipeline(watch, new Writable({ objectMode: true, write: (_, __, done) => done() })).catch(() => {});
+        return await watch.ready;
+      }
+      case 'import':
+        return await this.#import(cluster, client);
+      case 'restore': {
+        // A restore does not run during a log backup. It keeps newer versions, so the model still holds.
+        if (this.#load.faults.includes('logBackup')) return;
+        const storage = join(this.#directory, 'transactional');
+        await this.#command(cluster, 'backup', '--no-raw', storage);
+        return await this.#command(cluster, 'restore', '--allow-non-empty', storage);
+      }
     }
+  }
+
+  async #slowSyncs(disk: DiskFaults, directory: string): Promise<void> {
+    disk.setRule(`sync ${this.#random.pick([-1, 20, 200, 800])} ${directory}`);
+    await pause(this.#random.int(500, 6000));
+    disk.setRule(undefined);
+  }
+
+  async #import(cluster: Cluster, client: Client): Promise<void> {
+    const path = join(this.#directory, 'import.tsv');
+    const bytes = Buffer.alloc(Math.ceil(this.#load.valueBytesMax / 2));
+    const count = Math.min(
+      20_000,
+      Math.ceil(logUniform(this.#random, MIB, IMPORT_BYTES_MAX) / this.#load.valueBytesMax),
+    );
+    appendFileSync(path, 'key\tvalue\n');
+    for (let i = 0; i < count; i++) {
+      this.#random.fill(bytes);
+      appendFileSync(path, `y${i}\t${bytes.toString('hex')}\n`);
+    }
+    await this.#command(cluster, 'import', path);
+    const last = await (await client.snapshot()).get(`y${count - 1}`);
+    assert.ok(Buffer.from(last ?? []).toString() === bytes.toString('hex'), 'the last imported value is wrong');
   }
 
   async #restart(cluster: Cluster, store: Member, downMs: number): Promise<void> {

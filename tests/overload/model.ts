@@ -6,6 +6,14 @@ import assert from 'node:assert/strict';
 import { Prng } from '@tessera/base';
 import { type Load, logUniform, MIB } from './load.ts';
 
+/** Returns the bytes of which every value is a part. */
+export function drawBytes(load: Load, random: Prng): Uint8Array {
+  const bytes = new Uint8Array(load.valueBytesMax + MIB);
+  if (!load.isCompressible) random.fill(bytes);
+  else for (let at = 0; at < bytes.length; at += 4096) random.fill(bytes.subarray(at, at + 8));
+  return bytes;
+}
+
 export class Keys {
   readonly count: number;
   readonly prefix: string;
@@ -14,15 +22,13 @@ export class Keys {
   readonly #acknowledged: Uint32Array;
   readonly #attempted: Uint32Array;
 
-  constructor(prefix: string, load: Load, random: Prng) {
+  constructor(prefix: string, load: Load, bytes: Uint8Array) {
     this.prefix = prefix;
     this.#load = load;
     this.count = load.clients * load.keysPerClient;
     this.#acknowledged = new Uint32Array(this.count);
     this.#attempted = new Uint32Array(this.count);
-    this.#bytes = new Uint8Array(load.valueBytesMax + MIB);
-    if (!load.isCompressible) random.fill(this.#bytes);
-    else for (let at = 0; at < this.#bytes.length; at += 4096) random.fill(this.#bytes.subarray(at, at + 8));
+    this.#bytes = bytes;
   }
 
   name(key: number): string {
@@ -32,7 +38,7 @@ export class Keys {
   /** Returns undefined for version 0, which is the absence of the key. */
   value(key: number, version: number): Uint8Array | undefined {
     if (version === 0) return undefined;
-    const random = new Prng(key * 65_521 + version);
+    const random = new Prng(key * 65_521 + version + (this.prefix.charCodeAt(0) << 8));
     const start = random.int(0, MIB);
     return this.#bytes.subarray(start, start + logUniform(random, this.#load.valueBytesMin, this.#load.valueBytesMax));
   }

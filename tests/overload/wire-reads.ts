@@ -1,15 +1,16 @@
 /** Reads as TiKV's clients send them, which the TypeScript client never does: without a limit in bytes, or unread. */
+
 import { silentLogger } from '@tessera/base';
 import { createNodeEnv } from '@tessera/env/node';
 import { GrpcClient, GrpcError } from '@tessera/grpc';
 import type { ContextInit, KvPair } from '@tessera/proto/kvrpcpb';
 import { Tikv } from '@tessera/proto/tikvpb';
 import { type Cluster, pause } from '../support/cluster.ts';
+import { TIMEOUT_MS } from './load.ts';
 
 const env = createNodeEnv({ log: silentLogger });
 /** The page size of client-go. */
 const PAGE_KEYS = 256;
-const TIMEOUT_MS = 240_000;
 
 interface Located {
   readonly channel: GrpcClient;
@@ -23,9 +24,6 @@ interface PdRegion {
   readonly epoch: { readonly conf_ver: number; readonly version: number };
   readonly leader?: { readonly id?: number; readonly store_id?: number };
 }
-
-/** The store's response says that a page does not fit into its memory limit at all. */
-export class PageTooLarge extends Error {}
 
 export class WireReads implements Disposable {
   readonly #cluster: Cluster;
@@ -54,7 +52,7 @@ export class WireReads implements Disposable {
     return { channel, context, endKey: Buffer.from(region.end_key, 'hex') };
   }
 
-  /** Scans as client-go does: a page with fewer keys than requested ends its region. */
+  /** Scans as client-go does: a page with fewer keys than requested ends its region. The error for a page that does not fit into the memory limit at all is named PageTooLarge. */
   async *scan(connection: string, start: string, end: string): AsyncGenerator<KvPair> {
     const endKey = Buffer.from(end);
     const deadlineMs = performance.now() + TIMEOUT_MS;
@@ -72,7 +70,7 @@ export class WireReads implements Disposable {
       }
       const failure = response.kvs[0]?.error?.abort;
       if (failure !== undefined)
-        throw failure.includes('memory-usage-limit') ? new PageTooLarge(failure) : new Error(failure);
+        throw Object.assign(new Error(failure), failure.includes('memory-usage-limit') && { name: 'PageTooLarge' });
       yield* response.kvs;
       const last = response.kvs[PAGE_KEYS - 1];
       startKey = last === undefined ? located.endKey : Buffer.concat([last.key, Buffer.of(0)]);

@@ -1,50 +1,57 @@
-/** The operations of the clients of one load. */
+/** The operations of the clients of one load. An embedded load imports this file, so it loads no code of the client. */
 import assert from 'node:assert/strict';
+import { setTimeout as pause } from 'node:timers/promises';
 import type { Prng } from '@tessera/base';
-import { type Client, UndeterminedError } from '@tessera/client';
+import type { Client } from '@tessera/client';
+import type { Database } from '@tessera/kv';
 import { type Load, logUniform, MIB, type Operation } from './load.ts';
-import { Keys } from './model.ts';
-import { PageTooLarge, type WireReads } from './wire-reads.ts';
+import { drawBytes, Keys } from './model.ts';
+import type { WireReads } from './wire-reads.ts';
 
 /** One operation reads about this much at most, and one writes a tenth of it. */
 const READ_BYTES_MAX = 96 * MIB;
-/** The reads of all clients hold about this much at most, so that the process of the clients stays within its memory. */
-const ALL_READS_BYTES_MAX = 3072 * MIB;
 const TABLE = { name: 'rows', columns: { id: 'int', kind: 'int', data: 'bytes' }, primaryKey: 'id' } as const;
 const ROW_BYTES_MAX = MIB;
 
 export class Workload {
   readonly raw: Keys;
   readonly txn: Keys;
+  readonly entries: Keys;
   readonly counts = new Map<string, number>();
   /** Set while a server may be killed or paused, which can leave the outcome of a write unknown. */
   mayBeUndetermined = false;
   readonly #load: Load;
   readonly #random: Prng;
-  readonly #wire: WireReads;
+  readonly #wire: WireReads | undefined;
   readonly #readBytesMax: number;
   readonly #readKeysMax: number;
 
-  constructor(load: Load, random: Prng, wire: WireReads) {
+  constructor(load: Load, random: Prng, wire: WireReads | undefined) {
     this.#load = load;
     this.#random = random;
     this.#wire = wire;
-    this.raw = new Keys('r', load, random);
-    this.txn = new Keys('x', load, random);
-    this.#readBytesMax = Math.min(READ_BYTES_MAX, ALL_READS_BYTES_MAX / load.clients);
+    const bytes = drawBytes(load, random);
+    this.raw = new Keys('r', load, bytes);
+    this.txn = new Keys('x', load, bytes);
+    this.entries = new Keys('e', load, bytes);
+    this.#readBytesMax = Math.min(READ_BYTES_MAX, load.resultBytesMax / load.clients);
     this.#readKeysMax = Math.max(1, Math.min(2000, Math.floor(this.#readBytesMax / load.valueBytesMax)));
   }
 
   /** Runs one drawn operation of the client with the given number. */
-  async step(client: Client, number: number): Promise<void> {
+  async step(client: Client, number: number, database?: Database): Promise<void> {
     const operation = this.#random.pick(this.#load.operations);
     let outcome: string = operation;
     try {
-      await this.#run(operation, client, number);
+      await this.#run(operation, client, number, database as Database);
     } catch (error) {
-      if (error instanceof PageTooLarge) outcome = 'refused as too large';
-      else if (error instanceof UndeterminedError && this.mayBeUndetermined) outcome = 'undetermined';
-      else throw new Error(`${operation}: ${error}`, { cause: error });
+      const { name, message } = error as Error;
+      if (name === 'PageTooLarge') outcome = 'refused as too large';
+      else if (name === 'UndeterminedError' && this.mayBeUndetermined) outcome = 'undetermined';
+      else if (name === 'OverloadedError' && database !== undefined && message.includes('memory-usage-limit')) {
+        outcome = 'overloaded';
+        await pause(this.#random.int(0, 20 * this.#load.clients));
+      } else throw new Error(`${operation}: ${error}`, { cause: error });
     }
     this.counts.set(outcome, (this.counts.get(outcome) ?? 0) + 1);
   }
@@ -57,8 +64,8 @@ export class Workload {
     return Array.from({ length }, (_, i) => ((first + i) % keysPerClient) * clients + number);
   }
 
-  async #run(operation: Operation, client: Client, number: number): Promise<void> {
-    const { raw, txn } = this;
+  async #run(operation: Operation, client: Client, number: number, database: Database): Promise<void> {
+    const { raw, txn, entries } = this;
     const one = this.#ownKeys(number, 1);
     const several = this.#ownKeys(number, Math.floor(this.#readBytesMax / 10 / this.#load.valueBytesMax));
     const from = this.#random.int(0, raw.count);
@@ -89,6 +96,12 @@ export class Workload {
         await (await client.table(TABLE)).upsert(several.map((id) => ({ id, kind: id % 100, data })));
         return;
       }
+      case 'setEntry':
+        return await entries.write(one, ([pair]) => database.set(...(pair as [string, Uint8Array])));
+      case 'getEntry':
+        return await getAll(entries, async ([name]) => [await database.get<Uint8Array>(name as string)]);
+      case 'enqueue':
+        return void (await database.queue('jobs').enqueue(raw.value(from, 1)?.subarray(0, ROW_BYTES_MAX)));
       case 'get':
         return await getAll(raw, async ([name]) => [await client.raw.get(name as string)]);
       case 'batchGet':
@@ -103,7 +116,9 @@ export class Workload {
         return await txn.checkScan(from, to, () => scanSnapshot(client, range(txn)));
       case 'wholeScan': {
         const connection = String(number % this.#load.connections);
-        return await raw.checkScan(from, to, () => this.#wire.scan(connection, raw.name(from), raw.name(to)));
+        return await raw.checkScan(from, to, () =>
+          (this.#wire as WireReads).scan(connection, raw.name(from), raw.name(to)),
+        );
       }
       case 'query': {
         const rows = (await client.table(TABLE)).where({ id: { '>=': from, '<': to } });
@@ -135,8 +150,11 @@ export class Workload {
   }
 
   /** Checks every key. */
-  async verify(client: Client): Promise<void> {
-    const { raw, txn } = this;
+  async verify(client: Client, database?: Database): Promise<void> {
+    const { raw, txn, entries } = this;
+    for (let key = 0; database !== undefined && key < entries.count; key++) {
+      entries.expect(key, key + 1)(key, await database.get<Uint8Array>(entries.name(key)));
+    }
     await raw.checkScan(0, raw.count, () => client.raw.scan({ prefix: raw.prefix }));
     await txn.checkScan(0, txn.count, () => scanSnapshot(client, { start: txn.name(0), end: txn.name(txn.count) }));
   }

@@ -49,7 +49,10 @@ export function portsOf(client: Client): ClientEnv {
 
 /** What the key-value API shares with the tables of its client. */
 export interface SharedServices
-  extends Pick<ClientCore, 'closed' | 'newUuid' | 'batchSize' | 'onStandaloneWrite' | 'noteStandaloneWrite'> {
+  extends Pick<
+    ClientCore,
+    'closed' | 'newUuid' | 'batchSize' | 'reserveArguments' | 'onStandaloneWrite' | 'noteStandaloneWrite'
+  > {
   /** Converts timestamps to the times by which keys expire. */
   readonly clock: Pick<ClientCore['clock'], 'steadyMs' | 'estimateSteadyMs' | 'calendarMs' | 'toCalendarMs'>;
   /** Runs periodic cleanups. */

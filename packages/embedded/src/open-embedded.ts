@@ -144,7 +144,11 @@ function directPath(
     tsoTime: () => membership.servers?.pd.tsoTime(),
     store: {
       entryBytesMax,
-      call: (method, request, receiver) => membership.servers?.store.direct.call(method, request, receiver) ?? false,
+      get writeMemory() {
+        return membership.servers?.store.direct.writeMemory;
+      },
+      call: (method, request, receiver, sizeBytes) =>
+        membership.servers?.store.direct.call(method, request, receiver, sizeBytes) ?? false,
       get: (context, key, ts) =>
         membership.servers === undefined ? 'declined' : membership.servers.store.direct.get(context, key, ts),
       getAll: (context, keys, ts, take) => membership.servers?.store.direct.getAll(context, keys, ts, take) ?? false,

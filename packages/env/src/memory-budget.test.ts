@@ -73,7 +73,7 @@ test('memory budget: a floor and an urgent share stay available while the budget
   const { budget } = open(100);
   const [raft, reads] = [budget.share('raft', { floorBytes: 20 }), budget.share('reads', { isUrgent: true })];
   budget.share('other').add(500);
-  assert.equal(budget.overdraftBytes, 420);
+  assert.deepEqual([budget.isOverdrawnBy(4.1), budget.isOverdrawnBy(4.3)], [true, false]);
   assert.deepEqual([raft.admits(20), raft.admits(21)], [true, false]);
   assert.equal(new Reservation(reads).tryResize(50), true);
   assert.equal(reads.admits(1), false);

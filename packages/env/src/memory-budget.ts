@@ -77,14 +77,19 @@ export class MemoryBudget {
     return this.#commonBytes;
   }
 
-  /** The common memory that is free. It is negative if the budget is overdrawn. */
-  get freeBytes(): number {
-    return this.#commonBytes - this.#withheldBytes - this.#commonUsedBytes;
+  /** The size of the common part without the memory that is withheld. */
+  get availableBytes(): number {
+    return this.#commonBytes - this.#withheldBytes;
   }
 
-  /** How far `add` has taken the shares beyond the limit. */
-  get overdraftBytes(): number {
-    return Math.max(0, this.#commonUsedBytes - this.#commonBytes);
+  /** The common memory that is free. It is negative if the budget is overdrawn. */
+  get freeBytes(): number {
+    return this.availableBytes - this.#commonUsedBytes;
+  }
+
+  /** Whether `add` has taken the shares beyond the limit by more than `part` of it. */
+  isOverdrawnBy(part: number): boolean {
+    return this.#commonUsedBytes - this.#commonBytes > this.limitBytes * part;
   }
 
   /** Whether any work waits for memory. */
@@ -101,10 +106,12 @@ export class MemoryBudget {
   /** @internal Records that a share has changed by `bytes`, of which `commonBytes` are above its floor. */
   changed(bytes: number, commonBytes: number): void {
     this.#commonUsedBytes += commonBytes;
-    if (bytes < 0) {
-      this.#grantLater();
-      return;
-    }
+    if (bytes < 0) this.#grantLater();
+    else this.grown(bytes);
+  }
+
+  /** Records that the process allocates `bytes`. Call it for memory that becomes garbage without ever being reserved. */
+  grown(bytes: number): void {
     this.#grownBytes += bytes;
     if (this.#grownBytes < GROWTH_STEP_BYTES) return;
     this.#grownBytes = 0;

@@ -1,15 +1,18 @@
 /** The alternative to a gRPC channel for a client and a store in one process, which the embedded database uses. */
+import type { MemoryShare } from '@tessera/env';
 import type { GrpcError } from './status.ts';
 
 /** A store that takes requests as objects. Whatever it declines, the client must send through gRPC. */
 export interface DirectStore {
   /** `raftstore.raft-entry-max-size`, which limits the size of one write. */
   readonly entryBytesMax: number;
+  /** Undefined while the store runs in another process. */
+  readonly writeMemory: WriteMemory | undefined;
   /**
-   * Starts a command, or returns false. `sizeBytes` is the size of its keys and values, which the caller must never
-   * modify afterwards.
+   * Starts a command as soon as there is memory for it, or returns false. `sizeBytes` is the size of its keys and
+   * values, which the caller must never modify afterwards.
    */
-  call(method: object, request: object, receiver: DirectReceiver, sizeBytes?: number): boolean;
+  call(method: object, request: object, receiver: DirectReceiver, sizeBytes: number): boolean;
   /** Reads a transactional key at the leader immediately. The value is borrowed until the next call. */
   get(context: object, key: Uint8Array, ts: bigint): Uint8Array | undefined | 'declined';
   /**
@@ -26,8 +29,18 @@ export interface DirectStore {
   scan(context: object, scan: DirectScan, ts: bigint): 'complete' | 'more' | 'declined';
 }
 
-/** Receives the outcome of a direct call, exactly once. Its methods must not throw or call the store. */
+/** The shares of the store's memory budget in which its client records writes that have not completed. */
+export interface WriteMemory {
+  /** The copies that pending calls have made of their arguments. */
+  readonly arguments: MemoryShare;
+  /** The writes that transactions have buffered. */
+  readonly transactions: MemoryShare;
+}
+
+/** Receives the outcome of a direct call, at most once. Its methods must not throw or call the store. */
 export interface DirectReceiver {
+  /** Called with a function that drops the call while it waits for memory, and with undefined when the wait is over. */
+  waits(cancel: (() => void) | undefined): void;
   /** The bytes of the response are borrowed for the call. */
   responded(response: object): void;
   failed(error: GrpcError): void;

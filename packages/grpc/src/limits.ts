@@ -61,7 +61,7 @@ export class BufferedBytes {
     if (this.usedBytes > this.limitBytes) return true;
     const { unsent } = this;
     if (unsent === undefined || unsent.usedBytes <= unsent.capBytes) return false;
-    return unsent.budget.overdraftBytes > unsent.budget.limitBytes * OVERDRAFT_SHARE;
+    return unsent.budget.isOverdrawnBy(OVERDRAFT_SHARE);
   }
 }
 

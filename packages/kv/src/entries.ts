@@ -6,7 +6,7 @@ import { KeyExistsError } from './errors.ts';
 import { type Entry, entryOf, Listing, type ListOptions } from './listing.ts';
 import { checkArity, checkOptions, DURATION, FLAG, type Rules, show } from './options.ts';
 import { encodeValid, type Schema } from './schema.ts';
-import { Attempt, type Scope } from './scope.ts';
+import { Attempt, reserveRecord, type Scope } from './scope.ts';
 
 /** Options of `get`, `getEntry` and `getMany`. */
 export interface GetOptions {
@@ -120,6 +120,7 @@ export class Entries<Value = unknown, Input = Value> {
     checkOptions(operation, options, SET);
     const { parts, storedKey } = this.#locate(key);
     const record = encodeValid(this.#options.schema, value, () => show(parts));
+    using _ = reserveRecord(this.#scope, record);
     const ttlMs = options.ttlMs ?? this.#options.ttlMs;
     await this.#scope.write(
       { operation, key: parts },

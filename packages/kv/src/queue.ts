@@ -33,7 +33,7 @@ import {
   show,
 } from './options.ts';
 import { encodeValid, type Schema } from './schema.ts';
-import { AutoScope, attemptOf, readTsOf, type Scope, type TransactionHandle } from './scope.ts';
+import { reserveRecord, AutoScope, attemptOf, readTsOf, type Scope, type TransactionHandle } from './scope.ts';
 
 /** Options of `db.queue`. They are not stored, so all consumers of a queue should use the same ones. */
 export interface QueueOptions<Input = unknown, Output = Input> {
@@ -119,6 +119,7 @@ export class Queue<Value = unknown, Input = Value> {
     const { name, records } = this.#store;
     const { dedupeKey, priority } = options;
     const record = encodeValid(this.#options.schema, value, () => `the queue ${show(name)}`);
+    using _ = reserveRecord(this.#scope, record);
     const delayMs = Math.ceil(options.delayMs ?? 0);
     return await this.#scope.write(
       { operation: 'queue.enqueue', key: [name] },

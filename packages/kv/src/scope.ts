@@ -209,9 +209,12 @@ export class Attempt implements Scope, JobTransaction {
     });
   }
 
-  /** Writes a record and keeps the expiry index up to date. `old` is the record that it replaces, if that was read. */
+  /**
+   * Writes a record and keeps the expiry index up to date. The caller must not modify `key` or `record` afterwards.
+   * `old` is the record that it replaces, if that was read.
+   */
   async put(key: Uint8Array, record: Uint8Array, expiresMs: number | undefined, old?: Uint8Array): Promise<void> {
-    if (expiresMs === undefined) await this.source.put(key, record);
+    if (expiresMs === undefined) this.source.putOwned(key, record, false);
     else {
       const indexKey = this.context.layout.expiryKey(expiresMs, key);
       await this.source.batchPut([
@@ -231,6 +234,14 @@ export class Attempt implements Scope, JobTransaction {
     const expiresMs = expiryOf(old);
     if (expiresMs !== undefined) await this.source.delete(this.context.layout.expiryKey(expiresMs, key));
   }
+}
+
+/** Reserves the memory of a value that a call has encoded, or throws OverloadedError. It applies to embedded databases. */
+export function reserveRecord(scope: Scope, record: Uint8Array | Promise<Uint8Array>): Disposable | undefined {
+  if ('then' in record) return undefined;
+  if (!(scope instanceof Attempt)) return scope.context.services.reserveArguments(record.length);
+  scope.source.reserve(record.length);
+  return undefined;
 }
 
 /** The `tx` of a `db.transaction` callback. */

@@ -247,7 +247,7 @@ async function openStore(
     statusAddress,
     regions: replication.store.replicas.count,
   });
-  const direct = new DirectService(service.context, config['raftstore.raft-entry-max-size']);
+  const direct = new DirectService(service.context, config['raftstore.raft-entry-max-size'], memory.writes);
   const all = parts.move();
   let closing: Promise<void> | undefined;
   return {

@@ -1,12 +1,15 @@
 /** The services of one client that its tables and the key-value API (`packages/kv`) share. */
+
 import { setMaxListeners } from 'node:events';
 import type { Env } from '@tessera/env';
+import type { DirectStore } from '@tessera/grpc';
 import type { PdClient } from '@tessera/pd-client';
 import { CallOrder } from './call-order.ts';
 import { DatabaseClock } from './database-clock.ts';
 import { SchemaLeases } from './schema-leases.ts';
 import { Sweeper } from './sweeper.ts';
 import { uuidGenerator } from './uuid.ts';
+import { reserveArguments } from './write-memory.ts';
 
 export class ClientCore {
   readonly clock: DatabaseClock;
@@ -16,10 +19,17 @@ export class ClientCore {
   readonly newUuid: () => string;
   /** Aborted with ClosedError when the client closes. */
   readonly closed: AbortSignal;
+  readonly #store: DirectStore | undefined;
   #batchSizeMax: number | undefined;
   #onWrite: ((operation: string) => void) | undefined;
 
-  constructor(env: Pick<Env, 'clock' | 'random' | 'log'>, pd: PdClient, timeoutMs: number, closed: AbortSignal) {
+  constructor(
+    env: Pick<Env, 'clock' | 'random' | 'log'>,
+    pd: PdClient,
+    timeoutMs: number,
+    closed: AbortSignal,
+    store: DirectStore | undefined,
+  ) {
     // Each sweep and each lease listens to the signal.
     setMaxListeners(0, closed);
     this.clock = new DatabaseClock(pd, env.clock);
@@ -27,6 +37,12 @@ export class ClientCore {
     this.order = new CallOrder(env.clock, timeoutMs);
     this.newUuid = uuidGenerator(env.clock, env.random);
     this.closed = closed;
+    this.#store = store;
+  }
+
+  /** Reserves the memory of a call's copied arguments in an embedded database, or throws OverloadedError. */
+  reserveArguments(bytes: number): Disposable | undefined {
+    return reserveArguments(this.#store, bytes);
   }
 
   /** Returns the size to use for a page or batch. No result may depend on it. */

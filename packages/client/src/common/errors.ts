@@ -2,7 +2,7 @@
  * The errors that client calls reject with. All extend one base class, and each subclass calls for a different reaction
  * from the application. `code` is stable, and `cause` holds the last error from the cluster.
  */
-import { type ErrorDetails, TesseraError } from '@tessera/base';
+import { type ErrorDetails, formatSize, TesseraError } from '@tessera/base';
 import { quoteKey } from './quote-key.ts';
 
 /** Optional information attached to an error. */
@@ -42,13 +42,18 @@ export class ClosedError extends ClientError {
   }
 }
 
-/** The client already has `maxInFlight` calls in flight. Nothing was sent. Reduce the concurrency and retry. */
+/**
+ * The client already has `maxInFlight` calls in flight, or the pending writes of an embedded database fill their part
+ * of its `memory-usage-limit`. Nothing was sent. Reduce the concurrency and retry.
+ */
 export class OverloadedError extends ClientError {
   override name = 'OverloadedError';
-  constructor(limit: number) {
-    super('Client:Overloaded', `more than ${limit} calls in flight; reduce the concurrency or raise maxInFlight`, {
-      details: { limit },
-    });
+  constructor(limit: number, unit: 'calls' | 'bytes' = 'calls') {
+    const message =
+      unit === 'calls'
+        ? `more than ${limit} calls in flight; reduce the concurrency or raise maxInFlight`
+        : `pending writes would hold more than ${formatSize(limit)}; retry when some have completed, or raise memory-usage-limit`;
+    super('Client:Overloaded', message, { details: { limit, unit } });
   }
 }
 

@@ -2,6 +2,7 @@
  * Atomic raw batches, which are written as one entry in the Raft log of one region. The client verifies that all keys
  * are in one region, and verifies it again if the region splits before the request arrives.
  */
+import { reserveArguments } from '../common/write-memory.ts';
 import { copyBytes } from '@tessera/base';
 import { GrpcError, Status } from '@tessera/grpc';
 import type * as tesserapb from '@tessera/proto/tesserapb';
@@ -103,7 +104,8 @@ export class AtomicBatch {
     const limits = this.#router.limits(options);
     const budget = new Budget(limits.deadlineMs, limits.timeoutMs);
     const command = comparisons.length === 0 ? BLIND : COMPARING;
-    const sizeBytes = writes.reduce((sum, { key, value }) => sum + key.length + (value?.length ?? 0), 0);
+    const sizeBytes = all.reduce((sum, { key, value }) => sum + key.length + (value?.length ?? 0), 0);
+    using _ = reserveArguments(this.#router.directStore, sizeBytes);
     for (;;) {
       const pinned = await this.#regionOf(all, { ...limits, budget });
       const request: Request = { comparisons, writes, cf };

@@ -10,12 +10,14 @@
  * is never applied twice.
  */
 
+import { SMALL_REQUEST_BYTES } from '@tessera/grpc';
 import type * as kvrpcpb from '@tessera/proto/kvrpcpb';
 import { InvalidArgumentError } from '../common/errors.ts';
 import type { KeySpace } from '../common/key-space.ts';
 import { checkArgument, checkCall, LIST } from '../common/option-check.ts';
 import { PageEntries } from '../common/page-entries.ts';
 import { ValueSlab } from '../common/value-slab.ts';
+import { reserveArguments } from '../common/write-memory.ts';
 import type { Command, RegionRequest, RegionResponse } from '../routing/call.ts';
 import {
   fanOutGets,
@@ -101,8 +103,7 @@ export class RawClient {
       ttl: ttlOf(options),
       forCas: options.atomic ?? false,
     };
-    const sizeBytes = storeKey.length + request.value.length;
-    return this.#single(this.#commands.put, request, storeKey, options, sizeBytes);
+    return this.#write(this.#commands.put, request, storeKey, options, request.value.length);
   }
 
   /** Deletes a key. Deleting a key that does not exist succeeds. */
@@ -189,7 +190,10 @@ export class RawClient {
     const ttls = ttl === 0 ? [] : [ttl];
     const request = (piece: readonly StorePair[]) => ({ pairs: piece, cf, ttl, ttls, forCas });
     const limits = this.#router.limits(options);
-    await fanOutWrite(this.#route, this.#commands.batchPut, PAIR, request, [...latest.values()], limits);
+    const items = [...latest.values()];
+    const sizeBytes = items.reduce((sum, item) => sum + PAIR.sizeBytes(item), 0);
+    using _ = reserveArguments(this.#router.directStore, sizeBytes);
+    await fanOutWrite(this.#route, this.#commands.batchPut, PAIR, request, items, limits);
   }
 
   /** Deletes many keys. It is not atomic, so some may be deleted after a failure. */
@@ -315,6 +319,23 @@ export class RawClient {
     return this.#router.run(command, request, place, this.#router.limits(options)) as Promise<Output>;
   }
 
+  /** Like `#single`, for a request with values. HOT: only a large one has a closure. */
+  #write<Request extends RegionRequest, Response extends RegionResponse, Output>(
+    command: Command<Request, Response, Output>,
+    request: Request,
+    storeKey: Uint8Array,
+    options: CallOptions,
+    valueBytes: number,
+  ): Promise<Output> {
+    const sizeBytes = storeKey.length + valueBytes;
+    if (sizeBytes <= SMALL_REQUEST_BYTES) return this.#single(command, request, storeKey, options, sizeBytes);
+    const send = async (): Promise<Output> => {
+      using _ = reserveArguments(this.#router.directStore, sizeBytes);
+      return await this.#single(command, request, storeKey, options, sizeBytes);
+    };
+    return send();
+  }
+
   #swap(
     key: Bytes,
     previous: Bytes | undefined,
@@ -329,6 +350,7 @@ export class RawClient {
       previousValue: previous === undefined ? undefined : toBytes(previous),
       ...then,
     };
-    return this.#single(this.#commands.compareAndSwap, request, storeKey, options);
+    const valueBytes = (request.previousValue?.length ?? 0) + (then.value?.length ?? 0);
+    return this.#write(this.#commands.compareAndSwap, request, storeKey, options, valueBytes);
   }
 }

@@ -33,6 +33,10 @@ class Attempt implements DirectReceiver {
     this.#tasks = tasks;
   }
 
+  waits(cancel: (() => void) | undefined): void {
+    this.#call.cancelWait = cancel;
+  }
+
   responded(response: object): void {
     if (this.#call.settled) return;
     if ((response as RegionResponse).regionError === undefined) {

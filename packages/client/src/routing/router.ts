@@ -84,8 +84,8 @@ export class Router implements CallOwner, CallSink {
   readonly map: ClusterMap;
   /** The open watches, which fail when the client closes. */
   readonly watches = new Set<{ fail(error: ClientError): void }>();
-  /** Whether the only store is in this process. */
-  readonly isDirect: boolean;
+  /** The only store, if the database is embedded. */
+  readonly directStore: DirectStore | undefined;
   /** A transaction of up to this size is not split into batches if one region can commit it in one phase. */
   readonly onePcBytesMax: number;
   readonly #wheel: DeadlineWheel;
@@ -96,7 +96,7 @@ export class Router implements CallOwner, CallSink {
     this.#env = env;
     this.#timeoutMs = options.timeoutMs;
     this.#maxInFlight = options.maxInFlight ?? DEFAULT_MAX_IN_FLIGHT;
-    this.isDirect = options.directStore !== undefined;
+    this.directStore = options.directStore;
     this.onePcBytesMax = Math.min(DIRECT_ONE_PC_BYTES, (options.directStore?.entryBytesMax ?? 0) / 4);
     const openStore = (endpoint: Endpoint): StoreTransport => options.openStore(endpoint, this);
     this.map = new ClusterMap(options.pd, options.context, env, openStore);

@@ -34,7 +34,7 @@ import type {
   Row,
   TableTtl,
 } from './definition/definition.ts';
-import type { Assignments, Layout, PlainRow } from './definition/layout.ts';
+import { type Assignments, type Layout, type PlainRow, sizeBytesOf } from './definition/layout.ts';
 import type { StoredTable } from './definition/stored-table.ts';
 import { tableOf, ttlOf } from './definition/table-definition.ts';
 import { TableChangedError } from './definition/table-errors.ts';
@@ -186,6 +186,13 @@ export class Table<C extends Columns, P extends PrimaryKey<C>, O extends ColumnN
     return txn.core.order.run(kind, () => handles().map((handle) => live.cachedLayout.rowKey(handle)), call, signal);
   }
 
+  /** Reserves the memory of copied values, and of the rows that are encoded from them. Throws OverloadedError. */
+  #reserve(valueBytes: number): Disposable | undefined {
+    if (this.#txn === undefined) return this.#context.txn.core.reserveArguments(2 * valueBytes);
+    this.#txn.reserve(2 * valueBytes);
+    return undefined;
+  }
+
   #rowOf(from: Reader, layout: Layout, key: Uint8Array, value: Uint8Array | undefined): Row<C> | undefined {
     if (value === undefined) return undefined;
     const values = layout.readRow(key, value);
@@ -249,6 +256,7 @@ export class Table<C extends Columns, P extends PrimaryKey<C>, O extends ColumnN
     const names = returnedNames(context.live.cachedLayout, options.returning);
     const isList = Array.isArray(given);
     const rows = new NewRows(context, isList ? given : [given as PlainRow], method === 'insert', options.onConflict);
+    using _ = this.#reserve(rows.sizeBytes);
     const result = await this.#call(method, options, (limits) =>
       this.#inOrder(
         'write',
@@ -295,6 +303,7 @@ export class Table<C extends Columns, P extends PrimaryKey<C>, O extends ColumnN
     const names = returnedNames(context.live.cachedLayout, options.returning);
     const handle = this.#handleOf(key);
     const changes = [changeOf(handle, assignments)];
+    using _ = assignments && this.#reserve(sizeBytesOf(assignments));
     const result = await this.#call(method, options, (limits) =>
       this.#inOrder(
         'write',

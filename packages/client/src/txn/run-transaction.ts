@@ -1,13 +1,15 @@
 /**
  * Runs a function in a transaction, and retries it after conflicts until it commits or the attempts are exhausted.
  * A retry waits for the other transactions of its client (`conflict-queues.ts`), or for those of all clients (`turns.ts`).
- * A transaction that loses on different keys also reserves them all (`reservation.ts`).
+ * A transaction that loses on different keys also reserves them all (`reservation.ts`). In an embedded database, it also
+ * runs again if its writes must wait for memory (`write-memory.ts`).
  */
 
 import { equalBytes } from '@tessera/base';
 import { backoffMs, sleep } from '@tessera/env';
 import { AbortedError, InvalidArgumentError } from '../common/errors.ts';
 import { checkArgument, FUNCTION } from '../common/option-check.ts';
+import { BufferMemory } from '../common/write-memory.ts';
 import type { Claim, Contender } from './conflict-queues.ts';
 import type { Footprint, Reservation } from './reservation.ts';
 import type { Transaction } from './transaction.ts';
@@ -44,8 +46,9 @@ export async function runTransaction<T>(
   const { maxAttempts = DEFAULT_ATTEMPTS, expectedKey } = options;
   checkArgument('transaction', 'the first argument', work, FUNCTION);
   if (!(maxAttempts >= 1)) throw new InvalidArgumentError(`maxAttempts must be at least 1, not ${maxAttempts}`);
-  const { conflicts, turns, env } = context;
+  const { conflicts, turns, env, router } = context;
   const contender = conflicts.contender();
+  const memory = router.directStore && new BufferMemory(router.directStore);
   let retries: Retries | undefined;
   try {
     if (expectedKey !== undefined && !turns.isEmpty) {
@@ -59,9 +62,11 @@ export async function runTransaction<T>(
       const mayGiveWay = attempt < maxAttempts && !txn.isPessimistic;
       const reservation = retries?.reservation;
       txn.takePart(turn, reservation, mayGiveWay);
+      txn.reserveIn(memory);
       let obstacle: Obstacle | undefined;
       try {
         const result = await work(txn);
+        if (memory?.isDenied === true && txn.state === 'active') throw memory.error();
         if (mayGiveWay && (turn ?? reservation) === undefined && txn.state === 'active')
           obstacle = queueAhead(context, txn, attempt);
         if (obstacle === undefined) {
@@ -73,6 +78,14 @@ export async function runTransaction<T>(
         await txn.rollback();
       } catch (error) {
         await txn.rollback();
+        if (memory?.isDenied === true && txn.state === 'rolled back' && attempt < maxAttempts) {
+          txn.discardWrites();
+          retries?.endAttempt();
+          await waitForMemory(context, memory, options);
+          // Each wait doubles the reservation, so their number is limited without counting them.
+          attempt--;
+          continue;
+        }
         const isRetryable = error instanceof TransactionError && error.retryable;
         if (!isRetryable || attempt >= maxAttempts) throw error;
         obstacle = { kind: 'error', error };
@@ -83,6 +96,17 @@ export async function runTransaction<T>(
   } finally {
     retries?.endAttempt();
     contender.end();
+    memory?.release();
+  }
+}
+
+async function waitForMemory({ env, router, core }: TxnContext, memory: BufferMemory, options: RunOptions) {
+  const { timeoutMs, signal } = router.limits(options);
+  try {
+    await memory.wait(env.clock, timeoutMs, AbortSignal.any(signal ? [signal, core.closed] : [core.closed]));
+  } catch (error) {
+    core.closed.throwIfAborted();
+    throw error;
   }
 }
 

@@ -11,6 +11,7 @@
 import { copyBytes, equalBytes, fromLatin1, latin1, prefixEnd } from '@tessera/base';
 import { InvalidArgumentError, UndeterminedError } from '../common/errors.ts';
 import { checkArgument, checkCall, LIST } from '../common/option-check.ts';
+import type { BufferMemory } from '../common/write-memory.ts';
 import type { ContextExtra } from '../routing/call.ts';
 import type { StoreRange } from '../routing/fan-out.ts';
 import { type Bytes, isByteArray, ownRange, toBytes } from '../routing/key-arguments.ts';
@@ -138,6 +139,21 @@ export class Transaction {
     for (const name of this.#buffer.names()) yield this.#buffer.named(name) as PendingWrite;
   }
 
+  /** @internal Makes the writes reserve their memory. The caller releases it. */
+  reserveIn(memory: BufferMemory | undefined): void {
+    this.#buffer.memory = memory;
+  }
+
+  /** @internal Reserves memory for writes that are about to be buffered, or throws OverloadedError. */
+  reserve(bytes: number): void {
+    this.#buffer.memory?.fit(this.#buffer.sizeBytes + bytes);
+  }
+
+  /** @internal Frees the writes of a transaction that has been rolled back. */
+  discardWrites(): void {
+    this.#buffer.clear();
+  }
+
   // Turns (`turns.ts`)
 
   /** @internal Sets the turn and reservation of this attempt, and whether it is retried if another client has the turn. */
@@ -260,6 +276,7 @@ export class Transaction {
     TXN_PUT_OPTIONS.check('txn.put', options ?? {});
     const storeKey = this.#start(key);
     const bytes = own(value);
+    this.reserve(bytes.length);
     if (this.isPessimistic) await this.#write([storeKey], {}, options, () => this.#buffer.put(storeKey, bytes));
     else this.#buffer.put(storeKey, bytes);
   }
@@ -296,6 +313,7 @@ export class Transaction {
   }
 
   #writeAll(writes: readonly PendingWrite[], options: LockOptions): Promise<void> {
+    this.reserve(writes.reduce((sum, { value }) => sum + (value?.length ?? 0), 0));
     const storeKeys = writes.map(({ key }) => key);
     return this.#write(storeKeys, {}, options, () => this.#buffer.writeAll(writes));
   }
@@ -321,6 +339,7 @@ export class Transaction {
     TXN_PUT_OPTIONS.check('txn.insert', options ?? {});
     const storeKey = this.#start(key);
     const bytes = own(value);
+    this.reserve(bytes.length);
     const isBuffered = this.#buffer.get(storeKey) !== undefined;
     const asks = this.isPessimistic && !isBuffered;
     const insert = (): void => this.#buffer.insert(storeKey, bytes, this.#context.keys.userKey(storeKey), asks);

@@ -65,9 +65,9 @@ export class TxnContext {
     this.route = { router, keys };
     const slab = new ValueSlab();
     this.commands = txnCommands(keys, slab);
-    this.immediate = router.isDirect ? new ImmediateReads(router, keys, slab) : undefined;
+    this.immediate = router.directStore !== undefined ? new ImmediateReads(router, keys, slab) : undefined;
     this.background = new Background(env.log);
-    this.core = new ClientCore(env, pd, router.limits({}).timeoutMs, this.background.signal);
+    this.core = new ClientCore(env, pd, router.limits({}).timeoutMs, this.background.signal, router.directStore);
     this.resolver = new LockResolver(this);
     this.conflicts = new ConflictQueues(env.clock);
     this.turns = new Turns(this);

@@ -4,7 +4,9 @@
  *
  * Keys are latin1 strings of store keys, which sort like bytes. They are sorted lazily, by a scan or by the commit.
  */
+
 import { latin1, lowerBound } from '@tessera/base';
+import type { BufferMemory } from '../common/write-memory.ts';
 import type { StoreRange } from '../routing/fan-out.ts';
 import type { KvPair } from '../routing/kv-pair.ts';
 import { AlreadyExistsError, TxnTooLargeError } from './txn-errors.ts';
@@ -47,6 +49,8 @@ export class WriteBuffer {
   #unsorted: string[] = [];
   #sizeBytes = 0;
   #checkpoints: Set<Checkpoint> | undefined;
+  /** Set if the buffer counts toward the memory limit of an embedded database. */
+  memory: BufferMemory | undefined = undefined;
 
   constructor(maxBytes: number) {
     this.#maxBytes = maxBytes;
@@ -78,6 +82,13 @@ export class WriteBuffer {
 
   get(storeKey: Uint8Array): BufferedWrite | undefined {
     return this.#writes.size === 0 ? undefined : this.#writes.get(latin1(storeKey));
+  }
+
+  clear(): void {
+    this.#writes.clear();
+    this.#sorted = [];
+    this.#unsorted = [];
+    this.#sizeBytes = 0;
   }
 
   put(key: Uint8Array, value: Uint8Array): void {
@@ -137,6 +148,7 @@ export class WriteBuffer {
       const text = `the transaction exceeds the maximum size of ${this.#maxBytes} bytes; split it or raise maxTxnBytes`;
       throw new TxnTooLargeError(text, { sizeBytes, limit: this.#maxBytes });
     }
+    this.memory?.fit(sizeBytes);
     this.#sizeBytes = sizeBytes;
   }
 

@@ -54,8 +54,7 @@ export class MemoryPressure {
 
   /** Returns the error for a new write, or undefined if it is allowed. */
   refusal(): RegionError | undefined {
-    const { budget } = this.#entries.share;
-    if (budget.overdraftBytes <= budget.limitBytes * OVERDRAFT_SHARE) return undefined;
+    if (!this.#entries.share.budget.isOverdrawnBy(OVERDRAFT_SHARE)) return undefined;
     this.writesRejected++;
     return {
       message: 'raftstore is busy: the memory budget is overdrawn',

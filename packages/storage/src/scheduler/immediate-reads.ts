@@ -42,6 +42,8 @@ export class ImmediateReads {
   readonly #options: TxnReadOptions;
   readonly #iterationReader: IterationReader;
   readonly #block = new RowBlock();
+  /** The size of the values that the last read has returned. */
+  returnedBytes = 0;
 
   constructor(options: TxnReadOptions) {
     this.#options = options;
@@ -60,7 +62,9 @@ export class ImmediateReads {
     try {
       const found = pointGet(reader, txnDataKey(key), readViewOf(context, ts));
       dependencies.count(reader, region);
-      return found instanceof MvccFailure ? 'declined' : found?.value;
+      if (found instanceof MvccFailure) return 'declined';
+      this.returnedBytes = found?.value.length ?? 0;
+      return found?.value;
     } catch (thrown) {
       this.#onThrown(thrown);
       this.#iterationReader.drop();
@@ -85,11 +89,13 @@ export class ImmediateReads {
     if (region === undefined) return false;
     const reader = this.#iterationReader.of(region.data);
     const view = readViewOf(context, ts);
+    this.returnedBytes = 0;
     try {
       for (const key of keys) {
         if (checkKeyInRegion(key, region.region) !== undefined) return false;
         const found = pointGet(reader, txnDataKey(key), view);
         if (found instanceof MvccFailure || !take(found?.value)) return false;
+        this.returnedBytes += found?.value.length ?? 0;
       }
       return true;
     } catch (thrown) {
@@ -131,6 +137,7 @@ export class ImmediateReads {
       this.#onThrown(thrown);
       return 'declined';
     } finally {
+      this.returnedBytes = rows.stats.processedBytes;
       dependencies.count(rows, region);
       block.clear();
       rows.pause();

@@ -41,6 +41,16 @@ export interface Assignments {
   readonly values: (Value | null | Increment | undefined)[];
 }
 
+/** Returns the memory that the strings, bytes and JSON values of a row take. */
+export function sizeBytesOf({ values }: Assignments): number {
+  let bytes = 0;
+  for (const value of values) {
+    if (value instanceof Uint8Array) bytes += value.length;
+    else if (typeof value === 'object' && value !== null && 'bytes' in value) bytes += value.bytes.length;
+  }
+  return bytes;
+}
+
 /** A row as a JavaScript object. */
 export type PlainRow = Readonly<Record<string, unknown>>;
 

@@ -8,7 +8,7 @@ import { AlreadyExistsError } from '../../txn/txn-errors.ts';
 import { runWrite, type TableContext, timeOf } from '../catalog/table-context.ts';
 import type { Column } from '../definition/column.ts';
 import type { Index } from '../definition/index-entry.ts';
-import type { Assignments, Layout, PlainRow } from '../definition/layout.ts';
+import { type Assignments, type Layout, type PlainRow, sizeBytesOf } from '../definition/layout.ts';
 import { findNamed } from '../definition/stored-table.ts';
 import { duplicate, REVISIT, type RowChange, type WriteResult, writeRows } from './row-writer.ts';
 import { findOwners, uniqueKeyOf } from './unique-scan.ts';
@@ -48,6 +48,10 @@ export class NewRows {
         else context.ids.observe(value as bigint);
       }
     }
+  }
+
+  get sizeBytes(): number {
+    return this.#rows.reduce((sum, row) => sum + sizeBytesOf(row), 0);
   }
 
   /** The handles of the rows whose primary key does not come from the sequence, and their keys in the target index. */

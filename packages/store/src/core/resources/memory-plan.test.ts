@@ -35,6 +35,13 @@ test('memory plan: the default limit is three quarters of the machine, and witho
   assert.deepEqual(warnings, []);
 });
 
+test('memory plan: the default high-water mark leaves 64 MiB below a small limit, and a configured one is kept', () => {
+  const markOf = (toml: string): number => divide(toml).plan.highWaterBytes / MIB;
+  assert.equal(markOf('memory-usage-limit = "512MiB"'), 448);
+  assert.equal(markOf('memory-usage-limit = "288MiB"'), 240);
+  assert.equal(markOf('memory-usage-limit = "500MiB"\nmemory-usage-high-water = 0.9'), 450);
+});
+
 const TABLE: readonly (readonly [limit: string, memtable: number, raft: number, cache: number])[] = [
   // The limits are in MiB. Of 288 MiB, about 40 remain for data.
   ['288MB', 1, 4, 15],

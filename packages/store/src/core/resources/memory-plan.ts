@@ -38,6 +38,12 @@ const WRITES_BYTES_MAX = 1024 * MIB;
 const RAFT_BYTES_MIN = 4 * MIB;
 /** A store on a machine that is too small starts with a warning, and with a budget that fits the largest write. */
 const BUDGET_BYTES_MIN = 32 * MIB;
+/**
+ * The default high-water mark is at least this far below the limit. Between two checks of the guard, the event loop and
+ * each helper thread may make a few copies of a value of 6 MiB, whatever the limit is.
+ */
+const HEADROOM_BYTES_MIN = 64 * MIB;
+const HEADROOM_SHARE_MAX = 1 / 6;
 /** TiKV's default limit, as a share of the machine's memory. */
 const MACHINE_SHARE = 0.75;
 
@@ -98,6 +104,7 @@ export function engineMemory(of: {
 
 const CACHE = 'storage.block-cache.capacity';
 const MEMTABLE = 'rocksdb.defaultcf.write-buffer-size';
+const HIGH_WATER = 'memory-usage-high-water';
 const RAFT_CACHE = 'raft-engine.memory-limit';
 
 /** Throws {@link ConfigError} if the configured sizes exceed the configured limit. */
@@ -139,7 +146,8 @@ export function divideMemory(config: StoreConfig, machine: MemoryMachine): Divid
     if (wanted > 0) throw new ConfigError(text);
     warnings.push(text);
   }
-  const highWaterBytes = Math.floor(limitBytes * config['memory-usage-high-water']);
+  const headroomBytes = isSet(HIGH_WATER) ? 0 : Math.min(HEADROOM_BYTES_MIN, limitBytes * HEADROOM_SHARE_MAX);
+  const highWaterBytes = Math.floor(Math.min(limitBytes * config[HIGH_WATER], limitBytes - headroomBytes));
   return {
     config: { ...config, [MEMTABLE]: memtableBytes, [RAFT_CACHE]: raftEntries, [CACHE]: blockCache },
     plan: { limitBytes, highWaterBytes, parts },

@@ -1,6 +1,6 @@
 /** The memory budget of a store, and the share of each kind of work in it. */
 import { type Env, MemoryBudget, type MemoryShare } from '@tessera/env';
-import { type ServerMemory, serverMemory } from '@tessera/grpc';
+import { type ServerMemory, serverMemory, type WriteMemory } from '@tessera/grpc';
 import { type RaftMemory, raftMemory } from '@tessera/raftstore';
 import { MIB } from '../../config/item-kinds.ts';
 import type { ConfigKey } from '../../config/items.ts';
@@ -16,12 +16,14 @@ export interface StoreMemory {
   readonly raft: RaftMemory;
   /** The messages that other stores have not taken yet. */
   readonly raftMessages: MemoryShare;
-  readonly engine: { readonly memtables: MemoryShare; readonly blockReads: MemoryShare };
+  readonly engine: Readonly<Record<'memtables' | 'blockReads' | 'compactions', MemoryShare>>;
   readonly coprocessor: MemoryShare;
   /** The regions that are being backed up, and the files that are being downloaded or uploaded. */
   readonly jobs: MemoryShare;
   /** What change feeds and the log backup keep for their regions. Unread events are responses. */
   readonly changes: MemoryShare;
+  /** The writes that the client of an embedded database has not completed. */
+  readonly writes: WriteMemory;
   /** Returns a size setting if the operator has set it. Its default is reduced to `part` of the budget. */
   sizeWithin(key: SizeKey, part: number): number;
 }
@@ -36,6 +38,8 @@ export function openStoreMemory(env: Env, plan: MemoryPlan | undefined, online: 
   const grpc = serverMemory(budget, config['server.grpc-memory-pool-quota']);
   const windowKey = 'server.grpc-stream-initial-window-size';
   const coprocessorBytes = plan === undefined ? COPROCESSOR_BYTES_MAX : plan.limitBytes / 8;
+  // The memory of the application is withheld from the budget. However much that is, writes keep a part of their shares.
+  const writesBytes = (): number => Math.max(budget.availableBytes, budget.commonBytes / 4);
   return {
     budget,
     grpc: config.configuredKeys.includes(windowKey) ? { ...grpc, initialWindowBytes: config[windowKey] } : grpc,
@@ -52,6 +56,7 @@ export function openStoreMemory(env: Env, plan: MemoryPlan | undefined, online: 
         capBytes: () => limitBytes / 8,
         isUrgent: true,
       }),
+      compactions: budget.share('compactions', { capBytes: () => limitBytes / 4, isLasting: true }),
     },
     coprocessor: budget.share('coprocessor', {
       floorBytes: Math.min(limitBytes / 32, 64 * MIB),
@@ -61,6 +66,11 @@ export function openStoreMemory(env: Env, plan: MemoryPlan | undefined, online: 
     }),
     jobs: budget.share('backups and imports', { capBytes: () => limitBytes / 3, isLasting: true }),
     changes: budget.share('change feeds and log backup', { isLasting: true }),
+    writes: {
+      // Both wait for the memory of requests, which is granted one request at a time when nothing else is free.
+      arguments: budget.share('pending writes', { capBytes: () => writesBytes() * (3 / 4), isLasting: true }),
+      transactions: budget.share('transactions', { capBytes: () => writesBytes() / 4, isLasting: true }),
+    },
     sizeWithin: (key, part) => {
       const { current } = online;
       return current.configuredKeys.includes(key)

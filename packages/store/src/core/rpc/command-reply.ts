@@ -101,6 +101,11 @@ export abstract class CommandReply implements Reply<object>, RequestWork, SlowSo
     return this.#context.memory.responses.maxBytes;
   }
 
+  /** The size for which the response has reserved memory, or 0 if it is small. */
+  protected get responseBytes(): number {
+    return this.#memory?.responseBytes ?? 0;
+  }
+
   reserveResponse(bytes: number): boolean {
     if (bytes <= UNRESERVED_BYTES && !this.isBacklogged) return true;
     const memory = this.#openMemory();
