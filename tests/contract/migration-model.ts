@@ -7,6 +7,7 @@
  *   npm run test:migrations -- [SEED] [--minutes N] [--trace]
  */
 import assert from 'node:assert/strict';
+import { AsyncLocalStorage } from 'node:async_hooks';
 import { randomInt } from 'node:crypto';
 import { mock } from 'node:test';
 import { setImmediate } from 'node:timers/promises';
@@ -68,7 +69,8 @@ function compileUp(steps: readonly Written[], db: Database, build: number): KvMi
     else if (one.step.source !== undefined) statements.push(one.step.source);
     else void one.step.run?.(m, { ...one, build });
   }
-  return new Function('db, values', `return async function up(m) {\n${statements.join('\n')}\n}`)(db, values);
+  const source = `return async function up(m) {\n${statements.join('\n')}\n}`;
+  return new Function('db, values, outside', source)(db, values, AsyncLocalStorage.snapshot());
 }
 
 /** The id that a step without one has in a build. The developer needs it to find the step that an error means. */
@@ -101,6 +103,8 @@ export class MigrationModel {
   #isAnticipated = false;
   /** Whether the source code of the unfinished migration has changed without an edit of its steps. */
   #hasOtherCode = false;
+  /** The number of steps in the record when `migrate` has last failed. */
+  #completedSteps = 0;
   #build = 0;
   #lastId = 0;
 
@@ -264,8 +268,9 @@ export class MigrationModel {
       return undefined;
     } catch (error) {
       if (closed.aborted) return 'killed';
-      if (error instanceof MigrationError) return error.message;
-      throw error;
+      if (!(error instanceof MigrationError)) throw error;
+      this.#completedSteps = (await db.migrations()).at(-1)?.steps.length ?? 0;
+      return error.message;
     } finally {
       if (interrupt !== undefined) this.#interruption = undefined;
     }
@@ -334,7 +339,7 @@ export class MigrationModel {
     this.#note('loop refused');
     this.#hasOtherCode = true;
     assert.ok(
-      steps.some(({ step }) => step.title === 'loop without ids'),
+      steps.some(({ step }) => step.title === 'loop without ids' || step.title === 'abandon'),
       failure,
     );
     const id = /abandon\('(#\w+)'\)/.exec(failure)?.[1] ?? assert.fail(failure);
@@ -346,13 +351,16 @@ export class MigrationModel {
     );
   }
 
-  /** Passes the id that a refusal names to its step. Unchanged code is refused only if `up` reads data. */
+  /** Passes the id that a refusal names to its step. Unchanged code is refused only if it may be a loop. */
   #confirm(steps: readonly Written[], failure: string): readonly Written[] | undefined {
     const id = UNCONFIRMED.exec(failure)?.[1];
     const builds = Array.from({ length: this.#build + 1 }, (_, build) => build);
     const at = steps.findIndex((one) => one.id === undefined && builds.some((build) => derivedId(one, build) === id));
     if (id === undefined || at < 0 || failure.includes('a bug')) return undefined;
-    const mayDoubt = steps.some(({ step }) => step.kind === 'loop') && /possibly shares/.test(failure);
+    // Such a step is the last one that has completed, or follows a loop's read.
+    const number = Number(/step (\d+), .*possibly shares/.exec(failure)?.[1]);
+    const mayDoubt =
+      number === this.#completedSteps || (number > 0 && steps.slice(0, at).some(({ step }) => step.kind === 'loop'));
     assert.ok(this.#hasOtherCode || mayDoubt, failure);
     this.#note('same step confirmed');
     this.#hasOtherCode = true;

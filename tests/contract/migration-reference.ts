@@ -138,16 +138,23 @@ export class StepDrawer {
     };
   }
 
-  /** Moves each entry in a transaction of its own, so the calls of a later run are other ones with the same code. */
+  /**
+   * Moves each entry in a transaction of its own, so the calls of a later run are other ones with the same code. A loop
+   * without ids either has a second step, or may get its entries from `outside` the migration, as it would from a file.
+   */
   loop(hasIds: boolean): DrawnStep {
     const serial = ++this.#serial;
+    const shape = hasIds ? 'plain' : this.#prng.pick(['plain', 'outside', 'outside', 'two steps']);
     const move = `(tx) => Promise.all([tx.delete(key), tx.increment(['done', key[1]], value), ${serial}])`;
     const options = hasIds ? `{ id: '${serial}-' + key[1] }` : '{}';
+    const entries = "db.list({ prefix: ['todo'] }).toArray()";
     return {
       title: `loop ${hasIds ? 'with' : 'without'} ids`,
       kind: 'loop',
-      source: `for (const { key, value } of await db.list({ prefix: ['todo'] }).toArray())
-        await m.transaction(${move}, ${options});`,
+      source: `for (const { key, value } of await ${shape === 'outside' ? `outside(() => ${entries})` : entries}) {
+        await m.transaction(${move}, ${options});
+        ${shape === 'two steps' ? `await m.transaction(() => ${serial});` : ''}
+      }`,
       apply(reference) {
         for (const [key, value] of Object.entries(reference.todo))
           reference.done[+key] = (reference.done[+key] ?? 0) + value;

@@ -34,9 +34,11 @@ const IDS = 24;
 function migrations(client: Client, pause: () => Promise<void>): Migration[] {
   const after = async <T>(value: T): Promise<T> => pause().then(() => value);
   const first: Migration['up'] = async (m) => {
-    await m.updateRows('items', ({ bonus }) => after({ bonus: bonus + 1000 }));
+    await m.updateRows('items', ({ bonus }) => after({ bonus: bonus + 1000 }), { id: 'bonus' });
     const runs = await client.table(RUNS);
-    await m.transaction(async (txn) => runs.within(txn).update(1, await after({ count: { increment: 1 } })));
+    await m.transaction(async (txn) => runs.within(txn).update(1, await after({ count: { increment: 1 } })), {
+      id: 'runs',
+    });
     await m.addColumn('items', 'length', 'int', { default: -1, backfill: ({ name }) => after(name.length) });
   };
   return [

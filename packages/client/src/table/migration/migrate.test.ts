@@ -627,13 +627,17 @@ tableTest('migrate: a loop that stops between its two calls is refused, wherever
   }
 });
 
-tableTest('migrate: a step from another function resumes once a different step has followed it', async (client) => {
-  let calls = 0;
-  const seed = (m: Migrator) => m.transaction(() => calls++);
-  const list = (work: () => void) => one((m) => seed(m).then(() => m.transaction(work)));
-  await assert.rejects(client.migrate(list(() => assert.fail('a bug'))), /a bug/);
-  assert.deepEqual([await client.migrate(list(() => {})), calls], [['001'], 1]);
-});
+tableTest(
+  'migrate: a step from another function resumes once a different step has followed it',
+  async (client, _, warnings) => {
+    let calls = 0;
+    const seed = (m: Migrator) => m.transaction(() => calls++);
+    const list = (work: () => void) => one((m) => seed(m).then(() => m.transaction(work)));
+    await assert.rejects(client.migrate(list(() => assert.fail('a bug'))), /a bug/);
+    assert.deepEqual([await client.migrate(list(() => {})), calls], [['001'], 1]);
+    assert.match(warnings.join(), /skips its completed transaction\(\), which has no id/);
+  },
+);
 
 tableTest('migrate: a step that is inserted before a completed one with an id is refused', async (client) => {
   const failing = one(async (m) => {
@@ -724,7 +728,7 @@ tableTest('identity: a loop over one table is refused even if the next run makes
     });
   await table.delete(0);
   await assert.rejects(client.migrate(loop([2, 0])), MigrationError);
-  await assert.rejects(client.migrate(loop([3])), /step 1, updateRows\(products\), shares its callback/);
+  await assert.rejects(client.migrate(loop([3])), /step 1, updateRows\(products\), possibly shares its callback/);
   assert.equal(await table.sum('price'), 2);
 });
 
@@ -775,46 +779,40 @@ tableTest(
   },
 );
 
-tableTest('identity: after a kill, a loop over data is refused, and a single step resumes', async (client, cluster) => {
+tableTest(
+  'identity: after a kill, a loop over a list that the database does not hold is refused',
+  async (client, cluster) => {
+    const [files, imported] = [['a', 'b'], [] as string[]];
+    const list = (afterStep: () => unknown, id?: string): Migration[] =>
+      one(async (m) => {
+        for (const file of [...files]) {
+          await m.transaction(() => imported.push(file), id === undefined ? {} : { id });
+          files.shift();
+          await afterStep();
+        }
+      });
+    const killed = await cluster.client();
+    await assert.rejects(killed.migrate(list(() => killed.close())));
+    const id = await advisedId(client.migrate(list(() => {})));
+    files.unshift('a');
+    await client.migrate(list(() => {}, id));
+    assert.deepEqual(imported, ['a', 'b']);
+  },
+);
+
+tableTest('identity: a loop over data is refused even if another step has followed its first call', async (client) => {
   const table = await client.table(V1);
   await table.insert(products(2));
-  let calls = 0;
-  const loop = (own: Client, after: () => unknown) => async (m: Migrator) => {
-    const rows = await own.table(V1);
-    for (const { id } of await rows.all()) await m.transaction((txn) => rows.within(txn).delete(id)).then(after);
-  };
-  const single = (own: Client, after: () => unknown) => async (m: Migrator) => {
-    await own.table(V1);
-    await m.transaction(() => calls++).then(after);
-  };
-  const done = one(
-    single(client, () => {}),
-    'single',
-  );
-  for (const [before, name, up] of [
-    [[], 'single', single],
-    [done, 'loop', loop],
-  ] as const) {
-    const killed = await cluster.client();
-    await assert.rejects(
-      killed.migrate([
-        ...before,
-        ...one(
-          up(killed, () => killed.close()),
-          name,
-        ),
-      ]),
-    );
-    const resumed = client.migrate([
-      ...before,
-      ...one(
-        up(client, () => {}),
-        name,
-      ),
-    ]);
-    await (name === 'loop' ? assert.rejects(resumed, /possibly shares its callback/) : resumed);
-  }
-  assert.deepEqual([calls, await table.count()], [1, 1]);
+  const loop = (failsAt: number): Migration[] =>
+    one(async (m) => {
+      for (const { id } of await table.all()) {
+        await m.transaction((txn) => table.within(txn).delete(id));
+        await m.transaction(() => assert.notEqual(id, failsAt));
+      }
+    });
+  await assert.rejects(client.migrate(loop(0)), MigrationError);
+  await assert.rejects(client.migrate(loop(-1)), /step 1, transaction\(\), possibly shares its callback/);
+  assert.equal(await table.count(), 1);
 });
 
 tableTest('order: a late step is refused if it shares data with a later migration', async (client, _, warnings) => {

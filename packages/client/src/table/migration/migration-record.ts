@@ -42,9 +42,10 @@ export interface RecordedIdentity {
   readonly digest: string;
   /** The id cannot be computed again, so any step with the same name matches. */
   readonly isNameOnly?: true;
-  /** `up` has called another step without an id, and with the same callback, after this one. */
-  readonly isRepeated?: true;
-  /** The step has no id, and `up` has not called another one yet. */
+  /**
+   * The step has no id, and may be one call of a loop. The next step removes the mark, unless it repeats an earlier one or
+   * this step `followsRead`.
+   */
   readonly mayRepeat?: true;
   /** `up` had read data before it called the step, so another run may make other calls. */
   readonly followsRead?: true;

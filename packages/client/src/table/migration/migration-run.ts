@@ -217,11 +217,9 @@ export class MigrationRun<Tx> {
 
   async #perform(step: Work<Tx>): Promise<void> {
     const { identity } = step;
-    const match = this.#replay.match(identity);
-    if (match === 'completed') return;
+    if (this.#replay.match(identity) === 'completed') return;
     await this.#takeOver(identity);
-    if (match === 'repeated') await this.#markRepeated(identity);
-    await this.#settleRepetition();
+    await this.#recordRepetition(identity);
     for (const collector of [this.#reads, this.#writes]) collector.forgetNames();
     const columns = 'columns' in step ? step.columns : [];
     if (step.kind === 'entries') this.#writes.add(step.walk.range.start, step.walk.range.end);
@@ -277,25 +275,21 @@ export class MigrationRun<Tx> {
     await this.#end(must(this.#record.progress, 'a cancelled step has progress'));
   }
 
-  /** A later run may make only one of the calls, and must still know that there were several. */
-  async #markRepeated({ name, id }: StepIdentity): Promise<void> {
-    const { identities } = this.#record;
-    const first = identities.findIndex((one) => one.id === id);
-    assert(first >= 0, 'the earlier call has completed');
+  /** Updates `mayRepeat` before a step. A later run may make only one call of a loop, and must know that there were several. */
+  async #recordRepetition(step: StepIdentity): Promise<void> {
+    const { name, identities } = this.#record;
+    const earlier = restsOnSource(step) ? identities.find(({ id }) => id === step.id) : undefined;
+    if (earlier === undefined) {
+      const { mayRepeat, ...last } = identities.at(-1) ?? { id: '', digest: '' };
+      if (mayRepeat && !last.followsRead) await this.#advance(async () => ({ identities: identities.with(-1, last) }));
+      return;
+    }
     warnOnce(
-      `migration "${this.#record.name}" calls ${name} several times with one callback, so it cannot resume after an ` +
+      `migration "${name}" calls ${step.name} several times with one callback, so it cannot resume after an ` +
         'interruption; use updateRows() or updateEntries(), or pass a different { id } to each call',
     );
-    const earlier = identities[first] as RecordedIdentity;
-    if (earlier.isRepeated) return;
-    await this.#advance(async () => ({ identities: identities.with(first, { ...earlier, isRepeated: true }) }));
-  }
-
-  /** Records that the previous step was not followed by one with the same callback. */
-  async #settleRepetition(): Promise<void> {
-    const { identities } = this.#record;
-    const { mayRepeat, ...last } = identities.at(-1) ?? { id: '', digest: '' };
-    if (mayRepeat) await this.#advance(async () => ({ identities: identities.with(-1, last) }));
+    const marked = identities.with(identities.indexOf(earlier), { ...earlier, mayRepeat: true });
+    if (!earlier.mayRepeat) await this.#advance(async () => ({ identities: marked }));
   }
 
   #complete(name: string, identity: RecordedIdentity): RecordChanges {

@@ -12,6 +12,8 @@ import { NO_DATA, possiblyTouchedBy, unionOf } from './touched-data.ts';
 interface OldIdentity extends Partial<RecordedIdentity> {
   /** The step has a chosen id, and is not in a loop. */
   readonly isFixed?: true;
+  /** The step is one call of a loop without ids. */
+  readonly isRepeated?: true;
   /** The step has continued a failed one without an id, with which it may have shared only the name. */
   readonly isAssumed?: true;
 }
@@ -23,13 +25,12 @@ export function inCurrentFormat(stored: StoredRecord): MigrationRecord {
   const convert = (name: string, number: number, old: OldIdentity): RecordedIdentity => {
     if (old.digest !== undefined) return old as RecordedIdentity;
     touched = unionOf(touched, possiblyTouchedBy(name));
-    const { id = `#step${number}`, mayRepeat } = old;
+    const { id = `#step${number}` } = old;
     return {
       id,
       digest: '',
       ...((old.id === undefined || !DATA_STEP.test(name)) && { isNameOnly: true }),
-      ...((old.isRepeated || old.isAssumed) && { isRepeated: true }),
-      ...(mayRepeat && { mayRepeat }),
+      ...((old.mayRepeat || old.isRepeated || old.isAssumed) && { mayRepeat: true }),
       ...(!old.isFixed && { followsRead: true }),
     };
   };

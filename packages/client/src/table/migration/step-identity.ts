@@ -8,8 +8,8 @@
  *
  * A data step without an id gets a hash of its callback's source code, such as `#3fa9c1d2`. An equal hash shows that the
  * code is the same, and any other is refused until the developer passes the recorded one as the id. The hash does not show
- * captured variables. It is therefore not trusted if one callback may serve several steps, as in a loop, or if `up`
- * was edited while the step had changed only part of its data.
+ * captured variables, so a call that looks like a completed one may be the next one of a loop. It is therefore not trusted
+ * while the record says `mayRepeat`, or if `up` was edited while the step had changed only part of its data.
  */
 
 import { createHash } from 'node:crypto';
@@ -81,8 +81,8 @@ export class Replay {
   readonly #recorded: readonly RecordedStep[];
   /** The completed steps that `up` has neither called nor abandoned yet. */
   #unmatched: RecordedStep[];
-  /** For each id, the number of calls, and the record that the first one has matched. */
-  readonly #calls = new Map<string, { count: number; matched?: RecordedStep }>();
+  /** For each id that was called, the record that its first call has matched. */
+  readonly #calls = new Map<string, RecordedStep | undefined>();
   /** The ids that were recorded or called with each digest. Those of a loop share one. */
   readonly #idsByDigest = new Map<string, Set<string>>();
   readonly #abandoned = new Set<string>();
@@ -96,35 +96,38 @@ export class Replay {
     for (const one of this.#recorded) this.#noteDigest(one);
   }
 
-  /** Matches the next call. A `repeated` step is pending, and shares its callback with an earlier one. */
-  match(step: StepIdentity): 'completed' | 'pending' | 'repeated' {
+  /** Matches the next call. */
+  match(step: StepIdentity): 'completed' | 'pending' {
     const { name, id } = step;
     if (this.#abandoned.has(id)) {
       throw new StepMismatch(`${name} has the abandoned id '${id}'; to run it from the start, pass another { id }`);
     }
-    const calls = this.#calls.get(id) ?? { count: 0 };
-    this.#calls.set(id, calls);
-    this.#noteDigest(step);
-    if (++calls.count > 1 && isChosen(id)) {
+    if (this.#calls.has(id) && isChosen(id)) {
       throw new StepMismatch(`two steps have the id '${id}'; give each step of the migration its own id`);
     }
-    const isRepeated = restsOnSource(step) && calls.count > 1;
-    if (isRepeated && calls.matched !== undefined) throw this.#loopError(calls.matched);
+    const first = this.#calls.get(id);
+    if (first !== undefined && restsOnSource(step)) throw this.#loopError(first);
+    this.#calls.set(id, first);
+    this.#noteDigest(step);
     const recorded =
       this.#unmatched.find((one) => this.#isOptional(one) && one.id === id && one.name === name) ??
       this.#unmatched.find((one) => !this.#isOptional(one));
-    if (recorded === undefined) return isRepeated ? 'repeated' : 'pending';
+    if (recorded === undefined) return 'pending';
     if (!isSame(recorded, step)) throw mismatch(recorded, COMPLETED, step);
-    // The next call could have been a repetition that this run no longer makes, if `up` depends on data or has thrown.
-    const mayDiffer = recorded.mayRepeat && (recorded.followsRead || this.#record.error !== null);
-    if (restsOnSource(step) && (recorded.isRepeated || mayDiffer)) throw this.#loopError(recorded);
+    if (restsOnSource(step)) {
+      if (recorded.mayRepeat) throw this.#loopError(recorded);
+      warnOnce(
+        `migration "${this.#record.name}" skips its completed ${name}, which has no id. If a loop calls it, and the ` +
+          "loop's items have changed since the interruption, check that none was left out",
+      );
+    }
     if (step.kind === 'column' && !recorded.isNameOnly && recorded.digest !== step.digest) {
       warnOnce(
         `migration "${this.#record.name}" has completed ${name} with another default or callback. It does not run ` +
           'again, so if you have edited it, correct its result in a new step',
       );
     }
-    calls.matched ??= recorded;
+    this.#calls.set(id, first ?? recorded);
     this.#unmatched.splice(this.#unmatched.indexOf(recorded), 1);
     return 'completed';
   }
@@ -135,7 +138,7 @@ export class Replay {
     const id = [...this.#abandoned].find((one) => hasId(recorded, one));
     if (id !== undefined) return { kind: 'abandon', id };
     if (step !== undefined && isSame(recorded, step) && this.#hasSameCode(progress, step)) {
-      (this.#calls.get(step.id) as { matched?: RecordedStep }).matched ??= recorded;
+      this.#calls.set(step.id, this.#calls.get(step.id) ?? recorded);
       return { kind: 'continue' };
     }
     const canUndo = progress.phase !== 'cleanup' && !isPartial(progress);
@@ -179,9 +182,8 @@ export class Replay {
     let last = first.number;
     while (this.#recorded[last]?.name === first.name) last++;
     const id = first.isNameOnly ? `#step${first.number}-${last}` : first.id;
-    const verb = first.isRepeated ? 'shares' : 'possibly shares';
     return new StepMismatch(
-      `step ${first.number}, ${first.name}, ${verb} its callback with other steps, as in a loop without ids. ` +
+      `step ${first.number}, ${first.name}, possibly shares its callback with other steps, as in a loop without ids. ` +
         `If it is a single step, or every run makes the same calls in the same order, pass { id: '${id}' } to them. ` +
         `Otherwise call m.abandon('${id}') before the loop, and do the remaining work with updateRows(), ` +
         'updateEntries() or steps that each have their own { id }',
