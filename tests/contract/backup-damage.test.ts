@@ -63,6 +63,21 @@ class Rig {
     await this.run(HOUR_MS, keepMs);
   }
 
+  /** Adds the files of a long retention: old data and metadata of the log, and SST files of the first full backup. */
+  async addOldFiles(countEach: number): Promise<void> {
+    const { storage } = this.root;
+    const folderOf = async (prefix: string) => (await storage.list(prefix))[0]?.name.split('/')[0];
+    const [log, full] = [await folderOf('log-'), await folderOf('full-')];
+    for (let i = 0; i < countEach; i++) {
+      for (const name of [
+        `${log}/v1/20000101/00/1/${i}-a.log`,
+        `${log}/v1/backupmeta/00${i}.old`,
+        `${full}/1/${i}.sst`,
+      ])
+        await storage.write(name, Uint8Array.of(1));
+    }
+  }
+
   async files(kind: keyof typeof FILE_KINDS): Promise<string[]> {
     return (await this.root.storage.list('')).map(({ name }) => name).filter((name) => FILE_KINDS[kind].test(name));
   }
@@ -170,6 +185,9 @@ for (const [what, lose] of Object.entries(LOSSES)) {
   test(`backup damage: ${what} fails the status as soon as the comparison encounters it`, () =>
     simulate(async (simulation, open) => {
       const rig = await Rig.create(simulation, open);
+      // With more than one page of files, a comparison makes no complete listing.
+      await rig.addOldFiles(350);
+      await rig.run();
       const putBack = await copyOf(rig.root, 'log-');
       for (let i = 0; i < 2; i++) await rig.increment();
       await simulation.sleep(30_000);
@@ -204,6 +222,23 @@ test('backup damage: a comparison makes no more requests if more backups are kep
     for (let i = 0; i < 8; i++) await (i % 4 === 3 ? rig.fullBackup() : rig.increment());
     assert.ok(few > 0);
     assert.equal(await requestsOfPass(), few);
+    await rig.addOldFiles(1000);
+    await rig.run();
+    assert.equal(await requestsOfPass(), few - 1, 'it has no complete listing');
+  }));
+
+test('backup retention: runs between complete listings see new files, and remove all of an expired backup', () =>
+  simulate(async (simulation, open) => {
+    const rig = await Rig.create(simulation, open);
+    await rig.addOldFiles(350);
+    await rig.run(60_000, 150_000);
+    const [first] = await rig.files('manifest');
+    const folder = first?.replace('backupmeta', '') as string;
+    await rig.root.storage.write(`${folder}restore/1`, Uint8Array.of(1));
+    for (let i = 0; i < 4; i++) await rig.increment().then(() => simulation.sleep(65_000));
+    assert.deepEqual([await rig.failures(), await rig.root.storage.list(folder)], ['', []]);
+    assert.deepEqual(await rig.promised(), await rig.restorable());
+    assert.ok((await rig.promised()).includes(8));
   }));
 
 test('backup damage: a lost range deletion is noticed even if the link to it is lost too', () =>

@@ -52,8 +52,11 @@ export async function readCatalog(root: Location): Promise<Catalog> {
       if (name.startsWith('log-')) logs.push({ ...location, name, manifest: await readLog(location.storage) });
       else fulls.push(await readFull(root, folder));
     } catch (error) {
-      const isLocal = error instanceof StorageError && root.storage.kind === 'local';
-      if (!(error instanceof BackupError || isLocal)) throw error;
+      // Any other failure of a cloud service says nothing about the file.
+      const isOfFile =
+        error instanceof StorageError &&
+        (root.storage.kind === 'local' || error.code === 'KV:ExternalStorage:NotFound');
+      if (!(error instanceof BackupError || isOfFile)) throw error;
       if (!isExpired) unreadable.push({ name, flaw: error.message });
     }
   }

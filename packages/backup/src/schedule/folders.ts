@@ -59,8 +59,12 @@ export interface Folder {
 }
 
 /** Returns the folders of one kind, oldest first. */
-export async function listFolders({ storage }: Location, kind: Kind): Promise<Folder[]> {
-  const found = (await storage.list(`${kind}-`)).flatMap(({ name }) => {
+export function listFolders(root: Location, kind: Kind): Promise<Folder[]> {
+  return foldersUnder(root, `${kind}-`);
+}
+
+async function foldersUnder({ storage }: Location, prefix: string): Promise<Folder[]> {
+  const found = (await storage.list(prefix)).flatMap(({ name }) => {
     const [, folder, file = ''] = /^(\w+-\d{8}T\d{9}Z)\/(.+)$/.exec(name) ?? [];
     return folder !== undefined && (BACKUP_FILE.test(file) || isLogFile(file)) ? [{ folder, file }] : [];
   });
@@ -75,11 +79,14 @@ export async function expireFolder({ storage }: Location, { name, isExpired }: F
 }
 
 /** The manifest goes first and the mark last, so that a partly removed folder looks neither complete nor corrupt. */
-export async function removeFolder(root: Location, folder: Folder): Promise<void> {
+export async function removeFolder(root: Location, { name }: Folder): Promise<void> {
   const { storage } = root;
-  const { name, files } = folder;
+  // The listing of all folders may lack files that were added later (`known-files.ts`).
+  const [folder] = await foldersUnder(root, `${name}/`);
+  if (folder === undefined) return;
   await expireFolder(root, folder);
-  for (const file of new Set([META_FILE, ...files])) if (file !== EXPIRED_FILE) await storage.remove(`${name}/${file}`);
+  for (const file of new Set([META_FILE, ...folder.files]))
+    if (file !== EXPIRED_FILE) await storage.remove(`${name}/${file}`);
   await storage.remove(`${name}/${EXPIRED_FILE}`);
   if (storage.kind === 'local') await storage.remove(name);
 }

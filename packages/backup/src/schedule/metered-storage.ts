@@ -1,18 +1,18 @@
 /**
  * The storage of a schedule as its jobs use it. It counts their reads, and serves manifests and log metadata, which never
- * change, from a cache, so that the number of downloads does not grow with the retention.
+ * change, from a cache. Together with `known-files.ts`, this keeps the number of requests independent of the retention.
  *
- * A cached file is used only while a listing of the same job shows it with the same size and time. Corruption that
- * changes neither is found because each job fetches some of the files again, in rotation.
+ * A cached file is used only while the listings show it with the same size and time. Corruption that changes neither is
+ * found because each job fetches some of the files again, in rotation.
  */
 import { deserialize, serialize } from 'node:v8';
-import type { ExternalStorage, StoredFile } from '@tessera/external-storage';
+import type { Clock } from '@tessera/env';
+import { type ExternalStorage, StorageError, type StoredFile } from '@tessera/external-storage';
+import { KnownFiles, PAGE_FILES } from './known-files.ts';
 
 const IMMUTABLE = /^(full-\w+\/(raw\/)?backupmeta|log-\w+\/v1\/(backupmeta|keyspaces)\/[^/]+)$/;
 /** This holds a week of the metadata of several busy stores. Files that do not fit are fetched by every job. */
 const CACHE_BYTES_MAX = 32 * 1024 * 1024;
-/** A listing has this many files in each response. */
-const PAGE_FILES = 1000;
 
 interface CachedFile {
   readonly version: string;
@@ -27,19 +27,24 @@ export interface Usage {
 }
 
 export class MetadataCache {
+  readonly known: KnownFiles;
   /** In the order in which they were fetched. */
   readonly #files: Map<string, CachedFile>;
   #sizeBytes = 0;
 
   /** `saved` is the result of {@link save} in an earlier job. */
   constructor(saved?: SharedArrayBuffer) {
-    this.#files = saved === undefined ? new Map() : deserialize(Buffer.from(new Uint8Array(saved)));
+    const [files, listing] = saved === undefined ? [new Map()] : deserialize(Buffer.from(new Uint8Array(saved)));
+    this.#files = files;
+    this.known = new KnownFiles(listing);
     for (const { bytes } of this.#files.values()) this.#sizeBytes += bytes.length;
   }
 
   /** Jobs run on any thread. The PD leader keeps this buffer between them, and never reads or copies it. */
   save(): SharedArrayBuffer {
-    const bytes = serialize(this.#files);
+    for (const name of this.known.isExpired ? [] : this.#files.keys())
+      if (this.known.get(name) === undefined) this.#delete(name);
+    const bytes = serialize([this.#files, this.known.save()]);
     const saved = new SharedArrayBuffer(bytes.length);
     new Uint8Array(saved).set(bytes);
     return saved;
@@ -62,32 +67,37 @@ export class MetadataCache {
     for (const name of [...this.#files.keys()].slice(0, count)) this.#delete(name);
   }
 
-  /** Forgets the files under a prefix that no longer exist. */
-  retain(prefix: string, existing: ReadonlyMap<string, unknown>): void {
-    for (const name of this.#files.keys()) if (name.startsWith(prefix) && !existing.has(name)) this.#delete(name);
-  }
-
   #delete(name: string): void {
     this.#sizeBytes -= this.#files.get(name)?.bytes.length ?? 0;
     this.#files.delete(name);
   }
 }
 
+export interface MeteredContext {
+  readonly cache: MetadataCache;
+  readonly clock: Clock;
+  /** The folder of the log that the stores write to. */
+  readonly logFolder: string;
+  /** Returns a timestamp of the cluster. */
+  readonly now: () => Promise<bigint>;
+}
+
 export class MeteredStorage implements ExternalStorage {
   readonly kind: ExternalStorage['kind'];
   readonly url: string;
   readonly #storage: ExternalStorage;
-  readonly #cache: MetadataCache;
-  /** The version of each immutable file, according to the latest listing that covers it. */
-  readonly #listed = new Map<string, string>();
+  readonly #context: MeteredContext;
+  readonly #known: KnownFiles;
   #usage: Usage = { bytes: 0, requests: 0, listed: 0 };
   #lastRead = '';
+  #hasListedAll = false;
 
-  constructor(storage: ExternalStorage, cache: MetadataCache) {
+  constructor(storage: ExternalStorage, context: MeteredContext) {
     this.kind = storage.kind;
     this.url = storage.url;
     this.#storage = storage;
-    this.#cache = cache;
+    this.#context = context;
+    this.#known = context.cache.known;
   }
 
   /** The file that was requested last. A reader that fails on corrupt contents does not always name it. */
@@ -102,43 +112,65 @@ export class MeteredStorage implements ExternalStorage {
     return usage;
   }
 
+  /** Whether this job has made a complete listing. */
+  get hasListedAll(): boolean {
+    return this.#hasListedAll;
+  }
+
   async read(name: string, offset?: number, length?: number): Promise<Uint8Array> {
-    const version = offset === undefined && length === undefined ? this.#listed.get(name) : undefined;
+    const { cache } = this.#context;
+    const version = offset === undefined && length === undefined ? this.#versionOf(name) : undefined;
     this.#lastRead = name;
-    const cached = this.#cache.get(name, version);
+    const cached = cache.get(name, version);
     if (cached !== undefined) return cached;
     this.#usage.requests++;
-    const bytes = await this.#storage.read(name, offset, length);
+    const bytes = await this.#storage.read(name, offset, length).catch((error: unknown) => {
+      if (error instanceof StorageError && error.code === 'KV:ExternalStorage:NotFound') this.#known.delete(name);
+      throw error;
+    });
     this.#usage.bytes += bytes.length;
-    if (version !== undefined) this.#cache.set(name, version, bytes);
+    if (version !== undefined) cache.set(name, version, bytes);
     return bytes;
   }
 
   async exists(name: string): Promise<boolean> {
-    if (this.#listed.has(name)) return true;
+    if (this.#versionOf(name) !== undefined) return true;
     this.#usage.requests++;
     return await this.#storage.exists(name);
   }
 
+  /** A prefix that covers several backups, or all metadata of a log, may lack changes. See `known-files.ts`. */
   async list(prefix: string): Promise<StoredFile[]> {
+    const { logFolder, now } = this.#context;
+    if (this.#known.isExpired) {
+      await this.#fetchListing('');
+      this.#hasListedAll = true;
+    }
+    for (const changing of await this.#known.changingUnder(prefix, logFolder, now)) await this.#fetchListing(changing);
+    return this.#known.under(prefix);
+  }
+
+  async write(name: string, bytes: Uint8Array | readonly Uint8Array[]): Promise<void> {
+    await this.#storage.write(name, bytes);
+    const parts = bytes instanceof Uint8Array ? [bytes] : bytes;
+    this.#known.set({ name, sizeBytes: parts.reduce((sum, { length }) => sum + length, 0) });
+  }
+
+  async remove(name: string): Promise<void> {
+    await this.#storage.remove(name);
+    this.#known.delete(name);
+  }
+
+  /** Returns undefined for a file that may change, or is not known. */
+  #versionOf(name: string): string | undefined {
+    const file = IMMUTABLE.test(name) ? this.#known.get(name) : undefined;
+    return file && `${file.sizeBytes} ${file.modifiedMs}`;
+  }
+
+  async #fetchListing(prefix: string): Promise<void> {
     const files = await this.#storage.list(prefix);
     this.#usage.requests += Math.max(1, Math.ceil(files.length / PAGE_FILES));
     this.#usage.listed += files.length;
-    for (const name of this.#listed.keys()) if (name.startsWith(prefix)) this.#listed.delete(name);
-    for (const { name, sizeBytes, modifiedMs } of files) {
-      if (IMMUTABLE.test(name)) this.#listed.set(name, `${sizeBytes} ${modifiedMs}`);
-    }
-    this.#cache.retain(prefix, this.#listed);
-    return files;
-  }
-
-  write(name: string, bytes: Uint8Array | readonly Uint8Array[]): Promise<void> {
-    this.#listed.delete(name);
-    return this.#storage.write(name, bytes);
-  }
-
-  remove(name: string): Promise<void> {
-    this.#listed.delete(name);
-    return this.#storage.remove(name);
+    this.#known.replace(prefix, files, this.#context.clock.wallMs());
   }
 }

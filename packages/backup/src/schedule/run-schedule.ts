@@ -80,7 +80,8 @@ export async function openSchedule(
   const { parent: place, folder: logFolder } = parentOf(task.storage);
   const { encryption } = task.securityConfig ?? {};
   const cipher = encryption?.kind === 'plaintextDataKey' ? encryption.value : undefined;
-  const storage = new MeteredStorage(openStorage(env, place), cache);
+  const now = (): Promise<bigint> => client.pd.getTimestamp();
+  const storage = new MeteredStorage(openStorage(env, place), { cache, clock: env.clock, logFolder, now });
   return { task, root: { place, storage, cipher, random: env.random }, logFolder };
 }
 
@@ -97,12 +98,16 @@ export async function runSchedule(
     const { progress } = await backupStatus(client);
     const budget = new ReadBudget(env.clock, opened.root.storage, 'scrub', schedule.setMs, progress?.reads);
     if (budget.balanceBytes > 0) cache?.expire(REFETCHED_FILES);
+    // Damage may reach further than the file that has shown it, and a repair must be noticed.
+    if (progress?.corruption !== undefined) cache?.known.expire();
+    else cache?.known.expireIfDue(env.clock.wallMs());
     const nextRunMs = await runOnTimeline({ ...opened, env, client, schedule, report, signal, budget }).finally(() =>
       report({ reads: budget.settle() }),
     );
     if (nextRunMs !== 'log ended') return nextRunMs;
     await report({ restorable: [], restorableFromMs: undefined });
     await startNewTimeline(client, opened.root, physicalMsOf(await client.pd.getTimestamp()));
+    cache?.known.expire();
   }
 }
 

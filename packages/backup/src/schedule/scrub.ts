@@ -1,5 +1,5 @@
 /**
- * Finds missing and corrupt files in the storage of a schedule. Each run compares the sizes of all files with their
+ * Finds missing and corrupt files in the storage of a schedule. Each run compares the listed sizes of all files with their
  * manifests, and reads a bounded share of them. The next run continues where it stopped.
  */
 
@@ -18,6 +18,8 @@ const DURATION_MS_MAX = 5 * 60_000;
 const RECHECKS_MAX = 16;
 /** A smaller file counts as this size, which limits the requests of a run. */
 const FILE_BYTES_MIN = 4096;
+/** The end of a data file's name, with the folder of its store if it has one. */
+const FILE_IN_FOLDER = /(?<=\/)(\d+\/)?[^/]+$/;
 const NO_COMMITS = { from: 0n, to: 0n, ranges: [] };
 
 export type ScrubState = Pick<ScheduleProgress, 'corruptFiles' | 'verifiedUpTo'>;
@@ -44,6 +46,10 @@ export async function scrub(
   { clock, signal, bytesPerSec = 0, bytesMax }: ScrubOptions,
 ): Promise<{ readonly state: ScrubState; readonly missing: readonly string[] }> {
   const files = filesOf(root, catalog);
+  // The listing of the whole storage lacks new data files until their folders are listed (`known-files.ts`).
+  const unlisted = await findMissingFiles(root.storage, files);
+  for (const folder of new Set(unlisted.map(({ name }) => name.replace(FILE_IN_FOLDER, ''))))
+    await root.storage.list(folder);
   const missing = new Set((await findMissingFiles(root.storage, files)).map(({ name }) => name));
   const present = files.filter(({ name }) => !missing.has(name));
   const wasCorrupt = new Set(before.corruptFiles);

@@ -96,6 +96,7 @@ export async function verifySchedule(
   const noteDamage = damageReporter(client, progress, report);
   try {
     options.cache?.expire(REFETCHED_FILES);
+    options.cache?.known.expireIfDue();
     const catalog = await readCatalog(root);
     budget.measure(catalog);
     const log = catalog.logs.find(({ name }) => name === logFolder);
@@ -212,7 +213,7 @@ class Round implements Disposable {
   }
 
   async #compareFrom(full: FullBackup): Promise<number> {
-    const { env, schedule, report, log, signal, isRepeated, budgetMs } = this.#context;
+    const { env, schedule, report, log, signal, isRepeated, budgetMs, storage, cache } = this.#context;
     const { clock } = env;
     const endMs = clock.monotonicMs() + ROUND_MS;
     let beganMs = clock.monotonicMs();
@@ -220,6 +221,11 @@ class Round implements Disposable {
     for (;;) {
       const set = nextRange(this.#sets, this.#verification) ?? must(nextRange(this.#sets, {}), 'there is a data set');
       const { rebuilt, differs } = await this.#compare(plan, set);
+      if (differs && !storage.hasListedAll) {
+        // Metadata that a store has uploaded very late would explain the difference.
+        cache?.known.expire();
+        return 0;
+      }
       if (differs) {
         await this.#withdraw(full, rebuilt);
         return isRepeated ? REPEATED_REST_MS : 0;

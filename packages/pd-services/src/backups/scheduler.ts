@@ -59,7 +59,7 @@ interface Work {
   readonly schedule: BackupSchedule;
   readonly signal: AbortSignal;
   /** What the jobs have fetched since the schedule was set. */
-  readonly cache: { readonly setMs: number; saved?: SharedArrayBuffer };
+  readonly cache: { readonly setMs: number; saved?: SharedArrayBuffer | undefined };
 }
 
 async function save({ host, schedule: { setMs } }: Work, changes: Partial<ScheduleProgress>): Promise<void> {
@@ -75,9 +75,12 @@ function runJob(
   report: (changes: Partial<ScheduleProgress>) => Promise<void>,
 ): Promise<number> {
   const { env, pdEndpoints, tls, token } = host.clientOptions();
+  const { saved } = cache;
+  // A run changes the storage, so the cache is outdated unless the job returns it.
+  if (kind === 'run') cache.saved = undefined;
   return env.helpers.run(
     job,
-    { kind, schedule, pdEndpoints, tls: tls?.material(), token: token?.(), cache: cache.saved },
+    { kind, schedule, pdEndpoints, tls: tls?.material(), token: token?.(), cache: saved },
     {
       disk: env.disk,
       cancellation: new Cancellation(),
