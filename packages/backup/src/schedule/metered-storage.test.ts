@@ -14,8 +14,14 @@ async function requestsOfDay(keptDays: number): Promise<number> {
   const clock = new ManualClock();
   const names: string[] = [];
   let flushMs = clock.wallMs() - keptDays * 24 * HOUR_MS;
-  const list = async (prefix: string) => names.flatMap((name) => (name.startsWith(prefix) ? { name, sizeBytes: 1 } : []));
-  const context = { cache: new MetadataCache(), clock, logFolder: LOG, now: async () => composeTimestamp(clock.wallMs(), 0) };
+  const list = async (prefix: string) =>
+    names.flatMap((name) => (name.startsWith(prefix) ? { name, sizeBytes: 1 } : []));
+  const context = {
+    cache: new MetadataCache(),
+    clock,
+    logFolder: LOG,
+    now: async () => composeTimestamp(clock.wallMs(), 0),
+  };
   const storage = new MeteredStorage({ list } as ExternalStorage, context);
   const run = async (): Promise<string[]> => {
     for (; flushMs <= clock.wallMs(); flushMs += FLUSH_MS) {

@@ -5,6 +5,7 @@ import { join, relative } from 'node:path';
 import { after, type TestContext, test } from 'node:test';
 import { openEmbedded } from '@tessera/embedded';
 import type { Command } from 'commander';
+import { runCli } from '../../cli.ts';
 import { terminal } from '../../common/terminal.ts';
 import { exportCommand } from '../export/export.ts';
 import { backupCommand, listCommand, restoreCommand, verifyCommand } from './backup.ts';
@@ -78,4 +79,22 @@ test('backup commands: a destination in the directory of a database is refused',
   assert.deepEqual(readdirSync(source), before);
   const exported = await run(exportCommand(), '--embedded', source, join(source, 'pairs.jsonl'));
   assert.match(exported, /warning: .*is in the directory of a database/);
+});
+
+test('restore: the advice for a backup from a faster clock works for an embedded database', async (t) => {
+  const run = runner(t);
+  t.mock.method(process, 'emitWarning', () => {});
+  const [source, target, full] = [join(root, 'ahead'), join(root, 'behind'), join(root, 'ahead-backup')];
+  await (await openEmbedded(source)).close();
+  const inTwoDays = BigInt(Date.now() + 2 * 86_400_000) << 18n;
+  assert.equal(await runCli(['ctl', '--embedded', source, 'reset-ts', `${inTwoDays}`, '--force']), 0);
+  {
+    await using db = await openEmbedded(source);
+    await db.transaction((txn) => txn.put('key', 'value'));
+  }
+  await run(backupCommand(), '--embedded', source, full);
+  const refusal = await run(restoreCommand(), '--embedded', target, full).catch(String);
+  const advice = /"tessera (ctl --embedded .*)"/.exec(refusal)?.[1] ?? assert.fail(refusal);
+  assert.equal(await runCli(advice.split(' ')), 0);
+  assert.match(await run(restoreCommand(), '--embedded', target, full), /^1 pairs/);
 });

@@ -156,7 +156,7 @@ export function restoreCommand(): Command {
       checksum: flags.checksum && flags.check,
       bytesPerSec: bytesOf('--rate-limit', flags.rateLimit),
     };
-    const { readPlan, restoreChain, withFallbacks } = await import('@tessera/backup');
+    const { BackupError, readPlan, restoreChain, withFallbacks } = await import('@tessera/backup');
     if (flags.embedded !== undefined && !existsSync(join(flags.embedded, 'store'))) {
       const texts = flags.log === undefined ? urls : [...urls, flags.log];
       await checkNewDatabase(flags.embedded, await Promise.all(texts.map((url) => openStorageUrl(url, flags, 'none'))));
@@ -178,7 +178,11 @@ export function restoreCommand(): Command {
     await withDatabase({ ...flags, createIfMissing: true, ifNew }, async (client, signal) => {
       const result = await withProgress('restore', (progress) =>
         restoreChain(client, { ...options, signal, progress }),
-      );
+      ).catch((error: unknown) => {
+        if (error instanceof BackupError)
+          error.message = error.message.replace('"tessera ctl ', () => `"${ctlOf(flags)} `);
+        throw error;
+      });
       const { ts, files, pairs, bytes, parts, checked, resumed, warnings } = result;
       printWarnings(warnings);
       const hasLog = options.log !== undefined || ts !== result.meta.endVersion;
@@ -188,6 +192,13 @@ export function restoreCommand(): Command {
       else print(`${pairs} pairs from ${files} files, ${formatSize(bytes)}${checked ? ', checksums match' : ''}`);
     });
   });
+}
+
+/** Returns the `ctl` command that reaches an embedded target, for the advice in an error. */
+function ctlOf({ embedded, storeConfig }: DatabaseOptions): string {
+  const flag = (name: string, path: string | undefined): string =>
+    path === undefined ? '' : ` ${name} ${/^[\w./:-]+$/.test(path) ? path : `'${path}'`}`;
+  return `tessera ctl${flag('--embedded', embedded)}${flag('--store-config', storeConfig)}`;
 }
 
 export function verifyCommand(): Command {
