@@ -89,7 +89,7 @@ export const FORMATS: Readonly<Record<string, Format>> = {
   'MariaDB text': {
     database: 'MARIADB',
     statement: (file) => `${SELECT} into outfile '${file}';`,
-    flags: BACKSLASH,
+    flags: [...BACKSLASH, '--line-ending', 'lf'],
     hasHeader: false,
   },
   'MariaDB CSV': {
@@ -116,7 +116,7 @@ export const FORMATS: Readonly<Record<string, Format>> = {
     statement: () => `.headers on\n${SELECT};`,
     flags: ['--quoting', 'none', '--null', ''],
     hasHeader: true,
-    loses: /^$|[|\n]|\r$/,
+    loses: /^$|[|\n]/,
   },
 };
 
@@ -206,9 +206,7 @@ export async function checkExport(format: Format, seed: number, text: string, di
   assert.deepEqual(guided.rows, expected, `${guided.messages}\n${JSON.stringify(text)}`);
   const { rows, messages } = await read([]);
   const isAdvised = /--[a-z]+/.test(messages);
-  // MariaDB does not escape a CR, which at the end of a row looks like a line ending.
-  if (!isAdvised && !(format.database === 'MARIADB' && text.includes('\r\n')))
-    assert.deepEqual(rows, expected, `without options: ${messages}\n${JSON.stringify(text)}`);
+  if (!isAdvised) assert.deepEqual(rows, expected, `without options: ${messages}\n${JSON.stringify(text)}`);
   return isAdvised;
 }
 

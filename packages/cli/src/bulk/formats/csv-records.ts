@@ -4,7 +4,7 @@
  */
 import { UsageError } from '../../common/failure.ts';
 import { type CsvRow, CsvRowParser } from './csv-rows.ts';
-import { type Quoting, unescapeFormula } from './formats.ts';
+import { type LineEnding, type Quoting, unescapeFormula } from './formats.ts';
 import { type SourceRecord, shown, shownNames, type Warnings } from './records.ts';
 import { SummaryRows } from './summary-rows.ts';
 import { isSameName, tidy } from './template.ts';
@@ -39,6 +39,8 @@ export interface CsvOptions {
   readonly names?: readonly string[] | undefined;
   /** Default: `quotes`. With any other, a program has written the file, so spaces and apostrophes are data by default. */
   readonly quoting?: Quoting | undefined;
+  /** It applies only without quotes. Default: that of the header. */
+  readonly lineEnding?: LineEnding | undefined;
   /** Called before the first record. */
   readonly onLayout?: ((layout: CsvLayout) => void) | undefined;
   /** The remaining options are detected from the header if they are undefined. */
@@ -57,10 +59,13 @@ export async function* csvRecords(file: TextFile, given: CsvOptions): AsyncGener
   const separator = options.separator ?? declared ?? detectSeparator(file.name, head, options);
   let table: CsvTable | undefined;
   const above: CsvRow[] = [];
-  for await (const rows of file.records(new CsvRowParser(file.name, separator, options.trim !== false, quoting))) {
+  const parser = new CsvRowParser(file.name, separator, options.trim !== false, quoting, options.lineEnding);
+  for await (const rows of file.records(parser)) {
     const records: SourceRecord[] = [];
     for (const row of rows) {
       const isInBody = table !== undefined || names !== undefined;
+      if (row.endsWithCr && isInBody && table?.hasCrlfHeader !== true && !options.isSkipped(row.line))
+        checkCr(file, row.line, separator, names ?? table?.names ?? [], options);
       // A database writes no blank rows, and need not quote an empty string.
       const isDeliberate =
         row.isQuoted.includes(true) || (quoting !== 'quotes' && (names ?? table?.names)?.length === row.cells.length);
@@ -79,6 +84,21 @@ export async function* csvRecords(file: TextFile, given: CsvOptions): AsyncGener
   }
   if (table === undefined && names === undefined) throw noHeader(file.name, options, above);
   table?.finish();
+}
+
+/** Refuses a CR that was read as a line ending, if the file may be the export of a database, in which it is data. */
+function checkCr(file: TextFile, line: number, separator: string, names: readonly string[], options: CsvOptions): void {
+  const { table, quoting, lineEnding } = options;
+  if (table === undefined || lineEnding !== undefined || quoting === 'quotes' || quoting === 'both') return;
+  if (quoting === undefined && separator !== '\t' && separator !== '|' && names.length > 1) return;
+  const [ending, data] =
+    quoting === undefined
+      ? ['--quoting quotes', `--quoting ${separator === '|' ? 'none' : 'backslash'} --line-ending lf`]
+      : ['--line-ending crlf', '--line-ending lf'];
+  throw file.error(
+    line,
+    `a carriage return could end the line (${ending}) or be data (${data}). Choose with that option`,
+  );
 }
 
 /** Turns the rows below a header into records. */
@@ -120,6 +140,10 @@ class CsvTable {
         this.#warn(line, `this row is above the header (line ${header.line}) and is not imported`);
       }
     }
+  }
+
+  get hasCrlfHeader(): boolean {
+    return this.#options.names === undefined && this.#header.endsWithCr;
   }
 
   add(row: CsvRow, records: SourceRecord[]): void {

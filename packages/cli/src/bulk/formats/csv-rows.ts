@@ -6,7 +6,7 @@
  * It also reads the text formats of databases, which protect special characters in other ways (`Quoting`).
  */
 import { UsageError } from '../../common/failure.ts';
-import { hasEscapes, type Quoting } from './formats.ts';
+import { hasEscapes, type LineEnding, type Quoting } from './formats.ts';
 import { lineBreaksIn, type Parser } from './text-file.ts';
 
 /** Four times the columns of a spreadsheet. It bounds the memory of a row that consists of separators. */
@@ -46,11 +46,18 @@ export class CsvRowParser implements Parser<CsvRow> {
   readonly #separator: string;
   readonly #allowsSpacedQuotes: boolean;
   readonly #quoting: Quoting;
-  /** Without quotes a CR is data, unless all of the first lines end with CRLF. */
+  /** Without quotes a CR is data, unless the caller says otherwise, or all of the first lines end with CRLF. */
   #hasCrlf: boolean | undefined;
 
   /** Without `allowsSpacedQuotes`, a quote after a space is an ordinary character. */
-  constructor(file: string, separator: string, allowsSpacedQuotes: boolean, quoting: Quoting = 'quotes') {
+  constructor(
+    file: string,
+    separator: string,
+    allowsSpacedQuotes: boolean,
+    quoting: Quoting = 'quotes',
+    lineEnding?: LineEnding,
+  ) {
+    this.#hasCrlf = lineEnding && lineEnding === 'crlf';
     this.#quoting = quoting;
     this.#file = file;
     this.#separator = separator;
@@ -70,7 +77,7 @@ export class CsvRowParser implements Parser<CsvRow> {
   /** Appends the row that starts at `start` and returns the offset after it, or undefined if it is incomplete. */
   parseRow(text: string, start: number, isLast: boolean, rows: CsvRow[]): number | undefined {
     const { line } = this;
-    this.#hasCrlf ??= /\r\n.*\r\n/s.test(text) && !/(?<![\r\\])\n/.test(text);
+    this.#hasCrlf ??= text.includes('\r\n') && !/(?<![\r\\])\n/.test(text);
     const row: CsvRow = {
       line,
       cells: [],

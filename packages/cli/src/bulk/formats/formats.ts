@@ -10,6 +10,10 @@ export type Format = (typeof FORMATS)[number];
 export const QUOTINGS = ['quotes', 'backslash', 'both', 'none'] as const;
 export type Quoting = (typeof QUOTINGS)[number];
 
+/** MySQL and SQLite write a CR as it is, so at the end of a row it looks like a part of CRLF. */
+export const LINE_ENDINGS = ['lf', 'crlf'] as const;
+export type LineEnding = (typeof LINE_ENDINGS)[number];
+
 export function hasEscapes(quoting: Quoting | undefined): boolean {
   return quoting === 'backslash' || quoting === 'both';
 }

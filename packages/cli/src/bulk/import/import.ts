@@ -11,7 +11,7 @@ import { UsageError } from '../../common/failure.ts';
 import { parsePositive } from '../../common/options.ts';
 import { json, print, terminal } from '../../common/terminal.ts';
 import { type DatabaseOptions, withDatabase, withDatabaseOptions } from '../database.ts';
-import { FORMATS, QUOTINGS } from '../formats/formats.ts';
+import { FORMATS, LINE_ENDINGS, QUOTINGS } from '../formats/formats.ts';
 import { RECORD_LENGTH_MAX } from '../formats/text-file.ts';
 import { DASH_MEANINGS, DATE_ORDERS, DECIMAL_SEPARATORS, TRAILING_MINUS_MEANINGS } from '../notation/choices.ts';
 import { type NotationOptions, notationFlagIn } from '../notation/file-notation.ts';
@@ -59,6 +59,12 @@ export function importCommand(): Command {
         '--quoting <style>',
         'how the CSV file of a --table protects separators and line breaks in a field (default: quotes)',
       ).choices(QUOTINGS),
+    )
+    .addOption(
+      new Option(
+        '--line-ending <ending>',
+        'how the lines of a file with --quoting end; with lf, a carriage return is data (default: detected)',
+      ).choices(LINE_ENDINGS),
     )
     .addOption(
       new Option('--dash <meaning>', 'what a lone dash means in a number column of the CSV file of a --table').choices(

@@ -55,6 +55,9 @@ export async function importTable(name: string, paths: readonly string[], option
   if (flag !== undefined && paths.every((path) => isJsonFile(path, options))) {
     throw new UsageError(`${flag} applies only to CSV and TSV files`);
   }
+  if (options.lineEnding !== undefined && (options.quoting ?? 'quotes') === 'quotes') {
+    throw new UsageError('--line-ending requires --quoting backslash, both or none');
+  }
   using cleanup = new DisposableStack();
   const sourceOf = async ({ definition, defaults }: Description, signal?: AbortSignal): Promise<RowSource> => {
     const withDefaults = { ...definition, defaults: { ...defaults, ...definition.defaults } } as AnyDefinition;
@@ -313,6 +316,7 @@ class RowSource {
       onLayout,
       names: this.#options.columns,
       quoting: this.#options.quoting,
+      lineEnding: this.#options.lineEnding,
       isSkipped,
       table: {
         hasEmptyKeys: this.#primaryKey.every(isString),

@@ -185,7 +185,24 @@ const FILES: readonly (readonly [rows: string, expected: unknown[] | RegExp, ...
   ['n,v\n\\N,"a\\\\b"', /--quoting both/],
   ['n\tv\n1\tC:\\Users\\new', ['C:\\Users\\new']],
   ['n\tv\r\n1\tC:\\new\r\n', ['C:\\new']],
-  ['1\t"a\\\n\\\\N\r\n2\t\\N\r\n3\t\r\n', ['"a\n\\N', null, ''], '--quoting', 'backslash', '--columns', 'n,v'],
+  [
+    '1\t"a\\\n\\\\N\r\n2\t\\N\r\n3\t\r\n',
+    ['"a\n\\N', null, ''],
+    '--quoting=backslash',
+    '--columns=n,v',
+    '--line-ending=crlf',
+  ],
+  ['n\tv\n1\ta\r\n2\tb\n', /line 2: a carriage return .*--quoting backslash --line-ending lf/],
+  ['n|v\n1|a\r\n', /--quoting none --line-ending lf/],
+  ['v\tn\n\ra\t1\n', /line 2: a carriage return/],
+  ['n\tv\n1\ta\r\n2\tb\r\n', ['a\r', 'b\r'], '--quoting=backslash'],
+  ['n\tv\r\n1\ta', ['a'], '--quoting=backslash'],
+  ['n\tv\n1\ta\r\n', ['a'], '--quoting=quotes'],
+  ['n,v\n1,a\r\n', ['a']],
+  ['1\ta\r\n2\tb\r\n', /line 1: a carriage return/, '--columns=n,v'],
+  ['1\ta\r\n2\tb\r\n', /--line-ending crlf/, '--columns=n,v', '--quoting=backslash'],
+  ['1\ta\r\n2\tb\r\n', ['a\r', 'b\r'], '--columns=n,v', '--quoting=backslash', '--line-ending=lf'],
+  ['n,v\n1,a', /--line-ending requires --quoting/, '--line-ending=lf'],
 ];
 
 test('import: a file has one null marker and one kind of quoting, or the option is named', async () => {

@@ -5,7 +5,7 @@
  */
 import { assert } from '@tessera/base';
 import type { CsvLayout } from '../formats/csv-records.ts';
-import { hasEscapes, type Quoting } from '../formats/formats.ts';
+import { hasEscapes, type LineEnding, type Quoting } from '../formats/formats.ts';
 import { shown } from '../formats/records.ts';
 import { baseType, CLOCK_DURATION, invalidValue, NULL_TEXT } from '../formats/table-values.ts';
 import type { TextFile } from '../formats/text-file.ts';
@@ -32,6 +32,7 @@ import { QuotingDoubt } from './quoting-doubt.ts';
 export interface NotationOptions {
   readonly null?: string;
   readonly quoting?: Quoting;
+  readonly lineEnding?: LineEnding;
   readonly columns?: readonly string[];
   readonly dash?: Dash;
   readonly decimalSeparator?: DecimalSeparator;
@@ -46,6 +47,7 @@ export function notationFlagIn(options: NotationOptions): string | undefined {
   const names = [
     'null',
     'quoting',
+    'lineEnding',
     'columns',
     'dash',
     'decimalSeparator',
