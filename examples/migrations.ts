@@ -8,7 +8,7 @@ const applied = await db.migrate([
     async up(m) {
       await m.createTable({ name: 'products', columns: { id: 'int', name: 'text', price: 'int' }, primaryKey: 'id' });
       const products = await db.table('products');
-      await m.transaction((tx) => products.within(tx).insert({ id: 1, name: 'Pen', price: 250 }));
+      await m.transaction((tx) => products.within(tx).insert({ id: 1, name: 'Pen', price: 250 }), { id: 'seed' });
     },
   },
   {

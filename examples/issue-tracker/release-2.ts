@@ -16,7 +16,9 @@ const MIGRATIONS: readonly KvMigration[] = [
       // The default is stored with the table, for the inserts of the first release.
       await m.addColumn('issues', 'priority', 'int', { default: NORMAL, backfill: ({ title }) => priorityOf(title) });
       // This happens once, however many processes start, and however often.
-      await m.transaction((tx) => tx.set(['inboxes', 'admin', crypto.randomUUID()], 'Issues now have a priority'));
+      await m.transaction((tx) => tx.set(['inboxes', 'admin', crypto.randomUUID()], 'Issues now have a priority'), {
+        id: 'notify',
+      });
     },
   },
   { name: '003-index', up: (m) => m.addIndex('issues', 'byPriority', ['assignee', 'status', 'priority', 'id']) },

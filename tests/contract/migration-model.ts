@@ -203,6 +203,7 @@ export class MigrationModel {
    * refused without a write, or has the effect that it has in the order of the list.
    */
   async #merge(): Promise<void> {
+    const forgetStep = this.#drawer.savepoint();
     const step = this.#prng.chance(0.5) ? this.#drawer.data(this.#reference) : this.#drawer.schema(this.#reference);
     const list = this.#list.toSpliced(-1, 0, { name: `branch-${this.#releases.length}`, steps: [{ step }] });
     await using db = await this.#start();
@@ -213,6 +214,7 @@ export class MigrationModel {
       step.apply(this.#reference);
       this.#list = list;
     } else {
+      forgetStep();
       assert.match(failure, /which follows it in the list/);
       assert.deepEqual(await this.#read(db), before);
     }

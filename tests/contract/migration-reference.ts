@@ -93,10 +93,16 @@ export class StepDrawer {
   readonly #prng: Prng;
   #serial = 1;
   /** The names of dropped columns and indexes, which later steps use again. */
-  readonly #freed: string[] = [];
+  #freed: string[] = [];
 
   constructor(prng: Prng) {
     this.#prng = prng;
+  }
+
+  /** Returns a function that forgets the steps that are drawn from now on, if they are never applied. */
+  savepoint(): () => void {
+    const freed = [...this.#freed];
+    return () => void (this.#freed = freed);
   }
 
   /** Draws a step that changes data in a way that shows if it is skipped, repeated or reordered. */

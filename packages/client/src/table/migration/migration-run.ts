@@ -220,7 +220,6 @@ export class MigrationRun<Tx> {
     if (this.#replay.match(identity) === 'completed') return;
     await this.#takeOver(identity);
     await this.#recordRepetition(identity);
-    for (const collector of [this.#reads, this.#writes]) collector.forgetNames();
     const columns = 'columns' in step ? step.columns : [];
     if (step.kind === 'entries') this.#writes.add(step.walk.range.start, step.walk.range.end);
     this.#touched = unionOf(this.#touched, touchedByStep(identity.name, identity.hasCallback, columns));

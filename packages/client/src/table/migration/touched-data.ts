@@ -113,7 +113,6 @@ export class KeyCollector {
   readonly #prefix: string;
   readonly #tableIds = new Set<number>();
   #paths: string[] = [];
-  #names = new Map<number, string>();
 
   /** `prefix` precedes the names of all tables. */
   constructor(client: TableClient, prefix: string) {
@@ -141,18 +140,12 @@ export class KeyCollector {
 
   /** Returns the paths of what was added since the last call. A table is known by the name that it has now. */
   async take(): Promise<string[]> {
-    const [ids, paths] = [[...this.#tableIds], this.#paths.splice(0)];
+    const [ids, paths] = [new Set(this.#tableIds), this.#paths.splice(0)];
     this.#tableIds.clear();
-    if (ids.some((id) => !this.#names.has(id))) {
-      this.#names = new Map((await storedTables(this.#client, {})).map(({ id, name }) => [id, name]));
+    for (const { id, name } of ids.size === 0 ? [] : await storedTables(this.#client, {})) {
+      if (!ids.has(id) || name.endsWith(LOG_TABLE)) continue;
+      paths.push(`rows/${name.startsWith(this.#prefix) ? name.slice(this.#prefix.length) : name}/`);
     }
-    const names = ids.flatMap((id) => this.#names.get(id) ?? []).filter((name) => !name.endsWith(LOG_TABLE));
-    const local = names.map((name) => (name.startsWith(this.#prefix) ? name.slice(this.#prefix.length) : name));
-    return [...paths, ...local.map((name) => `rows/${name}/`)];
-  }
-
-  /** Forgets the names of tables, which a step may change. */
-  forgetNames(): void {
-    this.#names.clear();
+    return paths;
   }
 }
