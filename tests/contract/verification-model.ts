@@ -37,6 +37,8 @@ const KEYS = 40;
 const HOUR_MS = 3_600_000;
 /** Both comparisons complete a pass of a small database within this time, even after a failed round. */
 const PROOF_MS_MAX = 300_000;
+/** The comparison of a small backup may read 24 MiB a day, and waits until it has repaid an overdraft. */
+const READ_BYTES_PER_MS = (24 * 1024 * 1024) / (24 * HOUR_MS);
 /** The seed selects the irregularity, so that consecutive seeds cover all of them in both API versions. */
 const IRREGULARITIES = ['range deletion', 'late import', 'undone writes', 'undone swap', 'raw range deletion'] as const;
 
@@ -280,7 +282,8 @@ export class VerificationModel {
       const isScheduleDone = verdicts.schedule !== undefined || (backups.verifiedMs ?? 0) > nowMs;
       if (isScheduleDone && (verdicts.standby !== undefined || (standby.verifiedMs ?? 0) > nowMs)) return verdicts;
       const state = `${JSON.stringify(backups.progress)} ${JSON.stringify(standby.incoming)}`;
-      assert.ok(waitedMs < PROOF_MS_MAX, `a comparison does not finish: ${state}`);
+      const budgetMs = isScheduleDone ? 0 : Math.max(0, -(backups.progress?.reads?.comparison ?? 0)) / READ_BYTES_PER_MS;
+      assert.ok(waitedMs < PROOF_MS_MAX + budgetMs, `a comparison does not finish: ${state}`);
     }
   }
 
