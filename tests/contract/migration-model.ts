@@ -47,8 +47,8 @@ interface Listed {
   readonly replaces?: readonly string[];
 }
 
-/** Runs in the runner's next transitions: just before each commits, and just after. */
-type Interruption = (when: 'before' | 'after') => Promise<void>;
+/** Runs in the runner's next transitions: just before each commits, and just after with the last completed step. */
+type Interruption = (lastStep?: string) => Promise<void>;
 
 /** Writes `up` as a developer would: one statement for each step, with its callback in place. */
 function compileUp(steps: readonly Written[], db: Database, build: number): KvMigration['up'] {
@@ -145,10 +145,10 @@ export class MigrationModel {
     const interrupted: typeof advance = async function (this: MigrationLog, seen, transact, effect) {
       const record = await (advance<never>).call(this, seen, transact as never, async (txn, tx) => {
         const changes = await effect(txn, tx);
-        await model.#interruption?.('before');
+        await model.#interruption?.();
         return changes;
       });
-      await model.#interruption?.('after');
+      await model.#interruption?.(record.steps.at(-1));
       return record;
     };
     return [
@@ -319,6 +319,13 @@ export class MigrationModel {
         this.#note('kill');
         return db.client.close();
       };
+      if (steps.some(({ step }) => step.kind === 'loop') && prng.chance(0.5)) {
+        // A loop is most easily misread after its first transaction or the following transition.
+        let left = prng.int(0, 2);
+        return await this.#migrate(steps, (db) => async (lastStep) => {
+          if (lastStep === 'transaction()' && left-- === 0) await kill(db)();
+        });
+      }
       return await this.#migrate(steps, (db) => this.#atSomeTransition(kill(db)));
     }
     // The second process takes over during the pause, and is still running or has finished when the first continues.
@@ -461,7 +468,9 @@ export class MigrationModel {
     // With two entries, a kill between the calls of a loop leaves one call that looks like the completed one.
     for (let count = prng.pick([2, 2, 3]); count > 0; count--) {
       const id = ++this.#lastId;
-      for (const prefix of ['todo', 'done'] as const) await db.set([prefix, id], (this.#reference[prefix][id] = id));
+      const isWaiting = Object.keys(this.#reference.todo).length >= 2 && prng.chance(0.8);
+      for (const prefix of isWaiting ? (['done'] as const) : (['todo', 'done'] as const))
+        await db.set([prefix, id], (this.#reference[prefix][id] = id));
     }
   }
 

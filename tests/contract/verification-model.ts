@@ -282,7 +282,9 @@ export class VerificationModel {
       const isScheduleDone = verdicts.schedule !== undefined || (backups.verifiedMs ?? 0) > nowMs;
       if (isScheduleDone && (verdicts.standby !== undefined || (standby.verifiedMs ?? 0) > nowMs)) return verdicts;
       const state = `${JSON.stringify(backups.progress)} ${JSON.stringify(standby.incoming)}`;
-      const budgetMs = isScheduleDone ? 0 : Math.max(0, -(backups.progress?.reads?.comparison ?? 0)) / READ_BYTES_PER_MS;
+      const budgetMs = isScheduleDone
+        ? 0
+        : Math.max(0, -(backups.progress?.reads?.comparison ?? 0)) / READ_BYTES_PER_MS;
       assert.ok(waitedMs < PROOF_MS_MAX + budgetMs, `a comparison does not finish: ${state}`);
     }
   }
