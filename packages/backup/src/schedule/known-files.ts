@@ -72,9 +72,8 @@ export class KnownFiles {
 
   /** Returns the files whose names begin with `prefix`, sorted by name. */
   under(prefix: string): StoredFile[] {
-    return [...this.#files.values().filter(({ name }) => name.startsWith(prefix))].sort((a, b) =>
-      a.name < b.name ? -1 : 1,
-    );
+    const files = [...this.#files.values()].filter(({ name }) => name.startsWith(prefix));
+    return files.sort((a, b) => (a.name < b.name ? -1 : 1));
   }
 
   /** Records the result of a listing. */
