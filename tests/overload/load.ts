@@ -18,9 +18,18 @@ export const TIMEOUT_MS = 240_000;
 export const WRITES = ['put', 'batchPut', 'swap', 'transaction', 'lockAndPut', 'deleteRange', 'upsert'] as const;
 export const READS = ['get', 'batchGet', 'scan', 'txnGet', 'txnBatchGet', 'txnScan', 'wholeScan', 'query'] as const;
 /** The operations of the key-value API, which only embedded loads have. */
-const ENTRIES = ['setEntry', 'getEntry', 'enqueue'] as const;
+const ENTRIES = ['setEntry', 'getEntry', 'listEntries', 'enqueue'] as const;
 /** A client that does one of these holds a value while it waits for the next. */
-const HOLDING: readonly Operation[] = ['scan', 'txnScan', 'query', 'batchGet', 'txnBatchGet', 'swap', 'lockAndPut'];
+const HOLDING: readonly Operation[] = [
+  'scan',
+  'txnScan',
+  'listEntries',
+  'query',
+  'batchGet',
+  'txnBatchGet',
+  'swap',
+  'lockAndPut',
+];
 export const FAULTS = [
   'pausedReaders',
   'slowSyncs',

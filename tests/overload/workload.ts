@@ -100,6 +100,8 @@ export class Workload {
         return await entries.write(one, ([pair]) => database.set(...(pair as [string, Uint8Array])));
       case 'getEntry':
         return await getAll(entries, async ([name]) => [await database.get<Uint8Array>(name as string)]);
+      case 'listEntries':
+        return await entries.checkScan(from, to, () => listEntries(database, range(entries)));
       case 'enqueue':
         return void (await database.queue('jobs').enqueue(raw.value(from, 1)?.subarray(0, ROW_BYTES_MAX)));
       case 'get':
@@ -152,8 +154,9 @@ export class Workload {
   /** Checks every key. */
   async verify(client: Client, database?: Database): Promise<void> {
     const { raw, txn, entries } = this;
-    for (let key = 0; database !== undefined && key < entries.count; key++) {
-      entries.expect(key, key + 1)(key, await database.get<Uint8Array>(entries.name(key)));
+    if (database !== undefined) {
+      const all = { start: entries.name(0), end: entries.name(entries.count) };
+      await entries.checkScan(0, entries.count, () => listEntries(database, all));
     }
     await raw.checkScan(0, raw.count, () => client.raw.scan({ prefix: raw.prefix }));
     await txn.checkScan(0, txn.count, () => scanSnapshot(client, { start: txn.name(0), end: txn.name(txn.count) }));
@@ -162,4 +165,9 @@ export class Workload {
 
 async function* scanSnapshot(client: Client, range: { readonly start: string; readonly end: string }) {
   yield* (await client.snapshot()).scan(range);
+}
+
+async function* listEntries(database: Database, range: { readonly start: string; readonly end: string }) {
+  for await (const { key, value } of database.list<Uint8Array>(range))
+    yield { key: Buffer.from(key[0] as string), value };
 }

@@ -1,10 +1,12 @@
 /** Tests the adapters. Keyv's conformance suite needs Vitest, so `npm run test:tools -- keyv` runs it. */
+
 import assert from 'node:assert/strict';
 import { createRequire } from 'node:module';
 import { after, test } from 'node:test';
 import Keyv from 'keyv';
 import Keyv6 from 'keyv6';
 import tape from 'tape';
+import { scopeOf } from './database.ts';
 import { open } from './index.ts';
 import { KeyvTessera } from './keyv.ts';
 import { TesseraLevel } from './level.ts';
@@ -61,4 +63,38 @@ test('abstract-level: the adapter passes the abstract test suite', async (t) => 
   assert.deepEqual(failures, []);
   assert.ok(passed > 1000, `only ${passed} assertions ran`);
   t.diagnostic(`${passed} assertions`);
+});
+
+test('large values: a listing and a level iterator return all of them, and read few ahead', async (t) => {
+  const level = new TesseraLevel<string, Uint8Array>(db, { valueEncoding: 'view' });
+  const sizes = Array.from({ length: 30 }, (_, i) => (i % 10 < 7 ? 700_000 : i));
+  for (const [i, size] of sizes.entries()) {
+    await db.set(['large', i], new Uint8Array(size), i === 3 ? { ttlMs: 60_000 } : {});
+    await level.put(`large${100 + i}`, new Uint8Array(size));
+  }
+  const listed = (reverse: boolean) => db.list<Uint8Array>({ prefix: ['large'], reverse }).toArray();
+  assert.deepEqual(
+    (await listed(false)).map(({ value }) => value.length),
+    sizes,
+  );
+  assert.deepEqual(
+    (await listed(true)).map(({ value }) => value.length),
+    sizes.toReversed(),
+  );
+  const range = { gte: 'large', lt: 'largf' };
+  assert.deepEqual(
+    (await level.values(range).all()).map(({ length }) => length),
+    sizes,
+  );
+
+  const rows = t.mock.method(scopeOf(db).context.layout.data, 'parts');
+  await db
+    .list({ prefix: ['large'] })
+    [Symbol.asyncIterator]()
+    .next();
+  await using iterator = level.iterator(range);
+  await iterator.next();
+  assert.equal(rows.mock.callCount(), 4);
+  await level.clear({ ...range, limit: 25 });
+  assert.equal((await level.keys(range).all()).length, 5);
 });

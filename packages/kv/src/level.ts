@@ -8,6 +8,7 @@ import { holdProcess } from '@tessera/env/application';
 import { decodeValue, type Reader, type Section } from '@tessera/kv-format';
 import { type AbstractDatabaseOptions, AbstractIterator, AbstractLevel } from 'abstract-level';
 import { type Collection, type Database, scopeOf, writeBatch } from './database.ts';
+import { BATCH_BYTES, entriesPerBatch } from './listing.ts';
 import type { AutoScope } from './scope.ts';
 
 // The peer dependency accepts every version, so that it never blocks an installation. `hasMany` is new in version 3.
@@ -51,6 +52,7 @@ class RangeReader {
   readonly #prefix: readonly string[];
   readonly #snapshot: Promise<Reader>;
   readonly #reverse: boolean;
+  #batchSize = BATCH;
   readonly #whole: KeySpan;
   #rest: KeySpan;
 
@@ -85,10 +87,15 @@ class RangeReader {
     const pairs: Pair[] = [];
     if (compareBytes(start, end) >= 0) return pairs;
     const { source } = await this.#snapshot;
-    for await (const { key, value } of source.scan({ start, end, limit, reverse: this.#reverse })) {
+    const options = { start, end, limit: Math.min(limit, this.#batchSize), reverse: this.#reverse };
+    let bytes = 0;
+    for await (const { key, value } of source.scan(options)) {
       pairs.push([this.#data.parts(key).at(-1) as Uint8Array, decodeValue(key, value)]);
       this.#rest = this.#reverse ? { start, end: key } : { start: successor(key), end };
+      bytes += value.length;
+      if (bytes >= BATCH_BYTES) break;
     }
+    if (pairs.length > 0) this.#batchSize = entriesPerBatch(pairs.length, bytes, BATCH);
     return pairs;
   }
 }
@@ -166,9 +173,10 @@ export class TesseraLevel<K = string, V = string> extends AbstractLevel<Uint8Arr
 
   protected async _clear(options: RangeOptions): Promise<void> {
     const reader = new RangeReader(scopeOf(this.#db), this.#prefix, options);
-    for (let left = options.limit < 0 ? Infinity : options.limit; left > 0; left -= BATCH) {
+    for (let left = options.limit < 0 ? Infinity : options.limit; left > 0; ) {
       const pairs = await holdProcess(reader.read(Math.min(left, BATCH)));
       if (pairs.length === 0) return;
+      left -= pairs.length;
       await this._batch(pairs.map(([key]) => ({ type: 'del', key })));
     }
   }

@@ -54,6 +54,13 @@ const USE_LIST = 'pass limit and cursor to list()';
 const LIST: Rules<ListOptions> = { prefix: PREFIX, start: ANY, end: ANY, reverse: FLAG, limit: COUNT, cursor: ANY };
 /** The client's default page size for scans. */
 const BATCH = 256;
+/** A batch also ends at this size, as a page of a scan does. */
+export const BATCH_BYTES: number = 1024 * 1024;
+
+/** Returns the number of entries that fill a batch, if they are like the `count` entries that took `bytes`. */
+export function entriesPerBatch(count: number, bytes: number, countMax: number): number {
+  return Math.min(countMax, Math.ceil((count * BATCH_BYTES) / Math.max(1, bytes)));
+}
 
 export function entryOf<T>({ services }: Context, key: KeyPart[], storedKey: Uint8Array, record: Uint8Array): Entry<T> {
   const value = decodeValue<T>(storedKey, record);
@@ -138,13 +145,9 @@ export class Listing<T> implements AsyncIterable<Entry<T>> {
     let frozen: ReturnType<typeof frozenView> | undefined;
     const sizeMax = this.#scope.context.services.batchSize(BATCH);
     try {
-      for (
-        let left = limit, size = Math.min(limit, sizeMax);
-        left > 0 && compareBytes(start, end) < 0;
-        size = sizeMax
-      ) {
+      for (let left = limit, size = Math.min(limit, sizeMax); left > 0 && compareBytes(start, end) < 0; ) {
         const entries: Entry<T>[] = [];
-        let scanned = 0;
+        let [scanned, bytes] = [0, 0];
         const read = async (reader: Reader): Promise<void> => {
           if (reader instanceof Attempt) frozen ??= frozenView(reader.source);
           if (first === undefined) {
@@ -154,16 +157,21 @@ export class Listing<T> implements AsyncIterable<Entry<T>> {
           }
           for await (const { key, value } of (frozen ?? first.source).scan({ start, end, reverse, limit: size })) {
             scanned++;
+            bytes += value.length;
             if (reverse) end = key;
             else start = successor(key);
-            if (!isLive(value, first.nowMs)) continue;
-            entries.push(entryOf(this.#scope.context, data.parts(key).slice(this.#base.length), key, value));
-            if (--left === 0) break;
+            if (isLive(value, first.nowMs)) {
+              entries.push(entryOf(this.#scope.context, data.parts(key).slice(this.#base.length), key, value));
+              left--;
+            }
+            if (left === 0 || bytes >= BATCH_BYTES) break;
           }
         };
         await this.#scope.read({ operation: 'list', key: this.#prefix }, read);
         yield entries;
-        if (scanned < size) return;
+        if (scanned < size && bytes < BATCH_BYTES) return;
+        // A scan that is left early has fetched a page in vain.
+        size = entriesPerBatch(scanned, bytes, sizeMax);
       }
     } finally {
       frozen?.release();

@@ -94,7 +94,7 @@ async function openStore(
   modules: ServiceModules,
 ): Promise<Store | undefined> {
   const log = env.log.child({ name: 'store' });
-  const { config, plan } = planMemory(env, given, log);
+  const { config, plan } = planMemory(env, given, log, options.embedded !== undefined);
   await using parts = new AsyncDisposableStack();
   const bootOptions: BootOptions = { env, config, log, signal: options.signal ?? new AbortController().signal };
   warnOfUnapplied(log, config.ignoredKeys, config.unkeptPromises);

@@ -7,7 +7,7 @@ import { type MessagePort, receiveMessageOnPort, workerData } from 'node:worker_
 import type { LogFields, Logger } from '@tessera/base';
 import { Cancellation, type Job, type JobService, openRemoteDisk } from '../helpers.ts';
 import { type FromHelper, type LogLevel, receiveError, sendError, type ToHelper } from './helper-messages.ts';
-import { collectGarbage } from './memory.ts';
+import { collectBuffers, collectGarbage } from './memory.ts';
 import { ThreadProfiler } from './thread-profiler.ts';
 
 const { pool } = workerData as { readonly pool: MessagePort };
@@ -79,6 +79,7 @@ async function run(message: ToHelper & { kind: 'run' }): Promise<void> {
         for (let next = receiveMessageOnPort(pool); next !== undefined; next = receiveMessageOnPort(pool)) {
           hear(next.message as ToHelper);
         }
+        if (service === undefined) collectBuffers();
         return Promise.resolve();
       },
       ask,

@@ -1,9 +1,11 @@
 /** Memory of this process and of the machine. */
+
 import { totalmem } from 'node:os';
 import { getHeapStatistics, setFlagsFromString } from 'node:v8';
 import { runInNewContext } from 'node:vm';
 import type { Memory } from '../ports.ts';
 import { cgroupMemoryBytes } from './cgroups.ts';
+import { realMonotonicMs } from './real-timers.ts';
 import { statistic } from './statistic.ts';
 
 /**
@@ -67,4 +69,33 @@ export function received(bytes: number): void {
   if (receivedBytes < RECEIVED_BYTES) return;
   receivedBytes = 0;
   collectGarbage('young');
+}
+
+/** A flush of small values allocates less than this, so only large values cause collections. */
+const BUFFER_GARBAGE_BYTES = 8 * 1024 * 1024;
+/** A check takes a few microseconds, and a job cannot allocate that much in this time. */
+const BUFFER_CHECK_MS = 2;
+let checkedMs = 0;
+let lowBufferBytes = Number.POSITIVE_INFINITY;
+
+/**
+ * Collects the garbage of the calling thread if its buffers have grown. V8 would wait for 64 MiB of them, and glibc would
+ * keep that much for the thread afterwards. The heap must be small, as that of a helper thread is.
+ */
+export function collectBuffers(): void {
+  const nowMs = realMonotonicMs();
+  if (nowMs - checkedMs < BUFFER_CHECK_MS) return;
+  checkedMs = nowMs;
+  const hasGrown = (): boolean => {
+    const bytes = getHeapStatistics().external_memory;
+    lowBufferBytes = Math.min(lowBufferBytes, bytes);
+    return bytes > lowBufferBytes + BUFFER_GARBAGE_BYTES;
+  };
+  if (!hasGrown()) return;
+  // The second collection waits until the buffers that the first has found are freed.
+  collectGarbage('young');
+  collectGarbage('young');
+  if (!hasGrown()) return;
+  collectGarbage();
+  lowBufferBytes = getHeapStatistics().external_memory;
 }

@@ -135,6 +135,9 @@ export function regionLimits(values: Partial<StoreConfig>): Partial<StoreConfig>
 }
 
 export function unknownKey(path: string): ConfigError {
+  const inner = CONFIG_KEYS.find((key) => key.startsWith(`${path}.`));
+  if (inner !== undefined)
+    return new ConfigError(`${path}: unknown configuration key; write the whole name, such as ${inner}`);
   const near = nearestKey(path, [...CONFIG_KEYS, ...ignoredKeysOf('store').keys()]);
   return new ConfigError(`${path}: unknown configuration key${near === undefined ? '' : `, did you mean ${near}?`}`);
 }

@@ -1,13 +1,13 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { ConfigError, defaultStoreConfig, parseStoreConfig } from '../../config/config.ts';
-import { divideMemory, type MemoryParts } from './memory-plan.ts';
+import { divideMemory, type MemoryMachine, type MemoryParts } from './memory-plan.ts';
 
 const MIB = 1024 * 1024;
 const GIB = 1024 * MIB;
 const MACHINE = { totalBytes: 24 * GIB, helperThreads: 2 };
 
-function divide(toml: string, machine = MACHINE) {
+function divide(toml: string, machine: MemoryMachine = MACHINE) {
   return divideMemory(parseStoreConfig(toml), machine);
 }
 
@@ -40,6 +40,15 @@ test('memory plan: the default high-water mark leaves 64 MiB below a small limit
   assert.equal(markOf('memory-usage-limit = "512MiB"'), 448);
   assert.equal(markOf('memory-usage-limit = "288MiB"'), 240);
   assert.equal(markOf('memory-usage-limit = "500MiB"\nmemory-usage-high-water = 0.9'), 450);
+});
+
+test('memory plan: an embedded database leaves more to the runtime, but not what its configured sizes need', () => {
+  const runtimeOf = (toml: string): number => divide(toml, { ...MACHINE, isEmbedded: true }).plan.parts.runtime / MIB;
+  assert.deepEqual(
+    ['288MB', '512MB', '2GB'].map((limit) => runtimeOf(`memory-usage-limit = "${limit}"`)),
+    [88, 221, 344],
+  );
+  assert.equal(runtimeOf('memory-usage-limit = "512MB"\nstorage.block-cache.capacity = "220MB"'), 88);
 });
 
 const TABLE: readonly (readonly [limit: string, memtable: number, raft: number, cache: number])[] = [

@@ -15,6 +15,11 @@ const MIB = 1024 * 1024;
 const PROGRAM_BYTES = 88 * MIB;
 /** Heap growth under load, uncollected garbage on and off the V8 heap, and malloc fragmentation. */
 const RUNTIME_BYTES = 88 * MIB;
+/**
+ * With Node's defaults, V8's young generation grows to 128 MiB, and glibc keeps the memory of freed buffers. An embedded
+ * database leaves this much more to them, but at most two thirds of what it can spare.
+ */
+const UNTUNED_BYTES_MAX = 256 * MIB;
 /** An idle thread uses 18 MiB. A compaction adds heap, two 0.5 MB buffers per input, and the index of an SST file. */
 const HELPER_BYTES = 36 * MIB;
 /** A memtable's arena also holds the index of its keys. */
@@ -67,6 +72,8 @@ export interface MemoryPlan {
 export interface MemoryMachine {
   readonly totalBytes: number;
   readonly helperThreads: number;
+  /** Whether the process belongs to an application, whose settings of V8 and glibc the store cannot choose. */
+  readonly isEmbedded?: boolean;
 }
 
 export interface DividedMemory {
@@ -126,7 +133,10 @@ export function divideMemory(config: StoreConfig, machine: MemoryMachine): Divid
     (isSet(MEMTABLE) ? memtablesOf(config[MEMTABLE]) : 0) +
     (isSet(RAFT_CACHE) ? config[RAFT_CACHE] : 0) +
     (isSet(CACHE) ? config[CACHE] : 0);
-  const fixed = PROGRAM_BYTES + RUNTIME_BYTES + helperThreads * HELPER_BYTES;
+  const serverBytes = PROGRAM_BYTES + RUNTIME_BYTES + helperThreads * HELPER_BYTES;
+  const spareBytes = machine.isEmbedded === true ? limitBytes - serverBytes - taken - 2 * BUDGET_BYTES_MIN : 0;
+  const untunedBytes = whole(spareBytes * (2 / 3), 0, UNTUNED_BYTES_MAX);
+  const fixed = serverBytes + untunedBytes;
   const free = Math.max(0, limitBytes - fixed - taken);
   const chosen = (key: typeof CACHE | typeof MEMTABLE | typeof RAFT_CACHE, bytes: number, min: number, max: number) =>
     isSet(key) ? config[key] : whole(bytes, min, max);
@@ -139,14 +149,16 @@ export function divideMemory(config: StoreConfig, machine: MemoryMachine): Divid
   const blockCache = chosen(CACHE, left, CACHE_BYTES_MIN, cacheMax);
   const engine = engineMemory({ helperThreads, memtableBytes, memtablesWaiting, blockCacheBytes: blockCache });
 
-  const parts = { program: PROGRAM_BYTES, runtime: RUNTIME_BYTES, ...engine, raftEntries, writes };
+  const parts = { program: PROGRAM_BYTES, runtime: RUNTIME_BYTES + untunedBytes, ...engine, raftEntries, writes };
   const needed = Object.values(parts).reduce((sum, bytes) => sum + bytes, 0);
   if (needed > limitBytes) {
     const text = `memory-usage-limit: ${formatSize(limitBytes)} is less than the ${formatSize(needed)} required for ${described(parts)}`;
     if (wanted > 0) throw new ConfigError(text);
     warnings.push(text);
   }
-  const headroomBytes = isSet(HIGH_WATER) ? 0 : Math.min(HEADROOM_BYTES_MIN, limitBytes * HEADROOM_SHARE_MAX);
+  const headroomBytes = isSet(HIGH_WATER)
+    ? 0
+    : Math.min(HEADROOM_BYTES_MIN, limitBytes * HEADROOM_SHARE_MAX) + untunedBytes / 2;
   const highWaterBytes = Math.floor(Math.min(limitBytes * config[HIGH_WATER], limitBytes - headroomBytes));
   return {
     config: { ...config, [MEMTABLE]: memtableBytes, [RAFT_CACHE]: raftEntries, [CACHE]: blockCache },

@@ -26,10 +26,15 @@ export interface ResolvedMemory {
 }
 
 /** Throws ConfigError if the configured sizes exceed the configured limit. */
-export function planMemory({ memory, helpers }: Env, config: StoreConfig, log: Logger): ResolvedMemory {
+export function planMemory(
+  { memory, helpers }: Env,
+  config: StoreConfig,
+  log: Logger,
+  isEmbedded: boolean,
+): ResolvedMemory {
   if (memory === undefined && config['memory-usage-limit'] === 0) return { config, plan: undefined };
   const machine = { totalBytes: memory?.totalBytes ?? Number.POSITIVE_INFINITY, helperThreads: helpers.threads ?? 0 };
-  const divided = divideMemory(config, machine);
+  const divided = divideMemory(config, { ...machine, isEmbedded });
   for (const warning of divided.warnings) log.warn?.(warning);
   const { limitBytes, parts } = divided.plan;
   log.info?.('memory', { limit: formatSize(limitBytes), parts: described(parts) });
