@@ -13,7 +13,9 @@ const RESULTS_SHARE = 1 / 16;
 /** The reads of all clients of a cluster hold about this much at most. */
 const RESULTS_BYTES_MAX = 3072 * MIB;
 /** The clients may queue a gigabyte for servers that share a few cores with them. */
-export const TIMEOUT_MS = 240_000;
+export const TIMEOUT_MS = 900_000;
+/** However long the queue is, some operation must complete in this time. */
+export const STALL_MS_MAX = 60_000;
 
 export const WRITES = ['put', 'batchPut', 'swap', 'transaction', 'lockAndPut', 'deleteRange', 'upsert'] as const;
 export const READS = ['get', 'batchGet', 'scan', 'txnGet', 'txnBatchGet', 'txnScan', 'wholeScan', 'query'] as const;

@@ -4,7 +4,7 @@ import { setTimeout as pause } from 'node:timers/promises';
 import type { Prng } from '@tessera/base';
 import type { Client } from '@tessera/client';
 import type { Database } from '@tessera/kv';
-import { type Load, logUniform, MIB, type Operation } from './load.ts';
+import { type Load, logUniform, MIB, type Operation, STALL_MS_MAX } from './load.ts';
 import { drawBytes, Keys } from './model.ts';
 import type { WireReads } from './wire-reads.ts';
 
@@ -20,6 +20,9 @@ export class Workload {
   readonly counts = new Map<string, number>();
   /** Set while a server may be killed or paused, which can leave the outcome of a write unknown. */
   mayBeUndetermined = false;
+  /** The longest time in which no operation has completed. */
+  stallMs = 0;
+  #completedMs: number | undefined;
   readonly #load: Load;
   readonly #random: Prng;
   readonly #wire: WireReads | undefined;
@@ -42,6 +45,7 @@ export class Workload {
   async step(client: Client, number: number, database?: Database): Promise<void> {
     const operation = this.#random.pick(this.#load.operations);
     let outcome: string = operation;
+    this.#completedMs ??= performance.now();
     try {
       await this.#run(operation, client, number, database as Database);
     } catch (error) {
@@ -54,6 +58,9 @@ export class Workload {
       } else throw new Error(`${operation}: ${error}`, { cause: error });
     }
     this.counts.set(outcome, (this.counts.get(outcome) ?? 0) + 1);
+    if (outcome !== operation) return;
+    this.stallMs = Math.max(this.stallMs, performance.now() - this.#completedMs);
+    this.#completedMs = performance.now();
   }
 
   /** Returns distinct keys of a client. They are interleaved with those of the others, so that they span regions. */
@@ -151,9 +158,10 @@ export class Workload {
     );
   }
 
-  /** Checks every key. */
+  /** Checks every key, and that the load has never stalled. */
   async verify(client: Client, database?: Database): Promise<void> {
     const { raw, txn, entries } = this;
+    assert.ok(this.stallMs <= STALL_MS_MAX, `no operation has completed for ${Math.round(this.stallMs)} ms`);
     if (database !== undefined) {
       const all = { start: entries.name(0), end: entries.name(entries.count) };
       await entries.checkScan(0, entries.count, () => listEntries(database, all));
