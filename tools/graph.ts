@@ -18,7 +18,7 @@ export const LAYERS: readonly (readonly string[])[] = [
   ['raftstore', 'coprocessor', 'dashboard', 'history'],
   ['client', 'pd', 'store'],
   ['backup', 'kv-format'],
-  ['pd-services'],
+  ['pd-services', 'switchover'],
   ['embedded'],
   ['kv'],
   ['cli'],

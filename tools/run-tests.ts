@@ -20,6 +20,7 @@ import { filesMatching, ROOT } from './house.ts';
 const SLOW_TIER = [
   '{tests,sim,examples,tools}/**/*.test.ts',
   'packages/{cli,embedded,kv,store}/**/*.test.ts',
+  'packages/switchover/src/stores/*.test.ts',
   // The longest randomized tests of the other packages.
   'packages/raft/src/cluster.test.ts',
   'packages/{engine,coprocessor,storage}/**/{lsm-rows,blobs,typed-paths,raw-modes}.test.ts',

@@ -4,7 +4,6 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { backup, flashback, flushLog, restore, restoreChain, startLog, stopLog } from '@tessera/backup';
 import { readClusterMetadata, requestPd } from '@tessera/backup/inventory';
-import { Migration } from '@tessera/backup/migrate';
 import { fromUtf8, toHex, utf8 } from '@tessera/base';
 import { type Client, SnapshotTooOldError } from '@tessera/client';
 import { keyLayoutOf, portsOf } from '@tessera/client/extension';
@@ -14,6 +13,7 @@ import { ImportSST } from '@tessera/proto/import_sstpb';
 import { ScanRequest } from '@tessera/proto/kvrpcpb';
 import { PD } from '@tessera/proto/pdpb';
 import { Tikv } from '@tessera/proto/tikvpb';
+import { StoreSwitchover } from '@tessera/switchover';
 import { commit, prewrite } from '../support/manual-transaction.ts';
 import { MISSING_METHODS, type ModelCluster, simulate, V1_CLIENT, withoutMethods } from './backup-model-cluster.ts';
 
@@ -312,7 +312,7 @@ test('migrate check: it names the methods that each release of PD lacks', () =>
       ['6.5', 5],
     ] as const) {
       using _methods = withoutMethods(MISSING_METHODS[release]);
-      using migration = new Migration(client, { identify: () => 'tikv' });
+      using migration = new StoreSwitchover(client, { identify: () => 'tikv' });
       assert.equal((await migration.check('tessera')).filter(({ check }) => check === 'pd-methods').length, count);
     }
   }));

@@ -23,7 +23,7 @@ const subcommands = (argv: readonly string[]): Subcommands => ({
   list: async () => (await import('./bulk/backup/backup.ts')).listCommand(),
   import: async () => (await import('./bulk/import/import.ts')).importCommand(),
   export: async () => (await import('./bulk/export/export.ts')).exportCommand(),
-  migrate: async () => (await import('./bulk/migrate/migrate.ts')).migrateCommand(),
+  migrate: async () => (await import('./switchover/migrate.ts')).migrateCommand(),
   // An empty command line loads every command.
   completion: async () => (await import('./completion/completion.ts')).completionCommand(() => createProgram([])),
 });

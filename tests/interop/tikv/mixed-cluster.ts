@@ -2,7 +2,7 @@
 import { type ChildProcess, spawn } from 'node:child_process';
 import { closeSync, existsSync, openSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import type { Implementation } from '@tessera/backup/migrate';
+import type { Implementation } from '@tessera/switchover';
 import { MAIN } from '../../integration/program.ts';
 import { pause, type RegionView } from '../../support/cluster.ts';
 

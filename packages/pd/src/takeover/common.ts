@@ -1,16 +1,13 @@
-/** What the members and the commands of a PD move share: the error, the findings, and connections by URL. */
+/** What the successors share with the command that drives them: the error, the findings of a rehearsal, and connections by URL. */
 import { TesseraError } from '@tessera/base';
 import type { GrpcClient } from '@tessera/grpc';
+import type { TakeoverFinding } from '@tessera/proto/pdpeer';
+
+/** The check whose warnings name what does not carry over to the other PD. */
+export const NOT_CARRIED = 'not-carried';
 
 /** Returns the connection to a client or peer URL. */
 export type Connect = (url: string) => GrpcClient;
-
-export interface Finding {
-  readonly check: string;
-  /** An error prevents the move. Other findings name what does not carry over. */
-  readonly isError: boolean;
-  readonly message: string;
-}
 
 /** PD cannot be moved, or the move cannot continue. The message says what to do. */
 export class TakeoverError extends TesseraError {
@@ -21,16 +18,10 @@ export class TakeoverError extends TesseraError {
   }
 }
 
-export function blocker(check: string, message: string): Finding {
+export function blocker(check: string, message: string): TakeoverFinding {
   return { check, isError: true, message };
 }
 
-export function leftBehind(message: string): Finding {
-  return { check: 'not-carried', isError: false, message };
-}
-
-/** Throws an error that lists the errors among `findings`, if there are any. */
-export function requireNoErrors(findings: readonly Finding[]): void {
-  const errors = findings.filter(({ isError }) => isError).map(({ check, message }) => `  [${check}] ${message}`);
-  if (errors.length > 0) throw new TakeoverError(`PD is not ready to move:\n${errors.join('\n')}`);
+export function leftBehind(message: string): TakeoverFinding {
+  return { check: NOT_CARRIED, isError: false, message };
 }

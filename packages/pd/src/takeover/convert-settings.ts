@@ -3,7 +3,8 @@
  * label properties and the list of schedulers. Tessera's PD stores only the changed settings there.
  */
 import { describeError, fromUtf8 } from '@tessera/base';
-import { CONFIG, checkPdConfig, configJson, defaultPdConfig, readValues } from '../config/config.ts';
+import type { TakeoverFinding } from '@tessera/proto/pdpeer';
+import { CONFIG, checkPdConfig, defaultPdConfig, readValues } from '../config/config.ts';
 import type { PdConfig } from '../config/items.ts';
 import { HOT_REGION } from '../schedule/schedulers/hot-region.ts';
 import { BALANCE_RANGE, SCATTER_RANGE, SCATTER_RANGE_PREFIX } from '../schedule/schedulers/range-balance.ts';
@@ -11,7 +12,7 @@ import type { SchedulerConfig } from '../schedule/schedulers/scheduler.ts';
 import { completeConfig, DEFAULT_SCHEDULERS } from '../schedule/schedulers/schedulers.ts';
 import type { Keys } from '../state/keys.ts';
 import type { PdState } from '../state/pd-state.ts';
-import { blocker, type Finding, leftBehind } from './common.ts';
+import { blocker, leftBehind } from './common.ts';
 import { liveKeys } from './etcd-copy.ts';
 
 type Json = Readonly<Record<string, unknown>>;
@@ -20,10 +21,13 @@ type Written = [key: string, value: string];
 /** The sections that TiKV's PD persists. The others are in the document too, but with empty values. */
 const SECTIONS = ['schedule', 'replication', 'pd-server', 'replication-mode', 'keyspace'];
 /** TiKV's PD chooses these values itself, so a difference from the default is not worth a finding. */
-const DERIVED = ['pd-server.dashboard-address', 'pd-server.enable-gogc-tuner', 'schedule.store-balance-rate'];
-const HALT = 'schedule.halt-scheduling';
+export const DERIVED_SETTINGS = [
+  'pd-server.dashboard-address',
+  'pd-server.enable-gogc-tuner',
+  'schedule.store-balance-rate',
+];
 
-interface TikvConfig extends Json {
+export interface TikvConfig extends Json {
   readonly schedule?: Json & {
     readonly 'store-limit'?: Json | null;
     readonly 'schedulers-v2'?: readonly { readonly type: string; readonly disable?: boolean }[] | null;
@@ -36,16 +40,16 @@ function readJson<T = Json>({ kv }: PdState, key: string): T | undefined {
   return stored && (JSON.parse(fromUtf8(stored.value)) as T);
 }
 
-const isSame = (a: unknown, b: unknown): boolean => JSON.stringify(a) === JSON.stringify(b);
+export const isSameSetting = (a: unknown, b: unknown): boolean => JSON.stringify(a) === JSON.stringify(b);
 
 /** Returns the plain settings of a document, without the store limits and the schedulers. */
-function sectionsOf(config: TikvConfig): Json {
+export function sectionsOf(config: TikvConfig): Json {
   const { 'store-limit': _, 'schedulers-v2': __, ...schedule } = config.schedule ?? {};
   return Object.fromEntries(SECTIONS.map((name) => [name, name === 'schedule' ? schedule : (config[name] ?? {})]));
 }
 
 /** Returns Tessera's keys for the settings of TiKV's PD, and adds to `findings` what has no equivalent. */
-export function settingsFromTikv(state: PdState, keys: Keys, findings: Finding[]): Written[] {
+export function settingsFromTikv(state: PdState, keys: Keys, findings: TakeoverFinding[]): Written[] {
   const config = readJson<TikvConfig>(state, keys.config) ?? {};
   const { 'store-limit': limits, 'schedulers-v2': schedulers } = config.schedule ?? {};
   return [
@@ -58,11 +62,11 @@ export function settingsFromTikv(state: PdState, keys: Keys, findings: Finding[]
 }
 
 /** The replication settings are always saved, because a config file must not contradict the default placement rule. */
-function changedSettings(sections: Json, findings: Finding[]): Json {
+function changedSettings(sections: Json, findings: TakeoverFinding[]): Json {
   const changed: Record<string, unknown> = {};
   const unused: string[] = [];
   for (const [key, stored] of CONFIG.leaves(sections)) {
-    if (stored === null || DERIVED.includes(key)) continue;
+    if (stored === null || DERIVED_SETTINGS.includes(key)) continue;
     if (!CONFIG.has(key)) {
       if (![false, 'false', 0, ''].includes(stored as string)) unused.push(key);
       continue;
@@ -70,7 +74,7 @@ function changedSettings(sections: Json, findings: Finding[]): Json {
     try {
       const value = readValues([[key, stored]])[key];
       const { default: usual, online, inert } = CONFIG.item(key);
-      const isUsual = isSame(value, usual);
+      const isUsual = isSameSetting(value, usual);
       if (online === true && (!isUsual || key.startsWith('replication.'))) changed[key] = CONFIG.shown(key, value);
       if (!isUsual && (online !== true || inert === true)) unused.push(key);
     } catch (error) {
@@ -109,7 +113,7 @@ function* schedulersOf(
   state: PdState,
   keys: Keys,
   listed: readonly { readonly type: string; readonly disable?: boolean }[],
-  findings: Finding[],
+  findings: TakeoverFinding[],
 ): Generator<Written> {
   const nameOf = (type: string): string => (type === 'hot-region' ? HOT_REGION : `${type}-scheduler`);
   const stored = liveKeys(state, keys.schedulerPrefix).map(({ key }) => key.slice(keys.schedulerPrefix.length));
@@ -146,52 +150,16 @@ function schedulerConfig(name: string, config: Json): SchedulerConfig {
 }
 
 /** Names the settings for which the config file of a successor overrides the value that TiKV's PD has. */
-export function overriddenSettings(state: PdState, keys: Keys, config: PdConfig): Finding[] {
+export function overriddenSettings(state: PdState, keys: Keys, config: PdConfig): TakeoverFinding[] {
   const stored = readJson(state, keys.config) ?? {};
   const saved = changedSettings(sectionsOf(stored), []);
   const overridden = CONFIG.leaves(sectionsOf(stored)).flatMap(([key, value]) => {
-    if (!CONFIG.has(key) || key in saved || value === null || DERIVED.includes(key)) return [];
+    if (!CONFIG.has(key) || key in saved || value === null || DERIVED_SETTINGS.includes(key)) return [];
     const { default: usual, online } = CONFIG.item(key);
-    if (online !== true || isSame(config[key], usual)) return [];
+    if (online !== true || isSameSetting(config[key], usual)) return [];
     return [
       `${key} = ${JSON.stringify(value)}, which its config sets to ${JSON.stringify(CONFIG.shown(key, config[key]))}`,
     ];
   });
   return overridden.map((text) => leftBehind(`while ${config.name} leads, the setting ${text}`));
-}
-
-/** The responses to `GET /pd/api/v1/config`, which have the effective settings, whether from a file or changed online. */
-export interface ShownConfigs {
-  readonly own: Json;
-  readonly tikv: Json;
-}
-
-/**
- * Returns the document for TiKV's PD. It must have every setting, because that PD ignores its config file once a document
- * is stored, and gives a missing setting a value that is not always its default.
- */
-export function settingsForTikv({ own, tikv }: ShownConfigs, findings: Finding[]): string {
-  const document = structuredClone(tikv) as Record<string, unknown>;
-  const known = new Set(CONFIG.leaves(sectionsOf(tikv)).map(([key]) => key));
-  const usual = new Map(CONFIG.leaves(configJson(defaultPdConfig())));
-  const lost: string[] = [];
-  for (const [key, value] of CONFIG.leaves({ ...sectionsOf(own), gc: own['gc'] ?? {} })) {
-    if (DERIVED.includes(key) || !CONFIG.has(key)) continue;
-    // TiKV's PD shows the flag only while it is set.
-    if ((known.has(key) || key === HALT) && CONFIG.item(key).online === true) {
-      const path = key.split('.');
-      const table = path
-        .slice(0, -1)
-        .reduce((outer, name) => (outer[name] ??= {}) as Record<string, unknown>, document);
-      table[path.at(-1) ?? ''] = key === HALT ? String(value) : value;
-    } else if (!isSame(value, usual.get(key))) lost.push(`${key} = ${JSON.stringify(value)}`);
-  }
-  if (lost.length > 0) findings.push(leftBehind(`the settings ${lost.join(', ')}`));
-  const { schedule, 'label-property': labelProperties, 'cluster-version': version } = own as TikvConfig;
-  return JSON.stringify({
-    ...document,
-    schedule: { ...(document['schedule'] as Json), 'store-limit': schedule?.['store-limit'] ?? {} },
-    'label-property': labelProperties ?? {},
-    'cluster-version': version,
-  });
 }

@@ -1,5 +1,5 @@
 /**
- * Converts the keys of TiKV's PD to those of Tessera's, and back. The keys of clients, and most of PD's own, have the same
+ * Converts the keys of TiKV's PD to those of Tessera's. The keys of clients, and most of PD's own, have the same
  * format on both sides. Every other key of PD is converted, or is dropped and named in a finding.
  *
  * The writes depend only on the copied state, because every member must derive the same ones.
@@ -7,6 +7,7 @@
 import { describeError, fromUtf8, latin1, must, parseDurationMs, utf8 } from '@tessera/base';
 import { PD_KEYS } from '@tessera/codec';
 import * as metapb from '@tessera/proto/metapb';
+import type { TakeoverFinding } from '@tessera/proto/pdpeer';
 import { formatBarrier, GC_WORKER, parseBarrier, parseGcSafePoint } from '../cluster/gc-records.ts';
 import { readClusterId } from '../cluster/identity.ts';
 import { PD_GIT_HASH } from '../common/version.ts';
@@ -16,15 +17,14 @@ import { RuleSet } from '../placement/rule-set.ts';
 import { parseUnixDate, unixDate } from '../placement/unix-date.ts';
 import { nextGeneration } from '../state/generation.ts';
 import { Keys } from '../state/keys.ts';
-import { nextKeyspaceId } from '../state/keyspace-ids.ts';
 import type { PdState } from '../state/pd-state.ts';
-import { readHex, readU64, u64Bytes } from '../state/stored-values.ts';
-import { blocker, type Finding, leftBehind } from './common.ts';
-import { type ShownConfigs, settingsForTikv, settingsFromTikv } from './convert-settings.ts';
+import { readU64, u64Bytes } from '../state/stored-values.ts';
+import { blocker, leftBehind } from './common.ts';
+import { settingsFromTikv } from './convert-settings.ts';
 import { type EtcdCopy, liveKeys } from './etcd-copy.ts';
 
 /** The keys below `/pd/CLUSTER-ID/` that have the same format in both PDs. */
-const SHARED = new RegExp(
+export const SHARED_KEYS = new RegExp(
   '^(alloc_id$|raft($|/s/|/status/|/min_resolved_ts$|/external_timestamp$)|schedule/store_weight/|rules/|rule_group/|' +
     'region_label/|affinity_groups/|gc/safe_point($|/service/)|keyspaces/(meta|id|gc_safe_point)/|replication_mode/|' +
     'cluster/markers/)',
@@ -34,26 +34,24 @@ const REPLACED =
   /^(leader$|timestamp$|member\/|raft\/r\/|config$|service_middleware$|scheduler_config\/|keyspaces\/(alloc_id$|service_safe_point\/))/;
 /** Keys outside `/pd/` that belong to TiKV's PD: temporary settings, token balances, data keys and the dashboard. */
 const TIKV_ONLY = /^(\/config\/ttl\/|resource_group\/states\/|\/?encryption_keys$|\/dashboard\/)/;
-/** Tessera's PD maintains these, so they would become untrue under another PD. */
-const TESSERA_ONLY = /^(\/tessera\/(users$|event|history\/|backup\/schedule|pd-)|tessera\/balance\/)/;
 
-function keysOf(state: PdState): Keys {
+export function keysOf(state: PdState): Keys {
   return new Keys(must(readClusterId(state.kv), 'a PD that has had a leader has a cluster ID'));
 }
 
-function ownPart(keys: Keys, key: string): string | undefined {
+export function ownPart(keys: Keys, key: string): string | undefined {
   return key.startsWith(`${keys.root}/`) ? key.slice(keys.root.length + 1) : undefined;
 }
 
 /** Converts a copy of TiKV's PD in place, with one new revision. Clients' keys keep their revisions and leases. */
-export function convertFromTikv({ state, etcdClusterId }: EtcdCopy, windowEndNs: bigint): Finding[] {
+export function convertFromTikv({ state, etcdClusterId }: EtcdCopy, windowEndNs: bigint): TakeoverFinding[] {
   const keys = keysOf(state);
   const findings = [...checkCluster(state, keys), ...checkPlacement(state, keys)];
   const writes = new Map<string, Uint8Array | string | undefined>();
   const unknown = new Set<string>();
   for (const { key } of liveKeys(state)) {
     const own = ownPart(keys, key);
-    if (own === undefined ? !TIKV_ONLY.test(key) : SHARED.test(own)) continue;
+    if (own === undefined ? !TIKV_ONLY.test(key) : SHARED_KEYS.test(own)) continue;
     writes.set(key, undefined);
     if (own !== undefined && !REPLACED.test(own)) unknown.add(`${keys.root}/${own.split('/')[0]}`);
   }
@@ -95,8 +93,8 @@ export function applyWrites(state: PdState, writes: ReadonlyMap<string, Uint8Arr
   });
 }
 
-function checkCluster(state: PdState, keys: Keys): Finding[] {
-  const findings: Finding[] = [];
+function checkCluster(state: PdState, keys: Keys): TakeoverFinding[] {
+  const findings: TakeoverFinding[] = [];
   if (state.kv.get(keys.cluster) === undefined) findings.push(blocker('stores', 'the cluster has no stores'));
   if (state.kv.get(PD_KEYS.migration) !== undefined)
     findings.push(blocker('stores', 'a migration of the stores is in progress: complete it with "migrate run"'));
@@ -118,8 +116,8 @@ function checkCluster(state: PdState, keys: Keys): Finding[] {
 }
 
 /** A leader ignores a rule that it cannot read, and would then move replicas against it. */
-function checkPlacement(state: PdState, keys: Keys): Finding[] {
-  const findings: Finding[] = [];
+function checkPlacement(state: PdState, keys: Keys): TakeoverFinding[] {
+  const findings: TakeoverFinding[] = [];
   const attempt = <T>(what: string, work: () => T): T[] => {
     try {
       return [work()];
@@ -142,7 +140,7 @@ function* labelRulesFromTikv(
   state: PdState,
   keys: Keys,
   nowMs: number,
-  findings: Finding[],
+  findings: TakeoverFinding[],
 ): Generator<[string, string]> {
   // The rules may be unreadable.
   if (findings.some(({ check }) => check === 'placement')) return;
@@ -181,65 +179,5 @@ function* safePointsFromTikv(state: PdState, keys: Keys): Generator<[string, str
     const { id, ts, expiresAt } = barrier;
     if (id === GC_WORKER) yield [`${root}/txn_safe_point`, ts.toString(16)];
     else yield [`${root}/safe_point/service/${latin1(utf8(id))}`, formatBarrier(id, ts, expiresAt)];
-  }
-}
-
-/** Returns the keys with which an empty PD of TiKV continues the cluster, except for the cluster ID. */
-export function convertForTikv(state: PdState, configs: ShownConfigs, findings: Finding[]): Map<string, Uint8Array> {
-  const keys = keysOf(state);
-  findings.push(...lossesForTikv(state, keys, configs));
-  const result = new Map<string, Uint8Array>();
-  for (const { key, value, lease } of liveKeys(state)) {
-    const own = ownPart(keys, key);
-    const isKept = own === undefined ? !key.startsWith('/pd/') && !TESSERA_ONLY.test(key) : SHARED.test(own);
-    if (key === keys.timestamp || (isKept && lease === 0n)) result.set(key, value);
-  }
-  result.set(keys.config, utf8(settingsForTikv(configs, findings)));
-  result.set(`${keys.root}/keyspaces/alloc_id`, u64Bytes(BigInt(nextKeyspaceId(state.kv, keys))));
-  for (const [key, value] of safePointsForTikv(state, keys)) result.set(key, utf8(value));
-  return result;
-}
-
-function* lossesForTikv(state: PdState, keys: Keys, { own }: ShownConfigs): Generator<Finding> {
-  const schedulers = liveKeys(state, keys.schedulerPrefix).map(({ key }) => key.slice(keys.schedulerPrefix.length));
-  if (schedulers.length > 0)
-    yield leftBehind(
-      `the addition, removal or settings of ${schedulers.join(', ')}: TiKV's PD runs its default schedulers`,
-    );
-  const features = [
-    [keys.callLimits, 'the rate limits'],
-    [keys.temporaryConfig, 'the temporary settings'],
-    [PD_KEYS.users, 'the users'],
-    [PD_KEYS.backupSchedule, 'the backup schedule'],
-  ] as const;
-  for (const [key, what] of features) if (state.kv.get(key) !== undefined) yield leftBehind(what);
-  const { 'location-labels': levels = '' } = (own['replication'] ?? {}) as Readonly<Record<string, string>>;
-  const unlabeled = liveKeys(state, keys.storePrefix)
-    .map(({ value }) => metapb.Store.decode(value))
-    .filter((store) => store.state !== metapb.StoreState.Tombstone && !store.labels.some(({ key }) => key === 'host'));
-  if (levels.split(',').includes('host') && unlabeled.length > 1) {
-    const advice = "TiKV's PD does not derive it from the address, so set the label host where stores share a machine";
-    yield leftBehind(`the host of the stores ${unlabeled.map(({ id }) => id).join(', ')}: ${advice}`);
-  }
-}
-
-function* safePointsForTikv(state: PdState, keys: Keys): Generator<[string, string]> {
-  const services = `${keys.gcRoot()}/safe_point/service/`;
-  const txnSafePoint = readHex(state.kv.get(`${keys.gcRoot()}/txn_safe_point`)?.value);
-  yield [services + GC_WORKER, formatBarrier(GC_WORKER, txnSafePoint, undefined)];
-  for (const { key, value } of liveKeys(state, keys.globalBarrierPrefix)) {
-    const name = `global-${key.slice(keys.globalBarrierPrefix.length)}`;
-    const barrier = parseBarrier(value);
-    if (barrier !== undefined)
-      yield [services + name, formatBarrier(`global-${barrier.id}`, barrier.ts, barrier.expiresAt)];
-  }
-  for (const { key, value } of liveKeys(state, `${keys.root}/keyspaces/gc/`)) {
-    const [, id, name] = /\/keyspaces\/gc\/(\d+)\/(?:txn_safe_point$|safe_point\/service\/(.*))/s.exec(key) ?? [];
-    if (id === undefined) continue;
-    const json = name === undefined ? formatBarrier(GC_WORKER, readHex(value), undefined) : fromUtf8(value);
-    yield [
-      `${keys.root}/keyspaces/service_safe_point/${id}/${name ?? GC_WORKER}`,
-      `{"keyspace_id":${Number(id)},${json.slice(1)}`,
-    ];
   }
 }

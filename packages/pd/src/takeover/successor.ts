@@ -1,5 +1,6 @@
 /**
- * A member that replaces a member of TiKV's PD at the same client URL (`take-over`). DESIGN.md has the safety argument.
+ * A member that replaces a member of TiKV's PD at the same client URL (`take-over`). The DESIGN.md of the package
+ * `switchover` has the safety argument.
  *
  *   STANDBY   --the record of the move appears in TiKV's PD-->   COPYING: freeze it, copy and convert its state
  *   COPIED    the state is the first snapshot of the journal, and is equal on all members
@@ -16,7 +17,13 @@ import { type GrpcClient, GrpcError, type Methods, Status } from '@tessera/grpc'
 import type { Method } from '@tessera/proto';
 import * as metapb from '@tessera/proto/metapb';
 import * as pdpb from '@tessera/proto/pdpb';
-import { Takeover, TakeoverPhase, type TakeoverRehearsalInit, type TakeoverStatusInit } from '@tessera/proto/pdpeer';
+import {
+  Takeover,
+  type TakeoverFinding,
+  TakeoverPhase,
+  type TakeoverRehearsalInit,
+  type TakeoverStatusInit,
+} from '@tessera/proto/pdpeer';
 import { readClusterId } from '../cluster/identity.ts';
 import { initialMembers, splitUrls } from '../config/config.ts';
 import type { PdConfig } from '../config/items.ts';
@@ -24,7 +31,7 @@ import { addressOf } from '../port/client-port.ts';
 import { Keys } from '../state/keys.ts';
 import { FIRST_INDEX, type LogStart } from '../state/log-start.ts';
 import type { PdState } from '../state/pd-state.ts';
-import { blocker, type Connect, type Finding, TakeoverError } from './common.ts';
+import { blocker, type Connect, TakeoverError } from './common.ts';
 import { applyWrites, convertFromTikv } from './convert.ts';
 import { overriddenSettings } from './convert-settings.ts';
 import { CALL, copyEtcd, isTesseraPd, liveKeys, readHeader } from './etcd-copy.ts';
@@ -142,7 +149,7 @@ export class Successor {
   }
 
   /** Obtaining the port proves that the predecessor has stopped only if the predecessor holds it now. */
-  async #checkPort(): Promise<Finding[]> {
+  async #checkPort(): Promise<TakeoverFinding[]> {
     const { config } = this.#options;
     const url = config['client-urls'];
     const fault = await this.#probePort();
@@ -180,9 +187,9 @@ export class Successor {
     }
   }
 
-  async #checkPeers(): Promise<Finding[]> {
+  async #checkPeers(): Promise<TakeoverFinding[]> {
     const { config, connect } = this.#options;
-    const check = (url: string): Promise<Finding[]> =>
+    const check = (url: string): Promise<TakeoverFinding[]> =>
       connect(url)
         .unary(Takeover.Status, {}, CALL)
         .then(
@@ -192,9 +199,9 @@ export class Successor {
     return (await Promise.all(this.#peerUrls.map(check))).flat();
   }
 
-  #checkConfig(state: PdState): Finding[] {
+  #checkConfig(state: PdState): TakeoverFinding[] {
     const { config } = this.#options;
-    const findings: Finding[] = [];
+    const findings: TakeoverFinding[] = [];
     if (2 * state.kv.liveBytes > config['quota-backend-bytes']) {
       const text = `${config.name} would fill over half of quota-backend-bytes with ${state.kv.liveBytes} bytes of keys`;
       findings.push(blocker('capacity', `${text}: raise it`));

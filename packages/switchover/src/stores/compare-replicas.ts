@@ -10,6 +10,7 @@
  * Locks, versions that are no longer visible, and the expiry times of raw keys are not compared.
  */
 
+import { allRawKeys, type BulkCluster, isVersionedKey, Retry } from '@tessera/backup/cluster';
 import { compareBytes, concatBytes, equalBytes, type KeyRange, successor, toHex } from '@tessera/base';
 import { decodeBytes, findEncodedEnd, keyAtBoundary, type RawApi } from '@tessera/codec';
 import { sleep } from '@tessera/env';
@@ -19,8 +20,6 @@ import { CommandPri, type ContextInit, IsolationLevel } from '@tessera/proto/kvr
 import type { Peer, Region } from '@tessera/proto/metapb';
 import { Tikv } from '@tessera/proto/tikvpb';
 import { ChecksumRequest, ChecksumResponse } from '@tessera/proto/tipb';
-import { type BulkCluster, Retry } from '../common/bulk-cluster.ts';
-import { allRawKeys, isVersionedKey } from '../common/inventory.ts';
 
 const COPROCESSOR_CHECKSUM = 105;
 /** Both stores stop a coprocessor request after a minute. */

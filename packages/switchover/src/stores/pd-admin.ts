@@ -1,11 +1,9 @@
 /** The part of PD's HTTP API that a migration uses. TiKV's PD and Tessera's PD both serve it. */
 
+import { type BulkCluster, Retry, requestPd } from '@tessera/backup/cluster';
 import { parseSize } from '@tessera/base';
 import { callHttp } from '@tessera/client/channels';
-
-import { type BulkCluster, Retry } from '../common/bulk-cluster.ts';
-import { requestPd } from '../common/inventory.ts';
-import { MigrationError } from './migration-error.ts';
+import { SwitchoverError } from '../switchover-error.ts';
 
 const TIMEOUT_MS = 10_000;
 /** PD's responses with status 500 that mean that it cannot serve yet. Others reject the request. */
@@ -158,7 +156,7 @@ export class PdAdmin {
       ).catch((error: unknown) => Promise.reject(new Retry(error)));
       if (status >= 200 && status < 300) return JSON.parse(text) as T;
       if (status > 500 || (status === 500 && NOT_READY.test(text))) throw new Retry(`HTTP ${status}: ${text}`);
-      throw new MigrationError('Migration:Refused', `PD rejected ${what} with HTTP ${status}: ${text}`);
+      throw new SwitchoverError('Migration:Refused', `PD rejected ${what} with HTTP ${status}: ${text}`);
     };
     return this.#cluster.retrying(`PD did not respond to ${what}`, attempt, this.#signal);
   }

@@ -2,21 +2,21 @@
 import { silentLogger, TesseraError } from '@tessera/base';
 import { createNodeEnv } from '@tessera/env/node';
 import { GrpcClient } from '@tessera/grpc';
-import { type Connect, type Finding, PdMove, revertPd } from '@tessera/pd/takeover';
 import { parseEndpoint } from '@tessera/pd-client';
 import { requestHttp } from '@tessera/pd-client/http';
+import { type Connect, type Finding, PdSwitchover, revertPd } from '@tessera/switchover';
 import { Command } from 'commander';
+import { stopOnSignal } from '../bulk/database.ts';
 import {
   addConnectionOptions,
   addCredentialOptions,
   applyProfile,
   type CredentialFlags,
-} from '../../common/connection-options.ts';
-import { UsageError } from '../../common/failure.ts';
-import { parseEndpoints } from '../../common/options.ts';
-import { print, terminal, visible } from '../../common/terminal.ts';
-import { tlsOptions, tokenOf } from '../../ctl/session.ts';
-import { stopOnSignal } from '../database.ts';
+} from '../common/connection-options.ts';
+import { UsageError } from '../common/failure.ts';
+import { parseEndpoints } from '../common/options.ts';
+import { print, terminal, visible } from '../common/terminal.ts';
+import { tlsOptions, tokenOf } from '../ctl/session.ts';
 import { stopCommandOf } from './stop-command.ts';
 
 /** A response has up to 2,000 keys of PD. */
@@ -91,11 +91,11 @@ function revert(
   });
 }
 
-function withMove(flags: MoveFlags, action: (move: PdMove) => Promise<void>): Promise<void> {
+function withMove(flags: MoveFlags, action: (move: PdSwitchover) => Promise<void>): Promise<void> {
   const signal = stopOnSignal('run the same command again, at once if the move was committed');
   return withConnections(flags, (connect, { clock }) =>
     action(
-      new PdMove({
+      new PdSwitchover({
         clock,
         connect,
         signal,

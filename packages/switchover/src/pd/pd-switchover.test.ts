@@ -6,24 +6,16 @@ import { PD_KEYS } from '@tessera/codec';
 import type { Env } from '@tessera/env';
 import { createMemoryEnv } from '@tessera/env/memory';
 import { GrpcClient } from '@tessera/grpc';
+import { checkPdConfig, type PdConfig } from '@tessera/pd';
+import { CLUSTER_ID_KEY, type Connect, copyEtcd, liveKeys, readU64, u64Bytes } from '@tessera/pd/takeover';
+import { addressOf, createPd, Machine, TikvPdModel, Trio, unixDate } from '@tessera/pd/testing';
 import * as etcd from '@tessera/proto/etcdserverpb';
 import * as keyspacepb from '@tessera/proto/keyspacepb';
 import * as metapb from '@tessera/proto/metapb';
 import * as pdpb from '@tessera/proto/pdpb';
 import * as resource from '@tessera/proto/resource_manager';
-import { checkPdConfig } from '../config/config.ts';
-import type { PdConfig } from '../config/items.ts';
-import { unixDate } from '../placement/unix-date.ts';
-import { addressOf } from '../port/client-port.ts';
-import { CLUSTER_ID_KEY } from '../state/keys.ts';
-import { readU64, u64Bytes } from '../state/stored-values.ts';
-import { createPd } from '../testing/create-pd.ts';
-import { Machine } from '../testing/machine.ts';
-import { TikvPdModel } from '../testing/tikv-pd-model.ts';
-import { Trio } from '../testing/trio.ts';
-import type { Connect, Finding } from './common.ts';
-import { copyEtcd, liveKeys } from './etcd-copy.ts';
-import { PdMove } from './move.ts';
+import type { Finding } from '../findings.ts';
+import { PdSwitchover } from './pd-switchover.ts';
 import { revertPd } from './revert.ts';
 
 const CLUSTER_ID = 7_724_991_371_170_715_688n;
@@ -187,10 +179,10 @@ class Scene {
   }
 
   /** Each call stands for a new command. */
-  move(signal?: AbortSignal): PdMove {
+  move(signal?: AbortSignal): PdSwitchover {
     this.command = new Machine();
     const env = this.command.wrapEnv(this.env);
-    return new PdMove({
+    return new PdSwitchover({
       clock: env.clock,
       connect: this.connect(env),
       successor: 'http://127.0.0.1:2380',
@@ -486,7 +478,7 @@ test('takeover: names every reason why PD cannot move, and does not commit', asy
   old.put('/ms/1/tso/registry/a', '{}', SESSION);
   old.put(`${ROOT}/rules/x`, '{"group_id":"g","id":"x","role":"spectator","count":1}');
   old.put(old.keys.config, JSON.stringify({ schedule: { 'leader-schedule-policy': 'luck' } }));
-  scene.stopFindings = [{ check: 'stop-command', isError: true, message: 'the stop command does not exist' }];
+  scene.stopFindings = [{ check: 'stop-command', severity: 'error', message: 'the stop command does not exist' }];
   const error = await scene.during(scene.run()).then(() => assert.fail(), String);
   const reasons = [
     /migration of the stores is in progress/,

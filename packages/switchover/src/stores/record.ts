@@ -1,13 +1,13 @@
 /** The state of a migration in PD. A command that stops, reverses or resumes a migration changes it first. */
+
+import { type BulkCluster, PdRecord } from '@tessera/backup/cluster';
 import { PD_KEYS } from '@tessera/codec';
-import type { BulkCluster } from '../common/bulk-cluster.ts';
-import { PdRecord } from '../common/pd-record.ts';
-import { MigrationError } from './migration-error.ts';
+import { SwitchoverError } from '../switchover-error.ts';
 import type { Implementation, StoreWeights } from './pd-admin.ts';
 
 const KEY = PD_KEYS.migration;
 
-export interface MigrationRecord {
+export interface SwitchoverRecord {
   readonly to: Implementation;
   /** `started` does not imply that a command is running, because the command may have been interrupted. */
   readonly phase: 'prepared' | 'started' | 'stopped';
@@ -19,19 +19,19 @@ export interface MigrationRecord {
   readonly draining?: number | undefined;
 }
 
-export function migrationRecord(cluster: BulkCluster, signal: AbortSignal | undefined): PdRecord<MigrationRecord> {
+export function switchoverRecord(cluster: BulkCluster, signal: AbortSignal | undefined): PdRecord<SwitchoverRecord> {
   return new PdRecord(cluster, { key: KEY, invalid, superseded, signal });
 }
 
-function invalid(text: string, format: number): MigrationError {
-  return new MigrationError(
+function invalid(text: string, format: number): SwitchoverError {
+  return new SwitchoverError(
     'Migration:Refused',
     `PD's key ${KEY} is not a migration record of format ${format}: ${text}. ` +
       'Continue with the release that started the migration',
   );
 }
 
-function superseded(): MigrationError {
+function superseded(): SwitchoverError {
   const text = 'another "migrate" command has stopped, reversed or taken over the migration: see "migrate status"';
-  return new MigrationError('Migration:Superseded', text);
+  return new SwitchoverError('Migration:Superseded', text);
 }

@@ -3,21 +3,34 @@
  *
  *   check both -> retire Tessera's PD (the commit point) -> write the keys -> write the cluster ID
  *
- * A retired PD never changes its state again, so it reserves no more timestamps or IDs (`state/pd-state.ts`). The key that
+ * A retired PD never changes its state again, so it reserves no more timestamps or IDs (`PdState`). The key that
  * retires it names the target, so a repeated command cannot create a second successor. TiKV's PD reads the cluster ID only
  * when it starts, and ignores the other keys until then.
  */
 import { describeError, fromUtf8, must, utf8 } from '@tessera/base';
 import { PD_KEYS } from '@tessera/codec';
+import {
+  CALL,
+  CLUSTER_ID_KEY,
+  type Connect,
+  copyEtcd,
+  isAtRevision,
+  isTesseraPd,
+  Keys,
+  liveKeys,
+  type PdState,
+  putOf,
+  readClusterId,
+  readHeader,
+  readKey,
+  readU64,
+  TakeoverError,
+  u64Bytes,
+} from '@tessera/pd/takeover';
 import * as etcd from '@tessera/proto/etcdserverpb';
-import { readClusterId } from '../cluster/identity.ts';
-import { CLUSTER_ID_KEY, Keys } from '../state/keys.ts';
-import type { PdState } from '../state/pd-state.ts';
-import { readU64, u64Bytes } from '../state/stored-values.ts';
-import { blocker, type Connect, type Finding, requireNoErrors, TakeoverError } from './common.ts';
-import { convertForTikv } from './convert.ts';
-import type { ShownConfigs } from './convert-settings.ts';
-import { CALL, copyEtcd, isAtRevision, isTesseraPd, liveKeys, putOf, readHeader, readKey } from './etcd-copy.ts';
+import { error, type Finding, requireNoErrors } from '../findings.ts';
+import { convertForTikv, type ShownConfigs } from './convert-for-tikv.ts';
+import { notReady } from './pd-findings.ts';
 
 /** etcd accepts 128 operations and, by default, 1.5 MiB in a transaction. */
 const BATCH_KEYS = 100;
@@ -57,11 +70,10 @@ export async function revertPd(options: RevertOptions): Promise<void> {
       throw new TakeoverError(
         'the PD at --into has a cluster, or is not ready: start one with an empty data directory',
       );
-    requireNoErrors(checkSource(before));
+    const findings = checkSource(before);
     // A state that cannot be converted must fail before the commit point.
-    const findings: Finding[] = [];
     convertForTikv(before, await readConfigs(), findings);
-    for (const finding of findings) onFinding(finding);
+    requireNoErrors(findings, onFinding, notReady);
     if (isCheck === true) return onStep("PD is ready to return to TiKV's PD; nothing was changed");
     const retire = {
       compare: [isAtRevision(PD_KEYS.pdRetired, 0)],
@@ -104,12 +116,10 @@ function checkSource(state: PdState): Finding[] {
   const leased = liveKeys(state).find(({ lease }) => lease !== 0n);
   if (leased !== undefined) {
     const advice = 'stop TiDB, TiCDC and BR, and wait until their leases have expired';
-    findings.push(
-      blocker('clients', `a client holds the key ${leased.key}, and revisions cannot carry over: ${advice}`),
-    );
+    findings.push(error('clients', `a client holds the key ${leased.key}, and revisions cannot carry over: ${advice}`));
   }
   if (liveKeys(state, PD_KEYS.logBackupTasks).length > 0)
-    findings.push(blocker('log-backup', 'PD does not reveal the credentials of a log backup: stop the task first'));
+    findings.push(error('log-backup', 'PD does not reveal the credentials of a log backup: stop the task first'));
   return findings;
 }
 

@@ -1,5 +1,6 @@
 /** Finds the methods that the cluster's PD lacks. The new stores work with this PD until it is replaced too. */
 
+import type { BulkCluster } from '@tessera/backup/cluster';
 import { utf8 } from '@tessera/base';
 import { openChannel } from '@tessera/client/channels';
 import { PD_KEYS } from '@tessera/codec';
@@ -8,7 +9,6 @@ import { Keyspace } from '@tessera/proto/keyspacepb';
 import { MetaStorage } from '@tessera/proto/meta_storagepb';
 import { PD } from '@tessera/proto/pdpb';
 import { UserList } from '@tessera/proto/tesserapb';
-import type { BulkCluster } from '../common/bulk-cluster.ts';
 
 const CALL = { timeoutMs: 10_000 };
 /** No client stores this key, so deleting it changes nothing. */

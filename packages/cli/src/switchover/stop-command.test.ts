@@ -3,7 +3,9 @@ import { test } from 'node:test';
 import { stopCommandOf } from './stop-command.ts';
 
 async function errorsOf(command: string): Promise<string> {
-  return (await stopCommandOf(command).check()).flatMap(({ isError, message }) => (isError ? [message] : [])).join();
+  return (await stopCommandOf(command).check())
+    .flatMap(({ severity, message }) => (severity === 'error' ? [message] : []))
+    .join();
 }
 
 test('stop command: is checked without being run, unless it has the placeholder for its signal', async () => {

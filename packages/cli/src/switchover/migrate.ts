@@ -1,20 +1,21 @@
 /** `tessera migrate`: moves a running cluster from TiKV stores to Tessera stores, or back. */
+
+import { kindOfStore } from '@tessera/store/kinds';
 import {
   IGNORABLE_CHECKS,
   type IgnorableCheck,
   IMPLEMENTATION_NAMES,
   type Implementation,
-  Migration,
-  type MigrationEvent,
-} from '@tessera/backup/migrate';
-import { TesseraError } from '@tessera/base';
-import { kindOfStore } from '@tessera/store/kinds';
+  StoreSwitchover,
+  SwitchoverError,
+  type SwitchoverEvent,
+} from '@tessera/switchover';
 import { Command, Option } from 'commander';
-import { addConnectionOptions } from '../../common/connection-options.ts';
-import { parseWord } from '../../common/options.ts';
-import { json, print, terminal, visible } from '../../common/terminal.ts';
-import { table } from '../../ctl/listing.ts';
-import { type DatabaseOptions, withDatabase } from '../database.ts';
+import { type DatabaseOptions, withDatabase } from '../bulk/database.ts';
+import { addConnectionOptions } from '../common/connection-options.ts';
+import { parseWord } from '../common/options.ts';
+import { json, print, terminal, visible } from '../common/terminal.ts';
+import { table } from '../ctl/listing.ts';
 import { migratePdCommand } from './migrate-pd.ts';
 
 /** Progress is printed as lines, because a migration runs for hours and its output usually goes to a log. */
@@ -27,7 +28,7 @@ interface Flags extends DatabaseOptions {
   readonly json?: boolean;
 }
 
-type Action = (migration: Migration, flags: Flags) => Promise<void>;
+type Action = (switchover: StoreSwitchover, flags: Flags) => Promise<void>;
 
 export function migrateCommand(): Command {
   const to = (): Option =>
@@ -48,7 +49,7 @@ export function migrateCommand(): Command {
     const subcommand = command.command(name).description(description);
     for (const option of options) subcommand.addOption(option);
     addConnectionOptions(subcommand).action((flags: Flags) =>
-      withMigration(flags, action, name === 'run' || name === 'reverse'),
+      withSwitchover(flags, action, name === 'run' || name === 'reverse'),
     );
   };
   add('check', 'check versions, settings and capacity without changing anything', [to(), ignore(), asJson()], check);
@@ -56,8 +57,8 @@ export function migrateCommand(): Command {
     'prepare',
     'pause region merges and balancing; run this before you start the new stores',
     [to(), ignore()],
-    async (migration, flags) => {
-      await migration.prepare(flags.to);
+    async (switchover, flags) => {
+      await switchover.prepare(flags.to);
       print('start the new stores, and continue with "migrate run"');
     },
   );
@@ -65,38 +66,38 @@ export function migrateCommand(): Command {
     'run',
     'start or resume a migration: compare the replicas and drain the old stores, one store at a time',
     [to(), ignore()],
-    (migration, flags) => migration.run(flags.to),
+    (switchover, flags) => switchover.run(flags.to),
   );
   add('status', 'show the state of the migration and the replicas on each store', [asJson()], status);
   add('verify', 'compare by checksum the regions that have both TiKV and Tessera replicas', [asJson()], verify);
-  add('stop', 'stop draining stores; merges and balancing stay paused', [], async (migration) => {
-    await migration.stop();
+  add('stop', 'stop draining stores; merges and balancing stay paused', [], async (switchover) => {
+    await switchover.stop();
     print('the migration is stopped: continue with "migrate run", "migrate reverse" or "migrate abort"');
   });
-  add('reverse', 'move the replicas back to the old kind of store', [ignore()], (migration) => migration.reverse());
-  add('abort', "stop the migration and restore PD's settings; the cluster keeps its stores", [], (migration) =>
-    migration.abort(),
+  add('reverse', 'move the replicas back to the old kind of store', [ignore()], (switchover) => switchover.reverse());
+  add('abort', "stop the migration and restore PD's settings; the cluster keeps its stores", [], (switchover) =>
+    switchover.abort(),
   );
   return command.addCommand(migratePdCommand());
 }
 
-function withMigration(flags: Flags, action: Action, drains: boolean): Promise<void> {
+function withSwitchover(flags: Flags, action: Action, drains: boolean): Promise<void> {
   return withDatabase(
     flags,
     async (client, signal) => {
-      using migration = new Migration(client, {
+      using switchover = new StoreSwitchover(client, {
         identify: (store) => (kindOfStore(store) === 'tikv' ? 'tikv' : 'tessera'),
         ignore: flags.ignore,
         signal,
         onEvent: eventPrinter(),
       });
-      await action(migration, flags);
+      await action(switchover, flags);
     },
     drains ? INTERRUPTED : 'run the same command again',
   );
 }
 
-function eventPrinter(): (event: MigrationEvent) => void {
+function eventPrinter(): (event: SwitchoverEvent) => void {
   let last = { task: '', atMs: 0 };
   return (event) => {
     if (event.kind !== 'progress') {
@@ -113,17 +114,18 @@ function eventPrinter(): (event: MigrationEvent) => void {
   };
 }
 
-async function check(migration: Migration, flags: Flags): Promise<void> {
-  const findings = await migration.check(flags.to);
+async function check(switchover: StoreSwitchover, flags: Flags): Promise<void> {
+  const findings = await switchover.check(flags.to);
   if (flags.json === true) print(json({ findings }));
   else for (const { severity, check: name, message } of findings) print(`${severity}: [${name}] ${visible(message)}`);
   const errors = findings.filter(({ severity }) => severity === 'error').length;
-  if (errors > 0) throw new TesseraError('Migration:Refused', `the cluster is not ready to migrate: ${errors} errors`);
+  if (errors > 0)
+    throw new SwitchoverError('Migration:Refused', `the cluster is not ready to migrate: ${errors} errors`);
   if (flags.json !== true) print('the cluster is ready to migrate');
 }
 
-async function status(migration: Migration, flags: Flags): Promise<void> {
-  const { record, stores, regions } = await migration.status();
+async function status(switchover: StoreSwitchover, flags: Flags): Promise<void> {
+  const { record, stores, regions } = await switchover.status();
   const rows = stores.map(({ id, address, implementation, version, state, regions: replicas }) => {
     return { id, address, implementation, version, state, replicas };
   });
@@ -134,8 +136,8 @@ async function status(migration: Migration, flags: Flags): Promise<void> {
   print(table(['ID', 'ADDRESS', 'RUNS', 'VERSION', 'STATE', 'REPLICAS'], cells));
 }
 
-async function verify(migration: Migration, flags: Flags): Promise<void> {
-  const result = await migration.verify();
+async function verify(switchover: StoreSwitchover, flags: Flags): Promise<void> {
+  const result = await switchover.verify();
   if (flags.json === true) print(json(result));
   else if (result.regions === 0) print('no region has both TiKV and Tessera replicas, so nothing was compared');
   else print(`${result.regions} regions with ${result.keys} keys are equal on TiKV and Tessera`);

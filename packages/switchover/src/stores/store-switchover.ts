@@ -11,20 +11,18 @@
  * Every step is idempotent and derives from the stores that PD lists, so resuming and reversing are the same loop. The
  * record (`record.ts`) is saved before the change that it allows to be undone.
  */
+
+import { BulkCluster, type PdRecord, Retry, readRawApi, runConcurrently, SafePoint } from '@tessera/backup/cluster';
 import { compareBytes, isBeforeEnd } from '@tessera/base';
 import type { Client } from '@tessera/client';
 import { sleep } from '@tessera/env';
 import { type Peer, PeerRole, type Region } from '@tessera/proto/metapb';
-import { BulkCluster, Retry } from '../common/bulk-cluster.ts';
-import type { PdRecord } from '../common/pd-record.ts';
-import { readRawApi } from '../common/raw-api.ts';
-import { runConcurrently } from '../common/run-concurrently.ts';
-import { SafePoint } from '../common/safe-point.ts';
+import { type Finding, requireNoErrors } from '../findings.ts';
+import { SwitchoverError } from '../switchover-error.ts';
 import { compareReplicas } from './compare-replicas.ts';
-import { MigrationError } from './migration-error.ts';
 import { type IdentifyStore, IMPLEMENTATION_NAMES, type Implementation, PdAdmin, type StoreInfo } from './pd-admin.ts';
-import { type Finding, type IgnorableCheck, preflight, storeText } from './preflight.ts';
-import { type MigrationRecord, migrationRecord } from './record.ts';
+import { type IgnorableCheck, preflight, storeText } from './preflight.ts';
+import { type SwitchoverRecord, switchoverRecord } from './record.ts';
 
 /**
  * Regions with both kinds of peers reject merges, and the balancers could move a last replica before it is compared.
@@ -38,15 +36,15 @@ const CONCURRENT_REGIONS = 4;
 const DIFFERENCES_MAX = 10;
 const NO_KEY = new Uint8Array(0);
 
-export type MigrationEvent =
+export type SwitchoverEvent =
   | { readonly kind: 'step' | 'warning'; readonly message: string }
   | { readonly kind: 'progress'; readonly task: string; readonly done: number; readonly total: number };
 
-export interface MigrationOptions {
+export interface SwitchoverOptions {
   readonly identify: IdentifyStore;
   readonly ignore?: readonly IgnorableCheck[] | undefined;
   readonly signal?: AbortSignal | undefined;
-  readonly onEvent?: ((event: MigrationEvent) => void) | undefined;
+  readonly onEvent?: ((event: SwitchoverEvent) => void) | undefined;
 }
 
 export interface VerifyResult {
@@ -56,23 +54,23 @@ export interface VerifyResult {
   busyKeys: number;
 }
 
-export interface MigrationStatus {
-  readonly record: MigrationRecord | undefined;
+export interface SwitchoverStatus {
+  readonly record: SwitchoverRecord | undefined;
   readonly stores: readonly StoreInfo[];
   /** The number of regions by the implementations of their peers. */
   readonly regions: Readonly<Record<Implementation | 'mixed', number>>;
 }
 
-export class Migration implements Disposable {
+export class StoreSwitchover implements Disposable {
   readonly #cluster: BulkCluster;
   readonly #admin: PdAdmin;
-  readonly #records: PdRecord<MigrationRecord>;
-  readonly #options: MigrationOptions;
+  readonly #records: PdRecord<SwitchoverRecord>;
+  readonly #options: SwitchoverOptions;
 
-  constructor(client: Client, options: MigrationOptions) {
+  constructor(client: Client, options: SwitchoverOptions) {
     this.#cluster = new BulkCluster(client);
     this.#admin = new PdAdmin(this.#cluster, options.identify, options.signal);
-    this.#records = migrationRecord(this.#cluster, options.signal);
+    this.#records = switchoverRecord(this.#cluster, options.signal);
     this.#options = options;
   }
 
@@ -80,7 +78,7 @@ export class Migration implements Disposable {
     this.#cluster.close();
   }
 
-  async status(): Promise<MigrationStatus> {
+  async status(): Promise<SwitchoverStatus> {
     const record = await this.#records.load();
     const stores = await this.#admin.stores();
     const implementations = new Map(stores.map(({ id, implementation }) => [id, implementation]));
@@ -114,7 +112,7 @@ export class Migration implements Disposable {
       return;
     }
     await this.#requirePreflight(direction, true);
-    let record: MigrationRecord = { ...(previous ?? (await this.#newRecord(direction))), phase: 'started' };
+    let record: SwitchoverRecord = { ...(previous ?? (await this.#newRecord(direction))), phase: 'started' };
     await this.#pauseScheduling(record);
     for (;;) {
       const sources = await this.#sources(direction);
@@ -163,7 +161,7 @@ export class Migration implements Disposable {
     });
   }
 
-  #emit(event: MigrationEvent): void {
+  #emit(event: SwitchoverEvent): void {
     this.#options.onEvent?.(event);
   }
 
@@ -184,36 +182,34 @@ export class Migration implements Disposable {
   }
 
   async #requirePreflight(to: Implementation, needsTargets: boolean, warn = this.#warn.bind(this)): Promise<void> {
-    const errors: string[] = [];
-    for (const { check, severity, message } of await this.#preflight(to, needsTargets)) {
-      if (severity === 'error') errors.push(`  [${check}] ${message}`);
-      else warn(`[${check}] ${message}`);
-    }
-    if (errors.length === 0) return;
-    const text = `the cluster is not ready to migrate to ${IMPLEMENTATION_NAMES[to]}:\n${errors.join('\n')}`;
-    throw new MigrationError('Migration:Refused', text);
+    const text = `the cluster is not ready to migrate to ${IMPLEMENTATION_NAMES[to]}`;
+    requireNoErrors(
+      await this.#preflight(to, needsTargets),
+      ({ check, message }) => warn(`[${check}] ${message}`),
+      (errors) => new SwitchoverError('Migration:Refused', `${text}:\n${errors}`),
+    );
   }
 
-  async #requireRecord(): Promise<MigrationRecord> {
+  async #requireRecord(): Promise<SwitchoverRecord> {
     const record = await this.#records.load();
     if (record !== undefined) return record;
-    throw new MigrationError('Migration:Refused', 'no migration is in progress: start one with "migrate run --to"');
+    throw new SwitchoverError('Migration:Refused', 'no migration is in progress: start one with "migrate run --to"');
   }
 
-  async #newRecord(to: Implementation): Promise<MigrationRecord> {
+  async #newRecord(to: Implementation): Promise<SwitchoverRecord> {
     const settings = await this.#admin.settings();
     const limits = Object.fromEntries(PAUSED_LIMITS.map((key) => [key, Number(settings.get(`schedule.${key}`))]));
     return { to, phase: 'prepared', limits, weights: {} };
   }
 
-  async #pauseScheduling(record: MigrationRecord): Promise<void> {
+  async #pauseScheduling(record: SwitchoverRecord): Promise<void> {
     await this.#records.save(record);
     await this.#admin.changeSchedule(Object.fromEntries(PAUSED_LIMITS.map((key) => [key, 0])));
     this.#step(`paused region merges and balancing in PD (previously ${limitsText(record.limits)})`);
   }
 
   /** Makes PD prefer the targets for new replicas. A replica that it put on another source would be moved twice. */
-  async #repelReplicas(previous: MigrationRecord, sources: readonly StoreInfo[]): Promise<MigrationRecord> {
+  async #repelReplicas(previous: SwitchoverRecord, sources: readonly StoreInfo[]): Promise<SwitchoverRecord> {
     const weighted = sources.filter(({ weights }) => weights.region !== 0);
     if (weighted.length === 0) return previous;
     const current = Object.fromEntries(weighted.map(({ id, weights }) => [id, weights]));
@@ -223,14 +219,14 @@ export class Migration implements Disposable {
     return record;
   }
 
-  async #restoreWeights(record: MigrationRecord): Promise<void> {
+  async #restoreWeights(record: SwitchoverRecord): Promise<void> {
     for (const { id, weights } of await this.#admin.stores()) {
       const region = record.weights[id]?.region;
       if (region !== undefined && weights.region === 0) await this.#admin.setWeights(id, { ...weights, region });
     }
   }
 
-  async #halt(record: MigrationRecord): Promise<MigrationRecord> {
+  async #halt(record: SwitchoverRecord): Promise<SwitchoverRecord> {
     // `draining` is cleared only after PD has returned the store to service, so that a repeated command completes this.
     await this.#records.save({ ...record, phase: 'stopped' });
     const store = (await this.#admin.stores()).find(({ id, state }) => id === record.draining && state === 'Offline');
@@ -243,7 +239,7 @@ export class Migration implements Disposable {
     return stopped;
   }
 
-  async #finish(record: MigrationRecord): Promise<void> {
+  async #finish(record: SwitchoverRecord): Promise<void> {
     await this.#records.checkUnchanged();
     await this.#restoreWeights(record);
     const settings = await this.#admin.settings();
@@ -267,7 +263,7 @@ export class Migration implements Disposable {
       if (now.state !== 'Offline') {
         await this.#records.checkUnchanged();
         const text = `${storeText(store)} was returned to service while it was being drained`;
-        throw new MigrationError('Migration:Superseded', `${text}: continue with "migrate run"`);
+        throw new SwitchoverError('Migration:Superseded', `${text}: continue with "migrate run"`);
       }
       total = Math.max(total, now.regions);
       this.#emit({ kind: 'progress', task, done: total - now.regions, total });
@@ -285,7 +281,7 @@ export class Migration implements Disposable {
 
   /** A concurrent `stop` may have looked at the store just before this command began to drain it. */
   async #withdraw(store: StoreInfo, error: unknown): Promise<never> {
-    if (error instanceof MigrationError && (await this.#records.load())?.draining !== store.id) {
+    if (error instanceof SwitchoverError && (await this.#records.load())?.draining !== store.id) {
       await this.#admin.cancelDraining(store.id);
     }
     throw error;
@@ -354,7 +350,7 @@ export class Migration implements Disposable {
     const text = `the replicas could not be confirmed to be equal:\n${differences.slice(0, DIFFERENCES_MAX).join('\n')}`;
     if (!ignore.includes('checksum')) {
       const advice = 'These replicas were not removed. "Replicas differ" in the migration guide describes what to do';
-      throw new MigrationError('Migration:Mismatch', `${text}\n${advice}`);
+      throw new SwitchoverError('Migration:Mismatch', `${text}\n${advice}`);
     }
     this.#warn(text);
     return result;
@@ -374,11 +370,11 @@ function votersOf({ peers }: Region): Peer[] {
   return peers.filter(({ role }) => role !== PeerRole.Learner);
 }
 
-function directionOf(record: MigrationRecord | undefined, wanted: Implementation | undefined): Implementation {
+function directionOf(record: SwitchoverRecord | undefined, wanted: Implementation | undefined): Implementation {
   if (record === undefined) return wanted ?? 'tessera';
   if (wanted === undefined || wanted === record.to) return record.to;
   const text = `a migration to ${IMPLEMENTATION_NAMES[record.to]} is in progress`;
-  throw new MigrationError('Migration:Refused', `${text}: change its direction with "migrate reverse"`);
+  throw new SwitchoverError('Migration:Refused', `${text}: change its direction with "migrate reverse"`);
 }
 
 function limitsText(limits: Readonly<Record<string, number>>): string {

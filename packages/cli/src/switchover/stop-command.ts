@@ -4,8 +4,8 @@
  */
 import { spawn } from 'node:child_process';
 import { describeError } from '@tessera/base';
-import type { Finding, StopCommand } from '@tessera/pd/takeover';
-import { UsageError } from '../../common/failure.ts';
+import type { Finding, StopCommand } from '@tessera/switchover';
+import { UsageError } from '../common/failure.ts';
 
 const SIGNAL = '{signal}';
 /** Succeeds if the shell can run `$0`. For a path, `command -v` alone does not test the permission in every shell. */
@@ -17,20 +17,23 @@ export function stopCommandOf(command: string): StopCommand {
 }
 
 async function check(command: string): Promise<Finding[]> {
-  const finding = (isError: boolean, message: string): Finding[] => [{ check: 'stop-command', isError, message }];
+  const finding = (severity: Finding['severity'], message: string): Finding[] => [
+    { check: 'stop-command', severity, message },
+  ];
   const fails = (work: Promise<void>): Promise<string | undefined> => work.then(() => undefined, describeError);
   if (command.includes(SIGNAL)) {
     const reason = await fails(run(command.replaceAll(SIGNAL, '0')));
-    return reason === undefined ? [] : finding(true, `in the trial with the signal 0, ${reason}`);
+    return reason === undefined ? [] : finding('error', `in the trial with the signal 0, ${reason}`);
   }
   if (process.platform !== 'win32') {
-    if (await fails(run('/bin/sh', ['-n', '-c', command]))) return finding(true, 'the stop command has a syntax error');
+    if (await fails(run('/bin/sh', ['-n', '-c', command])))
+      return finding('error', 'the stop command has a syntax error');
     const program = /^\s*([\w./-]+)(?:[\s;]|$)/.exec(command)?.[1];
     if (program !== undefined && (await fails(run('/bin/sh', ['-c', FIND_PROGRAM, program]))))
-      return finding(true, `the stop command begins with ${program}, which does not exist or is not executable`);
+      return finding('error', `the stop command begins with ${program}, which does not exist or is not executable`);
   }
   return finding(
-    false,
+    'warning',
     `the stop command was not tried: write "kill -${SIGNAL}" in it to have it tried before the commit`,
   );
 }

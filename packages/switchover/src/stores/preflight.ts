@@ -1,11 +1,10 @@
 /** Checks, without changing anything, whether a cluster can be migrated safely. */
 
+import { type BulkCluster, hasChangefeeds, runConcurrently } from '@tessera/backup/cluster';
 import { describeError, formatSize, parseDurationMs, parseSize, prefixEnd, SINCE, utf8 } from '@tessera/base';
 import { PD_KEYS } from '@tessera/codec';
 import { MetaStorage } from '@tessera/proto/meta_storagepb';
-import type { BulkCluster } from '../common/bulk-cluster.ts';
-import { hasChangefeeds } from '../common/inventory.ts';
-import { runConcurrently } from '../common/run-concurrently.ts';
+import { error, type Finding, warning } from '../findings.ts';
 import {
   IMPLEMENTATION_NAMES,
   type Implementation,
@@ -41,12 +40,6 @@ type Check =
   | 'sizes'
   | 'pd-methods';
 
-export interface Finding {
-  readonly check: Check;
-  readonly severity: 'error' | 'warning';
-  readonly message: string;
-}
-
 export interface PreflightOptions {
   readonly to: Implementation;
   /** The errors of these checks become warnings. */
@@ -69,14 +62,15 @@ const TIKV_ELECTION_MS_MIN = 10_000;
 const KEY_OF_FIRST_SAFE_RELEASE = 'gc.ratio-threshold';
 const NO_KEY = new Uint8Array(0);
 
-const error = (check: Check, message: string): Finding => ({ check, severity: 'error', message });
-const warning = (check: Check, message: string): Finding => ({ check, severity: 'warning', message });
-
 export function storeText({ id, implementation, address }: StoreInfo): string {
   return `store ${id} (${IMPLEMENTATION_NAMES[implementation]}, ${address})`;
 }
 
-export async function preflight(cluster: BulkCluster, admin: PdAdmin, options: PreflightOptions): Promise<Finding[]> {
+export async function preflight(
+  cluster: BulkCluster,
+  admin: PdAdmin,
+  options: PreflightOptions,
+): Promise<Finding<Check>[]> {
   const stores = await admin.stores();
   const pd = await admin.settings();
   const hasRules = isTrue(pd.get('replication.enable-placement-rules'));
@@ -111,8 +105,8 @@ function isTrue(value: unknown): boolean {
   return value === true || value === 'true';
 }
 
-function checkStore(store: StoreInfo): Finding[] {
-  const findings: Finding[] = [];
+function checkStore(store: StoreInfo): Finding<Check>[] {
+  const findings: Finding<Check>[] = [];
   const name = storeText(store);
   const engine = store.labels.get('engine') ?? 'tikv';
   if (engine.startsWith('tiflash')) {
@@ -124,7 +118,7 @@ function checkStore(store: StoreInfo): Finding[] {
   return findings;
 }
 
-function checkVersions(stores: readonly StoreInfo[]): Finding[] {
+function checkVersions(stores: readonly StoreInfo[]): Finding<Check>[] {
   const versions = new Set(stores.filter(({ implementation }) => implementation === 'tikv').map((s) => s.version));
   for (const tested of TIKV_VERSIONS_TESTED) versions.delete(tested);
   return [...versions].map((version) => {
@@ -137,7 +131,7 @@ function checkVersions(stores: readonly StoreInfo[]): Finding[] {
   });
 }
 
-function checkStoreSettings(store: StoreInfo, config: Settings | undefined): Finding[] {
+function checkStoreSettings(store: StoreInfo, config: Settings | undefined): Finding<Check>[] {
   if (config === undefined) return [];
   const name = storeText(store);
   if (store.implementation === 'tessera') {
@@ -149,7 +143,7 @@ function checkStoreSettings(store: StoreInfo, config: Settings | undefined): Fin
       ),
     ];
   }
-  const findings: Finding[] = [];
+  const findings: Finding<Check>[] = [];
   const engine = config.get('storage.engine') ?? 'raft-kv';
   if (engine !== 'raft-kv') {
     const text = `${name} has storage.engine = "${engine}", whose snapshots Tessera cannot read`;
@@ -170,7 +164,7 @@ function checkStoreSettings(store: StoreInfo, config: Settings | undefined): Fin
 }
 
 /** Released versions of TiKV compare common names exactly, so the same list must not admit more clients in Tessera. */
-function checkNameMatching(name: string, config: Settings): Finding[] {
+function checkNameMatching(name: string, config: Settings): Finding<Check>[] {
   const isRestricted = String(config.get('security.cert-allowed-cn') ?? '') !== '';
   if (!isRestricted || config.get('security.cert-allowed-match') === 'exact') return [];
   const text = `${name} admits every common name that contains an entry of security.cert-allowed-cn, unlike TiKV`;
@@ -182,8 +176,8 @@ function checkNameMatching(name: string, config: Settings): Finding[] {
   ];
 }
 
-function compareSettings(configs: ReadonlyMap<StoreInfo, Settings>, to: Implementation): Finding[] {
-  const findings: Finding[] = [];
+function compareSettings(configs: ReadonlyMap<StoreInfo, Settings>, to: Implementation): Finding<Check>[] {
+  const findings: Finding<Check>[] = [];
   const all = [...configs].sort(([a], [b]) => a.id - b.id);
   /** Describes the first source and target store for whose values of `key` `differs` is true. */
   const find = (key: string, differs: (source: unknown, target: unknown) => boolean): string | undefined => {
@@ -224,8 +218,8 @@ function compareSettings(configs: ReadonlyMap<StoreInfo, Settings>, to: Implemen
   return findings;
 }
 
-function checkPd(pd: Settings): Finding[] {
-  const findings: Finding[] = [];
+function checkPd(pd: Settings): Finding<Check>[] {
+  const findings: Finding<Check>[] = [];
   if (isTrue(pd.get('schedule.enable-witness'))) {
     findings.push(error('feature', 'Tessera does not support witness peers: set enable-witness to false in PD'));
   }
@@ -248,7 +242,7 @@ function checkTargets(
   pd: Settings,
   rules: readonly PlacementRule[],
   to: Implementation,
-): Finding[] {
+): Finding<Check>[] {
   const kind = IMPLEMENTATION_NAMES[to];
   const targets = stores.filter(({ implementation, state }) => implementation === to && state !== 'Offline');
   const replicas = Number(pd.get('replication.max-replicas'));
@@ -256,7 +250,7 @@ function checkTargets(
     const text = `max-replicas is ${replicas}, but the cluster has ${targets.length} ${kind} stores`;
     return [error('store-count', `${text}: start ${replicas - targets.length} more`)];
   }
-  const findings: Finding[] = [];
+  const findings: Finding<Check>[] = [];
   const sum = (list: readonly StoreInfo[], key: 'usedBytes' | 'availableBytes'): number =>
     list.reduce((total, store) => total + store[key], 0);
   const sources = stores.filter(({ implementation }) => implementation !== to);
@@ -288,8 +282,8 @@ async function checkRegions(
   cluster: BulkCluster,
   stores: readonly StoreInfo[],
   to: Implementation,
-): Promise<Finding[]> {
-  const findings: Finding[] = [];
+): Promise<Finding<Check>[]> {
+  const findings: Finding<Check>[] = [];
   const regions = await cluster.regions(NO_KEY, NO_KEY);
   const witnessed = regions.find(({ peers }) => peers.some(({ isWitness }) => isWitness));
   if (witnessed !== undefined) {
@@ -306,7 +300,7 @@ async function checkRegions(
   return findings;
 }
 
-async function checkFeeds(cluster: BulkCluster): Promise<Finding[]> {
+async function checkFeeds(cluster: BulkCluster): Promise<Finding<Check>[]> {
   const { pd } = cluster.client;
   const tasks = utf8(PD_KEYS.logBackupTasks);
   const { kvs } = await pd.call(MetaStorage.Get, { key: tasks, rangeEnd: prefixEnd(tasks), limit: 1 });

@@ -9,10 +9,11 @@
 import { describeError, must } from '@tessera/base';
 import { type Clock, sleep } from '@tessera/env';
 import { GrpcError, Status } from '@tessera/grpc';
+import { type Connect, sharesUrl, TakeoverError } from '@tessera/pd/takeover';
 import type * as pdpb from '@tessera/proto/pdpb';
 import { Takeover, TakeoverPhase, type TakeoverStatus } from '@tessera/proto/pdpeer';
-import { sharesUrl } from '../config/config.ts';
-import { blocker, type Connect, type Finding, leftBehind, requireNoErrors, TakeoverError } from './common.ts';
+import { error, type Finding, requireNoErrors, warning } from '../findings.ts';
+import { leftBehind, notReady } from './pd-findings.ts';
 
 const STATUS_CALL = { timeoutMs: 3000 };
 /** A rehearsal reads all regions, and a member tries every endpoint of TiKV's PD. */
@@ -34,7 +35,7 @@ export interface StopCommand {
   run(): Promise<void>;
 }
 
-export interface MoveOptions {
+export interface PdSwitchoverOptions {
   readonly clock: Clock;
   readonly connect: Connect;
   /** The peer URL of any successor. */
@@ -45,10 +46,10 @@ export interface MoveOptions {
   readonly signal?: AbortSignal | undefined;
 }
 
-export class PdMove {
-  readonly #options: MoveOptions;
+export class PdSwitchover {
+  readonly #options: PdSwitchoverOptions;
 
-  constructor(options: MoveOptions) {
+  constructor(options: PdSwitchoverOptions) {
     this.#options = options;
   }
 
@@ -147,15 +148,12 @@ export class PdMove {
           this.#options.signal?.throwIfAborted();
           throw new TakeoverError(`the member at ${url} failed to rehearse the move: ${describeError(error)}`);
         });
-      for (const { check, isError, message } of [
-        ...rehearsal.findings,
-        ...checkMembers(members, rehearsal.predecessors),
-      ])
-        findings.set(message, { check, isError, message });
+      for (const { check, isError, message } of rehearsal.findings)
+        findings.set(message, (isError ? error : warning)(check, message));
+      for (const finding of checkMembers(members, rehearsal.predecessors)) findings.set(finding.message, finding);
     }
     for (const finding of (await stop?.check()) ?? []) findings.set(finding.message, finding);
-    for (const finding of findings.values()) if (!finding.isError) this.#options.onFinding(finding);
-    requireNoErrors([...findings.values()]);
+    requireNoErrors(findings.values(), this.#options.onFinding, notReady);
   }
 
   /**
@@ -236,7 +234,7 @@ function checkMembers(members: readonly TakeoverStatus[], predecessors: readonly
       clientUrls.filter((url) => !sharesUrl([url], served)).map((url) => `${url} of ${name}`),
     );
   return [
-    ...problems.map((problem) => blocker('members', problem)),
+    ...problems.map((problem) => error('members', problem)),
     ...dropped.map((url) =>
       leftBehind(`the client URL ${url}: give the stores and clients that use it another one first`),
     ),

@@ -2,7 +2,6 @@
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { Migration, type MigrationEvent, type MigrationOptions } from '@tessera/backup/migrate';
 import { concatBytes, fromUtf8, must, silentLogger, utf8 } from '@tessera/base';
 import { type Client, connect } from '@tessera/client';
 import { encodeBytes } from '@tessera/codec';
@@ -11,7 +10,8 @@ import { type Network, sleep } from '@tessera/env';
 import { createMemoryEnv, withTime } from '@tessera/env/memory';
 import { MetaStorage } from '@tessera/proto/meta_storagepb';
 import type { StoreConfig } from '@tessera/store';
-import { InProcessCluster } from '../../../../../tests/support/in-process-cluster.ts';
+import { InProcessCluster } from '../../../../tests/support/in-process-cluster.ts';
+import { StoreSwitchover, type SwitchoverEvent, type SwitchoverOptions } from './store-switchover.ts';
 
 const PD = '127.0.0.1:2379';
 const [OLD, NEW] = [20_000, 21_000];
@@ -23,7 +23,7 @@ const TIKV_TIMING = {
 
 class TestCluster {
   readonly env = createMemoryEnv({ log: silentLogger });
-  readonly events: MigrationEvent[] = [];
+  readonly events: SwitchoverEvent[] = [];
   /** By port. */
   readonly engines = new Map<number, KvEngine>();
   /** What the posing stores report in place of their real configuration. */
@@ -96,19 +96,19 @@ class TestCluster {
   }
 
   /** Each call stands for a new command, possibly on another machine. */
-  command(options: Partial<MigrationOptions> = {}): Migration {
-    const migration = new Migration(this.client, {
+  command(options: Partial<SwitchoverOptions> = {}): StoreSwitchover {
+    const switchover = new StoreSwitchover(this.client, {
       identify: ({ address }) => (address.includes(':20') ? 'tikv' : 'tessera'),
       onEvent: (event) => void this.events.push(event),
       ...options,
     });
-    return this.#parts.use(migration);
+    return this.#parts.use(switchover);
   }
 
   /** Runs a migration, and interrupts it at its first event that matches. */
   async runUntil(pattern: RegExp): Promise<void> {
     const interrupt = new AbortController();
-    const onEvent = (event: MigrationEvent): void => {
+    const onEvent = (event: SwitchoverEvent): void => {
       if (pattern.test(event.kind === 'progress' ? event.task : event.message)) interrupt.abort(new Error('Ctrl-C'));
     };
     await assert.rejects(this.command({ signal: interrupt.signal, onEvent }).run(), /Ctrl-C/);
@@ -227,7 +227,7 @@ test('migrate: a stop from another machine ends the running command, and reverse
         body: JSON.stringify({ 'replica-schedule-limit': value }),
       });
     const draining = Promise.withResolvers<void>();
-    const onEvent = (event: MigrationEvent): void => {
+    const onEvent = (event: SwitchoverEvent): void => {
       if (event.kind === 'step' && event.message.startsWith('paused')) void limit(0);
       if (event.kind === 'progress' && event.task.startsWith('draining')) draining.resolve();
     };
@@ -250,7 +250,7 @@ test('migrate check: reports settings that would corrupt, expose or stall data, 
     await cluster.command().prepare();
     await cluster.addStore(NEW);
     await cluster.addStore(NEW + 1, { 'server.status-addr': '' });
-    const errors = async (options: Partial<MigrationOptions> = {}): Promise<string[]> => {
+    const errors = async (options: Partial<SwitchoverOptions> = {}): Promise<string[]> => {
       const findings = await cluster.command(options).check();
       return [...new Set(findings.filter(({ severity }) => severity === 'error').map(({ check }) => check))].sort();
     };
