@@ -50,8 +50,6 @@ export class MemberSite {
   /** The number of acknowledged increments, and the highest timestamp that anything has received. */
   counter = 0;
   #newestTs = 0n;
-  /** Whether clients use the former members alone. Those that are cut off from all stores cannot know better. */
-  asksFormerMembers = true;
   isApplicationPaused = false;
   readonly #links: Links;
   readonly #internet: SimInternet;
@@ -134,10 +132,11 @@ export class MemberSite {
     await this.wait('the start of the stores', this.launchStores());
   }
 
-  /** Cuts the machines off from all others, until {@link heal}. */
-  isolate(slots: readonly Slot[]): void {
+  /** Cuts the machines off from all other servers, until {@link heal}. The application may still reach both sides. */
+  isolate(slots: readonly Slot[], fromApplication: boolean): void {
     const inside = slots.map(({ pd }) => pd.id);
-    const outside = [...pdMachines(MACHINES), ...this.stores.map(({ id }) => id), APPLICATION_ID];
+    const outside = [...pdMachines(MACHINES), ...this.stores.map(({ id }) => id)];
+    if (fromApplication) outside.push(APPLICATION_ID);
     for (const one of inside) {
       for (const other of outside.filter((id) => !inside.includes(id))) {
         this.#links.cut(one, other, Number.POSITIVE_INFINITY);
@@ -175,7 +174,7 @@ export class MemberSite {
   async #increment(): Promise<void> {
     const all = pdEndpoints(MACHINES);
     const former = all.filter((_, i) => this.slots[i]?.role === 'former');
-    const usesFormer = this.asksFormerMembers && former.length > 0 && this.prng.chance(0.3);
+    const usesFormer = former.length > 0 && this.prng.chance(0.3);
     const client = await connect({ pdEndpoints: usesFormer ? former : all, env: this.env, timeoutMs: CALL_MS });
     try {
       this.clusterId = client.pd.clusterId;
@@ -194,7 +193,7 @@ export class MemberSite {
   /** TiKV's clients compare no generations. */
   async #askForTimestamp(i: number): Promise<void> {
     const { pd, role } = must(this.slots[i], 'the index is in range');
-    if (pd.down || this.clusterId === 0n || (role === 'former' && !this.asksFormerMembers)) return;
+    if (pd.down || this.clusterId === 0n) return;
     const newestTs = this.#newestTs;
     const response = await this.members.askStream(i, PD.Tso, { header: { clusterId: this.clusterId }, count: 1 });
     const { physical = 0, logical = 0 } = response?.timestamp ?? {};

@@ -1,10 +1,15 @@
 /** The procedures for PD's members under power loss. More seeds: `npm run sim -- --members FIRST --seeds N`. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { STORE_PORT } from '../clusters/product-nodes.ts';
+import { describeError } from '@tessera/base';
+import { PdClient } from '@tessera/pd-client';
+import { PD_PORT, STORE_PORT } from '../clusters/product-nodes.ts';
 import { hostOf } from '../world/sim-socket.ts';
 import { MemberSite, type Slot } from './member-site.ts';
-import { runProcedures } from './procedures.ts';
+import { CUT_OFF_MS, runProcedures } from './procedures.ts';
+
+// Each new client would warn that the recoveries have moved the timestamps ahead of the clock.
+process.removeAllListeners('warning');
 
 for (const seed of [2, 7, 8, 19]) {
   test(`procedures for members: seed ${seed}`, async () => {
@@ -34,6 +39,45 @@ test('recovery: a store that starts while only a superseded PD runs waits for th
   assert.equal(await site.pass(30_000, () => hasStarted), false);
   site.launch(rebuilt);
   await site.until('the exit of the superseded PD', () => old.pd.down && hasStarted);
+});
+
+test('recovery: a former member that reaches no store issues no timestamps to a client that reaches both', async () => {
+  const site = new MemberSite(1);
+  const [old, rebuilt] = site.slots as [Slot, Slot];
+  await startAlone(site, old);
+  await site.startStores();
+  site.startApplication();
+  await site.until('the first write', () => site.counter > 0);
+  old.role = 'former';
+  site.isolate([old], false);
+  await site.pass(CUT_OFF_MS);
+  await startAlone(site, rebuilt, { 'rebuild-from': `${hostOf(1)}:${STORE_PORT}` });
+  const { counter } = site;
+  await site.until('writes after the recovery', () => site.counter > counter + 3);
+  old.pd.crash();
+  site.launch(old);
+  await site.pass(10_000);
+  assert.ok(old.pd.up, 'nothing has shown it that it is superseded');
+  site.heal();
+  await site.until('the exit of the superseded PD', () => old.pd.down);
+});
+
+test('partition: a PD issues timestamps again when it regains contact with a store', async () => {
+  const site = new MemberSite(1);
+  const [slot] = site.slots as [Slot];
+  await startAlone(site, slot);
+  await site.startStores();
+  const pd = await site.wait(
+    'the client',
+    PdClient.connect(site.env, { endpoints: [`${hostOf(slot.pd.id)}:${PD_PORT}`] }),
+  );
+  const timestamp = () => site.wait('a timestamp', pd.getTimestamp({ timeoutMs: 3000 }));
+  site.isolate([slot], false);
+  await timestamp();
+  await site.pass(CUT_OFF_MS);
+  await assert.rejects(timestamp(), (error) => /contact with none of its stores/.test(describeError(error)));
+  site.heal();
+  await timestamp();
 });
 
 test('restart: a PD whose directory is older than the timestamps of the stores exits, until it is forced', async () => {

@@ -15,8 +15,8 @@ import { MemberSite, type Slot } from './member-site.ts';
 
 const STEPS = 6;
 const MEMBERS_MAX = 5;
-/** Former members that were cut off notice a recovery when the stores have missed their heartbeats, after 20 s. */
-const NOTICE_MS = 25_000;
+/** The manual has the operator wait for this long before a recovery, if former members may still be running. */
+export const CUT_OFF_MS = 20_000;
 
 const clientUrlOf = ({ pd }: Slot): string => `http://${hostOf(pd.id)}:${PD_PORT}`;
 
@@ -166,12 +166,11 @@ class Operator {
     const suspended = how === 'suspension' ? lost.flatMap(({ pd }) => pd.process ?? []) : [];
     for (const process of suspended) process.pause();
     if (how === 'power loss') for (const { pd } of lost) pd.crash();
-    site.asksFormerMembers = how !== 'partition';
     // The recovered PD must not be on a machine that is cut off.
     for (const { pd } of site.with('former')) if (!lost.some((slot) => slot.pd === pd)) pd.crash();
     this.#unusable = how === 'partition' ? lost : [];
-    site.isolate(this.#unusable);
-    await site.pass(prng.int(3000, 9000));
+    site.isolate(this.#unusable, prng.chance(0.5));
+    await site.pass(how === 'partition' ? CUT_OFF_MS + prng.int(0, 6000) : prng.int(3000, 9000));
     await procedure();
     this.#unusable = [];
     if (how === 'power loss') return;
@@ -179,8 +178,7 @@ class Operator {
     site.note('the former members continue');
     site.heal();
     for (const process of suspended) if (process.alive) process.resume(prng);
-    await site.pass(how === 'partition' ? NOTICE_MS : prng.int(0, 3000));
-    site.asksFormerMembers = true;
+    await site.pass(prng.int(0, 3000));
   }
 
   #unusable: readonly Slot[] = [];
@@ -250,7 +248,7 @@ class Operator {
     await this.#startAll(members);
   }
 
-  /** The current members may be down, and the stores may have restarted since they last saw one. */
+  /** The current members may be down. The stores may have restarted since they last saw one, or may start last. */
   async #bringBackFormerMembers(): Promise<void> {
     const site = this.#site;
     const { prng } = site;
@@ -262,9 +260,14 @@ class Operator {
       for (const store of site.stores) store.crash();
       await site.startStores();
     }
+    if (prng.chance(0.3)) {
+      site.note('the stores lose power, and start last');
+      for (const store of site.stores) store.crash();
+    }
     for (const slot of site.with('former')) if (prng.chance(0.8)) site.launch(slot);
     await site.pass(prng.int(0, 10_000));
     await this.#startAll(this.#members);
+    await site.startStores();
   }
 
   #shuffled(slots: readonly Slot[]): Slot[] {

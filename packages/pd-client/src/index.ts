@@ -3,7 +3,7 @@ export { type Endpoint, parseEndpoint } from './endpoint.ts';
 export { ifUnimplemented, PdError, type PdErrorKind, SupersededPdError } from './errors.ts';
 export { gcSafePoints, holdAllKeyspaces, keyspaceGcStates } from './keyspace-gc.ts';
 export { type KeyspaceInfo, listKeyspaces } from './keyspaces.ts';
-export type { PdCallOptions, PdClientOptions, PdEnv } from './options.ts';
+export { type PdCallOptions, type PdClientOptions, type PdEnv, STORE_CALLER_ID } from './options.ts';
 export { PdClient } from './pd-client.ts';
 export type { PdRegion, PdStore, ServiceSafePoint } from './pd-types.ts';
 export type { RegionHeartbeatEvents, RegionHeartbeats } from './region-heartbeats.ts';

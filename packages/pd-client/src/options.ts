@@ -9,6 +9,9 @@ export type PdEnv = Pick<Env, 'clock' | 'random' | 'network' | 'tasks' | 'log'>;
 /** Allocates `count` consecutive timestamps and returns the first, or returns undefined if that would have to wait. */
 export type DirectTso = (count: number) => bigint | undefined;
 
+/** The `callerId` of a store, whose requests show PD that it has contact with its cluster. */
+export const STORE_CALLER_ID = 'tikv-store';
+
 /** The newest that a client has seen of its cluster's PD. It rejects a PD that is behind in either. */
 export interface PdProgress {
   /** It increases with every recovery of PD. */

@@ -81,6 +81,11 @@ export class PdClient {
     return { generation: this.#members.generation, timestamp: this.#tso.last, addresses: this.#members.addresses };
   }
 
+  /** @internal Queries all endpoints for the leader, even if one is known. A later generation of PD replaces it. */
+  rediscover(): Promise<void> {
+    return this.#members.refresh();
+  }
+
   /** Closes the client. Pending calls reject with kind 'aborted'. Idempotent. */
   close(): void {
     this.#caller.close();

@@ -21,6 +21,7 @@ import type { CallLimits } from './limits/call-limits.ts';
 import type { Group } from './members/group.ts';
 import type { MemberNotices } from './members/member-notices.ts';
 import type { Membership } from './members/membership.ts';
+import type { Witnesses } from './members/witnesses.ts';
 import type { Metrics } from './metrics/metrics.ts';
 import type { AffinityGroups } from './placement/affinity-groups.ts';
 import type { LabelProperties } from './placement/label-properties.ts';
@@ -72,6 +73,8 @@ export interface LeaderContext extends MemberContext {
   readonly cluster: Cluster;
   readonly ids: IdAllocator;
   readonly tso: Tso;
+  /** Undefined in an embedded database, which shares its directory with its only store. */
+  readonly witnesses: Witnesses | undefined;
   readonly gc: Gc;
   readonly keyspaces: Keyspaces;
   readonly placementRules: RuleStore;

@@ -126,8 +126,6 @@ export async function startLeading(parts: MemberParts, term: number, scope: Scop
     await storage.write(writes.map(([key, value]) => ({ key, value })));
   }
   const pd = build(parts, storage, clusterId, scope);
-  // An embedded database shares its directory with its only store.
-  if (!parts.isEmbedded) new Witnesses(pd, parts.channels, parts.verdicts, scope);
   pd.every(HISTORY_MS, () => void pd.hotHistory.tick());
   await pd.keyspaces.ensure(config['keyspace.pre-alloc']);
   await pd.users.seed(env.disk, config['security.initial-users-path']);
@@ -209,6 +207,7 @@ function build(parts: MemberParts, storage: PdStorage, clusterId: bigint, scope:
   const minResolvedTs = new MinResolvedTs(storage, keys, clock, cluster.stores, cluster.regions.tree);
   const compactor = new AutoCompactor(storage.log, clock, must(compactionRetention(config), 'the config was checked'));
   runPeriodicTasks(parts, { compactor, cluster, settings, minResolvedTs, scope });
+  const witnessed = { clusterId, clock, group, storage, keys, cluster, closing: scope.ending };
 
   return {
     clusterId,
@@ -224,6 +223,7 @@ function build(parts: MemberParts, storage: PdStorage, clusterId: bigint, scope:
     cluster,
     ids,
     tso,
+    witnesses: parts.isEmbedded ? undefined : new Witnesses(witnessed, parts.channels, parts.verdicts, scope),
     gc: new Gc(storage, keys, clock),
     keyspaces,
     placementRules,

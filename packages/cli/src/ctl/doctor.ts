@@ -55,11 +55,17 @@ async function problemsOfClient({ target }: PdApi): Promise<Problem[]> {
   } catch (error) {
     if (!(error instanceof TesseraError) || error instanceof UsageError || error.name === 'RefusedError') throw error;
     const reason = describeError(error);
-    const todo = reason.includes('retired')
-      ? 'Stop Tessera\'s PD, and restart TiKV\'s PD and the stores, to complete "migrate pd revert".'
-      : "Check the logs of PD's members, and that clients can reach their advertised URLs. A majority must be running.";
-    return [{ level: 'bad', what: `PD issues no timestamps, so no transaction can begin: ${reason}.`, todo }];
+    const what = `PD issues no timestamps, so no transaction can begin: ${reason}.`;
+    return [{ level: 'bad', what, todo: remedyFor(reason) }];
   }
+}
+
+function remedyFor(reason: string): string {
+  if (reason.includes('retired'))
+    return 'Stop Tessera\'s PD, and restart TiKV\'s PD and the stores, to complete "migrate pd revert".';
+  if (reason.includes('none of its stores'))
+    return 'Start the stores, or repair the network between them and PD. If a recovery has replaced this PD, stop it.';
+  return "Check the logs of PD's members, and that clients can reach their advertised URLs. A majority must be running.";
 }
 
 /** In a large cluster, PD responds before it has checked all regions. A verdict without them would be wrong. */

@@ -5,18 +5,23 @@
  * A leader's lease is valid only after a round of questions. The round is repeated if the process was suspended for long
  * enough that a recovery may have happened, and the stores that send no heartbeats are polled.
  *
- * A round ends when a majority of its stores has responded. The first round of a recovered PD makes those stores save its
+ * A round ends when a majority of its stores has confirmed this generation. The first round of a recovered PD makes those stores save its
  * generation, so any two rounds have a store in common. A round also ends when the other stores turn out to be
  * unreachable, because stores need PD in order to start. PD only asks: no request can make it stop.
+ *
+ * Unreachable stores may be serving a recovered PD, and a client may reach both sides. A leader therefore issues timestamps
+ * only while it has contact with a store: the store has confirmed its generation, or has accepted it as its PD and sent a request.
  */
 import { ignoreFault } from '@tessera/base';
 import { PD_KEYS } from '@tessera/codec';
 import { physicalMsOf } from '@tessera/codec/timestamp';
-import type { Clock } from '@tessera/env';
+import { type Clock, sleep } from '@tessera/env';
+import { GrpcError, Status } from '@tessera/grpc';
 import { parseEndpoint } from '@tessera/pd-client';
 import * as metapb from '@tessera/proto/metapb';
-import { Repair, type WitnessRequestInit, type WitnessResponse } from '@tessera/proto/tesserapb';
+import { Repair, type WitnessRequestInit, WitnessResponse } from '@tessera/proto/tesserapb';
 import type { Cluster } from '../cluster/cluster.ts';
+import { DISCONNECTED_AFTER_MS } from '../cluster/store-view.ts';
 import type { Scope } from '../common/scope.ts';
 import { PD_GIT_HASH } from '../common/version.ts';
 import { generationOf } from '../state/generation.ts';
@@ -35,6 +40,9 @@ const CALL_TIMEOUT_MS = 1000;
 const STORES_MAX = 9;
 /** A store that must first look for its PD does so for three seconds. */
 export const SEARCH_TIMEOUT_MS = 5000;
+/** A store may need two such searches to find a recovered PD, because the first began before that PD started. */
+const RECOVERY_ROUND_MS = 2 * SEARCH_TIMEOUT_MS;
+const REPEAT_MS = 50;
 
 /** What a member does with the evidence against its state. Both end its lease permanently, and make it exit. */
 export interface Verdicts {
@@ -48,7 +56,7 @@ export function isWitness({ state, gitHash }: metapb.Store): boolean {
   return state !== metapb.StoreState.Tombstone && gitHash.startsWith(PD_GIT_HASH);
 }
 
-/** Returns undefined if the store is unreachable, belongs to another cluster, or predates `SINCE.pdGenerations`. */
+/** Returns undefined if the store is unreachable or belongs to another cluster. */
 export async function askWitness(
   channels: MemberChannels,
   clusterId: bigint,
@@ -59,7 +67,12 @@ export async function askWitness(
   const url = `http://${address}`;
   if (!URL.canParse(url)) return undefined;
   using channel = channels.open(url);
-  const response = await channel.client.unary(Repair.Witness, request, { timeoutMs }).catch(ignoreFault);
+  const response = await channel.client.unary(Repair.Witness, request, { timeoutMs }).catch((error: unknown) =>
+    // A store before `SINCE.pdGenerations` runs, but reports the generation 0.
+    error instanceof GrpcError && error.status === Status.UNIMPLEMENTED
+      ? WitnessResponse.decode(WitnessResponse.encode({ clusterId }))
+      : ignoreFault(error),
+  );
   return response?.clusterId === clusterId ? response : undefined;
 }
 
@@ -84,6 +97,7 @@ export class Witnesses {
   #polls = 0;
   /** Undefined during a round. */
   #vouchedUntilMs: number | undefined;
+  #contactUntilMs = Number.NEGATIVE_INFINITY;
 
   /** Must be created before the leader serves a request. */
   constructor(pd: WitnessParts, channels: MemberChannels, verdicts: Verdicts, scope: Scope) {
@@ -92,8 +106,23 @@ export class Witnesses {
     this.#channels = channels;
     this.#verdicts = verdicts;
     const isRecovered = pd.storage.get(PD_KEYS.historyLost) !== undefined;
-    void this.#round(isRecovered ? SEARCH_TIMEOUT_MS : CALL_TIMEOUT_MS);
+    void this.#round(isRecovered ? RECOVERY_ROUND_MS : CALL_TIMEOUT_MS);
     scope.every(POLL_MS, () => this.#tick());
+  }
+
+  /** HOT: whether the cluster has stores, and this leader has had no contact with any of them for two heartbeats. */
+  get isIsolated(): boolean {
+    return this.#clock.monotonicMs() >= this.#contactUntilMs && this.#stores.length > 0;
+  }
+
+  /** Called before a request of a store is served. It may have been delayed since before a recovery, so a round follows isolation. */
+  noteRequestOfStore(): void {
+    if (this.#vouchedUntilMs !== undefined && this.isIsolated) void this.#round(CALL_TIMEOUT_MS);
+    this.#noteContact();
+  }
+
+  #noteContact(): void {
+    this.#contactUntilMs = this.#clock.monotonicMs() + DISCONNECTED_AFTER_MS;
   }
 
   /** The oldest stores, which the former members are the most likely to know too. */
@@ -138,9 +167,14 @@ export class Witnesses {
       this.#vouchedUntilMs = undefined;
       this.#pd.group.log.lease.vouchUntil(0);
       const majority = Promise.withResolvers<void>();
-      let responses = 0;
+      let confirmations = 0;
       const ask = async (store: metapb.Store): Promise<void> => {
-        if ((await this.#ask(store, timeoutMs)) && 2 * ++responses > stores.length) majority.resolve();
+        for (let leftMs = timeoutMs; leftMs > 0; leftMs = startedMs + timeoutMs - this.#clock.monotonicMs()) {
+          const outcome = await this.#ask(store, leftMs);
+          if (outcome === 'confirmed' && 2 * ++confirmations > stores.length) majority.resolve();
+          if (outcome !== 'searching') return;
+          await sleep(this.#clock, REPEAT_MS);
+        }
       };
       await Promise.race([majority.promise, Promise.all(stores.map(ask))]);
     }
@@ -149,19 +183,23 @@ export class Witnesses {
     else this.#vouch();
   }
 
-  /** Returns whether the store has responded. Never rejects. */
-  async #ask(store: metapb.Store, timeoutMs: number): Promise<boolean> {
+  /** A store is `searching` while it knows only an earlier generation. Never rejects. */
+  async #ask(store: metapb.Store, timeoutMs: number): Promise<'confirmed' | 'searching' | 'failed'> {
     const { clusterId, storage, closing } = this.#pd;
     const generation = generationOf(storage.log.state.kv);
     const seen = await askWitness(this.#channels, clusterId, store, { generation }, timeoutMs);
-    if (seen === undefined || closing.aborted) return false;
+    if (seen === undefined || closing.aborted) return 'failed';
+    if (seen.generation !== 0 && seen.generation < generation) return 'searching';
     const name = `store ${store.id} (${store.address})`;
     if (seen.generation > generation) this.#verdicts.superseded(name, seen.generation);
     else if (seen.generation === generation && (await this.#isBehind(seen))) {
       const evidence = `${name} has received the timestamp ${seen.lastTs}, which this PD has not issued`;
       this.#verdicts.outdated(evidence);
+    } else {
+      this.#noteContact();
+      return 'confirmed';
     }
-    return true;
+    return 'failed';
   }
 
   /** Whether the store has a timestamp from this PD's address that is beyond every window of this state. */

@@ -57,6 +57,7 @@ export function registerClusterService(rpc: Rpc, pd: LeaderContext): void {
     if (cluster.missing !== undefined) return cluster.missing;
     const meta = cluster.storeHeartbeat(stats);
     if (meta instanceof Failure) return meta;
+    pd.witnesses?.noteRequestOfStore();
     if (stats.interval !== undefined)
       pd.metrics.reports.store(stats.interval.endTimestamp - stats.interval.startTimestamp);
     pd.replication.storeReported(stats.storeId, drAutosyncStatus);

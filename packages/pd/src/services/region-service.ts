@@ -25,7 +25,10 @@ export function registerRegionService(rpc: Rpc, pd: LeaderContext): void {
 function registerHeartbeats(rpc: Rpc, pd: LeaderContext): void {
   const queue = new HeartbeatQueue(pd.clock);
   const quiet = new QuietHeartbeat((id) => pd.cluster.regions.tree.byId(id));
-  rpc.stream(PD.RegionHeartbeat, (call) => new RegionHeartbeatStream(rpc, pd, call, queue, quiet));
+  rpc.stream(PD.RegionHeartbeat, (call) => {
+    pd.witnesses?.noteRequestOfStore();
+    return new RegionHeartbeatStream(rpc, pd, call, queue, quiet);
+  });
   rpc.stream(PD.ReportBuckets, (call) => ({
     message: (bytes) => {
       const { header, buckets } = pdpb.ReportBucketsRequest.decode(bytes);

@@ -7,6 +7,7 @@
 
 import { LOGICAL_BITS } from '@tessera/codec/timestamp';
 import { GrpcError, type ServerCall, Status, type StreamReceiver } from '@tessera/grpc';
+import { STORE_CALLER_ID } from '@tessera/pd-client';
 import * as pdpb from '@tessera/proto/pdpb';
 import { unknown } from '../cluster/failure.ts';
 import type { TsoConsumer, TsoError } from '../cluster/tso.ts';
@@ -23,6 +24,7 @@ const REFUSALS: Readonly<Record<TsoError, readonly [Status, string]>> = {
 };
 
 const RETIRED = "this PD is retired: it has handed the cluster to TiKV's PD";
+const ISOLATED = 'this PD has contact with none of its stores, so it cannot rule out that another PD has replaced it';
 
 class TsoStream implements StreamReceiver, TsoConsumer {
   readonly #rpc: Rpc;
@@ -64,6 +66,7 @@ class TsoStream implements StreamReceiver, TsoConsumer {
     } else if (request.dcLocation !== '' && request.dcLocation !== 'global') {
       this.#call.finish(Status.INVALID_ARGUMENT, `unknown dc_location ${JSON.stringify(request.dcLocation)}`);
     } else {
+      if (request.header?.callerId === STORE_CALLER_ID) this.#pd.witnesses?.noteRequestOfStore();
       if (this.#waiting++ === 0) this.#sinceMs = this.#pd.clock.monotonicMs();
       this.#pd.metrics.times.tsoRequest(request.count);
       this.#pd.tso.request(request.count, this);
@@ -71,6 +74,10 @@ class TsoStream implements StreamReceiver, TsoConsumer {
   }
 
   granted(physicalMs: number, logical: number, count: number): void {
+    if (this.#pd.witnesses?.isIsolated === true) {
+      this.#call.finish(Status.UNAVAILABLE, ISOLATED);
+      return;
+    }
     this.#response.count = count;
     this.#response.timestamp.physical = physicalMs;
     this.#response.timestamp.logical = logical;
@@ -115,7 +122,11 @@ export function composeTs(timestamp: { readonly physical: number; readonly logic
 
 export function registerTsoService(rpc: Rpc, pd: LeaderContext): void {
   rpc.stream(PD.Tso, (call) => new TsoStream(rpc, pd, call));
-  rpc.pd(PD.GetMinTS, async () => ({ timestamp: await oneTimestamp(pd) }));
+  rpc.pd(PD.GetMinTS, async () => {
+    const timestamp = await oneTimestamp(pd);
+    if (pd.witnesses?.isIsolated === true) throw new GrpcError(Status.UNAVAILABLE, ISOLATED);
+    return { timestamp };
+  });
   rpc.pd(PD.GetExternalTimestamp, () => ({ timestamp: readHex(pd.storage.get(pd.keys.externalTimestamp)) }));
   rpc.pd(PD.SetExternalTimestamp, async ({ timestamp }) => {
     const now = composeTs(await oneTimestamp(pd));

@@ -7,7 +7,7 @@
 import { EMPTY_BYTES } from '@tessera/base';
 import { type Disk, sleep } from '@tessera/env';
 import type { Credentials } from '@tessera/grpc';
-import { PdClient, type PdClientOptions, PdError } from '@tessera/pd-client';
+import { PdClient, type PdClientOptions, PdError, STORE_CALLER_ID } from '@tessera/pd-client';
 import * as metapb from '@tessera/proto/metapb';
 import * as pdpb from '@tessera/proto/pdpb';
 import { DRAutoSyncState } from '@tessera/proto/replication_modepb';
@@ -54,7 +54,7 @@ export async function connectPd(
   knownClusterId: bigint | undefined,
 ): Promise<{ readonly pd: PdClient; readonly isPdDown: boolean }> {
   const { env, config, log } = options;
-  const clientOptions = { endpoints: config['pd.endpoints'], ...credentials, ...hooks, callerId: 'tikv-store' };
+  const clientOptions = { endpoints: config['pd.endpoints'], ...credentials, ...hooks, callerId: STORE_CALLER_ID };
   // The timeout is short, so that the retries happen in `retryWhilePdIsDown`, which counts and logs them.
   const timeoutMs = 2000;
   const pdEnv = { ...env, log: log.child({ name: 'pd-client' }) };

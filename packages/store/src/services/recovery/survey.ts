@@ -17,6 +17,7 @@ import {
   timestampOfKey,
 } from '@tessera/codec';
 import { CF, type EngineIterator, runRead } from '@tessera/engine';
+import { endsWithin } from '@tessera/env';
 import { Status } from '@tessera/grpc';
 import {
   Repair,
@@ -35,6 +36,8 @@ import type { ServiceHost } from '../../core/service-host.ts';
 const PAGE_ROWS = 4096;
 /** A PD that is electing a leader responds within this time. */
 const PD_TIMEOUT_MS = 3000;
+/** A PD that waits for longer takes this store for unreachable. It repeats its request while the search continues. */
+const SEARCH_MS = 300;
 
 async function hasPd({ pd }: ServiceHost): Promise<boolean> {
   return (await pd.getTimestamp({ timeoutMs: PD_TIMEOUT_MS }).catch(ignoreFault)) !== undefined;
@@ -50,8 +53,9 @@ function timestampBound({ clusterState: { facts }, env, pd }: ServiceHost): bigi
 
 /** A store accepts a generation only from its own PD. The caller may be a copy of that PD in another deployment. */
 async function witness(host: ServiceHost, request: WitnessRequest): Promise<WitnessResponseInit> {
-  const { pd, clusterState, ident } = host;
-  if (request.generation > pd.progress.generation) await pd.getMembers({ timeoutMs: PD_TIMEOUT_MS }).catch(ignoreFault);
+  const { env, pd, clusterState, ident } = host;
+  if (request.generation > pd.progress.generation)
+    await endsWithin(env.clock, SEARCH_MS, pd.rediscover().catch(ignoreFault));
   const isRunning = request.probesPd && (await hasPd(host));
   const { generation, timestamp, addresses } = pd.progress;
   if (generation > 1 && generation === request.generation) await clusterState.update({});
