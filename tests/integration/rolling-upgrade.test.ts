@@ -62,10 +62,12 @@ async function upgradeFrom(commit: string): Promise<void> {
     const old = unpackRelease(commit, join(directory, 'release'));
     // The third store runs the new release from the start, so it receives snapshots from an old leader.
     const mainOf = (name: string): string | undefined => (name === 'store3' ? undefined : old);
-    const cluster = await Cluster.start({ directory, stores: 3, mainOf });
+    // With the previous release, PD members of both releases also form one Raft group.
+    const pds = Object.values<string>(RELEASES).at(-1) === commit ? 3 : 1;
+    const cluster = await Cluster.start({ directory, stores: 3, pds, mainOf });
     const [first, second, third] = cluster.stores as [Member, Member, Member];
     await cluster.replicated(3, REPLICATED_MS);
-    const client = await connect({ pdEndpoints: [cluster.pd.address] });
+    const client = await connect({ pdEndpoints: cluster.pdEndpoints });
     const load = new Load(client);
 
     await cluster.lead(third, REPLICATED_MS);
@@ -86,8 +88,8 @@ async function upgradeFrom(commit: string): Promise<void> {
     }
     await cluster.replicated(3, REPLICATED_MS);
 
-    const upgrades = [first, second, cluster.pd].map((member) => ({ member, main: undefined }));
-    const downgrades = [cluster.pd, third, second, first].map((member) => ({ member, main: old }));
+    const upgrades = [first, second, ...cluster.pds].map((member) => ({ member, main: undefined }));
+    const downgrades = [...cluster.pds, third, second, first].map((member) => ({ member, main: old }));
     // The manual promises a downgrade only to the last three releases.
     const canDowngrade = Object.values<string>(RELEASES).slice(-3).includes(commit);
     for (const { member, main } of canDowngrade ? [...upgrades, ...downgrades] : upgrades) {
@@ -96,7 +98,7 @@ async function upgradeFrom(commit: string): Promise<void> {
       await member.stop('SIGTERM');
       await member.start();
       await cluster.replicated(3, REPLICATED_MS);
-      if (member !== cluster.pd) await cluster.lead(member, REPLICATED_MS);
+      if (cluster.stores.includes(member)) await cluster.lead(member, REPLICATED_MS);
       while (load.count < before + 20) await Promise.race([load.done, pause(20)]);
     }
     await load.stop();

@@ -1,8 +1,10 @@
 /** Data directories of earlier releases open without loss. Their journals are embedded here byte for byte. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { gunzipSync } from 'node:zlib';
 import { latin1, Prng, silentLogger } from '@tessera/base';
-import { createMemoryEnv, ManualClock, MemoryDisk, microtasks } from '@tessera/env/memory';
+import { createMemoryEnv, ManualClock, MemoryDisk, microtasks, withTime } from '@tessera/env/memory';
+import { PdClient } from '@tessera/pd-client';
 import { defaultPdConfig } from './config/config.ts';
 import { ReplicatedLog } from './state/replicated-log.ts';
 import { createPd } from './testing/create-pd.ts';
@@ -176,4 +178,54 @@ test('old data: regions migrate from the replicated state to the region storage 
   const second = await createPd(env, config);
   assert.deepEqual(await regions(), [known[0], known[2]]);
   await second.close();
+});
+
+/** The files of release 0.6.0, compressed with gzip, after a store has bootstrapped the cluster. They have no generation. */
+const WITHOUT_GENERATION = {
+  'journal/0000000000000001.log':
+    'H4sIAAAAAAACA9VWTWwUVRzvbEtZR9D6JEgRcZnGgLqz87Wzs9ugiVgIIQVqoUYJps7OvHaGnd2ZzrxtrbVBgx8HDxpNOGiExBgV/IgHPXmBaO' +
+    'JBoxfBEIMakWi4oDEaTSTx/3Z3lpnZbjl58G2y3ff///7fH6/7942N7NozKjM9zbP5wB8fPHTi5PmDvn1xx/hueR3QUj1Xz+G3L3zH9MRPeF8K' +
+    '/+uhb4+lYrrZGP6OCJ7Svfcuv98N3zipiPAI/O2NCJ/+4oc3ksLh/faoMIM2oPXsDYJnCoZTDwj2J20TpSvqV5dObX7kLNX9OMD6IrpLRz45nd' +
+    'Qd2p6I6u5nx9kxNuWZA299eOa55985eeY8s36tRYg3LAiSrOVE+EjDsizl89wSdKWQV4b7Z4s5NZfftpLgIMC+Tj06AcpXRDx64tlHLyY9Cj1+' +
+    'Oh7tKNrFCjRaTZNVRSwpebmkaaJaACeECp4PPN3AgVDFRBfE1kG3pHvQypHtO+6bGN2fuXT8m3P9WxrfSEESm722NtsUWtKIEWkALjjU3/KJpo' +
+    '57ZujHZABhgEPxADJoIzsotJIhlHWjUveEwLCwWXewjxjpKBPDv9SLXuhlB30cuHXfwJPTvgsChlsjvutQid9SC5yJp33dxCZfdU3Mz+k24c26' +
+    'rxPbrXHDnBhwWc4hZb6qP9bBVNpc4lZwjfc9o4EzsaPPA1+ibB/P1HFA+HrNJtzwAtx1ky/rAeYNNwAKlFtWs02yh31gEcOKA0I2vTcx8wRTBq' +
+    '2QpMpqUSuWxAJVM+fbBEelpZC2pO42dynVJa2gFtq+GV6drwZtn5TEWcxyuKaXHaoqzC9PfOgB3nGnIRlTuhNgbnEuXlKCfHZjty5ywC5U6T+Z' +
+    'oz5olesic+QsXvk82Ybp1v37uM+3oVvZte02tOyAuP68EBDdJ9DjaBph1uhgQxNSQACTldckVVLzBbkoyqJW0vJ5vgux8/CSWBSLRU2WNDSENr' +
+    'E3dxiCFcZGQALi2U3dEkzsKnWr6qH0uj9LPx3vGWhs1AchTDaSm5f3vHkumZswd1I8NzmUZTPdzOmO4xqNHdsa/1+otXvBxPURa7Nf/v110lro' +
+    'zSDTYW1DN2u+PkXQqvTZj1976t0rv79SGehF29H9rLYcnlaR1IPG78my65IAWtibpHlqpOjCp3tfPIWOMehVhlWWVyQsUT0JmWkG3RjtT6VY4F' +
+    'i2z4KxQilLumsFbVVRTmK2rW7VmRdzhZy48zLdweNrBFL1wA3edeANE2gDYMliaFY/gwStimT1np+37kxmNcz66/Ea/h/COwzuro78M3D31o/+' +
+    'SoYXhv9AvGlmkMve1B4bPItrMJUSOrDA2WZjI+pkdwA/tFKxAEOUL2giXZOWDnuPGxvJVHG1jP2MZ2bK2NCrOEMsnGmuqhzs+4pdAzVcExVYts' +
+    'ctoilkdpqU0d6mSTlpUpXlfGFpk4dcu4bNbnYCNMOuidvhp3SDBOjhBa7pIojIoAgUNCUFSS1pMmx6WS4UJaWkiaWiAqAGxMK6Q6xuEOLXYaH/' +
+    'E28e6kJHqAo62AxVWT7UfbTCGSmzJdEed14j7iMMepKJ7ORI5FDZqQWOjjU8a9yEBxoai5g+z6EPEhAN1/frXvjqA2Gmrvt6jYDZ9uMFb33kKc' +
+    'typh1Urr5s/wL6HUMNRQsAAA==',
+  'journal/0000000000000001.snap':
+    'H4sIAAAAAAACAwsJDnAJ9gswYmSAgGAovWRLRLcgkGbk4uJYvuVqe/fqVawsHIwSjGCFjFZcFlxMBSkCUKmrdxmlxDJKSgqs9PUNjcz1DIDQ0M' +
+    'rIyNDExIqtzELPVM/Eib0ktbg4tSiRAQCMniqUcwAAAA==',
+  'member-marks': 'H4sIAAAAAAACA1t2TFdTkIGBgYufY/mWq+3dq1exChy7wSLBBwAhJWN/GQAAAA==',
+  'member-start': 'H4sIAAAAAAACA8vwim3iZ2Bg4OLlWL7lanv36lWsAsdusAAAE/30vxcAAAA=',
+  'region-meta/regions':
+    'H4sIAAAAAAACAwsJDnAJcnU3ZJEK2SbGwMDAxcfBpMTCwSjAqMXCwSzAKNHU0NCg0L845fkOoKwCM5ckB5MQZwUDAyOQy/AbrJQVolSBFSjJIs' +
+    'VZxAABCElWoCQ7lwoHmxBCEqwOzRB2oDpOoDoOIYSkFMgyNPM4geq4geq4hBCSUlgcxQ10fwfI/QCd6Zqy5gAAAA==',
+};
+
+test('old data: a directory of release 0.6.0 is in the first generation until it is recovered', async () => {
+  const env = createMemoryEnv({ log: silentLogger });
+  for (const directory of ['journal', 'region-meta']) await env.disk.makeDirectory(`pd/${directory}`);
+  for (const [name, content] of Object.entries(WITHOUT_GENERATION)) {
+    const file = await env.disk.open(`pd/${name}`, 'create');
+    await file.write(gunzipSync(Buffer.from(content, 'base64')), 0);
+    await file.close();
+  }
+  const generationAfterStart = async (isForced: boolean): Promise<number> => {
+    const config = { 'data-dir': 'pd', 'client-urls': 'http://127.0.0.1:2379', 'force-new-cluster': isForced };
+    const pd = await createPd(env, defaultPdConfig(config));
+    const client = await PdClient.connect(env, { endpoints: ['127.0.0.1:2379'] });
+    assert.equal((await client.getStore(1)).store.address, '127.0.0.1:23386');
+    client.close();
+    await pd.close();
+    return client.progress.generation;
+  };
+  assert.equal(await withTime(env.clock, generationAfterStart(false)), 1);
+  assert.ok((await withTime(env.clock, generationAfterStart(true))) > 1);
 });
