@@ -28,13 +28,13 @@ class Site {
     this.stores = stores;
   }
 
-  static async start(directory: string, stores: number): Promise<Site> {
+  static async start(directory: string, stores: number, replicas: number, members: number): Promise<Site> {
     const cluster = await Deployment.create(directory, false);
     const { servers } = await cluster.startPds(
       'tikv',
       'pd',
-      cluster.pdPorts.slice(0, 1),
-      `[replication]\nmax-replicas = ${stores}\n`,
+      cluster.pdPorts.slice(0, members),
+      `[replication]\nmax-replicas = ${replicas}\n`,
     );
     return new Site(cluster, must(servers[0], 'a member was started'), await cluster.startStores('tessera', stores));
   }
@@ -65,7 +65,7 @@ class Site {
   }
 
   async run(line: string): Promise<{ readonly isOk: boolean; readonly output: string }> {
-    const address = /^(verify|list|copy) /.test(line) ? [] : ['--pd', this.pd.address];
+    const address = /^(verify|list|copy|backup log truncate) /.test(line) ? [] : ['--pd', this.pd.address];
     return await this.cluster.tessera(...line.split(' '), ...address).then(
       ({ stdout }) => ({ isOk: true, output: stdout }),
       ({ stdout, stderr }: { stdout: string; stderr: string }) => ({ isOk: false, output: stdout + stderr }),
@@ -175,6 +175,107 @@ async function runDataCommands(source: Site, target: Site, files: string): Promi
   );
   await target.works(`restore ${files}/full --log ${files}/log`);
   await target.step('the restored keys', () => target.serves());
+  await source.works(`backup log truncate ${files}/log --until ${now}`);
+}
+
+/** The site has a spare store, and three members. */
+async function runOperators(site: Site): Promise<void> {
+  const { cluster } = site;
+  type Peer = { store_id: number; is_learner?: boolean };
+  /** Waits until the last region has settled, and replaces the placeholders with its ID and those of the stores. */
+  const fill = async (line: string): Promise<string> => {
+    const stores = (await cluster.stores()).map(({ id }) => id);
+    let filled = line;
+    await cluster.until('the region has settled', async () => {
+      const { regions } = await cluster.askPd<{ regions: { id: number; leader: Peer; peers: Peer[] }[] }>(
+        'GET',
+        'regions',
+      );
+      const [previous, { id, leader, peers }] = [regions.at(-2), must(regions.at(-1), 'there is a region')];
+      const held = peers.map(({ store_id }) => store_id);
+      const ids: Readonly<Record<string, number | undefined>> = {
+        REGION: id,
+        PREVIOUS: previous?.id,
+        LEADER: leader.store_id,
+        FOLLOWER: held.find((store) => store !== leader.store_id),
+        SPARE: stores.find((store) => !held.includes(store)),
+      };
+      filled = line.replace(/[A-Z]{5,}/g, (name) => `${ids[name]}`);
+      const running = await cluster.askPd<string[] | null>('GET', 'operators');
+      return !running?.length && held.length === 2 && !peers.some((peer) => peer.is_learner);
+    });
+    return `ctl ${filled}`;
+  };
+  await site.works('ctl scheduler pause all 3600', 'ctl region split y');
+  for (const line of [
+    ...['region transfer-leader REGION FOLLOWER', 'operator add transfer-leader REGION FOLLOWER'],
+    ...['region transfer-peer REGION FOLLOWER SPARE', 'operator add transfer-peer REGION FOLLOWER SPARE'],
+    'operator add transfer-region REGION LEADER SPARE --roles leader,follower',
+    ...['operator add add-peer REGION SPARE', 'operator add add-learner REGION SPARE'],
+    ...['operator add remove-peer REGION FOLLOWER', 'operator add scatter-region REGION', 'region scatter REGION'],
+    ...['operator check REGION', 'operator history', 'operator show --kind leader,admin', 'operator remove --all'],
+    ...['region show REGION', 'region store LEADER', 'store show LEADER', 'store weight LEADER 2 2'],
+    ...['store label LEADER zone=a', 'store label LEADER --remove zone', 'store limit LEADER 400'],
+    ...['operator add merge-region REGION PREVIOUS', 'operator add split-region REGION --policy usekey --keys 7a'],
+  ])
+    await site.works(await fill(line));
+}
+
+async function runAdministration(site: Site, files: string): Promise<void> {
+  const [{ id } = { id: 0 }] = await site.cluster.stores();
+  const now = timestampIn(await site.output('ctl tso'));
+  const rules = (line: string): string => `config placement-rules ${line}`;
+  const lines = [
+    ...['region top size', 'region hot read', 'region hot write', 'region hot buckets', 'region check miss-peer'],
+    ...['scheduler resume all', `scheduler add evict-leader ${id}`, 'scheduler config evict-leader'],
+    ...[`scheduler remove evict-leader ${id}`, 'scheduler config balance-leader batch=5'],
+    ...[
+      'config set leader-schedule-limit 9',
+      'config set max-store-down-time 1h',
+      'config set enable-one-way-merge true',
+    ],
+    ...['load', 'save', 'disable', 'enable', 'rule-group set g 5 false', 'rule-group show', 'rule-group delete g'].map(
+      rules,
+    ),
+    ...['get pd --out group.json', 'set', 'load', 'save'].map((line) => rules(`rule-bundle ${line}`)),
+    `store label ${id} zone=a`,
+    ...['place p --prefix p --labels zone=a --replicas 1', 'rule-bundle delete p'].map(rules),
+    ...['replication-mode dr-auto-sync --label zone --primary a --dr b', 'replication-mode majority'],
+    ...[
+      'raw put a b',
+      'raw get a',
+      'raw scan',
+      'raw delete a',
+      'keyspace create shop',
+      'table migrations',
+      'table check',
+    ],
+    ...['trace put b c --txn', `watch --from ${now} --count 1`],
+    ...[`store delete ${id}`, `store cancel-delete ${id}`, `store progress ${id}`, 'store remove-tombstone'],
+  ];
+  await site.works(...lines.map((line) => `ctl ${line}`));
+  await site.works(`backup ${files}/changes --since ${now}`, `list ${files}/changes`);
+  await site.works(
+    'migrate check',
+    'migrate verify',
+    'migrate run',
+    'migrate prepare --to tikv',
+    'migrate stop',
+    'migrate abort',
+  );
+  await site.refuses(
+    /needs Tessera's PD/,
+    ...['region check no-leader', 'balance grant g', 'user token add ada', 'unsafe remove-failed-stores abort'].map(
+      (line) => `ctl ${line}`,
+    ),
+  );
+  await site.refuses(/not in recovery/, `ctl recover-volumes --to ${now}`);
+  await site.works(`ctl reset-ts ${BigInt(now) + (3_600_000n << 18n)}`, 'ctl member leader_priority pd-0 0');
+  for (const line of ['leader resign', 'leader transfer pd-0', 'delete name pd-2']) {
+    // TiKV's PD responds before it has a new leader.
+    const isAccepted = async (): Promise<boolean> => (await site.output(`ctl member ${line}`)) !== '';
+    await site.step(`ctl member ${line}`, () => site.cluster.until('PD accepts the command', isAccepted));
+  }
 }
 
 async function runCopy(source: Site, target: Site): Promise<void> {
@@ -270,13 +371,17 @@ async function runPdRecover(site: Site, files: string): Promise<void> {
 }
 
 export async function runCommands(directory: string): Promise<boolean> {
-  const sites = [await Site.start(join(directory, 'source'), 3)];
-  const another = async (name: string): Promise<Site> => {
-    sites.push(await Site.start(join(directory, name), 1));
+  const sites: Site[] = [];
+  const another = async (name: string, stores = 1, replicas = stores, members = 1): Promise<Site> => {
+    sites.push(await Site.start(join(directory, name), stores, replicas, members));
     return must(sites.at(-1), 'it was added');
   };
-  const source = must(sites[0], 'it was added');
   try {
+    const administered = await another('administered', 3, 2, 3);
+    await runOperators(administered);
+    await runAdministration(administered, directory);
+    await administered.cluster[Symbol.asyncDispose]();
+    const source = await another('source', 3);
     const restored = await another('restored');
     await runDataCommands(source, restored, directory);
     await restored.cluster[Symbol.asyncDispose]();

@@ -1,5 +1,5 @@
 /** The problems that `ctl doctor` can find through the HTTP API of TiKV's PD, which has no console to ask. */
-import { parseSize, TesseraError } from '@tessera/base';
+import { parseSize } from '@tessera/base';
 import { physicalMsOf } from '@tessera/codec/timestamp';
 import type { Problem } from '@tessera/dashboard/api';
 import type { PdApi } from './pd-api.ts';
@@ -22,15 +22,6 @@ type Schedule = Readonly<Record<string, unknown>>;
 /** The slow score from which PD stops moving leaders to a store. */
 const SLOW_SCORE = 80;
 const OLD_SAFE_POINT_MS = 86_400_000;
-
-/** Tessera's PD reports its name in place of a commit, and may deny this request to a user. */
-export async function isTikvPd(api: Api): Promise<boolean> {
-  const status = await api.get<{ readonly git_hash?: string } | undefined>('/status').catch((error: unknown) => {
-    if (!(error instanceof TesseraError) || error.code !== 'CLI:PdRefused') throw error;
-    return undefined;
-  });
-  return status?.git_hash !== undefined && status.git_hash !== 'tessera';
-}
 
 export async function problemsUnderTikvPd(api: Api, nowMs: number): Promise<Problem[]> {
   const members = await api.get<readonly { readonly name: string; readonly health: boolean }[]>('/health');

@@ -6,7 +6,7 @@ import { type ClusterEvent, type Overview, type Problem, REGIONS_NOT_CHECKED } f
 import { Command } from 'commander';
 import { UsageError } from '../common/failure.ts';
 import { json, print, visible } from '../common/terminal.ts';
-import { isTikvPd, problemsUnderTikvPd } from './doctor-tikv-pd.ts';
+import { problemsUnderTikvPd } from './doctor-tikv-pd.ts';
 import { table } from './listing.ts';
 import { type PdApi, withPd } from './pd-api.ts';
 import { isJson, timeoutOf, withPdOf } from './session.ts';
@@ -24,7 +24,7 @@ export function doctorCommand(): Command {
     .action(({ ignoreWarnings }: { readonly ignoreWarnings?: boolean }, command: Command) =>
       withPd(command, async (api, options) => {
         // This fails at once if no member is reachable, whereas a client would keep trying.
-        const isTikv = await isTikvPd(api);
+        const isTikv = await api.isTikvPd();
         const ofClient = await problemsOfClient(api);
         const reporting = isTikv ? problemsUnderTikvPd(api, Date.now()) : problemsOfConsole(api);
         const reported = await reporting.catch((error: unknown) => {

@@ -1,4 +1,5 @@
 /** `ctl operator`: lists running and finished scheduling operators, and creates and cancels them manually. */
+import { TesseraError } from '@tessera/base';
 import { Command } from 'commander';
 import { UsageError } from '../common/failure.ts';
 import { parseId, parsePositive, parseWord } from '../common/options.ts';
@@ -47,6 +48,29 @@ function printOperators(operators: readonly OperatorJson[], options: CtlOptions)
   print(`${table(['REGION', 'OPERATOR', 'STATUS', 'STEP', 'TIME', 'WHAT', 'WHY'], rows)}\n${operators.length} found`);
 }
 
+/** TiKV's PD describes each operator in one string. */
+function printDescriptions(descriptions: readonly string[], options: CtlOptions): void {
+  print(isJson(options) ? json(descriptions) : [...descriptions, `${descriptions.length} found`].join('\n'));
+}
+
+async function runningInTikvPd(api: PdApi, kinds: readonly string[]): Promise<string[]> {
+  const unknown = kinds.find((kind) => !TIKV_KINDS.includes(kind));
+  if (unknown !== undefined)
+    throw new UsageError(`TiKV's PD filters only by ${TIKV_KINDS.join(', ')}, not by ${unknown}`);
+  return (await api.get<string[] | null>(`/operators?${kinds.map((kind) => `kind=${kind}`).join('&')}`)) ?? [];
+}
+
+/** Newest first. */
+async function finishedInTikvPd(api: PdApi): Promise<string[]> {
+  const records = await api.get<string[]>('/operators/records').catch((error: unknown) => {
+    if (!(error instanceof TesseraError) || !error.message.includes('ErrOperatorNotFound')) throw error;
+    return [];
+  });
+  const endOf = (record: string): string => record.slice(record.lastIndexOf('finishAt:'));
+  return records.sort((a, b) => (endOf(a) < endOf(b) ? 1 : -1));
+}
+
+const TIKV_KINDS = ['leader', 'region', 'admin'];
 const KINDS = ['leader', 'region', 'replica', 'hot-region', 'merge', 'split', 'scatter', 'admin'];
 const POLICIES = ['scan', 'approximate', 'usekey'];
 
@@ -58,6 +82,7 @@ function showCommand(): Command {
     )
     .action(({ kind }: { kind?: string }, command: Command) =>
       withPd(command, async (api, options) => {
+        if (await api.isTikvPd()) return printDescriptions(await runningInTikvPd(api, kind?.split(',') ?? []), options);
         const query = kind === undefined ? '' : `&kind=${encodeURIComponent(kind)}`;
         printOperators(await api.get(`/operators?object${query}`), options);
       }),
@@ -70,8 +95,9 @@ function checkCommand(): Command {
     .argument('<region>', 'region ID')
     .action((region: string, _, command: Command) =>
       withPd(command, async (api, options) => {
-        const operator = await api.get<OperatorJson>(`/operators/${parseId('region', region)}?object`);
+        const operator = await api.get<OperatorJson | string>(`/operators/${parseId('region', region)}?object`);
         if (isJson(options)) return print(json(operator));
+        if (typeof operator === 'string') return print(operator);
         print(`${operator.desc} {${operator.brief}}: ${operator.status} after ${operator.duration_seconds} s`);
         print(`because: ${operator.reason}`);
         if (operator.outcome !== undefined) print(`ended: ${operator.outcome}`);
@@ -90,6 +116,7 @@ function historyCommand(): Command {
     .action(({ limit }: { limit: string }, command: Command) =>
       withPd(command, async (api, options) => {
         const wanted = parsePositive('--limit', limit);
+        if (await api.isTikvPd()) return printDescriptions((await finishedInTikvPd(api)).slice(0, wanted), options);
         printOperators((await api.get<OperatorJson[]>('/operators/records?object')).slice(0, wanted), options);
       }),
     );

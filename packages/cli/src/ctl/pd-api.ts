@@ -74,6 +74,15 @@ export class PdApi {
     }
   }
 
+  /** Tessera's PD reports its name in place of a commit, and may deny this request to a user. */
+  async isTikvPd(): Promise<boolean> {
+    const status = await this.get<{ readonly git_hash?: string } | undefined>('/status').catch((error: unknown) => {
+      if (!(error instanceof RefusedError)) throw error;
+      return undefined;
+    });
+    return status?.git_hash !== undefined && status.git_hash !== 'tessera';
+  }
+
   /** Sends a request to the status port of a store. */
   requestStore(address: string, method: string, path: string): Promise<HttpResult> {
     return requestHttp(this.#network, address, path, { ...this.#httpOptions(), method });

@@ -43,7 +43,7 @@ function switchCommand(name: string, value: boolean): Command {
       value ? 'enable placement rules' : 'disable placement rules, so that only max-replicas and location-labels apply',
     )
     .action((_, command: Command) =>
-      withPd(command, async (api) => api.report(await api.post('/config', { [SWITCH]: value }))),
+      withPd(command, async (api) => api.report(await api.post('/config', { [SWITCH]: String(value) }))),
     );
 }
 

@@ -292,14 +292,14 @@ function scatterCommand(): Command {
         if (regions.length > 0 === range) throw new UsageError('specify either region IDs or --start and --end');
         const chosen = range
           ? { start_key: checkHex(flags.start ?? ''), end_key: checkHex(flags.end ?? '') }
-          : { region_ids: regions.map((region) => parseId('region', region)) };
-        const answer = await api.post<{ 'processed-percentage': number; failures: Record<string, string> }>(
+          : { regions_id: regions.map((region) => parseId('region', region)) };
+        const answer = await api.post<{ 'processed-percentage': number; failures?: Record<string, string> }>(
           '/regions/scatter',
           { ...chosen, group: flags.group },
         );
         if (isJson(options)) return print(json(answer));
         print(`${answer['processed-percentage']} % scattered`);
-        for (const [id, why] of Object.entries(answer.failures)) print(`region ${id}: ${why}`);
+        for (const [id, why] of Object.entries(answer.failures ?? {})) print(`region ${id}: ${why}`);
       }),
     );
 }

@@ -117,7 +117,9 @@ function removeCommand(): Command {
     .action((name: string, store: string | undefined, _, command: Command) =>
       withPd(command, async (api) => {
         const suffix = store === undefined ? '' : `-${parseId('store', store)}`;
-        api.report(await api.delete(`/schedulers/${segment(fullName(name) + suffix)}`));
+        // TiKV's PD has no message for the removal of a store.
+        const message = await api.delete<string | null>(`/schedulers/${segment(fullName(name) + suffix)}`);
+        api.report(message ?? 'The store is removed from the scheduler.');
       }),
     );
 }
@@ -155,7 +157,7 @@ function configCommand(): Command {
     .action((name: string, settings: string[], _, command: Command) =>
       withPd(command, async (api) => {
         const path = `/scheduler-config/${segment(fullName(name))}`;
-        if (settings.length === 0) return print(json(await api.get(path)));
+        if (settings.length === 0) return print(json(await api.get((await api.isTikvPd()) ? `${path}/list` : path)));
         const changes = settings.map((text) => {
           const at = text.indexOf('=');
           if (at <= 0) throw new UsageError(`"${text}" is not of the form key=value`);

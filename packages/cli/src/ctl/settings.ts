@@ -40,7 +40,11 @@ export function configCommand(): Command {
     .argument('<key>', 'config key')
     .argument('<value>', 'new value')
     .action((key: string, value: string, _, command: Command) =>
-      withPd(command, async (api) => api.report(await api.post('/config', { [key]: value }))),
+      withPd(command, async (api) => {
+        // TiKV's PD does not convert a string to the type of the setting. pd-ctl sends numbers in the same way.
+        const isNumber = /^-?\d+(\.\d+)?$/.test(value) && (await api.isTikvPd());
+        api.report(await api.post('/config', { [key]: isNumber ? Number(value) : value }));
+      }),
     );
   return new Command('config')
     .description('show and change the PD configuration at runtime; changes apply immediately and are persisted')

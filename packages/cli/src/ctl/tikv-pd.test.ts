@@ -1,7 +1,7 @@
-/** `ctl doctor` against a server that gives the responses of TiKV's PD 8.5.6. */
+/** `ctl` against a server that gives the responses of TiKV's PD 8.5.6. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { silentLogger } from '@tessera/base';
+import { fromUtf8, silentLogger } from '@tessera/base';
 import { createNodeEnv } from '@tessera/env/node';
 import { GrpcServer, Status } from '@tessera/grpc';
 import { PD } from '@tessera/proto/pdpb';
@@ -27,10 +27,10 @@ const HEALTHY = {
   'gc/safepoint': { service_gc_safe_points: [{ service_id: 'gc_worker', expired_at: 2 ** 63, safe_point: 0 }] },
 };
 
-async function doctor(
-  responses: Readonly<Record<string, unknown>>,
-  tsoError?: string,
-): Promise<[exitCode: number, ...problems: string[]]> {
+type Responses = Readonly<Record<string, unknown>>;
+
+/** A request with a body has the key `PATH BODY`. Returns the exit code and the printed lines. */
+async function ctl(line: string, responses: Responses, tsoError?: string): Promise<[number, ...string[]]> {
   const env = createNodeEnv({ log: silentLogger });
   const server = new GrpcServer(env);
   const header = { clusterId: 7n };
@@ -48,8 +48,8 @@ async function doctor(
     host: '127.0.0.1',
     port: 0,
     onSocket: (socket) => server.onSocket(socket),
-    onHttpRequest: ({ target }) => {
-      const response = responses[target.replace('/pd/api/v1/', '')];
+    onHttpRequest: ({ target, body }) => {
+      const response = responses[`${target.replace('/pd/api/v1/', '')} ${fromUtf8(body)}`.trim()];
       return response === undefined
         ? { status: 404, body: 'Not Found' }
         : { status: 200, body: JSON.stringify(response) };
@@ -59,14 +59,47 @@ async function doctor(
   let out = '';
   Object.assign(terminal, { out: (text: string) => (out += text), err: () => undefined });
   try {
-    const exitCode = await runCli(['ctl', '--pd', `127.0.0.1:${listener.port}`, '--timeout', '60', 'doctor']);
-    return [exitCode, ...out.split('\n').filter((line) => /^(critical|warning)/.test(line))];
+    const exitCode = await runCli(['ctl', '--pd', `127.0.0.1:${listener.port}`, '--timeout', '60', ...line.split(' ')]);
+    return [exitCode, ...out.trimEnd().split('\n')];
   } finally {
     Object.assign(terminal, original);
     server.close();
     await listener.close();
   }
 }
+
+async function doctor(responses: Responses, tsoError?: string): Promise<[exitCode: number, ...problems: string[]]> {
+  const [exitCode, ...lines] = await ctl('doctor', responses, tsoError);
+  return [exitCode, ...lines.filter((line) => /^(critical|warning)/.test(line))];
+}
+
+test("ctl: sends the types and uses the routes that TiKV's PD requires, and prints its operators", async () => {
+  const [older, newer] = ['07:12:02.5', '07:12:03'].map((time) => `move {} (finishAt:2026-12-30 ${time} +0000 UTC)`);
+  const responses = {
+    ...HEALTHY,
+    'config {"leader-schedule-limit":9}': 'updated',
+    'config {"replication.enable-placement-rules":"false"}': 'updated',
+    'regions/scatter {"regions_id":[7],"group":""}': { 'processed-percentage': 100 },
+    'scheduler-config/label-scheduler/list': {},
+    'schedulers/evict-leader-scheduler-1': null,
+    'operators?kind=leader&kind=admin': [newer],
+    'operators/7?object': 'status: SUCCESS',
+    'operators/records': [older, newer],
+  };
+  const outputs = {
+    'config set leader-schedule-limit 9': ['updated'],
+    'config placement-rules disable': ['updated'],
+    'region scatter 7': ['100 % scattered'],
+    'scheduler config label': ['{}'],
+    'scheduler remove evict-leader 1': ['The store is removed from the scheduler.'],
+    'operator show --kind leader,admin': [newer, '1 found'],
+    'operator check 7': ['status: SUCCESS'],
+    'operator history': [newer, older, '2 found'],
+  };
+  for (const [line, lines] of Object.entries(outputs))
+    assert.deepEqual(await ctl(line, responses), [0, ...lines], line);
+  assert.equal((await ctl('operator show --kind merge', responses))[0], 2);
+});
 
 test("ctl doctor: checks members, stores, regions and safe points under TiKV's PD", async () => {
   assert.deepEqual(await doctor(HEALTHY), [0]);
