@@ -6,6 +6,7 @@ import { parseArgs } from 'node:util';
 import { must } from '@tessera/base';
 import { runCommands } from './commands.ts';
 import { compareCalls } from './differential.ts';
+import { runMembers } from './members.ts';
 import { compareSettings } from './settings.ts';
 
 const { values, positionals } = parseArgs({
@@ -20,6 +21,7 @@ const seeds = Array.from({ length: Number(values.seeds) }, (_, i) => Number(valu
 const PARTS: Readonly<Record<string, (directory: string) => Promise<boolean>>> = {
   calls: (directory) => compareCalls(directory, seeds, values.record),
   commands: runCommands,
+  members: runMembers,
   settings: (directory) => compareSettings(directory, seeds),
 };
 

@@ -179,7 +179,7 @@ export class PdSwitchover {
       const reasons = [...late.map(describeDelay), ...silent.map(({ error }) => describeError(error))];
       const advice =
         phase === TakeoverPhase.COPIED
-          ? "Keep TiKV's PD running, and start a majority of the successors"
+          ? "Start a majority of the successors. Keep TiKV's PD running or, if it has stopped, serve its data directories with etcd 3.5"
           : "Stop all members of TiKV's PD";
       throw new TakeoverError(`${reasons.join('; ')}. ${advice}. ${PAUSED}`);
     }
