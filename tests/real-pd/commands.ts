@@ -215,7 +215,7 @@ async function runOperators(site: Site): Promise<void> {
     ...['operator add remove-peer REGION FOLLOWER', 'operator add scatter-region REGION', 'region scatter REGION'],
     ...['operator check REGION', 'operator history', 'operator show --kind leader,admin', 'operator remove --all'],
     ...['region show REGION', 'region store LEADER', 'store show LEADER', 'store weight LEADER 2 2'],
-    ...['store label LEADER zone=a', 'store label LEADER --remove zone', 'store limit LEADER 400'],
+    ...['store limit LEADER 400'],
     ...['operator add merge-region REGION PREVIOUS', 'operator add split-region REGION --policy usekey --keys 7a'],
   ])
     await site.works(await fill(line));
@@ -238,7 +238,7 @@ async function runAdministration(site: Site, files: string): Promise<void> {
       rules,
     ),
     ...['get pd --out group.json', 'set', 'load', 'save'].map((line) => rules(`rule-bundle ${line}`)),
-    `store label ${id} zone=a`,
+    ...['rack=a', '--remove rack', 'zone=a'].map((change) => `store label ${id} ${change}`),
     ...['place p --prefix p --labels zone=a --replicas 1', 'rule-bundle delete p'].map(rules),
     ...['replication-mode dr-auto-sync --label zone --primary a --dr b', 'replication-mode majority'],
     ...[
@@ -278,7 +278,7 @@ async function runAdministration(site: Site, files: string): Promise<void> {
   }
 }
 
-async function runCopy(source: Site, target: Site): Promise<void> {
+async function runCopy(source: Site, target: Site, end: 'cutover' | 'promote'): Promise<void> {
   const [from, to] = [source, target].map(({ pd }) => `tessera://${pd.address}`);
   const following = source.run(`copy ${from} ${to} --follow`);
   await source.cluster.until(
@@ -286,8 +286,10 @@ async function runCopy(source: Site, target: Site): Promise<void> {
     async () => /following/.test(await source.output(`copy status ${to}`)),
     2000,
   );
-  await source.works(`copy cutover ${from} ${to}`, `copy reopen ${from}`);
-  await source.step('copy --follow', async () => assert.ok((await following).isOk));
+  if (end === 'cutover') {
+    await source.works(`copy cutover ${from} ${to}`, `copy reopen ${from}`);
+    await source.step('copy --follow', async () => assert.ok((await following).isOk));
+  } else await Promise.all([source.works(`copy promote ${to}`), following]);
   await target.step('the copied keys', () => target.serves());
 }
 
@@ -385,8 +387,11 @@ export async function runCommands(directory: string): Promise<boolean> {
     const restored = await another('restored');
     await runDataCommands(source, restored, directory);
     await restored.cluster[Symbol.asyncDispose]();
+    const promoted = await another('promoted');
+    await runCopy(source, promoted, 'promote');
+    await promoted.cluster[Symbol.asyncDispose]();
     const copied = await another('copied');
-    await runCopy(source, copied);
+    await runCopy(source, copied, 'cutover');
     await runRecoveries(source, copied, directory);
     return sites.every(({ hasPassed }) => hasPassed);
   } finally {

@@ -51,7 +51,7 @@ function draw(prng: Prng, current: ReadonlyMap<string, unknown>, share: number):
       continue;
     if (typeof value === 'number') drawn.set(key, prng.int(1, 8));
     else if (/^(true|false)$/.test(`${value}`)) drawn.set(key, prng.chance(0.5));
-    else if (/^\d.*s$/.test(`${value}`)) drawn.set(key, `${prng.int(2, 50)}s`);
+    else if (/^\d.*s$/.test(`${value}`)) drawn.set(key, `${prng.int(2, 50)}${`${value}`.endsWith('ms') ? 'ms' : 's'}`);
   }
   return drawn;
 }

@@ -4,7 +4,7 @@
  */
 import { describeError, fromUtf8 } from '@tessera/base';
 import type { TakeoverFinding } from '@tessera/proto/pdpeer';
-import { CONFIG, checkPdConfig, defaultPdConfig, readValues } from '../config/config.ts';
+import { CONFIG, checkPdConfig, defaultPdConfig, maxMergeKeys, readValues } from '../config/config.ts';
 import type { PdConfig } from '../config/items.ts';
 import { HOT_REGION } from '../schedule/schedulers/hot-region.ts';
 import { BALANCE_RANGE, SCATTER_RANGE, SCATTER_RANGE_PREFIX } from '../schedule/schedulers/range-balance.ts';
@@ -26,6 +26,7 @@ export const DERIVED_SETTINGS = [
   'pd-server.enable-gogc-tuner',
   'schedule.store-balance-rate',
 ];
+const MERGE_KEYS = 'schedule.max-merge-region-keys';
 
 export interface TikvConfig extends Json {
   readonly schedule?: Json & {
@@ -161,5 +162,9 @@ export function overriddenSettings(state: PdState, keys: Keys, config: PdConfig)
       `${key} = ${JSON.stringify(value)}, which its config sets to ${JSON.stringify(CONFIG.shown(key, config[key]))}`,
     ];
   });
+  const carried = readValues(Object.entries(saved));
+  const [before, after] = [defaultPdConfig(carried), { ...config, ...carried }].map(maxMergeKeys);
+  if (before !== after && config[MERGE_KEYS] === 0)
+    overridden.push(`${MERGE_KEYS} = ${before}, which follows max-merge-region-size to ${after}`);
   return overridden.map((text) => leftBehind(`while ${config.name} leads, the setting ${text}`));
 }

@@ -444,6 +444,12 @@ test('takeover: the TTL of a label ends at the same time in every time zone', as
   assert.match(scene.findings.join(), /while pd2 leads, the setting schedule.enable-one-way-merge = "false"/);
 });
 
+test("takeover: names a setting that is derived from one in a successor's config", async () => {
+  await using scene = await Scene.start(() => ({ 'schedule.max-merge-region-size': 2 }));
+  await scene.during(scene.move().check());
+  assert.match(scene.findings.join(), /max-merge-region-keys = 540000, which follows max-merge-region-size to 20000/);
+});
+
 test('takeover: commits the window that is current, if the old leader saves one at the same time', async () => {
   await using scene = await Scene.start();
   let saves = 0;
@@ -570,6 +576,7 @@ test("revert: retires Tessera's PD permanently, and can be repeated after a kill
   await scene.during(revert(5000, scene.env, true));
   for (const loss of [/schedule.max-store-group-size = 12/, /evict-leader-scheduler/, /the rate limits/])
     assert.match(scene.findings.slice(-3).join(), loss);
+  await trio.call(leader, pdpb.PD.StoreHeartbeat, { stats: { storeId: STORE.id } });
   const lastTs = await trio.timestamp(leader);
   const lastId = (await trio.call(leader, pdpb.PD.AllocID, {})).id;
 
