@@ -22,6 +22,7 @@ import { readU64, u64Bytes } from '../state/stored-values.ts';
 import { blocker, leftBehind } from './common.ts';
 import { settingsFromTikv } from './convert-settings.ts';
 import { type EtcdCopy, liveKeys } from './etcd-copy.ts';
+import type { MoveRecord } from './fence.ts';
 
 /** The keys below `/pd/CLUSTER-ID/` that have the same format in both PDs. */
 export const SHARED_KEYS = new RegExp(
@@ -44,7 +45,8 @@ export function ownPart(keys: Keys, key: string): string | undefined {
 }
 
 /** Converts a copy of TiKV's PD in place, with one new revision. Clients' keys keep their revisions and leases. */
-export function convertFromTikv({ state, etcdClusterId }: EtcdCopy, windowEndNs: bigint): TakeoverFinding[] {
+export function convertFromTikv({ state, etcdClusterId }: EtcdCopy, record: MoveRecord): TakeoverFinding[] {
+  const windowEndNs = BigInt(record.windowEndNs);
   const keys = keysOf(state);
   const findings = [...checkCluster(state, keys), ...checkPlacement(state, keys)];
   const writes = new Map<string, Uint8Array | string | undefined>();
@@ -74,8 +76,9 @@ export function convertFromTikv({ state, etcdClusterId }: EtcdCopy, windowEndNs:
   const keyspaceIdEnd = readU64(state.kv.get(`${keys.root}/keyspaces/alloc_id`)?.value);
   if (keyspaceIdEnd !== undefined) writes.set(keys.keyspaceIdFloor, u64Bytes(keyspaceIdEnd + 1n));
   writes.set(keys.timestamp, u64Bytes(windowEndNs + 1_000_000n));
-  // The stores may have seen a generation of an earlier PD of Tessera, of which TiKV's PD has no record.
-  writes.set(...nextGeneration(state.kv, Number(windowEndNs / 1_000_000n)));
+  // The stores may have seen a generation of an earlier PD of Tessera, of which TiKV's PD has no record. The window may
+  // end far in the future, and a generation from it would exceed that of a later `pd-recover`.
+  writes.set(...nextGeneration(state.kv, record.committedMs ?? Number(windowEndNs / 1_000_000n)));
   writes.set(PD_KEYS.etcdClusterId, u64Bytes(etcdClusterId));
   writes.set(PD_KEYS.pdMove, undefined);
   applyWrites(state, writes);

@@ -26,6 +26,8 @@ export interface MoveRecord {
   readonly windowEndNs: string;
   /** The time after the loss of its quorum by which the old leader has certainly stopped serving. */
   readonly quietMs: number;
+  /** The Unix time of the commit in milliseconds, which becomes PD's generation. Release 0.6.0 does not write it. */
+  readonly committedMs?: number;
 }
 
 const FENCED = utf8('this PD was replaced by Tessera');
@@ -67,11 +69,12 @@ export async function draftRecord(
 }
 
 /** Returns the committed record, which is that of other successors if they were first. */
-export async function commitMove(channel: GrpcClient, peerUrls: readonly string[]): Promise<MoveRecord> {
+export async function commitMove(channel: GrpcClient, peerUrls: readonly string[], nowMs: number): Promise<MoveRecord> {
   for (let attempt = 0; attempt < COMMIT_ATTEMPTS; attempt++) {
     const committed = await readRecord(channel);
     if (committed !== undefined) return committed;
-    const { record, keys, compare } = await draftRecord(channel, peerUrls);
+    const { record: draft, keys, compare } = await draftRecord(channel, peerUrls);
+    const record = { ...draft, committedMs: Math.floor(nowMs) };
     // Followers connect to the first client URL of their leader, and panic if it has none.
     const leader = pdpb.Member.encode({ name: 'tessera', memberId: NO_MEMBER, clientUrls: peerUrls, peerUrls });
     const success = [

@@ -139,7 +139,7 @@ export class Successor {
     return await this.#withPredecessor(async (channel) => {
       const { record } = await draftRecord(channel, this.#peerUrls);
       const copy = await copyEtcd(channel);
-      const findings = [...own, ...this.#checkConfig(copy.state), ...convertFromTikv(copy, BigInt(record.windowEndNs))];
+      const findings = [...own, ...this.#checkConfig(copy.state), ...convertFromTikv(copy, record)];
       const { header, members, leader } = await channel.unary(pdpb.PD.GetMembers, {}, CALL);
       const leaderUrl = leader?.clientUrls[0];
       if (leaderUrl === undefined) throw new GrpcError(Status.UNAVAILABLE, 'PD has no leader');
@@ -219,7 +219,9 @@ export class Successor {
 
   async #commit(): Promise<TakeoverStatusInit> {
     if (this.#phase === TakeoverPhase.STANDBY)
-      this.#requireOwn(await this.#withPredecessor((channel) => commitMove(channel, this.#peerUrls)));
+      this.#requireOwn(
+        await this.#withPredecessor((channel) => commitMove(channel, this.#peerUrls, this.#options.env.clock.wallMs())),
+      );
     return this.#status();
   }
 
@@ -262,7 +264,7 @@ export class Successor {
     if (!isWhole || !isFrozen || state.kv.get(PD_KEYS.pdMove) === undefined)
       throw new GrpcError(Status.ABORTED, 'its state changed during the copy, although it is frozen');
     // It is too late to refuse, because TiKV's PD is fenced.
-    for (const { check, message } of convertFromTikv(copy, BigInt(record.windowEndNs)))
+    for (const { check, message } of convertFromTikv(copy, record))
       this.#options.log.warn?.("a finding about the state of TiKV's PD", { check, finding: message });
     // The deletions of the first copied revision are unknown, so no watch may start there.
     if (state.kv.compactRevision > 1) state.kv.compact(state.kv.compactRevision + 1);

@@ -450,6 +450,14 @@ test("takeover: names a setting that is derived from one in a successor's config
   assert.match(scene.findings.join(), /max-merge-region-keys = 540000, which follows max-merge-region-size to 20000/);
 });
 
+test('takeover: begins a generation that a recovery right after it exceeds', async () => {
+  await using scene = await Scene.start();
+  scene.old.saveWindow();
+  await scene.during(scene.run());
+  const generation = Number((await scene.get(PD_KEYS.generation)).text);
+  assert.ok(generation > 1 && generation <= scene.trio.clock.wallMs(), `${generation}`);
+});
+
 test('takeover: commits the window that is current, if the old leader saves one at the same time', async () => {
   await using scene = await Scene.start();
   let saves = 0;
