@@ -26,7 +26,7 @@ export interface MoveRecord {
   readonly windowEndNs: string;
   /** The time after the loss of its quorum by which the old leader has certainly stopped serving. */
   readonly quietMs: number;
-  /** The Unix time of the commit in milliseconds, which becomes PD's generation. Release 0.6.0 does not write it. */
+  /** The Unix time of the commit in milliseconds, which becomes PD's generation. Absent before `SINCE.pdGenerations`. */
   readonly committedMs?: number;
 }
 
