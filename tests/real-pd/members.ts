@@ -40,7 +40,7 @@ async function move(cluster: Deployment, peerPort: number | undefined, old: read
   await Promise.all([running, ...old.map((server) => server.exit())]);
 }
 
-async function joinEachOther(cluster: Deployment): Promise<void> {
+async function joinTikvPd(cluster: Deployment): Promise<void> {
   const [port = 0] = cluster.pdPorts;
   const flags = async (): Promise<string[]> => [
     ...['--name', 'joining', '--data-dir', `joining-${await unusedPort()}`, '--join', cluster.url(port)],
@@ -54,11 +54,9 @@ async function joinEachOther(cluster: Deployment): Promise<void> {
     assert.equal(members.length, 1);
     await cluster.tessera('ctl', 'tso', '--pd', cluster.pd);
   };
-  const { servers: old } = await cluster.startPds('tikv', 'old', [port]);
+  await cluster.startPds('tikv', 'old', [port]);
   await cluster.startStores('tessera', 1);
   await isRejected(cluster.tessera('pd', ...(await flags())), /it runs TiKV's PD/);
-  await move(cluster, (await startSuccessors(cluster, [port])).peerPorts[0], old);
-  await isRejected(cluster.run(process.env['PD_BIN'] ?? '', ...(await flags())), /TiKV's PD cannot join/);
 }
 
 /** The old members stop when only one successor has copied their state. Plain etcd serves it to the other two. */
@@ -154,7 +152,7 @@ async function alterResourceGroups(cluster: Deployment): Promise<void> {
 
 export async function runMembers(directory: string): Promise<boolean> {
   const steps = [
-    ['join', 'PD_BIN', joinEachOther],
+    ['join', 'PD_BIN', joinTikvPd],
     ['rescue', 'ETCD_BIN', rescueWithEtcd],
     ['pd-recover', 'PD_RECOVER_BIN', recoverWithTool],
     ['resource-groups', 'TIDB_BIN', alterResourceGroups],

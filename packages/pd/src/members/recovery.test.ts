@@ -61,18 +61,6 @@ test("join: TiKV's PD is rejected before it is asked to add a member", async () 
   assert.deepEqual(paths, ['/pdpb.PD/GetMembers']);
 });
 
-test("join: the request of TiKV's PD is rejected by every member, and that of etcdctl is not", async () => {
-  const trio = new Trio();
-  await trio.start();
-  const add = (member: number, timeoutMs: number) =>
-    trio.during(
-      trio.client(member).unary(etcd.Cluster.MemberAdd, { peerURLs: ['http://127.0.0.1:2410'] }, { timeoutMs }),
-    );
-  for (const member of [0, 1, 2]) await assert.rejects(add(member, 10_000), /TiKV's PD cannot join/);
-  assert.equal((await add(0, 5000)).members.length, 4);
-  await trio.close();
-});
-
 test('recovery: former members exit, and never start again even if the recovered member is down', async () => {
   const trio = new Trio();
   await trio.start();

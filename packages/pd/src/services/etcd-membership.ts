@@ -3,7 +3,7 @@
  * leadership.
  */
 import { describeError } from '@tessera/base';
-import { GrpcError, type ServerCall, Status } from '@tessera/grpc';
+import { GrpcError, Status } from '@tessera/grpc';
 import * as etcd from '@tessera/proto/etcdserverpb';
 import { checkUrl } from '../config/config.ts';
 import type { PdContext } from '../context.ts';
@@ -11,9 +11,6 @@ import type { Refusal } from '../state/refusal.ts';
 import { etcdMembers } from './etcd-cluster.ts';
 import { etcdHeader, rejectedError } from './etcd-header.ts';
 import type { Rpc } from './rpc.ts';
-
-const ETCDCTL_TIMEOUT_MS = 5000;
-const TIKV_PD_TIMEOUT_MS = 10_000;
 
 /** Every member parses a peer URL when it applies the change, so an invalid one must never reach the log. */
 function checked(peerUrls: readonly string[]): readonly string[] {
@@ -26,21 +23,6 @@ function checked(peerUrls: readonly string[]): readonly string[] {
   return peerUrls;
 }
 
-/**
- * TiKV's PD cannot replicate with this one, so its `--join` would leave a member that never starts. Its request differs
- * from that of `etcdctl member add` only in the timeout, which is 10 s instead of 5 s (`AddEtcdMember` in
- * pkg/utils/etcdutil). A request that is not recognized adds a learner, which counts towards no quorum.
- */
-function rejectTikvPd({ deadlineMs = 0, receivedMs }: ServerCall): void {
-  const timeoutMs = deadlineMs - receivedMs;
-  if (timeoutMs <= ETCDCTL_TIMEOUT_MS || timeoutMs > TIKV_PD_TIMEOUT_MS) return;
-  throw new GrpcError(
-    Status.FAILED_PRECONDITION,
-    "TiKV's PD cannot join Tessera's PD, and nothing was changed: start the member with Tessera's PD instead. " +
-      'If this request is from etcdctl, repeat it with the default --command-timeout',
-  );
-}
-
 export function registerEtcdMembership(rpc: Rpc, pd: PdContext): void {
   const { group, membership } = pd;
   const respond = async (change: Promise<Refusal | undefined>) => {
@@ -48,8 +30,7 @@ export function registerEtcdMembership(rpc: Rpc, pd: PdContext): void {
     if (refused !== undefined) throw rejectedError(refused);
     return { header: etcdHeader(pd), members: etcdMembers(group) };
   };
-  rpc.unary(etcd.Cluster.MemberAdd, async ({ peerURLs, isLearner }, call) => {
-    if (!isLearner) rejectTikvPd(call);
+  rpc.unary(etcd.Cluster.MemberAdd, async ({ peerURLs, isLearner }) => {
     const added = await membership.add(checked(peerURLs), isLearner);
     if ('kind' in added) throw rejectedError(added);
     const members = etcdMembers(group);
