@@ -204,7 +204,9 @@ export class MigrationModel {
    */
   async #merge(): Promise<void> {
     const forgetStep = this.#drawer.savepoint();
-    const step = this.#prng.chance(0.5) ? this.#drawer.data(this.#reference) : this.#drawer.schema(this.#reference);
+    const step = this.#drawer[this.#prng.pick(['data', 'data', 'schema', 'schema', 'conditional'] as const)](
+      this.#reference,
+    );
     const list = this.#list.toSpliced(-1, 0, { name: `branch-${this.#releases.length}`, steps: [{ step }] });
     await using db = await this.#start();
     const before = await this.#read(db);

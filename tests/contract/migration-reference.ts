@@ -144,6 +144,18 @@ export class StepDrawer {
     };
   }
 
+  /** Calls its step only if `up` reads the value that the reference has now. */
+  conditional({ done: { 0: expected } }: Reference): DrawnStep {
+    const value = ++this.#serial;
+    const step = `await m.transaction((tx) => tx.set(['done', 0], ${value}), { id: 'conditional' });`;
+    return {
+      title: `conditional transaction ${value}`,
+      kind: 'data',
+      source: `if ((await db.get(['done', 0])) === ${expected}) ${step}`,
+      apply: ({ done }) => void (done[0] === expected && (done[0] = value)),
+    };
+  }
+
   /**
    * Moves each entry in a transaction of its own, so the calls of a later run are other ones with the same code. A loop
    * without ids either has a second step, or may get its entries from `outside` the migration, as it would from a file.

@@ -23,3 +23,8 @@ export async function observeReads<T>(observer: ReadObserver | undefined, work: 
 export function reportRead(keys: KeySpace, start: Uint8Array, end?: Uint8Array): void {
   if (running > 0) observers.getStore()?.(keys.userKey(start), end && keys.userKey(end));
 }
+
+/** Reports a range of user keys whose contents the application learns without a read of its own. */
+export function reportRange(start: Uint8Array, end: Uint8Array): void {
+  observers.getStore()?.(start, end);
+}

@@ -8,7 +8,7 @@ import type { CallOptions } from '../routing/router.ts';
 import { Snapshot } from '../txn/snapshot.ts';
 import type { Transaction } from '../txn/transaction.ts';
 import type { TxnContext } from '../txn/txn-context.ts';
-import { changeTable, forgetStored, readStored, storedTables } from './catalog/catalog.ts';
+import { changeTable, forgetStored, readStored, reportDefinitionRead, storedTables } from './catalog/catalog.ts';
 import { IdGenerator } from './catalog/generated.ts';
 import { awaitLeases, LiveTable } from './catalog/live-table.ts';
 import type { TableClient } from './catalog/table-client.ts';
@@ -348,6 +348,7 @@ export class Table<C extends Columns, P extends PrimaryKey<C>, O extends ColumnN
     await this.#call('describe', optionsOf('describe', options, CALL_RULES, USE_LIMITS), (limits) =>
       live.refresh(limits),
     );
+    reportDefinitionRead(live.cachedTable.name);
     return infoOf(live.cachedTable);
   }
 
@@ -478,6 +479,7 @@ export async function openTable(
     if (typeof definition === 'string') {
       const stored = await readStored(await client.snapshot(undefined, limits), definition, limits);
       if (stored === undefined) {
+        reportDefinitionRead(definition);
         throw new InvalidArgumentError(`table "${definition}" does not exist; pass a definition to create it`);
       }
       return new Table({ client, txn, ids, live: new LiveTable(client, txn, stored) });

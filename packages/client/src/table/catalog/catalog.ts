@@ -6,6 +6,7 @@
  */
 import { concatBytes, fromUtf8, SINCE, utf8 } from '@tessera/base';
 import { tablePrefix } from '@tessera/codec';
+import { reportRange } from '../../common/read-observer.ts';
 import type { StoreRange } from '../../routing/fan-out.ts';
 import type { CallOptions } from '../../routing/router.ts';
 import type { Snapshot } from '../../txn/snapshot.ts';
@@ -28,6 +29,11 @@ export type { StoredTable };
 
 function keyOf(name: string): Uint8Array {
   return concatBytes(rowPrefix(CATALOG_ID), utf8(`/${name}`));
+}
+
+/** Notifies a migration that its code has inspected a definition. Reads of single catalog keys only renew leases. */
+export function reportDefinitionRead(name: string): void {
+  reportRange(keyOf(name), keyOf(`${name}\0`));
 }
 
 /** Stores a new table under the next ID. */

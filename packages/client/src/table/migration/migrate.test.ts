@@ -861,3 +861,60 @@ tableTest('baseline: it runs only in a database that has none of its migrations'
   await client.migrate(old);
   assert.deepEqual(await client.migrate([baseline, ...one(() => {}, '003')]), ['baseline', '003']);
 });
+
+tableTest('order: a read of up counts without a step after it, and so does a read of definitions', async (client) => {
+  const table = await client.table(V1);
+  const get = async (key: string): Promise<unknown> => (await client.snapshot()).get(key);
+  const put = (m: Migrator, key: string) => m.transaction((txn) => txn.put(key, 'set'), { id: key });
+  const pairs: [writer: Migration['up'], reader: Migration['up']][] = [
+    [(m) => m.updateRows('products', () => ({ price: 1 })), () => table.all()],
+    [(m) => put(m, 'a'), () => get('a')],
+    [(m) => put(m, 'b'), (m) => put(m, 'c').then(() => get('b'))],
+    [(m) => m.createTable({ ...V1, name: 'listed' }), () => client.tables()],
+    [(m) => m.addColumn('products', 'note', 'text?'), () => table.describe()],
+    [(m) => m.createTable({ ...V1, name: 'probed' }), () => client.table('probed').catch(() => {})],
+  ];
+  const refusal = /after migration "\w+", which follows it in the list, and both may touch (the|table \w|all)/;
+  const done: Migration[] = [];
+  for (const [i, [write, read]] of pairs.entries()) {
+    const [writer, reader] = [one(write, `writer${i}`), one(read, `reader${i}`)];
+    await client.migrate([...done, ...reader]);
+    await assert.rejects(client.migrate([...done, ...writer, ...reader]), refusal, `late writer ${i}`);
+    done.push(...reader, ...writer);
+    await client.migrate(done);
+    const late = one(read, `late${i}`);
+    // A table that exists can be opened in either order.
+    if (i < 5) await assert.rejects(client.migrate(done.toSpliced(-1, 0, ...late)), refusal, `late reader ${i}`);
+    done.push(...late);
+    await client.migrate(done);
+  }
+});
+
+const named = (...names: string[]): Migration[] => names.flatMap((name) => one(() => {}, name));
+const baselineOf = (name: string, ...replaces: string[]): Migration => ({ name, replaces, up() {} });
+
+for (const isCreated of [false, true]) {
+  tableTest(
+    `baseline: one that was ${isCreated ? 'run' : 'recorded'} cannot hide a further migration`,
+    async (client) => {
+      if (!isCreated) await client.migrate(named('a', 'b'));
+      await client.migrate([baselineOf('B', 'a', 'b')]);
+      const extended = [baselineOf('B', 'a', 'b', 'c'), ...named('d')];
+      for (const list of [extended, extended.slice(0, 1)]) await assert.rejects(client.migrate(list), /lacks "c"/);
+      assert.deepEqual(await client.migrate([baselineOf('B', 'a', 'b'), ...named('c')]), ['c']);
+      assert.deepEqual(await client.migrate(extended), ['d']);
+      assert.deepEqual(await client.migrate([baselineOf('B2', 'a', 'b', 'c', 'd')]), ['B2']);
+      await assert.rejects(
+        client.migrate([baselineOf('B3', 'a', 'b'), ...named('e')]),
+        /"c", which is not in the list/,
+      );
+    },
+  );
+}
+
+tableTest('baseline: a database may skip the release of an earlier one, and roll back to it', async (client) => {
+  await client.migrate(named('a', 'b', 'c'));
+  await assert.rejects(client.migrate([baselineOf('B2', 'a', 'b', 'B', 'c')]), /If "B" is an earlier baseline, remove/);
+  assert.deepEqual(await client.migrate([baselineOf('B2', 'a', 'b', 'c'), ...named('d')]), ['B2', 'd']);
+  assert.deepEqual(await client.migrate([baselineOf('B', 'a', 'b'), ...named('c')]), []);
+});

@@ -72,7 +72,7 @@ export async function migrate<Tx>(
     heldLocks.add(lock);
     try {
       for (const migration of pending) {
-        const record = await log.begin(migration.name);
+        const record = await log.begin(migration.name, migration.up === NOTHING || migration.replaces !== undefined);
         if (record.finishedAt !== null) continue;
         const following = new Set(
           migrations.slice(migrations.findIndex(({ name }) => name === record.name) + 1).flatMap(namesOf),
@@ -175,16 +175,19 @@ function hasRun({ finishedAt, steps, progress }: MigrationRecord): boolean {
   return finishedAt !== null || steps.length > 0 || progress !== null;
 }
 
-/** A baseline runs in a database that has none of its migrations, and is only recorded in one that has all. */
+/**
+ * A baseline runs in a database that has none of its migrations, and is only recorded in one that has all.
+ * One that is applied is checked too, because its `replaces` may have grown.
+ */
 function baselineOf<Tx>(migration: Migration<Tx>, records: readonly MigrationRecord[]): Migration<Tx> {
   const { name, replaces = [] } = migration;
-  if (!records.some((one) => replaces.includes(one.name) && hasRun(one))) return migration;
+  if (!isApplied(name, records) && !records.some((one) => replaces.includes(one.name) && hasRun(one))) return migration;
   const missing = replaces.find((one) => !isApplied(one, records));
   if (missing === undefined) return { name, up: NOTHING };
   throw new MigrationError(
     name,
     `the database has run only some of the migrations that it replaces, and lacks "${missing}"; first run a release ` +
-      'that still has them',
+      `that has "${missing}" as a migration. If "${missing}" is an earlier baseline, remove it from replaces`,
   );
 }
 
@@ -197,12 +200,14 @@ function isApplied(name: string, records: readonly MigrationRecord[]): boolean {
  * pending migration has renamed an applied one, or comes from another branch, and would apply it to the wrong schema.
  */
 function pendingOf<Tx>(migrations: readonly Migration<Tx>[], records: readonly MigrationRecord[]): Migration<Tx>[] {
-  const pending = migrations.filter(({ name }) => !isApplied(name, records)).map((one) => baselineOf(one, records));
+  const pending = migrations.map((one) => baselineOf(one, records)).filter(({ name }) => !isApplied(name, records));
   const known = new Set(migrations.flatMap(namesOf));
-  const unknown = records.find((one) => hasRun(one) && !known.has(one.name));
-  if (pending[0] === undefined || unknown === undefined) return pending;
+  const unknown = records.find((one) => hasRun(one) && !known.has(one.name) && !(one.isBaseline && one.finishedAt));
+  if (unknown === undefined) return pending;
+  const first = pending.find(({ up }) => up !== NOTHING);
+  if (first === undefined) return [];
   throw new MigrationError(
-    pending[0].name,
+    first.name,
     `the database has run migration "${unknown.name}", which is not in the list; keep every migration in the list ` +
       "under its original name, or name it in a baseline's replaces",
   );

@@ -63,6 +63,8 @@ export const COLUMNS = {
   /** One element for each of `steps`. */
   identities: jsonColumn<readonly (RecordedIdentity | null)[]>({ nullable: true }),
   touched: jsonColumn<TouchedData>({ nullable: true }),
+  /** Once a baseline is applied, the rows of the migrations that it replaces stand for it. */
+  isBaseline: 'boolean?',
 } as const;
 
 /** A record as any release may have written it. */

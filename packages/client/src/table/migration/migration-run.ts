@@ -207,11 +207,13 @@ export class MigrationRun<Tx> {
 
   async #finish(): Promise<void> {
     this.#replay.checkComplete();
+    // A read that no step follows may be the reason why none does.
+    await this.#checkOrder('a read of up()');
     await this.#takeOver(undefined);
     const finishedAt = await this.#log.now();
     await this.#advance(async (txn) => {
       await this.#log.addReplaced(txn, this.#migration.replaces ?? [], { ...this.#record, finishedAt });
-      return { finishedAt, error: null };
+      return { finishedAt, touched: this.#touched, error: null };
     });
   }
 

@@ -123,8 +123,9 @@ export class Replay {
     }
     if (step.kind === 'column' && !recorded.isNameOnly && recorded.digest !== step.digest) {
       warnOnce(
-        `migration "${this.#record.name}" has completed ${name} with another default or callback. It does not run ` +
-          'again, so if you have edited it, correct its result in a new step',
+        `migration "${this.#record.name}" has completed ${name} with another default or callback, and keeps that ` +
+          'result. This is expected for a default such as new Date(), or after a rebuild. If you have edited the step, ' +
+          'correct its result in a new one',
       );
     }
     this.#calls.set(id, first ?? recorded);

@@ -6,12 +6,13 @@
  *
  *   rows/products/            all rows of a table
  *   rows/products/price/      the values of one column
+ *   schema/                   the list of tables, and all definitions
  *   schema/products/byName/   the definition of a column or an index
  *   keys/02757365             the keys outside of tables that begin with these bytes
  */
-import { compareBytes, toHex } from '@tessera/base';
+import { compareBytes, equalBytes, fromUtf8, toHex } from '@tessera/base';
 import { tablePrefix } from '@tessera/codec';
-import { LOG_TABLE, storedTables, TABLE_KEYS } from '../catalog/catalog.ts';
+import { DEFINITION_PREFIX, LOG_TABLE, storedTables, TABLE_KEYS } from '../catalog/catalog.ts';
 import type { TableClient } from '../catalog/table-client.ts';
 import { readOrderedInt } from '../definition/table-keys.ts';
 
@@ -104,7 +105,8 @@ export function conflictOf(late: TouchedData, before: TouchedData, other: Touche
   const path =
     find(late.writes, before.writes, [...other.reads, ...other.writes]) ??
     find(late.reads, [...before.reads, ...before.writes], other.writes);
-  return path && (path.startsWith(KEYS) ? 'the same keys' : `table ${path.split('/')[1]}`);
+  const table = path?.split('/')[1];
+  return path && (path.startsWith(KEYS) ? 'the same keys' : table ? `table ${table}` : 'all tables');
 }
 
 /** Collects the keys that are read or written, until {@link KeyCollector.take} turns them into paths. */
@@ -120,8 +122,13 @@ export class KeyCollector {
     this.#prefix = prefix;
   }
 
-  /** Adds a key or a range. Returns false if it holds only definitions or metadata of tables. */
+  /** Adds a key or a range. Returns false if the client reads it for its own purposes, such as a single definition. */
   add(start: Uint8Array, end?: Uint8Array): boolean {
+    if (end !== undefined && equalBytes(start.subarray(0, DEFINITION_PREFIX.length), DEFINITION_PREFIX)) {
+      const name = fromUtf8(start.subarray(DEFINITION_PREFIX.length));
+      this.#paths.push(name === '' ? 'schema/' : this.#pathOf('schema', name));
+      return true;
+    }
     if (compareBytes(start, TABLE_KEYS.start) >= 0 && compareBytes(start, TABLE_KEYS.end) < 0) {
       const isCatalog = compareBytes(start.subarray(0, TABLE_PREFIX_BYTES), TABLE_KEYS.start) === 0;
       if (isCatalog || start[TABLE_PREFIX_BYTES + 1] === METADATA) return false;
@@ -144,8 +151,12 @@ export class KeyCollector {
     this.#tableIds.clear();
     for (const { id, name } of ids.size === 0 ? [] : await storedTables(this.#client, {})) {
       if (!ids.has(id) || name.endsWith(LOG_TABLE)) continue;
-      paths.push(`rows/${name.startsWith(this.#prefix) ? name.slice(this.#prefix.length) : name}/`);
+      paths.push(this.#pathOf('rows', name));
     }
     return paths;
+  }
+
+  #pathOf(kind: 'rows' | 'schema', table: string): string {
+    return `${kind}/${table.startsWith(this.#prefix) ? table.slice(this.#prefix.length) : table}/`;
   }
 }
