@@ -12,6 +12,7 @@ import type { DatabaseStamp } from './common/database-stamp.ts';
 import type { SchemaLeases } from './common/schema-leases.ts';
 import type { Inspector } from './inspector.ts';
 import type { Replication } from './replication.ts';
+import type { PlainRow } from './table/definition/layout.ts';
 import type { TableInfo } from './table/definition/table-info.ts';
 import type { MigrationScope } from './table/migration/migration-run.ts';
 import type { MigrateOptions, Migration, MigrationInfo } from './table/migration/migration-types.ts';
@@ -150,4 +151,9 @@ export async function createWithDefaults(
   { definition, defaults = {} }: Pick<TableInfo, 'definition' | 'defaults'>,
 ): Promise<void> {
   await (await import('./table/schema/stored-defaults.ts')).createWithDefaults(client, definition, defaults);
+}
+
+/** Returns a function that throws InvalidArgumentError for a row that a table with this definition would reject. */
+export async function rowCheckOf(definition: TableInfo['definition']): Promise<(row: PlainRow) => unknown> {
+  return (await import('./table/schema/stored-defaults.ts')).rowCheckOf(definition);
 }

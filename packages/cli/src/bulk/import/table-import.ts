@@ -12,7 +12,7 @@ import {
   type TableInfo,
   TxnTooLargeError,
 } from '@tessera/client';
-import { createWithDefaults } from '@tessera/client/extension';
+import { createWithDefaults, rowCheckOf } from '@tessera/client/extension';
 import { UsageError } from '../../common/failure.ts';
 import { json, print, terminal } from '../../common/terminal.ts';
 import { type DatabaseOptions, withDatabase } from '../database.ts';
@@ -118,13 +118,15 @@ async function write(table: AnyTable, rows: readonly SourceRow[], progress: { ro
     progress.rows += rows.length;
   } catch (error) {
     if (![InvalidArgumentError, DuplicateRowError, TxnTooLargeError].some((type) => error instanceof type)) throw error;
-    const { file, line } = rows[0] as SourceRow;
-    if (rows.length === 1)
-      throw file.error(line, `${(error as Error).message}. Correct it, or use --skip-lines ${line}`);
+    if (rows.length === 1) throw rejectionOf(rows[0] as SourceRow, error);
     const half = rows.length >>> 1;
     await write(table, rows.slice(0, half), progress);
     await write(table, rows.slice(half), progress);
   }
+}
+
+function rejectionOf({ file, line }: SourceRow, error: unknown): Error {
+  return file.error(line, `${(error as Error).message}. Correct it, or use --skip-lines ${line}`);
 }
 
 /** Accepts a definition as `client.table` takes it, or the whole output of `ctl table describe --json`. */
@@ -256,8 +258,16 @@ class RowSource {
   }
 
   async print(): Promise<void> {
+    const check = await rowCheckOf(this.#definition);
     for await (const rows of this.read()) {
-      for (const { row } of rows) print(JSON.stringify(jsonRow(row, this.#definition.columns)));
+      for (const one of rows) {
+        try {
+          check(one.row);
+        } catch (error) {
+          throw error instanceof InvalidArgumentError ? rejectionOf(one, error) : error;
+        }
+        print(JSON.stringify(jsonRow(one.row, this.#definition.columns)));
+      }
     }
   }
 

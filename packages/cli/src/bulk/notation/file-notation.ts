@@ -204,9 +204,11 @@ export class FileNotation {
     if (kind === 'date' ? this.#observeDate(cell) : this.#observeNumber(cell, type, text !== given.text)) return;
     const { locale } = this.#options;
     const calendar = kind === 'date' && locale !== undefined && (locale.yearOffset === undefined || locale.usesHijri);
-    const advice = calendar
+    let advice = calendar
       ? 'and note that --locale supports only the Gregorian and the Buddhist calendar'
       : `or specify ${locale === undefined ? "the file's" : 'another'} --locale`;
+    if (type.startsWith('duration')) advice = 'and note that months and years have no fixed length';
+    else if (kind === 'date' && /^\d{4}-(\d\d-)?00\b/.test(text)) advice = 'or export zero dates as NULL';
     this.#report(`invalid ${cell.column}`, cell, `${invalidValue(type)}, ${advice}`);
   }
 

@@ -1,7 +1,8 @@
-/** Creates a table with stored defaults, which otherwise only migrations set. An import of a described table uses it. */
+/** Applies a description of a table with stored defaults, which otherwise only migrations set. Imports use it. */
 import { createStored, readStored } from '../catalog/catalog.ts';
 import type { TableClient } from '../catalog/table-client.ts';
 import type { AnyDefinition } from '../definition/definition.ts';
+import { Layout, type PlainRow } from '../definition/layout.ts';
 import { tableOf } from '../definition/table-definition.ts';
 import { finalColumn } from './rewrite-states.ts';
 
@@ -21,4 +22,10 @@ export async function createWithDefaults(
   await client.transaction(async (txn) => {
     if ((await readStored(txn, table.name)) === undefined) await createStored(txn, { ...table, columns });
   });
+}
+
+/** Converts rows as a write does, without a database. `defaults` includes the stored ones. */
+export function rowCheckOf({ defaults, ...definition }: AnyDefinition): (row: PlainRow) => unknown {
+  const layout = new Layout(tableOf(definition), undefined, defaults);
+  return (row) => layout.parseRow(row);
 }
