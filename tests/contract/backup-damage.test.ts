@@ -11,8 +11,10 @@ import {
   restoreChain,
   verifyChain,
 } from '@tessera/backup';
-import { physicalMsOf } from '@tessera/codec';
+import { utf8 } from '@tessera/base';
+import { PD_KEYS, physicalMsOf } from '@tessera/codec';
 import { StorageError } from '@tessera/external-storage';
+import { MetaStorage } from '@tessera/proto/meta_storagepb';
 import { type ModelCluster, type Open, Simulation, simulate } from './backup-model-cluster.ts';
 import { DamageModel, damageFile, FILE_KINDS, runScheduleNow } from './backup-model-damage.ts';
 
@@ -203,6 +205,60 @@ for (const [what, lose] of Object.entries(LOSSES)) {
       );
     }));
 }
+
+const removeFulls = async ({ root }: Rig): Promise<void> => {
+  for (const { name } of await root.storage.list('full-')) await root.storage.remove(name);
+};
+
+/** Overdraws the comparison's read budget for hours. */
+async function pauseComparison(simulation: Simulation, rig: Rig): Promise<void> {
+  const { pd } = rig.source.client();
+  await simulation.sleep(30_000);
+  const { progress } = await backupStatus(rig.source.client());
+  const value = utf8(JSON.stringify({ ...progress, reads: { ...progress?.reads, comparison: -1e7 } }));
+  await pd.call(MetaStorage.Put, { key: utf8(PD_KEYS.backupProgress), value });
+}
+
+for (const [what, lose] of Object.entries({
+  ...Object.fromEntries(Object.entries(LOSSES).filter(([name]) => /lost m|put back/.test(name))),
+  'a lost SST file': lastOf('SST file', 'remove'),
+  'the loss of all full backups': removeFulls,
+})) {
+  test(`backup damage: ${what} fails the status while the comparison waits for its budget`, () =>
+    simulate(async (simulation, open) => {
+      const rig = await Rig.create(simulation, open);
+      await pauseComparison(simulation, rig);
+      const status = () => backupStatus(rig.source.client());
+      const before = await status();
+      const putBack = await copyOf(rig.root, 'log-');
+      for (let i = 0; i < 2; i++) await rig.increment();
+      await simulation.sleep(150_000);
+      const after = await status();
+      assert.deepEqual(
+        [after.failures, after.verifiedMs, after.reads?.bytes],
+        [[], before.verifiedMs, before.reads?.bytes],
+      );
+      assert.ok(Number(after.reads?.requests) - Number(before.reads?.requests) <= 12);
+      await (lose as (typeof LOSSES)[string])(rig, putBack);
+      await simulation.sleep(90_000);
+      assert.notEqual(await rig.failures(), '');
+      assert.ok(Number(after.progress?.checkedMs) > Number(before.progress?.checkedMs));
+    }));
+}
+
+test('backup damage: times that were lost with their full backup are reported, and their proof is dropped', () =>
+  simulate(async (simulation, open) => {
+    const rig = await Rig.create(simulation, open);
+    await pauseComparison(simulation, rig);
+    const { verifiedMs } = await backupStatus(rig.source.client());
+    assert.ok(verifiedMs);
+    await removeFulls(rig);
+    await rig.run();
+    assert.notEqual((await backupStatus(rig.source.client())).verifiedMs, verifiedMs);
+    assert.match(await rig.failures(), /A full backup has vanished/);
+    await rig.run();
+    assert.equal(await rig.failures(), '');
+  }));
 
 test('backup damage: a comparison makes no more requests if more backups are kept', () =>
   simulate(async (simulation, open) => {

@@ -5,6 +5,7 @@
  *   full backups   A        B        C        D        the two newest folders
  *   log metadata   ----------------------[-------->    from about a day before the newest known file
  *
+ * While the comparison waits for its read budget, it lists only the newest full backup and the last hour of the log's metadata.
  * An older file that vanishes is noticed by the next complete listing, or by a job that reads it.
  */
 import { composeTimestamp } from '@tessera/codec';
@@ -81,6 +82,32 @@ export class KnownFiles {
     for (const name of this.#files.keys()) if (name.startsWith(prefix)) this.#files.delete(name);
     for (const file of files) this.set(file);
     if (prefix === '') this.#completeMs = nowMs;
+  }
+
+  /** Returns the prefixes of the newest full backup, and of the manifest and up to 70 minutes of metadata of the log. */
+  newestPrefixes(runningLog: string, now: bigint): string[] {
+    const full = this.under('full-').findLast(({ name }) => name.endsWith(`Z/${META_FILE}`));
+    const metadata = `${runningLog}/${LOG_FOLDERS.metadata}`;
+    const periods = [flushTsOf(this.newestFlush(runningLog) ?? ''), now].map(
+      (ts) =>
+        metadata +
+        ts
+          .toString(16)
+          .toUpperCase()
+          .padStart(16, '0')
+          .slice(0, PERIOD_DIGITS + 1),
+    );
+    return [
+      ...(full ? [full.name.slice(0, -META_FILE.length)] : []),
+      `${runningLog}/${META_FILE}`,
+      ...new Set(periods),
+    ];
+  }
+
+  newestFlush(log: string): string | undefined {
+    return this.under(`${log}/${LOG_FOLDERS.metadata}`).findLast(
+      ({ name }) => name.endsWith('.meta') && flushTsOf(name) > 0n,
+    )?.name;
   }
 
   /** Returns the prefixes that must be listed to bring the files under `prefix` up to date. */

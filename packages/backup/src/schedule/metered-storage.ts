@@ -150,6 +150,14 @@ export class MeteredStorage implements ExternalStorage {
     return this.#known.under(prefix);
   }
 
+  /** Lists the newest files again, and returns those that have vanished and that a restore may need. It reads no file. */
+  async findVanished(): Promise<string[]> {
+    const prefixes = this.#known.newestPrefixes(this.#context.logFolder, await this.#context.now());
+    const before = prefixes.flatMap((prefix) => this.#known.under(prefix)).map(({ name }) => name);
+    for (const prefix of prefixes) await this.#fetchListing(prefix);
+    return before.filter((name) => /(\/backupmeta|\.meta|\.sst)$/.test(name) && this.#known.get(name) === undefined);
+  }
+
   async write(name: string, bytes: Uint8Array | readonly Uint8Array[]): Promise<void> {
     await this.#storage.write(name, bytes);
     const parts = bytes instanceof Uint8Array ? [bytes] : bytes;

@@ -4,6 +4,8 @@
  * work only with a positive balance, and may then overdraw it by a pass or by a file.
  *
  * At the rates below, any 24 hours have at most two passes, and a scrub of one backup's size: three times that size in all.
+ * The check of the newest files only lists them, and has no balance. It rests after each listing, which keeps the average of all
+ * three within that limit even if listings are counted.
  */
 import type { Clock } from '@tessera/env';
 import type { Catalog } from './catalog.ts';
@@ -11,7 +13,7 @@ import type { MeteredStorage } from './metered-storage.ts';
 import type { ScheduleReads } from './status.ts';
 
 const [HOUR_MS, DAY_MS] = [3_600_000, 86_400_000];
-const SIZES_PER_DAY = { comparison: 1.5, scrub: 0.5 } as const;
+const SIZES_PER_DAY = { comparison: 1.5, scrub: 0.5, check: 1 } as const;
 /** A smaller backup gets the budget of this size, so that it is compared more often. That costs next to nothing. */
 const SIZE_BYTES_MIN = 16 * 1024 * 1024;
 /** What a balance can hold beyond the growth of two hours, which the scrub needs between its runs. */
@@ -26,6 +28,7 @@ export class ReadBudget {
   readonly #storage: MeteredStorage;
   readonly #account: Account;
   #reads: ScheduleReads;
+  #spentBytes = 0;
 
   /** All reads of `storage` are charged to `account`. Setting the schedule again renews the balances. */
   constructor(
@@ -44,7 +47,7 @@ export class ReadBudget {
 
   /** The bytes that may be read now. It is negative after an overdraft. */
   get balanceBytes(): number {
-    return this.settle()[this.#account];
+    return this.#account === 'check' ? -this.#spentBytes : this.settle()[this.#account];
   }
 
   /** Returns the time until the balance is positive, or until it lacks at most `sizes` times the size of the backup. */
@@ -66,8 +69,9 @@ export class ReadBudget {
     const { bytes, requests, listed } = this.#storage.takeUsage();
     const [before, atMs] = [this.#reads, this.#clock.wallMs()];
     // Every run must list the files, so that cannot count against the scrub.
-    const cost = bytes + REQUEST_BYTES * requests + (this.#account === 'comparison' ? LISTED_BYTES * listed : 0);
-    const balanceOf = (account: Account): number => {
+    const cost = bytes + REQUEST_BYTES * requests + (this.#account === 'scrub' ? 0 : LISTED_BYTES * listed);
+    this.#spentBytes += cost;
+    const balanceOf = (account: 'comparison' | 'scrub'): number => {
       const rate = this.#bytesPerMs(account);
       const limit = BURST_BYTES + (account === 'scrub' ? 2 * HOUR_MS * rate : 0);
       const grown = Math.min(limit, before[account] + rate * Math.max(0, atMs - before.atMs));

@@ -23,6 +23,7 @@ import {
   writeLogCheckpoint,
 } from '@tessera/external-storage';
 import { forkOf, HistoryJournal, logForkOf } from '@tessera/history';
+import { verifiedMsOf } from '@tessera/pd-client/copy-records';
 import { SCHEDULE_TASK } from '@tessera/pd-client/log-task-keys';
 import { MetaStorage } from '@tessera/proto/meta_storagepb';
 import { BackupError } from '../common/backup-error.ts';
@@ -35,7 +36,7 @@ import { truncateLog } from '../log/truncate-log.ts';
 import { readWithdrawal, writeWithdrawal } from '../log/withdrawal.ts';
 import { backup } from '../snapshot/backup.ts';
 import { type Catalog, type FullBackup, readCatalog } from './catalog.ts';
-import { DAMAGED_MAX, lastFlushOf, lostMetadata, unreadableFolders, wasPutBack } from './damage.ts';
+import { DAMAGED_MAX, lacksPublishedFull, lastFlushOf, lostMetadata, unreadableFolders, wasPutBack } from './damage.ts';
 import { expireFolder, folderName, listFolders, nextFolderName, OWNER_FILE, removeFolder } from './folders.ts';
 import { MetadataCache, MeteredStorage } from './metered-storage.ts';
 import { ReadBudget } from './read-budget.ts';
@@ -156,11 +157,18 @@ async function runOnTimeline(run: Run): Promise<number | 'log ended'> {
   const running = catalog.logs.find(({ name }) => name === logFolder);
   if (running !== undefined && wasPutBack(running, progress?.lastFlush)) {
     const message = `${progress?.lastFlush} has vanished, so the folder of the log was replaced by an older copy`;
-    await report({ difference: { message, atMs: await now() } });
+    await report({ difference: { message, atMs: await now() }, verification: undefined });
     // Nothing shows up to which time that copy is complete.
     await writeWithdrawal(logStorage, { afterTs: 0n, reason: message });
     return 'log ended';
   }
+  // A folder that is gone leaves no damage to report, and the next full backup would hide the loss.
+  const isLost =
+    lacksPublishedFull(catalog, { restorable: progress?.restorable }) &&
+    !catalog.unreadable.some(({ name }) => name.startsWith('full-'));
+  if (isLost) await report({ lossMs: await now() });
+  const provedMs = verifiedMsOf(progress?.verification) ?? 0;
+  const checkedMs = env.clock.wallMs();
   budget.measure(catalog);
   // While times are uncertain, nothing may delay their publication.
   const bytesMax = uncertainTimesOf(keys).length > 0 ? 0 : budget.balanceBytes;
@@ -173,7 +181,10 @@ async function runOnTimeline(run: Run): Promise<number | 'log ended'> {
   const corrupt = new Set([...missing, ...(state.corruptFiles ?? [])]);
   const publish = async (kept: Catalog): Promise<ScheduleProgress['restorable']> => {
     const found = await assess(env, kept, corrupt, logFolder);
-    await report({ ...state, ...found, lastFlush: running && lastFlushOf(running) });
+    const isProofLost =
+      (isLost || found.corruption !== undefined) && !found.restorable?.some(({ fromMs }) => fromMs <= provedMs);
+    const lastFlush = running && lastFlushOf(running);
+    await report({ ...state, ...found, lastFlush, checkedMs, ...(isProofLost && { verification: undefined }) });
     return found.restorable;
   };
   const newest = (await publish(catalog))?.at(-1);

@@ -94,6 +94,10 @@ export interface ScheduleProgress {
   readonly damaged?: readonly string[] | undefined;
   /** The newest metadata file of the log that has been seen, relative to the storage. */
   readonly lastFlush?: string | undefined;
+  /** When the presence of the newest files was last checked. */
+  readonly checkedMs?: number | undefined;
+  /** When a run last found that restorable times had vanished with the folder of their full backup. */
+  readonly lossMs?: number | undefined;
   readonly reads?: ScheduleReads | undefined;
   /** The file after which the next run continues to verify checksums. */
   readonly verifiedUpTo?: string | undefined;
@@ -172,8 +176,14 @@ export function backupStatusOf(keys: BackupKeys, nowMs: number): BackupStatus {
     }
     if (progress?.corruption !== undefined)
       failures.push({ kind: 'full', message: `The scheduled backups are damaged: ${progress.corruption}` });
-    const { difference } = progress ?? {};
-    if (difference !== undefined && difference.atMs > Math.max(schedule.setMs, nowMs - DIFFERENCE_REPORTED_MS)) {
+    const { difference, lossMs = 0 } = progress ?? {};
+    const reportedFromMs = Math.max(schedule.setMs, nowMs - DIFFERENCE_REPORTED_MS);
+    if (lossMs > reportedFromMs) {
+      const message =
+        'A full backup has vanished from the storage, and the times that needed it cannot be restored. Find out what has deleted it, and set the schedule again to clear this failure';
+      failures.push({ kind: 'full', message });
+    }
+    if (difference !== undefined && difference.atMs > reportedFromMs) {
       const effect =
         'The times in doubt were withdrawn. Check the cluster for lost writes, and set the schedule again to clear this failure';
       failures.push({

@@ -62,6 +62,8 @@ const CHANGES_BYTES_MAX = 32 * 1024 * 1024;
 const EXPIRY_MARGIN_SECONDS = 3600;
 /** The rest after a second difference. A cause that persists must not fill the storage with full backups. */
 const REPEATED_REST_MS = 3_600_000;
+/** The minimum time between two checks of the newest files, while the comparison waits for its budget. */
+const CHECK_MS = 60_000;
 /** The number of cached metadata files that each round fetches again. */
 const REFETCHED_FILES = 4;
 /** A pass that has begun pauses only when it has overdrawn its budget by this many times the size of the backup. */
@@ -90,8 +92,15 @@ export async function verifySchedule(
   const budgetMs = (isInPass: boolean): number =>
     schedule.verifyBytesPerSec ? 0 : budget.waitMs(isInPass ? OVERDRAFT_SIZES : 0);
   const waitMs = budgetMs(verification.nextKey !== undefined);
-  // A run may find that the backup has grown, which shortens the wait.
-  if (waitMs > 0) return Math.min(Math.max(waitMs, PASS_REST_MS), REPEATED_REST_MS);
+  if (waitMs > 0) {
+    const check = new ReadBudget(env.clock, root.storage, 'check', schedule.setMs, progress.reads);
+    const flaws = (await root.storage.findVanished()).map((name) => ({ name, flaw: 'the file is missing' }));
+    await damageReporter(client, progress, save)(flaws);
+    const lastFlush = [progress.lastFlush, options.cache?.known.newestFlush(logFolder)].filter(Boolean).sort().at(-1);
+    await save({ lastFlush, checkedMs: env.clock.wallMs(), reads: check.settle() });
+    // A run may find that the backup has grown, which shortens the wait.
+    return Math.min(Math.max(waitMs, PASS_REST_MS), Math.max(check.waitMs(), CHECK_MS), REPEATED_REST_MS);
+  }
   const report: Report = (changes) => save({ ...changes, reads: budget.settle() });
   const noteDamage = damageReporter(client, progress, report);
   try {
@@ -105,7 +114,7 @@ export async function verifySchedule(
     // A run rewrites checkpoint files that are behind.
     if (log.manifest.checkpoint < task.checkpoint)
       await markUncertain(client, log.manifest.checkpoint, task.checkpoint);
-    await report({ lastFlush: lastFlushOf(log) });
+    await report({ lastFlush: lastFlushOf(log), checkedMs: env.clock.wallMs() });
     const inventory = await readInventory(client);
     const restMs = restMsAfter(env.clock.monotonicMs() - beganMs, 0, schedule.verifyBytesPerSec);
     const isRepeated = env.clock.wallMs() - (progress.difference?.atMs ?? 0) < 2 * REPEATED_REST_MS;

@@ -137,7 +137,7 @@ export function backupStatusCommand(): Command {
     await withDatabase(flags, async (client) => {
       const { log, schedule, progress, restorable, intervals, verifiedMs, reads, failures } =
         await backupStatus(client);
-      const lastFullMs = progress?.lastFullMs;
+      const { lastFullMs, checkedMs } = progress ?? {};
       const iso = (ms: number): string => new Date(ms).toISOString();
       if (flags.json === true) {
         print(
@@ -147,6 +147,7 @@ export function backupStatusCommand(): Command {
             lastFullMs,
             restorable,
             intervals,
+            checkedMs,
             verifiedMs,
             verificationError: progress?.verificationError,
             reads,
@@ -162,6 +163,7 @@ export function backupStatusCommand(): Command {
           for (const { fromMs, toMs } of intervals.slice(0, -1).toReversed())
             print(`  and before a gap: from ${iso(fromMs)} to ${iso(toMs)}`);
           print(`last full backup: ${lastFullMs === undefined ? 'none yet' : iso(lastFullMs)}`);
+          print(`newest files last checked: ${checkedMs === undefined ? 'not yet' : iso(checkedMs)}`);
           print(`proved equal to the cluster: ${verifiedMs === undefined ? 'not yet' : `as of ${iso(verifiedMs)}`}`);
           if (progress?.verificationError !== undefined)
             print(`  the last comparison failed, and will be retried: ${progress.verificationError}`);
