@@ -150,7 +150,7 @@ class Episode {
       const keys = i % 2 === 0 ? workload.raw : workload.txn;
       return `${keys.name(Math.floor((i / load.regions) * keys.count))}-${i}`;
     });
-    if (borders.length > 0) await this.#command(cluster, 'ctl', '--timeout', '200', 'region', 'split', ...borders);
+    if (borders.length > 0) await this.#command(cluster, 'ctl', 'region', 'split', ...borders);
     const clients: Client[] = [];
     while (clients.length < load.connections) {
       const client = await connect({ pdEndpoints: cluster.pdEndpoints, timeoutMs: TIMEOUT_MS });
@@ -269,7 +269,8 @@ class Episode {
   }
 
   async #command(cluster: Cluster, ...args: string[]): Promise<void> {
-    const { code, err } = await new Program([...args, '--pd', cluster.pd.address], [], MAIN).finished;
+    const timeout = ['--timeout', String(TIMEOUT_MS / 1000)];
+    const { code, err } = await new Program([...args, '--pd', cluster.pd.address, ...timeout], [], MAIN).finished;
     assert.equal(code, 0, `tessera ${args[0]} has failed: ${err.slice(-500)}`);
   }
 }

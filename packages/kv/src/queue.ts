@@ -33,7 +33,7 @@ import {
   show,
 } from './options.ts';
 import { encodeValid, type Schema } from './schema.ts';
-import { reserveRecord, AutoScope, attemptOf, readTsOf, type Scope, type TransactionHandle } from './scope.ts';
+import { AutoScope, attemptOf, readTsOf, reserveRecord, type Scope, type TransactionHandle } from './scope.ts';
 
 /** Options of `db.queue`. They are not stored, so all consumers of a queue should use the same ones. */
 export interface QueueOptions<Input = unknown, Output = Input> {

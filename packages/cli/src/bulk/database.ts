@@ -12,7 +12,7 @@ import { UsageError } from '../common/failure.ts';
 import { openDirectory } from '../common/open-directory.ts';
 import { apiVersionOption, KEYSPACE_HELP, keysOf, parseEndpoints, storeConfigOption } from '../common/options.ts';
 import { endAtOnce, stopSignal } from '../common/signals.ts';
-import { tlsOptions, tokenOf } from '../ctl/session.ts';
+import { timeoutOf, tlsOptions, tokenOf } from '../ctl/session.ts';
 
 export const CONNECT_MS = 20_000;
 /** The shutdown timeout after the first Ctrl-C. A forced exit is safe, because these commands also survive a crash. */
@@ -28,8 +28,8 @@ export interface DatabaseOptions {
   readonly certPath?: string;
   readonly keyPath?: string;
   readonly tokenFile?: string;
-  /** The request timeout for an embedded database. */
-  readonly timeoutMs?: number;
+  /** The request timeout in seconds. */
+  readonly timeout?: string | undefined;
   /** Set by commands that load data. All other commands reject an `--embedded` database or keyspace that is missing. */
   readonly createIfMissing?: boolean;
   /** Set by commands that work on one data set. See {@link connectDetecting}. */
@@ -43,7 +43,8 @@ export function withDatabaseOptions(command: Command): Command {
     .option('--embedded <directory>', 'use an embedded database instead of a cluster')
     .addOption(storeConfigOption())
     .addOption(apiVersionOption())
-    .option('--keyspace <name>', KEYSPACE_HELP);
+    .option('--keyspace <name>', KEYSPACE_HELP)
+    .option('--timeout <seconds>', 'request timeout in seconds; raise it if the stores are overloaded (default: 20)');
 }
 
 /**
@@ -82,13 +83,14 @@ export function stopOnSignal(stopped: string): AbortSignal {
 
 async function open(options: DatabaseOptions): Promise<Client> {
   const keys = keysOf(options);
+  const timeoutMs = options.timeout === undefined ? CONNECT_MS : timeoutOf({ timeout: options.timeout });
   if (options.embedded !== undefined) {
     // Unless a flag specifies the API version, the database uses the one that its directory records.
     const isSpecified = options.apiVersion !== undefined || options.keyspace !== undefined;
     return await openDirectory(options.embedded, {
       ...(!existsSync(join(options.embedded, 'store')) && options.ifNew),
       ...(isSpecified && keys),
-      timeoutMs: options.timeoutMs ?? CONNECT_MS,
+      timeoutMs,
       createIfMissing: options.createIfMissing,
       storeConfigFile: options.storeConfig,
       advice: 'check the path given to --embedded',
@@ -99,7 +101,7 @@ async function open(options: DatabaseOptions): Promise<Client> {
   return await connectDetecting(
     {
       pdEndpoints: parseEndpoints(options.pd),
-      timeoutMs: CONNECT_MS,
+      timeoutMs,
       name: 'tessera',
       ...keys,
       env: createNodeEnv({ log: silentLogger }),

@@ -49,7 +49,7 @@ export function ctlLine(options: CtlOptions, ...words: readonly string[]): strin
 }
 
 /** Returns `--timeout` in milliseconds. */
-export function timeoutOf({ timeout }: CtlOptions): number {
+export function timeoutOf({ timeout }: Pick<CtlOptions, 'timeout'>): number {
   const timeoutMs = Number(timeout) * 1000;
   if (timeoutMs > 0) return timeoutMs;
   throw new UsageError(`--timeout must be a positive number of seconds, got "${timeout}"`);

@@ -9,7 +9,7 @@ import { UsageError } from '../common/failure.ts';
 import { parseCount } from '../common/options.ts';
 import { json, print, terminal, visible } from '../common/terminal.ts';
 import { table as formatTable } from './listing.ts';
-import { type CtlOptions, isJson, timeoutOf, withClient } from './session.ts';
+import { type CtlOptions, isJson, withClient } from './session.ts';
 
 interface TableOptions extends CtlOptions {
   readonly embedded?: string;
@@ -90,7 +90,7 @@ async function run(command: Command, action: Action): Promise<void> {
       pd: options.pd,
       embedded,
       storeConfig: options.storeConfig,
-      ...(isGiven('timeout') && { timeoutMs: timeoutOf(options) }),
+      ...(isGiven('timeout') && { timeout: options.timeout }),
       ...(isGiven('apiVersion') && { apiVersion: options.apiVersion }),
       ...(keyspace !== undefined && { keyspace }),
     },

@@ -2,13 +2,14 @@
  * Atomic raw batches, which are written as one entry in the Raft log of one region. The client verifies that all keys
  * are in one region, and verifies it again if the region splits before the request arrives.
  */
-import { reserveArguments } from '../common/write-memory.ts';
+
 import { copyBytes } from '@tessera/base';
 import { GrpcError, Status } from '@tessera/grpc';
 import type * as tesserapb from '@tessera/proto/tesserapb';
 import { Tessera } from '@tessera/proto/tesserapb';
 import { InvalidArgumentError, KeysApartError, RefusedError } from '../common/errors.ts';
 import type { KeySpace } from '../common/key-space.ts';
+import { reserveArguments } from '../common/write-memory.ts';
 import { Budget } from '../routing/budget.ts';
 import { type Command, MOVED, type RegionRequest } from '../routing/call.ts';
 import { type Bytes, toBytes } from '../routing/key-arguments.ts';
