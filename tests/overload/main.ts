@@ -64,7 +64,7 @@ class Episode {
     else await this.#runCluster(disk, parts);
     await parts.disposeAsync();
     rmSync(this.#directory, { recursive: true });
-    console.log(`  ${this.trace.slice(-2).join('\n  ')}`);
+    console.log(`  ${this.trace.join('\n  ')}`);
   }
 
   async #runEmbedded(disk: DiskFaults, parts: AsyncDisposableStack): Promise<void> {

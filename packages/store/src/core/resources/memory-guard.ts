@@ -23,6 +23,7 @@ const NEAR_BYTES_MAX = 1024 * MIB;
  */
 const COLLECT_MS = 5000;
 const REGROWTH_SHARE = 1 / 32;
+const REGROWTH_SHARE_MIN = 1 / 64;
 /** A collection of the young generation takes a millisecond, and frees the buffers of most requests. */
 const YOUNG_REGROWTH_BYTES = 2 * MIB;
 /** Each sample below the mark returns this part of the distance from it to the budget. */
@@ -76,6 +77,8 @@ export class MemoryGuard {
   #youngLowBytes = 0;
   /** `storage.block-cache.capacity` */
   #blockCacheBytes: number;
+  /** The capacity that the caches have now. */
+  #cachedBytes = 0;
   /** The memory that is taken from the caches and the budget, because the process has used it for something else. */
   withheldBytes = 0;
   /** The resident memory at the last sample. */
@@ -137,7 +140,9 @@ export class MemoryGuard {
       this.#youngLowBytes = this.#measure();
     }
     if (this.usedBytes + comingBytes < plan.highWaterBytes) return;
-    const hasRegrown = this.usedBytes >= this.#lowBytes + plan.limitBytes * REGROWTH_SHARE;
+    // The closer the last collection has left the usage to the limit, the sooner the next one is due.
+    const regrowthBytes = Math.min(plan.limitBytes * REGROWTH_SHARE, (plan.limitBytes - this.#lowBytes) / 4);
+    const hasRegrown = this.usedBytes >= this.#lowBytes + Math.max(regrowthBytes, plan.limitBytes * REGROWTH_SHARE_MIN);
     if (hasRegrown || clock.monotonicMs() - this.#collectedMs >= COLLECT_MS) this.#collect();
   }
 
@@ -147,10 +152,14 @@ export class MemoryGuard {
     this.collections++;
     collectInHelpers();
     memory.collect();
+    if (this.#measure() >= this.#nearBytes) {
+      const cachedBytes = this.#cachedBytes;
+      this.#withhold(this.withheldBytes + this.usedBytes - this.#nearBytes);
+      // What the caches have dropped is garbage too.
+      if (this.usedBytes >= plan.highWaterBytes && this.#cachedBytes < cachedBytes) memory.collect();
+    }
     this.#lowBytes = this.#measure();
     this.#youngLowBytes = this.usedBytes;
-    if (this.usedBytes < this.#nearBytes) return;
-    this.#withhold(this.withheldBytes + this.usedBytes - this.#nearBytes);
     if (this.usedBytes < plan.highWaterBytes || this.#collectedMs - this.#warnedMs < LINE_MS) return;
     this.#warnedMs = this.#collectedMs;
     log.warn?.('memory usage is above the high-water mark: shrinking caches and delaying work', {
@@ -182,6 +191,7 @@ export class MemoryGuard {
     const blocksMin = Math.min(CACHE_BYTES_MIN, this.#blockCacheBytes);
     const raftEntries = Math.min(plan.parts.raftEntries, Math.max(0, spareBytes - blocksMin));
     const blocks = Math.min(this.#blockCacheBytes, Math.max(blocksMin, spareBytes - raftEntries));
+    this.#cachedBytes = blocks + raftEntries;
     this.#caches?.resize({ blocks, raftEntries, freeMemtables: Math.max(0, spareBytes - raftEntries - blocks) });
   }
 }

@@ -35,9 +35,9 @@ test('memory plan: the default limit is three quarters of the machine, and witho
   assert.deepEqual(warnings, []);
 });
 
-test('memory plan: the default high-water mark leaves 64 MiB below a small limit, and a configured one is kept', () => {
+test('memory plan: the default high-water mark leaves a sixth of a small limit, and a configured one is kept', () => {
   const markOf = (toml: string): number => divide(toml).plan.highWaterBytes / MIB;
-  assert.equal(markOf('memory-usage-limit = "512MiB"'), 448);
+  assert.equal(markOf('memory-usage-limit = "768MiB"'), 640);
   assert.equal(markOf('memory-usage-limit = "288MiB"'), 240);
   assert.equal(markOf('memory-usage-limit = "500MiB"\nmemory-usage-high-water = 0.9'), 450);
 });

@@ -44,10 +44,10 @@ const RAFT_BYTES_MIN = 4 * MIB;
 /** A store on a machine that is too small starts with a warning, and with a budget that fits the largest write. */
 const BUDGET_BYTES_MIN = 32 * MIB;
 /**
- * The default high-water mark is at least this far below the limit. Between two checks of the guard, the event loop and
- * each helper thread may make a few copies of a value of 6 MiB, whatever the limit is.
+ * The default high-water mark is at least this far below the limit, or a sixth of a smaller limit. Released memory stays
+ * resident until the next full collection, and meanwhile raft entries arrive and helper threads allocate.
  */
-const HEADROOM_BYTES_MIN = 64 * MIB;
+const HEADROOM_BYTES_MIN = 256 * MIB;
 const HEADROOM_SHARE_MAX = 1 / 6;
 /** TiKV's default limit, as a share of the machine's memory. */
 const MACHINE_SHARE = 0.75;
