@@ -21,7 +21,7 @@ import type { TxnContext } from './txn/txn-context.ts';
 
 export { isInCallbackOf, runCallback } from './common/callback-context.ts';
 export type { EntryWalk } from './table/migration/entry-batches.ts';
-export { type KeyLayout, PARTS };
+export type { KeyLayout };
 
 const txnOf = (client: Client): TxnContext => client[PARTS].watching.txn;
 

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { Client } from '@tessera/client';
-import { PARTS } from '@tessera/client/extension';
+import { PARTS } from '@tessera/client/testing/internals';
 import { ManualClock } from '@tessera/env/memory';
 import { GrpcError, Status } from '@tessera/grpc';
 import { BulkCluster, Retry } from './bulk-cluster.ts';

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { PARTS } from '@tessera/client/extension';
+import { PARTS } from '@tessera/client/testing/internals';
 import { createMemoryEnv, ManualClock } from '@tessera/env/memory';
 import type { GrpcClient } from '@tessera/grpc';
 import type { Error as RegionError } from '@tessera/proto/errorpb';

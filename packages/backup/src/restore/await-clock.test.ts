@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { Client } from '@tessera/client';
-import { PARTS } from '@tessera/client/extension';
+import { PARTS } from '@tessera/client/testing/internals';
 import { composeTimestamp } from '@tessera/codec';
 import { ManualClock } from '@tessera/env/memory';
 import { awaitClock } from './await-clock.ts';
