@@ -1,7 +1,6 @@
 /** The procedures for PD's members under power loss. More seeds: `npm run sim -- --members FIRST --seeds N`. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { describeError } from '@tessera/base';
 import { PdClient } from '@tessera/pd-client';
 import { PD_PORT, STORE_PORT } from '../clusters/product-nodes.ts';
 import { hostOf } from '../world/sim-socket.ts';
@@ -75,7 +74,7 @@ test('partition: a PD issues timestamps again when it regains contact with a sto
   site.isolate([slot], false);
   await timestamp();
   await site.pass(CUT_OFF_MS);
-  await assert.rejects(timestamp(), (error) => /contact with none of its stores/.test(describeError(error)));
+  await assert.rejects(timestamp(), { message: /contact with none of its stores/ });
   site.heal();
   await timestamp();
 });

@@ -296,7 +296,9 @@ export class TsoClient {
     const nowMs = this.#env.clock.monotonicMs();
     const expired = this.#waiters.filter((waiter) => waiter.deadlineMs <= nowMs);
     this.#waiters = this.#waiters.filter((waiter) => waiter.deadlineMs > nowMs);
-    this.#reject(expired, new PdError('deadline', 'Tso: no PD leader responded in time', { cause }));
+    // A leader that has responded with this reason is not what the operator must look for.
+    const text = cause.message.includes('none of its stores') ? cause.message : 'Tso: no PD leader responded in time';
+    this.#reject(expired, new PdError('deadline', text, { cause }));
   }
 
   #reject(waiters: readonly Waiter[], error: PdError): Waiter[] {

@@ -65,7 +65,7 @@ function remedyFor(reason: string): string {
     return 'Stop Tessera\'s PD, and restart TiKV\'s PD and the stores, to complete "migrate pd revert".';
   if (reason.includes('none of its stores'))
     return 'Start the stores, or repair the network between them and PD. If a recovery has replaced this PD, stop it.';
-  return "Check the logs of PD's members, and that clients can reach their advertised URLs. A majority must be running.";
+  return "Check the logs of PD's members, and that clients can reach their advertised URLs. A majority must be running. If it is lost permanently, start the member with the newest data with --force-new-cluster.";
 }
 
 /** In a large cluster, PD responds before it has checked all regions. A verdict without them would be wrong. */

@@ -266,7 +266,10 @@ async function openMarks(
   const { env, config, log, isEmbedded } = options;
   const directory = isEmbedded ? undefined : options.directory;
   const marks = await MemberMarks.load({ disk: env.disk, clock: env.clock, log, directory }, raftIdOf(start.memberId));
-  if (config['force-new-cluster']) marks.reset();
+  if (config['force-new-cluster']) {
+    marks.reset();
+    log.warn?.('forcing a new cluster with only this member; remove --force-new-cluster before the next start');
+  }
   const lastIndex = start.storage.lastIndex();
   const isTruncated = marks.ownIndex > lastIndex && !isRecovering;
   const evidence = isTruncated

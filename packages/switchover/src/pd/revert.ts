@@ -119,7 +119,12 @@ function checkSource(state: PdState): Finding[] {
     findings.push(error('clients', `a client holds the key ${leased.key}, and revisions cannot carry over: ${advice}`));
   }
   if (liveKeys(state, PD_KEYS.logBackupTasks).length > 0)
-    findings.push(error('log-backup', 'PD does not reveal the credentials of a log backup: stop the task first'));
+    findings.push(
+      error(
+        'log-backup',
+        'a log backup cannot be carried over, because PD does not reveal its storage credentials: stop the task first',
+      ),
+    );
   return findings;
 }
 
