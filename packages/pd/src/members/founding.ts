@@ -167,10 +167,11 @@ async function addSelf({ config, channels, peerUrls }: JoinOptions, url: string)
     throw new JoinError(`cannot join ${url}: it is not the client URL of a PD. Nothing was changed.`);
   };
   // The etcd of TiKV's PD would accept the new member as a voter, which can cost it its quorum.
-  const { header, members: running } = await channels
-    .to(url)
-    .unary(pdpb.PD.GetMembers, {}, call)
-    .catch(rejectOtherServer);
+  const {
+    header,
+    members: running,
+    leader,
+  } = await channels.to(url).unary(pdpb.PD.GetMembers, {}, call).catch(rejectOtherServer);
   if ((header?.clusterId ?? 0n) === 0n) throw new GrpcError(Status.UNAVAILABLE, 'the member is starting');
   if (!running.some(({ gitHash }) => gitHash === PD_GIT_HASH)) {
     throw new JoinError(
@@ -178,7 +179,10 @@ async function addSelf({ config, channels, peerUrls }: JoinOptions, url: string)
         'replace that PD, start this member with --take-over in place of --join, and run "tessera migrate pd".',
     );
   }
-  const { members } = await channels.to(url).unary(etcd.Cluster.MemberList, { linearizable: true }, call);
+  // A follower may not have applied a removal yet, and would list the member whose machine this one reuses.
+  const [leaderUrl] = leader?.clientUrls ?? [];
+  if (leaderUrl === undefined) throw new GrpcError(Status.UNAVAILABLE, 'the cluster has no leader');
+  const { members } = await channels.to(leaderUrl).unary(etcd.Cluster.MemberList, { linearizable: true }, call);
   const known = members.find((member) => sharesUrl(member.peerURLs, peerUrls));
   const clientUrls = splitUrls(config['advertise-client-urls']);
   const named = members.filter(({ name }) => name !== '');
