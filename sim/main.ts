@@ -90,6 +90,7 @@ async function runMemberSeeds({ from, seeds, minutes, trace }: Command & { kind:
     print(`members ${seed}: ${result.summary}`);
     if (result.failure === undefined) continue;
     failed++;
+    if (!trace) for (const line of result.trace.slice(-20)) print(`  ${line}`);
     print(`  replay: npm run sim -- --members ${seed} --trace`);
   }
   print(`${runs - failed} of ${runs} runs passed`);

@@ -5,7 +5,9 @@
  * `MemberSite` checks timestamps and reads throughout. In addition, no current member may exit, and after a procedure
  * every majority of the members must serve.
  */
+
 import { describeError, ignoreFault, must, utf8 } from '@tessera/base';
+import { forgetTimeouts } from '@tessera/grpc';
 import type { PdConfig } from '@tessera/pd';
 import { KV } from '@tessera/proto/etcdserverpb';
 import { Cluster } from '@tessera/proto/metapb';
@@ -27,6 +29,8 @@ export interface ProceduresResult {
 }
 
 export async function runProcedures(seed: number): Promise<ProceduresResult> {
+  // The headers that earlier runs have cached would change the size of this run's frames.
+  forgetTimeouts();
   const site = new MemberSite(seed);
   try {
     const names = await new Operator(site).run();

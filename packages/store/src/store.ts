@@ -185,10 +185,13 @@ async function openStore(
   await service.optional.startDataServices();
   const { fence } = service.context;
   const following = new AbortController();
-  parts.defer(() => following.abort());
-  const restoresKnown = service.storages.journal.followRestores(
-    AbortSignal.any([following.signal, bootOptions.signal]),
-  );
+  const stopFollowing = (): void => following.abort();
+  // Node.js keeps a signal from `AbortSignal.any` alive while it has a listener, and with it a store that a simulation has killed.
+  bootOptions.signal.addEventListener('abort', stopFollowing, { once: true });
+  parts.defer(() => bootOptions.signal.removeEventListener('abort', stopFollowing));
+  parts.defer(stopFollowing);
+  if (bootOptions.signal.aborted) stopFollowing();
+  const restoresKnown = service.storages.journal.followRestores(following.signal);
   if (!isPdDown) await Promise.all([fence.poll(), endsWithin(env.clock, RESTORES_WAIT_MS, restoresKnown)]);
 
   const listener = await listenGrpc(env, config, certificates, (socket) => service.server.onSocket(socket));
