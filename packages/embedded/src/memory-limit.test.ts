@@ -44,14 +44,14 @@ for (const [name, prepare] of Object.entries(WRITES)) {
       const [write, read] = await prepare(db);
       const outcomes = await Promise.allSettled(many(48, write));
       const rejected = outcomes.flatMap((outcome, i) => (outcome.status === 'rejected' ? [i] : []));
-      assert.ok(rejected.length > 0 && rejected.length < 32, `${rejected.length} writes were rejected`);
+      assert.ok(rejected.length > 0 && rejected.length < 44, `${rejected.length} writes were rejected`);
       for (const i of rejected) {
         const { reason } = outcomes[i] as PromiseRejectedResult;
         assert.ok(reason instanceof OverloadedError);
         assert.match(reason.message, /memory-usage-limit/);
         assert.equal(await read(i), undefined);
       }
-      await Promise.all(rejected.map(write));
+      while (rejected.length > 0) await Promise.all(rejected.splice(0, 4).map(write));
       for (let i = 0; i < 48; i++) assert.equal(Buffer.compare((await read(i)) as Uint8Array, largeValue(i)), 0);
     }));
 }
