@@ -123,7 +123,8 @@ export class FuzzCluster {
       });
     });
     await Promise.all(starting);
-    if (pdMembers > 1) await this.probePd();
+    // A PD that knows stores issues timestamps only when one of them is running.
+    if (pdMembers > 1) await this.probePd({ hasStores: false });
     for (const [i, env] of storeEnvs.entries()) {
       const config = {
         ...security,
@@ -258,7 +259,7 @@ export class FuzzCluster {
   }
 
   /** Checks that PD commits a write and allocates a timestamp, at the latest after an election. */
-  async probePd(): Promise<void> {
+  async probePd({ hasStores = true } = {}): Promise<void> {
     const { clock } = this.loop;
     const endMs = clock.monotonicMs() + PROBE_MS;
     for (;;) {
@@ -267,7 +268,7 @@ export class FuzzCluster {
         this.#pdLeaderPort = Number(new URL(must(leader?.clientUrls[0], 'PD has a leader')).port);
         await this.client(PD_PORT).unary(KV.Put, { key: utf8('/probe'), value: utf8(`${this.#probes++}`) }, CALL);
         const before = this.now;
-        if ((await this.timestamp()) > before) return;
+        if (!hasStores || (await this.timestamp()) > before) return;
         throw new Error(`timestamp ${this.now} is not after ${before}`);
       } catch (error) {
         if (clock.monotonicMs() >= endMs) throw new Finding(`PD is stalled: ${describeError(error)}`);
