@@ -24,7 +24,7 @@ const WRITE_CHUNK_BYTES = 512 * 1024;
 const SYNC_BYTES = 2 * 1024 * 1024;
 /** The size of one input read. */
 export const READ_CHUNK_BYTES: number = 512 * 1024;
-/** The chunks of blob files shrink when a merge reads so many files that they would take more than about this much. */
+/** A chunk of a blob file is at most this size divided by the number of blob files that the merge has buffered. */
 const BLOB_CHUNKS_BYTES = 16 * READ_CHUNK_BYTES;
 
 /** Thrown when a job's next input is not loaded. It is like BlockMiss, but has no snapshot. */

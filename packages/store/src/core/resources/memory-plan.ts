@@ -45,7 +45,7 @@ const RAFT_BYTES_MIN = 4 * MIB;
 const BUDGET_BYTES_MIN = 32 * MIB;
 /**
  * The default high-water mark is at least this far below the limit, or a sixth of a smaller limit. Released memory stays
- * resident until the next full collection, and meanwhile raft entries arrive and helper threads allocate.
+ * resident until the next full collection, while raft entries arrive and helper threads allocate.
  */
 const HEADROOM_BYTES_MIN = 256 * MIB;
 const HEADROOM_SHARE_MAX = 1 / 6;
