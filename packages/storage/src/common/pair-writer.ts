@@ -78,11 +78,7 @@ export class PairWriter {
   }
 
   get fullText(): string {
-    const isByMemory = this.#bytesMax < RESPONSE_BYTES_MAX;
-    return responseTooLarge(
-      this.#bytesMax,
-      isByMemory ? ", which is all that the store's memory-usage-limit allows" : '',
-    );
+    return responseTooLarge(this.#bytesMax, this.#bytesMax < RESPONSE_BYTES_MAX);
   }
 
   /** Adds a user key and the first `valueLength` bytes of `value`. */

@@ -13,6 +13,7 @@ import {
 } from '@tessera/codec';
 import { CF, type ColumnFamily } from '@tessera/engine';
 import * as kvrpcpb from '@tessera/proto/kvrpcpb';
+import { ResponseSize } from '../common/response-limit.ts';
 import { opOfLock } from './lock-info.ts';
 import type { MvccReader } from './mvcc-reader.ts';
 import { txnIterator } from './txn-iterator.ts';
@@ -24,23 +25,33 @@ const OPS: Readonly<Record<WriteKind, kvrpcpb.Op>> = {
   rollback: kvrpcpb.Op.Rollback,
 };
 
-/** Versions and values are ordered newest first. */
-export function mvccInfo(reader: MvccReader, key: Uint8Array): kvrpcpb.MvccInfoInit {
+/** Versions and values are ordered newest first. They are incomplete if `size` has an error afterwards. */
+export function mvccInfo(
+  reader: MvccReader,
+  key: Uint8Array,
+  size: ResponseSize = new ResponseSize(),
+): kvrpcpb.MvccInfoInit {
   const found = reader.loadLock(key);
   // The message has only one lock field, so a shared lock is represented by its oldest holder.
   const lock = found?.kind === 'shared' ? found.locks()[0] : found;
   const writes: kvrpcpb.MvccWriteInit[] = [];
-  for (const [commitTs, bytes] of versions(reader, CF.write, key)) {
+  for (const [commitTs, bytes] of versions(reader, CF.write, key, size)) {
     writes.push(mvccWrite(commitTs, decodeWriteRecord(bytes)));
   }
   const values: kvrpcpb.MvccValueInit[] = [];
-  for (const [startTs, value] of versions(reader, CF.default, key)) values.push({ startTs, value });
+  for (const [startTs, value] of versions(reader, CF.default, key, size)) values.push({ startTs, value });
   return { lock: lock === undefined ? undefined : mvccLock(lock), writes, values };
 }
 
-function* versions(reader: MvccReader, cf: ColumnFamily, key: Uint8Array): Generator<[bigint, Uint8Array]> {
+function* versions(
+  reader: MvccReader,
+  cf: ColumnFamily,
+  key: Uint8Array,
+  size: ResponseSize,
+): Generator<[bigint, Uint8Array]> {
   using cursor = reader.snapshot.iterator(cf);
   for (cursor.seek(versionedKey(key, TS_MAX)); cursor.valid && isVersionOf(cursor.key(), key); cursor.next()) {
+    if (size.add(cursor.value().length) !== undefined) return;
     yield [timestampOfKey(cursor.key()), copyBytes(cursor.value())];
   }
 }

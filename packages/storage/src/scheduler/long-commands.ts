@@ -6,7 +6,8 @@ import { txnDataKey, userKeyOfDataKey } from '@tessera/codec';
 import type { kvrpcpb } from '../common/messages.ts';
 import { PairWriter, type PairWriterOptions } from '../common/pair-writer.ts';
 import type { RegionSnapshot } from '../common/raft-kv.ts';
-import type { Reply, RequestWork } from '../common/reply.ts';
+import type { ReadMemory, Reply, RequestWork } from '../common/reply.ts';
+import { ResponseSize } from '../common/response-limit.ts';
 import { giveArena, takeArena } from '../common/spare-arenas.ts';
 import { KeyByStartTs, mvccInfo } from '../mvcc/mvcc-info.ts';
 import { MvccReader, newMvccStats } from '../mvcc/mvcc-reader.ts';
@@ -178,10 +179,10 @@ export const kvScanLock: TxnLongRead<kvrpcpb.ScanLockRequest, kvrpcpb.ScanLockRe
     return prepareScanLock(maxVersion, lower, upper, env);
   },
   failed: (error) => ({ error }),
-  open(request, region, dependencies, work) {
+  open(request, region, dependencies, work, memory) {
     const range = rangeInRegion(openBound(request.startKey), openBound(request.endKey), false, region.region);
     if ('regionError' in range) return range;
-    const scan = new KvScanLock(request, range.lower, range.upper);
+    const scan = new KvScanLock(request, range.lower, range.upper, new ResponseSize(memory));
     return new Steps(
       region,
       dependencies,
@@ -200,11 +201,11 @@ export const kvBufferBatchGet: TxnLongRead<kvrpcpb.BufferBatchGetRequest, kvrpcp
   ranges: () => [],
   prepare: () => undefined,
   failed: (error) => ({ error }),
-  open(request, region, dependencies, work) {
+  open(request, region, dependencies, work, memory) {
     const regionError = checkKeysInRegion(request.keys, region.region);
     if (regionError !== undefined) return { regionError };
     if (work !== undefined) work.keysRequested = request.keys.length;
-    const read = new KvBufferBatchGet(request);
+    const read = new KvBufferBatchGet(request, new ResponseSize(memory));
     return new Steps(
       region,
       dependencies,
@@ -224,6 +225,12 @@ function failedText(error: kvrpcpb.KeyErrorInit): { readonly error: string } {
   return { error: error.abort ?? '' };
 }
 
+function mvccResponse(reader: MvccReader, key: Uint8Array, memory: ReadMemory): kvrpcpb.MvccGetByKeyResponseInit {
+  const size = new ResponseSize(memory);
+  const info = mvccInfo(reader, key, size);
+  return size.error === undefined ? { info } : { error: size.error };
+}
+
 export const mvccGetByKey: TxnLongRead<kvrpcpb.MvccGetByKeyRequest, kvrpcpb.MvccGetByKeyResponseInit> = {
   kind: 'key_mvcc',
   checkApi: ({ context }, api) => asText(apiRejection('key_mvcc', context, api)),
@@ -231,15 +238,15 @@ export const mvccGetByKey: TxnLongRead<kvrpcpb.MvccGetByKeyRequest, kvrpcpb.Mvcc
   ranges: () => [],
   prepare: () => undefined,
   failed: failedText,
-  open(request, region, dependencies, work) {
+  open(request, region, dependencies, work, memory) {
     const regionError = checkKeysInRegion([request.key], region.region);
     if (regionError !== undefined) return { regionError };
-    let info: kvrpcpb.MvccInfoInit | undefined;
+    let response: kvrpcpb.MvccGetByKeyResponseInit = {};
     const run = (reader: MvccReader): true => {
-      info = mvccInfo(reader, txnDataKey(request.key));
+      response = mvccResponse(reader, txnDataKey(request.key), memory);
       return true;
     };
-    return new Steps(region, dependencies, run, () => ({ info }), work, true);
+    return new Steps(region, dependencies, run, () => response, work, true);
   },
 };
 
@@ -250,14 +257,14 @@ export const mvccGetByStartTs: TxnLongRead<kvrpcpb.MvccGetByStartTsRequest, kvrp
   ranges: () => [],
   prepare: () => undefined,
   failed: failedText,
-  open(request, region, dependencies, work) {
+  open(request, region, dependencies, work, memory) {
     const { lower, upper } = rangeOfRegion(region.region);
     let response: kvrpcpb.MvccGetByStartTsResponseInit = { info: {} };
     const search = new KeyByStartTs(request.startTs, lower, upper);
     const run = (reader: MvccReader): boolean => {
       if (search.key === undefined && !search.step(reader)) return false;
       const { key } = search;
-      if (key !== undefined) response = { key: userKeyOfDataKey(key), info: mvccInfo(reader, key) };
+      if (key !== undefined) response = { key: userKeyOfDataKey(key), ...mvccResponse(reader, key, memory) };
       return true;
     };
     return new Steps(region, dependencies, run, () => response, work, true);

@@ -91,11 +91,11 @@ export class PessimisticLockJob extends TxnJob implements WaitingRequest {
     return true;
   }
 
-  protected override open(reader: MvccReader, txn: MvccTxn): KeySteps<PessimisticLockOutcome> | undefined {
+  protected override open(_reader: MvccReader, txn: MvccTxn): KeySteps<PessimisticLockOutcome> | undefined {
     const mayWait = !this.#resumed && this.#request.waitTimeout >= 0;
     this.#keptKey = mayWait ? this.scheduler.waits.keptKey(this, this.keys) : undefined;
     if (this.#keptKey !== undefined) return undefined;
-    const opened = openPessimisticLock(this.#request, reader, txn);
+    const opened = openPessimisticLock(this.#request, txn, this.#reply);
     if (opened instanceof KeySteps) return opened;
     this.#outcome = opened;
     return undefined;

@@ -5,7 +5,7 @@
  */
 import { type LockRecord, txnDataKey } from '@tessera/codec';
 import type * as kvrpcpb from '@tessera/proto/kvrpcpb';
-import { RESPONSE_BYTES_MAX, responseTooLarge } from '../common/response-limit.ts';
+import { ResponseSize } from '../common/response-limit.ts';
 import { lockInfo, lockInfoBytes } from '../mvcc/lock-info.ts';
 import type { MvccReader, OverlappedWrite } from '../mvcc/mvcc-reader.ts';
 import { KeySteps } from './key-steps.ts';
@@ -39,7 +39,7 @@ class CheckSecondaryLocks extends KeySteps<kvrpcpb.CheckSecondaryLocksResponseIn
   readonly #request: kvrpcpb.CheckSecondaryLocksRequest;
   readonly #txn: MvccTxn;
   readonly #locks: kvrpcpb.LockInfoInit[] = [];
-  #bytes = 0;
+  readonly #size = new ResponseSize();
 
   constructor(request: kvrpcpb.CheckSecondaryLocksRequest, txn: MvccTxn) {
     super(request.keys.length);
@@ -58,10 +58,10 @@ class CheckSecondaryLocks extends KeySteps<kvrpcpb.CheckSecondaryLocksResponseIn
     }
     const info = lockInfo(status.lock, userKey);
     this.#locks.push(info);
-    this.#bytes += lockInfoBytes(info);
-    if (this.#bytes <= RESPONSE_BYTES_MAX) return undefined;
+    const abort = this.#size.add(lockInfoBytes(info));
+    if (abort === undefined) return undefined;
     txn.clear();
-    return { error: { abort: responseTooLarge() } };
+    return { error: { abort } };
   }
 
   override end(): kvrpcpb.CheckSecondaryLocksResponseInit {

@@ -5,7 +5,7 @@
 import { EMPTY_BYTES } from '@tessera/base';
 import { TS_MAX, TXN_SIZE_UNKNOWN, txnDataKey } from '@tessera/codec';
 import * as kvrpcpb from '@tessera/proto/kvrpcpb';
-import { RESPONSE_BYTES_MAX, responseTooLarge } from '../common/response-limit.ts';
+import type { ResponseSize } from '../common/response-limit.ts';
 import { lockInfoBytes } from '../mvcc/lock-info.ts';
 import { fail, MvccFailure } from '../mvcc/mvcc-error.ts';
 import type { MvccReader } from '../mvcc/mvcc-reader.ts';
@@ -106,22 +106,21 @@ const STEP_BYTES = 64 * 1024;
  */
 export class KvBufferBatchGet {
   readonly #request: kvrpcpb.BufferBatchGetRequest;
-  readonly #bytesMax: number;
+  readonly #size: ResponseSize;
   readonly #pairs: kvrpcpb.KvPairInit[] = [];
-  #bytes = 0;
   #next = 0;
 
-  constructor(request: kvrpcpb.BufferBatchGetRequest, bytesMax: number = RESPONSE_BYTES_MAX) {
+  constructor(request: kvrpcpb.BufferBatchGetRequest, size: ResponseSize) {
     this.#request = request;
-    this.#bytesMax = bytesMax;
+    this.#size = size;
   }
 
   /** True when all keys have been read. */
   step(reader: MvccReader): boolean {
     const { keys, version } = this.#request;
     const end = Math.min(this.#next + STEP_KEYS, keys.length);
-    const bytesAtMost = this.#bytes + STEP_BYTES;
-    for (; this.#next < end && this.#bytes < bytesAtMost; this.#next++) {
+    const bytesAtMost = this.#size.bytes + STEP_BYTES;
+    for (; this.#next < end && this.#size.bytes < bytesAtMost; this.#next++) {
       const userKey = keys[this.#next] as Uint8Array;
       const key = txnDataKey(userKey);
       const lock = reader.loadLock(key);
@@ -129,8 +128,7 @@ export class KvBufferBatchGet {
       if (lock.kind === 'put') {
         const value = lock.shortValue ?? reader.loadLongValue(key, lock.startTs);
         this.#pairs.push({ key: userKey, value });
-        this.#bytes += value.length;
-        if (this.#bytes > this.#bytesMax) return true;
+        if (this.#size.add(value.length) !== undefined) return true;
       } else if (lock.kind === 'delete') {
         this.#pairs.push({ key: userKey, value: EMPTY_BYTES });
       }
@@ -139,7 +137,7 @@ export class KvBufferBatchGet {
   }
 
   response(): kvrpcpb.BufferBatchGetResponseInit {
-    if (this.#bytes > this.#bytesMax) return { error: { abort: responseTooLarge(this.#bytesMax) } };
-    return { pairs: this.#pairs };
+    const abort = this.#size.error;
+    return abort === undefined ? { pairs: this.#pairs } : { error: { abort } };
   }
 }

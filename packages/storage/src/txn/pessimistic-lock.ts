@@ -4,7 +4,8 @@
  */
 import { txnDataKey } from '@tessera/codec';
 import * as kvrpcpb from '@tessera/proto/kvrpcpb';
-import { RESPONSE_BYTES_MAX, responseTooLarge } from '../common/response-limit.ts';
+import type { ReadMemory } from '../common/reply.ts';
+import { ResponseSize } from '../common/response-limit.ts';
 import { fail, keyErrorOf, MvccFailure } from '../mvcc/mvcc-error.ts';
 import type { MvccReader } from '../mvcc/mvcc-reader.ts';
 import { KeySteps, runSteps } from './key-steps.ts';
@@ -34,20 +35,20 @@ export function pessimisticLock(
   reader: MvccReader,
   txn: MvccTxn,
 ): PessimisticLockOutcome {
-  return runSteps(openPessimisticLock(request, reader, txn), reader);
+  return runSteps(openPessimisticLock(request, txn), reader);
 }
 
 export function openPessimisticLock(
   request: kvrpcpb.PessimisticLockRequest,
-  _reader: MvccReader,
   txn: MvccTxn,
+  memory?: ReadMemory,
 ): PessimisticLocks | PessimisticLockOutcome {
   const props = pessimisticLockProps(request);
   if (props.allowLockWithConflict && request.mutations.length > 1) {
     const text = 'multiple keys in a single request with allowed_lock_with_conflict set is not allowed';
     return failed(txn, fail({ kind: 'Other', text }));
   }
-  return new PessimisticLocks(request, props, txn);
+  return new PessimisticLocks(request, props, txn, new ResponseSize(memory));
 }
 
 class PessimisticLocks extends KeySteps<PessimisticLockOutcome> {
@@ -55,13 +56,14 @@ class PessimisticLocks extends KeySteps<PessimisticLockOutcome> {
   readonly #props: PessimisticLockProps;
   readonly #txn: MvccTxn;
   readonly #results: PessimisticLockResult[] = [];
-  #bytes = 0;
+  readonly #size: ResponseSize;
 
-  constructor(request: kvrpcpb.PessimisticLockRequest, props: PessimisticLockProps, txn: MvccTxn) {
+  constructor(request: kvrpcpb.PessimisticLockRequest, props: PessimisticLockProps, txn: MvccTxn, size: ResponseSize) {
     super(request.mutations.length);
     this.#request = request;
     this.#props = props;
     this.#txn = txn;
+    this.#size = size;
   }
 
   override key(index: number, reader: MvccReader): PessimisticLockOutcome | undefined {
@@ -80,8 +82,8 @@ class PessimisticLocks extends KeySteps<PessimisticLockOutcome> {
     const result = lockKey(txn, reader, props, { key, userKey, mustNotExist, shared });
     if (!(result instanceof MvccFailure)) {
       this.#results.push(result);
-      this.#bytes += result.value?.length ?? 0;
-      if (this.#bytes > RESPONSE_BYTES_MAX) return failed(txn, fail({ kind: 'Other', text: responseTooLarge() }));
+      const error = result.value && this.#size.add(result.value.length);
+      if (error !== undefined) return failed(txn, fail({ kind: 'Other', text: error }));
     } else if (result.error.kind !== 'KeyIsLocked') {
       return failed(txn, result);
     } else {

@@ -8,7 +8,8 @@
 import { successor } from '@tessera/base';
 import { type LockRecord, txnDataKey, userKeyOfDataKey } from '@tessera/codec';
 import * as kvrpcpb from '@tessera/proto/kvrpcpb';
-import { lockInfo } from '../mvcc/lock-info.ts';
+import type { ResponseSize } from '../common/response-limit.ts';
+import { lockInfo, lockInfoBytes } from '../mvcc/lock-info.ts';
 import { LOCKS_PER_ITERATION, type LockedKey, locksOfTransactions, scanLocks } from '../mvcc/lock-scan.ts';
 import { fail, keyErrorOf, type MvccFailure } from '../mvcc/mvcc-error.ts';
 import type { MvccReader } from '../mvcc/mvcc-reader.ts';
@@ -162,11 +163,18 @@ export class KvScanLock {
   readonly #request: kvrpcpb.ScanLockRequest;
   readonly #upper: Uint8Array | undefined;
   readonly #locks: kvrpcpb.LockInfoInit[] = [];
+  readonly #size: ResponseSize;
   /** The number of locks so far, counting each holder of a shared lock. */
   #count = 0;
   #lower: Uint8Array | undefined;
 
-  constructor(request: kvrpcpb.ScanLockRequest, lower: Uint8Array | undefined, upper: Uint8Array | undefined) {
+  constructor(
+    request: kvrpcpb.ScanLockRequest,
+    lower: Uint8Array | undefined,
+    upper: Uint8Array | undefined,
+    size: ResponseSize,
+  ) {
+    this.#size = size;
     this.#request = request;
     this.#lower = lower;
     this.#upper = upper;
@@ -184,7 +192,9 @@ export class KvScanLock {
       const count = shown.kind === 'shared' ? shown.size : 1;
       rest -= count;
       this.#count += count;
-      this.#locks.push(lockInfo(shown, userKeyOfDataKey(key)));
+      const info = lockInfo(shown, userKeyOfDataKey(key));
+      if (this.#size.add(lockInfoBytes(info)) !== undefined) return true;
+      this.#locks.push(info);
     }
     const last = passed ?? locks.at(-1)?.key;
     if (last !== undefined) this.#lower = successor(last);
@@ -192,6 +202,7 @@ export class KvScanLock {
   }
 
   response(): kvrpcpb.ScanLockResponseInit {
-    return { locks: this.#locks };
+    const abort = this.#size.error;
+    return abort === undefined ? { locks: this.#locks } : { error: { abort } };
   }
 }

@@ -8,6 +8,7 @@ import { decodeLock, type LockRecord, type SharedLocks, txnDataKey, userKeyOfDat
 import { BlockMiss, CF, type ColumnFamily, type KvEngine, WriteBatch } from '@tessera/engine';
 import { MemoryEngine } from '@tessera/engine/testing/memory-engine';
 import * as kvrpcpb from '@tessera/proto/kvrpcpb';
+import { ResponseSize } from '../../common/response-limit.ts';
 import {
   MvccFailure,
   MvccReader,
@@ -66,7 +67,7 @@ export function readBuffer(
   reader: MvccReader,
   bytesMax?: number,
 ): kvrpcpb.BufferBatchGetResponseInit {
-  const read = new KvBufferBatchGet(request, bytesMax);
+  const read = new KvBufferBatchGet(request, new ResponseSize(undefined, bytesMax));
   while (!read.step(reader));
   return read.response();
 }
@@ -253,7 +254,7 @@ export class TxnFixture {
     const request = decoded(kvrpcpb.ScanLockRequest, { maxVersion, limit });
     const error = prepareScanLock(maxVersion, undefined, undefined, this.env);
     if (error !== undefined) return { error };
-    const scan = new KvScanLock(request, undefined, undefined);
+    const scan = new KvScanLock(request, undefined, undefined, new ResponseSize());
     while (!this.read((reader) => scan.step(reader)));
     return scan.response();
   }

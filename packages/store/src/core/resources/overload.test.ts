@@ -2,6 +2,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { must, Prng, utf8 } from '@tessera/base';
+import { Op } from '@tessera/proto/kvrpcpb';
 import { Tikv } from '@tessera/proto/tikvpb';
 import { TestBatch, TestCluster } from '../../testing/test-cluster.ts';
 
@@ -78,5 +79,65 @@ test('overload: a response that can never fit names the limit, and a page of it 
     const { pairs, hasMore } = await get(pageBytes);
     assert.deepEqual([pairs.length, hasMore], [count, true]);
   }
+  await cluster.close();
+});
+
+/** Prewrites `count` values of 1 MiB, to as many keys or as versions of one key. */
+async function openLocked(count: number, keyAt: (i: number) => Uint8Array, commits: boolean) {
+  const opened = await open(0, () => 0);
+  const { cluster, client, context } = opened;
+  for (let i = 0; i < count; i++) {
+    const [key, startVersion] = [keyAt(i), commits ? BigInt(10 + 2 * i) : 10n];
+    const mutations = [{ key, value: new Uint8Array(MIB).fill(i) }];
+    const request = { context, mutations, primaryLock: key, startVersion, lockTtl: 600_000 };
+    assert.deepEqual((await cluster.withTime(client.unary(Tikv.KvPrewrite, request), 10)).errors, []);
+    if (!commits) continue;
+    const commit = { context, keys: [key], startVersion, commitVersion: startVersion + 1n };
+    assert.equal((await cluster.withTime(client.unary(Tikv.KvCommit, commit), 10)).error, undefined);
+  }
+  return opened;
+}
+
+const keysOf = (from: number, count: number) => Array.from({ length: count }, (_, i) => keyOf(from + i));
+
+test('overload: pessimistic locks reserve the values that they return before they read the next', async () => {
+  const { cluster, client, context, budget, peak, share } = await openLocked(60, keyOf, true);
+  const lock = (keys: Uint8Array[], startVersion: bigint) => {
+    const mutations = keys.map((key) => ({ op: Op.PessimisticLock, key }));
+    const own = { primaryLock: keys[0], startVersion, forUpdateTs: startVersion, waitTimeout: -1 };
+    return client.unary(Tikv.KvPessimisticLock, { context, mutations, ...own, lockTtl: 600_000, returnValues: true });
+  };
+  const { errors } = await cluster.withTime(lock(keysOf(0, 60), 999n), 10);
+  assert.match(errors[0]?.abort ?? '', /memory-usage-limit/);
+  // The rejected request has locked nothing.
+  const locks = Array.from({ length: 12 }, async (_, i) => {
+    const { values, errors, regionError } = await lock(keysOf(5 * i, 5), BigInt(1000 + i));
+    assert.deepEqual([errors, regionError], [[], undefined]);
+    assert.deepEqual(
+      values.map((value) => [value.length, value.at(-1)]),
+      [0, 1, 2, 3, 4].map((j) => [MIB, 5 * i + j]),
+    );
+  });
+  await cluster.withTime(Promise.all(locks), 10);
+  assert.ok(share('responses').waits > 0);
+  assert.ok(peak.bytes <= budget.limitBytes, `${peak.bytes} of ${budget.limitBytes} bytes were reserved`);
+  await cluster.close();
+  assert.equal(budget.usedBytes, 0);
+});
+
+test('overload: the buffer of a pipelined transaction is not read beyond the limit', async () => {
+  const { cluster, client, context } = await openLocked(60, keyOf, false);
+  const get = (count: number) =>
+    cluster.withTime(client.unary(Tikv.KvBufferBatchGet, { context, keys: keysOf(0, count), version: 10n }), 10);
+  assert.match((await get(60)).error?.abort ?? '', /memory-usage-limit/);
+  assert.equal((await get(5)).pairs.length, 5);
+  await cluster.close();
+});
+
+test('overload: the versions of a key are not read beyond the limit', async () => {
+  const { cluster, client, context } = await openLocked(62, (i) => keyOf(i < 60 ? 0 : 1), true);
+  const get = (i: number) => cluster.withTime(client.unary(Tikv.MvccGetByKey, { context, key: keyOf(i) }), 10);
+  assert.match((await get(0)).error, /memory-usage-limit/);
+  assert.equal((await get(1)).info?.values.length, 2);
   await cluster.close();
 });

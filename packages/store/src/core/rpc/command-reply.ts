@@ -82,7 +82,7 @@ export abstract class CommandReply implements Reply<object>, RequestWork, SlowSo
       this.request = request;
       this.times = new WorkTimes();
     }
-    this.#repeatable = command.reads || command.valueBytes !== undefined ? request : undefined;
+    this.#repeatable = command.isRepeatable ? request : undefined;
     this.metrics = metrics;
     if (metrics.sources.takes()) this.source = request.context?.requestSource ?? '';
   }

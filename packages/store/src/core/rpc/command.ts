@@ -56,7 +56,9 @@ export interface Command {
   readonly isRawWrite: boolean;
   /** Whether the command is read-only. */
   readonly reads: boolean;
-  /** Returns the size of the values in a response, if the command can be repeated when they do not fit into memory. */
+  /** Whether the command can run again if its response does not fit into memory. */
+  readonly isRepeatable: boolean;
+  /** Returns the size of the values in a response, if the command does not reserve memory as it builds it. */
   readonly valueBytes: ((response: object) => number) | undefined;
   /** False if the command releases locks that other requests wait for. Resource control never queues such a command. */
   readonly mayWait: boolean;
@@ -145,16 +147,18 @@ const bytesOfValue = ({ value }: { readonly value?: Uint8Array | undefined }): n
 const VALUE_BYTES: Partial<Record<RequestType, (response: never) => number>> = {
   raw_get: bytesOfValue,
   kv_get: bytesOfValue,
-  kv_buffer_batch_get: ({ pairs = [] }: kvrpcpb.BufferBatchGetResponseInit) =>
-    pairs.reduce((sum, pair) => sum + bytesOfValue(pair), 0),
   // The previous value of a successful swap was part of the request.
   raw_compare_and_swap: ({ succeed, previousValue }: kvrpcpb.RawCASResponseInit) =>
     succeed === true ? 0 : (previousValue?.length ?? 0),
-  // Acquiring a lock again changes nothing, as when a client repeats a request whose response was lost.
-  kv_pessimistic_lock: ({ values = [], results = [] }: kvrpcpb.PessimisticLockResponseInit) =>
-    values.reduce((sum, { length }) => sum + length, 0) +
-    results.reduce((sum, result) => sum + bytesOfValue(result), 0),
 };
+
+/** The commands other than reads that have changed nothing when they find no memory for their response. */
+const REPEATABLE: ReadonlySet<RequestType> = new Set([
+  'raw_compare_and_swap',
+  'kv_pessimistic_lock',
+  'mvcc_get_by_key',
+  'mvcc_get_by_start_ts',
+]);
 
 const BATCH_GETS: ReadonlySet<RequestType> = new Set(['raw_batch_get', 'kv_batch_get', 'kv_buffer_batch_get']);
 
@@ -230,6 +234,7 @@ export function command<Q extends ContextRequest, QI, R, RI extends object>(
     isRaw: type.startsWith('raw_'),
     isRawWrite: RAW_WRITES.has(type),
     reads: READS.has(kind),
+    isRepeatable: READS.has(kind) || REPEATABLE.has(type),
     valueBytes: VALUE_BYTES[type],
     mayWait: !ENDS_LOCKS.has(type),
     name: method.path.slice(method.path.lastIndexOf('/') + 1),
