@@ -18,7 +18,17 @@ export const TIMEOUT_MS = 900_000;
 export const STALL_MS_MAX = 60_000;
 
 export const WRITES = ['put', 'batchPut', 'swap', 'transaction', 'lockAndPut', 'deleteRange', 'upsert'] as const;
-export const READS = ['get', 'batchGet', 'scan', 'txnGet', 'txnBatchGet', 'txnScan', 'wholeScan', 'query'] as const;
+export const READS = [
+  'get',
+  'batchGet',
+  'scan',
+  'txnGet',
+  'txnBatchGet',
+  'txnScan',
+  'wholeScan',
+  'query',
+  'lockAndGet',
+] as const;
 /** The operations of the key-value API, which only embedded loads have. */
 const ENTRIES = ['setEntry', 'getEntry', 'listEntries', 'enqueue'] as const;
 /** A client that does one of these holds a value while it waits for the next. */
@@ -31,6 +41,7 @@ const HOLDING: readonly Operation[] = [
   'txnBatchGet',
   'swap',
   'lockAndPut',
+  'lockAndGet',
 ];
 export const FAULTS = [
   'pausedReaders',

@@ -23,7 +23,7 @@ import { drawLoad, type Fault, type Load, logUniform, MIB, TIMEOUT_MS } from './
 import { WireReads } from './wire-reads.ts';
 import { Workload } from './workload.ts';
 
-const MAIN = process.env['TESSERA_MAIN'] ?? join(ROOT, 'bin/tessera.js');
+const MAIN = process.env['TESSERA_MAIN'] ?? join(ROOT, 'dist/main.js');
 /** The default of `memory-usage-limit`, as a part of the container. */
 const LIMIT_SHARE = 0.75;
 const PD_BYTES = 512 * MIB;

@@ -94,6 +94,8 @@ export class Workload {
         return await txn.write(several, (pairs) => client.transaction((own) => own.batchPut(pairs)));
       case 'lockAndPut':
         return await this.#lockAndPut(client, one[0] as number);
+      case 'lockAndGet':
+        return await this.#lockAndGet(client, this.#ownKeys(number, this.#readKeysMax));
       case 'deleteRange':
         await client.raw.put(`s${number}/`, raw.value(from, 1) as Uint8Array);
         await client.raw.deleteRange(`s${number}/`, `s${number}0`);
@@ -156,6 +158,21 @@ export class Workload {
         { pessimistic: true },
       ),
     );
+  }
+
+  /** The values of one region come in one response, which may not fit into a small limit at all. */
+  async #lockAndGet(client: Client, keys: readonly number[]): Promise<void> {
+    const checks = keys.map((key) => this.txn.expect(key, key + 1));
+    const names = keys.map((key) => this.txn.name(key));
+    const values = await client
+      .transaction((own) => own.batchGetForUpdate(names), { pessimistic: true })
+      .catch((error: Error) => {
+        throw Object.assign(
+          error,
+          /response exceeds.*memory-usage-limit/.test(error.message) && { name: 'PageTooLarge' },
+        );
+      });
+    for (const [i, check] of checks.entries()) check(keys[i] as number, values[i]);
   }
 
   /** Checks every key, and that the load has never stalled. */
