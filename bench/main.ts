@@ -57,7 +57,7 @@ function printTable(name: string, rows: readonly Row[]): void {
     console.log(`${''.padEnd(28)}${'cost'.padStart(12)}  ${percent} % (${low} to ${high}, ${pairs} pairs)`);
   }
   console.log(
-    `Medians of alternating windows; load average ${loadavg()[0]?.toFixed(1)} on a shared machine: read the ratios, ` +
+    `Medians; load average ${loadavg()[0]?.toFixed(1)} on a shared machine: read the ratios, ` +
       'repeat before trusting a difference below 10 %.',
   );
 }

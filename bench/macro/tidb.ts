@@ -1,5 +1,6 @@
 /**
- * `npm run bench -- tidb [sales] [events] [sales-cold] [sysbench] [tpcc]`: the same TiDB on Tessera and on TiKV.
+ * `npm run bench -- tidb [sales] [events] [sales-cold] [sysbench] [tpcc]`: the same TiDB on Tessera and on TiKV,
+ * or on two builds of Tessera. Both sides run at the same time, so that other load on the machine affects them alike.
  *
  *   sales, events   queries over two tables, on one store with all data cached; an operation is a row of the table
  *   sales-cold      the same with a block cache and memtables of 8 MiB
@@ -8,17 +9,28 @@
  *
  * CPU time covers the stores and PD, and not TiDB. It needs `TIDB_BIN`, `TIKV_BIN`, `PD_BIN` and `TPC_BIN`
  * (tests/tidb/README.md), and `sysbench`. `TESSERA_BIN` selects an installed `tessera` in place of the sources.
+ *
+ *   BENCH_BESIDE    a commit, or the path of an installed `tessera`, as the peer in place of TiKV and its PD
+ *   BENCH_RUNS      the number of runs on new clusters (3). A row is their median, and its `cost` has their spread.
+ *   BENCH_WINDOWS   the length of a run (3). A window is 4 s of sysbench, 20 s of TPC-C, or two executions of a query.
  */
 import assert from 'node:assert/strict';
 import { execFile } from 'node:child_process';
+import { existsSync } from 'node:fs';
 import { promisify } from 'node:util';
+import { MAIN } from '../../tests/integration/program.ts';
+import { unpackRelease } from '../../tests/support/release.ts';
 import { temporaryDirectory } from '../harness/loaded-cluster.ts';
+import { pairedChange } from '../harness/paired.ts';
 import { BenchUnavailable, type Figures, type Row, row, summary } from '../harness/row.ts';
 import { programOf, SqlCluster } from './tidb/sql-cluster.ts';
 import { EVENTS, SALES, type ScanTable, statementsToLoad } from './tidb/tables.ts';
 
+const BESIDE = process.env['BENCH_BESIDE'];
+const PEER = BESIDE ?? 'TiKV';
+const RUNS = Number(process.env['BENCH_RUNS'] ?? 3);
 /** One more window comes first, to warm up. */
-const WINDOWS = 3;
+const WINDOWS = Number(process.env['BENCH_WINDOWS'] ?? 3);
 const CACHED = 'storage.block-cache.capacity = "1GiB"\n';
 const COLD = [
   'storage.block-cache.capacity',
@@ -29,8 +41,9 @@ const COLD = [
   .join('');
 const SYSBENCH = ['point_select', 'read_only', 'update_index', 'write_only', 'read_write'];
 
-type Sides = readonly [tessera: SqlCluster, tikv: SqlCluster];
-type Window = (cluster: SqlCluster) => Promise<{ readonly operations: number } & Partial<Figures>>;
+type Sides = readonly [ours: SqlCluster, peer: SqlCluster];
+type Measured = { readonly operations: number; readonly p50Ms?: number; readonly p99Ms: number };
+type Window = (cluster: SqlCluster) => Promise<Measured>;
 
 const PARTS: Readonly<Record<string, { stores: number; storeConfig: string; run(sides: Sides): Promise<Row[]> }>> = {
   sales: { stores: 1, storeConfig: CACHED, run: (sides) => scans(sides, SALES, 'sales') },
@@ -41,38 +54,62 @@ const PARTS: Readonly<Record<string, { stores: number; storeConfig: string; run(
 };
 
 export async function run(wanted: readonly string[]): Promise<Row[]> {
+  await using parts = new AsyncDisposableStack();
+  const ours = process.env['TESSERA_BIN'] ?? MAIN;
+  const peer = BESIDE === undefined || existsSync(BESIDE) ? BESIDE : unpackRelease(BESIDE, temporaryDirectory(parts));
   const rows: Row[] = [];
   for (const name of wanted.length > 0 ? wanted : Object.keys(PARTS)) {
-    const part = PARTS[name];
-    if (part === undefined) throw new BenchUnavailable(`it has no part ${name}, only ${Object.keys(PARTS).join(', ')}`);
-    await using parts = new AsyncDisposableStack();
-    const options = { ...part, directory: temporaryDirectory(parts) };
-    const sides: Sides = [
-      await SqlCluster.start(parts, 'tessera', options),
-      await SqlCluster.start(parts, 'tikv', options),
-    ];
-    const own = await part.run(sides);
-    const share =
-      own.reduce((product, { ours, peer }) => (product * ours.cpuUsPerOp) / peer.cpuUsPerOp, 1) ** (1 / own.length);
-    const memory = sides.map(({ residentMib }) => residentMib).join(' and ');
-    console.log(`${name}: ${share.toFixed(2)} of TiKV's CPU time (geometric mean); ${memory} MiB resident`);
-    rows.push(...own);
+    const runs: Row[][] = [];
+    for (let i = 0; i < RUNS; i++) runs.push(await runPart(name, [ours, peer], i % 2 === 1));
+    for (const { name: rowName } of runs[0] as Row[]) {
+      const own = runs.flat().filter((one) => one.name === rowName);
+      const merged = row(rowName, summary(own.map((one) => one.ours)), PEER, summary(own.map((one) => one.peer)));
+      rows.push({ ...merged, cost: pairedChange(own.map((one) => [one.ours.cpuUsPerOp, one.peer.cpuUsPerOp])) });
+    }
   }
   return rows;
 }
 
+/** Runs a part on new clusters. A process keeps its compiled code for life, so only new ones show all of the noise. */
+async function runPart(
+  name: string,
+  mains: readonly [string, string | undefined],
+  isPeerFirst: boolean,
+): Promise<Row[]> {
+  const part = PARTS[name];
+  if (part === undefined) throw new BenchUnavailable(`it has no part ${name}, only ${Object.keys(PARTS).join(', ')}`);
+  await using parts = new AsyncDisposableStack();
+  const start = (main: string | undefined): Promise<SqlCluster> =>
+    SqlCluster.start(parts, main, { ...part, directory: temporaryDirectory(parts) });
+  const early = isPeerFirst ? await start(mains[1]) : undefined;
+  const sides: Sides = [await start(mains[0]), early ?? (await start(mains[1]))];
+  const rows = await part.run(sides);
+  const shares = rows.map(({ ours, peer }) => ours.cpuUsPerOp / peer.cpuUsPerOp);
+  const mean = shares.reduce((product, share) => product * share, 1) ** (1 / rows.length);
+  const memory = sides.map(({ residentMib }) => residentMib).join(' and ');
+  const each = shares.map((share) => share.toFixed(2)).join(' ');
+  console.log(
+    `${name}: ${mean.toFixed(3)} of the CPU time of ${PEER} (geometric mean of ${each}); ${memory} MiB resident`,
+  );
+  return rows;
+}
+
+/** The CPU time is the total of all windows, so that it includes the flushes and compactions in and between them. */
 async function race(name: string, sides: Sides, window: Window): Promise<Row> {
-  const windows: [Figures[], Figures[]] = [[], []];
-  for (let round = 0; round <= WINDOWS; round++) {
-    for (const [i, cluster] of sides.entries()) {
-      const [startUs, startMs] = [cluster.cpuUs, performance.now()];
-      const { operations, ...reported } = await window(cluster);
-      const cpuUsPerOp = (cluster.cpuUs - startUs) / operations;
-      const opsPerSec = (1000 * operations) / (performance.now() - startMs);
-      if (round > 0) windows[i]?.push({ cpuUsPerOp, opsPerSec, p50Ms: 0, p99Ms: 0, ...reported });
-    }
-  }
-  return row(name, summary(windows[0]), 'TiKV', summary(windows[1]));
+  await Promise.all(sides.map(window));
+  const [startUs, startMs] = [sides.map(({ cpuUs }) => cpuUs), performance.now()];
+  const rounds: Measured[][] = [];
+  for (let i = 0; i < WINDOWS; i++) rounds.push(await Promise.all(sides.map(window)));
+  const figuresOf = (side: 0 | 1): Figures => {
+    const windows = rounds.map((both) => both[side] as Measured);
+    const operations = windows.reduce((sum, one) => sum + one.operations, 0);
+    const totals = {
+      cpuUsPerOp: (sides[side].cpuUs - (startUs[side] as number)) / operations,
+      opsPerSec: (1000 * operations) / (performance.now() - startMs),
+    };
+    return summary(windows.map(({ p50Ms = 0, p99Ms }) => ({ ...totals, p50Ms, p99Ms })));
+  };
+  return row(name, figuresOf(0), PEER, figuresOf(1));
 }
 
 async function scans(sides: Sides, table: ScanTable, label: string): Promise<Row[]> {
@@ -123,7 +160,6 @@ async function sysbench(sides: Sides): Promise<Row[]> {
 
 /** The latencies are those of the transaction `NEW_ORDER`. */
 async function tpcc(sides: Sides): Promise<Row[]> {
-  const seconds = 20;
   const call = ({ port }: SqlCluster, ...args: readonly string[]): Promise<string> =>
     outputOf(programOf('TPC_BIN'), ['tpcc', '-H', '127.0.0.1', '-P', `${port}`, '--warehouses', '2', ...args]);
   for (const cluster of sides) {
@@ -131,13 +167,13 @@ async function tpcc(sides: Sides): Promise<Row[]> {
     await cluster.sql(...(await cluster.sql('show tables')).map(([name]) => `analyze table ${name}`));
   }
   const result = await race('tpcc', sides, async (cluster) => {
-    const lines = (await call(cluster, 'run', '-T', '8', '--time', `${seconds}s`))
+    const lines = (await call(cluster, 'run', '-T', '8', '--time', '20s'))
       .split('\n')
       .filter((line) => /^\[Summary\] [A-Z_]+(?<!_ERR) /.test(line));
     const operations = lines.reduce((sum, line) => sum + numberAfter('Count:', line), 0);
     const newOrder = lines.find((line) => line.includes('NEW_ORDER')) ?? '';
     const [p50Ms, p99Ms] = [numberAfter('50th(ms):', newOrder), numberAfter('99th(ms):', newOrder)];
-    return { operations, opsPerSec: operations / seconds, p50Ms, p99Ms };
+    return { operations, p50Ms, p99Ms };
   });
   await call(sides[0], 'check');
   return [result];

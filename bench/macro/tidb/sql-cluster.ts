@@ -1,8 +1,7 @@
 /** TiDB on the servers of Tessera or of TiKV, each a process on the loopback interface. */
-import { mkdirSync, writeFileSync } from 'node:fs';
-import { join } from 'node:path';
+import { writeFileSync } from 'node:fs';
+import { join, resolve } from 'node:path';
 import { createConnection } from 'mysql2/promise';
-import { MAIN } from '../../../tests/integration/program.ts';
 import { pause, unusedPort } from '../../../tests/support/cluster.ts';
 import { Server } from '../../../tests/tidb/switch/deployment.ts';
 import { BenchUnavailable } from '../../harness/row.ts';
@@ -30,28 +29,28 @@ export class SqlCluster implements AsyncDisposable {
     this.#directory = directory;
   }
 
+  /** `main` is the entry point of a build of Tessera. Without it, the servers are TiKV's. */
   static async start(
     parts: AsyncDisposableStack,
-    kind: 'tessera' | 'tikv',
+    main: string | undefined,
     options: { readonly directory: string; readonly stores: number; readonly storeConfig: string },
   ): Promise<SqlCluster> {
-    const cluster = parts.use(new SqlCluster(join(options.directory, kind)));
-    await cluster.#start(kind === 'tikv', options.stores, options.storeConfig);
+    const cluster = parts.use(new SqlCluster(options.directory));
+    await cluster.#start(main, options.stores, options.storeConfig);
     return cluster;
   }
 
-  async #start(isTikv: boolean, stores: number, storeConfig: string): Promise<void> {
-    mkdirSync(this.#directory, { recursive: true });
-    const tessera = process.env['TESSERA_BIN'] ? [process.env['TESSERA_BIN']] : [process.execPath, MAIN];
+  async #start(main: string | undefined, stores: number, storeConfig: string): Promise<void> {
+    const isTikv = main === undefined;
     const address = async (): Promise<string> => `127.0.0.1:${await unusedPort()}`;
     const pd = await address();
     this.#run('pd', '', [
-      ...(isTikv ? [programOf('PD_BIN')] : [...tessera, 'pd']),
+      ...(isTikv ? [programOf('PD_BIN')] : [process.execPath, resolve(main), 'pd']),
       ...['--data-dir', 'pd', '--client-urls', `http://${pd}`, '--peer-urls', `http://${await address()}`],
     ]);
     for (let i = 0; i < stores; i++) {
       this.#run(`store-${i}`, storeConfig + (isTikv ? TIKV_CONFIG : ''), [
-        ...(isTikv ? [programOf('TIKV_BIN')] : [...tessera, 'store']),
+        ...(isTikv ? [programOf('TIKV_BIN')] : [process.execPath, resolve(main), 'store']),
         ...['--data-dir', `store-${i}`, '--pd', pd, '--addr', await address(), '--status-addr', await address()],
       ]);
     }
