@@ -5,6 +5,8 @@ import type { TxnContext } from './txn-context.ts';
 
 /** An abandoned transaction must not block other transactions forever (client-go's max-txn-ttl). */
 const MAX_AGE_MS = 60 * 60_000;
+/** The longest delay of heartbeats that their TTL allows for. */
+const OVERDUE_MS_MAX = 30_000;
 
 export class Heartbeat {
   readonly #context: TxnContext;
@@ -13,6 +15,9 @@ export class Heartbeat {
   #primary: Uint8Array | undefined;
   #ttlMs = MANAGED_TTL_MS;
   #timer: Timer | undefined;
+  /** The transaction's age when the last heartbeat that renewed the lock was sent. */
+  #confirmedAgeMs = 0;
+  #hasSeenLock = false;
 
   constructor(context: TxnContext, startTs: bigint, maxAgeMs = MAX_AGE_MS) {
     this.#maxAgeMs = maxAgeMs;
@@ -25,6 +30,7 @@ export class Heartbeat {
     if (this.#primary !== undefined) return;
     this.#primary = primary;
     this.#ttlMs = ttlMs;
+    this.#confirmedAgeMs = this.#context.core.clock.ageMs(this.#startTs);
     this.#arm();
   }
 
@@ -48,15 +54,21 @@ export class Heartbeat {
     const ageMs = core.clock.ageMs(this.#startTs);
     if (primary === undefined || ageMs > this.#maxAgeMs) return;
     const operation = this.#context.operation('heartbeat', { timeoutMs: this.#ttlMs / 2 });
+    // An overloaded store will take as long again to apply this heartbeat.
+    const overdueMs = Math.min(Math.max(0, ageMs - this.#confirmedAgeMs - this.#ttlMs), OVERDUE_MS_MAX);
     const request = {
       primaryLock: primary,
       startVersion: this.#startTs,
-      adviseLockTtl: ageMs + this.#ttlMs,
+      adviseLockTtl: ageMs + this.#ttlMs + 2 * overdueMs,
     };
     const place = { key: keys.regionKey(primary) };
     let isAlive = true;
     try {
-      isAlive = (await router.run(commands.txnHeartBeat, request, place, operation.limits)) !== undefined;
+      const isFound = (await router.run(commands.txnHeartBeat, request, place, operation.limits)) !== undefined;
+      // A heartbeat can overtake the prewrite that creates the lock.
+      isAlive = isFound || !this.#hasSeenLock;
+      this.#hasSeenLock ||= isFound;
+      if (isFound) this.#confirmedAgeMs = ageMs;
     } finally {
       // Heartbeats stop if the lock no longer exists. The transaction's next command detects the loss.
       if (isAlive && this.#primary !== undefined) this.#arm();

@@ -116,6 +116,31 @@ test('locks: a transaction whose primary prewrite is in flight is not rolled bac
   await cluster.stop();
 });
 
+test('locks: heartbeats that overtake a delayed prewrite go on, and keep its lock alive', async () => {
+  const cluster = await TestCluster.start({ txnSplits: ['b'] });
+  const client = await cluster.client();
+  const busy = { message: 'held', serverIsBusy: { reason: 'held' } };
+  const holdFor = async (held: string, seconds: number) => {
+    cluster.inject = ({ kind }) => (kind === held ? busy : undefined);
+    for (let i = 0; i < seconds; i++) {
+      await cluster.settle();
+      cluster.env.clock.advance(1000);
+    }
+  };
+  const txn = await client.begin(TWO_PHASES);
+  await txn.put('a', 'x'.repeat(1_100_000));
+  await txn.put('c', '3');
+  const commit = txn.commit({ timeoutMs: 600_000 });
+  await holdFor('prewrite', 15);
+  await holdFor('commit', 45);
+  assert.deepEqual(cluster.txn.locks(), ['a', 'c']);
+  await cluster.until(client.resolveLocks());
+  cluster.inject = () => undefined;
+  await cluster.until(commit);
+  assert.equal(text(await (await client.snapshot()).get('c')), '3');
+  await cluster.stop();
+});
+
 test('locks: a lock that was committed after the snapshot is not visible', async () => {
   const cluster = await TestCluster.start({ txnSplits: ['b'] });
   const [writer, reader] = [await cluster.client(), await cluster.client()];

@@ -108,9 +108,12 @@ function open(
           if (kind !== 'live-raw' && txn.safePoints.needsCheck(ts)) await txn.safePoints.check(ts);
         },
         resolveLocks: ({ start, end }, ts) =>
-          txn.background.run('resolve locks for a watch', () =>
-            resolveLocks(txn, { start: keys.startOf(start), end: keys.endOf(end) }, ts, txn.operation('watch', {})),
-          ),
+          new Promise((ended) => {
+            const range = { start: keys.startOf(start), end: keys.endOf(end) };
+            void txn.background.run('resolve locks for a watch', () =>
+              resolveLocks(txn, range, ts, txn.operation('watch', {})).finally(ended),
+            );
+          }),
         // A signal may be shared by many watches, and outlive them.
         ended: () => signal?.removeEventListener('abort', abort),
       },

@@ -15,6 +15,8 @@ export class StuckLocks {
   readonly #spans: () => Iterable<Span>;
   readonly #resolve: (span: Span, ts: bigint) => Promise<void>;
   #seen = new Map<Span, Sight>();
+  /** A slow store is not asked again before it has responded, which would slow it down further. */
+  readonly #resolving = new Set<Span>();
   #timer: Timer;
 
   constructor(
@@ -46,7 +48,10 @@ export class StuckLocks {
       const { resolvedTs: ts } = span;
       const before = this.#seen.get(span);
       const isStuck = before?.ts === ts && nowMs - before.sinceMs >= STUCK_MS;
-      if (isStuck && span.initialized) void this.#resolve(span, ts);
+      if (isStuck && span.initialized && !this.#resolving.has(span)) {
+        this.#resolving.add(span);
+        void this.#resolve(span, ts).finally(() => this.#resolving.delete(span));
+      }
       seen.set(span, before?.ts === ts && !isStuck ? before : { ts, sinceMs: nowMs });
     }
     this.#seen = seen;
