@@ -21,3 +21,4 @@ export * from './ports.ts';
 export * from './profiler.ts';
 export * from './salvage-file.ts';
 export * from './sleep.ts';
+export { pauseBetweenSteps, sliceAfterWaitMs } from './step-pauses.ts';

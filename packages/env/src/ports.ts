@@ -135,6 +135,8 @@ export interface Tasks {
    * order.
    */
   defer(task: () => void): void;
+  /** Implements `pauseBetweenSteps`. If it is absent, a job runs one step in each iteration. */
+  pause?(): Promise<void>;
 }
 
 /** The memory limit and usage of this process, or of one store's share of it. */

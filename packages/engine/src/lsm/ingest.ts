@@ -5,7 +5,7 @@
  * an ingested file.
  */
 import { assert, ignoreFault } from '@tessera/base';
-import { type Disk, DiskError, type Tasks } from '@tessera/env';
+import { type Disk, DiskError, pauseBetweenSteps, type Tasks } from '@tessera/env';
 import { type ColumnFamily, EngineError, type ExternalSst } from '../kv-engine.ts';
 import type { SstSummary } from '../table-summary.ts';
 import { syncDirectory, syncFile, tableName } from './common/files.ts';
@@ -98,7 +98,7 @@ export class Ingestion {
       throw new EngineError('KV:Engine:Invalid', `${path}: the SST file to ingest does not exist`);
     if (checked?.sizeBytes === stat.sizeBytes) return checked;
     return await scanFile(new Table(options.disk, path, stat.sizeBytes), async () => {
-      await new Promise<void>((resolve) => options.tasks.defer(resolve));
+      await pauseBetweenSteps(options.tasks);
       this.#context.health.check();
     });
   }
@@ -133,7 +133,7 @@ export async function checkTableFile(
 ): Promise<SstSummary> {
   const stat = await disk.stat(path);
   if (stat === undefined) throw new EngineError('KV:Engine:Invalid', `${path}: the SST file to ingest does not exist`);
-  const pause = (): Promise<void> => new Promise((resolve) => tasks.defer(resolve));
+  const pause = (): Promise<void> => pauseBetweenSteps(tasks);
   return await scanFile(new Table(disk, path, stat.sizeBytes), pause, visit);
 }
 
@@ -160,7 +160,7 @@ export async function checkTable(
     for (const block of table.blocksOf(bytes, i, i)) check.add(block);
     if (table.offsetOf(i) < slice) continue;
     slice += READ_CHUNK_BYTES;
-    await new Promise<void>((resolve) => tasks.defer(resolve));
+    await pauseBetweenSteps(tasks);
   }
   return summaryOf(table, check);
 }

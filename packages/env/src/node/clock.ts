@@ -3,6 +3,7 @@ import { randomFillSync } from 'node:crypto';
 // The global `performance` is a getter, which would run on every clock read.
 import { performance } from 'node:perf_hooks';
 import type { Clock, Random, Tasks, Timer } from '../ports.ts';
+import { withStepPauses } from '../step-pauses.ts';
 
 /** setTimeout turns anything larger into 1 ms. */
 const MAX_TIMEOUT_MS = 2 ** 31 - 1;
@@ -60,8 +61,6 @@ export const nodeRandom: Random = {
 };
 
 /** setImmediate runs after the poll phase, in order of submission, with microtasks drained in between. */
-export const nodeTasks: Tasks = {
-  defer: (task) => {
-    setImmediate(task);
-  },
-};
+export const nodeTasks: Tasks = withStepPauses(nodeClock, (task) => {
+  setImmediate(task);
+});

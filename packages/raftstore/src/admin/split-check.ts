@@ -6,9 +6,11 @@
  * Split keys come from SST metadata. If that yields none, because most of the region is still in memtables, the region
  * is scanned in pages that yield to the event loop.
  */
+
 import { compareBytes, copyBytes, type KeyRange } from '@tessera/base';
 import { DATA_PREFIX, dataEndKey, dataKey, findEncodedEnd, TIMESTAMP_BYTES } from '@tessera/codec';
 import { CF, type ColumnFamily, type EngineSnapshot, isCorruption, runRead } from '@tessera/engine';
+import { pauseBetweenSteps } from '@tessera/env';
 import type { Region } from '@tessera/proto/metapb';
 import { AdminCmdType, AdminRequest, BatchSplitRequest, SplitRequest } from '@tessera/proto/raft_cmdpb';
 import { keyInRegion } from '@tessera/storage';
@@ -160,7 +162,7 @@ export class SplitCheck {
     while (from !== undefined && !this.#store.stopped) {
       const lower: Uint8Array = from;
       from = await runRead(engine, snapshot, () => walk.page(snapshot, cf, lower));
-      await new Promise<void>((resolve) => env.tasks.defer(resolve));
+      await pauseBetweenSteps(env.tasks);
     }
   }
 }

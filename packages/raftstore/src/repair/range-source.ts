@@ -13,7 +13,7 @@ import {
   spansWithin,
   spansWithout,
 } from '@tessera/engine';
-import { sleep } from '@tessera/env';
+import { pauseBetweenSteps, sleep } from '@tessera/env';
 import {
   type FetchRangeRequest,
   type FetchRangeResponseInit,
@@ -135,7 +135,7 @@ export class RangeSource {
           break;
         }
         if (bytes > CHUNK_BYTES_MAX && from !== undefined) return Outcome.TooLarge;
-        await new Promise<void>((resolve) => env.tasks.defer(resolve));
+        await pauseBetweenSteps(env.tasks);
         if (this.#store.stopped) return Outcome.Retry;
       }
     }

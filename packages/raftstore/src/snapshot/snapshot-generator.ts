@@ -15,7 +15,7 @@ import {
   runRead,
   WriteBatch,
 } from '@tessera/engine';
-import type { Disk, Tasks } from '@tessera/env';
+import { type Disk, pauseBetweenSteps, type Tasks } from '@tessera/env';
 import type { Region } from '@tessera/proto/metapb';
 import { PlainRowsWriter } from './plain-rows.ts';
 import { DATA_FAMILIES, removeFiles, type SnapshotFile, type SnapshotFormat, tableName } from './snapshot.ts';
@@ -101,7 +101,7 @@ class Generation {
         pending = 0;
       }
       if ((this.#writer?.sizeBytes ?? 0) >= tableBytes && !this.#isPlain) await this.#finish();
-      await new Promise<void>((resolve) => tasks.defer(resolve));
+      await pauseBetweenSteps(tasks);
     }
     await this.#finish();
     return true;

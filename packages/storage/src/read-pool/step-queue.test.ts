@@ -77,6 +77,19 @@ test('one long read has the whole slice when it is alone', () => {
   assert.equal(rig.ran.length, 3);
 });
 
+test('the slice grows with the time that other work takes, up to a limit', () => {
+  for (const [otherMs, steps] of [
+    [40, 20],
+    [5000, 40],
+  ] as const) {
+    const rig = new Rig();
+    rig.read('x', Normal, 1000, 0.5);
+    rig.clock.advance(otherMs);
+    rig.iterate();
+    assert.equal(rig.ran.length, steps);
+  }
+});
+
 test('first steps run at once until long reads have had their slice', () => {
   const rig = new Rig();
   for (const name of 'abcd') rig.start(name, 0.1);

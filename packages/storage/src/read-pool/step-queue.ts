@@ -8,9 +8,11 @@
  *
  *   poll: first steps of new reads  ->  deferred task: steps of queued reads  ->  poll ...
  *         |<------------------------- one slice ------------------------->|
+ *
+ * If other work makes the iterations long, the slice grows with them, so that overload does not starve long reads.
  */
 import { assert } from '@tessera/base';
-import type { Clock, Tasks } from '@tessera/env';
+import { type Clock, sliceAfterWaitMs, type Tasks } from '@tessera/env';
 import { kvrpcpb } from '../common/messages.ts';
 import type { Lane } from '../resource-control/lanes.ts';
 
@@ -91,6 +93,8 @@ export class StepQueue {
   #spentMs = 0;
   /** New reads used up the previous slice, so the queued reads were skipped. */
   #passed = false;
+  /** The time at which the deferred task was scheduled. */
+  #wokenMs = 0;
 
   /**
    * `ran` is called after each step with its lane. The lane is omitted for a first step that ran immediately, which is
@@ -140,17 +144,21 @@ export class StepQueue {
   #wake(): void {
     if (this.#deferred) return;
     this.#deferred = true;
+    this.#wokenMs = this.#clock.monotonicMs();
     this.#tasks.defer(() => this.#runSlice());
   }
 
   #runSlice(): void {
     this.#deferred = false;
+    const otherMs = this.#waiting(0) === 0 ? 0 : this.#clock.monotonicMs() - this.#wokenMs - this.#spentMs;
+    const sliceMs = Math.max(this.#sliceMs, sliceAfterWaitMs(otherMs));
+    const stepsMax = (STEPS_PER_ITERATION * sliceMs) / this.#sliceMs;
     // Queued reads are skipped for at most one slice, so that new reads cannot starve them.
-    if (!this.#hasTime && !this.#passed) this.#passed = true;
+    if (this.#spentMs >= sliceMs && !this.#passed) this.#passed = true;
     else {
       this.#passed = false;
-      for (let i = 0; i < STEPS_PER_ITERATION && this.#waiting(0) > 0; i++) {
-        if (i > 0 && !this.#hasTime) break;
+      for (let i = 0; i < stepsMax && this.#waiting(0) > 0; i++) {
+        if (i > 0 && this.#spentMs >= sliceMs) break;
         const next = this.#pick();
         this.#run(next, next.lane);
       }

@@ -1,9 +1,11 @@
 /**
  * Iterates a command over a whole region: it reads without latches, then writes under the latches of the keys it found.
  */
+
 import { compareBytes, EMPTY_BYTES, prefixEnd } from '@tessera/base';
 import { txnDataKey, userKeyOfDataKey } from '@tessera/codec';
 import { type DataRange, runRead } from '@tessera/engine';
+import { pauseBetweenSteps } from '@tessera/env';
 import { EMPTY_CONTEXT } from '../common/empty-context.ts';
 import type { kvrpcpb } from '../common/messages.ts';
 import type { RegionRejection, RegionSnapshot } from '../common/raft-kv.ts';
@@ -42,7 +44,7 @@ export class RegionScanner {
    * Yields to the event loop between two reads, which would otherwise run in one iteration if their data is in memory.
    */
   pause(): Promise<void> {
-    return new Promise((resolve) => this.#scheduler.options.tasks.defer(resolve));
+    return pauseBetweenSteps(this.#scheduler.options.tasks);
   }
 
   /** Reads without latches. Returns `failure` if the region rejects the read or the read fails. */

@@ -11,7 +11,7 @@
  */
 import { EMPTY_BYTES, type KeyRange, type Logger, rangeCovers } from '@tessera/base';
 import { logicalOf, type RawApi } from '@tessera/codec';
-import type { Clock, MemoryShare } from '@tessera/env';
+import { type Clock, type MemoryShare, pauseBetweenSteps, type Tasks } from '@tessera/env';
 import { type GrpcServerApi, type ServerCall, Status, type StreamReceiver } from '@tessera/grpc';
 import {
   type HistoryJournal,
@@ -66,7 +66,7 @@ export interface ChangeFeedOptions {
   readonly heldBytes: () => number;
   readonly config: Readonly<ChangeFeedConfig>;
   readonly streams: Set<{ stop(): void }>;
-  defer(task: () => void): void;
+  readonly tasks: Tasks;
 }
 
 /** An unresponsive store must not delay the resolved timestamps of other regions for longer than this. */
@@ -170,7 +170,7 @@ export class ChangeFeed implements Observer, Isolated {
       this.#options.streams.delete(stream);
     },
     quota: this.#quota,
-    defer: (task: () => void): void => this.#options.defer(() => isolate(this, task)),
+    defer: (task: () => void): void => this.#options.tasks.defer(() => isolate(this, task)),
   };
 
   abort(error: unknown): void {
@@ -270,6 +270,7 @@ export class ChangeFeed implements Observer, Isolated {
       api,
       quota: this.#quota,
       defer: this.#requests.defer,
+      pause: () => pauseBetweenSteps(this.#options.tasks),
       changesDelivered: this.#rounds.changesDelivered,
       failed: (error) => this.#failures.report(regionId, 'the change feed of a region failed', error),
       snapshot: () => kv.localSnapshot(regionId),

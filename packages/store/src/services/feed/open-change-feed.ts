@@ -40,7 +40,7 @@ export function openChangeFeed(host: ServiceHost, resolvedTs: ResolvedTs): Chang
     ranges,
     memory: host.memory.changes,
     heldBytes: () => flow.waitingBytes,
-    defer: (task) => env.tasks.defer(task),
+    tasks: env.tasks,
   });
   feed.register(server);
   observers.addIsolated(feed);

@@ -39,6 +39,8 @@ export interface RegionFeedOptions {
   readonly quota: FeedQuota;
   /** Runs the task later, outside the event-loop iteration that applies entries. */
   defer(task: () => void): void;
+  /** Resolves when the next page of locks may be read. */
+  pause(): Promise<void>;
   /** Returns a snapshot of the region's current data. */
   snapshot(): RegionSnapshot | RegionRejection;
   /** Called when subscribers have received changes and are waiting for a resolved timestamp. */
@@ -205,7 +207,7 @@ export class RegionFeed implements ChangeListener, RegionHolder {
     try {
       for await (const { locks, isLast } of scanLocks(snapshot)) {
         if (this.#ended || !visit(locks) || isLast) return;
-        await new Promise<void>((resolve) => this.options.defer(resolve));
+        await this.options.pause();
       }
     } finally {
       snapshot.release();

@@ -7,7 +7,7 @@
  */
 import { must } from '@tessera/base';
 import { dataEndKey, dataKey, RAW_KEY_BYTE } from '@tessera/codec';
-import type { Clock } from '@tessera/env';
+import { type Clock, pauseBetweenSteps, type Tasks } from '@tessera/env';
 import type { ErrorInit } from '@tessera/proto/cdcpb';
 import { Context } from '@tessera/proto/kvrpcpb';
 import { type RaftStoreApi, RateLimiter, type RegionKv } from '@tessera/raftstore';
@@ -30,7 +30,7 @@ export interface ScanQueueOptions {
   readonly store: RaftStoreApi;
   readonly kv: RegionKv;
   readonly config: Readonly<ScanConfig>;
-  defer(task: () => void): void;
+  readonly tasks: Tasks;
   /** From this call on, the subscription receives the writes that follow the snapshot. */
   join(subscription: Subscription, snapshot: RegionSnapshot): void;
   leave(subscription: Subscription, error: ErrorInit): void;
@@ -214,9 +214,9 @@ export class ScanQueue {
       this.#limiter = new RateLimiter(this.#options.clock, scanBytesPerSecond);
     }
     if (bytes > 0) await this.#limiter.take(bytes);
-    const { clock, defer } = this.#options;
+    const { clock, tasks } = this.#options;
     if (clock.monotonicMs() - this.#restedMs < SLICE_MS) return;
-    await new Promise<void>((resolve) => defer(resolve));
+    await pauseBetweenSteps(tasks);
     this.#restedMs = clock.monotonicMs();
   }
 }

@@ -17,7 +17,7 @@ import {
   timestampOfKey,
 } from '@tessera/codec';
 import { CF, type EngineIterator, runRead } from '@tessera/engine';
-import { endsWithin } from '@tessera/env';
+import { endsWithin, pauseBetweenSteps } from '@tessera/env';
 import { Status } from '@tessera/grpc';
 import {
   Repair,
@@ -131,7 +131,7 @@ async function surveyKeys({
         }
         return undefined;
       });
-      await new Promise<void>((resolve) => env.tasks.defer(resolve));
+      await pauseBetweenSteps(env.tasks);
     }
   };
   const ofKey = (rows: EngineIterator): bigint => timestampOfKey(rows.key());

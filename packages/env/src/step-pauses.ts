@@ -1,0 +1,38 @@
+/**
+ * Long jobs, such as backups and snapshots, run in steps and let the event loop serve other work in between. Under
+ * overload, one iteration of the loop takes as long as a thousand steps, so one step per iteration would starve them.
+ * Together they therefore get a slice that grows with the time for which other work has kept them waiting.
+ */
+import type { Clock, Tasks } from './ports.ts';
+
+const SLICE_SHARE = 1 / 4;
+const SLICE_MS_MAX = 20;
+
+/** Returns how long jobs may run without a pause after they have waited `waitedMs` for the event loop. */
+export function sliceAfterWaitMs(waitedMs: number): number {
+  return Math.min(waitedMs * SLICE_SHARE, SLICE_MS_MAX);
+}
+
+/** Resolves when a long job may run its next step. */
+export function pauseBetweenSteps(tasks: Tasks): Promise<void> {
+  return tasks.pause?.() ?? new Promise((resolve) => tasks.defer(resolve));
+}
+
+export function withStepPauses(clock: Clock, defer: Tasks['defer']): Tasks {
+  let sliceEndMs = 0;
+  let nextSlice: Promise<void> | undefined;
+  const pause = (): Promise<void> => {
+    const pausedMs = clock.monotonicMs();
+    if (pausedMs < sliceEndMs) return Promise.resolve();
+    nextSlice ??= new Promise((resolve) =>
+      defer(() => {
+        const nowMs = clock.monotonicMs();
+        sliceEndMs = nowMs + sliceAfterWaitMs(nowMs - pausedMs);
+        nextSlice = undefined;
+        resolve();
+      }),
+    );
+    return nextSlice;
+  };
+  return { defer, pause };
+}
