@@ -75,8 +75,7 @@ export class Caller {
     const message = { ...request, header: this.header() };
     return await this.retry(
       async (timeoutMs) => {
-        const channel = this.#members.leader();
-        if (channel === undefined) throw new PdError('unavailable', 'PD has no leader');
+        const { channel } = this.#members.requireLeader();
         const callOptions: CallOptions = { timeoutMs, signal: options.signal };
         const startMs = this.#env.clock.monotonicMs();
         const response = await unaryOrEtcd(channel, method, message, callOptions, this.#members.isTessera);

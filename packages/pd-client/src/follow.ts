@@ -7,7 +7,6 @@ import { backoffMs } from '@tessera/env';
 import { type GrpcClient, GrpcError, Status } from '@tessera/grpc';
 import { type KeyValue, MetaStorage } from '@tessera/proto/meta_storagepb';
 import { type Caller, RETRY, toPdError } from './caller.ts';
-import { PdError } from './errors.ts';
 import { isUnimplementedStatus, unaryOrEtcd } from './etcd-fallback.ts';
 import type { Members } from './members.ts';
 import type { PdEnv } from './options.ts';
@@ -29,8 +28,7 @@ export async function follow(
     const leader = members.leaderAddress;
     try {
       if (leader === undefined) await members.refresh();
-      const channel = members.leader();
-      if (channel === undefined) throw new PdError('unavailable', 'PD has no leader');
+      const { channel } = members.requireLeader();
       const options = { timeoutMs: caller.timeoutMs, signal };
       const { header, kvs } = await unaryOrEtcd(channel, MetaStorage.Get, range, options, members.isTessera);
       // A poll returns the same keys most of the time.

@@ -88,12 +88,14 @@ export class Members {
     return this.#leader?.address;
   }
 
-  get leaderEndpoint(): Endpoint | undefined {
-    return this.#leader;
-  }
-
   leader(): GrpcClient | undefined {
     return this.#leader === undefined ? undefined : this.#channel(this.#leader);
+  }
+
+  /** Like {@link leader}, with the leader's endpoint. Throws a retryable error while no leader is known. */
+  requireLeader(): { readonly endpoint: Endpoint; readonly channel: GrpcClient } {
+    if (this.#leader === undefined) throw new PdError('unavailable', 'PD has no leader');
+    return { endpoint: this.#leader, channel: this.#channel(this.#leader) };
   }
 
   /** Forgets the current leader if it is the member at `address`. */

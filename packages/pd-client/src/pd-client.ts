@@ -177,8 +177,7 @@ export class PdClient {
   findLeader({ timeoutMs = this.#caller.timeoutMs, signal }: PdCallOptions = {}): Promise<Endpoint> {
     const attempt = async (attemptMs: number): Promise<Endpoint> => {
       // Another call that fails while this one is in flight makes the client forget the leader.
-      const [endpoint, channel] = [this.#members.leaderEndpoint, this.#members.leader()];
-      if (endpoint === undefined || channel === undefined) throw new PdError('unavailable', 'PD has no leader');
+      const { endpoint, channel } = this.#members.requireLeader();
       const request = { header: this.#caller.header() };
       this.#caller.check(await channel.unary(pdpb.PD.GetMembers, request, { timeoutMs: attemptMs, signal }));
       return endpoint;

@@ -12,7 +12,6 @@ import type { ClientReceiver, ClientStream } from '@tessera/grpc';
 import { GrpcError, Status } from '@tessera/grpc';
 import * as pdpb from '@tessera/proto/pdpb';
 import { type Caller, RETRY, toPdError } from './caller.ts';
-import { PdError } from './errors.ts';
 import type { Members } from './members.ts';
 import type { PdEnv } from './options.ts';
 
@@ -82,16 +81,14 @@ export class RegionHeartbeats {
   }
 
   #open(): void {
-    const channel = this.#members.leader();
-    const leader = this.#members.leaderAddress;
-    if (channel === undefined) throw new PdError('unavailable', 'PD has no leader');
+    const { endpoint, channel } = this.#members.requireLeader();
     const receiver: ClientReceiver<pdpb.RegionHeartbeatResponse> = {
       message: (response) => {
         if (this.#receiver === receiver) this.#received(response);
       },
       end: (error) => {
         if (this.#receiver !== receiver) return;
-        void this.#reconnect(leader, error ?? new GrpcError(Status.UNAVAILABLE, 'PD closed the stream'));
+        void this.#reconnect(endpoint.address, error ?? new GrpcError(Status.UNAVAILABLE, 'PD closed the stream'));
       },
     };
     this.#receiver = receiver;
@@ -109,7 +106,7 @@ export class RegionHeartbeats {
     }
   }
 
-  async #reconnect(leader: string | undefined, error: GrpcError): Promise<void> {
+  async #reconnect(leader: string, error: GrpcError): Promise<void> {
     this.#stream = undefined;
     this.#receiver = undefined;
     if (this.#closed || this.#caller.closed) return;

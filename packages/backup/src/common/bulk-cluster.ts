@@ -41,7 +41,6 @@ export class BulkCluster implements Disposable {
   readonly clock: Clock;
   readonly #waitLimitMs: number;
   readonly #stores = new Map<number, Promise<GrpcClient>>();
-  #pd: GrpcClient | undefined;
 
   constructor(client: Client, waitLimitMs = WAIT_LIMIT_MS) {
     this.client = client;
@@ -83,30 +82,6 @@ export class BulkCluster implements Disposable {
     const known = this.#stores.get(storeId);
     this.#stores.delete(storeId);
     void known?.then((client) => client.close()).catch(ignoreFault);
-  }
-
-  /** Runs a request on a connection to the PD leader, with retries. It serves methods that lack PD's header. */
-  callPd<T>(what: string, request: (pd: GrpcClient) => Promise<T>, signal?: AbortSignal): Promise<T> {
-    const { pd } = this.client;
-    const attempt = async (): Promise<T> => {
-      try {
-        if (this.#pd === undefined) {
-          const endpoint = await pd.findLeader();
-          signal?.throwIfAborted();
-          this.#pd ??= openChannel(this.client, endpoint);
-        }
-        return await request(this.#pd);
-      } catch (error) {
-        this.#closePd();
-        throw new Retry(error);
-      }
-    };
-    return this.retrying(what, attempt, signal);
-  }
-
-  #closePd(): void {
-    this.#pd?.close();
-    this.#pd = undefined;
   }
 
   /** Returns the region that contains `border`, or undefined while PD knows no such region or no leader. */
@@ -189,7 +164,6 @@ export class BulkCluster implements Disposable {
   }
 
   close(): void {
-    this.#closePd();
     for (const store of this.#stores.values()) void store.then((client) => client.close()).catch(ignoreFault);
     this.#stores.clear();
   }

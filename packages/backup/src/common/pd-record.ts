@@ -5,12 +5,12 @@
  * first, so a command that is still running elsewhere notices it and stops.
  */
 import { equalBytes, fromUtf8, utf8 } from '@tessera/base';
-import type { GrpcClient } from '@tessera/grpc';
+import { GrpcError } from '@tessera/grpc';
+import type { Method } from '@tessera/proto';
 import { Compare_CompareTarget, KV } from '@tessera/proto/etcdserverpb';
-import type { BulkCluster } from './bulk-cluster.ts';
+import { type BulkCluster, Retry } from './bulk-cluster.ts';
 
 const FORMAT = 1;
-const CALL = { timeoutMs: 10_000 };
 
 export interface PdRecordOptions {
   readonly key: string;
@@ -35,14 +35,14 @@ export class PdRecord<T extends object> {
   }
 
   async load(): Promise<T | undefined> {
-    const [stored] = (await this.#call((pd) => pd.unary(KV.Range, { key: this.#key }, CALL))).kvs;
+    const [stored] = (await this.#call(KV.Range, { key: this.#key })).kvs;
     this.#revision = stored?.modRevision ?? 0;
     return stored && this.#decode(fromUtf8(stored.value));
   }
 
   /** Rejects if another command has changed the record since this one read or wrote it. */
   async checkUnchanged(): Promise<void> {
-    const { kvs } = await this.#call((pd) => pd.unary(KV.Range, { key: this.#key }, CALL));
+    const { kvs } = await this.#call(KV.Range, { key: this.#key });
     if ((kvs[0]?.modRevision ?? 0) !== this.#revision) throw this.#options.superseded();
   }
 
@@ -60,19 +60,21 @@ export class PdRecord<T extends object> {
     const read = { request: { kind: 'requestRange', value: { key } } } as const;
     const compare = [{ key, target: Compare_CompareTarget.MOD, targetUnion }];
     const txn = { compare, success: [{ request: change }, read], failure: [read] };
-    const last = (await this.#call((pd) => pd.unary(KV.Txn, txn, CALL))).responses.at(-1)?.response;
+    const last = (await this.#call(KV.Txn, txn)).responses.at(-1)?.response;
     const stored = last?.kind === 'responseRange' ? last.value.kvs[0] : undefined;
     const isSaved = value === undefined || stored === undefined ? value === stored : equalBytes(stored.value, value);
     if (!isSaved) throw this.#options.superseded();
     this.#revision = stored?.modRevision ?? 0;
   }
 
-  #call<R>(request: (pd: GrpcClient) => Promise<R>): Promise<R> {
-    return this.#cluster.callPd(
-      `failed to access the record of the operation in PD (${this.#options.key})`,
-      request,
-      this.#options.signal,
-    );
+  #call<Q, QI, R, RI>(method: Method<Q, QI, R, RI>, request: QI): Promise<R> {
+    const { key, signal } = this.#options;
+    const attempt = (): Promise<R> =>
+      this.#cluster.client.pd.callWithoutHeader(method, request).catch((error: Error) => {
+        // The status of the call shows whether a retry can help.
+        throw new Retry(error.cause instanceof GrpcError ? error.cause : error);
+      });
+    return this.#cluster.retrying(`failed to access the record of the operation in PD (${key})`, attempt, signal);
   }
 
   #decode(text: string): T {
