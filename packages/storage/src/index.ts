@@ -11,7 +11,7 @@ export { continueRequest, type Reply, type RequestWork, WorkTimes } from './comm
 export { FlowControlledKv } from './flow-control/flow-controlled-kv.ts';
 export type { FlowControlConfig } from './flow-control/flow-controller.ts';
 export { type MvccPolicySettings, policy as mvccPolicy } from './gc/mvcc-policy.ts';
-export { checksumRetained, type GarbageHorizon, type RetainedChecksum } from './gc/retained-data.ts';
+export { checksumFamily, type FamilyChecksum, type GarbageHorizon } from './gc/replica-checksum.ts';
 export type { DeadlockDetector, DetectorLink } from './lock-wait/deadlock-detector.ts';
 export * as mvcc from './mvcc/index.ts';
 export { isSchemaRecord } from './raw/raw-command.ts';

@@ -6,26 +6,22 @@
  * The check compares raw key-value pairs, so anything that changes data outside the log (compaction filters) must be
  * disabled. `raftstore.consistency-check-interval` is therefore 0 by default.
  *
- * An on-demand check uses a ComputeHash entry with a context. It only marks a log index here: the store hashes and
- * compares the replicas, and does not stop on a mismatch.
+ * An on-demand check uses a ComputeHash entry with a context. It only fixes a log index here: the store compares the
+ * replicas, and does not stop on a mismatch. Both checks compute their checksums with `checksumFamily`.
  */
 
 import { crc32c, equalBytes, Hook, TesseraError, toHex } from '@tessera/base';
-import { dataEndKey, dataKey } from '@tessera/codec';
-import { type ColumnFamily, type EngineSnapshot, isCorruption, runRead } from '@tessera/engine';
+import { type EngineSnapshot, isCorruption } from '@tessera/engine';
 import type { Region } from '@tessera/proto/metapb';
 import { AdminCmdType, type VerifyHashRequest } from '@tessera/proto/raft_cmdpb';
 import { PeerState, RegionLocalState } from '@tessera/proto/raft_serverpb';
+import { checksumFamily } from '@tessera/storage';
 import type { Peer } from '../peer/peer.ts';
 import type { Replica } from '../peer/replica.ts';
 import { encodeAdmin } from '../region/command.ts';
 import { DATA_FAMILIES } from '../snapshot/snapshot.ts';
 import type { StoreCore } from '../store/store-core.ts';
 
-/** The number of keys to hash before yielding to the event loop. */
-const PAGE_ROWS = 2048;
-/** A page also ends at this size, because its snapshot pins the values that it has loaded. */
-const PAGE_BYTES = 1024 * 1024;
 /** The maximum number of hashes awaiting verification. An evicted region is checked in a later round. */
 const REMEMBERED_MAX = 64;
 
@@ -89,32 +85,24 @@ export class ConsistencyCheck {
       .then(
         (hash) => {
           this.#computing = false;
-          if (!this.#store.stopped && hash !== undefined) this.#onHash(region.id, index, hash);
+          if (!this.#store.stopped) this.#onHash(region.id, index, hash);
         },
         (error) => {
           this.#computing = false;
           // The replica is about to be repaired, and a later round checks it.
-          if (!isCorruption(error)) this.#store.fail(error);
+          if (!this.#store.stopped && !isCorruption(error)) this.#store.fail(error);
         },
       );
   }
 
-  async #hash(snapshot: EngineSnapshot, region: Region): Promise<Uint8Array | undefined> {
+  async #hash(snapshot: EngineSnapshot, region: Region): Promise<Uint8Array> {
     const { engine, env } = this.#store;
-    const state = RegionLocalState.encode({ state: PeerState.Normal, region });
-    let crc = crc32c(state);
-    for (const cf of DATA_FAMILIES) {
-      let from: Uint8Array | undefined = dataKey(region.startKey);
-      while (from !== undefined) {
-        if (this.#store.stopped) return undefined;
-        const lower: Uint8Array = from;
-        const before = crc;
-        const page: Page = await runRead(engine, snapshot, () => hashPage(snapshot, cf, lower, region, before));
-        crc = page.crc;
-        from = page.next;
-        await new Promise<void>((resolve) => env.tasks.defer(resolve));
-      }
-    }
+    const checkUsable = (): void => {
+      if (this.#store.stopped) throw new Error('the store has stopped');
+    };
+    const scan = { engine, tasks: env.tasks, snapshot, region, checkUsable };
+    let crc = crc32c(RegionLocalState.encode({ state: PeerState.Normal, region }));
+    for (const cf of DATA_FAMILIES) ({ crc } = await checksumFamily(scan, cf, crc));
     const hash = new Uint8Array(4);
     new DataView(hash.buffer).setUint32(0, crc);
     return hash;
@@ -158,25 +146,4 @@ function remember<T>(map: Map<number, T>, regionId: number, value: T): void {
   map.delete(regionId);
   if (map.size >= REMEMBERED_MAX) map.delete(map.keys().next().value as number);
   map.set(regionId, value);
-}
-
-interface Page {
-  readonly crc: number;
-  readonly next: Uint8Array | undefined;
-}
-
-function hashPage(snapshot: EngineSnapshot, cf: ColumnFamily, lower: Uint8Array, region: Region, before: number): Page {
-  using iterator = snapshot.iterator(cf, { lower, upper: dataEndKey(region.endKey) });
-  let crc = before;
-  let rows = 0;
-  let bytes = 0;
-  for (iterator.seekToFirst(); iterator.valid; iterator.next()) {
-    if (rows++ === PAGE_ROWS || bytes >= PAGE_BYTES) return { crc, next: new Uint8Array(iterator.key()) };
-    const key = iterator.key();
-    crc = crc32c(key, 0, key.length, crc);
-    const value = iterator.value();
-    crc = crc32c(value, 0, value.length, crc);
-    bytes += value.length;
-  }
-  return { crc, next: undefined };
 }

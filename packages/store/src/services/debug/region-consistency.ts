@@ -3,20 +3,20 @@
  *
  *   1. The leader reads the GC safe point from PD and proposes ComputeHash with that safe point as its context.
  *   2. Each replica takes an engine snapshot at that entry, and computes checksums of the data that no compaction
- *      filter can have removed (`retained-data.ts` in storage).
+ *      filter can have removed (`replica-checksum.ts` in storage).
  *   3. The leader fetches every replica's checksums (Repair.GetChecksums), compares them and responds.
  *
  * Unlike TiKV's check and the periodic one, this check never proposes VerifyHash, so it cannot stop a store.
  */
 import { describeError, equalBytes, type Logger, must, SINCE, utf8 } from '@tessera/base';
-import { dataEndKey, dataKey, highestSafePoint, type RawApi } from '@tessera/codec';
-import { CF, CF_NAMES, runRead } from '@tessera/engine';
+import { highestSafePoint, type RawApi } from '@tessera/codec';
+import { CF, CF_NAMES } from '@tessera/engine';
 import { sleep } from '@tessera/env';
 import { type GrpcClient, GrpcError, Status } from '@tessera/grpc';
 import { gcSafePoints, type PdClient } from '@tessera/pd-client';
 import { type GetChecksumsRequestInit, type GetChecksumsResponseInit, Repair } from '@tessera/proto/tesserapb';
 import type { RaftStoreApi, Replica } from '@tessera/raftstore';
-import { checksumRetained, type GarbageHorizon, type RetainedChecksum } from '@tessera/storage';
+import { checksumFamily, type FamilyChecksum, type GarbageHorizon } from '@tessera/storage';
 
 type Checksums = NonNullable<GetChecksumsResponseInit['families']>;
 
@@ -202,25 +202,15 @@ export class RegionConsistency {
   async #compute(peer: Replica, horizon: GarbageHorizon): Promise<Checksums> {
     const { store } = this.#parts;
     if (this.#computing >= RUNNING_MAX) throw new Error(`${RUNNING_MAX} checks are running; retry later`);
-    const { startKey, endKey } = peer.region;
     using snapshot = store.engine.snapshot();
-    const families: { crc: number; entries: number }[] = [];
+    const checkUsable = (): void => this.#checkUsable(peer, horizon);
+    const scan = { engine: store.engine, tasks: store.env.tasks, snapshot, region: peer.region, horizon, checkUsable };
+    const families: FamilyChecksum[] = [];
     this.#computing++;
     try {
-      this.#checkUsable(peer, horizon);
-      for (const cf of FAMILIES) {
-        let sum: RetainedChecksum = { crc: 0, entries: 0, next: dataKey(startKey) };
-        while (sum.next !== undefined) {
-          await new Promise<void>((resolve) => store.env.tasks.defer(resolve));
-          this.#checkUsable(peer, horizon);
-          const before: RetainedChecksum = sum;
-          sum = await runRead(store.engine, snapshot, () =>
-            checksumRetained(snapshot, cf, dataEndKey(endKey), horizon, before),
-          );
-        }
-        families.push({ crc: sum.crc, entries: sum.entries });
-      }
-      this.#checkUsable(peer, horizon);
+      checkUsable();
+      for (const cf of FAMILIES) families.push(await checksumFamily(scan, cf));
+      checkUsable();
       return families;
     } finally {
       this.#computing--;

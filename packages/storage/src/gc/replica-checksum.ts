@@ -1,6 +1,7 @@
 /**
- * Computes checksums of the data that no compaction filter can have removed. Replicas compact at different times, so
- * they store different garbage, but at equal applied indexes they have equal retained data:
+ * Computes the checksums by which the replicas of a region are compared. Replicas compact at different times, so they
+ * store different garbage, but at equal applied indexes they have equal *retained* data, which no compaction filter can
+ * have removed:
  *
  *   lock CF      every entry
  *   write CF     every version above the safe point, the newest PUT at or below it unless it is deleted, and the values
@@ -8,11 +9,14 @@
  *   default CF   transactional values above the safe point, and raw values unless they expire, are deleted, or are
  *                replaced at or below the safe point (`raw-filter.ts`)
  *
- * Keep these rules in step with the filters.
+ * Keep these rules in step with the filters. Stores of different releases compare their results, so the bytes that are
+ * hashed must never change.
  */
-import { copyBytes, crc32c, equalBytes } from '@tessera/base';
+import { copyBytes, crc32c, equalBytes, type KeyRange } from '@tessera/base';
 import {
   CodecError,
+  dataEndKey,
+  dataKey,
   decodeWriteRecord,
   isTxnKey,
   isVisibleThroughFence,
@@ -21,7 +25,8 @@ import {
   TIMESTAMP_BYTES,
   writeU64Desc,
 } from '@tessera/codec';
-import { CF, type ColumnFamily, type EngineSnapshot } from '@tessera/engine';
+import { CF, type ColumnFamily, type EngineSnapshot, type KvEngine, runRead } from '@tessera/engine';
+import type { Tasks } from '@tessera/env';
 import { isRawVersion, ttlExpiryOf } from './raw-filter.ts';
 
 /** One page takes about a millisecond. */
@@ -36,33 +41,54 @@ export interface GarbageHorizon {
   readonly expirySeconds: number;
 }
 
-/** The state of a checksum between two pages. */
-export interface RetainedChecksum {
+export interface ChecksumScan {
+  readonly engine: KvEngine;
+  readonly tasks: Tasks;
+  readonly snapshot: EngineSnapshot;
+  readonly region: KeyRange;
+  /** Without a horizon, every stored entry is hashed, which is valid only if the compaction filters are disabled. */
+  readonly horizon?: GarbageHorizon;
+  /** Called before each page. It cancels the scan by throwing. */
+  readonly checkUsable: () => void;
+}
+
+export interface FamilyChecksum {
   readonly crc: number;
   readonly entries: number;
+}
+
+/** The state of a checksum between two pages. */
+interface Progress extends FamilyChecksum {
   /** The first key of the next page, or undefined at the end of the range. */
   readonly next: Uint8Array | undefined;
   /** A key, without a timestamp, whose remaining versions at or below the safe point are garbage. */
   readonly superseded?: Uint8Array | undefined;
 }
 
-/** Adds one page to a checksum. It changes nothing, so it can be repeated after a cache miss. */
-export function checksumRetained(
-  snapshot: EngineSnapshot,
-  cf: ColumnFamily,
-  upper: Uint8Array,
-  horizon: GarbageHorizon,
-  before: RetainedChecksum,
-): RetainedChecksum {
-  if (before.next === undefined) return before;
-  const page = new Page(snapshot, horizon, before);
-  using iterator = snapshot.iterator(cf, { lower: before.next, upper });
+/** Continues the checksum `crc` over one column family of a region. It yields to the event loop before each page. */
+export async function checksumFamily(scan: ChecksumScan, cf: ColumnFamily, crc = 0): Promise<FamilyChecksum> {
+  let progress: Progress = { crc, entries: 0, next: dataKey(scan.region.startKey) };
+  while (progress.next !== undefined) {
+    await new Promise<void>((resolve) => scan.tasks.defer(resolve));
+    scan.checkUsable();
+    const [before, lower]: [Progress, Uint8Array] = [progress, progress.next];
+    progress = await runRead(scan.engine, scan.snapshot, () => addPage(scan, cf, lower, before));
+  }
+  return { crc: progress.crc, entries: progress.entries };
+}
+
+/** It changes nothing, so it can be repeated after a cache miss. */
+function addPage(scan: ChecksumScan, cf: ColumnFamily, lower: Uint8Array, before: Progress): Progress {
+  const { snapshot, region, horizon } = scan;
+  const page = new Page(snapshot, before);
+  using iterator = snapshot.iterator(cf, { lower, upper: dataEndKey(region.endKey) });
   iterator.seekToFirst();
   for (let rows = 0; iterator.valid && rows < PAGE_ROWS && page.bytes < PAGE_BYTES; rows++, iterator.next()) {
     const [key, value] = [iterator.key(), iterator.value()];
     page.bytes += key.length + value.length;
-    if (cf === CF.write) page.addWrite(key, value);
-    else if (cf === CF.lock || page.retainsDefault(key, value)) page.add(key, value);
+    if (horizon === undefined) page.addUnframed(key, value);
+    else if (cf === CF.write) page.addWrite(key, value, horizon);
+    else if (cf === CF.lock || page.retainsDefault(key, value, horizon)) page.add(key, value);
   }
   const { crc, entries, superseded } = page;
   return { crc, entries, superseded, next: iterator.valid ? copyBytes(iterator.key()) : undefined };
@@ -74,12 +100,10 @@ class Page {
   superseded: Uint8Array | undefined;
   bytes = 0;
   readonly #snapshot: EngineSnapshot;
-  readonly #horizon: GarbageHorizon;
   readonly #length = new DataView(new ArrayBuffer(4));
 
-  constructor(snapshot: EngineSnapshot, horizon: GarbageHorizon, { crc, entries, superseded }: RetainedChecksum) {
+  constructor(snapshot: EngineSnapshot, { crc, entries, superseded }: Progress) {
     this.#snapshot = snapshot;
-    this.#horizon = horizon;
     this.crc = crc;
     this.entries = entries;
     this.superseded = superseded;
@@ -91,14 +115,15 @@ class Page {
     this.#hash(value);
   }
 
+  /** Like {@link add}, without the lengths. */
+  addUnframed(key: Uint8Array, value: Uint8Array): void {
+    this.entries++;
+    this.crc = crc32c(value, 0, value.length, crc32c(key, 0, key.length, this.crc));
+  }
+
   #hash(bytes: Uint8Array): void {
     this.#length.setUint32(0, bytes.length);
     this.crc = crc32c(bytes, 0, bytes.length, crc32c(new Uint8Array(this.#length.buffer), 0, 4, this.crc));
-  }
-
-  #isAboveSafePoint(key: Uint8Array): boolean {
-    const inverted = new DataView(key.buffer, key.byteOffset).getBigUint64(key.length - TIMESTAMP_BYTES);
-    return BigInt.asUintN(64, ~inverted) > this.#horizon.safePoint;
   }
 
   #isSuperseded(key: Uint8Array): boolean {
@@ -109,17 +134,17 @@ class Page {
     this.superseded = copyBytes(key.subarray(0, -TIMESTAMP_BYTES));
   }
 
-  addWrite(key: Uint8Array, value: Uint8Array): void {
+  addWrite(key: Uint8Array, value: Uint8Array, horizon: GarbageHorizon): void {
     const record = isTxnKey(key, 0, key.length - TIMESTAMP_BYTES) ? parsed(() => decodeWriteRecord(value)) : undefined;
-    if (isTxnKey(key, 0, key.length - TIMESTAMP_BYTES) && !this.#isAboveSafePoint(key)) {
+    if (isTxnKey(key, 0, key.length - TIMESTAMP_BYTES) && !isAboveSafePoint(key, horizon)) {
       if (record === undefined || record.kind === 'lock' || record.kind === 'rollback' || this.#isSuperseded(key))
         return;
       this.#supersede(key);
-      if (record.kind === 'delete' || !isVisibleThroughFence(record, this.#horizon.safePoint)) return;
+      if (record.kind === 'delete' || !isVisibleThroughFence(record, horizon.safePoint)) return;
     }
     this.add(key, value);
     // With API V1TTL, every entry of the default CF is a raw value.
-    if (record?.kind !== 'put' || record.shortValue !== undefined || this.#horizon.api === 'V1ttl') return;
+    if (record?.kind !== 'put' || record.shortValue !== undefined || horizon.api === 'V1ttl') return;
     const valueKey = copyBytes(key);
     writeU64Desc(valueKey, key.length - TIMESTAMP_BYTES, record.startTs);
     const stored = this.#snapshot.get(CF.default, valueKey);
@@ -128,20 +153,25 @@ class Page {
     this.#hash(stored);
   }
 
-  retainsDefault(key: Uint8Array, value: Uint8Array): boolean {
-    const { api, expirySeconds } = this.#horizon;
+  retainsDefault(key: Uint8Array, value: Uint8Array, horizon: GarbageHorizon): boolean {
+    const { api, expirySeconds } = horizon;
     if (api === 'V2' && isRawVersion(key, 0, key.length)) {
       const isNewest = !this.#isSuperseded(key);
       if (isNewest) this.#supersede(key);
       return (
-        this.#isAboveSafePoint(key) || (isNewest && parsed(() => liveValueLength(api, value, expirySeconds)) !== -1)
+        isAboveSafePoint(key, horizon) || (isNewest && parsed(() => liveValueLength(api, value, expirySeconds)) !== -1)
       );
     }
     const expiry = api === 'V1ttl' ? ttlExpiryOf(value, 0, value.length) : 0;
     if (expiry !== 0 && expiry <= expirySeconds) return false;
     // A transactional value at or below the safe point is covered through its write record, if that is retained.
-    return !isTxnKey(key, 0, key.length - TIMESTAMP_BYTES) || this.#isAboveSafePoint(key);
+    return !isTxnKey(key, 0, key.length - TIMESTAMP_BYTES) || isAboveSafePoint(key, horizon);
   }
+}
+
+function isAboveSafePoint(key: Uint8Array, { safePoint }: GarbageHorizon): boolean {
+  const inverted = new DataView(key.buffer, key.byteOffset).getBigUint64(key.length - TIMESTAMP_BYTES);
+  return BigInt.asUintN(64, ~inverted) > safePoint;
 }
 
 /** Raw clients can store arbitrary bytes in any column family. */
