@@ -6,9 +6,9 @@
  */
 
 import { copyStatus, promote } from '@tessera/backup/copy';
-import { requestPd } from '@tessera/backup/inventory';
 import { assert, concatBytes, describeError, fromUtf8, must, Prng, TesseraError, utf8 } from '@tessera/base';
 import { type Client, DeadlineExceededError, RequestRejectedError, SnapshotTooOldError } from '@tessera/client';
+import { requestPd } from '@tessera/client/channels';
 import { inKeyspace } from '@tessera/client/extension';
 import { composeTimestamp, encodeBytes, physicalMsOf } from '@tessera/codec';
 import { sleep } from '@tessera/env';

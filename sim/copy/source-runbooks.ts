@@ -1,8 +1,8 @@
 /** The recovery procedures of the manual, applied to the source of a copy. Each causes the fault, and follows its runbook. */
 import { compactStore, holdRegions, recoverVolumes } from '@tessera/backup';
-import { requestPd } from '@tessera/backup/inventory';
 import { ignoreFault, must } from '@tessera/base';
 import type { Client } from '@tessera/client';
+import { requestPd } from '@tessera/client/channels';
 import { sleep } from '@tessera/env';
 import { ProductPd, ProductStore, STORE_PORT } from '../clusters/product-nodes.ts';
 import { SimDisk } from '../world/sim-disk.ts';

@@ -6,9 +6,9 @@
 import assert from 'node:assert/strict';
 import { setImmediate } from 'node:timers/promises';
 import { compactStore, type Place } from '@tessera/backup';
-import { requestPd } from '@tessera/backup/inventory';
 import { EMPTY_BYTES, fromUtf8, must, Prng, utf8 } from '@tessera/base';
 import { type Client, type ConnectOptions, connect } from '@tessera/client';
+import { requestPd } from '@tessera/client/channels';
 import { portsOf } from '@tessera/client/extension';
 
 import { openEmbedded } from '@tessera/embedded';

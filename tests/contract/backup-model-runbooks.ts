@@ -4,8 +4,8 @@
  */
 import assert from 'node:assert/strict';
 import { holdRegions, recoverVolumes } from '@tessera/backup';
-import { requestPd } from '@tessera/backup/inventory';
 import { ignoreFault, type Prng } from '@tessera/base';
+import { requestPd } from '@tessera/client/channels';
 import { type Disk, makeDurableDirectory, replaceFile } from '@tessera/env';
 import type { Settings } from '../support/in-process-cluster.ts';
 import { KEYSPACES, type ModelCluster, type Simulation } from './backup-model-cluster.ts';

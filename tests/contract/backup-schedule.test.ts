@@ -2,8 +2,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { backupStatus, cipherOfKey, resolveSchedule, restoreChain, setSchedule, stopSchedule } from '@tessera/backup';
-import { requestPd } from '@tessera/backup/inventory';
 import { utf8 } from '@tessera/base';
+import { requestPd } from '@tessera/client/channels';
 import { composeTimestamp } from '@tessera/codec';
 import { simulate } from './backup-model-cluster.ts';
 

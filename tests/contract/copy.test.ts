@@ -3,9 +3,9 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { type CopyMode, copy, copyStatus, promote, reopen } from '@tessera/backup/copy';
-import { requestPd } from '@tessera/backup/inventory';
 import { fromUtf8, utf8 } from '@tessera/base';
 import type { Client } from '@tessera/client';
+import { requestPd } from '@tessera/client/channels';
 import { inKeyspace, keyLayoutOf } from '@tessera/client/extension';
 import { encodeBytes, physicalMsOf } from '@tessera/codec';
 import { Keyspace, KeyspaceState } from '@tessera/proto/keyspacepb';

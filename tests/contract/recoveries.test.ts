@@ -11,8 +11,8 @@ import {
   restoreChain,
   startLog,
 } from '@tessera/backup';
-import { requestPd } from '@tessera/backup/inventory';
 import { must, prefixRange, utf8 } from '@tessera/base';
+import { requestPd } from '@tessera/client/channels';
 import { composeTimestamp, encodeBytes, physicalMsOf } from '@tessera/codec';
 import { HistoryJournal } from '@tessera/history';
 import { Keyspace } from '@tessera/proto/keyspacepb';

@@ -3,9 +3,10 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { backup, flashback, flushLog, restore, restoreChain, startLog, stopLog } from '@tessera/backup';
-import { readClusterMetadata, requestPd } from '@tessera/backup/inventory';
+import { readClusterMetadata } from '@tessera/backup/inventory';
 import { fromUtf8, toHex, utf8 } from '@tessera/base';
 import { type Client, SnapshotTooOldError } from '@tessera/client';
+import { requestPd } from '@tessera/client/channels';
 import { keyLayoutOf, portsOf } from '@tessera/client/extension';
 import { encodeBytes } from '@tessera/codec';
 import { GrpcClient } from '@tessera/grpc';

@@ -4,9 +4,11 @@
  */
 import { type ClientOptions, GrpcClient } from '@tessera/grpc';
 import type { Endpoint } from '@tessera/pd-client';
-import { type HttpOptions, type HttpResult, requestHttp } from '@tessera/pd-client/http';
+import { type HttpOptions, type HttpResult, PdHttpClient, requestHttp } from '@tessera/pd-client/http';
 import type { Client } from './client.ts';
 import { PARTS } from './client-parts.ts';
+
+const PD_HTTP_TIMEOUT_MS = 60_000;
 
 export type ChannelOptions = Pick<ClientOptions, 'limits' | 'connectTimeoutMs' | 'keepaliveMs' | 'keepaliveTimeoutMs'>;
 
@@ -25,4 +27,17 @@ export function callHttp(
 ): Promise<HttpResult> {
   const { env, credentials } = client[PARTS].context;
   return requestHttp(env.network, address, path, { ...credentials, ...options });
+}
+
+/** Waits for a PD leader, and sends one request to its HTTP API. */
+export async function requestPd(
+  client: Client,
+  method: string,
+  path: string,
+  body?: unknown,
+  timeoutMs = PD_HTTP_TIMEOUT_MS,
+): Promise<HttpResult> {
+  const { env, credentials } = client[PARTS].context;
+  const { address } = await client.pd.findLeader();
+  return await new PdHttpClient(env.network, [address], { ...credentials, timeoutMs }).request(method, path, body);
 }

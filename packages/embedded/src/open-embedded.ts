@@ -17,7 +17,7 @@ import { forgetSafePoint, revokeLeases, setLeaseHolders } from '@tessera/client/
 import { OptionCheck } from '@tessera/client/option-check';
 import { makeDurableDirectory, type Network } from '@tessera/env';
 import { createNodeEnv, nodeVariables, warnProgram } from '@tessera/env/node';
-import { type HttpResult, requestHttp } from '@tessera/pd-client/http';
+import { PdHttpClient } from '@tessera/pd-client/http';
 import { Collector } from './collector.ts';
 import { consoleAddressOf, consoleOptionsOf, serveConsole, standByForConsole } from './console-server.ts';
 import { checkNotForeign } from './foreign-directory.ts';
@@ -160,14 +160,14 @@ function directPath(
 /** A request can fail because the owner has changed, or because another handle has just created the keyspace. */
 const KEYSPACE_ATTEMPTS = 5;
 const KEYSPACE_TIMEOUT_MS = 30_000;
+const KEYSPACES_PATH = '/pd/api/v2/keyspaces';
 
 async function ensureKeyspace(network: Network, name: string): Promise<void> {
-  const request = (path: string, options = {}): Promise<HttpResult> =>
-    requestHttp(network, PD_URL, `/pd/api/v2/keyspaces${path}`, { timeoutMs: KEYSPACE_TIMEOUT_MS, ...options });
+  const pd = new PdHttpClient(network, [PD_URL], { timeoutMs: KEYSPACE_TIMEOUT_MS });
   for (let attempt = 1; ; attempt++) {
     try {
-      if ((await request(`/${encodeURIComponent(name)}`)).status === 200) return;
-      const { status, text } = await request('', { method: 'POST', body: { name } });
+      if ((await pd.request('GET', `${KEYSPACES_PATH}/${encodeURIComponent(name)}`)).status === 200) return;
+      const { status, text } = await pd.request('POST', KEYSPACES_PATH, { name });
       if (status === 200) return;
       throw new Error(`cannot create keyspace "${name}": ${text}`);
     } catch (error) {

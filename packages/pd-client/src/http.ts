@@ -1,4 +1,4 @@
-/** The client of the JSON APIs that PD's client port and the status ports of stores serve. It does not retry. */
+/** The clients of the JSON APIs that PD's client port and the status ports of stores serve. They do not wait for a server. */
 import { fromUtf8 } from '@tessera/base';
 import type { Network } from '@tessera/env';
 import type { Credentials } from '@tessera/grpc';
@@ -33,4 +33,33 @@ export async function requestHttp(
     ...(body !== undefined && { body: JSON.stringify(body) }),
   });
   return { status: response.status, text: fromUtf8(response.body).trim() };
+}
+
+/** Sends requests to PD's HTTP API. Any member serves them, because a follower forwards them to the leader. */
+export class PdHttpClient {
+  readonly #network: Network;
+  readonly #options: Omit<HttpOptions, 'method' | 'body'>;
+  /** The member that responded last comes first, so an unreachable member causes a delay only once. */
+  #endpoints: readonly string[];
+
+  constructor(network: Network, endpoints: readonly string[], options: Omit<HttpOptions, 'method' | 'body'>) {
+    this.#network = network;
+    this.#endpoints = endpoints;
+    this.#options = options;
+  }
+
+  /** Tries the members in order until one responds. That response is final, even if it is an error. */
+  async request(method: string, path: string, body?: unknown): Promise<HttpResult> {
+    let failure: unknown;
+    for (const endpoint of this.#endpoints) {
+      try {
+        const response = await requestHttp(this.#network, endpoint, path, { ...this.#options, method, body });
+        this.#endpoints = [...new Set([endpoint, ...this.#endpoints])];
+        return response;
+      } catch (error) {
+        failure ??= error;
+      }
+    }
+    throw failure;
+  }
 }

@@ -13,7 +13,7 @@
 import { ALL_KEYS, concatBytes, equalBytes, fromUtf8, type KeyRange, prefixEnd, prefixRange } from '@tessera/base';
 import { type Client, RequestRejectedError } from '@tessera/client';
 import { detectApiVersion } from '@tessera/client/api-version';
-import { callHttp } from '@tessera/client/channels';
+import { requestPd } from '@tessera/client/channels';
 import { inKeyspace } from '@tessera/client/extension';
 import { findEncodedEnd, keyspacePrefix, RAW_KEY_BYTE, TIDB_KEY_BYTES, TIMESTAMP_BYTES } from '@tessera/codec';
 import { type KeyspaceInfo, listKeyspaces } from '@tessera/pd-client';
@@ -23,7 +23,6 @@ import {
   readGroupsAndLabels,
   scanPrefix,
 } from '@tessera/pd-client/application-keys';
-import type { HttpResult } from '@tessera/pd-client/http';
 import { OTHER_KEYS_BYTES_MAX, readOtherKeys } from './other-keys.ts';
 
 /** The keys that one kind of client reaches. `client.inKeyspace(keyspace?.id)` is such a client. */
@@ -62,7 +61,6 @@ const PAGE_KEYS = 4096;
 /** One client reads this many keys in a fraction of a second, whereas all commit records of a cluster could take hours. */
 const INSPECTED_KEYS_MAX = 16 * PAGE_KEYS;
 /** PD responds to the creation of a keyspace only after its regions have been split. */
-const HTTP_TIMEOUT_MS = 60_000;
 
 export async function readInventory(client: Client): Promise<Inventory> {
   const apiVersion = await detectApiVersion(client);
@@ -199,16 +197,4 @@ export async function readClusterMetadata(client: Client): Promise<ClusterMetada
 export async function hasChangefeeds(pd: Client['pd']): Promise<boolean> {
   for await (const { key } of scanPrefix(pd, '/tidb/cdc/')) if (key.includes('/changefeed/info/')) return true;
   return false;
-}
-
-/** Sends one request to the HTTP API of the PD leader. */
-export async function requestPd(
-  client: Client,
-  method: string,
-  path: string,
-  body?: unknown,
-  timeoutMs = HTTP_TIMEOUT_MS,
-): Promise<HttpResult> {
-  const { address } = await client.pd.findLeader();
-  return await callHttp(client, address, path, { method, body, timeoutMs });
 }

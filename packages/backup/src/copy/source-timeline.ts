@@ -4,12 +4,12 @@
  * holds after a recovery that may have lost writes. If only PD has lost records, the comparison of the data decides.
  */
 import { ignoreFault, must, parseDurationMs } from '@tessera/base';
+import { requestPd } from '@tessera/client/channels';
 import { earlierTs } from '@tessera/codec';
 import { endsWithin } from '@tessera/env';
 import { HistoryJournal, hasLostJournal, type Mark, provenForkOf, type Restart } from '@tessera/history';
 import { BackupError } from '../common/backup-error.ts';
 import { describeFork } from '../common/history-errors.ts';
-import { requestPd } from '../common/inventory.ts';
 import type { CopyContext } from './copy-context.ts';
 
 /** A feed that advances needs no poll, because each batch confirms the timeline. */

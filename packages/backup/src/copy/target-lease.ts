@@ -10,13 +10,13 @@
 
 import { must, toHex } from '@tessera/base';
 import type { Client } from '@tessera/client';
+import { requestPd } from '@tessera/client/channels';
 import { inKeyspace, randomBytes, replicationOf, withRequestSource } from '@tessera/client/extension';
 import { physicalMsOf } from '@tessera/codec';
 import { sleep } from '@tessera/env';
 import { COPY_WRITER_PREFIX, type IncomingCopy, WRITER_LEASE_MS } from '@tessera/pd-client/copy-records';
 import { BackupError } from '../common/backup-error.ts';
 import { BulkCluster } from '../common/bulk-cluster.ts';
-import { requestPd } from '../common/inventory.ts';
 import type { PdRecord } from '../common/pd-record.ts';
 import { incomingRecord, Superseded } from './copy-records.ts';
 import { canHoldTransactions } from './copy-scope.ts';

@@ -5,12 +5,12 @@
 
 import { describeError, fromLatin1, fromUtf8, utf8 } from '@tessera/base';
 import type { Client } from '@tessera/client';
+import { requestPd } from '@tessera/client/channels';
 import { PD_KEYS } from '@tessera/codec';
 import { listKeyspaces, PdError } from '@tessera/pd-client';
 import { type ApplicationKeys, LABEL_RULES } from '@tessera/pd-client/application-keys';
 import { MetaStorage } from '@tessera/proto/meta_storagepb';
 import { ResourceGroup, ResourceManager } from '@tessera/proto/resource_manager';
-import { requestPd } from '../common/inventory.ts';
 import { isOtherKey } from '../common/other-keys.ts';
 
 /** Lists the keys that were written here. A later increment or copy removes those that its source no longer has. */

@@ -1,10 +1,11 @@
 /** Recreates in the target's PD what a backup has recorded: keyspaces, users, placement rules and application keys. */
 
 import type { Client } from '@tessera/client';
+import { requestPd } from '@tessera/client/channels';
 import type { KeyspaceInfo } from '@tessera/pd-client';
 import { KeyspaceState } from '@tessera/proto/keyspacepb';
 import { BackupError } from '../common/backup-error.ts';
-import { type ClusterMetadata, readClusterMetadata, requestPd, TOO_MANY_KEYS } from '../common/inventory.ts';
+import { type ClusterMetadata, readClusterMetadata, TOO_MANY_KEYS } from '../common/inventory.ts';
 import { listContents, warnOfPdContents } from '../common/omitted-keys.ts';
 import { hasRestoredKeys, restoreApplicationKeys } from './restore-application-keys.ts';
 

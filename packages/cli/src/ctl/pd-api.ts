@@ -1,8 +1,8 @@
-/** A JSON client for PD's HTTP API, used by the administration commands. */
+/** PD's HTTP API for the administration commands, with the errors and the output that they share. */
 
 import { TesseraError } from '@tessera/base';
 import type { Network } from '@tessera/env';
-import { type HttpOptions, type HttpResult, requestHttp } from '@tessera/pd-client/http';
+import { type HttpOptions, type HttpResult, PdHttpClient, requestHttp } from '@tessera/pd-client/http';
 import type { Command } from 'commander';
 import { parseEndpoints } from '../common/options.ts';
 import { json, print } from '../common/terminal.ts';
@@ -34,8 +34,7 @@ export class PdApi {
   readonly target: Pick<Target, 'options' | 'env'>;
   readonly #options: CtlOptions;
   readonly #network: Network;
-  /** The member that responded last. It is tried first, so an unreachable member delays a command only once. */
-  #lastEndpoint: string | undefined;
+  #http: PdHttpClient | undefined;
 
   constructor(target: Pick<Target, 'options' | 'env'>) {
     this.target = target;
@@ -104,25 +103,10 @@ export class PdApi {
     return this.#request<T>('DELETE', path, body);
   }
 
-  /** Tries the endpoints in order until one responds. That response is final, even if it is an error. */
   async #request<T>(method: string, path: string, body?: unknown): Promise<T> {
-    const options = { ...this.#httpOptions(), method, body };
+    this.#http ??= new PdHttpClient(this.#network, parseEndpoints(this.#options.pd), this.#httpOptions());
     const target = /^\/(pd|dashboard)\//.test(path) ? path : V1 + path;
-    let failure: unknown;
-    const endpoints = new Set([
-      ...(this.#lastEndpoint === undefined ? [] : [this.#lastEndpoint]),
-      ...parseEndpoints(this.#options.pd),
-    ]);
-    for (const endpoint of endpoints) {
-      const response = await requestHttp(this.#network, endpoint, target, options).catch((error: unknown) => {
-        failure ??= error;
-        return undefined;
-      });
-      if (response === undefined) continue;
-      this.#lastEndpoint = endpoint;
-      return this.#read<T>(path, response);
-    }
-    throw failure;
+    return this.#read<T>(path, await this.#http.request(method, target, body));
   }
 
   #httpOptions(): HttpOptions {

@@ -3,7 +3,7 @@ import { silentLogger, TesseraError } from '@tessera/base';
 import { createNodeEnv } from '@tessera/env/node';
 import { GrpcClient } from '@tessera/grpc';
 import { parseEndpoint } from '@tessera/pd-client';
-import { requestHttp } from '@tessera/pd-client/http';
+import { PdHttpClient } from '@tessera/pd-client/http';
 import { type Connect, type Finding, PdSwitchover, revertPd } from '@tessera/switchover';
 import { Command } from 'commander';
 import { stopOnSignal } from '../bulk/database.ts';
@@ -71,7 +71,7 @@ function revert(
   return withConnections(flags, (connect, { network }) => {
     const readConfig = async (endpoint: string): Promise<Record<string, unknown>> => {
       const options = { tls: tlsOptions(flags), token: tokenOf(flags), timeoutMs: HTTP_TIMEOUT_MS };
-      const { status, text } = await requestHttp(network, endpoint, '/pd/api/v1/config', options);
+      const { status, text } = await new PdHttpClient(network, [endpoint], options).request('GET', '/pd/api/v1/config');
       if (status === 200) return JSON.parse(text);
       throw new TesseraError(
         'CLI:PdRefused',

@@ -1,8 +1,8 @@
 /** The part of PD's HTTP API that a migration uses. TiKV's PD and Tessera's PD both serve it. */
 
-import { type BulkCluster, Retry, requestPd } from '@tessera/backup/cluster';
+import { type BulkCluster, Retry } from '@tessera/backup/cluster';
 import { parseSize } from '@tessera/base';
-import { callHttp } from '@tessera/client/channels';
+import { callHttp, requestPd } from '@tessera/client/channels';
 import { SwitchoverError } from '../switchover-error.ts';
 
 const TIMEOUT_MS = 10_000;
