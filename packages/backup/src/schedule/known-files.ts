@@ -89,13 +89,7 @@ export class KnownFiles {
     const full = this.under('full-').findLast(({ name }) => name.endsWith(`Z/${META_FILE}`));
     const metadata = `${runningLog}/${LOG_FOLDERS.metadata}`;
     const periods = [flushTsOf(this.newestFlush(runningLog) ?? ''), now].map(
-      (ts) =>
-        metadata +
-        ts
-          .toString(16)
-          .toUpperCase()
-          .padStart(16, '0')
-          .slice(0, PERIOD_DIGITS + 1),
+      (ts) => metadata + namePrefixOf(ts, PERIOD_DIGITS + 1),
     );
     return [
       ...(full ? [full.name.slice(0, -META_FILE.length)] : []),
@@ -126,7 +120,12 @@ export class KnownFiles {
     if (last <= first || last - first > PERIODS_MAX) return [prefix];
     return Array.from(
       { length: Number(last - first) },
-      (_, i) => prefix + (first + BigInt(i)).toString(16).toUpperCase().padStart(PERIOD_DIGITS, '0'),
+      (_, i) => prefix + namePrefixOf((first + BigInt(i)) * PERIOD_TS, PERIOD_DIGITS),
     );
   }
+}
+
+/** Returns the first characters of the name of a metadata file that is flushed at `ts`. */
+function namePrefixOf(ts: bigint, digits: number): string {
+  return ts.toString(16).toUpperCase().padStart(16, '0').slice(0, digits);
 }
