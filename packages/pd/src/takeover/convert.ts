@@ -78,7 +78,7 @@ export function convertFromTikv({ state, etcdClusterId }: EtcdCopy, record: Move
   writes.set(keys.timestamp, u64Bytes(windowEndNs + 1_000_000n));
   // The stores may have seen a generation of an earlier PD of Tessera, of which TiKV's PD has no record. The window may
   // end far in the future, and a generation from it would exceed that of a later `pd-recover`.
-  writes.set(...nextGeneration(state.kv, record.committedMs ?? Number(windowEndNs / 1_000_000n)));
+  writes.set(...nextGeneration(state.kv, record.committedMs));
   writes.set(PD_KEYS.etcdClusterId, u64Bytes(etcdClusterId));
   writes.set(PD_KEYS.pdMove, undefined);
   applyWrites(state, writes);

@@ -26,8 +26,8 @@ export interface MoveRecord {
   readonly windowEndNs: string;
   /** The time after the loss of its quorum by which the old leader has certainly stopped serving. */
   readonly quietMs: number;
-  /** The Unix time of the commit in milliseconds, which becomes PD's generation. Absent before `SINCE.pdGenerations`. */
-  readonly committedMs?: number;
+  /** The Unix time of the commit in milliseconds, which becomes PD's generation. */
+  readonly committedMs: number;
 }
 
 const FENCED = utf8('this PD was replaced by Tessera');
@@ -43,13 +43,17 @@ const COMMIT_ATTEMPTS = 10;
 
 export async function readRecord(channel: GrpcClient): Promise<MoveRecord | undefined> {
   const stored = await readKey(channel, PD_KEYS.pdMove);
-  return stored && (JSON.parse(fromUtf8(stored.value)) as MoveRecord);
+  if (stored === undefined) return undefined;
+  const record = JSON.parse(fromUtf8(stored.value)) as Omit<MoveRecord, 'committedMs'> & Partial<MoveRecord>;
+  // A release before `SINCE.pdGenerations` did not record the time. The end of the window stands in for it.
+  return { ...record, committedMs: record.committedMs ?? Number(BigInt(record.windowEndNs) / 1_000_000n) };
 }
 
 /** Returns the record that committing now would write, and the conditions under which it is still true. */
 export async function draftRecord(
   channel: GrpcClient,
   peerUrls: readonly string[],
+  nowMs: number,
 ): Promise<{ record: MoveRecord; keys: Keys; compare: etcd.CompareInit[] }> {
   const keys = new Keys(readU64((await readKey(channel, CLUSTER_ID_KEY))?.value) ?? 0n);
   const [leader, window] = await Promise.all([readKey(channel, keys.leader), readKey(channel, keys.timestamp)]);
@@ -58,7 +62,12 @@ export async function draftRecord(
   if (!lease || lease.grantedTTL <= 0 || window === undefined || windowEndNs === undefined)
     throw new GrpcError(Status.UNAVAILABLE, 'PD has no leader that issues timestamps');
   return {
-    record: { peerUrls, windowEndNs: `${windowEndNs}`, quietMs: QUIET_TTLS * lease.grantedTTL * 1000 },
+    record: {
+      peerUrls,
+      windowEndNs: `${windowEndNs}`,
+      quietMs: QUIET_TTLS * lease.grantedTTL * 1000,
+      committedMs: Math.floor(nowMs),
+    },
     keys,
     compare: [
       isAtRevision(PD_KEYS.pdMove, 0),
@@ -73,8 +82,7 @@ export async function commitMove(channel: GrpcClient, peerUrls: readonly string[
   for (let attempt = 0; attempt < COMMIT_ATTEMPTS; attempt++) {
     const committed = await readRecord(channel);
     if (committed !== undefined) return committed;
-    const { record: draft, keys, compare } = await draftRecord(channel, peerUrls);
-    const record = { ...draft, committedMs: Math.floor(nowMs) };
+    const { record, keys, compare } = await draftRecord(channel, peerUrls, nowMs);
     // Followers connect to the first client URL of their leader, and panic if it has none.
     const leader = pdpb.Member.encode({ name: 'tessera', memberId: NO_MEMBER, clientUrls: peerUrls, peerUrls });
     const success = [

@@ -137,7 +137,7 @@ export class Successor {
     if (this.#phase !== TakeoverPhase.STANDBY) throw new TakeoverError('the move is already committed');
     const own = [...(await this.#checkPort()), ...(await this.#checkPeers())];
     return await this.#withPredecessor(async (channel) => {
-      const { record } = await draftRecord(channel, this.#peerUrls);
+      const { record } = await draftRecord(channel, this.#peerUrls, this.#options.env.clock.wallMs());
       const copy = await copyEtcd(channel);
       const findings = [...own, ...this.#checkConfig(copy.state), ...convertFromTikv(copy, record)];
       const { header, members, leader } = await channel.unary(pdpb.PD.GetMembers, {}, CALL);

@@ -192,13 +192,21 @@ interface Job {
   readonly timeoutMs: number;
   readonly ranges: readonly KeyRange<string>[];
   readonly status: 'pending' | 'running' | 'finished' | 'cancelled';
-  /**
-   * Unix milliseconds; 0 until it happens. A release before `SINCE.schedulerTimes` saved no creation time, and
-   * monotonic times for the rest.
-   */
-  readonly createdMs?: number;
+  /** Unix milliseconds; 0 until it happens. */
+  readonly createdMs: number;
   readonly startedMs: number;
   readonly finishedMs: number;
+}
+
+type SavedJob = Omit<Job, 'createdMs'> & { readonly createdMs?: number };
+
+/**
+ * A release before `SINCE.schedulerTimes` saved no creation time, and monotonic times for the rest. As the leader, it also
+ * replaces the start of a running job with a monotonic time, which is before the creation.
+ */
+function upgradeJob({ createdMs, ...job }: SavedJob): Job {
+  if (createdMs === undefined) return { ...job, createdMs: 0, startedMs: 0, finishedMs: 0 };
+  return { ...job, createdMs, startedMs: job.status === 'running' && job.startedMs < createdMs ? 0 : job.startedMs };
 }
 
 const RULES: Readonly<Record<string, What>> = {
@@ -235,28 +243,22 @@ export class BalanceRange implements Scheduler {
       alias: job.alias,
       start: time(job.startedMs),
       finish: time(job.finishedMs),
-      create: isoTime(job.createdMs ?? 0),
+      create: isoTime(job.createdMs),
       status: job.status,
     }));
   }
 
   /** Only the functions below produce `jobs`. Requests cannot set it. */
   configure({ jobs = this.#jobs }: SchedulerConfig): void {
-    this.#jobs = (jobs as readonly Job[]).map((job) =>
-      job.createdMs === undefined ? { ...job, createdMs: 0, startedMs: 0, finishedMs: 0 } : job,
-    );
+    this.#jobs = (jobs as readonly SavedJob[]).map(upgradeJob);
   }
 
   run(run: Run): string {
     const job = this.#jobs.find(isOpen);
     if (job === undefined) return 'all jobs are done';
     const { wallMs } = run.view;
-    // A member of a release before `SINCE.schedulerTimes` replaces the start with a monotonic time, which is before the
-    // creation.
-    const hasStarted = job.status === 'running' && job.startedMs > 0 && job.startedMs >= (job.createdMs ?? 0);
-    const started: Job = hasStarted
-      ? job
-      : { ...job, status: 'running', startedMs: Math.max(wallMs, job.createdMs ?? 0) };
+    const hasStarted = job.status === 'running' && job.startedMs > 0;
+    const started: Job = hasStarted ? job : { ...job, status: 'running', startedMs: Math.max(wallMs, job.createdMs) };
     const isLate = wallMs - started.startedMs > job.timeoutMs;
     const { done, summary } = isLate
       ? { done: true, summary: 'timed out' }
