@@ -138,7 +138,7 @@ export const SOURCE_RUNBOOKS = {
       const { pd } = machinesOf(clusters);
       const older = pd.disk.copy();
       await clusters.pass(clusters.prng.int(0, 8000));
-      // The lost part of the journal may also have a start.
+      // The lost history records may also have a start.
       if (clusters.prng.chance(0.5)) {
         pd.kill();
         await clusters.wait('the start', pd.start());

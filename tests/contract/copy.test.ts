@@ -10,7 +10,7 @@ import { inKeyspace, keyLayoutOf } from '@tessera/client/extension';
 import { encodeBytes, physicalMsOf } from '@tessera/codec';
 import { Keyspace, KeyspaceState } from '@tessera/proto/keyspacepb';
 import { PD } from '@tessera/proto/pdpb';
-import { withoutJournal } from '../support/irregular-history.ts';
+import { withoutHistoryRecords } from '../support/irregular-history.ts';
 import { makeKeyspace } from '../support/keyspaces.ts';
 import { VirtualHost } from '../support/virtual-database.ts';
 
@@ -317,7 +317,7 @@ async function divergedStandby(host: VirtualHost, isRaw: boolean): Promise<[Clie
   const [source, standby] = [await host.open('a', { apiVersion: 2 }), await host.open('b', { apiVersion: 2 })];
   for (const key of ['kept', 'lost']) await (isRaw ? source.raw.put(key, 'v') : put(source, key, 'v'));
   await (await follow(source, standby)).stop();
-  using _ = withoutJournal(source);
+  using _ = withoutHistoryRecords(source);
   await (isRaw ? source.raw : source).deleteRange('l', 'm');
   return [source, standby];
 }

@@ -28,7 +28,7 @@ import {
   WRITE_DEFAULTS,
 } from '@tessera/codec';
 import { GrpcClient } from '@tessera/grpc';
-import { HistoryJournal, OUTCOME_WINDOW } from '@tessera/history';
+import { HistoryRecords, OUTCOME_WINDOW } from '@tessera/history';
 import { LogBackup } from '@tessera/proto/logbackup';
 import { MetaStorage } from '@tessera/proto/meta_storagepb';
 import { Tikv } from '@tessera/proto/tikvpb';
@@ -561,7 +561,7 @@ test('history: the status promises every time around a deletion that can be rest
     const ts = await now(source);
     const window = { ts, endTs: ts + OUTCOME_WINDOW, loggedTs: ts, emptyUntilTs: 0n };
     const range = { startKey: utf8('x'), endKey: utf8('y') };
-    await new HistoryJournal(client.pd).deletions.put({ ...range, ...window, isGarbage: false, completed: false });
+    await new HistoryRecords(client.pd).deletions.put({ ...range, ...window, isGarbage: false, completed: false });
     const unknown = await later();
     await simulation.sleep(60_000);
     const healed = await later();

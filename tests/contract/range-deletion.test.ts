@@ -7,7 +7,7 @@ import { fromUtf8, utf8 } from '@tessera/base';
 import type { Client } from '@tessera/client';
 import { keyLayoutOf } from '@tessera/client/extension';
 import { encodeBytes } from '@tessera/codec';
-import { HistoryJournal } from '@tessera/history';
+import { HistoryRecords } from '@tessera/history';
 import { PD } from '@tessera/proto/pdpb';
 import { pairsAt } from '../support/history.ts';
 import { makeKeyspace } from '../support/keyspaces.ts';
@@ -110,7 +110,7 @@ test('range deletion: a log restore fails before it writes if changes were lost 
     // This is the intent that a store leaves behind if it crashes during a deletion.
     const ts = await db.pd.getTimestamp();
     const intent = { startKey: utf8('x'), endKey: utf8('y'), ts, endTs: ts + 9n, loggedTs: ts, completed: false };
-    await new HistoryJournal(db.pd).deletions.put({ ...intent, emptyUntilTs: 0n, isGarbage: false });
+    await new HistoryRecords(db.pd).deletions.put({ ...intent, emptyUntilTs: 0n, isGarbage: false });
     await host.sleep(500);
     await flushLog(db);
     const chain = { backups: [full], log };

@@ -14,7 +14,7 @@ import {
 import { must, prefixRange, utf8 } from '@tessera/base';
 import { requestPd } from '@tessera/client/channels';
 import { composeTimestamp, encodeBytes, physicalMsOf } from '@tessera/codec';
-import { HistoryJournal } from '@tessera/history';
+import { HistoryRecords } from '@tessera/history';
 import { Keyspace } from '@tessera/proto/keyspacepb';
 import { PD } from '@tessera/proto/pdpb';
 import { nextChanges } from '../support/virtual-database.ts';
@@ -95,7 +95,7 @@ test('recoveries: a log that runs across a break stops before it, and names the 
     const client = (await open('V1', {}, 3)).client();
     await startLog(client, { ...simulation.newLocation('log'), name: 'log' });
     await flushLog(client);
-    await new HistoryJournal(client.pd).recordBreak('lost-blocks', 7);
+    await new HistoryRecords(client.pd).recordBreak('lost-blocks', 7);
     const ts = await client.pd.getTimestamp();
     await simulation.sleep(30_000);
     const task = must((await logTasks(client))[0], 'the task remains');

@@ -1,9 +1,9 @@
 /**
  * Model-based check of the comparison of backups and standbys with their source: it never raises a false alarm, and it
- * reports every difference without help from the history journal.
+ * reports every difference without help from the history records.
  *
  * A cluster with a schedule, a standby and a chain of incremental backups goes through a random history, beside a writer
- * that never pauses. Then something irregular happens while the journal's records are dropped. Each of the three must
+ * that never pauses. Then something irregular happens while the history records are dropped. Each of the three must
  * afterwards either equal the source, or report a difference that it really has.
  *
  *   npm run test:verification -- [SEED] [--minutes N] [--trace]
@@ -28,7 +28,7 @@ import { keyLayoutOf, portsOf } from '@tessera/client/extension';
 import { composeTimestamp, encodeBytes, physicalMsOf, tablePrefix } from '@tessera/codec';
 import type { Env } from '@tessera/env';
 import { PD } from '@tessera/proto/pdpb';
-import { destroyRange, importAt, withoutJournal } from '../support/irregular-history.ts';
+import { destroyRange, importAt, withoutHistoryRecords } from '../support/irregular-history.ts';
 import { runSeeds } from '../support/seeds.ts';
 import { ModelCluster, Simulation } from './backup-model-cluster.ts';
 
@@ -312,7 +312,7 @@ export class VerificationModel {
     await this.#awaitVerdicts();
     const provedMs = (await backupStatus(source.client())).verifiedMs ?? 0;
     const proved = await contentsOf(source);
-    using _ = withoutJournal(source.client());
+    using _ = withoutHistoryRecords(source.client());
     this.#record('unrecorded', this.#irregularity);
     await this.#beIrregular();
     const changedTs = await source.client().pd.getTimestamp();
@@ -330,7 +330,7 @@ export class VerificationModel {
     await this.#checkChain(this.#irregularity !== 'raw range deletion');
   }
 
-  /** The standby is stopped meanwhile, because a running change feed needs no journal. */
+  /** The standby is stopped meanwhile, because a running change feed needs no history records. */
   async #beIrregular(): Promise<void> {
     const source = this.#source;
     const client = source.client();
@@ -364,7 +364,7 @@ export class VerificationModel {
   ): Promise<void> {
     const client = this.#source.client();
     const foundTs = BigInt(/differs from the cluster at (\d+)/.exec(verdict ?? '')?.[1] ?? 0);
-    // The log stores an ingestion without the journal. Only a checkpoint before it lacks the keys that it has backdated.
+    // The log stores an ingestion without the history records. Only a checkpoint before it lacks the keys that it has backdated.
     const isRight = this.#irregularity === 'late import' ? foundTs < changedTs : verdict !== undefined;
     assert.ok(isRight, `the schedule reports: ${verdict}`);
     if (verdict !== undefined) {

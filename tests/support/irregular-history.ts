@@ -4,7 +4,7 @@ import { type LoadOptions, PairLoader } from '@tessera/backup';
 import { utf8 } from '@tessera/base';
 import type { Client } from '@tessera/client';
 import { GrpcClient } from '@tessera/grpc';
-import { HistoryJournal } from '@tessera/history';
+import { HistoryRecords } from '@tessera/history';
 import { Tikv } from '@tessera/proto/tikvpb';
 
 /** Ingests pairs with a commit timestamp of the past, as IMPORT INTO and ADD INDEX do. */
@@ -33,17 +33,17 @@ export async function destroyRange({ pd, context }: Client, start: Uint8Array, e
   }
 }
 
-/** Makes all servers and commands of this process lose the journal's new records and its restarts, until it is disposed. */
-export function withoutJournal({ pd }: Client): Disposable {
-  const records = Object.getPrototypeOf(new HistoryJournal(pd).deletions);
+/** Makes all servers and commands of this process lose the new history records and the restarts, until it is disposed. */
+export function withoutHistoryRecords({ pd }: Client): Disposable {
+  const records = Object.getPrototypeOf(new HistoryRecords(pd).deletions);
   const { put } = records;
-  const { restartsSince } = HistoryJournal.prototype;
+  const { restartsSince } = HistoryRecords.prototype;
   records.put = async () => {};
-  HistoryJournal.prototype.restartsSince = async () => [];
+  HistoryRecords.prototype.restartsSince = async () => [];
   return {
     [Symbol.dispose]() {
       Object.assign(records, { put });
-      Object.assign(HistoryJournal.prototype, { restartsSince });
+      Object.assign(HistoryRecords.prototype, { restartsSince });
     },
   };
 }

@@ -78,9 +78,9 @@ export const SINCE = {
   deprecatedSwitches: '0.4.0',
 
   /**
-   * PD keeps the history journal. Logs leave marks in it, and restores and copies record where their history begins.
+   * PD keeps history records. Logs write timeline markers, and restores and copies record where their history begins.
    */
-  historyJournal: '0.5.0',
+  historyRecords: '0.5.0',
   /** A backup has the resource groups, the label rules and the keys that applications keep in PD. */
   applicationKeys: '0.5.0',
   /** The progress of a schedule lists several restorable intervals. */

@@ -30,7 +30,7 @@ export const PD_KEYS = {
   incomingCopy: '/tessera/copy/incoming',
   outgoingCopy: '/tessera/copy/outgoing',
 
-  /** The history journal (`pd-client/src/history`). */
+  /** The history records (`packages/history`). */
   historyStart: '/tessera/history/start',
   historyId: '/tessera/history/id',
   historyLost: '/tessera/history/lost',

@@ -186,7 +186,7 @@ test('forks: a date at which the cluster was only stopped is on the timeline, bu
     assert.equal(restartOfName(name), undefined);
 });
 
-test('forks: after the loss of the journal, a later position still needs the ID of its start', () => {
+test('forks: after the loss of the history records, a later position still needs the ID of its start', () => {
   const pd = openPd();
   pd.start(0n, 10n, 1);
   pd.stored.set(PD_KEYS.historyLost, EMPTY_BYTES);

@@ -44,7 +44,7 @@ const RESTARTS_MAX = 1024;
 /** The gap of a break begins here. The timestamp 0 stands for the absence of a position. */
 const FIRST_TS = 1n;
 
-/** With `lost-journal`, only PD has lost something. With every other cause, the stores may have lost acknowledged writes. */
+/** With `lost-journal`, only PD's history records are lost. With every other cause, the stores may have lost acknowledged writes. */
 export type BreakCause = 'unsafe-recovery' | 'lost-blocks' | 'older-copy' | 'corrupt-log' | 'lost-journal';
 
 export interface Restart {
@@ -94,12 +94,12 @@ export function forkOf(restarts: readonly Restart[], position: Position, knownTs
 }
 
 /**
- * Like {@link forkOf}, for a follower that compares its data with the cluster. A PD that has lost part of its journal
+ * Like {@link forkOf}, for a follower that compares its data with the cluster. A PD that has lost some of its history records
  * cannot tell whether it once had the position, so that alone is no fork.
  */
 export function provenForkOf(restarts: readonly Restart[], position: Position): Restart | undefined {
-  const lost = restarts.findLast(hasLostJournal);
-  const known = restarts.filter((one) => !hasLostJournal(one));
+  const lost = restarts.findLast(hasLostRecords);
+  const known = restarts.filter((one) => !hasLostRecords(one));
   if (lost === undefined) return forkOf(known, position);
   // The start in which an earlier mark was made may be among the lost records.
   const isBefore = laterTs(position.ts, position.markTs ?? 0n) < lost.gapEndTs;
@@ -125,7 +125,7 @@ export function isBreak({ gapStartTs }: Restart): boolean {
   return gapStartTs === FIRST_TS;
 }
 
-export function hasLostJournal({ cause }: Restart): boolean {
+export function hasLostRecords({ cause }: Restart): boolean {
   return cause === ('lost-journal' satisfies BreakCause);
 }
 

@@ -1,11 +1,11 @@
-/** The journal in which a cluster records where its history is irregular. `journal.ts` has the overview. */
+/** The records of where a cluster's history is irregular. `history-records.ts` has the overview. */
 
 export { type DeletedRange, supersededAt } from './deletion-order.ts';
 export {
   type BreakCause,
   forkOf,
   forkText,
-  hasLostJournal,
+  hasLostRecords,
   isBreak,
   isInGap,
   type Mark,
@@ -18,7 +18,7 @@ export {
   restartsOfNames,
   startOf,
 } from './forks.ts';
-export { HistoryJournal } from './journal.ts';
+export { HistoryRecords } from './history-records.ts';
 export { type LogDeletionPlan, planDeletions, splitByDeletions, uncertainTimes } from './log-deletions.ts';
 export { logForkOf } from './log-fork.ts';
 export {

@@ -1,13 +1,13 @@
 /** Decides whether a cluster still continues a log backup, from the evidence in the log's files (see `forks.ts`). */
 import { forkOf, isBreak, isInGap, type Mark, type Restart, restartName, restartsOfNames } from './forks.ts';
-import type { HistoryJournal } from './journal.ts';
+import type { HistoryRecords } from './history-records.ts';
 
 export interface LogTimeline {
   /** The mark that each store made before its last flush. */
   readonly marks: readonly Mark[];
   /** The restarts that the checkpoint has passed. */
   readonly restartNames: readonly string[];
-  /** The timestamp of each store's last flush. Stores of a release before `SINCE.historyJournal` left no marks. */
+  /** The timestamp of each store's last flush. Stores of a release before `SINCE.historyRecords` left no marks. */
   readonly lastFlushes: readonly bigint[];
 }
 
@@ -16,15 +16,15 @@ export interface LogTimeline {
  * complete up to `checkpoint`.
  */
 export async function logForkOf(
-  journal: HistoryJournal,
+  history: HistoryRecords,
   checkpoint: bigint,
   readLog: () => Promise<LogTimeline>,
 ): Promise<Restart | undefined> {
-  const recent = await journal.restartsSince(checkpoint);
+  const recent = await history.restartsSince(checkpoint);
   if (recent.length === 0 || recent.some(isBreak)) return recent.find(isBreak);
   const { marks, restartNames, lastFlushes } = await readLog();
   // The restarts are read after the files, so that they include each start of this timeline that the files name.
-  const restarts = await journal.restartsSince(checkpoint);
+  const restarts = await history.restartsSince(checkpoint);
   const [ofMarks] = marks.flatMap((mark) => forkOf(restarts, { ts: 0n, ...mark }) ?? []);
   // A timeline without writes has left no mark, but its starts would be taken for those of this one.
   const known = new Set(restarts.map(restartName));

@@ -1,4 +1,4 @@
-/** The operations on PD's meta storage that the parts of the history journal share. */
+/** The operations on PD's meta storage that all kinds of history records share. */
 import { assert, fromLatin1, latin1, prefixEnd } from '@tessera/base';
 import type { PdCallOptions, PdClient } from '@tessera/pd-client';
 import { Compare_CompareTarget, KV } from '@tessera/proto/etcdserverpb';

@@ -1,5 +1,5 @@
 /**
- * What the journal means for a reader of the past:
+ * What the history records mean for a reader of the past:
  *
  *                                        snapshot or flashback before it   incremental backup across it
  *   a range deletion                     fails, if the range had data      has the range in full
@@ -11,7 +11,7 @@
 import { clip, type KeyRange, rangesOverlap, unionOf } from '@tessera/base';
 import { laterTs } from '@tessera/codec/timestamp';
 import { forkOf, type Restart } from './forks.ts';
-import type { HistoryJournal } from './journal.ts';
+import type { HistoryRecords } from './history-records.ts';
 import { type Ingestion, type RangeDeletion, takesFromSnapshot } from './range-records.ts';
 
 /** The reason why a timestamp cannot be used. */
@@ -22,45 +22,45 @@ export type Obstacle =
   | { readonly kind: 'ingestion'; readonly last: Ingestion };
 
 /** Returns the earliest timestamp at which all transactional keys of the range have a history. */
-export async function historyStart(journal: HistoryJournal, range: KeyRange): Promise<bigint> {
-  const restores = clip(await journal.restoresSince(0n, false), range);
+export async function historyStart(history: HistoryRecords, range: KeyRange): Promise<bigint> {
+  const restores = clip(await history.restoresSince(0n, false), range);
   return restores.reduce((ts, { historyTs }) => laterTs(ts, historyTs), 0n);
 }
 
 /** Returns why a read of `range` at `ts` would omit keys, if it would. */
 export async function obstacleToSnapshot(
-  journal: HistoryJournal,
+  history: HistoryRecords,
   range: KeyRange,
   ts: bigint,
 ): Promise<Obstacle | undefined> {
-  const startTs = await historyStart(journal, range);
+  const startTs = await historyStart(history, range);
   if (ts < startTs) return { kind: 'missing-history', startTs };
-  const deletions = clip(await journal.deletions.since(ts), range).filter((one) => takesFromSnapshot(one, ts));
+  const deletions = clip(await history.deletions.since(ts), range).filter((one) => takesFromSnapshot(one, ts));
   const last = deletions.at(-1);
   return last && { kind: 'deletion', last, count: deletions.length };
 }
 
 /** Like {@link obstacleToSnapshot}, but also reports if the snapshot differs from what the database had at the time. */
 export async function obstacleToPastState(
-  journal: HistoryJournal,
+  history: HistoryRecords,
   range: KeyRange,
   ts: bigint,
 ): Promise<Obstacle | undefined> {
-  const obstacle = await obstacleToSnapshot(journal, range, ts);
+  const obstacle = await obstacleToSnapshot(history, range, ts);
   if (obstacle !== undefined) return obstacle;
-  const restart = forkOf(await journal.restartsSince(ts), { ts });
+  const restart = forkOf(await history.restartsSince(ts), { ts });
   if (restart !== undefined) return { kind: 'fork', restart };
-  const last = await lateIngestion(journal, range, ts);
+  const last = await lateIngestion(history, range, ts);
   return last && { kind: 'ingestion', last };
 }
 
 /** Returns the last ingestion that added versions up to `ts` after `ts`, and so has changed the snapshot at that time. */
 export async function lateIngestion(
-  journal: HistoryJournal,
+  history: HistoryRecords,
   range: KeyRange,
   ts: bigint,
 ): Promise<Ingestion | undefined> {
-  return (await journal.ingestions.since(ts)).findLast((one) => one.oldestTs <= ts && rangesOverlap(one, range));
+  return (await history.ingestions.since(ts)).findLast((one) => one.oldestTs <= ts && rangesOverlap(one, range));
 }
 
 /** The ranges in which a scan for recent commits would not find all changes. Each list is sorted and disjoint. */
@@ -72,15 +72,15 @@ export interface RewrittenRanges {
 }
 
 export async function rangesRewrittenSince(
-  journal: HistoryJournal,
+  history: HistoryRecords,
   range: KeyRange,
   isRaw: boolean,
   since: bigint,
 ): Promise<RewrittenRanges> {
   const [deletions, ingestions, restores] = await Promise.all([
-    journal.deletions.since(since),
-    journal.ingestions.since(since),
-    journal.restoresSince(since, isRaw),
+    history.deletions.since(since),
+    history.ingestions.since(since),
+    history.restoresSince(since, isRaw),
   ]);
   const late = ingestions.filter(({ oldestTs }) => oldestTs <= since);
   return {

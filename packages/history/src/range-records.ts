@@ -16,7 +16,7 @@ import { composeTimestamp, earlierTs, laterTs } from '@tessera/codec/timestamp';
 import * as tesserapb from '@tessera/proto/tesserapb';
 import { digits, type MetaKeys } from './meta-keys.ts';
 
-/** Beyond this number the oldest records are merged, which bounds the journal even if GC never runs. */
+/** Beyond this number the oldest records are merged, which bounds their size even if GC never runs. */
 const RECORDS_MAX = 4096;
 /** The number of wider records that replace the merged ones. */
 const MERGED_RECORDS = 32;

@@ -87,7 +87,7 @@ export function missingHistoryRecord(keyPrefix: Uint8Array, historyTs: bigint, w
 }
 
 /**
- * A copy of a release before `SINCE.historyJournal` left only its progress, which shows that the history is complete
+ * A copy of a release before `SINCE.historyRecords` left only its progress, which shows that the history is complete
  * since it was last saved.
  */
 export function recordsOfEarlierCopy(list: (prefix: string) => readonly StoredPair[]): StoredPair[] {
@@ -100,7 +100,7 @@ export function recordsOfEarlierCopy(list: (prefix: string) => readonly StoredPa
 export function restoresOf(pairs: readonly StoredPair[]): Restore[] {
   return pairs.map(({ key, value }) => {
     const [, kind, prefix = ''] = /^(raw|txn)-?(\w*)/.exec(key.slice(RESTORE_PREFIX.length)) ?? [];
-    // Records of releases before `SINCE.historyJournal` have only the newest timestamp that was restored.
+    // Records of releases before `SINCE.historyRecords` have only the newest timestamp that was restored.
     const { writtenTs, newestTs, historyTs = newestTs } = decodeRestoreRecord(value);
     const range = prefixRange(fromHex(prefix) ?? EMPTY_BYTES);
     return { ...range, isRaw: kind === 'raw', writtenTs, historyTs };

@@ -55,7 +55,7 @@ export interface IncomingCopy {
   readonly appliedTs: string;
   /** The target may have transactions up to this timestamp, so the next batch must not end before it. */
   readonly pendingTs: string;
-  /** The mark in the source's history journal that was made before the last batch. */
+  /** The mark in the source's history records that was made before the last batch. */
   readonly markTs?: string | undefined;
   /** The start of the source's PD in which that mark was made and the position was reached. */
   readonly startId?: number | undefined;

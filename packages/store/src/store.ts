@@ -191,7 +191,7 @@ async function openStore(
   parts.defer(() => bootOptions.signal.removeEventListener('abort', stopFollowing));
   parts.defer(stopFollowing);
   if (bootOptions.signal.aborted) stopFollowing();
-  const restoresKnown = service.storages.journal.followRestores(following.signal);
+  const restoresKnown = service.storages.history.followRestores(following.signal);
   if (!isPdDown) await Promise.all([fence.poll(), endsWithin(env.clock, RESTORES_WAIT_MS, restoresKnown)]);
 
   const listener = await listenGrpc(env, config, certificates, (socket) => service.server.onSocket(socket));

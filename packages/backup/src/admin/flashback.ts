@@ -12,7 +12,7 @@
 import { earlierEnd, endsNoLater, type KeyRange, laterStart, overlapOf } from '@tessera/base';
 import type { Client } from '@tessera/client';
 import { keyLayoutOf } from '@tessera/client/extension';
-import { HistoryJournal, isBreak } from '@tessera/history';
+import { HistoryRecords, isBreak } from '@tessera/history';
 import {
   FlashbackToVersionRequest,
   type FlashbackToVersionResponse,
@@ -55,7 +55,7 @@ export async function flashback(client: Client, options: FlashbackOptions): Prom
   const cluster = new BulkCluster(client, options.waitLimitMs);
   try {
     const result = await new Flashback(cluster, options).run();
-    const warnings = (await new HistoryJournal(client.pd).blindSpots(options.version))
+    const warnings = (await new HistoryRecords(client.pd).blindSpots(options.version))
       .filter(({ kind }) => kind === 'ingestion')
       .map(({ text }) => `keys that were imported after the flashback timestamp may remain, because ${text}`);
     warnings.push(...(await warnOfDowntime(client, options.version)));
@@ -142,7 +142,7 @@ class Flashback {
 
   async #isInterruptedByRecovery(): Promise<boolean> {
     const cluster = this.#cluster;
-    if (!(await new HistoryJournal(cluster.client.pd).restartsSince(this.#options.version)).some(isBreak)) return false;
+    if (!(await new HistoryRecords(cluster.client.pd).restartsSince(this.#options.version)).some(isBreak)) return false;
     const { startKey, endKey } = this.#range;
     const regions = await cluster.regions(cluster.border(startKey, false), cluster.border(endKey, false));
     return regions.some(({ isInFlashback }) => isInFlashback);

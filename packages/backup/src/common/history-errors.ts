@@ -4,7 +4,7 @@ import type { Client } from '@tessera/client';
 import {
   forkOf,
   forkText,
-  HistoryJournal,
+  HistoryRecords,
   isInGap,
   type LogDeletionPlan,
   type Obstacle,
@@ -33,12 +33,12 @@ interface Texts {
 
 /** Rejects if a read of `range` at `ts` would omit keys. */
 export async function checkSnapshot({ pd }: Client, range: KeyRange, ts: bigint, texts: Texts): Promise<void> {
-  throwIfFound(await obstacleToSnapshot(new HistoryJournal(pd), range, ts), ts, texts);
+  throwIfFound(await obstacleToSnapshot(new HistoryRecords(pd), range, ts), ts, texts);
 }
 
 /** Like {@link checkSnapshot}, but also rejects if the snapshot differs from what the database had at the time. */
 export async function checkPastState({ pd }: Client, range: KeyRange, ts: bigint, texts: Texts): Promise<void> {
-  throwIfFound(await obstacleToPastState(new HistoryJournal(pd), range, ts), ts, texts);
+  throwIfFound(await obstacleToPastState(new HistoryRecords(pd), range, ts), ts, texts);
 }
 
 function throwIfFound(obstacle: Obstacle | undefined, ts: bigint, { what, advice }: Texts): void {
@@ -96,7 +96,7 @@ export function planLogDeletions(
 
 /** A time at which the cluster was stopped cannot be distinguished from one that a fork has undone. */
 export async function warnOfDowntime({ pd }: Client, ts: bigint): Promise<string[]> {
-  const restart = (await new HistoryJournal(pd).restartsSince(ts)).find((one) => isInGap(one, ts));
+  const restart = (await new HistoryRecords(pd).restartsSince(ts)).find((one) => isInGap(one, ts));
   if (restart === undefined) return [];
   const text = 'the database was stopped at that time, or has since been put back to an earlier copy';
   return [`${text}, so this is its state as of ${timestampText(restart.gapStartTs)}`];

@@ -19,7 +19,7 @@ import { ALL_KEYS, assert, describeError, EMPTY_BYTES, gapsOf, type KeyRange, mu
 import { replicationOf } from '@tessera/client/extension';
 import { physicalMsOf, TXN_KEY_BYTE } from '@tessera/codec';
 import { endsWithin, orAborted } from '@tessera/env';
-import { HistoryJournal, historyStart, type Mark } from '@tessera/history';
+import { HistoryRecords, historyStart, type Mark } from '@tessera/history';
 import type { IncomingCopy } from '@tessera/pd-client/copy-records';
 import { BackupError } from '../common/backup-error.ts';
 import { describeKey, describeRange, rangesText } from '../common/describe.ts';
@@ -159,7 +159,7 @@ export class CopyAttempt implements AsyncDisposable {
     const { lease, scope } = this.#context;
     await scope.checkTargetEmpty(lease.signal);
     await this.#recordMissingHistory();
-    await lease.update({ phase: 'loading', ...startAt(await this.#timeline.journal.mark()), nextKey: '' });
+    await lease.update({ phase: 'loading', ...startAt(await this.#timeline.history.mark()), nextKey: '' });
     lease.setAge(0);
   }
 
@@ -169,12 +169,12 @@ export class CopyAttempt implements AsyncDisposable {
     const { mark, isSameTimeline } = await this.#timeline.resume();
     await this.#reopenSource();
     const now = mark.markTs;
-    for (const spot of await this.#timeline.journal.blindSpots(this.#appliedTs))
+    for (const spot of await this.#timeline.history.blindSpots(this.#appliedTs))
       this.#warn(`the copy stops if the comparison finds that it has missed a change: ${spot.text}`);
     lease.setAge(physicalMsOf(now) - physicalMsOf(this.#appliedTs));
     const isLoading = lease.record.phase === 'loading';
     const isReadable =
-      !isLoading || (isSameTimeline && (await historyStart(this.#timeline.journal, ALL_KEYS)) <= this.#appliedTs);
+      !isLoading || (isSameTimeline && (await historyStart(this.#timeline.history, ALL_KEYS)) <= this.#appliedTs);
     const isUsable = isReadable && !this.#options.comparesAllKeys && (isLoading || lease.lagMs < GC_HOLD_MS_MAX);
     const isHeld = isUsable && (await this.#tryHoldGc(this.#oldestNeededTs(lease.record)));
     if (!isHeld) {
@@ -342,7 +342,7 @@ export class CopyAttempt implements AsyncDisposable {
   async #recordMissingHistory(): Promise<void> {
     const { cluster } = this.#context.lease;
     const { pd } = cluster.client;
-    await new HistoryJournal(pd).recordMissingHistory(EMPTY_BYTES, await pd.getTimestamp());
+    await new HistoryRecords(pd).recordMissingHistory(EMPTY_BYTES, await pd.getTimestamp());
     await refreshFences(cluster, 'target');
   }
 

@@ -7,7 +7,7 @@ import { ignoreFault, must, parseDurationMs } from '@tessera/base';
 import { requestPd } from '@tessera/client/channels';
 import { earlierTs } from '@tessera/codec';
 import { endsWithin } from '@tessera/env';
-import { HistoryJournal, hasLostJournal, type Mark, provenForkOf, type Restart } from '@tessera/history';
+import { HistoryRecords, hasLostRecords, type Mark, provenForkOf, type Restart } from '@tessera/history';
 import { BackupError } from '../common/backup-error.ts';
 import { describeFork } from '../common/history-errors.ts';
 import type { CopyContext } from './copy-context.ts';
@@ -16,7 +16,7 @@ import type { CopyContext } from './copy-context.ts';
 const TIMELINE_POLL_MS = 5000;
 
 export class SourceTimeline {
-  readonly journal: HistoryJournal;
+  readonly history: HistoryRecords;
   readonly #context: CopyContext;
   /** The newest mark of this attempt. */
   #mark: Mark | undefined;
@@ -24,19 +24,19 @@ export class SourceTimeline {
 
   constructor(context: CopyContext) {
     this.#context = context;
-    this.journal = new HistoryJournal(context.source.client.pd, { signal: context.lease.signal });
+    this.history = new HistoryRecords(context.source.client.pd, { signal: context.lease.signal });
   }
 
   /** Begins an attempt with a mark. If an incomplete copy is on another timeline, it must start over. */
   async resume(): Promise<{ readonly mark: Mark; readonly isSameTimeline: boolean }> {
-    const mark = await this.journal.mark();
+    const mark = await this.history.mark();
     this.#mark = mark;
     await this.#noteWindow();
     const { lease } = this.#context;
     const { appliedTs, markTs = appliedTs } = lease.record;
-    const restarts = await this.journal.timelineSince(earlierTs(BigInt(appliedTs), BigInt(markTs)));
+    const restarts = await this.history.timelineSince(earlierTs(BigInt(appliedTs), BigInt(markTs)));
     // No change may be applied before the comparison has decided.
-    if (restarts.some((one) => hasLostJournal(one) && one.gapEndTs > BigInt(appliedTs)))
+    if (restarts.some((one) => hasLostRecords(one) && one.gapEndTs > BigInt(appliedTs)))
       lease.note({ mustVerify: true });
     const fork = this.#findFork(restarts);
     if (fork === undefined || lease.record.phase === 'loading') return { mark, isSameTimeline: fork === undefined };
@@ -53,7 +53,7 @@ export class SourceTimeline {
    */
   async confirm(hasChanges: boolean): Promise<Mark> {
     const last = must(this.#mark, 'a batch is applied only after the attempt has resumed');
-    const mark = hasChanges ? await this.journal.mark() : { ...last, startId: await this.journal.startId() };
+    const mark = hasChanges ? await this.history.mark() : { ...last, startId: await this.history.startId() };
     if (mark.startId !== last.startId)
       throw new BackupError('Backup:Failed', 'the PD of the source has restarted or changed its leader');
     this.#mark = mark;

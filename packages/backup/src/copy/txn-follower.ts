@@ -11,7 +11,7 @@
  * same result in both cases.
  *
  * A range deletion destroys versions, so neither a scan of the feed nor a snapshot before it is complete. A batch is
- * therefore extended until it ends after every deletion that the journal lists once all reads are done.
+ * therefore extended until it ends after every deletion that the history records list once all reads are done.
  */
 
 import { assert, type KeyRange, overlapOf, unionOf } from '@tessera/base';
@@ -148,13 +148,13 @@ export class TxnFollower implements Disposable {
   async isBeforeDeletion(): Promise<boolean> {
     return (
       this.#context.scope.transactional.length > 0 &&
-      (await this.#timeline.journal.deletions.since(this.#fromTs)).length > 0
+      (await this.#timeline.history.deletions.since(this.#fromTs)).length > 0
     );
   }
 
   /** Marks the ranges of new deletions as dirty. Returns false if one of them may have taken effect after `ts`. */
   async #followsDeletions(ts: bigint, known: Set<string>): Promise<boolean> {
-    const all = await this.#timeline.journal.deletions.since(this.#fromTs);
+    const all = await this.#timeline.history.deletions.since(this.#fromTs);
     const superseded = supersededAt(all);
     const deletions = all.filter((one) => !superseded.has(one));
     if (deletions.some(({ endTs }) => endTs > ts)) return false;

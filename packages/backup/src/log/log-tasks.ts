@@ -9,7 +9,7 @@ import { keyLayoutOf, portsOf } from '@tessera/client/extension';
 import { composeTimestamp, encodeBytes, highestSafePoint, PD_KEYS, physicalMsOf } from '@tessera/codec';
 import { sleep } from '@tessera/env';
 import { type ExternalStorage, secretsOf } from '@tessera/external-storage';
-import { HistoryJournal } from '@tessera/history';
+import { HistoryRecords } from '@tessera/history';
 import { gcSafePoints, holdAllKeyspaces } from '@tessera/pd-client';
 import { changeIf, changeLogTask, type LogTaskIdentity, logKey, putLogKey } from '@tessera/pd-client/log-task-keys';
 import { type CipherInfoInit, CompressionType, type StorageBackend, StreamBackupTaskInfo } from '@tessera/proto/backup';
@@ -193,7 +193,7 @@ async function prepareLog(
     const start = startKey.length === 0 ? startKey : encodeBytes(startKey);
     return putLogKey(`ranges/${name}/${latin1(start)}`, endKey.length === 0 ? LAST_KEY : encodeBytes(endKey));
   });
-  const spots = (await new HistoryJournal(client.pd).blindSpots(startTs)).filter(({ kind }) => kind === 'fork');
+  const spots = (await new HistoryRecords(client.pd).blindSpots(startTs)).filter(({ kind }) => kind === 'fork');
   const ofForks = spots.map(({ text }) => `stop this log before you restore a cold copy, because ${text}`);
   // BR leaves keys behind if it is interrupted. A transaction must not both delete and put a key.
   await changeLogTask(client.pd, { name, id: 0 }, removeState(name));

@@ -4,7 +4,7 @@ import { equalBytes, type KeyRange, toHex } from '@tessera/base';
 import type { Client } from '@tessera/client';
 import { keyLayoutOf } from '@tessera/client/extension';
 import { decodeBytes, decodeRawValue, laterTs, physicalMsOf } from '@tessera/codec';
-import { HistoryJournal, historyStart } from '@tessera/history';
+import { HistoryRecords, historyStart } from '@tessera/history';
 import type { File } from '@tessera/proto/backup';
 import { BackupError } from '../common/backup-error.ts';
 import { SafePoint } from '../common/safe-point.ts';
@@ -61,7 +61,7 @@ export async function withRestoredSnapshot<T>(
   read: (ts: bigint) => Promise<T>,
 ): Promise<T> {
   let ts = backupTs;
-  for (const range of ranges) ts = laterTs(ts, await historyStart(new HistoryJournal(client.pd), range));
+  for (const range of ranges) ts = laterTs(ts, await historyStart(new HistoryRecords(client.pd), range));
   const hold = (): Promise<SafePoint> => SafePoint.hold(client, ts, { id: `checksum-${ts}` });
   const safePoint = await hold().catch(async (error: unknown) => {
     if (!(error instanceof BackupError)) throw error;

@@ -1,7 +1,7 @@
 /**
  * What has been restored into a cluster. The record is kept in the target's PD, one for each keyspace and kind of keys,
  * so that a later command can check that its incremental backup continues exactly this chain. It is also the
- * restore's entry in the history journal (`restores.ts` in pd-client).
+ * restore's history record (`restores.ts` in history).
  */
 import { utf8 } from '@tessera/base';
 import type { Client } from '@tessera/client';

@@ -22,7 +22,7 @@ import {
   subfolder,
   writeLogCheckpoint,
 } from '@tessera/external-storage';
-import { forkOf, HistoryJournal, logForkOf } from '@tessera/history';
+import { forkOf, HistoryRecords, logForkOf } from '@tessera/history';
 import { verifiedMsOf } from '@tessera/pd-client/copy-records';
 import { SCHEDULE_TASK } from '@tessera/pd-client/log-task-keys';
 import { MetaStorage } from '@tessera/proto/meta_storagepb';
@@ -135,7 +135,7 @@ async function runOnTimeline(run: Run): Promise<number | 'log ended'> {
   const dueMs = (newest: FullBackup | undefined): number =>
     newest && isContinued(newest) ? physicalMsOf(newest.endVersion) + schedule.everyMs : 0;
 
-  const journal = new HistoryJournal(client.pd);
+  const history = new HistoryRecords(client.pd);
   const keys = await readBackupKeys(client);
   const { progress, log } = backupStatusOf(keys, await now());
   const logged = log?.checkpoint ?? task.startTs;
@@ -147,11 +147,11 @@ async function runOnTimeline(run: Run): Promise<number | 'log ended'> {
     isOvertaken ||
     isWithdrawn ||
     log?.hasForked === true ||
-    (await logForkOf(journal, logged, () => readLogTimeline(logStorage))) !== undefined
+    (await logForkOf(history, logged, () => readLogTimeline(logStorage))) !== undefined
   ) {
     return 'log ended';
   }
-  const restarts = await journal.timelineSince(task.startTs);
+  const restarts = await history.timelineSince(task.startTs);
   await repairLog(client, subfolder(root, logFolder), logged);
   let catalog = await readCatalog(root);
   const running = catalog.logs.find(({ name }) => name === logFolder);

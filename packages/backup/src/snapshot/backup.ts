@@ -24,7 +24,7 @@ import { inKeyspace, keyLayoutOf } from '@tessera/client/extension';
 import { DEFAULT_KEYSPACE_ID, PD_KEYS, physicalMsOf } from '@tessera/codec';
 import type { Random } from '@tessera/env';
 import { type ExternalStorage, subfolder } from '@tessera/external-storage';
-import { forkOf, HistoryJournal, lateIngestion, type Mark, type Restart, rangesRewrittenSince } from '@tessera/history';
+import { forkOf, HistoryRecords, lateIngestion, type Mark, type Restart, rangesRewrittenSince } from '@tessera/history';
 import type { BackupMeta, CipherInfoInit, File, StorageBackend } from '@tessera/proto/backup';
 import { MetaStorage } from '@tessera/proto/meta_storagepb';
 import { BackupError } from '../common/backup-error.ts';
@@ -175,7 +175,7 @@ class Backup {
   readonly #cluster: BulkCluster;
   readonly #options: BackupOptions;
   readonly #scope: Scope;
-  readonly #journal: HistoryJournal;
+  readonly #history: HistoryRecords;
   readonly #done: Checkpoints;
   #ts = 0n;
   #mark: Mark = { markTs: 0n, startId: 0 };
@@ -190,7 +190,7 @@ class Backup {
   constructor(cluster: BulkCluster, options: BackupOptions, scope: Scope) {
     this.#scope = scope;
     this.#cluster = cluster;
-    this.#journal = new HistoryJournal(cluster.client.pd);
+    this.#history = new HistoryRecords(cluster.client.pd);
     this.#options = options;
     this.#apiVersion = options.apiVersion ?? keyLayoutOf(cluster.client).apiVersion;
     this.#done = new Checkpoints(options, cluster.clock, () => this.#meta());
@@ -209,7 +209,7 @@ class Backup {
     const { since = 0n } = this.#options;
     if (since > 0n) {
       const { deleted, ingested } = await rangesRewrittenSince(
-        new HistoryJournal(client.pd),
+        new HistoryRecords(client.pd),
         this.#range(),
         raw,
         since,
@@ -360,7 +360,7 @@ class Backup {
       const text = `${storage.url} is locked by another backup (${LOCK_FILE}): choose another destination`;
       throw new BackupError('Backup:Refused', text);
     }
-    this.#mark = await this.#journal.mark();
+    this.#mark = await this.#history.mark();
     const now = this.#mark.markTs;
     this.#ts = ts ?? now;
     if (this.#ts > now) {
@@ -404,7 +404,7 @@ class Backup {
   /** Rejects unless the previous backup, and the finished parts of this one, are on the cluster's timeline. */
   async #checkTimeline(advice: string): Promise<void> {
     const { since = 0n } = this.#options;
-    const restarts = await this.#journal.timelineSince(since > 0n ? since : this.#ts);
+    const restarts = await this.#history.timelineSince(since > 0n ? since : this.#ts);
     const ofBase = forkOf(restarts, { ts: since });
     if (ofBase !== undefined) {
       const text = `timestamp ${since} is on another timeline, because ${describeFork(ofBase)}`;
@@ -420,11 +420,11 @@ class Backup {
 
   async #warnOfHistory(): Promise<string[]> {
     const { since = 0n, raw = false } = this.#options;
-    const spots = since === 0n ? [] : await this.#journal.blindSpots(since);
+    const spots = since === 0n ? [] : await this.#history.blindSpots(since);
     const warnings = spots.map(({ text }) => `a full backup is safer than this incremental one, because ${text}`);
     if (
       !raw &&
-      (await lateIngestion(new HistoryJournal(this.#cluster.client.pd), this.#range(), this.#ts)) !== undefined
+      (await lateIngestion(new HistoryRecords(this.#cluster.client.pd), this.#range(), this.#ts)) !== undefined
     )
       warnings.push(
         'an import or a restore ran after the backup timestamp, so this backup may have a part of its keys',

@@ -3,12 +3,12 @@
  * source at a timestamp. The snapshot of a source is immutable, except that a later range deletion, an ingestion or GC
  * can change it. Each of those is recorded in PD before it takes effect, so PD is consulted after the checksums were read.
  *
- * The journal can only excuse a difference, and only one that is recent. An event that it lacks is therefore reported.
+ * The history records can only excuse a difference, and only one that is recent. An event that they lack is therefore reported.
  */
 import { type KeyRange, without } from '@tessera/base';
 import type { Client } from '@tessera/client';
 import { highestSafePoint, laterTs } from '@tessera/codec';
-import { HistoryJournal, OUTCOME_WINDOW } from '@tessera/history';
+import { HistoryRecords, OUTCOME_WINDOW } from '@tessera/history';
 import { gcSafePoints } from '@tessera/pd-client';
 import { BackupError } from '../common/backup-error.ts';
 import { rangesText } from '../common/describe.ts';
@@ -28,11 +28,11 @@ export class InconclusiveError extends BackupError {
 
 /** Returns the ranges in which two reads of the snapshot at `ts` may give different results. */
 export async function unstableRanges({ pd }: Client, ts: bigint, isRaw: boolean): Promise<KeyRange[]> {
-  const journal = new HistoryJournal(pd);
+  const history = new HistoryRecords(pd);
   const [deletions, ingestions, restores] = await Promise.all([
-    journal.deletions.since(laterTs(0n, ts - GARBAGE_WINDOW)),
-    journal.ingestions.since(ts),
-    journal.restoresSince(ts, isRaw),
+    history.deletions.since(laterTs(0n, ts - GARBAGE_WINDOW)),
+    history.ingestions.since(ts),
+    history.restoresSince(ts, isRaw),
   ]);
   return [...deletions.filter(({ endTs, isGarbage }) => endTs > ts || isGarbage), ...ingestions, ...restores];
 }

@@ -6,7 +6,7 @@
  * timestamp of its page in hex, which is compared with PD's records of restores. A watch reports a gap instead.
  */
 import { crc32, isBeforeEnd, utf8 } from '@tessera/base';
-import { HistoryJournal } from '@tessera/history';
+import { HistoryRecords } from '@tessera/history';
 import { type PdCallOptions, type PdClient, PdError } from '@tessera/pd-client';
 import { type ClientError, InvalidArgumentError } from './errors.ts';
 import type { KeySpace } from './key-space.ts';
@@ -47,8 +47,8 @@ export class DatabaseStamp {
   async checkNotRestored(cursor: string, options: PdCallOptions = {}): Promise<void> {
     const readTs = STAMP.exec(cursor)?.[2];
     if (readTs === undefined) return;
-    const journal = new HistoryJournal(this.#pd, options);
-    const restores = await journal.restoresSince(BigInt(`0x${readTs}`), false).catch((error: unknown) => {
+    const history = new HistoryRecords(this.#pd, options);
+    const restores = await history.restoresSince(BigInt(`0x${readTs}`), false).catch((error: unknown) => {
       // A PD of an earlier version denies these records to users who are not administrators.
       if (error instanceof PdError && (error.kind === 'unimplemented' || /permission denied/i.test(error.message))) {
         return [];

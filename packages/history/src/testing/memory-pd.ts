@@ -1,9 +1,9 @@
-/** The part of PD that the journal uses: its meta storage, its timestamps and its list of stores. */
+/** The part of PD that the history records use: its meta storage, its timestamps and its list of stores. */
 import { fromLatin1, latin1 } from '@tessera/base';
 import type { PdClient } from '@tessera/pd-client';
 import { MetaStorage } from '@tessera/proto/meta_storagepb';
 import { recordOfRestart } from '../forks.ts';
-import { HistoryJournal } from '../journal.ts';
+import { HistoryRecords } from '../history-records.ts';
 import type { StoredPair } from '../meta-keys.ts';
 
 interface Request {
@@ -19,7 +19,7 @@ interface Txn {
 }
 
 export class MemoryPd {
-  readonly journal: HistoryJournal = new HistoryJournal(this as unknown as PdClient);
+  readonly history: HistoryRecords = new HistoryRecords(this as unknown as PdClient);
   /** The last timestamp that was issued. */
   ts = 0n;
   stores: { readonly id: number; readonly gitHash: string }[] = [];

@@ -11,7 +11,7 @@ import type { PdStorage } from '../state/pd-storage.ts';
 
 const CAUSES: readonly string[] = ['unsafe-recovery', 'older-copy', 'corrupt-log'] satisfies BreakCause[];
 
-/** Stores record their own recoveries, so the history journal is consulted when a heartbeat is stale. */
+/** Stores record their own recoveries, so the history records are consulted when a heartbeat is stale. */
 export function allowForLostEpochs(regions: Regions, storage: PdStorage): void {
   const lastRecovery = (): string | undefined =>
     storage.list(PD_KEYS.restarts).findLast(({ value }) => CAUSES.includes(fromUtf8(value)))?.key;

@@ -58,7 +58,7 @@ class Model {
   execute(storeId: number, { forceLeader, demotes = [], creates = [], tombstones = [] }: RecoveryPlanInit): void {
     const peers = must(this.peers.get(storeId), 'a store');
     if (forceLeader !== undefined || creates.length > 0)
-      assert.equal(this.timelines, 1, 'the journal has the loss first');
+      assert.equal(this.timelines, 1, 'the history records have the loss first');
     for (const id of forceLeader?.enterForceLeaders ?? []) peers.set(id, { ...peers.get(id), isForceLeader: true });
     for (const { regionId = 0, failedVoters = [] } of demotes) {
       const region = must(peers.get(regionId)?.regionState?.region, 'the region of a demotion');

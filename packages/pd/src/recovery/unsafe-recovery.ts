@@ -8,7 +8,7 @@
  * Each step sends a plan to every store, and ends when all of them have reported. The next step is derived from those
  * reports, so a stage can be skipped or repeated.
  *
- * No store receives a plan before the history journal has recorded the new timeline.
+ * No store receives a plan before the new timeline is in the history records.
  *
  * The state is in memory. If the PD leader changes, the operator starts the recovery again, and completed steps remain
  * in effect.
@@ -45,7 +45,7 @@ export interface RecoveryPorts {
   }[];
   /** Permanently removes a failed store from the cluster. */
   bury(storeId: number): Promise<void>;
-  /** Resolves when the history journal has durably recorded that acknowledged writes may be lost. */
+  /** Resolves when a durable history record shows that acknowledged writes may be lost. */
   beginTimeline(): Promise<void>;
   takeId(): number | undefined;
   /** Called for each new empty region. PD must discard the regions that it knew in that range. */

@@ -84,7 +84,7 @@ export async function register(
   const previous = clusterState.facts.startSeconds;
   const isForgotten = clusterState.facts.address !== '' && !stores.some(({ id }) => id === ident.storeId);
   if (isForgotten && (await retryWhilePdIsDown(context, 'is bootstrapped', (call) => pd.isBootstrapped(call))))
-    await retryWhilePdIsDown(context, 'record a recovery of PD', () => context.losses.recordLostJournal());
+    await retryWhilePdIsDown(context, 'record a recovery of PD', () => context.losses.recordLostHistory());
   const registered = Number(stores.find(({ id }) => id === ident.storeId)?.startTimestamp ?? 0);
   // Each start has a later time than the last one, so that PD's record identifies it.
   let startSeconds = Math.max(Math.floor(env.clock.wallMs() / 1000), previous + 1, registered + 1);

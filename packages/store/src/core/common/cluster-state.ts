@@ -33,7 +33,7 @@ export interface ClusterFacts {
   readonly needsPd?: string | undefined;
   /** Why the store rejects writes (`write-fence.ts`). */
   readonly readOnly?: string | undefined;
-  /** The cause of a loss of writes that PD's history journal does not have yet (`loss-recorder.ts`). */
+  /** The cause of a loss of writes that PD's history records do not have yet (`loss-recorder.ts`). */
   readonly unrecordedLoss?: 'corrupt-log' | 'older-copy' | undefined;
   /** An upper bound for how far PD's timestamps were ahead of this store's clock. A rebuilt PD continues after them. */
   readonly timestampLeadMs?: number | undefined;
@@ -41,7 +41,7 @@ export interface ClusterFacts {
   readonly pdGeneration?: { readonly clusterId: string; readonly generation: number } | undefined;
   /** A timestamp of PD, in decimal, that was ahead of this store's clock. An outdated PD would issue it again. */
   readonly pdTimestamp?: string | undefined;
-  /** Maps key prefixes in hex to the timestamp before which they have no history (`store-journal.ts`). */
+  /** Maps key prefixes in hex to the timestamp before which they have no history (`store-history.ts`). */
   readonly historyStarts?: Readonly<Record<string, string>>;
 }
 

@@ -7,7 +7,7 @@
  */
 import type { Logger } from '@tessera/base';
 import type { Random } from '@tessera/env';
-import { type BreakCause, HistoryJournal } from '@tessera/history';
+import { type BreakCause, HistoryRecords } from '@tessera/history';
 import { ifUnimplemented, type PdClient } from '@tessera/pd-client';
 import { PD } from '@tessera/proto/pdpb';
 import type { Observer } from '@tessera/raftstore';
@@ -43,20 +43,20 @@ export class LossRecorder implements Observer {
 
   /** Tessera's PD records an unsafe recovery itself, before it sends a plan. */
   async recordUnsafeRecovery(): Promise<void> {
-    const isKept = await new HistoryJournal(this.#options.pd, PD_CALL).isKeptByPd().catch(ifUnimplemented);
+    const isKept = await new HistoryRecords(this.#options.pd, PD_CALL).isKeptByPd().catch(ifUnimplemented);
     if (isKept === false) await this.#beginTimeline('unsafe-recovery');
   }
 
   /**
-   * TiKV's PD does not notice that `pd-recover` has rebuilt it without the history journal. That tool leaves the replica
+   * TiKV's PD does not notice that `pd-recover` has rebuilt it without the history records. That tool leaves the replica
    * count of the cluster's record at 0, and every store must register again afterward.
    */
-  async recordLostJournal(): Promise<void> {
+  async recordLostHistory(): Promise<void> {
     const { pd } = this.#options;
     const response = await pd.call(PD.GetClusterConfig, {}, PD_CALL).catch(ifUnimplemented);
     if (response?.cluster?.maxPeerCount !== 0) return;
     // Tessera's PD has recorded its start, and with it the loss.
-    if ((await new HistoryJournal(pd, PD_CALL).startId()) === 0) await this.#beginTimeline('lost-journal');
+    if ((await new HistoryRecords(pd, PD_CALL).startId()) === 0) await this.#beginTimeline('lost-journal');
   }
 
   /** Records a saved loss in PD, if there is one. Rejects if PD is unreachable. */
@@ -70,8 +70,8 @@ export class LossRecorder implements Observer {
 
   async #beginTimeline(cause: BreakCause): Promise<void> {
     const { pd, random, log } = this.#options;
-    // A PD without etcd's API holds no journal that anything could rely on.
-    await new HistoryJournal(pd, PD_CALL).recordBreak(cause, random.u32()).catch(ifUnimplemented);
+    // A PD without etcd's API holds no history records that anything could rely on.
+    await new HistoryRecords(pd, PD_CALL).recordBreak(cause, random.u32()).catch(ifUnimplemented);
     log.warn?.('the cluster continues on a new timeline: take a full backup, and check its standbys', { cause });
   }
 }

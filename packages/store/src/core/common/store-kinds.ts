@@ -11,7 +11,7 @@ import type { KnownStore } from './cluster-state.ts';
 /** TiKV reports the commit that it was built from as its git hash. Tessera's first release left the field empty. */
 const OURS = 'tessera';
 
-/** The release shows readers of the history journal that this store writes to it. */
+/** The release shows readers of the history records that this store writes them. */
 export function gitHashForPd(gitHash: string): string {
   return `${OURS}-${VERSION}${gitHash === '' ? '' : `-${gitHash}`}`;
 }

@@ -1,4 +1,4 @@
-/** Summarizes the versions that an import brings, for its record in the history journal. */
+/** Summarizes the versions that an import brings, for its history record. */
 import { copyBytes, type KeyRange, successor } from '@tessera/base';
 import { decodeBytes, decodeRawValue, RAW_KEY_BYTE, readU64Desc, TIMESTAMP_BYTES } from '@tessera/codec';
 import { CF, type ColumnFamily, compareRanges } from '@tessera/engine';

@@ -25,7 +25,7 @@ import type { PdClient } from '@tessera/pd-client';
 import type { RawBatchPutRequest, RawBatchPutResponseInit } from '@tessera/proto/kvrpcpb';
 import { isSchemaRecord, type MissingHistory, type RegionError, type Reply } from '@tessera/storage';
 import { rangeOfVersions, type VersionSummary } from './arriving-versions.ts';
-import { hadNoEffect, PD_CALL, type StoreJournal } from './store-journal.ts';
+import { hadNoEffect, PD_CALL, type StoreHistory } from './store-history.ts';
 
 /** What a request is about to add to a region. The range has user keys. */
 export interface Arrival extends KeyRange, VersionSummary {
@@ -58,7 +58,7 @@ export interface IngestionLog {
 
 export interface IngestionRecorderOptions {
   readonly pd: PdClient;
-  readonly journal: StoreJournal;
+  readonly history: StoreHistory;
   readonly missingHistory: MissingHistory;
   readonly hasKeyspaces: boolean;
   /** Returns a timestamp above all that this store has written, and below all raw writes that follow. */
@@ -76,7 +76,7 @@ export class IngestionRecorder {
 
   /** `write` resolves with an error unless it has applied all versions. Any error makes the client load them again. */
   async run(arrival: Arrival, write: () => Promise<RegionError | undefined>): Promise<RegionError | undefined> {
-    const { journal, timestamp } = this.#options;
+    const { history, timestamp } = this.#options;
     const logBackup = this.logBackup.current;
     const rejection = await logBackup?.rejectionOfSsts(arrival.regionId);
     if (rejection !== undefined) return { message: rejection };
@@ -84,7 +84,7 @@ export class IngestionRecorder {
     if (typeof intent === 'string') return notRecorded(intent);
     using _ = logBackup?.holdCheckpoint(arrival.regionId, intent.ts);
     const error = await write();
-    if (hadNoEffect(error)) await journal.settle(journal.ingestions, intent, undefined);
+    if (hadNoEffect(error)) await history.settle(history.ingestions, intent, undefined);
     if (error !== undefined) return error;
     const logTaskId = await (
       this.logBackup.current?.takeIngestion(arrival.regionId, arrival) ?? Promise.resolve(0)
@@ -93,7 +93,7 @@ export class IngestionRecorder {
     // Raw writes of API V2 use prefetched timestamps. This renews them, so that an ingested version hides no later write.
     const endTs = await timestamp().catch(describeError);
     if (typeof endTs === 'string') return notRecorded(endTs);
-    const isRecorded = await journal.settle(journal.ingestions, intent, {
+    const isRecorded = await history.settle(history.ingestions, intent, {
       ...intent,
       endTs,
       logTaskId,
@@ -132,12 +132,12 @@ export class IngestionRecorder {
   }
 
   async #announce({ startKey, endKey, oldestTs, newestTs, hasDeletes, isRestored }: Arrival): Promise<Ingestion> {
-    const { pd, journal, missingHistory, hasKeyspaces } = this.#options;
+    const { pd, history, missingHistory, hasKeyspaces } = this.#options;
     // BR restores TiDB's tables under new IDs, so TiDB never reads them at an earlier time.
     const isNews = isRestored === true && missingHistory.rejectionOf(newestTs - 1n, startKey) === undefined;
     if (isNews && !isTidbTableKey(startKey)) {
       const prefix = startKey.subarray(0, keyModeOf(startKey) === 'txn' ? KEYSPACE_PREFIX_BYTES : 1);
-      await journal.recordMissingHistory(hasKeyspaces ? prefix : EMPTY_BYTES, newestTs);
+      await history.recordMissingHistory(hasKeyspaces ? prefix : EMPTY_BYTES, newestTs);
     }
     const ts = await pd.getTimestamp(PD_CALL);
     const intent = {
@@ -150,7 +150,7 @@ export class IngestionRecorder {
       logTaskId: 0,
       completed: false,
     };
-    await journal.ingestions.put(intent);
+    await history.ingestions.put(intent);
     return intent;
   }
 }

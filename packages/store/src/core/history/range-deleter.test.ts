@@ -28,7 +28,7 @@ const range = (start: string, end: string) => ({
 const records = (): RangeDeletion[] =>
   cluster.pd.metadata.map(({ value }) => RangeDeletion.decode(must(value, 'a value')));
 
-/** Returns the records and empties the journal. */
+/** Returns the records and deletes them. */
 function takeRecords(): string[] {
   const found = records().map((one) => `${fromUtf8(one.startKey)}..${fromUtf8(one.endKey)} ${one.completed}`);
   cluster.pd.metadata.length = 0;
@@ -47,7 +47,7 @@ async function subscribe(ticdcVersion: string): Promise<TestFeed> {
   return feed;
 }
 
-test('range deletion: only deletions that take effect remain in the journal', async () => {
+test('range deletion: only deletions that take effect remain in the history records', async () => {
   await client.unary(Tikv.KvDeleteRange, range('a', 'b'));
   await client.unary(Tikv.UnsafeDestroyRange, range('c', 'd'));
   await client.unary(Tikv.KvDeleteRange, { ...range('e', 'f'), notifyOnly: true });

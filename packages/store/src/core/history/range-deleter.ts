@@ -1,5 +1,5 @@
 /**
- * Executes range deletions so that backups, watches and flashback learn about them (see `HistoryJournal`):
+ * Executes range deletions so that backups, watches and flashback learn about them (see `HistoryRecords`):
  *
  *   1. The log backup flushes, because it can no longer scan the range afterwards.
  *   2. An intent is recorded in PD, with the age of the range's contents. If the store crashes from here on, the intent
@@ -27,7 +27,7 @@ import type { RegionKv } from '@tessera/raftstore';
 import type { RawStorage, Reply, TxnStorage } from '@tessera/storage';
 import { holdRegion } from '../raft/region-read.ts';
 import { emptyUntil } from './range-survey.ts';
-import { hadNoEffect, type StoreJournal } from './store-journal.ts';
+import { hadNoEffect, type StoreHistory } from './store-history.ts';
 
 /** Every write to the store is compared with each fenced range. Further deletions are rejected with ServerIsBusy. */
 const ACTIVE_MAX = 1024;
@@ -35,7 +35,7 @@ const ACTIVE_MAX = 1024;
 export interface RangeDeleterOptions {
   readonly log: Logger;
   readonly tasks: Tasks;
-  readonly journal: StoreJournal;
+  readonly history: StoreHistory;
   readonly kv: RegionKv;
   readonly engine: KvEngine;
   readonly txn: TxnStorage;
@@ -145,7 +145,7 @@ export class RangeDeleter {
   /** Never rejects. */
   async #delete(request: Request, isReplicated: boolean, execute: Execute, receivedMs: number): Promise<Response> {
     const { startKey, endKey } = request;
-    const { journal, log, hasRawVersions } = this.#options;
+    const { history, log, hasRawVersions } = this.#options;
     const [lower, upper] = [txnDataKey(startKey), endKey.length === 0 ? DATA_END_KEY : txnDataKey(endKey)];
     const active: Active = { lower, upper, intentTs: undefined };
     this.#active.add(active);
@@ -163,7 +163,7 @@ export class RangeDeleter {
       const emptyUntilTs = isSurveyed ? await this.#emptyUntil(active, intentTs, isReplicated && request.context) : 0n;
       const window = { ts: intentTs, endTs: intentTs + OUTCOME_WINDOW };
       intent = { startKey, endKey, ...window, loggedTs, emptyUntilTs, isGarbage, completed: false };
-      await journal.deletions.put(intent);
+      await history.deletions.put(intent);
       this.#fence(active, true);
       const ts = await this.#timestamp();
       if (loggedTs > 0n) loggedTs = laterTs(loggedTs, await this.#flushFenced(active, ts, isSurveyed));
@@ -186,7 +186,7 @@ export class RangeDeleter {
       this.#active.delete(active);
     }
     if (intent !== undefined && (outcome === 'rejected' || completed !== undefined)) {
-      await journal.settle(journal.deletions, intent, completed);
+      await history.settle(history.deletions, intent, completed);
     }
     return response;
   }

@@ -1,10 +1,10 @@
-/** Assembles a store's access to the history journal, and the components that write to it. */
+/** Assembles a store's access to the history records, and the components that write them. */
 
 import { maxKeyBytes } from '../../config/engine-options.ts';
 import { apiOf } from '../../config/storage-api.ts';
 import { IngestionRecorder } from '../history/ingestion-recorder.ts';
 import { RangeDeleter } from '../history/range-deleter.ts';
-import { StoreJournal } from '../history/store-journal.ts';
+import { StoreHistory } from '../history/store-history.ts';
 import type { Replication } from '../raft/replication.ts';
 import type { StoreContext } from '../store-context.ts';
 import type { OpenedStorages } from './storages.ts';
@@ -13,14 +13,14 @@ export function openHistory(
   { env, log: parent, pd, online, clusterState }: StoreContext,
   { kv, engine }: Replication,
   { txn, storage, timestamp }: OpenedStorages,
-): { readonly journal: StoreJournal; readonly ranges: RangeDeleter; readonly ingestions: IngestionRecorder } {
+): { readonly history: StoreHistory; readonly ranges: RangeDeleter; readonly ingestions: IngestionRecorder } {
   const log = parent.child({ name: 'history' });
   const isV2 = apiOf(online.current) === 'V2';
-  const journal = new StoreJournal({ log, pd, clusterState, missingHistory: txn.missingHistory, hasKeyspaces: isV2 });
+  const history = new StoreHistory({ log, pd, clusterState, missingHistory: txn.missingHistory, hasKeyspaces: isV2 });
   const ranges = new RangeDeleter({
     log,
     tasks: env.tasks,
-    journal,
+    history,
     kv,
     engine,
     txn,
@@ -31,8 +31,8 @@ export function openHistory(
   });
   const { missingHistory } = txn;
   return {
-    journal,
+    history,
     ranges,
-    ingestions: new IngestionRecorder({ pd, journal, missingHistory, hasKeyspaces: isV2, timestamp }),
+    ingestions: new IngestionRecorder({ pd, history, missingHistory, hasKeyspaces: isV2, timestamp }),
   };
 }

@@ -4,7 +4,7 @@ import type { GrpcServer } from '@tessera/grpc';
 import { PeerStreams } from '../common/peer-streams.ts';
 import { WriteFence } from '../common/write-fence.ts';
 import { connectDeadlockDetection } from '../deadlock/deadlock-detection.ts';
-import type { StoreJournal } from '../history/store-journal.ts';
+import type { StoreHistory } from '../history/store-history.ts';
 import { RequestMetrics } from '../metrics/request-metrics.ts';
 import { registerRaftService } from '../raft/raft-service.ts';
 import type { Replicated } from '../raft/replicate.ts';
@@ -23,7 +23,7 @@ export interface Rpc {
   readonly server: GrpcServer;
   readonly context: ServiceContext;
   readonly peerStreams: PeerStreams;
-  readonly storages: OpenedStorages & CommandTargets & { readonly journal: StoreJournal };
+  readonly storages: OpenedStorages & CommandTargets & { readonly history: StoreHistory };
 }
 
 export function openRpc(storeContext: StoreContext, replication: Replicated): Rpc {
@@ -52,7 +52,7 @@ export function openRpc(storeContext: StoreContext, replication: Replicated): Rp
   );
   const fence = new WriteFence({ clock, log, pd, clusterState: storeContext.clusterState });
   parts.defer(async () => fence.close());
-  fence.register(server, () => storages.journal.refreshRestores());
+  fence.register(server, () => storages.history.refreshRestores());
   const context: ServiceContext = {
     clusterId: ident.clusterId,
     storeId: ident.storeId,

@@ -14,8 +14,8 @@ import { logicalOf, type RawApi } from '@tessera/codec';
 import type { Clock, MemoryShare } from '@tessera/env';
 import { type GrpcServerApi, type ServerCall, Status, type StreamReceiver } from '@tessera/grpc';
 import {
-  type HistoryJournal,
-  hasLostJournal,
+  type HistoryRecords,
+  hasLostRecords,
   isBreak,
   isInGap,
   type RangeRecord,
@@ -58,7 +58,7 @@ export interface ChangeFeedOptions {
   readonly kv: RegionKv;
   readonly txn: TxnStorage;
   readonly ranges: RangeDeleter;
-  readonly journal: HistoryJournal;
+  readonly history: HistoryRecords;
   readonly resolvedTs: ResolvedTs;
   /** Returns a timestamp below all later writes. */
   readonly timestamp: () => Promise<bigint>;
@@ -238,19 +238,19 @@ export class ChangeFeed implements Observer, Isolated {
 
   /** What this store executes after the subscription has joined arrives through `onDeleted` and {@link arrived}. */
   async #loadGaps(subscription: Subscription): Promise<void> {
-    const { journal, timestamp } = this.#options;
+    const { history, timestamp } = this.#options;
     const { checkpointTs, kind } = subscription.options;
     const [deletions, ingestions, restores, restarts] = await Promise.all([
-      journal.deletions.since(checkpointTs),
-      journal.ingestions.since(checkpointTs),
-      journal.restoresSince(checkpointTs, kind === 'raw'),
-      journal.restartsSince(checkpointTs),
+      history.deletions.since(checkpointTs),
+      history.ingestions.since(checkpointTs),
+      history.restoresSince(checkpointTs, kind === 'raw'),
+      history.restartsSince(checkpointTs),
       // This discards the store's prefetched timestamps, so every later raw write is after the checkpoint.
       kind === 'raw' && timestamp(),
     ]);
     // The subscriber has seen changes that this timeline does not have.
     for (const fork of restarts.filter((one) => isLeftBehind(one, checkpointTs)))
-      subscription.addGap(EMPTY_BYTES, EMPTY_BYTES, fork.gapEndTs, hasLostJournal(fork));
+      subscription.addGap(EMPTY_BYTES, EMPTY_BYTES, fork.gapEndTs, hasLostRecords(fork));
     for (const { startKey, endKey, writtenTs } of restores) subscription.addGap(startKey, endKey, writtenTs);
     // A former leader's request with an unknown outcome has been applied here by now, or never will be.
     const isReported = (one: RangeRecord): boolean =>

@@ -22,13 +22,13 @@ export function openChangeFeed(host: ServiceHost, resolvedTs: ResolvedTs): Chang
     config.scanBytesPerSecond = changed['cdc.incremental-scan-speed-limit'];
     config.bufferBytesMax = host.memory.sizeWithin('cdc.sink-memory-quota', 1 / 4);
   });
-  const { txn, flow, ranges, journal, timestamp } = storages;
+  const { txn, flow, ranges, history, timestamp } = storages;
   const log = parent.child({ name: 'change-feed' });
   const feed = new ChangeFeed({
     clock: env.clock,
     log,
     clusterId: ident.clusterId,
-    journal,
+    history,
     api: apiOf(online.current),
     store,
     kv,

@@ -51,7 +51,7 @@ test('log backup: the checkpoint advances although every round has a new region 
       writeDeletions: async (_: LogTask, fresh: readonly RangeDeletion[]) =>
         void copied.push(...fresh.map(({ ts }) => ts)),
     }),
-    journal: {
+    history: {
       deletions: { since: async () => deletions },
       restartsSince: async () => [],
       timelineSince: async () => [],

@@ -33,7 +33,7 @@ import {
 } from '@tessera/external-storage';
 import type { GrpcClient } from '@tessera/grpc';
 import {
-  type HistoryJournal,
+  type HistoryRecords,
   isBreak,
   type RangeDeletion,
   type Restart,
@@ -68,7 +68,7 @@ export interface CheckpointsOptions {
   readonly log: Logger;
   readonly disk: Disk;
   readonly pd: PdClient;
-  readonly journal: HistoryJournal;
+  readonly history: HistoryRecords;
   readonly store: RaftStoreApi;
   readonly backup: LogBackup;
   readonly config: { readonly checkpointIntervalMs: number };
@@ -167,14 +167,14 @@ export class Checkpoints {
   }
 
   async #advance(task: LogTask): Promise<void> {
-    const { pd, journal, store, disk, clock, backup } = this.#options;
+    const { pd, history, store, disk, clock, backup } = this.#options;
     const { storedTs = task.checkpoint } = task;
     if (task.storedTs === undefined) await saveCheckpoint(pd, task, store.storeId, storedTs);
     const flushedTs = (task.paused ? undefined : await this.#least(task)) ?? 0n;
-    // A break is recorded before its loss can reach the log, so the journal is read after the regions have reported.
+    // A break is recorded before its loss can reach the log, so the restarts are read after the regions have reported.
     const restarts = await (storedTs <= task.info.startTs
-      ? journal.timelineSince(storedTs)
-      : journal.restartsSince(storedTs));
+      ? history.timelineSince(storedTs)
+      : history.restartsSince(storedTs));
     const fork = restarts.find((one) => isBreak(one) && one.gapEndTs > storedTs);
     if (fork !== undefined) return await backup.stopAtFork(task, fork);
     const least = flushedTs > storedTs ? await this.#copyDeletions(task, storedTs, flushedTs) : 0n;
@@ -209,13 +209,13 @@ export class Checkpoints {
   }
 
   /**
-   * Copies new range deletions from PD's journal to the log, and returns how far the checkpoint may advance. The
-   * journal is read after `flushedTs` was determined, so it lists every deletion that can have affected the log up to
+   * Copies new range deletions from PD's history records to the log, and returns how far the checkpoint may advance. The
+   * records are read after `flushedTs` was determined, so they list every deletion that can have affected the log up to
    * there.
    */
   async #copyDeletions(task: LogTask, storedTs: bigint, flushedTs: bigint): Promise<bigint> {
-    const { pd, journal, backup } = this.#options;
-    const deletions = await journal.deletions.since(storedTs);
+    const { pd, history, backup } = this.#options;
+    const deletions = await history.deletions.since(storedTs);
     const superseded = supersededAt(deletions);
     const copied = new Set<string>();
     const fresh: RangeDeletion[] = [];

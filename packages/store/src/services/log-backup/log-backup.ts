@@ -7,7 +7,7 @@
  *
  * The store keeps none of this on disk. Changes that are lost in a crash, a leader change, a split or a failed write
  * are after the task's checkpoint, so the next leader's scan finds them. GC does not pass the checkpoint
- * (checkpoints.ts). Ingested versions can be older, so the scan also logs the ranges that the history journal lists.
+ * (checkpoints.ts). Ingested versions can be older, so the scan also logs the ranges that the history records list.
  *
  * A store writes nothing until it knows that the log is on the cluster's timeline.
  */
@@ -15,7 +15,7 @@ import { assert, describeError, ignoreFault, type KeyRange, type Logger, overlap
 import { earlierTs, keyAtBoundary } from '@tessera/codec';
 import type { DataRange } from '@tessera/engine';
 import { type Clock, type Disk, type MemoryShare, type Random, sleep, type Tasks, type Timer } from '@tessera/env';
-import { forkText, type HistoryJournal, type RangeDeletion, type Restart } from '@tessera/history';
+import { forkText, type HistoryRecords, type RangeDeletion, type Restart } from '@tessera/history';
 import type { PdClient } from '@tessera/pd-client';
 import { LOG_FORKED } from '@tessera/pd-client/log-task-keys';
 import { Context } from '@tessera/proto/kvrpcpb';
@@ -54,7 +54,7 @@ export interface LogBackupOptions {
   /** The disk for a log storage that is a local directory. */
   readonly disk: Disk;
   readonly pd: PdClient;
-  readonly journal: HistoryJournal;
+  readonly history: HistoryRecords;
   readonly store: RaftStoreApi;
   readonly kv: RegionKv;
   readonly resolvedTs: ResolvedTs;
@@ -157,7 +157,7 @@ export class LogBackup implements Observer, Isolated, IngestionLog {
       await logIngestion(this.#options, await this.#writableFiles(), peer, range, task.checkpoint);
       return task.id;
     } catch (cause) {
-      // The new scan finds the ingestion in the history journal.
+      // The new scan finds the ingestion in the history records.
       this.#abortRegion(regionId, cause);
       const text = `the SST files were ingested, but could not be added to the log backup "${task.name}"`;
       throw new Error(text, { cause });
@@ -379,7 +379,7 @@ export class LogBackup implements Observer, Isolated, IngestionLog {
     try {
       // An ingestion is recorded before it takes effect, so this list has all that the snapshot contains.
       const since = task.checkpoint;
-      const ingestions = await this.#options.journal.ingestions.since(since);
+      const ingestions = await this.#options.history.ingestions.since(since);
       const scan = scanRegion(snapshot, log, { since, raw: rawClock !== undefined, ingestions });
       for await (const _ of scan) {
         await this.#limiter.take(log.scannedBytes - scannedBytes);
@@ -399,7 +399,7 @@ export class LogBackup implements Observer, Isolated, IngestionLog {
   /** An earlier leader may have crashed after an ingestion, or may not have known the task yet. */
   async #logMissedIngestions(peer: Replica, task: LogTask, log: RegionLog): Promise<void> {
     const own = { startKey: keyAtBoundary(log.region.startKey), endKey: keyAtBoundary(log.region.endKey) };
-    for (const ingestion of await this.#options.journal.ingestions.since(task.checkpoint)) {
+    for (const ingestion of await this.#options.history.ingestions.since(task.checkpoint)) {
       const range = ingestion.logTaskId === task.id ? undefined : overlapOf(ingestion, own);
       if (range === undefined || log.isOver) continue;
       await logIngestion(this.#options, await this.#writableFiles(), peer, range, task.checkpoint);

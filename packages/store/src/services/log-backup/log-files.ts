@@ -30,7 +30,7 @@ import {
   readLogTimeline,
   writeLogMark,
 } from '@tessera/external-storage';
-import { type HistoryJournal, logForkOf, type RangeDeletion, type Restart } from '@tessera/history';
+import { type HistoryRecords, logForkOf, type RangeDeletion, type Restart } from '@tessera/history';
 import {
   type CipherInfoInit,
   type CompressionType,
@@ -64,7 +64,7 @@ export interface LogFilesContext {
   readonly storeId: number;
   readonly random: Random;
   readonly tasks: Tasks;
-  readonly journal: HistoryJournal;
+  readonly history: HistoryRecords;
 }
 
 export interface LogFlush {
@@ -74,7 +74,7 @@ export interface LogFlush {
   readonly resolvedTs: bigint;
   /** If present, the changes are the contents of SST files that were ingested at this timestamp. */
   readonly ingestedTs?: bigint;
-  /** Records from the journal of range deletions. They are stored in the metadata. */
+  /** The history records of range deletions. They are stored in the metadata. */
   readonly deletions?: readonly RangeDeletion[];
 }
 
@@ -100,14 +100,14 @@ interface LogFilesParts extends Omit<LogFilesContext, 'storeId'> {
 
 /** Throws if the task has settings that are not supported. */
 export function openLogFiles(
-  { disk, clock, random, tasks, store, journal }: LogFilesParts,
+  { disk, clock, random, tasks, store, history }: LogFilesParts,
   { securityConfig, storage, compressionType, startTs }: StreamBackupTaskInfo,
 ): LogFiles {
   const security = securityConfig?.encryption;
   if (security?.kind === 'masterKeyConfig')
     throw new Error('log backup encryption with a master key is not supported: use a data key');
   const place = { storage: openStorage({ disk, clock }, storage), startTs, compressionType, cipher: security?.value };
-  return new LogFiles({ storeId: store.storeId, random, tasks, journal }, place);
+  return new LogFiles({ storeId: store.storeId, random, tasks, history }, place);
 }
 
 export class LogFiles {
@@ -127,7 +127,7 @@ export class LogFiles {
   findFork(checkpoint: bigint): Promise<Restart | undefined> {
     const { storage } = this.#place;
     return inOwnStorage(storage, this.#place, () =>
-      logForkOf(this.#dependencies.journal, checkpoint, () => readLogTimeline(storage)),
+      logForkOf(this.#dependencies.history, checkpoint, () => readLogTimeline(storage)),
     );
   }
 
@@ -161,8 +161,8 @@ export class LogFiles {
   async #writeFiles(parts: readonly Part[], flush: LogFlush): Promise<string> {
     const { flushTs, resolvedTs, ingestedTs = 0n, deletions = [] } = flush;
     const { storage } = this.#place;
-    const { storeId, journal } = this.#dependencies;
-    await writeLogMark(storage, storeId, await journal.mark());
+    const { storeId, history } = this.#dependencies;
+    await writeLogMark(storage, storeId, await history.mark());
     const fileGroups = parts.length === 0 ? [] : [await this.#writeParts(parts, resolvedTs, ingestedTs)];
     const previous = this.#last ?? (await this.#lastWritten());
     const deletedTs = deletions.map(({ ts }) => ts);

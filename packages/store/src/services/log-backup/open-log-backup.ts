@@ -31,7 +31,7 @@ export function openLogBackup(host: ServiceHost, resolvedTs: ResolvedTs): void {
   const { clock, tasks, random, disk } = env;
   const log = parent.child({ name: 'log-backup' });
   const metrics = new LogBackupMetrics();
-  const { timestamp, flow, journal } = storages;
+  const { timestamp, flow, history } = storages;
   const hasVersions = online.current['storage.api-version'] === 2;
   const rawClock = hasVersions ? { timestamp, heldBytes: () => flow.waitingBytes } : undefined;
   const backup = new LogBackup({
@@ -42,7 +42,7 @@ export function openLogBackup(host: ServiceHost, resolvedTs: ResolvedTs): void {
     disk,
     log,
     pd,
-    journal,
+    history,
     store,
     kv,
     resolvedTs,
@@ -56,7 +56,7 @@ export function openLogBackup(host: ServiceHost, resolvedTs: ResolvedTs): void {
     log,
     disk,
     pd,
-    journal,
+    history,
     store,
     backup,
     config,

@@ -79,7 +79,7 @@ export function openRecovery({
       log.info?.('removing data written after the recovery timestamp', { after: resolvedTs });
       const remove = (): Promise<unknown> =>
         removeNewer({ engine, tasks: env.tasks, beforeWrite: () => store.beforeWrite() }, resolvedTs, written);
-      storages.journal
+      storages.history
         .recordRollback(resolvedTs)
         .then(remove)
         .then(

@@ -1,11 +1,11 @@
 /**
- * A store's access to the history journal in PD (`HistoryJournal`). It replaces the intents of range deletions and
- * ingestions with their outcomes, keeps the journal bounded, and follows which history is missing.
+ * A store's access to the history records in PD (`HistoryRecords`). It replaces the intents of range deletions and
+ * ingestions with their outcomes, keeps the records bounded, and follows which history is missing.
  */
 import { describeError, EMPTY_BYTES, fromHex, type Logger, latin1, must, prefixRange, toHex } from '@tessera/base';
 import { composeTimestamp, laterTs, lowestSafePoint } from '@tessera/codec';
 import {
-  HistoryJournal,
+  HistoryRecords,
   type RangeRecord,
   type RangeRecords,
   type Restore,
@@ -18,7 +18,7 @@ import type { ClusterState } from '../common/cluster-state.ts';
 
 /** The calls between an intent and its effect must fit well into `OUTCOME_WINDOW`. */
 export const PD_CALL = { timeoutMs: 5000 };
-/** The first request after this interval (one minute) prunes the journal. */
+/** The first request after this interval (one minute) prunes the records. */
 const PRUNE_INTERVAL = composeTimestamp(60_000, 0);
 
 /** These errors are returned only before a proposal, or by an entry that was applied without effect. */
@@ -26,7 +26,7 @@ export function hadNoEffect(error: RegionError | undefined): boolean {
   return (error?.epochNotMatch ?? error?.keyNotInRegion ?? error?.serverIsBusy) !== undefined;
 }
 
-export interface StoreJournalOptions {
+export interface StoreHistoryOptions {
   readonly log: Logger;
   readonly pd: PdClient;
   readonly clusterState: ClusterState;
@@ -34,11 +34,11 @@ export interface StoreJournalOptions {
   readonly hasKeyspaces: boolean;
 }
 
-export class StoreJournal extends HistoryJournal {
-  readonly #options: StoreJournalOptions;
+export class StoreHistory extends HistoryRecords {
+  readonly #options: StoreHistoryOptions;
   #prunedTs = 0n;
 
-  constructor(options: StoreJournalOptions) {
+  constructor(options: StoreHistoryOptions) {
     super(options.pd, PD_CALL);
     this.#options = options;
     this.#applyMissingHistory();
@@ -102,7 +102,7 @@ export class StoreJournal extends HistoryJournal {
       const safePoint = lowestSafePoint(await gcSafePoints(pd, hasKeyspaces, PD_CALL));
       await Promise.all([this.deletions.prune(safePoint, intent.ts), this.ingestions.prune(safePoint, intent.ts)]);
     } catch (error) {
-      log.warn?.('failed to update the history journal in PD', { error: describeError(error) });
+      log.warn?.('failed to update the history records in PD', { error: describeError(error) });
     }
     return isRecorded;
   }

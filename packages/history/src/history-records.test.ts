@@ -39,40 +39,40 @@ function startedPd(): MemoryPd {
   return pd;
 }
 
-test('journal: a mark that races with a restart is made again, and only the newest ones are kept', async () => {
+test('history records: a mark that races with a restart is made again, and only the newest ones are kept', async () => {
   for (const before of [0, 1]) {
     const pd = startedPd();
     pd.afterTimestamps.push(...Array(before).fill(() => {}), () => pd.start(50n, 2));
-    const mark = await pd.journal.mark();
+    const mark = await pd.history.mark();
     assert.deepEqual([mark.startId, mark.markTs >= 50n], [2, true]);
-    assert.equal(forkOf(await pd.journal.restartsSince(0n), { ts: mark.markTs, ...mark }), undefined);
+    assert.equal(forkOf(await pd.history.restartsSince(0n), { ts: mark.markTs, ...mark }), undefined);
     pd.ts = composeTimestamp(61_000, 0);
     for (const count of [1, 2]) {
-      await pd.journal.mark();
+      await pd.history.mark();
       assert.equal(pd.list(MARKS).length, count);
     }
   }
 });
 
-test('journal: a break that races with a restart is recorded after it, and once', async () => {
+test('history records: a break that races with a restart is recorded after it, and once', async () => {
   const recorded = async (race: (pd: MemoryPd) => void): Promise<unknown[]> => {
     const pd = startedPd();
     pd.afterTimestamps.push(() => race(pd));
-    await pd.journal.recordBreak('older-copy', 7);
-    return [await pd.journal.startId(), ...(await pd.journal.restartsSince(10n)).map(({ cause }) => cause)];
+    await pd.history.recordBreak('older-copy', 7);
+    return [await pd.history.startId(), ...(await pd.history.restartsSince(10n)).map(({ cause }) => cause)];
   };
   assert.deepEqual(await recorded((pd) => pd.start(50n, 2)), [7, undefined, 'older-copy']);
   // The ID is already there if the response to the first attempt was lost.
   assert.deepEqual(await recorded((pd) => pd.start(50n, 7)), [7, undefined]);
 });
 
-test('journal: it lists the restarts after a timestamp, and the one that issued it', async () => {
+test('history records: it lists the restarts after a timestamp, and the one that issued it', async () => {
   const pd = startedPd();
   pd.start(20n, 2);
   pd.start(30n, 3);
   pd.write(`${RESTARTS}unknown`, EMPTY_BYTES);
   const idsOf = async (ts: bigint): Promise<string[]> =>
-    [await pd.journal.restartsSince(ts), await pd.journal.timelineSince(ts)].map((all) =>
+    [await pd.history.restartsSince(ts), await pd.history.timelineSince(ts)].map((all) =>
       all.map(({ startId }) => startId).join(''),
     );
   assert.deepEqual(await Promise.all([19n, 20n, 30n].map(idsOf)), [
@@ -82,20 +82,20 @@ test('journal: it lists the restarts after a timestamp, and the one that issued 
   ]);
 });
 
-test('journal: a rollback undoes exactly the later timestamps', async () => {
+test('history records: a rollback undoes exactly the later timestamps', async () => {
   const pd = startedPd();
   pd.ts = 39n;
-  await pd.journal.recordRollback(20n);
-  const kinds = [20n, 21n, 39n, 40n].map(async (ts) => (await obstacleToPastState(pd.journal, ALL, ts))?.kind);
+  await pd.history.recordRollback(20n);
+  const kinds = [20n, 21n, 39n, 40n].map(async (ts) => (await obstacleToPastState(pd.history, ALL, ts))?.kind);
   assert.deepEqual(await Promise.all(kinds), [undefined, 'fork', 'fork', undefined]);
 });
 
-test('journal: it reports what PD and the stores have not recorded', async () => {
+test('history records: it reports what PD and the stores have not recorded', async () => {
   const pd = new MemoryPd();
   const spots = async (ts: bigint): Promise<string> =>
-    (await pd.journal.blindSpots(ts)).map(({ kind, text }) => `${kind}: ${text}`).join('; ');
+    (await pd.history.blindSpots(ts)).map(({ kind, text }) => `${kind}: ${text}`).join('; ');
   assert.match(await spots(0n), /^fork: [^;]*$/);
-  assert.equal(await pd.journal.startId(), 0);
+  assert.equal(await pd.history.startId(), 0);
   pd.ts = 19n;
   pd.start(30n, 1);
   assert.match(await spots(19n), /^ingestion: .* before it was upgraded/);
@@ -104,7 +104,7 @@ test('journal: it reports what PD and the stores have not recorded', async () =>
   assert.equal(await spots(20n), 'ingestion: store 1, 2 does not record imports');
 });
 
-test('journal: the record of a restore keeps the type of every field', () => {
+test('history records: the record of a restore keeps the type of every field', () => {
   const timestamps = { baseTs: 1n, completeTs: 2n, newestTs: 3n, historyTs: 4n, markTs: 5n, writtenTs: TS_MAX };
   const record = { clusterId: 7n, ranges: '12', startId: 6, isFinished: true, ...timestamps };
   assert.deepEqual(decodeRestoreRecord(encodeRestoreRecord(record)), record);
@@ -113,14 +113,14 @@ test('journal: the record of a restore keeps the type of every field', () => {
 });
 
 test('past states: each event obstructs only its own keys and times', async () => {
-  const { journal } = startedPd();
-  await journal.recordMissingHistory(utf8('a'), 15n);
-  await journal.deletions.put(deletion('cd', 30n, { emptyUntilTs: 20n }));
-  await journal.deletions.put(deletion('de', 30n, { isGarbage: true }));
-  await journal.ingestions.put(ingestion('ef', 30n, 20n));
+  const { history } = startedPd();
+  await history.recordMissingHistory(utf8('a'), 15n);
+  await history.deletions.put(deletion('cd', 30n, { emptyUntilTs: 20n }));
+  await history.deletions.put(deletion('de', 30n, { isGarbage: true }));
+  await history.ingestions.put(ingestion('ef', 30n, 20n));
   const obstacles = async (keys: string): Promise<string> => {
     const all = [14n, 15n, 19n, 20n, 21n, 29n, 30n].map(async (ts) => {
-      const obstacle = await obstacleToPastState(journal, range(keys), ts);
+      const obstacle = await obstacleToPastState(history, range(keys), ts);
       return obstacle === undefined ? [] : `${ts} ${obstacle.kind}`;
     });
     return (await Promise.all(all)).flat().join(', ');
@@ -136,10 +136,10 @@ test('past states: each event obstructs only its own keys and times', async () =
 
 test('past states: an incremental backup has in full what a scan for new commits would miss', async () => {
   const pd = startedPd();
-  const { journal } = pd;
-  await journal.deletions.put(deletion('ab', 30n));
+  const { history } = pd;
+  await history.deletions.put(deletion('ab', 30n));
   for (const one of [ingestion('cd', 30n, 20n, true), ingestion('ef', 30n, 20n), ingestion('gh', 30n, 21n, true)])
-    await journal.ingestions.put(one);
+    await history.ingestions.put(one);
   for (const [isRaw, prefix, writtenTs] of [
     [false, 'i', 21n],
     [false, 'k', 20n],
@@ -147,12 +147,12 @@ test('past states: an incremental backup has in full what a scan for new commits
   ] as const)
     pd.write(restoreKey(isRaw, utf8(prefix)), encodeRestoreRecord({ writtenTs, historyTs: 5n }));
   const rewritten = async (keys: string, isRaw: boolean): Promise<string[]> => {
-    const { deleted, ingested } = await rangesRewrittenSince(journal, range(keys), isRaw, 20n);
+    const { deleted, ingested } = await rangesRewrittenSince(history, range(keys), isRaw, 20n);
     return [deleted, ingested].map((ranges) => ranges.map(keysOf).join());
   };
   assert.deepEqual(await rewritten('', false), ['ab,cd', 'cd,ef,ij']);
   assert.deepEqual(await rewritten('dz', true), ['', 'ef,mn']);
-  for (const isRaw of [false, true]) assert.equal((await journal.restoresSince(0n, isRaw))[0]?.isRaw, isRaw);
+  for (const isRaw of [false, true]) assert.equal((await history.restoresSince(0n, isRaw))[0]?.isRaw, isRaw);
 });
 
 test('log deletions: a restore is refused between the last logged change and the deletion', () => {
@@ -191,9 +191,9 @@ test('log deletions: a restore deletes what its backup still has, and skips what
 
 test('log fork: a mark, a start or a flush of another timeline ends the log', async () => {
   const pd = startedPd();
-  const mark = await pd.journal.mark();
+  const mark = await pd.history.mark();
   pd.start(30n, 2);
-  const [restart] = await pd.journal.restartsSince(10n);
+  const [restart] = await pd.history.restartsSince(10n);
   assert.ok(restart !== undefined);
   const own: LogTimeline = { marks: [mark], restartNames: [restartName(restart), 'other'], lastFlushes: [11n, 30n] };
   const foreign = (gapEndTs: bigint): string[] => [
@@ -201,7 +201,7 @@ test('log fork: a mark, a start or a flush of another timeline ends the log', as
     restartName({ ...restart, gapEndTs, startId: 9 }),
   ];
   const forkWith = async (changes: Partial<LogTimeline>, checkpoint = 15n): Promise<number | undefined> =>
-    (await logForkOf(pd.journal, checkpoint, async () => ({ ...own, ...changes })))?.startId;
+    (await logForkOf(pd.history, checkpoint, async () => ({ ...own, ...changes })))?.startId;
   assert.equal(await forkWith({}), undefined);
   assert.equal(await forkWith({ marks: [mark, { markTs: 20n, startId: 1 }] }), 2);
   assert.equal(await forkWith({ lastFlushes: [11n, 20n] }), 2);
@@ -210,9 +210,9 @@ test('log fork: a mark, a start or a flush of another timeline ends the log', as
     [undefined, 2],
   );
   assert.equal(
-    await logForkOf(pd.journal, 30n, () => assert.fail('without a restart, the log is not read')),
+    await logForkOf(pd.history, 30n, () => assert.fail('without a restart, the log is not read')),
     undefined,
   );
-  await pd.journal.recordBreak('lost-blocks', 3);
+  await pd.history.recordBreak('lost-blocks', 3);
   assert.equal(await forkWith({ marks: [], lastFlushes: [] }), 3);
 });

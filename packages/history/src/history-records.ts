@@ -1,5 +1,5 @@
 /**
- * The record of where a cluster's history is irregular. Backups, logs, copies, watches and flashback rely on one
+ * The records of where a cluster's history is irregular. Backups, logs, copies, watches and flashback rely on one
  * complete history, in which every version appears at its commit timestamp. They read the exceptions here:
  *
  *   what happened                           written by                     file
@@ -9,8 +9,8 @@
  *   the timeline may have forked            PD, a volume recovery          forks.ts
  *   a recovery may have lost writes         PD, the store                  forks.ts
  *
- * The journal is in PD's meta storage, where it is independent of leaders, splits, merges and snapshots. Servers of TiKV
- * write nothing to it, so a reader calls {@link HistoryJournal.blindSpots} to learn what it cannot know.
+ * The records are in PD's meta storage, where they are independent of leaders, splits, merges and snapshots. Servers of TiKV
+ * write none, so a reader calls {@link HistoryRecords.blindSpots} to learn what they cannot show.
  */
 import { assert, EMPTY_BYTES, fromUtf8 } from '@tessera/base';
 import { composeTimestamp, laterTs } from '@tessera/codec/timestamp';
@@ -44,7 +44,7 @@ export interface BlindSpot {
 
 type Pd = Pick<PdClient, 'call' | 'callWithoutHeader' | 'getTimestamp' | 'getAllStores'>;
 
-export class HistoryJournal {
+export class HistoryRecords {
   readonly deletions: RangeRecords<RangeDeletion>;
   readonly ingestions: RangeRecords<Ingestion>;
   readonly #pd: Pd;
@@ -134,7 +134,7 @@ export class HistoryJournal {
     }
   }
 
-  /** Returns what the journal cannot show of the time since `ts`. */
+  /** Returns what the records cannot show of the time since `ts`. */
   async blindSpots(ts: bigint): Promise<BlindSpot[]> {
     const [[start], stores] = await Promise.all([
       this.#keys.list(START_KEY),
