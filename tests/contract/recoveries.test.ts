@@ -90,12 +90,12 @@ test('recoveries: an older copy that becomes the only voter while it replays its
     await assert.rejects(backup(source.client(), { ...simulation.newLocation('incremental'), since }), /an older copy/);
   }));
 
-test('recoveries: a log that runs across a break stops before it, and names the cause', () =>
+test('recoveries: a log that runs across a lossy recovery stops before it, and names the cause', () =>
   simulate(async (simulation, open) => {
     const client = (await open('V1', {}, 3)).client();
     await startLog(client, { ...simulation.newLocation('log'), name: 'log' });
     await flushLog(client);
-    await new HistoryRecords(client.pd).recordBreak('lost-blocks', 7);
+    await new HistoryRecords(client.pd).recordLossyRecovery('lost-blocks', 7);
     const ts = await client.pd.getTimestamp();
     await simulation.sleep(30_000);
     const task = must((await logTasks(client))[0], 'the task remains');

@@ -60,7 +60,7 @@ class Site {
       .filter((key) => !key.startsWith('/pd/') || /\/(service|rules|region_label)\/(?!gc_worker)/.test(key));
   }
 
-  async breaks(): Promise<string[]> {
+  async lossyRecoveries(): Promise<string[]> {
     return (await this.pairs(PD_KEYS.restarts, `${PD_KEYS.restarts}~`)).map(([, cause]) => fromUtf8(cause));
   }
 
@@ -314,7 +314,7 @@ async function runRecoveries(three: Site, one: Site, files: string): Promise<voi
       rmSync(`${files}/older`, { recursive: true });
       await one.restart(sole);
       await one.serves();
-      assert.equal((await one.breaks()).filter((cause) => cause === 'older-copy').length, losses);
+      assert.equal((await one.lossyRecoveries()).filter((cause) => cause === 'older-copy').length, losses);
     });
   }
   await one.step('an accepted loss of the raft log', async () => {
@@ -326,7 +326,7 @@ async function runRecoveries(three: Site, one: Site, files: string): Promise<voi
     writeFileSync(config, 'raft-engine.recovery-mode = "tolerate-any-corruption"\nstorage.reserve-space = "0KiB"\n');
     await one.restart(sole, '--config', config);
     await one.serves();
-    assert.equal((await one.breaks()).at(-1), 'corrupt-log');
+    assert.equal((await one.lossyRecoveries()).at(-1), 'corrupt-log');
   });
   await runPdRecover(one, files);
   await three.step('unsafe recovery', async () => {
@@ -344,7 +344,7 @@ async function runRecoveries(three: Site, one: Site, files: string): Promise<voi
       3000,
     );
     await three.serves();
-    assert.ok((await three.breaks()).includes('unsafe-recovery'), 'no new timeline has begun');
+    assert.ok((await three.lossyRecoveries()).includes('unsafe-recovery'), 'no new timeline has begun');
   });
 }
 

@@ -95,7 +95,7 @@ export const SINCE = {
   rootStore: '0.5.0',
 
   /** A recovery that can lose writes begins a new timeline. */
-  breaks: '0.6.0',
+  lossyRecoveries: '0.6.0',
   /** Stores report what a lost PD needs to be rebuilt. */
   pdRebuild: '0.6.0',
   /** A schedule names its folders in the order of their timelines. */

@@ -11,7 +11,7 @@ import {
   type Position,
   provenForkOf,
   RESTARTS,
-  recordOfBreak,
+  recordOfLossyRecovery,
   recordOfRestart,
   restartName,
   restartOfName,
@@ -78,7 +78,7 @@ test('forks: timelines that have issued the same timestamps are told apart by th
 test('forks: a loss of writes leaves every earlier position behind, even a date', () => {
   const pd = openPd();
   pd.start(0n, 10n, 1);
-  for (const { key, value } of recordOfBreak('unsafe-recovery', 1n << 20n, 2)) pd.stored.set(key, value);
+  for (const { key, value } of recordOfLossyRecovery('unsafe-recovery', 1n << 20n, 2)) pd.stored.set(key, value);
   const later = (1n << 20n) + 1n;
   const positions = [
     { ts: 12n },

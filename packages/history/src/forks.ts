@@ -8,8 +8,8 @@
  *   new timeline   ---M1---+--|                      |---------->
  *                   lastMarkTs gapStartTs            gapEndTs
  *
- * A position that the old timeline reached after the copy breaks one of three rules, which no position of this timeline
- * breaks:
+ * A position that the old timeline reached after the copy violates one of three rules, which no position of this timeline
+ * violates:
  *
  * 1. `isInGap`: this timeline has issued no timestamp in a gap. That misses the few seconds between the copy of a running
  *    PD and the end of its timestamp window.
@@ -18,15 +18,15 @@
  * 3. `startOf`: if the clock of the old timeline was ahead, its positions are after the gap. Each start of PD therefore
  *    draws an ID, and a mark names the start in which it was made.
  *
- * A recovery that can lose writes or records is a *break*: a restart whose gap covers the whole past, because the loss
- * can be of any age. Every earlier position then breaks rule 1, also for the readers of a release before
- * `SINCE.breaks`.
+ * A recovery that can lose writes or records is a *lossy recovery*: a restart whose gap covers the whole past, because the loss
+ * can be of any age. Every earlier position then violates rule 1, also for the readers of a release before
+ * `SINCE.lossyRecoveries`.
  *
  *   /tessera/history/start                              since when PD records restarts, as a decimal timestamp
  *   /tessera/history/id                                 the decimal ID of the last restart
- *   /tessera/history/restarts/GAP_END-GAP_START-MARK-ID the cause of a break, or empty
+ *   /tessera/history/restarts/GAP_END-GAP_START-MARK-ID the cause of a lossy recovery, or empty
  *   /tessera/history/marks/TS                           empty; only the newest matters
- *   /tessera/history/lost                               empty; the next start of PD is a break
+ *   /tessera/history/lost                               empty; the next start of PD is a lossy recovery
  */
 
 import { assert, EMPTY_BYTES, utf8 } from '@tessera/base';
@@ -41,11 +41,11 @@ export const RESTARTS = PD_KEYS.restarts;
 export const MARKS = PD_KEYS.marks;
 /** An embedded database restarts whenever it is opened. Each record takes about 100 bytes of PD's state. */
 const RESTARTS_MAX = 1024;
-/** The gap of a break begins here. The timestamp 0 stands for the absence of a position. */
+/** The gap of a lossy recovery begins here. The timestamp 0 stands for the absence of a position. */
 const FIRST_TS = 1n;
 
 /** With `lost-journal`, only PD's history records are lost. With every other cause, the stores may have lost acknowledged writes. */
-export type BreakCause = 'unsafe-recovery' | 'lost-blocks' | 'older-copy' | 'corrupt-log' | 'lost-journal';
+export type RecoveryCause = 'unsafe-recovery' | 'lost-blocks' | 'older-copy' | 'corrupt-log' | 'lost-journal';
 
 export interface Restart {
   /** The newest mark that PD had stored before it started, or 0. */
@@ -55,7 +55,7 @@ export interface Restart {
   readonly gapEndTs: bigint;
   /** A random number that identifies the time from this restart until the next one. */
   readonly startId: number;
-  /** The {@link BreakCause} of a break. Only PD's record has it, and a later release may write other values. */
+  /** The {@link RecoveryCause} of a lossy recovery. Only PD's record has it, and a later release may write other values. */
   readonly cause?: string;
 }
 
@@ -85,7 +85,7 @@ export function forkOf(restarts: readonly Restart[], position: Position, knownTs
   // A timestamp without a logical part stands for a time, which may be one at which the cluster was only stopped.
   const isFromOracle = logicalOf(ts) !== 0;
   const skipped = restarts.find(
-    (one) => lacksMark(one, markTs) || ((isFromOracle || isBreak(one)) && isInGap(one, ts)),
+    (one) => lacksMark(one, markTs) || ((isFromOracle || isLossyRecovery(one)) && isInGap(one, ts)),
   );
   const readTs = laterTs(ts, markTs);
   if (skipped !== undefined || markTs === 0n || readTs > (knownTs ?? readTs)) return skipped;
@@ -121,15 +121,15 @@ export function startOf(restarts: readonly Restart[], ts: bigint): Restart | und
   return restarts.findLast(({ gapEndTs }) => gapEndTs <= ts);
 }
 
-export function isBreak({ gapStartTs }: Restart): boolean {
+export function isLossyRecovery({ gapStartTs }: Restart): boolean {
   return gapStartTs === FIRST_TS;
 }
 
 export function hasLostRecords({ cause }: Restart): boolean {
-  return cause === ('lost-journal' satisfies BreakCause);
+  return cause === ('lost-journal' satisfies RecoveryCause);
 }
 
-const BREAK_TEXTS: Readonly<Record<BreakCause, string>> = {
+const RECOVERY_TEXTS: Readonly<Record<RecoveryCause, string>> = {
   'unsafe-recovery': 'an unsafe recovery may have lost acknowledged writes',
   'lost-blocks': 'an operator accepted the loss of corrupt data',
   'older-copy': 'a store continued from an older copy of its directory',
@@ -139,8 +139,8 @@ const BREAK_TEXTS: Readonly<Record<BreakCause, string>> = {
 
 /** Returns a clause that says what has happened, given that the restart has turned out to be a fork. */
 export function forkText(restart: Restart): string {
-  if (!isBreak(restart)) return 'the cluster was put back to an earlier state';
-  return BREAK_TEXTS[restart.cause as BreakCause] ?? 'a recovery began a new timeline';
+  if (!isLossyRecovery(restart)) return 'the cluster was put back to an earlier state';
+  return RECOVERY_TEXTS[restart.cause as RecoveryCause] ?? 'a recovery began a new timeline';
 }
 
 /** Returns the name of a restart's key or file. Names sort by `gapEndTs`. */
@@ -172,8 +172,8 @@ export interface KeyWrite {
  * Returns the writes that begin a new timeline at `ts`. They must be applied atomically, before any other restart that
  * has a later timestamp, and before the cluster serves the state that results from the loss.
  */
-export function recordOfBreak(cause: BreakCause, ts: bigint, startId: number): StoredPair[] {
-  assert(ts > FIRST_TS, 'a break has a past to leave behind');
+export function recordOfLossyRecovery(cause: RecoveryCause, ts: bigint, startId: number): StoredPair[] {
+  assert(ts > FIRST_TS, 'a lossy recovery has a past to leave behind');
   return [
     {
       key: RESTARTS + restartName({ lastMarkTs: 0n, gapStartTs: FIRST_TS, gapEndTs: ts, startId }),
@@ -202,7 +202,7 @@ export function recordOfRestart(
   const gapEndTs = laterTs(limitTs, firstTs);
   if (list(PD_KEYS.historyLost).length > 0) {
     const handled = { key: PD_KEYS.historyLost, value: undefined };
-    return [...writes, handled, ...recordOfBreak('lost-journal', gapEndTs, startId)];
+    return [...writes, handled, ...recordOfLossyRecovery('lost-journal', gapEndTs, startId)];
   }
   const lastMarkTs = BigInt(/\d{20}$/.exec(list(MARKS).at(-1)?.key ?? '')?.[0] ?? 0);
   // The first start has skipped nothing. It is recorded for its ID.

@@ -54,11 +54,11 @@ test('history records: a mark that races with a restart is made again, and only 
   }
 });
 
-test('history records: a break that races with a restart is recorded after it, and once', async () => {
+test('history records: a lossy recovery that races with a restart is recorded after it, and once', async () => {
   const recorded = async (race: (pd: MemoryPd) => void): Promise<unknown[]> => {
     const pd = startedPd();
     pd.afterTimestamps.push(() => race(pd));
-    await pd.history.recordBreak('older-copy', 7);
+    await pd.history.recordLossyRecovery('older-copy', 7);
     return [await pd.history.startId(), ...(await pd.history.restartsSince(10n)).map(({ cause }) => cause)];
   };
   assert.deepEqual(await recorded((pd) => pd.start(50n, 2)), [7, undefined, 'older-copy']);
@@ -213,6 +213,6 @@ test('log fork: a mark, a start or a flush of another timeline ends the log', as
     await logForkOf(pd.history, 30n, () => assert.fail('without a restart, the log is not read')),
     undefined,
   );
-  await pd.history.recordBreak('lost-blocks', 3);
+  await pd.history.recordLossyRecovery('lost-blocks', 3);
   assert.equal(await forkWith({ marks: [], lastFlushes: [] }), 3);
 });

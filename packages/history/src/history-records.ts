@@ -16,12 +16,12 @@ import { assert, EMPTY_BYTES, fromUtf8 } from '@tessera/base';
 import { composeTimestamp, laterTs } from '@tessera/codec/timestamp';
 import type { PdCallOptions, PdClient } from '@tessera/pd-client';
 import {
-  type BreakCause,
   MARKS,
   type Mark,
   RESTARTS,
+  type RecoveryCause,
   type Restart,
-  recordOfBreak,
+  recordOfLossyRecovery,
   restartName,
   restartOfName,
   START_ID_KEY,
@@ -105,11 +105,11 @@ export class HistoryRecords {
   }
 
   /** Begins a new timeline, because acknowledged writes may be lost. `startId` is a random 32-bit number. */
-  async recordBreak(cause: BreakCause, startId: number): Promise<void> {
+  async recordLossyRecovery(cause: RecoveryCause, startId: number): Promise<void> {
     for (;;) {
       // A restart between the timestamp and the write would be the last one, and its ID must then stay the current one.
       const revision = await this.#keys.revisionOf(START_ID_KEY);
-      const writes = recordOfBreak(cause, await this.#pd.getTimestamp(this.#options), startId);
+      const writes = recordOfLossyRecovery(cause, await this.#pd.getTimestamp(this.#options), startId);
       if (await this.#keys.putIfUnchanged(START_ID_KEY, revision, writes)) return;
       // After a lost response, the retry finds the effect of the first attempt.
       if ((await this.startId()) === startId) return;

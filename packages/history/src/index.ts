@@ -2,17 +2,17 @@
 
 export { type DeletedRange, supersededAt } from './deletion-order.ts';
 export {
-  type BreakCause,
   forkOf,
   forkText,
   hasLostRecords,
-  isBreak,
   isInGap,
+  isLossyRecovery,
   type Mark,
   type Position,
   provenForkOf,
+  type RecoveryCause,
   type Restart,
-  recordOfBreak,
+  recordOfLossyRecovery,
   recordOfRestart,
   restartName,
   restartsOfNames,

@@ -1,5 +1,5 @@
 /** Decides whether a cluster still continues a log backup, from the evidence in the log's files (see `forks.ts`). */
-import { forkOf, isBreak, isInGap, type Mark, type Restart, restartName, restartsOfNames } from './forks.ts';
+import { forkOf, isInGap, isLossyRecovery, type Mark, type Restart, restartName, restartsOfNames } from './forks.ts';
 import type { HistoryRecords } from './history-records.ts';
 
 export interface LogTimeline {
@@ -21,7 +21,7 @@ export async function logForkOf(
   readLog: () => Promise<LogTimeline>,
 ): Promise<Restart | undefined> {
   const recent = await history.restartsSince(checkpoint);
-  if (recent.length === 0 || recent.some(isBreak)) return recent.find(isBreak);
+  if (recent.length === 0 || recent.some(isLossyRecovery)) return recent.find(isLossyRecovery);
   const { marks, restartNames, lastFlushes } = await readLog();
   // The restarts are read after the files, so that they include each start of this timeline that the files name.
   const restarts = await history.restartsSince(checkpoint);

@@ -12,7 +12,7 @@
 import { earlierEnd, endsNoLater, type KeyRange, laterStart, overlapOf } from '@tessera/base';
 import type { Client } from '@tessera/client';
 import { keyLayoutOf } from '@tessera/client/extension';
-import { HistoryRecords, isBreak } from '@tessera/history';
+import { HistoryRecords, isLossyRecovery } from '@tessera/history';
 import {
   FlashbackToVersionRequest,
   type FlashbackToVersionResponse,
@@ -142,7 +142,8 @@ class Flashback {
 
   async #isInterruptedByRecovery(): Promise<boolean> {
     const cluster = this.#cluster;
-    if (!(await new HistoryRecords(cluster.client.pd).restartsSince(this.#options.version)).some(isBreak)) return false;
+    if (!(await new HistoryRecords(cluster.client.pd).restartsSince(this.#options.version)).some(isLossyRecovery))
+      return false;
     const { startKey, endKey } = this.#range;
     const regions = await cluster.regions(cluster.border(startKey, false), cluster.border(endKey, false));
     return regions.some(({ isInFlashback }) => isInFlashback);

@@ -5,11 +5,11 @@
  */
 import { fromUtf8 } from '@tessera/base';
 import { PD_KEYS } from '@tessera/codec';
-import type { BreakCause } from '@tessera/history';
+import type { RecoveryCause } from '@tessera/history';
 import type { Regions } from '../cluster/regions.ts';
 import type { PdStorage } from '../state/pd-storage.ts';
 
-const CAUSES: readonly string[] = ['unsafe-recovery', 'older-copy', 'corrupt-log'] satisfies BreakCause[];
+const CAUSES: readonly string[] = ['unsafe-recovery', 'older-copy', 'corrupt-log'] satisfies RecoveryCause[];
 
 /** Stores record their own recoveries, so the history records are consulted when a heartbeat is stale. */
 export function allowForLostEpochs(regions: Regions, storage: PdStorage): void {

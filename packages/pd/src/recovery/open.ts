@@ -3,7 +3,7 @@
 import { type Logger, latin1 } from '@tessera/base';
 import { composeTimestamp } from '@tessera/codec/timestamp';
 import type { Clock, Random } from '@tessera/env';
-import { recordOfBreak } from '@tessera/history';
+import { recordOfLossyRecovery } from '@tessera/history';
 import type { Cluster } from '../cluster/cluster.ts';
 import type { IdAllocator } from '../cluster/id-allocator.ts';
 import { overlap } from '../cluster/region-info.ts';
@@ -45,7 +45,11 @@ export function openRecovery({ cluster, clock, ids, log, random, storage, tso }:
       new Promise((resolve, reject) => {
         tso.request(1, {
           granted: (physicalMs, logical) => {
-            const writes = recordOfBreak('unsafe-recovery', composeTimestamp(physicalMs, logical), random.u32());
+            const writes = recordOfLossyRecovery(
+              'unsafe-recovery',
+              composeTimestamp(physicalMs, logical),
+              random.u32(),
+            );
             storage.write(writes).then(resolve, reject);
           },
           refused: (reason) => reject(new Error(`the timestamp oracle is ${reason}`)),

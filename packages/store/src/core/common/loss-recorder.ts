@@ -7,7 +7,7 @@
  */
 import type { Logger } from '@tessera/base';
 import type { Random } from '@tessera/env';
-import { type BreakCause, HistoryRecords } from '@tessera/history';
+import { HistoryRecords, type RecoveryCause } from '@tessera/history';
 import { ifUnimplemented, type PdClient } from '@tessera/pd-client';
 import { PD } from '@tessera/proto/pdpb';
 import type { Observer } from '@tessera/raftstore';
@@ -68,10 +68,10 @@ export class LossRecorder implements Observer {
     await clusterState.update({ unrecordedLoss: undefined });
   }
 
-  async #beginTimeline(cause: BreakCause): Promise<void> {
+  async #beginTimeline(cause: RecoveryCause): Promise<void> {
     const { pd, random, log } = this.#options;
     // A PD without etcd's API holds no history records that anything could rely on.
-    await new HistoryRecords(pd, PD_CALL).recordBreak(cause, random.u32()).catch(ifUnimplemented);
+    await new HistoryRecords(pd, PD_CALL).recordLossyRecovery(cause, random.u32()).catch(ifUnimplemented);
     log.warn?.('the cluster continues on a new timeline: take a full backup, and check its standbys', { cause });
   }
 }

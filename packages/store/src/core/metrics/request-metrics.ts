@@ -142,7 +142,7 @@ export class RequestMetrics {
   }
 
   /**
-   * Returns the latest stretch of processing time of a request that completes now. It begins at `startedMs`, where -1
+   * Returns the latest uninterrupted processing time of a request that completes now. It begins at `startedMs`, where -1
    * means that no processing took place. Without `startedMs`, it begins at the previous response if the request arrived
    * in the current read event.
    */

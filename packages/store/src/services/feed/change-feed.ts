@@ -16,8 +16,8 @@ import { type GrpcServerApi, type ServerCall, Status, type StreamReceiver } from
 import {
   type HistoryRecords,
   hasLostRecords,
-  isBreak,
   isInGap,
+  isLossyRecovery,
   type RangeRecord,
   type Restart,
 } from '@tessera/history';
@@ -387,7 +387,7 @@ export class ChangeFeed implements Observer, Isolated {
 /** Whether the subscriber's checkpoint is on another timeline. A date may be a time at which the cluster was only stopped. */
 function isLeftBehind(restart: Restart, checkpointTs: bigint): boolean {
   const isDate = logicalOf(checkpointTs + 1n) === 0;
-  return isInGap(restart, checkpointTs) && (!isDate || isBreak(restart));
+  return isInGap(restart, checkpointTs) && (!isDate || isLossyRecovery(restart));
 }
 
 /** Returns undefined for a kind of feed that the store does not support. TiKV rejects the same requests. */

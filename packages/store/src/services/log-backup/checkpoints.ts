@@ -34,7 +34,7 @@ import {
 import type { GrpcClient } from '@tessera/grpc';
 import {
   type HistoryRecords,
-  isBreak,
+  isLossyRecovery,
   type RangeDeletion,
   type Restart,
   recordId,
@@ -171,11 +171,11 @@ export class Checkpoints {
     const { storedTs = task.checkpoint } = task;
     if (task.storedTs === undefined) await saveCheckpoint(pd, task, store.storeId, storedTs);
     const flushedTs = (task.paused ? undefined : await this.#least(task)) ?? 0n;
-    // A break is recorded before its loss can reach the log, so the restarts are read after the regions have reported.
+    // A lossy recovery is recorded before its loss can reach the log, so the restarts are read after the regions have reported.
     const restarts = await (storedTs <= task.info.startTs
       ? history.timelineSince(storedTs)
       : history.restartsSince(storedTs));
-    const fork = restarts.find((one) => isBreak(one) && one.gapEndTs > storedTs);
+    const fork = restarts.find((one) => isLossyRecovery(one) && one.gapEndTs > storedTs);
     if (fork !== undefined) return await backup.stopAtFork(task, fork);
     const least = flushedTs > storedTs ? await this.#copyDeletions(task, storedTs, flushedTs) : 0n;
     assert(least <= flushedTs, 'the checkpoint never passes what all regions have flushed');
