@@ -54,7 +54,7 @@ class Site {
   /** The keys that a command could leave. PD saves regions and settings on its own. */
   async traces(): Promise<string[]> {
     const keys = (await this.pairs('\0', '\0')).map(([key]) => key);
-    // A command that reads the history records replaces its mark.
+    // A command that reads the history records replaces its timeline marker.
     return keys
       .filter((key) => !key.startsWith(PD_KEYS.marks))
       .filter((key) => !key.startsWith('/pd/') || /\/(service|rules|region_label)\/(?!gc_worker)/.test(key));

@@ -9,7 +9,7 @@
  *   v1/checked_checkpoint/STORE              the checkpoint with a checksum
  *   v1/heads/STORE                           the name of the store's last metadata file
  *   v1/heads/NAME                            marks the metadata file NAME.meta, which has no data file
- *   v1/marks/STORE                           the mark that the store made before its last flush
+ *   v1/marks/STORE                           the timeline marker that the store wrote before its last flush
  *   v1/restarts/NAME                         empty; a restart that the checkpoint has passed (`forks.ts` in pd-client)
  *   v1/keyspaces/TS.json                     all keyspaces at a checkpoint
  *   v1/pd-keys/TS-PREVIOUS-HASH.json         the resource groups and label rules at a checkpoint

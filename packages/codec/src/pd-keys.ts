@@ -35,7 +35,7 @@ export const PD_KEYS = {
   historyId: '/tessera/history/id',
   historyLost: '/tessera/history/lost',
   restarts: '/tessera/history/restarts/',
-  marks: '/tessera/history/marks/',
+  timelineMarkers: '/tessera/history/marks/',
   ingestions: '/tessera/history/ingestions/',
   rangeDeletions: '/tessera/range-deletions/',
   restores: '/tessera/restore/',

@@ -12,7 +12,7 @@ export {
 export { openRemoteStorage } from './local-storage.ts';
 export { readLogCheckpoints, writeLogCheckpoint } from './log-checkpoint.ts';
 export { type CompressedPart, compressLogPart, type LogPart, readLogPart } from './log-file.ts';
-export { readLogRestarts, readLogTimeline, removeLogRestart, writeLogMark, writeLogRestart } from './log-timeline.ts';
+export { readLogRestarts, readLogTimeline, removeLogRestart, writeLogMarker, writeLogRestart } from './log-timeline.ts';
 export { NO_STORAGE, openStorage } from './open-storage.ts';
 export { resolveStorage, type SentCredentials } from './resolve-storage.ts';
 export { storageOf, storageText } from './storage-url.ts';

@@ -3,12 +3,16 @@ import { EMPTY_BYTES, utf8 } from '@tessera/base';
 import { LOG_FOLDERS, parseFlushName, parseHeadName } from '@tessera/codec/log-layout';
 import type { ExternalStorage } from './external-storage.ts';
 
-interface LogMark {
+interface LogMarker {
   readonly markTs: bigint;
   readonly startId: number;
 }
 
-export function writeLogMark(storage: ExternalStorage, storeId: number, { markTs, startId }: LogMark): Promise<void> {
+export function writeLogMarker(
+  storage: ExternalStorage,
+  storeId: number,
+  { markTs, startId }: LogMarker,
+): Promise<void> {
   return storage.write(`${LOG_FOLDERS.marks}${storeId}`, utf8(`${markTs}-${startId}`));
 }
 
@@ -26,20 +30,20 @@ export async function readLogRestarts(storage: ExternalStorage): Promise<string[
 
 /** Skips corrupt files, because each is only evidence of a fork. */
 export async function readLogTimeline(storage: ExternalStorage): Promise<{
-  readonly marks: readonly LogMark[];
+  readonly markers: readonly LogMarker[];
   readonly restartNames: readonly string[];
   readonly lastFlushes: readonly bigint[];
 }> {
   const textOf = async (name: string): Promise<string> => Buffer.from(await storage.read(name)).toString();
-  const marks: LogMark[] = [];
+  const markers: LogMarker[] = [];
   for (const { name } of await storage.list(LOG_FOLDERS.marks)) {
     const [, markTs, startId] = /^(\d+)-(\d+)$/.exec(await textOf(name)) ?? [];
-    if (markTs !== undefined) marks.push({ markTs: BigInt(markTs), startId: Number(startId) });
+    if (markTs !== undefined) markers.push({ markTs: BigInt(markTs), startId: Number(startId) });
   }
   const lastFlushes: bigint[] = [];
   for (const { name } of await storage.list(LOG_FOLDERS.heads)) {
     const flush = parseHeadName(name)?.kind === 'store' ? parseFlushName(await textOf(name)) : undefined;
     if (flush !== undefined) lastFlushes.push(flush.flushTs);
   }
-  return { marks, restartNames: await readLogRestarts(storage), lastFlushes };
+  return { markers, restartNames: await readLogRestarts(storage), lastFlushes };
 }

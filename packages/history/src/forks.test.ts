@@ -7,7 +7,7 @@ import {
   forkOf,
   forkText,
   isInGap,
-  MARKS,
+  MARKERS,
   type Position,
   provenForkOf,
   RESTARTS,
@@ -37,10 +37,10 @@ function openPd(stored = new Map<string, Uint8Array>()) {
   return { stored, list, start, restarts };
 }
 
-test('forks: a restart shows the marks and timestamps that this timeline never had', () => {
+test('forks: a restart shows the markers and timestamps that this timeline never had', () => {
   const pd = openPd();
   pd.start(0n, 10n);
-  for (const ts of [12n, 15n]) pd.stored.set(MARKS + digits(ts), EMPTY_BYTES);
+  for (const ts of [12n, 15n]) pd.stored.set(MARKERS + digits(ts), EMPTY_BYTES);
   pd.start(20n, 30n);
   const [, restart] = pd.restarts();
   assert.ok(restart !== undefined);
@@ -58,7 +58,7 @@ test('forks: a restart shows the marks and timestamps that this timeline never h
 test('forks: timelines that have issued the same timestamps are told apart by the IDs of their starts', () => {
   const old = openPd();
   old.start(0n, 10n, 1);
-  old.stored.set(MARKS + digits(12n), EMPTY_BYTES);
+  old.stored.set(MARKERS + digits(12n), EMPTY_BYTES);
   const putBack = openPd(new Map(old.stored));
   putBack.start(20n, 21n, 2);
   const [shared, ofOld, ofNew] = [
@@ -66,7 +66,7 @@ test('forks: timelines that have issued the same timestamps are told apart by th
     { ts: 50n, markTs: 50n, startId: 1 },
     { ts: 40n, markTs: 40n, startId: 2 },
   ] as const;
-  // A follower that is idle advances without a new mark.
+  // A follower that is idle advances without a new marker.
   const idle = { ...shared, ts: 50n };
   const forks = (pd: typeof old, knownTs?: bigint): boolean[] =>
     [shared, ofOld, idle, ofNew].map((position) => forkOf(pd.restarts(), position, knownTs) !== undefined);
@@ -92,7 +92,7 @@ test('forks: a loss of writes leaves every earlier position behind, even a date'
   }
 });
 
-test('forks: a PD that has lost marks and starts proves no fork with them, and keeps the proofs that it has', () => {
+test('forks: a PD that has lost markers and starts proves no fork with them, and keeps the proofs that it has', () => {
   const pd = openPd();
   pd.start(0n, 10n, 1);
   pd.start(15n, 20n, 2);
@@ -108,12 +108,12 @@ test('forks: a PD that has lost marks and starts proves no fork with them, and k
   assert.deepEqual(forks(provenForkOf), [true, false, false]);
 });
 
-test('forks: on drawn timelines, exactly the marks that were made after the copy are reported', () => {
+test('forks: on drawn timelines, exactly the markers that were made after the copy are reported', () => {
   for (let seed = 1; seed <= 300; seed++) {
     const prng = new Prng(seed);
     const step = (): bigint => BigInt(prng.pick([1, 1, 2, 5, 40]));
     let lastId = 0;
-    let now = { stored: new Map<string, Uint8Array>(), ts: 0n, limitTs: 0n, startId: 0, marks: [] as Position[] };
+    let now = { stored: new Map<string, Uint8Array>(), ts: 0n, limitTs: 0n, startId: 0, markers: [] as Position[] };
     const copies: (typeof now)[] = [];
     const all: Position[] = [];
     const restart = (): void => {
@@ -124,13 +124,13 @@ test('forks: on drawn timelines, exactly the marks that were made after the copy
     };
     restart();
     for (let event = 0; event < 30; event++) {
-      const kind = prng.pick(['mark', 'mark', 'mark', 'restart', 'copy', 'put back']);
-      if (kind === 'mark') {
+      const kind = prng.pick(['marker', 'marker', 'marker', 'restart', 'copy', 'put back']);
+      if (kind === 'marker') {
         now.ts += step();
         if (now.ts >= now.limitTs) now.limitTs = now.ts + 8n;
-        now.stored.set(MARKS + digits(now.ts), EMPTY_BYTES);
+        now.stored.set(MARKERS + digits(now.ts), EMPTY_BYTES);
         const position = { ts: now.ts, markTs: now.ts, startId: now.startId };
-        now.marks = [...now.marks, position];
+        now.markers = [...now.markers, position];
         all.push(position);
       } else if (kind === 'copy') copies.push({ ...now, stored: new Map(now.stored) });
       else {
@@ -140,7 +140,7 @@ test('forks: on drawn timelines, exactly the marks that were made after the copy
       }
       const restarts = openPd(now.stored).restarts();
       for (const position of all)
-        assert.equal(forkOf(restarts, position) === undefined, now.marks.includes(position), `seed ${seed}`);
+        assert.equal(forkOf(restarts, position) === undefined, now.markers.includes(position), `seed ${seed}`);
     }
   }
 });

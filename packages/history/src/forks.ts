@@ -13,10 +13,10 @@
  *
  * 1. `isInGap`: this timeline has issued no timestamp in a gap. That misses the few seconds between the copy of a running
  *    PD and the end of its timestamp window.
- * 2. `lacksMark`: a follower that can write stores a fresh timestamp in PD, a mark, before it publishes anything. This
- *    timeline has all of its marks, so it made none between `lastMarkTs` and `gapEndTs`.
+ * 2. `lacksMarker`: a follower that can write stores a fresh timestamp in PD, a *timeline marker*, before it publishes
+ *    anything. This timeline has all of its markers, so it made none between `lastMarkTs` and `gapEndTs`.
  * 3. `startOf`: if the clock of the old timeline was ahead, its positions are after the gap. Each start of PD therefore
- *    draws an ID, and a mark names the start in which it was made.
+ *    draws an ID, and a marker names the start in which it was made.
  *
  * A recovery that can lose writes or records is a *lossy recovery*: a restart whose gap covers the whole past, because the loss
  * can be of any age. Every earlier position then violates rule 1, also for the readers of a release before
@@ -38,7 +38,7 @@ import { recordsOfEarlierCopy } from './restores.ts';
 export const START_KEY = PD_KEYS.historyStart;
 export const START_ID_KEY = PD_KEYS.historyId;
 export const RESTARTS = PD_KEYS.restarts;
-export const MARKS = PD_KEYS.marks;
+export const MARKERS = PD_KEYS.timelineMarkers;
 /** An embedded database restarts whenever it is opened. Each record takes about 100 bytes of PD's state. */
 const RESTARTS_MAX = 1024;
 /** The gap of a lossy recovery begins here. The timestamp 0 stands for the absence of a position. */
@@ -48,7 +48,7 @@ const FIRST_TS = 1n;
 export type RecoveryCause = 'unsafe-recovery' | 'lost-blocks' | 'older-copy' | 'corrupt-log' | 'lost-journal';
 
 export interface Restart {
-  /** The newest mark that PD had stored before it started, or 0. */
+  /** The newest marker that PD had stored before it started, or 0. */
   readonly lastMarkTs: bigint;
   /** The timestamps in `[gapStartTs, gapEndTs)` do not belong to this timeline. */
   readonly gapStartTs: bigint;
@@ -59,13 +59,13 @@ export interface Restart {
   readonly cause?: string;
 }
 
-export interface Mark {
+export interface TimelineMarker {
   readonly markTs: bigint;
-  /** The ID of the last restart before the mark, or 0 if PD records none. */
+  /** The ID of the last restart before the marker, or 0 if PD records none. */
   readonly startId: number;
 }
 
-/** A point in the history of a cluster, with the mark that was made when it was read, if any. */
+/** A point in the history of a cluster, with the marker that was made when it was read, if any. */
 export interface Position {
   readonly ts: bigint;
   readonly markTs?: bigint | undefined;
@@ -85,7 +85,7 @@ export function forkOf(restarts: readonly Restart[], position: Position, knownTs
   // A timestamp without a logical part stands for a time, which may be one at which the cluster was only stopped.
   const isFromOracle = logicalOf(ts) !== 0;
   const skipped = restarts.find(
-    (one) => lacksMark(one, markTs) || ((isFromOracle || isLossyRecovery(one)) && isInGap(one, ts)),
+    (one) => lacksMarker(one, markTs) || ((isFromOracle || isLossyRecovery(one)) && isInGap(one, ts)),
   );
   const readTs = laterTs(ts, markTs);
   if (skipped !== undefined || markTs === 0n || readTs > (knownTs ?? readTs)) return skipped;
@@ -101,7 +101,7 @@ export function provenForkOf(restarts: readonly Restart[], position: Position): 
   const lost = restarts.findLast(hasLostRecords);
   const known = restarts.filter((one) => !hasLostRecords(one));
   if (lost === undefined) return forkOf(known, position);
-  // The start in which an earlier mark was made may be among the lost records.
+  // The start in which an earlier marker was made may be among the lost records.
   const isBefore = laterTs(position.ts, position.markTs ?? 0n) < lost.gapEndTs;
   const start = { ...lost, lastMarkTs: lost.gapEndTs, gapStartTs: lost.gapEndTs };
   const all = [...known, start].sort((a, b) => Number(a.gapEndTs - b.gapEndTs));
@@ -112,7 +112,7 @@ export function isInGap({ gapStartTs, gapEndTs }: Restart, ts: bigint): boolean 
   return gapStartTs <= ts && ts < gapEndTs;
 }
 
-function lacksMark({ lastMarkTs, gapEndTs }: Restart, markTs: bigint): boolean {
+function lacksMarker({ lastMarkTs, gapEndTs }: Restart, markTs: bigint): boolean {
   return lastMarkTs < markTs && markTs < gapEndTs;
 }
 
@@ -152,9 +152,9 @@ export function restartName({ lastMarkTs, gapStartTs, gapEndTs, startId }: Resta
 
 /** Parses the end of a key or a path. */
 export function restartOfName(name: string): Restart | undefined {
-  const [, end, start = '', mark = '', startId] = /(\d{20})-(\d{20})-(\d{20})-(\d+)$/.exec(name) ?? [];
+  const [, end, start = '', marker = '', startId] = /(\d{20})-(\d{20})-(\d{20})-(\d+)$/.exec(name) ?? [];
   if (end === undefined || start > end) return undefined;
-  return { lastMarkTs: BigInt(mark), gapStartTs: BigInt(start), gapEndTs: BigInt(end), startId: Number(startId) };
+  return { lastMarkTs: BigInt(marker), gapStartTs: BigInt(start), gapEndTs: BigInt(end), startId: Number(startId) };
 }
 
 /** Skips the names that are not those of restarts. */
@@ -180,8 +180,8 @@ export function recordOfLossyRecovery(cause: RecoveryCause, ts: bigint, startId:
       value: utf8(cause),
     },
     { key: START_ID_KEY, value: utf8(`${startId}`) },
-    // This mark stands for those that PD may have lost, which later restarts must not lack.
-    { key: MARKS + digits(ts), value: EMPTY_BYTES },
+    // This marker stands for those that PD may have lost, which later restarts must not lack.
+    { key: MARKERS + digits(ts), value: EMPTY_BYTES },
   ];
 }
 
@@ -204,7 +204,7 @@ export function recordOfRestart(
     const handled = { key: PD_KEYS.historyLost, value: undefined };
     return [...writes, handled, ...recordOfLossyRecovery('lost-journal', gapEndTs, startId)];
   }
-  const lastMarkTs = BigInt(/\d{20}$/.exec(list(MARKS).at(-1)?.key ?? '')?.[0] ?? 0);
+  const lastMarkTs = BigInt(/\d{20}$/.exec(list(MARKERS).at(-1)?.key ?? '')?.[0] ?? 0);
   // The first start has skipped nothing. It is recorded for its ID.
   const restart = { lastMarkTs, gapStartTs: limitTs === 0n ? firstTs : limitTs, gapEndTs, startId };
   return [

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { EMPTY_BYTES, fromUtf8, type KeyRange, utf8 } from '@tessera/base';
 import { composeTimestamp, TS_MAX } from '@tessera/codec/timestamp';
-import { forkOf, MARKS, RESTARTS, restartName } from './forks.ts';
+import { forkOf, MARKERS, RESTARTS, restartName } from './forks.ts';
 import { planDeletions, splitByDeletions, uncertainTimes } from './log-deletions.ts';
 import { type LogTimeline, logForkOf } from './log-fork.ts';
 import { obstacleToPastState, rangesRewrittenSince } from './past-states.ts';
@@ -39,17 +39,17 @@ function startedPd(): MemoryPd {
   return pd;
 }
 
-test('history records: a mark that races with a restart is made again, and only the newest ones are kept', async () => {
+test('history records: a marker that races with a restart is made again, and only the newest ones are kept', async () => {
   for (const before of [0, 1]) {
     const pd = startedPd();
     pd.afterTimestamps.push(...Array(before).fill(() => {}), () => pd.start(50n, 2));
-    const mark = await pd.history.mark();
-    assert.deepEqual([mark.startId, mark.markTs >= 50n], [2, true]);
-    assert.equal(forkOf(await pd.history.restartsSince(0n), { ts: mark.markTs, ...mark }), undefined);
+    const marker = await pd.history.writeMarker();
+    assert.deepEqual([marker.startId, marker.markTs >= 50n], [2, true]);
+    assert.equal(forkOf(await pd.history.restartsSince(0n), { ts: marker.markTs, ...marker }), undefined);
     pd.ts = composeTimestamp(61_000, 0);
     for (const count of [1, 2]) {
-      await pd.history.mark();
-      assert.equal(pd.list(MARKS).length, count);
+      await pd.history.writeMarker();
+      assert.equal(pd.list(MARKERS).length, count);
     }
   }
 });
@@ -189,13 +189,17 @@ test('log deletions: a restore deletes what its backup still has, and skips what
   assert.deepEqual(parts.sort(), ['ab 8', 'bc 0', 'cd 9', 'de 0', 'ef 30', 'fz 0']);
 });
 
-test('log fork: a mark, a start or a flush of another timeline ends the log', async () => {
+test('log fork: a marker, a start or a flush of another timeline ends the log', async () => {
   const pd = startedPd();
-  const mark = await pd.history.mark();
+  const marker = await pd.history.writeMarker();
   pd.start(30n, 2);
   const [restart] = await pd.history.restartsSince(10n);
   assert.ok(restart !== undefined);
-  const own: LogTimeline = { marks: [mark], restartNames: [restartName(restart), 'other'], lastFlushes: [11n, 30n] };
+  const own: LogTimeline = {
+    markers: [marker],
+    restartNames: [restartName(restart), 'other'],
+    lastFlushes: [11n, 30n],
+  };
   const foreign = (gapEndTs: bigint): string[] => [
     restartName(restart),
     restartName({ ...restart, gapEndTs, startId: 9 }),
@@ -203,7 +207,7 @@ test('log fork: a mark, a start or a flush of another timeline ends the log', as
   const forkWith = async (changes: Partial<LogTimeline>, checkpoint = 15n): Promise<number | undefined> =>
     (await logForkOf(pd.history, checkpoint, async () => ({ ...own, ...changes })))?.startId;
   assert.equal(await forkWith({}), undefined);
-  assert.equal(await forkWith({ marks: [mark, { markTs: 20n, startId: 1 }] }), 2);
+  assert.equal(await forkWith({ markers: [marker, { markTs: 20n, startId: 1 }] }), 2);
   assert.equal(await forkWith({ lastFlushes: [11n, 20n] }), 2);
   assert.deepEqual(
     [await forkWith({ restartNames: foreign(15n) }), await forkWith({ restartNames: foreign(16n) })],
@@ -214,5 +218,5 @@ test('log fork: a mark, a start or a flush of another timeline ends the log', as
     undefined,
   );
   await pd.history.recordLossyRecovery('lost-blocks', 3);
-  assert.equal(await forkWith({ marks: [], lastFlushes: [] }), 3);
+  assert.equal(await forkWith({ markers: [], lastFlushes: [] }), 3);
 });

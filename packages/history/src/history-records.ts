@@ -16,8 +16,7 @@ import { assert, EMPTY_BYTES, fromUtf8 } from '@tessera/base';
 import { composeTimestamp, laterTs } from '@tessera/codec/timestamp';
 import type { PdCallOptions, PdClient } from '@tessera/pd-client';
 import {
-  MARKS,
-  type Mark,
+  MARKERS,
   RESTARTS,
   type RecoveryCause,
   type Restart,
@@ -26,13 +25,14 @@ import {
   restartOfName,
   START_ID_KEY,
   START_KEY,
+  type TimelineMarker,
 } from './forks.ts';
 import { digits, MetaKeys } from './meta-keys.ts';
 import { DELETIONS, INGESTIONS, type Ingestion, type RangeDeletion, RangeRecords } from './range-records.ts';
 import { missingHistoryRecord, RESTORE_PREFIX, type Restore, restoresOf } from './restores.ts';
 
-/** Older marks are removed at this interval, which is one minute. */
-const MARKS_INTERVAL = composeTimestamp(60_000, 0);
+/** Older markers are removed at this interval, which is one minute. */
+const MARKERS_INTERVAL = composeTimestamp(60_000, 0);
 /** Stores that record ingestions have their release in the git hash that they register. */
 const RECORDING_STORE = /^tessera-\d+\.\d+\./;
 
@@ -50,7 +50,7 @@ export class HistoryRecords {
   readonly #pd: Pd;
   readonly #options: PdCallOptions;
   readonly #keys: MetaKeys;
-  #marksRemovedTs = 0n;
+  #markersRemovedTs = 0n;
 
   constructor(pd: Pd, options: PdCallOptions = {}) {
     this.#pd = pd;
@@ -80,7 +80,7 @@ export class HistoryRecords {
     });
   }
 
-  /** Returns the restarts that can concern a marked position at or after `ts`: also the last one before it. */
+  /** Returns the restarts that can concern a position with a marker at or after `ts`: also the last one before it. */
   async timelineSince(ts: bigint): Promise<Restart[]> {
     const all = await this.restartsSince(0n);
     return all.filter((_, at) => (all[at + 1]?.gapEndTs ?? ts + 1n) > ts);
@@ -116,19 +116,19 @@ export class HistoryRecords {
     }
   }
 
-  /** Leaves a mark. A timeline that has the mark has all that was committed before it. */
-  async mark(): Promise<Mark> {
+  /** Writes a timeline marker. A timeline that has the marker has all that was committed before it. */
+  async writeMarker(): Promise<TimelineMarker> {
     for (;;) {
       const startId = await this.startId();
       const markTs = await this.#pd.getTimestamp(this.#options);
-      await this.#keys.put(MARKS + digits(markTs), EMPTY_BYTES);
-      // A PD that has just started may not have counted the mark. It records its start before it issues a timestamp.
-      const laterThanMark = await this.#pd.getTimestamp(this.#options);
+      await this.#keys.put(MARKERS + digits(markTs), EMPTY_BYTES);
+      // A PD that has just started may not have counted the marker. It records its start before it issues a timestamp.
+      const laterThanMarker = await this.#pd.getTimestamp(this.#options);
       if ((await this.startId()) !== startId) continue;
-      assert(laterThanMark > markTs, 'the timestamps of one start only grow');
-      if (markTs - this.#marksRemovedTs > MARKS_INTERVAL) {
-        await this.#keys.remove(MARKS, MARKS + digits(markTs));
-        this.#marksRemovedTs = markTs;
+      assert(laterThanMarker > markTs, 'the timestamps of one start only grow');
+      if (markTs - this.#markersRemovedTs > MARKERS_INTERVAL) {
+        await this.#keys.remove(MARKERS, MARKERS + digits(markTs));
+        this.#markersRemovedTs = markTs;
       }
       return { markTs, startId };
     }

@@ -7,7 +7,6 @@ export {
   hasLostRecords,
   isInGap,
   isLossyRecovery,
-  type Mark,
   type Position,
   provenForkOf,
   type RecoveryCause,
@@ -17,6 +16,7 @@ export {
   restartName,
   restartsOfNames,
   startOf,
+  type TimelineMarker,
 } from './forks.ts';
 export { HistoryRecords } from './history-records.ts';
 export { type LogDeletionPlan, planDeletions, splitByDeletions, uncertainTimes } from './log-deletions.ts';

@@ -37,7 +37,7 @@ export interface RestoreRecord {
   readonly newestTs: bigint;
   /** Reads before this timestamp would omit keys. Without it, that is `newestTs`. */
   readonly historyTs?: bigint | undefined;
-  /** The mark of the newest backup that has been restored. */
+  /** The marker of the newest backup that has been restored. */
   readonly markTs?: bigint | undefined;
   readonly startId?: number | undefined;
   /** False while the command runs, and after it was interrupted. */

@@ -55,9 +55,9 @@ export interface IncomingCopy {
   readonly appliedTs: string;
   /** The target may have transactions up to this timestamp, so the next batch must not end before it. */
   readonly pendingTs: string;
-  /** The mark in the source's history records that was made before the last batch. */
+  /** The timeline marker in the source's history records that was made before the last batch. */
   readonly markTs?: string | undefined;
-  /** The start of the source's PD in which that mark was made and the position was reached. */
+  /** The start of the source's PD in which that timeline marker was made and the position was reached. */
   readonly startId?: number | undefined;
   /** The `tso-save-interval` of the source, by which a restart of its PD can move its timestamps ahead. */
   readonly sourceWindowMs?: number | undefined;

@@ -102,7 +102,7 @@ export async function warnOfDowntime({ pd }: Client, ts: bigint): Promise<string
   return [`${text}, so this is its state as of ${timestampText(restart.gapStartTs)}`];
 }
 
-/** Rejects if `later`, which has the restarts up to its mark, does not continue the timeline of `earlier`. */
+/** Rejects if `later`, which has the restarts up to its timeline marker, does not continue the timeline of `earlier`. */
 export function checkSameTimeline(
   { restarts, markTs }: { readonly restarts: readonly Restart[]; readonly markTs: bigint },
   position: Position,

@@ -19,7 +19,7 @@ import { ALL_KEYS, assert, describeError, EMPTY_BYTES, gapsOf, type KeyRange, mu
 import { replicationOf } from '@tessera/client/extension';
 import { physicalMsOf, TXN_KEY_BYTE } from '@tessera/codec';
 import { endsWithin, orAborted } from '@tessera/env';
-import { HistoryRecords, historyStart, type Mark } from '@tessera/history';
+import { HistoryRecords, historyStart, type TimelineMarker } from '@tessera/history';
 import type { IncomingCopy } from '@tessera/pd-client/copy-records';
 import { BackupError } from '../common/backup-error.ts';
 import { describeKey, describeRange, rangesText } from '../common/describe.ts';
@@ -43,7 +43,7 @@ import { refreshFences, requireFences } from './fence.ts';
 import { loadSnapshot } from './load-snapshot.ts';
 import { RawComparison } from './raw-comparison.ts';
 import { RawFollower } from './raw-follower.ts';
-import { recordOfMark, SourceTimeline } from './source-timeline.ts';
+import { recordOfMarker, SourceTimeline } from './source-timeline.ts';
 import { StandbyVerifier } from './standby-verifier.ts';
 import { TxnFollower } from './txn-follower.ts';
 
@@ -159,16 +159,16 @@ export class CopyAttempt implements AsyncDisposable {
     const { lease, scope } = this.#context;
     await scope.checkTargetEmpty(lease.signal);
     await this.#recordMissingHistory();
-    await lease.update({ phase: 'loading', ...startAt(await this.#timeline.history.mark()), nextKey: '' });
+    await lease.update({ phase: 'loading', ...startAt(await this.#timeline.history.writeMarker()), nextKey: '' });
     lease.setAge(0);
   }
 
   /** Holds the source's GC at the applied timestamp, or starts over from the present if that is no longer possible. */
   async #resume(): Promise<void> {
     const { source, lease, scope } = this.#context;
-    const { mark, isSameTimeline } = await this.#timeline.resume();
+    const { marker, isSameTimeline } = await this.#timeline.resume();
     await this.#reopenSource();
-    const now = mark.markTs;
+    const now = marker.markTs;
     for (const spot of await this.#timeline.history.blindSpots(this.#appliedTs))
       this.#warn(`the copy stops if the comparison finds that it has missed a change: ${spot.text}`);
     lease.setAge(physicalMsOf(now) - physicalMsOf(this.#appliedTs));
@@ -179,18 +179,18 @@ export class CopyAttempt implements AsyncDisposable {
     const isHeld = isUsable && (await this.#tryHoldGc(this.#oldestNeededTs(lease.record)));
     if (!isHeld) {
       this.#warn('the changes since the last run are no longer available, so all keys are compared with the source');
-      await this.#holdGc(this.#oldestNeededTs(startAt(mark)));
+      await this.#holdGc(this.#oldestNeededTs(startAt(marker)));
     }
     // The keyspaces are listed after the timestamp was chosen, so none with data at that timestamp is missing.
     await scope.copyKeyspaces();
     await lease.advanceTimestamps(now);
     this.#maintainedMs = source.clock.monotonicMs();
     // While loading, no state has to be preserved, and the verification finds the ranges that were read earlier.
-    if (!isHeld && isLoading) await lease.update(startAt(mark));
+    if (!isHeld && isLoading) await lease.update(startAt(marker));
     this.#follower = new TxnFollower(this.#context, this.#timeline, isHeld ? this.#appliedTs : now);
     if (isHeld || isLoading) return;
     await this.#raw.synchronize();
-    lease.note({ rawTs: startAt(mark).rawTs });
+    lease.note({ rawTs: startAt(marker).rawTs });
     this.#follower.markDirty([ALL_KEYS]);
     await this.#applyBatch();
   }
@@ -485,13 +485,13 @@ export class CopyAttempt implements AsyncDisposable {
 
 type Position = Pick<IncomingCopy, 'appliedTs' | 'pendingTs' | 'markTs' | 'startId' | 'rawTs'>;
 
-/** Returns the position of a copy whose snapshot is at the mark. */
-function startAt(mark: Mark): Position {
-  const ts = mark.markTs;
+/** Returns the position of a copy whose snapshot is at the timeline marker. */
+function startAt(marker: TimelineMarker): Position {
+  const ts = marker.markTs;
   return {
     appliedTs: `${ts}`,
     pendingTs: `${ts}`,
-    ...recordOfMark(mark),
+    ...recordOfMarker(marker),
     rawTs: `${ts}`,
   };
 }

@@ -7,7 +7,7 @@ import { ignoreFault, must, parseDurationMs } from '@tessera/base';
 import { requestPd } from '@tessera/client/channels';
 import { earlierTs } from '@tessera/codec';
 import { endsWithin } from '@tessera/env';
-import { HistoryRecords, hasLostRecords, type Mark, provenForkOf, type Restart } from '@tessera/history';
+import { HistoryRecords, hasLostRecords, provenForkOf, type Restart, type TimelineMarker } from '@tessera/history';
 import { BackupError } from '../common/backup-error.ts';
 import { describeFork } from '../common/history-errors.ts';
 import type { CopyContext } from './copy-context.ts';
@@ -18,8 +18,8 @@ const TIMELINE_POLL_MS = 5000;
 export class SourceTimeline {
   readonly history: HistoryRecords;
   readonly #context: CopyContext;
-  /** The newest mark of this attempt. */
-  #mark: Mark | undefined;
+  /** The newest timeline marker of this attempt. */
+  #marker: TimelineMarker | undefined;
   #confirmedMs = 0;
 
   constructor(context: CopyContext) {
@@ -27,10 +27,10 @@ export class SourceTimeline {
     this.history = new HistoryRecords(context.source.client.pd, { signal: context.lease.signal });
   }
 
-  /** Begins an attempt with a mark. If an incomplete copy is on another timeline, it must start over. */
-  async resume(): Promise<{ readonly mark: Mark; readonly isSameTimeline: boolean }> {
-    const mark = await this.history.mark();
-    this.#mark = mark;
+  /** Begins an attempt with a timeline marker. If an incomplete copy is on another timeline, it must start over. */
+  async resume(): Promise<{ readonly marker: TimelineMarker; readonly isSameTimeline: boolean }> {
+    const marker = await this.history.writeMarker();
+    this.#marker = marker;
     await this.#noteWindow();
     const { lease } = this.#context;
     const { appliedTs, markTs = appliedTs } = lease.record;
@@ -39,26 +39,26 @@ export class SourceTimeline {
     if (restarts.some((one) => hasLostRecords(one) && one.gapEndTs > BigInt(appliedTs)))
       lease.note({ mustVerify: true });
     const fork = this.#findFork(restarts);
-    if (fork === undefined || lease.record.phase === 'loading') return { mark, isSameTimeline: fork === undefined };
+    if (fork === undefined || lease.record.phase === 'loading') return { marker, isSameTimeline: fork === undefined };
     // A recovery may have moved the source's timestamps ahead, and a promoted target must continue after them.
-    await lease.advanceTimestamps(mark.markTs);
+    await lease.advanceTimestamps(marker.markTs);
     const text = `the source is on another timeline than the target, because ${describeFork(fork)}`;
     const advice = 'Keep the target\'s data with "tessera copy promote", or copy the source into a new target';
     throw new BackupError('Backup:Refused', `${text}. ${advice}`);
   }
 
   /**
-   * Returns the mark to save with a batch, which is a new one if the batch has changes. Rejects if the source has
+   * Returns the timeline marker to save with a batch, which is a new one if the batch has changes. Rejects if the source has
    * restarted during this attempt, which may then have read from two timelines.
    */
-  async confirm(hasChanges: boolean): Promise<Mark> {
-    const last = must(this.#mark, 'a batch is applied only after the attempt has resumed');
-    const mark = hasChanges ? await this.history.mark() : { ...last, startId: await this.history.startId() };
-    if (mark.startId !== last.startId)
+  async confirm(hasChanges: boolean): Promise<TimelineMarker> {
+    const last = must(this.#marker, 'a batch is applied only after the attempt has resumed');
+    const marker = hasChanges ? await this.history.writeMarker() : { ...last, startId: await this.history.startId() };
+    if (marker.startId !== last.startId)
       throw new BackupError('Backup:Failed', 'the PD of the source has restarted or changed its leader');
-    this.#mark = mark;
+    this.#marker = marker;
     this.#confirmedMs = this.#context.source.clock.monotonicMs();
-    return mark;
+    return marker;
   }
 
   /** Waits for the source, and rejects if its timeline changes. A recovery can leave regions unavailable for long. */
@@ -88,7 +88,10 @@ export class SourceTimeline {
   }
 }
 
-/** Returns a mark in the form that the record of a copy has. */
-export function recordOfMark({ markTs, startId }: Mark): { readonly markTs: string; readonly startId: number } {
+/** Returns a timeline marker in the form that the record of a copy has. */
+export function recordOfMarker({ markTs, startId }: TimelineMarker): {
+  readonly markTs: string;
+  readonly startId: number;
+} {
   return { markTs: `${markTs}`, startId };
 }

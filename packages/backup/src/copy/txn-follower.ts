@@ -24,7 +24,7 @@ import { SafePoint } from '../common/safe-point.ts';
 import { scanBoundsOf } from '../restore/check-empty.ts';
 import type { CopyContext } from './copy-context.ts';
 import { differences, scanPages } from './scan-pages.ts';
-import { recordOfMark, type SourceTimeline } from './source-timeline.ts';
+import { recordOfMarker, type SourceTimeline } from './source-timeline.ts';
 
 /** The memory of a change in addition to its key and value. */
 const CHANGE_BYTES = 200;
@@ -76,13 +76,13 @@ export class TxnFollower implements Disposable {
       isComplete = await this.#followsDeletions(endTs, knownDeletions);
     }
     const hasChanges = this.#batch.size > 0;
-    const mark = recordOfMark(await this.#timeline.confirm(hasChanges));
-    if (hasChanges) await lease.update({ pendingTs: `${endTs}`, ...mark });
+    const marker = recordOfMarker(await this.#timeline.confirm(hasChanges));
+    if (hasChanges) await lease.update({ pendingTs: `${endTs}`, ...marker });
     for (const txn of this.#batch.values()) await txn.commit();
     this.#batch.clear();
     assert(endTs >= BigInt(lease.record.appliedTs), 'the applied timestamp of a copy must not go back');
     this.#fromTs = endTs;
-    lease.note({ appliedTs: `${endTs}`, ...mark });
+    lease.note({ appliedTs: `${endTs}`, ...marker });
     return endTs;
   }
 

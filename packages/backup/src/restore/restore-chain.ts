@@ -10,7 +10,7 @@ import { clip, must, prefixEnd } from '@tessera/base';
 import type { Client } from '@tessera/client';
 import { keyLayoutOf } from '@tessera/client/extension';
 import { laterTs } from '@tessera/codec/timestamp';
-import type { Mark } from '@tessera/history';
+import type { TimelineMarker } from '@tessera/history';
 import type { File } from '@tessera/proto/backup';
 import { BackupError } from '../common/backup-error.ts';
 import { rangesText, timestampText } from '../common/describe.ts';
@@ -129,7 +129,7 @@ export class ChainRestore {
     const step = async (
       from: bigint,
       to: bigint,
-      history: { readonly historyTs: bigint } & Partial<Mark>,
+      history: { readonly historyTs: bigint } & Partial<TimelineMarker>,
       work: (slice: Slice | undefined) => Promise<unknown>,
       check?: () => Promise<void>,
     ): Promise<void> => {

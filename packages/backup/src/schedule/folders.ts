@@ -78,7 +78,7 @@ export async function expireFolder({ storage }: Location, { name, isExpired }: F
   if (!isExpired) await storage.write(`${name}/${EXPIRED_FILE}`, EMPTY_BYTES);
 }
 
-/** The manifest goes first and the mark last, so that a partly removed folder looks neither complete nor corrupt. */
+/** The manifest goes first and the marker file last, so that a partly removed folder looks neither complete nor corrupt. */
 export async function removeFolder(root: Location, { name }: Folder): Promise<void> {
   const { storage } = root;
   // The listing of all folders may lack files that were added later (`known-files.ts`).

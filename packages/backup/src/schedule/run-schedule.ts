@@ -275,7 +275,7 @@ async function removeFullsBefore(root: Place, oldest: string, nowMs: number): Pr
   return leased;
 }
 
-/** Rewrites the checkpoint files and the truncation mark of a log, if they contradict the `checkpoint` in PD. */
+/** Rewrites the checkpoint files and the truncation file of a log, if they contradict the `checkpoint` in PD. */
 async function repairLog(client: Client, { storage }: Place, checkpoint: bigint): Promise<void> {
   const found = await readLogCheckpoints(storage);
   const now = await client.pd.getTimestamp();
@@ -285,7 +285,7 @@ async function repairLog(client: Client, { storage }: Place, checkpoint: bigint)
   const cutAt = await readTruncation(storage).catch((error: unknown) => {
     if (!(error instanceof BackupError)) throw error;
   });
-  // Without the mark, the links between the metadata files still show where the log begins.
+  // Without that file, the links between the metadata files still show where the log begins.
   if (cutAt === undefined || cutAt > checkpoint) await storage.write(TRUNCATED_FILE, utf8('0'));
 }
 

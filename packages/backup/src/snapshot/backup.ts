@@ -24,7 +24,14 @@ import { inKeyspace, keyLayoutOf } from '@tessera/client/extension';
 import { DEFAULT_KEYSPACE_ID, PD_KEYS, physicalMsOf } from '@tessera/codec';
 import type { Random } from '@tessera/env';
 import { type ExternalStorage, subfolder } from '@tessera/external-storage';
-import { forkOf, HistoryRecords, lateIngestion, type Mark, type Restart, rangesRewrittenSince } from '@tessera/history';
+import {
+  forkOf,
+  HistoryRecords,
+  lateIngestion,
+  type Restart,
+  rangesRewrittenSince,
+  type TimelineMarker,
+} from '@tessera/history';
 import type { BackupMeta, CipherInfoInit, File, StorageBackend } from '@tessera/proto/backup';
 import { MetaStorage } from '@tessera/proto/meta_storagepb';
 import { BackupError } from '../common/backup-error.ts';
@@ -178,7 +185,7 @@ class Backup {
   readonly #history: HistoryRecords;
   readonly #done: Checkpoints;
   #ts = 0n;
-  #mark: Mark = { markTs: 0n, startId: 0 };
+  #marker: TimelineMarker = { markTs: 0n, startId: 0 };
   /** The restarts of the cluster since the start of an incremental backup. */
   #restarts: readonly Restart[] = [];
   /** The ranges that an incremental backup contains in full (see `RewrittenRanges`). */
@@ -350,7 +357,7 @@ class Backup {
     if (first !== undefined) {
       this.#ts = first.endVersion;
       this.#checkSameBackup(first);
-      this.#mark = { markTs: first.markTs, startId: first.startId };
+      this.#marker = { markTs: first.markTs, startId: first.startId };
       this.#deletedRanges = first.deletedRanges;
       this.#done.resume(found);
       this.#apiVersion = found.at(-1)?.apiVersion ?? this.#apiVersion;
@@ -360,8 +367,8 @@ class Backup {
       const text = `${storage.url} is locked by another backup (${LOCK_FILE}): choose another destination`;
       throw new BackupError('Backup:Refused', text);
     }
-    this.#mark = await this.#history.mark();
-    const now = this.#mark.markTs;
+    this.#marker = await this.#history.writeMarker();
+    const now = this.#marker.markTs;
     this.#ts = ts ?? now;
     if (this.#ts > now) {
       throw new BackupError('Backup:Refused', `backup timestamp ${ts} is in the future (the cluster is at ${now})`);
@@ -410,7 +417,7 @@ class Backup {
       const text = `timestamp ${since} is on another timeline, because ${describeFork(ofBase)}`;
       throw new BackupError('Backup:Refused', `${text}. An incremental backup would mix both: take a full backup`);
     }
-    const ofParts = forkOf(restarts, { ts: this.#ts, ...this.#mark });
+    const ofParts = forkOf(restarts, { ts: this.#ts, ...this.#marker });
     if (ofParts !== undefined) {
       const text = `cannot back up the snapshot at timestamp ${this.#ts}, which is on another timeline`;
       throw new SnapshotLostError(`${text}: ${describeFork(ofParts)}. ${advice}`);
@@ -487,7 +494,7 @@ class Backup {
       startVersion: since,
       endVersion: this.#ts,
       deletedRanges: this.#deletedRanges,
-      ...this.#mark,
+      ...this.#marker,
       restarts: this.#restarts,
     };
   }

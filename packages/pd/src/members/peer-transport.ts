@@ -13,7 +13,7 @@ import { type Message, MessageType, Message as RaftMessage } from '@tessera/raft
 import type { MemberDisk } from '../state/member-disks.ts';
 import type { Transport } from '../state/raft-settings.ts';
 import type { MemberChannels } from './member-channels.ts';
-import type { Mark } from './member-marks.ts';
+import type { ProgressRecord } from './progress-records.ts';
 
 export interface PeerTransportOptions {
   readonly channels: MemberChannels;
@@ -29,10 +29,10 @@ export interface PeerTransportOptions {
   readonly onSuperseded: (url: string, generation: number) => void;
   /** Called with each incoming message. The callee owns its bytes. */
   readonly receive: (message: Message) => void;
-  /** Returns the marks to attach to outgoing messages. */
-  readonly marks: () => readonly Mark[];
-  /** Called with the marks of incoming messages, before `receive`. */
-  readonly onMarks: (marks: readonly Mark[]) => void;
+  /** Returns the progress records to attach to outgoing messages. */
+  readonly progressRecords: () => readonly ProgressRecord[];
+  /** Called with the progress records of incoming messages, before `receive`. */
+  readonly onProgressRecords: (records: readonly ProgressRecord[]) => void;
   /** Returns the state of this member's disk, to attach to outgoing messages. */
   readonly disk: () => MemberDisk | undefined;
   readonly onDisk: (raftId: number, disk: MemberDisk | undefined) => void;
@@ -116,7 +116,7 @@ export class PeerTransport implements Transport {
 
   #receive({ messages, marks, disk }: RaftMessages): void {
     this.#options.onDisk(messages[0]?.from ?? 0, disk);
-    this.#options.onMarks(marks);
+    this.#options.onProgressRecords(marks);
     for (const message of messages) {
       // Copy the data. Entries stay in memory for a long time, and a view would retain the whole receive buffer.
       for (const entry of message.entries) entry.data = entry.data.slice();
@@ -126,7 +126,7 @@ export class PeerTransport implements Transport {
 
   #sendTo(to: number, messages: readonly Message[], nowMs: number): void {
     const { origin, ownUrl } = this.#options;
-    const marks = this.#options.marks();
+    const marks = this.#options.progressRecords();
     const disk = this.#options.disk();
     const caller = this.#callers.get(to);
     if (caller?.call.closed === false && caller.call.writable && nowMs - caller.lastContactMs < RESPONSE_TIMEOUT_MS) {

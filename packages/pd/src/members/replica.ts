@@ -23,11 +23,11 @@ import type { Users } from '../users/users.ts';
 import { checkClusterOptions, checkJoinedCluster, foundingOf } from './founding.ts';
 import { JournalRepair } from './journal-repair.ts';
 import type { MemberChannels } from './member-channels.ts';
-import { MemberMarks } from './member-marks.ts';
 import type { MemberNotices } from './member-notices.ts';
 import { openPeerPort } from './peer-port.ts';
 import { registerPeerService } from './peer-service.ts';
 import { PeerTransport } from './peer-transport.ts';
+import { ProgressRecords } from './progress-records.ts';
 import { dataLossError, type MemberIdentity, removedError, TruncatedJournalError } from './rejections.ts';
 import { RestartGuard } from './restart-guard.ts';
 import { recordSuperseded, rejectIfSuperseded } from './superseded.ts';
@@ -91,7 +91,7 @@ export async function openReplica(options: ReplicaOptions): Promise<Replica> {
   const about = { name: config.name, peerUrls, binaryVersion: PD_VERSION, gitHash: PD_GIT_HASH };
   const identityOf = (memberId: bigint): MemberIdentity => ({ name: config.name, memberId, directory });
   let durable: ReplicatedLog | undefined;
-  let marks: MemberMarks | undefined;
+  let progressRecords: ProgressRecords | undefined;
   let guard: RestartGuard | undefined;
   const onRemoved = (): void => guard?.reject(removedError(identityOf(durable?.memberId ?? 0n)));
   const transport = new PeerTransport({
@@ -106,8 +106,8 @@ export async function openReplica(options: ReplicaOptions): Promise<Replica> {
     },
     onSuperseded: (url, generation) => guard?.superseded(`the member at ${url}`, generation),
     receive: (message) => guard?.receive(message),
-    marks: () => guard?.marks ?? [],
-    onMarks: (received) => guard?.learn(received),
+    progressRecords: () => guard?.progressRecords ?? [],
+    onProgressRecords: (received) => guard?.learn(received),
     disk: () => durable?.disks.own,
     onDisk: (raftId, announced) => {
       if (durable?.state.members.byRaftId(raftId) !== undefined) durable.disks.learn(raftId, announced);
@@ -123,7 +123,7 @@ export async function openReplica(options: ReplicaOptions): Promise<Replica> {
   const { placeholder } = await SpacePlaceholder.open(env, directory);
   const { tasks, clock, random } = env;
   const joinOptions = { config, channels, clock, log, peerUrls, signal, supersede };
-  components.defer(() => marks?.close());
+  components.defer(() => progressRecords?.close());
   let successor: Successor | undefined;
   let isFirstTurn = false;
   const succeed = async (): Promise<Successor> => {
@@ -167,7 +167,7 @@ export async function openReplica(options: ReplicaOptions): Promise<Replica> {
         const isSuccessor = takeOver !== undefined || start.state.kv.get(PD_KEYS.pdTakenOver) !== undefined;
         if (isSuccessor && loss === undefined) await (await succeed()).awaitTurn(start);
         isFirstTurn = isSuccessor && !start.isRestart;
-        marks = await openMarks(options, start, identityOf(start.memberId), loss !== undefined);
+        progressRecords = await openProgressRecords(options, start, identityOf(start.memberId), loss !== undefined);
       },
       transport,
       tickMs: config['tick-interval'],
@@ -176,7 +176,7 @@ export async function openReplica(options: ReplicaOptions): Promise<Replica> {
       onSync: (durationMs) => metrics.sync(durationMs),
     });
     if (loss !== undefined && !forced) {
-      opening.raft.beginAmnesia({ ...loss, committed: Math.max(loss.committed, marks?.highestIndex ?? 0) });
+      opening.raft.beginAmnesia({ ...loss, committed: Math.max(loss.committed, progressRecords?.highestIndex ?? 0) });
     }
     return opening;
   };
@@ -184,7 +184,7 @@ export async function openReplica(options: ReplicaOptions): Promise<Replica> {
     durable = await openLog();
   } catch (error) {
     const isDamaged = error instanceof JournalCorruptError || error instanceof TruncatedJournalError;
-    const hasOthers = !isAlone || (await MemberMarks.knowsOthers({ disk: env.disk, clock, log, directory }));
+    const hasOthers = !isAlone || (await ProgressRecords.knowsOthers({ disk: env.disk, clock, log, directory }));
     if (!isDamaged || !(await repair.begin(error, hasOthers))) throw error;
     durable = await openLog();
   }
@@ -203,7 +203,7 @@ export async function openReplica(options: ReplicaOptions): Promise<Replica> {
   const rejection = Promise.withResolvers<Error>();
   const restartGuard = new RestartGuard({
     durable,
-    marks: must(marks, 'the log was verified'),
+    progressRecords: must(progressRecords, 'the log was verified'),
     identity: identityOf(durable.memberId),
     channels,
     clock,
@@ -257,31 +257,34 @@ async function campaignEarly(log: ReplicatedLog, clock: Env['clock'], ending: Ab
 }
 
 /** Rejects if the member's own files prove that it has lost data, unless it is recovering from that loss. */
-async function openMarks(
+async function openProgressRecords(
   options: ReplicaOptions,
   start: LogStart,
   identity: MemberIdentity,
   isRecovering: boolean,
-): Promise<MemberMarks> {
+): Promise<ProgressRecords> {
   const { env, config, log, isEmbedded } = options;
   const directory = isEmbedded ? undefined : options.directory;
-  const marks = await MemberMarks.load({ disk: env.disk, clock: env.clock, log, directory }, raftIdOf(start.memberId));
+  const progressRecords = await ProgressRecords.load(
+    { disk: env.disk, clock: env.clock, log, directory },
+    raftIdOf(start.memberId),
+  );
   if (config['force-new-cluster']) {
-    marks.reset();
+    progressRecords.reset();
     log.warn?.('forcing a new cluster with only this member; remove --force-new-cluster before the next start');
   }
   const lastIndex = start.storage.lastIndex();
-  const isTruncated = marks.ownIndex > lastIndex && !isRecovering;
+  const isTruncated = progressRecords.ownIndex > lastIndex && !isRecovering;
   const evidence = isTruncated
-    ? `its journal ends at index ${lastIndex}, but it had reached index ${marks.ownIndex}`
-    : marks.dataLoss;
+    ? `its journal ends at index ${lastIndex}, but it had reached index ${progressRecords.ownIndex}`
+    : progressRecords.dataLoss;
   if (evidence === undefined) {
-    await marks.begin();
-    return marks;
+    await progressRecords.begin();
+    return progressRecords;
   }
-  const isAlone = isTruncated && marks.all().length === 1 && start.state.members.all().length === 1;
+  const isAlone = isTruncated && progressRecords.all().length === 1 && start.state.members.all().length === 1;
   const error = dataLossError(identity, evidence, !isAlone);
-  throw isTruncated && marks.dataLoss === undefined ? new TruncatedJournalError(error) : error;
+  throw isTruncated && progressRecords.dataLoss === undefined ? new TruncatedJournalError(error) : error;
 }
 
 /**

@@ -3,10 +3,10 @@
  * directory is an older copy, so every start begins with a probation, in which the member polls the other members.
  *
  * 1. Until the first poll has finished, the member ignores all raft messages.
- * 2. If a mark or a heartbeat proves that the member had more entries than it has now, it gets amnesia and recovers
+ * 2. If a progress record or a heartbeat proves that the member had more entries than it has now, it gets amnesia and recovers
  *    from
  *    the others. If the directory does not even know the member's last start, another process may be using the same id,
- *    so the member exits with the steps to rejoin. Marks and heartbeats are also checked after the probation.
+ *    so the member exits with the steps to rejoin. Progress records and heartbeats are also checked after the probation.
  * 3. Otherwise the member assumes that it has forgotten something that nobody can prove. It adopts the highest term of
  *    the others, grants no vote in a term that another member has entered, and helps to elect only a candidate whose
  *    log is as complete as that of every reachable voter.
@@ -24,14 +24,14 @@ import { Keys } from '../state/keys.ts';
 import { idOf, raftIdOf } from '../state/members.ts';
 import type { ReplicatedLog } from '../state/replicated-log.ts';
 import type { MemberChannels } from './member-channels.ts';
-import type { Mark, MemberMarks } from './member-marks.ts';
 import { defectOf } from './message-check.ts';
+import type { ProgressRecord, ProgressRecords } from './progress-records.ts';
 import { dataLossError, type MemberIdentity, removedError, strangerError } from './rejections.ts';
 import type { Verdicts } from './witnesses.ts';
 
 export interface RestartGuardOptions {
   readonly durable: ReplicatedLog;
-  readonly marks: MemberMarks;
+  readonly progressRecords: ProgressRecords;
   readonly identity: MemberIdentity;
   readonly channels: MemberChannels;
   readonly clock: Clock;
@@ -80,28 +80,30 @@ export class RestartGuard implements Verdicts {
     void this.#poll();
   }
 
-  /** The marks to attach to messages and responses. */
-  get marks(): readonly Mark[] {
-    const { marks, durable } = this.#options;
-    marks.forget(durable.state.members.removed().map(raftIdOf));
-    return marks.all();
+  /** The progress records to attach to messages and responses. */
+  get progressRecords(): readonly ProgressRecord[] {
+    const { progressRecords, durable } = this.#options;
+    progressRecords.forget(durable.state.members.removed().map(raftIdOf));
+    return progressRecords.all();
   }
 
-  /** Checks the marks that arrived with raft messages. */
-  learn(marks: readonly Mark[]): void {
+  /** Checks the progress records that arrived with raft messages. */
+  learn(progressRecords: readonly ProgressRecord[]): void {
     const { durable } = this.#options;
-    const own = marks.find(({ node }) => node === durable.raft.id);
-    if (own !== undefined && this.#options.marks.isUnknownStart(own.start)) {
+    const own = progressRecords.find(({ node }) => node === durable.raft.id);
+    if (own !== undefined && this.#options.progressRecords.isUnknownStart(own.start)) {
       this.#lostData('the other members know of a start of this member that the directory does not record');
     } else if (this.#phase !== 'rejected') {
       const { lastIndex } = durable.raft;
       if (own !== undefined && own.index > lastIndex) {
         this.#lostEntries(`its log ends at index ${lastIndex}, but it acknowledged index ${own.index} before`);
       }
-      // The mark of a node that is no member would block elections after the next restart. On probation, however, the
+      // The progress record of a node that is no member would block elections after the next restart. On probation, however, the
       // member list may be outdated.
-      const isMember = ({ node }: Mark): boolean => durable.state.members.byRaftId(node) !== undefined;
-      this.#options.marks.learn(this.#phase === 'trusted' ? marks.filter(isMember) : marks);
+      const isMember = ({ node }: ProgressRecord): boolean => durable.state.members.byRaftId(node) !== undefined;
+      this.#options.progressRecords.learn(
+        this.#phase === 'trusted' ? progressRecords.filter(isMember) : progressRecords,
+      );
     }
   }
 
@@ -195,14 +197,14 @@ export class RestartGuard implements Verdicts {
   #lostData(evidence: string, hasOthers = true): void {
     if (this.#phase === 'rejected') return;
     this.#phase = 'rejected';
-    const { marks, identity, onRejected } = this.#options;
-    void marks.recordDataLoss(evidence).then(() => onRejected(dataLossError(identity, evidence, hasOthers)));
+    const { progressRecords, identity, onRejected } = this.#options;
+    void progressRecords.recordDataLoss(evidence).then(() => onRejected(dataLossError(identity, evidence, hasOthers)));
   }
 
   /** A member that has not been checked yet does not announce its start, which may be that of an impostor. */
   #advance(): void {
     if (this.#phase === 'polling' || this.#phase === 'rejected') return;
-    this.#options.marks.advance(this.#options.durable.appliedIndex);
+    this.#options.progressRecords.advance(this.#options.durable.appliedIndex);
   }
 
   /** The commit index of a heartbeat is at most what this member has acknowledged to that leader in that term. */
@@ -240,7 +242,7 @@ export class RestartGuard implements Verdicts {
   }
 
   #isIncomplete(end: LogEnd): boolean {
-    if (end.lastIndex < this.#options.marks.highestIndex) return true;
+    if (end.lastIndex < this.#options.progressRecords.highestIndex) return true;
     return [...this.#responses.values()].some((response) => isBehind(end, response));
   }
 
@@ -248,7 +250,7 @@ export class RestartGuard implements Verdicts {
     const { closing, durable } = this.#options;
     const { raft } = durable;
     const isCaughtUp = raft.leader !== 0 && raft.termAt(raft.committed) === raft.term;
-    if (this.#phase === 'catching-up' && isCaughtUp && raft.lastIndex >= this.#options.marks.highestIndex) {
+    if (this.#phase === 'catching-up' && isCaughtUp && raft.lastIndex >= this.#options.progressRecords.highestIndex) {
       this.#phase = 'trusted';
     }
     return !closing.aborted && (this.#phase === 'polling' || this.#phase === 'catching-up');

@@ -14,9 +14,9 @@ import type { SchedulePorts } from './model.ts';
 import { type Operator, type OperatorSpec, Priority } from './operator.ts';
 import { Operators } from './operators.ts';
 import { Patrol } from './patrol.ts';
+import { RecentRegions } from './recent-regions.ts';
 import { Scatterer } from './scatter.ts';
 import { type OperatorSink, Schedulers } from './schedulers/schedulers.ts';
-import { SplitMarks } from './split-marks.ts';
 import { type LimitClass, StoreLimits } from './store-limits.ts';
 import { View } from './view.ts';
 
@@ -38,8 +38,8 @@ export class Coordinator {
   readonly patrol: Patrol;
   readonly schedulers: Schedulers;
   readonly scatterer = new Scatterer();
-  readonly #splits = new SplitMarks();
-  readonly #merges = new SplitMarks();
+  readonly #splits = new RecentRegions();
+  readonly #merges = new RecentRegions();
   readonly #ports: SchedulePorts;
   readonly #startMs: number;
   readonly #wake: () => void;
@@ -87,7 +87,7 @@ export class Coordinator {
     if (by === undefined || !covers(by, region)) return;
     this.operators.merged(region, by);
     this.#splits.forget(region.meta.id);
-    this.#merges.mark(by.meta.id, this.#ports.nowMs(), SETTLE_MS);
+    this.#merges.add(by.meta.id, this.#ports.nowMs(), SETTLE_MS);
   }
 
   /**
@@ -103,7 +103,7 @@ export class Coordinator {
   /** Called when IDs are allocated for a split. The resulting regions are not merged for `split-merge-interval`. */
   splitAsked(regionIds: readonly number[]): void {
     const intervalMs = this.#ports.config()['schedule.split-merge-interval'];
-    for (const id of regionIds) this.#splits.mark(id, this.#ports.nowMs(), intervalMs);
+    for (const id of regionIds) this.#splits.add(id, this.#ports.nowMs(), intervalMs);
   }
 
   /** Queues the region for a prompt check. */

@@ -20,8 +20,8 @@ import { Topology } from '../placement/topology.ts';
 import type { Influence } from './influence.ts';
 import type { SchedulePorts } from './model.ts';
 import type { OperatorKind } from './operator.ts';
+import type { RecentRegions } from './recent-regions.ts';
 import { isWorthMoving, type Load, leaderScore, regionScore } from './score.ts';
-import type { SplitMarks } from './split-marks.ts';
 import { votersOf } from './steps.ts';
 import type { LimitClass, StoreLimits } from './store-limits.ts';
 
@@ -36,9 +36,9 @@ export interface ViewParts {
   readonly takeId: () => number | undefined;
   /** Returns whether the region has an operator. */
   readonly busy: (regionId: number) => boolean;
-  readonly splits: SplitMarks;
+  readonly splits: RecentRegions;
   /** The regions that were recently the target of a merge. */
-  readonly merges?: SplitMarks;
+  readonly merges?: RecentRegions;
   /** The monotonic time at which PD started. */
   readonly startMs: number;
   /** Counts a checker event. It does nothing in a view that only serves explanations. */

@@ -5,7 +5,7 @@
 import { addLoads, BlockMiss, readCounts } from '@tessera/engine';
 import type { kvrpcpb } from '../common/messages.ts';
 import type { RegionSnapshot } from '../common/raft-kv.ts';
-import { markReads } from '../common/read-mark.ts';
+import { startCountingReads } from '../common/read-counting.ts';
 import { corruptReplica, deadlineExceeded } from '../common/region-errors.ts';
 import { continueRequest, type Reply, type RequestWork, WorkTimes } from '../common/reply.ts';
 import type { DriverOptions, RegionErrorResponse } from './driver.ts';
@@ -105,7 +105,7 @@ export class LongTasks {
       reply.done({ regionError: deadlineExceeded(task.limits?.lateText) });
       return true;
     }
-    markReads();
+    startCountingReads();
     const { blockReadBytes } = readCounts;
     try {
       const isDone = task.step();

@@ -5,7 +5,7 @@
  */
 import type { EngineSnapshot } from '@tessera/engine';
 import type { Tasks } from '@tessera/env';
-import { markReads } from '../common/read-mark.ts';
+import { startCountingReads } from '../common/read-counting.ts';
 import { MvccReader } from '../mvcc/mvcc-reader.ts';
 
 // HOT
@@ -24,7 +24,7 @@ export class IterationReader {
 
   /** Returns the reader for a request that is about to read. */
   of(snapshot: EngineSnapshot): MvccReader {
-    markReads();
+    startCountingReads();
     const shared = this.#reader;
     if (shared !== undefined && shared.snapshot === snapshot) return shared;
     const reader = new MvccReader(snapshot);

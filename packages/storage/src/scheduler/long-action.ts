@@ -8,7 +8,7 @@
  */
 import { BlockMiss } from '@tessera/engine';
 import type { RegionSnapshot } from '../common/raft-kv.ts';
-import { countReads, markReads } from '../common/read-mark.ts';
+import { countReads, startCountingReads } from '../common/read-counting.ts';
 import type { RequestWork } from '../common/reply.ts';
 import type { MvccReader } from '../mvcc/mvcc-reader.ts';
 import { type StepQueue, Steps } from '../read-pool/step-queue.ts';
@@ -69,7 +69,7 @@ export class LongAction {
       this.#end();
       return;
     }
-    markReads();
+    startCountingReads();
     let changes = 0;
     try {
       this.#reader ??= this.#scheduler.readerOf(this.#region);

@@ -22,7 +22,7 @@ import type {
   WriteListener,
   WriteStages,
 } from '../common/raft-kv.ts';
-import { markReads } from '../common/read-mark.ts';
+import { startCountingReads } from '../common/read-counting.ts';
 import { corruptReplica, deadlineExceeded, staleCommand } from '../common/region-errors.ts';
 import { noteSnapshot, noteWrite, type RequestWork, WorkTimes } from '../common/reply.ts';
 import type { MvccReader } from '../mvcc/mvcc-reader.ts';
@@ -206,7 +206,7 @@ export abstract class TxnJob implements LatchJob, WriteListener {
       const blockedMs = clock.monotonicMs() - missedMs;
       this.scheduler.stats.times.current?.blocked(KIND_INDEX[this.kind], blockedMs / 1000);
       if (times !== undefined) times.blockReadMs = blockedMs;
-      markReads();
+      startCountingReads();
       using reader = this.scheduler.readerOf(region);
       this.#attempt(region, reader);
     };

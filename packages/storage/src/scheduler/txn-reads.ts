@@ -12,7 +12,7 @@ import { EMPTY_CONTEXT } from '../common/empty-context.ts';
 import { kvrpcpb } from '../common/messages.ts';
 import type { MissingHistory } from '../common/missing-history.ts';
 import type { ReadGrant, ReadWait, RegionRejection, RegionSnapshot } from '../common/raft-kv.ts';
-import { markReads } from '../common/read-mark.ts';
+import { startCountingReads } from '../common/read-counting.ts';
 import { corruptReplica, dataIsNotReady, deadlineExceeded } from '../common/region-errors.ts';
 import {
   continueRequest,
@@ -233,7 +233,7 @@ export class TxnReads {
         times.startedMs = clock.monotonicMs();
         times.blockReadMs = times.startedMs - missedMs;
       }
-      markReads();
+      startCountingReads();
       using reader = new MvccReader(region.data, newMvccStats());
       const found = get(request, reader, key);
       this.#options.dependencies.count(reader, region, reply.work);

@@ -4,7 +4,7 @@ import { WriteBatch } from '@tessera/engine';
 import { Latches, type LatchJob } from '../common/latches.ts';
 import { kvrpcpb } from '../common/messages.ts';
 import type { RaftKv, RegionError, RegionSnapshot } from '../common/raft-kv.ts';
-import { countReads } from '../common/read-mark.ts';
+import { countReads } from '../common/read-counting.ts';
 import type { RequestWork } from '../common/reply.ts';
 import type { LockWaits } from '../lock-wait/lock-waits.ts';
 import { failureOfFault, keyErrorOf } from '../mvcc/mvcc-error.ts';

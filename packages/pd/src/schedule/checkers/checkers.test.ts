@@ -13,7 +13,7 @@ import { noRules } from '../../testing/no-rules.ts';
 import { storeView } from '../../testing/store-view.ts';
 import { Influence } from '../influence.ts';
 import type { SchedulePorts } from '../model.ts';
-import { SplitMarks } from '../split-marks.ts';
+import { RecentRegions } from '../recent-regions.ts';
 import { describeStep } from '../steps.ts';
 import { StoreLimits } from '../store-limits.ts';
 import { View } from '../view.ts';
@@ -93,7 +93,7 @@ function verdict(cluster: string, about: string, config: Partial<PdConfig> = {},
     full: () => undefined,
     takeId: () => nextId++,
     busy: () => false,
-    splits: new SplitMarks(),
+    splits: new RecentRegions(),
     startMs: 0,
     count: () => undefined,
   });

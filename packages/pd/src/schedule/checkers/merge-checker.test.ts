@@ -11,7 +11,7 @@ import { noRules } from '../../testing/no-rules.ts';
 import { storeView } from '../../testing/store-view.ts';
 import { Influence } from '../influence.ts';
 import type { SchedulePorts } from '../model.ts';
-import { SplitMarks } from '../split-marks.ts';
+import { RecentRegions } from '../recent-regions.ts';
 import { describeStep } from '../steps.ts';
 import { StoreLimits } from '../store-limits.ts';
 import { View } from '../view.ts';
@@ -83,8 +83,8 @@ function verdict(row: Case): string {
   const settings = defaultPdConfig({ 'schedule.merge-schedule-limit': 8, ...row.config });
   const stores = [1, 2, 3, 4].map((id) => storeView({ id, state: row.states?.[id] ?? 'Up' }));
   const nowMs = 10 * HOUR;
-  const splits = new SplitMarks();
-  if (row.split !== undefined) splits.mark(row.split[0], nowMs - row.split[1], HOUR);
+  const splits = new RecentRegions();
+  if (row.split !== undefined) splits.add(row.split[0], nowMs - row.split[1], HOUR);
   const ports = {
     nowMs: () => nowMs,
     config: () => settings,

@@ -21,11 +21,11 @@ import { checksumFamily, type FamilyChecksum, type GarbageHorizon } from '@tesse
 type Checksums = NonNullable<GetChecksumsResponseInit['families']>;
 
 /**
- * The context is MARK | safe point (u64) | expiry horizon (u64), big-endian. A release before `SINCE.replicaChecks`
+ * The context is MAGIC | safe point (u64) | expiry horizon (u64), big-endian. A release before `SINCE.replicaChecks`
  * skips such entries.
  */
-const MARK = utf8('tessera1');
-const CONTEXT_BYTES = MARK.length + 16;
+const MAGIC = utf8('tessera1');
+const CONTEXT_BYTES = MAGIC.length + 16;
 const FAMILIES = [CF.default, CF.lock, CF.write] as const;
 /** Values that expire this soon are not compared. It covers the duration of a check and the clock skew of stores. */
 const EXPIRY_MARGIN_SECONDS = 15 * 60;
@@ -80,9 +80,9 @@ export class RegionConsistency {
     const safePoint = await this.#safePoint(regionId);
     const peer = this.#leader(regionId);
     const storeIds = peer.region.peers.map(({ storeId }) => storeId);
-    const context = Buffer.concat([MARK], CONTEXT_BYTES);
-    context.writeBigUInt64BE(safePoint, MARK.length);
-    context.writeBigUInt64BE(BigInt(this.#nowSeconds() + EXPIRY_MARGIN_SECONDS), MARK.length + 8);
+    const context = Buffer.concat([MAGIC], CONTEXT_BYTES);
+    context.writeBigUInt64BE(safePoint, MAGIC.length);
+    context.writeBigUInt64BE(BigInt(this.#nowSeconds() + EXPIRY_MARGIN_SECONDS), MAGIC.length + 8);
     const index = store.commands.requestConsistencyCheck(regionId, context);
     if (index === undefined) throw notChecked(Status.UNAVAILABLE, regionId, 'its leader is busy; retry later');
     const results = await Promise.all(storeIds.map((storeId) => this.#fetch(storeId, { regionId, index })));
@@ -186,8 +186,8 @@ export class RegionConsistency {
 
   #onEntry(peer: Replica, index: number, context: Uint8Array): void {
     // Any other context selects a hash method of TiKV.
-    if (context.length !== CONTEXT_BYTES || !equalBytes(context.subarray(0, MARK.length), MARK)) return;
-    const view = new DataView(context.buffer, context.byteOffset + MARK.length);
+    if (context.length !== CONTEXT_BYTES || !equalBytes(context.subarray(0, MAGIC.length), MAGIC)) return;
+    const view = new DataView(context.buffer, context.byteOffset + MAGIC.length);
     const horizon = {
       api: this.#parts.api,
       safePoint: view.getBigUint64(0),

@@ -41,7 +41,7 @@ async function openBackup() {
     log: silentLogger,
     memory: new MemoryBudget(env).share('changes'),
     pd: { getTimestamp: async () => 40n },
-    history: { mark: async () => 41n, restartsSince: async () => [], ingestions: { since: async () => [] } },
+    history: { writeMarker: async () => 41n, restartsSince: async () => [], ingestions: { since: async () => [] } },
     store: {
       storeId: 1,
       replicas: { all: () => [peer], get: () => peer },

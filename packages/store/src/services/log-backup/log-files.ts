@@ -28,7 +28,7 @@ import {
   type ExternalStorage,
   openStorage,
   readLogTimeline,
-  writeLogMark,
+  writeLogMarker,
 } from '@tessera/external-storage';
 import { type HistoryRecords, logForkOf, type RangeDeletion, type Restart } from '@tessera/history';
 import {
@@ -162,7 +162,7 @@ export class LogFiles {
     const { flushTs, resolvedTs, ingestedTs = 0n, deletions = [] } = flush;
     const { storage } = this.#place;
     const { storeId, history } = this.#dependencies;
-    await writeLogMark(storage, storeId, await history.mark());
+    await writeLogMarker(storage, storeId, await history.writeMarker());
     const fileGroups = parts.length === 0 ? [] : [await this.#writeParts(parts, resolvedTs, ingestedTs)];
     const previous = this.#last ?? (await this.#lastWritten());
     const deletedTs = deletions.map(({ ts }) => ts);

@@ -1,44 +1,44 @@
 /**
- * Evidence of how far each member has come, kept outside the journal. A mark holds the member's latest start and a
- * committed index that the member had on disk. Members attach all marks that they know to their raft messages, so a
- * member with a truncated journal is contradicted by its own mark, and one with an empty or older directory by the
+ * Evidence of how far each member has come, kept outside the journal. A *progress record* holds the member's latest start and a
+ * committed index that the member had on disk. Members attach all records that they know to their raft messages, so a
+ * member with a truncated journal is contradicted by its own record, and one with an empty or older directory by the
  * copies that the other members hold.
  *
  * Two files in the data directory hold a `pdpeer.StoredMarks` after its CRC-32C and length (u32, little endian):
  *
  * - `member-start` has this member's own start, and the evidence of data loss once there is some. It is replaced
  *   atomically, and is durable before the start is announced.
- * - `member-marks` has the marks of all members. It is overwritten in the background, and ignored if it is torn. A
- *   stale mark only weakens the evidence, so no request waits for this file.
+ * - `member-marks` has the records of all members. It is overwritten in the background, and ignored if it is torn. A
+ *   stale record only weakens the evidence, so no request waits for this file.
  */
 import { crc32c, describeError, type Logger, reportUnexpected, TesseraError } from '@tessera/base';
 import { type Clock, type Disk, type DiskFile, salvageFile, type Timer } from '@tessera/env';
 import { type MemberMark, StoredMarks, type StoredMarksInit } from '@tessera/proto/pdpeer';
 
-export type Mark = Pick<MemberMark, 'node' | 'start' | 'index'>;
+export type ProgressRecord = Pick<MemberMark, 'node' | 'start' | 'index'>;
 
-export interface MarksOptions {
+export interface ProgressOptions {
   readonly disk: Disk;
   readonly clock: Clock;
   readonly log: Logger;
-  /** The data directory. If it is undefined, marks are kept in memory only. */
+  /** The data directory. If it is undefined, records are kept in memory only. */
   readonly directory: string | undefined;
 }
 
 const START_FILE = 'member-start';
-const MARKS_FILE = 'member-marks';
+const PROGRESS_FILE = 'member-marks';
 const HEADER_BYTES = 8;
 /** A start is a counter times this number, plus a nonce that distinguishes starts from two copies of one directory. */
 const NONCES = 65_536;
-/** After a power loss the marks of the other members are at most this old. The own mark is synced at once. */
+/** After a power loss the records of the other members are at most this old. The own record is synced at once. */
 const SYNC_DELAY_MS = 1000;
-/** Far more than the members of a cluster. Marks of further members are ignored. */
-const MARKS_MAX = 256;
+/** Far more than the members of a cluster. Records of further members are ignored. */
+const RECORDS_MAX = 256;
 
-export class MemberMarks {
-  readonly #options: MarksOptions;
+export class ProgressRecords {
+  readonly #options: ProgressOptions;
   readonly #node: number;
-  readonly #marks = new Map<number, Mark>();
+  readonly #records = new Map<number, ProgressRecord>();
   /** The start that the data directory recorded before this one; 0 if there was none. */
   #previousStart = 0;
   #start = 0;
@@ -49,26 +49,26 @@ export class MemberMarks {
   #syncTimer: Timer | undefined;
   #isSyncDue = false;
 
-  private constructor(options: MarksOptions, node: number) {
+  private constructor(options: ProgressOptions, node: number) {
     this.#options = options;
     this.#node = node;
   }
 
-  /** Reads the marks of the member with the raft id `node`. */
-  static async load(options: MarksOptions, node: number): Promise<MemberMarks> {
-    const marks = new MemberMarks(options, node);
-    const stored = await marks.#read(START_FILE);
-    const own = stored?.marks.find((mark) => mark.node === node);
-    marks.#previousStart = own?.start ?? 0;
-    marks.#start = marks.#previousStart;
-    if (own !== undefined) marks.#dataLoss = stored?.dataLoss || undefined;
-    for (const mark of (await marks.#read(MARKS_FILE))?.marks ?? []) marks.#merge(mark);
-    return marks;
+  /** Reads the records of the member with the raft id `node`. */
+  static async load(options: ProgressOptions, node: number): Promise<ProgressRecords> {
+    const records = new ProgressRecords(options, node);
+    const stored = await records.#read(START_FILE);
+    const own = stored?.marks.find((record) => record.node === node);
+    records.#previousStart = own?.start ?? 0;
+    records.#start = records.#previousStart;
+    if (own !== undefined) records.#dataLoss = stored?.dataLoss || undefined;
+    for (const record of (await records.#read(PROGRESS_FILE))?.marks ?? []) records.#merge(record);
+    return records;
   }
 
-  /** Whether the data directory has marks of more than one member. */
-  static async knowsOthers(options: MarksOptions): Promise<boolean> {
-    return ((await new MemberMarks(options, 0).#read(MARKS_FILE))?.marks.length ?? 0) > 1;
+  /** Whether the data directory has records of more than one member. */
+  static async knowsOthers(options: ProgressOptions): Promise<boolean> {
+    return ((await new ProgressRecords(options, 0).#read(PROGRESS_FILE))?.marks.length ?? 0) > 1;
   }
 
   /** The evidence with which this member was rejected at an earlier start, if it was. */
@@ -78,7 +78,7 @@ export class MemberMarks {
 
   /** The highest committed index that this member is known to have had on disk. */
   get ownIndex(): number {
-    return this.#marks.get(this.#node)?.index ?? 0;
+    return this.#records.get(this.#node)?.index ?? 0;
   }
 
   /** The highest index that is known to be committed. */
@@ -86,8 +86,8 @@ export class MemberMarks {
     return Math.max(0, ...this.all().map(({ index }) => index));
   }
 
-  all(): Mark[] {
-    return [...this.#marks.values()];
+  all(): ProgressRecord[] {
+    return [...this.#records.values()];
   }
 
   /** Whether `start` is a start of this member that its data directory does not know. */
@@ -97,17 +97,17 @@ export class MemberMarks {
 
   /** Discards all evidence, because the operator has accepted the loss with `--force-new-cluster`. */
   reset(): void {
-    this.#marks.clear();
+    this.#records.clear();
     this.#dataLoss = undefined;
   }
 
-  /** Records this start. On a full disk the member runs under its previous start, and its marks are not saved. */
+  /** Records this start. On a full disk the member runs under its previous start, and its records are not saved. */
   async begin(): Promise<void> {
     const { clock, directory, disk, log } = this.#options;
     if (directory === undefined) return;
     const start = (Math.floor(this.#previousStart / NONCES) + 1) * NONCES + (Math.floor(clock.wallMs()) % NONCES);
     try {
-      this.#file = await disk.open(`${directory}/${MARKS_FILE}`, 'open-or-create');
+      this.#file = await disk.open(`${directory}/${PROGRESS_FILE}`, 'open-or-create');
       await overwrite(this.#file, { marks: this.all() });
       await this.#file.sync();
       await this.#writeStart(start);
@@ -124,14 +124,14 @@ export class MemberMarks {
     this.#sync();
   }
 
-  /** Takes over the marks that another member knows, except the mark of this member. */
-  learn(marks: readonly Mark[]): void {
-    for (const mark of marks) if (mark.node !== this.#node && this.#merge(mark)) this.#save();
+  /** Takes over the records that another member knows, except the record of this member. */
+  learn(records: readonly ProgressRecord[]): void {
+    for (const record of records) if (record.node !== this.#node && this.#merge(record)) this.#save();
   }
 
-  /** Drops the marks of removed members. */
+  /** Drops the records of removed members. */
   forget(nodes: readonly number[]): void {
-    for (const node of nodes) this.#marks.delete(node);
+    for (const node of nodes) this.#records.delete(node);
   }
 
   /** Saves the evidence, so that later starts are rejected even if no other member is reachable. Never rejects. */
@@ -152,11 +152,11 @@ export class MemberMarks {
   }
 
   /** Returns whether anything was new. */
-  #merge({ node, start, index }: Mark): boolean {
-    const known = this.#marks.get(node);
-    if (known === undefined ? this.#marks.size >= MARKS_MAX : start <= known.start && index <= known.index)
+  #merge({ node, start, index }: ProgressRecord): boolean {
+    const known = this.#records.get(node);
+    if (known === undefined ? this.#records.size >= RECORDS_MAX : start <= known.start && index <= known.index)
       return false;
-    this.#marks.set(node, {
+    this.#records.set(node, {
       node,
       start: Math.max(start, known?.start ?? 0),
       index: Math.max(index, known?.index ?? 0),
@@ -194,7 +194,7 @@ export class MemberMarks {
     } catch (error) {
       reportUnexpected(this.#options.log, error, TesseraError);
       // The journal is on the same disk and reports its faults. The next change rewrites the whole file.
-      this.#options.log.debug?.('failed to save the marks of the members', { error: describeError(error) });
+      this.#options.log.debug?.('failed to save the progress records of the members', { error: describeError(error) });
     }
     this.#writing = undefined;
   }
