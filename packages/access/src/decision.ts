@@ -73,7 +73,7 @@ export function decide(who: Who, path: string, rule: Rule | undefined, keys?: It
   if (rule.isKeyed !== true) return lacks(`${need} for all keys`);
   if (keys === undefined) return DEPENDS;
   for (const range of keys) {
-    if (!usable.some(({ prefix }) => covers(prefix, range))) return lacks(`${need} for ${textOf(range)}`);
+    if (!usable.some(({ prefix }) => covers(prefix, range))) return lacks(`${need} for ${describeKeys(range)}`);
   }
   return YES;
 }
@@ -106,7 +106,7 @@ export function covers(prefix: Uint8Array, { start, end }: KeyOrRange): boolean 
 }
 
 /** Formats a range for an error message. Keys are escaped and truncated, because they can be long and binary. */
-function textOf({ start, end }: KeyOrRange): string {
+function describeKeys({ start, end }: KeyOrRange): string {
   const text = (key: Uint8Array): string => JSON.stringify(latin1(key, 0, Math.min(key.length, 64)));
   if (end === undefined) return `key ${text(start)}`;
   return `keys from ${text(start)} to ${end.length === 0 ? 'the last key' : text(end)}`;

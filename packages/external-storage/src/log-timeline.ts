@@ -34,15 +34,15 @@ export async function readLogTimeline(storage: ExternalStorage): Promise<{
   readonly restartNames: readonly string[];
   readonly lastFlushes: readonly bigint[];
 }> {
-  const textOf = async (name: string): Promise<string> => Buffer.from(await storage.read(name)).toString();
+  const readText = async (name: string): Promise<string> => Buffer.from(await storage.read(name)).toString();
   const markers: LogMarker[] = [];
   for (const { name } of await storage.list(LOG_FOLDERS.marks)) {
-    const [, markTs, startId] = /^(\d+)-(\d+)$/.exec(await textOf(name)) ?? [];
+    const [, markTs, startId] = /^(\d+)-(\d+)$/.exec(await readText(name)) ?? [];
     if (markTs !== undefined) markers.push({ markTs: BigInt(markTs), startId: Number(startId) });
   }
   const lastFlushes: bigint[] = [];
   for (const { name } of await storage.list(LOG_FOLDERS.heads)) {
-    const flush = parseHeadName(name)?.kind === 'store' ? parseFlushName(await textOf(name)) : undefined;
+    const flush = parseHeadName(name)?.kind === 'store' ? parseFlushName(await readText(name)) : undefined;
     if (flush !== undefined) lastFlushes.push(flush.flushTs);
   }
   return { markers, restartNames: await readLogRestarts(storage), lastFlushes };

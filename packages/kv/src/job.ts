@@ -130,11 +130,11 @@ const CAUSES_MAX = 8;
 function failureOf(error: unknown): JobFailure {
   const causes: string[] = [];
   for (let cause = causeOf(error); cause !== undefined && causes.length < CAUSES_MAX; cause = causeOf(cause)) {
-    causes.push(stackOf(cause) ?? textOf(cause));
+    causes.push(stackOf(cause) ?? describeFailure(cause));
   }
   const stack = stackOf(error);
   return {
-    error: textOf(error),
+    error: describeFailure(error),
     ...(stack !== undefined && { stack }),
     ...(causes.length > 0 && { cause: causes.join('\nCaused by: ') }),
   };
@@ -145,7 +145,7 @@ function isError(value: unknown): value is Error {
   return value instanceof Error || types.isNativeError(value);
 }
 
-function textOf(error: unknown): string {
+function describeFailure(error: unknown): string {
   return isError(error) ? String(error) : typeof error === 'string' ? error : show(error);
 }
 

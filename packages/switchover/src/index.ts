@@ -1,6 +1,6 @@
 /** The switchover of a running cluster from TiKV to Tessera, and back, for `tessera migrate`. */
 export type { Connect } from '@tessera/pd/takeover';
-export type { Finding } from './findings.ts';
+export type { PreflightFinding } from './findings.ts';
 export { PdSwitchover, type StopCommand } from './pd/pd-switchover.ts';
 export { revertPd } from './pd/revert.ts';
 export { IMPLEMENTATION_NAMES, type Implementation } from './stores/pd-admin.ts';

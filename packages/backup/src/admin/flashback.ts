@@ -73,13 +73,13 @@ export async function flashback(client: Client, options: FlashbackOptions): Prom
 }
 
 type Outcome = { readonly regionError: { readonly message: string } | undefined; readonly error: string };
-type Step = (found: LedRegion, range: KeyRange) => Promise<Outcome>;
+type RegionRequest = (found: LedRegion, range: KeyRange) => Promise<Outcome>;
 
 /**
  * Several ranges map to one region if regions have merged since the ranges were computed. These ranges share one call,
  * unless that call fails.
  */
-function oncePerRegion(step: Step): Step {
+function oncePerRegion(step: RegionRequest): RegionRequest {
   const calls = new Map<string, Promise<Outcome>>();
   return (found, range) => {
     const id = `${found.region.id}/${found.region.regionEpoch?.version}`;
@@ -149,7 +149,7 @@ class Flashback {
     return regions.some(({ isInFlashback }) => isInFlashback);
   }
 
-  async #all(ranges: readonly KeyRange[], step: Step): Promise<void> {
+  async #all(ranges: readonly KeyRange[], step: RegionRequest): Promise<void> {
     const once = oncePerRegion(step);
     const queue = ranges[Symbol.iterator]();
     const failed = new AbortController();
@@ -173,7 +173,7 @@ class Flashback {
    * Runs the step on every region that now overlaps the range. Each call covers the region's whole share of the
    * flashback, because the region resumes serving as soon as one call has finished.
    */
-  async #one({ startKey, endKey }: KeyRange, step: Step): Promise<void> {
+  async #one({ startKey, endKey }: KeyRange, step: RegionRequest): Promise<void> {
     const { client } = this.#cluster;
     let at: Uint8Array | undefined = startKey;
     while (at !== undefined) {

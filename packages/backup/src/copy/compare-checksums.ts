@@ -39,7 +39,7 @@ export interface Difference {
 }
 
 /** The result of comparing the start of a range. */
-export interface Step {
+export interface PartComparison {
   readonly endKey: Uint8Array;
   readonly bytes: number;
   readonly difference?: Difference | undefined;
@@ -75,7 +75,11 @@ export async function compareChecksums(
 }
 
 /** Compares as much as one request to the source covers. It holds no GC, and rejects if GC has interfered. */
-export async function compareFirstPart(context: CopyContext, rest: KeyRange, snapshots: Snapshots): Promise<Step> {
+export async function compareFirstPart(
+  context: CopyContext,
+  rest: KeyRange,
+  snapshots: Snapshots,
+): Promise<PartComparison> {
   const { source, lease } = context;
   const wanted = await readFirstChecksum(source, rest, readAt(context, snapshots.sourceTs));
   const found = await readChecksum(lease.cluster, [wanted], readAt(context, snapshots.targetTs));

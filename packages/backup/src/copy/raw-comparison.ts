@@ -11,7 +11,7 @@ import type { DataSet } from '../common/inventory.ts';
 import { scanBoundsOf } from '../restore/check-empty.ts';
 import { isSameChecksum, readChecksum, readFirstChecksum } from '../verify/checksums.ts';
 import { unstableRanges } from '../verify/difference.ts';
-import type { Difference, Step } from './compare-checksums.ts';
+import type { Difference, PartComparison } from './compare-checksums.ts';
 import type { CopyContext } from './copy-context.ts';
 import type { RawFollower } from './raw-follower.ts';
 import { differences, scanPages } from './scan-pages.ts';
@@ -23,7 +23,7 @@ const READ_KEYS = 16;
 /** A key is copied with its remaining TTL, so it expires a little later or earlier in the target. */
 const TTL_SLACK_SECONDS = 60;
 
-export interface RawStep extends Step {
+export interface RawStep extends PartComparison {
   /** The keys that differed, without the keyspace prefix. */
   readonly suspects: readonly Uint8Array[];
 }

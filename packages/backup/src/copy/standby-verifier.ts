@@ -9,7 +9,7 @@ import { describeError, must, TesseraError } from '@tessera/base';
 import { sleep } from '@tessera/env';
 import type { DataSet } from '../common/inventory.ts';
 import { advancePass, nextRange, PASS_REST_MS, restMsAfter } from '../verify/pass.ts';
-import { compareFirstPart, type Difference, type Snapshots, type Step } from './compare-checksums.ts';
+import { compareFirstPart, type Difference, type PartComparison, type Snapshots } from './compare-checksums.ts';
 import type { CopyContext } from './copy-context.ts';
 import type { RawComparison } from './raw-comparison.ts';
 
@@ -82,7 +82,7 @@ export class StandbyVerifier {
     const progress = lease.record.verification ?? {};
     const set = nextRange(sets, progress) ?? must(nextRange(sets, {}), 'a followed source has a data set');
     const beganMs = source.clock.monotonicMs();
-    const step: Step & { readonly suspects?: readonly Uint8Array[] } = set.isRaw
+    const step: PartComparison & { readonly suspects?: readonly Uint8Array[] } = set.isRaw
       ? await raw.compareFirstPart(set)
       : await compareFirstPart(this.#context, set, snapshots);
     const restMs = restMsAfter(source.clock.monotonicMs() - beganMs, step.bytes, bytesPerSec);

@@ -172,7 +172,7 @@ interface RoundContext extends VerifyOptions {
   noteDamage(flaws: readonly FileFlaw[]): Promise<boolean>;
 }
 
-interface Step {
+interface RangeComparison {
   readonly rebuilt: RangeChecksum;
   readonly differs: boolean;
 }
@@ -251,7 +251,7 @@ class Round implements Disposable {
   }
 
   /** Compares the start of the range. */
-  async #compare(plan: RestorePlan, set: DataSet): Promise<Step> {
+  async #compare(plan: RestorePlan, set: DataSet): Promise<RangeComparison> {
     const { client, inventory, signal, bytesMax = CHANGES_BYTES_MAX } = this.#context;
     const { isRaw } = set;
     const chain = plan.parts.find((part) => part.set?.isRaw === isRaw && rangesOverlap(part.set, set))?.chain;

@@ -2,14 +2,14 @@
 import { formatSize } from '@tessera/base';
 import { SingleBar } from 'cli-progress';
 
-export interface Step {
+export interface ProgressReport {
   readonly done: number;
   readonly total: number;
   readonly bytes: number;
 }
 
 export interface ProgressBar {
-  update(step: Step): void;
+  update(step: ProgressReport): void;
   stop(): void;
 }
 

@@ -29,7 +29,7 @@ const NOT_PLAIN = /\\|^ | $/g;
 const NOT_ASCII = /[^ -~]/gu;
 
 /** Decodes `bytes` as UTF-8. Returns undefined if they are not valid UTF-8. */
-export function textOf(bytes: Uint8Array): string | undefined {
+export function tryDecodeUtf8(bytes: Uint8Array): string | undefined {
   try {
     return new TextDecoder('utf-8', { fatal: true, ignoreBOM: true }).decode(bytes);
   } catch {
@@ -39,7 +39,7 @@ export function textOf(bytes: Uint8Array): string | undefined {
 
 /** Returns the escaped form. {@link unescapeBytes} is the inverse. */
 export function escapeBytes(bytes: Uint8Array): string {
-  const text = textOf(bytes);
+  const text = tryDecodeUtf8(bytes);
   if (text === undefined) {
     // Escape byte by byte, because parts of a binary key could be valid UTF-8 by accident.
     return Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length)
@@ -121,6 +121,6 @@ export function shownKey(bytes: Uint8Array, { hex }: KeyForm): string {
 export function jsonKey(name: string, bytes: Uint8Array, { hex, escaped }: KeyForm): Record<string, string> {
   if (hex === true) return { [name]: toHex(bytes) };
   if (escaped === true) return { [name]: escapeBytes(bytes) };
-  const text = textOf(bytes);
+  const text = tryDecodeUtf8(bytes);
   return text === undefined ? { [`${name}Hex`]: toHex(bytes) } : { [name]: text };
 }

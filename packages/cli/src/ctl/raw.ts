@@ -4,7 +4,7 @@ import { Command, Option } from 'commander';
 import { UsageError } from '../common/failure.ts';
 import { parsePositive } from '../common/options.ts';
 import { json, print, terminal } from '../common/terminal.ts';
-import { jsonKey, type KeyForm, readKey, readValue, shownKey, textOf, withKeyForm } from './key-text.ts';
+import { jsonKey, type KeyForm, readKey, readValue, shownKey, tryDecodeUtf8, withKeyForm } from './key-text.ts';
 import { mapped, printJsonArray, printTable } from './listing.ts';
 import { isJson, withRawClient } from './session.ts';
 
@@ -54,7 +54,7 @@ const CONTROL = /\r(?!\n)|(?![\r\n\t\u200d])\p{C}/u;
 
 function printValue(value: Uint8Array, options: KeyForm): void {
   const asked = options.hex === true || options.escaped === true;
-  const text = asked || terminal.asciiOnly ? undefined : textOf(value);
+  const text = asked || terminal.asciiOnly ? undefined : tryDecodeUtf8(value);
   const isPlain = text !== undefined && !CONTROL.test(text);
   print(isPlain ? text : shownKey(value, options));
   if (isPlain || asked) return;

@@ -4,7 +4,7 @@ import { TesseraError, toHex } from '@tessera/base';
 import type { Client, TableCheck, TableInfo, TableProblem } from '@tessera/client';
 import { migrationsIn } from '@tessera/client/extension';
 import { Command } from 'commander';
-import { existingTable, jsonRow, jsonValue, parseCondition, textOf } from '../bulk/formats/table-values.ts';
+import { existingTable, formatField, jsonRow, jsonValue, parseCondition } from '../bulk/formats/table-values.ts';
 import { UsageError } from '../common/failure.ts';
 import { parseCount } from '../common/options.ts';
 import { json, print, terminal, visible } from '../common/terminal.ts';
@@ -173,7 +173,7 @@ async function printRows(client: Client, name: string, options: TableOptions): P
   print(
     formatTable(
       Object.keys(columns),
-      rows.map((row) => types.map(([column, type]) => textOf(row[column], type) ?? 'NULL')),
+      rows.map((row) => types.map(([column, type]) => formatField(row[column], type) ?? 'NULL')),
     ),
   );
   if (cursor !== undefined) terminal.err(`There are more rows. Continue with --cursor=${cursor}\n`);

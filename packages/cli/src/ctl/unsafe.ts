@@ -72,12 +72,12 @@ function showCommand(): Command {
   return new Command('show').description('show the progress of the recovery').action((_, command: Command) =>
     withPd(command, async (api, options) => {
       const stages = await api.get<readonly StageJson[]>(`${PATH}/show`);
-      print(isJson(options) ? json(stages) : stages.map(textOf).join('\n'));
+      print(isJson(options) ? json(stages) : stages.map(formatStage).join('\n'));
     }),
   );
 }
 
-function textOf({ info, time, actions = {}, details = [] }: StageJson): string {
+function formatStage({ info, time, actions = {}, details = [] }: StageJson): string {
   const lines = Object.entries(actions).flatMap(([store, texts]) => texts.map((text) => `${store}: ${text}`));
   return [
     `${time === undefined ? '' : `${time}  `}${info}`,

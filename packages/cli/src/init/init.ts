@@ -259,9 +259,9 @@ async function ensureUser(
     if (grants.length === 0) throw new UsageError("specify the user's permissions, for example with --read or --write");
     return await api.post<NewToken>('/users', { name, grants, common_names: [name] });
   }
-  const textOf = (list: readonly GrantJson[]): string =>
+  const canonicalGrants = (list: readonly GrantJson[]): string =>
     String(list.map(({ role, prefix }) => `${role} ${prefix.toLowerCase()}`).sort());
-  if (grants.length > 0 && textOf(grants) !== textOf(user.grants)) {
+  if (grants.length > 0 && canonicalGrants(grants) !== canonicalGrants(user.grants)) {
     const present = (await describeGrants(api, user.grants, {})).join(', ');
     throw new UsageError(`the user ${name} already exists with other permissions (${present}): ${remedy}`);
   }

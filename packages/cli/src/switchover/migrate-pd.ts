@@ -4,7 +4,7 @@ import { createNodeEnv } from '@tessera/env/node';
 import { GrpcClient } from '@tessera/grpc';
 import { parseEndpoint } from '@tessera/pd-client';
 import { PdHttpClient } from '@tessera/pd-client/http';
-import { type Connect, type Finding, PdSwitchover, revertPd } from '@tessera/switchover';
+import { type Connect, PdSwitchover, type PreflightFinding, revertPd } from '@tessera/switchover';
 import { Command } from 'commander';
 import { stopOnSignal } from '../bulk/database.ts';
 import {
@@ -61,7 +61,7 @@ export function migratePdCommand(): Command {
   return command;
 }
 
-function warn({ check, message }: Finding): void {
+function warn({ check, message }: PreflightFinding): void {
   terminal.err(`warning: [${check}] ${visible(message)}\n`);
 }
 

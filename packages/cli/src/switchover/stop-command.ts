@@ -4,7 +4,7 @@
  */
 import { spawn } from 'node:child_process';
 import { describeError } from '@tessera/base';
-import type { Finding, StopCommand } from '@tessera/switchover';
+import type { PreflightFinding, StopCommand } from '@tessera/switchover';
 import { UsageError } from '../common/failure.ts';
 
 const SIGNAL = '{signal}';
@@ -16,8 +16,8 @@ export function stopCommandOf(command: string): StopCommand {
   return { check: () => check(command), run: () => run(command.replaceAll(SIGNAL, '9')) };
 }
 
-async function check(command: string): Promise<Finding[]> {
-  const finding = (severity: Finding['severity'], message: string): Finding[] => [
+async function check(command: string): Promise<PreflightFinding[]> {
+  const finding = (severity: PreflightFinding['severity'], message: string): PreflightFinding[] => [
     { check: 'stop-command', severity, message },
   ];
   const fails = (work: Promise<void>): Promise<string | undefined> => work.then(() => undefined, describeError);

@@ -25,7 +25,7 @@ const KERNEL_SETTINGS = [
 ] as const;
 
 /** Undefined where the kernel has no such file. */
-async function textOf(path: string): Promise<string | undefined> {
+async function readKernelFile(path: string): Promise<string | undefined> {
   return await readFile(path, 'utf8').then(
     (text) => text.trim(),
     () => undefined,
@@ -86,7 +86,7 @@ async function load(): Promise<readonly MachineItem[]> {
   );
   const total = spent.reduce((sum, [, ms]) => sum + ms, 0);
   const [load1 = 0, load5 = 0, load15 = 0] = loadavg();
-  const memory = (await textOf('/proc/meminfo')) ?? '';
+  const memory = (await readKernelFile('/proc/meminfo')) ?? '';
   const bytes = (name: string): number | undefined => {
     const match = new RegExp(`^${name}:\\s+(\\d+) kB$`, 'm').exec(memory);
     return match === null ? undefined : Number(match[1]) * 1024;
@@ -109,9 +109,11 @@ async function load(): Promise<readonly MachineItem[]> {
 
 async function system(): Promise<readonly MachineItem[]> {
   const found = await Promise.all(
-    KERNEL_SETTINGS.map(async (path) => [path.replaceAll('/', '.'), await textOf(`/proc/sys/${path}`)] as const),
+    KERNEL_SETTINGS.map(
+      async (path) => [path.replaceAll('/', '.'), await readKernelFile(`/proc/sys/${path}`)] as const,
+    ),
   );
-  const huge = await textOf('/sys/kernel/mm/transparent_hugepage/enabled');
+  const huge = await readKernelFile('/sys/kernel/mm/transparent_hugepage/enabled');
   const values = found.flatMap(([name, value]) => (value === undefined ? [] : [[name, value] as const]));
   return [
     { kind: 'system', name: 'sysctl', values: Object.fromEntries(values) },
@@ -121,7 +123,7 @@ async function system(): Promise<readonly MachineItem[]> {
 
 async function fileSystemId(path: string): Promise<number | undefined> {
   // Containers on one machine have different host names, but share the boot ID.
-  const machine = (await textOf('/proc/sys/kernel/random/boot_id')) ?? statistic(hostname, '')();
+  const machine = (await readKernelFile('/proc/sys/kernel/random/boot_id')) ?? statistic(hostname, '')();
   const found = await stat(path).catch(() => undefined);
   return found && createHash('sha256').update(`${machine}/${found.dev}`).digest().readUIntBE(0, 6);
 }

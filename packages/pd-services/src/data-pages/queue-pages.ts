@@ -69,7 +69,7 @@ async function listJobs(client: Client, request: RouteRequest): Promise<QueueJob
     jobs: jobs.map(({ id, state, value, attempts, dueAt, error, failedAt }) => ({
       id,
       state,
-      value: textOf(value),
+      value: previewValue(value),
       attempts,
       dueMs: dueAt?.getTime(),
       error,
@@ -117,7 +117,7 @@ async function readerOf(client: Client): Promise<Reader> {
   return { source, nowMs: sharedServicesOf(client).clock.steadyMs(source.ts) };
 }
 
-function textOf(value: unknown): string {
+function previewValue(value: unknown): string {
   const text = inspect(value, { depth: 4, breakLength: Infinity, compact: true, maxStringLength: VALUE_LENGTH_MAX });
   return text.length <= VALUE_LENGTH_MAX ? text : `${text.slice(0, VALUE_LENGTH_MAX)}…`;
 }

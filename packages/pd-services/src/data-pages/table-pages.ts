@@ -45,11 +45,11 @@ function summaryOf({ name, id, definition, indexes }: TableInfo): SstSummary {
 
 function cellOf(value: unknown): string | null {
   if (value === null || value === undefined) return null;
-  const text = textOf(value);
+  const text = formatCell(value);
   return text.length <= CELL_LENGTH_MAX ? text : `${text.slice(0, CELL_LENGTH_MAX)}…`;
 }
 
-function textOf(value: NonNullable<unknown>): string {
+function formatCell(value: NonNullable<unknown>): string {
   if (types.isUint8Array(value)) return `0x${toHex(value.subarray(0, CELL_LENGTH_MAX))}`;
   if (types.isDate(value)) return value.toJSON() ?? 'invalid date';
   return typeof value === 'object' ? JSON.stringify(value) : String(value);

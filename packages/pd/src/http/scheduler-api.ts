@@ -163,8 +163,8 @@ function initialConfig(pd: PdContext, type: string, body: Body): SchedulerConfig
   switch (type) {
     case SCATTER_RANGE:
       return {
-        'start-key': keyOf('start_key', textOf(body, 'start_key')),
-        'end-key': keyOf('end_key', textOf(body, 'end_key')),
+        'start-key': keyOf('start_key', optionalText(body, 'start_key')),
+        'end-key': keyOf('end_key', optionalText(body, 'end_key')),
       };
     case GRANT_HOT_REGION:
       rejectIfRunning(pd, HOT_REGION);
@@ -181,13 +181,13 @@ function initialConfig(pd: PdContext, type: string, body: Body): SchedulerConfig
 
 /** Parses a balance-range job. Several ranges, such as the partitions of a table, are separated by commas. */
 function jobOf(body: Body): JobRequest {
-  const timeout = textOf(body, 'timeout') || '30m';
+  const timeout = optionalText(body, 'timeout') || '30m';
   const timeoutMs = parseDurationMs(timeout);
   if (timeoutMs === undefined || timeoutMs > MAX_PAUSE_SECONDS * 1000) {
     throw new HttpError(400, `timeout must be a duration of at most one year, got ${timeout}`);
   }
-  const starts = textOf(body, 'start-key').split(',', MAX_RANGES + 1);
-  const ends = textOf(body, 'end-key').split(',', MAX_RANGES + 1);
+  const starts = optionalText(body, 'start-key').split(',', MAX_RANGES + 1);
+  const ends = optionalText(body, 'end-key').split(',', MAX_RANGES + 1);
   if (starts.length > MAX_RANGES) throw new HttpError(400, `a job can have at most ${MAX_RANGES} ranges`);
   if (starts.length !== ends.length) {
     throw new HttpError(
@@ -208,7 +208,7 @@ function rejectIfRunning(pd: PdContext, other: string): void {
   throw new HttpError(400, `${other} is running, please remove it first`);
 }
 
-function textOf(body: Body, name: string): string {
+function optionalText(body: Body, name: string): string {
   return body.has(name) ? body.text(name) : '';
 }
 

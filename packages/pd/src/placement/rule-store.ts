@@ -105,7 +105,7 @@ export class RuleStore {
     if (known === undefined) return { ...rule, follows, version: 0, createdSeconds: nowSeconds };
     const { version, createdSeconds } = known;
     const next = { ...rule, follows, version, createdSeconds };
-    return textOf(next) === textOf({ ...known, follows }) ? known : { ...next, version: version + 1 };
+    return serializeRule(next) === serializeRule({ ...known, follows }) ? known : { ...next, version: version + 1 };
   }
 
   /** Returns the writes for the rules that differ from the stored ones. */
@@ -113,7 +113,7 @@ export class RuleStore {
     const prefix = this.#parts.keys.placementRulePrefix;
     return this.#differences(
       prefix,
-      after.all().map((rule) => [prefix + fileOf(rule), textOf(rule)]),
+      after.all().map((rule) => [prefix + fileOf(rule), serializeRule(rule)]),
     );
   }
 
@@ -169,7 +169,11 @@ export class RuleStore {
     const next = defaultRule(after);
     const { keys, storage } = this.#parts;
     const isKept = storage.list(keys.placementRulePrefix).length > 0;
-    if (!isKept || !after['replication.enable-placement-rules'] || textOf(next) === textOf(defaultRule(before)))
+    if (
+      !isKept ||
+      !after['replication.enable-placement-rules'] ||
+      serializeRule(next) === serializeRule(defaultRule(before))
+    )
       return [];
     const rule = this.current.get(DEFAULT_GROUP, DEFAULT_RULE);
     if (rule === undefined || rule.startKey !== '' || rule.endKey !== '') {
@@ -184,11 +188,11 @@ export class RuleStore {
     }
     const { count, locationLabels, isolationLevel } = next;
     const changed = { ...rule, count, locationLabels, isolationLevel, version: rule.version + 1 };
-    return [{ key: keys.placementRulePrefix + fileOf(rule), value: textOf(changed) }];
+    return [{ key: keys.placementRulePrefix + fileOf(rule), value: serializeRule(changed) }];
   }
 }
 
-function textOf(rule: Rule): string {
+function serializeRule(rule: Rule): string {
   return JSON.stringify(ruleJson(rule));
 }
 

@@ -5,10 +5,10 @@ import { isHealthy, isVoter, peerOn } from '../cluster/region-peers.ts';
 import { planMerge } from './merge.ts';
 import { type OperatorSpec, Priority } from './operator.ts';
 import { planMembers, present, replaced, type Wanted, without } from './plan.ts';
-import type { Step } from './steps.ts';
+import type { OperatorStep } from './steps.ts';
 import type { View } from './view.ts';
 
-function spec(name: string, brief: string, steps: readonly Step[]): OperatorSpec {
+function spec(name: string, brief: string, steps: readonly OperatorStep[]): OperatorSpec {
   return {
     desc: `admin-${name}`,
     brief,
@@ -26,12 +26,17 @@ function whyNotTarget(view: View, storeId: number): string | undefined {
   return store.state === 'Up' || store.state === 'Disconnected' ? undefined : `store ${storeId} is ${store.state}`;
 }
 
-function members(view: View, region: RegionInfo, wanted: readonly Wanted[], leaderStore?: number): Step[] | string {
+function members(
+  view: View,
+  region: RegionInfo,
+  wanted: readonly Wanted[],
+  leaderStore?: number,
+): OperatorStep[] | string {
   const steps = planMembers(region, wanted, { leaderStore, mayLead: view.mayLead, takeId: () => view.takeId() });
   return steps.length === 0 ? `region ${region.meta.id} already has the requested peers` : steps;
 }
 
-function made(name: string, brief: string, steps: Step[] | string): OperatorSpec | string {
+function made(name: string, brief: string, steps: OperatorStep[] | string): OperatorSpec | string {
   return typeof steps === 'string' ? steps : spec(name, brief, steps);
 }
 

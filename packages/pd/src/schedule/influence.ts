@@ -2,7 +2,7 @@
 import type { RegionInfo } from '../cluster/region-info.ts';
 import { peerOn } from '../cluster/region-peers.ts';
 import type { Operator } from './operator.ts';
-import type { Step } from './steps.ts';
+import type { OperatorStep } from './steps.ts';
 
 export interface StoreInfluence {
   leaders: number;
@@ -54,7 +54,7 @@ export class Influence {
   }
 }
 
-function changesOf(step: Step, region: RegionInfo): Change[] {
+function changesOf(step: OperatorStep, region: RegionInfo): Change[] {
   const sizeMib = region.stats.approximateSizeMib;
   if (step.kind === 'transfer-leader') {
     return [

@@ -6,7 +6,7 @@ import type { RegionInfo } from '../cluster/region-info.ts';
 import { isJoint, isLearner, peerOn } from '../cluster/region-peers.ts';
 import type { OperatorSpec } from './operator.ts';
 import { planMembers } from './plan.ts';
-import type { Step } from './steps.ts';
+import type { OperatorStep } from './steps.ts';
 import type { View } from './view.ts';
 
 function areNeighbours(a: RegionInfo, b: RegionInfo): boolean {
@@ -25,7 +25,7 @@ export function planMerge(
   const moves = planMoves(view, source, target);
   if (typeof moves === 'string') return moves;
   const spec = { ...about, brief: `merge: region ${source.meta.id} to ${target.meta.id}` };
-  const merge = (passive: boolean): Step => ({ kind: 'merge-region', source, target, passive });
+  const merge = (passive: boolean): OperatorStep => ({ kind: 'merge-region', source, target, passive });
   return {
     ...spec,
     steps: [...moves, merge(false)],
@@ -36,7 +36,7 @@ export function planMerge(
 /**
  * If the source's leader has to move, it goes to the store of the target's leader, which will lead the merged region.
  */
-function planMoves(view: View, source: RegionInfo, target: RegionInfo): Step[] | string {
+function planMoves(view: View, source: RegionInfo, target: RegionInfo): OperatorStep[] | string {
   const wanted = target.meta.peers.map((peer) => ({
     storeId: peer.storeId,
     role: isLearner(peer) ? ('learner' as const) : ('voter' as const),

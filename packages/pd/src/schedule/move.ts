@@ -7,7 +7,7 @@ import { isLearner, isVoter, peerOn } from '../cluster/region-peers.ts';
 import type { StoreView } from '../cluster/store-view.ts';
 import type { Rule } from '../placement/rule.ts';
 import { planMembers, type Wanted } from './plan.ts';
-import type { Step } from './steps.ts';
+import type { OperatorStep } from './steps.ts';
 import type { View } from './view.ts';
 
 /** The store of a peer before and after a move, which may be the same, and the peer's placement rule. */
@@ -98,7 +98,7 @@ export function planMove(
   fromStore: number,
   toStore: number,
   { keepsLead = false, cost = (store) => view.regionScore(store) }: MoveOptions = {},
-): Step[] | string {
+): OperatorStep[] | string {
   const to = view.store(toStore);
   const group = view.groupOf(toStore);
   if (to === undefined || group === view.homeOf(region))
@@ -123,7 +123,7 @@ export function planMoves(
   region: RegionInfo,
   moves: ReadonlyMap<number, number>,
   keepsLead = false,
-): Step[] | string {
+): OperatorStep[] | string {
   const peers = region.meta.peers.map((peer) => {
     const { id, role, isWitness } = peer;
     const storeId = moves.get(peer.storeId);

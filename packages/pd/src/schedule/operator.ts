@@ -1,6 +1,6 @@
 /** An operator: a short list of steps for one region, with its origin, reason and progress. */
 import { epochOf, type RegionInfo } from '../cluster/region-info.ts';
-import { confVerGain, describeStep, type Step } from './steps.ts';
+import { confVerGain, describeStep, type OperatorStep } from './steps.ts';
 
 /** Determines which schedule limit applies. GetOperator also reports it. */
 export type OperatorKind =
@@ -26,7 +26,7 @@ export interface OperatorSpec {
   readonly brief: string;
   readonly kind: OperatorKind;
   readonly priority: Priority;
-  readonly steps: readonly Step[];
+  readonly steps: readonly OperatorStep[];
   /** A human-readable reason for the operator. */
   readonly reason: string;
   /** Whether the operator may start even if store limits are reached. */
@@ -43,7 +43,7 @@ export class Operator implements OperatorSpec {
   readonly brief: string;
   readonly kind: OperatorKind;
   readonly priority: Priority;
-  readonly steps: readonly Step[];
+  readonly steps: readonly OperatorStep[];
   readonly reason: string;
   readonly unlimited: boolean;
   readonly regionId: number;
@@ -83,14 +83,15 @@ export class Operator implements OperatorSpec {
     this.stepStartedMs = nowMs;
   }
 
-  get current(): Step | undefined {
+  get current(): OperatorStep | undefined {
     return this.steps[this.step];
   }
 
   /** Returns how much of the increase in `conf_ver` this operator's own steps can account for. */
   confVerGain(region: RegionInfo): number {
     let gain = 0;
-    for (let i = 0; i <= this.step && i < this.steps.length; i++) gain += confVerGain(this.steps[i] as Step, region);
+    for (let i = 0; i <= this.step && i < this.steps.length; i++)
+      gain += confVerGain(this.steps[i] as OperatorStep, region);
     return gain;
   }
 

@@ -11,7 +11,7 @@ import { type ConfigKey, EXPLICIT_LEADER_LIMIT } from '../config/items.ts';
 import { Influence } from './influence.ts';
 import type { SchedulePorts } from './model.ts';
 import { Operator, type OperatorKind, type OperatorSpec, type OperatorState, Priority } from './operator.ts';
-import { describeStep, flawOf, isDone, orderOf, repeatMs, type Step, timeoutOf } from './steps.ts';
+import { describeStep, flawOf, isDone, type OperatorStep, orderOf, repeatMs, timeoutOf } from './steps.ts';
 import type { LimitClass, StoreLimits } from './store-limits.ts';
 
 const LIMITS: Readonly<Partial<Record<OperatorKind, ConfigKey>>> = {
@@ -163,7 +163,7 @@ export class Operators {
       this.#ports.events.limited(spec.desc, spec.kind);
       return full;
     }
-    const flaw = flawOf(spec.steps[0] as Step, known);
+    const flaw = flawOf(spec.steps[0] as OperatorStep, known);
     if (flaw !== undefined) return flaw;
     if (spec.unlimited === true || spec.priority >= Priority.urgent) return undefined;
     const { approximateSizeMib } = region.stats;
@@ -206,7 +206,7 @@ export class Operators {
 
   #ending(
     operator: Operator,
-    step: Step,
+    step: OperatorStep,
     region: RegionInfo,
     nowMs: number,
   ): { readonly state: OperatorState; readonly why: string } | undefined {
@@ -216,7 +216,7 @@ export class Operators {
       const why = `the membership was changed outside this operator: conf_ver ${operator.epoch.confVer} -> ${confVer}`;
       return { state: 'cancelled', why };
     }
-    const last = operator.steps.at(-1) as Step;
+    const last = operator.steps.at(-1) as OperatorStep;
     // Cancel a merge early if the source was split while its peers were moving to the target's stores.
     const flaw = flawOf(step, region) ?? (last.kind === 'merge-region' ? flawOf(last, region) : undefined);
     if (flaw !== undefined) return { state: 'cancelled', why: flaw };
@@ -225,7 +225,7 @@ export class Operators {
     return { state: 'timeout', why: `step timed out after ${limitMs / 1000} s: ${describeStep(step)}` };
   }
 
-  #send(step: Step, region: RegionInfo): void {
+  #send(step: OperatorStep, region: RegionInfo): void {
     const { leader, meta } = region;
     const order = orderOf(step, region);
     if (order === undefined || leader === undefined) return;

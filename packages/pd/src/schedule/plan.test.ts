@@ -4,7 +4,7 @@ import * as metapb from '@tessera/proto/metapb';
 import fc from 'fast-check';
 import { ownRegion, type RegionInfo, regionFromMeta } from '../cluster/region-info.ts';
 import { planMembers, type Wanted } from './plan.ts';
-import { confVerGain, flawOf, isDone, orderOf, type Step } from './steps.ts';
+import { confVerGain, flawOf, isDone, type OperatorStep, orderOf } from './steps.ts';
 
 const { Voter, Learner, IncomingVoter, DemotingVoter } = metapb.PeerRole;
 
@@ -144,7 +144,7 @@ test('plan: invalid memberships are rejected', () => {
 });
 
 test('steps: adding a peer is done only when it has caught up', () => {
-  const step: Step = { kind: 'add-learner', storeId: 2, peerId: 5 };
+  const step: OperatorStep = { kind: 'add-learner', storeId: 2, peerId: 5 };
   const region = info(
     [
       { id: 1, storeId: 1, role: Voter },
@@ -171,7 +171,7 @@ test('steps: an impossible step reports the reason', () => {
     2,
   );
   const ref = (storeId: number) => ({ storeId, peerId: storeId });
-  const cases: [Step, RegExp][] = [
+  const cases: [OperatorStep, RegExp][] = [
     [{ kind: 'transfer-leader', fromStore: 1, toStore: 4 }, /store 4 has no peer to become the leader/],
     [{ kind: 'transfer-leader', fromStore: 1, toStore: 2 }, /is not a voter/],
     [{ kind: 'promote-learner', storeId: 4, peerId: 4 }, /peer 4 on store 4 no longer exists/],
@@ -184,7 +184,7 @@ test('steps: an impossible step reports the reason', () => {
 });
 
 test('plan: a joint state is not left while its leader is being demoted, which a store would reject', () => {
-  const step: Step = { kind: 'leave-joint', promote: [], demote: [{ storeId: 1, peerId: 1 }] };
+  const step: OperatorStep = { kind: 'leave-joint', promote: [], demote: [{ storeId: 1, peerId: 1 }] };
   const peers = [
     { id: 1, storeId: 1, role: DemotingVoter },
     { id: 2, storeId: 2, role: Voter },

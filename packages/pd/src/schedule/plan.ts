@@ -5,7 +5,7 @@
  */
 import type { RegionInfo } from '../cluster/region-info.ts';
 import { downSeconds, isJoint, isLearner, isPending, isVoter, peerOn } from '../cluster/region-peers.ts';
-import type { PeerRef, Step } from './steps.ts';
+import type { OperatorStep, PeerRef } from './steps.ts';
 
 export interface Wanted {
   readonly storeId: number;
@@ -21,7 +21,11 @@ export interface PlanOptions {
 }
 
 /** Returns the steps (none if the membership already matches), or the reason why the change is impossible. */
-export function planMembers(region: RegionInfo, wanted: readonly Wanted[], options: PlanOptions): Step[] | string {
+export function planMembers(
+  region: RegionInfo,
+  wanted: readonly Wanted[],
+  options: PlanOptions,
+): OperatorStep[] | string {
   if (isJoint(region)) return 'the region is in joint state';
   if (region.leader === undefined) return 'the region has no leader';
   if (new Set(wanted.map(({ storeId }) => storeId)).size !== wanted.length) return 'a store is listed twice';
@@ -44,7 +48,7 @@ export function planMembers(region: RegionInfo, wanted: readonly Wanted[], optio
     else if (role === 'voter') promote.push(ref);
     if (role === undefined) remove.push(ref);
   }
-  const steps: Step[] = [];
+  const steps: OperatorStep[] = [];
   for (const [storeId, role] of roles) {
     const peerId = options.takeId();
     if (peerId === undefined) return 'no peer IDs are available yet; try again';
@@ -95,7 +99,7 @@ function nextLeader(
 }
 
 /** A single change uses a simple configuration change. Several changes enter and leave a joint configuration. */
-function changes(promote: readonly PeerRef[], demote: readonly PeerRef[]): Step[] {
+function changes(promote: readonly PeerRef[], demote: readonly PeerRef[]): OperatorStep[] {
   if (promote.length + demote.length > 1) {
     return [
       { kind: 'enter-joint', promote, demote },

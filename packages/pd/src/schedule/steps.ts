@@ -21,7 +21,7 @@ export interface PeerRef {
   readonly peerId: number;
 }
 
-export type Step =
+export type OperatorStep =
   | { readonly kind: 'transfer-leader'; readonly fromStore: number; readonly toStore: number }
   | ({ readonly kind: 'add-learner' } & PeerRef)
   | ({ readonly kind: 'promote-learner' } & PeerRef)
@@ -61,7 +61,7 @@ function roleOf(region: RegionInfo, { storeId, peerId }: PeerRef): metapb.PeerRo
 }
 
 /** Returns whether the region's heartbeat shows that the step is complete. */
-export function isDone(step: Step, region: RegionInfo): boolean {
+export function isDone(step: OperatorStep, region: RegionInfo): boolean {
   switch (step.kind) {
     case 'transfer-leader':
       return region.leader?.storeId === step.toStore;
@@ -124,7 +124,7 @@ function isRole(region: RegionInfo, ref: PeerRef, ...roles: (metapb.PeerRole | u
 }
 
 /** Returns why the step has become impossible in the region's current state, or undefined if it is still possible. */
-export function flawOf(step: Step, region: RegionInfo): string | undefined {
+export function flawOf(step: OperatorStep, region: RegionInfo): string | undefined {
   switch (step.kind) {
     case 'transfer-leader': {
       const target = peerOn(region, step.toStore);
@@ -167,7 +167,7 @@ function missing({ storeId, peerId }: PeerRef): string {
 }
 
 /** Returns how much of the increase in `conf_ver` this step accounts for. */
-export function confVerGain(step: Step, region: RegionInfo): number {
+export function confVerGain(step: OperatorStep, region: RegionInfo): number {
   switch (step.kind) {
     case 'add-learner':
       return roleOf(region, step) === undefined ? 0 : 1;
@@ -191,7 +191,7 @@ export function confVerGain(step: Step, region: RegionInfo): number {
 type Order = Pick<pdpb.RegionHeartbeatResponseInit, 'changePeerV2' | 'transferLeader' | 'splitRegion' | 'merge'>;
 
 /** Returns the command for the leader, or undefined if the step only has to wait. */
-export function orderOf(step: Step, region: RegionInfo): Order | undefined {
+export function orderOf(step: OperatorStep, region: RegionInfo): Order | undefined {
   switch (step.kind) {
     case 'transfer-leader': {
       const peer = peerOn(region, step.toStore);
@@ -245,18 +245,18 @@ const MINUTE_MS = 60_000;
 const SLOW_MS = 10 * MINUTE_MS;
 const SLOW_MS_PER_MIB = 500;
 
-export function timeoutOf(step: Step, sizeMib: number): number {
+export function timeoutOf(step: OperatorStep, sizeMib: number): number {
   if (step.kind === 'merge-region') return step.passive ? Number.POSITIVE_INFINITY : SLOW_MS;
   return step.kind === 'add-learner' ? SLOW_MS + sizeMib * SLOW_MS_PER_MIB : MINUTE_MS;
 }
 
 /** Returns the interval at which a possibly lost command is resent. It is longer for steps that move data. */
-export function repeatMs(step: Step): number {
+export function repeatMs(step: OperatorStep): number {
   const slow = step.kind === 'add-learner' || step.kind === 'remove-learner' || step.kind === 'merge-region';
   return slow ? 5000 : 2000;
 }
 
-export function describeStep(step: Step): string {
+export function describeStep(step: OperatorStep): string {
   switch (step.kind) {
     case 'transfer-leader':
       return `transfer leader from store ${step.fromStore} to store ${step.toStore}`;
@@ -293,7 +293,7 @@ function describeJoint({ promote, demote }: JointStep): string {
 }
 
 /** Returns the step that takes a region out of its current joint state. */
-export function leaveJointOf(region: RegionInfo): Step {
+export function leaveJointOf(region: RegionInfo): OperatorStep {
   const refs = (role: metapb.PeerRole): PeerRef[] =>
     region.meta.peers
       .filter((peer) => isChanging(peer) && peer.role === role)

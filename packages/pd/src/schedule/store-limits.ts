@@ -6,7 +6,7 @@
  * full rate, and balancing uses what remains.
  */
 import type { LimitType, StoreRates } from '../cluster/store-view.ts';
-import { describeStep, type Step } from './steps.ts';
+import { describeStep, type OperatorStep } from './steps.ts';
 
 /** The cost of a full-sized region, which is the unit of the configured rates. */
 const REGION_COST = 1000;
@@ -40,7 +40,12 @@ export class StoreLimits {
   }
 
   /** Describes the first step that exceeds a limit. Returns undefined if all steps may proceed. */
-  obstacle(steps: readonly Step[], sizeMib: number, nowMs: number, who: LimitClass = 'balance'): string | undefined {
+  obstacle(
+    steps: readonly OperatorStep[],
+    sizeMib: number,
+    nowMs: number,
+    who: LimitClass = 'balance',
+  ): string | undefined {
     for (const step of steps) {
       const type = typeOf(step);
       if (type === undefined || !('storeId' in step)) continue;
@@ -51,7 +56,7 @@ export class StoreLimits {
     return undefined;
   }
 
-  take(steps: readonly Step[], sizeMib: number, nowMs: number, who: LimitClass = 'balance'): void {
+  take(steps: readonly OperatorStep[], sizeMib: number, nowMs: number, who: LimitClass = 'balance'): void {
     const cost = costOf(sizeMib);
     if (cost === 0) return;
     for (const step of steps) {
@@ -85,7 +90,7 @@ export class StoreLimits {
   }
 }
 
-function typeOf(step: Step): LimitType | undefined {
+function typeOf(step: OperatorStep): LimitType | undefined {
   if (step.kind === 'add-learner') return 'add-peer';
   return step.kind === 'remove-learner' ? 'remove-peer' : undefined;
 }

@@ -17,7 +17,7 @@ const lengths = new Uint8Array(SLOTS);
 const kept = new Uint8Array(SLOTS * BYTES_MAX);
 
 /** Bytes `[start, start + length)` as UTF-8; malformed sequences become U+FFFD. */
-export function textOf(buffer: Uint8Array, start: number, length: number): string {
+export function internedText(buffer: Uint8Array, start: number, length: number): string {
   if (length > BYTES_MAX) return utf8Slice.call(buffer, start, start + length);
   if (length === 0) return '';
   const first = buffer[start] as number;

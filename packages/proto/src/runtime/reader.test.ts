@@ -5,7 +5,7 @@ import { Context, GetRequest, PrewriteRequest, RawPutRequest } from '../gen/kvrp
 import { RegionEpoch } from '../gen/metapb.ts';
 import { BatchCommandsRequest } from '../gen/tikvpb.ts';
 import { Expr } from '../gen/tipb.ts';
-import { textOf } from './intern.ts';
+import { internedText } from './intern.ts';
 import { DecodeError, MAX_NESTING, Reader } from './reader.ts';
 import { Writer } from './writer.ts';
 
@@ -137,7 +137,7 @@ test('text: short strings decode correctly regardless of the intern cache', () =
   for (let run = 0; run < 20_000; run++) {
     const text = Array.from({ length: random.int(0, 9) }, () => random.pick(alphabet)).join('');
     const bytes = Buffer.from(`>${text}<`);
-    assert.equal(textOf(bytes, 1, bytes.length - 2), text);
+    assert.equal(internedText(bytes, 1, bytes.length - 2), text);
   }
-  assert.equal(textOf(Uint8Array.of(0x61, 0xff), 0, 2), 'a\ufffd');
+  assert.equal(internedText(Uint8Array.of(0x61, 0xff), 0, 2), 'a\ufffd');
 });

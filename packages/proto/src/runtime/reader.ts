@@ -7,7 +7,7 @@
  * HOT: no allocation except the views of bytes fields.
  */
 import { EMPTY_BYTES } from '@tessera/base';
-import { textOf } from './intern.ts';
+import { internedText } from './intern.ts';
 
 /** Malformed or over-limit protobuf input. */
 export class DecodeError extends Error {
@@ -238,7 +238,7 @@ export class Reader {
   /** UTF-8; malformed sequences become U+FFFD. */
   string(): string {
     const start = this.passBytes();
-    return textOf(this.buffer, start, this.position - start);
+    return internedText(this.buffer, start, this.position - start);
   }
 
   /** Enters a length-delimited field: narrows `limit` and returns the old one for {@link leave}. */

@@ -23,7 +23,7 @@ import {
   u64Bytes,
 } from '@tessera/pd/takeover';
 import * as metapb from '@tessera/proto/metapb';
-import type { Finding } from '../findings.ts';
+import type { PreflightFinding } from '../findings.ts';
 import { leftBehind } from './pd-findings.ts';
 
 type Json = Readonly<Record<string, unknown>>;
@@ -39,7 +39,11 @@ export interface ShownConfigs {
 }
 
 /** Returns the keys with which an empty PD of TiKV continues the cluster, except for the cluster ID. */
-export function convertForTikv(state: PdState, configs: ShownConfigs, findings: Finding[]): Map<string, Uint8Array> {
+export function convertForTikv(
+  state: PdState,
+  configs: ShownConfigs,
+  findings: PreflightFinding[],
+): Map<string, Uint8Array> {
   const keys = keysOf(state);
   findings.push(...lossesForTikv(state, keys, configs));
   const result = new Map<string, Uint8Array>();
@@ -54,7 +58,7 @@ export function convertForTikv(state: PdState, configs: ShownConfigs, findings: 
   return result;
 }
 
-function* lossesForTikv(state: PdState, keys: Keys, { own }: ShownConfigs): Generator<Finding> {
+function* lossesForTikv(state: PdState, keys: Keys, { own }: ShownConfigs): Generator<PreflightFinding> {
   const schedulers = liveKeys(state, keys.schedulerPrefix).map(({ key }) => key.slice(keys.schedulerPrefix.length));
   if (schedulers.length > 0)
     yield leftBehind(
@@ -102,7 +106,7 @@ function* safePointsForTikv(state: PdState, keys: Keys): Generator<[string, stri
  * Returns the document for TiKV's PD. It must have every setting, because that PD ignores its config file once a document
  * is stored, and gives a missing setting a value that is not always its default.
  */
-function settingsForTikv({ own, tikv }: ShownConfigs, findings: Finding[]): string {
+function settingsForTikv({ own, tikv }: ShownConfigs, findings: PreflightFinding[]): string {
   const document = structuredClone(tikv) as Record<string, unknown>;
   const known = new Set(CONFIG.leaves(sectionsOf(tikv)).map(([key]) => key));
   const usual = new Map(CONFIG.leaves(configJson(defaultPdConfig())));

@@ -1,8 +1,8 @@
 /** The findings and the refusal that both directions of a switchover of PD share. */
 import { NOT_CARRIED, TakeoverError } from '@tessera/pd/takeover';
-import { type Finding, warning } from '../findings.ts';
+import { type PreflightFinding, warning } from '../findings.ts';
 
-export function leftBehind(what: string): Finding {
+export function leftBehind(what: string): PreflightFinding {
   return warning(NOT_CARRIED, what);
 }
 

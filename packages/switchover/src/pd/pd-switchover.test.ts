@@ -14,7 +14,7 @@ import * as keyspacepb from '@tessera/proto/keyspacepb';
 import * as metapb from '@tessera/proto/metapb';
 import * as pdpb from '@tessera/proto/pdpb';
 import * as resource from '@tessera/proto/resource_manager';
-import type { Finding } from '../findings.ts';
+import type { PreflightFinding } from '../findings.ts';
 import { PdSwitchover } from './pd-switchover.ts';
 import { revertPd } from './revert.ts';
 
@@ -81,7 +81,7 @@ class Scene {
   readonly old: TikvPdModel;
   readonly findings: string[] = [];
   readonly steps: string[] = [];
-  stopFindings: Finding[] = [];
+  stopFindings: PreflightFinding[] = [];
   readonly failures = new Map<number, unknown>();
   /** Called at every point at which a process can be killed. */
   onEvent: () => void = () => undefined;

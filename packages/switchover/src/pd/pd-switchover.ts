@@ -12,7 +12,7 @@ import { GrpcError, Status } from '@tessera/grpc';
 import { type Connect, sharesUrl, TakeoverError } from '@tessera/pd/takeover';
 import type * as pdpb from '@tessera/proto/pdpb';
 import { Takeover, TakeoverPhase, type TakeoverStatus } from '@tessera/proto/pdpeer';
-import { error, type Finding, requireNoErrors, warning } from '../findings.ts';
+import { error, type PreflightFinding, requireNoErrors, warning } from '../findings.ts';
 import { leftBehind, notReady } from './pd-findings.ts';
 
 const STATUS_CALL = { timeoutMs: 3000 };
@@ -30,7 +30,7 @@ const PAUSED = 'The cluster is paused until the move is complete: remove the cau
 /** Stops all members of TiKV's PD. */
 export interface StopCommand {
   /** Returns what can be found out about the command without stopping anything. */
-  check(): Promise<readonly Finding[]>;
+  check(): Promise<readonly PreflightFinding[]>;
   /** It is called again if the move is repeated. */
   run(): Promise<void>;
 }
@@ -40,7 +40,7 @@ export interface PdSwitchoverOptions {
   readonly connect: Connect;
   /** The peer URL of any successor. */
   readonly successor: string;
-  readonly onFinding: (finding: Finding) => void;
+  readonly onFinding: (finding: PreflightFinding) => void;
   readonly onStep: (message: string) => void;
   /** Abandons the move if it is not committed yet, and is ignored afterward. */
   readonly signal?: AbortSignal | undefined;
@@ -138,7 +138,7 @@ export class PdSwitchover {
 
   async #rehearse(members: readonly TakeoverStatus[], stop: StopCommand | undefined): Promise<void> {
     const { peerUrls } = must(members[0], 'a successor lists itself');
-    const findings = new Map<string, Finding>();
+    const findings = new Map<string, PreflightFinding>();
     // One member at a time, because TiKV's PD is serving the cluster.
     for (const url of peerUrls) {
       const rehearsal = await this.#options
@@ -203,7 +203,7 @@ function isCommitted({ phase }: TakeoverStatus): boolean {
 }
 
 /** Clients know only the URLs of the old members, and each old member must be known to have stopped. */
-function checkMembers(members: readonly TakeoverStatus[], predecessors: readonly pdpb.Member[]): Finding[] {
+function checkMembers(members: readonly TakeoverStatus[], predecessors: readonly pdpb.Member[]): PreflightFinding[] {
   const problems: string[] = [];
   const succeeds = ({ clientUrls }: TakeoverStatus, old: pdpb.Member): boolean =>
     old.clientUrls.some((url) =>

@@ -28,7 +28,7 @@ import {
   u64Bytes,
 } from '@tessera/pd/takeover';
 import * as etcd from '@tessera/proto/etcdserverpb';
-import { error, type Finding, requireNoErrors } from '../findings.ts';
+import { error, type PreflightFinding, requireNoErrors } from '../findings.ts';
 import { convertForTikv, type ShownConfigs } from './convert-for-tikv.ts';
 import { notReady } from './pd-findings.ts';
 
@@ -47,7 +47,7 @@ export interface RevertOptions {
   /** Only reports the findings, and changes nothing. */
   readonly isCheck?: boolean | undefined;
   /** Called before the commit point with everything that does not carry over. */
-  readonly onFinding: (finding: Finding) => void;
+  readonly onFinding: (finding: PreflightFinding) => void;
   readonly onStep: (text: string) => void;
 }
 
@@ -111,8 +111,8 @@ async function reach(connect: Connect, endpoints: readonly string[], isTessera: 
   throw new TakeoverError(`cannot reach ${isTessera ? "Tessera's" : "TiKV's"} PD at ${reasons.join('; ')}`);
 }
 
-function checkSource(state: PdState): Finding[] {
-  const findings: Finding[] = [];
+function checkSource(state: PdState): PreflightFinding[] {
+  const findings: PreflightFinding[] = [];
   const leased = liveKeys(state).find(({ lease }) => lease !== 0n);
   if (leased !== undefined) {
     const advice = 'stop TiDB, TiCDC and BR, and wait until their leases have expired';

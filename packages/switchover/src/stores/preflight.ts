@@ -4,7 +4,7 @@ import { type BulkCluster, hasChangefeeds, runConcurrently } from '@tessera/back
 import { describeError, formatSize, parseDurationMs, parseSize, prefixEnd, SINCE, utf8 } from '@tessera/base';
 import { PD_KEYS } from '@tessera/codec';
 import { MetaStorage } from '@tessera/proto/meta_storagepb';
-import { error, type Finding, warning } from '../findings.ts';
+import { error, type PreflightFinding, warning } from '../findings.ts';
 import {
   IMPLEMENTATION_NAMES,
   type Implementation,
@@ -70,7 +70,7 @@ export async function preflight(
   cluster: BulkCluster,
   admin: PdAdmin,
   options: PreflightOptions,
-): Promise<Finding<Check>[]> {
+): Promise<PreflightFinding<Check>[]> {
   const stores = await admin.stores();
   const pd = await admin.settings();
   const hasRules = isTrue(pd.get('replication.enable-placement-rules'));
@@ -105,8 +105,8 @@ function isTrue(value: unknown): boolean {
   return value === true || value === 'true';
 }
 
-function checkStore(store: StoreInfo): Finding<Check>[] {
-  const findings: Finding<Check>[] = [];
+function checkStore(store: StoreInfo): PreflightFinding<Check>[] {
+  const findings: PreflightFinding<Check>[] = [];
   const name = storeText(store);
   const engine = store.labels.get('engine') ?? 'tikv';
   if (engine.startsWith('tiflash')) {
@@ -118,7 +118,7 @@ function checkStore(store: StoreInfo): Finding<Check>[] {
   return findings;
 }
 
-function checkVersions(stores: readonly StoreInfo[]): Finding<Check>[] {
+function checkVersions(stores: readonly StoreInfo[]): PreflightFinding<Check>[] {
   const versions = new Set(stores.filter(({ implementation }) => implementation === 'tikv').map((s) => s.version));
   for (const tested of TIKV_VERSIONS_TESTED) versions.delete(tested);
   return [...versions].map((version) => {
@@ -131,7 +131,7 @@ function checkVersions(stores: readonly StoreInfo[]): Finding<Check>[] {
   });
 }
 
-function checkStoreSettings(store: StoreInfo, config: Settings | undefined): Finding<Check>[] {
+function checkStoreSettings(store: StoreInfo, config: Settings | undefined): PreflightFinding<Check>[] {
   if (config === undefined) return [];
   const name = storeText(store);
   if (store.implementation === 'tessera') {
@@ -143,7 +143,7 @@ function checkStoreSettings(store: StoreInfo, config: Settings | undefined): Fin
       ),
     ];
   }
-  const findings: Finding<Check>[] = [];
+  const findings: PreflightFinding<Check>[] = [];
   const engine = config.get('storage.engine') ?? 'raft-kv';
   if (engine !== 'raft-kv') {
     const text = `${name} has storage.engine = "${engine}", whose snapshots Tessera cannot read`;
@@ -164,7 +164,7 @@ function checkStoreSettings(store: StoreInfo, config: Settings | undefined): Fin
 }
 
 /** Released versions of TiKV compare common names exactly, so the same list must not admit more clients in Tessera. */
-function checkNameMatching(name: string, config: Settings): Finding<Check>[] {
+function checkNameMatching(name: string, config: Settings): PreflightFinding<Check>[] {
   const isRestricted = String(config.get('security.cert-allowed-cn') ?? '') !== '';
   if (!isRestricted || config.get('security.cert-allowed-match') === 'exact') return [];
   const text = `${name} admits every common name that contains an entry of security.cert-allowed-cn, unlike TiKV`;
@@ -176,8 +176,8 @@ function checkNameMatching(name: string, config: Settings): Finding<Check>[] {
   ];
 }
 
-function compareSettings(configs: ReadonlyMap<StoreInfo, Settings>, to: Implementation): Finding<Check>[] {
-  const findings: Finding<Check>[] = [];
+function compareSettings(configs: ReadonlyMap<StoreInfo, Settings>, to: Implementation): PreflightFinding<Check>[] {
+  const findings: PreflightFinding<Check>[] = [];
   const all = [...configs].sort(([a], [b]) => a.id - b.id);
   /** Describes the first source and target store for whose values of `key` `differs` is true. */
   const find = (key: string, differs: (source: unknown, target: unknown) => boolean): string | undefined => {
@@ -218,8 +218,8 @@ function compareSettings(configs: ReadonlyMap<StoreInfo, Settings>, to: Implemen
   return findings;
 }
 
-function checkPd(pd: Settings): Finding<Check>[] {
-  const findings: Finding<Check>[] = [];
+function checkPd(pd: Settings): PreflightFinding<Check>[] {
+  const findings: PreflightFinding<Check>[] = [];
   if (isTrue(pd.get('schedule.enable-witness'))) {
     findings.push(error('feature', 'Tessera does not support witness peers: set enable-witness to false in PD'));
   }
@@ -242,7 +242,7 @@ function checkTargets(
   pd: Settings,
   rules: readonly PlacementRule[],
   to: Implementation,
-): Finding<Check>[] {
+): PreflightFinding<Check>[] {
   const kind = IMPLEMENTATION_NAMES[to];
   const targets = stores.filter(({ implementation, state }) => implementation === to && state !== 'Offline');
   const replicas = Number(pd.get('replication.max-replicas'));
@@ -250,7 +250,7 @@ function checkTargets(
     const text = `max-replicas is ${replicas}, but the cluster has ${targets.length} ${kind} stores`;
     return [error('store-count', `${text}: start ${replicas - targets.length} more`)];
   }
-  const findings: Finding<Check>[] = [];
+  const findings: PreflightFinding<Check>[] = [];
   const sum = (list: readonly StoreInfo[], key: 'usedBytes' | 'availableBytes'): number =>
     list.reduce((total, store) => total + store[key], 0);
   const sources = stores.filter(({ implementation }) => implementation !== to);
@@ -282,8 +282,8 @@ async function checkRegions(
   cluster: BulkCluster,
   stores: readonly StoreInfo[],
   to: Implementation,
-): Promise<Finding<Check>[]> {
-  const findings: Finding<Check>[] = [];
+): Promise<PreflightFinding<Check>[]> {
+  const findings: PreflightFinding<Check>[] = [];
   const regions = await cluster.regions(NO_KEY, NO_KEY);
   const witnessed = regions.find(({ peers }) => peers.some(({ isWitness }) => isWitness));
   if (witnessed !== undefined) {
@@ -300,7 +300,7 @@ async function checkRegions(
   return findings;
 }
 
-async function checkFeeds(cluster: BulkCluster): Promise<Finding<Check>[]> {
+async function checkFeeds(cluster: BulkCluster): Promise<PreflightFinding<Check>[]> {
   const { pd } = cluster.client;
   const tasks = utf8(PD_KEYS.logBackupTasks);
   const { kvs } = await pd.call(MetaStorage.Get, { key: tasks, rangeEnd: prefixEnd(tasks), limit: 1 });

@@ -17,7 +17,7 @@ import { compareBytes, isBeforeEnd } from '@tessera/base';
 import type { Client } from '@tessera/client';
 import { sleep } from '@tessera/env';
 import { type Peer, PeerRole, type Region } from '@tessera/proto/metapb';
-import { type Finding, requireNoErrors } from '../findings.ts';
+import { type PreflightFinding, requireNoErrors } from '../findings.ts';
 import { SwitchoverError } from '../switchover-error.ts';
 import { compareReplicas } from './compare-replicas.ts';
 import { type IdentifyStore, IMPLEMENTATION_NAMES, type Implementation, PdAdmin, type StoreInfo } from './pd-admin.ts';
@@ -91,7 +91,7 @@ export class StoreSwitchover implements Disposable {
   }
 
   /** `to` defaults to the direction of the migration in progress, and otherwise to Tessera. */
-  async check(to?: Implementation): Promise<Finding[]> {
+  async check(to?: Implementation): Promise<PreflightFinding[]> {
     return await this.#preflight(to ?? (await this.#records.load())?.to ?? 'tessera', true);
   }
 
@@ -177,7 +177,7 @@ export class StoreSwitchover implements Disposable {
     return (await this.#admin.stores()).filter(({ implementation }) => implementation !== to);
   }
 
-  #preflight(to: Implementation, needsTargets: boolean): Promise<Finding[]> {
+  #preflight(to: Implementation, needsTargets: boolean): Promise<PreflightFinding[]> {
     return preflight(this.#cluster, this.#admin, { to, needsTargets, ignore: this.#options.ignore ?? [] });
   }
 

@@ -36,7 +36,7 @@ export function createEncoder(format: Format, options: EncoderOptions): Encoder 
     return { header: '', encode: (key, value) => `${toHex(key)} ${toHex(value)}\n`, finish: () => '' };
   }
   const object = (key: Uint8Array, value: Uint8Array): string =>
-    JSON.stringify({ key: textOf(key, key), value: textOf(value, key) });
+    JSON.stringify({ key: decodeExportedText(key, key), value: decodeExportedText(value, key) });
   if (format === 'jsonl') return { header: '', encode: (key, value) => `${object(key, value)}\n`, finish: () => '' };
   let count = 0;
   return {
@@ -68,7 +68,7 @@ class CsvEncoder implements Encoder {
   }
 
   encode(keyBytes: Uint8Array, valueBytes: Uint8Array): string {
-    const [key, value] = [textOf(keyBytes, keyBytes), textOf(valueBytes, keyBytes)];
+    const [key, value] = [decodeExportedText(keyBytes, keyBytes), decodeExportedText(valueBytes, keyBytes)];
     const { columns } = this.#options;
     // A negative number is not a formula.
     const cells = columns ? this.#fields(key, value, columns) : [NUMBER.test(value) ? value : this.#text(value)];
@@ -136,7 +136,7 @@ export function quoted(cell: string): string {
 
 const decoder = new TextDecoder('utf-8', { fatal: true, ignoreBOM: true });
 
-function textOf(bytes: Uint8Array, key: Uint8Array): string {
+function decodeExportedText(bytes: Uint8Array, key: Uint8Array): string {
   try {
     return decoder.decode(bytes);
   } catch {

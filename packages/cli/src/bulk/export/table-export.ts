@@ -8,7 +8,7 @@ import { terminal } from '../../common/terminal.ts';
 import { type DatabaseOptions, withDatabase } from '../database.ts';
 import { escapeFormula, type Format, formatOfName } from '../formats/formats.ts';
 import { shown, shownNames } from '../formats/records.ts';
-import { baseType, existingTable, jsonRow, NULL_TEXT, textOf } from '../formats/table-values.ts';
+import { baseType, existingTable, formatField, jsonRow, NULL_TEXT } from '../formats/table-values.ts';
 import { progressBar } from '../progress.ts';
 import { type EncoderOptions, quoted } from './export-encoder.ts';
 import { OutputFile } from './output-file.ts';
@@ -101,7 +101,7 @@ function csvEncoder(columns: Columns, format: 'csv' | 'tsv', { escapeFormulas, b
   };
   const encode: RowEncoder['encode'] = (row) => {
     const cells = types.map(([name, type]) => {
-      const text = textOf(row[name], type);
+      const text = formatField(row[name], type);
       if (text === undefined) return '';
       if (type.startsWith('real') || type.startsWith('decimal')) return numberOf(text);
       if (baseType(type) !== 'json' && NULL_TEXT.test(text)) return `"${text}"`;

@@ -83,7 +83,7 @@ export function jsonValue(value: unknown): unknown {
 }
 
 /** Returns undefined for null. */
-export function textOf(value: unknown, type: string): string | undefined {
+export function formatField(value: unknown, type: string): string | undefined {
   if (value === null && type !== 'json') return undefined;
   return baseType(type) === 'json' ? JSON.stringify(value) : String(jsonValue(value));
 }

@@ -96,7 +96,7 @@ type Work<Tx> =
   | { readonly kind: 'transaction'; readonly identity: StepIdentity; work(tx: Tx): unknown }
   | { readonly kind: 'entries'; readonly identity: StepIdentity; readonly walk: EntryWalk<Tx> };
 
-export type Step<Tx> = Work<Tx> | { readonly kind: 'abandon'; readonly id: string };
+export type MigrationStep<Tx> = Work<Tx> | { readonly kind: 'abandon'; readonly id: string };
 
 export class MigrationRun<Tx> {
   readonly #context: MigrationContext<Tx>;
@@ -186,7 +186,7 @@ export class MigrationRun<Tx> {
   }
 
   /** Runs a step after the earlier ones. `define` checks its arguments at once. */
-  add(define: () => Step<Tx>): Promise<void> {
+  add(define: () => MigrationStep<Tx>): Promise<void> {
     if (this.#isOver || isInCallbackOf(this)) {
       const when = this.#isOver ? 'after its up() had returned' : "during its transaction() or another step's callback";
       const text = `a step of migration "${this.#record.name}" was called ${when}; await the steps one after another`;

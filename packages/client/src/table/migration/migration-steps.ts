@@ -23,7 +23,7 @@ import { tableOf, ttlOf } from '../definition/table-definition.ts';
 import { addPlainColumn, type Target } from '../schema/rewrite-states.ts';
 import { addIndex, adoptTable, dropOwnedIndex, hasShape, setGenerator } from '../schema/schema-owner.ts';
 import type { EntryWalk } from './entry-batches.ts';
-import type { MigrationRun, MigrationScope, SchemaStep, Step } from './migration-run.ts';
+import type { MigrationRun, MigrationScope, MigrationStep, SchemaStep } from './migration-run.ts';
 import type { BackfillOptions, Migrator, StepOptions } from './migration-types.ts';
 import type { RewritePlan } from './row-rewrite.ts';
 import { identify, jsonOf, type StepIdentity } from './step-identity.ts';
@@ -36,7 +36,7 @@ const COLUMN_NAMES = rule(
 );
 
 type Callback = (...args: never[]) => unknown;
-type Define<Tx> = (name: string, table: string) => Step<Tx>;
+type Define<Tx> = (name: string, table: string) => MigrationStep<Tx>;
 
 export function migratorOf<Tx>(run: MigrationRun<Tx>, { prefix, walkEntries }: MigrationScope<Tx>): Migrator<Tx> {
   /** `names` are the leading arguments, which name the step in the record. `more` is the number of the others. */
@@ -55,7 +55,7 @@ export function migratorOf<Tx>(run: MigrationRun<Tx>, { prefix, walkEntries }: M
   const alter =
     (change: SchemaStep['change'], parts: Partial<SchemaStep> = {}, values?: unknown): Define<Tx> =>
     (name, table) => ({ ...parts, kind: 'schema', identity: identify('schema', name, jsonOf(values)), table, change });
-  const fill = (identity: StepIdentity, table: string, target: Target, options: BackfillOptions): Step<Tx> => {
+  const fill = (identity: StepIdentity, table: string, target: Target, options: BackfillOptions): MigrationStep<Tx> => {
     const { backfill, default: fallback } = options;
     const compute = backfill === undefined ? () => fallback : (row: object) => run.call(() => backfill(row));
     return { kind: 'rewrite', identity, table, tracks: 'writes', plan: { target, compute } };

@@ -23,7 +23,7 @@ const ATTEMPTS = 20;
 /** Reads the values of keys from one consistent state: a snapshot, or the newest versions under locks. */
 export type Reader = (keys: readonly Uint8Array[]) => Promise<(Uint8Array | undefined)[]>;
 
-export interface Finding {
+export interface IndexMismatch {
   /**
    * `missing`: a row has no entry. `stale`: an entry does not match its row. `dangling`: the row of an entry does not
    * exist. `duplicate`: a row has the same values in a unique index as the row that owns the entry.
@@ -61,7 +61,7 @@ export async function auditRows(
   layout: Layout,
   indexes: readonly Index[],
   rowKeys: readonly Uint8Array[],
-): Promise<Finding[]> {
+): Promise<IndexMismatch[]> {
   const expected = (await readRows(read, layout, rowKeys)).flatMap((row) => {
     if (row === undefined) return [];
     const handle = layout.handleOf(row);
@@ -81,7 +81,7 @@ export async function auditRows(
     const { index, key, owner } = taken[i] as (typeof taken)[number];
     if (row !== undefined && equalBytes(layout.entryOf(index, owner, row).key, key)) owners.set(latin1(key), row);
   }
-  return lacking.map(({ index, key, value, row }): Finding => {
+  return lacking.map(({ index, key, value, row }): IndexMismatch => {
     const owner = owners.get(latin1(key));
     if (owner !== undefined) return { kind: 'duplicate', index, key, value, rows: [owner, row] };
     owners.set(latin1(key), row);
@@ -95,12 +95,12 @@ export async function auditEntries(
   layout: Layout,
   index: Index,
   entries: readonly IndexEntry[],
-): Promise<Finding[]> {
+): Promise<IndexMismatch[]> {
   // Rows are locked before entries, in the same order as writers lock them.
   const rowKeys = entries.map((entry) => layout.rowKey(index.handleOf(entry)));
   const rows = await readRows(read, layout, rowKeys);
   const current = await read(entries.map(({ key }) => key));
-  return entries.flatMap(({ key, value }, i): Finding[] => {
+  return entries.flatMap(({ key, value }, i): IndexMismatch[] => {
     const [row, now] = [rows[i], current[i]];
     if (now === undefined || !equalBytes(now, value)) return [];
     if (row === undefined) return [{ kind: 'dangling', index, key, value: undefined, rows: [] }];
@@ -115,8 +115,8 @@ export async function auditEntries(
 export function correct(
   client: TableClient,
   layout: Layout,
-  audit: (read: Reader) => Promise<Finding[]>,
-): Promise<Finding[]> {
+  audit: (read: Reader) => Promise<IndexMismatch[]>,
+): Promise<IndexMismatch[]> {
   return client.transaction(
     async (txn) => {
       const findings = await audit((keys) => txn.batchGetForUpdate(keys));
@@ -126,7 +126,8 @@ export function correct(
       txn.limitCommit(layout, async () => {
         const snapshot = await client.snapshot();
         const { indexes } = await readExisting(snapshot, layout.name, layout.id);
-        const isKept = ({ index }: Finding): boolean => indexes.some((one) => one.id === index.id && !one.isDropped);
+        const isKept = ({ index }: IndexMismatch): boolean =>
+          indexes.some((one) => one.id === index.id && !one.isDropped);
         if (corrections.every(isKept)) return snapshot.ts + LEASE;
         throw new TableChangedError(layout.name, ['one of its indexes was dropped']);
       });

@@ -22,7 +22,7 @@ import { findNamed, type StoredIndex, type StoredTable } from '../definition/sto
 import { DuplicateRowError } from '../definition/table-errors.ts';
 import { metadataKey, rangeOfPrefix } from '../definition/table-keys.ts';
 import { deleteIfExpired, duplicate } from '../write/row-writer.ts';
-import { auditRows, batchesOf, correct, type Finding } from './index-audit.ts';
+import { auditRows, batchesOf, correct, type IndexMismatch } from './index-audit.ts';
 
 /** A checkpoint costs one small transaction, and an interrupted build repeats at most this many rows. */
 const CHECKPOINT_ROWS = 1000;
@@ -216,7 +216,7 @@ async function fillBatch(
   layout: Layout,
   indexes: readonly Index[],
   keys: readonly Uint8Array[],
-): Promise<Finding[]> {
+): Promise<IndexMismatch[]> {
   const { client, live, txn } = context;
   for (;;) {
     const findings = await correct(client, layout, (read) => auditRows(read, layout, indexes, keys));

@@ -10,7 +10,7 @@ import { readExisting, readStored } from '../catalog/catalog.ts';
 import type { TableClient } from '../catalog/table-client.ts';
 import { Layout, type Values } from '../definition/layout.ts';
 import { rangeOfPrefix } from '../definition/table-keys.ts';
-import { auditEntries, auditRows, batchesOf, correct, type Finding, type Reader } from './index-audit.ts';
+import { auditEntries, auditRows, batchesOf, correct, type IndexMismatch, type Reader } from './index-audit.ts';
 
 /** The number of problems of each kind that a result lists. All of them are counted and repaired. */
 const LISTED_MAX = 100;
@@ -77,7 +77,7 @@ export async function checkTable(
   if (stored === undefined) throw new InvalidArgumentError(`table "${name}" does not exist`);
   const layout = new Layout({ ...stored, indexes: stored.indexes.filter(({ isDropped }) => isDropped !== true) });
   const report = new Report(layout, repair);
-  const step = async (read: Reader, audit: (read: Reader) => Promise<Finding[]>): Promise<void> => {
+  const step = async (read: Reader, audit: (read: Reader) => Promise<IndexMismatch[]>): Promise<void> => {
     if (signal?.aborted === true) throw new AbortedError('the table check was aborted', { cause: signal.reason });
     const suspected = await audit(read);
     const isLocking = repair && suspected.some(({ kind }) => kind !== 'duplicate');
@@ -127,7 +127,7 @@ class Report {
     this.#isRepair = isRepair;
   }
 
-  add(finding: Finding): void {
+  add(finding: IndexMismatch): void {
     const { kind, index, key, rows } = this.#isRepair ? finding : this.#acrossBatches(finding);
     const repaired = this.#isRepair && kind !== 'duplicate';
     if (repaired) this.repaired++;
@@ -137,7 +137,7 @@ class Report {
     this.problems.push({ kind, index: index.name, entry: toHex(key), rows: picked, repaired });
   }
 
-  #acrossBatches(finding: Finding): Finding {
+  #acrossBatches(finding: IndexMismatch): IndexMismatch {
     if (finding.kind !== 'missing' || !finding.index.isUnique) return finding;
     const first = this.#withoutEntry.get(latin1(finding.key));
     if (first !== undefined) return { ...finding, kind: 'duplicate', rows: [first, ...finding.rows] };

@@ -29,7 +29,7 @@ const NAMES: readonly string[] = Object.keys(CHECKERS);
 /** The checkers that replace the rule checker for regions that have only the default rule (`max-replicas`). */
 const PLAIN: readonly string[] = ['learner', 'replica'];
 
-export interface Finding {
+export interface CheckerResult {
   readonly checker: string;
   readonly verdict: NonNullable<Verdict>;
 }
@@ -55,8 +55,8 @@ export class Checkers {
    * HOT: almost always returns undefined. Otherwise returns the finding of the first checker that has one. A blocked
    * checker (for example, with too few stores for the configured replicas) does not prevent a merge.
    */
-  check(view: View, region: RegionInfo): Finding | undefined {
-    let found: Finding | undefined;
+  check(view: View, region: RegionInfo): CheckerResult | undefined {
+    let found: CheckerResult | undefined;
     const isPlain = view.isPlain(region);
     for (const checker in CHECKERS) {
       if (found !== undefined && checker !== 'merge') continue;

@@ -2,7 +2,7 @@
 import type { RegionInfo } from '../../cluster/region-info.ts';
 import { isChanging, isJoint, isPending } from '../../cluster/region-peers.ts';
 import { type OperatorSpec, Priority } from '../operator.ts';
-import { leaveJointOf, type Step, votersOf } from '../steps.ts';
+import { leaveJointOf, type OperatorStep, votersOf } from '../steps.ts';
 import type { View } from '../view.ts';
 import { blocked, type Verdict } from './verdict.ts';
 
@@ -10,7 +10,7 @@ export function checkJoint(view: View, region: RegionInfo): Verdict {
   if (!isJoint(region)) return undefined;
   const { leader } = region;
   if (leader === undefined) return blocked('in joint state without a leader');
-  const steps: Step[] = [];
+  const steps: OperatorStep[] = [];
   // A leader that is being demoted must transfer leadership first, because a learner cannot lead.
   const role = region.meta.peers.find(({ id }) => id === leader.id);
   if (role !== undefined && isChanging(role) && !votersOf(region).some(({ id }) => id === leader.id)) {

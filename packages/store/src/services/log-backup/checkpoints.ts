@@ -50,7 +50,7 @@ import { MetaStorage } from '@tessera/proto/meta_storagepb';
 import type { Region } from '@tessera/proto/metapb';
 import type { RaftStoreApi } from '@tessera/raftstore';
 import { FailureLog } from '../../core/common/isolation.ts';
-import { evenSteps, leastStep, risen, type Step, stepsOf } from './covered.ts';
+import { type CheckpointStep, evenSteps, leastStep, risen, stepsOf } from './covered.ts';
 import type { LogBackup } from './log-backup.ts';
 import { inOwnStorage } from './log-marker.ts';
 import { type LogTask, reportLogError, saveCheckpoint } from './log-task.ts';
@@ -97,7 +97,7 @@ export class Checkpoints {
   /** The last safe point that was requested, and when. */
   #held: { readonly task: string; readonly ts: bigint; readonly atMs: number } | undefined;
 
-  #covered: { readonly taskId: number; readonly steps: readonly Step[] } | undefined;
+  #covered: { readonly taskId: number; readonly steps: readonly CheckpointStep[] } | undefined;
 
   /** The range deletions after the checkpoint that this store has already copied to the log of this task. */
   #copied = new Set<string>();

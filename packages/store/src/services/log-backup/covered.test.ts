@@ -1,14 +1,14 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { latin1, Prng, utf8 } from '@tessera/base';
-import { evenSteps, leastStep, risen, type Step, stepsOf } from './covered.ts';
+import { type CheckpointStep, evenSteps, leastStep, risen, stepsOf } from './covered.ts';
 
 const region = (start: string, end: string, checkpoint: bigint) => ({
   startKey: utf8(start),
   endKey: utf8(end),
   checkpoint,
 });
-const shown = (steps: readonly Step[]): string =>
+const shown = (steps: readonly CheckpointStep[]): string =>
   steps.map(({ startKey, checkpoint }) => `${latin1(startKey)}:${checkpoint}`).join(' ');
 const everything = [region('', '', 0n)];
 

@@ -59,13 +59,13 @@ export async function removeNewer(
   await dependencies.engine.flush();
 }
 
-interface Step {
+interface RemovedPage {
   readonly next: Uint8Array | undefined;
   readonly keys: number;
   readonly newest: bigint;
 }
 
-function removeLocks(snapshot: EngineSnapshot, from: Uint8Array, _ts: bigint, batch: WriteBatch): Step {
+function removeLocks(snapshot: EngineSnapshot, from: Uint8Array, _ts: bigint, batch: WriteBatch): RemovedPage {
   using locks = mvcc.txnIterator(snapshot, CF.lock, { lower: from, upper: DATA_END });
   let keys = 0;
   for (locks.seekToFirst(); locks.valid; locks.next()) {
@@ -79,7 +79,7 @@ function removeLocks(snapshot: EngineSnapshot, from: Uint8Array, _ts: bigint, ba
   return { next: undefined, keys, newest: 0n };
 }
 
-function removeVersions(snapshot: EngineSnapshot, from: Uint8Array, ts: bigint, batch: WriteBatch): Step {
+function removeVersions(snapshot: EngineSnapshot, from: Uint8Array, ts: bigint, batch: WriteBatch): RemovedPage {
   using versions = mvcc.txnIterator(snapshot, CF.write, { lower: from, upper: DATA_END });
   let keys = 0;
   let newest = 0n;
