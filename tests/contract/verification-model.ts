@@ -364,7 +364,8 @@ export class VerificationModel {
   ): Promise<void> {
     const client = this.#source.client();
     const foundTs = BigInt(/differs from the cluster at (\d+)/.exec(verdict ?? '')?.[1] ?? 0);
-    // The log stores an ingestion without the history records. Only a checkpoint before it lacks the keys that it has backdated.
+    // The log stores an ingestion without the history records. Only a checkpoint before it lacks the keys that it has
+    // backdated.
     const isRight = this.#irregularity === 'late import' ? foundTs < changedTs : verdict !== undefined;
     assert.ok(isRight, `the schedule reports: ${verdict}`);
     if (verdict !== undefined) {

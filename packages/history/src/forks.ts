@@ -8,8 +8,8 @@
  *   new timeline   ---M1---+--|                      |---------->
  *                   lastMarkTs gapStartTs            gapEndTs
  *
- * A position that the old timeline reached after the copy violates one of three rules, which no position of this timeline
- * violates:
+ * A position that the old timeline reached after the copy violates one of three rules, which no position of this
+ * timeline violates:
  *
  * 1. `isInGap`: this timeline has issued no timestamp in a gap. That misses the few seconds between the copy of a running
  *    PD and the end of its timestamp window.
@@ -18,8 +18,8 @@
  * 3. `startOf`: if the clock of the old timeline was ahead, its positions are after the gap. Each start of PD therefore
  *    draws an ID, and a marker names the start in which it was made.
  *
- * A recovery that can lose writes or records is a *lossy recovery*: a restart whose gap covers the whole past, because the loss
- * can be of any age. Every earlier position then violates rule 1, also for the readers of a release before
+ * A recovery that can lose writes or records is a *lossy recovery*: a restart whose gap covers the whole past, because
+ * the loss can be of any age. Every earlier position then violates rule 1, also for the readers of a release before
  * `SINCE.lossyRecoveries`.
  *
  *   /tessera/history/start                              since when PD records restarts, as a decimal timestamp
@@ -44,7 +44,10 @@ const RESTARTS_MAX = 1024;
 /** The gap of a lossy recovery begins here. The timestamp 0 stands for the absence of a position. */
 const FIRST_TS = 1n;
 
-/** With `lost-journal`, only PD's history records are lost. With every other cause, the stores may have lost acknowledged writes. */
+/**
+ * With `lost-journal`, only PD's history records are lost. With every other cause, the stores may have lost
+ * acknowledged writes.
+ */
 export type RecoveryCause = 'unsafe-recovery' | 'lost-blocks' | 'older-copy' | 'corrupt-log' | 'lost-journal';
 
 export interface Restart {
@@ -94,8 +97,8 @@ export function forkOf(restarts: readonly Restart[], position: Position, knownTs
 }
 
 /**
- * Like {@link forkOf}, for a follower that compares its data with the cluster. A PD that has lost some of its history records
- * cannot tell whether it once had the position, so that alone is no fork.
+ * Like {@link forkOf}, for a follower that compares its data with the cluster. A PD that has lost some of its history
+ * records cannot tell whether it once had the position, so that alone is no fork.
  */
 export function provenForkOf(restarts: readonly Restart[], position: Position): Restart | undefined {
   const lost = restarts.findLast(hasLostRecords);

@@ -1,4 +1,4 @@
-/** The journal and its readers, at the boundaries of their timestamps and ranges. */
+/** The history records and their readers, at the boundaries of their timestamps and ranges. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { EMPTY_BYTES, fromUtf8, type KeyRange, utf8 } from '@tessera/base';

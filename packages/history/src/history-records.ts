@@ -9,8 +9,8 @@
  *   the timeline may have forked            PD, a volume recovery          forks.ts
  *   a recovery may have lost writes         PD, the store                  forks.ts
  *
- * The records are in PD's meta storage, where they are independent of leaders, splits, merges and snapshots. Servers of TiKV
- * write none, so a reader calls {@link HistoryRecords.blindSpots} to learn what they cannot show.
+ * The records are in PD's meta storage, where they are independent of leaders, splits, merges and snapshots. Servers of
+ * TiKV write none, so a reader calls {@link HistoryRecords.blindSpots} to learn what they cannot show.
  */
 import { assert, EMPTY_BYTES, fromUtf8 } from '@tessera/base';
 import { composeTimestamp, laterTs } from '@tessera/codec/timestamp';

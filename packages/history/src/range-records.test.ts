@@ -4,7 +4,7 @@ import { compareBytes, utf8 } from '@tessera/base';
 import { DELETIONS, INGESTIONS, OUTCOME_WINDOW, type RangeDeletion, type RangeRecords } from './range-records.ts';
 import { MemoryPd } from './testing/memory-pd.ts';
 
-const openJournal = (): RangeRecords<RangeDeletion> => new MemoryPd().history.deletions;
+const openDeletions = (): RangeRecords<RangeDeletion> => new MemoryPd().history.deletions;
 
 function deletion(start: string, end: string, ts: bigint, completed = true): RangeDeletion {
   return {
@@ -20,26 +20,26 @@ function deletion(start: string, end: string, ts: bigint, completed = true): Ran
 }
 
 test('range deletion history: records up to the GC safe point are pruned', async () => {
-  const history = openJournal();
-  for (const ts of [8n, 20n, 100n]) await history.put(deletion('a', 'b', ts));
-  const since = async (ts: bigint): Promise<bigint[]> => (await history.since(ts)).map((one) => one.ts);
+  const deletions = openDeletions();
+  for (const ts of [8n, 20n, 100n]) await deletions.put(deletion('a', 'b', ts));
+  const since = async (ts: bigint): Promise<bigint[]> => (await deletions.since(ts)).map((one) => one.ts);
   assert.deepEqual([await since(21n), await since(22n)], [[20n, 100n], [100n]]);
-  await history.prune(21n, 200n);
+  await deletions.prune(21n, 200n);
   assert.deepEqual(await since(0n), [20n, 100n]);
-  await history.remove(deletion('a', 'b', 20n));
+  await deletions.remove(deletion('a', 'b', 20n));
   assert.deepEqual(await since(0n), [100n]);
 });
 
 test('range deletion history: without GC it stays bounded, and still covers every deletion', async () => {
-  const history = openJournal();
+  const deletions = openDeletions();
   const all = Array.from({ length: 4200 }, (_, i) => deletion(`k${i}`, `k${i}!`, BigInt(10 * i + 10)));
-  for (const one of all.slice(0, 4096)) await history.put(one);
-  await history.prune(0n, 2n * OUTCOME_WINDOW);
-  for (const one of all.slice(4096)) await history.put(one);
-  await history.prune(0n, OUTCOME_WINDOW);
-  assert.equal((await history.since(0n)).length, all.length, 'stores may still be adding records of that age');
-  await history.prune(0n, 2n * OUTCOME_WINDOW);
-  const kept = await history.since(0n);
+  for (const one of all.slice(0, 4096)) await deletions.put(one);
+  await deletions.prune(0n, 2n * OUTCOME_WINDOW);
+  for (const one of all.slice(4096)) await deletions.put(one);
+  await deletions.prune(0n, OUTCOME_WINDOW);
+  assert.equal((await deletions.since(0n)).length, all.length, 'stores may still be adding records of that age');
+  await deletions.prune(0n, 2n * OUTCOME_WINDOW);
+  const kept = await deletions.since(0n);
   assert.equal(kept.length, 2048 + 32);
   assert.equal(new Set(kept.map(({ startKey }) => `${startKey}`)).size, kept.length, 'each covers its own keys');
   assert.equal(kept.filter(({ completed }) => completed).length, 2048, 'a merged record has an unknown outcome');
@@ -56,10 +56,10 @@ test('range deletion history: without GC it stays bounded, and still covers ever
 });
 
 test('range deletion history: concurrent deletions with the same timestamps are all recorded', async () => {
-  const history = openJournal();
+  const deletions = openDeletions();
   const all = [deletion('a', 'b', 8n), deletion('b', 'c', 8n), deletion('a', 'bb', 8n), deletion('ab', 'b', 8n)];
-  for (const one of all) await history.put(one);
-  assert.equal((await history.since(0n)).length, all.length);
+  for (const one of all) await deletions.put(one);
+  assert.equal((await deletions.since(0n)).length, all.length);
 });
 
 test('range records: a merged record is as cautious as each of its parts', () => {

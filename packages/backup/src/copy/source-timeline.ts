@@ -48,8 +48,8 @@ export class SourceTimeline {
   }
 
   /**
-   * Returns the timeline marker to save with a batch, which is a new one if the batch has changes. Rejects if the source has
-   * restarted during this attempt, which may then have read from two timelines.
+   * Returns the timeline marker to save with a batch, which is a new one if the batch has changes. Rejects if the
+   * source has restarted during this attempt, which may then have read from two timelines.
    */
   async confirm(hasChanges: boolean): Promise<TimelineMarker> {
     const last = must(this.#marker, 'a batch is applied only after the attempt has resumed');

@@ -3,7 +3,8 @@
  * source at a timestamp. The snapshot of a source is immutable, except that a later range deletion, an ingestion or GC
  * can change it. Each of those is recorded in PD before it takes effect, so PD is consulted after the checksums were read.
  *
- * The history records can only excuse a difference, and only one that is recent. An event that they lack is therefore reported.
+ * The history records can only excuse a difference, and only one that is recent. An event that they lack is therefore
+ * reported.
  */
 import { type KeyRange, without } from '@tessera/base';
 import type { Client } from '@tessera/client';

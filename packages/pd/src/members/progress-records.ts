@@ -1,8 +1,8 @@
 /**
- * Evidence of how far each member has come, kept outside the journal. A *progress record* holds the member's latest start and a
- * committed index that the member had on disk. Members attach all records that they know to their raft messages, so a
- * member with a truncated journal is contradicted by its own record, and one with an empty or older directory by the
- * copies that the other members hold.
+ * Evidence of how far each member has come, kept outside the journal. A *progress record* holds the member's latest
+ * start and a committed index that the member had on disk. Members attach all records that they know to their raft
+ * messages, so a member with a truncated journal is contradicted by its own record, and one with an empty or older
+ * directory by the copies that the other members hold.
  *
  * Two files in the data directory hold a `pdpeer.StoredMarks` after its CRC-32C and length (u32, little endian):
  *

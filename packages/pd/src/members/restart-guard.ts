@@ -3,8 +3,8 @@
  * directory is an older copy, so every start begins with a probation, in which the member polls the other members.
  *
  * 1. Until the first poll has finished, the member ignores all raft messages.
- * 2. If a progress record or a heartbeat proves that the member had more entries than it has now, it gets amnesia and recovers
- *    from
+ * 2. If a progress record or a heartbeat proves that the member had more entries than it has now, it gets amnesia
+ *    and recovers from
  *    the others. If the directory does not even know the member's last start, another process may be using the same id,
  *    so the member exits with the steps to rejoin. Progress records and heartbeats are also checked after the probation.
  * 3. Otherwise the member assumes that it has forgotten something that nobody can prove. It adopts the highest term of
@@ -98,8 +98,8 @@ export class RestartGuard implements Verdicts {
       if (own !== undefined && own.index > lastIndex) {
         this.#lostEntries(`its log ends at index ${lastIndex}, but it acknowledged index ${own.index} before`);
       }
-      // The progress record of a node that is no member would block elections after the next restart. On probation, however, the
-      // member list may be outdated.
+      // The progress record of a node that is no member would block elections after the next restart. On probation,
+      // however, the member list may be outdated.
       const isMember = ({ node }: ProgressRecord): boolean => durable.state.members.byRaftId(node) !== undefined;
       this.#options.progressRecords.learn(
         this.#phase === 'trusted' ? progressRecords.filter(isMember) : progressRecords,

@@ -201,8 +201,8 @@ interface Job {
 type SavedJob = Omit<Job, 'createdMs'> & { readonly createdMs?: number };
 
 /**
- * A release before `SINCE.schedulerTimes` saved no creation time, and monotonic times for the rest. As the leader, it also
- * replaces the start of a running job with a monotonic time, which is before the creation.
+ * A release before `SINCE.schedulerTimes` saved no creation time, and monotonic times for the rest. As the leader, it
+ * also replaces the start of a running job with a monotonic time, which is before the creation.
  */
 function upgradeJob({ createdMs, ...job }: SavedJob): Job {
   if (createdMs === undefined) return { ...job, createdMs: 0, startedMs: 0, finishedMs: 0 };

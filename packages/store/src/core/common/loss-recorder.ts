@@ -48,8 +48,8 @@ export class LossRecorder implements Observer {
   }
 
   /**
-   * TiKV's PD does not notice that `pd-recover` has rebuilt it without the history records. That tool leaves the replica
-   * count of the cluster's record at 0, and every store must register again afterward.
+   * TiKV's PD does not notice that `pd-recover` has rebuilt it without the history records. That tool leaves the
+   * replica count of the cluster's record at 0, and every store must register again afterward.
    */
   async recordLostHistory(): Promise<void> {
     const { pd } = this.#options;

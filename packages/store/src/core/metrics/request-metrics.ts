@@ -142,9 +142,9 @@ export class RequestMetrics {
   }
 
   /**
-   * Returns the latest uninterrupted processing time of a request that completes now. It begins at `startedMs`, where -1
-   * means that no processing took place. Without `startedMs`, it begins at the previous response if the request arrived
-   * in the current read event.
+   * Returns the latest uninterrupted processing time of a request that completes now. It begins at `startedMs`, where
+   * -1 means that no processing took place. Without `startedMs`, it begins at the previous response if the request
+   * arrived in the current read event.
    */
   workedMs(receivedMs: number, startedMs: number | undefined): number {
     const nowMs = this.#clock.monotonicMs();

@@ -171,7 +171,8 @@ export class Checkpoints {
     const { storedTs = task.checkpoint } = task;
     if (task.storedTs === undefined) await saveCheckpoint(pd, task, store.storeId, storedTs);
     const flushedTs = (task.paused ? undefined : await this.#least(task)) ?? 0n;
-    // A lossy recovery is recorded before its loss can reach the log, so the restarts are read after the regions have reported.
+    // A lossy recovery is recorded before its loss can reach the log, so the restarts are read after the regions have
+    // reported.
     const restarts = await (storedTs <= task.info.startTs
       ? history.timelineSince(storedTs)
       : history.restartsSince(storedTs));
@@ -209,9 +210,9 @@ export class Checkpoints {
   }
 
   /**
-   * Copies new range deletions from PD's history records to the log, and returns how far the checkpoint may advance. The
-   * records are read after `flushedTs` was determined, so they list every deletion that can have affected the log up to
-   * there.
+   * Copies new range deletions from PD's history records to the log, and returns how far the checkpoint may advance.
+   * The records are read after `flushedTs` was determined, so they list every deletion that can have affected the log
+   * up to there.
    */
   async #copyDeletions(task: LogTask, storedTs: bigint, flushedTs: bigint): Promise<bigint> {
     const { pd, history, backup } = this.#options;
