@@ -39,5 +39,6 @@ export async function requestPd(
 ): Promise<HttpResult> {
   const { env, credentials } = client[PARTS].context;
   const { address } = await client.pd.findLeader();
-  return await new PdHttpClient(env.network, [address], { ...credentials, timeoutMs }).request(method, path, body);
+  const pd = new PdHttpClient(env.network, [address], () => ({ ...credentials, timeoutMs }));
+  return await pd.request(method, path, body);
 }

@@ -163,7 +163,7 @@ const KEYSPACE_TIMEOUT_MS = 30_000;
 const KEYSPACES_PATH = '/pd/api/v2/keyspaces';
 
 async function ensureKeyspace(network: Network, name: string): Promise<void> {
-  const pd = new PdHttpClient(network, [PD_URL], { timeoutMs: KEYSPACE_TIMEOUT_MS });
+  const pd = new PdHttpClient(network, [PD_URL], () => ({ timeoutMs: KEYSPACE_TIMEOUT_MS }));
   for (let attempt = 1; ; attempt++) {
     try {
       if ((await pd.request('GET', `${KEYSPACES_PATH}/${encodeURIComponent(name)}`)).status === 200) return;

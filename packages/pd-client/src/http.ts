@@ -38,11 +38,12 @@ export async function requestHttp(
 /** Sends requests to PD's HTTP API. Any member serves them, because a follower forwards them to the leader. */
 export class PdHttpClient {
   readonly #network: Network;
-  readonly #options: Omit<HttpOptions, 'method' | 'body'>;
+  /** It is called for each request, because credential files can change while a command runs. */
+  readonly #options: () => Omit<HttpOptions, 'method' | 'body'>;
   /** The member that responded last comes first, so an unreachable member causes a delay only once. */
   #endpoints: readonly string[];
 
-  constructor(network: Network, endpoints: readonly string[], options: Omit<HttpOptions, 'method' | 'body'>) {
+  constructor(network: Network, endpoints: readonly string[], options: () => Omit<HttpOptions, 'method' | 'body'>) {
     this.#network = network;
     this.#endpoints = endpoints;
     this.#options = options;
@@ -50,10 +51,11 @@ export class PdHttpClient {
 
   /** Tries the members in order until one responds. That response is final, even if it is an error. */
   async request(method: string, path: string, body?: unknown): Promise<HttpResult> {
+    const options = { ...this.#options(), method, body };
     let failure: unknown;
     for (const endpoint of this.#endpoints) {
       try {
-        const response = await requestHttp(this.#network, endpoint, path, { ...this.#options, method, body });
+        const response = await requestHttp(this.#network, endpoint, path, options);
         this.#endpoints = [...new Set([endpoint, ...this.#endpoints])];
         return response;
       } catch (error) {

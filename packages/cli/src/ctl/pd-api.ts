@@ -104,7 +104,7 @@ export class PdApi {
   }
 
   async #request<T>(method: string, path: string, body?: unknown): Promise<T> {
-    this.#http ??= new PdHttpClient(this.#network, parseEndpoints(this.#options.pd), this.#httpOptions());
+    this.#http ??= new PdHttpClient(this.#network, parseEndpoints(this.#options.pd), () => this.#httpOptions());
     const target = /^\/(pd|dashboard)\//.test(path) ? path : V1 + path;
     return this.#read<T>(path, await this.#http.request(method, target, body));
   }

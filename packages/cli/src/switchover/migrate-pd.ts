@@ -71,7 +71,8 @@ function revert(
   return withConnections(flags, (connect, { network }) => {
     const readConfig = async (endpoint: string): Promise<Record<string, unknown>> => {
       const options = { tls: tlsOptions(flags), token: tokenOf(flags), timeoutMs: HTTP_TIMEOUT_MS };
-      const { status, text } = await new PdHttpClient(network, [endpoint], options).request('GET', '/pd/api/v1/config');
+      const http = new PdHttpClient(network, [endpoint], () => options);
+      const { status, text } = await http.request('GET', '/pd/api/v1/config');
       if (status === 200) return JSON.parse(text);
       throw new TesseraError(
         'CLI:PdRefused',
