@@ -2,6 +2,7 @@
 
 export { CausalTs, type CausalTsConfig, type CausalTsRenewal, defaultCausalTsConfig } from './causal-ts/causal-ts.ts';
 export type { StorageApi } from './common/api-check.ts';
+export { DATA_FAMILIES } from './common/data-families.ts';
 export { EMPTY_CONTEXT } from './common/empty-context.ts';
 export { MissingHistory } from './common/missing-history.ts';
 export * from './common/raft-kv.ts';

@@ -11,9 +11,8 @@ import { DATA_PREFIX, dataEndKey, dataKey, findEncodedEnd, TIMESTAMP_BYTES } fro
 import { CF, type ColumnFamily, type EngineSnapshot, isCorruption, runRead } from '@tessera/engine';
 import type { Region } from '@tessera/proto/metapb';
 import { AdminCmdType, AdminRequest, BatchSplitRequest, SplitRequest } from '@tessera/proto/raft_cmdpb';
-import { keyInRegion } from '@tessera/storage';
+import { DATA_FAMILIES, keyInRegion } from '@tessera/storage';
 import type { Peer } from '../peer/peer.ts';
-import { DATA_FAMILIES } from '../snapshot/snapshot.ts';
 import type { StoreCore } from '../store/store-core.ts';
 
 /** The number of keys to scan before yielding. This takes about a millisecond. */

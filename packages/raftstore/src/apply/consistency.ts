@@ -15,11 +15,10 @@ import { type EngineSnapshot, isCorruption } from '@tessera/engine';
 import type { Region } from '@tessera/proto/metapb';
 import { AdminCmdType, type VerifyHashRequest } from '@tessera/proto/raft_cmdpb';
 import { PeerState, RegionLocalState } from '@tessera/proto/raft_serverpb';
-import { checksumFamily } from '@tessera/storage';
+import { checksumFamily, DATA_FAMILIES } from '@tessera/storage';
 import type { Peer } from '../peer/peer.ts';
 import type { Replica } from '../peer/replica.ts';
 import { encodeAdmin } from '../region/command.ts';
-import { DATA_FAMILIES } from '../snapshot/snapshot.ts';
 import type { StoreCore } from '../store/store-core.ts';
 
 /** The maximum number of hashes awaiting verification. An evicted region is checked in a later round. */

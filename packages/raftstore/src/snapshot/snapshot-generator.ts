@@ -17,8 +17,9 @@ import {
 } from '@tessera/engine';
 import type { Disk, Tasks } from '@tessera/env';
 import type { Region } from '@tessera/proto/metapb';
+import { DATA_FAMILIES } from '@tessera/storage';
 import { PlainRowsWriter } from './plain-rows.ts';
-import { DATA_FAMILIES, removeFiles, type SnapshotFile, type SnapshotFormat, tableName } from './snapshot.ts';
+import { removeFiles, type SnapshotFile, type SnapshotFormat, tableName } from './snapshot.ts';
 
 /** The number of keys to read before yielding. This takes less than a millisecond. */
 const PAGE_ROWS = 512;

@@ -15,13 +15,11 @@
  * of the same state. At startup, all files are removed except those of interrupted installations.
  */
 import { concatBytes, crc32c, ignoreFault, TesseraError } from '@tessera/base';
-import { CF, CF_NAMES, type ColumnFamily } from '@tessera/engine';
+import { CF_NAMES, type ColumnFamily } from '@tessera/engine';
 import type { Disk } from '@tessera/env';
 import type { Region } from '@tessera/proto/metapb';
 import { RaftSnapshotData } from '@tessera/proto/raft_serverpb';
-
-/** The column families that hold user data. */
-export const DATA_FAMILIES: readonly ColumnFamily[] = [CF.default, CF.lock, CF.write];
+import { DATA_FAMILIES } from '@tessera/storage';
 
 /** TiKV's version number for file-based snapshots. */
 const SNAPSHOT_VERSION = 2;

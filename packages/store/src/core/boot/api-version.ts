@@ -19,9 +19,9 @@ import {
   TXN_KEY_BYTE,
   tablePrefix,
 } from '@tessera/codec';
-import { CF, CF_NAMES, type ColumnFamily, type KvEngine, runRead, WriteBatch } from '@tessera/engine';
+import { CF, CF_NAMES, type KvEngine, runRead, WriteBatch } from '@tessera/engine';
 import { StoreIdent as EngineIdent } from '@tessera/proto/raft_serverpb';
-import type { StorageApi } from '@tessera/storage';
+import { DATA_FAMILIES, type StorageApi } from '@tessera/storage';
 import type { StoreConfig } from '../../config/items.ts';
 import { apiOf } from '../../config/storage-api.ts';
 import { StoreError, type StoreIdent } from '../common/store-ident.ts';
@@ -32,7 +32,6 @@ type Ranges = readonly (readonly [lower: Uint8Array, upper: Uint8Array])[];
 
 /** The values of kvrpcpb.APIVersion. */
 const NUMBERS: Readonly<Record<StorageApi, number>> = { V1: 0, V1ttl: 1, V2: 2 };
-const DATA_FAMILIES: readonly ColumnFamily[] = [CF.default, CF.lock, CF.write];
 
 const ALL = outside([]);
 const TIDB_PREFIXES = TIDB_KEY_BYTES.map((byte) => Uint8Array.of(byte));

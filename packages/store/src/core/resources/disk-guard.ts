@@ -6,7 +6,7 @@
  */
 import { describeError, formatSize, type Logger } from '@tessera/base';
 import type { DiskReport } from '@tessera/codec/store-report';
-import { CF, type KvEngine, LsmEngine } from '@tessera/engine';
+import { type KvEngine, LsmEngine } from '@tessera/engine';
 import {
   type Clock,
   type Disk,
@@ -20,9 +20,9 @@ import {
   usageOfSpace,
 } from '@tessera/env';
 import type { RaftStoreApi } from '@tessera/raftstore';
+import { DATA_FAMILIES } from '@tessera/storage';
 import type { ConfigKey, StoreConfig } from '../../config/items.ts';
 
-const DATA_FAMILIES = [CF.default, CF.lock, CF.write] as const;
 /** The interval between two checks, as in TiKV. */
 const CHECK_MS = 1000;
 /** The interval when free space is close to the reserve. A fast disk writes about 20 MB in this time. */

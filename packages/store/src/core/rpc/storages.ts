@@ -2,12 +2,13 @@
 
 import { type Logger, throttledLog } from '@tessera/base';
 import type { GcSafePoints } from '@tessera/codec';
-import { CF, LsmEngine, WriteBatch } from '@tessera/engine';
+import { LsmEngine, WriteBatch } from '@tessera/engine';
 import type { Env } from '@tessera/env';
 import { gcSafePoints, type PdClient } from '@tessera/pd-client';
 import {
   CausalTs,
   type CausalTsConfig,
+  DATA_FAMILIES,
   defaultPessimisticTxnConfig,
   type FlowControlConfig,
   FlowControlledKv,
@@ -33,7 +34,6 @@ import type { Storages } from './command.ts';
 import { coprocessorLimits, openReadPool } from './read-limits.ts';
 import { openResourceControl } from './resource-groups.ts';
 
-const DATA_FAMILIES = [CF.default, CF.lock, CF.write] as const;
 const PD_TIMEOUT_MS = 5000;
 
 export interface OpenedStorages extends Storages {

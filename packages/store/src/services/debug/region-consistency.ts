@@ -10,13 +10,13 @@
  */
 import { describeError, equalBytes, type Logger, must, SINCE, utf8 } from '@tessera/base';
 import { highestSafePoint, type RawApi } from '@tessera/codec';
-import { CF, CF_NAMES } from '@tessera/engine';
+import { CF_NAMES } from '@tessera/engine';
 import { sleep } from '@tessera/env';
 import { type GrpcClient, GrpcError, Status } from '@tessera/grpc';
 import { gcSafePoints, type PdClient } from '@tessera/pd-client';
 import { type GetChecksumsRequestInit, type GetChecksumsResponseInit, Repair } from '@tessera/proto/tesserapb';
 import type { RaftStoreApi, Replica } from '@tessera/raftstore';
-import { checksumFamily, type FamilyChecksum, type GarbageHorizon } from '@tessera/storage';
+import { checksumFamily, DATA_FAMILIES, type FamilyChecksum, type GarbageHorizon } from '@tessera/storage';
 
 type Checksums = NonNullable<GetChecksumsResponseInit['families']>;
 
@@ -26,7 +26,6 @@ type Checksums = NonNullable<GetChecksumsResponseInit['families']>;
  */
 const MAGIC = utf8('tessera1');
 const CONTEXT_BYTES = MAGIC.length + 16;
-const FAMILIES = [CF.default, CF.lock, CF.write] as const;
 /** Values that expire this soon are not compared. It covers the duration of a check and the clock skew of stores. */
 const EXPIRY_MARGIN_SECONDS = 15 * 60;
 const PD_TIMEOUT_MS = 5000;
@@ -86,7 +85,7 @@ export class RegionConsistency {
     const index = store.commands.requestConsistencyCheck(regionId, context);
     if (index === undefined) throw notChecked(Status.UNAVAILABLE, regionId, 'its leader is busy; retry later');
     const results = await Promise.all(storeIds.map((storeId) => this.#fetch(storeId, { regionId, index })));
-    const differences = FAMILIES.flatMap((cf, i) => {
+    const differences = DATA_FAMILIES.flatMap((cf, i) => {
       const sums = results.map(
         (families) => `${families[i]?.entries ?? 0} entries with checksum ${families[i]?.crc ?? 0}`,
       );
@@ -209,7 +208,7 @@ export class RegionConsistency {
     this.#computing++;
     try {
       checkUsable();
-      for (const cf of FAMILIES) families.push(await checksumFamily(scan, cf));
+      for (const cf of DATA_FAMILIES) families.push(await checksumFamily(scan, cf));
       checkUsable();
       return families;
     } finally {

@@ -12,7 +12,7 @@ import {
   ProcessMetrics,
   type Sample,
 } from '@tessera/profiling/metrics';
-import type { FlowControlledKv, ResourceControl } from '@tessera/storage';
+import { DATA_FAMILIES, type FlowControlledKv, type ResourceControl } from '@tessera/storage';
 import { Counter, collectDefaultMetrics, Gauge, Registry } from 'prom-client';
 import type { OnlineConfig } from '../../config/online-config.ts';
 import type { PushDown } from '../../core/coprocessor/push-down.ts';
@@ -38,7 +38,6 @@ import { resourceMetrics } from './resource-metrics.ts';
 import type { TxnMetrics } from './txn-metrics.ts';
 import { WriteStalls } from './write-stalls.ts';
 
-const DATA_FAMILIES = [0, 1, 2] as const;
 /** The routes of the status port. Any other path is counted as `other`. */
 export const STATUS_PATHS = [
   '/metrics',
