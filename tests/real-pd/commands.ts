@@ -56,7 +56,7 @@ class Site {
     const keys = (await this.pairs('\0', '\0')).map(([key]) => key);
     // A command that reads the history records replaces its timeline marker.
     return keys
-      .filter((key) => !key.startsWith(PD_KEYS.marks))
+      .filter((key) => !key.startsWith(PD_KEYS.timelineMarkers))
       .filter((key) => !key.startsWith('/pd/') || /\/(service|rules|region_label)\/(?!gc_worker)/.test(key));
   }
 

@@ -38,7 +38,7 @@ export function registerPeerService(
       leaderMemberId: log.leaderId ?? 0n,
       members: log.state.members.all(),
       removedMemberId: log.state.members.removed(),
-      marks: guard.marks,
+      marks: guard.progressRecords,
       node: raft.id,
       term: raft.term,
       lastIndex: isVoter ? raft.lastIndex : 0,

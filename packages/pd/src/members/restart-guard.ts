@@ -4,9 +4,9 @@
  *
  * 1. Until the first poll has finished, the member ignores all raft messages.
  * 2. If a progress record or a heartbeat proves that the member had more entries than it has now, it gets amnesia
- *    and recovers from
- *    the others. If the directory does not even know the member's last start, another process may be using the same id,
- *    so the member exits with the steps to rejoin. Progress records and heartbeats are also checked after the probation.
+ *    and recovers from the others. If the directory does not even know the member's last start, another process may be
+ *    using the same id, so the member exits with the steps to rejoin. Progress records and heartbeats are also checked
+ *    after the probation.
  * 3. Otherwise the member assumes that it has forgotten something that nobody can prove. It adopts the highest term of
  *    the others, grants no vote in a term that another member has entered, and helps to elect only a candidate whose
  *    log is as complete as that of every reachable voter.
