@@ -93,7 +93,7 @@ for (let seed = FROM; seed < FROM + SEEDS; seed++) {
   });
 }
 
-test('journal repair: the amnesia lasts if only the marks show that the lost entries were committed', async () => {
+test('journal repair: the amnesia lasts if only the progress records show that the lost entries were committed', async () => {
   const errors: string[] = [];
   const log: Logger = { error: (message) => errors.push(message), child: () => log };
   const trio = new Trio(log);

@@ -12,7 +12,7 @@ import { Trio } from '../testing/trio.ts';
 
 const GARBAGE = Uint8Array.of(0xff);
 
-test('peer port: invalid messages and marks neither stop a member nor prevent its restart', async () => {
+test('peer port: invalid messages and progress records neither stop a member nor prevent its restart', async () => {
   const trio = new Trio();
   await trio.start();
   // The members publish their client URLs.

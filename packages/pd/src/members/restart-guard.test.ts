@@ -31,7 +31,7 @@ function restart(highestIndex = 0) {
       onApplied: () => {},
       wake: () => {},
     },
-    marks: {
+    progressRecords: {
       highestIndex,
       isUnknownStart: (start: number) => start > START,
       recordDataLoss: async () => events.push('data loss'),
@@ -70,12 +70,12 @@ test('restart guard: no message reaches raft before the first poll has finished'
   assert.equal(member.passes(MsgAppend), true);
 });
 
-test('restart guard: a candidate needs a log as complete as that of every reachable voter and every mark', async () => {
-  for (const [mark, lastIndex] of [
+test('restart guard: a candidate needs a log as complete as that of every reachable voter and every progress record', async () => {
+  for (const [recordedIndex, lastIndex] of [
     [0, 12],
     [12, 0],
   ] as const) {
-    const member = restart(mark);
+    const member = restart(recordedIndex);
     await member.polled({ lastTerm: TERM, lastIndex });
     assert.equal(member.passes(MsgRequestVote, { logTerm: TERM, index: 11 }), false);
     assert.equal(member.passes(MsgRequestVote, { logTerm: TERM, index: 12 }), true);
@@ -103,7 +103,7 @@ test('restart guard: a heartbeat that proves a loss causes amnesia, which is rec
   }
 });
 
-test('restart guard: a mark beyond the log causes amnesia, and one of an unknown start rejects the member', async () => {
+test('restart guard: a progress record beyond the log causes amnesia, and one of an unknown start rejects the member', async () => {
   for (const [start, index, expected] of [
     [START, LAST_INDEX, []],
     [START, LAST_INDEX + 1, ['amnesia', 'recorded']],
