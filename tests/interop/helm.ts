@@ -36,7 +36,7 @@ export const HELM: ScenarioSuite = {
   name: 'helm',
   missing() {
     const absent = KUBERNETES_TOOLS.find((tool) => spawnSync(tool, ['--help']).error !== undefined);
-    return absent && `${absent} is not installed (see docs/operations/kubernetes.md)`;
+    return absent && `${absent} is not installed (see tests/interop/README.md)`;
   },
   prepare: async () => undefined,
   async run() {
