@@ -1,8 +1,8 @@
 /** The recovery procedures of the manual, applied to the source of a copy. Each causes the fault, and follows its runbook. */
 import { compactStore, holdRegions, recoverVolumes } from '@tessera/backup';
-import { requestPd } from '@tessera/backup/inventory';
 import { ignoreFault, must } from '@tessera/base';
 import type { Client } from '@tessera/client';
+import { requestPd } from '@tessera/client/channels';
 import { sleep } from '@tessera/env';
 import { ProductPd, ProductStore, STORE_PORT } from '../clusters/product-nodes.ts';
 import { SimDisk } from '../world/sim-disk.ts';
@@ -138,7 +138,7 @@ export const SOURCE_RUNBOOKS = {
       const { pd } = machinesOf(clusters);
       const older = pd.disk.copy();
       await clusters.pass(clusters.prng.int(0, 8000));
-      // The lost part of the journal may also have a start.
+      // The lost history records may also have a start.
       if (clusters.prng.chance(0.5)) {
         pd.kill();
         await clusters.wait('the start', pd.start());

@@ -11,10 +11,10 @@ import {
   restoreChain,
   startLog,
 } from '@tessera/backup';
-import { requestPd } from '@tessera/backup/inventory';
 import { must, prefixRange, utf8 } from '@tessera/base';
+import { requestPd } from '@tessera/client/channels';
 import { composeTimestamp, encodeBytes, physicalMsOf } from '@tessera/codec';
-import { HistoryJournal } from '@tessera/history';
+import { HistoryRecords } from '@tessera/history';
 import { Keyspace } from '@tessera/proto/keyspacepb';
 import { PD } from '@tessera/proto/pdpb';
 import { nextChanges } from '../support/virtual-database.ts';
@@ -90,12 +90,12 @@ test('recoveries: an older copy that becomes the only voter while it replays its
     await assert.rejects(backup(source.client(), { ...simulation.newLocation('incremental'), since }), /an older copy/);
   }));
 
-test('recoveries: a log that runs across a break stops before it, and names the cause', () =>
+test('recoveries: a log that runs across a lossy recovery stops before it, and names the cause', () =>
   simulate(async (simulation, open) => {
     const client = (await open('V1', {}, 3)).client();
     await startLog(client, { ...simulation.newLocation('log'), name: 'log' });
     await flushLog(client);
-    await new HistoryJournal(client.pd).recordBreak('lost-blocks', 7);
+    await new HistoryRecords(client.pd).recordLossyRecovery('lost-blocks', 7);
     const ts = await client.pd.getTimestamp();
     await simulation.sleep(30_000);
     const task = must((await logTasks(client))[0], 'the task remains');

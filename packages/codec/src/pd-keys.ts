@@ -30,12 +30,12 @@ export const PD_KEYS = {
   incomingCopy: '/tessera/copy/incoming',
   outgoingCopy: '/tessera/copy/outgoing',
 
-  /** The history journal (`pd-client/src/history`). */
+  /** The history records (`packages/history`). */
   historyStart: '/tessera/history/start',
   historyId: '/tessera/history/id',
   historyLost: '/tessera/history/lost',
   restarts: '/tessera/history/restarts/',
-  marks: '/tessera/history/marks/',
+  timelineMarkers: '/tessera/history/marks/',
   ingestions: '/tessera/history/ingestions/',
   rangeDeletions: '/tessera/range-deletions/',
   restores: '/tessera/restore/',

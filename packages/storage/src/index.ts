@@ -2,6 +2,7 @@
 
 export { CausalTs, type CausalTsConfig, type CausalTsRenewal, defaultCausalTsConfig } from './causal-ts/causal-ts.ts';
 export type { StorageApi } from './common/api-check.ts';
+export { DATA_FAMILIES } from './common/data-families.ts';
 export { EMPTY_CONTEXT } from './common/empty-context.ts';
 export { MissingHistory } from './common/missing-history.ts';
 export * from './common/raft-kv.ts';
@@ -11,7 +12,7 @@ export { continueRequest, type Reply, type RequestWork, WorkTimes } from './comm
 export { FlowControlledKv } from './flow-control/flow-controlled-kv.ts';
 export type { FlowControlConfig } from './flow-control/flow-controller.ts';
 export { type MvccPolicySettings, policy as mvccPolicy } from './gc/mvcc-policy.ts';
-export { checksumRetained, type GarbageHorizon, type RetainedChecksum } from './gc/retained-data.ts';
+export { checksumFamily, type FamilyChecksum, type GarbageHorizon } from './gc/replica-checksum.ts';
 export type { DeadlockDetector, DetectorLink } from './lock-wait/deadlock-detector.ts';
 export * as mvcc from './mvcc/index.ts';
 export { isSchemaRecord } from './raw/raw-command.ts';

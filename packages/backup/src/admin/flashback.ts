@@ -12,7 +12,7 @@
 import { earlierEnd, endsNoLater, type KeyRange, laterStart, overlapOf } from '@tessera/base';
 import type { Client } from '@tessera/client';
 import { keyLayoutOf } from '@tessera/client/extension';
-import { HistoryJournal, isBreak } from '@tessera/history';
+import { HistoryRecords, isLossyRecovery } from '@tessera/history';
 import {
   FlashbackToVersionRequest,
   type FlashbackToVersionResponse,
@@ -55,7 +55,7 @@ export async function flashback(client: Client, options: FlashbackOptions): Prom
   const cluster = new BulkCluster(client, options.waitLimitMs);
   try {
     const result = await new Flashback(cluster, options).run();
-    const warnings = (await new HistoryJournal(client.pd).blindSpots(options.version))
+    const warnings = (await new HistoryRecords(client.pd).blindSpots(options.version))
       .filter(({ kind }) => kind === 'ingestion')
       .map(({ text }) => `keys that were imported after the flashback timestamp may remain, because ${text}`);
     warnings.push(...(await warnOfDowntime(client, options.version)));
@@ -73,13 +73,13 @@ export async function flashback(client: Client, options: FlashbackOptions): Prom
 }
 
 type Outcome = { readonly regionError: { readonly message: string } | undefined; readonly error: string };
-type Step = (found: LedRegion, range: KeyRange) => Promise<Outcome>;
+type RegionRequest = (found: LedRegion, range: KeyRange) => Promise<Outcome>;
 
 /**
  * Several ranges map to one region if regions have merged since the ranges were computed. These ranges share one call,
  * unless that call fails.
  */
-function oncePerRegion(step: Step): Step {
+function oncePerRegion(step: RegionRequest): RegionRequest {
   const calls = new Map<string, Promise<Outcome>>();
   return (found, range) => {
     const id = `${found.region.id}/${found.region.regionEpoch?.version}`;
@@ -142,13 +142,14 @@ class Flashback {
 
   async #isInterruptedByRecovery(): Promise<boolean> {
     const cluster = this.#cluster;
-    if (!(await new HistoryJournal(cluster.client.pd).restartsSince(this.#options.version)).some(isBreak)) return false;
+    if (!(await new HistoryRecords(cluster.client.pd).restartsSince(this.#options.version)).some(isLossyRecovery))
+      return false;
     const { startKey, endKey } = this.#range;
     const regions = await cluster.regions(cluster.border(startKey, false), cluster.border(endKey, false));
     return regions.some(({ isInFlashback }) => isInFlashback);
   }
 
-  async #all(ranges: readonly KeyRange[], step: Step): Promise<void> {
+  async #all(ranges: readonly KeyRange[], step: RegionRequest): Promise<void> {
     const once = oncePerRegion(step);
     const queue = ranges[Symbol.iterator]();
     const failed = new AbortController();
@@ -172,7 +173,7 @@ class Flashback {
    * Runs the step on every region that now overlaps the range. Each call covers the region's whole share of the
    * flashback, because the region resumes serving as soon as one call has finished.
    */
-  async #one({ startKey, endKey }: KeyRange, step: Step): Promise<void> {
+  async #one({ startKey, endKey }: KeyRange, step: RegionRequest): Promise<void> {
     const { client } = this.#cluster;
     let at: Uint8Array | undefined = startKey;
     while (at !== undefined) {

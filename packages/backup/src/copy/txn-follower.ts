@@ -11,7 +11,7 @@
  * same result in both cases.
  *
  * A range deletion destroys versions, so neither a scan of the feed nor a snapshot before it is complete. A batch is
- * therefore extended until it ends after every deletion that the journal lists once all reads are done.
+ * therefore extended until it ends after every deletion that the history records list once all reads are done.
  */
 
 import { assert, type KeyRange, overlapOf, unionOf } from '@tessera/base';
@@ -24,7 +24,7 @@ import { SafePoint } from '../common/safe-point.ts';
 import { scanBoundsOf } from '../restore/check-empty.ts';
 import type { CopyContext } from './copy-context.ts';
 import { differences, scanPages } from './scan-pages.ts';
-import { recordOfMark, type SourceTimeline } from './source-timeline.ts';
+import { recordOfMarker, type SourceTimeline } from './source-timeline.ts';
 
 /** The memory of a change in addition to its key and value. */
 const CHANGE_BYTES = 200;
@@ -76,13 +76,13 @@ export class TxnFollower implements Disposable {
       isComplete = await this.#followsDeletions(endTs, knownDeletions);
     }
     const hasChanges = this.#batch.size > 0;
-    const mark = recordOfMark(await this.#timeline.confirm(hasChanges));
-    if (hasChanges) await lease.update({ pendingTs: `${endTs}`, ...mark });
+    const marker = recordOfMarker(await this.#timeline.confirm(hasChanges));
+    if (hasChanges) await lease.update({ pendingTs: `${endTs}`, ...marker });
     for (const txn of this.#batch.values()) await txn.commit();
     this.#batch.clear();
     assert(endTs >= BigInt(lease.record.appliedTs), 'the applied timestamp of a copy must not go back');
     this.#fromTs = endTs;
-    lease.note({ appliedTs: `${endTs}`, ...mark });
+    lease.note({ appliedTs: `${endTs}`, ...marker });
     return endTs;
   }
 
@@ -148,13 +148,13 @@ export class TxnFollower implements Disposable {
   async isBeforeDeletion(): Promise<boolean> {
     return (
       this.#context.scope.transactional.length > 0 &&
-      (await this.#timeline.journal.deletions.since(this.#fromTs)).length > 0
+      (await this.#timeline.history.deletions.since(this.#fromTs)).length > 0
     );
   }
 
   /** Marks the ranges of new deletions as dirty. Returns false if one of them may have taken effect after `ts`. */
   async #followsDeletions(ts: bigint, known: Set<string>): Promise<boolean> {
-    const all = await this.#timeline.journal.deletions.since(this.#fromTs);
+    const all = await this.#timeline.history.deletions.since(this.#fromTs);
     const superseded = supersededAt(all);
     const deletions = all.filter((one) => !superseded.has(one));
     if (deletions.some(({ endTs }) => endTs > ts)) return false;

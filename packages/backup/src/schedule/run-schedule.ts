@@ -22,7 +22,7 @@ import {
   subfolder,
   writeLogCheckpoint,
 } from '@tessera/external-storage';
-import { forkOf, HistoryJournal, logForkOf } from '@tessera/history';
+import { forkOf, HistoryRecords, logForkOf } from '@tessera/history';
 import { verifiedMsOf } from '@tessera/pd-client/copy-records';
 import { SCHEDULE_TASK } from '@tessera/pd-client/log-task-keys';
 import { MetaStorage } from '@tessera/proto/meta_storagepb';
@@ -135,7 +135,7 @@ async function runOnTimeline(run: Run): Promise<number | 'log ended'> {
   const dueMs = (newest: FullBackup | undefined): number =>
     newest && isContinued(newest) ? physicalMsOf(newest.endVersion) + schedule.everyMs : 0;
 
-  const journal = new HistoryJournal(client.pd);
+  const history = new HistoryRecords(client.pd);
   const keys = await readBackupKeys(client);
   const { progress, log } = backupStatusOf(keys, await now());
   const logged = log?.checkpoint ?? task.startTs;
@@ -147,11 +147,11 @@ async function runOnTimeline(run: Run): Promise<number | 'log ended'> {
     isOvertaken ||
     isWithdrawn ||
     log?.hasForked === true ||
-    (await logForkOf(journal, logged, () => readLogTimeline(logStorage))) !== undefined
+    (await logForkOf(history, logged, () => readLogTimeline(logStorage))) !== undefined
   ) {
     return 'log ended';
   }
-  const restarts = await journal.timelineSince(task.startTs);
+  const restarts = await history.timelineSince(task.startTs);
   await repairLog(client, subfolder(root, logFolder), logged);
   let catalog = await readCatalog(root);
   const running = catalog.logs.find(({ name }) => name === logFolder);
@@ -275,7 +275,7 @@ async function removeFullsBefore(root: Place, oldest: string, nowMs: number): Pr
   return leased;
 }
 
-/** Rewrites the checkpoint files and the truncation mark of a log, if they contradict the `checkpoint` in PD. */
+/** Rewrites the checkpoint files and the truncation file of a log, if they contradict the `checkpoint` in PD. */
 async function repairLog(client: Client, { storage }: Place, checkpoint: bigint): Promise<void> {
   const found = await readLogCheckpoints(storage);
   const now = await client.pd.getTimestamp();
@@ -285,7 +285,7 @@ async function repairLog(client: Client, { storage }: Place, checkpoint: bigint)
   const cutAt = await readTruncation(storage).catch((error: unknown) => {
     if (!(error instanceof BackupError)) throw error;
   });
-  // Without the mark, the links between the metadata files still show where the log begins.
+  // Without that file, the links between the metadata files still show where the log begins.
   if (cutAt === undefined || cutAt > checkpoint) await storage.write(TRUNCATED_FILE, utf8('0'));
 }
 

@@ -24,7 +24,14 @@ import { inKeyspace, keyLayoutOf } from '@tessera/client/extension';
 import { DEFAULT_KEYSPACE_ID, PD_KEYS, physicalMsOf } from '@tessera/codec';
 import type { Random } from '@tessera/env';
 import { type ExternalStorage, subfolder } from '@tessera/external-storage';
-import { forkOf, HistoryJournal, lateIngestion, type Mark, type Restart, rangesRewrittenSince } from '@tessera/history';
+import {
+  forkOf,
+  HistoryRecords,
+  lateIngestion,
+  type Restart,
+  rangesRewrittenSince,
+  type TimelineMarker,
+} from '@tessera/history';
 import type { BackupMeta, CipherInfoInit, File, StorageBackend } from '@tessera/proto/backup';
 import { MetaStorage } from '@tessera/proto/meta_storagepb';
 import { BackupError } from '../common/backup-error.ts';
@@ -175,10 +182,10 @@ class Backup {
   readonly #cluster: BulkCluster;
   readonly #options: BackupOptions;
   readonly #scope: Scope;
-  readonly #journal: HistoryJournal;
+  readonly #history: HistoryRecords;
   readonly #done: Checkpoints;
   #ts = 0n;
-  #mark: Mark = { markTs: 0n, startId: 0 };
+  #marker: TimelineMarker = { markTs: 0n, startId: 0 };
   /** The restarts of the cluster since the start of an incremental backup. */
   #restarts: readonly Restart[] = [];
   /** The ranges that an incremental backup contains in full (see `RewrittenRanges`). */
@@ -190,7 +197,7 @@ class Backup {
   constructor(cluster: BulkCluster, options: BackupOptions, scope: Scope) {
     this.#scope = scope;
     this.#cluster = cluster;
-    this.#journal = new HistoryJournal(cluster.client.pd);
+    this.#history = new HistoryRecords(cluster.client.pd);
     this.#options = options;
     this.#apiVersion = options.apiVersion ?? keyLayoutOf(cluster.client).apiVersion;
     this.#done = new Checkpoints(options, cluster.clock, () => this.#meta());
@@ -209,7 +216,7 @@ class Backup {
     const { since = 0n } = this.#options;
     if (since > 0n) {
       const { deleted, ingested } = await rangesRewrittenSince(
-        new HistoryJournal(client.pd),
+        new HistoryRecords(client.pd),
         this.#range(),
         raw,
         since,
@@ -350,7 +357,7 @@ class Backup {
     if (first !== undefined) {
       this.#ts = first.endVersion;
       this.#checkSameBackup(first);
-      this.#mark = { markTs: first.markTs, startId: first.startId };
+      this.#marker = { markTs: first.markTs, startId: first.startId };
       this.#deletedRanges = first.deletedRanges;
       this.#done.resume(found);
       this.#apiVersion = found.at(-1)?.apiVersion ?? this.#apiVersion;
@@ -360,8 +367,8 @@ class Backup {
       const text = `${storage.url} is locked by another backup (${LOCK_FILE}): choose another destination`;
       throw new BackupError('Backup:Refused', text);
     }
-    this.#mark = await this.#journal.mark();
-    const now = this.#mark.markTs;
+    this.#marker = await this.#history.writeMarker();
+    const now = this.#marker.markTs;
     this.#ts = ts ?? now;
     if (this.#ts > now) {
       throw new BackupError('Backup:Refused', `backup timestamp ${ts} is in the future (the cluster is at ${now})`);
@@ -404,13 +411,13 @@ class Backup {
   /** Rejects unless the previous backup, and the finished parts of this one, are on the cluster's timeline. */
   async #checkTimeline(advice: string): Promise<void> {
     const { since = 0n } = this.#options;
-    const restarts = await this.#journal.timelineSince(since > 0n ? since : this.#ts);
+    const restarts = await this.#history.timelineSince(since > 0n ? since : this.#ts);
     const ofBase = forkOf(restarts, { ts: since });
     if (ofBase !== undefined) {
       const text = `timestamp ${since} is on another timeline, because ${describeFork(ofBase)}`;
       throw new BackupError('Backup:Refused', `${text}. An incremental backup would mix both: take a full backup`);
     }
-    const ofParts = forkOf(restarts, { ts: this.#ts, ...this.#mark });
+    const ofParts = forkOf(restarts, { ts: this.#ts, ...this.#marker });
     if (ofParts !== undefined) {
       const text = `cannot back up the snapshot at timestamp ${this.#ts}, which is on another timeline`;
       throw new SnapshotLostError(`${text}: ${describeFork(ofParts)}. ${advice}`);
@@ -420,11 +427,11 @@ class Backup {
 
   async #warnOfHistory(): Promise<string[]> {
     const { since = 0n, raw = false } = this.#options;
-    const spots = since === 0n ? [] : await this.#journal.blindSpots(since);
+    const spots = since === 0n ? [] : await this.#history.blindSpots(since);
     const warnings = spots.map(({ text }) => `a full backup is safer than this incremental one, because ${text}`);
     if (
       !raw &&
-      (await lateIngestion(new HistoryJournal(this.#cluster.client.pd), this.#range(), this.#ts)) !== undefined
+      (await lateIngestion(new HistoryRecords(this.#cluster.client.pd), this.#range(), this.#ts)) !== undefined
     )
       warnings.push(
         'an import or a restore ran after the backup timestamp, so this backup may have a part of its keys',
@@ -487,7 +494,7 @@ class Backup {
       startVersion: since,
       endVersion: this.#ts,
       deletedRanges: this.#deletedRanges,
-      ...this.#mark,
+      ...this.#marker,
       restarts: this.#restarts,
     };
   }

@@ -3,8 +3,8 @@ import { silentLogger, TesseraError } from '@tessera/base';
 import { createNodeEnv } from '@tessera/env/node';
 import { GrpcClient } from '@tessera/grpc';
 import { parseEndpoint } from '@tessera/pd-client';
-import { requestHttp } from '@tessera/pd-client/http';
-import { type Connect, type Finding, PdSwitchover, revertPd } from '@tessera/switchover';
+import { PdHttpClient } from '@tessera/pd-client/http';
+import { type Connect, PdSwitchover, type PreflightFinding, revertPd } from '@tessera/switchover';
 import { Command } from 'commander';
 import { stopOnSignal } from '../bulk/database.ts';
 import {
@@ -61,7 +61,7 @@ export function migratePdCommand(): Command {
   return command;
 }
 
-function warn({ check, message }: Finding): void {
+function warn({ check, message }: PreflightFinding): void {
   terminal.err(`warning: [${check}] ${visible(message)}\n`);
 }
 
@@ -71,7 +71,8 @@ function revert(
   return withConnections(flags, (connect, { network }) => {
     const readConfig = async (endpoint: string): Promise<Record<string, unknown>> => {
       const options = { tls: tlsOptions(flags), token: tokenOf(flags), timeoutMs: HTTP_TIMEOUT_MS };
-      const { status, text } = await requestHttp(network, endpoint, '/pd/api/v1/config', options);
+      const http = new PdHttpClient(network, [endpoint], () => options);
+      const { status, text } = await http.request('GET', '/pd/api/v1/config');
       if (status === 200) return JSON.parse(text);
       throw new TesseraError(
         'CLI:PdRefused',

@@ -3,30 +3,29 @@
  *
  *   1. The leader reads the GC safe point from PD and proposes ComputeHash with that safe point as its context.
  *   2. Each replica takes an engine snapshot at that entry, and computes checksums of the data that no compaction
- *      filter can have removed (`retained-data.ts` in storage).
+ *      filter can have removed (`replica-checksum.ts` in storage).
  *   3. The leader fetches every replica's checksums (Repair.GetChecksums), compares them and responds.
  *
  * Unlike TiKV's check and the periodic one, this check never proposes VerifyHash, so it cannot stop a store.
  */
 import { describeError, equalBytes, type Logger, must, SINCE, utf8 } from '@tessera/base';
-import { dataEndKey, dataKey, highestSafePoint, type RawApi } from '@tessera/codec';
-import { CF, CF_NAMES, runRead } from '@tessera/engine';
+import { highestSafePoint, type RawApi } from '@tessera/codec';
+import { CF_NAMES } from '@tessera/engine';
 import { sleep } from '@tessera/env';
 import { type GrpcClient, GrpcError, Status } from '@tessera/grpc';
 import { gcSafePoints, type PdClient } from '@tessera/pd-client';
 import { type GetChecksumsRequestInit, type GetChecksumsResponseInit, Repair } from '@tessera/proto/tesserapb';
 import type { RaftStoreApi, Replica } from '@tessera/raftstore';
-import { checksumRetained, type GarbageHorizon, type RetainedChecksum } from '@tessera/storage';
+import { checksumFamily, DATA_FAMILIES, type FamilyChecksum, type GarbageHorizon } from '@tessera/storage';
 
 type Checksums = NonNullable<GetChecksumsResponseInit['families']>;
 
 /**
- * The context is MARK | safe point (u64) | expiry horizon (u64), big-endian. A release before `SINCE.replicaChecks`
+ * The context is MAGIC | safe point (u64) | expiry horizon (u64), big-endian. A release before `SINCE.replicaChecks`
  * skips such entries.
  */
-const MARK = utf8('tessera1');
-const CONTEXT_BYTES = MARK.length + 16;
-const FAMILIES = [CF.default, CF.lock, CF.write] as const;
+const MAGIC = utf8('tessera1');
+const CONTEXT_BYTES = MAGIC.length + 16;
 /** Values that expire this soon are not compared. It covers the duration of a check and the clock skew of stores. */
 const EXPIRY_MARGIN_SECONDS = 15 * 60;
 const PD_TIMEOUT_MS = 5000;
@@ -80,13 +79,13 @@ export class RegionConsistency {
     const safePoint = await this.#safePoint(regionId);
     const peer = this.#leader(regionId);
     const storeIds = peer.region.peers.map(({ storeId }) => storeId);
-    const context = Buffer.concat([MARK], CONTEXT_BYTES);
-    context.writeBigUInt64BE(safePoint, MARK.length);
-    context.writeBigUInt64BE(BigInt(this.#nowSeconds() + EXPIRY_MARGIN_SECONDS), MARK.length + 8);
+    const context = Buffer.concat([MAGIC], CONTEXT_BYTES);
+    context.writeBigUInt64BE(safePoint, MAGIC.length);
+    context.writeBigUInt64BE(BigInt(this.#nowSeconds() + EXPIRY_MARGIN_SECONDS), MAGIC.length + 8);
     const index = store.commands.requestConsistencyCheck(regionId, context);
     if (index === undefined) throw notChecked(Status.UNAVAILABLE, regionId, 'its leader is busy; retry later');
     const results = await Promise.all(storeIds.map((storeId) => this.#fetch(storeId, { regionId, index })));
-    const differences = FAMILIES.flatMap((cf, i) => {
+    const differences = DATA_FAMILIES.flatMap((cf, i) => {
       const sums = results.map(
         (families) => `${families[i]?.entries ?? 0} entries with checksum ${families[i]?.crc ?? 0}`,
       );
@@ -186,8 +185,8 @@ export class RegionConsistency {
 
   #onEntry(peer: Replica, index: number, context: Uint8Array): void {
     // Any other context selects a hash method of TiKV.
-    if (context.length !== CONTEXT_BYTES || !equalBytes(context.subarray(0, MARK.length), MARK)) return;
-    const view = new DataView(context.buffer, context.byteOffset + MARK.length);
+    if (context.length !== CONTEXT_BYTES || !equalBytes(context.subarray(0, MAGIC.length), MAGIC)) return;
+    const view = new DataView(context.buffer, context.byteOffset + MAGIC.length);
     const horizon = {
       api: this.#parts.api,
       safePoint: view.getBigUint64(0),
@@ -202,25 +201,15 @@ export class RegionConsistency {
   async #compute(peer: Replica, horizon: GarbageHorizon): Promise<Checksums> {
     const { store } = this.#parts;
     if (this.#computing >= RUNNING_MAX) throw new Error(`${RUNNING_MAX} checks are running; retry later`);
-    const { startKey, endKey } = peer.region;
     using snapshot = store.engine.snapshot();
-    const families: { crc: number; entries: number }[] = [];
+    const checkUsable = (): void => this.#checkUsable(peer, horizon);
+    const scan = { engine: store.engine, tasks: store.env.tasks, snapshot, region: peer.region, horizon, checkUsable };
+    const families: FamilyChecksum[] = [];
     this.#computing++;
     try {
-      this.#checkUsable(peer, horizon);
-      for (const cf of FAMILIES) {
-        let sum: RetainedChecksum = { crc: 0, entries: 0, next: dataKey(startKey) };
-        while (sum.next !== undefined) {
-          await new Promise<void>((resolve) => store.env.tasks.defer(resolve));
-          this.#checkUsable(peer, horizon);
-          const before: RetainedChecksum = sum;
-          sum = await runRead(store.engine, snapshot, () =>
-            checksumRetained(snapshot, cf, dataEndKey(endKey), horizon, before),
-          );
-        }
-        families.push({ crc: sum.crc, entries: sum.entries });
-      }
-      this.#checkUsable(peer, horizon);
+      checkUsable();
+      for (const cf of DATA_FAMILIES) families.push(await checksumFamily(scan, cf));
+      checkUsable();
       return families;
     } finally {
       this.#computing--;

@@ -33,8 +33,8 @@ import {
 } from '@tessera/external-storage';
 import type { GrpcClient } from '@tessera/grpc';
 import {
-  type HistoryJournal,
-  isBreak,
+  type HistoryRecords,
+  isLossyRecovery,
   type RangeDeletion,
   type Restart,
   recordId,
@@ -50,7 +50,7 @@ import { MetaStorage } from '@tessera/proto/meta_storagepb';
 import type { Region } from '@tessera/proto/metapb';
 import type { RaftStoreApi } from '@tessera/raftstore';
 import { FailureLog } from '../../core/common/isolation.ts';
-import { evenSteps, leastStep, risen, type Step, stepsOf } from './covered.ts';
+import { type CheckpointStep, evenSteps, leastStep, risen, stepsOf } from './covered.ts';
 import type { LogBackup } from './log-backup.ts';
 import { inOwnStorage } from './log-marker.ts';
 import { type LogTask, reportLogError, saveCheckpoint } from './log-task.ts';
@@ -68,7 +68,7 @@ export interface CheckpointsOptions {
   readonly log: Logger;
   readonly disk: Disk;
   readonly pd: PdClient;
-  readonly journal: HistoryJournal;
+  readonly history: HistoryRecords;
   readonly store: RaftStoreApi;
   readonly backup: LogBackup;
   readonly config: { readonly checkpointIntervalMs: number };
@@ -97,7 +97,7 @@ export class Checkpoints {
   /** The last safe point that was requested, and when. */
   #held: { readonly task: string; readonly ts: bigint; readonly atMs: number } | undefined;
 
-  #covered: { readonly taskId: number; readonly steps: readonly Step[] } | undefined;
+  #covered: { readonly taskId: number; readonly steps: readonly CheckpointStep[] } | undefined;
 
   /** The range deletions after the checkpoint that this store has already copied to the log of this task. */
   #copied = new Set<string>();
@@ -167,15 +167,16 @@ export class Checkpoints {
   }
 
   async #advance(task: LogTask): Promise<void> {
-    const { pd, journal, store, disk, clock, backup } = this.#options;
+    const { pd, history, store, disk, clock, backup } = this.#options;
     const { storedTs = task.checkpoint } = task;
     if (task.storedTs === undefined) await saveCheckpoint(pd, task, store.storeId, storedTs);
     const flushedTs = (task.paused ? undefined : await this.#least(task)) ?? 0n;
-    // A break is recorded before its loss can reach the log, so the journal is read after the regions have reported.
+    // A lossy recovery is recorded before its loss can reach the log, so the restarts are read after the regions have
+    // reported.
     const restarts = await (storedTs <= task.info.startTs
-      ? journal.timelineSince(storedTs)
-      : journal.restartsSince(storedTs));
-    const fork = restarts.find((one) => isBreak(one) && one.gapEndTs > storedTs);
+      ? history.timelineSince(storedTs)
+      : history.restartsSince(storedTs));
+    const fork = restarts.find((one) => isLossyRecovery(one) && one.gapEndTs > storedTs);
     if (fork !== undefined) return await backup.stopAtFork(task, fork);
     const least = flushedTs > storedTs ? await this.#copyDeletions(task, storedTs, flushedTs) : 0n;
     assert(least <= flushedTs, 'the checkpoint never passes what all regions have flushed');
@@ -209,13 +210,13 @@ export class Checkpoints {
   }
 
   /**
-   * Copies new range deletions from PD's journal to the log, and returns how far the checkpoint may advance. The
-   * journal is read after `flushedTs` was determined, so it lists every deletion that can have affected the log up to
-   * there.
+   * Copies new range deletions from PD's history records to the log, and returns how far the checkpoint may advance.
+   * The records are read after `flushedTs` was determined, so they list every deletion that can have affected the log
+   * up to there.
    */
   async #copyDeletions(task: LogTask, storedTs: bigint, flushedTs: bigint): Promise<bigint> {
-    const { pd, journal, backup } = this.#options;
-    const deletions = await journal.deletions.since(storedTs);
+    const { pd, history, backup } = this.#options;
+    const deletions = await history.deletions.since(storedTs);
     const superseded = supersededAt(deletions);
     const copied = new Set<string>();
     const fresh: RangeDeletion[] = [];

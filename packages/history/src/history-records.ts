@@ -1,5 +1,5 @@
 /**
- * The record of where a cluster's history is irregular. Backups, logs, copies, watches and flashback rely on one
+ * The records of where a cluster's history is irregular. Backups, logs, copies, watches and flashback rely on one
  * complete history, in which every version appears at its commit timestamp. They read the exceptions here:
  *
  *   what happened                           written by                     file
@@ -9,30 +9,30 @@
  *   the timeline may have forked            PD, a volume recovery          forks.ts
  *   a recovery may have lost writes         PD, the store                  forks.ts
  *
- * The journal is in PD's meta storage, where it is independent of leaders, splits, merges and snapshots. Servers of TiKV
- * write nothing to it, so a reader calls {@link HistoryJournal.blindSpots} to learn what it cannot know.
+ * The records are in PD's meta storage, where they are independent of leaders, splits, merges and snapshots. Servers of
+ * TiKV write none, so a reader calls {@link HistoryRecords.blindSpots} to learn what they cannot show.
  */
 import { assert, EMPTY_BYTES, fromUtf8 } from '@tessera/base';
 import { composeTimestamp, laterTs } from '@tessera/codec/timestamp';
 import type { PdCallOptions, PdClient } from '@tessera/pd-client';
 import {
-  type BreakCause,
-  MARKS,
-  type Mark,
+  MARKERS,
   RESTARTS,
+  type RecoveryCause,
   type Restart,
-  recordOfBreak,
+  recordOfLossyRecovery,
   restartName,
   restartOfName,
   START_ID_KEY,
   START_KEY,
+  type TimelineMarker,
 } from './forks.ts';
 import { digits, MetaKeys } from './meta-keys.ts';
 import { DELETIONS, INGESTIONS, type Ingestion, type RangeDeletion, RangeRecords } from './range-records.ts';
 import { missingHistoryRecord, RESTORE_PREFIX, type Restore, restoresOf } from './restores.ts';
 
-/** Older marks are removed at this interval, which is one minute. */
-const MARKS_INTERVAL = composeTimestamp(60_000, 0);
+/** Older markers are removed at this interval, which is one minute. */
+const MARKERS_INTERVAL = composeTimestamp(60_000, 0);
 /** Stores that record ingestions have their release in the git hash that they register. */
 const RECORDING_STORE = /^tessera-\d+\.\d+\./;
 
@@ -44,13 +44,13 @@ export interface BlindSpot {
 
 type Pd = Pick<PdClient, 'call' | 'callWithoutHeader' | 'getTimestamp' | 'getAllStores'>;
 
-export class HistoryJournal {
+export class HistoryRecords {
   readonly deletions: RangeRecords<RangeDeletion>;
   readonly ingestions: RangeRecords<Ingestion>;
   readonly #pd: Pd;
   readonly #options: PdCallOptions;
   readonly #keys: MetaKeys;
-  #marksRemovedTs = 0n;
+  #markersRemovedTs = 0n;
 
   constructor(pd: Pd, options: PdCallOptions = {}) {
     this.#pd = pd;
@@ -80,7 +80,7 @@ export class HistoryJournal {
     });
   }
 
-  /** Returns the restarts that can concern a marked position at or after `ts`: also the last one before it. */
+  /** Returns the restarts that can concern a position with a marker at or after `ts`: also the last one before it. */
   async timelineSince(ts: bigint): Promise<Restart[]> {
     const all = await this.restartsSince(0n);
     return all.filter((_, at) => (all[at + 1]?.gapEndTs ?? ts + 1n) > ts);
@@ -105,36 +105,36 @@ export class HistoryJournal {
   }
 
   /** Begins a new timeline, because acknowledged writes may be lost. `startId` is a random 32-bit number. */
-  async recordBreak(cause: BreakCause, startId: number): Promise<void> {
+  async recordLossyRecovery(cause: RecoveryCause, startId: number): Promise<void> {
     for (;;) {
       // A restart between the timestamp and the write would be the last one, and its ID must then stay the current one.
       const revision = await this.#keys.revisionOf(START_ID_KEY);
-      const writes = recordOfBreak(cause, await this.#pd.getTimestamp(this.#options), startId);
+      const writes = recordOfLossyRecovery(cause, await this.#pd.getTimestamp(this.#options), startId);
       if (await this.#keys.putIfUnchanged(START_ID_KEY, revision, writes)) return;
       // After a lost response, the retry finds the effect of the first attempt.
       if ((await this.startId()) === startId) return;
     }
   }
 
-  /** Leaves a mark. A timeline that has the mark has all that was committed before it. */
-  async mark(): Promise<Mark> {
+  /** Writes a timeline marker. A timeline that has the marker has all that was committed before it. */
+  async writeMarker(): Promise<TimelineMarker> {
     for (;;) {
       const startId = await this.startId();
       const markTs = await this.#pd.getTimestamp(this.#options);
-      await this.#keys.put(MARKS + digits(markTs), EMPTY_BYTES);
-      // A PD that has just started may not have counted the mark. It records its start before it issues a timestamp.
-      const laterThanMark = await this.#pd.getTimestamp(this.#options);
+      await this.#keys.put(MARKERS + digits(markTs), EMPTY_BYTES);
+      // A PD that has just started may not have counted the marker. It records its start before it issues a timestamp.
+      const laterThanMarker = await this.#pd.getTimestamp(this.#options);
       if ((await this.startId()) !== startId) continue;
-      assert(laterThanMark > markTs, 'the timestamps of one start only grow');
-      if (markTs - this.#marksRemovedTs > MARKS_INTERVAL) {
-        await this.#keys.remove(MARKS, MARKS + digits(markTs));
-        this.#marksRemovedTs = markTs;
+      assert(laterThanMarker > markTs, 'the timestamps of one start only grow');
+      if (markTs - this.#markersRemovedTs > MARKERS_INTERVAL) {
+        await this.#keys.remove(MARKERS, MARKERS + digits(markTs));
+        this.#markersRemovedTs = markTs;
       }
       return { markTs, startId };
     }
   }
 
-  /** Returns what the journal cannot show of the time since `ts`. */
+  /** Returns what the records cannot show of the time since `ts`. */
   async blindSpots(ts: bigint): Promise<BlindSpot[]> {
     const [[start], stores] = await Promise.all([
       this.#keys.list(START_KEY),
