@@ -1,8 +1,11 @@
 /** Loaded into the process of every test file, before the file itself. */
 import asyncHooks from 'node:async_hooks';
 import { isMainThread } from 'node:worker_threads';
+import { enableInvariantChecks } from '@tessera/engine/invariants';
 
 const GRACE_MS = 60_000;
+
+enableInvariantChecks();
 
 // No test, and no server that it starts, may ask a cloud's metadata service for credentials.
 process.env['AWS_EC2_METADATA_DISABLED'] = 'true';

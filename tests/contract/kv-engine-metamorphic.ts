@@ -9,6 +9,7 @@ import { join } from 'node:path';
 import { parseArgs } from 'node:util';
 import { describeError } from '@tessera/base';
 import { LmdbEngine } from '@tessera/engine';
+import { enableInvariantChecks } from '@tessera/engine/invariants';
 import { History, STEPS } from './kv-engine-history.ts';
 
 /** A run that makes no progress for this long counts as hung, and fails. */
@@ -79,6 +80,7 @@ async function runSeed(seed: number, steps: readonly number[], native: boolean):
 }
 
 async function main(): Promise<void> {
+  enableInvariantChecks();
   const { values, positionals } = parseArgs({
     allowPositionals: true,
     options: { minutes: { type: 'string' }, steps: { type: 'string' }, native: { type: 'boolean' } },

@@ -40,6 +40,7 @@ import { InlineBlockReader } from './read/inline-block-reader.ts';
 import { LiveView } from './read/live-view.ts';
 import { Loads } from './read/loads.ts';
 import type { LsmSnapshot } from './read/lsm-snapshot.ts';
+import { NearRowLookup } from './read/near-row.ts';
 import { SnapshotList } from './read/snapshot-list.ts';
 import { TombstoneScanner } from './read/tombstone-scanner.ts';
 import { TransientFilters } from './read/transient-filter.ts';
@@ -62,6 +63,7 @@ export class LsmEngine implements KvEngine {
   readonly options: ResolvedOptions;
   readonly cache: BlockCache;
   readonly inlineReader: InlineBlockReader;
+  readonly nearRowLookup: NearRowLookup = new NearRowLookup();
   readonly #lock: { release(): Promise<void> };
   readonly #versions: VersionSet;
   readonly #wal: WriteAheadLog;

@@ -98,8 +98,8 @@ export function compareRanges(
 }
 
 /**
- * Returns the first offset in `[known, length)` at which two keys differ, or else `length`. It compares whole words, so three
- * bytes must follow each key.
+ * Returns the first offset in `[known, length)` at which two keys differ, or else `length`. It reads no byte outside that
+ * range.
  */
 export function commonPrefix(
   a: DataView,
@@ -109,11 +109,14 @@ export function commonPrefix(
   known: number,
   length: number,
 ): number {
-  for (let i = known; i < length; i += 4) {
+  let i = known;
+  for (; i + 4 <= length; i += 4) {
     const difference = a.getInt32(aStart + i) ^ b.getInt32(bStart + i);
-    if (difference !== 0) return Math.min(length, i + (Math.clz32(difference) >> 3));
+    if (difference !== 0) return i + (Math.clz32(difference) >> 3);
   }
-  return length;
+  while (i < length && a.getUint8(aStart + i) === b.getUint8(bStart + i)) i++;
+  // `known` exceeds `length` if a key in a block shares a part of the previous key's trailer.
+  return Math.min(i, length);
 }
 
 /** Whether `a[start, end)` equals the bytes of `b` starting at `at`. */

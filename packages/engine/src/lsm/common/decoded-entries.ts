@@ -1,17 +1,17 @@
 /**
  * Entries of sorted runs with their keys rebuilt, so that they can be compared and visited in either direction. Values stay in
- * their block or memtable. A run appends a *stretch* of consecutive entries at a time, in a loop that does nothing else.
+ * their block or memtable. A run appends a chunk of consecutive entries at a time, in a loop that does nothing else.
  *
  * An entry is identified by the index of its first field:
  *    +-----------+---------+-------------+-----------+--------+----------+-------------+--------------+
  *    | key start | key end | value start | value end | common | position | trailer low | trailer high |
  *    +-----------+---------+-------------+-----------+--------+----------+-------------+--------------+
- * `common` is the length of the prefix that the key shares with that of the entry which was appended before it in the stretch.
+ * `common` is the length of the prefix that the key shares with that of the entry which was appended before it in the chunk.
  * `position` lets the run return to the entry. The trailer holds the kind and the sequence number (`coding.ts`).
  *
  * The loops truncate offsets with `| 0`, without which V8 keeps some of them in floats or checks each sum for overflow.
  */
-import { viewOf } from '@tessera/base';
+import { assert, viewOf } from '@tessera/base';
 import { commonPrefix, copyWords, sequenceOf, TRAILER_BYTES } from './coding.ts';
 
 export const FIELDS = 8;
@@ -116,6 +116,8 @@ export class DecodedEntries {
       lastLength = length;
       start = (start + length + TRAILER_BYTES) | 0;
     }
+    // `copyPieces` reads and writes up to a piece beyond the end of a key. The next key overwrites those bytes.
+    assert(start + PIECE_BYTES <= this.keys.length, 'a spare piece follows the last key');
     this.keysEnd = start;
   }
 
@@ -157,6 +159,7 @@ export class DecodedEntries {
   }
 }
 
+/** Copies `length` bytes, rounded up to whole pieces, for which both buffers must have space. */
 function copyPieces(target: DataView, to: number, source: DataView, from: number, length: number): void {
   for (let i = 0; i < length; i += PIECE_BYTES) {
     const at = (from + i) | 0;

@@ -73,13 +73,13 @@ export interface MergeInput extends InternalIterator {
   /** A view of `valueBytes`. */
   readonly valueView: DataView;
   /**
-   * Appends a stretch of about `most` entries whose values are in `valueBytes`. In the given direction, it follows entry `after`,
-   * which ended the last stretch, or begins with the current entry if `after` is -1. Returns its first entry in that direction,
+   * Appends a chunk of about `most` entries whose values are in `valueBytes`. In the given direction, it follows entry `after`,
+   * which ended the last chunk, or begins with the current entry if `after` is -1. Returns its first entry in that direction,
    * which is at either end. Returns -1 without any effect if the run has ended or would need a load, so it never misses.
    *
    * The iterator has no position until {@link resumeAt} is called.
    */
   decode(into: DecodedEntries, after: number, isBackward: boolean, most: number): number;
-  /** Moves to an entry of the last stretch. */
+  /** Moves to an entry of the last chunk. */
   resumeAt(entries: DecodedEntries, entry: number): void;
 }

@@ -2,6 +2,7 @@
  * The batch that `EngineIterator.rows` returns. Its keys are in a scratch buffer or in a memtable's arena, and each value
  * is in a block or an arena.
  */
+import { assert } from '@tessera/base';
 import type { RowBatch } from '../../kv-engine.ts';
 import { compareRanges } from './coding.ts';
 import { DecodedEntries } from './decoded-entries.ts';
@@ -116,6 +117,22 @@ export class Rows implements RowBatch {
     }
     if (j === limitEnd || (i < end && (bytes[i] as number) > (limitBytes[j] as number))) return -1;
     return j - limitStart;
+  }
+
+  /**
+   * Asserts that the keys are strictly ordered and within the limit, which the runs and the merge mostly infer from the lengths
+   * of shared prefixes. In reverse, the limit is an inclusive lower bound.
+   */
+  check(isBackward: boolean): void {
+    const { keyBytes, places } = this;
+    for (let at = 0; at < 4 * this.end; at += 4) {
+      const start = places[at] as number;
+      const end = places[at + 1] as number;
+      assert(this.limitEnd < 0 || this.isBeyond(keyBytes, start, end) === isBackward, 'a row is within the limit');
+      if (at === 0) continue;
+      const order = compareRanges(keyBytes, places[at - 4] as number, places[at - 3] as number, keyBytes, start, end);
+      assert(isBackward ? order > 0 : order < 0, 'the rows of a batch are in key order');
+    }
   }
 
   /** Returns the key of the first row. */

@@ -8,7 +8,10 @@
  *
  * The merge only moves forward. A move that throws a miss can be retried.
  */
+import { assert, latin1 } from '@tessera/base';
+import { compareRanges } from '../common/coding.ts';
 import type { MergeInput } from '../common/internal-iterator.ts';
+import { checksInvariants } from '../common/invariants.ts';
 
 // HOT
 export class LoserTree {
@@ -53,6 +56,7 @@ export class LoserTree {
     const nodes = this.#nodes;
     let place = nodes[0] as number;
     const input = this.#inputs[place] as MergeInput;
+    const lastKey = checksInvariants ? latin1(input.keyBytes, input.keyStart, input.keyEnd) : undefined;
     input.next();
     if (input.valid) this.#common[place] = input.common;
     for (let at = (place + nodes.length) >>> 1; at > 0; at >>>= 1) {
@@ -62,6 +66,22 @@ export class LoserTree {
       place = other;
     }
     nodes[0] = place;
+    if (lastKey !== undefined) this.#checkWinner(lastKey);
+  }
+
+  /** Compares the keys in full, and asserts that the winner and its remembered prefix length are right. */
+  #checkWinner(lastKey: string): void {
+    const { top } = this;
+    if (top === undefined) return;
+    const { keyBytes, keyStart, keyEnd } = top;
+    let common = 0;
+    while (keyStart + common < keyEnd && keyBytes[keyStart + common] === lastKey.charCodeAt(common)) common++;
+    assert(this.common === common, 'the winner knows the prefix that it shares with the last key');
+    for (const other of this.#inputs) {
+      if (other === top || !other.valid) continue;
+      const order = compareRanges(keyBytes, keyStart, keyEnd, other.keyBytes, other.keyStart, other.keyEnd);
+      assert(order < 0 || (order === 0 && top.sequence >= other.sequence), 'the winner is the smallest entry');
+    }
   }
 
   /** Plays the matches from node `at` down. */

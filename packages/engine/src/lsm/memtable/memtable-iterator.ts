@@ -243,7 +243,7 @@ export class MemtableIterator implements MergeInput {
     return rows.isBeyond(this.keyBytes, last, keyEndOf(this.#memtable.words, last));
   }
 
-  /** A stretch stays within one leaf, and the position of an entry is its key entry. */
+  /** A chunk stays within one leaf, and the position of an entry is its key entry. */
   decode(into: DecodedEntries, after: number, isBackward: boolean, most: number): number {
     const tree = this.#tree;
     const { words, view } = this.#memtable;

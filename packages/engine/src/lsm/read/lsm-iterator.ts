@@ -11,11 +11,12 @@ import type { ColumnFamily, EngineIterator, IteratorOptions, RowBatch, RowTaker 
 import { readCounts } from '../../read-counts.ts';
 import { KIND_BLOB, KIND_DELETE, KIND_PUT, SEQUENCE_MAX } from '../common/coding.ts';
 import type { InternalIterator } from '../common/internal-iterator.ts';
+import { checksInvariants } from '../common/invariants.ts';
 import { Rows } from '../common/rows.ts';
 import { DeadKeys, type DeadKeysOwner, type DeadRange } from './dead-keys.ts';
 import type { Deletions } from './deletions.ts';
 import { FoundVersion } from './found-version.ts';
-import { mergedRows } from './merged-rows.ts';
+import { MergedRows } from './merged-rows.ts';
 import type { MergingIterator } from './merging-iterator.ts';
 import { isBefore, KeyView, SavedKey, topBefore } from './saved-key.ts';
 
@@ -38,6 +39,7 @@ type Direction = 'forward' | 'backward';
 export class LsmIterator implements EngineIterator {
   valid = false;
   readonly #merge: MergingIterator;
+  readonly #mergedRows = new MergedRows();
   readonly #sequence: number;
   #lower: Uint8Array | undefined;
   #upper: Uint8Array | undefined;
@@ -213,6 +215,7 @@ export class LsmIterator implements EngineIterator {
     rows.reset(wanted);
     const isFilled = this.#direction === 'backward' ? this.#fillBack(rows) : this.#fill(rows);
     if (!isFilled) this.#single(rows, keysOnly);
+    else if (checksInvariants) rows.check(this.#direction === 'backward');
     return rows;
   }
 
@@ -429,8 +432,8 @@ export class LsmIterator implements EngineIterator {
     if (rows.isBeyond(top.keyBytes, top.keyStart, top.keyEnd)) return false;
     this.#isMerged = !merge.single && (this.#isInterleaved || merge.isTopKeyShared);
     if (this.#isMerged) {
-      this.#decided = mergedRows.forward(rows, merge.runs, this.#sequence);
-      if (rows.end >= OWN_ROWS_MIN) this.#isInterleaved = mergedRows.switches * OWN_ROWS_MIN >= rows.end;
+      this.#decided = this.#mergedRows.forward(rows, merge.runs, this.#sequence);
+      if (rows.end >= OWN_ROWS_MIN) this.#isInterleaved = this.#mergedRows.switches * OWN_ROWS_MIN >= rows.end;
     } else {
       merge.limitRows(rows);
       this.#decided = merge.fillRows(rows, this.#sequence);
@@ -445,7 +448,7 @@ export class LsmIterator implements EngineIterator {
     if (this.#version.kind !== KIND_PUT || this.#gapTo !== undefined) return false;
     const lower = (this.#deletions as Deletions).applyBackTo(rows, this.key(), this.#horizon ?? this.#lower);
     if (lower !== undefined) rows.limit(lower, 0, lower.length);
-    this.#found = mergedRows.backward(rows, this.#merge.runs, this.#sequence, this.#saved, this.#version);
+    this.#found = this.#mergedRows.backward(rows, this.#merge.runs, this.#sequence, this.#saved, this.#version);
     this.#inRows = true;
     return true;
   }

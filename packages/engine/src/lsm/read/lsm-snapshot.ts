@@ -33,7 +33,7 @@ import type { InlineBlockReader } from './inline-block-reader.ts';
 import { LookupKey } from './lookup-key.ts';
 import { LsmIterator } from './lsm-iterator.ts';
 import { MergingIterator } from './merging-iterator.ts';
-import { nearest } from './near-row.ts';
+import type { NearRowLookup } from './near-row.ts';
 import { RunIterator, SHORT_SCAN_BLOCKS } from './run-iterator.ts';
 import { mayHoldKey } from './transient-filter.ts';
 import type { View } from './view.ts';
@@ -76,6 +76,7 @@ export interface SnapshotOwner {
   readonly cache: BlockCache;
   readonly inlineReader: InlineBlockReader;
   readonly health: Health;
+  readonly nearRowLookup: NearRowLookup;
   released(snapshot: LsmSnapshot): void;
 }
 
@@ -141,9 +142,10 @@ export class LsmSnapshot implements EngineSnapshot, BlockSource {
   nearest(cf: ColumnFamily, key: Uint8Array, prefixLength: number, end?: Uint8Array): NearRow | undefined {
     this.#assertLive();
     if (this.view.version.lost.length > 0) return this.#seekNearest(cf, key, prefixLength);
-    if (nearest.find(this, cf, key, prefixLength, end)) {
-      if (!nearest.found) return undefined;
-      if (nearest.kind === KIND_PUT && !this.#isCovered(cf, nearest.key(), nearest.sequence)) return nearest;
+    const lookup = this.#owner.nearRowLookup;
+    if (lookup.find(this, cf, key, prefixLength, end)) {
+      if (!lookup.found) return undefined;
+      if (lookup.kind === KIND_PUT && !this.#isCovered(cf, lookup.key(), lookup.sequence)) return lookup;
     }
     return this.#seekNearest(cf, key, prefixLength);
   }
@@ -153,7 +155,7 @@ export class LsmSnapshot implements EngineSnapshot, BlockSource {
     const end = prefixEnd(key.subarray(0, prefixLength));
     using iterator = this.iterator(cf, end.length > 0 ? { upper: end } : {});
     iterator.seek(key);
-    return iterator.valid ? nearest.takeRow(iterator.key(), iterator.value()) : undefined;
+    return iterator.valid ? this.#owner.nearRowLookup.takeRow(iterator.key(), iterator.value()) : undefined;
   }
 
   iterator(cf: ColumnFamily, options: IteratorOptions = {}): EngineIterator {

@@ -1,5 +1,5 @@
 /**
- * Fills a batch of rows from all runs of a merge, in either direction. The runs decode their entries into the batch, a stretch at
+ * Fills a batch of rows from all runs of a merge, in either direction. The runs decode their entries into the batch, a chunk at
  * a time, and the merge picks the rows from them. A batch ends with a run, or before a run would need a block that is not cached,
  * so it never misses.
  *
@@ -8,9 +8,10 @@
 import { commonPrefix, KIND_DELETE, KIND_PUT } from '../common/coding.ts';
 import type { DecodedEntries } from '../common/decoded-entries.ts';
 import type { MergeInput } from '../common/internal-iterator.ts';
+import { checksInvariants } from '../common/invariants.ts';
 import type { Rows } from '../common/rows.ts';
 import type { FoundVersion } from './found-version.ts';
-import { type RunHead, rankedHeads, releaseHeads, rerank } from './run-heads.ts';
+import { checkHeads, type RunHead, rankedHeads, rerank, resumeRuns } from './run-heads.ts';
 import type { SavedKey } from './saved-key.ts';
 
 /** A batch ends after this many entries without a row, so that the iterator can skip a longer run of them as a gap. */
@@ -18,11 +19,11 @@ const IDLE_STEPS_MAX = 64;
 /** A batch also ends after this many bytes of keys or this many blocks. That bounds its work, and keeps it in the L2 cache. */
 const KEYS_BYTES_MAX = 60 * 1024;
 const BLOCKS_MAX = 16;
-/** A longer stretch saves little, and what is left of it at the end of the batch is decoded again. */
-const STRETCH_ENTRIES_MAX = 32;
+/** A longer chunk saves little, and what is left of it at the end of the batch is decoded again. */
+const CHUNK_ENTRIES_MAX = 32;
 
 // HOT
-class MergedRows {
+export class MergedRows {
   /** How often the last forward batch has changed from one run to another. */
   switches = 0;
   /** The length of the prefix that the current key shares with the limit, or -1 without a limit. */
@@ -33,18 +34,15 @@ class MergedRows {
   /** The first run must be on a put that is before the limit. See `InternalIterator.fillRows` for the result. */
   forward(rows: Rows, runs: MergeInput[], snapshot: number): boolean {
     const { decoded: entries, max, deletedBelow } = rows;
+    const isChecked = checksInvariants;
     entries.clear();
     this.#blocks = 0;
-    let top = rankedHeads(runs, entries, false, stretchEntries(rows, runs));
+    let top = rankedHeads(runs, entries, false, chunkEntries(rows, runs));
+    // The current key. It is decided once its newest visible version has been seen.
+    let start = top.keyStart;
     let length = top.keyLength;
-    this.#matched = matchedWithLimit(rows, entries, top.keyStart, length, 0);
-    rows.push(
-      top.keyStart,
-      top.keyStart + length,
-      top.valueBytes,
-      entries.valueStart(top.entry),
-      entries.valueEnd(top.entry),
-    );
+    this.#matched = matchedWithLimit(rows, entries, start, length, 0);
+    rows.push(start, start + length, top.valueBytes, entries.valueStart(top.entry), entries.valueEnd(top.entry));
     let isDecided = true;
     let switches = 0;
     for (let idle = 0; rows.end < max && idle < IDLE_STEPS_MAX; idle++) {
@@ -54,24 +52,28 @@ class MergedRows {
         top = rerank(top, entries, false);
         if (top !== last) switches++;
       }
-      const { common, keyStart, keyLength, entry } = top;
+      if (isChecked) checkHeads(top, entries, false, start, start + length);
+      const { common, keyLength, entry } = top;
       if (common !== length || common !== keyLength) {
+        // This is the newest version of the next key.
         isDecided = false;
         if (common <= this.#matched && !this.#isBeforeLimit(rows, entries, top)) break;
+        start = top.keyStart;
         length = keyLength;
       } else if (isDecided) continue;
       const sequence = entries.sequence(entry);
       if (sequence > snapshot) continue;
       const kind = entries.kind(entry);
+      // The iterator handles range deletions and blob values.
       if (sequence < deletedBelow || (kind !== KIND_PUT && kind !== KIND_DELETE)) break;
       isDecided = true;
       if (kind === KIND_DELETE) continue;
-      rows.push(keyStart, keyStart + length, top.valueBytes, entries.valueStart(entry), entries.valueEnd(entry));
+      rows.push(start, start + length, top.valueBytes, entries.valueStart(entry), entries.valueEnd(entry));
       idle = 0;
     }
     this.switches = switches;
     rows.keyBytes = entries.keys;
-    releaseHeads(top, runs, entries);
+    resumeRuns(top, runs, entries);
     return isDecided;
   }
 
@@ -81,6 +83,7 @@ class MergedRows {
    */
   backward(rows: Rows, runs: MergeInput[], snapshot: number, key: SavedKey, version: FoundVersion): boolean {
     const { decoded: entries, max, deletedBelow } = rows;
+    const isChecked = checksInvariants;
     entries.clear();
     this.#blocks = 0;
     let { length } = key;
@@ -89,7 +92,7 @@ class MergedRows {
     rows.push(start, start + length, version.valueBytes, version.valueStart, version.valueEnd);
     rows.keyBytes = entries.keys;
     if (runs.length === 0 || max === 1) return false;
-    let top = rankedHeads(runs, entries, true, stretchEntries(rows, runs));
+    let top = rankedHeads(runs, entries, true, chunkEntries(rows, runs));
     top.common = commonPrefix(
       entries.keyView,
       start,
@@ -102,8 +105,10 @@ class MergedRows {
     let found = -1;
     let { valueBytes } = top;
     for (let idle = 0; idle < IDLE_STEPS_MAX; idle++) {
+      if (isChecked) checkHeads(top, entries, true, start, start + length);
       const { common, keyLength, entry } = top;
       if (common !== length || keyLength !== length) {
+        // Versions arrive oldest first, so the row of a key is known only when the next key begins.
         if (found >= 0) {
           const kind = entries.kind(found);
           if (kind !== KIND_PUT && kind !== KIND_DELETE) break;
@@ -127,7 +132,7 @@ class MergedRows {
       if (top.common <= top.next.common) top = rerank(top, entries, true);
     }
     rows.keyBytes = entries.keys;
-    releaseHeads(top, runs, entries);
+    resumeRuns(top, runs, entries);
     if (found < 0) return false;
     key.saveRange(entries.keyView, start, start + length);
     version.take({
@@ -140,12 +145,12 @@ class MergedRows {
     return true;
   }
 
-  /** Moves a head to its next stretch, and returns false if the batch must end instead. */
+  /** Moves a head to its next chunk, and returns false if the batch must end instead. */
   #decodeMore(head: RunHead, rows: Rows, runs: readonly MergeInput[], isBackward: boolean): boolean {
     const { decoded } = rows;
     const { valueBytes } = head;
     if (decoded.keysEnd >= KEYS_BYTES_MAX || this.#blocks === BLOCKS_MAX) return false;
-    if (!head.decode(decoded, head.entry, isBackward, stretchEntries(rows, runs))) return false;
+    if (!head.decode(decoded, head.entry, isBackward, chunkEntries(rows, runs))) return false;
     if (head.valueBytes !== valueBytes) this.#blocks++;
     return true;
   }
@@ -163,9 +168,9 @@ class MergedRows {
   }
 }
 
-/** Stretches are short when a batch begins, because it may end at any row, and when it is nearly full. */
-function stretchEntries({ end, max }: Rows, runs: readonly MergeInput[]): number {
-  return Math.min(STRETCH_ENTRIES_MAX, 3 + ((Math.min(2 * end, (max - end) >> 1) / runs.length) | 0));
+/** Chunks are short when a batch begins, because it may end at any row, and when it is nearly full. */
+function chunkEntries({ end, max }: Rows, runs: readonly MergeInput[]): number {
+  return Math.min(CHUNK_ENTRIES_MAX, 3 + ((Math.min(2 * end, (max - end) >> 1) / runs.length) | 0));
 }
 
 /** Returns the length of the prefix that a key shares with the limit, which is at least `known`, or -1 without a limit. */
@@ -177,6 +182,3 @@ function matchedWithLimit(rows: Rows, { keys }: DecodedEntries, start: number, l
   while (matched < shorter && keys[start + matched] === limitBytes[limitStart + matched]) matched++;
   return matched;
 }
-
-/** All iterators share this object, because it is used within one synchronous call. */
-export const mergedRows: MergedRows = new MergedRows();

@@ -38,8 +38,9 @@ function noViews(): (Uint8Array | undefined)[] {
   return new Array<Uint8Array | undefined>(VIEWED_BYTES_MAX + 1).fill(undefined);
 }
 
+/** The snapshots of an engine share one instance, which is also the result. It is valid until the next lookup. */
 // HOT
-class Nearest implements NearRow {
+export class NearRowLookup implements NearRow {
   #value: Uint8Array = new Uint8Array(0);
   kind = KIND_PUT;
   sequence = 0;
@@ -208,9 +209,6 @@ class Nearest implements NearRow {
     return this;
   }
 }
-
-/** All lookups share this object. They are synchronous, and a result is borrowed only until the next lookup. */
-export const nearest = new Nearest();
 
 /** Compares a prefix backward, because adjacent keys differ near its end. */
 function beginsAs(bytes: Uint8Array, start: number, end: number, key: Uint8Array, length: number): boolean {

@@ -1,21 +1,22 @@
 /**
- * The current entries of the runs of a merge during one batch, as a list in merge order. A head steps through a stretch of
- * decoded entries without its run, which catches up when the batch ends.
+ * The current entries of the runs of a merge during one batch, as a linked list in merge order. A head steps through a chunk
+ * of decoded entries without its run, which catches up when the batch ends.
  *
- * Each head knows the length of the prefix that its key shares with the key before it. Of two keys, the one that shares more
- * with the last key comes first, so most steps compare few bytes or none.
+ * Each head remembers the length of the prefix that its key shares with the key before it. Of two keys that follow a third,
+ * the one that shares more with it comes first, so most steps compare few bytes or none. {@link checkHeads} verifies this.
  */
-import { EMPTY_BYTES } from '@tessera/base';
-import { commonPrefix } from '../common/coding.ts';
+import { assert, EMPTY_BYTES } from '@tessera/base';
+import { commonPrefix, compareRanges } from '../common/coding.ts';
 import { type DecodedEntries, FIELDS } from '../common/decoded-entries.ts';
 import type { MergeInput } from '../common/internal-iterator.ts';
 
-const SIGN = 1 << 31;
+/** Flipping this bit makes signed words compare like their bytes. */
+const SIGN_BIT = 1 << 31;
 
 // HOT
 export class RunHead {
-  run: MergeInput | undefined;
-  /** The list ends with {@link END}. */
+  /** Only {@link END} has no run. */
+  readonly run: MergeInput | undefined;
   next: RunHead = this;
   /** The length of the prefix that the key shares with that of the head before it, or with the last key if this is the top. */
   common = 0;
@@ -23,22 +24,26 @@ export class RunHead {
   keyStart = 0;
   keyLength = 0;
   valueBytes: Uint8Array = EMPTY_BYTES;
-  /** The entry with which the stretch ends in the direction of the merge, and the distance from one entry to the next. */
+  /** The entry with which the chunk ends in the direction of the merge, and the distance from one entry to the next. */
   #last = 0;
   #stride = 0;
 
-  /** Moves to the next entry of the stretch, and returns false if there is none. */
+  constructor(run: MergeInput | undefined) {
+    this.run = run;
+  }
+
+  /** Moves to the next entry of the chunk, and returns false if there is none. */
   step(entries: DecodedEntries): boolean {
-    const left = this.entry;
-    if (left === this.#last) return false;
-    const entry = left + this.#stride;
-    this.common = entries.common(Math.max(left, entry));
-    this.#stand(entries, entry);
+    const previous = this.entry;
+    if (previous === this.#last) return false;
+    const entry = previous + this.#stride;
+    this.common = entries.common(Math.max(previous, entry));
+    this.#moveTo(entries, entry);
     return true;
   }
 
   /**
-   * Moves to the stretch that follows entry `after`, or with -1 to the current entry of the run. Returns false without moving if
+   * Moves to the chunk that follows entry `after`, or with -1 to the current entry of the run. Returns false without moving if
    * the run has ended or would need a load.
    */
   decode(entries: DecodedEntries, after: number, isBackward: boolean, most: number): boolean {
@@ -50,13 +55,13 @@ export class RunHead {
     this.#last = first === begin ? entries.end - FIELDS : begin;
     this.#stride = first === begin ? FIELDS : -FIELDS;
     this.valueBytes = run.valueBytes;
-    this.#stand(entries, first);
-    const shorter = after < 0 ? 0 : Math.min(keyLength, this.keyLength);
+    this.#moveTo(entries, first);
+    const shorter = Math.min(keyLength, this.keyLength);
     this.common = commonPrefix(entries.keyView, keyStart, entries.keyView, this.keyStart, 0, shorter);
     return true;
   }
 
-  #stand(entries: DecodedEntries, entry: number): void {
+  #moveTo(entries: DecodedEntries, entry: number): void {
     const keyStart = entries.keyStart(entry);
     this.keyLength = entries.keyEnd(entry) - keyStart;
     this.keyStart = keyStart;
@@ -64,27 +69,23 @@ export class RunHead {
   }
 }
 
-/** The end of every list. No key shares a shorter prefix, so it ranks last without a check. */
-const END = new RunHead();
+/** The sentinel at the end of every list, which never changes. Its `common` is below any real one, so it always ranks last. */
+const END = new RunHead(undefined);
 END.common = -1;
 
-/** All merges share the heads, because they are used within one synchronous call. */
-const heads: RunHead[] = [];
-
-/** Returns the top of a list with a head for each run, of which there must be one. It must be passed to {@link releaseHeads}. */
+/** Returns the top of a new list with a head for each run. The runs have no position until {@link resumeRuns} is called. */
 export function rankedHeads(
   runs: readonly MergeInput[],
   entries: DecodedEntries,
   isBackward: boolean,
   most: number,
 ): RunHead {
+  assert(runs.length > 0, 'a merged batch has a run');
   let top = END;
   for (let i = runs.length - 1; i >= 0; i--) {
-    while (heads.length <= i) heads.push(new RunHead());
-    const head = heads[i] as RunHead;
-    head.run = runs[i];
-    head.decode(entries, -1, isBackward, most);
-    // Relative to an empty key, all heads have the same rank.
+    const head = new RunHead(runs[i]);
+    assert(head.decode(entries, -1, isBackward, most), 'the current entry of a run is loaded');
+    // There is no last key yet. Both heads share nothing with an empty one, so `rerank` compares their whole keys.
     if (top !== END) top.common = 0;
     head.next = top;
     top = rerank(head, entries, isBackward);
@@ -93,60 +94,93 @@ export function rankedHeads(
 }
 
 /** Moves all runs to the entries of their heads, and lists them in `runs` in merge order. */
-export function releaseHeads(top: RunHead, runs: MergeInput[], entries: DecodedEntries): void {
-  for (let head = top, i = 0; head !== END; head = head.next) {
+export function resumeRuns(top: RunHead, runs: MergeInput[], entries: DecodedEntries): void {
+  let count = 0;
+  for (let head = top; head !== END; head = head.next) {
     const run = head.run as MergeInput;
     run.resumeAt(entries, head.entry);
-    runs[i++] = run;
-    // A spare head must not keep a block or a memtable alive.
-    head.run = undefined;
-    head.valueBytes = EMPTY_BYTES;
+    runs[count++] = run;
   }
+  assert(count === runs.length, 'every run has one head');
 }
 
 // HOT
-/** Restores the order of the list after its top has moved, and returns the new top. */
+/** Restores the order of the list after its top has moved, as in an insertion sort, and returns the new top. */
 export function rerank(moved: RunHead, entries: DecodedEntries, isBackward: boolean): RunHead {
   const second = moved.next;
   const { keyView } = entries;
   const { keyStart, keyLength } = moved;
-  let known = moved.common;
-  let before = moved;
-  let after = second;
-  for (; known <= after.common; after = after.next) {
-    if (known === after.common) {
-      const otherStart = after.keyStart;
-      const shorter = Math.min(keyLength, after.keyLength);
-      let own = 0;
-      let other = 0;
-      let between = known;
-      for (; between < shorter; between += 4) {
-        own = keyView.getInt32(keyStart + between);
-        other = keyView.getInt32(otherStart + between);
-        if (own !== other) break;
-      }
-      between += Math.clz32(own ^ other) >> 3;
-      let isLess = (own ^ SIGN) < (other ^ SIGN);
-      if (between >= shorter) {
-        between = shorter;
-        isLess = isBeforeWithSamePrefix(moved, after, entries);
-      }
-      if (isLess !== isBackward) {
-        after.common = between;
-        break;
-      }
-      known = between;
+  assert(entries.keysEnd + 3 <= entries.keys.length, 'three bytes after every key can be read');
+  // The loop looks for the two heads between which `moved` belongs. `common` and `next.common` both refer to the key of
+  // `previous`, which at first is the key that `moved` has left. If `moved` shares more with that key, it precedes `next`.
+  let previous = moved;
+  let next = second;
+  let { common } = moved;
+  for (; common <= next.common; previous = next, next = next.next) {
+    // If `moved` shares less, it follows `next`, and shares as much with `next` as with `previous`.
+    if (common < next.common) continue;
+    // Otherwise, the bytes after the shared prefix decide. A call of `commonPrefix` would have to read the differing byte again.
+    const nextStart = next.keyStart;
+    const shorter = Math.min(keyLength, next.keyLength);
+    let movedWord = 0;
+    let nextWord = 0;
+    let commonWithNext = common;
+    // The last word may reach three bytes past the end of a key. A difference in those bytes is ignored below.
+    for (; commonWithNext < shorter; commonWithNext += 4) {
+      movedWord = keyView.getInt32(keyStart + commonWithNext);
+      nextWord = keyView.getInt32(nextStart + commonWithNext);
+      if (movedWord !== nextWord) break;
     }
-    before = after;
+    commonWithNext += Math.clz32(movedWord ^ nextWord) >> 3;
+    let isLess = (movedWord ^ SIGN_BIT) < (nextWord ^ SIGN_BIT);
+    if (commonWithNext >= shorter) {
+      commonWithNext = shorter;
+      isLess = isLessWithSamePrefix(moved, next, entries);
+    }
+    if (isLess !== isBackward) {
+      // `moved` precedes `next`, whose prefix length must now refer to it.
+      next.common = commonWithNext;
+      break;
+    }
+    common = commonWithNext;
   }
-  if (before === moved) return moved;
-  moved.common = known;
-  moved.next = after;
-  before.next = moved;
+  if (previous === moved) return moved;
+  moved.common = common;
+  moved.next = next;
+  previous.next = moved;
   return second;
 }
 
-function isBeforeWithSamePrefix(a: RunHead, b: RunHead, entries: DecodedEntries): boolean {
+/** Orders two entries whose keys are equal, or of which one is a prefix of the other. A newer version is less. */
+function isLessWithSamePrefix(a: RunHead, b: RunHead, entries: DecodedEntries): boolean {
   if (a.keyLength !== b.keyLength) return a.keyLength < b.keyLength;
   return entries.sequence(a.entry) > entries.sequence(b.entry);
+}
+
+/**
+ * Compares the keys in full, and asserts that the order of the list and every remembered prefix length are right. The last key
+ * of the merge is `entries.keys[lastStart, lastEnd)`.
+ */
+export function checkHeads(
+  top: RunHead,
+  entries: DecodedEntries,
+  isBackward: boolean,
+  lastStart: number,
+  lastEnd: number,
+): void {
+  const { keys } = entries;
+  let start = lastStart;
+  let end = lastEnd;
+  for (let head = top, previous = END; head !== END; previous = head, head = head.next) {
+    const { keyStart, keyLength } = head;
+    const shorter = Math.min(end - start, keyLength);
+    let common = 0;
+    while (common < shorter && keys[start + common] === keys[keyStart + common]) common++;
+    assert(head.common === common, 'a head knows the prefix that it shares with the key before it');
+    let order = compareRanges(keys, start, end, keys, keyStart, keyStart + keyLength);
+    if (order === 0 && previous !== END) order = entries.sequence(head.entry) - entries.sequence(previous.entry);
+    assert(isBackward ? order >= 0 : order <= 0, 'the heads are in merge order');
+    start = keyStart;
+    end = keyStart + keyLength;
+  }
 }

@@ -120,7 +120,7 @@ export class RunIterator extends BlockCursor implements MergeInput {
     if (!this.prevInBlock()) this.#backwardFrom(this.#fileIndex, (this.block as DataBlock).ordinal - 1);
   }
 
-  /** A reverse stretch is a restart interval, whatever `most` is. */
+  /** A reverse chunk is a restart interval, whatever `most` is. */
   decode(into: DecodedEntries, after: number, isBackward: boolean, most: number): number {
     if (isBackward) {
       const to = after < 0 ? this.valueEnd : into.position(after);

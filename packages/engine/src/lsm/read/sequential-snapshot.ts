@@ -18,6 +18,7 @@ import { type TableFile, Version } from '../version/version.ts';
 import { InlineBlockReader } from './inline-block-reader.ts';
 import { Loads } from './loads.ts';
 import { LsmSnapshot } from './lsm-snapshot.ts';
+import { NearRowLookup } from './near-row.ts';
 import type { ShippedMemtable, ShippedSnapshot, ShippedTable } from './shipped-snapshot.ts';
 import { View } from './view.ts';
 
@@ -49,7 +50,8 @@ export function openSnapshot(given: unknown, context: JobContext): OpenedSnapsho
   const view = new View(shipped.memtables.map(attach), version);
   // The only snapshot is never disposed, so the pool reuses no buffers.
   const pool = new BlockBufferPool();
-  const owner = { cache, inlineReader: new InlineBlockReader(cache, pool), health: new Health(), released: () => {} };
+  const inlineReader = new InlineBlockReader(cache, pool);
+  const owner = { cache, inlineReader, health: new Health(), nearRowLookup: new NearRowLookup(), released: () => {} };
   const loads = new Loads(cache, pool, { defer: (task) => void context.pause().then(task) });
   const snapshot = new SequentialSnapshot(owner, view, shipped.sequence, undefined);
   return {

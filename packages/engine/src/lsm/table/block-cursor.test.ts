@@ -93,7 +93,7 @@ it('block cursor: a point lookup matches a seek in every block', () => {
 });
 
 class Decoder extends BlockCursor {
-  /** Decodes the whole block in stretches of `most` entries. */
+  /** Decodes the whole block in chunks of `most` entries. */
   decodeAll(most: number): DecodedEntries {
     const entries = new DecodedEntries();
     this.decodeRange(entries, 0, this.end, most, 0, 0);
@@ -116,7 +116,7 @@ function entryOf({
   return { key: keyBytes.slice(keyStart, keyEnd), sequence, kind, value: valueBytes.slice(valueStart, valueEnd) };
 }
 
-it('block cursor: decoded stretches and reverse steps have the entries of every block', () => {
+it('block cursor: decoded chunks and reverse steps have the entries of every block', () => {
   const random = new Prng(12);
   for (let round = 0; round < 300; round++) {
     const kinds = random.pick([[KIND_PUT], [KIND_PUT, KIND_DELETE], [KIND_PUT, KIND_SINGLE_DELETE, KIND_BLOB]]);
