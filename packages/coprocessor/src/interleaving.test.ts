@@ -79,14 +79,14 @@ test('interleaving: two calls of the same function have the same results if they
 test('interleaving: computed strings that a step keeps outlive their batch', () => {
   const TEXT = new FieldType({ type: ColumnType.VarString, collate: 63 });
   const table = new plans.TestTable([plans.BIGINT, TEXT]);
-  const textOf = (row: number): string => String(Math.trunc(row / 100)).padEnd(50, '.');
+  const stringOfRow = (row: number): string => String(Math.trunc(row / 100)).padEnd(50, '.');
   const rows = Array.from({ length: 3000 }, (_, i) => ({
     key: table.key(i),
-    value: table.value([utf8(textOf(i))], 2),
+    value: table.value([utf8(stringOfRow(i))], 2),
   }));
   const twice = plans.call('Concat', TEXT, table.column(1), table.column(1));
   const projected = plans.column(TEXT, 0);
-  const all = [...new Set(rows.map((_, i) => textOf(i).repeat(2)))].sort();
+  const all = [...new Set(rows.map((_, i) => stringOfRow(i).repeat(2)))].sort();
   const extremum = (name: 'Min' | 'Max' | 'First') => plans.aggregation([plans.aggregate(name, TEXT, twice)]);
   const cases: [steps: tipb.ExecutorInit[], expected: unknown[]][] = [
     [[plans.aggregation([], [twice])], all],

@@ -12,7 +12,15 @@ import { buildPlan } from './executors/plan.ts';
 import type { RowReader } from './executors/range-scanner.ts';
 import { openRequest } from './request.ts';
 import { chunkRows } from './testing/chunk-rows.ts';
-import { choices, type Kind, type PlainRow, type PlainValue, type Step, stepsOf, TYPES } from './testing/plan-steps.ts';
+import {
+  choices,
+  type Kind,
+  type PlainRow,
+  type PlainValue,
+  type PlanStep,
+  stepsOf,
+  TYPES,
+} from './testing/plan-steps.ts';
 import {
   INDEX_COLUMNS,
   INDEX_RANGE,
@@ -41,7 +49,7 @@ const MERGED_STEPS = fc
   .map(([rowwise, last]) => (last === undefined ? rowwise : [...rowwise, last]));
 
 interface Asked {
-  readonly steps: readonly Step[];
+  readonly steps: readonly PlanStep[];
   readonly ranges: readonly KeyRange[];
   readonly reader: RowReader;
   readonly desc?: boolean;
@@ -51,7 +59,7 @@ interface Asked {
   readonly scansIndex?: boolean;
 }
 
-function kindsOf(steps: readonly Step[]): readonly Kind[] {
+function kindsOf(steps: readonly PlanStep[]): readonly Kind[] {
   return (steps.at(-1)?.columns ?? TABLE_COLUMNS).kinds;
 }
 
@@ -93,7 +101,7 @@ function plainValue(value: unknown, kind: Kind): PlainValue {
   return kind === 'int' ? (value as bigint) : BigInt((value as Decimal).toString());
 }
 
-function rowsOf(chunks: readonly tipb.ChunkInit[], steps: readonly Step[]): PlainRow[] {
+function rowsOf(chunks: readonly tipb.ChunkInit[], steps: readonly PlanStep[]): PlainRow[] {
   const kinds = kindsOf(steps);
   const types = kinds.map((kind) => TYPES[kind]);
   return chunks.flatMap(({ rowsData = new Uint8Array() }) =>
@@ -101,7 +109,7 @@ function rowsOf(chunks: readonly tipb.ChunkInit[], steps: readonly Step[]): Plai
   );
 }
 
-function expected(rows: readonly PlainRow[], steps: readonly Step[]): readonly PlainRow[] {
+function expected(rows: readonly PlainRow[], steps: readonly PlanStep[]): readonly PlainRow[] {
   return steps.reduce((some, step) => step.apply(some), rows);
 }
 
@@ -142,7 +150,7 @@ test('plans: random plans match the reference implementation in both encodings',
 
 test('plans: random plans give the same result over an index, despite cache misses', () => {
   // The index orders rows by all of its columns.
-  const [order] = stepsOf(INDEX_COLUMNS, [{ kind: 'topN', first: 0, second: 0, size: 1e6, flag: false }]) as [Step];
+  const [order] = stepsOf(INDEX_COLUMNS, [{ kind: 'topN', first: 0, second: 0, size: 1e6, flag: false }]) as [PlanStep];
   const chosen = ANY_STEPS.filter((some) => some.length > 0);
   fc.assert(
     fc.property(tables, chosen, MISSES, fc.boolean(), (table, some, stream, desc) => {
@@ -198,7 +206,7 @@ function restOf(ranges: readonly KeyRange[], done: KeyRange, desc: boolean): Key
 }
 
 /** Returns the rows of all pages. */
-function pagesOf(table: RandomTable, steps: readonly Step[], pagingSize: number, desc: boolean): PlainRow[] {
+function pagesOf(table: RandomTable, steps: readonly PlanStep[], pagingSize: number, desc: boolean): PlainRow[] {
   const found: PlainRow[] = [];
   let ranges = rangesOf(table.spans);
   while (ranges.length > 0) {
@@ -212,7 +220,7 @@ function pagesOf(table: RandomTable, steps: readonly Step[], pagingSize: number,
   return found;
 }
 
-function merged(parts: readonly PlainRow[], steps: readonly Step[]): readonly PlainRow[] {
+function merged(parts: readonly PlainRow[], steps: readonly PlanStep[]): readonly PlainRow[] {
   return steps.at(-1)?.merge(parts) ?? parts;
 }
 

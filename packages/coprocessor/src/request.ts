@@ -8,7 +8,7 @@ import { TimeZone } from '@tessera/datum/time-zone';
 import { Writer } from '@tessera/proto';
 import type { KeyRange } from '@tessera/proto/coprocessor';
 import * as tipb from '@tessera/proto/tipb';
-import { analyze, type Step } from './analyze/index.ts';
+import { analyze, type SliceRunner } from './analyze/index.ts';
 import { decodeMessage } from './check-plan.ts';
 import { Checksum } from './checksum.ts';
 import { leaveBuffer } from './columns/spare-buffers.ts';
@@ -42,11 +42,11 @@ export interface CoprocessorRun {
   step(): CoprocessorResult | undefined;
 }
 
-function stepped(step: Step): CoprocessorRun {
+function stepped(runSlice: SliceRunner): CoprocessorRun {
   return {
     alsoReads: [],
     step: () => {
-      const data = step();
+      const data = runSlice();
       return data && { data };
     },
   };

@@ -23,14 +23,14 @@ interface Model {
   readonly frac: number;
 }
 
-function textOf({ units, frac }: Model): string {
+function formatModel({ units, frac }: Model): string {
   const digits = String(units < 0n ? -units : units).padStart(frac + 1, '0');
   const at = digits.length - frac;
   return `${units < 0n ? '-' : ''}${digits.slice(0, at)}${frac > 0 ? `.${digits.slice(at)}` : ''}`;
 }
 
 function decimalOf(model: Model): Decimal {
-  const parsed = parseDecimal(textOf(model));
+  const parsed = parseDecimal(formatModel(model));
   assert.equal(parsed?.loss, 'none');
   return parsed.value;
 }
@@ -58,7 +58,7 @@ function plain(text: string): string {
 test('decimal: parsing and formatting round-trip', () => {
   fc.assert(
     fc.property(numbers, (a) => {
-      assert.equal(decimalOf(a).toString(), textOf(a));
+      assert.equal(decimalOf(a).toString(), formatModel(a));
     }),
   );
 });
@@ -69,7 +69,7 @@ test('decimal: encoding and decoding round-trip', () => {
       const sink = new ByteSink();
       decimalOf(a).write(sink);
       const source = new ByteSource(sink.take());
-      assert.equal(Decimal.read(source).toString(), textOf(a));
+      assert.equal(Decimal.read(source).toString(), formatModel(a));
       assert.equal(source.left, 0);
     }),
   );
@@ -102,12 +102,15 @@ test('decimal: sums, differences, products and comparisons are exact', () => {
     fc.property(numbers, numbers, (a, b) => {
       const [first, second] = [decimalOf(a), decimalOf(b)];
       const { x, y, frac } = aligned(a, b);
-      assert.equal(plain(addDecimals(first, second).value.toString()), plain(textOf({ units: x + y, frac })));
-      assert.equal(plain(subtractDecimals(first, second).value.toString()), plain(textOf({ units: x - y, frac })));
+      assert.equal(plain(addDecimals(first, second).value.toString()), plain(formatModel({ units: x + y, frac })));
+      assert.equal(plain(subtractDecimals(first, second).value.toString()), plain(formatModel({ units: x - y, frac })));
       assert.equal(Math.sign(first.compare(second)), x < y ? -1 : x > y ? 1 : 0);
       const product = multiplyDecimals(first, second);
       if (product.loss !== 'none' || a.frac + b.frac > 30) return;
-      assert.equal(plain(product.value.toString()), plain(textOf({ units: a.units * b.units, frac: a.frac + b.frac })));
+      assert.equal(
+        plain(product.value.toString()),
+        plain(formatModel({ units: a.units * b.units, frac: a.frac + b.frac })),
+      );
     }),
   );
 });
@@ -127,11 +130,11 @@ test('decimal: a quotient is truncated, and quotient and remainder reproduce the
       if (quotient.loss === 'none') {
         const { value } = quotient;
         const units = (x * 10n ** BigInt(value.fracDigits)) / y;
-        assert.equal(plain(value.toString()), plain(textOf({ units, frac: value.fracDigits })));
+        assert.equal(plain(value.toString()), plain(formatModel({ units, frac: value.fracDigits })));
         assert.ok(value.fracDigits >= a.frac + 4 || a.units === 0n);
       }
       if (remainder.loss === 'none')
-        assert.equal(plain(remainder.value.toString()), plain(textOf({ units: x % y, frac })));
+        assert.equal(plain(remainder.value.toString()), plain(formatModel({ units: x % y, frac })));
     }),
   );
 });
@@ -154,7 +157,7 @@ test('decimal: rounding agrees with integer arithmetic', () => {
         assert.equal(loss, 'none');
         assert.equal(
           plain(given.toString()),
-          plain(textOf({ units: units * unit, frac: a.frac })),
+          plain(formatModel({ units: units * unit, frac: a.frac })),
           `${rounding} ${digits}`,
         );
       }
@@ -166,11 +169,11 @@ test('decimal: shifting the point is equivalent to parsing an exponent', () => {
   fc.assert(
     fc.property(numbers, fc.integer({ min: -20, max: 20 }), (a, shift) => {
       const { value, loss } = shiftDecimal(decimalOf(a), shift);
-      const written = parseDecimal(`${textOf(a)}e${shift}`);
+      const written = parseDecimal(`${formatModel(a)}e${shift}`);
       assert.deepEqual([written?.value.toString(), written?.loss], [value.toString(), loss]);
       if (loss !== 'none') return;
       const units = shift > 0 ? a.units * 10n ** BigInt(shift) : a.units;
-      assert.equal(plain(value.toString()), plain(textOf({ units, frac: a.frac + Math.max(0, -shift) })));
+      assert.equal(plain(value.toString()), plain(formatModel({ units, frac: a.frac + Math.max(0, -shift) })));
     }),
   );
 });

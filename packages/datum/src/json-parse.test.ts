@@ -23,7 +23,7 @@ const STRINGS = [
   '\\/\\n',
 ];
 const SCALARS = ['true', 'false', 'null', '0', '-0', '-0.0', '1e3', '1.5E-7', '2e+30', '18446744073709551616'];
-const MARKS = [...'{}[],:"\\.-+e0 \n\tx', ''];
+const SYNTAX_CHARACTERS = [...'{}[],:"\\.-+e0 \n\tx', ''];
 
 function drawText(prng: Prng, depth: number): string {
   const space = () => prng.pick(['', '', ' ', '\r\n\t']);
@@ -80,7 +80,7 @@ test('interleaved parsers agree with JSON.parse on drawn and damaged text', () =
   for (let round = 0; round < 1000; round++) {
     const running = Array.from({ length: 3 }, (_, i) => {
       const characters = [...drawText(prng, 3)];
-      if (i > 0) characters.splice(prng.int(0, characters.length + 1), prng.int(0, 2), prng.pick(MARKS));
+      if (i > 0) characters.splice(prng.int(0, characters.length + 1), prng.int(0, 2), prng.pick(SYNTAX_CHARACTERS));
       const text = characters.join('');
       const budget = new Budget();
       const work = (function* () {

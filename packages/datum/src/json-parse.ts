@@ -49,12 +49,12 @@ class Parser {
   advance(): Json | null | undefined {
     const open = this.#open;
     for (;;) {
-      const mark = this.#peek();
+      const byte = this.#peek();
       let value: Json | null;
       if (this.#isValueNext) {
         checkLimit('jsonTextDepth', open.length);
-        if (mark === OPEN_ARRAY || mark === OPEN_OBJECT) {
-          const opened = JsonBuilder.of(mark === OPEN_ARRAY ? JsonType.array : JsonType.object, this.#budget);
+        if (byte === OPEN_ARRAY || byte === OPEN_OBJECT) {
+          const opened = JsonBuilder.of(byte === OPEN_ARRAY ? JsonType.array : JsonType.object, this.#budget);
           this.#budget.allocate(FRAME_BYTES);
           open.push(opened);
           this.#at++;
@@ -62,16 +62,16 @@ class Parser {
           else if (this.#beginMember(opened) === null) return null;
           continue;
         }
-        value = this.#scalar(mark);
+        value = this.#scalar(byte);
         if (value === null) return null;
       } else {
         const inner = open[open.length - 1] as JsonBuilder;
-        if (mark === COMMA) {
+        if (byte === COMMA) {
           this.#at++;
           if (this.#beginMember(inner) === null) return null;
           continue;
         }
-        if (mark !== closerOf(inner))
+        if (byte !== closerOf(inner))
           return this.#fail(`expected \`,\` or \`${String.fromCharCode(closerOf(inner))}\``);
         if (inner.sort()) return undefined;
         this.#at++;
@@ -118,13 +118,13 @@ class Parser {
     return true;
   }
 
-  #scalar(mark: number): Json | null {
-    if (mark === END) return this.#fail('EOF while parsing a value');
-    if (mark === QUOTE) {
+  #scalar(byte: number): Json | null {
+    if (byte === END) return this.#fail('EOF while parsing a value');
+    if (byte === QUOTE) {
       const text = this.#string();
       return text && jsonOfBytes(text, undefined, this.#value);
     }
-    const known = mark > COLON ? WORDS.get(mark) : undefined;
+    const known = byte > COLON ? WORDS.get(byte) : undefined;
     if (known === undefined) return this.#number();
     const word = known[0];
     for (let i = 1; i < word.length; i++)

@@ -199,12 +199,14 @@ export function differenceOf(recording: Recording, given: GivenAnswer): string |
 function sortedRows(chunks: unknown, recording: Recording): string {
   const request = tipb.DAGRequest.decode(new Uint8Array(Buffer.from(recording.data, 'base64')));
   if (request.encodeType !== tipb.EncodeType.TypeChunk) return shown(chunks, recording);
-  const rows = chunkRows(request, rangesOf(recording), chunks as tipb.Chunk[]).map((row) => row.map(textOf).join(' '));
+  const rows = chunkRows(request, rangesOf(recording), chunks as tipb.Chunk[]).map((row) =>
+    row.map(formatValue).join(' '),
+  );
   return rows.sort().join('\n');
 }
 
 function shown(value: unknown, { order, unstable }: Recording): string {
-  const text = textOf(value);
+  const text = formatValue(value);
   // For random numbers and the current time, only the length can be compared.
   if (unstable === 'differs from call to call') return text.replace(/[0-9a-f]/g, 'x');
   return order === undefined ? text : [...text].sort().join('');
@@ -213,13 +215,15 @@ function shown(value: unknown, { order, unstable }: Recording): string {
 /** The lists in sketches whose order is irrelevant. */
 const SETS = new Set(['hashset', 'topN', 'samples']);
 
-function textOf(value: unknown): string {
+function formatValue(value: unknown): string {
   if (typeof value === 'string') return withoutSource(value);
   if (value instanceof Uint8Array) return Buffer.from(value).toString('hex');
-  if (Array.isArray(value)) return `[${value.map(textOf).join(' ')}]`;
+  if (Array.isArray(value)) return `[${value.map(formatValue).join(' ')}]`;
   if (typeof value !== 'object' || value === null) return String(value);
   return `{${Object.entries(value)
     .filter(([name]) => name !== 'timeProcessedNs')
-    .map(([name, part]) => `${name}: ${SETS.has(name) ? (part as unknown[]).map(textOf).sort() : textOf(part)}`)
+    .map(
+      ([name, part]) => `${name}: ${SETS.has(name) ? (part as unknown[]).map(formatValue).sort() : formatValue(part)}`,
+    )
     .join(', ')}}`;
 }

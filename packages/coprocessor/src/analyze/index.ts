@@ -16,10 +16,15 @@ import { AnalyzeIndex } from './analyze-index.ts';
 import { AnalyzeRows } from './analyze-rows.ts';
 
 /** Runs one time slice. Returns undefined if more work remains. */
-export type Step = () => Uint8Array | undefined;
+export type SliceRunner = () => Uint8Array | undefined;
 
 /** Throws {@link QueryError} if the request is invalid or not supported. */
-export function analyze(data: Uint8Array, ranges: readonly KeyRange[], reader: RowReader, context: EvalContext): Step {
+export function analyze(
+  data: Uint8Array,
+  ranges: readonly KeyRange[],
+  reader: RowReader,
+  context: EvalContext,
+): SliceRunner {
   const { tp = 0, idxReq, colReq } = decodeMessage(tipb.AnalyzeReq, data);
   const { budget } = context;
   checkRanges(ranges);

@@ -61,9 +61,9 @@ class PathParser {
     this.#at += /^[ \t\r\n]*/.exec(this.#rest)?.[0].length ?? 0;
   }
 
-  #accept(mark: string): boolean {
-    if (!this.#text.startsWith(mark, this.#at)) return false;
-    this.#at += mark.length;
+  #accept(token: string): boolean {
+    if (!this.#text.startsWith(token, this.#at)) return false;
+    this.#at += token.length;
     return true;
   }
 

@@ -40,12 +40,13 @@ function plan(changes: Partial<tipb.DAGRequestInit> = {}): Uint8Array {
 }
 
 const handleOf = (key: Uint8Array): number => Number(Buffer.from(key).readBigUInt64BE(11) & 0xffff_ffffn);
-const textOf = (value: unknown): string => (value instanceof Uint8Array ? Buffer.from(value).toString() : `${value}`);
+const formatValue = (value: unknown): string =>
+  value instanceof Uint8Array ? Buffer.from(value).toString() : `${value}`;
 
 /** Returns the rows as sorted strings. */
 function shown(chunks: readonly tipb.ChunkInit[], types: typeof ROW): string[] {
   const rows = chunks.flatMap(({ rowsData = new Uint8Array() }) => [...readRows(rowsData, types)]);
-  return rows.map((row) => row.map(textOf).join()).sort();
+  return rows.map((row) => row.map(formatValue).join()).sort();
 }
 
 function answer(

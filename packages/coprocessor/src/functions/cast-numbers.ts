@@ -92,8 +92,8 @@ export const numberCastFunctions: FunctionTable = {
     };
   }),
   CastRealAsString: bound(['Real'], 'Bytes', ({ args, returns }) => {
-    const textOf = args[0]?.type === ColumnType.Float ? plainTextOfFloat : plainTextOfReal;
-    return (context, value) => fitWritten(context.newValue().text(textOf(value)), returns, context);
+    const formatReal = args[0]?.type === ColumnType.Float ? plainTextOfFloat : plainTextOfReal;
+    return (context, value) => fitWritten(context.newValue().text(formatReal(value)), returns, context);
   }),
   CastDecimalAsString: bound(['Decimal'], 'Bytes', ({ returns }) => {
     return (context, value) => fitWritten(value.writeText(context.newValue()), returns, context);

@@ -23,7 +23,7 @@ export interface Columns {
   readonly sorted: number | undefined;
 }
 
-export interface Step {
+export interface PlanStep {
   readonly executor: tipb.ExecutorInit;
   readonly columns: Columns;
   apply(rows: readonly PlainRow[]): PlainRow[];
@@ -77,7 +77,7 @@ function compare(a: PlainValue, b: PlainValue): number {
   return a < b ? -1 : 1;
 }
 
-function selection({ kinds, sorted }: Columns, { first, size }: Choice): Step {
+function selection({ kinds, sorted }: Columns, { first, size }: Choice): PlanStep {
   const offset = first % kinds.length;
   const kind = kinds[offset] as Kind;
   const { value, node } = constant(kind, size);
@@ -94,7 +94,7 @@ function selection({ kinds, sorted }: Columns, { first, size }: Choice): Step {
 }
 
 /** Projects two columns, which may be the same. With `flag`, it adds a computed integer. */
-function projection({ kinds, sorted }: Columns, { first, second, size, flag }: Choice): Step {
+function projection({ kinds, sorted }: Columns, { first, second, size, flag }: Choice): PlanStep {
   const offsets = [first % kinds.length, second % kinds.length];
   const added = flag ? kinds.indexOf('int') : -1;
   const exprs = offsets.map((offset) => column(offset, kinds[offset] as Kind));
@@ -140,7 +140,7 @@ function grouped(
 }
 
 /** Computes COUNT, MIN, MAX and, for numbers, SUM. With `flag` it groups by a column, as a stream if that is sorted. */
-function aggregation({ kinds, sorted }: Columns, { first, second, flag, size }: Choice): Step {
+function aggregation({ kinds, sorted }: Columns, { first, second, flag, size }: Choice): PlanStep {
   const offset = first % kinds.length;
   const kind = kinds[offset] as Kind;
   const isSorted = sorted !== undefined && size % 2 === 0;
@@ -186,7 +186,7 @@ function aggregation({ kinds, sorted }: Columns, { first, second, flag, size }: 
  * Sorts by one column and then by all, so that only identical rows tie. With `partition`, the limit applies to each
  * run.
  */
-function topN(columns: Columns, { first, size, flag }: Choice, partition?: number): Step {
+function topN(columns: Columns, { first, size, flag }: Choice, partition?: number): PlanStep {
   const { kinds, sorted } = columns;
   const order = [first % kinds.length, ...kinds.keys()];
   const by = (offset: number, desc: boolean): tipb.ByItemInit => ({
@@ -216,12 +216,12 @@ function topN(columns: Columns, { first, size, flag }: Choice, partition?: numbe
   };
 }
 
-function limit(columns: Columns, { size }: Choice): Step {
+function limit(columns: Columns, { size }: Choice): PlanStep {
   const apply = (rows: readonly PlainRow[]): PlainRow[] => rows.slice(0, size);
   return { executor: { tp: ExecType.TypeLimit, limit: { limit: size } }, columns, apply, merge: apply };
 }
 
-function stepOf(columns: Columns, choice: Choice): Step {
+function stepOf(columns: Columns, choice: Choice): PlanStep {
   switch (choice.kind) {
     case 'selection':
       return selection(columns, choice);
@@ -236,8 +236,8 @@ function stepOf(columns: Columns, choice: Choice): Step {
   }
 }
 
-export function stepsOf(columns: Columns, chosen: readonly Choice[]): Step[] {
-  const steps: Step[] = [];
+export function stepsOf(columns: Columns, chosen: readonly Choice[]): PlanStep[] {
+  const steps: PlanStep[] = [];
   for (const choice of chosen) steps.push(stepOf(steps.at(-1)?.columns ?? columns, choice));
   return steps;
 }

@@ -1,5 +1,5 @@
 /**
- * An iterator whose bounds overlap lost ranges. It iterates over the intact stretch that contains the key of the last
+ * An iterator whose bounds overlap lost ranges. It iterates over the intact range that contains the key of the last
  * seek, and fails when a move would enter or cross a lost range. A scan that ends earlier therefore succeeds.
  */
 import { fromLatin1, latin1, must } from '@tessera/base';
@@ -18,7 +18,7 @@ export class GuardedIterator implements EngineIterator {
   readonly #lower: string;
   readonly #upper: string | undefined;
   #inner: EngineIterator | undefined;
-  /** The lost ranges on either side of the current stretch. */
+  /** The lost ranges on either side of the current intact range. */
   #before: LostRange | undefined;
   #after: LostRange | undefined;
   #isForward = true;
@@ -59,7 +59,7 @@ export class GuardedIterator implements EngineIterator {
   seekForPrev(key: Uint8Array): void {
     const text = latin1(key);
     const passed = text < this.#lower ? 0 : this.#lost.filter(({ start }) => start <= text).length;
-    // A key inside a lost range is below the stretch that follows it, so the seek finds nothing and fails.
+    // A key inside a lost range is below the intact range that follows it, so the seek finds nothing and fails.
     this.#enter(false, passed).seekForPrev(key);
     this.#checkEnd();
   }
@@ -106,7 +106,7 @@ export class GuardedIterator implements EngineIterator {
     this.#inner?.[Symbol.dispose]();
   }
 
-  /** Returns an iterator over the stretch that follows the first `passed` lost ranges. */
+  /** Returns an iterator over the intact range that follows the first `passed` lost ranges. */
   #enter(isForward: boolean, passed: number): EngineIterator {
     this.#isForward = isForward;
     const [before, after] = [this.#lost[passed - 1], this.#lost[passed]];
@@ -123,7 +123,7 @@ export class GuardedIterator implements EngineIterator {
     return this.#inner;
   }
 
-  /** A horizon replaces the bound of the inner iterator, so it must not be outside the stretch. */
+  /** A horizon replaces the bound of the inner iterator, so it must not be outside the intact range. */
   #clippedHorizon(): Uint8Array | undefined {
     if (this.#horizon === undefined) return undefined;
     const text = latin1(this.#horizon);

@@ -2,11 +2,11 @@
  * Finds runs of point tombstones in the background, so that the first scan after a bulk delete does not have to iterate
  * over all of them.
  *
- * After every `gapKeysMin * MARK_EVERY` deletes in a column family, the scanner seeks backward and forward from a
- * recently deleted key (a *mark*) to the nearest live key. The iterator records the empty range in `Gaps`, and later
+ * After every `gapKeysMin * SAMPLE_EVERY` deletes in a column family, the scanner seeks backward and forward from a
+ * recently deleted key (a sample) to the nearest live key. The iterator records the empty range in `Gaps`, and later
  * scans skip it.
  *
- * A contiguous run of tombstones is read once. Scattered deletes cost two short seeks per mark.
+ * A contiguous run of tombstones is read once. Scattered deletes cost two short seeks per sample.
  */
 import { fromLatin1, latin1 } from '@tessera/base';
 import type { Tasks } from '@tessera/env';
@@ -27,23 +27,23 @@ import type { SnapshotList } from './snapshot-list.ts';
 import type { View } from './view.ts';
 
 /**
- * Deletes per mark, as a multiple of `gapKeysMin`. A lower value causes more background reads, and a higher value
+ * Deletes per sample, as a multiple of `gapKeysMin`. A lower value causes more background reads, and a higher value
  * leaves more work to the first reader.
  */
-const MARK_EVERY = 16;
+const SAMPLE_EVERY = 16;
 /**
- * A seek is abandoned after skipping this many times the number of keys deleted since the last mark, because the
+ * A seek is abandoned after skipping this many times the number of keys deleted since the last sample, because the
  * deletes are then mixed with other dead keys.
  */
 const PASSED_MAX = 4;
 /**
- * Maximum queued marks, which corresponds to a million deletes. Tombstones between two marks are found from either one.
+ * Maximum queued samples, which corresponds to a million deletes. Tombstones between two samples are found from either one.
  */
-const MARKS_MAX = 256;
+const SAMPLES_MAX = 256;
 /** A backlogged scanner yields at only one in this many pause points, which is every two milliseconds. */
 const PAUSES_MAX = 8;
 
-interface Mark {
+interface Sample {
   readonly cf: ColumnFamily;
   readonly key: Uint8Array;
   /** The approximate maximum number of keys to skip in each direction. */
@@ -63,13 +63,13 @@ export class TombstoneScanner {
   readonly #view: { readonly current: View };
   readonly #snapshots: SnapshotList;
   readonly #every: number;
-  #marks: Mark[] = [];
+  #samples: Sample[] = [];
   #pauses = 0;
   #running = false;
-  /** The memtable of the last write, and its delete count per column family at the last mark. */
+  /** The memtable of the last write, and its delete count per column family at the last sample. */
   #memtable: Memtable | undefined;
   #seen: number[] = [];
-  /** The last mark of each column family. Sequential deletes continue from there. */
+  /** The last sample of each column family. Sequential deletes continue from there. */
   readonly #last: (Uint8Array | undefined)[] = [];
   #renewed = 0;
 
@@ -77,7 +77,7 @@ export class TombstoneScanner {
     this.#engine = engine;
     this.#view = view;
     this.#snapshots = snapshots;
-    this.#every = engine.options.gapKeysMin * MARK_EVERY;
+    this.#every = engine.options.gapKeysMin * SAMPLE_EVERY;
   }
 
   /** Called after a batch has been applied to `memtable`. */
@@ -89,7 +89,7 @@ export class TombstoneScanner {
     const { deletions } = memtable;
     for (let cf = 0; cf < deletions.length; cf++) {
       if ((deletions[cf] as number) - (this.#seen[cf] as number) >= this.#every)
-        this.#mark(memtable, cf as ColumnFamily);
+        this.#takeSample(memtable, cf as ColumnFamily);
     }
   }
 
@@ -99,19 +99,19 @@ export class TombstoneScanner {
     this.#start();
   }
 
-  #mark(memtable: Memtable, cf: ColumnFamily): void {
+  #takeSample(memtable: Memtable, cf: ColumnFamily): void {
     const passes = ((memtable.deletions[cf] as number) - (this.#seen[cf] as number)) * PASSED_MAX;
     this.#seen[cf] = memtable.deletions[cf] as number;
     const entry = memtable.lastDeleted[cf] as number;
     const key = memtable.bytes.slice(entry, keyEndOf(memtable.words, entry));
-    // Start at the previous mark, because iterating forward is cheaper.
+    // Start at the previous sample, because iterating forward is cheaper.
     this.#add({ cf, key: this.#last[cf] ?? key, passes });
     this.#last[cf] = key;
   }
 
-  #add(mark: Mark): void {
-    if (this.#marks.length >= MARKS_MAX) this.#marks.shift();
-    this.#marks.push(mark);
+  #add(sample: Sample): void {
+    if (this.#samples.length >= SAMPLES_MAX) this.#samples.shift();
+    this.#samples.push(sample);
     this.#start();
   }
 
@@ -125,7 +125,7 @@ export class TombstoneScanner {
       () => {
         // Either the engine is closed, or the next read will hit the same error and report it.
         this.#running = false;
-        this.#marks = [];
+        this.#samples = [];
       },
     );
   }
@@ -135,12 +135,12 @@ export class TombstoneScanner {
     for (;;) {
       const { gaps } = this.#view.current;
       if (gaps.renewBefore > this.#renewed) await this.#renewAll(gaps);
-      const mark = this.#marks.shift();
-      if (mark === undefined) return;
-      const known = gaps.find(mark.cf, latin1(mark.key), Number.MAX_SAFE_INTEGER);
-      // An earlier scan has passed this mark, and a later mark will continue from there.
-      if (known !== undefined && this.#marks.some(({ cf }) => cf === mark.cf)) continue;
-      await this.#read(mark, known === undefined);
+      const sample = this.#samples.shift();
+      if (sample === undefined) return;
+      const known = gaps.find(sample.cf, latin1(sample.key), Number.MAX_SAFE_INTEGER);
+      // An earlier scan has passed this sample, and a later sample will continue from there.
+      if (known !== undefined && this.#samples.some(({ cf }) => cf === sample.cf)) continue;
+      await this.#read(sample, known === undefined);
       await this.#yield();
     }
   }
@@ -159,12 +159,12 @@ export class TombstoneScanner {
     }
   }
 
-  async #read(mark: Mark, isBothWays: boolean): Promise<void> {
+  async #read(sample: Sample, isBothWays: boolean): Promise<void> {
     this.#engine.health.check();
     const { current } = this.#view;
     using snapshot = this.#snapshots.take(this.#engine, current, this.#engine.sequence, SequentialSnapshot);
-    if (isBothWays) await this.#look(snapshot, mark, (iterator) => iterator.seekForPrev(mark.key));
-    await this.#look(snapshot, mark, (iterator) => iterator.seek(mark.key));
+    if (isBothWays) await this.#look(snapshot, sample, (iterator) => iterator.seekForPrev(sample.key));
+    await this.#look(snapshot, sample, (iterator) => iterator.seek(sample.key));
   }
 
   #yield(): Promise<void> {
@@ -174,7 +174,7 @@ export class TombstoneScanner {
   /** Like `runRead`, but resumes after a miss instead of restarting, and gives up after skipping `passes` keys. */
   async #look(
     snapshot: EngineSnapshot,
-    { cf, passes }: Mark,
+    { cf, passes }: Sample,
     begin: (iterator: EngineIterator) => void,
   ): Promise<void> {
     using iterator = snapshot.iterator(cf);
@@ -191,7 +191,7 @@ export class TombstoneScanner {
         if (thrown.blocks.includes(PAUSE)) {
           passed += PAUSE_EVERY;
           // Yield less often when there is a backlog, to keep up with continuous writers.
-          if (++this.#pauses % Math.min(PAUSES_MAX, 1 + this.#marks.length) > 0) continue;
+          if (++this.#pauses % Math.min(PAUSES_MAX, 1 + this.#samples.length) > 0) continue;
         }
         await this.#engine.load(thrown);
       }

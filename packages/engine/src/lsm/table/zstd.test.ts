@@ -4,12 +4,12 @@ import { zstdCompressSync, zstdDecompressSync } from 'node:zlib';
 import { Prng } from '@tessera/base';
 import { compressZstd, KEPT_STREAM_BYTES_MAX, unpackZstd } from './zstd.ts';
 
-const textOf = (length: number, seed: number): Uint8Array =>
+const compressibleBytes = (length: number, seed: number): Uint8Array =>
   new Prng(seed).fill(new Uint8Array(length)).map((byte) => 97 + (byte & 3));
 
 test('zstd: frames are compatible with node:zlib for any size and compressibility', () => {
   for (const length of [0, 1, 65, 16_400, 300_000, KEPT_STREAM_BYTES_MAX, KEPT_STREAM_BYTES_MAX + 1, 70]) {
-    for (const contents of [textOf(length, length), new Prng(length).fill(new Uint8Array(length))]) {
+    for (const contents of [compressibleBytes(length, length), new Prng(length).fill(new Uint8Array(length))]) {
       assert.ok(zstdDecompressSync(compressZstd(contents, 1)).equals(contents), `packs ${length}`);
       assert.deepEqual(unpackZstd(zstdCompressSync(contents), length), contents, `unpacks ${length}`);
     }
@@ -18,12 +18,12 @@ test('zstd: frames are compatible with node:zlib for any size and compressibilit
 
 test('zstd: a frame is decompressed into the given buffer', () => {
   const target = new Uint8Array(5000);
-  assert.equal(unpackZstd(compressZstd(textOf(5000, 1)), 5000, target), target);
-  assert.deepEqual(target, textOf(5000, 1));
+  assert.equal(unpackZstd(compressZstd(compressibleBytes(5000, 1)), 5000, target), target);
+  assert.deepEqual(target, compressibleBytes(5000, 1));
 });
 
 test('zstd: a corrupt frame is rejected and does not affect the next one', () => {
-  const contents = textOf(200_000, 1);
+  const contents = compressibleBytes(200_000, 1);
   const frame = compressZstd(contents).slice();
   const damaged = [
     [frame.subarray(0, frame.length - 1), contents.length],
