@@ -1,10 +1,10 @@
 /** Collations, which define the order and equality of strings. */
 
 import { compareSpans } from './byte-source.ts';
+import { upperGb18030 } from './charset-case.ts';
 import { QueryError } from './eval-error.ts';
 import type { FieldType } from './field-type.ts';
 import { gb18030Code, placeOfFourBytes } from './gb18030.ts';
-import { upperGb18030 } from './gb18030-case.ts';
 import { checkLimit } from './limits.ts';
 import { PINYIN_ORDER } from './pinyin-order.ts';
 import { cachedByCharacter, characterAt, characterStart, INVALID, widthOf } from './utf8.ts';

@@ -2,10 +2,10 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { utf8 } from '@tessera/base';
 import fc from 'fast-check';
+import { lowerGb18030, upperGb18030 } from './charset-case.ts';
 import { collationOf } from './collation.ts';
 import { ColumnType, FieldType } from './field-type.ts';
 import { decodeGb18030, encodeGb18030, gb18030Code } from './gb18030.ts';
-import { lowerGb18030, upperGb18030 } from './gb18030-case.ts';
 import { orderOf } from './order.ts';
 
 test('gb18030: characters have their standard codes, except where TiKV differs', () => {

@@ -30,6 +30,14 @@ function mappingOf(data: string): CaseMapping {
 export const upperCase: CaseMapping = mappingOf(UPPERCASE);
 export const lowerCase: CaseMapping = mappingOf(LOWERCASE);
 
+/** `ß` has no uppercase form, but it is the lowercase form of `ẞ`. */
+const SHARP_S = 0xdf;
+
+/** Whether a character has another form that differs only in case. */
+export function hasOtherCase(character: number): boolean {
+  return upperCase(character) !== character || lowerCase(character) !== character || character === SHARP_S;
+}
+
 /** Returns a membership test for a sorted list of hexadecimal code points and inclusive ranges, such as `b5 1c5-1c8`. */
 export function characterRanges(data: string): (character: number) => boolean {
   let ranges: (readonly [number, number])[] | undefined;

@@ -3,13 +3,13 @@
 import { base64 } from '@tessera/datum/base64';
 import type { Budget, Work } from '@tessera/datum/budget';
 import type { ByteSink } from '@tessera/datum/byte-sink';
+import { lowerGb18030, lowerGbk, upperGb18030, upperGbk } from '@tessera/datum/charset-case';
 import { collationOf } from '@tessera/datum/collation';
 import { boundedInteger } from '@tessera/datum/digits';
-import { lowerGb18030, upperGb18030 } from '@tessera/datum/gb18030-case';
 import { asUnsigned, U64_MAX } from '@tessera/datum/int';
 import type { Span } from '@tessera/datum/span';
 import { lowerCase, upperCase } from '@tessera/datum/unicode';
-import { cachedByCharacter, characterAt, widthOf } from '@tessera/datum/utf8';
+import { characterAt, widthOf } from '@tessera/datum/utf8';
 import { escapesOf, quoteBytes } from '@tessera/datum/value-writer';
 import { charsetOf, decodeCharset, encodeCharset } from '../data/charset.ts';
 import { bound, define, defineWithNulls, type FunctionDefinition, type FunctionTable } from '../expression/function.ts';
@@ -20,20 +20,13 @@ const BASE64_LINE_BYTES = 57;
 
 const asIs = define(['Bytes'], 'Bytes', (_, text) => text);
 
-/** Some letters in GBK exist in only one case. */
-const GBK_LOWER_ONLY = /[àáèéêìíòóùúüāēěīńňōūǎǐǒǔǖǘǚǜ]/;
-const GBK_UPPER_ONLY = /[\u216a\u216b]/;
-
 function letterCase(isUpper: boolean): FunctionDefinition {
-  const [change, alone, inGb18030] = isUpper
-    ? [upperCase, GBK_LOWER_ONLY, upperGb18030]
-    : [lowerCase, GBK_UPPER_ONLY, lowerGb18030];
-  const inGbk = cachedByCharacter((character) =>
-    alone.test(String.fromCodePoint(character)) ? character : change(character),
-  );
+  const [inUnicode, inGbk, inGb18030] = isUpper
+    ? [upperCase, upperGbk, upperGb18030]
+    : [lowerCase, lowerGbk, lowerGb18030];
   return bound(['Bytes'], 'Bytes', ({ args: [type] }) => {
     const charset = charsetOf(type);
-    const map = charset === 'gb18030' ? inGb18030 : charset === 'gbk' ? inGbk : change;
+    const map = charset === 'gb18030' ? inGb18030 : charset === 'gbk' ? inGbk : inUnicode;
     return (context, text) =>
       text.checkUtf8() === text.length
         ? writeAsciiCase(text, isUpper, context.newValue())

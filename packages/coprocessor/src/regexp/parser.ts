@@ -1,4 +1,5 @@
 /** Parses the syntax of the Rust crate `regex`, which TiKV uses, into a tree. */
+import { hasOtherCase } from '@tessera/datum/unicode';
 import { checkedSet, parseClass, parseEscape, rangeOf } from './classes.ts';
 import { checkDepth, PatternError, Scanner, SPACE } from './scanner.ts';
 
@@ -131,9 +132,8 @@ class Parser {
   }
 
   #literal(code: number): Node {
-    const text = String.fromCodePoint(code);
-    const hasOtherCase = this.#scanner.has('i') && (text.toLowerCase() !== text || text.toUpperCase() !== text);
-    return hasOtherCase ? this.#set(rangeOf(this.#scanner, code, code)) : { kind: 'character', code };
+    const isFolded = this.#scanner.has('i') && hasOtherCase(code);
+    return isFolded ? this.#set(rangeOf(this.#scanner, code, code)) : { kind: 'character', code };
   }
 
   #set(source: string): Node {

@@ -1,5 +1,5 @@
 /** Compiles the tree of a pattern into the instructions that `machine.ts` runs. */
-import { isAssigned, lowerCase, upperCase } from '@tessera/datum/unicode';
+import { hasOtherCase, isAssigned } from '@tessera/datum/unicode';
 import type { Assertion, Node, Pattern, Repetition } from './parser.ts';
 
 /** No version of Unicode has assigned this code point. */
@@ -9,7 +9,6 @@ const LOOKALIKES: ReadonlyMap<number, number> = new Map([
   [0x295, 0x296],
   [0x1171e, 0x1171d],
 ]);
-const SHARP_S = 0xdf;
 
 /**
  * Tests single characters against a class, and remembers the results for ASCII. The runtime may know a later version of
@@ -39,8 +38,7 @@ export class CharacterSet {
     const model = isAssigned(character) ? LOOKALIKES.get(character) : UNASSIGNED;
     if (model !== undefined) return this.#substituteFor(model);
     if (this.#folding === this.#exact) return this.#exact;
-    const hasCase = upperCase(character) !== character || lowerCase(character) !== character || character === SHARP_S;
-    return hasCase ? this.#folding : this.#exact;
+    return hasOtherCase(character) ? this.#folding : this.#exact;
   }
 
   #substituteFor(model: number): RegExp {
