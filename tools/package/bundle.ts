@@ -13,6 +13,7 @@ import { type BuildOptions, build, type Plugin, transformSync } from 'esbuild';
 import { filesMatching, isTest, ROOT, readText } from '../house.ts';
 import { mergedChunks } from './chunks.ts';
 import { restoreConstants } from './constants.ts';
+import { checkOwnCopies } from './own-copies.ts';
 import { replaceSourceMaps } from './source-index.ts';
 import { readSourceMaps } from './source-map.ts';
 
@@ -168,6 +169,8 @@ export async function bundle({ outDir, faces, external, target }: Bundle): Promi
   const { metafile } = await build({ ...options, plugins: [mergedChunks(first.metafile), ...plugins] });
   const maps = readSourceMaps(outDir);
   restoreConstants(outDir, maps);
+  const copied = [...maps.keys()].map((name) => checkOwnCopies(readFileSync(join(outDir, name), 'utf8')));
+  if (!copied.some((count) => count > 0)) throw new Error('the check of ownCopies found no call in the built files');
   replaceSourceMaps(outDir, maps);
   const runtime = transformSync(readText('tools/package/runtime.ts'), { loader: 'ts' });
   writeFileSync(join(outDir, 'runtime.js'), runtime.code);

@@ -5,7 +5,11 @@
  */
 let count = 0;
 
-/** Returns a function that returns the copy of `original` for a key. `original` must not refer to anything outside itself. */
+/**
+ * Returns a function that returns the copy of `original` for a key. A copy is compiled in the global scope, so `original` must be
+ * a function declaration that refers to nothing outside itself except `Math`. `tools/package/own-copies.ts` checks this in the
+ * sources and in every build. To use a constant, repeat its value and let the compiler compare them: `1 satisfies typeof NULL`.
+ */
 export function ownCopies<F extends (...args: never[]) => unknown>(original: F): (key: unknown) => F {
   const copies = new Map<unknown, F>();
   return (key) => {

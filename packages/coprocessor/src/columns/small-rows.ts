@@ -3,8 +3,9 @@
  *
  *   128 | flags 0 | values u16 | NULLs u16 | sorted IDs u8 of the values | those of the NULLs | end offsets u16 | values
  */
+import type { ROW_V2 } from '@tessera/datum/row-v2';
 import { ownCopies } from '../own-copy.ts';
-import type { Decoder } from './decode.ts';
+import type { Decoder, IN_ROW } from './decode.ts';
 import type { Vector } from './vector.ts';
 
 export interface SmallRows {
@@ -27,6 +28,7 @@ function loop(column: SmallRows, out: Vector, rows: Int32Array, from: number, to
   const { field } = column;
   const { sources, starts, ends } = column.values;
   const { id } = field;
+  const inRow = -1 satisfies typeof IN_ROW;
   let { guess, reach } = field;
   let n = from;
   for (; n < to; n++) {
@@ -35,7 +37,7 @@ function loop(column: SmallRows, out: Vector, rows: Int32Array, from: number, to
     const start = starts[row] as number;
     const end = ends[row] as number;
     const ids = (start + 6) | 0;
-    if (ids >= end || bytes[start] !== 128) break;
+    if (ids >= end || bytes[start] !== (128 satisfies typeof ROW_V2)) break;
     if (((bytes[start + 1] as number) | (bytes[start + 3] as number) | (bytes[start + 5] as number)) !== 0) break;
     const count = bytes[start + 2] as number;
     const offsets = (ids + count + (bytes[start + 4] as number)) | 0;
@@ -57,7 +59,7 @@ function loop(column: SmallRows, out: Vector, rows: Int32Array, from: number, to
     const valueStart =
       guess === 0 ? first : (first + ((bytes[at - 2] as number) | ((bytes[at - 1] as number) << 8))) | 0;
     const valueEnd = (first + ((bytes[at] as number) | ((bytes[at + 1] as number) << 8))) | 0;
-    if (valueStart > valueEnd || valueEnd > end || !decoder(out, row, -1, bytes, valueStart, valueEnd)) break;
+    if (valueStart > valueEnd || valueEnd > end || !decoder(out, row, inRow, bytes, valueStart, valueEnd)) break;
     reach = valueEnd - start;
   }
   field.guess = guess;

@@ -42,7 +42,7 @@ export const NULL = 1;
 /** A decimal whose digits are not exact in a double. */
 export const WIDE = 2;
 /** The row has not been written since the vector was created or released. Reading it is a bug. */
-const UNSET = 4;
+export const UNSET = 4;
 
 /** The memory of one row of a vector. */
 export const ROW_BYTES = 32;

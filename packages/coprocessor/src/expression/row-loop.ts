@@ -5,7 +5,7 @@ import type { EvalContext } from '@tessera/datum/context';
 import type { EvalType } from '@tessera/datum/field-type';
 import { checkLimit } from '@tessera/datum/limits';
 import type { ScaledOperation } from '../columns/scaled-decimal.ts';
-import { rowBytes, SHORT_BYTES_MAX, Vector } from '../columns/vector.ts';
+import { type NULL, rowBytes, SHORT_BYTES_MAX, type UNSET, Vector } from '../columns/vector.ts';
 import { ownCopies } from '../own-copy.ts';
 import { type Accessor, accessorOf } from './accessors.ts';
 import type { FunctionDefinition } from './function.ts';
@@ -29,8 +29,7 @@ function loop(call: RowLoop, context: EvalContext, out: Vector, rows: Int32Array
   const { states: aStates, mask: aMask } = a;
   const { states: bStates, mask: bMask } = b;
   const { states: cStates, mask: cMask } = c;
-  // These are the bits of the states NULL and UNSET.
-  const absent = 5;
+  const absent = (1 satisfies typeof NULL) | (4 satisfies typeof UNSET);
   for (let n = from; n < to; n++) {
     const row = rows[n] as number;
     const i = row & aMask;
