@@ -91,7 +91,7 @@ function writeFixed(column: Vector, rows: Int32Array, from: number, type: FieldT
   const { numbers, extras, mask, kind } = column;
   const to = Math.min(rows.length, from + RUN_ROWS);
   const size = fixedBytes(type.type);
-  // The header has reserved the space of all values.
+  assert(out.length + size * (to - from) <= out.bytes.length, 'the header has reserved the space of all values');
   const view = new DataView(out.bytes.buffer);
   for (let i = from; i < to; i++) {
     const at = (rows[i] as number) & mask;

@@ -2,6 +2,7 @@
  * A hash table that numbers distinct keys, for groups, IN lists and sketches. A key is a sequence of 32-bit words. It is
  * written after the stored keys, so a lookup allocates nothing and an insertion copies nothing.
  */
+import { assert } from '@tessera/base';
 import { type Budget, ITEM_UNITS } from '@tessera/datum/budget';
 import { i32leAt } from '@tessera/datum/byte-source';
 import { CollationKey, collationOf } from '@tessera/datum/collation';
@@ -113,13 +114,17 @@ export class KeyTable {
     const old = this.#slots;
     const slots = new Int32Array(takeBuffer(4 * Math.max(512, 2 * old.length)));
     const mask = slots.length - 2;
+    let moved = 0;
     for (let from = 0; from < old.length; from += 2) {
       if (old[from + 1] === 0) continue;
+      moved++;
       let slot = ((old[from] as number) << 1) & mask;
       while (slots[slot + 1] !== 0) slot = (slot + 2) & mask;
       slots[slot] = old[from] as number;
       slots[slot + 1] = old[from + 1] as number;
     }
+    assert(moved === this.size, 'every key has one slot');
+    assert(4 * this.size <= slots.length, 'at least half of the slots are empty, so probing ends');
     this.#slots = slots;
     this.#budget.spend(old.length);
     leaveBuffer(old);
@@ -127,6 +132,7 @@ export class KeyTable {
 
   /** Removes all keys. */
   clear(): void {
+    assert(this.#end === this.#bounds[this.size], 'no key is unfinished when the table is cleared');
     if (this.size === 0) return;
     for (const words of [this.#words, this.#bounds, this.#slots]) leaveBuffer(words);
     this.#words = new Int32Array(FIRST_WORDS);

@@ -2,6 +2,7 @@
  * Remembers an integer, such as the group of a row, by the raw values of some columns. Columns such as a
  * status or a month have few distinct values, and finding one here costs less than building its key for a collation.
  */
+import { assert } from '@tessera/base';
 import type { Budget } from '@tessera/datum/budget';
 import { NULL, TYPED, type Vector, WIDE } from './vector.ts';
 
@@ -31,6 +32,8 @@ export class ResultCache {
   /** The keys of the current batch, by the index of their row in the selection. */
   #keys = new Int32Array(0);
   #count = 0;
+  /** The index at which {@link fill} stopped, and the slot of its key. */
+  #missedIndex = -1;
   #missedSlot = 0;
   #credit = MISSES_MAX;
 
@@ -45,11 +48,13 @@ export class ResultCache {
   load(columns: readonly Vector[], rows: Int32Array): boolean {
     if (this.#credit <= 0) return false;
     const width = this.#width;
+    assert(VALUE_WORDS * columns.length === width, 'every batch has the columns that the cache was created for');
     if (this.#keys.length < width * rows.length) {
       this.#budget.hold(4 * (width * rows.length - this.#keys.length));
       this.#keys = new Int32Array(width * rows.length);
     }
     this.#count = rows.length;
+    this.#missedIndex = -1;
     for (const [i, column] of columns.entries())
       (column.hasBytes ? loadStrings : loadNumbers)(this.#keys, VALUE_WORDS * i, width, column, rows);
     this.#budget.spend(VALUE_UNITS * columns.length * rows.length);
@@ -62,6 +67,7 @@ export class ResultCache {
     const keys = this.#keys;
     const width = this.#width;
     const count = this.#count;
+    assert(count <= results.length, 'every row of the batch has space for its result');
     let n = from;
     for (let key = n * width; n < count; n++, key += width) {
       let hash = 0;
@@ -74,6 +80,7 @@ export class ResultCache {
       let difference = ~result & 1;
       for (let i = 0; i < width; i++) difference |= (slots[slot + i] as number) ^ (keys[key + i] as number);
       if (difference !== 0) {
+        this.#missedIndex = n;
         this.#missedSlot = slot;
         break;
       }
@@ -85,6 +92,7 @@ export class ResultCache {
 
   /** Stores the result for the index that missed last, unless it has more than 31 bits or a value is too long. */
   learn(index: number, result: number): void {
+    assert(index === this.#missedIndex, 'a result is stored for the row that missed last');
     const width = this.#width;
     const key = index * width;
     if ((result << 1) >> 1 !== result) return;

@@ -1,4 +1,5 @@
 /** Finds the runs of consecutive rows with equal keys in a sorted source. */
+import { assert } from '@tessera/base';
 import type { Budget } from '@tessera/datum/budget';
 import type { FieldType } from '@tessera/datum/field-type';
 import { type RowOrder, rowOrderOf } from './row-order.ts';
@@ -37,7 +38,9 @@ export class RunDetector {
 
   /** Call this before the batch of `keys` is released. */
   endBatch(keys: readonly Vector[]): void {
+    assert(keys.length === this.#orders.length, 'a batch has a vector for each key');
     if (this.#keys !== keys) return;
+    for (const key of keys) assert(key.size >= 0, 'the first row of a run is copied before its batch is released');
     const bytes = rowBytes(keys, this.#row);
     this.#budget.hold(bytes - this.#heldBytes);
     this.#heldBytes = bytes;

@@ -9,6 +9,7 @@
  *
  * A product drops its leading zero words by shifting the others, which leaves copies of its last words after its end.
  */
+import { assert } from '@tessera/base';
 import { type Decimal, FRAC_DIGITS_MAX, WORD_BASE, WORD_DIGITS, WORDS, wordsOf } from '@tessera/datum/decimal';
 import { scaledOfDecimal, TENS } from '@tessera/datum/decimal-conversion';
 import { power } from '@tessera/datum/digits';
@@ -17,6 +18,8 @@ import { EXACT_LIMIT } from '@tessera/datum/int';
 /** With these limits, no operation runs out of words. */
 const SCALE_MAX = 18;
 const INT_DIGITS_MAX = 27;
+assert(2 * wordsOf(INT_DIGITS_MAX) + wordsOf(SCALE_MAX) < WORDS, 'a product of scaled decimals fits into the words');
+assert(SCALE_MAX <= 2 * WORD_DIGITS && SCALE_MAX < TENS.length, 'a scaled fraction has two words and an exact unit');
 /** A number is too large if this many digits follow its first one. */
 export const INEXACT_DIGITS = 16;
 

@@ -3,6 +3,7 @@
  *
  *   128 | flags 0 | values u16 | NULLs u16 | sorted IDs u8 of the values | those of the NULLs | end offsets u16 | values
  */
+import { assert } from '@tessera/base';
 import type { ROW_V2 } from '@tessera/datum/row-v2';
 import { ownCopies } from '../own-copy.ts';
 import type { Decoder, IN_ROW } from './decode.ts';
@@ -87,6 +88,7 @@ function touch({ sources, starts, ends }: Vector, rows: Int32Array, offset: numb
 
 /** Long rows have left the CPU's cache since the scan. This loads their headers and the likely place of a value. */
 export function prefetch({ values, field: { reach }, loaded }: SmallRows, rows: Int32Array): void {
+  assert(values.hasBytes && values.size >= rows.length, 'the stored rows of a batch are read before its release');
   if (rows.length === 0 || values.payloadBytes(rows[0] as number) < LONG_ROW_BYTES) return;
   const line = 1 << Math.min(30, reach >> LINE_BITS);
   if (loaded.lines === 0) touch(values, rows, 0);

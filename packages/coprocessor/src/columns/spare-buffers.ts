@@ -2,6 +2,8 @@
  * Reuses the large arrays of hash aggregations and the chunks of responses. V8 marks its whole heap after every few dozen megabytes of new buffers,
  * which would cost a query with many groups or rows a third of its time.
  */
+import { assert } from '@tessera/base';
+
 const BYTES_MIN = 16 * 1024;
 const BYTES_MAX = 4 * 2 ** 20;
 const SPARE_BYTES_MAX = 16 * 2 ** 20;
@@ -31,6 +33,7 @@ export function copyToSpare(bytes: Uint8Array): Uint8Array {
 /** Gives up the whole buffer of an array. */
 export function leaveBuffer(array: Uint8Array | Int32Array | Float64Array): void {
   if (array.byteLength < BYTES_MIN || array.buffer.byteLength > BYTES_MAX) return;
+  assert(!spare.includes(array.buffer as ArrayBuffer), 'a buffer is given up once, or it would get two owners');
   spare.push(array.buffer as ArrayBuffer);
   spareBytes += array.buffer.byteLength;
   while (spareBytes > SPARE_BYTES_MAX) spareBytes -= (spare.shift() as ArrayBuffer).byteLength;

@@ -2,7 +2,7 @@
  * Columns whose values are still in their stored encoding. A value is located and decoded only when a step needs it,
  * and only for the rows that are selected by then. A column that is returned as datums is never decoded.
  */
-import { EMPTY_BYTES } from '@tessera/base';
+import { assert, EMPTY_BYTES } from '@tessera/base';
 import { type Budget, ITEM_UNITS, type Work } from '@tessera/datum/budget';
 import { ByteSink } from '@tessera/datum/byte-sink';
 import { ByteSource } from '@tessera/datum/byte-source';
@@ -17,7 +17,7 @@ import { memoryBytes } from '@tessera/datum/value-size';
 import { handleStart } from '../executors/table-keys.ts';
 import { type Decoder, decoderOf, IN_ROW } from './decode.ts';
 import { decodeSmallRows, prefetch, type SmallRows } from './small-rows.ts';
-import { ROW_BYTES, type Vector } from './vector.ts';
+import { ROW_BYTES, UNSET, type Vector } from './vector.ts';
 
 /** The work of locating and decoding a value, and of skipping one in a row of format 1. */
 const VALUE_UNITS = 6;
@@ -92,11 +92,15 @@ export abstract class StoredColumn {
   *decode(out: Vector, rows: Int32Array, context: EvalContext): Work<void> {
     const { budget } = context;
     const decoder = this.field.decoder(context);
+    assert(out.kind === this.field.type.evalType, 'a column is decoded into a vector of its type');
+    const lastRow = rows.at(-1) ?? -1;
+    assert(out.mask !== 0 && lastRow < out.size, 'the vector has space for the selected rows');
     budget.holdForBatch(ROW_BYTES * rows.length);
     for (let i = 0; i < rows.length; ) {
       i = this.#decodeFrom(i, out, rows, decoder, context);
       if (budget.spend(0)) yield;
     }
+    assert(lastRow < 0 || out.states[lastRow] !== UNSET, 'a decoder that accepts a value has stored it');
   }
 
   /** Decodes `rows[from, to)` in a faster way, and returns the first index that needs {@link locate}. */

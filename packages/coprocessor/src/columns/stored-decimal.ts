@@ -1,4 +1,5 @@
 /** Decodes stored decimals straight into the scaled or the wide form of a vector, with the result of `Decimal.read`. */
+import { assert } from '@tessera/base';
 import { SIGN_BIT } from '@tessera/datum/byte-source';
 import { groupAt, storedBytes, WORD_DIGITS, WORDS, wordsOf } from '@tessera/datum/decimal';
 import { power } from '@tessera/datum/digits';
@@ -92,13 +93,16 @@ export class DecimalDecoder {
     this.#unit = power(Math.min(scale, SHORT_SCALE_MAX));
     const isAmount = intDigits > 0 && scale > 0 && scale <= SHORT_SCALE_MAX;
     this.#wholeAt = isAmount ? this.#size - this.#fractionSize - storedBytes(this.#wholeDigits) : -1;
+    let groupsBytes = 0;
     for (let group = 0; group < this.#groups; group++) {
       const place = group - this.#intGroups;
       const left = place < 0 ? intDigits + WORD_DIGITS * (place + 1) : scale - WORD_DIGITS * place;
       const digits = Math.min(WORD_DIGITS, left);
+      groupsBytes += storedBytes(digits);
       this.#table[3 * group] = storedBytes(digits);
       this.#table[3 * group + 1] = power(digits);
       this.#table[3 * group + 2] = place < 0 ? 1 : power(WORD_DIGITS - digits);
     }
+    assert(2 + groupsBytes === this.#size, 'the groups of digits fill a value, so decoding stays within it');
   }
 }
