@@ -3,8 +3,10 @@
  *
  *   128 | flags 0 | values u16 | NULLs u16 | sorted IDs u8 of the values | those of the NULLs | end offsets u16 | values
  */
+import { assert } from '@tessera/base';
+import type { ROW_V2 } from '@tessera/datum/row-v2';
 import { ownCopies } from '../own-copy.ts';
-import type { Decoder } from './decode.ts';
+import type { Decoder, IN_ROW } from './decode.ts';
 import type { Vector } from './vector.ts';
 
 export interface SmallRows {
@@ -27,6 +29,7 @@ function loop(column: SmallRows, out: Vector, rows: Int32Array, from: number, to
   const { field } = column;
   const { sources, starts, ends } = column.values;
   const { id } = field;
+  const inRow = -1 satisfies typeof IN_ROW;
   let { guess, reach } = field;
   let n = from;
   for (; n < to; n++) {
@@ -35,7 +38,7 @@ function loop(column: SmallRows, out: Vector, rows: Int32Array, from: number, to
     const start = starts[row] as number;
     const end = ends[row] as number;
     const ids = (start + 6) | 0;
-    if (ids >= end || bytes[start] !== 128) break;
+    if (ids >= end || bytes[start] !== (128 satisfies typeof ROW_V2)) break;
     if (((bytes[start + 1] as number) | (bytes[start + 3] as number) | (bytes[start + 5] as number)) !== 0) break;
     const count = bytes[start + 2] as number;
     const offsets = (ids + count + (bytes[start + 4] as number)) | 0;
@@ -57,7 +60,7 @@ function loop(column: SmallRows, out: Vector, rows: Int32Array, from: number, to
     const valueStart =
       guess === 0 ? first : (first + ((bytes[at - 2] as number) | ((bytes[at - 1] as number) << 8))) | 0;
     const valueEnd = (first + ((bytes[at] as number) | ((bytes[at + 1] as number) << 8))) | 0;
-    if (valueStart > valueEnd || valueEnd > end || !decoder(out, row, -1, bytes, valueStart, valueEnd)) break;
+    if (valueStart > valueEnd || valueEnd > end || !decoder(out, row, inRow, bytes, valueStart, valueEnd)) break;
     reach = valueEnd - start;
   }
   field.guess = guess;
@@ -85,6 +88,7 @@ function touch({ sources, starts, ends }: Vector, rows: Int32Array, offset: numb
 
 /** Long rows have left the CPU's cache since the scan. This loads their headers and the likely place of a value. */
 export function prefetch({ values, field: { reach }, loaded }: SmallRows, rows: Int32Array): void {
+  assert(values.hasBytes && values.size >= rows.length, 'the stored rows of a batch are read before its release');
   if (rows.length === 0 || values.payloadBytes(rows[0] as number) < LONG_ROW_BYTES) return;
   const line = 1 << Math.min(30, reach >> LINE_BITS);
   if (loaded.lines === 0) touch(values, rows, 0);
