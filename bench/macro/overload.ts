@@ -8,7 +8,7 @@ import { randomBytes, randomInt } from 'node:crypto';
 import { type Client, connect } from '@tessera/client';
 import { Cluster } from '../../tests/support/cluster.ts';
 import { figuresOf, temporaryDirectory } from '../harness/loaded-cluster.ts';
-import { cpuOf, keyOf, leadersBegun, split } from '../harness/many-regions.ts';
+import { cpuOf, leadersBegun, split } from '../harness/many-regions.ts';
 import { type Figures, type Row, row } from '../harness/row.ts';
 
 const REGIONS = 32;
@@ -26,7 +26,9 @@ interface Load {
   call(client: Client, value: Uint8Array): Promise<unknown>;
 }
 
-const keyAt = (i: number): string => `${keyOf(i % REGIONS)}/${Math.floor(i / REGIONS)}`;
+/** PD splits at the memcomparable encoding of a key, which equals the key only in its first eight bytes. */
+const prefixOf = (region: number): string => `o${String(region).padStart(2, '0')}`;
+const keyAt = (i: number): string => `${prefixOf(i % REGIONS)}/${Math.floor(i / REGIONS)}`;
 const put: Load['call'] = (client, value) => client.raw.put(keyAt(randomInt(REGIONS * KEYS_PER_REGION)), value);
 const LOADS: Readonly<Record<string, Load>> = {
   'put-1k': { valueBytes: 1024, callers: [64, 256, 1024], call: put },
@@ -35,7 +37,7 @@ const LOADS: Readonly<Record<string, Load>> = {
   'scan-64k': {
     valueBytes: 64 * 1024,
     callers: [4, 16, 64],
-    call: (client) => Array.fromAsync(client.raw.scan({ prefix: `${keyOf(randomInt(REGIONS))}/` })),
+    call: (client) => Array.fromAsync(client.raw.scan({ prefix: `${prefixOf(randomInt(REGIONS))}/` })),
   },
 };
 
@@ -59,7 +61,7 @@ async function overload(name: string, load: Load): Promise<Row> {
     mainOf: () => process.env['TESSERA_BIN'],
   });
   parts.defer(() => cluster.stop('SIGKILL'));
-  await split(cluster, REGIONS);
+  await split(cluster, REGIONS, prefixOf);
   const client = parts.use(await connect({ pdEndpoints: cluster.pdEndpoints, timeoutMs: 120_000 }));
   const value = randomBytes(load.valueBytes);
   for (let i = 0; i < REGIONS * KEYS_PER_REGION; i++) await client.raw.put(keyAt(i), value);

@@ -176,7 +176,7 @@ function onCommit(core: RaftCore): void {
 
 export function handleHeartbeatResponse(core: RaftCore, progress: Progress, response: Message): void {
   progress.recentActive = true;
-  progress.paused = false;
+  progress.heartbeatAnswered();
   // If the peer lags or is being probed, send an append (an empty one if the window is full) to restart replication.
   // Skip this while acknowledgements are arriving, or the heartbeat rounds for reads would cause many useless appends.
   const moves = core.config.batchAppend && progress.state === 'replicate' && progress.match > progress.matchAtHeartbeat;

@@ -13,6 +13,10 @@ import { Inflights } from './inflights.ts';
 
 export type ProgressState = 'probe' | 'replicate' | 'snapshot';
 
+/** A large probe outlasts one heartbeat response for each of these, because heartbeats can overtake it. */
+const PROBE_BYTES_PER_HEARTBEAT = 256 * 1024;
+const PROBE_HEARTBEATS_MAX = 8;
+
 export class Progress {
   readonly id: number;
   isLearner: boolean;
@@ -39,6 +43,8 @@ export class Progress {
   /** The highest commit index sent. It may decrease when the message that carried it was probably lost. */
   sentCommit = 0;
   readonly inflights: Inflights;
+  /** The number of heartbeat responses that do not yet mean that the probe in flight was lost. */
+  #probeHeartbeats = 0;
 
   constructor(id: number, isLearner: boolean, next: number, maxInflightMsgs: number, maxInflightBytes: number) {
     this.id = id;
@@ -62,6 +68,7 @@ export class Progress {
   #enter(state: ProgressState): void {
     this.state = state;
     this.paused = false;
+    this.#probeHeartbeats = 0;
     this.pendingSnapshot = 0;
     this.inflights.reset();
   }
@@ -119,7 +126,14 @@ export class Progress {
     } else {
       assert(this.state === 'probe', 'an append was sent while a snapshot is in flight');
       if (count > 0) this.paused = true;
+      this.#probeHeartbeats = Math.min(Math.floor(bytes / PROBE_BYTES_PER_HEARTBEAT), PROBE_HEARTBEATS_MAX);
     }
+  }
+
+  /** The peer has responded to a heartbeat, so an append without a response is probably lost. */
+  heartbeatAnswered(): void {
+    if (this.#probeHeartbeats > 0) this.#probeHeartbeats--;
+    else this.paused = false;
   }
 
   /** Whether a message with this commit index could raise the peer's, as far as we know. */

@@ -2,8 +2,9 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { createMemoryEnv, ManualClock } from '@tessera/env/memory';
 import { GrpcServer } from '@tessera/grpc';
+import { Message, MessageType } from '@tessera/proto/eraftpb';
 import { RaftMessage } from '@tessera/proto/raft_serverpb';
-import { Tikv } from '@tessera/proto/tikvpb';
+import { BatchRaftMessage, Tikv } from '@tessera/proto/tikvpb';
 import { RaftTransport } from './raft-transport.ts';
 
 test('raft transport: closes a connection that is no longer used, and opens it again on demand', async () => {
@@ -30,6 +31,45 @@ test('raft transport: closes a connection that is no longer used, and opens it a
   assert.equal(streams.closed, 1);
   await pass(10, true);
   assert.deepEqual(streams, { opened: 2, closed: 1, batches: 21 });
+  transport.close();
+  await listener.close();
+});
+
+test('raft transport: heartbeats overtake a backlog of appends, which stay in order', async () => {
+  const env = createMemoryEnv({ clock: new ManualClock(), seed: 1 });
+  const server = new GrpcServer(env);
+  const received: string[] = [];
+  server.stream(Tikv.BatchRaft, () => ({
+    message(bytes) {
+      for (const { regionId, message } of BatchRaftMessage.decode(bytes).msgs)
+        received.push(regionId === 0 ? 'liveness' : `${message?.msgType}:${message?.index}`);
+    },
+    halfClosed: () => {},
+  }));
+  const listener = await env.network.listen({ host: '127.0.0.1', port: 0, onSocket: (one) => server.onSocket(one) });
+  const transport = new RaftTransport({ ...env, credentials: {}, addressOf: async () => `127.0.0.1:${listener.port}` });
+  const { MsgAppend, MsgHeartbeat } = MessageType;
+  const messageOf = (msgType: MessageType, index: number, bytes: number): RaftMessage => {
+    const entries = bytes === 0 ? [] : [{ data: new Uint8Array(bytes) }];
+    const message = Message.decode(Message.encode({ msgType, index, entries }));
+    return Object.assign(new RaftMessage(), { regionId: 1, message });
+  };
+  const receive = async (count: number): Promise<void> => {
+    for (let i = 0; i < 10_000 && received.length < count; i++) await new Promise(setImmediate);
+  };
+  transport.send(2, [new RaftMessage()]);
+  await receive(1);
+  received.length = 0;
+  const indexes = Array.from({ length: 20 }, (_, i) => i);
+  for (const index of indexes) transport.send(2, [messageOf(MsgAppend, index, 1024 * 1024)]);
+  transport.send(2, [messageOf(MsgAppend, 20, 0), messageOf(MsgHeartbeat, 0, 0), new RaftMessage()]);
+  await receive(23);
+  assert.deepEqual(
+    received.filter((one) => one.startsWith(`${MsgAppend}:`)),
+    [...indexes, 20].map((index) => `${MsgAppend}:${index}`),
+  );
+  for (const urgent of [`${MsgHeartbeat}:0`, 'liveness'])
+    assert.ok(received.slice(0, 6).includes(urgent), `${received}`);
   transport.close();
   await listener.close();
 });

@@ -5,6 +5,7 @@
  *
  *   address unknown       -> look it up in PD; messages wait in a bounded queue
  *   stream closed         -> the next message looks up the address again, because the store may have moved
+ *   appends queue up      -> heartbeats, votes and responses overtake them on a second stream
  *   peer reads too slowly -> appends are dropped until it has caught up
  *   unused for a minute   -> the connection is closed, because the stores no longer share a region
  */
@@ -12,6 +13,7 @@ import { describeError, type Logger, reportUnexpected, TesseraError } from '@tes
 import type { Clock, MemoryShare, Network, Tasks, Timer } from '@tessera/env';
 import { type ClientReceiver, type ClientStream, type Credentials, GrpcClient, GrpcError, Status } from '@tessera/grpc';
 import { exponentialBuckets, HistogramFamily } from '@tessera/profiling/metrics';
+import { MessageType } from '@tessera/proto/eraftpb';
 import type { Done, RaftMessage } from '@tessera/proto/raft_serverpb';
 import { type FetchRangeRequestInit, type FetchRangeResponse, Repair } from '@tessera/proto/tesserapb';
 import { type BatchRaftMessageInit, Tikv } from '@tessera/proto/tikvpb';
@@ -30,6 +32,20 @@ const BUFFER_BYTES_MAX = 64 * 1024 * 1024;
 const BUFFER_SHARE = 1 / 8;
 /** The space beyond that limit for messages without entries, so that a leader's heartbeats still arrive. */
 const HEARTBEAT_BYTES = 16 * 1024 * 1024;
+/** Behind more unsent bytes than this, a heartbeat may arrive too late to renew a lease or to prevent an election. */
+const BACKLOG_BYTES = 1024 * 1024;
+/** The messages that do not depend on the appends before them. Raft tolerates any order, but it would send entries again. */
+const MAY_OVERTAKE: ReadonlySet<MessageType | undefined> = new Set([
+  MessageType.MsgHeartbeat,
+  MessageType.MsgHeartbeatResponse,
+  MessageType.MsgAppendResponse,
+  MessageType.MsgRequestPreVote,
+  MessageType.MsgRequestPreVoteResponse,
+  MessageType.MsgRequestVote,
+  MessageType.MsgRequestVoteResponse,
+  MessageType.MsgReadIndex,
+  MessageType.MsgReadIndexResp,
+]);
 /** A batch ends at this size, so that neither store needs a large buffer for it. */
 const BATCH_BYTES = 1024 * 1024;
 /** After a failure, there is no address lookup or connection attempt for this long. */
@@ -191,6 +207,11 @@ function entryBytesOf({ message }: RaftMessage): number {
   return bytes;
 }
 
+/** The liveness heartbeats of a store have the region id 0. */
+function mayOvertake({ regionId, message }: RaftMessage): boolean {
+  return regionId === 0 || MAY_OVERTAKE.has(message?.msgType);
+}
+
 /** A graceful shutdown of the other store is not a failure. */
 function isShutdown(error: unknown): boolean {
   return error instanceof GrpcError && error.message === STORE_IS_STOPPING;
@@ -244,6 +265,8 @@ class Link {
   #client: GrpcClient | undefined;
   #address = '';
   #stream: ClientStream<BatchRaftMessageInit> | undefined;
+  /** It is opened when it is first needed, and ends with the connection. */
+  #urgentStream: ClientStream<BatchRaftMessageInit> | undefined;
   #connecting: Promise<GrpcClient> | undefined;
   #waiting: RaftMessage[] = [];
   #isShutDown = false;
@@ -298,10 +321,21 @@ class Link {
     this.#stats.sent += msgs.length;
   }
 
+  /** Sends the messages that may overtake the backlog, and returns the others. */
+  #sendUrgent(messages: readonly RaftMessage[]): readonly RaftMessage[] {
+    const urgent = messages.filter(mayOvertake);
+    if (urgent.length === 0 || this.#client === undefined) return messages;
+    if (this.#urgentStream?.closed !== false)
+      this.#urgentStream = this.#client.stream(Tikv.BatchRaft, { message: () => {}, end: () => {} });
+    if (this.#urgentStream.closed) return messages;
+    this.#sendBatches(this.#urgentStream, urgent);
+    return messages.filter((message) => !mayOvertake(message));
+  }
+
   send(messages: readonly RaftMessage[]): void {
     const stream = this.#stream;
     if (stream !== undefined && !stream.closed) {
-      this.#sendBatches(stream, messages);
+      this.#sendBatches(stream, stream.bufferedBytes > BACKLOG_BYTES ? this.#sendUrgent(messages) : messages);
       return;
     }
     const mayWait = this.#options.clock.monotonicMs() >= this.#retryAtMs || this.#connecting !== undefined;
@@ -390,6 +424,7 @@ class Link {
     this.#closed = true;
     this.#waiting = [];
     this.#stream?.cancel();
+    this.#urgentStream?.cancel();
     this.#client?.close();
   }
 }
