@@ -7,6 +7,7 @@ import { spawnSync } from 'node:child_process';
 // biome-ignore lint/style/noRestrictedImports: the same
 import process from 'node:process';
 import { describeError } from '@tessera/base';
+import { enableInvariantChecks } from '@tessera/engine/invariants';
 import { compareSchedulers } from './balance/compare-schedulers.ts';
 import { checkSettling } from './balance/settling.ts';
 import { checkCopies } from './copy/copy-run.ts';
@@ -122,6 +123,7 @@ async function run(command: Command): Promise<boolean> {
 }
 
 async function main(): Promise<number> {
+  enableInvariantChecks();
   try {
     return (await run(parseCommand(process.argv.slice(2)))) ? 0 : 1;
   } catch (error) {

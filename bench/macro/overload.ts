@@ -37,7 +37,12 @@ const LOADS: Readonly<Record<string, Load>> = {
   'scan-64k': {
     valueBytes: 64 * 1024,
     callers: [4, 16, 64],
-    call: (client) => Array.fromAsync(client.raw.scan({ prefix: `${prefixOf(randomInt(REGIONS))}/` })),
+    call: async (client) => {
+      let bytes = 0;
+      for await (const { value } of client.raw.scan({ prefix: `${prefixOf(randomInt(REGIONS))}/` }))
+        bytes += value.length;
+      return bytes;
+    },
   },
 };
 
