@@ -144,7 +144,10 @@ export class PeerLifecycle implements ApplyTarget {
       }
       putRegionState(this.context.batch, region, PeerState.Normal, region.regionEpoch);
       putApplyState(this.context.batch, region.id, INITIAL_APPLY_STATE);
-      const child = this.#store.createPeer(self.id, region, INITIAL_APPLY_STATE, early !== undefined);
+      // The early peer may have promised a leader not to vote, so the child rejects candidates for an election timeout,
+      // as after a restart. A peer at term 0 has received only pre-votes, which promise nothing.
+      const mayHavePromised = early !== undefined && early.term > 0;
+      const child = this.#store.createPeer(self.id, region, INITIAL_APPLY_STATE, mayHavePromised);
       child.setSiblings([peer.region.id]);
       // The child must not write to its log before the split is durable. If a crash undid the split, no peer would
       // honor the votes and acknowledgements in that log.
