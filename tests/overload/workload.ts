@@ -160,18 +160,10 @@ export class Workload {
     );
   }
 
-  /** The values of one region come in one response, which may not fit into a small limit at all. */
   async #lockAndGet(client: Client, keys: readonly number[]): Promise<void> {
     const checks = keys.map((key) => this.txn.expect(key, key + 1));
     const names = keys.map((key) => this.txn.name(key));
-    const values = await client
-      .transaction((own) => own.batchGetForUpdate(names), { pessimistic: true })
-      .catch((error: Error) => {
-        throw Object.assign(
-          error,
-          /response exceeds.*memory-usage-limit/.test(error.message) && { name: 'PageTooLarge' },
-        );
-      });
+    const values = await client.transaction((own) => own.batchGetForUpdate(names), { pessimistic: true });
     for (const [i, check] of checks.entries()) check(keys[i] as number, values[i]);
   }
 

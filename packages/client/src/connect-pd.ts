@@ -42,7 +42,9 @@ export async function connectPd(
     }
   }
   if (token !== undefined && !/^[\x21-\x7e]+$/.test(currentToken(token) ?? '')) {
-    throw new InvalidArgumentError('token must consist of printable ASCII characters without spaces');
+    throw new InvalidArgumentError(
+      'token must consist of printable ASCII characters without spaces or line breaks: trim it if it comes from a file',
+    );
   }
   try {
     const options = { endpoints: pdEndpoints, tls, token, callerId: name, directTso, directTsoTime };

@@ -1,7 +1,7 @@
 /** Large writes and reads of an embedded database under a small memory limit, on virtual time. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { type Client, OverloadedError } from '@tessera/client';
+import { type Client, LockWaitTimeoutError, OverloadedError } from '@tessera/client';
 import { createMemoryEnv, ManualClock, withTime } from '@tessera/env/memory';
 import { openEmbedded } from './open-embedded.ts';
 
@@ -111,4 +111,20 @@ test('embedded memory: closing the database settles the writes that wait for mem
     );
     assert.ok(names.has('ClosedError'));
     for (const name of names) assert.match(name, /^(Closed|Undetermined)Error$/);
+  }));
+
+test('embedded memory: batchGetForUpdate locks and reads more than fits into one response', () =>
+  withDatabase(async (db) => {
+    // The primary key is the last in key order, and every third key is missing.
+    const keys = many(36, (i) => `k${99 - i}`);
+    for (const [i, key] of keys.entries()) if (i % 3 > 0) await db.transaction((txn) => txn.put(key, largeValue(i)));
+    await using txn = await db.begin({ pessimistic: true });
+    assert.deepEqual(
+      (await txn.batchGetForUpdate(keys)).map((value) => value && [value.length, value.at(-1)]),
+      keys.map((_, i) => (i % 3 > 0 ? [2 * MIB, i] : undefined)),
+    );
+    await using other = await db.begin({ pessimistic: true });
+    for (const key of keys) await assert.rejects(other.lockKeys([key], { lockWaitMs: 0 }), LockWaitTimeoutError);
+    await txn.commit();
+    await other.lockKeys(keys, { lockWaitMs: 0 });
   }));

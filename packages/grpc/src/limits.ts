@@ -57,10 +57,11 @@ export class BufferedBytes {
     this.unsent = unsent;
   }
 
-  get exhausted(): boolean {
+  /** Whether a stream may queue no more. Its own queue may exceed the share, as a single large response may. */
+  isExhaustedFor(queuedBytes: number): boolean {
     if (this.usedBytes > this.limitBytes) return true;
     const { unsent } = this;
-    if (unsent === undefined || unsent.usedBytes <= unsent.capBytes) return false;
+    if (unsent === undefined || unsent.usedBytes - queuedBytes <= unsent.capBytes) return false;
     return unsent.budget.isOverdrawnBy(OVERDRAFT_SHARE);
   }
 }

@@ -384,7 +384,7 @@ export abstract class Stream implements OpenStream<Connection>, WheelEntry {
       this.sendWindow -= total;
       connection.sendWindow -= total;
       output.closeFrame(start, FrameType.DATA, flags, this.id, connection.peerFrameBytes);
-    } else if (host.memory.exhausted) {
+    } else if (host.memory.isExhaustedFor(this.queuedBytes)) {
       // Fail only calls that need a queue, so that peers that read promptly are not affected by peers that do not.
       writer.position = start;
       this.onSendFault(new GrpcError(Status.RESOURCE_EXHAUSTED, NOT_READING));
@@ -410,7 +410,7 @@ export abstract class Stream implements OpenStream<Connection>, WheelEntry {
     if (size >= this.gzipFromBytes || size > host.limits.sendMessageBytes) {
       return this.sendMessage(undefined, concatBytes(...pieces), 0);
     }
-    if (bufferedBytes > host.limits.connectionBufferBytes || host.memory.exhausted) {
+    if (bufferedBytes > host.limits.connectionBufferBytes || host.memory.isExhaustedFor(this.queuedBytes)) {
       this.onSendFault(new GrpcError(Status.RESOURCE_EXHAUSTED, NOT_READING));
       return false;
     }

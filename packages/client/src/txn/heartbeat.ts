@@ -30,6 +30,7 @@ export class Heartbeat {
     if (this.#primary !== undefined) return;
     this.#primary = primary;
     this.#ttlMs = ttlMs;
+    this.#hasSeenLock = false;
     this.#confirmedAgeMs = this.#context.core.clock.ageMs(this.#startTs);
     this.#arm();
   }
@@ -71,7 +72,7 @@ export class Heartbeat {
       if (isFound) this.#confirmedAgeMs = ageMs;
     } finally {
       // Heartbeats stop if the lock no longer exists. The transaction's next command detects the loss.
-      if (isAlive && this.#primary !== undefined) this.#arm();
+      if (isAlive && this.#primary === primary && this.#timer === undefined) this.#arm();
     }
   }
 }

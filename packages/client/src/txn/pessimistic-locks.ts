@@ -7,6 +7,7 @@
  * same key are serialized, so a key is locked at only one version. Locks are released in the background. If such a
  * release removes the lock of a later call, that lock is treated as lost.
  */
+
 import { equalBytes, latin1 } from '@tessera/base';
 import { laterTs, TS_MAX } from '@tessera/codec';
 import * as kvrpcpb from '@tessera/proto/kvrpcpb';
@@ -22,6 +23,7 @@ import {
   runFirst,
   runPieces,
 } from '../routing/fan-out.ts';
+import { PAGE_BYTES } from '../routing/scan.ts';
 import type { Heartbeat } from './heartbeat.ts';
 import { type Lock, Locked } from './key-errors.ts';
 import { type HeldLock, MANAGED_TTL_MS } from './mutations.ts';
@@ -122,7 +124,10 @@ export class PessimisticLocks {
     try {
       return await work;
     } catch (error) {
-      if (isFirst) this.primary = undefined;
+      if (isFirst) {
+        this.primary = undefined;
+        this.#heartbeat.stop();
+      }
       throw error;
     } finally {
       if (isFirst) this.#first = undefined;
@@ -237,7 +242,7 @@ export class PessimisticLocks {
   }
 
   async #lockPiece(
-    items: readonly LockRequest[],
+    piece: readonly LockRequest[],
     place: CallTarget,
     limits: OperationLimits,
     forUpdateTs: bigint,
@@ -248,10 +253,13 @@ export class PessimisticLocks {
     const { router, commands, resolver, env } = this.#context;
     const startedMs = env.clock.monotonicMs();
     const limitMs = Math.min(wish.lockWaitMs ?? Number.POSITIVE_INFINITY, operation.leftMs - RESPONSE_TIMEOUT_MS);
+    let items = wish.returnValues ? this.#primaryFirst(piece) : piece;
     for (;;) {
       const requestedMs = env.clock.monotonicMs();
       const leftMs = limitMs - (requestedMs - startedMs);
       const request = this.#request(items, forUpdateTs, wish, leftMs);
+      // A transaction that holds the locks of an earlier page can be part of a deadlock.
+      if (items.length < piece.length) request.isFirstLock = false;
       const output = await router.run(commands.pessimisticLock, request, place, limits);
       if (typeof output === 'symbol') return output;
       if (!(output instanceof Locked)) {
@@ -260,7 +268,11 @@ export class PessimisticLocks {
         for (const [i, value] of output.values.entries()) {
           if (value !== undefined) values.set(latin1((items[i] as LockRequest).key), value);
         }
-        return undefined;
+        if (!output.hasMore) return undefined;
+        // The remaining pages may take longer than the TTL.
+        this.#heartbeat.start(this.primary as Uint8Array, this.#ttlMs);
+        items = items.slice(output.values.length);
+        continue;
       }
       const aliveMs = await resolver.resolve(output.locks, operation);
       if (aliveMs === 0) {
@@ -274,6 +286,12 @@ export class PessimisticLocks {
         await operation.pause('txnLockFast', 'a key is locked', late, Math.min(aliveMs, limitMs - (nowMs - startedMs)));
       }
     }
+  }
+
+  /** A store may lock only the first keys of a request, and no lock may exist without its primary. */
+  #primaryFirst(items: readonly LockRequest[]): readonly LockRequest[] {
+    const at = items.findIndex(({ key }) => equalBytes(key, this.primary as Uint8Array));
+    return at <= 0 ? items : [items[at] as LockRequest, ...items.slice(0, at), ...items.slice(at + 1)];
   }
 
   #timedOut(locks: readonly Lock[], { lockWaitMs }: LockWish, waitedMs: number): LockWaitTimeoutError {
@@ -305,6 +323,7 @@ export class PessimisticLocks {
       waitTimeout: wish.lockWaitMs === 0 ? -1 : Math.max(1, Math.floor(Math.min(leftMs, 0x7fff_ffff))),
       returnValues: wish.returnValues,
       checkExistence: wish.returnValues,
+      pageBytes: wish.returnValues && items.length > 1 ? PAGE_BYTES : 0,
       minCommitTs: wish.isPushable ? forUpdateTs + 1n : 0n,
       wakeUpMode: isFair ? WakeUpModeForceLock : WakeUpModeNormal,
     };

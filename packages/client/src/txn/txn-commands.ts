@@ -73,6 +73,8 @@ export interface PessimisticallyLocked {
   readonly conflictTs: bigint;
   /** The number of requests that still wait for the first key. TiKV and older stores report none. */
   readonly waiters: number;
+  /** Whether only the keys with an entry in `values` were locked. */
+  readonly hasMore: boolean;
 }
 
 export interface CheckedStatus {
@@ -242,18 +244,19 @@ function writeCommands(keys: KeySpace, slab: ValueSlab) {
     kind: 'pessimisticLock',
     method: tikvpb.Tikv.KvPessimisticLock,
     effect: 'write',
-    output: ({ errors, values, notFounds, results, waiters }) => {
+    output: ({ errors, values, notFounds, results, waiters, hasMore }) => {
       const failure = keyErrors('KvPessimisticLock', keys, errors);
       if (failure !== undefined) return failure;
       const [fair] = results;
       if (fair !== undefined) {
         const value = fair.existence ? slab.copy(fair.value) : undefined;
-        return { values: [value], conflictTs: fair.lockedWithConflictTs, waiters };
+        return { values: [value], conflictTs: fair.lockedWithConflictTs, waiters, hasMore };
       }
       return {
         values: values.map((value, i) => (notFounds[i] === true ? undefined : slab.copy(value))),
         conflictTs: 0n,
         waiters,
+        hasMore,
       };
     },
   };

@@ -739,6 +739,7 @@ export interface PessimisticLockRequestInit {
   readonly checkExistence?: boolean | undefined;
   readonly lockOnlyIfExists?: boolean | undefined;
   readonly wakeUpMode?: PessimisticLockWakeUpMode | undefined;
+  readonly pageBytes?: number | undefined;
 }
 
 export class PessimisticLockRequest {
@@ -758,6 +759,7 @@ export class PessimisticLockRequest {
   declare checkExistence: boolean;
   declare lockOnlyIfExists: boolean;
   declare wakeUpMode: PessimisticLockWakeUpMode;
+  declare pageBytes: number;
 
   constructor() {
     this.context = undefined;
@@ -774,6 +776,7 @@ export class PessimisticLockRequest {
     this.checkExistence = false;
     this.lockOnlyIfExists = false;
     this.wakeUpMode = 0;
+    this.pageBytes = 0;
   }
 
   static merge(m: PessimisticLockRequest, r: Reader): PessimisticLockRequest {
@@ -794,6 +797,7 @@ export class PessimisticLockRequest {
         case 12: { if (tag !== 96) break; m.checkExistence = r.bool(); continue; }
         case 13: { if (tag !== 104) break; m.lockOnlyIfExists = r.bool(); continue; }
         case 14: { if (tag !== 112) break; m.wakeUpMode = r.int32(); continue; }
+        case 10001: { if (tag !== 80008) break; m.pageBytes = r.uint32(); continue; }
       }
       r.skip(tag);
     }
@@ -815,6 +819,7 @@ export class PessimisticLockRequest {
     { const v = m.checkExistence; if (v !== undefined && v) { w.tag(96); w.bool(v); } }
     { const v = m.lockOnlyIfExists; if (v !== undefined && v) { w.tag(104); w.bool(v); } }
     { const v = m.wakeUpMode; if (v !== undefined && v !== 0) { w.tag(112); w.signed(v); } }
+    { const v = m.pageBytes; if (v !== undefined && v !== 0) { w.tag(80008); w.unsigned(v); } }
   }
 
   static shapeOf(n: number): FieldShape {
@@ -912,6 +917,7 @@ export interface PessimisticLockResponseInit {
   readonly execDetailsV2?: ExecDetailsV2Init | undefined;
   readonly results?: readonly PessimisticLockKeyResultInit[] | undefined;
   readonly waiters?: number | undefined;
+  readonly hasMore?: boolean | undefined;
 }
 
 export class PessimisticLockResponse {
@@ -927,6 +933,7 @@ export class PessimisticLockResponse {
   declare execDetailsV2: ExecDetailsV2 | undefined;
   declare results: readonly PessimisticLockKeyResult[];
   declare waiters: number;
+  declare hasMore: boolean;
 
   constructor() {
     this.regionError = undefined;
@@ -938,6 +945,7 @@ export class PessimisticLockResponse {
     this.execDetailsV2 = undefined;
     this.results = EMPTY_LIST;
     this.waiters = 0;
+    this.hasMore = false;
   }
 
   static merge(m: PessimisticLockResponse, r: Reader): PessimisticLockResponse {
@@ -961,6 +969,7 @@ export class PessimisticLockResponse {
         case 7: { if (tag !== 58) break; const outer = r.enter(); m.execDetailsV2 = ExecDetailsV2.merge(m.execDetailsV2 ?? new ExecDetailsV2(), r); r.leave(outer); continue; }
         case 8: { if (tag !== 66) break; const outer = r.enter(); if (m.results === EMPTY_LIST) m.results = []; (m.results as PessimisticLockKeyResult[]).push(PessimisticLockKeyResult.merge(new PessimisticLockKeyResult(), r)); r.leave(outer); continue; }
         case 10001: { if (tag !== 80008) break; m.waiters = r.uint32(); continue; }
+        case 10002: { if (tag !== 80016) break; m.hasMore = r.bool(); continue; }
       }
       r.skip(tag);
     }
@@ -977,6 +986,7 @@ export class PessimisticLockResponse {
     { const v = m.execDetailsV2; if (v !== undefined) { w.tag(58); const at = w.begin(); ExecDetailsV2.write(v, w); w.end(at); } }
     { const v = m.results; if (v !== undefined) { for (let i = 0; i < v.length; i++) { w.tag(66); const at = w.begin(); PessimisticLockKeyResult.write(v[i] as PessimisticLockKeyResultInit, w); w.end(at); } } }
     { const v = m.waiters; if (v !== undefined && v !== 0) { w.tag(80008); w.unsigned(v); } }
+    { const v = m.hasMore; if (v !== undefined && v) { w.tag(80016); w.bool(v); } }
   }
 
   static shapeOf(n: number): FieldShape {

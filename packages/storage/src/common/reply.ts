@@ -86,6 +86,8 @@ export class WorkTimes {
   readIndexConfirmMs = 0;
   /** Time spent queued behind other long reads. */
   scheduleWaitMs = 0;
+  /** Time spent waiting for the memory of the response. */
+  memoryWaitMs = 0;
   /** Time spent waiting for asynchronous block reads from disk. */
   blockReadMs = 0;
   /** Time that a write was delayed by flow control, and the time from then until it was proposed. */

@@ -202,6 +202,6 @@ function noteSteps({ work, receivedMs }: Reply<never>, { steps }: PooledRead): v
   if (work === undefined) return;
   const times = (work.times ??= new WorkTimes());
   ({ startedMs: times.startedMs, processMs: times.processMs } = steps.times);
-  const otherMs = times.snapshotMs + times.processMs + times.blockReadMs;
+  const otherMs = times.snapshotMs + times.processMs + times.blockReadMs + times.memoryWaitMs;
   times.scheduleWaitMs = Math.max(0, times.startedMs - receivedMs - otherMs);
 }

@@ -29,7 +29,7 @@ export function lockRaises(request: kvrpcpb.PessimisticLockRequest): bigint {
   return returnValues || checkExistence || mutations.some(mustNotExist) ? forUpdateTs : 0n;
 }
 
-/** Locks all keys or none. */
+/** Locks all keys or none. With `page_bytes`, it may lock only the first ones, and then sets `has_more`. */
 export function pessimisticLock(
   request: kvrpcpb.PessimisticLockRequest,
   reader: MvccReader,
@@ -67,7 +67,7 @@ class PessimisticLocks extends KeySteps<PessimisticLockOutcome> {
   }
 
   override key(index: number, reader: MvccReader): PessimisticLockOutcome | undefined {
-    const { mutations, waitTimeout } = this.#request;
+    const { mutations, waitTimeout, pageBytes } = this.#request;
     const [props, txn] = [this.#props, this.#txn];
     const { op, key: userKey, assertion } = mutations[index] as kvrpcpb.Mutation;
     const shared = op === kvrpcpb.Op.SharedPessimisticLock;
@@ -84,6 +84,8 @@ class PessimisticLocks extends KeySteps<PessimisticLockOutcome> {
       this.#results.push(result);
       const error = result.value && this.#size.add(result.value.length);
       if (error !== undefined) return failed(txn, fail({ kind: 'Other', text: error }));
+      if (pageBytes > 0 && this.#size.bytes >= pageBytes && index + 1 < this.count)
+        return { kind: 'done', response: { ...responseOf(this.#results, props), hasMore: true } };
     } else if (result.error.kind !== 'KeyIsLocked') {
       return failed(txn, result);
     } else {

@@ -67,7 +67,9 @@ export function baseType(type: string): string {
 export async function existingTable(client: Client, name: string): Promise<AnyTable> {
   const names = (await client.tables()).map((table) => table.name);
   if (names.includes(name)) return await client.table(name);
-  throw new UsageError(`table "${name}" does not exist; the tables are: ${names.join(', ') || 'none'}`);
+  throw new UsageError(
+    `table "${name}" does not exist; the tables are: ${names.join(', ') || 'none'}. Create it first, or pass --definition to import`,
+  );
 }
 
 export function jsonRow(row: PlainRow, columns: Columns): PlainRow {

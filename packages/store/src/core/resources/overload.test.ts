@@ -141,3 +141,17 @@ test('overload: the versions of a key are not read beyond the limit', async () =
   assert.equal((await get(1)).info?.values.length, 2);
   await cluster.close();
 });
+
+test('overload: a client that reads keeps its stream when its own response overdraws the budget', async () => {
+  const { cluster, client, context, share } = await open(1, () => 2 * MIB);
+  const jobs = share('backups and imports');
+  jobs.add(30 * MIB);
+  const batch = new TestBatch(client);
+  const keys = Array(14).fill(keyOf(0));
+  await batch.send([{ kind: 'rawBatchGet', value: { context, keys } }]);
+  for (let i = 0; i < 500 && batch.answers.size < 1; i++) await cluster.withTime(new Promise(setImmediate), 1);
+  const [answer] = batch.answers.values();
+  assert.equal(answer?.kind === 'rawBatchGet' && answer.value.pairs.length, 14);
+  jobs.add(-30 * MIB);
+  await cluster.close();
+});

@@ -24,6 +24,7 @@ import type { RequestMeter, ServiceContext } from './service-context.ts';
 /** Buffer space for the execution details of a response. */
 const DETAILS_BYTES = 256;
 const LARGE_DATA_BYTES = 64 * 1024;
+const OWN_BUFFER_BYTES = 1024 * 1024;
 /** The tag of `data`, the first field of a coprocessor response. */
 const DATA_TAG = (1 << 3) | 2;
 const NO_DATA = { data: undefined };
@@ -137,7 +138,10 @@ export abstract class CommandReply implements Reply<object>, RequestWork, SlowSo
   #repeatWhenGranted(memory: ResponseMemory, request: ContextRequest, isExact: boolean): void {
     const context = this.#context;
     const limitMs = request.context?.maxExecutionDurationMs || Number.POSITIVE_INFINITY;
-    memory.wait(isExact, limitMs - (context.clock.monotonicMs() - this.receivedMs), (isGranted) => {
+    const sinceMs = context.clock.monotonicMs();
+    memory.wait(isExact, limitMs - (sinceMs - this.receivedMs), (isGranted) => {
+      this.times ??= new WorkTimes();
+      this.times.memoryWaitMs += context.clock.monotonicMs() - sinceMs;
       if (isGranted && !this.isAbandoned) continueRequest(this, () => this.command.run(context, request, this));
       else this.done({ regionError: serverIsBusy('the store has no memory for the response', 0) });
     });
@@ -148,6 +152,8 @@ export abstract class CommandReply implements Reply<object>, RequestWork, SlowSo
     if (this.#repeatable !== undefined && this.#waitsForMemory(response)) return;
     if (this.hasPassedFence) this.#leaveFence();
     if (this.#isAnswered) return;
+    // The server records the response from now on, until the client has read it.
+    this.#memory?.release();
     try {
       this.metrics.countError(this.command.type, response);
       this.respond(response);
@@ -181,14 +187,28 @@ export abstract class CommandReply implements Reply<object>, RequestWork, SlowSo
     }
     if (this.hasPassedFence) this.#leaveFence();
     if (this.#isAnswered) return;
+    this.#memory?.release();
     if (this.meter !== undefined) for (const piece of before) this.meter.addResponse(piece, piece.length);
     const end = new Writer(fields.length + DETAILS_BYTES);
     this.write(fields, end);
     this.doneLarge([...before, end.view()]);
   }
 
-  /** Sends a coprocessor response with large data without copying that data. Returns false for any other response. */
+  /**
+   * Sends a large response from a buffer of its own, which never grows and is not copied again. The data of a coprocessor
+   * response is not copied at all. Returns false for any other response.
+   */
   protected respondsLarge(response: object): boolean {
+    if (
+      this.responseBytes >= OWN_BUFFER_BYTES &&
+      !(response instanceof Uint8Array) &&
+      this.command.type !== COPROCESSOR
+    ) {
+      const own = new Writer(this.responseBytes + DETAILS_BYTES);
+      this.write(response, own);
+      this.doneLarge([own.view()]);
+      return true;
+    }
     const { data } = this.command.type === COPROCESSOR ? (response as CoprocessorResponse) : NO_DATA;
     if (data === undefined || data.length < LARGE_DATA_BYTES) return false;
     const header = new Writer(16);
@@ -222,7 +242,6 @@ export abstract class CommandReply implements Reply<object>, RequestWork, SlowSo
   protected answered(elapsedMs: number): void {
     assert(!this.#isAnswered, 'a command gets one response');
     this.#isAnswered = true;
-    // The server records the response from now on, until the client has read it.
     this.#memory?.release();
     const { slowLog, traces, coprocessor, sources } = this.metrics;
     const buckets = this.metrics.buckets.current;
