@@ -30,6 +30,11 @@ export interface ShareOptions {
    * granted one reservation even if no memory is free.
    */
   readonly isUrgent?: boolean;
+  /**
+   * A share whose holders may wait for this one. While it holds common memory, this share is granted one reservation at a
+   * time even if no memory is free, because the two could otherwise wait for each other.
+   */
+  readonly awaitedBy?: MemoryShare;
 }
 
 /** `onGrowth` is called after this many bytes were reserved. A sample of the resident memory takes 10 us. */
@@ -152,7 +157,8 @@ export class MemoryBudget {
       if (bytes === undefined) continue;
       const isOldest = this.#blockedSinceMs === NEVER;
       if (bytes === 0 || ((isOldest || share.isUrgent) && bytes <= this.freeBytes)) return share;
-      if (isOldest && this.shares.every((one) => one.isLasting || one.usedBytes <= one.floorBytes)) return share;
+      if (isOldest && this.shares.every((one) => one.isLasting || !one.holdsCommon)) return share;
+      if (share.awaitedBy?.holdsCommon === true && !share.holdsCommon) return share;
       if (isOldest) this.#blockedSinceMs = share.firstSinceMs;
     }
     return undefined;
@@ -172,6 +178,7 @@ export class MemoryShare {
   readonly floorBytes: number;
   readonly isLasting: boolean;
   readonly isUrgent: boolean;
+  readonly awaitedBy: MemoryShare | undefined;
   readonly #capBytes: (() => number) | undefined;
   #usedBytes = 0;
   /** The oldest waiter is first. */
@@ -186,11 +193,16 @@ export class MemoryShare {
     this.floorBytes = Math.floor(options.floorBytes ?? 0);
     this.isLasting = options.isLasting ?? false;
     this.isUrgent = options.isUrgent ?? false;
+    this.awaitedBy = options.awaitedBy;
     this.#capBytes = options.capBytes;
   }
 
   get usedBytes(): number {
     return this.#usedBytes;
+  }
+
+  get holdsCommon(): boolean {
+    return this.#usedBytes > this.floorBytes;
   }
 
   get capBytes(): number {

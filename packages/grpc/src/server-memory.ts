@@ -50,20 +50,24 @@ export function serverMemory(budget: MemoryBudget, quotaBytes: number): ServerMe
   const floor = (part: number, maxBytes: number): number => Math.min(limitBytes * part, maxBytes);
   const windowsBytes = floor(1 / 32, 256 * MIB);
   const largeBytes = floor(1 / 3, LARGE_REQUESTS_BYTES_MAX);
+  // A small request may wait for other memory, such as that of its response.
+  const smallRequests = budget.share('small requests', {
+    floorBytes: floor(1 / 32, 64 * MIB),
+    capBytes: () => limitBytes / 8,
+    isLasting: true,
+  });
+  // The cap leaves memory for the writes that the leaders on other stores replicate to this one.
+  const largeRequests = budget.share('large requests', { capBytes: () => Math.min(largeBytes, 2 * quotaBytes) });
   return {
-    // A small request may wait for other memory, such as that of its response.
-    smallRequests: budget.share('small requests', {
-      floorBytes: floor(1 / 32, 64 * MIB),
-      capBytes: () => limitBytes / 8,
-      isLasting: true,
-    }),
-    // The cap leaves memory for the writes that the leaders on other stores replicate to this one.
-    largeRequests: budget.share('large requests', { capBytes: () => Math.min(largeBytes, 2 * quotaBytes) }),
+    smallRequests,
+    largeRequests,
     received: budget.share('received bytes', { isLasting: true }),
     windows: budget.share('flow control windows', { floorBytes: windowsBytes, capBytes: () => windowsBytes }),
     responses: budget.share('responses', {
       floorBytes: floor(1 / 64, 16 * MIB),
       capBytes: () => Math.min(limitBytes / 3, quotaBytes / 2),
+      // A read may arrive in one message with a large write.
+      awaitedBy: largeRequests,
     }),
     initialWindowBytes: Math.max(SMALL_REQUEST_BYTES, Math.floor(limitBytes / WINDOWS_PER_BUDGET)),
   };

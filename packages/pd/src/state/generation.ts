@@ -58,7 +58,7 @@ export function isRecoveredByTool(kv: MvccKv): boolean {
 /**
  * Returns the writes that skip far ahead in IDs and timestamps so that none is allocated twice, because the lost members
  * may have known later allocation windows than this state. They may have reserved timestamps up to the Unix time
- * `reservedUntilMs`. The next leader records that the history journal may be incomplete.
+ * `reservedUntilMs`. The next leader notes that the history records may be incomplete.
  */
 export function skipAhead(kv: MvccKv, keys: Keys, reservedUntilMs: number): Written[] {
   const read = (key: string): bigint => readU64(kv.get(key)?.value) ?? 0n;

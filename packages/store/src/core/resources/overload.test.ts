@@ -155,3 +155,20 @@ test('overload: a client that reads keeps its stream when its own response overd
   jobs.add(-30 * MIB);
   await cluster.close();
 });
+
+test('overload: a read that shares a message with a large write does not wait for the memory of that message', async () => {
+  const { cluster, client, context, budget, share } = await open(1, () => 2 * MIB);
+  const lasting = share('change feeds and log backup');
+  const bytes = budget.freeBytes;
+  lasting.add(bytes);
+  const batch = new TestBatch(client);
+  await batch.send([
+    { kind: 'rawPut', value: { context, key: keyOf(1), value: new Uint8Array(MIB) } },
+    { kind: 'rawGet', value: { context, key: keyOf(0) } },
+  ]);
+  for (let i = 0; i < 500 && batch.answers.size < 2; i++) await cluster.withTime(new Promise(setImmediate), 1);
+  const get = [...batch.answers.values()].find((cmd) => cmd?.kind === 'rawGet');
+  assert.equal(get?.value.value.length, 2 * MIB);
+  lasting.add(-bytes);
+  await cluster.close();
+});

@@ -64,7 +64,8 @@ export function openStoreMemory(env: Env, plan: MemoryPlan | undefined, online: 
       // It is rejected instead of queued, so a queue that is never empty would starve it.
       isUrgent: true,
     }),
-    jobs: budget.share('backups and imports', { capBytes: () => limitBytes / 3, isLasting: true }),
+    // A job reserves again for each of thousands of regions, and would wait behind all clients every time.
+    jobs: budget.share('backups and imports', { capBytes: () => limitBytes / 3, isLasting: true, isUrgent: true }),
     changes: budget.share('change feeds and log backup', { isLasting: true }),
     writes: {
       // Both wait for the memory of requests, which is granted one request at a time when nothing else is free.
