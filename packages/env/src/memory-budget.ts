@@ -31,8 +31,8 @@ export interface ShareOptions {
    */
   readonly isUrgent?: boolean;
   /**
-   * A share whose holders may wait for this one. While it holds common memory, this share is granted one reservation at a
-   * time even if no memory is free, because the two could otherwise wait for each other.
+   * A share whose holders may wait for this one. While all of them do (`Reservation.setBlocked`), this share is granted one
+   * reservation at a time even if no memory is free, because the two would otherwise wait for each other.
    */
   readonly awaitedBy?: MemoryShare;
 }
@@ -105,13 +105,13 @@ export class MemoryBudget {
   /** Takes memory out of the common part, because the process uses it for something that no share records. */
   withhold(bytes: number): void {
     this.#withheldBytes = Math.min(bytes, this.#commonBytes);
-    this.#grantLater();
+    this.grantLater();
   }
 
   /** @internal Records that a share has changed by `bytes`, of which `commonBytes` are above its floor. */
   changed(bytes: number, commonBytes: number): void {
     this.#commonUsedBytes += commonBytes;
-    if (bytes < 0) this.#grantLater();
+    if (bytes < 0) this.grantLater();
     else this.grown(bytes);
   }
 
@@ -131,11 +131,11 @@ export class MemoryBudget {
   /** @internal Records that a waiter was added or removed. */
   queued(change: 1 | -1): void {
     this.#waiters += change;
-    this.#grantLater();
+    this.grantLater();
   }
 
-  /** Waiters continue at the end of the event-loop iteration, so that releasing memory never calls other code. */
-  #grantLater(): void {
+  /** @internal Waiters continue at the end of the event-loop iteration, so that releasing memory never calls other code. */
+  grantLater(): void {
     if (this.#waiters === 0 || this.#isGrantDue) return;
     this.#isGrantDue = true;
     this.#tasks.defer(() => {
@@ -158,7 +158,7 @@ export class MemoryBudget {
       const isOldest = this.#blockedSinceMs === NEVER;
       if (bytes === 0 || ((isOldest || share.isUrgent) && bytes <= this.freeBytes)) return share;
       if (isOldest && this.shares.every((one) => one.isLasting || !one.holdsCommon)) return share;
-      if (share.awaitedBy?.holdsCommon === true && !share.holdsCommon) return share;
+      if (share.awaitedBy?.isBlocked === true && !share.holdsCommon) return share;
       if (isOldest) this.#blockedSinceMs = share.firstSinceMs;
     }
     return undefined;
@@ -181,6 +181,7 @@ export class MemoryShare {
   readonly awaitedBy: MemoryShare | undefined;
   readonly #capBytes: (() => number) | undefined;
   #usedBytes = 0;
+  #blockedBytes = 0;
   /** The oldest waiter is first. */
   readonly #waiters: Waiter[] = [];
   /** The number of reservations that have had to wait. */
@@ -203,6 +204,17 @@ export class MemoryShare {
 
   get holdsCommon(): boolean {
     return this.#usedBytes > this.floorBytes;
+  }
+
+  /** Whether no holder can release its memory before another share is granted some. */
+  get isBlocked(): boolean {
+    return this.#blockedBytes > 0 && this.#blockedBytes === this.#usedBytes;
+  }
+
+  /** @internal */
+  addBlocked(bytes: number): void {
+    this.#blockedBytes += bytes;
+    this.budget.grantLater();
   }
 
   get capBytes(): number {
@@ -294,6 +306,7 @@ export class Reservation implements Disposable {
   readonly share: MemoryShare;
   readonly #sinceMs: number | undefined;
   #bytes = 0;
+  #blockedBytes = 0;
   #waiter: Waiter | undefined = undefined;
 
   /** `sinceMs` is the monotonic arrival time of the work, which keeps its place in the queue whenever it waits. */
@@ -338,10 +351,18 @@ export class Reservation implements Disposable {
     this.share.enqueue(this.#waiter);
   }
 
+  /** Records whether the work that holds this memory is waiting for the memory of another share. */
+  setBlocked(isBlocked: boolean): void {
+    const bytes = isBlocked ? this.#bytes : 0;
+    if (bytes !== this.#blockedBytes) this.share.addBlocked(bytes - this.#blockedBytes);
+    this.#blockedBytes = bytes;
+  }
+
   /** Returns the memory, or stops waiting for it. It may be called more than once. */
   release(): void {
     if (this.#waiter !== undefined) this.share.dequeue(this.#waiter);
     this.#waiter = undefined;
+    if (this.#blockedBytes > 0) this.setBlocked(false);
     this.resize(0);
   }
 

@@ -250,6 +250,10 @@ export class ServerStream extends Stream implements ServerCall {
     });
   }
 
+  get memory(): Reservation | undefined {
+    return this.#delivered;
+  }
+
   takeMemory(): Reservation | undefined {
     const reservation = this.#delivered;
     this.#delivered = undefined;

@@ -81,6 +81,8 @@ export interface ServerCall {
    * the server releases it when a unary call ends, or when the receiver of a stream returns.
    */
   takeMemory(): Reservation | undefined;
+  /** That reservation, while the call still has it. */
+  readonly memory: Reservation | undefined;
 }
 
 /**

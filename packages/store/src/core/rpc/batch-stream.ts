@@ -68,6 +68,8 @@ interface ReceivedBatch {
 class CommandGroup {
   /** The commands without a response, plus one until all have started. */
   #pending = 1;
+  /** The commands that wait for the memory of their responses. */
+  #blocked = 0;
   readonly #memory: Reservation | undefined;
   readonly #next: (() => void) | undefined;
 
@@ -81,8 +83,16 @@ class CommandGroup {
     this.#pending++;
   }
 
+  addBlocked(change: 1 | -1): void {
+    this.#blocked += change;
+    this.#memory?.setBlocked(this.#blocked === this.#pending);
+  }
+
   done(): void {
-    if (--this.#pending > 0) return;
+    if (--this.#pending > 0) {
+      if (this.#blocked === this.#pending) this.#memory?.setBlocked(true);
+      return;
+    }
     if (this.#next === undefined) this.#memory?.release();
     else this.#next();
   }
@@ -122,6 +132,10 @@ class BatchReply extends CommandReply {
 
   protected override get isAbandoned(): boolean {
     return this.#stream.call.closed;
+  }
+
+  protected override setBlocked(isBlocked: boolean): void {
+    this.#group.addBlocked(isBlocked ? 1 : -1);
   }
 
   protected override answered(elapsedMs: number): void {

@@ -93,6 +93,8 @@ export abstract class CommandReply implements Reply<object>, RequestWork, SlowSo
   protected abstract get isBacklogged(): boolean;
   /** Whether the client has cancelled the request. */
   protected abstract get isAbandoned(): boolean;
+  /** Called when the command begins and ceases to wait for memory, during which it cannot release that of its request. */
+  protected abstract setBlocked(isBlocked: boolean): void;
   /** Encodes and sends the response. Nothing is sent if encoding throws. */
   protected abstract respond(response: object): void;
   /** Sends an error for a command other than a coprocessor request. */
@@ -139,7 +141,9 @@ export abstract class CommandReply implements Reply<object>, RequestWork, SlowSo
     const context = this.#context;
     const limitMs = request.context?.maxExecutionDurationMs || Number.POSITIVE_INFINITY;
     const sinceMs = context.clock.monotonicMs();
+    this.setBlocked(true);
     memory.wait(isExact, limitMs - (sinceMs - this.receivedMs), (isGranted) => {
+      this.setBlocked(false);
       this.times ??= new WorkTimes();
       this.times.memoryWaitMs += context.clock.monotonicMs() - sinceMs;
       if (isGranted && !this.isAbandoned) continueRequest(this, () => this.command.run(context, request, this));

@@ -71,6 +71,9 @@ class StreamReply extends CommandReply implements StreamSink {
     return this.#call.closed;
   }
 
+  /** The request of a stream has no reservation once it runs. */
+  protected override setBlocked(): void {}
+
   /** A stream cannot start over, because its client has received part of it. Its plan has a reservation of its own. */
   override reserveCursors(): boolean {
     return true;

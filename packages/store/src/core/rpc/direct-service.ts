@@ -226,6 +226,10 @@ class DirectReply extends CommandReply {
     return false;
   }
 
+  protected override setBlocked(isBlocked: boolean): void {
+    this.#requestMemory?.setBlocked(isBlocked);
+  }
+
   protected override respond(response: object): void {
     const { command, converter } = this.#route;
     const type = command.method.response;

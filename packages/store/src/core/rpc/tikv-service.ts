@@ -49,6 +49,10 @@ class UnaryReply extends CommandReply {
     return this.#call.closed;
   }
 
+  protected override setBlocked(isBlocked: boolean): void {
+    this.#call.memory?.setBlocked(isBlocked);
+  }
+
   protected override respondFailed(message: string): void {
     this.#call.finish(Status.INTERNAL, message);
     this.metrics.failed(this.command.type);

@@ -155,6 +155,10 @@ class RegionBackup {
   async run(lower: Uint8Array, upper: Uint8Array): Promise<void> {
     const { clock, background } = this.#dependencies;
     const { memory, cancelled, pace } = this.#plan;
+    if (await this.#isEmpty(lower, upper)) {
+      this.#done({ ...this.#range, files: [] });
+      return;
+    }
     let { startKey } = this.#range;
     for (let from: Uint8Array | undefined = lower; from !== undefined && !cancelled(); ) {
       const startedMs = clock.monotonicMs();
@@ -169,6 +173,17 @@ class RegionBackup {
       startKey = endKey;
       from = next;
     }
+  }
+
+  /** An empty region need not wait for a helper thread, which may be busy with a compaction. */
+  #isEmpty(lower: Uint8Array, upper: Uint8Array): Promise<boolean> {
+    const { versions, raw } = this.#plan;
+    const { data } = this.#snapshot;
+    return runRead(this.#dependencies.engine, data, () => {
+      using rows = data.iterator(versions === undefined ? raw.cf : CF.write, { lower, upper });
+      rows.seekToFirst();
+      return !rows.valid;
+    });
   }
 
   async checksum(lower: Uint8Array, upper: Uint8Array): Promise<void> {
