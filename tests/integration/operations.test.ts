@@ -37,6 +37,7 @@ const OTHER_PAGES: Readonly<Record<string, string>> = {
   memory: 'It starts an application.',
   'migrating-from-tikv': 'It needs TiKV.',
   'pd-high-availability': 'It starts members manually. deployment.test.ts adds one with init.',
+  'pd-recovery': 'It needs lost members. The simulator follows its procedures.',
   'quorum-loss': 'It needs several hosts, of which most are lost.',
   'two-data-centers': 'It needs hosts in two data centers.',
   troubleshooting: 'It needs a lost store.',

@@ -19,6 +19,8 @@ export const BATCH_DELETE_RANGE = 2;
 
 /** Half of what a typed array's 32-bit offsets can address, and more than any command may carry. */
 const MAX_BATCH_BYTES = 2 ** 30;
+/** A store has several batches that it reuses for life, and its memory budget records none of them. */
+const KEPT_BYTES_MAX = 4 * 1024 * 1024;
 
 /** Two views of the same memory. Short slices are copied from `view`, and long slices from `bytes`. */
 export interface SliceSource {
@@ -172,8 +174,12 @@ export class WriteBatch {
     this.#count = count;
   }
 
-  /** Empties the batch and keeps its buffer for reuse. */
+  /** Empties the batch and keeps its buffer for reuse, unless that is large. */
   clear(): void {
+    if (this.#bytes.length > KEPT_BYTES_MAX) {
+      this.#bytes = new Uint8Array(0);
+      this.#view = undefined;
+    }
     this.#length = 0;
     this.#count = 0;
     this.#hasRangeDeletions = false;

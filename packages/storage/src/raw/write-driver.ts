@@ -117,6 +117,8 @@ export class WriteDriver {
       // Propose in the timestamp's term. After a leader change, the timestamp could be below a version that was already
       // read.
       this.options.kv.write(request.context ?? EMPTY_CONTEXT, batch, owner, grant.term);
+      // A large batch frees its buffer.
+      batch.clear();
     }
   }
 

@@ -282,6 +282,8 @@ export abstract class TxnJob implements LatchJob, WriteListener {
     scheduler.writingBytes += this.#writtenBytes;
     const kv = this.mayBeRejected ? options.kv : (options.direct ?? options.kv);
     kv.write(this.context, txn.batch, this, region.term);
+    // A large batch frees its buffer.
+    txn.batch.clear();
     // Pipelined locking: if the lock is lost, the prewrite either amends it or fails.
     if (pipelined && !this.#ended && this.#held === undefined) {
       this.#answered = true;

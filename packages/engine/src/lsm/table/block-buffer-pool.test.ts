@@ -53,3 +53,9 @@ it('buffer pool: holds at most 512 buffers and 16 MiB', () => {
     assert.equal(left.filter(() => left.includes(pool.take(bytes))).length, most);
   }
 });
+
+it('buffer pool: a buffer of several megabytes is not kept', () => {
+  const pool = new BlockBufferPool({ last: 1, oldest: Number.POSITIVE_INFINITY });
+  const buffer = pool.lend(5 * 1024 * 1024);
+  assert.ok(pool.take(5 * 1024 * 1024) !== buffer);
+});

@@ -22,6 +22,8 @@ const WAITING_MAX = 512;
 const SEARCHED_MAX = 64;
 /** Half of the external memory growth that triggers a V8 garbage collection. */
 const WAITING_BYTES_MAX = 16 * 1024 * 1024;
+/** A few larger buffers would fill the pool, with memory that the store's budget does not record. */
+const BUFFER_BYTES_MAX = WAITING_BYTES_MAX / 8;
 
 /** Returns a buffer of at least `bytes` bytes. */
 export type AllocateBuffer = (bytes: number) => DataView;
@@ -73,7 +75,7 @@ export class BlockBufferPool {
 
   /** Releases a buffer that new reads can no longer reach. */
   leave(buffer: DataView): void {
-    if (this.#snapshots === undefined) return;
+    if (this.#snapshots === undefined || buffer.byteLength > BUFFER_BYTES_MAX) return;
     this.#waiting.push(buffer);
     this.#seenBy.push(this.#snapshots.last);
     this.#waitingBytes += buffer.byteLength;

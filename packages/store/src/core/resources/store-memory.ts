@@ -56,7 +56,11 @@ export function openStoreMemory(env: Env, plan: MemoryPlan | undefined, online: 
         capBytes: () => limitBytes / 8,
         isUrgent: true,
       }),
-      compactions: budget.share('compactions', { capBytes: () => limitBytes / 4, isLasting: true }),
+      // Compactions never wait, so they take smaller steps while memory is withheld.
+      compactions: budget.share('compactions', {
+        capBytes: () => Math.max(limitBytes / 8, Math.min(limitBytes / 4, budget.availableBytes)),
+        isLasting: true,
+      }),
     },
     coprocessor: budget.share('coprocessor', {
       floorBytes: Math.min(limitBytes / 32, 64 * MIB),
