@@ -176,10 +176,10 @@ class RegionBackup {
   }
 
   /** An empty region need not wait for a helper thread, which may be busy with a compaction. */
-  #isEmpty(lower: Uint8Array, upper: Uint8Array): Promise<boolean> {
+  async #isEmpty(lower: Uint8Array, upper: Uint8Array): Promise<boolean> {
     const { versions, raw } = this.#plan;
     const { data } = this.#snapshot;
-    return runRead(this.#dependencies.engine, data, () => {
+    return await runRead(this.#dependencies.engine, data, () => {
       using rows = data.iterator(versions === undefined ? raw.cf : CF.write, { lower, upper });
       rows.seekToFirst();
       return !rows.valid;
