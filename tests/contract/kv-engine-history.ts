@@ -50,6 +50,7 @@ function randomOptions(random: Prng, torn: TornDisk, isEncrypted: boolean): LsmO
     blobs: randomBlobs(random),
     staticLevelFamilies: random.chance(0.3) ? COLUMN_FAMILIES : [],
     gapKeysMin: random.pick([1, 4, 256]),
+    detachedBytesMin: random.pick([1, 8, 1e6]),
   };
 }
 

@@ -69,6 +69,8 @@ export interface JobCall {
   readonly cancellation: Cancellation;
   /** An urgent job is scheduled first and never waits for a non-urgent one. */
   readonly urgent?: boolean;
+  /** A client waits for the job. One such job runs beyond the limit of the pool, so that compactions cannot hold it up. */
+  readonly isAwaited?: boolean;
   /** A service gets a thread beyond the limit of the pool, so that it neither waits for other jobs nor blocks them. */
   readonly service?: JobService;
   answer(question: unknown): unknown;

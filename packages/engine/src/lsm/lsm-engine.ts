@@ -97,7 +97,7 @@ export class LsmEngine implements KvEngine {
     this.#obsolete = parts.obsolete;
     this.#wal = parts.wal;
     this.health = new Health(parts.options.log, parts.options.stopped);
-    this.cache = new BlockCache(parts.options.blockCacheBytes);
+    this.cache = new BlockCache(parts.options.blockCacheBytes, parts.options.detachedBytesMin);
     const pool = new BlockBufferPool(this.#snapshots);
     this.inlineReader = new InlineBlockReader(this.cache, pool);
     this.#loads = new Loads(this.cache, pool, parts.options.tasks, parts.options.shares?.blockReads);

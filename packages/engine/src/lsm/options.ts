@@ -6,6 +6,11 @@ import { GAP_KEYS_MIN } from './common/gaps.ts';
 import { DEFAULT_KEY_SCHEMA, type KeySchema } from './common/key-schema.ts';
 import { Arenas } from './memtable/arenas.ts';
 import { Memtable } from './memtable/memtable.ts';
+/**
+ * In `normal` mode, large values are written to blob files. In `read-only` mode, new values are not. In `fallback`
+ * mode, compactions also move existing values back into SST files.
+ */
+import { DETACHED_BYTES_MIN } from './table/block-cache.ts';
 import { FileCache } from './table/file-cache.ts';
 import type { PolicyModule } from './table/policy.ts';
 import type { Compression } from './table/sealed-block.ts';
@@ -13,10 +18,6 @@ import type { TableOptions } from './table/table-builder.ts';
 import { LevelSizes } from './version/level-sizes.ts';
 import type { Version } from './version/version.ts';
 
-/**
- * In `normal` mode, large values are written to blob files. In `read-only` mode, new values are not. In `fallback`
- * mode, compactions also move existing values back into SST files.
- */
 export type BlobRunMode = 'normal' | 'read-only' | 'fallback';
 
 export interface BlobSettings {
@@ -139,6 +140,8 @@ export interface LsmOptions extends Partial<KeySchema> {
    * two.
    */
   readonly gapKeysMin?: number;
+  /** Values of this size in SST files are cached apart from their blocks. Tests lower it. */
+  readonly detachedBytesMin?: number;
 
   /** Settings for storing large values in blob files. `setBlobs` changes them. */
   readonly blobs?: Partial<BlobSettings>;
@@ -195,6 +198,7 @@ export function resolveOptions(options: LsmOptions): ResolvedOptions {
     tableBytes: 8 * 1024 * 1024,
     automaticCompaction: true,
     gapKeysMin: GAP_KEYS_MIN,
+    detachedBytesMin: DETACHED_BYTES_MIN,
 
     defersCleanup: false,
     rateBytesPerSec: 0,

@@ -98,6 +98,18 @@ it('helper threads: urgent jobs overtake running and queued jobs', async () => {
   assert.deepEqual(order, ['urgent', 'long', 'second']);
 });
 
+it('helper threads: awaited jobs wait for no other job, and take at most one further thread', async () => {
+  const helpers = new NodeHelpers(2);
+  const cancellation = new Cancellation();
+  const long = [false, true].map((urgent) =>
+    helpers.run(job, { until: 'cancelled' }, callOn(nodeDisk, { cancellation, urgent })),
+  );
+  await Promise.all([1, 2, 3].map(() => helpers.run(job, {}, callOn(nodeDisk, { isAwaited: true }))));
+  assert.equal(helpers.running, 3);
+  cancellation.cancel();
+  await Promise.all(long);
+});
+
 it('helper threads: a disk that no thread can open is served on the loop', async () => {
   const disk = new MemoryDisk();
   const result = await new NodeHelpers(2).run(job, { write: '/file' }, callOn(disk));

@@ -1,7 +1,7 @@
 /**
  * The pool of helper threads, which all stores of a process share. Threads start on demand and run one job at a time.
  * Urgent jobs (flushes) are scheduled first, and one thread is reserved for them, so that they never wait for a
- * compaction. An idle thread exits, which frees its heap and the memtables that it has read. A thread that dies fails its
+ * compaction. Backups and restores get one further thread for the same reason. An idle thread exits, which frees its heap and the memtables that it has read. A thread that dies fails its
  * job. Both are replaced when another thread is needed.
  *
  * If no thread can start, because a resource is exhausted, the host forbids threads or a bundler has dropped their files,
@@ -56,6 +56,7 @@ interface Waiting {
   readonly input: unknown;
   readonly cancellation: Cancellation;
   readonly urgent: boolean;
+  readonly isAwaited: boolean;
   readonly service: JobService | undefined;
   answer(question: unknown): unknown;
   resolve(result: unknown): void;
@@ -96,12 +97,8 @@ class Helper {
     this.#worker.unref();
   }
 
-  get busy(): boolean {
-    return this.#job !== undefined;
-  }
-
-  get runsService(): boolean {
-    return this.#job?.service !== undefined;
+  get job(): Waiting | undefined {
+    return this.#job;
   }
 
   run(job: Waiting): void {
@@ -239,13 +236,14 @@ export class NodeHelpers implements Helpers {
         reject(new TesseraError('KV:Helper:Busy', `the helper thread queue is full (${WAITING_MAX} jobs)`));
         return;
       }
-      const { cancellation, urgent = false, service } = call;
+      const { cancellation, urgent = false, isAwaited = false, service } = call;
       this.#waiting.push({
         module: job.module,
         disk: remote,
         input,
         cancellation,
         urgent,
+        isAwaited,
         service,
         reject,
         answer: (question) => call.answer(question),
@@ -284,7 +282,7 @@ export class NodeHelpers implements Helpers {
       const [job] = this.#waiting.splice(at, 1);
       if (job === undefined) return;
       try {
-        (this.#helpers.find((helper) => !helper.busy) ?? this.#start()).run(job);
+        (this.#helpers.find((helper) => helper.job === undefined) ?? this.#start()).run(job);
       } catch (error) {
         // The thread cannot be created.
         job.fallBack(error);
@@ -293,13 +291,15 @@ export class NodeHelpers implements Helpers {
   }
 
   /**
-   * Returns the index of the next job to run, or -1. Services do not count towards the limit. Of the other jobs, urgent
-   * ones go first, and the rest must leave one thread free.
+   * Returns the index of the next job to run, or -1. Services and one awaited job do not count towards the limit. Of
+   * the other jobs, urgent ones go first, and the rest must leave one thread free.
    */
   #next(): number {
-    const service = this.#waiting.findIndex((job) => job.service !== undefined);
-    if (service >= 0) return service;
-    const busy = this.#helpers.filter((helper) => helper.busy && !helper.runsService).length;
+    const running = this.#helpers.flatMap(({ job }) => (job === undefined || job.service !== undefined ? [] : [job]));
+    const runsAwaited = running.some((job) => job.isAwaited);
+    const beyond = this.#waiting.findIndex((job) => job.service !== undefined || (job.isAwaited && !runsAwaited));
+    if (beyond >= 0) return beyond;
+    const busy = running.length - (runsAwaited ? 1 : 0);
     if (busy >= this.#size) return -1;
     const urgent = this.#waiting.findIndex((job) => job.urgent);
     if (urgent >= 0) return urgent;

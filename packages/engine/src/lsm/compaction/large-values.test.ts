@@ -100,10 +100,35 @@ it('large values: a scan decompresses few blocks ahead if they expand a thousand
       });
     await step(() => iterator.seekToFirst());
     for (let i = 0; i < 40; i++) {
-      assert.equal(iterator.value()[0], i);
+      await step(() => assert.equal(iterator.value()[0], i));
       await step(() => iterator.next());
     }
     assert.ok(peakBytes < 12 * MIB, `the cache held ${peakBytes} bytes`);
   }
   await engine.close();
 });
+
+for (const compression of ['none', 'zstd'] as const) {
+  it(`large values: a scan holds only the value that it returns, and not one of each run (${compression})`, async () => {
+    const { engine } = await openEngine({ compression: [compression], blockCacheBytes: MIB });
+    const keyOf = (i: number): Uint8Array => fromLatin1(`k${100 + i}`);
+    for (let file = 0; file < 12; file++) {
+      const batch = new WriteBatch();
+      for (const i of [file, file + 12]) batch.put(CF.default, keyOf(i), new Uint8Array(MIB).fill(i));
+      engine.write(batch);
+      await engine.flush();
+    }
+    {
+      using snapshot = engine.snapshot();
+      for (let i = 0; i < 24; i++) {
+        await runRead(engine, snapshot, () => {
+          using iterator = snapshot.iterator(CF.default);
+          iterator.seek(keyOf(i));
+          assert.equal(Buffer.compare(iterator.value(), new Uint8Array(MIB).fill(i)), 0);
+          assert.ok(engine.cache.usedBytes < 3 * MIB, `the cache holds ${engine.cache.usedBytes} bytes`);
+        });
+      }
+    }
+    await engine.close();
+  });
+}

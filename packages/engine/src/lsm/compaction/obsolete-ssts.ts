@@ -40,6 +40,7 @@ export class ObsoleteTables {
       if (table.meta?.filter !== undefined) cache.remove(table.meta.filter);
       if (table.meta !== undefined) cache.remove(table.meta);
       for (const block of table.blocks) if (block !== undefined) cache.remove(block);
+      for (const value of table.detached?.values() ?? []) cache.remove(value);
     }
     for (const file of files) this.#going.add(file);
     this.#removing = this.#removing

@@ -53,7 +53,7 @@ export class BackgroundReads {
     if (takesWrites() && isMuch(newest, ranges)) this.#engine.flush({ inBackground: true }).catch(() => {});
     const shipped = shipSnapshot(snapshot, ranges, takesWrites());
     const { disk } = options;
-    const call = { disk, cancellation: this.#loads.cancellation, answer: () => undefined };
+    const call = { disk, cancellation: this.#loads.cancellation, isAwaited: true, answer: () => undefined };
     const running = runJob(options, job, { snapshot: shipped, input }, call).catch((error) => {
       const isOurs = error instanceof TesseraError && error.code.startsWith('KV:Engine:');
       if (!isOurs || error instanceof EngineError) throw error;

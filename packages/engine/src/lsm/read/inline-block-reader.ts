@@ -12,6 +12,7 @@ import { readCounts } from '../../read-counts.ts';
 import type { BlobFile, BlobValue } from '../blob/blob-file.ts';
 import { type BlockBufferPool, bytesOf } from '../table/block-buffer-pool.ts';
 import type { BlockCache, CacheEntry } from '../table/block-cache.ts';
+import { detachValues } from '../table/detached-values.ts';
 import type { DataBlock, Table } from '../table/table.ts';
 
 /**
@@ -72,7 +73,7 @@ export class InlineBlockReader {
     const block = table.blockNow(ordinal, buffer, uninitialized);
     if (block === undefined) return undefined;
     count(block);
-    return (this.#scanned = block.view === compressedScratch ? block.copy() : block);
+    return (this.#scanned = detachValues(block.view === compressedScratch ? block.copy() : block, this.#cache));
   }
 
   /** Reads and caches a block. Returns undefined if the disk cannot return it immediately. */
@@ -151,10 +152,11 @@ export class InlineBlockReader {
     return !this.#cache.isFull || ++this.#passed % KEPT_OF === 0;
   }
 
-  #keep(block: DataBlock): DataBlock {
-    block.pool = this.#pool;
+  #keep(read: DataBlock): DataBlock {
+    read.pool = this.#pool;
+    count(read);
+    const block = detachValues(read, this.#cache);
     block.table.blocks[block.ordinal] = block;
-    count(block);
     this.#cache.insert(block);
     return block;
   }

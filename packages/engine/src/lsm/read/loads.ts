@@ -7,6 +7,7 @@ import type { BlockLoads, BlockMiss } from '../../kv-engine.ts';
 import type { MissingBlob } from '../blob/blob-file.ts';
 import type { BlockBufferPool } from '../table/block-buffer-pool.ts';
 import type { BlockCache, CacheEntry } from '../table/block-cache.ts';
+import { detachValues } from '../table/detached-values.ts';
 import type { MissingBlocks, Table } from '../table/table.ts';
 import { lossError } from '../version/lost-ranges.ts';
 import { type LsmSnapshot, type Missing, type MissingRange, missingBytes, PAUSE } from './lsm-snapshot.ts';
@@ -18,6 +19,8 @@ import { type LsmSnapshot, type Missing, type MissingRange, missingBytes, PAUSE 
 const LOAD_BYTES_MAX = 1024 * 1024;
 /** A block is read, and then copied or decompressed. */
 const LOAD_COPIES = 2;
+/** The parts of a miss are loaded at the same time up to this size. A seek may miss a large block in every sorted run. */
+const GROUP_BYTES_MAX = 4 * 1024 * 1024;
 
 export class Loads {
   readonly #cache: BlockCache;
@@ -37,7 +40,13 @@ export class Loads {
 
   /** Loads everything that a miss lists. If one part fails, it rejects after the other parts have finished. */
   async run({ snapshot, blocks, loaded }: BlockMiss): Promise<void> {
-    const missing = blocks as readonly Missing[];
+    for (const missing of groupsOf(blocks as readonly Missing[])) {
+      await this.#load(missing, snapshot as LsmSnapshot, loaded);
+      if (this.cancellation.cancelled) return;
+    }
+  }
+
+  async #load(missing: readonly Missing[], snapshot: LsmSnapshot, loaded: BlockLoads): Promise<void> {
     // The reservation ends with the load. The block cache then accounts for the blocks.
     using memory = this.#memory && new Reservation(this.#memory);
     const bytes = LOAD_COPIES * missingBytes(missing, LOAD_BYTES_MAX);
@@ -48,7 +57,7 @@ export class Loads {
     const parts = missing.map((one) =>
       one === PAUSE
         ? new Promise<void>((resolve) => this.#tasks.defer(resolve))
-        : loadMissing(this.#cache, this.#pool, one, snapshot as LsmSnapshot, loaded),
+        : loadMissing(this.#cache, this.#pool, one, snapshot, loaded),
     );
     const failed = (await this.during(Promise.allSettled(parts))).find((part) => part.status === 'rejected');
     if (failed !== undefined) throw failed.reason;
@@ -67,6 +76,20 @@ export class Loads {
   }
 }
 
+function groupsOf(missing: readonly Missing[]): Missing[][] {
+  const groups: Missing[][] = [];
+  let bytes = GROUP_BYTES_MAX;
+  for (const one of missing) {
+    if (bytes >= GROUP_BYTES_MAX) {
+      groups.push([]);
+      bytes = 0;
+    }
+    groups.at(-1)?.push(one);
+    bytes += missingBytes([one], LOAD_BYTES_MAX);
+  }
+  return groups;
+}
+
 /** Loads missing data into the cache and pins it for the snapshot. */
 async function loadMissing(
   cache: BlockCache,
@@ -80,20 +103,27 @@ async function loadMissing(
     await loadBlobs(cache, missing, snapshot, loaded);
     return;
   }
-  const { table, first, last } = missing;
+  const { table, first, last, detachedId } = missing;
   if (first < 0) {
     await loadMeta(cache, table, snapshot, loaded);
     return;
   }
+  // Another read may have loaded it while this one waited for memory.
+  const cached = detachedId === undefined ? table.blocks[first] : table.detached?.get(detachedId);
+  if (cached !== undefined && first === last) {
+    snapshot.pin(cached);
+    return;
+  }
   if (table.blockCount === 0) await table.loadMeta();
-  for (const block of await table.loadBlocks(first, table.lastWithin(first, last, LOAD_BYTES_MAX), pool)) {
-    const known = table.blocks[block.ordinal];
-    if (known !== undefined) {
-      snapshot.pin(known);
-      continue;
-    }
-    table.blocks[block.ordinal] = block;
-    add(block, cache, snapshot, loaded);
+  for (const read of await table.loadBlocks(first, table.lastWithin(first, last, LOAD_BYTES_MAX), pool)) {
+    loaded.blockReads++;
+    loaded.blockReadBytes += read.sizeBytes;
+    const block = detachValues(read, cache, (id, value) => {
+      if (id === detachedId) snapshot.pin(value);
+    });
+    const kept = (table.blocks[block.ordinal] ??= block);
+    snapshot.pin(kept);
+    if (kept.slot === -1) cache.insert(kept);
   }
 }
 

@@ -15,7 +15,7 @@ import {
 } from '../../kv-engine.ts';
 import { readCounts } from '../../read-counts.ts';
 import type { MissingBlob } from '../blob/blob-file.ts';
-import { KIND_BLOB, KIND_DELETE, KIND_PUT } from '../common/coding.ts';
+import { corruption, KIND_BLOB, KIND_DELETE, KIND_PUT } from '../common/coding.ts';
 import type { Gaps } from '../common/gaps.ts';
 import type { Health } from '../common/health.ts';
 import type { MergeInput } from '../common/internal-iterator.ts';
@@ -23,6 +23,7 @@ import { MemtableIterator } from '../memtable/memtable-iterator.ts';
 import { decodeBlobIndex } from '../table/blob-format.ts';
 import type { BlockCache, CacheEntry } from '../table/block-cache.ts';
 import { BlockCursor, Found } from '../table/block-cursor.ts';
+import { DETACHED_TYPE, decodeDetached } from '../table/detached-values.ts';
 import { RangeTombstones } from '../table/range-tombstones.ts';
 import type { BlockSource, DataBlock, MissingBlocks, Table, TableMeta } from '../table/table.ts';
 import { fileAtOrAfter, overlaps, type TableFile } from '../version/version.ts';
@@ -353,6 +354,7 @@ export class LsmSnapshot implements EngineSnapshot, BlockSource {
   }
 
   blobValue(bytes: Uint8Array, start: number, end: number, ahead: number): Uint8Array {
+    if (bytes[start] === DETACHED_TYPE) return this.#detachedValue(bytes, start, end);
     const { number, offset, size } = decodeBlobIndex(bytes, start, end, 'a blob index');
     const use = this.view.version.blobs.get(number);
     assert(use !== undefined, 'a version lists every referenced blob file');
@@ -364,6 +366,15 @@ export class LsmSnapshot implements EngineSnapshot, BlockSource {
       const missing: MissingBlob = { blob: use.file, offset, size, ahead: Math.min(ahead * size, aheadMax) };
       throw new BlockMiss(this, [missing]);
     }
+    found.touched = true;
+    return found.value;
+  }
+
+  #detachedValue(bytes: Uint8Array, start: number, end: number): Uint8Array {
+    const { path, ordinal, id } = decodeDetached(bytes, start, end);
+    const table = this.view.version.tableAt(path);
+    if (table === undefined) throw corruption('a blob index', 0, 'blob index of unknown type');
+    const found = table.detached?.get(id) ?? this.miss([{ table, first: ordinal, last: ordinal, detachedId: id }]);
     found.touched = true;
     return found.value;
   }

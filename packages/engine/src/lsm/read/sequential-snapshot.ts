@@ -3,14 +3,13 @@
  * read 512 KiB at a time into reused buffers. Reads are synchronous if the disk supports it, as a helper thread's disk
  * does.
  */
-import { must } from '@tessera/base';
 import type { JobContext } from '@tessera/env';
 import type { BlockMiss, EngineSnapshot } from '../../kv-engine.ts';
 import { BlobFile } from '../blob/blob-file.ts';
 import { Health } from '../common/health.ts';
 import { Memtable } from '../memtable/memtable.ts';
 import { BlockBufferPool } from '../table/block-buffer-pool.ts';
-import { BlockCache } from '../table/block-cache.ts';
+import { BlockCache, DETACHED_BYTES_MIN } from '../table/block-cache.ts';
 import { FileCache } from '../table/file-cache.ts';
 import type { RangeTombstones } from '../table/range-tombstones.ts';
 import { type DataBlock, Table } from '../table/table.ts';
@@ -125,6 +124,9 @@ export class SequentialSnapshot extends LsmSnapshot {
       read.used = true;
       return block;
     }
+    // Large blocks go through the cache, which keeps them apart from their values.
+    if (table.blocks[ordinal] !== undefined || table.storedBytes(ordinal) > DETACHED_BYTES_MIN)
+      return super.block(table, ordinal, 0);
     const last = reads[0];
     const isSequential = ordinal === 0 || (last !== undefined && last.first + last.blocks.length === ordinal);
     const buffer = freeBuffers.pop() ?? new Uint8Array(READ_BYTES);
@@ -132,8 +134,10 @@ export class SequentialSnapshot extends LsmSnapshot {
     if (found?.buffer !== buffer) freeBuffers.push(buffer);
     // Each load costs event-loop iterations, so a sequential scan requests as much as one load can return.
     if (found === undefined) return super.block(table, ordinal, ahead > 1 ? table.blockCount : ahead);
-    reads.unshift({ ...found, first: ordinal, used: true });
-    return must(found.blocks[0], 'a read begins with the block that is wanted');
+    const large = found.blocks.findIndex(({ restartsAt }) => restartsAt > DETACHED_BYTES_MIN);
+    const blocks = large < 0 ? found.blocks : found.blocks.slice(0, large);
+    reads.unshift({ blocks, buffer: found.buffer, first: ordinal, used: true });
+    return blocks[0] ?? super.block(table, ordinal, 0);
   }
 
   /** Invalidates the keys and values returned so far. */

@@ -40,14 +40,20 @@ const FULL_SHARE = 15 / 16;
  */
 const FILTERS_SHARE = 1 / 2;
 
+/** Smaller values stay in their blocks. A reader may hold one block of each of 40 sorted runs. */
+export const DETACHED_BYTES_MIN: number = 128 * 1024;
+
 export class BlockCache {
+  /** Values of this size are cached apart from their blocks; see `detached-values.ts`. */
+  readonly detachedBytesMin: number;
   #capacityBytes: number;
   readonly #ring: CacheEntry[] = [];
   #hand = 0;
   #usedBytes = 0;
   #filterBytes = 0;
 
-  constructor(capacityBytes: number) {
+  constructor(capacityBytes: number, detachedBytesMin = DETACHED_BYTES_MIN) {
+    this.detachedBytesMin = detachedBytesMin;
     this.#capacityBytes = capacityBytes;
   }
 

@@ -57,6 +57,8 @@ export interface MissingBlocks {
   readonly table: Table;
   readonly first: number;
   readonly last: number;
+  /** Set if only this value of block `first` is missing. It is a key of `Table.detached`. */
+  readonly detachedId?: number;
 }
 
 /** Supplies blocks to readers synchronously, or throws a miss. */
@@ -71,6 +73,10 @@ export interface HashedKey {
   readonly length: number;
   /** Returns `hashKey` of the first `length` bytes. */
   hash(length: number): number;
+}
+
+export interface CachedValue extends CacheEntry {
+  readonly value: Uint8Array;
 }
 
 interface BlocksLoad {
@@ -213,6 +219,8 @@ export class Table {
   readonly globalSequence: number;
   meta: TableMeta | undefined;
   readonly blocks: (DataBlock | undefined)[] = [];
+  /** The cached values that `blocks` refer to; see `detached-values.ts`. */
+  detached: Map<number, CachedValue> | undefined;
   /** Set while the index is loaded, if the checksums do not depend on positions. It reveals misplaced blocks instead. */
   separators: SortedKeys | undefined;
   /** Undefined until the file is first read. */

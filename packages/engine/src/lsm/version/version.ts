@@ -123,6 +123,7 @@ export class Version {
   readonly #tombstones: (RangeTombstones | undefined)[] = [];
   readonly #levelBytes: (number | undefined)[] = [];
   readonly #onObsolete: OnObsolete;
+  #tablesByPath: Map<string, Table> | undefined;
 
   constructor(
     levels: readonly (readonly (readonly TableFile[])[])[],
@@ -152,6 +153,11 @@ export class Version {
 
   *files(): Generator<TableFile> {
     for (const levels of this.levels) for (const files of levels) yield* files;
+  }
+
+  tableAt(path: string): Table | undefined {
+    this.#tablesByPath ??= new Map(this.files().map(({ table }) => [table.path, table]));
+    return this.#tablesByPath.get(path);
   }
 
   /** Called when the engine closes. */

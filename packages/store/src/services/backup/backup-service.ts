@@ -29,8 +29,8 @@ import { type BackupPlan, backUpRegion, type RegionBackupContext } from './regio
 
 /** One request works on this many regions, so that one is read while the files of another are written. */
 const REGIONS_AT_ONCE = 2;
-/** The iterators, pages and blocks of one region's backup, with values of the largest size. */
-const REGION_BYTES = 24 * 1024 * 1024;
+/** The helper thread of one region's backup, and its iterators, pages and blocks with values of the largest size. */
+const REGION_BYTES = 48 * 1024 * 1024;
 const APIS: readonly (StorageApi | undefined)[] = ['V1', 'V1ttl', 'V2'];
 
 /** A replica on this store. */

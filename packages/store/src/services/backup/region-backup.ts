@@ -175,7 +175,7 @@ class RegionBackup {
     }
   }
 
-  /** An empty region need not wait for a helper thread, which may be busy with a compaction. */
+  /** An empty region is not worth the job of a helper thread. */
   async #isEmpty(lower: Uint8Array, upper: Uint8Array): Promise<boolean> {
     const { versions, raw } = this.#plan;
     const { data } = this.#snapshot;

@@ -99,7 +99,7 @@ export function rewriteTables(
   rewriting: Rewriting,
 ): Promise<Rewritten | undefined> {
   const request = DownloadRequest.encode({ sst, rewriteRule, requestType }).slice();
-  return helpers.run(job, { ...rewriting, request }, { disk, cancellation, answer: () => undefined });
+  return helpers.run(job, { ...rewriting, request }, { disk, cancellation, isAwaited: true, answer: () => undefined });
 }
 
 /** Copies a file of a backup to `path` and decrypts it. */
