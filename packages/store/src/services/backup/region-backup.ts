@@ -29,6 +29,11 @@ import { job as checksumJob, rangeChecksum } from './range-checksum.ts';
 import { fileName, job, type RangeInput, type RangeRows, type RangeTables, rangeTables } from './range-ssts.ts';
 import { boundaryFor, type RawForms, rawBounds, rawKeyOfBoundary } from './raw-rows.ts';
 
+/** A range with at most this many rows is read on the event loop. */
+const FEW_ROWS = 16;
+/** Its files are built in memory, and their values may be large. */
+const FEW_ROWS_FILE_BYTES = 8 * 1024 * 1024;
+
 export interface RegionBackupContext {
   readonly storeId: number;
   readonly kv: RaftKv;
@@ -155,15 +160,12 @@ class RegionBackup {
   async run(lower: Uint8Array, upper: Uint8Array): Promise<void> {
     const { clock, background } = this.#dependencies;
     const { memory, cancelled, pace } = this.#plan;
-    if (await this.#isEmpty(lower, upper)) {
-      this.#done({ ...this.#range, files: [] });
-      return;
-    }
+    const isSmall = await this.#hasFewRows(lower, upper);
     let { startKey } = this.#range;
     for (let from: Uint8Array | undefined = lower; from !== undefined && !cancelled(); ) {
       const startedMs = clock.monotonicMs();
       const name = this.#nameOf(startKey);
-      const { tables, next, memory: unused, expired } = await this.#tables(from, upper, name);
+      const { tables, next, memory: unused, expired } = await this.#tables(from, upper, name, isSmall);
       background.expiredInBackups += expired;
       memory.free(unused);
       if (cancelled()) return;
@@ -175,13 +177,14 @@ class RegionBackup {
     }
   }
 
-  /** An empty region is not worth the job of a helper thread. */
-  async #isEmpty(lower: Uint8Array, upper: Uint8Array): Promise<boolean> {
+  /** A helper thread has no cache, so for a few rows it would read mostly indexes and the blocks of other keys. */
+  async #hasFewRows(lower: Uint8Array, upper: Uint8Array): Promise<boolean> {
     const { versions, raw } = this.#plan;
     const { data } = this.#snapshot;
     return await runRead(this.#dependencies.engine, data, () => {
       using rows = data.iterator(versions === undefined ? raw.cf : CF.write, { lower, upper });
       rows.seekToFirst();
+      for (let i = 0; i < FEW_ROWS && rows.valid; i++) rows.next();
       return !rows.valid;
     });
   }
@@ -190,17 +193,17 @@ class RegionBackup {
     const { startKey } = this.#range;
     const isInKeyspace = this.#plan.raw.from === 'V2' && keyspaceModeOf(startKey) !== undefined;
     const input = { ...this.#rows(lower, upper), isInKeyspace };
-    const { sums, next } = await this.#read(checksumJob, rangeChecksum, input);
+    const { sums, next } = await this.#read(checksumJob, rangeChecksum, input, false);
     const endKey = next === undefined ? this.#range.endKey : this.#userKeyOf(next);
     this.#done({ startKey, endKey, files: [sums] });
   }
 
-  #tables(lower: Uint8Array, upper: Uint8Array, name: string): Promise<RangeTables> {
+  #tables(lower: Uint8Array, upper: Uint8Array, name: string, isSmall: boolean): Promise<RangeTables> {
     const { fileBytes, compression, cipher, random, memory, storage } = this.#plan;
     const iv = (): Uint8Array => random.fill(new Uint8Array(IV_BYTES));
     const input: RangeInput = {
       ...this.#rows(lower, upper),
-      fileBytes,
+      fileBytes: isSmall ? Math.min(fileBytes, FEW_ROWS_FILE_BYTES) : fileBytes,
       compression,
       memory: memory.take(),
       cipherIvs: [iv(), iv()],
@@ -208,7 +211,7 @@ class RegionBackup {
       name,
       storage: storage.remote,
     };
-    return this.#read(job, rangeTables, input);
+    return this.#read(job, rangeTables, input, isSmall);
   }
 
   #rows(lower: Uint8Array, upper: Uint8Array): RangeRows {
@@ -227,6 +230,7 @@ class RegionBackup {
       context: Pick<JobContext, 'cancelled' | 'pause'>,
     ) => Promise<O>,
     input: I,
+    isSmall: boolean,
   ): Promise<O> {
     const { engine, tasks } = this.#dependencies;
     const { data } = this.#snapshot;
@@ -234,7 +238,7 @@ class RegionBackup {
     const families = versions === undefined ? [raw.cf] : [CF.default, CF.write];
     const ranges = families.map((cf) => ({ cf, lower, upper }));
     // Checksums are requested all the time, and a flush for each of them would fill level 0 with small files.
-    const staysInline = this.#plan.isChecksumOnly && engine.flushesToRead?.(ranges) === true;
+    const staysInline = isSmall || (this.#plan.isChecksumOnly && engine.flushesToRead?.(ranges) === true);
     if (engine.readInBackground !== undefined && !staysInline)
       return engine.readInBackground(background, data, ranges, input);
     const pause = (): Promise<void> => pauseBetweenSteps(tasks);
