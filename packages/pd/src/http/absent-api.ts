@@ -4,7 +4,8 @@
  */
 import type { PdContext } from '../context.ts';
 import { HttpError, type Router, rawResponse } from '../port/router.ts';
-import { needCluster, V1, V2 } from './cluster-api.ts';
+import { needCluster } from './cluster-api.ts';
+import { V1, V2 } from './member-api.ts';
 
 const NO_METRICS = rawResponse({
   status: 502,

@@ -1,9 +1,9 @@
 /** HTTP routes for restore tools: advancing the timestamp oracle and marking the cluster as being restored. */
-import { LOGICAL_BITS } from '@tessera/codec/timestamp';
+import { logicalOf, physicalMsOf } from '@tessera/codec/timestamp';
 import type { PdContext } from '../context.ts';
 import { HttpError, type Router } from '../port/router.ts';
 import { oneTimestamp } from '../services/tso-service.ts';
-import { V1 } from './cluster-api.ts';
+import { V1 } from './member-api.ts';
 
 export function registerAdminApi(router: Router, pd: PdContext): void {
   router.on('POST', `${V1}/admin/reset-ts`, async (request) => {
@@ -13,13 +13,12 @@ export function registerAdminApi(router: Router, pd: PdContext): void {
     const force = body?.['force-use-larger'] ?? false;
     if (typeof force !== 'boolean') throw new HttpError(400, 'invalid force-use-larger value');
     const wanted = BigInt(text);
-    const physical = Number(wanted >> BigInt(LOGICAL_BITS));
-    const logical = Number(wanted & ((1n << BigInt(LOGICAL_BITS)) - 1n));
+    const physical = physicalMsOf(wanted);
     const gapMs = physical - pd.clock.wallMs();
     if (gapMs > pd.settings.current['pd-server.max-gap-reset-ts'] && !force) {
       throw new HttpError(403, 'the specified ts is too large');
     }
-    if (!pd.tso.reset(physical, logical)) {
+    if (!pd.tso.reset(physical, logicalOf(wanted))) {
       // A restore tool needs the oracle to be at least at this timestamp, which it already is.
       if (force) return 'Reset ts successfully.';
       throw new HttpError(403, 'the specified ts is not larger than the current one');

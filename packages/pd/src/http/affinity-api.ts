@@ -6,9 +6,9 @@ import { type KeyRange, latin1 } from '@tessera/base';
 import type { PdContext } from '../context.ts';
 import { affinityError, content, notFound } from '../placement/affinity-groups.ts';
 import { Fields, RuleError } from '../placement/fields.ts';
-import { HttpError, type RouteHandler, type Router } from '../port/router.ts';
+import { HttpError, type Routes, withErrorStatus } from '../port/router.ts';
 import { liesRight } from '../schedule/checkers/affinity-checker.ts';
-import { needCluster, V2 } from './cluster-api.ts';
+import { V2 } from './member-api.ts';
 
 const PATH = `${V2}/affinity-groups`;
 const ID = /^[-A-Za-z0-9_]{1,64}$/;
@@ -92,23 +92,15 @@ const STATUS: readonly (readonly [string, number])[] = [
   ['ErrAffinityGroupExist', 409],
 ];
 
-export function registerAffinityApi(router: Router, pd: PdContext): void {
+export function registerAffinityApi(routes: Routes, pd: PdContext): void {
   const { affinity } = pd;
-  const on = (method: string, path: string, handler: RouteHandler): void => {
-    router.on(method, path, async (request) => {
-      needCluster(pd);
-      try {
-        return await handler(request);
-      } catch (error) {
-        if (!(error instanceof RuleError)) throw error;
-        throw new HttpError(STATUS.find(([code]) => error.message.includes(code))?.[1] ?? 400, error.message);
-      }
-    });
-  };
+  const router = withErrorStatus(routes, (error) =>
+    error instanceof RuleError ? (STATUS.find(([code]) => error.message.includes(code))?.[1] ?? 400) : undefined,
+  );
   const shown = (ids: Iterable<string>): unknown => ({
     affinity_groups: Object.fromEntries([...ids].map((id) => [id, stateOf(pd, id)])),
   });
-  on('GET', PATH, ({ query }) => {
+  router.on('GET', PATH, ({ query }) => {
     const wanted = query
       .getAll('ids')
       .map((id) => id.trim())
@@ -116,13 +108,13 @@ export function registerAffinityApi(router: Router, pd: PdContext): void {
       .map(checkedId);
     return shown(wanted.length === 0 ? affinity.ids() : new Set(wanted.filter((id) => affinity.get(id) !== undefined)));
   });
-  on('GET', `${PATH}/{id}`, ({ params }) => {
+  router.on('GET', `${PATH}/{id}`, ({ params }) => {
     const id = checkedId(params['id'] ?? '');
     const state = stateOf(pd, id);
     if (state === undefined) throw notFound(id);
     return state;
   });
-  on('POST', PATH, async (request) => {
+  router.on('POST', PATH, async (request) => {
     const body = new Fields(request.json(), 'the body');
     if (request.query.has('delete')) {
       const ids = body.texts('ids').map(checkedId);
@@ -139,7 +131,7 @@ export function registerAffinityApi(router: Router, pd: PdContext): void {
     await affinity.create(new Map(wanted), flag(request.query.get('skip_exist_check'), 'skip_exist_check'));
     return shown(wanted.map(([id]) => id));
   });
-  on('PATCH', PATH, async (request) => {
+  router.on('PATCH', PATH, async (request) => {
     const body = new Fields(request.json(), 'the body');
     const [add, remove] = [changesOf(body, 'add'), changesOf(body, 'remove')];
     if (add.size + remove.size === 0) throw affinityError('ErrEmptyRequest', 'no add or remove operations provided');
@@ -151,7 +143,7 @@ export function registerAffinityApi(router: Router, pd: PdContext): void {
     await affinity.changeRanges(add, remove);
     return shown([...add.keys(), ...remove.keys()]);
   });
-  on('PUT', `${PATH}/{id}`, async (request) => {
+  router.on('PUT', `${PATH}/{id}`, async (request) => {
     const id = checkedId(request.params['id'] ?? '');
     const body = new Fields(request.json(), 'the body');
     const [leader, voters] = [body.integer('leader_store_id'), body.list('voter_store_ids').map(Number)];
@@ -159,7 +151,7 @@ export function registerAffinityApi(router: Router, pd: PdContext): void {
     await affinity.place(id, leader, voters, (storeId) => pd.cluster.stores.get(storeId) !== undefined);
     return stateOf(pd, id);
   });
-  on('DELETE', `${PATH}/{id}`, async ({ params, query }) => {
+  router.on('DELETE', `${PATH}/{id}`, async ({ params, query }) => {
     await affinity.remove([checkedId(params['id'] ?? '')], flag(query.get('force'), 'force'));
     return 'Affinity group deleted successfully.';
   });

@@ -1,5 +1,5 @@
 /** Typed access to the fields of a JSON request body. A missing or mistyped field causes a 400 error that names it. */
-import { fromHex, latin1 } from '@tessera/base';
+import { EMPTY_BYTES, fromHex, latin1 } from '@tessera/base';
 import type * as metapb from '@tessera/proto/metapb';
 import { HttpError } from '../port/router.ts';
 
@@ -73,7 +73,7 @@ export class Body {
 
   /** Decodes a hex key to a latin1 string. A missing field is the empty key. */
   hexKey(name: string): string {
-    const bytes = this.has(name) ? fromHex(this.text(name)) : new Uint8Array(0);
+    const bytes = this.has(name) ? fromHex(this.text(name)) : EMPTY_BYTES;
     if (bytes === undefined) throw this.#fault(name, 'a key in hex');
     return latin1(bytes);
   }

@@ -1,6 +1,7 @@
 /** HTTP routes for the cluster, safe points, minimum resolved timestamps and keyspaces. */
 
 import { isoTime } from '@tessera/base';
+import { KEYSPACE_ID_MAX } from '@tessera/codec';
 import * as keyspacepb from '@tessera/proto/keyspacepb';
 import * as pdpb from '@tessera/proto/pdpb';
 import { Failure } from '../cluster/failure.ts';
@@ -10,13 +11,8 @@ import { keyspaceIdOf, stateName } from '../cluster/keyspaces.ts';
 import type { PdContext } from '../context.ts';
 import { HttpError, idParam, parseId, type RouteRequest, type Router } from '../port/router.ts';
 import { createKeyspace } from '../schedule/keyspace-creation.ts';
-import { MAX_KEYSPACE_ID } from '../state/keys.ts';
 import { labelsOf } from './body.ts';
-import { V1 } from './member-api.ts';
-
-export { V1 } from './member-api.ts';
-
-export const V2 = '/pd/api/v2';
+import { V1, V2 } from './member-api.ts';
 
 /** Rejects the request if the cluster is not bootstrapped. */
 export function needCluster(pd: PdContext): void {
@@ -166,8 +162,8 @@ function registerKeyspaces(router: Router, pd: PdContext): void {
     const body = request.json() as { name?: unknown; config?: unknown; id?: unknown } | null;
     if (typeof body?.name !== 'string') throw new HttpError(400, 'name must be a string');
     const id = hasId ? body.id : undefined;
-    if (hasId && !(typeof id === 'number' && Number.isSafeInteger(id) && id >= 0 && id <= MAX_KEYSPACE_ID))
-      throw new HttpError(400, `id must be a whole number up to ${MAX_KEYSPACE_ID}`);
+    if (hasId && !(typeof id === 'number' && Number.isSafeInteger(id) && id >= 0 && id <= KEYSPACE_ID_MAX))
+      throw new HttpError(400, `id must be a whole number up to ${KEYSPACE_ID_MAX}`);
     const config = new Map(labelsOf(body.config ?? {}).map(({ key, value }) => [key ?? '', value ?? '']));
     orThrow(keyspaces.refusalAsCopy(hasId, request.query.get('writer') ?? undefined));
     const made = await createKeyspace(pd, body.name, config, id as number | undefined);

@@ -8,7 +8,7 @@ import { resolveKey } from '../config/settings.ts';
 import type { PdContext } from '../context.ts';
 import { HttpError, type RouteRequest, type Router } from '../port/router.ts';
 import { Body, isObject } from './body.ts';
-import { V1 } from './cluster-api.ts';
+import { V1 } from './member-api.ts';
 
 type Json = Readonly<Record<string, unknown>>;
 

@@ -7,14 +7,13 @@ import type { HotRecord } from '../cluster/hot-history.ts';
 import { type HotPeer, hotPeers } from '../cluster/hot-peers.ts';
 import { readQueries, writeQueries } from '../cluster/region-info.ts';
 import type { PdContext } from '../context.ts';
-import type { Router } from '../port/router.ts';
+import type { Routes } from '../port/router.ts';
 import { Body } from './body.ts';
-import { needCluster, V1 } from './cluster-api.ts';
+import { V1 } from './member-api.ts';
 
-export function registerHotApi(router: Router, pd: PdContext): void {
+export function registerHotApi(router: Routes, pd: PdContext): void {
   for (const kind of ['read', 'write'] as const) {
     router.on('GET', `${V1}/hotspot/regions/${kind}`, async (request) => {
-      needCluster(pd);
       const stores = new Set(request.query.getAll('store_id').map(Number));
       const hot = await hotPeers(kind, pd.cluster.regions.tree, pd.cluster.stores.all(), pd.clock);
       const wanted = stores.size === 0 ? hot : hot.filter(({ storeId }) => stores.has(storeId));
@@ -26,14 +25,11 @@ export function registerHotApi(router: Router, pd: PdContext): void {
   }
   registerHistory(router, pd);
   registerBuckets(router, pd);
-  router.on('GET', `${V1}/hotspot/stores`, () => {
-    needCluster(pd);
-    return storeFlows(pd);
-  });
+  router.on('GET', `${V1}/hotspot/stores`, () => storeFlows(pd));
 }
 
 /** Serves the hot-region history. Each filter is a list of values, and an empty filter matches all records. */
-function registerHistory(router: Router, pd: PdContext): void {
+function registerHistory(router: Routes, pd: PdContext): void {
   const filters: Readonly<Record<string, keyof HotRecord>> = {
     region_ids: 'region_id',
     store_ids: 'store_id',
@@ -43,7 +39,6 @@ function registerHistory(router: Router, pd: PdContext): void {
     hot_region_type: 'hot_region_type',
   };
   router.on('GET', `${V1}/hotspot/regions/history`, (request) => {
-    needCluster(pd);
     const json = request.json();
     const body = new Body(json);
     const from = body.has('start_time') ? body.number('start_time') : 0;
@@ -60,9 +55,8 @@ function registerHistory(router: Router, pd: PdContext): void {
 }
 
 /** Serves the hot buckets. Only stores with `coprocessor.enable-region-bucket` report buckets. */
-function registerBuckets(router: Router, pd: PdContext): void {
+function registerBuckets(router: Routes, pd: PdContext): void {
   router.on('GET', `${V1}/hotspot/buckets`, ({ query }) => {
-    needCluster(pd);
     const degree = pd.settings.current['schedule.hot-region-cache-hits-threshold'];
     const hot = pd.hotBuckets.hot(degree, new Set(query.getAll('region_id').map(Number)));
     const shown = [...hot].map(([id, buckets]) => [

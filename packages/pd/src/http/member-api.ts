@@ -6,6 +6,7 @@ import { HttpError, type Router, rawResponse } from '../port/router.ts';
 import { memberJson } from './shapes.ts';
 
 export const V1 = '/pd/api/v1';
+export const V2 = '/pd/api/v2';
 
 export function registerMemberApi(router: Router, member: MemberContext): void {
   const { group } = member;

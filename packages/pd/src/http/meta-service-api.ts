@@ -4,16 +4,15 @@
  */
 import { GROUP_KEY } from '../cluster/meta-service-groups.ts';
 import type { PdContext } from '../context.ts';
-import { HttpError, type Router } from '../port/router.ts';
-import { needCluster, V2 } from './cluster-api.ts';
+import { HttpError, type Routes } from '../port/router.ts';
+import { isObject } from './body.ts';
+import { V2 } from './member-api.ts';
 
 const PATH = `${V2}/meta-service-groups`;
 
 /** Parses a JSON merge patch into the new addresses of each group. Undefined removes the group. */
 function changesOf(json: unknown): Map<string, string | undefined> {
-  if (typeof json !== 'object' || json === null || Array.isArray(json)) {
-    throw new HttpError(400, 'request body must be a JSON object');
-  }
+  if (!isObject(json)) throw new HttpError(400, 'request body must be a JSON object');
   const changes = new Map<string, string | undefined>();
   for (const [name, value] of Object.entries(json)) {
     const id = name.trim();
@@ -29,26 +28,21 @@ function changesOf(json: unknown): Map<string, string | undefined> {
   return changes;
 }
 
-export function registerMetaServiceApi(router: Router, pd: PdContext): void {
+export function registerMetaServiceApi(router: Routes, pd: PdContext): void {
   const { metaServices } = pd.keyspaces;
   const all = (): unknown =>
     [...metaServices.all()].sort().map(([id, addresses]) => {
       const status = metaServices.statusOf(id);
       return { id, addresses, status, assigned_keyspaces: status.assignment_count };
     });
-  router.on('GET', PATH, () => {
-    needCluster(pd);
-    return all();
-  });
+  router.on('GET', PATH, () => all());
   router.on('PATCH', PATH, async (request) => {
-    needCluster(pd);
     const isUsed = (id: string): boolean => pd.keyspaces.all().some(({ config }) => config.get(GROUP_KEY) === id);
     const refusal = await metaServices.patch(changesOf(request.json()), isUsed);
     if (refusal !== undefined) throw new HttpError(400, refusal);
     return all();
   });
   router.on('PATCH', `${PATH}/{id}/status`, async (request) => {
-    needCluster(pd);
     const body = (request.json() ?? {}) as { assignment_count?: unknown; enabled?: unknown };
     const { assignment_count: count, enabled } = body;
     if (count !== undefined && !Number.isSafeInteger(count))

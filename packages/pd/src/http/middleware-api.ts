@@ -7,7 +7,7 @@ import type { CallKind, CallLimit, Switch } from '../limits/call-limits.ts';
 import { ROUTE_LABELS } from '../limits/route-labels.ts';
 import { HttpError, type RouteRequest, type Router, rawResponse } from '../port/router.ts';
 import { isObject } from './body.ts';
-import { V1 } from './cluster-api.ts';
+import { V1 } from './member-api.ts';
 
 type Body = Readonly<Record<string, unknown>>;
 

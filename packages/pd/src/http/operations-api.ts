@@ -3,7 +3,7 @@ import { fromUtf8 } from '@tessera/base';
 import { formatVersion, parseVersion } from '../cluster/version.ts';
 import type { PdContext } from '../context.ts';
 import { HttpError, type Router, rawResponse } from '../port/router.ts';
-import { V1, V2 } from './cluster-api.ts';
+import { V1, V2 } from './member-api.ts';
 
 const LOG_LEVELS = ['debug', 'info', 'warn', 'error', 'fatal'];
 const EMPTY = rawResponse({ status: 200, body: '' });

@@ -3,7 +3,7 @@ import { fromHex, isoTime } from '@tessera/base';
 import * as pdpb from '@tessera/proto/pdpb';
 import type { RegionInfo } from '../cluster/region-info.ts';
 import type { PdContext } from '../context.ts';
-import { HttpError, idParam, type Router } from '../port/router.ts';
+import { HttpError, idParam, type Routes } from '../port/router.ts';
 import type { Query } from '../port/url.ts';
 import {
   orderAddPeer,
@@ -18,7 +18,8 @@ import type { Operator, OperatorSpec } from '../schedule/operator.ts';
 import { describeStep } from '../schedule/steps.ts';
 import { scatterRegions } from '../services/region-scatterer.ts';
 import { Body } from './body.ts';
-import { needCluster, V1 } from './cluster-api.ts';
+import { V1 } from './member-api.ts';
+import { regionParam } from './region-api.ts';
 
 /** The number of IDs reserved for the new peers of a manual operator. No region needs more. */
 const IDS_PER_OPERATOR = 16;
@@ -53,28 +54,24 @@ function list(pd: PdContext, operators: readonly Operator[], query: Query): unkn
     : operators.map((operator) => operator.describe());
 }
 
-export function registerOperatorApi(router: Router, pd: PdContext): void {
+export function registerOperatorApi(router: Routes, pd: PdContext): void {
   const { operators } = pd.scheduling;
   const path = `${V1}/operators`;
   router.on('GET', path, ({ query }) => {
-    needCluster(pd);
     const kinds = query.getAll('kind').flatMap((text) => text.split(','));
     const all = operators.running();
     return list(pd, kinds.length === 0 ? all : all.filter(({ kind }) => kinds.includes(kind)), query);
   });
   router.on('DELETE', path, () => {
-    needCluster(pd);
     for (const { regionId } of operators.running()) operators.cancel(regionId, 'cancelled manually');
     return 'All pending operators are canceled.';
   });
   router.on('GET', `${path}/records`, ({ query }) => {
-    needCluster(pd);
     const from = query.get('from') ?? '0';
     if (!/^\d{1,12}$/.test(from)) throw new HttpError(400, `from must be a Unix time in seconds, got ${from}`);
     return list(pd, operators.records(Number(from) * 1000), query);
   });
   router.on('GET', `${path}/{id}`, (request) => {
-    needCluster(pd);
     const id = idParam(request);
     const operator = operators.latest(id);
     if (operator === undefined) throw new HttpError(404, `operator of region ${id} not found`);
@@ -82,16 +79,13 @@ export function registerOperatorApi(router: Router, pd: PdContext): void {
     return `status: ${STATES[operator.state]}, operator: ${operator.describe()}`;
   });
   router.on('DELETE', `${path}/{id}`, (request) => {
-    needCluster(pd);
     const id = idParam(request);
     if (!operators.cancel(id, 'cancelled manually')) throw new HttpError(404, `operator of region ${id} not found`);
     return 'The pending operator is canceled.';
   });
   // A Tessera extension that explains the checkers' assessment of a region.
   router.on('GET', `${V1}/regions/explain/{id}`, (request) => {
-    needCluster(pd);
-    const region = pd.cluster.regions.tree.byId(idParam(request));
-    if (region === undefined) throw new HttpError(404, `region ${request.params['id']} not found`);
+    const region = regionParam(pd, request);
     const last = operators.latest(region.meta.id);
     return {
       region_id: region.meta.id,
@@ -100,7 +94,6 @@ export function registerOperatorApi(router: Router, pd: PdContext): void {
     };
   });
   router.on('POST', path, async (request) => {
-    needCluster(pd);
     const body = new Body(request.json());
     const name = body.text('name');
     if (name === 'scatter-region' || name === 'scatter-regions') return scatter(pd, name, body);
@@ -164,7 +157,7 @@ function split(region: RegionInfo, body: Body): OperatorSpec {
   return orderSplit(region, code, keys);
 }
 
-async function scatter(pd: PdContext, name: string, body: Body): Promise<unknown> {
+export async function scatter(pd: PdContext, name: string, body: Body): Promise<unknown> {
   const group = body.has('group') ? body.text('group') : '';
   const ids = name === 'scatter-region' ? [body.id('region_id')] : scatterIds(pd, body);
   const retries = body.has('retry_limit') ? body.id('retry_limit') : 0;
@@ -178,7 +171,7 @@ async function scatter(pd: PdContext, name: string, body: Body): Promise<unknown
 }
 
 /** Returns the region IDs in the body, or those of all regions that overlap its hex key range. */
-export function scatterIds(pd: PdContext, body: Body): readonly number[] {
+function scatterIds(pd: PdContext, body: Body): readonly number[] {
   if (body.has('region_ids')) return body.ids('region_ids');
   if (body.has('regions_id')) return body.ids('regions_id');
   if (!body.has('start_key')) throw new HttpError(400, 'either region_ids or start_key and end_key are required');

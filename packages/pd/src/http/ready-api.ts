@@ -5,8 +5,7 @@
  */
 import type { MemberContext } from '../context.ts';
 import { type Router, rawResponse } from '../port/router.ts';
-
-const V2 = '/pd/api/v2';
+import { V2 } from './member-api.ts';
 
 /** Returns the reason for a failure, or undefined if the check passes. */
 type Check = () => string | undefined;

@@ -4,13 +4,13 @@
  */
 import { fromHex, latin1, toHex, utf8 } from '@tessera/base';
 import type { RegionInfo } from '../cluster/region-info.ts';
-import { scanRegions } from '../cluster/region-scan.ts';
+import { scanRegions, take } from '../cluster/region-scan.ts';
 import { Pacer } from '../common/pacer.ts';
 import type { PdContext } from '../context.ts';
-import { HttpError, idParam, type RouteRequest, type Router, rawResponse, toJson } from '../port/router.ts';
+import { HttpError, idParam, type RouteRequest, type Routes, rawResponse, toJson } from '../port/router.ts';
 import { unescapeBytes } from '../port/url.ts';
 import { keyspaceBoundaries } from '../schedule/key-boundaries.ts';
-import { needCluster, V1 } from './cluster-api.ts';
+import { V1 } from './member-api.ts';
 import { NO_REGION, regionJson, regionsJson } from './shapes.ts';
 
 /** The default and maximum number of regions in a response. */
@@ -19,69 +19,52 @@ const MAX_LIMIT = 10_240;
 const INDENTED_MAX = 1000;
 const PART_REGIONS = 32;
 
-export function registerRegionApi(router: Router, pd: PdContext): void {
+export function registerRegionApi(router: Routes, pd: PdContext): void {
   const { tree } = pd.cluster.regions;
-  router.on('GET', `${V1}/regions`, async () => {
-    needCluster(pd);
-    return await matchingRegions(pd, () => true);
-  });
-  router.on('GET', `${V1}/regions/count`, () => {
-    needCluster(pd);
-    return { count: tree.size };
-  });
+  router.on('GET', `${V1}/regions`, () => matchingRegions(pd, () => true));
+  router.on('GET', `${V1}/regions/count`, () => ({ count: tree.size }));
   router.on('GET', `${V1}/regions/key`, (request) => {
-    needCluster(pd);
     const from = keyOf(request, 'key');
     const end = keyOf(request, 'end_key');
     return regionsJson(take(tree.scan(from, end), limitOf(request)));
   });
   router.on('GET', `${V1}/regions/store/{id}`, (request) => {
-    needCluster(pd);
     const id = idParam(request);
     const regions = tree.byStore.allRegionsOf(id).flatMap((regionId) => tree.byId(regionId) ?? []);
     regions.sort((a, b) => (a.startKey < b.startKey ? -1 : 1));
     return listResponse(pd, [...on(regions, id, request.query.get('type') ?? 'all')]);
   });
   router.on('GET', `${V1}/regions/keyspace/id/{id}`, (request) => {
-    needCluster(pd);
     const [from, to, txnFrom, txnTo] = keyspaceBoundaries(idParam(request));
     const regions = [...tree.scan(from ?? '', to), ...tree.scan(txnFrom ?? '', txnTo)];
     return regionsJson(take(new Set(regions), limitOf(request)));
   });
   router.on('GET', `${V1}/regions/sibling/{id}`, (request) => {
-    needCluster(pd);
-    const region = tree.byId(idParam(request));
-    if (region === undefined) throw new HttpError(404, `region ${request.params['id']} not found`);
+    const region = regionParam(pd, request);
     const next = region.endKey === '' ? undefined : tree.byKey(region.endKey);
     return regionsJson([tree.previousOf(region.startKey), next].filter((sibling) => sibling !== undefined));
   });
-  router.on('GET', `${V1}/regions/range-holes`, () => {
-    needCluster(pd);
-    return tree.holes().map(({ startKey, endKey }) => [toHex(startKey), toHex(endKey)]);
-  });
+  router.on('GET', `${V1}/regions/range-holes`, () =>
+    tree.holes().map(({ startKey, endKey }) => [toHex(startKey), toHex(endKey)]),
+  );
   router.on('GET', `${V1}/region/id/{id}`, (request) => {
-    needCluster(pd);
     const id = idParam(request);
     return id === 0 ? NO_REGION : regionResponse(pd, tree.byId(id), request.params['id']);
   });
   router.on('GET', `${V1}/region/key/{key}`, (request) => {
-    needCluster(pd);
     // TiKV PD unescapes a key in a path like a query value, where a plus sign is a space.
     const key = unescapeBytes(request.escapedParams['key'] ?? '', true) ?? '';
     return regionResponse(pd, tree.byKey(decodeKey(request, key)), request.params['key']);
   });
   router.on('DELETE', `${V1}/admin/cache/region/{id}`, (request) => {
-    needCluster(pd);
     pd.cluster.regions.drop(idParam(request));
     return 'The region is removed from server cache.';
   });
   router.on('DELETE', `${V1}/admin/cache/regions`, () => {
-    needCluster(pd);
     for (const { meta } of [...tree.all()]) pd.cluster.regions.drop(meta.id);
     return 'All regions are removed from server cache.';
   });
   router.on('GET', `${V1}/stats/region`, (request) => {
-    needCluster(pd);
     const from = keyOf(request, 'start_key');
     const to = keyOf(request, 'end_key');
     return statistics(tree.scan(from, to), request.query.has('count'));
@@ -152,14 +135,6 @@ export function limitOf(request: RouteRequest): number {
   return limit <= 0 ? MAX_LIMIT : Math.min(limit, MAX_LIMIT);
 }
 
-function* take(regions: Iterable<RegionInfo>, limit: number): Generator<RegionInfo> {
-  let left = limit;
-  for (const region of regions) {
-    if (left-- === 0) return;
-    yield region;
-  }
-}
-
 function* on(regions: Iterable<RegionInfo>, storeId: number, type: string): Generator<RegionInfo> {
   if (!['all', 'leader', 'learner', 'pending'].includes(type)) throw new HttpError(400, `unknown region type ${type}`);
   for (const region of regions) {
@@ -205,4 +180,11 @@ function statistics(regions: Iterable<RegionInfo>, countOnly: boolean): Record<s
   }
   const byStore = countOnly ? Object.fromEntries(SUMS.map((name) => [name, null])) : sums;
   return { count, empty_count: empty, storage_size: size, user_storage_size: userSize, storage_keys: keys, ...byStore };
+}
+
+/** Returns the region whose ID is in the path of the request. */
+export function regionParam(pd: PdContext, request: RouteRequest): RegionInfo {
+  const region = pd.cluster.regions.tree.byId(idParam(request));
+  if (region === undefined) throw new HttpError(404, `region ${request.params['id']} not found`);
+  return region;
 }

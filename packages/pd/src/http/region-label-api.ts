@@ -4,10 +4,12 @@ import { keyspaceIdOf } from '../cluster/keyspaces.ts';
 import type { PdContext } from '../context.ts';
 import { Fields } from '../placement/fields.ts';
 import { type LabelRule, labelRuleJson, readLabelRule } from '../placement/region-labels.ts';
-import { HttpError, idParam, type RouteRequest, type Router, rawResponse } from '../port/router.ts';
+import { HttpError, type RouteRequest, type Routes, rawResponse, withErrorStatus } from '../port/router.ts';
 import { keyspaceBoundaries } from '../schedule/key-boundaries.ts';
-import { needCluster, V1 } from './cluster-api.ts';
-import { granted } from './rule-api.ts';
+import { needCluster } from './cluster-api.ts';
+import { V1 } from './member-api.ts';
+import { regionParam } from './region-api.ts';
+import { statusOfRuleError } from './rule-api.ts';
 
 const PATH = `${V1}/config/region-label`;
 const KEYSPACE_RULE = 'keyspaces/';
@@ -30,7 +32,8 @@ function keyspaceRules(pd: PdContext): LabelRule[] {
     .map((meta) => keyspaceRule(keyspaceIdOf(meta)));
 }
 
-export function registerRegionLabelApi(router: Router, pd: PdContext): void {
+export function registerRegionLabelApi(routes: Routes, pd: PdContext): void {
+  const router = withErrorStatus(routes, statusOfRuleError);
   const { regionLabels } = pd;
   const all = (): readonly LabelRule[] => {
     needCluster(pd);
@@ -47,17 +50,13 @@ export function registerRegionLabelApi(router: Router, pd: PdContext): void {
   });
   router.on('PATCH', `${PATH}/rules`, async (request) => {
     needCluster(pd);
-    const body = request.json();
-    await granted(() => {
-      const fields = new Fields(body, 'a patch');
-      return regionLabels.patch(fields.list('sets').map(read), fields.texts('deletes'));
-    });
+    const fields = new Fields(request.json(), 'a patch');
+    await regionLabels.patch(fields.list('sets').map(read), fields.texts('deletes'));
     return 'Update region label rules successfully.';
   });
   router.on('POST', `${PATH}/rule`, async (request) => {
     needCluster(pd);
-    const body = request.json();
-    await granted(() => regionLabels.patch([read(body)], []));
+    await regionLabels.patch([read(request.json())], []);
     return 'Update region label rule successfully.';
   });
   router.on('GET', `${PATH}/rule/{id}`, ({ params }) => {
@@ -78,12 +77,10 @@ export function registerRegionLabelApi(router: Router, pd: PdContext): void {
   registerLabelsOfRegion(router, pd);
 }
 
-function registerLabelsOfRegion(router: Router, pd: PdContext): void {
+function registerLabelsOfRegion(router: Routes, pd: PdContext): void {
   const labelsOf = (request: RouteRequest): ReadonlyMap<string, string> => {
     needCluster(pd);
-    const region = pd.cluster.regions.tree.byId(idParam(request));
-    if (region === undefined) throw new HttpError(404, `region ${request.params['id']} not found`);
-    return pd.regionLabels.labelsOf(region);
+    return pd.regionLabels.labelsOf(regionParam(pd, request));
   };
   router.on(
     'GET',

@@ -9,11 +9,10 @@ import { scanRegions, Top } from '../cluster/region-scan.ts';
 import { splitRegions } from '../cluster/region-splitter.ts';
 import type { PdContext } from '../context.ts';
 import { REGION_CHECKS, regionCheckContext } from '../placement/region-checks.ts';
-import { HttpError, type Router } from '../port/router.ts';
-import { scatterRegions } from '../services/region-scatterer.ts';
+import { HttpError, type Routes } from '../port/router.ts';
 import { Body } from './body.ts';
-import { needCluster, V1 } from './cluster-api.ts';
-import { scatterIds } from './operator-api.ts';
+import { V1 } from './member-api.ts';
+import { scatter } from './operator-api.ts';
 import { keyFromHex, limitOf, matchingRegions } from './region-api.ts';
 import { regionsJson } from './shapes.ts';
 
@@ -32,31 +31,28 @@ const TOPS: Readonly<Record<string, (region: RegionInfo) => number>> = {
 const DEFAULT_BUCKET_MIB = 10;
 const DEFAULT_BUCKET_KEYS = 10_000;
 
-export function registerRegionStateApi(router: Router, pd: PdContext): void {
+export function registerRegionStateApi(router: Routes, pd: PdContext): void {
   registerQueries(router, pd);
   registerHistograms(router, pd);
   registerActions(router, pd);
 }
 
-function registerQueries(router: Router, pd: PdContext): void {
+function registerQueries(router: Routes, pd: PdContext): void {
   const { tree } = pd.cluster.regions;
   for (const [name, check] of Object.entries(REGION_CHECKS)) {
     router.on('GET', `${V1}/regions/check/${name}`, () => {
-      needCluster(pd);
       const context = regionCheckContext(pd.settings.current, pd.cluster.stores, pd.placementRules.current);
       return matchingRegions(pd, (region) => check(region, context));
     });
   }
   for (const [name, amount] of Object.entries(TOPS)) {
     router.on('GET', `${V1}/regions/${name}`, async (request) => {
-      needCluster(pd);
       const top = new Top<RegionInfo>(limitOf(request), (a, b) => amount(b) - amount(a) || a.meta.id - b.meta.id);
       await scanRegions(tree, pd.clock, (region) => top.add(region));
       return regionsJson(top.items);
     });
   }
   router.on('GET', `${V1}/regions/replicated`, (request) => {
-    needCluster(pd);
     const from = keyFromHex(request.query.bytes('startKey'));
     const to = keyFromHex(request.query.bytes('endKey'));
     const view = pd.scheduling.view(true);
@@ -70,10 +66,9 @@ function registerQueries(router: Router, pd: PdContext): void {
   });
 }
 
-function registerHistograms(router: Router, pd: PdContext): void {
+function registerHistograms(router: Routes, pd: PdContext): void {
   const histogram = (path: string, bucket: number, amount: (region: RegionInfo) => number): void => {
     router.on('GET', `${V1}/regions/check/${path}`, async ({ query }) => {
-      needCluster(pd);
       const width = Number(query.get('bound') ?? bucket);
       if (!Number.isSafeInteger(width) || width < 1) throw new HttpError(400, 'bound must be a positive number');
       const counts = new Map<number, number>();
@@ -90,17 +85,9 @@ function registerHistograms(router: Router, pd: PdContext): void {
   histogram('hist-keys', DEFAULT_BUCKET_KEYS, ({ stats }) => stats.approximateKeys);
 }
 
-function registerActions(router: Router, pd: PdContext): void {
-  router.on('POST', `${V1}/regions/scatter`, async (request) => {
-    needCluster(pd);
-    const body = new Body(request.json());
-    const group = body.has('group') ? body.text('group') : '';
-    const retries = body.has('retry_limit') ? body.id('retry_limit') : 0;
-    const { percentage, failures } = await scatterRegions(pd, scatterIds(pd, body), group, retries);
-    return { 'processed-percentage': percentage, failures: Object.fromEntries(failures) };
-  });
+function registerActions(router: Routes, pd: PdContext): void {
+  router.on('POST', `${V1}/regions/scatter`, (request) => scatter(pd, 'scatter-regions', new Body(request.json())));
   router.on('POST', `${V1}/regions/split`, async (request) => {
-    needCluster(pd);
     const body = new Body(request.json());
     const keys = body.texts('split_keys').map((text) => {
       const key = fromHex(text);
@@ -118,12 +105,10 @@ function registerActions(router: Router, pd: PdContext): void {
     for (const { meta } of range) pd.scheduling.suspect(meta.id);
   };
   router.on('POST', `${V1}/regions/accelerate-schedule`, (request) => {
-    needCluster(pd);
     accelerate(new Body(request.json()));
     return 'Accelerate regions scheduling in a given range successfully.';
   });
   router.on('POST', `${V1}/regions/accelerate-schedule/batch`, (request) => {
-    needCluster(pd);
     const ranges = request.json();
     if (!Array.isArray(ranges)) throw new HttpError(400, 'the body must be a list of ranges');
     for (const range of ranges) accelerate(new Body(range));

@@ -1,11 +1,12 @@
 /** HTTP routes for resource groups, with the paths and field names of TiKV PD's resource manager. */
 
+import { NULL_KEYSPACE } from '../cluster/gc.ts';
 import { keyspaceIdOf } from '../cluster/keyspaces.ts';
 import type { PdContext } from '../context.ts';
-import { HttpError, type Router } from '../port/router.ts';
+import { HttpError, type Routes, withErrorStatus } from '../port/router.ts';
 import type { Query } from '../port/url.ts';
 import { changeControllerConfig, controllerConfig } from '../resource/controller-config.ts';
-import { NULL_KEYSPACE, ResourceGroupError } from '../resource/resource-groups.ts';
+import { ResourceGroupError } from '../resource/resource-groups.ts';
 import { groupOfJson, jsonOfGroup } from './resource-json.ts';
 
 const CONFIG = '/resource-manager/api/v1/config';
@@ -13,15 +14,11 @@ const DONE = 'Success!';
 
 type Json = Readonly<Record<string, unknown>>;
 
-export function registerResourceApi(router: Router, { resourceGroups: groups, storage, keyspaces }: PdContext): void {
-  const attempt = async <T>(work: () => T | Promise<T>): Promise<T> => {
-    try {
-      return await work();
-    } catch (error) {
-      if (!(error instanceof ResourceGroupError)) throw error;
-      throw new HttpError(error.isMissing ? 404 : 500, error.message);
-    }
-  };
+export function registerResourceApi(routes: Routes, { resourceGroups: groups, storage, keyspaces }: PdContext): void {
+  const router = withErrorStatus(routes, (error) => {
+    if (!(error instanceof ResourceGroupError)) return undefined;
+    return error.isMissing ? 404 : 500;
+  });
   /** A request without a keyspace name refers to the groups that belong to no keyspace. */
   const keyspaceOf = (name: string | null | undefined): number => {
     if (name === undefined || name === null || name === '') return NULL_KEYSPACE;
@@ -43,30 +40,22 @@ export function registerResourceApi(router: Router, { resourceGroups: groups, st
     groups.list(keyspaceOf(query.get('keyspace_name')), withStatistics(query)).map(jsonOfGroup),
   );
   router.on('GET', `${CONFIG}/group/{name}`, ({ params, query }) =>
-    attempt(() =>
-      jsonOfGroup(groups.get(keyspaceOf(query.get('keyspace_name')), params['name'] ?? '', withStatistics(query))),
-    ),
+    jsonOfGroup(groups.get(keyspaceOf(query.get('keyspace_name')), params['name'] ?? '', withStatistics(query))),
   );
-  router.on('POST', `${CONFIG}/group`, (request) =>
-    attempt(async () => {
-      const { group, keyspaceId } = groupOfJson(request.json());
-      await groups.add(keyspaceId ?? NULL_KEYSPACE, group);
-      return DONE;
-    }),
-  );
-  router.on('PUT', `${CONFIG}/group`, (request) =>
-    attempt(async () => {
-      const { group, keyspaceId } = groupOfJson(request.json());
-      await groups.modify(keyspaceId ?? NULL_KEYSPACE, group);
-      return DONE;
-    }),
-  );
-  router.on('DELETE', `${CONFIG}/group/{name}`, ({ params, query }) =>
-    attempt(async () => {
-      await groups.remove(keyspaceOf(query.get('keyspace_name')), params['name'] ?? '');
-      return DONE;
-    }),
-  );
+  router.on('POST', `${CONFIG}/group`, async (request) => {
+    const { group, keyspaceId } = groupOfJson(request.json());
+    await groups.add(keyspaceId ?? NULL_KEYSPACE, group);
+    return DONE;
+  });
+  router.on('PUT', `${CONFIG}/group`, async (request) => {
+    const { group, keyspaceId } = groupOfJson(request.json());
+    await groups.modify(keyspaceId ?? NULL_KEYSPACE, group);
+    return DONE;
+  });
+  router.on('DELETE', `${CONFIG}/group/{name}`, async ({ params, query }) => {
+    await groups.remove(keyspaceOf(query.get('keyspace_name')), params['name'] ?? '');
+    return DONE;
+  });
   for (const path of [`${CONFIG}/keyspace/service-limit`, `${CONFIG}/keyspace/service-limit/{keyspace}`]) {
     router.on('GET', path, ({ params }) => groups.limits.shown(keyspaceOf(params['keyspace'])));
     router.on('POST', path, async ({ params, json }) => {

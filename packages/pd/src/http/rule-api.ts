@@ -23,8 +23,8 @@ import {
 } from '../placement/rule.ts';
 import type { RuleSet } from '../placement/rule-set.ts';
 import type { RuleDraft } from '../placement/rule-store.ts';
-import { HttpError, type RouteHandler, type RouteRequest, type Router } from '../port/router.ts';
-import { needCluster, V1 } from './cluster-api.ts';
+import { HttpError, type RouteRequest, type Routes, withCheck, withErrorStatus } from '../port/router.ts';
+import { V1 } from './member-api.ts';
 import { peerJson } from './shapes.ts';
 
 const RULES = `${V1}/config/rules`;
@@ -32,39 +32,26 @@ const RULE = `${V1}/config/rule`;
 const GROUP = `${V1}/config/rule_group`;
 const BUNDLE = `${V1}/config/placement-rule`;
 
-export function registerRuleApi(router: Router, pd: PdContext): void {
-  /** Registers a route that fails while placement rules are disabled. */
-  const on = (method: string, path: string, handler: RouteHandler): void => {
-    router.on(method, path, (request) => {
-      needCluster(pd);
-      if (!pd.settings.current['replication.enable-placement-rules']) {
-        throw new HttpError(412, '[PD:placement:ErrPlacementDisabled]placement rules feature is disabled');
-      }
-      return handler(request);
-    });
-  };
-  registerQueries(on, pd);
-  registerRules(on, pd);
-  registerGroups(on, pd);
-  registerBundles(on, pd);
+export function registerRuleApi(routes: Routes, pd: PdContext): void {
+  const router = withCheck(withErrorStatus(routes, statusOfRuleError), () => {
+    if (!pd.settings.current['replication.enable-placement-rules']) {
+      throw new HttpError(412, '[PD:placement:ErrPlacementDisabled]placement rules feature is disabled');
+    }
+  });
+  registerQueries(router, pd);
+  registerRules(router, pd);
+  registerGroups(router, pd);
+  registerBundles(router, pd);
 }
-
-type On = (method: string, path: string, handler: RouteHandler) => void;
 
 function setOf(pd: PdContext): RuleSet {
   return pd.placementRules.current;
 }
 
-/**
- * Converts rule errors to HTTP errors as TiKV PD does: 400 for an invalid rule, and 500 for an invalid set of rules.
- */
-export async function granted<T>(change: () => T | Promise<T>): Promise<T> {
-  try {
-    return await change();
-  } catch (error) {
-    if (!(error instanceof RuleError)) throw error;
-    throw new HttpError(error.message.startsWith('[PD:placement:ErrBuildRuleList]') ? 500 : 400, error.message);
-  }
+/** Returns the status of a rule error, as in TiKV PD: 400 for an invalid rule, and 500 for an invalid set of rules. */
+export function statusOfRuleError(error: unknown): number | undefined {
+  if (!(error instanceof RuleError)) return undefined;
+  return error.message.startsWith('[PD:placement:ErrBuildRuleList]') ? 500 : 400;
 }
 
 function ruleContextOf(pd: PdContext, groupId?: string): RuleContext {
@@ -89,22 +76,22 @@ function regionOf(pd: PdContext, { params }: RouteRequest): RegionInfo {
   return region;
 }
 
-function registerQueries(on: On, pd: PdContext): void {
-  on('GET', RULES, () => setOf(pd).listed().map(ruleJson));
-  on('GET', `${RULES}/group/{group}`, ({ params }) =>
+function registerQueries(router: Routes, pd: PdContext): void {
+  router.on('GET', RULES, () => setOf(pd).listed().map(ruleJson));
+  router.on('GET', `${RULES}/group/{group}`, ({ params }) =>
     setOf(pd)
       .ofGroup(params['group'] ?? '')
       .map(ruleJson),
   );
-  on('GET', `${RULES}/region/{region}`, (request) => setOf(pd).applied(regionOf(pd, request)).map(ruleJson));
-  on('GET', `${RULES}/region/{region}/detail`, (request) => fitJson(pd, regionOf(pd, request)));
-  on('GET', `${RULES}/key/{key}`, ({ params }) => {
+  router.on('GET', `${RULES}/region/{region}`, (request) => setOf(pd).applied(regionOf(pd, request)).map(ruleJson));
+  router.on('GET', `${RULES}/region/{region}/detail`, (request) => fitJson(pd, regionOf(pd, request)));
+  router.on('GET', `${RULES}/key/{key}`, ({ params }) => {
     const key = fromHex(params['key'] ?? '');
     if (key === undefined)
       throw new HttpError(400, `[PD:placement:ErrKeyFormat]key should be in hex format, ${params['key']}`);
     return setOf(pd).ofKey(latin1(key)).map(ruleJson);
   });
-  on('GET', `${RULE}/{group}/{id}`, ({ params }) => {
+  router.on('GET', `${RULE}/{group}/{id}`, ({ params }) => {
     const rule = setOf(pd).get(params['group'] ?? '', params['id'] ?? '');
     if (rule === undefined) throw new HttpError(404, '[PD:placement:ErrRuleNotFound]rule not found');
     return ruleJson(rule);
@@ -145,32 +132,25 @@ function listOf(request: RouteRequest): readonly unknown[] {
   return body;
 }
 
-function registerRules(on: On, pd: PdContext): void {
+function registerRules(router: Routes, pd: PdContext): void {
   const read = (json: unknown): Rule => checked(pd, readRule(json, ruleContextOf(pd)));
-  on('POST', RULES, async (request) => {
-    const body = listOf(request);
-    await granted(() => setRules(pd, body.map(read)));
+  router.on('POST', RULES, async (request) => {
+    await setRules(pd, listOf(request).map(read));
     return 'Update rules successfully.';
   });
-  on('POST', RULE, async (request) => {
-    const body = request.json();
-    await granted(() => setRules(pd, [read(body)]));
+  router.on('POST', RULE, async (request) => {
+    await setRules(pd, [read(request.json())]);
     return 'Update rule successfully.';
   });
-  on('DELETE', `${RULE}/{group}/{id}`, async ({ params }) => {
+  router.on('DELETE', `${RULE}/{group}/{id}`, async ({ params }) => {
     const { group, id } = params;
-    await granted(() =>
-      pd.placementRules.change((draft) => draft.delete((rule) => rule.groupId === group && rule.id === id)),
-    );
+    await pd.placementRules.change((draft) => draft.delete((rule) => rule.groupId === group && rule.id === id));
     return 'Delete rule successfully.';
   });
-  on('POST', `${RULES}/batch`, async (request) => {
-    const body = listOf(request);
-    await granted(async () => {
-      const operations = body.map((json) => operationOf(json, read));
-      await pd.placementRules.change((draft) => {
-        for (const operate of operations) operate(draft);
-      });
+  router.on('POST', `${RULES}/batch`, async (request) => {
+    const operations = listOf(request).map((json) => operationOf(json, read));
+    await pd.placementRules.change((draft) => {
+      for (const operate of operations) operate(draft);
     });
     return 'Batch operations successfully.';
   });
@@ -190,29 +170,26 @@ function operationOf(json: unknown, read: (json: unknown) => Rule): (draft: Rule
     draft.delete((rule) => rule.groupId === groupId && (byPrefix ? rule.id.startsWith(id) : rule.id === id));
 }
 
-function registerGroups(on: On, pd: PdContext): void {
-  on('GET', `${V1}/config/rule_groups`, () => setOf(pd).groups().map(groupJson));
-  on('GET', `${GROUP}/{id}`, ({ params }) => {
+function registerGroups(router: Routes, pd: PdContext): void {
+  router.on('GET', `${V1}/config/rule_groups`, () => setOf(pd).groups().map(groupJson));
+  router.on('GET', `${GROUP}/{id}`, ({ params }) => {
     const group = setOf(pd).group(params['id'] ?? '');
     if (group === undefined) throw new HttpError(404, `rule group ${params['id']} not found`);
     return groupJson(group);
   });
-  on('POST', GROUP, async (request) => {
-    const body = request.json();
-    await granted(() => {
-      const group = readGroup(body);
-      return pd.placementRules.change((draft) => draft.setGroup(group));
-    });
+  router.on('POST', GROUP, async (request) => {
+    const group = readGroup(request.json());
+    await pd.placementRules.change((draft) => draft.setGroup(group));
     return 'Update rule group successfully.';
   });
-  on('DELETE', `${GROUP}/{id}`, async ({ params }) => {
+  router.on('DELETE', `${GROUP}/{id}`, async ({ params }) => {
     const id = params['id'] ?? '';
-    await granted(() => pd.placementRules.change((draft) => draft.setGroup({ id, index: 0, override: false })));
+    await pd.placementRules.change((draft) => draft.setGroup({ id, index: 0, override: false }));
     return 'Delete rule group successfully.';
   });
 }
 
-function registerBundles(on: On, pd: PdContext): void {
+function registerBundles(router: Routes, pd: PdContext): void {
   const read = (json: unknown, groupId?: string): GroupBundle => {
     const bundle = readBundle(json, ruleContextOf(pd, groupId));
     for (const rule of bundle.rules) checked(pd, rule);
@@ -228,35 +205,30 @@ function registerBundles(on: On, pd: PdContext): void {
         for (const rule of bundle.rules) draft.set(rule);
       }
     });
-  on('GET', BUNDLE, () => setOf(pd).bundles().map(bundleJson));
-  on('POST', BUNDLE, async (request) => {
-    const body = listOf(request);
-    await granted(() => {
-      const bundles = body.map((json) => read(json));
-      const named = new Set(bundles.map(({ id }) => id));
-      return replace((id) => !request.query.has('partial') || named.has(id), bundles);
-    });
+  router.on('GET', BUNDLE, () => setOf(pd).bundles().map(bundleJson));
+  router.on('POST', BUNDLE, async (request) => {
+    const bundles = listOf(request).map((json) => read(json));
+    const named = new Set(bundles.map(({ id }) => id));
+    await replace((id) => !request.query.has('partial') || named.has(id), bundles);
     return 'Update rules and groups successfully.';
   });
-  on('GET', `${BUNDLE}/{group}`, ({ params }) => {
+  router.on('GET', `${BUNDLE}/{group}`, ({ params }) => {
     const id = params['group'] ?? '';
     const { index, override } = setOf(pd).group(id) ?? { index: 0, override: false };
     return bundleJson({ id, index, override, rules: setOf(pd).ofGroup(id) });
   });
-  on('POST', `${BUNDLE}/{group}`, async (request) => {
+  router.on('POST', `${BUNDLE}/{group}`, async (request) => {
     const id = request.params['group'] ?? '';
     const body = request.json();
-    await granted(() => {
-      const named = new Fields(body, 'a rule bundle').text('group_id') || id;
-      if (named !== id) throw new HttpError(400, `group id ${named} does not match request URI ${id}`);
-      return replace((each) => each === id, [read(body, id)]);
-    });
+    const named = new Fields(body, 'a rule bundle').text('group_id') || id;
+    if (named !== id) throw new HttpError(400, `group id ${named} does not match request URI ${id}`);
+    await replace((each) => each === id, [read(body, id)]);
     return 'Update group and rules successfully.';
   });
-  on('DELETE', `${BUNDLE}/{group}`, async ({ params, query }) => {
+  router.on('DELETE', `${BUNDLE}/{group}`, async ({ params, query }) => {
     const group = params['group'] ?? '';
     const matches = query.has('regexp') ? patternOf(group) : (id: string) => id === group;
-    await granted(() => replace(matches, []));
+    await replace(matches, []);
     return 'Delete group and rules successfully.';
   });
 }

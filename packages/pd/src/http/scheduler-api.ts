@@ -1,7 +1,7 @@
 /** HTTP routes to list, add, remove, pause, configure and diagnose schedulers, and to pause checkers. */
 import { isoTime, parseDurationMs } from '@tessera/base';
 import type { PdContext } from '../context.ts';
-import { HttpError, type RouteRequest, type Router } from '../port/router.ts';
+import { HttpError, type RouteRequest, type Routes, withErrorStatus } from '../port/router.ts';
 import { unescapeBytes } from '../port/url.ts';
 import { Checkers } from '../schedule/checkers/checkers.ts';
 import { GRANT_HOT_REGION, SHUFFLE_HOT_REGION } from '../schedule/schedulers/grant-hot.ts';
@@ -19,7 +19,7 @@ import { type SchedulerConfig, SchedulerError } from '../schedule/schedulers/sch
 import { SHUFFLE_REGION } from '../schedule/schedulers/shuffle.ts';
 import { EVICT_LEADER, GRANT_LEADER } from '../schedule/schedulers/store-leaders.ts';
 import { Body } from './body.ts';
-import { needCluster, V1 } from './cluster-api.ts';
+import { V1 } from './member-api.ts';
 
 /** A pause longer than a year is almost certainly in the wrong unit. */
 const MAX_PAUSE_SECONDS = 366 * 86_400;
@@ -27,20 +27,14 @@ const MAX_PAUSE_SECONDS = 366 * 86_400;
 const MAX_RANGES = 8192;
 const WITH_STORES: readonly string[] = [EVICT_LEADER, GRANT_LEADER];
 
-export function registerSchedulerApi(router: Router, pd: PdContext): void {
+export function registerSchedulerApi(routes: Routes, pd: PdContext): void {
+  const router = withErrorStatus(routes, (error) => {
+    if (!(error instanceof SchedulerError)) return undefined;
+    return error.message.endsWith('not found') ? 404 : 400;
+  });
   registerList(router, pd);
   registerConfigs(router, pd);
   registerCheckers(router, pd);
-}
-
-/** Converts a rejected scheduler change to a 4xx error. */
-async function granted(change: Promise<void>): Promise<void> {
-  try {
-    await change;
-  } catch (error) {
-    if (!(error instanceof SchedulerError)) throw error;
-    throw new HttpError(error.message.endsWith('not found') ? 404 : 400, error.message);
-  }
 }
 
 /** `evict-leader-scheduler-3` is store 3 of `evict-leader-scheduler`. */
@@ -52,7 +46,6 @@ function storeOf(name: string): { readonly type: string; readonly storeId: numbe
 
 /** Returns the scheduler that a request names. A range has both TiKV PD's name and `scatter-range-NAME`. */
 function nameOf(pd: PdContext, { params }: RouteRequest): string {
-  needCluster(pd);
   const name = params['name'] ?? '';
   return pd.scheduling.schedulers.names().find((each) => listedName(each) === name) ?? name;
 }
@@ -63,12 +56,10 @@ async function reconfigure(
   name: string,
   change: (config: SchedulerConfig) => SchedulerConfig | undefined,
 ): Promise<void> {
-  await granted(
-    pd.schedulers.update(name, (config) => {
-      if (config === undefined) throw new HttpError(404, `scheduler ${name} not found`);
-      return change(config);
-    }),
-  );
+  await pd.schedulers.update(name, (config) => {
+    if (config === undefined) throw new HttpError(404, `scheduler ${name} not found`);
+    return change(config);
+  });
 }
 
 function storesOf(config: SchedulerConfig | undefined): readonly number[] {
@@ -82,13 +73,11 @@ function withStore(pd: PdContext, config: SchedulerConfig | undefined, storeId: 
 
 /** Removing the last store also removes the scheduler. */
 async function removeStore(pd: PdContext, name: string, storeId: number): Promise<void> {
-  await granted(
-    pd.schedulers.update(name, (config) => {
-      const stores = storesOf(config);
-      if (!stores.includes(storeId)) throw new HttpError(404, `scheduler ${name} of store ${storeId} not found`);
-      return stores.length === 1 ? undefined : { ...config, stores: stores.filter((id) => id !== storeId) };
-    }),
-  );
+  await pd.schedulers.update(name, (config) => {
+    const stores = storesOf(config);
+    if (!stores.includes(storeId)) throw new HttpError(404, `scheduler ${name} of store ${storeId} not found`);
+    return stores.length === 1 ? undefined : { ...config, stores: stores.filter((id) => id !== storeId) };
+  });
 }
 
 /** TiKV PD reports the times of a pause in whole seconds. */
@@ -98,11 +87,10 @@ function pauseJson(pd: PdContext, name: string): unknown {
   return { name: listedName(name), paused_at: time(pausedAtWallMs), resume_at: time(pausedUntilWallMs) };
 }
 
-function registerList(router: Router, pd: PdContext): void {
+function registerList(router: Routes, pd: PdContext): void {
   const { schedulers } = pd.scheduling;
   const path = `${V1}/schedulers`;
   router.on('GET', path, ({ query }) => {
-    needCluster(pd);
     const status = query.get('status');
     if (status === 'disabled') return pd.schedulers.disabled();
     if (status === 'paused') {
@@ -113,19 +101,16 @@ function registerList(router: Router, pd: PdContext): void {
     return schedulers.names().map(listedName);
   });
   router.on('POST', path, async (request) => {
-    needCluster(pd);
     const body = new Body(request.json());
     const type = body.text('name');
     const isRange = type === SCATTER_RANGE || type === 'scatter-range';
     const name = isRange ? SCATTER_RANGE_PREFIX + body.text('range_name') : type;
-    await granted(
-      pd.schedulers.update(name, (config) => {
-        if (WITH_STORES.includes(type)) return withStore(pd, config, body.id('store_id'));
-        if (type === BALANCE_RANGE) return withJob(config, jobOf(body), pd.clock.wallMs());
-        if (config !== undefined) throw new HttpError(500, '[PD:scheduler:ErrSchedulerExisted]scheduler existed');
-        return initialConfig(pd, isRange ? SCATTER_RANGE : type, body);
-      }),
-    );
+    await pd.schedulers.update(name, (config) => {
+      if (WITH_STORES.includes(type)) return withStore(pd, config, body.id('store_id'));
+      if (type === BALANCE_RANGE) return withJob(config, jobOf(body), pd.clock.wallMs());
+      if (config !== undefined) throw new HttpError(500, '[PD:scheduler:ErrSchedulerExisted]scheduler existed');
+      return initialConfig(pd, isRange ? SCATTER_RANGE : type, body);
+    });
     return 'The scheduler is created.';
   });
   router.on('GET', `${path}/diagnostic/{name}`, (request) => {
@@ -153,7 +138,7 @@ function registerList(router: Router, pd: PdContext): void {
     const wallMs = pd.clock.wallMs();
     const untilWallMs = pauseEnd(request, wallMs);
     const names = name === 'all' ? schedulers.names() : [name];
-    for (const each of names) await granted(pd.schedulers.pause(each, wallMs, untilWallMs));
+    for (const each of names) await pd.schedulers.pause(each, wallMs, untilWallMs);
     return 'Pause or resume the scheduler successfully.';
   });
 }
@@ -241,7 +226,7 @@ function withSettings(name: string, config: SchedulerConfig, settings: Scheduler
   return changed;
 }
 
-function registerConfigs(router: Router, pd: PdContext): void {
+function registerConfigs(router: Routes, pd: PdContext): void {
   const { schedulers } = pd.scheduling;
   const path = `${V1}/scheduler-config`;
   const existing = (request: RouteRequest): string => {
@@ -256,10 +241,9 @@ function registerConfigs(router: Router, pd: PdContext): void {
     return name;
   };
   const configOf = (name: string): SchedulerConfig => schedulers.record(name)?.config ?? {};
-  router.on('GET', path, () => {
-    needCluster(pd);
-    return Object.fromEntries(schedulers.names().map((name) => [listedName(name), schedulers.shown(name)]));
-  });
+  router.on('GET', path, () =>
+    Object.fromEntries(schedulers.names().map((name) => [listedName(name), schedulers.shown(name)])),
+  );
   router.on('GET', `${path}/{name}/list`, (request) => {
     const name = existing(request);
     return name === SHUFFLE_REGION ? configOf(name)['roles'] : schedulers.shown(name);
@@ -311,10 +295,9 @@ function registerConfigs(router: Router, pd: PdContext): void {
   });
 }
 
-function registerCheckers(router: Router, pd: PdContext): void {
+function registerCheckers(router: Routes, pd: PdContext): void {
   const { checkers } = pd.scheduling;
   const named = ({ params }: RouteRequest): string => {
-    needCluster(pd);
     const name = params['name'] ?? '';
     if (!Checkers.isName(name)) throw new HttpError(404, `checker ${name} not found`);
     return name;

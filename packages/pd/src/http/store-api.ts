@@ -4,52 +4,61 @@ import type { Progress } from '../cluster/drain-progress.ts';
 import type { LimitType, StoreStateName } from '../cluster/store-view.ts';
 import type { StoreInfo } from '../cluster/stores.ts';
 import type { PdContext } from '../context.ts';
-import { HttpError, idParam, type RouteRequest, type Router } from '../port/router.ts';
+import { HttpError, idParam, type RouteRequest, type Routes } from '../port/router.ts';
 import { whyNotDrainable } from '../schedule/drain-check.ts';
 import { Body, labelsOf } from './body.ts';
-import { needCluster, orThrow, V1 } from './cluster-api.ts';
+import { orThrow } from './cluster-api.ts';
 import { ttlOf } from './config-api.ts';
+import { V1 } from './member-api.ts';
 import { storeJson } from './shapes.ts';
 
 const STATES: readonly StoreStateName[] = ['Up', 'Offline', 'Tombstone', 'Disconnected', 'Down'];
 
-export function registerStoreApi(router: Router, pd: PdContext): void {
+export function registerStoreApi(router: Routes, pd: PdContext): void {
   registerStores(router, pd);
   registerSettings(router, pd);
-  registerLimitScenes(router, pd);
+  registerLimitScenes(router);
   registerProgress(router, pd);
 }
 
 function findStore(pd: PdContext, request: RouteRequest): StoreInfo {
-  needCluster(pd);
   const id = idParam(request);
   const store = pd.cluster.stores.get(id);
   if (store === undefined) throw new HttpError(404, `store ${id} not found`);
   return store;
 }
 
-function registerStores(router: Router, pd: PdContext): void {
+function storesJson(pd: PdContext, stores: readonly StoreInfo[]): unknown {
+  const view = pd.scheduling.view();
+  return { count: stores.length, stores: stores.map((store) => storeJson(pd, store, view)) };
+}
+
+function registerStores(router: Routes, pd: PdContext): void {
   const { stores } = pd.cluster;
-  const list = (kept: readonly StoreInfo[]) => {
-    const view = pd.scheduling.view();
-    return { count: kept.length, stores: kept.map((store) => storeJson(pd, store, view)) };
-  };
   router.on('GET', `${V1}/stores`, ({ query }) => {
-    needCluster(pd);
     const wanted = query.getAll('state').flatMap((text) => text.split(','));
-    if (wanted.length === 0) return list(stores.all().filter((store) => stores.reportedState(store) !== 'Tombstone'));
+    if (wanted.length === 0)
+      return storesJson(
+        pd,
+        stores.all().filter((store) => stores.reportedState(store) !== 'Tombstone'),
+      );
     const states = wanted.map((text) => {
       if (!/^[012]$/.test(text)) throw new HttpError(400, `unknown StoreState: ${text}`);
       return Number(text);
     });
-    return list(stores.all().filter(({ meta }) => states.includes(meta.state)));
+    return storesJson(
+      pd,
+      stores.all().filter(({ meta }) => states.includes(meta.state)),
+    );
   });
   router.on('GET', `${V1}/stores/check`, ({ query }) => {
-    needCluster(pd);
     const wanted = (query.get('state') ?? '').toLowerCase();
     if (!STATES.some((state) => state.toLowerCase() === wanted))
       throw new HttpError(400, `unknown StoreState: ${wanted}`);
-    return list(stores.all().filter((store) => stores.reportedState(store).toLowerCase() === wanted));
+    return storesJson(
+      pd,
+      stores.all().filter((store) => stores.reportedState(store).toLowerCase() === wanted),
+    );
   });
   const find = (request: RouteRequest): StoreInfo => findStore(pd, request);
   router.on('GET', `${V1}/store/{id}`, (request) => storeJson(pd, find(request), pd.scheduling.view()));
@@ -68,7 +77,6 @@ function registerStores(router: Router, pd: PdContext): void {
     return "The store's state is updated.";
   });
   router.on('DELETE', `${V1}/stores/remove-tombstone`, async () => {
-    needCluster(pd);
     const dead = stores.all().filter(({ meta }) => meta.state === metapb.StoreState.Tombstone);
     await stores.removeTombstones();
     for (const { meta } of dead) {
@@ -79,7 +87,7 @@ function registerStores(router: Router, pd: PdContext): void {
   });
 }
 
-function registerSettings(router: Router, pd: PdContext): void {
+function registerSettings(router: Routes, pd: PdContext): void {
   const { stores } = pd.cluster;
   const { settings } = stores;
   router.on('POST', `${V1}/store/{id}/label`, async (request) => {
@@ -114,12 +122,10 @@ function registerSettings(router: Router, pd: PdContext): void {
     else await settings.setLimits([meta.id], types, rate);
     return "The store's limit is updated.";
   });
-  router.on('GET', `${V1}/stores/limit`, () => {
-    needCluster(pd);
-    return Object.fromEntries(living(pd).map(({ meta }) => [meta.id, settings.lastingLimitsOf(meta.id)]));
-  });
+  router.on('GET', `${V1}/stores/limit`, () =>
+    Object.fromEntries(living(pd).map(({ meta }) => [meta.id, settings.lastingLimitsOf(meta.id)])),
+  );
   router.on('POST', `${V1}/stores/limit`, async (request) => {
-    needCluster(pd);
     const body = request.json();
     const { types, rate, labels } = limitOf(body);
     const matching = living(pd).filter(({ meta }) =>
@@ -140,20 +146,19 @@ function registerSettings(router: Router, pd: PdContext): void {
     return 'Set store limit successfully.';
   });
   router.on('GET', `${V1}/labels`, () => {
-    needCluster(pd);
     const seen = new Map(
       living(pd).flatMap(({ meta }) => meta.labels.map((label) => [`${label.key}=${label.value}`, label])),
     );
     return [...seen.values()].map(({ key, value }) => ({ key, value }));
   });
   router.on('GET', `${V1}/labels/stores`, ({ query }) => {
-    needCluster(pd);
     const [name, value] = [query.get('name') ?? '', query.get('value') ?? ''];
     const matches = (label: { key: string; value: string }): boolean =>
       label.key.includes(name) && label.value.includes(value);
-    const view = pd.scheduling.view();
-    const kept = living(pd).filter(({ meta }) => meta.labels.some(matches));
-    return { count: kept.length, stores: kept.map((store) => storeJson(pd, store, view)) };
+    return storesJson(
+      pd,
+      living(pd).filter(({ meta }) => meta.labels.some(matches)),
+    );
   });
 }
 
@@ -198,12 +203,11 @@ const LIMIT_TYPES: readonly LimitType[] = ['add-peer', 'remove-peer'];
  * Serves `pd-ctl store limit-scene`. As in TiKV PD 8.5, which no longer adjusts store limits automatically, the rates
  * are kept in the leader's memory and do not affect scheduling.
  */
-function registerLimitScenes(router: Router, pd: PdContext): void {
+function registerLimitScenes(router: Routes): void {
   const scenes = new Map<string, Record<string, number>>(
     LIMIT_TYPES.map((type) => [type, { Idle: 100, Low: 50, Normal: 32, High: 12 }]),
   );
   const sceneOf = ({ query }: RouteRequest): Record<string, number> => {
-    needCluster(pd);
     const type = query.get('type') || 'add-peer';
     const scene = scenes.get(type);
     if (scene === undefined) throw new HttpError(400, `unknown type ${type}, need add-peer or remove-peer`);
@@ -224,10 +228,9 @@ function registerLimitScenes(router: Router, pd: PdContext): void {
   });
 }
 
-function registerProgress(router: Router, pd: PdContext): void {
+function registerProgress(router: Routes, pd: PdContext): void {
   const { drains } = pd.cluster;
   router.on('GET', `${V1}/stores/progress`, ({ query }) => {
-    needCluster(pd);
     const id = query.get('id');
     if (id !== null) {
       const progress = drains.of(Number(id));

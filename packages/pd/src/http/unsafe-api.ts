@@ -1,7 +1,7 @@
 /** HTTP routes for unsafe recovery from quorum loss, with TiKV PD's paths, arguments and responses. */
 import type { PdContext } from '../context.ts';
 import { HttpError, type Router } from '../port/router.ts';
-import { V1 } from './cluster-api.ts';
+import { V1 } from './member-api.ts';
 
 const PATH = `${V1}/admin/unsafe/remove-failed-stores`;
 const TIMEOUT_SECONDS = 600;

@@ -58,7 +58,38 @@ export interface RouteObserver {
   httpRequest(route: string): () => void;
 }
 
-export class Router {
+/** Registers routes with a {@link Router}, either directly or with behavior that a group of routes shares. */
+export interface Routes {
+  on(method: string, path: string, handler: RouteHandler): void;
+}
+
+/** The returned routes first call `check`, which rejects a request by throwing. */
+export function withCheck(routes: Routes, check: () => void): Routes {
+  return {
+    on: (method, path, handler) =>
+      routes.on(method, path, (request) => {
+        check();
+        return handler(request);
+      }),
+  };
+}
+
+/** The returned routes respond to an error with its message and the status from `statusOf`, if that returns one. */
+export function withErrorStatus(routes: Routes, statusOf: (error: unknown) => number | undefined): Routes {
+  return {
+    on: (method, path, handler) =>
+      routes.on(method, path, async (request) => {
+        try {
+          return await handler(request);
+        } catch (error) {
+          const status = statusOf(error);
+          throw status === undefined ? error : new HttpError(status, (error as Error).message);
+        }
+      }),
+  };
+}
+
+export class Router implements Routes {
   readonly #routes: Route[] = [];
   readonly #gate: HttpGate | undefined;
   readonly #limits: CallLimits | undefined;
