@@ -3,9 +3,9 @@
  * stores and requests the merge. The target's operator only keeps other operators off the target.
  */
 import type { RegionInfo } from '../cluster/region-info.ts';
-import { isJoint, isLearner, peerOn } from '../cluster/region-peers.ts';
+import { isJoint, peerOn } from '../cluster/region-peers.ts';
 import type { OperatorSpec } from './operator.ts';
-import { planMembers } from './plan.ts';
+import { planMembers, present } from './plan.ts';
 import type { OperatorStep } from './steps.ts';
 import type { View } from './view.ts';
 
@@ -37,11 +37,7 @@ export function planMerge(
  * If the source's leader has to move, it goes to the store of the target's leader, which will lead the merged region.
  */
 function planMoves(view: View, source: RegionInfo, target: RegionInfo): OperatorStep[] | string {
-  const wanted = target.meta.peers.map((peer) => ({
-    storeId: peer.storeId,
-    role: isLearner(peer) ? ('learner' as const) : ('voter' as const),
-  }));
   const stays = peerOn(target, source.leader?.storeId ?? 0) !== undefined;
   const leaderStore = stays ? undefined : target.leader?.storeId;
-  return planMembers(source, wanted, { leaderStore, mayLead: view.mayLead, takeId: () => view.takeId() });
+  return planMembers(source, present(target), { leaderStore, mayLead: view.mayLead, takeId: () => view.takeId() });
 }

@@ -3,10 +3,10 @@
  * isolated as before, so the placement rules remain satisfied.
  */
 import type { RegionInfo } from '../cluster/region-info.ts';
-import { isLearner, isVoter, peerOn } from '../cluster/region-peers.ts';
+import { isVoter, peerOn } from '../cluster/region-peers.ts';
 import type { StoreView } from '../cluster/store-view.ts';
 import type { Rule } from '../placement/rule.ts';
-import { planMembers, type Wanted } from './plan.ts';
+import { planMembers, present } from './plan.ts';
 import type { OperatorStep } from './steps.ts';
 import type { View } from './view.ts';
 
@@ -134,8 +134,7 @@ export function planMoves(
   // If the rules allow no other leader, the new peer takes over leadership from the old one.
   const hasLeaderCandidate =
     !keepsLead && peers.some((peer) => peerOn(region, peer.storeId) && isVoter(peer) && allowed(peer.storeId));
-  const wanted = peers.map((peer): Wanted => ({ storeId: peer.storeId, role: isLearner(peer) ? 'learner' : 'voter' }));
-  return planMembers(region, wanted, {
+  return planMembers(region, present(moved), {
     leaderStore: hasLeaderCandidate ? undefined : moves.get(region.leader?.storeId ?? 0),
     mayLead: (storeId) => view.mayLead(storeId) && allowed(storeId),
     takeId: () => view.takeId(),

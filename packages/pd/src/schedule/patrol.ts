@@ -4,6 +4,7 @@
  * states cuts the pause short.
  */
 import type { RegionInfo } from '../cluster/region-info.ts';
+import { take } from '../cluster/region-scan.ts';
 import type { RegionTree } from '../cluster/region-tree.ts';
 
 /** Regions per batch, as in TiKV PD: enough to amortize the start of a scan, and few enough not to block other work. */
@@ -99,11 +100,7 @@ export class Patrol {
       this.#isOutdated = false;
     }
     // Collect the batch first, because a check may modify the tree.
-    const slice: RegionInfo[] = [];
-    for (const region of this.#tree.scan(this.#cursor)) {
-      slice.push(region);
-      if (slice.length === SLICE) break;
-    }
+    const slice = take(this.#tree.scan(this.#cursor), SLICE);
     let checked = 0;
     for (; checked < slice.length && !budget.isSpent; checked++) {
       budget.spend(CHECK_COST);

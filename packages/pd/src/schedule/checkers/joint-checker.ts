@@ -1,7 +1,7 @@
 /** Moves regions out of a joint state that an unfinished operator has left behind. */
 import type { RegionInfo } from '../../cluster/region-info.ts';
 import { isChanging, isJoint, isPending } from '../../cluster/region-peers.ts';
-import { type OperatorSpec, Priority } from '../operator.ts';
+import { Priority } from '../operator.ts';
 import { leaveJointOf, type OperatorStep, votersOf } from '../steps.ts';
 import type { View } from '../view.ts';
 import { blocked, type Verdict } from './verdict.ts';
@@ -21,7 +21,7 @@ export function checkJoint(view: View, region: RegionInfo): Verdict {
     steps.push({ kind: 'transfer-leader', fromStore: leader.storeId, toStore: nextLeader.storeId });
   }
   steps.push(leaveJointOf(region));
-  const spec: OperatorSpec = {
+  return {
     desc: 'leave-joint-state',
     brief: 'leave joint state',
     kind: 'admin',
@@ -29,5 +29,4 @@ export function checkJoint(view: View, region: RegionInfo): Verdict {
     steps,
     reason: 'the region was found in joint state without an operator',
   };
-  return spec;
 }

@@ -32,7 +32,7 @@ export function checkLearner(view: View, region: RegionInfo): Verdict {
       waiting ??= blocked(`learner on store ${storeId} is still catching up`);
       continue;
     }
-    const spec: OperatorSpec = {
+    return {
       desc: 'promote-learner',
       brief: `promote learner: store [${storeId}]`,
       kind: 'replica',
@@ -40,7 +40,6 @@ export function checkLearner(view: View, region: RegionInfo): Verdict {
       steps: [{ kind: 'promote-learner', storeId, peerId }],
       reason: `the learner has caught up and the region has ${voters.length} of ${wanted} voters`,
     };
-    return spec;
   }
   return waiting;
 }

@@ -11,7 +11,7 @@ import type { StoreView } from '../../cluster/store-view.ts';
 import type { RegionFit } from '../../placement/fit.ts';
 import type { Rule } from '../../placement/rule.ts';
 import { type OperatorSpec, Priority } from '../operator.ts';
-import { planMembers, type Wanted } from '../plan.ts';
+import { planMembers, present, type Wanted } from '../plan.ts';
 import { votersOf } from '../steps.ts';
 import { AT_STORE_LIMIT, listStores, type Place, type View } from '../view.ts';
 import { type Loss, lost } from './replica-checker.ts';
@@ -211,8 +211,8 @@ function leaderOf(
       .map(({ storeId }) => storeId as number);
   const named = of('leader');
   const allowed = named.length > 0 ? named : of('voter');
-  const present = region.leader?.storeId ?? 0;
-  if (allowed.includes(present) || (allowed.length === 0 && voters.has(present))) return undefined;
+  const current = region.leader?.storeId ?? 0;
+  if (allowed.includes(current) || (allowed.length === 0 && voters.has(current))) return undefined;
   return allowed.find((storeId) => {
     const peer = region.meta.peers.find((each) => each.storeId === storeId);
     return view.mayLead(storeId) && (peer === undefined || isSound(view, region, peer));
@@ -320,11 +320,8 @@ function improve(view: View, region: RegionInfo, { fits }: RegionFit): Verdict {
     const best = view.bestStore(region, worst.others, [], rule);
     if (best === undefined || view.isolation(best, worst.others, rule) <= worst.isolation) continue;
     const role = rule.role === 'learner' ? 'learner' : 'voter';
-    const members = region.meta.peers.map(
-      (peer): Wanted =>
-        peer.storeId === worst.store.id
-          ? { storeId: best.id, role }
-          : { storeId: peer.storeId, role: isLearner(peer) ? 'learner' : 'voter' },
+    const members = present(region).map(
+      (peer): Wanted => (peer.storeId === worst.store.id ? { storeId: best.id, role } : peer),
     );
     const leads = region.leader?.storeId === worst.store.id && rule.role === 'leader';
     return order(view, region, members, leads ? best.id : undefined, {

@@ -47,14 +47,11 @@ export class BalanceLeader implements Scheduler {
   }
 
   run(run: Run): string {
-    let why = '';
     for (let started = 0; started < this.#batch; started++) {
-      const result = this.#one(run);
-      if (result === undefined) continue;
-      why = result;
-      break;
+      const why = this.#one(run);
+      if (why !== undefined) return why;
     }
-    return why;
+    return '';
   }
 
   /** Starts one transfer and returns undefined, or returns why it did not. */

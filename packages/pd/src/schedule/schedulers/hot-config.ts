@@ -29,7 +29,7 @@ export interface HotConfig {
 }
 
 /** Includes settings that only TiKV PD's solver uses. They are stored and shown but have no effect. */
-const DEFAULTS: SchedulerConfig = {
+export const HOT_DEFAULTS: SchedulerConfig = {
   'min-hot-byte-rate': 100,
   'min-hot-key-rate': 10,
   'min-hot-query-rate': 10,
@@ -79,7 +79,7 @@ const ONE_OF: Readonly<Record<string, readonly string[]>> = {
 /** Returns the settings with `changes` applied. Throws {@link SchedulerError} if a change is invalid. */
 export function changedHotConfig(config: SchedulerConfig, changes: SchedulerConfig): SchedulerConfig {
   for (const [name, value] of Object.entries(changes)) {
-    const known = DEFAULTS[name];
+    const known = HOT_DEFAULTS[name];
     if (known === undefined) refuse(`unknown setting ${name}`);
     if (Array.isArray(known)) checkPriorities(name, value);
     else if (typeof known === 'number' && !(typeof value === 'number' && value >= 0)) refuse(`invalid ${name}`);
@@ -87,5 +87,3 @@ export function changedHotConfig(config: SchedulerConfig, changes: SchedulerConf
   }
   return { ...config, ...changes };
 }
-
-export const HOT_DEFAULTS = DEFAULTS;

@@ -16,8 +16,16 @@ import { type Cost, planMove } from '../move.ts';
 import { type OperatorSpec, Priority } from '../operator.ts';
 import type { View } from '../view.ts';
 import { changedHotConfig, type Dimension, HOT_DEFAULTS, type HotConfig } from './hot-config.ts';
-import { type Cut, cutOff, splitHotRegion } from './hot-split.ts';
-import { leaderCandidates, type Run, type Scheduler, type SchedulerConfig, transferLeader } from './scheduler.ts';
+import { type Cut, cutOff } from './hot-split.ts';
+import {
+  leaderCandidates,
+  peerCandidates,
+  type Run,
+  type Scheduler,
+  type SchedulerConfig,
+  splitAt,
+  transferLeader,
+} from './scheduler.ts';
 
 export const HOT_REGION = 'balance-hot-region-scheduler';
 
@@ -130,7 +138,8 @@ export class HotRegion implements Scheduler {
     const kind = aim === 'read' ? 'read' : 'write';
     const cut = view.nowMs < (this.#splitSettledMs.get(kind) ?? 0) ? undefined : this.#findCut(run, aim, loads);
     if (cut === undefined) return `${aim} load is balanced, or no move improves it`;
-    const refused = run.add(splitHotRegion(cut.region, cut, kind), cut.region);
+    const about = { priority: Priority.high, reason: `the region's ${kind} load is too high for any single store` };
+    const refused = run.add(splitAt(`split-hot-${kind}-region`, cut.region, [cut.key], about), cut.region);
     if (refused !== undefined) return refused;
     const reports = view.config['schedule.hot-region-cache-hits-threshold'] + this.#settings['max-zombie-rounds'];
     this.#splitSettledMs.set(kind, view.nowMs + reports * REPORT_MS[kind]);
@@ -327,16 +336,9 @@ function targetsOf(
   if (aim === 'write-leader') return followers;
   const seat = view.seatOf(region, from.id);
   if (seat === undefined || !view.releasesPeer(from, region.stats.approximateSizeMib)) return followers;
-  const { others, place } = seat;
-  const isolation = view.isolation(from, others, place);
   const candidates = [...view.homeOf(region), ...outsiders];
   view.spend(candidates.length);
-  const free = candidates.filter(
-    (store) =>
-      view.rejectsRegion(store, region, others, place) === undefined &&
-      view.isolation(store, others, place) >= isolation,
-  );
-  return [...followers, ...free];
+  return [...followers, ...peerCandidates(view, region, from, seat, candidates)];
 }
 
 function operatorOf(

@@ -2,12 +2,9 @@
  * Splits a region that would overload any store, so that the new part has as much load as another store can take. The
  * split key comes from the per-bucket load that stores report.
  */
-import { fromLatin1 } from '@tessera/base';
-import * as pdpb from '@tessera/proto/pdpb';
 import type { HotKind } from '../../cluster/flow.ts';
 import type { HotBucket } from '../../cluster/hot-buckets.ts';
-import { epochOf, type RegionInfo } from '../../cluster/region-info.ts';
-import { type OperatorSpec, Priority } from '../operator.ts';
+import type { RegionInfo } from '../../cluster/region-info.ts';
 import type { Dimension } from './hot-config.ts';
 
 /** Buckets have no query counts, so key counts are used instead. */
@@ -46,16 +43,4 @@ export function cutOff(
     left += load(bucket);
   }
   return best;
-}
-
-export function splitHotRegion(region: RegionInfo, { key }: Cut, kind: HotKind): OperatorSpec {
-  const { version } = epochOf(region.meta);
-  return {
-    desc: `split-hot-${kind}-region`,
-    brief: `split: region ${region.meta.id} use policy USEKEY`,
-    kind: 'split',
-    priority: Priority.high,
-    steps: [{ kind: 'split-region', policy: pdpb.CheckPolicy.USEKEY, keys: [fromLatin1(key)], version }],
-    reason: `the region's ${kind} load is too high for any single store`,
-  };
 }

@@ -12,6 +12,7 @@ import { type OperatorSpec, Priority } from '../operator.ts';
 import { listStores, type View } from '../view.ts';
 import {
   leaderCandidates,
+  peerCandidates,
   type Run,
   type Scheduler,
   type SchedulerConfig,
@@ -126,14 +127,7 @@ function targetsOf(
 ): StoreView[] {
   if (what === 'leader') return leaderCandidates(view, region).filter((store) => stores.includes(store));
   const seat = view.seatOf(region, source.id);
-  if (seat === undefined) return [];
-  const { others, place } = seat;
-  const isolation = view.isolation(source, others, place);
-  return stores.filter(
-    (store) =>
-      view.rejectsRegion(store, region, others, place) === undefined &&
-      view.isolation(store, others, place) >= isolation,
-  );
+  return seat === undefined ? [] : peerCandidates(view, region, source, seat, stores);
 }
 
 function operatorOf(

@@ -1,11 +1,14 @@
 /** The scheduler interface and shared helpers. A scheduler runs periodically and may start operators. */
+
+import { fromLatin1 } from '@tessera/base';
 import type { Random } from '@tessera/env';
-import type { RegionInfo } from '../../cluster/region-info.ts';
+import { CheckPolicy } from '@tessera/proto/pdpb';
+import { epochOf, type RegionInfo } from '../../cluster/region-info.ts';
 import { downSeconds, isJoint, isPending, isVoter } from '../../cluster/region-peers.ts';
 import type { Standing } from '../../cluster/store-index.ts';
 import type { StoreView } from '../../cluster/store-view.ts';
 import type { OperatorKind, OperatorSpec, Priority } from '../operator.ts';
-import type { View } from '../view.ts';
+import type { Seat, View } from '../view.ts';
 
 /** One run of a scheduler. */
 export interface Run {
@@ -120,5 +123,38 @@ export function transferLeader(
     priority: about.priority,
     steps: [{ kind: 'transfer-leader', fromStore, toStore: target.id }],
     reason: about.reason,
+  };
+}
+
+/** Returns the candidates that can take over the peer on `source`, and are at least as well isolated as it is. */
+export function peerCandidates(
+  view: View,
+  region: RegionInfo,
+  source: StoreView,
+  { others, place }: Seat,
+  candidates: readonly StoreView[],
+): StoreView[] {
+  const isolation = view.isolation(source, others, place);
+  return candidates.filter(
+    (store) =>
+      view.rejectsRegion(store, region, others, place) === undefined &&
+      view.isolation(store, others, place) >= isolation,
+  );
+}
+
+/** Returns the operator that splits `region` at `keys`. */
+export function splitAt(
+  desc: string,
+  region: RegionInfo,
+  keys: readonly string[],
+  about: { readonly priority: Priority; readonly reason: string },
+): OperatorSpec {
+  const { version } = epochOf(region.meta);
+  return {
+    desc,
+    brief: `split: region ${region.meta.id} use policy USEKEY`,
+    kind: 'split',
+    steps: [{ kind: 'split-region', policy: CheckPolicy.USEKEY, keys: keys.map(fromLatin1), version }],
+    ...about,
   };
 }

@@ -8,6 +8,7 @@ import { Priority } from '../operator.ts';
 import {
   below,
   leaderCandidates,
+  peerCandidates,
   pickRegion,
   type Run,
   type Scheduler,
@@ -78,13 +79,7 @@ export class ShuffleRegion implements Scheduler {
     if (!isHealthy(region) || !view.isComplete(region)) return `region ${region.meta.id} is not healthy`;
     const seat = view.seatOf(region, source.id);
     if (seat === undefined) return `no rule requires the peer of region ${region.meta.id} on store ${source.id}`;
-    const { others, place } = seat;
-    const isolation = view.isolation(source, others, place);
-    const targets = view.stores.filter(
-      (store) =>
-        view.rejectsRegion(store, region, others, place) === undefined &&
-        view.isolation(store, others, place) >= isolation,
-    );
+    const targets = peerCandidates(view, region, source, seat, view.stores);
     const target = targets[below(random, Math.max(1, targets.length))];
     if (target === undefined) return `region ${region.meta.id} has no eligible target store`;
     const steps = planMove(view, region, source.id, target.id);

@@ -2,11 +2,9 @@
  * Splits the hottest bucket off a region that is larger than `max-movable-hot-peer-size`, so that the hot data can be
  * moved without the rest. It follows TiKV PD's `split_bucket.go`, and needs stores that report buckets.
  */
-import { fromLatin1 } from '@tessera/base';
-import * as pdpb from '@tessera/proto/pdpb';
-import { epochOf, type RegionInfo } from '../../cluster/region-info.ts';
-import { type OperatorSpec, Priority } from '../operator.ts';
-import { type Run, type Scheduler, type SchedulerConfig, SchedulerError } from './scheduler.ts';
+import type { RegionInfo } from '../../cluster/region-info.ts';
+import { Priority } from '../operator.ts';
+import { type Run, type Scheduler, type SchedulerConfig, SchedulerError, splitAt } from './scheduler.ts';
 
 export const SPLIT_BUCKET = 'split-bucket-scheduler';
 
@@ -46,7 +44,11 @@ export class SplitBucket implements Scheduler {
       }
     }
     if (best === undefined) return `no region above ${movableMib} MiB has a hot bucket`;
-    const refused = run.add(splitAt(best.region, best.keys, best.degree), best.region);
+    const reason = `a bucket has hot degree ${best.degree}, and the region is too large to move`;
+    const refused = run.add(
+      splitAt(SPLIT_BUCKET, best.region, best.keys, { priority: Priority.medium, reason }),
+      best.region,
+    );
     if (refused === undefined) this.#splitting = [...this.#splitting, best.region.meta.id];
     return refused ?? '';
   }
@@ -55,16 +57,4 @@ export class SplitBucket implements Scheduler {
 function countOf(name: string, value: unknown): number {
   if (typeof value === 'number' && Number.isSafeInteger(value) && value >= 0) return value;
   throw new SchedulerError(`${name} must be a non-negative integer, got ${JSON.stringify(value)}`);
-}
-
-function splitAt(region: RegionInfo, keys: readonly string[], degree: number): OperatorSpec {
-  const { version } = epochOf(region.meta);
-  return {
-    desc: SPLIT_BUCKET,
-    brief: `split: region ${region.meta.id} use policy USEKEY`,
-    kind: 'split',
-    priority: Priority.medium,
-    steps: [{ kind: 'split-region', policy: pdpb.CheckPolicy.USEKEY, keys: keys.map(fromLatin1), version }],
-    reason: `a bucket has hot degree ${degree}, and the region is too large to move`,
-  };
 }
