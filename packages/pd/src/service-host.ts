@@ -9,6 +9,7 @@ import type { LeaderContext } from './context.ts';
 import type { ServiceGauge } from './metrics/metrics.ts';
 
 export { keyspaceIdOf } from './cluster/keyspaces.ts';
+export { parseStored } from './console/event-log.ts';
 export { API, bytesOf, hexParam, keyspaceParam, numberParam } from './console/request.ts';
 export type { StoreReach } from './console/store-reach.ts';
 export { count, span } from './console/wording.ts';

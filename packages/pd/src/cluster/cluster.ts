@@ -5,7 +5,7 @@
 import { describeError, fromLatin1, type Logger } from '@tessera/base';
 import type { Clock } from '@tessera/env';
 import * as metapb from '@tessera/proto/metapb';
-import type * as pdpb from '@tessera/proto/pdpb';
+import * as pdpb from '@tessera/proto/pdpb';
 import type { TemporarySettings } from '../config/temporary.ts';
 import type { Keys } from '../state/keys.ts';
 import { type PdStorage, readU64, u64Bytes } from '../state/pd-storage.ts';
@@ -187,13 +187,10 @@ export class Cluster {
       regionId,
       regionEpoch: region.meta.regionEpoch,
       targetPeer: region.leader,
-      splitRegion: { policy: POLICY_USE_KEY, keys: keys.map(fromLatin1) },
+      splitRegion: { policy: pdpb.CheckPolicy.USEKEY, keys: keys.map(fromLatin1) },
     });
   }
 }
-
-/** pdpb.CheckPolicy.USEKEY. */
-const POLICY_USE_KEY = 2;
 
 /** Returns why a bootstrap request is malformed, or undefined if it is valid. */
 export function invalidBootstrap(request: pdpb.BootstrapRequest): string | undefined {

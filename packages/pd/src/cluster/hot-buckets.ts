@@ -5,7 +5,7 @@
  * degree are kept.
  */
 
-import { latin1 } from '@tessera/base';
+import { EMPTY_BYTES, latin1 } from '@tessera/base';
 import type { Buckets } from '@tessera/proto/metapb';
 import { overlap } from './region-info.ts';
 
@@ -36,7 +36,8 @@ export class HotBuckets {
     const known = this.#byRegion.get(regionId);
     if (known !== undefined && known.version > version) return [];
     const seconds = (periodInMs || USUAL_PERIOD_MS) / 1000;
-    const before = known?.buckets ?? this.#overlapping(latin1(keys[0] ?? NO_KEY), latin1(keys.at(-1) ?? NO_KEY));
+    const before =
+      known?.buckets ?? this.#overlapping(latin1(keys[0] ?? EMPTY_BYTES), latin1(keys.at(-1) ?? EMPTY_BYTES));
     const buckets = keys.slice(1).map((end, i) => {
       const rate = (amounts: readonly number[] | undefined): number => Math.floor((amounts?.[i] ?? 0) / seconds);
       const rates = {
@@ -48,7 +49,7 @@ export class HotBuckets {
       const isHot = (Object.keys(HOT_RATES) as (keyof typeof HOT_RATES)[]).some(
         (name) => rates[name] > HOT_RATES[name],
       );
-      const range = { startKey: latin1(keys[i] ?? NO_KEY), endKey: latin1(end) };
+      const range = { startKey: latin1(keys[i] ?? EMPTY_BYTES), endKey: latin1(end) };
       const degree = Math.max(0, ...before.filter((old) => overlap(old, range)).map((old) => old.degree));
       return { ...range, ...rates, degree: isHot ? Math.min(DEGREE_MAX, degree + 1) : Math.max(0, degree - 1) };
     });
@@ -80,5 +81,3 @@ export class HotBuckets {
     this.#byRegion.delete(regionId);
   }
 }
-
-const NO_KEY = new Uint8Array(0);

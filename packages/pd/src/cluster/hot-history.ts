@@ -10,7 +10,7 @@ import type { Keys } from '../state/keys.ts';
 import type { PdStorage } from '../state/pd-storage.ts';
 import type { Cluster } from './cluster.ts';
 import type { HotKind } from './flow.ts';
-import { type HotPeer, hotPeers } from './hot-peers.ts';
+import { hotPeers } from './hot-peers.ts';
 
 /** Maximum number of peers of each kind (read, write) per sample. */
 const MAX_PEERS = 32;
@@ -79,7 +79,9 @@ export class HotHistory {
         is_learner: peer.isLearner,
         hot_region_type: kind,
         hot_degree: heat.peer(kind, peer.storeId, meta.id)?.degree ?? 0,
-        ...ratesOf(peer),
+        flow_bytes: peer.bytes,
+        key_rate: peer.keys,
+        query_rate: peer.queries,
         start_key: toHex(startKey),
         end_key: toHex(endKey),
       };
@@ -94,8 +96,4 @@ export class HotHistory {
       .filter(({ key }) => key >= keys.hotHistory(fromMs) && key <= keys.hotHistory(toMs))
       .flatMap(({ value }) => JSON.parse(fromUtf8(value)) as HotRecord[]);
   }
-}
-
-function ratesOf({ bytes, keys, queries }: HotPeer): Pick<HotRecord, 'flow_bytes' | 'key_rate' | 'query_rate'> {
-  return { flow_bytes: bytes, key_rate: keys, query_rate: queries };
 }

@@ -51,9 +51,6 @@ export function isHotRegion(
 /** Called for each hot peer with its rates per second. */
 export type HotVisitor = (storeId: number, region: RegionInfo, flow: Flow, atSeconds: number) => void;
 
-const isHot = ({ bytes, keys, queries }: Flow, least: Flow): boolean =>
-  bytes >= least.bytes || keys >= least.keys || queries >= least.queries;
-
 /** Returns the hot peers, sorted by descending byte rate. */
 export async function hotPeers(
   kind: HotKind,
@@ -77,7 +74,7 @@ export function eachWrittenPeer(region: RegionInfo, visit: HotVisitor): void {
   const { writtenBytes, writtenKeys, writeQueries, seconds, reportedSeconds } = region.stats;
   if (seconds === 0 || writtenKeys === 0) return;
   const flow = { bytes: writtenBytes / seconds, keys: writtenKeys / seconds, queries: writeQueries / seconds };
-  if (!isHot(flow, WRITE_MIN)) return;
+  if (!exceeds(flow, 1, WRITE_MIN)) return;
   for (const { storeId } of region.meta.peers) visit(storeId, region, flow, reportedSeconds);
 }
 
@@ -89,7 +86,7 @@ export function eachReadPeer(tree: RegionTree, { meta, stats }: StoreInfo, visit
     if (region === undefined || seconds <= 0) continue;
     const queries = readQueries(queryStats) / seconds;
     const flow = { bytes: readBytes / seconds, keys: readKeys / seconds, queries };
-    if (isHot(flow, READ_MIN)) visit(meta.id, region, flow, stats?.interval?.endTimestamp ?? 0);
+    if (exceeds(flow, 1, READ_MIN)) visit(meta.id, region, flow, stats?.interval?.endTimestamp ?? 0);
   }
 }
 

@@ -1,10 +1,11 @@
 /** Keyspaces of API V2. `DEFAULT` (id 0) always exists; others are created over HTTP. */
 import { fromLatin1 } from '@tessera/base';
+import { KEYSPACE_ID_MAX } from '@tessera/codec';
 import type { Clock } from '@tessera/env';
 import { keyspaceFenceOf } from '@tessera/pd-client/copy-records';
 import * as keyspacepb from '@tessera/proto/keyspacepb';
 import * as pdpb from '@tessera/proto/pdpb';
-import { KEYSPACE_NAME, type Keys, MAX_KEYSPACE_ID } from '../state/keys.ts';
+import { KEYSPACE_NAME, type Keys } from '../state/keys.ts';
 import { nextKeyspaceId } from '../state/keyspace-ids.ts';
 import type { PdStorage, Write } from '../state/pd-storage.ts';
 import { Failure, unknown } from './failure.ts';
@@ -114,7 +115,7 @@ export class Keyspaces {
         return new Failure(pdpb.ErrorType.DUPLICATED_ENTRY, `keyspace already exists: ${wantedId}`);
       }
       const id = wantedId ?? (name === DEFAULT_KEYSPACE ? 0 : nextKeyspaceId(this.#storage.log.state.kv, this.#keys));
-      if (id > MAX_KEYSPACE_ID) return unknown('cannot create a keyspace: all keyspace IDs are in use');
+      if (id > KEYSPACE_ID_MAX) return unknown('cannot create a keyspace: all keyspace IDs are in use');
       const now = Math.floor(this.#clock.wallMs() / 1000);
       const group = this.metaServices.pick();
       const settings = new Map([...config].filter(([key]) => key !== GROUP_KEY));

@@ -81,7 +81,7 @@ export class RegionCache {
 
   /** Copies the metadata of a received message so that it can be retained. */
   own(meta: metapb.Region): RegionMeta {
-    return own(this.tree, meta);
+    return new RegionMeta(meta, this.tree.shared(latin1(meta.startKey)), this.tree.shared(latin1(meta.endKey)));
   }
 
   /** Records a region that a store has reported. */
@@ -158,10 +158,6 @@ export class RegionCache {
 
 function idsInWayOf(tree: RegionTree, region: RegionInfo): number[] {
   return [region, ...tree.scan(region.startKey, region.endKey)].map(({ meta }) => meta.id);
-}
-
-function own(tree: RegionTree, meta: metapb.Region): RegionMeta {
-  return new RegionMeta(meta, tree.shared(latin1(meta.startKey)), tree.shared(latin1(meta.endKey)));
 }
 
 /** Returns whether the change would affect the responses of other members. */

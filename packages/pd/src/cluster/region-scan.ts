@@ -96,3 +96,13 @@ export class Survey<T> {
     }
   }
 }
+
+/** Returns the first `limit` items, or all of them if `limit` is 0 or less. */
+export function take<T>(items: Iterable<T>, limit: number): T[] {
+  const taken: T[] = [];
+  for (const item of items) {
+    taken.push(item);
+    if (taken.length === limit) break;
+  }
+  return taken;
+}

@@ -12,6 +12,7 @@ import { Reader, Writer } from '@tessera/proto';
 import * as metapb from '@tessera/proto/metapb';
 import { FRAME_HEADER_BYTES, Frames, MAGIC } from './region-frames.ts';
 import type { RegionMeta } from './region-info.ts';
+import { take } from './region-scan.ts';
 import { readRegion } from './stored-region.ts';
 
 export interface StoredRegion {
@@ -209,11 +210,7 @@ export class RegionStorage {
 
   async #writeChanged(file: DiskFile): Promise<void> {
     const { regions, index } = this.#options;
-    const ids: number[] = [];
-    for (const id of this.#changed) {
-      ids.push(id);
-      if (ids.length === FRAME_REGIONS) break;
-    }
+    const ids = take(this.#changed, FRAME_REGIONS);
     const frame = new FrameWriter();
     for (const id of ids) {
       const region = regions.byId(id);

@@ -10,8 +10,9 @@ import {
   type UnkeptPromise,
   unkeptPromises,
 } from '@tessera/base/config';
+import { KEYSPACE_ID_MAX } from '@tessera/codec';
 import { masterKeyProblem } from '@tessera/encryption';
-import { KEYSPACE_NAME, MAX_KEYSPACE_ID } from '../state/keys.ts';
+import { KEYSPACE_NAME } from '../state/keys.ts';
 import {
   CONFIG_KEYS,
   type ConfigKey,
@@ -386,8 +387,8 @@ export function rebuiltKeyspaces(config: PdConfig): ReadonlyMap<number, string> 
     const [, name = '', digits] = /^(.*)=(\d+)$/.exec(entry) ?? [];
     const id = Number(digits);
     const isNew = name !== 'DEFAULT' && !names.has(id) && ![...names.values()].includes(name);
-    if (!KEYSPACE_NAME.test(name) || !(id >= 1 && id <= MAX_KEYSPACE_ID) || !isNew) {
-      const rule = `each entry must be name=id with a unique name and a unique ID from 1 to ${MAX_KEYSPACE_ID}`;
+    if (!KEYSPACE_NAME.test(name) || !(id >= 1 && id <= KEYSPACE_ID_MAX) || !isNew) {
+      const rule = `each entry must be name=id with a unique name and a unique ID from 1 to ${KEYSPACE_ID_MAX}`;
       throw new ConfigError(`rebuild-keyspaces: ${rule}, and DEFAULT needs none, got ${JSON.stringify(entry)}`);
     }
     names.set(id, name);

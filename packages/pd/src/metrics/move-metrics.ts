@@ -160,11 +160,7 @@ export function isolationOf(
   let groups: readonly (readonly number[])[] = [region.meta.peers.map(({ storeId }) => storeId)];
   for (const label of labels) {
     groups = groups.flatMap((stores) => {
-      const byValue = new Map<string, number[]>();
-      for (const store of stores) {
-        const value = labelOf(store, label);
-        byValue.set(value, [...(byValue.get(value) ?? []), store]);
-      }
+      const byValue = Map.groupBy(stores, (store) => labelOf(store, label));
       // A store without the label could be in any location.
       const unknown = byValue.get('') ?? [];
       byValue.delete('');

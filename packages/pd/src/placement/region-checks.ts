@@ -9,13 +9,11 @@ export interface CheckContext {
   /** How many peers the region should have. */
   readonly replicasOf: (region: RegionInfo) => number;
   readonly stores: Stores;
-  /** A region above the oversized limits should have been split. One below `undersizedMib` may be merged. */
-  readonly oversizedMib: number;
-  readonly oversizedKeys: number;
+  /** A region up to this size may be merged. */
   readonly undersizedMib: number;
 }
 
-/** Defaults of TiKV: region-max-size 384 MiB, region-max-keys 3.84 million. */
+/** A region above these limits should have been split. They are TiKV's region-max-size and region-max-keys. */
 const OVERSIZED_MIB = 384;
 const OVERSIZED_KEYS = 3_840_000;
 
@@ -29,8 +27,6 @@ export function regionCheckContext(config: PdConfig, stores: Stores, rules: Rule
       return wanted.reduce((sum, { count }) => sum + count, 0) || maxReplicas;
     },
     stores,
-    oversizedMib: OVERSIZED_MIB,
-    oversizedKeys: OVERSIZED_KEYS,
     undersizedMib: config['schedule.max-merge-region-size'],
   };
 }
@@ -44,8 +40,8 @@ export const REGION_CHECKS: Readonly<Record<string, (region: RegionInfo, context
   'offline-peer': ({ meta }, { stores }) =>
     meta.peers.some(({ storeId }) => stores.get(storeId)?.meta.state !== metapb.StoreState.Up),
   'empty-region': ({ stats }) => stats.approximateSizeMib <= 1,
-  'oversized-region': ({ stats }, { oversizedMib, oversizedKeys }) =>
-    stats.approximateSizeMib >= oversizedMib || stats.approximateKeys >= oversizedKeys,
+  'oversized-region': ({ stats }) =>
+    stats.approximateSizeMib >= OVERSIZED_MIB || stats.approximateKeys >= OVERSIZED_KEYS,
   'undersized-region': ({ stats }, { undersizedMib }) => stats.approximateSizeMib <= undersizedMib,
   'no-leader': ({ leader }) => leader === undefined,
 };

@@ -1,5 +1,5 @@
 /** Summarizes the replicas on the surviving stores after other stores were permanently lost. */
-import { type KeyRange, latin1 } from '@tessera/base';
+import { type KeyRange, latin1, partitionPoint } from '@tessera/base';
 import { type Peer, PeerRole, type Region } from '@tessera/proto/metapb';
 import type { PeerReport, StoreReport } from '@tessera/proto/pdpb';
 import { hasQuorumWithout } from '@tessera/raft';
@@ -72,12 +72,10 @@ function newestOf(regions: readonly (readonly Survivor[])[]): Survivor[] {
   const taken: { readonly span: KeyRange<string>; readonly survivor: Survivor }[] = [];
   for (const survivor of candidates) {
     const span = spanOf(survivor.region);
-    let at = taken.length;
-    for (let low = 0; low < at; ) {
-      const middle = (low + at) >> 1;
-      if ((taken[middle] as { span: KeyRange<string> }).span.startKey > span.startKey) at = middle;
-      else low = middle + 1;
-    }
+    const at = partitionPoint(
+      taken.length,
+      (i) => (taken[i] as { span: KeyRange<string> }).span.startKey <= span.startKey,
+    );
     const neighbours = [taken[at - 1], taken[at]];
     if (neighbours.some((other) => other !== undefined && overlap(other.span, span))) continue;
     taken.splice(at, 0, { span, survivor });

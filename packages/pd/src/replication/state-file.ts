@@ -30,7 +30,7 @@ export class StateFile {
 
   /** Writes the file if the state has changed. Never rejects; the next call retries a failed write. */
   async refresh(): Promise<void> {
-    const { kv, key, log } = this.#options;
+    const { disk, directory, kv, key, log } = this.#options;
     const value = kv.get(key)?.value;
     if (value === undefined || this.#writing) return;
     const { async_start_ms: _, ...state } = JSON.parse(fromUtf8(value)) as {
@@ -40,17 +40,12 @@ export class StateFile {
     if (state.state_id === this.#written) return;
     this.#writing = true;
     try {
-      await this.#write(utf8(JSON.stringify(state)));
+      await replaceFile(disk, `${directory}/${NAME}`, utf8(JSON.stringify(state)));
       this.#written = state.state_id;
     } catch (error) {
       log.warn?.('failed to write DR_STATE', { error: describeError(error) });
     } finally {
       this.#writing = false;
     }
-  }
-
-  async #write(content: Uint8Array): Promise<void> {
-    const { disk, directory } = this.#options;
-    await replaceFile(disk, `${directory}/${NAME}`, content);
   }
 }

@@ -6,6 +6,7 @@
 import { must } from '@tessera/base';
 import type { Clock } from '@tessera/env';
 import * as resource from '@tessera/proto/resource_manager';
+import { NULL_KEYSPACE } from '../cluster/gc.ts';
 import type { PdStorage } from '../state/pd-storage.ts';
 import { ServiceLimits } from './service-limits.ts';
 import { type Grant, TokenBucket, UNLIMITED_BURST } from './token-bucket.ts';
@@ -25,8 +26,6 @@ function invalid(what: string): ResourceGroupError {
   return new ResourceGroupError(`[PD:resourcemanager:ErrInvalidGroup]invalid group settings, please check ${what}`);
 }
 
-/** The keyspace ID for clusters without keyspaces and for clients that specify none. */
-export const NULL_KEYSPACE = 0xffff_ffff;
 const DEFAULT_GROUP = 'default';
 const UNLIMITED_RATE = 0x7fff_ffff;
 const MIDDLE_PRIORITY = 8;

@@ -3,7 +3,7 @@ import { GrpcError, Status } from '@tessera/grpc';
 import * as metapb from '@tessera/proto/metapb';
 import * as pdpb from '@tessera/proto/pdpb';
 import { invalidBootstrap } from '../cluster/cluster.ts';
-import { Failure, unknown } from '../cluster/failure.ts';
+import { ALREADY_BOOTSTRAPPED, Failure, unknown } from '../cluster/failure.ts';
 import { formatVersion } from '../cluster/version.ts';
 import type { LeaderContext } from '../context.ts';
 import type { Rpc } from './rpc.ts';
@@ -20,8 +20,7 @@ export function registerClusterService(rpc: Rpc, pd: LeaderContext): void {
 
   rpc.pd(PD.IsBootstrapped, () => ({ bootstrapped: cluster.bootstrapped }));
   rpc.pd(PD.Bootstrap, async (request) => {
-    if (cluster.bootstrapped)
-      return new Failure(pdpb.ErrorType.ALREADY_BOOTSTRAPPED, 'cluster is already bootstrapped');
+    if (cluster.bootstrapped) return ALREADY_BOOTSTRAPPED;
     const problem = invalidBootstrap(request);
     const { store, region } = request;
     if (problem !== undefined || store === undefined || region === undefined) {

@@ -6,18 +6,16 @@ import { parseGcSafePoint } from '../cluster/gc-records.ts';
 import { notFound } from '../cluster/keyspaces.ts';
 import type { LeaderContext } from '../context.ts';
 import { keyRange } from '../state/txn.ts';
-import { CLUSTER_MISMATCH_STATUS, type Rpc } from './rpc.ts';
+import { idOf, type KeyspaceRef } from './keyspace-service.ts';
+import type { Rpc } from './rpc.ts';
 import { afterRequest, serveWatch } from './watch-stream.ts';
 
 const { PD } = pdpb;
 
-type KeyspaceRef = { readonly kind: string; readonly value: number | { readonly keyspaceId: number } } | undefined;
-
 export function registerKeyspaceGcService(rpc: Rpc, pd: LeaderContext): void {
   const { gc, keyspaces, storage } = pd;
   const known = (keyspace: KeyspaceRef): number | Failure => {
-    const value = keyspace?.value ?? 0;
-    const id = typeof value === 'number' ? value : value.keyspaceId;
+    const id = idOf(keyspace);
     return keyspaces.byId(id) === undefined ? notFound(`id ${id}`) : id;
   };
   rpc.pd(PD.GetGCSafePointV2, ({ keyspace }) => {
@@ -47,11 +45,7 @@ export function registerKeyspaceGcService(rpc: Rpc, pd: LeaderContext): void {
   rpc.stream(PD.WatchGCSafePointV2, (call) =>
     afterRequest((bytes) => {
       const { header, revision } = pdpb.WatchGCSafePointV2Request.decode(bytes);
-      const mismatch = rpc.mismatch(header);
-      if (mismatch !== undefined) {
-        call.finish(CLUSTER_MISMATCH_STATUS, mismatch);
-        return undefined;
-      }
+      if (rpc.rejectsCluster(call, header)) return undefined;
       const prefix = utf8(pd.keys.keyspaceGcSafePointPrefix);
       const options = {
         ...keyRange(prefix, prefixEnd(prefix)),

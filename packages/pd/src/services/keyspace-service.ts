@@ -5,14 +5,16 @@ import { Failure } from '../cluster/failure.ts';
 import { notFound } from '../cluster/keyspaces.ts';
 import type { LeaderContext } from '../context.ts';
 import { keyRange } from '../state/txn.ts';
-import { CLUSTER_MISMATCH_STATUS, type Rpc } from './rpc.ts';
+import type { Rpc } from './rpc.ts';
 import { afterRequest, serveWatch } from './watch-stream.ts';
 
 const { Keyspace } = keyspacepb;
 
-type KeyspaceRef = { readonly kind: string; readonly value: number | { readonly keyspaceId: number } } | undefined;
+export type KeyspaceRef =
+  | { readonly kind: string; readonly value: number | { readonly keyspaceId: number } }
+  | undefined;
 
-function idOf(ref: KeyspaceRef): number {
+export function idOf(ref: KeyspaceRef): number {
   if (ref === undefined) return 0;
   return typeof ref.value === 'number' ? ref.value : ref.value.keyspaceId;
 }
@@ -34,11 +36,7 @@ export function registerKeyspaceService(rpc: Rpc, pd: LeaderContext): void {
 
   rpc.stream(Keyspace.WatchKeyspaces, (call) =>
     afterRequest((bytes) => {
-      const mismatch = rpc.mismatch(keyspacepb.WatchKeyspacesRequest.decode(bytes).header);
-      if (mismatch !== undefined) {
-        call.finish(CLUSTER_MISMATCH_STATUS, mismatch);
-        return undefined;
-      }
+      if (rpc.rejectsCluster(call, keyspacepb.WatchKeyspacesRequest.decode(bytes).header)) return undefined;
       const prefix = fromLatin1(pd.keys.keyspaceMetaPrefix);
       call.send(keyspacepb.WatchKeyspacesResponse, { header: rpc.header, keyspaces: keyspaces.all() });
       const options = {

@@ -4,9 +4,10 @@ import type { Clock } from '@tessera/env';
 import * as pdpb from '@tessera/proto/pdpb';
 import { Failure, unknown } from '../cluster/failure.ts';
 import type { RegionInfo } from '../cluster/region-info.ts';
+import { take } from '../cluster/region-scan.ts';
 import type { RegionTree } from '../cluster/region-tree.ts';
 import type { RegionQuery } from '../metrics/timed-metrics.ts';
-import { CLUSTER_MISMATCH_STATUS, type Rpc } from './rpc.ts';
+import type { Rpc } from './rpc.ts';
 
 const { PD } = pdpb;
 export const NOT_FOUND = new Failure(pdpb.ErrorType.REGION_NOT_FOUND, 'region not found');
@@ -58,22 +59,11 @@ export function registerRegionLookups(rpc: Rpc, known: KnownRegions): void {
   rpc.stream(PD.QueryRegion, (call) => ({
     message: (bytes) => {
       const request = pdpb.QueryRegionRequest.decode(bytes);
-      const mismatch = rpc.mismatch(request.header);
-      if (mismatch !== undefined) call.finish(CLUSTER_MISMATCH_STATUS, mismatch);
-      else call.send(pdpb.QueryRegionResponse, queryRegions(rpc, known, request));
+      if (rpc.rejectsCluster(call, request.header)) return;
+      call.send(pdpb.QueryRegionResponse, queryRegions(rpc, known, request));
     },
     halfClosed: () => call.finish(),
   }));
-}
-
-/** A `limit` of 0 or less returns all regions. */
-function take(regions: Iterable<RegionInfo>, limit: number): RegionInfo[] {
-  const taken: RegionInfo[] = [];
-  for (const region of regions) {
-    taken.push(region);
-    if (taken.length === limit) break;
-  }
-  return taken;
 }
 
 function batchScan(

@@ -2,11 +2,8 @@
  * Implements ScatterRegion for many regions: starts the operators, and retries the regions that cannot be scattered at
  * once.
  */
-import { type Clock, sleep } from '@tessera/env';
-import type { Cluster } from '../cluster/cluster.ts';
-import type { IdAllocator } from '../cluster/id-allocator.ts';
-import type { Metrics } from '../metrics/metrics.ts';
-import type { Coordinator } from '../schedule/coordinator.ts';
+import { sleep } from '@tessera/env';
+import type { PdContext } from '../context.ts';
 
 const PAUSE_MS = 200;
 /** As in TiKV PD, a region that has not been scattered after this many rounds fails. */
@@ -23,14 +20,7 @@ export interface ScatterOutcome {
 }
 
 export async function scatterRegions(
-  context: {
-    readonly cluster: Cluster;
-    readonly scheduling: Coordinator;
-    readonly clock: Clock;
-    readonly ids: IdAllocator;
-    readonly metrics: Metrics;
-    readonly closing: AbortSignal;
-  },
+  context: PdContext,
   regionIds: readonly number[],
   group: string,
   retryLimit: number,
@@ -56,11 +46,7 @@ export async function scatterRegions(
   return { percentage: total === 0 ? 100 : Math.floor((100 * done) / total), failures };
 }
 
-function scatterOne(
-  { cluster, scheduling }: { readonly cluster: Cluster; readonly scheduling: Coordinator },
-  regionId: number,
-  group: string,
-): string | undefined {
+function scatterOne({ cluster, scheduling }: PdContext, regionId: number, group: string): string | undefined {
   const region = cluster.regions.tree.byId(regionId);
   if (region === undefined) return `region ${regionId} not found`;
   const spec = scheduling.scatterer.scatter(scheduling.view(), region, group);

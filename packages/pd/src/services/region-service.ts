@@ -5,7 +5,7 @@ import type { LeaderContext } from '../context.ts';
 import { HeartbeatQueue } from './heartbeat-queue.ts';
 import { RegionHeartbeatStream } from './region-heartbeat.ts';
 import { registerRegionLookups } from './region-lookup.ts';
-import { CLUSTER_MISMATCH_STATUS, type Rpc } from './rpc.ts';
+import type { Rpc } from './rpc.ts';
 
 const { PD } = pdpb;
 
@@ -32,14 +32,11 @@ function registerHeartbeats(rpc: Rpc, pd: LeaderContext): void {
   rpc.stream(PD.ReportBuckets, (call) => ({
     message: (bytes) => {
       const { header, buckets } = pdpb.ReportBucketsRequest.decode(bytes);
-      const mismatch = rpc.mismatch(header);
-      if (mismatch !== undefined) call.finish(CLUSTER_MISMATCH_STATUS, mismatch);
-      else if (buckets !== undefined) {
-        pd.cluster.regions.reportBuckets(buckets);
-        const storeId = pd.cluster.regions.tree.byId(buckets.regionId)?.leader?.storeId ?? 0;
-        pd.metrics.bucketReport(storeId, buckets.periodInMs);
-        for (const { degree } of pd.hotBuckets.report(buckets)) pd.metrics.reports.bucket(degree);
-      }
+      if (rpc.rejectsCluster(call, header) || buckets === undefined) return;
+      pd.cluster.regions.reportBuckets(buckets);
+      const storeId = pd.cluster.regions.tree.byId(buckets.regionId)?.leader?.storeId ?? 0;
+      pd.metrics.bucketReport(storeId, buckets.periodInMs);
+      for (const { degree } of pd.hotBuckets.report(buckets)) pd.metrics.reports.bucket(degree);
     },
     halfClosed: () => call.reply(pdpb.ReportBucketsResponse, { header: rpc.header }),
   }));

@@ -11,8 +11,9 @@ import type { ServerCall, StreamReceiver } from '@tessera/grpc';
 import type * as metapb from '@tessera/proto/metapb';
 import * as pdpb from '@tessera/proto/pdpb';
 import type { RegionInfo } from '../cluster/region-info.ts';
+import { take } from '../cluster/region-scan.ts';
 import type { PdContext } from '../context.ts';
-import { CLUSTER_MISMATCH_STATUS, type Rpc } from './rpc.ts';
+import type { Rpc } from './rpc.ts';
 
 /** The maximum number of regions per message. Encoding them takes about half a millisecond. */
 const BATCH = 128;
@@ -77,11 +78,7 @@ class SyncStream implements StreamReceiver {
 
   message(bytes: Uint8Array): void {
     const { header, startIndex } = pdpb.SyncRegionRequest.decode(bytes);
-    const mismatch = this.#rpc.mismatch(header);
-    if (mismatch !== undefined) {
-      this.#call.finish(CLUSTER_MISMATCH_STATUS, mismatch);
-      return;
-    }
+    if (this.#rpc.rejectsCluster(this.#call, header)) return;
     const { history } = this.#pd.regions;
     if (startIndex > 0 && history.reaches(startIndex)) this.#index = startIndex;
     else this.#startFullSync();
@@ -113,11 +110,7 @@ class SyncStream implements StreamReceiver {
   }
 
   #sendFullSyncBatch(cursor: string): void {
-    const regions: RegionInfo[] = [];
-    for (const region of this.#pd.regions.tree.scan(cursor)) {
-      regions.push(region);
-      if (regions.length === BATCH) break;
-    }
+    const regions = take(this.#pd.regions.tree.scan(cursor), BATCH);
     this.#cursor = regions.length === BATCH ? regions.at(-1)?.endKey || undefined : undefined;
     if (regions.length > 0) this.#send(this.#sentRegions, regions);
     this.#sentRegions += regions.length;

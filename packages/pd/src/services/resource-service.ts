@@ -1,8 +1,9 @@
 /** resource_manager.ResourceManager: resource groups, and the request units that clients acquire from them. */
 import { GrpcError, type ServerCall, Status, type StreamReceiver } from '@tessera/grpc';
 import * as resource from '@tessera/proto/resource_manager';
+import { NULL_KEYSPACE } from '../cluster/gc.ts';
 import type { PdContext } from '../context.ts';
-import { NULL_KEYSPACE, ResourceGroupError, type ResourceGroups } from '../resource/resource-groups.ts';
+import { ResourceGroupError, type ResourceGroups } from '../resource/resource-groups.ts';
 import type { Rpc } from './rpc.ts';
 
 const { ResourceManager } = resource;

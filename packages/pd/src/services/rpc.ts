@@ -69,6 +69,13 @@ export class Rpc {
     return got === this.#clusterId ? undefined : `mismatch cluster id, need ${this.#clusterId} but got ${got}`;
   }
 
+  /** Fails a streaming call if its request has a wrong cluster ID, and returns whether it did. */
+  rejectsCluster(call: ServerCall, header: WithRequestHeader['header']): boolean {
+    const mismatch = this.mismatch(header);
+    if (mismatch !== undefined) call.finish(CLUSTER_MISMATCH_STATUS, mismatch);
+    return mismatch !== undefined;
+  }
+
   /** Registers a unary method of PD's own services, whose requests and responses have headers. */
   pd<Q extends WithRequestHeader, QI, R, RI extends WithResponseHeader>(
     method: Method<Q, QI, R, RI>,

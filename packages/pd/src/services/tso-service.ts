@@ -13,7 +13,7 @@ import { unknown } from '../cluster/failure.ts';
 import type { TsoConsumer, TsoError } from '../cluster/tso.ts';
 import type { LeaderContext } from '../context.ts';
 import { readHex } from '../state/pd-storage.ts';
-import { CLUSTER_MISMATCH_STATUS, type Rpc } from './rpc.ts';
+import type { Rpc } from './rpc.ts';
 
 const { PD } = pdpb;
 
@@ -60,10 +60,8 @@ class TsoStream implements StreamReceiver, TsoConsumer {
 
   message(bytes: Uint8Array): void {
     const request = pdpb.TsoRequest.decode(bytes);
-    const mismatch = this.#rpc.mismatch(request.header);
-    if (mismatch !== undefined) {
-      this.#call.finish(CLUSTER_MISMATCH_STATUS, mismatch);
-    } else if (request.dcLocation !== '' && request.dcLocation !== 'global') {
+    if (this.#rpc.rejectsCluster(this.#call, request.header)) return;
+    if (request.dcLocation !== '' && request.dcLocation !== 'global') {
       this.#call.finish(Status.INVALID_ARGUMENT, `unknown dc_location ${JSON.stringify(request.dcLocation)}`);
     } else {
       if (request.header?.callerId === STORE_CALLER_ID) this.#pd.witnesses?.noteRequestOfStore();

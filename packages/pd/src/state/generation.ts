@@ -7,8 +7,8 @@
  * cluster ID, so all members of a Raft group agree on it, however far they lag.
  */
 import { fromUtf8, utf8 } from '@tessera/base';
-import { PD_KEYS } from '@tessera/codec';
-import { CLUSTER_ID_KEY, Keys, MAX_KEYSPACE_ID } from './keys.ts';
+import { KEYSPACE_ID_MAX, PD_KEYS } from '@tessera/codec';
+import { CLUSTER_ID_KEY, Keys } from './keys.ts';
 import { nextKeyspaceId } from './keyspace-ids.ts';
 import type { MvccKv } from './mvcc-kv.ts';
 import { readU64, u64Bytes } from './stored-values.ts';
@@ -66,7 +66,7 @@ export function skipAhead(kv: MvccKv, keys: Keys, reservedUntilMs: number): Writ
   const limitMs = Math.max(savedMs, Math.floor(reservedUntilMs));
   const ageSeconds = savedMs === 0 ? 0 : (limitMs - savedMs) / 1000;
   const keyspaceId = nextKeyspaceId(kv, keys) + SKIPPED_KEYSPACE_IDS;
-  const moreKeyspaceIds = Math.min(ageSeconds * KEYSPACE_IDS_PER_SECOND, Math.max(0, MAX_KEYSPACE_ID - keyspaceId) / 2);
+  const moreKeyspaceIds = Math.min(ageSeconds * KEYSPACE_IDS_PER_SECOND, Math.max(0, KEYSPACE_ID_MAX - keyspaceId) / 2);
   return [
     [keys.allocId, u64Bytes(read(keys.allocId) + BigInt(SKIPPED_IDS + Math.ceil(ageSeconds * IDS_PER_SECOND)))],
     [keys.keyspaceIdFloor, u64Bytes(BigInt(keyspaceId + Math.ceil(moreKeyspaceIds)))],

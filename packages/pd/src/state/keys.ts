@@ -3,7 +3,6 @@
 export const CLUSTER_ID_KEY = '/pd/cluster_id';
 export const GLOBAL_CONFIG_PATH = '/global/config/';
 
-export const MAX_KEYSPACE_ID = 0xff_ffff;
 export const KEYSPACE_NAME = /^[-A-Za-z0-9_]{1,20}$/;
 
 /**

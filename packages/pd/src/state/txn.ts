@@ -5,7 +5,7 @@
  * `checkTxn` rejects requests that are invalid in any state, before they are proposed. `applyTxn` runs inside the state
  * machine and rejects requests that the current state does not allow. A rejected transaction changes nothing.
  */
-import { copyBytes, fromLatin1, latin1 } from '@tessera/base';
+import { copyBytes, EMPTY_BYTES, fromLatin1, latin1 } from '@tessera/base';
 import * as etcd from '@tessera/proto/etcdserverpb';
 import type * as mvccpb from '@tessera/proto/mvccpb';
 import type { Leases } from './leases.ts';
@@ -289,7 +289,7 @@ function matches(compare: etcd.Compare, version: KeyVersion | undefined): boolea
   let difference: number;
   switch (compare.target) {
     case etcd.Compare_CompareTarget.VALUE:
-      difference = Buffer.compare(version?.value ?? NO_BYTES, union?.kind === 'value' ? union.value : NO_BYTES);
+      difference = Buffer.compare(version?.value ?? EMPTY_BYTES, union?.kind === 'value' ? union.value : EMPTY_BYTES);
       break;
     case etcd.Compare_CompareTarget.CREATE:
       difference = (version?.createRevision ?? 0) - (union?.kind === 'createRevision' ? union.value : 0);
@@ -322,5 +322,3 @@ function matches(compare: etcd.Compare, version: KeyVersion | undefined): boolea
       return false;
   }
 }
-
-const NO_BYTES = new Uint8Array(0);
