@@ -7,12 +7,13 @@
  *   hash "DB:ID"    field "Table:ID"   a table of that database
  */
 
-import { concatBytes, fromUtf8, prefixEnd, utf8 } from '@tessera/base';
+import { concatBytes, prefixEnd, successor, utf8 } from '@tessera/base';
 import type { Client } from '@tessera/client';
 import { inspectorOf } from '@tessera/client/extension';
 import type { Inspector } from '@tessera/client/inspector';
 import { encodeBytes } from '@tessera/codec';
 import type { TableName } from '@tessera/dashboard/api';
+import { parseStored } from '@tessera/pd/service-host';
 
 /** Limits the work of one request, because the definition of a table takes several kilobytes. */
 const ENTRIES_MAX = 10_000;
@@ -65,18 +66,10 @@ async function* hashValues(
   const end = prefixEnd(start);
   for (;;) {
     const page = await inspector.scan({ start, end }, PAGE_ENTRIES);
-    yield* entriesOf(page.map(({ value }) => parsed(value)));
+    // The value of a locked key is empty, and is skipped.
+    yield* entriesOf(page.map(({ value }) => parseStored(value)));
     const last = page[PAGE_ENTRIES - 1];
     if (last === undefined) return;
-    start = concatBytes(last.key, Uint8Array.of(0));
-  }
-}
-
-/** The value of a locked key is empty. */
-function parsed(value: Uint8Array): unknown {
-  try {
-    return JSON.parse(fromUtf8(value));
-  } catch {
-    return undefined;
+    start = successor(last.key);
   }
 }
