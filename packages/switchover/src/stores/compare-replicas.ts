@@ -11,7 +11,7 @@
  */
 
 import { allRawKeys, type BulkCluster, isVersionedKey, Retry } from '@tessera/backup/cluster';
-import { compareBytes, concatBytes, equalBytes, type KeyRange, successor, toHex } from '@tessera/base';
+import { compareBytes, copyBytes, equalBytes, type KeyRange, successor, toHex } from '@tessera/base';
 import { decodeBytes, findEncodedEnd, keyAtBoundary, type RawApi } from '@tessera/codec';
 import { sleep } from '@tessera/env';
 import type { GrpcClient } from '@tessera/grpc';
@@ -27,7 +27,6 @@ const CALL = { timeoutMs: 70_000 };
 const PAGE_KEYS = 256;
 /** The pauses between repeated reads. Their sum allows for store clocks that disagree on when a key expires. */
 const PAUSES_MS = [0, 100, 200, 400, 800, 1600];
-const NO_KEY = new Uint8Array(0);
 /** TiKV's coprocessor has no unbounded ranges. This key follows all keys of the default maximum size. */
 const AFTER_ALL_KEYS = new Uint8Array(8193).fill(0xff);
 const V2_RAW_KEYS: KeyRange = allRawKeys(2);
@@ -208,7 +207,7 @@ class RegionComparer {
     );
     const failed = kvs.find(({ error }) => error !== undefined);
     if (failed !== undefined) throw new Retry(`store ${peer.storeId}: ${failed.error?.abort || 'a scan failed'}`);
-    return kvs.map(({ key }) => concatBytes(key, NO_KEY));
+    return kvs.map(({ key }) => copyBytes(key));
   }
 
   async #read<R extends { readonly regionError: errorpb.Error | undefined }>(

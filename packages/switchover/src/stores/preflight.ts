@@ -1,7 +1,16 @@
 /** Checks, without changing anything, whether a cluster can be migrated safely. */
 
 import { type BulkCluster, hasChangefeeds, runConcurrently } from '@tessera/backup/cluster';
-import { describeError, formatSize, parseDurationMs, parseSize, prefixEnd, SINCE, utf8 } from '@tessera/base';
+import {
+  describeError,
+  EMPTY_BYTES,
+  formatSize,
+  parseDurationMs,
+  parseSize,
+  prefixEnd,
+  SINCE,
+  utf8,
+} from '@tessera/base';
 import { PD_KEYS } from '@tessera/codec';
 import { MetaStorage } from '@tessera/proto/meta_storagepb';
 import { error, type PreflightFinding, warning } from '../findings.ts';
@@ -60,7 +69,6 @@ const TIKV_ELECTION_MS_MIN = 10_000;
  * (`SINCE.sharedRegions`).
  */
 const KEY_OF_FIRST_SAFE_RELEASE = 'gc.ratio-threshold';
-const NO_KEY = new Uint8Array(0);
 
 export function storeText({ id, implementation, address }: StoreInfo): string {
   return `store ${id} (${IMPLEMENTATION_NAMES[implementation]}, ${address})`;
@@ -284,7 +292,7 @@ async function checkRegions(
   to: Implementation,
 ): Promise<PreflightFinding<Check>[]> {
   const findings: PreflightFinding<Check>[] = [];
-  const regions = await cluster.regions(NO_KEY, NO_KEY);
+  const regions = await cluster.regions(EMPTY_BYTES, EMPTY_BYTES);
   const witnessed = regions.find(({ peers }) => peers.some(({ isWitness }) => isWitness));
   if (witnessed !== undefined) {
     const text = `region ${witnessed.id} has a witness peer, which Tessera does not support`;

@@ -13,7 +13,7 @@
  */
 
 import { BulkCluster, type PdRecord, Retry, readRawApi, runConcurrently, SafePoint } from '@tessera/backup/cluster';
-import { compareBytes, isBeforeEnd } from '@tessera/base';
+import { compareBytes, EMPTY_BYTES, isBeforeEnd } from '@tessera/base';
 import type { Client } from '@tessera/client';
 import { sleep } from '@tessera/env';
 import { type Peer, PeerRole, type Region } from '@tessera/proto/metapb';
@@ -34,7 +34,6 @@ const STALL_MS = 10 * 60_000;
 /** Each comparison keeps one core busy on every replica, so few run at a time. */
 const CONCURRENT_REGIONS = 4;
 const DIFFERENCES_MAX = 10;
-const NO_KEY = new Uint8Array(0);
 
 export type SwitchoverEvent =
   | { readonly kind: 'step' | 'warning'; readonly message: string }
@@ -83,7 +82,7 @@ export class StoreSwitchover implements Disposable {
     const stores = await this.#admin.stores();
     const implementations = new Map(stores.map(({ id, implementation }) => [id, implementation]));
     const regions = { tikv: 0, tessera: 0, mixed: 0 };
-    for (const { peers } of await this.#cluster.regions(NO_KEY, NO_KEY)) {
+    for (const { peers } of await this.#cluster.regions(EMPTY_BYTES, EMPTY_BYTES)) {
       const [only, other] = new Set(peers.flatMap(({ storeId }) => implementations.get(storeId) ?? []));
       if (only !== undefined) regions[other === undefined ? only : 'mixed']++;
     }
@@ -358,9 +357,9 @@ export class StoreSwitchover implements Disposable {
 
   /** PD's list has a gap while only one half of a split has reported, and a region in the gap would be skipped. */
   async #allRegions(): Promise<Region[]> {
-    const regions = await this.#cluster.regions(NO_KEY, NO_KEY);
-    const starts = [...regions.map(({ startKey }) => startKey), NO_KEY];
-    const hasGap = starts.some((start, i) => compareBytes(start, regions[i - 1]?.endKey ?? NO_KEY) !== 0);
+    const regions = await this.#cluster.regions(EMPTY_BYTES, EMPTY_BYTES);
+    const starts = [...regions.map(({ startKey }) => startKey), EMPTY_BYTES];
+    const hasGap = starts.some((start, i) => compareBytes(start, regions[i - 1]?.endKey ?? EMPTY_BYTES) !== 0);
     if (regions.length === 0 || hasGap) throw new Retry("PD's regions do not cover all keys");
     return regions;
   }
