@@ -3,7 +3,7 @@
  * and rotates the data key.
  */
 import { describeError, type Logger } from '@tessera/base';
-import type { Disk, Env, Timer } from '@tessera/env';
+import { type Disk, type Env, replaceFile, type Timer } from '@tessera/env';
 import { type CipherMethod, type DataEncryptionMethod, EncryptionError, keyBytesOf } from './data-key.ts';
 import { EncryptedDisk } from './encrypted-disk.ts';
 import { FileCensus } from './file-census.ts';
@@ -13,7 +13,6 @@ import {
   markExposed,
   type UnlockedDictionary,
   unlockKeyDictionary,
-  writeKeyDictionary,
   wrongMasterKey,
 } from './key-dictionary.ts';
 import { type ExportedKeys, KeyRing } from './key-ring.ts';
@@ -204,7 +203,7 @@ export class Encryption {
     const { clock, disk, random } = this.#env;
     const startMs = clock.monotonicMs();
     const bytes = encodeKeyDictionary(keys, this.#master, random);
-    await writeKeyDictionary(disk, this.#directory, bytes);
+    await replaceFile(disk, `${this.#directory}/${KEY_DICTIONARY_NAME}`, bytes);
     this.#took('write', startMs);
     this.#dictionaryBytes = bytes.length;
   }

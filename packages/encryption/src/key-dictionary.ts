@@ -14,7 +14,7 @@
  * only after that.
  */
 import { crc32 } from 'node:zlib';
-import { type Disk, type Random, replaceFile } from '@tessera/env';
+import type { Random } from '@tessera/env';
 import { type DataKeyFields, EncryptionError, keyBytesOf, methodCode, methodOfCode } from './data-key.ts';
 import type { ExportedKeys } from './key-ring.ts';
 import {
@@ -167,9 +167,4 @@ export async function readKeyDictionary(
 export function wrongMasterKey(path: string): EncryptionError {
   const what = `${path} was encrypted with a different master key: check security.encryption.master-key`;
   return new EncryptionError('KV:Encryption:WrongMasterKey', what, { details: { path } });
-}
-
-/** Replaces the dictionary atomically. The new dictionary is durable when the promise resolves. */
-export async function writeKeyDictionary(disk: Disk, directory: string, bytes: Uint8Array): Promise<void> {
-  await replaceFile(disk, `${directory}/${KEY_DICTIONARY_NAME}`, bytes);
 }
