@@ -7,7 +7,7 @@ import type { Client } from '@tessera/client';
 import { createNodeEnv } from '@tessera/env/node';
 import type { Command } from 'commander';
 import { connectDetecting, type KeyKind } from '../common/connect-detecting.ts';
-import { addConnectionOptions } from '../common/connection-options.ts';
+import { addConnectionOptions, type CredentialFlags } from '../common/connection-options.ts';
 import { UsageError } from '../common/failure.ts';
 import { openDirectory } from '../common/open-directory.ts';
 import { apiVersionOption, KEYSPACE_HELP, keysOf, parseEndpoints, storeConfigOption } from '../common/options.ts';
@@ -18,16 +18,12 @@ export const CONNECT_MS = 20_000;
 /** The shutdown timeout after the first Ctrl-C. A forced exit is safe, because these commands also survive a crash. */
 const STOP_LIMIT_MS = 20_000;
 
-export interface DatabaseOptions {
+export interface DatabaseOptions extends CredentialFlags {
   readonly pd: string;
   readonly embedded?: string;
   readonly storeConfig?: string | undefined;
   readonly apiVersion?: string;
   readonly keyspace?: string;
-  readonly caPath?: string;
-  readonly certPath?: string;
-  readonly keyPath?: string;
-  readonly tokenFile?: string;
   /** The request timeout in seconds. */
   readonly timeout?: string | undefined;
   /** Set by commands that load data. All other commands reject an `--embedded` database or keyspace that is missing. */

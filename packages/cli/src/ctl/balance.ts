@@ -4,7 +4,7 @@ import { parsePositive } from '../common/options.ts';
 import { json, print } from '../common/terminal.ts';
 import { checkHex } from './key-text.ts';
 import { table } from './listing.ts';
-import { segment, withPd } from './pd-api.ts';
+import { ApiCommand, segment } from './pd-api.ts';
 import { isJson } from './session.ts';
 
 const PATH = '/balance-grants';
@@ -32,26 +32,24 @@ export function balanceCommand(): Command {
 }
 
 function showCommand(): Command {
-  return new Command('show').description('list all balance grants (default subcommand)').action((_, command: Command) =>
-    withPd(command, async (api, options) => {
-      const grants = await api.get<Readonly<Record<string, GrantJson>>>(PATH);
-      if (isJson(options)) return print(json(grants));
-      const rows = Object.entries(grants).map(([name, grant]) => [
-        name,
-        grant.start_key || '(first)',
-        grant.end_key || '(last)',
-        String(grant.moves_per_minute),
-        `${grant.lease_seconds} s`,
-      ]);
-      if (rows.length === 0) return print('no grants: leaders are not balanced while PD is unavailable');
-      print(table(['NAME', 'START KEY (HEX)', 'END KEY (HEX)', 'MOVES/MINUTE', 'LEASE'], rows));
-    }),
-  );
+  return new ApiCommand('show').description('list all balance grants (default subcommand)').apiAction(async (api) => {
+    const grants = await api.get<Readonly<Record<string, GrantJson>>>(PATH);
+    if (isJson(api.options)) return print(json(grants));
+    const rows = Object.entries(grants).map(([name, grant]) => [
+      name,
+      grant.start_key || '(first)',
+      grant.end_key || '(last)',
+      String(grant.moves_per_minute),
+      `${grant.lease_seconds} s`,
+    ]);
+    if (rows.length === 0) return print('no grants: leaders are not balanced while PD is unavailable');
+    print(table(['NAME', 'START KEY (HEX)', 'END KEY (HEX)', 'MOVES/MINUTE', 'LEASE'], rows));
+  });
 }
 
 function grantCommand(): Command {
   const count = (name: string) => (text: string) => parsePositive(name, text);
-  return new Command('grant')
+  return new ApiCommand('grant')
     .description('create or update a grant for leader balancing in a key range; stores are notified immediately')
     .argument('<name>', 'grant name')
     .option('--start-key <hex>', 'start of the range as a region key in hex; empty means the first key', checkHex, '')
@@ -68,20 +66,16 @@ function grantCommand(): Command {
       count('--lease-seconds'),
       3600,
     )
-    .action((name: string, { startKey, endKey, movesPerMinute, leaseSeconds }: GrantOptions, command: Command) =>
-      withPd(command, async (api) => {
-        const range = { start_key: startKey, end_key: endKey };
-        const body = { ...range, moves_per_minute: movesPerMinute, lease_seconds: leaseSeconds };
-        api.report(await api.post(`${PATH}/${segment(name)}`, body));
-      }),
-    );
+    .apiAction(async (api, name: string, { startKey, endKey, movesPerMinute, leaseSeconds }: GrantOptions) => {
+      const range = { start_key: startKey, end_key: endKey };
+      const body = { ...range, moves_per_minute: movesPerMinute, lease_seconds: leaseSeconds };
+      api.report(await api.post(`${PATH}/${segment(name)}`, body));
+    });
 }
 
 function revokeCommand(): Command {
-  return new Command('revoke')
+  return new ApiCommand('revoke')
     .description('revoke a balance grant; a store that PD cannot reach keeps it until its lease expires')
     .argument('<name>', 'grant name')
-    .action((name: string, _, command: Command) =>
-      withPd(command, async (api) => api.report(await api.delete(`${PATH}/${segment(name)}`))),
-    );
+    .apiAction(async (api, name: string) => api.report(await api.delete(`${PATH}/${segment(name)}`)));
 }

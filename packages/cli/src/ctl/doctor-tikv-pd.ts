@@ -2,10 +2,10 @@
 import { parseSize } from '@tessera/base';
 import { physicalMsOf } from '@tessera/codec/timestamp';
 import type { Problem } from '@tessera/dashboard/api';
-import type { PdApi } from './pd-api.ts';
+import type { PdApi, StoreMeta } from './pd-api.ts';
 
 interface StoreJson {
-  readonly store: { readonly id: number; readonly address: string; readonly state_name: string };
+  readonly store: StoreMeta;
   readonly status: { readonly capacity?: string; readonly available?: string; readonly slow_score?: number };
 }
 

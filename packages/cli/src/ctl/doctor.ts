@@ -3,12 +3,12 @@
 import { setTimeout } from 'node:timers/promises';
 import { describeError, TesseraError } from '@tessera/base';
 import { type ClusterEvent, type Overview, type Problem, REGIONS_NOT_CHECKED } from '@tessera/dashboard/api';
-import { Command } from 'commander';
+import type { Command } from 'commander';
 import { UsageError } from '../common/failure.ts';
 import { json, print, visible } from '../common/terminal.ts';
 import { problemsUnderTikvPd } from './doctor-tikv-pd.ts';
 import { table } from './listing.ts';
-import { type PdApi, withPd } from './pd-api.ts';
+import { ApiCommand, type PdApi } from './pd-api.ts';
 import { isJson, timeoutOf, withPdOf } from './session.ts';
 
 const LEVELS = { bad: 'critical', warn: 'warning', info: 'info' } as const;
@@ -16,35 +16,30 @@ const SURVEY_ATTEMPTS = 60;
 const SURVEY_POLL_MS = 1000;
 
 export function doctorCommand(): Command {
-  return new Command('doctor')
+  return new ApiCommand('doctor')
     .description(
       'list the problems of the cluster and their remedies; the exit code is 1 if any is critical or a warning',
     )
     .option('--ignore-warnings', 'exit with code 1 only for critical problems')
-    .action(({ ignoreWarnings }: { readonly ignoreWarnings?: boolean }, command: Command) =>
-      withPd(command, async (api, options) => {
-        // This fails at once if no member is reachable, whereas a client would keep trying.
-        const isTikv = await api.isTikvPd();
-        const ofClient = await problemsOfClient(api);
-        const reporting = isTikv ? problemsUnderTikvPd(api, Date.now()) : problemsOfConsole(api);
-        const reported = await reporting.catch((error: unknown) => {
-          // A PD that has no leader cannot report anything else.
-          if (ofClient.length === 0 || !(error instanceof TesseraError) || error.code !== 'CLI:PdRefused') throw error;
-          return [];
-        });
-        const problems = [...ofClient, ...reported];
-        const found = problems.map(({ level, what, todo }) => ({ level: LEVELS[level], problem: what, remedy: todo }));
-        if (isJson(options)) print(json({ problems: found }));
-        else if (found.length === 0) print('no problems found');
-        else
-          for (const { level, problem, remedy } of found) print(`${level}: ${visible(problem)}\n  ${visible(remedy)}`);
-        const { length } = found.filter(
-          ({ level }) => level === 'critical' || (level === 'warning' && !ignoreWarnings),
-        );
-        if (length > 0)
-          throw new TesseraError('CLI:Unhealthy', `found ${length} ${length === 1 ? 'problem' : 'problems'}`);
-      }),
-    );
+    .apiAction(async (api, { ignoreWarnings }: { readonly ignoreWarnings?: boolean }) => {
+      // This fails at once if no member is reachable, whereas a client would keep trying.
+      const isTikv = await api.isTikvPd();
+      const ofClient = await problemsOfClient(api);
+      const reporting = isTikv ? problemsUnderTikvPd(api, Date.now()) : problemsOfConsole(api);
+      const reported = await reporting.catch((error: unknown) => {
+        // A PD that has no leader cannot report anything else.
+        if (ofClient.length === 0 || !(error instanceof TesseraError) || error.code !== 'CLI:PdRefused') throw error;
+        return [];
+      });
+      const problems = [...ofClient, ...reported];
+      const found = problems.map(({ level, what, todo }) => ({ level: LEVELS[level], problem: what, remedy: todo }));
+      if (isJson(api.options)) print(json({ problems: found }));
+      else if (found.length === 0) print('no problems found');
+      else for (const { level, problem, remedy } of found) print(`${level}: ${visible(problem)}\n  ${visible(remedy)}`);
+      const { length } = found.filter(({ level }) => level === 'critical' || (level === 'warning' && !ignoreWarnings));
+      if (length > 0)
+        throw new TesseraError('CLI:Unhealthy', `found ${length} ${length === 1 ? 'problem' : 'problems'}`);
+    });
 }
 
 /** Does what every client does first: it finds the leader of PD, and obtains a timestamp. */
@@ -81,19 +76,17 @@ async function problemsOfConsole(api: PdApi): Promise<readonly Problem[]> {
 }
 
 export function eventsCommand(): Command {
-  return new Command('events')
+  return new ApiCommand('events')
     .description('list recent failovers, repairs, and changes of members, settings and users, the oldest first')
-    .action((_, command: Command) =>
-      withPd(command, async (api, options) => {
-        const events = (await api.get<ClusterEvent[]>('/dashboard/api/events')).reverse();
-        if (isJson(options)) return print(json(events));
-        const rows = events.map(({ atMs, kind, user = '', what }) => [
-          new Date(atMs).toISOString().replace(/\.\d+/, ''),
-          kind,
-          user,
-          visible(what),
-        ]);
-        print(rows.length === 0 ? 'there are no events' : table(['TIME', 'KIND', 'USER', 'EVENT'], rows));
-      }),
-    );
+    .apiAction(async (api) => {
+      const events = (await api.get<ClusterEvent[]>('/dashboard/api/events')).reverse();
+      if (isJson(api.options)) return print(json(events));
+      const rows = events.map(({ atMs, kind, user = '', what }) => [
+        new Date(atMs).toISOString().replace(/\.\d+/, ''),
+        kind,
+        user,
+        visible(what),
+      ]);
+      print(rows.length === 0 ? 'there are no events' : table(['TIME', 'KIND', 'USER', 'EVENT'], rows));
+    });
 }

@@ -6,6 +6,7 @@ import { fromLatin1, latin1, silentLogger, TesseraError, toHex } from '@tessera/
 import {
   EncryptedDisk,
   EncryptionError,
+  type ExportedKeys,
   FILE_HEADER_BYTES,
   inspectFileHeader,
   KeyRing,
@@ -70,15 +71,17 @@ function parseMasterKey(text: string): MasterKeyConfig {
 
 /** Returns the disk for reading the store's files. It decrypts them if a master key is given. */
 async function diskOf({ dataDir, masterKey }: KeyOptions): Promise<Disk> {
-  const env = createNodeEnv({ log: silentLogger });
-  const { disk, random } = env;
+  const { disk, random } = createNodeEnv({ log: silentLogger });
   if (masterKey === undefined) return new EncryptedDisk(disk, new KeyRing(), random, silentLogger);
   if (dataDir === undefined)
     throw new UsageError('--master-key needs --data-dir, the directory that contains key.dict');
-  const keys = await readKeyDictionary(env, dataDir, parseMasterKey(masterKey));
-  if (keys === undefined)
-    throw new UsageError(`${dataDir} contains no key.dict: check --data-dir and that the store is encrypted`);
-  return new EncryptedDisk(disk, KeyRing.from(keys), random, silentLogger);
+  return new EncryptedDisk(disk, KeyRing.from(await readKeys(dataDir, masterKey)), random, silentLogger);
+}
+
+async function readKeys(dataDir: string, masterKey: string): Promise<ExportedKeys> {
+  const keys = await readKeyDictionary(createNodeEnv({ log: silentLogger }), dataDir, parseMasterKey(masterKey));
+  if (keys !== undefined) return keys;
+  throw new UsageError(`${dataDir} contains no key.dict: check --data-dir and that the store is encrypted`);
 }
 
 /** Runs `work` on the files. If a file is encrypted and no key was given, the error names the missing options. */
@@ -274,12 +277,7 @@ export function encryptionMetaCommand(): Command {
       if (options.masterKey === undefined || options.dataDir === undefined) {
         throw new UsageError('dump-key needs --data-dir and --master-key');
       }
-      const env = createNodeEnv({ log: silentLogger });
-      const found = await readKeyDictionary(env, options.dataDir, parseMasterKey(options.masterKey));
-      if (found === undefined)
-        throw new UsageError(
-          `${options.dataDir} contains no key.dict: check --data-dir and that the store is encrypted`,
-        );
+      const found = await readKeys(options.dataDir, options.masterKey);
       for (const { id, method, createdMs, exposed } of found.keys) {
         const current = id === found.currentId ? ', current' : '';
         print(`key ${id}: ${method}, made ${new Date(createdMs).toISOString()}${exposed ? ', exposed' : ''}${current}`);

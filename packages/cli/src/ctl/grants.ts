@@ -26,7 +26,7 @@ export type GrantFlags = KeyForm & { readonly admin?: boolean } & {
 const ALL_TABLES = Uint8Array.of(0x74, 0x80, 0, 1);
 const TABLE_PREFIX_BYTES = 9;
 
-export function withGrantOptions(command: Command): Command {
+export function withGrantOptions<C extends Command>(command: C): C {
   const add = (flags: string, about: string): void => {
     const option = new Option(flags, `grant ${about}; repeatable`);
     if (option.optional) option.preset('');

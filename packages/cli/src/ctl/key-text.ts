@@ -18,7 +18,7 @@ export interface KeyForm {
 }
 
 /** Adds the {@link KeyForm} options. `things` names what they apply to, such as "keys and values". */
-export function withKeyForm(command: Command, things: string): Command {
+export function withKeyForm<C extends Command>(command: C, things: string): C {
   return command
     .option('--hex', `use hex encoding for ${things}`)
     .option('--escaped', `use escape sequences in ${things}: \\n, \\\\, \\001 for the byte 1`);

@@ -2,7 +2,7 @@
 import { Command } from 'commander';
 import { json, print } from '../common/terminal.ts';
 import { table } from './listing.ts';
-import { withPd } from './pd-api.ts';
+import { ApiCommand } from './pd-api.ts';
 import { isJson } from './session.ts';
 
 const KEYSPACES = '/pd/api/v2/keyspaces';
@@ -14,24 +14,18 @@ interface Keyspace {
 }
 
 export function keyspaceCommand(): Command {
-  const list = new Command('list')
-    .description('list all keyspaces (default subcommand)')
-    .action((_, command: Command) =>
-      withPd(command, async (api, options) => {
-        const { keyspaces } = await api.get<{ keyspaces: Keyspace[] }>(KEYSPACES);
-        const rows = keyspaces.map(({ id, name, state }) => [String(id), name, state]);
-        print(isJson(options) ? json(keyspaces) : table(['ID', 'NAME', 'STATE'], rows));
-      }),
-    );
-  const create = new Command('create')
+  const list = new ApiCommand('list').description('list all keyspaces (default subcommand)').apiAction(async (api) => {
+    const { keyspaces } = await api.get<{ keyspaces: Keyspace[] }>(KEYSPACES);
+    const rows = keyspaces.map(({ id, name, state }) => [String(id), name, state]);
+    print(isJson(api.options) ? json(keyspaces) : table(['ID', 'NAME', 'STATE'], rows));
+  });
+  const create = new ApiCommand('create')
     .description('create a keyspace')
     .argument('<name>', 'keyspace name')
-    .action((name: string, _, command: Command) =>
-      withPd(command, async (api, options) => {
-        const keyspace = await api.post<Keyspace>(KEYSPACES, { name });
-        print(isJson(options) ? json(keyspace) : `created keyspace ${keyspace.name} with ID ${keyspace.id}`);
-      }),
-    );
+    .apiAction(async (api, name: string) => {
+      const keyspace = await api.post<Keyspace>(KEYSPACES, { name });
+      print(isJson(api.options) ? json(keyspace) : `created keyspace ${keyspace.name} with ID ${keyspace.id}`);
+    });
   return new Command('keyspace')
     .description('list and create the keyspaces of API V2')
     .addCommand(list, { isDefault: true })

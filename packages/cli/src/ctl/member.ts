@@ -2,12 +2,11 @@
 import { Command, InvalidArgumentError } from 'commander';
 import { json, print } from '../common/terminal.ts';
 import { table } from './listing.ts';
-import { type PdApi, segment, withPd } from './pd-api.ts';
-import { type CtlOptions, isJson } from './session.ts';
+import { ApiCommand, type PdApi, segment } from './pd-api.ts';
+import { isJson } from './session.ts';
 
 interface MemberJson {
   readonly name?: string;
-  readonly member_id: number;
   readonly client_urls?: readonly string[];
   readonly peer_urls?: readonly string[];
   readonly leader_priority?: number;
@@ -24,12 +23,12 @@ export function memberCommand(): Command {
 }
 
 function showCommand(): Command {
-  return new Command('show')
+  return new ApiCommand('show')
     .description('list all PD members with their role and health (default subcommand)')
-    .action((_, command: Command) => withPd(command, show));
+    .apiAction(show);
 }
 
-async function show(api: PdApi, options: CtlOptions): Promise<void> {
+async function show(api: PdApi): Promise<void> {
   const { members, leader } = await api.get<{ members: MemberJson[]; leader: MemberJson | null }>('/members');
   const health = await api.get<{ name: string; health: boolean; disk?: string }[]>('/health');
   const shown = members.map((member) => ({
@@ -43,7 +42,7 @@ async function show(api: PdApi, options: CtlOptions): Promise<void> {
     version: member.binary_version ?? '',
   }));
   shown.sort((a, b) => (a.name < b.name ? -1 : 1));
-  if (isJson(options)) return print(json(shown));
+  if (isJson(api.options)) return print(json(shown));
   const rows = shown.map((member) => [
     member.name,
     member.clientUrls.join(','),
@@ -55,18 +54,16 @@ async function show(api: PdApi, options: CtlOptions): Promise<void> {
 }
 
 function leaderCommand(): Command {
-  const showLeader = new Command('show')
+  const showLeader = new ApiCommand('show')
     .description('show the PD leader')
-    .action((_, command: Command) => withPd(command, async (api) => print(json(await api.get('/leader')))));
-  const resign = new Command('resign')
+    .apiAction(async (api) => print(json(await api.get('/leader'))));
+  const resign = new ApiCommand('resign')
     .description('make the PD leader step down so that another member takes over')
-    .action((_, command: Command) => withPd(command, async (api) => api.report(await api.post('/leader/resign'))));
-  const transfer = new Command('transfer')
+    .apiAction(async (api) => api.report(await api.post('/leader/resign')));
+  const transfer = new ApiCommand('transfer')
     .description('transfer PD leadership to a member')
     .argument('<name>', 'member name')
-    .action((name: string, _, command: Command) =>
-      withPd(command, async (api) => api.report(await api.post(`/leader/transfer/${segment(name)}`))),
-    );
+    .apiAction(async (api, name: string) => api.report(await api.post(`/leader/transfer/${segment(name)}`)));
   return new Command('leader')
     .description('show or transfer PD leadership')
     .addCommand(showLeader)
@@ -76,12 +73,10 @@ function leaderCommand(): Command {
 
 function deleteCommand(): Command {
   const by = (what: 'name' | 'id'): Command =>
-    new Command(what)
+    new ApiCommand(what)
       .description(`remove a PD member by ${what}`)
       .argument(`<${what}>`, `member ${what}`)
-      .action((value: string, _, command: Command) =>
-        withPd(command, async (api) => api.report(await api.delete(`/members/${what}/${segment(value)}`))),
-      );
+      .apiAction(async (api, value: string) => api.report(await api.delete(`/members/${what}/${segment(value)}`)));
   return new Command('delete')
     .description('permanently remove a PD member; its data directory cannot be used again')
     .addCommand(by('name'))
@@ -89,7 +84,7 @@ function deleteCommand(): Command {
 }
 
 function priorityCommand(): Command {
-  return new Command('leader_priority')
+  return new ApiCommand('leader_priority')
     .description(
       'set the leader priority of a PD member; the available member with the highest priority becomes the leader',
     )
@@ -98,9 +93,7 @@ function priorityCommand(): Command {
       if (!/^-?\d{1,9}$/.test(text)) throw new InvalidArgumentError('Expected an integer.');
       return Number(text);
     })
-    .action((name: string, priority: number, _, command: Command) =>
-      withPd(command, async (api) =>
-        api.report(await api.post(`/members/name/${segment(name)}`, { 'leader-priority': priority })),
-      ),
+    .apiAction(async (api, name: string, priority: number) =>
+      api.report(await api.post(`/members/name/${segment(name)}`, { 'leader-priority': priority })),
     );
 }

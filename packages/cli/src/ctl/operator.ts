@@ -6,7 +6,7 @@ import { parseId, parsePositive, parseWord } from '../common/options.ts';
 import { json, print } from '../common/terminal.ts';
 import { checkHex } from './key-text.ts';
 import { table } from './listing.ts';
-import { type PdApi, withPd } from './pd-api.ts';
+import { ApiCommand, type PdApi, withPd } from './pd-api.ts';
 import { type CtlOptions, isJson } from './session.ts';
 
 interface OperatorJson {
@@ -75,65 +75,58 @@ const KINDS = ['leader', 'region', 'replica', 'hot-region', 'merge', 'split', 's
 const POLICIES = ['scan', 'approximate', 'usekey'];
 
 function showCommand(): Command {
-  return new Command('show')
+  return new ApiCommand('show')
     .description('list running operators')
     .option('--kind <kind>', `filter by a comma-separated list of operator kinds: ${KINDS.join(', ')}`, (text) =>
       text.split(',').map(parseWord(KINDS)).join(','),
     )
-    .action(({ kind }: { kind?: string }, command: Command) =>
-      withPd(command, async (api, options) => {
-        if (await api.isTikvPd()) return printDescriptions(await runningInTikvPd(api, kind?.split(',') ?? []), options);
-        const query = kind === undefined ? '' : `&kind=${encodeURIComponent(kind)}`;
-        printOperators(await api.get(`/operators?object${query}`), options);
-      }),
-    );
+    .apiAction(async (api, { kind }: { kind?: string }) => {
+      if (await api.isTikvPd())
+        return printDescriptions(await runningInTikvPd(api, kind?.split(',') ?? []), api.options);
+      const query = kind === undefined ? '' : `&kind=${encodeURIComponent(kind)}`;
+      printOperators(await api.get(`/operators?object${query}`), api.options);
+    });
 }
 
 function checkCommand(): Command {
-  return new Command('check')
+  return new ApiCommand('check')
     .description('show the running or most recent operator of a region, with its steps')
     .argument('<region>', 'region ID')
-    .action((region: string, _, command: Command) =>
-      withPd(command, async (api, options) => {
-        const operator = await api.get<OperatorJson | string>(`/operators/${parseId('region', region)}?object`);
-        if (isJson(options)) return print(json(operator));
-        if (typeof operator === 'string') return print(operator);
-        print(`${operator.desc} {${operator.brief}}: ${operator.status} after ${operator.duration_seconds} s`);
-        print(`because: ${operator.reason}`);
-        if (operator.outcome !== undefined) print(`ended: ${operator.outcome}`);
-        for (const [i, step] of operator.steps.entries()) {
-          const mark = i < operator.current_step ? 'done ' : i === operator.current_step ? '  -> ' : '     ';
-          print(`${mark}${i + 1}. ${step}`);
-        }
-      }),
-    );
+    .apiAction(async (api, region: string) => {
+      const operator = await api.get<OperatorJson | string>(`/operators/${parseId('region', region)}?object`);
+      if (isJson(api.options)) return print(json(operator));
+      if (typeof operator === 'string') return print(operator);
+      print(`${operator.desc} {${operator.brief}}: ${operator.status} after ${operator.duration_seconds} s`);
+      print(`because: ${operator.reason}`);
+      if (operator.outcome !== undefined) print(`ended: ${operator.outcome}`);
+      for (const [i, step] of operator.steps.entries()) {
+        const mark = i < operator.current_step ? 'done ' : i === operator.current_step ? '  -> ' : '     ';
+        print(`${mark}${i + 1}. ${step}`);
+      }
+    });
 }
 
 function historyCommand(): Command {
-  return new Command('history')
+  return new ApiCommand('history')
     .description('list the operators that finished in the last ten minutes, newest first')
     .option('--limit <count>', 'maximum number of operators to list', '50')
-    .action(({ limit }: { limit: string }, command: Command) =>
-      withPd(command, async (api, options) => {
-        const wanted = parsePositive('--limit', limit);
-        if (await api.isTikvPd()) return printDescriptions((await finishedInTikvPd(api)).slice(0, wanted), options);
-        printOperators((await api.get<OperatorJson[]>('/operators/records?object')).slice(0, wanted), options);
-      }),
-    );
+    .apiAction(async (api, { limit }: { limit: string }) => {
+      const wanted = parsePositive('--limit', limit);
+      if (await api.isTikvPd()) return printDescriptions((await finishedInTikvPd(api)).slice(0, wanted), api.options);
+      printOperators((await api.get<OperatorJson[]>('/operators/records?object')).slice(0, wanted), api.options);
+    });
 }
 
 function removeCommand(): Command {
-  return new Command('remove')
+  return new ApiCommand('remove')
     .description('cancel the operator of a region, or all operators')
     .argument('[region]', 'region ID')
     .option('--all', 'cancel all running operators')
-    .action((region: string | undefined, { all }: { all?: boolean }, command: Command) =>
-      withPd(command, async (api) => {
-        if ((region === undefined) === (all !== true)) throw new UsageError('specify either a region ID or --all');
-        const path = region === undefined ? '' : `/${parseId('region', region)}`;
-        api.report(await api.delete(`/operators${path}`));
-      }),
-    );
+    .apiAction(async (api, region: string | undefined, { all }: { all?: boolean }) => {
+      if ((region === undefined) === (all !== true)) throw new UsageError('specify either a region ID or --all');
+      const path = region === undefined ? '' : `/${parseId('region', region)}`;
+      api.report(await api.delete(`/operators${path}`));
+    });
 }
 
 /** Builds a command that creates an operator from IDs. `fields` are PD's field names, in command-line order. */
@@ -178,7 +171,7 @@ function addCommand(): Command {
 }
 
 function transferRegionCommand(): Command {
-  return new Command('transfer-region')
+  return new ApiCommand('transfer-region')
     .description('move the replicas of a region to exactly the given stores')
     .argument('<region>', 'region ID')
     .argument('<stores...>', 'IDs of the target stores')
@@ -187,20 +180,18 @@ function transferRegionCommand(): Command {
       'comma-separated role for each store, in the same order: leader, voter, follower or learner',
       '',
     )
-    .action((region: string, stores: string[], { roles }: { roles: string }, command: Command) =>
-      withPd(command, (api) =>
-        send(api, {
-          name: 'transfer-region',
-          region_id: parseId('region', region),
-          to_store_ids: stores.map((store) => parseId('store', store)),
-          peer_roles: roles.split(',').filter((role) => role !== ''),
-        }),
-      ),
+    .apiAction((api, region: string, stores: string[], { roles }: { roles: string }) =>
+      send(api, {
+        name: 'transfer-region',
+        region_id: parseId('region', region),
+        to_store_ids: stores.map((store) => parseId('store', store)),
+        peer_roles: roles.split(',').filter((role) => role !== ''),
+      }),
     );
 }
 
 function splitCommand(): Command {
-  return new Command('split-region')
+  return new ApiCommand('split-region')
     .description('split a region in half or at the given keys')
     .argument('<region>', 'region ID')
     .option(
@@ -210,43 +201,39 @@ function splitCommand(): Command {
       'approximate',
     )
     .option('--keys <keys>', 'comma-separated split keys in hex, for --policy usekey', '')
-    .action((region: string, { policy, keys }: { policy: string; keys: string }, command: Command) =>
-      withPd(command, (api) =>
-        send(api, {
-          name: 'split-region',
-          region_id: parseId('region', region),
-          policy,
-          keys: keys
-            .split(',')
-            .filter((key) => key !== '')
-            .map(checkHex),
-        }),
-      ),
+    .apiAction((api, region: string, { policy, keys }: { policy: string; keys: string }) =>
+      send(api, {
+        name: 'split-region',
+        region_id: parseId('region', region),
+        policy,
+        keys: keys
+          .split(',')
+          .filter((key) => key !== '')
+          .map(checkHex),
+      }),
     );
 }
 
 function mergeCommand(): Command {
-  return new Command('merge-region')
+  return new ApiCommand('merge-region')
     .description('merge a region into an adjacent region')
     .argument('<source>', 'ID of the region to merge')
     .argument('<target>', 'ID of the adjacent region to merge it into')
-    .action((source: string, target: string, _, command: Command) =>
-      withPd(command, (api) =>
-        send(api, {
-          name: 'merge-region',
-          source_region_id: parseId('source', source),
-          target_region_id: parseId('target', target),
-        }),
-      ),
+    .apiAction((api, source: string, target: string) =>
+      send(api, {
+        name: 'merge-region',
+        source_region_id: parseId('source', source),
+        target_region_id: parseId('target', target),
+      }),
     );
 }
 
 function scatterCommand(): Command {
-  return new Command('scatter-region')
+  return new ApiCommand('scatter-region')
     .description('scatter the replicas of a region across the stores')
     .argument('<region>', 'region ID')
     .option('--group <name>', 'scatter group; regions in the same group are distributed evenly', '')
-    .action((region: string, { group }: { group: string }, command: Command) =>
-      withPd(command, (api) => send(api, { name: 'scatter-region', region_id: parseId('region', region), group })),
+    .apiAction((api, region: string, { group }: { group: string }) =>
+      send(api, { name: 'scatter-region', region_id: parseId('region', region), group }),
     );
 }

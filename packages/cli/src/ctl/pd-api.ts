@@ -3,7 +3,7 @@
 import { TesseraError } from '@tessera/base';
 import type { Network } from '@tessera/env';
 import { type HttpOptions, type HttpResult, PdHttpClient, requestHttp } from '@tessera/pd-client/http';
-import type { Command } from 'commander';
+import { Command } from 'commander';
 import { parseEndpoints } from '../common/options.ts';
 import { json, print } from '../common/terminal.ts';
 import {
@@ -30,42 +30,53 @@ class RefusedError extends TesseraError {
   }
 }
 
+export interface StoreMeta {
+  readonly id: number;
+  readonly address: string;
+  readonly status_address?: string;
+  readonly state_name: string;
+}
+
 export class PdApi {
   readonly target: Pick<Target, 'options' | 'env'>;
-  readonly #options: CtlOptions;
+  readonly options: CtlOptions;
   readonly #network: Network;
   #http: PdHttpClient | undefined;
 
   constructor(target: Pick<Target, 'options' | 'env'>) {
     this.target = target;
     this.#network = target.env.network;
-    this.#options = target.options;
+    this.options = target.options;
   }
 
   /** Returns a ready-to-run `ctl` command line for the same cluster. */
   commandLine(...words: readonly string[]): string {
-    return ctlLine(this.#options, ...words);
+    return ctlLine(this.options, ...words);
   }
 
   /** Prints the outcome of a change, as `{ "message": ... }` if JSON output was requested. */
   report(message: string): void {
-    print(isJson(this.#options) ? json({ message }) : message);
+    print(isJson(this.options) ? json({ message }) : message);
   }
 
   /** Prints a follow-up command for people. JSON output has no such hints. */
   suggest(text: string, ...words: readonly string[]): void {
-    if (!isJson(this.#options)) print(`${text}: ${this.commandLine(...words)}`);
+    if (!isJson(this.options)) print(`${text}: ${this.commandLine(...words)}`);
+  }
+
+  /** Returns the stores that have not been removed. */
+  async stores(): Promise<StoreMeta[]> {
+    const { stores } = await this.get<{ stores: readonly { store: StoreMeta }[] }>('/stores');
+    return stores.map(({ store }) => store);
   }
 
   /** Reads `storage.api-version` from the status port of a store. Returns undefined if that is not possible. */
   async apiVersionOfStores(): Promise<1 | 2 | undefined> {
-    type Stores = { stores: readonly { store: { status_address?: string; state_name: string } }[] };
     const options = { ...this.#httpOptions(), timeoutMs: STATUS_TIMEOUT_MS };
     try {
-      const { stores } = await this.get<Stores>('/stores');
-      const found = stores.find(({ store }) => store.state_name === 'Up' && store.status_address);
-      if (found?.store.status_address === undefined) return undefined;
-      const { text } = await requestHttp(this.#network, found.store.status_address, '/config', options);
+      const found = (await this.stores()).find((store) => store.state_name === 'Up' && store.status_address);
+      if (found?.status_address === undefined) return undefined;
+      const { text } = await requestHttp(this.#network, found.status_address, '/config', options);
       const version = (JSON.parse(text) as { storage?: Record<string, unknown> }).storage?.['api-version'];
       return version === 1 || version === 2 ? version : undefined;
     } catch {
@@ -104,13 +115,13 @@ export class PdApi {
   }
 
   async #request<T>(method: string, path: string, body?: unknown): Promise<T> {
-    this.#http ??= new PdHttpClient(this.#network, parseEndpoints(this.#options.pd), () => this.#httpOptions());
+    this.#http ??= new PdHttpClient(this.#network, parseEndpoints(this.options.pd), () => this.#httpOptions());
     const target = /^\/(pd|dashboard)\//.test(path) ? path : V1 + path;
     return this.#read<T>(path, await this.#http.request(method, target, body));
   }
 
   #httpOptions(): HttpOptions {
-    return { tls: tlsOptions(this.#options), token: tokenOf(this.#options), timeoutMs: timeoutOf(this.#options) };
+    return { tls: tlsOptions(this.options), token: tokenOf(this.options), timeoutMs: timeoutOf(this.options) };
   }
 
   #read<T>(path: string, { status, text }: HttpResult): T {
@@ -146,6 +157,14 @@ export async function withPd(
 ): Promise<void> {
   await using target = await openTarget(command);
   await action(new PdApi(target), target.options);
+}
+
+/** A command that uses PD's HTTP API. */
+export class ApiCommand extends Command {
+  /** Like `action`, but the handler first receives the API that the global options describe. */
+  apiAction<Arguments extends unknown[]>(handler: (api: PdApi, ...args: Arguments) => Promise<void>): this {
+    return this.action((...args) => withPd(this, (api) => handler(api, ...(args as Arguments))));
+  }
 }
 
 /** Encodes `text` as one URL path segment. */

@@ -8,7 +8,7 @@ import { keysOf, parseId, parseLabels, parsePositive } from '../common/options.t
 import { json, print } from '../common/terminal.ts';
 import { type KeyForm, readKey, withKeyForm } from './key-text.ts';
 import { namespaceKeys, tableKeys } from './named-keys.ts';
-import { type PdApi, segment, withPd } from './pd-api.ts';
+import { ApiCommand, type PdApi, segment, withPd } from './pd-api.ts';
 import { checkApiVersion, keyspacePrefixOf, withDetectedVersion } from './region-key.ts';
 import type { CtlOptions } from './session.ts';
 
@@ -38,13 +38,11 @@ export function placementRulesCommand(): Command {
 }
 
 function switchCommand(name: string, value: boolean): Command {
-  return new Command(name)
+  return new ApiCommand(name)
     .description(
       value ? 'enable placement rules' : 'disable placement rules, so that only max-replicas and location-labels apply',
     )
-    .action((_, command: Command) =>
-      withPd(command, async (api) => api.report(await api.post('/config', { [SWITCH]: String(value) }))),
-    );
+    .apiAction(async (api) => api.report(await api.post('/config', { [SWITCH]: String(value) })));
 }
 
 function pathOf({ group, id, region, detail }: RuleQuery): string {
@@ -60,7 +58,7 @@ function pathOf({ group, id, region, detail }: RuleQuery): string {
   return id === undefined ? `${RULES}/group/${segment(group)}` : `/config/rule/${segment(group)}/${segment(id)}`;
 }
 
-function withQuery(command: Command): Command {
+function withQuery<C extends Command>(command: C): C {
   return command
     .option('--group <id>', 'select the rules of this group')
     .option('--id <id>', 'select the rule with this ID (requires --group)')
@@ -68,50 +66,42 @@ function withQuery(command: Command): Command {
 }
 
 function showCommand(): Command {
-  return withQuery(new Command('show').description('show placement rules in the order in which they apply'))
+  return withQuery(new ApiCommand('show').description('show placement rules in the order in which they apply'))
     .option('--detail', 'with --region, also show which peers satisfy each rule')
-    .action((query: RuleQuery, command: Command) =>
-      withPd(command, async (api) => print(json(await api.get(pathOf(query))))),
-    );
+    .apiAction(async (api, query: RuleQuery) => print(json(await api.get(pathOf(query)))));
 }
 
 function loadCommand(): Command {
-  return withQuery(new Command('load').description('write placement rules to a JSON file for editing'))
+  return withQuery(new ApiCommand('load').description('write placement rules to a JSON file for editing'))
     .option('--out <file>', 'output file', 'rules.json')
-    .action((query: RuleQuery, command: Command) =>
-      withPd(command, async (api) => {
-        const found = await api.get<unknown>(pathOf(query));
-        await writeJson(query.out ?? '', Array.isArray(found) ? found : [found]);
-        api.report(`rules saved to file ${query.out}`);
-      }),
-    );
+    .apiAction(async (api, query: RuleQuery) => {
+      const found = await api.get<unknown>(pathOf(query));
+      await writeJson(query.out ?? '', Array.isArray(found) ? found : [found]);
+      api.report(`rules saved to file ${query.out}`);
+    });
 }
 
 function saveCommand(): Command {
-  return new Command('save')
+  return new ApiCommand('save')
     .description('apply the placement rules in a JSON file; rules with a count of 0 are deleted')
     .option('--in <file>', 'input file', 'rules.json')
-    .action((options: { in: string }, command: Command) =>
-      withPd(command, async (api) => {
-        const rules = await readJson(options.in);
-        if (!Array.isArray(rules)) throw new UsageError(`${options.in} must contain a JSON array of rules`);
-        const operations = rules.map((rule: { count?: number }) => ({
-          ...rule,
-          action: (rule.count ?? 0) === 0 ? 'del' : 'add',
-        }));
-        api.report(await api.post(`${RULES}/batch`, operations));
-      }),
-    );
+    .apiAction(async (api, options: { in: string }) => {
+      const rules = await readJson(options.in);
+      if (!Array.isArray(rules)) throw new UsageError(`${options.in} must contain a JSON array of rules`);
+      const operations = rules.map((rule: { count?: number }) => ({
+        ...rule,
+        action: (rule.count ?? 0) === 0 ? 'del' : 'add',
+      }));
+      api.report(await api.post(`${RULES}/batch`, operations));
+    });
 }
 
 function groupCommand(): Command {
-  const show = new Command('show')
+  const show = new ApiCommand('show')
     .description('show one rule group or all rule groups')
     .argument('[id]', 'rule group ID')
-    .action((id: string | undefined, _, command: Command) =>
-      withPd(command, async (api) =>
-        print(json(await api.get(id === undefined ? '/config/rule_groups' : `/config/rule_group/${segment(id)}`))),
-      ),
+    .apiAction(async (api, id: string | undefined) =>
+      print(json(await api.get(id === undefined ? '/config/rule_groups' : `/config/rule_group/${segment(id)}`))),
     );
   const set = new Command('set')
     .description('set the index and the override flag of a rule group')
@@ -134,59 +124,47 @@ function groupCommand(): Command {
 
 /** Deletes a rule group and all its rules. */
 function deleteCommand(): Command {
-  return new Command('delete')
+  return new ApiCommand('delete')
     .description('delete a rule group and all its rules')
     .argument('<id>', 'rule group ID')
     .option('--regexp', 'treat the ID as a regular expression and delete all matching groups')
-    .action((id: string, { regexp }: { regexp?: boolean }, command: Command) =>
-      withPd(command, async (api) =>
-        api.report(await api.delete(`${BUNDLE}/${segment(id)}${regexp === true ? '?regexp' : ''}`)),
-      ),
+    .apiAction(async (api, id: string, { regexp }: { regexp?: boolean }) =>
+      api.report(await api.delete(`${BUNDLE}/${segment(id)}${regexp === true ? '?regexp' : ''}`)),
     );
 }
 
 function bundleCommand(): Command {
-  const get = new Command('get')
+  const get = new ApiCommand('get')
     .description('show a rule group and its rules')
     .argument('<id>', 'rule group ID')
     .option('--out <file>', 'write the bundle to this file instead of standard output')
-    .action((id: string, { out }: { out?: string }, command: Command) =>
-      withPd(command, async (api) => {
-        const bundle = await api.get(`${BUNDLE}/${segment(id)}`);
-        if (out === undefined) return print(json(bundle));
-        await writeJson(out, bundle);
-        api.report(`rule group saved to file ${out}`);
-      }),
-    );
-  const set = new Command('set')
+    .apiAction(async (api, id: string, { out }: { out?: string }) => {
+      const bundle = await api.get(`${BUNDLE}/${segment(id)}`);
+      if (out === undefined) return print(json(bundle));
+      await writeJson(out, bundle);
+      api.report(`rule group saved to file ${out}`);
+    });
+  const set = new ApiCommand('set')
     .description('replace a rule group and its rules with the bundle in a JSON file')
     .option('--in <file>', 'input file', 'group.json')
-    .action((options: { in: string }, command: Command) =>
-      withPd(command, async (api) => {
-        const bundle = (await readJson(options.in)) as { group_id?: unknown } | null;
-        if (typeof bundle?.group_id !== 'string') throw new UsageError(`${options.in} must have a group_id`);
-        api.report(await api.post(`${BUNDLE}/${segment(bundle.group_id)}`, bundle));
-      }),
-    );
-  const load = new Command('load')
+    .apiAction(async (api, options: { in: string }) => {
+      const bundle = (await readJson(options.in)) as { group_id?: unknown } | null;
+      if (typeof bundle?.group_id !== 'string') throw new UsageError(`${options.in} must have a group_id`);
+      api.report(await api.post(`${BUNDLE}/${segment(bundle.group_id)}`, bundle));
+    });
+  const load = new ApiCommand('load')
     .description('write all rule groups and their rules to a JSON file')
     .option('--out <file>', 'output file', 'rules.json')
-    .action(({ out }: { out: string }, command: Command) =>
-      withPd(command, async (api) => {
-        await writeJson(out, await api.get(BUNDLE));
-        api.report(`rules saved to file ${out}`);
-      }),
-    );
-  const save = new Command('save')
+    .apiAction(async (api, { out }: { out: string }) => {
+      await writeJson(out, await api.get(BUNDLE));
+      api.report(`rules saved to file ${out}`);
+    });
+  const save = new ApiCommand('save')
     .description('replace all rule groups and rules with those in a JSON file')
     .option('--in <file>', 'input file', 'rules.json')
     .option('--partial', 'keep the groups that are not in the file')
-    .action((options: { in: string; partial?: boolean }, command: Command) =>
-      withPd(command, async (api) =>
-        api.report(
-          await api.post(`${BUNDLE}${options.partial === true ? '?partial' : ''}`, await readJson(options.in)),
-        ),
-      ),
+    .apiAction(async (api, options: { in: string; partial?: boolean }) =>
+      api.report(await api.post(`${BUNDLE}${options.partial === true ? '?partial' : ''}`, await readJson(options.in))),
     );
   return new Command('rule-bundle')
     .description('manage rule bundles: a rule group and its rules, which are replaced as a unit')
@@ -226,7 +204,7 @@ interface Placing extends KeyForm {
 
 function placeCommand(): Command {
   return withKeyForm(
-    new Command('place').description(
+    new ApiCommand('place').description(
       'place a keyspace, namespace, table or key prefix on the stores that have the given labels',
     ),
     'the prefix',
@@ -237,32 +215,30 @@ function placeCommand(): Command {
     .option('--table <table>', 'name of the table, or ID of the TiDB table, whose rows and indexes to place')
     .requiredOption('--labels <labels>', 'labels that the stores must have, such as zone=eu', parseLabels)
     .option('--replicas <count>', 'number of replicas', (text) => parsePositive('--replicas', text), 3)
-    .action((name: string, placing: Placing, command: Command) =>
-      withPd(command, async (api, options) => {
-        const { labels, replicas } = placing;
-        const ranges = await rangesOf(api, options, placing);
-        const replication = await api.get<Readonly<Record<string, string>>>('/config/replicate');
-        const locationLabels = (replication['location-labels'] ?? '').split(',').filter((label) => label !== '');
-        const isolationLevel = replication['isolation-level'] ?? '';
-        // Replicas that are confined to one zone cannot be isolated by zone, or by any level above it.
-        const belowLevel = locationLabels.slice(locationLabels.indexOf(isolationLevel));
-        const canIsolate = isolationLevel !== '' && !belowLevel.some((label) => label in labels);
-        const rules = ranges.map(({ id, start, end }) => ({
-          group_id: name,
-          id,
-          start_key: toHex(start),
-          end_key: toHex(end),
-          role: 'voter',
-          count: replicas,
-          label_constraints: Object.entries(labels).map(([key, value]) => ({ key, op: 'in', values: [value] })),
-          location_labels: locationLabels,
-          isolation_level: canIsolate ? isolationLevel : '',
-        }));
-        // The group applies after the default rule and overrides it.
-        const group = { group_id: name, group_index: 1, group_override: true, rules };
-        api.report(await api.post(`${BUNDLE}/${segment(name)}`, group));
-      }),
-    );
+    .apiAction(async (api, name: string, placing: Placing) => {
+      const { labels, replicas } = placing;
+      const ranges = await rangesOf(api, api.options, placing);
+      const replication = await api.get<Readonly<Record<string, string>>>('/config/replicate');
+      const locationLabels = (replication['location-labels'] ?? '').split(',').filter((label) => label !== '');
+      const isolationLevel = replication['isolation-level'] ?? '';
+      // Replicas that are confined to one zone cannot be isolated by zone, or by any level above it.
+      const belowLevel = locationLabels.slice(locationLabels.indexOf(isolationLevel));
+      const canIsolate = isolationLevel !== '' && !belowLevel.some((label) => label in labels);
+      const rules = ranges.map(({ id, start, end }) => ({
+        group_id: name,
+        id,
+        start_key: toHex(start),
+        end_key: toHex(end),
+        role: 'voter',
+        count: replicas,
+        label_constraints: Object.entries(labels).map(([key, value]) => ({ key, op: 'in', values: [value] })),
+        location_labels: locationLabels,
+        isolation_level: canIsolate ? isolationLevel : '',
+      }));
+      // The group applies after the default rule and overrides it.
+      const group = { group_id: name, group_index: 1, group_override: true, rules };
+      api.report(await api.post(`${BUNDLE}/${segment(name)}`, group));
+    });
 }
 
 interface RuleRange {

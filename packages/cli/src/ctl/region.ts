@@ -7,7 +7,7 @@ import { keysOf, parseId, parsePositive, parseWord } from '../common/options.ts'
 import { json, print } from '../common/terminal.ts';
 import { checkHex, type KeyForm, readKey, withKeyForm } from './key-text.ts';
 import { mapped, printJsonArray, printTable, table } from './listing.ts';
-import { segment, withPd } from './pd-api.ts';
+import { ApiCommand, segment } from './pd-api.ts';
 import { hotCommand, kib } from './region-hot.ts';
 import { checkApiVersion, regionKeysOf, withDetectedVersion } from './region-key.ts';
 import { type CtlOptions, isJson, type PdClient, withPdClient } from './session.ts';
@@ -129,32 +129,28 @@ function printRegions(regions: readonly RegionJson[], options: CtlOptions): void
 }
 
 function showCommand(): Command {
-  return new Command('show')
+  return new ApiCommand('show')
     .description('show a region by ID')
     .argument('<region>', 'region ID')
-    .action((region: string, _, command: Command) =>
-      withPd(command, async (api, options) => {
-        printRegions([await api.get<RegionJson>(`/region/id/${parseId('region', region)}`)], options);
-      }),
-    );
+    .apiAction(async (api, region: string) => {
+      printRegions([await api.get<RegionJson>(`/region/id/${parseId('region', region)}`)], api.options);
+    });
 }
 
 function keyCommand(): Command {
-  return withKeyForm(new Command('key').description('show the region that contains a key'), 'the key')
+  return withKeyForm(new ApiCommand('key').description('show the region that contains a key'), 'the key')
     .argument('<key>', 'key, or - to read it from standard input')
     .option('--txn', 'treat the key as a transactional key instead of a raw key')
-    .action((key: string, form: KeyForm & { txn?: boolean }, command: Command) =>
-      withPd(command, async (api, options) => {
-        const keys = [await readKey(key, form)];
-        const detected = await withDetectedVersion(api, options, keys, form);
-        const [hex] = await regionKeysOf(api, detected, keys, form.txn === true);
-        printRegions([await api.get<RegionJson>(`/region/key/${hex}?format=hex`)], options);
-      }),
-    );
+    .apiAction(async (api, key: string, form: KeyForm & { txn?: boolean }) => {
+      const keys = [await readKey(key, form)];
+      const detected = await withDetectedVersion(api, api.options, keys, form);
+      const [hex] = await regionKeysOf(api, detected, keys, form.txn === true);
+      printRegions([await api.get<RegionJson>(`/region/key/${hex}?format=hex`)], api.options);
+    });
 }
 
 function storeCommand(): Command {
-  return new Command('store')
+  return new ApiCommand('store')
     .description('list the regions that have a replica on a store')
     .argument('<store>', 'store ID')
     .option(
@@ -163,27 +159,23 @@ function storeCommand(): Command {
       parseWord(['all', 'leader', 'learner', 'pending']),
       'all',
     )
-    .action((store: string, { type }: { type: string }, command: Command) =>
-      withPd(command, async (api, options) => {
-        const path = `/regions/store/${parseId('store', store)}?type=${segment(type)}`;
-        printRegions((await api.get<{ regions: RegionJson[] }>(path)).regions, options);
-      }),
-    );
+    .apiAction(async (api, store: string, { type }: { type: string }) => {
+      const path = `/regions/store/${parseId('store', store)}?type=${segment(type)}`;
+      printRegions((await api.get<{ regions: RegionJson[] }>(path)).regions, api.options);
+    });
 }
 
 const TOPS = ['size', 'keys', 'writeflow', 'readflow', 'version', 'confver', 'cpu'];
 
 function topCommand(): Command {
-  return new Command('top')
+  return new ApiCommand('top')
     .description('list the top regions by size, key count, traffic, epoch or CPU usage')
     .argument('<what>', `metric to sort by: ${TOPS.join(', ')}`, parseWord(TOPS))
     .option('--limit <count>', 'maximum number of regions to list', '16')
-    .action((what: string, { limit }: { limit: string }, command: Command) =>
-      withPd(command, async (api, options) => {
-        const path = `/regions/${segment(what)}?limit=${parsePositive('--limit', limit)}`;
-        printRegions((await api.get<{ regions: RegionJson[] }>(path)).regions, options);
-      }),
-    );
+    .apiAction(async (api, what: string, { limit }: { limit: string }) => {
+      const path = `/regions/${segment(what)}?limit=${parsePositive('--limit', limit)}`;
+      printRegions((await api.get<{ regions: RegionJson[] }>(path)).regions, api.options);
+    });
 }
 
 const CHECKS = [
@@ -200,34 +192,30 @@ const CHECKS = [
 ];
 
 function checkCommand(): Command {
-  return new Command('check')
+  return new ApiCommand('check')
     .description('list unhealthy regions, such as those with missing or down replicas')
     .argument('<what>', `condition to check for: ${CHECKS.join(', ')}`, parseWord(CHECKS))
-    .action((what: string, _, command: Command) =>
-      withPd(command, async (api, options) => {
-        printRegions((await api.get<{ regions: RegionJson[] }>(`/regions/check/${what}`)).regions, options);
-      }),
-    );
+    .apiAction(async (api, what: string) => {
+      printRegions((await api.get<{ regions: RegionJson[] }>(`/regions/check/${what}`)).regions, api.options);
+    });
 }
 
 function explainCommand(): Command {
-  return new Command('explain')
+  return new ApiCommand('explain')
     .description('explain how PD is scheduling a region, how it would schedule it, or why it takes no action')
     .argument('<region>', 'region ID')
-    .action((region: string, _, command: Command) =>
-      withPd(command, async (api, options) => {
-        const answer = await api.get<ExplainJson>(`/regions/explain/${parseId('region', region)}`);
-        if (isJson(options)) return print(json(answer));
-        print(answer.verdict);
-        const last = answer.last_operator;
-        if (last !== undefined)
-          print(`last operator: ${last.desc}, ${last.status}${last.outcome ? `: ${last.outcome}` : ''}`);
-      }),
-    );
+    .apiAction(async (api, region: string) => {
+      const answer = await api.get<ExplainJson>(`/regions/explain/${parseId('region', region)}`);
+      if (isJson(api.options)) return print(json(answer));
+      print(answer.verdict);
+      const last = answer.last_operator;
+      if (last !== undefined)
+        print(`last operator: ${last.desc}, ${last.status}${last.outcome ? `: ${last.outcome}` : ''}`);
+    });
 }
 
 function splitCommand(): Command {
-  const command = new Command('split').description(
+  const command = new ApiCommand('split').description(
     'split regions at the given keys, or split one region in half with --region',
   );
   return withKeyForm(command, 'keys')
@@ -240,35 +228,33 @@ function splitCommand(): Command {
       parseWord(['scan', 'approximate']),
       'approximate',
     )
-    .action((keys: string[], flags: KeyForm & { region?: string; policy: string; txn?: boolean }, command: Command) =>
-      withPd(command, async (api, options) => {
-        if (keys.length > 0 === (flags.region !== undefined))
-          throw new UsageError('specify either split keys or --region');
-        if (flags.region !== undefined) {
-          if (options.keyspace !== undefined || flags.txn === true) {
-            throw new UsageError('--keyspace and --txn apply to keys, and cannot be combined with --region');
-          }
-          const region_id = parseId('region', flags.region);
-          return api.report(await api.post('/operators', { name: 'split-region', region_id, policy: flags.policy }));
+    .apiAction(async (api, keys: string[], flags: KeyForm & { region?: string; policy: string; txn?: boolean }) => {
+      if (keys.length > 0 === (flags.region !== undefined))
+        throw new UsageError('specify either split keys or --region');
+      if (flags.region !== undefined) {
+        if (api.options.keyspace !== undefined || flags.txn === true) {
+          throw new UsageError('--keyspace and --txn apply to keys, and cannot be combined with --region');
         }
-        const userKeys: Uint8Array[] = [];
-        for (const key of keys) userKeys.push(await readKey(key, flags));
-        // Keys that are already encoded as region keys are valid boundaries in every API version.
-        const areRegionKeys = keysOf(options).apiVersion === 1 && flags.txn !== true && userKeys.every(isEncoded);
-        const detected = areRegionKeys ? options : await withDetectedVersion(api, options, userKeys, flags);
-        if (!areRegionKeys) await checkApiVersion(api, detected);
-        const split_keys = await regionKeysOf(api, detected, userKeys, flags.txn === true);
-        const answer = await api.post<{ 'processed-percentage': number; 'regions-id': number[] }>('/regions/split', {
-          split_keys,
-        });
-        const { 'processed-percentage': percentage, 'regions-id': regionIds } = answer;
-        print(isJson(options) ? json(answer) : `${percentage} % done, regions: ${regionIds.join(', ') || 'none'}`);
-        if (percentage < 100) {
-          const text = 'some regions were not split in time, because their leaders are busy or unavailable';
-          throw new TesseraError('CLI:Incomplete', `${text}; run the command again`);
-        }
-      }),
-    );
+        const region_id = parseId('region', flags.region);
+        return api.report(await api.post('/operators', { name: 'split-region', region_id, policy: flags.policy }));
+      }
+      const userKeys: Uint8Array[] = [];
+      for (const key of keys) userKeys.push(await readKey(key, flags));
+      // Keys that are already encoded as region keys are valid boundaries in every API version.
+      const areRegionKeys = keysOf(api.options).apiVersion === 1 && flags.txn !== true && userKeys.every(isEncoded);
+      const detected = areRegionKeys ? api.options : await withDetectedVersion(api, api.options, userKeys, flags);
+      if (!areRegionKeys) await checkApiVersion(api, detected);
+      const split_keys = await regionKeysOf(api, detected, userKeys, flags.txn === true);
+      const answer = await api.post<{ 'processed-percentage': number; 'regions-id': number[] }>('/regions/split', {
+        split_keys,
+      });
+      const { 'processed-percentage': percentage, 'regions-id': regionIds } = answer;
+      print(isJson(api.options) ? json(answer) : `${percentage} % done, regions: ${regionIds.join(', ') || 'none'}`);
+      if (percentage < 100) {
+        const text = 'some regions were not split in time, because their leaders are busy or unavailable';
+        throw new TesseraError('CLI:Incomplete', `${text}; run the command again`);
+      }
+    });
 }
 
 function isEncoded(key: Uint8Array): boolean {
@@ -280,57 +266,51 @@ function isEncoded(key: Uint8Array): boolean {
 }
 
 function scatterCommand(): Command {
-  return new Command('scatter')
+  return new ApiCommand('scatter')
     .description('distribute regions evenly across the stores, selected by ID or by key range')
     .argument('[regions...]', 'region IDs')
     .option('--start <key>', 'start of the key range, in hex')
     .option('--end <key>', 'end of the key range, in hex')
     .option('--group <name>', 'scatter group; regions in the same group are distributed evenly', '')
-    .action((regions: string[], flags: { start?: string; end?: string; group: string }, command: Command) =>
-      withPd(command, async (api, options) => {
-        const range = flags.start !== undefined || flags.end !== undefined;
-        if (regions.length > 0 === range) throw new UsageError('specify either region IDs or --start and --end');
-        const chosen = range
-          ? { start_key: checkHex(flags.start ?? ''), end_key: checkHex(flags.end ?? '') }
-          : { regions_id: regions.map((region) => parseId('region', region)) };
-        const answer = await api.post<{ 'processed-percentage': number; failures?: Record<string, string> }>(
-          '/regions/scatter',
-          { ...chosen, group: flags.group },
-        );
-        if (isJson(options)) return print(json(answer));
-        print(`${answer['processed-percentage']} % scattered`);
-        for (const [id, why] of Object.entries(answer.failures ?? {})) print(`region ${id}: ${why}`);
-      }),
-    );
+    .apiAction(async (api, regions: string[], flags: { start?: string; end?: string; group: string }) => {
+      const range = flags.start !== undefined || flags.end !== undefined;
+      if (regions.length > 0 === range) throw new UsageError('specify either region IDs or --start and --end');
+      const chosen = range
+        ? { start_key: checkHex(flags.start ?? ''), end_key: checkHex(flags.end ?? '') }
+        : { regions_id: regions.map((region) => parseId('region', region)) };
+      const answer = await api.post<{ 'processed-percentage': number; failures?: Record<string, string> }>(
+        '/regions/scatter',
+        { ...chosen, group: flags.group },
+      );
+      if (isJson(api.options)) return print(json(answer));
+      print(`${answer['processed-percentage']} % scattered`);
+      for (const [id, why] of Object.entries(answer.failures ?? {})) print(`region ${id}: ${why}`);
+    });
 }
 
 function transferLeaderCommand(): Command {
-  return new Command('transfer-leader')
+  return new ApiCommand('transfer-leader')
     .description('transfer the leadership of a region to another store')
     .argument('<region>', 'region ID')
     .argument('<store>', 'store ID')
-    .action((region: string, store: string, _, command: Command) =>
-      withPd(command, async (api) => {
-        const ids = { region_id: parseId('region', region), to_store_id: parseId('store', store) };
-        api.report(await api.post('/operators', { name: 'transfer-leader', ...ids }));
-      }),
-    );
+    .apiAction(async (api, region: string, store: string) => {
+      const ids = { region_id: parseId('region', region), to_store_id: parseId('store', store) };
+      api.report(await api.post('/operators', { name: 'transfer-leader', ...ids }));
+    });
 }
 
 function transferPeerCommand(): Command {
-  return new Command('transfer-peer')
+  return new ApiCommand('transfer-peer')
     .description('move a replica of a region from one store to another')
     .argument('<region>', 'region ID')
     .argument('<from>', 'ID of the source store')
     .argument('<to>', 'ID of the target store')
-    .action((region: string, from: string, to: string, _, command: Command) =>
-      withPd(command, async (api) => {
-        const ids = {
-          region_id: parseId('region', region),
-          from_store_id: parseId('from', from),
-          to_store_id: parseId('to', to),
-        };
-        api.report(await api.post('/operators', { name: 'transfer-peer', ...ids }));
-      }),
-    );
+    .apiAction(async (api, region: string, from: string, to: string) => {
+      const ids = {
+        region_id: parseId('region', region),
+        from_store_id: parseId('from', from),
+        to_store_id: parseId('to', to),
+      };
+      api.report(await api.post('/operators', { name: 'transfer-peer', ...ids }));
+    });
 }

@@ -1,7 +1,7 @@
 /** `ctl replication-mode`: selects whether a write commits on a majority of replicas or in two data centres. */
 import { Command } from 'commander';
 import { json, print } from '../common/terminal.ts';
-import { withPd } from './pd-api.ts';
+import { ApiCommand } from './pd-api.ts';
 import { isJson } from './session.ts';
 
 const MODE = 'dr-auto-sync';
@@ -36,42 +36,36 @@ export function replicationModeCommand(): Command {
 }
 
 function showCommand(): Command {
-  return new Command('show')
+  return new ApiCommand('show')
     .description('show the replication mode and its state (default subcommand)')
-    .action((_, command: Command) =>
-      withPd(command, async (api, options) => {
-        const status = await api.get<StatusJson>('/replication_mode/status');
-        if (isJson(options)) return print(json(status));
-        if (status.mode !== MODE) return print('majority: a write is committed when a majority of replicas has it');
-        const { label_key: label, state, total_regions: total, synced_regions: synced = 0 } = status[MODE];
-        const progress = total === undefined ? '' : `, ${synced} of ${total} regions are in sync`;
-        print(`${MODE} by the label ${label}\n${state}: ${MEANINGS[state] ?? ''}${progress}`);
-      }),
-    );
+    .apiAction(async (api) => {
+      const status = await api.get<StatusJson>('/replication_mode/status');
+      if (isJson(api.options)) return print(json(status));
+      if (status.mode !== MODE) return print('majority: a write is committed when a majority of replicas has it');
+      const { label_key: label, state, total_regions: total, synced_regions: synced = 0 } = status[MODE];
+      const progress = total === undefined ? '' : `, ${synced} of ${total} regions are in sync`;
+      print(`${MODE} by the label ${label}\n${state}: ${MEANINGS[state] ?? ''}${progress}`);
+    });
 }
 
 function drCommand(): Command {
-  return new Command(MODE)
+  return new ApiCommand(MODE)
     .description(
       'commit a write when both data centres have it; fall back to asynchronous replication if one is unavailable',
     )
     .requiredOption('--label <key>', 'key of the store label that identifies the data centre')
     .requiredOption('--primary <value>', 'label value of the primary data centre, which has the majority of voters')
     .requiredOption('--dr <value>', 'label value of the disaster recovery (DR) data centre')
-    .action(({ label, primary, dr }: { label: string; primary: string; dr: string }, command: Command) =>
-      withPd(command, async (api) => {
-        const body = { 'replication-mode': MODE, [MODE]: { 'label-key': label, primary, dr } };
-        api.report(await api.post('/config/replication-mode', body));
-      }),
-    );
+    .apiAction(async (api, { label, primary, dr }: { label: string; primary: string; dr: string }) => {
+      const body = { 'replication-mode': MODE, [MODE]: { 'label-key': label, primary, dr } };
+      api.report(await api.post('/config/replication-mode', body));
+    });
 }
 
 function majorityCommand(): Command {
-  return new Command('majority')
+  return new ApiCommand('majority')
     .description('commit a write when a majority of replicas has it, regardless of their location')
-    .action((_, command: Command) =>
-      withPd(command, async (api) =>
-        api.report(await api.post('/config/replication-mode', { 'replication-mode': 'majority' })),
-      ),
+    .apiAction(async (api) =>
+      api.report(await api.post('/config/replication-mode', { 'replication-mode': 'majority' })),
     );
 }

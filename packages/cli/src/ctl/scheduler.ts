@@ -5,7 +5,7 @@ import { UsageError } from '../common/failure.ts';
 import { parseId, parsePositive } from '../common/options.ts';
 import { json, print } from '../common/terminal.ts';
 import { table } from './listing.ts';
-import { segment, withPd } from './pd-api.ts';
+import { ApiCommand, segment } from './pd-api.ts';
 import { isJson } from './session.ts';
 
 interface DiagnosticJson {
@@ -69,103 +69,93 @@ function fullName(name: string): string {
 }
 
 function showCommand(): Command {
-  return new Command('show')
+  return new ApiCommand('show')
     .description('list all schedulers with their status and the result of their last run')
-    .action((_, command: Command) =>
-      withPd(command, async (api, options) => {
-        const disabled = (await api.get<string[] | null>('/schedulers?status=disabled')) ?? [];
-        const names = [...new Set([...(await api.get<string[]>('/schedulers')), ...disabled])];
-        const found: DiagnosticJson[] = [];
-        const paused = await api.get<string[] | null>('/schedulers?status=paused');
-        for (const name of names) {
-          const diagnostic = api
-            .get<DiagnosticJson>(`/schedulers/diagnostic/${segment(name)}`)
-            .catch((error: unknown) => {
-              // TiKV's PD diagnoses only two schedulers, and none that has not run yet.
-              if (!(error instanceof TesseraError) || !/PD:diagnostic:/.test(error.message)) throw error;
-              const status = disabled.includes(name) ? 'disabled' : paused?.includes(name) ? 'paused' : 'normal';
-              return { name, status, summary: '' };
-            });
-          found.push(await diagnostic);
-        }
-        if (isJson(options)) return print(json(found));
-        print(
-          table(
-            ['SCHEDULER', 'STATUS', 'LAST RUN'],
-            found.map(({ name, status, summary }) => [name, status, summary]),
-          ),
-        );
-      }),
-    );
+    .apiAction(async (api) => {
+      const disabled = (await api.get<string[] | null>('/schedulers?status=disabled')) ?? [];
+      const names = [...new Set([...(await api.get<string[]>('/schedulers')), ...disabled])];
+      const found: DiagnosticJson[] = [];
+      const paused = await api.get<string[] | null>('/schedulers?status=paused');
+      for (const name of names) {
+        const diagnostic = api
+          .get<DiagnosticJson>(`/schedulers/diagnostic/${segment(name)}`)
+          .catch((error: unknown) => {
+            // TiKV's PD diagnoses only two schedulers, and none that has not run yet.
+            if (!(error instanceof TesseraError) || !/PD:diagnostic:/.test(error.message)) throw error;
+            const status = disabled.includes(name) ? 'disabled' : paused?.includes(name) ? 'paused' : 'normal';
+            return { name, status, summary: '' };
+          });
+        found.push(await diagnostic);
+      }
+      if (isJson(api.options)) return print(json(found));
+      print(
+        table(
+          ['SCHEDULER', 'STATUS', 'LAST RUN'],
+          found.map(({ name, status, summary }) => [name, status, summary]),
+        ),
+      );
+    });
 }
 
 function addCommand(): Command {
-  return new Command('add')
+  return new ApiCommand('add')
     .description(`add a scheduler: ${KINDS}`)
     .argument('<name>', 'scheduler name; the -scheduler suffix is optional')
     .argument('[values...]', 'arguments of the scheduler')
-    .action((name: string, values: string[], _, command: Command) =>
-      withPd(command, async (api) => api.report(await api.post('/schedulers', bodyOf(fullName(name), values)))),
+    .apiAction(async (api, name: string, values: string[]) =>
+      api.report(await api.post('/schedulers', bodyOf(fullName(name), values))),
     );
 }
 
 function removeCommand(): Command {
-  return new Command('remove')
+  return new ApiCommand('remove')
     .description('remove a scheduler, or remove one store from it')
     .argument('<name>', 'scheduler name; the -scheduler suffix is optional')
     .argument('[store]', 'ID of the store to remove from the scheduler')
-    .action((name: string, store: string | undefined, _, command: Command) =>
-      withPd(command, async (api) => {
-        const suffix = store === undefined ? '' : `-${parseId('store', store)}`;
-        // TiKV's PD has no message for the removal of a store.
-        const message = await api.delete<string | null>(`/schedulers/${segment(fullName(name) + suffix)}`);
-        api.report(message ?? 'The store is removed from the scheduler.');
-      }),
-    );
+    .apiAction(async (api, name: string, store: string | undefined) => {
+      const suffix = store === undefined ? '' : `-${parseId('store', store)}`;
+      // TiKV's PD has no message for the removal of a store.
+      const message = await api.delete<string | null>(`/schedulers/${segment(fullName(name) + suffix)}`);
+      api.report(message ?? 'The store is removed from the scheduler.');
+    });
 }
 
 function pauseCommand(): Command {
-  return new Command('pause')
+  return new ApiCommand('pause')
     .description('pause a scheduler; the name "all" pauses every scheduler')
     .argument('<name>', 'scheduler name; the -scheduler suffix is optional')
     .argument('<seconds>', 'duration of the pause')
-    .action((name: string, seconds: string, _, command: Command) =>
-      withPd(command, async (api) => {
-        api.report(
-          await api.post(`/schedulers/${segment(fullName(name))}`, { delay: parsePositive('seconds', seconds) }),
-        );
-      }),
-    );
+    .apiAction(async (api, name: string, seconds: string) => {
+      api.report(
+        await api.post(`/schedulers/${segment(fullName(name))}`, { delay: parsePositive('seconds', seconds) }),
+      );
+    });
 }
 
 function resumeCommand(): Command {
-  return new Command('resume')
+  return new ApiCommand('resume')
     .description('resume a paused scheduler; the name "all" resumes every scheduler')
     .argument('<name>', 'scheduler name; the -scheduler suffix is optional')
-    .action((name: string, _, command: Command) =>
-      withPd(command, async (api) =>
-        api.report(await api.post(`/schedulers/${segment(fullName(name))}`, { delay: 0 })),
-      ),
+    .apiAction(async (api, name: string) =>
+      api.report(await api.post(`/schedulers/${segment(fullName(name))}`, { delay: 0 })),
     );
 }
 
 function configCommand(): Command {
-  return new Command('config')
+  return new ApiCommand('config')
     .description('show or change the configuration of a scheduler, such as balance-leader')
     .argument('<name>', 'scheduler name; the -scheduler suffix is optional')
     .argument('[settings...]', 'settings to change, as key=value')
-    .action((name: string, settings: string[], _, command: Command) =>
-      withPd(command, async (api) => {
-        const path = `/scheduler-config/${segment(fullName(name))}`;
-        if (settings.length === 0) return print(json(await api.get((await api.isTikvPd()) ? `${path}/list` : path)));
-        const changes = settings.map((text) => {
-          const at = text.indexOf('=');
-          if (at <= 0) throw new UsageError(`"${text}" is not of the form key=value`);
-          const [key, value] = [text.slice(0, at), text.slice(at + 1)];
-          if (key.endsWith('-priorities') || key === 'roles') return [key, value.split(',')] as const;
-          return [key, Number.isFinite(Number(value)) ? Number(value) : value] as const;
-        });
-        api.report(await api.post(`${path}/config`, Object.fromEntries(changes)));
-      }),
-    );
+    .apiAction(async (api, name: string, settings: string[]) => {
+      const path = `/scheduler-config/${segment(fullName(name))}`;
+      if (settings.length === 0) return print(json(await api.get((await api.isTikvPd()) ? `${path}/list` : path)));
+      const changes = settings.map((text) => {
+        const at = text.indexOf('=');
+        if (at <= 0) throw new UsageError(`"${text}" is not of the form key=value`);
+        const [key, value] = [text.slice(0, at), text.slice(at + 1)];
+        if (key.endsWith('-priorities') || key === 'roles') return [key, value.split(',')] as const;
+        return [key, Number.isFinite(Number(value)) ? Number(value) : value] as const;
+      });
+      api.report(await api.post(`${path}/config`, Object.fromEntries(changes)));
+    });
 }

@@ -3,7 +3,7 @@ import { nearestKey, TesseraError } from '@tessera/base';
 import { Command } from 'commander';
 import { UsageError } from '../common/failure.ts';
 import { json, print } from '../common/terminal.ts';
-import { segment, withPd } from './pd-api.ts';
+import { ApiCommand, segment } from './pd-api.ts';
 import { placementRulesCommand } from './placement-rules.ts';
 
 const SECTIONS: Readonly<Record<string, string>> = {
@@ -22,30 +22,26 @@ function rejectSection(section: string, error: unknown): never {
 }
 
 export function configCommand(): Command {
-  const show = new Command('show')
+  const show = new ApiCommand('show')
     .description('show the PD configuration; by default, the schedule and replication sections')
     .argument('[section]', 'section to show: all, schedule, replication, pd-server or cluster-version')
-    .action((section: string | undefined, _, command: Command) =>
-      withPd(command, async (api) => {
-        if (section !== undefined) {
-          const path = SECTIONS[section] ?? `/config/${segment(section)}`;
-          return print(json(await api.get(path).catch((error: unknown) => rejectSection(section, error))));
-        }
-        const { schedule, replication } = await api.get<Record<string, unknown>>('/config');
-        print(json({ schedule, replication }));
-      }),
-    );
-  const set = new Command('set')
+    .apiAction(async (api, section: string | undefined) => {
+      if (section !== undefined) {
+        const path = SECTIONS[section] ?? `/config/${segment(section)}`;
+        return print(json(await api.get(path).catch((error: unknown) => rejectSection(section, error))));
+      }
+      const { schedule, replication } = await api.get<Record<string, unknown>>('/config');
+      print(json({ schedule, replication }));
+    });
+  const set = new ApiCommand('set')
     .description('change a PD setting, such as leader-schedule-limit 8 or location-labels zone,host')
     .argument('<key>', 'config key')
     .argument('<value>', 'new value')
-    .action((key: string, value: string, _, command: Command) =>
-      withPd(command, async (api) => {
-        // TiKV's PD does not convert a string to the type of the setting. pd-ctl sends numbers in the same way.
-        const isNumber = /^-?\d+(\.\d+)?$/.test(value) && (await api.isTikvPd());
-        api.report(await api.post('/config', { [key]: isNumber ? Number(value) : value }));
-      }),
-    );
+    .apiAction(async (api, key: string, value: string) => {
+      // TiKV's PD does not convert a string to the type of the setting. pd-ctl sends numbers in the same way.
+      const isNumber = /^-?\d+(\.\d+)?$/.test(value) && (await api.isTikvPd());
+      api.report(await api.post('/config', { [key]: isNumber ? Number(value) : value }));
+    });
   return new Command('config')
     .description('show and change the PD configuration at runtime; changes apply immediately and are persisted')
     .addCommand(show)

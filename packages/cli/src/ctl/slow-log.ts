@@ -1,73 +1,57 @@
 /** `ctl slow-log`: merges the slow logs of all stores. */
 import { TesseraError } from '@tessera/base';
-import { Command } from 'commander';
+import type { SlowRequest } from '@tessera/dashboard/api';
+import type { Command } from 'commander';
 import { parsePositive } from '../common/options.ts';
 import { json, print, terminal } from '../common/terminal.ts';
 import { table } from './listing.ts';
-import { withPd } from './pd-api.ts';
+import { ApiCommand } from './pd-api.ts';
 import { isJson } from './session.ts';
 
-/** An entry in a store's response to `GET /slow-log`. */
-interface SlowJson {
-  readonly time: number;
-  readonly type: string;
-  readonly regionId: number;
-  readonly durationMs: number;
-  readonly key?: string;
-  readonly startTs?: string;
-  readonly details: Readonly<Record<string, number>>;
-}
-
-interface StoresJson {
-  readonly stores: readonly { readonly store: { readonly id: number; readonly status_address?: string } }[];
-}
-
 export function slowLogCommand(): Command {
-  return new Command('slow-log')
+  return new ApiCommand('slow-log')
     .description('list the slow requests of all stores with their latency breakdown, newest first')
     .option('--minutes <count>', 'maximum age of the requests in minutes', '60')
     .option('--limit <count>', 'maximum number of requests to list', '20')
-    .action(({ minutes, limit }: { minutes: string; limit: string }, command: Command) =>
-      withPd(command, async (api, options) => {
-        const since = Date.now() - parsePositive('--minutes', minutes) * 60_000;
-        const most = parsePositive('--limit', limit);
-        const { stores } = await api.get<StoresJson>('/stores');
-        let failed = 0;
-        const asked = stores.map(async ({ store: { id, status_address: address = '' } }) => {
-          if (address === '') return [];
-          try {
-            const { status, text } = await api.requestStore(address, 'GET', `/slow-log?since=${since}&limit=${most}`);
-            if (status !== 200) throw new Error(text || `status ${status}`);
-            return (JSON.parse(text) as SlowJson[]).map((request) => ({ store: id, ...request }));
-          } catch (error) {
-            terminal.err(`store ${id}: ${error instanceof Error ? error.message : String(error)}\n`);
-            failed++;
-            return [];
-          }
-        });
-        const answers = await Promise.all(asked);
-        if (failed > 0 && failed === stores.length)
-          throw new TesseraError(
-            'CLI:NoAnswer',
-            'no store returned its slow log: check that the status addresses are reachable',
-          );
-        const found = answers
-          .flat()
-          .sort((a, b) => b.time - a.time)
-          .slice(0, most);
-        if (isJson(options)) return print(json(found));
-        const rows = found.map(({ store, time, type, regionId, durationMs, key = '', details }) => [
-          new Date(time).toISOString(),
-          `${store}`,
-          type,
-          `${regionId}`,
-          durationMs.toFixed(1),
-          key,
-          Object.entries(details)
-            .map(([name, value]) => `${name}=${value}`)
-            .join(' '),
-        ]);
-        print(table(['time', 'store', 'request', 'region', 'ms', 'key', 'details'], rows));
-      }),
-    );
+    .apiAction(async (api, { minutes, limit }: { minutes: string; limit: string }) => {
+      const since = Date.now() - parsePositive('--minutes', minutes) * 60_000;
+      const most = parsePositive('--limit', limit);
+      const stores = await api.stores();
+      let failed = 0;
+      const asked = stores.map(async ({ id, status_address: address = '' }) => {
+        if (address === '') return [];
+        try {
+          const { status, text } = await api.requestStore(address, 'GET', `/slow-log?since=${since}&limit=${most}`);
+          if (status !== 200) throw new Error(text || `status ${status}`);
+          return (JSON.parse(text) as Omit<SlowRequest, 'storeId'>[]).map((request) => ({ store: id, ...request }));
+        } catch (error) {
+          terminal.err(`store ${id}: ${error instanceof Error ? error.message : String(error)}\n`);
+          failed++;
+          return [];
+        }
+      });
+      const answers = await Promise.all(asked);
+      if (failed > 0 && failed === stores.length)
+        throw new TesseraError(
+          'CLI:NoAnswer',
+          'no store returned its slow log: check that the status addresses are reachable',
+        );
+      const found = answers
+        .flat()
+        .sort((a, b) => b.time - a.time)
+        .slice(0, most);
+      if (isJson(api.options)) return print(json(found));
+      const rows = found.map(({ store, time, type, regionId, durationMs, key = '', details }) => [
+        new Date(time).toISOString(),
+        `${store}`,
+        type,
+        `${regionId}`,
+        durationMs.toFixed(1),
+        key,
+        Object.entries(details)
+          .map(([name, value]) => `${name}=${value}`)
+          .join(' '),
+      ]);
+      print(table(['time', 'store', 'request', 'region', 'ms', 'key', 'details'], rows));
+    });
 }

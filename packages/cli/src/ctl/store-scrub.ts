@@ -37,10 +37,6 @@ interface RepairJson {
   }[];
 }
 
-interface StoresJson {
-  readonly stores: readonly { readonly store: { readonly id: number; readonly status_address?: string } }[];
-}
-
 interface StatusPort {
   readonly id: number;
   request<T>(method: 'GET' | 'POST', path: string): Promise<T>;
@@ -53,7 +49,7 @@ function withStores(
   work: (stores: readonly StatusPort[], asJson: boolean) => Promise<void>,
 ): Promise<void> {
   return withPd(command, async (api, options) => {
-    const known = (await api.get<StoresJson>('/stores')).stores.map(({ store }) => store).sort((a, b) => a.id - b.id);
+    const known = (await api.stores()).sort((a, b) => a.id - b.id);
     const chosen = known.filter(({ id }) => named === undefined || id === named);
     if (named !== undefined && chosen.length === 0) {
       const ids = known.map(({ id }) => id).join(', ');

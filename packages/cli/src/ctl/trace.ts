@@ -1,4 +1,7 @@
 /** `ctl trace`: runs one operation and prints the server-side latency breakdown of each of its requests. */
+
+import { setTimeout } from 'node:timers/promises';
+import { EMPTY_BYTES } from '@tessera/base';
 import type { Client, RequestTrace } from '@tessera/client';
 import { Command } from 'commander';
 import { UsageError } from '../common/failure.ts';
@@ -28,7 +31,7 @@ async function pairsOf(what: Operation, texts: readonly string[], options: Trace
     throw new UsageError('only one of the keys and values can come from standard input');
   }
   if (what !== 'put') {
-    return await Promise.all(texts.map(async (text): Promise<Pair> => [await readKey(text, options), NO_VALUE]));
+    return await Promise.all(texts.map(async (text): Promise<Pair> => [await readKey(text, options), EMPTY_BYTES]));
   }
   if (texts.length % 2 !== 0) throw new UsageError('put takes a value for each key');
   const pairs: Pair[] = [];
@@ -38,11 +41,9 @@ async function pairsOf(what: Operation, texts: readonly string[], options: Trace
   return pairs;
 }
 
-const NO_VALUE = new Uint8Array();
-
 async function runRaw({ raw }: Client, what: Operation, pairs: readonly Pair[]): Promise<void> {
   const keys = pairs.map(([key]) => key);
-  const [[key, value] = [NO_VALUE, NO_VALUE]] = pairs;
+  const [[key, value] = [EMPTY_BYTES, EMPTY_BYTES]] = pairs;
   if (pairs.length === 1) await (what === 'put' ? raw.put(key, value) : raw[what](key));
   else if (what === 'put') await raw.batchPut(pairs);
   else await (what === 'get' ? raw.batchGet(keys) : raw.batchDelete(keys));
@@ -51,7 +52,7 @@ async function runRaw({ raw }: Client, what: Operation, pairs: readonly Pair[]):
 async function runTxn(client: Client, what: Operation, pairs: readonly Pair[]): Promise<void> {
   if (what === 'get') {
     const snapshot = await client.snapshot();
-    const [[key] = [NO_VALUE]] = pairs;
+    const [[key] = [EMPTY_BYTES]] = pairs;
     await (pairs.length === 1 ? snapshot.get(key) : snapshot.batchGet(pairs.map(([each]) => each)));
     return;
   }
@@ -95,12 +96,11 @@ export function traceCommand(): Command {
 }
 
 async function untilQuiet(traces: readonly RequestTrace[]): Promise<void> {
-  const wait = (): Promise<void> => new Promise((resolve) => setTimeout(resolve, QUIET_MS));
   const startedMs = performance.now();
   for (let heard = -1; heard !== traces.length || traces.length === 0; ) {
     if (performance.now() - startedMs > TRACE_WAIT_MS_MAX) return;
     heard = traces.length;
-    await wait();
+    await setTimeout(QUIET_MS);
   }
 }
 

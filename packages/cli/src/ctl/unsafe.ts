@@ -6,7 +6,7 @@ import { Command } from 'commander';
 import { UsageError } from '../common/failure.ts';
 import { parseId, parsePositive } from '../common/options.ts';
 import { json, print } from '../common/terminal.ts';
-import { withPd } from './pd-api.ts';
+import { ApiCommand, withPd } from './pd-api.ts';
 import { isJson } from './session.ts';
 
 const PATH = '/admin/unsafe/remove-failed-stores';
@@ -69,12 +69,10 @@ function removeCommand(): Command {
 }
 
 function showCommand(): Command {
-  return new Command('show').description('show the progress of the recovery').action((_, command: Command) =>
-    withPd(command, async (api, options) => {
-      const stages = await api.get<readonly StageJson[]>(`${PATH}/show`);
-      print(isJson(options) ? json(stages) : stages.map(formatStage).join('\n'));
-    }),
-  );
+  return new ApiCommand('show').description('show the progress of the recovery').apiAction(async (api) => {
+    const stages = await api.get<readonly StageJson[]>(`${PATH}/show`);
+    print(isJson(api.options) ? json(stages) : stages.map(formatStage).join('\n'));
+  });
 }
 
 function formatStage({ info, time, actions = {}, details = [] }: StageJson): string {
@@ -86,7 +84,7 @@ function formatStage({ info, time, actions = {}, details = [] }: StageJson): str
 }
 
 function abortCommand(): Command {
-  return new Command('abort')
+  return new ApiCommand('abort')
     .description('abort the recovery; stores finish the steps that they have already started')
-    .action((_, command: Command) => withPd(command, async (api) => api.report(await api.post(`${PATH}/abort`, {}))));
+    .apiAction(async (api) => api.report(await api.post(`${PATH}/abort`, {})));
 }

@@ -7,11 +7,11 @@ import { describeError, TesseraError } from '@tessera/base';
 import { GrpcClient } from '@tessera/grpc';
 import { parseEndpoint } from '@tessera/pd-client';
 import { Health, HealthCheckResponse_ServingStatus } from '@tessera/proto/grpc.health.v1';
-import { Command } from 'commander';
+import type { Command } from 'commander';
 import { UsageError } from '../common/failure.ts';
 import { parseCount } from '../common/options.ts';
 import { terminal } from '../common/terminal.ts';
-import { type PdApi, withPd } from './pd-api.ts';
+import { ApiCommand, type PdApi } from './pd-api.ts';
 import { timeoutOf, tlsOptions } from './session.ts';
 
 const POLL_MS = 1000;
@@ -26,30 +26,23 @@ interface Member {
   readonly health: boolean;
 }
 
-interface Store {
-  readonly id: number;
-  readonly address: string;
-}
-
 export function waitCommand(): Command {
-  return new Command('wait')
+  return new ApiCommand('wait')
     .description(
       'wait until all stores and PD members serve and no replica is down or lagging; run it between restarts',
     )
     .option('--limit <seconds>', 'fail after this time', parseCount(DAY_SECONDS), 600)
-    .action(({ limit }: { readonly limit: number }, command: Command) =>
-      withPd(command, async (api) => {
-        const endMs = performance.now() + limit * 1000;
-        for (let shown = ''; ; await setTimeout(POLL_MS)) {
-          const missing = (await obstacles(api).catch(pdObstacle)).join(', ');
-          if (missing === '') return api.report('all servers are ready');
-          if (performance.now() >= endMs)
-            throw new TesseraError('CLI:Unhealthy', `after ${limit} s, still waiting for ${missing}`);
-          if (missing !== shown) terminal.err(`waiting for ${missing}\n`);
-          shown = missing;
-        }
-      }),
-    );
+    .apiAction(async (api, { limit }: { readonly limit: number }) => {
+      const endMs = performance.now() + limit * 1000;
+      for (let shown = ''; ; await setTimeout(POLL_MS)) {
+        const missing = (await obstacles(api).catch(pdObstacle)).join(', ');
+        if (missing === '') return api.report('all servers are ready');
+        if (performance.now() >= endMs)
+          throw new TesseraError('CLI:Unhealthy', `after ${limit} s, still waiting for ${missing}`);
+        if (missing !== shown) terminal.err(`waiting for ${missing}\n`);
+        shown = missing;
+      }
+    });
 }
 
 function pdObstacle(error: unknown): string[] {
@@ -60,12 +53,12 @@ function pdObstacle(error: unknown): string[] {
 
 async function obstacles(api: PdApi): Promise<string[]> {
   const members = await api.get<Member[]>('/health');
-  const { stores } = await api.get<{ stores: { store: Store }[] }>('/stores');
+  const stores = await api.stores();
   const probes = [
     ...members.map(({ name, client_urls: [url = ''] = [], health }) =>
       health ? probe(api, `the PD member ${name}`, url) : [`the PD member ${name}`],
     ),
-    ...stores.map(({ store: { id, address } }) => probe(api, `store ${id}`, address)),
+    ...stores.map(({ id, address }) => probe(api, `store ${id}`, address)),
   ];
   const found = (await Promise.all(probes)).flat();
   if (found.length > 0) return found;

@@ -78,7 +78,7 @@ export function relaunch(missing: MemoryLaunch | undefined): void {
   if (missing === undefined || process.channel != null) return;
   // Neither might an inherited file descriptor, as in `--config <(command)`.
   if (process.argv.some((word) => /\/(dev|proc\/self)\/fd\//.test(word))) return;
-  const env = { ...definedEnv(), ...missing.env };
+  const env = { ...process.env, ...missing.env };
   if (isSea()) {
     // The single executable passes all arguments to the application, so V8 flags go into `NODE_OPTIONS`.
     const options = [env['NODE_OPTIONS'] ?? '', ...missing.flags].join(' ').trim();
@@ -87,11 +87,4 @@ export function relaunch(missing: MemoryLaunch | undefined): void {
     const args = [process.execPath, ...missing.flags, ...process.execArgv, ...process.argv.slice(1)];
     process.execve?.(process.execPath, args, env);
   }
-}
-
-function definedEnv(): Record<string, string> {
-  return Object.fromEntries(Object.entries(process.env).filter(([, value]) => value !== undefined)) as Record<
-    string,
-    string
-  >;
 }

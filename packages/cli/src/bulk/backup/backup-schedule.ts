@@ -1,5 +1,5 @@
 /** `tessera backup schedule` and `tessera backup status`: backups that the cluster takes, and their state. */
-import { formatDurationMs, formatSize, parseDurationMs } from '@tessera/base';
+import { formatDurationMs, formatSize, isoTime, parseDurationMs } from '@tessera/base';
 import { storageText } from '@tessera/external-storage';
 import { SCHEDULE_TASK } from '@tessera/pd-client/log-task-keys';
 import { Command } from 'commander';
@@ -138,7 +138,6 @@ export function backupStatusCommand(): Command {
       const { log, schedule, progress, restorable, intervals, verifiedMs, reads, failures } =
         await backupStatus(client);
       const { lastFullMs, checkedMs } = progress ?? {};
-      const iso = (ms: number): string => new Date(ms).toISOString();
       if (flags.json === true) {
         print(
           json({
@@ -158,13 +157,15 @@ export function backupStatusCommand(): Command {
         if (schedule !== undefined) {
           print(scheduleText(schedule));
           print(
-            `restorable: ${restorable === undefined ? 'no time range' : `from ${iso(restorable.fromMs)} to ${iso(restorable.toMs)}`}`,
+            `restorable: ${restorable === undefined ? 'no time range' : `from ${isoTime(restorable.fromMs)} to ${isoTime(restorable.toMs)}`}`,
           );
           for (const { fromMs, toMs } of intervals.slice(0, -1).toReversed())
-            print(`  and before a gap: from ${iso(fromMs)} to ${iso(toMs)}`);
-          print(`last full backup: ${lastFullMs === undefined ? 'none yet' : iso(lastFullMs)}`);
-          print(`newest files last checked: ${checkedMs === undefined ? 'not yet' : iso(checkedMs)}`);
-          print(`proved equal to the cluster: ${verifiedMs === undefined ? 'not yet' : `as of ${iso(verifiedMs)}`}`);
+            print(`  and before a gap: from ${isoTime(fromMs)} to ${isoTime(toMs)}`);
+          print(`last full backup: ${lastFullMs === undefined ? 'none yet' : isoTime(lastFullMs)}`);
+          print(`newest files last checked: ${checkedMs === undefined ? 'not yet' : isoTime(checkedMs)}`);
+          print(
+            `proved equal to the cluster: ${verifiedMs === undefined ? 'not yet' : `as of ${isoTime(verifiedMs)}`}`,
+          );
           if (progress?.verificationError !== undefined)
             print(`  the last comparison failed, and will be retried: ${progress.verificationError}`);
           if (reads !== undefined) {
