@@ -5,7 +5,8 @@
 import type { JSX } from 'preact';
 import { useMemo, useState } from 'preact/hooks';
 import type { Frame } from '../src/api.ts';
-import { bytes, plural } from './format.ts';
+import { bytes } from './format.ts';
+import { plural } from './plural.ts';
 
 /** Minimum width of a frame, as a fraction of the visible width. */
 const LEAST_SHARE = 0.002;

@@ -46,10 +46,6 @@ export function percent(fraction: number): string {
   return `${short(Number((fraction * 100).toPrecision(4)))}${NEXT}%`;
 }
 
-export function plural(number: number, one: string, many = `${one}s`): string {
-  return `${number} ${number === 1 ? one : many}`;
-}
-
 const two = (value: number): string => String(value).padStart(2, '0');
 
 /** Formats a time as HH:MM, for chart axes. */

@@ -1,10 +1,11 @@
 /** The overview page: cluster health, problems with their remedies, the load of the last hour, and the stores. */
 import type { JSX } from 'preact';
 import type { Leaving, Overview, Problem, StoreRow } from '../src/api.ts';
-import { bytes, count, latency, percent, perSecond, plural, rate, span, time } from './format.ts';
+import { bytes, count, latency, percent, perSecond, rate, span, time } from './format.ts';
 import { useLive } from './live.ts';
 import { errorRate, LoadCharts } from './load-charts.tsx';
 import { Meter, Select, State, Table } from './parts.tsx';
+import { plural } from './plural.ts';
 import { go, linkTo, type Route } from './route.ts';
 
 const LEVELS = { bad: 'Critical', warn: 'Warning', info: 'Info' } as const;

@@ -2,12 +2,13 @@
 import type { JSX } from 'preact';
 import { useState } from 'preact/hooks';
 import type { KeyMode, Overview, RegionDetail, RegionList } from '../src/api.ts';
-import { count, plural, rate } from './format.ts';
+import { count, rate } from './format.ts';
 import { KeyField } from './key-field.tsx';
 import type { TableNames } from './key-formats.ts';
 import { showRange, toBoundary } from './key-text.ts';
 import { useLive } from './live.ts';
 import { Select, State, Table } from './parts.tsx';
+import { plural } from './plural.ts';
 import { OperatorTable, Peers } from './region-parts.tsx';
 import { go, linkTo, type Route } from './route.ts';
 import { useNamesFor } from './tables-page.tsx';

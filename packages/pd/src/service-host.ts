@@ -12,7 +12,7 @@ export { keyspaceIdOf } from './cluster/keyspaces.ts';
 export { parseStored } from './console/event-log.ts';
 export { API, bytesOf, hexParam, keyspaceParam, numberParam } from './console/request.ts';
 export type { StoreReach } from './console/store-reach.ts';
-export { count, span } from './console/wording.ts';
+export { span } from './console/wording.ts';
 export { HttpError, type RouteRequest, type Router } from './port/router.ts';
 
 /** Runs while this member is the leader. It must start nothing expensive, and load its larger parts on first use. */

@@ -143,7 +143,7 @@ class MigrationTest {
       server.start();
       const { code, out, err } = await this.#watching(running.finished);
       assert.equal(code, 0, err);
-      assert.match(out, /keys are equal[\s\S]*the migration is complete/);
+      assert.match(out, /keys? (is|are) equal[\s\S]*the migration is complete/);
       await cluster.retireTombstones();
       assert.deepEqual(new Set(cluster.stores.map(({ implementation }) => implementation)), new Set([to]));
       const schedule = await cluster.request<Record<string, unknown>>('GET', 'config/schedule');

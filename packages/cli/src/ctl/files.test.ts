@@ -100,24 +100,24 @@ for (const directory of ['plain', 'secret']) {
     const listed = JSON.parse(await ctl('--json', 'sst', 'dump', table, ...more));
     assert.deepEqual(listed[2], { key: toHex(utf8('small')), sequence: 1, kind: 'put', value: toHex(utf8('value')) });
     assert.equal(listed.at(-1).properties['rocksdb.num.entries'], '4');
-    assert.match(await ctl('sst', 'verify', table, ...more), /ok, 3 entries, 1 range deletions/);
+    assert.match(await ctl('sst', 'verify', table, ...more), /ok, 3 entries, 1 range deletion,/);
     assert.match(
       await ctl('blob', 'dump', blob, ...more),
       new RegExp(`28 ${toHex(utf8('large'))} 7676.*\\(200 bytes\\)`),
     );
     const [record] = JSON.parse(await ctl('--json', 'blob', 'dump', blob, ...more));
     assert.deepEqual(record, { offset: 28, key: toHex(utf8('large')), value: '76'.repeat(200) });
-    assert.match(await ctl('blob', 'verify', blob, ...more), /ok, 1 records, 200 bytes of values/);
+    assert.match(await ctl('blob', 'verify', blob, ...more), /ok, 1 record, 200 bytes of values/);
     assert.match(await ctl('manifest', 'dump', db, ...more), /default level 0 \d+\.sst .* blobs \d+\n\d+\.blob/);
     assert.match(await ctl('manifest', 'dump', '--escaped', db, ...more), / entries gone\.\.y/);
     assert.equal(
       JSON.parse(await ctl('--json', 'manifest', 'dump', db, ...more)).tables[0].smallest,
       toHex(utf8('gone')),
     );
-    assert.match(await ctl('manifest', 'verify', db, ...more), /ok, 1 SST files, 1 blob files/);
+    assert.match(await ctl('manifest', 'verify', db, ...more), /ok, 1 SST file, 1 blob file\b/);
     const raft = join(root, directory, 'raft');
     assert.match(await ctl('raft-log', 'dump', raft, ...more), /region 7: entries 5\.\.5, last term 3, 5 bytes/);
-    assert.match(await ctl('raft-log', 'verify', raft, ...more), /ok, 1 segments, 1 regions, 1 batches/);
+    assert.match(await ctl('raft-log', 'verify', raft, ...more), /ok, 1 segment, 1 region, 1 batch\b/);
     assert.match(
       await ctl('encryption-meta', 'dump-file', table),
       directory === 'secret' ? /aes128-ctr, key 1/ : /plaintext/,

@@ -3,6 +3,7 @@
  * and the encryption keys. All reads verify checksums. On corruption the command fails and reports the file and offset.
  */
 import { fromLatin1, latin1, silentLogger, TesseraError, toHex } from '@tessera/base';
+import { plural } from '@tessera/dashboard/plural';
 import {
   EncryptedDisk,
   EncryptionError,
@@ -160,7 +161,9 @@ export function sstCommand(): Command {
       const { entries, rangeDeletions, sizeBytes } = await reading(options, (disk) =>
         inspectTable(disk, file, () => {}),
       );
-      print(`${file}: ok, ${entries} entries, ${rangeDeletions.length} range deletions, ${sizeBytes} bytes`);
+      print(
+        `${file}: ok, ${plural(entries, 'entry', 'entries')}, ${plural(rangeDeletions.length, 'range deletion')}, ${sizeBytes} bytes`,
+      );
     });
   return new Command('sst')
     .description('inspect the SST files of the storage engine')
@@ -185,7 +188,7 @@ export function blobCommand(): Command {
     .argument('<file>', 'path of a blob file (NNNNNN.blob)')
     .action(async (file: string, options: KeyOptions) => {
       const { entries, sizeBytes, valueBytes } = await reading(options, (disk) => inspectBlobs(disk, file, () => {}));
-      print(`${file}: ok, ${entries} records, ${valueBytes} bytes of values, ${sizeBytes} bytes`);
+      print(`${file}: ok, ${plural(entries, 'record')}, ${valueBytes} bytes of values, ${sizeBytes} bytes`);
     });
   return new Command('blob')
     .description('inspect the blob files of the storage engine')
@@ -212,18 +215,20 @@ export function manifestCommand(): Command {
         const bounds = [table.smallest, table.largest].map((key) => keyText(fromLatin1(key), options)).join('..');
         const refers = table.blobs.length === 0 ? '' : `, blobs ${table.blobs.join(' ')}`;
         print(
-          `${table.family} level ${table.level} ${table.number}.sst ${table.sizeBytes} bytes, ${table.entries} entries ${bounds}${refers}`,
+          `${table.family} level ${table.level} ${table.number}.sst ${table.sizeBytes} bytes, ${plural(table.entries, 'entry', 'entries')} ${bounds}${refers}`,
         );
       }
       for (const blob of blobs) {
-        print(`${blob.number}.blob ${blob.sizeBytes} bytes, ${blob.entries} records, ${blob.liveBytes} bytes live`);
+        print(
+          `${blob.number}.blob ${blob.sizeBytes} bytes, ${plural(blob.entries, 'record')}, ${blob.liveBytes} bytes live`,
+        );
       }
     });
   const verify = command('verify', 'verify the checksums, key order and key bounds of every file in the manifest')
     .argument('<directory>', 'storage engine directory (db in the data directory)')
     .action(async (directory: string, options: KeyOptions) => {
       const { tables, blobs } = await reading(options, (disk) => inspectManifest(disk, directory, true));
-      print(`${directory}: ok, ${tables.length} SST files, ${blobs.length} blob files`);
+      print(`${directory}: ok, ${plural(tables.length, 'SST file')}, ${plural(blobs.length, 'blob file')}`);
     });
   return new Command('manifest')
     .description('inspect the manifest, which lists the files of the storage engine')
@@ -266,7 +271,9 @@ export function raftLogCommand(): Command {
       const { segments, regions, nextSequence } = log;
       reportTornBatch(log);
       failIfCorrupt(log);
-      print(`${directory}: ok, ${segments.length} segments, ${regions.length} regions, ${nextSequence - 1} batches`);
+      print(
+        `${directory}: ok, ${plural(segments.length, 'segment')}, ${plural(regions.length, 'region')}, ${plural(nextSequence - 1, 'batch', 'batches')}`,
+      );
     });
   return new Command('raft-log').description('inspect the Raft log of a store').addCommand(list).addCommand(verify);
 }

@@ -6,6 +6,7 @@
 import { createInterface } from 'node:readline/promises';
 import { EMPTY_BYTES, prefixEnd } from '@tessera/base';
 import { keyLayoutOf } from '@tessera/client/extension';
+import { plural } from '@tessera/dashboard/plural';
 import { Command } from 'commander';
 import { progressBar } from '../bulk/progress.ts';
 import { UsageError } from '../common/failure.ts';
@@ -75,7 +76,7 @@ export function flashbackCommand(): Command {
             })
             .finally(() => bar.stop());
           if (isJson(options)) print(json({ version, regions, commitTs }));
-          else print(`${regions} regions reverted to ${timeText(version)}`);
+          else print(`${plural(regions, 'region')} reverted to ${timeText(version)}`);
           printWarnings(warnings);
         },
         { detectFor: detectionFor(prefix, false) },
@@ -115,7 +116,9 @@ export function holdRegionsCommand(): Command {
         const { regions, ts } = held;
         if (isJson(options)) print(json({ regions, ts }));
         else {
-          print(`${regions} regions are held until you press Ctrl-C. Take the volume snapshots now, with PD's last.`);
+          print(
+            `${plural(regions, 'region is', 'regions are')} held until you press Ctrl-C. Take the volume snapshots now, with PD's last.`,
+          );
           print(`To restore them: tessera ctl recover-volumes --to ${ts}`);
         }
         await Promise.race([stopSignal(), held.lost]).finally(() => held.release());
@@ -136,7 +139,7 @@ export function recoverVolumesCommand(): Command {
         const { regions, removed } = await recoverVolumes(client, to, waitLimitOf(command));
         await withPd(command, async (api) => void (await api.delete('/admin/cluster/markers/snapshot-recovering')));
         if (isJson(options)) print(json({ regions, removed }));
-        else print(`${regions} regions recovered to ${timeText(to)}. Now restart all stores.`);
+        else print(`${plural(regions, 'region')} recovered to ${timeText(to)}. Now restart all stores.`);
       });
     });
 }

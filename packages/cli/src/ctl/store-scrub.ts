@@ -1,5 +1,6 @@
 /** `ctl store scrub` and `ctl store accept-loss`, which use the `/repair` routes of a store's status port. */
 import { describeError, formatSize, SINCE, silentLogger, TesseraError } from '@tessera/base';
+import { plural } from '@tessera/dashboard/plural';
 import { sleep } from '@tessera/env';
 import { createNodeEnv } from '@tessera/env/node';
 import { Command } from 'commander';
@@ -119,8 +120,8 @@ async function scrub({ id, request }: StatusPort): Promise<RepairJson> {
       const { checkedFiles, files, checkedBytes, bytes, running } = progress;
       const percent = Math.floor((100 * checkedBytes) / Math.max(1, bytes));
       const doing = running
-        ? `${percent}% (${checkedFiles} of ${files} files)`
-        : `repairing ${quarantined.length} replicas`;
+        ? `${percent}% (${checkedFiles} of ${plural(files, 'file')})`
+        : `repairing ${plural(quarantined.length, 'replica')}`;
       terminal.err(`store ${id}: ${doing}\n`);
     }
     await sleep(clock, POLL_MS);
@@ -133,8 +134,8 @@ function summaryOf(id: number, { scrub: progress, quarantined, lostRanges }: Rep
   const { files = 0, bytes = 0, corruptFiles = 0, failedFiles = 0, error } = progress ?? {};
   const repaired = corruptFiles > 0 && lostRanges === 0 ? ' and repaired' : '';
   return [
-    `store ${id}: verified ${files - failedFiles} files (${formatSize(bytes)}), ${corruptFiles} corrupt${repaired}`,
-    ...(failedFiles > 0 ? [`  ${failedFiles} files could not be read: ${error}`] : []),
+    `store ${id}: verified ${plural(files - failedFiles, 'file')} (${formatSize(bytes)}), ${corruptFiles} corrupt${repaired}`,
+    ...(failedFiles > 0 ? [`  ${plural(failedFiles, 'file')} could not be read: ${error}`] : []),
     ...quarantined.flatMap(({ regionId, unrecoverable }) =>
       unrecoverable.length === 0
         ? [`  region ${regionId} is waiting for an intact replica`]

@@ -101,7 +101,7 @@ test('ctl table check: works on a cluster, and rejects a table that does not exi
     const check = (name: string): Promise<number> =>
       ctl('--pd', cluster.pdUrl, '--timeout', '60', 'table', 'check', name);
     assert.equal(await check('users'), 0, err);
-    assert.equal(out, 'users: 1 rows, 2 index entries: ok\n');
+    assert.equal(out, 'users: 1 row, 2 index entries: ok\n');
     assert.equal(await check('user'), 2);
     assert.match(err, /table "user" does not exist; the tables are: users/);
   } finally {

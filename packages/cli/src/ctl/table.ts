@@ -3,6 +3,7 @@
 import { TesseraError, toHex } from '@tessera/base';
 import type { Client, TableCheck, TableInfo, TableProblem } from '@tessera/client';
 import { migrationsIn } from '@tessera/client/extension';
+import { plural } from '@tessera/dashboard/plural';
 import { Command } from 'commander';
 import { existingTable, formatField, jsonRow, jsonValue, parseCondition } from '../bulk/formats/table-values.ts';
 import { UsageError } from '../common/failure.ts';
@@ -127,7 +128,7 @@ async function listMigrations(client: Client, options: TableOptions): Promise<vo
     state,
     finishedAt?.toISOString() ?? '',
     String(steps.length),
-    error ?? (current === null ? '' : `at ${current.step}, after ${current.rows} rows`),
+    error ?? (current === null ? '' : `at ${current.step}, after ${plural(current.rows, 'row')}`),
   ]);
   if (isJson(options)) print(json(migrations));
   else if (rows.length === 0) print('No migration has been applied. Each --table-namespace has its own.');
@@ -218,12 +219,12 @@ function describe({ table, rows, entries, found, repaired, problems, incompleteI
   const unlisted = counts.reduce((sum, [, count]) => sum + count, 0) - problems.length;
   const summary = `${counts.map(([kind, count]) => `${count} ${kind}`).join(', ')}; ${repaired} repaired`;
   return [
-    `${table}: ${rows} rows, ${entries} index entries: ${counts.length === 0 ? 'ok' : summary}`,
+    `${table}: ${plural(rows, 'row')}, ${plural(entries, 'index entry', 'index entries')}: ${counts.length === 0 ? 'ok' : summary}`,
     ...problems.map(printable).map((problem) => {
       const subject = problem.rows.map((row) => JSON.stringify(row)).join(' and ') || `entry ${problem.entry}`;
       return `  ${problem.kind} in index ${problem.index}: ${subject}${problem.repaired ? ' (repaired)' : ''}`;
     }),
-    ...(unlisted > 0 ? [`  ${unlisted} more problems are not listed`] : []),
+    ...(unlisted > 0 ? [`  ${plural(unlisted, 'more problem is', 'more problems are')} not listed`] : []),
     ...incompleteIndexes.map((name) => `  index ${name} is not built yet; opening the table resumes its build`),
   ];
 }

@@ -3,6 +3,7 @@
 import { setTimeout } from 'node:timers/promises';
 import { EMPTY_BYTES } from '@tessera/base';
 import type { Client, RequestTrace } from '@tessera/client';
+import { plural } from '@tessera/dashboard/plural';
 import { Command } from 'commander';
 import { UsageError } from '../common/failure.ts';
 import { json, print } from '../common/terminal.ts';
@@ -109,7 +110,7 @@ function shownAll(traces: readonly RequestTrace[], tookMs: number): string {
   const [first] = traces;
   if (traces.length === 1 || first === undefined) return traces.map((trace) => shown(trace)).join('');
   const stores = new Set(traces.map(({ store }) => store)).size;
-  const head = `${traces.length} requests to ${stores} ${stores === 1 ? 'store' : 'stores'}, done after ${ms(tookMs)} ms`;
+  const head = `${plural(traces.length, 'request')} to ${plural(stores, 'store')}, done after ${ms(tookMs)} ms`;
   return [head, ...traces.map((trace) => shown(trace, trace.timeMs - first.timeMs))].join('\n\n');
 }
 

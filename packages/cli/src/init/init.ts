@@ -1,4 +1,6 @@
 /** `tessera init`: writes everything that a secure cluster needs, and maintains those files later. */
+
+import { plural } from '@tessera/dashboard/plural';
 import { Argument, Command, Option } from 'commander';
 import { UsageError } from '../common/failure.ts';
 import { commandLine } from '../common/hint.ts';
@@ -354,7 +356,9 @@ async function renew(_: unknown, command: Command): Promise<void> {
   const { Setup, publish } = await import('./setup.ts');
   const count = await (await Setup.open(directory, inventory, days)).renew(inventory);
   publish(directory, inventory);
-  print(`Renewed ${count} certificates for ${days} days. Copy the *.pem files to the clients and to Prometheus.`);
+  print(
+    `Renewed ${plural(count, 'certificate')} for ${plural(days, 'day')}. Copy the *.pem files to the clients and to Prometheus.`,
+  );
   printInstallation(directory, inventory.hosts, inventory.tidbHosts);
 }
 

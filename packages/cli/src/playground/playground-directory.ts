@@ -1,5 +1,6 @@
 /** Validates the data directory of a playground. Errors explain a mismatch in terms of the playground's options. */
 import { TesseraError } from '@tessera/base';
+import { plural } from '@tessera/dashboard/plural';
 import { type Disk, DiskError, makeDurableDirectory } from '@tessera/env';
 import { readIdent, type StoreIdent, writeIdent } from '@tessera/store/ident';
 import { UsageError } from '../common/failure.ts';
@@ -33,11 +34,11 @@ export async function checkDirectory(
   const members = names.filter((name) => /^pd(-\d+)?$/.test(name)).length;
   if (members > pds) {
     throw new UsageError(
-      `${dataDir} holds a placement driver of ${members} members: add --pds ${members}, ${ELSEWHERE}`,
+      `${dataDir} holds a placement driver of ${plural(members, 'member')}: add --pds ${members}, ${ELSEWHERE}`,
     );
   }
   if (found !== stores) {
-    const count = found === 1 ? '1 store' : `${found} stores`;
+    const count = plural(found, 'store');
     throw new UsageError(`${dataDir} holds a playground of ${count}: add --stores ${found}, ${ELSEWHERE}`);
   }
 }

@@ -8,6 +8,7 @@
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
+import { plural } from '@tessera/dashboard/plural';
 import type { Env } from '@tessera/env';
 import { Command, Option } from 'commander';
 import { UsageError } from '../common/failure.ts';
@@ -67,7 +68,7 @@ async function runPlayground(given: PlaygroundFlags, command: Command): Promise<
   const isNamed = (option: string): boolean => command.getOptionValueSource(option) !== 'default';
   if (isNamed('tidbPort') && given.tidb === undefined) throw new UsageError('--tidb-port requires --tidb');
   const named = given.dataDir === undefined ? undefined : resolve(given.dataDir);
-  const count = given.stores === 1 ? '1 store' : `${given.stores} stores`;
+  const count = plural(given.stores, 'store');
   const pds = given.pds === 1 ? 'a placement driver' : `a placement driver of ${given.pds} members`;
   print(`Tessera playground: starting ${pds} and ${count}, data in ${named ?? 'a temporary directory'}`);
   // The server modules take half a second to load, so they are imported after the first line is printed.

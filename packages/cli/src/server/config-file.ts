@@ -2,6 +2,7 @@
 import { expiriesOf } from '@tessera/access/notices';
 import { decodePemFile, decodeTextFile, describeError, isoTime } from '@tessera/base';
 import type { CertificateExpiry, Notices } from '@tessera/codec/store-report';
+import { plural } from '@tessera/dashboard/plural';
 import { inspectTls } from '@tessera/env/node';
 import { InvalidArgumentError, Option } from 'commander';
 import { UsageError } from '../common/failure.ts';
@@ -53,7 +54,7 @@ export function printConfigCheck(ignored: readonly string[], { expiries, unkept 
   }
   const others = ignored.filter((path) => !unkept.some(({ key }) => key === path));
   if (others.length === 0) return;
-  print(`without effect here: ${others.length} ${others.length === 1 ? 'key' : 'keys'}`);
+  print(`without effect here: ${plural(others.length, 'key')}`);
   for (const key of others.toSorted()) print(`  ${key}`);
 }
 

@@ -1,5 +1,6 @@
 /** `tessera migrate`: moves a running cluster from TiKV stores to Tessera stores, or back. */
 
+import { plural } from '@tessera/dashboard/plural';
 import { kindOfStore } from '@tessera/store/kinds';
 import {
   IGNORABLE_CHECKS,
@@ -110,7 +111,7 @@ function eventPrinter(): (event: SwitchoverEvent) => void {
     const atMs = performance.now();
     if (task === last.task && atMs - last.atMs < PROGRESS_EVERY_MS) return;
     last = { task, atMs };
-    terminal.err(`${visible(task)}: ${done} of ${total} regions\n`);
+    terminal.err(`${visible(task)}: ${done} of ${plural(total, 'region')}\n`);
   };
 }
 
@@ -120,7 +121,7 @@ async function check(switchover: StoreSwitchover, flags: Flags): Promise<void> {
   else for (const { severity, check: name, message } of findings) print(`${severity}: [${name}] ${visible(message)}`);
   const errors = findings.filter(({ severity }) => severity === 'error').length;
   if (errors > 0)
-    throw new SwitchoverError('Migration:Refused', `the cluster is not ready to migrate: ${errors} errors`);
+    throw new SwitchoverError('Migration:Refused', `the cluster is not ready to migrate: ${plural(errors, 'error')}`);
   if (flags.json !== true) print('the cluster is ready to migrate');
 }
 
@@ -140,5 +141,8 @@ async function verify(switchover: StoreSwitchover, flags: Flags): Promise<void> 
   const result = await switchover.verify();
   if (flags.json === true) print(json(result));
   else if (result.regions === 0) print('no region has both TiKV and Tessera replicas, so nothing was compared');
-  else print(`${result.regions} regions with ${result.keys} keys are equal on TiKV and Tessera`);
+  else
+    print(
+      `${plural(result.regions, 'region')} with ${plural(result.keys, 'key')} ${result.regions === 1 ? 'is' : 'are'} equal on TiKV and Tessera`,
+    );
 }

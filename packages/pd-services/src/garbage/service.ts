@@ -1,6 +1,7 @@
 /** Runs the garbage collector while this member is the leader, and reports data that nothing collects. */
 import type { Problem } from '@tessera/dashboard/api';
-import { count, type PdService, type PdServiceHost } from '@tessera/pd/service-host';
+import { plural } from '@tessera/dashboard/plural';
+import type { PdService, PdServiceHost } from '@tessera/pd/service-host';
 import { connectToOwnCluster } from '../own-client.ts';
 import { GarbageCollector } from './garbage-collector.ts';
 import { gcProblem, hasTidb, isLeftToTidb, uncollectedKeyspaces } from './gc-status.ts';
@@ -27,7 +28,7 @@ export const garbageCollection: PdService = (host) => {
 function keyspaceProblems(host: PdServiceHost): Problem[] {
   const names = uncollectedKeyspaces(host);
   if (names.length === 0) return [];
-  const what = `Old MVCC versions accumulate in ${count(names.length, 'keyspace')} with keyspace-level GC, such as “${names[0]}”.`;
+  const what = `Old MVCC versions accumulate in ${plural(names.length, 'keyspace')} with keyspace-level GC, such as “${names[0]}”.`;
   return [{ level: 'warn', what, todo: 'Call client.gc({ keyspaceId }) for each of them periodically.' }];
 }
 

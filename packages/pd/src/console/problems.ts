@@ -3,12 +3,13 @@
 import { decodeStoreReport, type Notices, type StoreReport } from '@tessera/codec/store-report';
 import { physicalMsOf } from '@tessera/codec/timestamp';
 import { type Problem, REGIONS_NOT_CHECKED, type StoreRow } from '@tessera/dashboard/api';
+import { plural } from '@tessera/dashboard/plural';
 import { isVoter } from '../cluster/region-peers.ts';
 import { scanRegions } from '../cluster/region-scan.ts';
 import type { Pacer } from '../common/pacer.ts';
 import type { PdContext } from '../context.ts';
 import { labelOf } from '../placement/rule.ts';
-import { count, span } from './wording.ts';
+import { span } from './wording.ts';
 
 /** The result of one scan over all regions. */
 export interface Findings {
@@ -129,7 +130,7 @@ function bySeverity(a: Problem, b: Problem): number {
 function abridged(problems: readonly Problem[], kind: string): Problem[] {
   const sorted = problems.toSorted(bySeverity);
   const omitted = sorted.splice(PROBLEMS_MAX);
-  const what = `${count(omitted.length, 'more problem')} ${kind} ${omitted.length === 1 ? 'is' : 'are'} not listed.`;
+  const what = `${plural(omitted.length, 'more problem')} ${kind} ${omitted.length === 1 ? 'is' : 'are'} not listed.`;
   return [
     ...sorted,
     ...omitted.slice(0, 1).map(({ level }) => ({ level, what, todo: 'Resolve the listed ones first.' })),
@@ -232,16 +233,16 @@ function corruptionProblems(pd: PdContext, { id }: StoreRow, name: string, link:
     unrecoverableReplicas = 0,
   } = pd.cluster.stores.get(id)?.stats ?? {};
   if (unrecoverableReplicas > 0) {
-    const what = `${name} has corrupt data in ${count(unrecoverableReplicas, 'region')}, and no replica has an intact copy.`;
+    const what = `${name} has corrupt data in ${plural(unrecoverableReplicas, 'region')}, and no replica has an intact copy.`;
     const todo = `Reads of those keys fail. To list them, run: tessera ctl store scrub ${id}`;
     return [{ level: 'bad', what, todo, link }];
   }
   if (quarantinedReplicas > 0) {
-    const what = `${name} is repairing ${count(quarantinedReplicas, 'replica')} with corrupt data.`;
+    const what = `${name} is repairing ${plural(quarantinedReplicas, 'replica')} with corrupt data.`;
     return [{ level: 'warn', what, todo: 'Keep the other stores running, and check the disk of this store.', link }];
   }
   if (corruptFiles === 0) return [];
-  const what = `${name} has found and replaced ${count(corruptFiles, 'corrupt file')} since it started.`;
+  const what = `${name} has found and replaced ${plural(corruptFiles, 'corrupt file')} since it started.`;
   return [{ level: 'warn', what, todo: `Check its disk, and run: tessera ctl store scrub ${id}`, link }];
 }
 
@@ -251,7 +252,7 @@ function logLossProblems(
   link: string,
 ): Problem[] {
   if (recovering > 0) {
-    const what = `${name} may have lost raft log entries: ${count(recovering, 'replica')} cannot vote yet.`;
+    const what = `${name} may have lost raft log entries: ${plural(recovering, 'replica')} cannot vote yet.`;
     const todo = 'They recover automatically when all other replicas are reachable. Start any store that is down.';
     return [{ level: 'warn', what, todo, link }];
   }
@@ -267,11 +268,11 @@ function leavingProblem(name: string, { leaving, regions }: StoreRow, link: stri
   const time = left === undefined ? '' : `, about ${span(left * 1000)} remaining`;
   return {
     level: stuck ? 'warn' : 'info',
-    what: `${name} is being removed: ${count(regions, 'region')} left${time}.`,
+    what: `${name} is being removed: ${plural(regions, 'region')} left${time}.`,
     todo:
       reason === undefined
         ? 'It is empty and will be removed shortly.'
-        : `${count(reason.regions, 'region')}: ${reason.why}.${/-limit is 0$/.test(reason.why) ? ' Raise it in the settings.' : ''}`,
+        : `${plural(reason.regions, 'region')}: ${reason.why}.${/-limit is 0$/.test(reason.why) ? ' Raise it in the settings.' : ''}`,
     link,
   };
 }
@@ -284,14 +285,14 @@ function regionProblems(pd: PdContext, stores: readonly StoreRow[], found: Findi
   if (found.lost > 0) {
     add(
       'bad',
-      `${count(found.lost, 'region')} cannot be read or written: a majority of the replicas is on unavailable stores.`,
+      `${plural(found.lost, 'region')} cannot be read or written: a majority of the replicas is on unavailable stores.`,
       'Restart these stores. There is no other way to recover all of their data.',
     );
   }
   if (found.leaderless > 0 && pd.scheduling.prepared) {
     add(
       'warn',
-      `${count(found.leaderless, 'region')} did not report a leader.`,
+      `${plural(found.leaderless, 'region')} did not report a leader.`,
       'If this lasts longer than a minute, check the stores.',
     );
   }
@@ -301,15 +302,15 @@ function regionProblems(pd: PdContext, stores: readonly StoreRow[], found: Findi
   if (up < wanted) {
     add(
       'warn',
-      `${count(up, 'store')} ${up === 1 ? 'is' : 'are'} up, but each region should have ${count(wanted, 'replica')}.`,
+      `${plural(up, 'store is', 'stores are')} up, but each region should have ${plural(wanted, 'replica')}.`,
       isAway
         ? 'Restart the unavailable stores, or add the same number of new ones.'
-        : `Start ${count(wanted - up, 'more store', 'more stores')}, or set replication.max-replicas to ${up}.`,
+        : `Start ${plural(wanted - up, 'more store')}, or set replication.max-replicas to ${up}.`,
     );
   } else if (found.thin > 0) {
     add(
       'warn',
-      `${count(found.thin, 'region')} ${found.thin === 1 ? 'has' : 'have'} too few replicas.`,
+      `${plural(found.thin, 'region has', 'regions have')} too few replicas.`,
       'PD is adding the missing replicas.',
     );
   }
@@ -317,7 +318,7 @@ function regionProblems(pd: PdContext, stores: readonly StoreRow[], found: Findi
   if (holes > 0 && pd.scheduling.prepared) {
     add(
       'warn',
-      `No known region covers ${count(holes, 'key range')}.`,
+      `No known region covers ${plural(holes, 'key range')}.`,
       'If this lasts longer than a minute, check the stores.',
     );
   }
@@ -330,7 +331,7 @@ function placementProblems(pd: PdContext, { singleCopy, hostQuorums }: Findings)
   const add = (what: string, todo: string): void => {
     problems.push({ level: 'warn', what, todo, link: '#/regions' });
   };
-  const have = (regions: number): string => `${count(regions, 'region')} ${regions === 1 ? 'has' : 'have'}`;
+  const have = (regions: number): string => plural(regions, 'region has', 'regions have');
   if (view.isSingleProcess && singleCopy > 0) {
     add(
       `${have(singleCopy)} a single copy, because all stores run in one process. A disk failure loses data.`,

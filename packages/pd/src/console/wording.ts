@@ -1,14 +1,11 @@
-/** Numbers and durations in the console's sentences. */
-
-export function count(number: number, one: string, many = `${one}s`): string {
-  return `${number} ${number === 1 ? one : many}`;
-}
+/** Durations in the console's sentences. */
+import { plural } from '@tessera/dashboard/plural';
 
 /** Formats a duration in its largest unit. */
 export function span(ms: number): string {
   const minutes = Math.round(ms / 60_000);
-  if (minutes < 2) return count(Math.round(ms / 1000), 'second');
-  if (minutes < 120) return count(minutes, 'minute');
+  if (minutes < 2) return plural(Math.round(ms / 1000), 'second');
+  if (minutes < 120) return plural(minutes, 'minute');
   const hours = Math.round(minutes / 60);
-  return hours < 48 ? count(hours, 'hour') : count(Math.round(hours / 24), 'day');
+  return hours < 48 ? plural(hours, 'hour') : plural(Math.round(hours / 24), 'day');
 }

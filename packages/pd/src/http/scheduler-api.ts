@@ -1,5 +1,6 @@
 /** HTTP routes to list, add, remove, pause, configure and diagnose schedulers, and to pause checkers. */
 import { isoTime, parseDurationMs } from '@tessera/base';
+import { plural } from '@tessera/dashboard/plural';
 import type { PdContext } from '../context.ts';
 import { HttpError, type RouteRequest, type Routes, withErrorStatus } from '../port/router.ts';
 import { unescapeBytes } from '../port/url.ts';
@@ -177,7 +178,7 @@ function jobOf(body: Body): JobRequest {
   if (starts.length !== ends.length) {
     throw new HttpError(
       400,
-      `start-key has ${starts.length} keys and end-key ${ends.length}: escape a comma in a key as %2C`,
+      `start-key has ${plural(starts.length, 'key')} and end-key ${ends.length}: escape a comma in a key as %2C`,
     );
   }
   const ranges = starts.map((start, i) => ({

@@ -1,4 +1,6 @@
 /** Builds the operators that administrators request. Each function returns a spec or an error message. */
+
+import { plural } from '@tessera/dashboard/plural';
 import type { RegionInfo } from '../cluster/region-info.ts';
 import { epochOf } from '../cluster/region-info.ts';
 import { isHealthy, isVoter, peerOn } from '../cluster/region-peers.ts';
@@ -74,7 +76,7 @@ export function orderTransferRegion(
 ): OperatorSpec | string {
   if (stores.length === 0) return 'at least one target store is required';
   if (roles.length > 0 && roles.length !== stores.length)
-    return `got ${roles.length} roles for ${stores.length} stores: specify one role per store`;
+    return `got ${plural(roles.length, 'role')} for ${plural(stores.length, 'store')}: specify one role per store`;
   const unknown = roles.find((role) => !['leader', 'voter', 'follower', 'learner'].includes(role));
   if (unknown !== undefined) return `unknown role ${unknown}`;
   for (const storeId of stores) {

@@ -1,5 +1,6 @@
 /** Decides whether a store can be removed: the remaining stores must be able to take all replicas that it holds. */
 
+import { plural } from '@tessera/dashboard/plural';
 import type { StoreView } from '../cluster/store-view.ts';
 import { areIsolated } from '../placement/distance.ts';
 import type { Rule } from '../placement/rule.ts';
@@ -28,7 +29,7 @@ export function whyNotDrainable(view: View, storeId: number): string | undefined
     const fitting = others.filter((other) => view.rejectsPlacement(other, [], rule) === undefined).length;
     if (rule.follows && rules.length === 1 && fitting === others.length && fitting < rule.count) {
       return (
-        `${fitting} other stores are up, max-replicas is ${rule.count}; ` +
+        `${plural(fitting, 'other store is', 'other stores are')} up, max-replicas is ${rule.count}; ` +
         'its regions would have nowhere to go (add a store, or set a lower max-replicas)'
       );
     }
@@ -36,7 +37,7 @@ export function whyNotDrainable(view: View, storeId: number): string | undefined
     const shared = rules.length > 1 ? ', and other rules need stores too' : '';
     return (
       `region ${region.meta.id} would have nowhere to go: placement rule ${rule.id} of group ${rule.groupId} needs ` +
-      `${rule.count} stores${apart}; ${fitting} other stores that match it are up${shared} (add a matching store, or ` +
+      `${plural(rule.count, 'store')}${apart}; ${plural(fitting, 'other store that matches it is', 'other stores that match it are')} up${shared} (add a matching store, or ` +
       'change the rule)'
     );
   }

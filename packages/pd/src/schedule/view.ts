@@ -3,6 +3,8 @@
  * and provides the shared queries: which store may receive a peer or a leader, how well replicas are isolated, and how
  * loaded each store is.
  */
+
+import { plural } from '@tessera/dashboard/plural';
 import type { Heat } from '../cluster/heat.ts';
 import type { HotBucket } from '../cluster/hot-buckets.ts';
 import type { RegionInfo } from '../cluster/region-info.ts';
@@ -73,7 +75,7 @@ const LISTED_MAX = 32;
 
 /** Joins what `describe` says about each store, and abbreviates a long list. */
 export function listStores<T>(stores: readonly T[], describe: (store: T) => string, separator = ', '): string {
-  const more = stores.length > LISTED_MAX ? [`and ${stores.length - LISTED_MAX} more stores`] : [];
+  const more = stores.length > LISTED_MAX ? [`and ${plural(stores.length - LISTED_MAX, 'more store')}`] : [];
   return [...stores.slice(0, LISTED_MAX).map(describe), ...more].join(separator);
 }
 

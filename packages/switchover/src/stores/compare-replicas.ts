@@ -15,6 +15,7 @@ import { compareBytes, copyBytes, equalBytes, type KeyRange, successor, toHex } 
 import { decodeBytes, findEncodedEnd, keyAtBoundary, type RawApi } from '@tessera/codec';
 import { sleep } from '@tessera/env';
 import type { GrpcClient } from '@tessera/grpc';
+import { plural } from '@tessera/pd/takeover';
 import type * as errorpb from '@tessera/proto/errorpb';
 import { CommandPri, type ContextInit, IsolationLevel } from '@tessera/proto/kvrpcpb';
 import type { Peer, Region } from '@tessera/proto/metapb';
@@ -231,7 +232,7 @@ class RegionComparer {
 }
 
 function sumsText({ crc, keys, bytes }: Sums): string {
-  return `${keys} keys, ${bytes} bytes and checksum ${crc}`;
+  return `${plural(keys, 'key')}, ${bytes} bytes and checksum ${crc}`;
 }
 
 function areEqual(sums: readonly Sums[]): boolean {

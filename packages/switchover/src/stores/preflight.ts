@@ -12,6 +12,7 @@ import {
   utf8,
 } from '@tessera/base';
 import { PD_KEYS } from '@tessera/codec';
+import { plural } from '@tessera/pd/takeover';
 import { MetaStorage } from '@tessera/proto/meta_storagepb';
 import { error, type PreflightFinding, warning } from '../findings.ts';
 import {
@@ -255,7 +256,7 @@ function checkTargets(
   const targets = stores.filter(({ implementation, state }) => implementation === to && state !== 'Offline');
   const replicas = Number(pd.get('replication.max-replicas'));
   if (targets.length < replicas) {
-    const text = `max-replicas is ${replicas}, but the cluster has ${targets.length} ${kind} stores`;
+    const text = `max-replicas is ${replicas}, but the cluster has ${plural(targets.length, `${kind} store`)}`;
     return [error('store-count', `${text}: start ${replicas - targets.length} more`)];
   }
   const findings: PreflightFinding<Check>[] = [];
@@ -270,7 +271,7 @@ function checkTargets(
   for (const rule of rules) {
     const matching = targets.filter((store) => matchesRule(store, rule)).length;
     if (matching >= rule.count) continue;
-    const text = `placement rule ${rule.group_id}/${rule.id} needs ${rule.count} stores, but ${matching} ${kind} stores match it`;
+    const text = `placement rule ${rule.group_id}/${rule.id} needs ${plural(rule.count, 'store')}, but ${plural(matching, `${kind} store matches`, `${kind} stores match`)} it`;
     findings.push(error('placement', `${text}: give the new stores the labels of the old ones`));
   }
   return findings;

@@ -170,7 +170,7 @@ test('migrate: resumes after an interruption, compares under load, drains every 
     assert.deepEqual(await cluster.stores(), ['21000 Up 1', '21001 Up 1']);
     assert.deepEqual(await cluster.limits(), limits);
     assert.equal((await cluster.command().status()).record, undefined);
-    const compared = JSON.stringify(cluster.events).matchAll(/with (\d+) keys are equal/g);
+    const compared = JSON.stringify(cluster.events).matchAll(/with (\d+) keys? (?:is|are) equal/g);
     assert.equal(
       [...compared].reduce((sum, [, keys]) => sum + Number(keys), 0),
       4,
@@ -189,7 +189,7 @@ test('migrate: keeps the last old replica if a raw key or a transactional key di
     assert.equal((await cluster.command().verify()).keys, 600);
 
     cluster.corrupt((batch) => batch.delete(CF.default, dataKey(utf8('raw1555'))));
-    await assert.rejects(cluster.command().run(), /raw key 72617731353535 \(hex\): store \d+ has 1 keys.*has 0 keys/);
+    await assert.rejects(cluster.command().run(), /raw key 72617731353535 \(hex\): store \d+ has 1 key,.*has 0 keys/);
     await client.raw.put('raw1555', '2');
     cluster.corrupt((batch) => batch.put(CF.default, dataKey(utf8('surplus')), utf8('1')));
     await assert.rejects(cluster.command().verify(), /raw key 737572706C7573/);
@@ -202,7 +202,7 @@ test('migrate: keeps the last old replica if a raw key or a transactional key di
     cluster.corrupt((batch) => batch.put(CF.default, garbage, utf8('old')));
     assert.equal((await cluster.command().verify()).keys, 601);
     cluster.corrupt((batch) => batch.deleteRange(CF.write, dataKey(utf8('r')), dataKey(utf8('s'))));
-    await assert.rejects(cluster.command().run(), /transactional data at timestamp \d+: store \d+ has 1 keys/);
+    await assert.rejects(cluster.command().run(), /transactional data at timestamp \d+: store \d+ has 1 key,/);
     assert.deepEqual(await cluster.stores(), ['20001 Up 0', '21000 Up 1', '21001 Up 1']);
 
     await cluster.command().abort();
@@ -217,7 +217,7 @@ test('migrate: a stop from another machine ends the running command, and reverse
     await cluster.command().prepare();
     for (const port of [NEW, NEW + 1]) await cluster.addStore(port);
     await cluster.runUntil(/is a tombstone/);
-    await assert.rejects(cluster.command().reverse(), /\[store-count\] .* has 1 TiKV stores: start 1 more/);
+    await assert.rejects(cluster.command().reverse(), /\[store-count\] .* has 1 TiKV store: start 1 more/);
     assert.equal((await cluster.command().verify()).keys, 2);
 
     // PD cannot move a replica while this limit is 0.

@@ -16,6 +16,7 @@ import { BulkCluster, type PdRecord, Retry, readRawApi, runConcurrently, SafePoi
 import { compareBytes, EMPTY_BYTES, isBeforeEnd } from '@tessera/base';
 import type { Client } from '@tessera/client';
 import { sleep } from '@tessera/env';
+import { plural } from '@tessera/pd/takeover';
 import { type Peer, PeerRole, type Region } from '@tessera/proto/metapb';
 import { type PreflightFinding, requireNoErrors } from '../findings.ts';
 import { SwitchoverError } from '../switchover-error.ts';
@@ -270,7 +271,9 @@ export class StoreSwitchover implements Disposable {
       if (now.regions < best.regions) best = { regions: now.regions, atMs: nowMs };
       else if (nowMs - best.atMs >= STALL_MS) {
         const advice = 'check that the new stores are up, have free disk space, and satisfy the placement rules';
-        this.#warn(`${storeText(store)} has had ${now.regions} replicas for ${STALL_MS / 60_000} minutes: ${advice}`);
+        this.#warn(
+          `${storeText(store)} has had ${plural(now.regions, 'replica')} for ${STALL_MS / 60_000} minutes: ${advice}`,
+        );
         best = { regions: now.regions, atMs: nowMs };
       }
       await sleep(clock, POLL_MS, this.#options.signal);
@@ -294,7 +297,9 @@ export class StoreSwitchover implements Disposable {
     };
     const { regions, keys } = await this.#compare(`comparing the last replicas on ${storeText(store)}`, lastReplica);
     if (regions > 0)
-      this.#step(`${regions} regions with ${keys} keys are equal on ${storeText(store)} and the new stores`);
+      this.#step(
+        `${plural(regions, 'region')} with ${plural(keys, 'key')} ${regions === 1 ? 'is' : 'are'} equal on ${storeText(store)} and the new stores`,
+      );
   }
 
   /** Compares the regions for whose voters `referenceOf` returns one. Rejects if replicas differ. */
@@ -344,7 +349,8 @@ export class StoreSwitchover implements Disposable {
     } finally {
       await safePoint.release();
     }
-    if (result.busyKeys > 0) this.#warn(`${result.busyKeys} raw keys were overwritten too often to be compared`);
+    if (result.busyKeys > 0)
+      this.#warn(`${plural(result.busyKeys, 'raw key was', 'raw keys were')} overwritten too often to be compared`);
     if (differences.length === 0) return result;
     const text = `the replicas could not be confirmed to be equal:\n${differences.slice(0, DIFFERENCES_MAX).join('\n')}`;
     if (!ignore.includes('checksum')) {

@@ -1,5 +1,6 @@
 /** `tessera backup schedule` and `tessera backup status`: backups that the cluster takes, and their state. */
 import { formatDurationMs, formatSize, isoTime, parseDurationMs } from '@tessera/base';
+import { plural } from '@tessera/dashboard/plural';
 import { storageText } from '@tessera/external-storage';
 import { SCHEDULE_TASK } from '@tessera/pd-client/log-task-keys';
 import { Command } from 'commander';
@@ -169,7 +170,7 @@ export function backupStatusCommand(): Command {
           if (progress?.verificationError !== undefined)
             print(`  the last comparison failed, and will be retried: ${progress.verificationError}`);
           if (reads !== undefined) {
-            const amount = `${formatSize(reads.bytes)} in ${reads.requests} requests`;
+            const amount = `${formatSize(reads.bytes)} in ${plural(reads.requests, 'request')}`;
             print(
               `read from the storage in the last 24 hours: ${amount}, for a backup of ${formatSize(reads.backupBytes)}`,
             );

@@ -96,5 +96,5 @@ test('restore: the advice for a backup from a faster clock works for an embedded
   const refusal = await run(restoreCommand(), '--embedded', target, full).catch(String);
   const advice = /"tessera (ctl --embedded .*)"/.exec(refusal)?.[1] ?? assert.fail(refusal);
   assert.equal(await runCli(advice.split(' ')), 0);
-  assert.match(await run(restoreCommand(), '--embedded', target, full), /^1 pairs/);
+  assert.match(await run(restoreCommand(), '--embedded', target, full), /^1 pair from 1 file,/);
 });

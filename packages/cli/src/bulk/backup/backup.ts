@@ -3,6 +3,7 @@ import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import type { ChainOptions, FileFlaw, Place, Progress } from '@tessera/backup';
 import { formatSize } from '@tessera/base';
+import { plural } from '@tessera/dashboard/plural';
 import { Command, Option } from 'commander';
 import { UsageError } from '../../common/failure.ts';
 import { leadOf, onClusterClock, POINT_IN_TIME, parsePointInTime, timeText } from '../../common/point-in-time.ts';
@@ -109,7 +110,10 @@ export function backupCommand(): Command {
       const ts = meta.endVersion ?? 0n;
       const place = options.storage.url;
       if (flags.json === true) print(json({ place, ts, files, pairs, bytes, resumed, omitted, warnings }));
-      else print(`${pairs} pairs as of ${timeText(ts)} (${ts}) in ${files} files, ${formatSize(bytes)}: ${place}`);
+      else
+        print(
+          `${plural(pairs, 'pair')} as of ${timeText(ts)} (${ts}) in ${plural(files, 'file')}, ${formatSize(bytes)}: ${place}`,
+        );
       printWarnings(warnings);
     });
   });
@@ -188,8 +192,12 @@ export function restoreCommand(): Command {
       const hasLog = options.log !== undefined || ts !== result.meta.endVersion;
       if (flags.json === true)
         print(json({ files, pairs, bytes, checked, resumed, warnings, ...(hasLog && { to: ts, parts }) }));
-      else if (hasLog) print(`${pairs} pairs, then ${parts} parts of the log: as of ${timeText(ts)} (${ts})`);
-      else print(`${pairs} pairs from ${files} files, ${formatSize(bytes)}${checked ? ', checksums match' : ''}`);
+      else if (hasLog)
+        print(`${plural(pairs, 'pair')}, then ${plural(parts, 'part')} of the log: as of ${timeText(ts)} (${ts})`);
+      else
+        print(
+          `${plural(pairs, 'pair')} from ${plural(files, 'file')}, ${formatSize(bytes)}${checked ? ', checksums match' : ''}`,
+        );
     });
   });
 }
@@ -231,8 +239,8 @@ export function verifyCommand(): Command {
     if (flags.json === true) print(json({ files, flaws, ...(warnings.length > 0 && { warnings }) }));
     else for (const { name, flaw } of flaws) print(`${name}: ${flaw}`);
     if (flaws.length > 0)
-      throw new BackupError('Backup:Damaged', `${flaws.length} of ${files} files cannot be restored`);
-    if (flags.json !== true) print(`${files} files are intact`);
+      throw new BackupError('Backup:Damaged', `${flaws.length} of ${plural(files, 'file')} cannot be restored`);
+    if (flags.json !== true) print(`${plural(files, 'file is', 'files are')} intact`);
   });
 }
 
@@ -302,9 +310,9 @@ async function readRow({ storage, cipher }: Place, folder: string): Promise<Row>
   }
 }
 
-function rowText({ place, kind, ts, since = 0n, pairs, bytes = 0, clusterId, covers, flaw }: Row): string {
+function rowText({ place, kind, ts, since = 0n, pairs = 0, bytes = 0, clusterId, covers, flaw }: Row): string {
   const columns = [place, kind, flaw];
-  if (ts !== undefined) columns.push(timeText(ts), `${pairs} pairs`, formatSize(bytes));
+  if (ts !== undefined) columns.push(timeText(ts), plural(pairs, 'pair'), formatSize(bytes));
   if (since > 0n) columns.push(`since ${timeText(since)}`);
   if (clusterId !== undefined) columns.push(`cluster ${clusterId}`, covers);
   return columns.filter((column) => column !== undefined).join('  ');

@@ -3,6 +3,7 @@
 import { formatSize } from '@tessera/base';
 import type { Client } from '@tessera/client';
 import { physicalMsOf } from '@tessera/codec/timestamp';
+import { plural } from '@tessera/dashboard/plural';
 import { secretsOf, storageText } from '@tessera/external-storage';
 import { Command } from 'commander';
 import { UsageError } from '../../common/failure.ts';
@@ -192,6 +193,6 @@ function truncateCommand(): Command {
     const log = await openStorageUrl(text, options, 'none');
     const { truncateLog } = await import('@tessera/backup');
     const { files, bytes } = await truncateLog(log.storage, await parseLogTime('--until', options.until, log));
-    print(options.json === true ? json({ files, bytes }) : `${files} files removed, ${formatSize(bytes)}`);
+    print(options.json === true ? json({ files, bytes }) : `${plural(files, 'file')} removed, ${formatSize(bytes)}`);
   });
 }

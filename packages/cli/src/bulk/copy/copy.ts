@@ -5,6 +5,7 @@ import type { CopyEvent, CopyMode, CopyResult } from '@tessera/backup/copy';
 import { formatSize, silentLogger, TesseraError } from '@tessera/base';
 import type { Client } from '@tessera/client';
 import type { ProfileOptions } from '@tessera/client/profile';
+import { plural } from '@tessera/dashboard/plural';
 import { createNodeEnv } from '@tessera/env/node';
 import { Command } from 'commander';
 import { UsageError } from '../../common/failure.ts';
@@ -100,7 +101,7 @@ async function runCopy(from: string, to: string, mode: CopyMode, flags: CopyFlag
 
 function resultText({ outcome, ts, pairs, bytes = 0, pausedMs }: CopyResult, target: string): string {
   const lines = [`${target} is open, with the data of the source as of ${timeText(ts)}`];
-  if (pairs !== undefined) lines.push(`verified ${pairs} transactional keys (${formatSize(bytes)})`);
+  if (pairs !== undefined) lines.push(`verified ${plural(pairs, 'transactional key')} (${formatSize(bytes)})`);
   if (pausedMs !== undefined) lines.push(`writes were paused for ${seconds(pausedMs)}`);
   if (outcome === 'cutover') lines.push('The source now rejects writes. Point the applications at the target.');
   if (outcome === 'promotion') lines.push('The target has been promoted, so the copy has ended.');
@@ -125,7 +126,8 @@ class Reporter implements Disposable {
     if (event.kind === 'loading') {
       const { done, total, bytes } = event.progress;
       this.#bar.update(event.progress);
-      if (process.stderr.isTTY !== true) this.#sometimes(`copied ${done} of ${total} regions (${formatSize(bytes)})`);
+      if (process.stderr.isTTY !== true)
+        this.#sometimes(`copied ${done} of ${plural(total, 'region')} (${formatSize(bytes)})`);
       return;
     }
     this.#bar.stop();
@@ -138,7 +140,7 @@ class Reporter implements Disposable {
       else terminal.err(`following changes; ${line}\n`);
       this.#isFollowing = event.isComplete;
     } else if (this.#mode === 'follow')
-      terminal.err(`verified ${event.pairs} transactional keys (${formatSize(event.bytes)})\n`);
+      terminal.err(`verified ${plural(event.pairs, 'transactional key')} (${formatSize(event.bytes)})\n`);
   }
 
   #sometimes(line: string): void {

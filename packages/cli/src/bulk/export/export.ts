@@ -1,6 +1,7 @@
 /** `tessera export` writes the key-value pairs of a snapshot to a CSV, TSV, JSON or hexadecimal file. */
 import { formatSize, prefixEnd, utf8 } from '@tessera/base';
 import type { Client } from '@tessera/client';
+import { plural } from '@tessera/dashboard/plural';
 import { Command, Option } from 'commander';
 import { UsageError } from '../../common/failure.ts';
 import { terminal } from '../../common/terminal.ts';
@@ -92,7 +93,7 @@ async function writeFile(path: string, source: Pairs, encoder: Encoder, signal: 
     bar.stop();
     file.discard();
   }
-  terminal.err(`${pairs} pairs, ${formatSize(bytes)}\n`);
+  terminal.err(`${plural(pairs, 'pair')}, ${formatSize(bytes)}\n`);
 }
 
 async function scan(client: Client, { raw, prefix, start, end }: ExportFlags): Promise<Pairs> {

@@ -3,6 +3,7 @@
  */
 import { formatSize } from '@tessera/base';
 import type { Columns } from '@tessera/client';
+import { plural } from '@tessera/dashboard/plural';
 import { UsageError } from '../../common/failure.ts';
 import { terminal } from '../../common/terminal.ts';
 import { type DatabaseOptions, withDatabase } from '../database.ts';
@@ -61,7 +62,7 @@ export async function exportTable(name: string, path: string, options: TableExpo
         bar.stop();
         file.discard();
       }
-      terminal.err(`${rows} rows, ${formatSize(bytes)}\n`);
+      terminal.err(`${plural(rows, 'row')}, ${formatSize(bytes)}\n`);
     },
     'nothing was exported',
   );

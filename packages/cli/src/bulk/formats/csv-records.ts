@@ -2,6 +2,8 @@
  * Reads the records of a CSV file. The header is the first row that has the columns that the templates use. It
  * determines the separator and whether cells are padded with spaces. Titles above it and blank rows are skipped.
  */
+
+import { plural } from '@tessera/dashboard/plural';
 import { UsageError } from '../../common/failure.ts';
 import { type CsvRow, CsvRowParser } from './csv-rows.ts';
 import { type LineEnding, type Quoting, unescapeFormula } from './formats.ts';
@@ -204,7 +206,9 @@ class CsvTable {
     }
     const width = this.#header.cells.length;
     if (cells.length < this.names.length || (cells.length > width && cells.slice(width).join('').trim() !== '')) {
-      fail(`the row has ${cells.length} fields, but the header has ${width}. Correct it, or use --skip-lines ${line}`);
+      fail(
+        `the row has ${plural(cells.length, 'field')}, but the header has ${width}. Correct it, or use --skip-lines ${line}`,
+      );
     }
   }
 

@@ -1,4 +1,6 @@
 /** What the parsers of all import formats produce, and how they report doubtful input. */
+
+import { plural } from '@tessera/dashboard/plural';
 import { UsageError } from '../../common/failure.ts';
 import { terminal, visible } from '../../common/terminal.ts';
 
@@ -37,7 +39,8 @@ export class Warnings {
 
   /** Reports how many warnings were not printed. */
   finish(): void {
-    if (this.count > WARNINGS_SHOWN) terminal.err(`warning: ${this.count - WARNINGS_SHOWN} more warnings not shown\n`);
+    if (this.count > WARNINGS_SHOWN)
+      terminal.err(`warning: ${plural(this.count - WARNINGS_SHOWN, 'more warning')} not shown\n`);
   }
 }
 

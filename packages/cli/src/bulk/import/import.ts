@@ -5,6 +5,7 @@
 import { formatSize, parseSize } from '@tessera/base';
 import type { Client } from '@tessera/client';
 import { inKeyspace, keyLayoutOf } from '@tessera/client/extension';
+import { plural } from '@tessera/dashboard/plural';
 import { Command, Option } from 'commander';
 import { isV1KeyInV2, needsKeyspace } from '../../common/connect-detecting.ts';
 import { UsageError } from '../../common/failure.ts';
@@ -175,7 +176,7 @@ async function load(source: ImportSource, options: ImportFlags, ttlSeconds: numb
       }
       const { pairs, bytes, duplicates } = source;
       const replaced = duplicates === 0 ? '' : ` (${duplicates} more replaced by a later record with the same key)`;
-      if (options.json !== true) print(`${pairs} pairs, ${formatSize(bytes)}${replaced}`);
+      if (options.json !== true) print(`${plural(pairs, 'pair')}, ${formatSize(bytes)}${replaced}`);
       else print(json({ pairs, bytes, duplicates, warnings: source.warnings.count }));
     },
     partial,

@@ -13,6 +13,7 @@ import {
   TxnTooLargeError,
 } from '@tessera/client';
 import { createWithDefaults, rowCheckOf } from '@tessera/client/extension';
+import { plural } from '@tessera/dashboard/plural';
 import { UsageError } from '../../common/failure.ts';
 import { json, print, terminal } from '../../common/terminal.ts';
 import { type DatabaseOptions, withDatabase } from '../database.ts';
@@ -92,7 +93,7 @@ export async function importTable(name: string, paths: readonly string[], option
         }
       } catch (error) {
         if (progress.rows > 0 && !signal.aborted)
-          terminal.err(`The import is incomplete: ${progress.rows} rows were written.\n`);
+          terminal.err(`The import is incomplete: ${plural(progress.rows, 'row was', 'rows were')} written.\n`);
         throw error;
       } finally {
         bar.stop();
@@ -101,7 +102,11 @@ export async function importTable(name: string, paths: readonly string[], option
       const rows = progress.rows - duplicates;
       const replaced =
         duplicates === 0 ? '' : ` (${duplicates} more replaced by a later record with the same primary key)`;
-      print(options.json === true ? json({ rows, duplicates, warnings: warnings.count }) : `${rows} rows${replaced}`);
+      print(
+        options.json === true
+          ? json({ rows, duplicates, warnings: warnings.count })
+          : `${plural(rows, 'row')}${replaced}`,
+      );
     },
     PARTIAL,
   );

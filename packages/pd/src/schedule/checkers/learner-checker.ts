@@ -1,4 +1,6 @@
 /** Handles leftover learners: promotes them if the region needs voters, and removes them otherwise. */
+
+import { plural } from '@tessera/dashboard/plural';
 import type { RegionInfo } from '../../cluster/region-info.ts';
 import { downSeconds, isLearner, isPending } from '../../cluster/region-peers.ts';
 import { type OperatorSpec, Priority } from '../operator.ts';
@@ -25,7 +27,7 @@ export function checkLearner(view: View, region: RegionInfo): Verdict {
     const wanted = view.replicasOf(region);
     if (voters.length >= wanted && voters.some((voter) => lost(view, region, voter) !== undefined)) continue;
     if (voters.length >= wanted) {
-      const reason = `the region has ${voters.length} voters without it`;
+      const reason = `the region has ${plural(voters.length, 'voter')} without it`;
       return removal(storeId, peerId, 'remove-extra-replica', reason);
     }
     if (isPending(region, peerId) || downSeconds(region, peerId) > 0) {

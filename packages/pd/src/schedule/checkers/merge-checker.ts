@@ -2,6 +2,8 @@
  * Merges a small region into a neighbour. Both must be healthy, fully replicated, not hot and not recently split, and
  * where it matters they must belong to the same table and keyspace. If both neighbours qualify, the smaller one wins.
  */
+
+import { plural } from '@tessera/dashboard/plural';
 import type { RegionInfo } from '../../cluster/region-info.ts';
 import { isHealthy, peerOn } from '../../cluster/region-peers.ts';
 import { DISCONNECTED_AFTER_MS, type StoreView } from '../../cluster/store-view.ts';
@@ -43,7 +45,7 @@ export function checkMerge(view: View, region: RegionInfo): Verdict {
     desc: 'merge-region',
     kind: 'merge',
     priority: Priority.medium,
-    reason: `the region has ${stats.approximateSizeMib} MiB and ${stats.approximateKeys} keys`,
+    reason: `the region has ${stats.approximateSizeMib} MiB and ${plural(stats.approximateKeys, 'key')}`,
   });
   return typeof spec === 'string' ? blocked(spec) : spec;
 }

@@ -3,6 +3,7 @@
  * to whole regions. API V2 clients also assume that a region's range is within their own keyspace.
  */
 import { fromLatin1 } from '@tessera/base';
+import { plural } from '@tessera/dashboard/plural';
 import * as pdpb from '@tessera/proto/pdpb';
 import { epochOf, type RegionInfo } from '../../cluster/region-info.ts';
 import { keyspaceBoundariesIn } from '../key-boundaries.ts';
@@ -39,7 +40,7 @@ export function checkSplit(view: View, region: RegionInfo): Verdict {
   const keys = borders.keys.slice(0, KEYS_MAX).map(fromLatin1);
   return {
     desc,
-    brief: `split: region ${region.meta.id} at ${keys.length} keys`,
+    brief: `split: region ${region.meta.id} at ${plural(keys.length, 'key')}`,
     kind: 'split',
     priority: Priority.medium,
     steps: [{ kind: 'split-region', policy: pdpb.CheckPolicy.USEKEY, keys, version: epochOf(region.meta).version }],

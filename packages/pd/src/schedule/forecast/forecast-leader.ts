@@ -6,6 +6,8 @@
  * The reactive schedulers stay in charge. No move that relieves an overloaded store is skipped, the required gain grows with
  * the forecast's error, and the scheduler has no effect at all while the error is large. It is not enabled by default.
  */
+
+import { plural } from '@tessera/dashboard/plural';
 import type { RegionInfo } from '../../cluster/region-info.ts';
 import { isHealthy } from '../../cluster/region-peers.ts';
 import type { StoreView } from '../../cluster/store-view.ts';
@@ -123,7 +125,7 @@ export class ForecastLeader implements Scheduler {
     // Moves from before a period was trusted say nothing about how long a planned placement lasts.
     this.#recentMoves *= this.#trust === undefined ? 0.9 : 1 - SAMPLE_MS / (PERIODS_MS[this.#trust.period] ?? 0);
     if (this.#trust === undefined) {
-      this.#summary = `tracking ${this.#tracked.size} regions; past periods do not predict the current load`;
+      this.#summary = `tracking ${plural(this.#tracked.size, 'region')}; past periods do not predict the current load`;
     } else if (view.nowMs >= this.#planMs) this.#summary = this.#plan(run, this.#trust);
     return this.#summary;
   }

@@ -4,6 +4,8 @@
  *
  * A single peer moves only within its store group. Groups are balanced by moving all peers of a region at once.
  */
+
+import { plural } from '@tessera/dashboard/plural';
 import type { RegionInfo } from '../../cluster/region-info.ts';
 import { isHealthy } from '../../cluster/region-peers.ts';
 import type { Standing } from '../../cluster/store-index.ts';
@@ -41,7 +43,7 @@ export class BalanceRegion implements Scheduler {
     const { view } = run;
     const up = view.stores.reduce((sum, { state }) => sum + Number(state === 'Up'), 0);
     if (up <= view.maxReplicas && view.hasOnlyDefaultRule) {
-      return `${up} stores are up and every region needs a replica on each: nothing to balance`;
+      return `${plural(up, 'store is', 'stores are')} up and every region needs a replica on each: nothing to balance`;
     }
     let why: string | undefined;
     const isStarted = this.#sweep.find(

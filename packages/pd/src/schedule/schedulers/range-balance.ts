@@ -4,6 +4,7 @@
  * runs finite jobs.
  */
 import { isoTime, type KeyRange, toHex } from '@tessera/base';
+import { plural } from '@tessera/dashboard/plural';
 import type { RegionInfo } from '../../cluster/region-info.ts';
 import { isHealthy, isLearner, isVoter, peerOn } from '../../cluster/region-peers.ts';
 import type { StoreView } from '../../cluster/store-view.ts';
@@ -80,7 +81,7 @@ function spread(run: Run, ranges: readonly KeyRange<string>[], what: What, desc:
     started++;
   }
   const shown = listStores([...counts], ([id, sum]) => `store ${id}: ${sum}`);
-  const summary = `${what}s of ${regions.length} regions, of which ${waiting} are waiting: ${shown}`;
+  const summary = `${what}s of ${plural(regions.length, 'region')}, of which ${plural(waiting, 'is', 'are')} waiting: ${shown}`;
   return { started: started > 0, done: started + waiting === 0, summary };
 }
 

@@ -3,6 +3,8 @@
  * what the slow score misses: a disk that is not slow in absolute terms but still delays the whole cluster. See TiKV
  * PD's `evict_slow_trend.go`.
  */
+
+import { plural } from '@tessera/dashboard/plural';
 import type { StoreView } from '../../cluster/store-view.ts';
 import type { View } from '../view.ts';
 import type { Run, Scheduler, SchedulerConfig } from './scheduler.ts';
@@ -86,7 +88,7 @@ export class EvictSlowTrend implements Scheduler {
 /** Returns the store to evict, or the reason why there is none. */
 function candidateOf(view: View): StoreView | string {
   const { stores } = view;
-  if (stores.length < STORES_MIN) return `${stores.length} stores are too few to compare`;
+  if (stores.length < STORES_MIN) return `${plural(stores.length, 'store is', 'stores are')} too few to compare`;
   const affected = stores.filter(({ slowTrend }) => (slowTrend?.resultRate ?? 0) < 0);
   const [slow, another] = affected.filter(({ slowTrend }) => (slowTrend?.causeRate ?? 0) > 0);
   if (slow === undefined) return 'no store became slower';

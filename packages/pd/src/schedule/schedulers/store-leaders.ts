@@ -1,4 +1,6 @@
 /** Moves all leaders off some stores (evict-leader) or to them (grant-leader): before maintenance, or for a test. */
+
+import { plural } from '@tessera/dashboard/plural';
 import { Priority } from '../operator.ts';
 import {
   freeRegions,
@@ -75,7 +77,9 @@ export class EvictLeader extends StoreLeaders implements Scheduler {
     for (const storeId of this.stores) {
       const left = run.view.tree.byStore.loadOf(storeId).leaders;
       const why = left === 0 ? '' : evictLeaders(run, storeId, 'evict-leader', this.#batch);
-      whys.push(left === 0 ? `store ${storeId} has no leaders` : `store ${storeId}: ${left} leaders left${why}`);
+      whys.push(
+        left === 0 ? `store ${storeId} has no leaders` : `store ${storeId}: ${plural(left, 'leader')} left${why}`,
+      );
     }
     return whys.join('; ');
   }

@@ -1,0 +1,6 @@
+/** Counted nouns in the messages of the console, PD and the command line. */
+
+/** Returns `number` with the matching form, which may include a verb: "1 file is", "2 files are". */
+export function plural(number: number, one: string, many = `${one}s`): string {
+  return `${number} ${number === 1 ? one : many}`;
+}
