@@ -3,9 +3,11 @@
 import { setTimeout } from 'node:timers/promises';
 import { describeError, TesseraError } from '@tessera/base';
 import { type ClusterEvent, type Overview, type Problem, REGIONS_NOT_CHECKED } from '@tessera/dashboard/api';
+import { plural } from '@tessera/dashboard/plural';
 import type { Command } from 'commander';
 import { UsageError } from '../common/failure.ts';
 import { json, print, visible } from '../common/terminal.ts';
+import { memoryProblems } from './doctor-memory.ts';
 import { problemsUnderTikvPd } from './doctor-tikv-pd.ts';
 import { table } from './listing.ts';
 import { ApiCommand, type PdApi } from './pd-api.ts';
@@ -31,14 +33,16 @@ export function doctorCommand(): Command {
         if (ofClient.length === 0 || !(error instanceof TesseraError) || error.code !== 'CLI:PdRefused') throw error;
         return [];
       });
+      const ofMemory = isTikv || ofClient.length > 0 ? [] : await memoryProblems(api);
       const problems = [...ofClient, ...reported];
+      // PD lists the most severe problems first, so the warnings end where the notes begin.
+      problems.splice(problems.findLastIndex(({ level }) => level !== 'info') + 1, 0, ...ofMemory);
       const found = problems.map(({ level, what, todo }) => ({ level: LEVELS[level], problem: what, remedy: todo }));
       if (isJson(api.options)) print(json({ problems: found }));
       else if (found.length === 0) print('no problems found');
       else for (const { level, problem, remedy } of found) print(`${level}: ${visible(problem)}\n  ${visible(remedy)}`);
       const { length } = found.filter(({ level }) => level === 'critical' || (level === 'warning' && !ignoreWarnings));
-      if (length > 0)
-        throw new TesseraError('CLI:Unhealthy', `found ${length} ${length === 1 ? 'problem' : 'problems'}`);
+      if (length > 0) throw new TesseraError('CLI:Unhealthy', `found ${plural(length, 'problem')}`);
     });
 }
 

@@ -19,7 +19,7 @@ import {
 
 const V1 = '/pd/api/v1';
 /** A firewall may hide the status ports, which must not delay a command for long. */
-const STATUS_TIMEOUT_MS = 2000;
+export const STATUS_TIMEOUT_MS = 2000;
 
 /** PD rejected the request. The message is PD's own. */
 class RefusedError extends TesseraError {
@@ -72,11 +72,10 @@ export class PdApi {
 
   /** Reads `storage.api-version` from the status port of a store. Returns undefined if that is not possible. */
   async apiVersionOfStores(): Promise<1 | 2 | undefined> {
-    const options = { ...this.#httpOptions(), timeoutMs: STATUS_TIMEOUT_MS };
     try {
       const found = (await this.stores()).find((store) => store.state_name === 'Up' && store.status_address);
       if (found?.status_address === undefined) return undefined;
-      const { text } = await requestHttp(this.#network, found.status_address, '/config', options);
+      const { text } = await this.requestStore(found.status_address, 'GET', '/config', STATUS_TIMEOUT_MS);
       const version = (JSON.parse(text) as { storage?: Record<string, unknown> }).storage?.['api-version'];
       return version === 1 || version === 2 ? version : undefined;
     } catch {
@@ -94,8 +93,13 @@ export class PdApi {
   }
 
   /** Sends a request to the status port of a store. */
-  requestStore(address: string, method: string, path: string): Promise<HttpResult> {
-    return requestHttp(this.#network, address, path, { ...this.#httpOptions(), method });
+  requestStore(
+    address: string,
+    method: string,
+    path: string,
+    timeoutMs = timeoutOf(this.options),
+  ): Promise<HttpResult> {
+    return requestHttp(this.#network, address, path, { ...this.#httpOptions(), method, timeoutMs });
   }
 
   get<T>(path: string): Promise<T> {
