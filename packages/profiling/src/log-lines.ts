@@ -26,7 +26,8 @@ export function parseLogLine(line: string): LogLine | undefined {
   const [, year, month, day, hour, minute, second, ms, sign, offsetHours, offsetMinutes, level = '', message = ''] =
     match;
   const offset = (Number(offsetHours) * 60 + Number(offsetMinutes)) * (sign === '-' ? -1 : 1);
-  const utc = unixMs([year, month, day, hour, minute, second, ms].map(Number));
+  // biome-ignore lint/style/noRestrictedGlobals: this converts a given time and does not read the clock
+  const utc = Date.UTC(Number(year), Number(month) - 1, ...[day, hour, minute, second, ms].map(Number));
   return { time: utc - offset * 60_000, level: LEVELS[level] ?? LogLevel.UNKNOWN, message };
 }
 
@@ -40,23 +41,4 @@ function parseJsonLine(line: string): LogLine | undefined {
   } catch {
     return undefined;
   }
-}
-
-/** Converts a UTC date to Unix time (Howard Hinnant, "chrono-compatible low-level date algorithms"). */
-function unixMs([
-  year = 1970,
-  month = 1,
-  day = 1,
-  hour = 0,
-  minute = 0,
-  second = 0,
-  ms = 0,
-]: readonly number[]): number {
-  const y = month <= 2 ? year - 1 : year;
-  const era = Math.floor(y / 400);
-  const yearOfEra = y - era * 400;
-  const dayOfYear = Math.floor((153 * (month + (month > 2 ? -3 : 9)) + 2) / 5) + day - 1;
-  const dayOfEra = yearOfEra * 365 + Math.floor(yearOfEra / 4) - Math.floor(yearOfEra / 100) + dayOfYear;
-  const days = era * 146_097 + dayOfEra - 719_468;
-  return (((days * 24 + hour) * 60 + minute) * 60 + second) * 1000 + ms;
 }
