@@ -3,9 +3,11 @@
  * and the encryption keys. All reads verify checksums. On corruption the command fails and reports the file and offset.
  */
 import { fromLatin1, latin1, silentLogger, TesseraError, toHex } from '@tessera/base';
+import { plural } from '@tessera/dashboard/plural';
 import {
   EncryptedDisk,
   EncryptionError,
+  type ExportedKeys,
   FILE_HEADER_BYTES,
   inspectFileHeader,
   KeyRing,
@@ -70,15 +72,17 @@ function parseMasterKey(text: string): MasterKeyConfig {
 
 /** Returns the disk for reading the store's files. It decrypts them if a master key is given. */
 async function diskOf({ dataDir, masterKey }: KeyOptions): Promise<Disk> {
-  const env = createNodeEnv({ log: silentLogger });
-  const { disk, random } = env;
+  const { disk, random } = createNodeEnv({ log: silentLogger });
   if (masterKey === undefined) return new EncryptedDisk(disk, new KeyRing(), random, silentLogger);
   if (dataDir === undefined)
     throw new UsageError('--master-key needs --data-dir, the directory that contains key.dict');
-  const keys = await readKeyDictionary(env, dataDir, parseMasterKey(masterKey));
-  if (keys === undefined)
-    throw new UsageError(`${dataDir} contains no key.dict: check --data-dir and that the store is encrypted`);
-  return new EncryptedDisk(disk, KeyRing.from(keys), random, silentLogger);
+  return new EncryptedDisk(disk, KeyRing.from(await readKeys(dataDir, masterKey)), random, silentLogger);
+}
+
+async function readKeys(dataDir: string, masterKey: string): Promise<ExportedKeys> {
+  const keys = await readKeyDictionary(createNodeEnv({ log: silentLogger }), dataDir, parseMasterKey(masterKey));
+  if (keys !== undefined) return keys;
+  throw new UsageError(`${dataDir} contains no key.dict: check --data-dir and that the store is encrypted`);
 }
 
 /** Runs `work` on the files. If a file is encrypted and no key was given, the error names the missing options. */
@@ -157,7 +161,9 @@ export function sstCommand(): Command {
       const { entries, rangeDeletions, sizeBytes } = await reading(options, (disk) =>
         inspectTable(disk, file, () => {}),
       );
-      print(`${file}: ok, ${entries} entries, ${rangeDeletions.length} range deletions, ${sizeBytes} bytes`);
+      print(
+        `${file}: ok, ${plural(entries, 'entry', 'entries')}, ${plural(rangeDeletions.length, 'range deletion')}, ${sizeBytes} bytes`,
+      );
     });
   return new Command('sst')
     .description('inspect the SST files of the storage engine')
@@ -182,7 +188,7 @@ export function blobCommand(): Command {
     .argument('<file>', 'path of a blob file (NNNNNN.blob)')
     .action(async (file: string, options: KeyOptions) => {
       const { entries, sizeBytes, valueBytes } = await reading(options, (disk) => inspectBlobs(disk, file, () => {}));
-      print(`${file}: ok, ${entries} records, ${valueBytes} bytes of values, ${sizeBytes} bytes`);
+      print(`${file}: ok, ${plural(entries, 'record')}, ${valueBytes} bytes of values, ${sizeBytes} bytes`);
     });
   return new Command('blob')
     .description('inspect the blob files of the storage engine')
@@ -209,18 +215,20 @@ export function manifestCommand(): Command {
         const bounds = [table.smallest, table.largest].map((key) => keyText(fromLatin1(key), options)).join('..');
         const refers = table.blobs.length === 0 ? '' : `, blobs ${table.blobs.join(' ')}`;
         print(
-          `${table.family} level ${table.level} ${table.number}.sst ${table.sizeBytes} bytes, ${table.entries} entries ${bounds}${refers}`,
+          `${table.family} level ${table.level} ${table.number}.sst ${table.sizeBytes} bytes, ${plural(table.entries, 'entry', 'entries')} ${bounds}${refers}`,
         );
       }
       for (const blob of blobs) {
-        print(`${blob.number}.blob ${blob.sizeBytes} bytes, ${blob.entries} records, ${blob.liveBytes} bytes live`);
+        print(
+          `${blob.number}.blob ${blob.sizeBytes} bytes, ${plural(blob.entries, 'record')}, ${blob.liveBytes} bytes live`,
+        );
       }
     });
   const verify = command('verify', 'verify the checksums, key order and key bounds of every file in the manifest')
     .argument('<directory>', 'storage engine directory (db in the data directory)')
     .action(async (directory: string, options: KeyOptions) => {
       const { tables, blobs } = await reading(options, (disk) => inspectManifest(disk, directory, true));
-      print(`${directory}: ok, ${tables.length} SST files, ${blobs.length} blob files`);
+      print(`${directory}: ok, ${plural(tables.length, 'SST file')}, ${plural(blobs.length, 'blob file')}`);
     });
   return new Command('manifest')
     .description('inspect the manifest, which lists the files of the storage engine')
@@ -263,7 +271,9 @@ export function raftLogCommand(): Command {
       const { segments, regions, nextSequence } = log;
       reportTornBatch(log);
       failIfCorrupt(log);
-      print(`${directory}: ok, ${segments.length} segments, ${regions.length} regions, ${nextSequence - 1} batches`);
+      print(
+        `${directory}: ok, ${plural(segments.length, 'segment')}, ${plural(regions.length, 'region')}, ${plural(nextSequence - 1, 'batch', 'batches')}`,
+      );
     });
   return new Command('raft-log').description('inspect the Raft log of a store').addCommand(list).addCommand(verify);
 }
@@ -274,12 +284,7 @@ export function encryptionMetaCommand(): Command {
       if (options.masterKey === undefined || options.dataDir === undefined) {
         throw new UsageError('dump-key needs --data-dir and --master-key');
       }
-      const env = createNodeEnv({ log: silentLogger });
-      const found = await readKeyDictionary(env, options.dataDir, parseMasterKey(options.masterKey));
-      if (found === undefined)
-        throw new UsageError(
-          `${options.dataDir} contains no key.dict: check --data-dir and that the store is encrypted`,
-        );
+      const found = await readKeys(options.dataDir, options.masterKey);
       for (const { id, method, createdMs, exposed } of found.keys) {
         const current = id === found.currentId ? ', current' : '';
         print(`key ${id}: ${method}, made ${new Date(createdMs).toISOString()}${exposed ? ', exposed' : ''}${current}`);

@@ -1,8 +1,18 @@
 /** Checks, without changing anything, whether a cluster can be migrated safely. */
 
 import { type BulkCluster, hasChangefeeds, runConcurrently } from '@tessera/backup/cluster';
-import { describeError, formatSize, parseDurationMs, parseSize, prefixEnd, SINCE, utf8 } from '@tessera/base';
+import {
+  describeError,
+  EMPTY_BYTES,
+  formatSize,
+  parseDurationMs,
+  parseSize,
+  prefixEnd,
+  SINCE,
+  utf8,
+} from '@tessera/base';
 import { PD_KEYS } from '@tessera/codec';
+import { plural } from '@tessera/pd/takeover';
 import { MetaStorage } from '@tessera/proto/meta_storagepb';
 import { error, type PreflightFinding, warning } from '../findings.ts';
 import {
@@ -60,7 +70,6 @@ const TIKV_ELECTION_MS_MIN = 10_000;
  * (`SINCE.sharedRegions`).
  */
 const KEY_OF_FIRST_SAFE_RELEASE = 'gc.ratio-threshold';
-const NO_KEY = new Uint8Array(0);
 
 export function storeText({ id, implementation, address }: StoreInfo): string {
   return `store ${id} (${IMPLEMENTATION_NAMES[implementation]}, ${address})`;
@@ -247,7 +256,7 @@ function checkTargets(
   const targets = stores.filter(({ implementation, state }) => implementation === to && state !== 'Offline');
   const replicas = Number(pd.get('replication.max-replicas'));
   if (targets.length < replicas) {
-    const text = `max-replicas is ${replicas}, but the cluster has ${targets.length} ${kind} stores`;
+    const text = `max-replicas is ${replicas}, but the cluster has ${plural(targets.length, `${kind} store`)}`;
     return [error('store-count', `${text}: start ${replicas - targets.length} more`)];
   }
   const findings: PreflightFinding<Check>[] = [];
@@ -262,7 +271,7 @@ function checkTargets(
   for (const rule of rules) {
     const matching = targets.filter((store) => matchesRule(store, rule)).length;
     if (matching >= rule.count) continue;
-    const text = `placement rule ${rule.group_id}/${rule.id} needs ${rule.count} stores, but ${matching} ${kind} stores match it`;
+    const text = `placement rule ${rule.group_id}/${rule.id} needs ${plural(rule.count, 'store')}, but ${plural(matching, `${kind} store matches`, `${kind} stores match`)} it`;
     findings.push(error('placement', `${text}: give the new stores the labels of the old ones`));
   }
   return findings;
@@ -284,7 +293,7 @@ async function checkRegions(
   to: Implementation,
 ): Promise<PreflightFinding<Check>[]> {
   const findings: PreflightFinding<Check>[] = [];
-  const regions = await cluster.regions(NO_KEY, NO_KEY);
+  const regions = await cluster.regions(EMPTY_BYTES, EMPTY_BYTES);
   const witnessed = regions.find(({ peers }) => peers.some(({ isWitness }) => isWitness));
   if (witnessed !== undefined) {
     const text = `region ${witnessed.id} has a witness peer, which Tessera does not support`;

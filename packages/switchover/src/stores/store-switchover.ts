@@ -13,9 +13,10 @@
  */
 
 import { BulkCluster, type PdRecord, Retry, readRawApi, runConcurrently, SafePoint } from '@tessera/backup/cluster';
-import { compareBytes, isBeforeEnd } from '@tessera/base';
+import { compareBytes, EMPTY_BYTES, isBeforeEnd } from '@tessera/base';
 import type { Client } from '@tessera/client';
 import { sleep } from '@tessera/env';
+import { plural } from '@tessera/pd/takeover';
 import { type Peer, PeerRole, type Region } from '@tessera/proto/metapb';
 import { type PreflightFinding, requireNoErrors } from '../findings.ts';
 import { SwitchoverError } from '../switchover-error.ts';
@@ -34,7 +35,6 @@ const STALL_MS = 10 * 60_000;
 /** Each comparison keeps one core busy on every replica, so few run at a time. */
 const CONCURRENT_REGIONS = 4;
 const DIFFERENCES_MAX = 10;
-const NO_KEY = new Uint8Array(0);
 
 export type SwitchoverEvent =
   | { readonly kind: 'step' | 'warning'; readonly message: string }
@@ -83,7 +83,7 @@ export class StoreSwitchover implements Disposable {
     const stores = await this.#admin.stores();
     const implementations = new Map(stores.map(({ id, implementation }) => [id, implementation]));
     const regions = { tikv: 0, tessera: 0, mixed: 0 };
-    for (const { peers } of await this.#cluster.regions(NO_KEY, NO_KEY)) {
+    for (const { peers } of await this.#cluster.regions(EMPTY_BYTES, EMPTY_BYTES)) {
       const [only, other] = new Set(peers.flatMap(({ storeId }) => implementations.get(storeId) ?? []));
       if (only !== undefined) regions[other === undefined ? only : 'mixed']++;
     }
@@ -271,7 +271,9 @@ export class StoreSwitchover implements Disposable {
       if (now.regions < best.regions) best = { regions: now.regions, atMs: nowMs };
       else if (nowMs - best.atMs >= STALL_MS) {
         const advice = 'check that the new stores are up, have free disk space, and satisfy the placement rules';
-        this.#warn(`${storeText(store)} has had ${now.regions} replicas for ${STALL_MS / 60_000} minutes: ${advice}`);
+        this.#warn(
+          `${storeText(store)} has had ${plural(now.regions, 'replica')} for ${STALL_MS / 60_000} minutes: ${advice}`,
+        );
         best = { regions: now.regions, atMs: nowMs };
       }
       await sleep(clock, POLL_MS, this.#options.signal);
@@ -295,7 +297,9 @@ export class StoreSwitchover implements Disposable {
     };
     const { regions, keys } = await this.#compare(`comparing the last replicas on ${storeText(store)}`, lastReplica);
     if (regions > 0)
-      this.#step(`${regions} regions with ${keys} keys are equal on ${storeText(store)} and the new stores`);
+      this.#step(
+        `${plural(regions, 'region')} with ${plural(keys, 'key')} ${regions === 1 ? 'is' : 'are'} equal on ${storeText(store)} and the new stores`,
+      );
   }
 
   /** Compares the regions for whose voters `referenceOf` returns one. Rejects if replicas differ. */
@@ -345,7 +349,8 @@ export class StoreSwitchover implements Disposable {
     } finally {
       await safePoint.release();
     }
-    if (result.busyKeys > 0) this.#warn(`${result.busyKeys} raw keys were overwritten too often to be compared`);
+    if (result.busyKeys > 0)
+      this.#warn(`${plural(result.busyKeys, 'raw key was', 'raw keys were')} overwritten too often to be compared`);
     if (differences.length === 0) return result;
     const text = `the replicas could not be confirmed to be equal:\n${differences.slice(0, DIFFERENCES_MAX).join('\n')}`;
     if (!ignore.includes('checksum')) {
@@ -358,9 +363,9 @@ export class StoreSwitchover implements Disposable {
 
   /** PD's list has a gap while only one half of a split has reported, and a region in the gap would be skipped. */
   async #allRegions(): Promise<Region[]> {
-    const regions = await this.#cluster.regions(NO_KEY, NO_KEY);
-    const starts = [...regions.map(({ startKey }) => startKey), NO_KEY];
-    const hasGap = starts.some((start, i) => compareBytes(start, regions[i - 1]?.endKey ?? NO_KEY) !== 0);
+    const regions = await this.#cluster.regions(EMPTY_BYTES, EMPTY_BYTES);
+    const starts = [...regions.map(({ startKey }) => startKey), EMPTY_BYTES];
+    const hasGap = starts.some((start, i) => compareBytes(start, regions[i - 1]?.endKey ?? EMPTY_BYTES) !== 0);
     if (regions.length === 0 || hasGap) throw new Retry("PD's regions do not cover all keys");
     return regions;
   }

@@ -4,6 +4,7 @@
  * runs finite jobs.
  */
 import { isoTime, type KeyRange, toHex } from '@tessera/base';
+import { plural } from '@tessera/dashboard/plural';
 import type { RegionInfo } from '../../cluster/region-info.ts';
 import { isHealthy, isLearner, isVoter, peerOn } from '../../cluster/region-peers.ts';
 import type { StoreView } from '../../cluster/store-view.ts';
@@ -12,6 +13,7 @@ import { type OperatorSpec, Priority } from '../operator.ts';
 import { listStores, type View } from '../view.ts';
 import {
   leaderCandidates,
+  peerCandidates,
   type Run,
   type Scheduler,
   type SchedulerConfig,
@@ -79,7 +81,7 @@ function spread(run: Run, ranges: readonly KeyRange<string>[], what: What, desc:
     started++;
   }
   const shown = listStores([...counts], ([id, sum]) => `store ${id}: ${sum}`);
-  const summary = `${what}s of ${regions.length} regions, of which ${waiting} are waiting: ${shown}`;
+  const summary = `${what}s of ${plural(regions.length, 'region')}, of which ${plural(waiting, 'is', 'are')} waiting: ${shown}`;
   return { started: started > 0, done: started + waiting === 0, summary };
 }
 
@@ -126,14 +128,7 @@ function targetsOf(
 ): StoreView[] {
   if (what === 'leader') return leaderCandidates(view, region).filter((store) => stores.includes(store));
   const seat = view.seatOf(region, source.id);
-  if (seat === undefined) return [];
-  const { others, place } = seat;
-  const isolation = view.isolation(source, others, place);
-  return stores.filter(
-    (store) =>
-      view.rejectsRegion(store, region, others, place) === undefined &&
-      view.isolation(store, others, place) >= isolation,
-  );
+  return seat === undefined ? [] : peerCandidates(view, region, source, seat, stores);
 }
 
 function operatorOf(
