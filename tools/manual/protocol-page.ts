@@ -80,11 +80,14 @@ export function protocolPage({ grpc, http }: ServerInfo): string {
     const all = methods.get(service);
     if (all === undefined) throw new Error(`no protocol file has ${service}`);
     const there = all.filter((method) => served(service, method));
+    const missing = all.filter((method) => !served(service, method));
     const by = [store, pd].map((paths) => [...paths].some((path) => path.startsWith(`/${service}/`)));
     const who = [by[0] ? 'store' : '', by[1] ? 'PD' : ''].filter((name) => name !== '').join(', ');
     rows.push([code(service), what, who, `${there.length} of ${all.length}`]);
     if (there.length === 0) continue;
-    details.push(`### ${service}\n\n${wrapped(`Served: ${there.map(code).join(', ')}.`)}\n`);
+    const lists = [`Served: ${there.map(code).join(', ')}.`];
+    if (missing.length > 0) lists.push(`Not served: ${missing.map(code).join(', ')}.`);
+    details.push(`### ${service}\n\n${lists.map((list) => wrapped(list)).join('\n\n')}\n`);
   }
   return `# Protocol coverage
 
