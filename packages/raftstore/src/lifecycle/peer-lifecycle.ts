@@ -7,7 +7,7 @@ import type { SSTMeta } from '@tessera/proto/import_sstpb';
 import type { Region } from '@tessera/proto/metapb';
 import type { CommitMergeRequest, VerifyHashRequest } from '@tessera/proto/raft_cmdpb';
 import { PeerState } from '@tessera/proto/raft_serverpb';
-import type { Entry, Snapshot } from '@tessera/raft';
+import type { Entry, Message, Snapshot } from '@tessera/raft';
 import { epochNotMatch, type RegionError, regionNotFound } from '@tessera/storage';
 import type { Merging } from '../admin/merging.ts';
 import type { ApplyTarget } from '../apply/apply.ts';
@@ -152,9 +152,10 @@ export class PeerLifecycle implements ApplyTarget {
       // The child must not write to its log before the split is durable. If a crash undid the split, no peer would
       // honor the votes and acknowledgements in that log.
       child.awaitSplit();
-      // Entries that were sent to an older peer of the region do not apply to this one.
-      const append = early?.peerId === self.id ? early.storage.awaited.append : undefined;
-      if (append !== undefined) child.raft.step(append);
+      // Messages that were sent to an older peer of the region do not apply to this one.
+      const awaited = early?.peerId === self.id ? early.storage.awaited : undefined;
+      if (awaited?.append !== undefined) child.raft.step(awaited.append);
+      if (awaited?.voteRequest !== undefined) this.#replayVoteRequest(child, awaited.voteRequest);
       children.push(child);
     }
     this.#store.observer.split?.(peer.region, created);
@@ -163,6 +164,23 @@ export class PeerLifecycle implements ApplyTarget {
     // election timeout, and the in-memory locks have moved to the children on this store.
     const leads = peer.isLeader;
     this.context.afterWrite(() => this.#store.flushEngine(() => this.#begin(children, leads)));
+  }
+
+  /**
+   * Passes a vote request to the peer that replaced its recipient, because a destroyed peer sends no response.
+   *
+   * The child inherits the early peer's vote from the raft log, where it may not be synced yet. The child would grant
+   * the same vote again without a write of its own to wait for, so the request waits for a sync.
+   */
+  #replayVoteRequest(child: Peer, request: Message): void {
+    this.#store.raftLog.flush((error) => {
+      if (error !== undefined) this.#store.fail(error);
+      this.#store.guard(() => {
+        if (child.destroyed) return;
+        child.raft.step(request);
+        this.#store.markDirty(child);
+      });
+    });
   }
 
   /** Starts the new regions once the split is durable. */

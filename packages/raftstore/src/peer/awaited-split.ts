@@ -19,6 +19,8 @@ export class AwaitedSplit {
   #tries = 0;
   /** The most recent append that arrived before the split. */
   append: Message | undefined;
+  /** The most recent vote request. It is not held back, but the split may destroy the peer before it responds. */
+  voteRequest: Message | undefined;
 
   /** Returns true if `message` is held until after the split. `regionAt` finds the local region that contains a key. */
   keeps(
@@ -27,6 +29,7 @@ export class AwaitedSplit {
   ): boolean {
     // Copy the keys, which are views into the message.
     if (startKey.length + endKey.length > 0) this.#range = { start: copyBytes(startKey), end: copyBytes(endKey) };
+    if (message?.msgType === MessageType.MsgRequestVote) this.voteRequest = message;
     const range = this.#range;
     if (message?.msgType !== MessageType.MsgAppend || range === undefined || this.#tries >= TRIES_MAX) return false;
     const end = regionAt(range.start)?.region.endKey;

@@ -43,7 +43,7 @@ export interface StorageOwner {
 
 export class PeerStorage implements RaftStorage {
   readonly regionId: number;
-  /** Appends that arrived before the split that creates this region was applied. */
+  /** Messages that arrived before the split that creates this region was applied. */
   readonly awaited = new AwaitedSplit();
   readonly #log: RaftLog;
   readonly #owner: StorageOwner;
