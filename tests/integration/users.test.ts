@@ -11,6 +11,7 @@ import { type Env, sleep } from '@tessera/env';
 import { MemoryNetwork } from '@tessera/env/memory';
 import { createNodeEnv } from '@tessera/env/node';
 import { GrpcClient, type GrpcError, Status } from '@tessera/grpc';
+import { open } from '@tessera/kv';
 import * as health from '@tessera/proto/grpc.health.v1';
 import { Tikv } from '@tessera/proto/tikvpb';
 import { InProcessCluster } from '../support/in-process-cluster.ts';
@@ -163,6 +164,15 @@ test('users: a role for a prefix is enforced by every API that accesses its keys
     const { status, text: why } = await http(path ?? '', token, method, {});
     assert.deepEqual([status, /needs the role admin, which user ann/.test(why)], [403, true], path);
   }
+});
+
+test('users: a denial of the key-value API escapes the bytes of its keys', async () => {
+  const token = await addUser('kay', [{ role: 'write', prefix: toHex(utf8('kay/')) }]);
+  const sweep = Promise.withResolvers<unknown>();
+  await using db = await open(`tessera://${PD}`, { env, token, onError: sweep.resolve });
+  // The first sweep of expired entries is part of `open`.
+  refused(/^[ -~]* for keys from "\\xf5kv\\x02default\\x00e\\x00" to "[ -~]*$/)(await sweep.promise);
+  await assert.rejects(db.get('a'), refused(/ for key "\\xf5kv\\x02default\\x00d\\x02a\\x00", which user kay /));
 });
 
 test('users: the console shows and changes the keys that its user may see', async () => {

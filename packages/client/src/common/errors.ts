@@ -3,7 +3,7 @@
  * from the application. `code` is stable, and `cause` holds the last error from the cluster.
  */
 import { type ErrorDetails, formatSize, TesseraError } from '@tessera/base';
-import { quoteKey } from './quote-key.ts';
+import { quoteKey, requoteDeniedKeys } from './quote-key.ts';
 
 /** Optional information attached to an error. */
 export interface ClientErrorOptions {
@@ -135,7 +135,7 @@ export class RequestRejectedError extends ClientError {
   // Released applications compare `name`, so it keeps the original name of the class.
   override name = 'RefusedError';
   constructor(message: string, options?: ClientErrorOptions) {
-    super('Client:Refused', message, options);
+    super('Client:Refused', requoteDeniedKeys(message), options);
   }
 }
 
