@@ -1,6 +1,7 @@
 /** Finds what a command leaves out if it covers only a part of the cluster. */
 
 import { type Client, ClientError } from '@tessera/client';
+import { plural } from '@tessera/client/extension';
 import { LABEL_RULES, RESOURCE_GROUPS } from '@tessera/pd-client/application-keys';
 import {
   type ClusterMetadata,
@@ -41,7 +42,7 @@ export async function findOmittedKeys(
 /** Lists data sets and metadata for a message. The result is empty if there are none. */
 export function listContents(sets: readonly DataSet[], metadata?: ClusterMetadata): string {
   const names = sets.slice(0, NAMED_MAX).map(describeDataSet);
-  if (sets.length > NAMED_MAX) names.push(`${sets.length - NAMED_MAX} more sets of keys`);
+  if (sets.length > NAMED_MAX) names.push(`${plural(sets.length - NAMED_MAX, 'more set')} of keys`);
   if (metadata !== undefined && metadata.users.length > 0) names.push('users');
   if (metadata !== undefined && metadata.placementGroups.length > 0) names.push('placement rules');
   const keys = Object.keys(metadata?.keys ?? {});

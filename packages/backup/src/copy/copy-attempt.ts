@@ -16,7 +16,7 @@
  */
 
 import { ALL_KEYS, assert, describeError, EMPTY_BYTES, gapsOf, type KeyRange, must } from '@tessera/base';
-import { replicationOf } from '@tessera/client/extension';
+import { plural, replicationOf } from '@tessera/client/extension';
 import { physicalMsOf, TXN_KEY_BYTE } from '@tessera/codec';
 import { endsWithin, orAborted } from '@tessera/env';
 import { HistoryRecords, historyStart, type TimelineMarker } from '@tessera/history';
@@ -226,7 +226,8 @@ export class CopyAttempt implements AsyncDisposable {
     for (const range of gapsOf(ALL_KEYS, [...scope.transactional, ...scope.raw])) {
       if (range.startKey[0] !== TXN_KEY_BYTE && range.endKey[0] !== TXN_KEY_BYTE) continue;
       const { pairs } = await readChecksum(source, [range], readAt(this.#context, this.#appliedTs));
-      if (pairs > 0) this.#warn(`${pairs} keys in ${rangesText([range])} belong to no keyspace and are not copied`);
+      if (pairs > 0)
+        this.#warn(`the copy skips ${plural(pairs, 'key')} in ${rangesText([range])}, outside of all keyspaces`);
     }
   }
 
@@ -355,7 +356,9 @@ export class CopyAttempt implements AsyncDisposable {
     const { pairs, bytes } = await this.#verify();
     const changed = await this.#raw.synchronize();
     if (changed > 0)
-      this.#warn(`${changed} raw keys changed during the copy, so the raw keys are not a consistent snapshot`);
+      this.#warn(
+        `${plural(changed, 'raw key')} changed during the copy, so the raw keys are not a consistent snapshot`,
+      );
     await lease.advanceTimestamps(await source.client.pd.getTimestamp());
     await lease.release({ outcome: 'snapshot' });
     this.#isFinished = true;

@@ -1,6 +1,8 @@
 /** Checks the SST files of a backup against its manifest. This needs no cluster. */
+
 import { createHash } from 'node:crypto';
 import { describeError, equalBytes } from '@tessera/base';
+import { plural } from '@tessera/client/extension';
 import { type ExternalStorage, ifDenied } from '@tessera/external-storage';
 import type { BackupMeta, File } from '@tessera/proto/backup';
 import { runConcurrently } from '../common/run-concurrently.ts';
@@ -55,7 +57,9 @@ export async function findMissingFiles(
   return files.flatMap(({ name, size }) => {
     const found = sizes.get(name);
     if (found === undefined) return [{ name, flaw: 'the file is missing' }];
-    return size === 0 || found === size ? [] : [{ name, flaw: `the file has ${found} bytes instead of ${size}` }];
+    return size === 0 || found === size
+      ? []
+      : [{ name, flaw: `the file has ${plural(found, 'byte')} instead of ${size}` }];
   });
 }
 

@@ -2,7 +2,7 @@
 
 import { equalBytes, type KeyRange, toHex } from '@tessera/base';
 import type { Client } from '@tessera/client';
-import { keyLayoutOf } from '@tessera/client/extension';
+import { keyLayoutOf, plural } from '@tessera/client/extension';
 import { decodeBytes, decodeRawValue, laterTs, physicalMsOf } from '@tessera/codec';
 import { HistoryRecords, historyStart } from '@tessera/history';
 import type { File } from '@tessera/proto/backup';
@@ -38,7 +38,8 @@ export async function checkRestored(
   if (isSame && found.pairs === expected.pairs) return;
   // Keys with a TTL may have expired since the backup, and the checksums cannot tell those from lost keys.
   if (isRawKv && apiVersion !== 0 && found.pairs < expected.pairs) return await compareRawKeys(client, backup, ranges);
-  const text = ({ pairs, bytes, crc }: Sums): string => `${pairs} keys, ${bytes} bytes and checksum ${crc}`;
+  const text = ({ pairs, bytes, crc }: Sums): string =>
+    `${plural(pairs, 'key')}, ${plural(bytes, 'byte')} and checksum ${crc}`;
   const mismatch = `the cluster has ${text(found)}, but the backup has ${text(expected)}`;
   throw new BackupError('Backup:Failed', `checksum mismatch after the restore: ${mismatch}. ${ADVICE}`);
 }

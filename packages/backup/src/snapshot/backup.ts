@@ -20,7 +20,7 @@ import {
   widened,
 } from '@tessera/base';
 import type { Client } from '@tessera/client';
-import { inKeyspace, keyLayoutOf } from '@tessera/client/extension';
+import { inKeyspace, keyLayoutOf, plural } from '@tessera/client/extension';
 import { DEFAULT_KEYSPACE_ID, PD_KEYS, physicalMsOf } from '@tessera/codec';
 import type { Random } from '@tessera/env';
 import { type ExternalStorage, subfolder } from '@tessera/external-storage';
@@ -330,8 +330,8 @@ class Backup {
     const known = dataSetsOf(inventory);
     const strays = files.filter((file) => !known.some((set) => overlapOf(set, file)));
     if (strays.length > 0) {
-      const text = `${totalsOf(strays).pairs} keys belong to no keyspace that PD knows, so a restore skips them`;
-      warnings.push(`${text}: they are in ${rangesText(strays.slice(0, 3))}`);
+      const text = `a restore skips ${plural(totalsOf(strays).pairs, 'key')} outside of the keyspaces that PD knows`;
+      warnings.push(`${text}, in ${rangesText(strays.slice(0, 3))}`);
     }
     const cluster = { ...metadata, raw: hasRawFolder ? 'included' : ts === undefined ? 'none' : 'omitted' } as const;
     return {

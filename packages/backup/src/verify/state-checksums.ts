@@ -2,8 +2,10 @@
  * An incremental backup records the checksums of the whole state of its source, and a restore compares the target with
  * them. That detects a chain that lacks a change, whatever the cause.
  */
+
 import { compareBytes, endsNoLater, type KeyRange, rangesOverlap, without } from '@tessera/base';
 import type { Client } from '@tessera/client';
+import { plural } from '@tessera/client/extension';
 import { sleep } from '@tessera/env';
 import { BackupError } from '../common/backup-error.ts';
 import { BulkCluster } from '../common/bulk-cluster.ts';
@@ -99,7 +101,8 @@ export async function checkRestoredState(
     runConcurrently(parts, RANGES_AT_ONCE, async (part) => {
       const found = await readChecksum(cluster, [inTarget(part)], { raw: false, ts, signal });
       if (isSameChecksum(part, found, move !== undefined)) return;
-      const counts = found.pairs === part.pairs ? 'other contents' : `${found.pairs} keys instead of ${part.pairs}`;
+      const counts =
+        found.pairs === part.pairs ? 'other contents' : `${plural(found.pairs, 'key')} instead of ${part.pairs}`;
       throw new BackupError(
         'Backup:Failed',
         `checksum mismatch after the restore: the range ${describeRange(part)} differs from what the source had when ` +

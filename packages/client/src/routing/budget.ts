@@ -1,7 +1,9 @@
 /** The retry budget of one user operation: its deadline, and an exponential backoff for each class of failure. */
+
 import type { Random } from '@tessera/env';
 import { backoffMs } from '@tessera/env';
 import { ClientError, DiskFullError, RegionUnavailableError, ServerBusyError } from '../common/errors.ts';
+import { plural } from '../common/plural.ts';
 import { BACKOFF, type BackoffClass } from './reaction.ts';
 
 export class Budget {
@@ -37,7 +39,7 @@ export class Budget {
   /** Returns the error for an operation that timed out while retrying, or undefined if no attempt has failed. */
   failure(what: string): ClientError | undefined {
     if (this.#retries === 0) return undefined;
-    const message = `${what}: ${this.#lastReason} until the deadline of ${this.timeoutMs} ms (${this.#retries} retries)`;
+    const message = `${what}: ${this.#lastReason} until the deadline of ${this.timeoutMs} ms (${plural(this.#retries, 'retry', 'retries')})`;
     const cause =
       this.#lastError instanceof Error ? this.#lastError : new ClientError('Client:Region', this.#lastReason);
     const options = { cause, details: { reason: this.#lastReason, retries: this.#retries } };

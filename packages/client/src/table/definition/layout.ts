@@ -7,6 +7,7 @@ import { ByteSink, readRow, type Value, writeKeyDatum, writeRow } from '@tessera
 import { isPlain } from '../../common/copy-argument.ts';
 import { InvalidArgumentError } from '../../common/errors.ts';
 import { show } from '../../common/option-check.ts';
+import { plural } from '../../common/plural.ts';
 import { Column } from './column.ts';
 import { timeOfMs } from './dates.ts';
 import type { Generator } from './definition.ts';
@@ -312,7 +313,7 @@ export class Layout {
     if (key.length !== this.primary.length) {
       const names = this.primary.map(({ name }) => name).join(', ');
       throw new InvalidArgumentError(
-        `table ${this.name}: the primary key is (${names}), but ${key.length} values were given`,
+        `table ${this.name}: the primary key is (${names}), but ${plural(key.length, 'value was', 'values were')} given`,
       );
     }
     return this.#handle(this.primary.map((column, i) => column.toStored(key[i])));
