@@ -6,12 +6,10 @@ import { BulkCluster } from '../common/bulk-cluster.ts';
 
 /** Resolves when the column family has been compacted. The compaction continues if the caller disconnects. */
 export async function compactStore(client: Client, storeId: number, family: string): Promise<void> {
-  const cluster = new BulkCluster(client);
+  using cluster = new BulkCluster(client);
   try {
     await (await cluster.store(storeId)).unary(Debug.Compact, { db: DB.KV, cf: family });
   } catch (error) {
     throw new BackupError('Backup:Failed', `store ${storeId} has not compacted ${family}`, error);
-  } finally {
-    cluster.close();
   }
 }

@@ -13,18 +13,13 @@ import { earlierEnd, endsNoLater, type KeyRange, laterStart, overlapOf } from '@
 import type { Client } from '@tessera/client';
 import { keyLayoutOf } from '@tessera/client/extension';
 import { HistoryRecords, isLossyRecovery } from '@tessera/history';
-import {
-  FlashbackToVersionRequest,
-  type FlashbackToVersionResponse,
-  PrepareFlashbackToVersionRequest,
-  type PrepareFlashbackToVersionResponse,
-} from '@tessera/proto/kvrpcpb';
 import { Tikv } from '@tessera/proto/tikvpb';
 import { BackupError } from '../common/backup-error.ts';
-import { BulkCluster, type LedRegion, Retry } from '../common/bulk-cluster.ts';
+import { BulkCluster, type LedRegion, Retry, regionContextOf } from '../common/bulk-cluster.ts';
 import { checkPastState, SnapshotLostError, warnOfDowntime } from '../common/history-errors.ts';
 import { type DataSet, readInventory } from '../common/inventory.ts';
 import { findOmittedKeys, warnOfOmitted } from '../common/omitted-keys.ts';
+import { runConcurrently } from '../common/run-concurrently.ts';
 import { SafePoint } from '../common/safe-point.ts';
 import type { Progress } from '../snapshot/backup.ts';
 
@@ -52,24 +47,20 @@ export interface FlashbackResult {
 }
 
 export async function flashback(client: Client, options: FlashbackOptions): Promise<FlashbackResult> {
-  const cluster = new BulkCluster(client, options.waitLimitMs);
-  try {
-    const result = await new Flashback(cluster, options).run();
-    const warnings = (await new HistoryRecords(client.pd).blindSpots(options.version))
-      .filter(({ kind }) => kind === 'ingestion')
-      .map(({ text }) => `keys that were imported after the flashback timestamp may remain, because ${text}`);
-    warnings.push(...(await warnOfDowntime(client, options.version)));
-    if (options.range === undefined) {
-      // The regions of an interrupted flashback reject reads, so the other keys can be listed only now.
-      const isCovered = (set: DataSet): boolean =>
-        !set.isRaw && overlapOf(set, keyLayoutOf(client).range(false)) !== undefined;
-      const omitted = await findOmittedKeys(client, await readInventory(client), isCovered);
-      warnings.push(...warnOfOmitted('were not reverted', omitted));
-    }
-    return warnings.length === 0 ? result : { ...result, warnings };
-  } finally {
-    cluster.close();
+  using cluster = new BulkCluster(client, options.waitLimitMs);
+  const result = await new Flashback(cluster, options).run();
+  const warnings = (await new HistoryRecords(client.pd).blindSpots(options.version))
+    .filter(({ kind }) => kind === 'ingestion')
+    .map(({ text }) => `keys that were imported after the flashback timestamp may remain, because ${text}`);
+  warnings.push(...(await warnOfDowntime(client, options.version)));
+  if (options.range === undefined) {
+    // The regions of an interrupted flashback reject reads, so the other keys can be listed only now.
+    const isCovered = (set: DataSet): boolean =>
+      !set.isRaw && overlapOf(set, keyLayoutOf(client).range(false)) !== undefined;
+    const omitted = await findOmittedKeys(client, await readInventory(client), isCovered);
+    warnings.push(...warnOfOmitted('were not reverted', omitted));
   }
+  return warnings.length === 0 ? result : { ...result, warnings };
 }
 
 type Outcome = { readonly regionError: { readonly message: string } | undefined; readonly error: string };
@@ -151,22 +142,12 @@ class Flashback {
 
   async #all(ranges: readonly KeyRange[], step: RegionRequest): Promise<void> {
     const once = oncePerRegion(step);
-    const queue = ranges[Symbol.iterator]();
-    const failed = new AbortController();
-    const work = async (): Promise<void> => {
-      for (const range of queue) {
-        failed.signal.throwIfAborted();
-        this.#options.signal?.throwIfAborted();
-        await this.#one(range, once);
-        this.#done++;
-        this.#options.progress?.({ done: this.#done, total: this.#total, bytes: 0 });
-      }
-    };
-    const workers = Array.from({ length: Math.min(REGIONS_AT_ONCE, ranges.length) }, () =>
-      work().catch((error) => failed.abort(error)),
-    );
-    await Promise.all(workers);
-    failed.signal.throwIfAborted();
+    await runConcurrently(ranges, REGIONS_AT_ONCE, async (range) => {
+      this.#options.signal?.throwIfAborted();
+      await this.#one(range, once);
+      this.#done++;
+      this.#options.progress?.({ done: this.#done, total: this.#total, bytes: 0 });
+    });
   }
 
   /**
@@ -182,7 +163,6 @@ class Flashback {
         'failed to flash back a region',
         async () => {
           const found = await this.#cluster.regionOf(from, false);
-          if (found === undefined) throw new Retry('PD reports no leader for the region');
           const keyOf = (border: Uint8Array): Uint8Array => keyLayoutOf(client).keyOfBoundary(border, false);
           const end = earlierEnd(keyOf(found.region.endKey), this.#range.endKey);
           const start = laterStart(keyOf(found.region.startKey), this.#range.startKey);
@@ -197,31 +177,21 @@ class Flashback {
     }
   }
 
-  #prepare(found: LedRegion, range: KeyRange, startTs: bigint): Promise<PrepareFlashbackToVersionResponse> {
-    const init = { context: this.#context(found), ...range, startTs, version: this.#options.version };
-    const request = PrepareFlashbackToVersionRequest.decode(PrepareFlashbackToVersionRequest.encode(init));
-    return this.#call(found, Tikv.KvPrepareFlashbackToVersion, request);
+  #prepare(found: LedRegion, range: KeyRange, startTs: bigint): Promise<Outcome> {
+    const request = { context: this.#context(found), ...range, startTs, version: this.#options.version };
+    return this.#cluster.call(found.leader.storeId, (store) =>
+      store.unary(Tikv.KvPrepareFlashbackToVersion, request, { timeoutMs: CALL_TIMEOUT_MS }),
+    );
   }
 
-  #finish(found: LedRegion, range: KeyRange, startTs: bigint, commitTs: bigint): Promise<FlashbackToVersionResponse> {
-    const init = { context: this.#context(found), ...range, startTs, commitTs, version: this.#options.version };
-    const request = FlashbackToVersionRequest.decode(FlashbackToVersionRequest.encode(init));
-    return this.#call(found, Tikv.KvFlashbackToVersion, request);
+  #finish(found: LedRegion, range: KeyRange, startTs: bigint, commitTs: bigint): Promise<Outcome> {
+    const request = { context: this.#context(found), ...range, startTs, commitTs, version: this.#options.version };
+    return this.#cluster.call(found.leader.storeId, (store) =>
+      store.unary(Tikv.KvFlashbackToVersion, request, { timeoutMs: CALL_TIMEOUT_MS }),
+    );
   }
 
-  #context({ region, leader }: LedRegion) {
-    const { apiVersion } = keyLayoutOf(this.#cluster.client);
-    return { regionId: region.id, regionEpoch: region.regionEpoch, peer: leader, apiVersion };
-  }
-
-  async #call<Q, R>({ leader }: LedRegion, method: { readonly path: string }, request: Q): Promise<R> {
-    try {
-      const store = await this.#cluster.store(leader.storeId);
-      return (await store.unary(method as never, request as never, { timeoutMs: CALL_TIMEOUT_MS })) as R;
-    } catch (error) {
-      if (error instanceof BackupError) throw error;
-      this.#cluster.suspect(leader.storeId);
-      throw new Retry(error);
-    }
+  #context(found: LedRegion) {
+    return { ...regionContextOf(found), apiVersion: keyLayoutOf(this.#cluster.client).apiVersion };
   }
 }

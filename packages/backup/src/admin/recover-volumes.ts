@@ -24,35 +24,28 @@ export interface RecoveredVolumes {
 }
 
 export async function recoverVolumes(client: Client, to: bigint, waitLimitMs?: number): Promise<RecoveredVolumes> {
-  const cluster = new BulkCluster(client, waitLimitMs);
-  try {
-    const all = await client.pd.getAllStores({ excludeTombstoneStores: true });
-    const stores = await Promise.all(all.map(async ({ id }) => ({ id, store: await cluster.store(id) })));
-    const known = new Map<number, readonly RegionMeta[]>();
-    for (const { id, store } of stores)
-      known.set(id, await collect<RegionMeta>(store, RecoverData.ReadRegionMeta, [{}]));
-    const leaders = chooseLeaders(known);
-    await Promise.all(
-      stores.map(async ({ id, store }) => {
-        const orders = (known.get(id) ?? []).flatMap(({ regionId, tombstone }): RecoverRegionRequestInit[] =>
-          tombstone ? [] : [{ regionId, asLeader: leaders.get(regionId) === id }],
-        );
-        await collect<RecoverRegionResponse>(store, RecoverData.RecoverRegion, orders);
-      }),
-    );
-    await Promise.all(
-      stores.map(({ store }) => store.unary(RecoverData.WaitApply, {}, { timeoutMs: WAIT_TIMEOUT_MS })),
-    );
-    const removed = await Promise.all(
-      stores.map(async ({ store }) => {
-        const answers = await collect<ResolveKvDataResponse>(store, RecoverData.ResolveKvData, [{ resolvedTs: to }]);
-        return answers.reduce((sum, { resolvedKeyCount }) => sum + resolvedKeyCount, 0);
-      }),
-    );
-    return { regions: leaders.size, removed: removed.reduce((a, b) => a + b, 0) };
-  } finally {
-    cluster.close();
-  }
+  using cluster = new BulkCluster(client, waitLimitMs);
+  const all = await client.pd.getAllStores({ excludeTombstoneStores: true });
+  const stores = await Promise.all(all.map(async ({ id }) => ({ id, store: await cluster.store(id) })));
+  const known = new Map<number, readonly RegionMeta[]>();
+  for (const { id, store } of stores) known.set(id, await collect<RegionMeta>(store, RecoverData.ReadRegionMeta, [{}]));
+  const leaders = chooseLeaders(known);
+  await Promise.all(
+    stores.map(async ({ id, store }) => {
+      const orders = (known.get(id) ?? []).flatMap(({ regionId, tombstone }): RecoverRegionRequestInit[] =>
+        tombstone ? [] : [{ regionId, asLeader: leaders.get(regionId) === id }],
+      );
+      await collect<RecoverRegionResponse>(store, RecoverData.RecoverRegion, orders);
+    }),
+  );
+  await Promise.all(stores.map(({ store }) => store.unary(RecoverData.WaitApply, {}, { timeoutMs: WAIT_TIMEOUT_MS })));
+  const removed = await Promise.all(
+    stores.map(async ({ store }) => {
+      const answers = await collect<ResolveKvDataResponse>(store, RecoverData.ResolveKvData, [{ resolvedTs: to }]);
+      return answers.reduce((sum, { resolvedKeyCount }) => sum + resolvedKeyCount, 0);
+    }),
+  );
+  return { regions: leaders.size, removed: removed.reduce((a, b) => a + b, 0) };
 }
 
 /** Maps each region to the store with the most up-to-date raft log. */

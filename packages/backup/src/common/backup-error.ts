@@ -17,6 +17,10 @@ export class BackupError extends TesseraError {
   }
 }
 
+export function reject(message: string): never {
+  throw new BackupError('Backup:Refused', message);
+}
+
 /** @deprecated Use {@link BackupError}. */
 export const BulkError: typeof BackupError = BackupError;
 /** @deprecated Use {@link BackupError}. */

@@ -19,6 +19,7 @@ import { encodeBytes, findEncodedEnd } from '@tessera/codec';
 import { backoffMs, type Clock, sleep } from '@tessera/env';
 import { type GrpcClient, GrpcError, Status } from '@tessera/grpc';
 import { parseEndpoint } from '@tessera/pd-client';
+import type { ContextInit } from '@tessera/proto/kvrpcpb';
 import type { Peer, Region } from '@tessera/proto/metapb';
 import { BackupError } from './backup-error.ts';
 import { hasCommitRecords } from './inventory.ts';
@@ -34,6 +35,10 @@ const KEEPALIVE_MS = 13_000;
 export interface LedRegion {
   readonly region: Region;
   readonly leader: Peer;
+}
+
+export function regionContextOf({ region, leader }: LedRegion): ContextInit {
+  return { regionId: region.id, regionEpoch: region.regionEpoch, peer: leader };
 }
 
 export class BulkCluster implements Disposable {
@@ -77,6 +82,17 @@ export class BulkCluster implements Disposable {
     return openChannel(this.client, endpoint, { ...keepalive, limits: { streamBufferBytes: 192 * 1024 } });
   }
 
+  /** Runs `call` with the connection to a store. If it fails, the connection is dropped and {@link Retry} is thrown. */
+  async call<R>(storeId: number, call: (store: GrpcClient) => Promise<R>): Promise<R> {
+    try {
+      return await call(await this.store(storeId));
+    } catch (error) {
+      if (error instanceof BackupError || error instanceof Retry) throw error;
+      this.suspect(storeId);
+      throw new Retry(error);
+    }
+  }
+
   /** Drops the connection to a store that did not respond, because its address may have changed. */
   suspect(storeId: number): void {
     const known = this.#stores.get(storeId);
@@ -90,12 +106,19 @@ export class BulkCluster implements Disposable {
     return found?.leader === undefined ? undefined : { region: found.region, leader: found.leader };
   }
 
+  /** Like `regionAt`, but throws {@link Retry} if there is no leader. */
+  async ledRegionAt(border: Uint8Array): Promise<LedRegion> {
+    const found = await this.regionAt(border);
+    if (found === undefined) throw new Retry('PD reports no leader for the region');
+    return found;
+  }
+
   /**
-   * Like `regionAt`, for a key. The empty transactional key is encoded too, because regions of raw keys may precede it,
-   * and their end keys cannot be decoded.
+   * Like `ledRegionAt`, for a key. The empty transactional key is encoded too, because regions of raw keys may precede
+   * it, and their end keys cannot be decoded.
    */
-  regionOf(key: Uint8Array, isRaw: boolean): Promise<LedRegion | undefined> {
-    return this.regionAt(isRaw ? this.border(key, true) : encodeBytes(key));
+  regionOf(key: Uint8Array, isRaw: boolean): Promise<LedRegion> {
+    return this.ledRegionAt(isRaw ? this.border(key, true) : encodeBytes(key));
   }
 
   async regions(start: Uint8Array, end: Uint8Array): Promise<Region[]> {

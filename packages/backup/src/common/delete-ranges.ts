@@ -4,7 +4,7 @@ import { compareBytes, earlierEnd, type KeyRange } from '@tessera/base';
 import { keyLayoutOf } from '@tessera/client/extension';
 import { Tikv } from '@tessera/proto/tikvpb';
 import { BackupError } from './backup-error.ts';
-import { type BulkCluster, Retry } from './bulk-cluster.ts';
+import { type BulkCluster, Retry, regionContextOf } from './bulk-cluster.ts';
 
 const DELETE_TIMEOUT_MS = 60_000;
 
@@ -30,15 +30,9 @@ export async function deleteRanges(
 async function deleteInFirstRegion(cluster: BulkCluster, range: KeyRange, isRaw: boolean): Promise<Uint8Array> {
   const clientContext = keyLayoutOf(cluster.client);
   const found = await cluster.regionOf(range.startKey, isRaw);
-  if (found === undefined) throw new Retry('PD reports no leader for the region');
   const { region, leader } = found;
   const endKey = earlierEnd(clientContext.keyOfBoundary(region.endKey, isRaw), range.endKey);
-  const context = {
-    regionId: region.id,
-    regionEpoch: region.regionEpoch,
-    peer: leader,
-    apiVersion: clientContext.apiVersion,
-  };
+  const context = { ...regionContextOf(found), apiVersion: clientContext.apiVersion };
   const request = { context, startKey: range.startKey, endKey };
   const options = { timeoutMs: DELETE_TIMEOUT_MS };
   const send = async () => {

@@ -1,12 +1,11 @@
 /** How timestamps, key ranges and keyspaces appear in messages and listings. */
 
 import type { KeyRange } from '@tessera/base';
-import { equalBytes, prefixEnd, toHex } from '@tessera/base';
+import { equalBytes, isoTime, prefixEnd, toHex } from '@tessera/base';
 import { KEYSPACE_PREFIX_BYTES, physicalMsOf } from '@tessera/codec';
 
 export function timestampText(ts: bigint): string {
-  // biome-ignore lint/style/noRestrictedGlobals: this formats a given time and does not read the clock
-  return `${ts} (${new Date(physicalMsOf(ts)).toISOString()})`;
+  return `${ts} (${isoTime(physicalMsOf(ts))})`;
 }
 
 /** Equal ranges give equal strings. */

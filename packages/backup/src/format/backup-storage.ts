@@ -3,17 +3,14 @@ import { basename, dirname, join, resolve } from 'node:path';
 import { ignoreFault, silentLogger } from '@tessera/base';
 import type { Disk, Random } from '@tessera/env';
 import { createNodeEnv, nodeVariables, realPathOf } from '@tessera/env/node';
-import { type ExternalStorage, openStorage, resolveStorage, type SentCredentials } from '@tessera/external-storage';
-import type { CipherInfoInit, StorageBackend } from '@tessera/proto/backup';
+import { openStorage, resolveStorage, type SentCredentials } from '@tessera/external-storage';
+import type { CipherInfoInit } from '@tessera/proto/backup';
 import { BackupError } from '../common/backup-error.ts';
+import type { Location } from './chain.ts';
 import { cipherOfKey } from './manifest.ts';
 
 /** An opened storage URL, with the encryption key of the backup. */
-export interface Place {
-  /** The location as the stores address it. */
-  readonly place: StorageBackend;
-  /** The same location, opened by this process. */
-  readonly storage: ExternalStorage;
+export interface Place extends Location {
   readonly cipher: CipherInfoInit | undefined;
   readonly random: Random;
 }

@@ -10,7 +10,7 @@ import { clip, gapsOf, type KeyRange, overlapOf, prefixEnd } from '@tessera/base
 import { encodeBytes, KEYSPACE_PREFIX_BYTES, RAW_KEY_BYTE, TXN_KEY_BYTE } from '@tessera/codec';
 import type { ExternalStorage } from '@tessera/external-storage';
 import type { CipherInfoInit, StorageBackend } from '@tessera/proto/backup';
-import { BackupError } from '../common/backup-error.ts';
+import { reject } from '../common/backup-error.ts';
 import { coverageText, rangesText, timestampText } from '../common/describe.ts';
 import { checkSameTimeline, planLogDeletions } from '../common/history-errors.ts';
 import { checkLogParts } from '../log/check-log.ts';
@@ -60,10 +60,6 @@ export interface ChainFlaws {
   readonly storage: ExternalStorage;
   readonly files: readonly { readonly name: string }[];
   readonly flaws: readonly FileFlaw[];
-}
-
-function reject(message: string): never {
-  throw new BackupError('Backup:Refused', message);
 }
 
 export async function readBackup({ place, storage, cipher }: Location): Promise<ChainBackup> {

@@ -4,12 +4,12 @@
  * write the same keys at the same time.
  */
 
-import { compareBytes, latin1, PieceMemory, successor } from '@tessera/base';
+import { compareBytes, latin1, PieceMemory, partitionPoint, successor } from '@tessera/base';
 import type { Client } from '@tessera/client';
 import { keyLayoutOf, portsOf, randomBytes } from '@tessera/client/extension';
 import { physicalMsOf, type RawApi } from '@tessera/codec';
 import type { ClientStream, GrpcClient } from '@tessera/grpc';
-import { ImportSST, type SSTMeta } from '@tessera/proto/import_sstpb';
+import { ImportSST, type SSTMetaInit } from '@tessera/proto/import_sstpb';
 import type { Region } from '@tessera/proto/metapb';
 import { BackupError } from '../common/backup-error.ts';
 import { BulkCluster, Retry } from '../common/bulk-cluster.ts';
@@ -60,7 +60,7 @@ export class PairLoader {
     const [first, last] = [sorted[0], sorted.at(-1)];
     if (first === undefined || last === undefined) return;
     const range = { startKey: first.key, endKey: successor(last.key) };
-    const bring = async (store: GrpcClient, built: readonly BuiltTable[]): Promise<readonly SSTMeta[]> => {
+    const bring = async (store: GrpcClient, built: readonly BuiltTable[]): Promise<readonly SSTMetaInit[]> => {
       // The store validates one file while it receives the next.
       let last: Promise<void> = Promise.resolve();
       for (const table of built) {
@@ -118,7 +118,7 @@ export class PairLoader {
 }
 
 interface BuiltTable extends Pick<FinishedTable, 'pieces'> {
-  readonly meta: SSTMeta;
+  readonly meta: SSTMetaInit;
 }
 
 /**
@@ -178,12 +178,5 @@ function isAscending(pairs: readonly Pair[]): boolean {
 }
 
 function lowerBound(sorted: readonly Pair[], key: Uint8Array): number {
-  let low = 0;
-  let high = sorted.length;
-  while (low < high) {
-    const middle = (low + high) >>> 1;
-    if (Buffer.compare((sorted[middle] as Pair).key, key) < 0) low = middle + 1;
-    else high = middle;
-  }
-  return low;
+  return partitionPoint(sorted.length, (i) => Buffer.compare((sorted[i] as Pair).key, key) < 0);
 }

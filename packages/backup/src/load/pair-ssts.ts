@@ -5,10 +5,13 @@
  */
 import { crc32, EMPTY_BYTES, keepCompiled, type PieceMemory } from '@tessera/base';
 import {
+  DATA_PREFIX,
   encodedBytesLength,
   encodeRawValue,
   type RawApi,
+  SHORT_VALUE_BYTES_MAX,
   ShortPut,
+  TIMESTAMP_BYTES,
   writeEncodedBytes,
   writeU64Desc,
 } from '@tessera/codec';
@@ -36,10 +39,6 @@ const TABLE_BYTES = 8 * 1024 * 1024;
 const PIECE_BYTES = 256 * 1024;
 /** A chunk ends at a block boundary, so it can exceed its target size. */
 export const PIECE_BYTES_MAX: number = PIECE_BYTES + 64 * 1024;
-/** Longer values are stored in the default CF. */
-const SHORT_VALUE_BYTES = 255;
-const TIMESTAMP_BYTES = 8;
-const DATA_PREFIX = 0x7a;
 
 export interface Pair {
   readonly key: Uint8Array;
@@ -213,7 +212,7 @@ class TxnRows {
   add(key: Uint8Array, value: Uint8Array): void {
     this.#key.versioned(key, this.#commitTs);
     const [values, records] = this.tables;
-    const isShort = value.length <= SHORT_VALUE_BYTES;
+    const isShort = value.length <= SHORT_VALUE_BYTES_MAX;
     if (!isShort) values.put(this.#key, value);
     const record = isShort ? this.#short.bytes.subarray(0, this.#short.set(value)) : this.#short.withoutValue;
     records.put(this.#key, record);

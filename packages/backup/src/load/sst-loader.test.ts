@@ -5,8 +5,7 @@ import { createMemoryEnv, ManualClock } from '@tessera/env/memory';
 import type { GrpcClient } from '@tessera/grpc';
 import type { Error as RegionError } from '@tessera/proto/errorpb';
 import type { Region } from '@tessera/proto/metapb';
-import type { BulkCluster, LedRegion } from '../common/bulk-cluster.ts';
-import { Retry } from '../common/bulk-cluster.ts';
+import { BulkCluster, type LedRegion, Retry } from '../common/bulk-cluster.ts';
 import { SstLoader } from './sst-loader.ts';
 
 const MEMBERS = [1, 2, 3].map((storeId) => ({ id: 10 + storeId, storeId }));
@@ -27,7 +26,7 @@ function clusterOf(leads: readonly number[], versions: readonly number[]) {
   const cluster = {
     client: { [PARTS]: { context: { env: createMemoryEnv({ clock: new ManualClock(0) }) } } },
     border: (key: Uint8Array) => key,
-    async regionAt(): Promise<LedRegion> {
+    async ledRegionAt(): Promise<LedRegion> {
       leader = leads[lookups] as number;
       const region = regionOf(versions[lookups++] as number);
       return { region, leader: MEMBERS[leader - 1] as LedRegion['leader'] };
@@ -44,6 +43,7 @@ function clusterOf(leads: readonly number[], versions: readonly number[]) {
       };
       return { unary, storeId } as unknown as GrpcClient;
     },
+    call: BulkCluster.prototype.call,
     async retrying<T>(_what: string, work: () => Promise<T>): Promise<T> {
       for (;;) {
         try {

@@ -8,12 +8,11 @@ import { randomBytes, requestSourceOf } from '@tessera/client/extension';
 
 import type { GrpcClient } from '@tessera/grpc';
 import { FENCED_TEXT } from '@tessera/pd-client/copy-records';
-import { ImportSST, type IngestResponse, SSTMeta, type SSTMetaInit, SwitchMode } from '@tessera/proto/import_sstpb';
-import { SplitRegionRequest, type SplitRegionResponse } from '@tessera/proto/kvrpcpb';
+import { ImportSST, type SSTMetaInit, SwitchMode } from '@tessera/proto/import_sstpb';
 import type { Region } from '@tessera/proto/metapb';
 import { Tikv } from '@tessera/proto/tikvpb';
 import { BackupError } from '../common/backup-error.ts';
-import { type BulkCluster, type LedRegion, Retry } from '../common/bulk-cluster.ts';
+import { type BulkCluster, type LedRegion, Retry, regionContextOf } from '../common/bulk-cluster.ts';
 
 const UUID_BYTES = 16;
 /** Import mode is renewed at this interval, because it expires after ten minutes. */
@@ -23,7 +22,6 @@ const MODE_TIMEOUT_MS = 10_000;
 /** A large ingestion on a busy store takes seconds, and a region without a quorum never responds. */
 const INGEST_TIMEOUT_MS = 180_000;
 
-const NO_LEADER = 'PD knows no leader of a region';
 const NOT_INGESTED = 'failed to ingest SST files';
 const FILE_EXISTS = /exists, cannot create|FileExists/;
 
@@ -55,33 +53,24 @@ export class SstLoader {
     for (const key of keys) {
       const border = this.#cluster.border(key, this.#isRaw);
       await this.#cluster.retrying('failed to split a region', async () => {
-        const found = await this.#cluster.regionAt(border);
-        if (found === undefined) throw new Retry(NO_LEADER);
+        const found = await this.#cluster.ledRegionAt(border);
         if (Buffer.compare(found.region.startKey, border) === 0) return;
-        const answer = await this.#call<SplitRegionResponse>(found.leader.storeId, (store) =>
-          store.unary(
-            Tikv.SplitRegion,
-            SplitRegionRequest.decode(
-              SplitRegionRequest.encode({ context: regionContextOf(found), splitKeys: [key], isRawKv: this.#isRaw }),
-            ),
-            { timeoutMs: SPLIT_TIMEOUT_MS },
-          ),
+        const request = { context: regionContextOf(found), splitKeys: [key], isRawKv: this.#isRaw };
+        const answer = await this.#call(found.leader.storeId, (store) =>
+          store.unary(Tikv.SplitRegion, request, { timeoutMs: SPLIT_TIMEOUT_MS }),
         );
         if (answer.regionError !== undefined) throw new Retry(answer.regionError.message);
       });
     }
   }
 
-  async #call<R>(storeId: number, call: (store: GrpcClient) => Promise<R>): Promise<R> {
-    try {
-      return await call(await this.#cluster.store(storeId));
-    } catch (error) {
-      if (error instanceof BackupError) throw error;
-      if (String(error).includes('DiskSpaceNotEnough')) throw diskFull([storeId], 'DiskSpaceNotEnough');
-      if (error instanceof Retry) throw error;
-      this.#cluster.suspect(storeId);
-      throw new Retry(error);
-    }
+  #call<R>(storeId: number, call: (store: GrpcClient) => Promise<R>): Promise<R> {
+    return this.#cluster.call(storeId, (store) =>
+      call(store).catch((error: unknown) => {
+        const isFull = !(error instanceof BackupError) && String(error).includes('DiskSpaceNotEnough');
+        throw isFull ? diskFull([storeId], 'DiskSpaceNotEnough') : error;
+      }),
+    );
   }
 
   /** Loads every region of the range in turn, and retries when a region changes. */
@@ -100,8 +89,7 @@ export class SstLoader {
     // While a replica is down, retries keep what the other replicas have received instead of sending it again.
     let delivery: Delivery<T> | undefined;
     const attempt = async (): Promise<Region> => {
-      const found = await this.#cluster.regionAt(border);
-      if (found === undefined) throw new Retry(NO_LEADER);
+      const found = await this.#cluster.ledRegionAt(border);
       const { region, leader } = found;
       if (delivery === undefined || !isSameRegion(delivery.region, region)) {
         delivery = undefined;
@@ -140,11 +128,10 @@ export class SstLoader {
     const refusal = await this.#cluster.retrying(
       NOT_INGESTED,
       async () => {
-        const found = isFirst ? first : await this.#cluster.regionAt(border);
+        const found = isFirst ? first : await this.#cluster.ledRegionAt(border);
         isFirst = false;
-        if (found === undefined) throw new Retry(NO_LEADER);
         if (!isSameRegion(found.region, first.region)) return 'the region has changed';
-        const { error } = await this.#call<IngestResponse>(found.leader.storeId, (store) =>
+        const { error } = await this.#call(found.leader.storeId, (store) =>
           store.unary(
             ImportSST.MultiIngest,
             { context: { ...regionContextOf(found), requestSource }, ssts: metas },
@@ -200,15 +187,6 @@ function isSameRegion(a: Region, b: Region): boolean {
   return a.id === b.id && one?.confVer === other?.confVer && one?.version === other?.version;
 }
 
-function regionContextOf({ region, leader }: LedRegion): {
-  regionId: number;
-  regionEpoch: Region['regionEpoch'];
-  peer: LedRegion['leader'];
-} {
-  return { regionId: region.id, regionEpoch: region.regionEpoch, peer: leader };
-}
-
-export function metaOf(region: Region, uuid: Uint8Array, changes: SSTMetaInit): SSTMeta {
-  const init = { uuid, regionId: region.id, regionEpoch: region.regionEpoch, ...changes };
-  return SSTMeta.decode(SSTMeta.encode(init));
+export function metaOf(region: Region, uuid: Uint8Array, changes: SSTMetaInit): SSTMetaInit {
+  return { uuid, regionId: region.id, regionEpoch: region.regionEpoch, ...changes };
 }

@@ -2,7 +2,7 @@
 
 import { hash } from 'node:crypto';
 import type { KeyRange } from '@tessera/base';
-import { describeError, rangeContains, toHex } from '@tessera/base';
+import { describeError, partitionPoint, rangeContains, toHex } from '@tessera/base';
 import {
   decodeBytes,
   decodeWriteRecord,
@@ -114,13 +114,7 @@ class KeySet {
 
   has(key: Uint8Array): boolean {
     const wanted = hashOf(key);
-    let [low, high] = [0, this.#size];
-    while (low < high) {
-      const middle = (low + high) >>> 1;
-      if ((this.#hashes[middle] as number) < wanted) low = middle + 1;
-      else high = middle;
-    }
-    return this.#hashes[low] === wanted;
+    return this.#hashes[partitionPoint(this.#size, (i) => (this.#hashes[i] as number) < wanted)] === wanted;
   }
 }
 

@@ -6,13 +6,13 @@
 import { ALL_KEYS, EMPTY_BYTES, fromUtf8, ignoreFault, latin1, prefixEnd, utf8 } from '@tessera/base';
 import type { Client } from '@tessera/client';
 import { keyLayoutOf, portsOf } from '@tessera/client/extension';
-import { composeTimestamp, encodeBytes, highestSafePoint, PD_KEYS, physicalMsOf } from '@tessera/codec';
+import { composeTimestamp, encodeBytes, highestSafePoint, PD_KEYS, physicalMsOf, TS_MAX } from '@tessera/codec';
 import { sleep } from '@tessera/env';
-import { type ExternalStorage, secretsOf } from '@tessera/external-storage';
+import { secretsOf } from '@tessera/external-storage';
 import { HistoryRecords } from '@tessera/history';
 import { gcSafePoints, holdAllKeyspaces } from '@tessera/pd-client';
 import { changeIf, changeLogTask, type LogTaskIdentity, logKey, putLogKey } from '@tessera/pd-client/log-task-keys';
-import { type CipherInfoInit, CompressionType, type StorageBackend, StreamBackupTaskInfo } from '@tessera/proto/backup';
+import { CompressionType, StreamBackupTaskInfo } from '@tessera/proto/backup';
 import { Compare_CompareTarget, type CompareInit, type RequestOpInit } from '@tessera/proto/etcdserverpb';
 import { LogBackup } from '@tessera/proto/logbackup';
 import { MetaStorage } from '@tessera/proto/meta_storagepb';
@@ -21,6 +21,7 @@ import { BulkCluster } from '../common/bulk-cluster.ts';
 import { type DataSet, readInventory } from '../common/inventory.ts';
 import { findOmittedKeys, warnOfOmitted } from '../common/omitted-keys.ts';
 import { checkApiVersion } from '../common/raw-api.ts';
+import type { Location } from '../format/chain.ts';
 import { LOCK_FILE, LOCK_TEXT, META_FILE, writeMeta } from '../format/manifest.ts';
 import {
   BACKUP_PREFIXES,
@@ -42,19 +43,13 @@ const WAITS_MAX = 240;
 const STARTING_KEY: Uint8Array = utf8(PD_KEYS.logBackupStart);
 /** A start that has not finished after this time (one minute) counts as interrupted. */
 const START_DURATION = composeTimestamp(60_000, 0);
-const NEVER = 2n ** 64n - 1n;
 
 type RunningTask = LogTaskState & LogTaskIdentity;
 
-export interface StartLogOptions {
+export interface StartLogOptions extends Location {
   readonly name: string;
   /** In API V2, log the whole cluster instead of only the keyspace of the client. */
   readonly allKeyspaces?: boolean | undefined;
-  /** The destination as the stores address it. */
-  readonly place: StorageBackend;
-  /** The same destination, opened by this process. */
-  readonly storage: ExternalStorage;
-  readonly cipher?: CipherInfoInit | undefined;
 }
 
 /** A path that ends with a slash removes all keys with that prefix. */
@@ -218,7 +213,7 @@ function definitionOf({ name, place, cipher }: StartLogOptions, startTs: bigint)
     name,
     storage: place,
     startTs,
-    endTs: NEVER,
+    endTs: TS_MAX,
     tableFilter: ['*.*'],
     compressionType: CompressionType.ZSTD,
     ...(cipher !== undefined && { securityConfig: { encryption: { kind: 'plaintextDataKey', value: cipher } } }),
@@ -248,28 +243,24 @@ export async function stopLog(client: Client, name?: string): Promise<LogTaskSta
 export async function flushLog(client: Client, name?: string): Promise<LogTaskState> {
   const task = await taskNamed(client, name);
   const now = await client.pd.getTimestamp();
-  const cluster = new BulkCluster(client);
-  try {
-    for (let waits = 0; ; waits++) {
-      const { id, ...state } = await taskNamed(client, task.name);
-      if (id !== task.id) throw replaced(task);
-      if (state.checkpoint >= now || state.paused || state.hasForked) return state;
-      if (waits >= WAITS_MAX) {
-        const why = state.errors.map(({ storeId, message }) => `store ${storeId}: ${message}`).join('; ');
-        throw new BackupError(
-          'Backup:Failed',
-          `the checkpoint of the log backup does not advance${why === '' ? '' : `: ${why}`}`,
-        );
-      }
-      // The flush is repeated, because a region may have had no leader. Locks are resolved because the checkpoint
-      // cannot pass a transaction that may still commit, even if its client has exited.
-      if (waits % 10 === 0) {
-        await Promise.allSettled([flushStores(client, cluster), client.resolveLocks({ allKeyspaces: true })]);
-      }
-      await sleep(cluster.clock, WAIT_MS);
+  using cluster = new BulkCluster(client);
+  for (let waits = 0; ; waits++) {
+    const { id, ...state } = await taskNamed(client, task.name);
+    if (id !== task.id) throw replaced(task);
+    if (state.checkpoint >= now || state.paused || state.hasForked) return state;
+    if (waits >= WAITS_MAX) {
+      const why = state.errors.map(({ storeId, message }) => `store ${storeId}: ${message}`).join('; ');
+      throw new BackupError(
+        'Backup:Failed',
+        `the checkpoint of the log backup does not advance${why === '' ? '' : `: ${why}`}`,
+      );
     }
-  } finally {
-    cluster.close();
+    // The flush is repeated, because a region may have had no leader. Locks are resolved because the checkpoint
+    // cannot pass a transaction that may still commit, even if its client has exited.
+    if (waits % 10 === 0) {
+      await Promise.allSettled([flushStores(client, cluster), client.resolveLocks({ allKeyspaces: true })]);
+    }
+    await sleep(cluster.clock, WAIT_MS);
   }
 }
 

@@ -3,7 +3,7 @@
  * restores that need them. The evidence is in file names (`log-layout.ts` in codec), which corruption leaves intact.
  */
 
-import { laterTs } from '@tessera/codec';
+import { laterTs, TS_MAX } from '@tessera/codec';
 import {
   dataFilePrefix,
   type FlushName,
@@ -15,7 +15,7 @@ import {
 import type { ExternalStorage } from '@tessera/external-storage';
 import type { FileFlaw } from '../format/files.ts';
 
-export const NEVER: bigint = 2n ** 64n - 1n;
+export const NEVER: bigint = TS_MAX;
 
 /** A flaw of a file that describes the changes from `minTs` to `maxTs`, inclusive. */
 export interface LogFlaw extends FileFlaw {

@@ -14,10 +14,10 @@ import { keyLayoutOf } from '@tessera/client/extension';
 import { storageOf } from '@tessera/external-storage';
 import { Status } from '@tessera/grpc';
 import { type DeletedRange, splitByDeletions } from '@tessera/history';
-import { ApplyRequest, type ApplyResponse, ImportSST, type KVMetaInit } from '@tessera/proto/import_sstpb';
+import { ImportSST, type KVMetaInit } from '@tessera/proto/import_sstpb';
 import { LogRestore } from '@tessera/proto/tesseraimport';
 import { BackupError } from '../common/backup-error.ts';
-import { BulkCluster, type LedRegion, Retry } from '../common/bulk-cluster.ts';
+import { BulkCluster, type LedRegion, regionContextOf } from '../common/bulk-cluster.ts';
 import { deleteRanges } from '../common/delete-ranges.ts';
 import { planLogDeletions } from '../common/history-errors.ts';
 import { runConcurrently } from '../common/run-concurrently.ts';
@@ -66,25 +66,21 @@ export async function holdGcForLog(client: Client, from: bigint): Promise<SafePo
   } catch (error) {
     if (!(error instanceof BackupError)) throw error;
   }
-  const cluster = new BulkCluster(client);
-  try {
-    const stores = await client.pd.getAllStores({ excludeTombstoneStores: true });
-    const request = { storageBackend: storageOf('noop://') };
-    const probe = async (id: number): Promise<unknown> =>
-      await (await cluster.store(id)).unary(LogRestore.ApplyDeletions, request, { timeoutMs: PROBE_TIMEOUT_MS });
-    // A store that is down receives no part of the log either.
-    const results = await Promise.allSettled(stores.map(({ id }) => probe(id)));
-    const old =
-      stores[results.findIndex((one) => one.status === 'rejected' && one.reason?.status === Status.UNIMPLEMENTED)];
-    if (old === undefined) return undefined;
-    const text = `the target's GC safe point has passed the backup, and store ${old.id} cannot restore a log below it`;
-    throw new BackupError(
-      'Backup:Refused',
-      `${text}: upgrade it to Tessera ${SINCE.restoresAfterGc}, or use a cluster in which GC has not run yet`,
-    );
-  } finally {
-    cluster.close();
-  }
+  using cluster = new BulkCluster(client);
+  const stores = await client.pd.getAllStores({ excludeTombstoneStores: true });
+  const request = { storageBackend: storageOf('noop://') };
+  const probe = async (id: number): Promise<unknown> =>
+    await (await cluster.store(id)).unary(LogRestore.ApplyDeletions, request, { timeoutMs: PROBE_TIMEOUT_MS });
+  // A store that is down receives no part of the log either.
+  const results = await Promise.allSettled(stores.map(({ id }) => probe(id)));
+  const old =
+    stores[results.findIndex((one) => one.status === 'rejected' && one.reason?.status === Status.UNIMPLEMENTED)];
+  if (old === undefined) return undefined;
+  const text = `the target's GC safe point has passed the backup, and store ${old.id} cannot restore a log below it`;
+  throw new BackupError(
+    'Backup:Refused',
+    `${text}: upgrade it to Tessera ${SINCE.restoresAfterGc}, or use a cluster in which GC has not run yet`,
+  );
 }
 
 /** This does not check that the log belongs to the restored backup. `restoreChain` does. */
@@ -93,15 +89,11 @@ export async function restoreLog(client: Client, options: RestoreLogOptions): Pr
   await checkNoLogRunning(client);
   const span = options.span ?? spanWithin(storage, await readLog(storage), from, to, raw);
   await awaitClock(client, to);
-  const cluster = new BulkCluster(client);
-  try {
-    await using safePoint = await holdGcForLog(client, from);
-    await new RestoreLog(cluster, options, span).run(safePoint === undefined);
-    await safePoint?.renew();
-    await safePoint?.release();
-  } finally {
-    cluster.close();
-  }
+  using cluster = new BulkCluster(client);
+  await using safePoint = await holdGcForLog(client, from);
+  await new RestoreLog(cluster, options, span).run(safePoint === undefined);
+  await safePoint?.renew();
+  await safePoint?.release();
   return { parts: span.parts.length };
 }
 
@@ -193,8 +185,7 @@ class RestoreLog {
       at = await this.#cluster.retrying(
         'failed to apply a part of the log',
         async () => {
-          const found = await this.#cluster.regionAt(from);
-          if (found === undefined) throw new Retry('PD reports no leader for the region');
+          const found = await this.#cluster.ledRegionAt(from);
           const { region } = found;
           const end = earlierEnd(earlierEnd(region.endKey, this.#end), successor(endKey));
           for (const piece of splitByDeletions({ startKey: from, endKey: end }, this.#destroyed)) {
@@ -209,13 +200,8 @@ class RestoreLog {
     }
   }
 
-  async #send(
-    { region, leader }: LedRegion,
-    part: LogFilePart,
-    piece: DeletedRange,
-    method: ApplyMethod,
-  ): Promise<void> {
-    const { place, cipher, from, to, raw = false } = this.#options;
+  async #send(found: LedRegion, part: LogFilePart, piece: DeletedRange, method: ApplyMethod): Promise<void> {
+    const { place, cipher, from, to, raw = false, signal } = this.#options;
     const move = this.#move;
     const { info, ingestedTs: _, ...file } = part;
     const startTs = firstAppliedTs(part, piece, { ...this.#span, from, isRaw: raw });
@@ -228,21 +214,12 @@ class RestoreLog {
       endKey: piece.endKey,
       startTs,
     };
-    const context = { regionId: region.id, regionEpoch: region.regionEpoch, peer: leader };
+    const context = regionContextOf(found);
     const rule = move === undefined ? {} : { oldKeyPrefix: move.from, newKeyPrefix: move.to };
-    const init = { context, metas: [meta], rewriteRules: [rule], storageBackend: place, cipherInfo: cipher };
-    let response: ApplyResponse;
-    try {
-      const store = await this.#cluster.store(leader.storeId);
-      response = await store.unary(method, ApplyRequest.decode(ApplyRequest.encode(init)), {
-        timeoutMs: APPLY_TIMEOUT_MS,
-        signal: this.#options.signal,
-      });
-    } catch (error) {
-      if (error instanceof BackupError) throw error;
-      this.#cluster.suspect(leader.storeId);
-      throw new Retry(error);
-    }
-    if (response.error !== undefined) throw importErrorOf(response.error, region.id);
+    const request = { context, metas: [meta], rewriteRules: [rule], storageBackend: place, cipherInfo: cipher };
+    const { error } = await this.#cluster.call(found.leader.storeId, (store) =>
+      store.unary(method, request, { timeoutMs: APPLY_TIMEOUT_MS, signal }),
+    );
+    if (error !== undefined) throw importErrorOf(error, found.region.id);
   }
 }

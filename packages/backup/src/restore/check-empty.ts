@@ -71,8 +71,8 @@ export async function clearRanges(
   signal: AbortSignal | undefined,
 ): Promise<void> {
   if (!isRaw || keyLayoutOf(client).apiVersion === 2) {
-    const cluster = new BulkCluster(client);
-    return await deleteRanges(cluster, ranges, isRaw, signal).finally(() => cluster.close());
+    using cluster = new BulkCluster(client);
+    return await deleteRanges(cluster, ranges, isRaw, signal);
   }
   // In API V1, a range deletion would also destroy the long values of transactions.
   for (const range of ranges) {

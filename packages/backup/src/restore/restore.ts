@@ -4,20 +4,24 @@
  * are complete, so that a resumed restore skips them. Ingesting a file twice changes nothing.
  */
 
-import { EMPTY_BYTES, equalBytes, fromUtf8, ignoreFault, type KeyRange, overlapOf, toHex, utf8 } from '@tessera/base';
+import {
+  clip,
+  EMPTY_BYTES,
+  equalBytes,
+  fromUtf8,
+  ignoreFault,
+  type KeyRange,
+  overlapOf,
+  toHex,
+  utf8,
+} from '@tessera/base';
 import type { Client } from '@tessera/client';
 import { keyLayoutOf } from '@tessera/client/extension';
 import { keyAtBoundary } from '@tessera/codec';
 import { ifDenied } from '@tessera/external-storage';
 import type { GrpcClient } from '@tessera/grpc';
 import type { File } from '@tessera/proto/backup';
-import {
-  DownloadRequest,
-  DownloadRequestType,
-  type DownloadResponse,
-  ImportSST,
-  type SSTMetaInit,
-} from '@tessera/proto/import_sstpb';
+import { DownloadRequestType, ImportSST, type SSTMetaInit } from '@tessera/proto/import_sstpb';
 import type { Region } from '@tessera/proto/metapb';
 import { BulkCluster } from '../common/bulk-cluster.ts';
 import { deleteRanges } from '../common/delete-ranges.ts';
@@ -96,7 +100,7 @@ export class BackupRestore {
       const whole = keyLayoutOf(this.#cluster.client).range(isRawKv);
       ranges = [first && last ? { startKey: first.startKey, endKey: last.endKey } : whole];
     }
-    return wanted === undefined ? ranges : ranges.flatMap((range) => overlapOf(range, wanted) ?? []);
+    return wanted === undefined ? ranges : clip(ranges, wanted);
   }
 
   async run(): Promise<{ readonly resumed: boolean; readonly checked: boolean }> {
@@ -128,7 +132,7 @@ export class BackupRestore {
     const { deletedRanges, isRawKv } = this.#backup.meta;
     const { range: wanted, signal } = this.#options;
     const ranges = deletedRanges.map((range) => this.#inTarget(range));
-    const limited = wanted === undefined ? ranges : ranges.flatMap((range) => overlapOf(range, wanted) ?? []);
+    const limited = wanted === undefined ? ranges : clip(ranges, wanted);
     await deleteRanges(this.#cluster, limited, isRawKv, signal);
   }
 
@@ -227,11 +231,8 @@ export class BackupRestore {
       };
       const sst = metaOf(region, uuid, changes);
       const request = { sst, name, storageBackend: place, isRawKv, cipherInfo: cipher, ...moved };
-      const response: DownloadResponse = await store.unary(
-        ImportSST.Download,
-        DownloadRequest.decode(DownloadRequest.encode(request)),
-        { timeoutMs: this.#downloadMs(size), signal: this.#options.signal },
-      );
+      const options = { timeoutMs: this.#downloadMs(size), signal: this.#options.signal };
+      const response = await store.unary(ImportSST.Download, request, options);
       if (response.error !== undefined) throw importErrorOf(response.error, region.id);
       if (!response.isEmpty && response.range !== undefined) metas.push({ ...sst, range: response.range });
     }

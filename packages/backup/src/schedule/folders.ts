@@ -9,7 +9,7 @@
  * have had a clock that was ahead. A new folder is therefore never named after an earlier time than an existing one.
  */
 
-import { EMPTY_BYTES } from '@tessera/base';
+import { EMPTY_BYTES, isoTime } from '@tessera/base';
 import { isLogFile } from '@tessera/codec/log-layout';
 import type { Location } from '../format/chain.ts';
 import { META_FILE } from '../format/manifest.ts';
@@ -22,8 +22,7 @@ type Kind = 'full' | 'log';
 
 /** Names sort by time. */
 export function folderName(kind: Kind, timeMs: number): string {
-  // biome-ignore lint/style/noRestrictedGlobals: this formats a given time and does not read the clock
-  return `${kind}-${new Date(timeMs).toISOString().replace(/[-:.]/g, '')}`;
+  return `${kind}-${isoTime(timeMs).replace(/[-:.]/g, '')}`;
 }
 
 /** Returns the name for a new folder. It is later than those of all existing folders of both kinds. */

@@ -7,7 +7,7 @@ import { PD_KEYS, physicalMsOf } from '@tessera/codec';
 import { parentOf, storageText, subfolder } from '@tessera/external-storage';
 import { SCHEDULE_TASK } from '@tessera/pd-client/log-task-keys';
 import { MetaStorage } from '@tessera/proto/meta_storagepb';
-import { BackupError } from '../common/backup-error.ts';
+import { reject } from '../common/backup-error.ts';
 import type { Location } from '../format/chain.ts';
 import { LOCK_FILE, META_FILE } from '../format/manifest.ts';
 import { backupStatus, pauseLog, readBackupKeys, redefineLog, startLog, stopLog } from '../log/log-tasks.ts';
@@ -16,10 +16,6 @@ import { type BackupSchedule, logTasksOf } from './status.ts';
 
 export type ScheduleOptions = Location &
   Pick<BackupSchedule, 'everyMs' | 'keepMs' | 'bytesPerSec' | 'verifyBytesPerSec'>;
-
-function reject(message: string): never {
-  throw new BackupError('Backup:Refused', message);
-}
 
 /** Starts a schedule, or changes the periods and credentials of the one that uses this storage. Returns warnings. */
 export async function setSchedule(client: Client, options: ScheduleOptions): Promise<readonly string[]> {

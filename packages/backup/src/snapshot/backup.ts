@@ -23,7 +23,7 @@ import type { Client } from '@tessera/client';
 import { inKeyspace, keyLayoutOf, plural } from '@tessera/client/extension';
 import { DEFAULT_KEYSPACE_ID, PD_KEYS, physicalMsOf } from '@tessera/codec';
 import type { Random } from '@tessera/env';
-import { type ExternalStorage, subfolder } from '@tessera/external-storage';
+import { subfolder } from '@tessera/external-storage';
 import {
   forkOf,
   HistoryRecords,
@@ -32,7 +32,7 @@ import {
   rangesRewrittenSince,
   type TimelineMarker,
 } from '@tessera/history';
-import type { BackupMeta, CipherInfoInit, File, StorageBackend } from '@tessera/proto/backup';
+import type { BackupMeta, File } from '@tessera/proto/backup';
 import { MetaStorage } from '@tessera/proto/meta_storagepb';
 import { BackupError } from '../common/backup-error.ts';
 import { BulkCluster, Retry } from '../common/bulk-cluster.ts';
@@ -63,6 +63,7 @@ import {
 } from '../common/omitted-keys.ts';
 import { checkApiVersion } from '../common/raw-api.ts';
 import { SafePoint } from '../common/safe-point.ts';
+import type { Location } from '../format/chain.ts';
 import { findMissingFiles, type Progress, summarizeFlaws, type Totals, totalsOf } from '../format/files.ts';
 import {
   type Contents,
@@ -88,11 +89,7 @@ const FULL_RANGES_MAX = 128;
 const METADATA_WAIT_MS = 10_000;
 const NEW_BACKUP = 'Start a new backup in another destination.';
 
-export interface BackupOptions {
-  /** The destination as the stores address it. */
-  readonly place: StorageBackend;
-  /** The same destination, opened by this process. */
-  readonly storage: ExternalStorage;
+export interface BackupOptions extends Location {
   readonly random: Random;
   /**
    * Back up only the raw keys, or only the transactional keys. Without this option and `range`, the backup covers the
@@ -106,7 +103,6 @@ export interface BackupOptions {
   readonly ts?: bigint | undefined;
   /** Makes the backup incremental. This is the `endVersion` of the previous backup. */
   readonly since?: bigint | undefined;
-  readonly cipher?: CipherInfoInit | undefined;
   readonly compress?: boolean | undefined;
   /** The limit for all stores together. */
   readonly bytesPerSec?: number | undefined;
@@ -141,14 +137,10 @@ export async function backup(client: Client, options: BackupOptions): Promise<Ba
 }
 
 async function run(client: Client, options: BackupOptions, scope: Scope): Promise<BackupResult> {
-  const cluster = new BulkCluster(client);
-  try {
-    const result = await new Backup(cluster, options, scope).run();
-    if (scope !== 'nested' && options.range === undefined) await recordBackup(client);
-    return result;
-  } finally {
-    cluster.close();
-  }
+  using cluster = new BulkCluster(client);
+  const result = await new Backup(cluster, options, scope).run();
+  if (scope !== 'nested' && options.range === undefined) await recordBackup(client);
+  return result;
 }
 
 /** Lets the console report how old the last backup is. The backup is complete even if this fails. */

@@ -115,7 +115,6 @@ export class RangeBackup {
     const { raw, signal } = this.#request;
     const attempt = async (): Promise<Uint8Array | undefined> => {
       const found = await this.#cluster.regionOf(from, raw);
-      if (found === undefined) throw new Retry('PD reports no leader for the region');
       const regionEnd = keyLayoutOf(this.#cluster.client).keyOfBoundary(found.region.endKey, raw);
       const range = { startKey: from, endKey: earlierEnd(regionEnd, task.endKey) };
       return await this.#accept(await this.#send(found.leader.storeId, range, concurrency), range, task);

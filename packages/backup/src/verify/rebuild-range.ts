@@ -15,6 +15,7 @@ import {
   type KeyRange,
   latin1,
   must,
+  partitionPoint,
   rangesOverlap,
   without,
 } from '@tessera/base';
@@ -87,13 +88,8 @@ class RangeLookup<T extends KeyRange> {
   }
 
   find(key: string): T | undefined {
-    let [low, high] = [0, this.#entries.length];
-    while (low < high) {
-      const middle = (low + high) >>> 1;
-      if ((this.#entries[middle]?.start as string) <= key) low = middle + 1;
-      else high = middle;
-    }
-    const entry = this.#entries[low - 1];
+    const entries = this.#entries;
+    const entry = entries[partitionPoint(entries.length, (i) => (entries[i]?.start as string) <= key) - 1];
     return entry !== undefined && (entry.end === undefined || key < entry.end) ? entry.range : undefined;
   }
 }
