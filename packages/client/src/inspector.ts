@@ -6,7 +6,7 @@ import { copyBytes, EMPTY_BYTES, startsWith } from '@tessera/base';
 import * as kvrpcpb from '@tessera/proto/kvrpcpb';
 import { Tikv } from '@tessera/proto/tikvpb';
 import { RequestRejectedError } from './common/errors.ts';
-import type { Command, RegionRequest, RegionResponse } from './routing/call.ts';
+import type { Command, Open, RegionRequest, RegionResponse } from './routing/call.ts';
 import { type KeySelector, rangeOf } from './routing/key-arguments.ts';
 import type { KvPair, Page } from './routing/kv-pair.ts';
 import type { CachedRegion } from './routing/region-cache.ts';
@@ -48,8 +48,6 @@ interface LockPage {
   readonly locks: readonly InspectedLock[];
   readonly region: CachedRegion;
 }
-
-type Open<Init> = Omit<Init, 'context'> & RegionRequest;
 
 export class Inspector {
   readonly #context: TxnContext;

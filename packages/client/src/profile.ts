@@ -15,7 +15,7 @@ import { decodePemFile, decodeTextFile, describeError, nearestKey } from '@tesse
 import type { TlsOptions } from '@tessera/env';
 import { nodeVariables, readSmallFile } from '@tessera/env/node';
 import { InvalidArgumentError } from './common/errors.ts';
-import { NAME, type Rule, rule } from './common/option-check.ts';
+import { given, NAME, type Rule, rule } from './common/option-check.ts';
 
 /** The contents of a profile, with absolute paths. */
 export interface Profile {
@@ -95,7 +95,7 @@ export async function readProfile(path: string): Promise<Profile> {
     keyPath: file('key-path'),
     tokenFile: file('token-file'),
   };
-  return withoutUndefined({ pd, ...files, apiVersion, keyspace }) as unknown as Profile;
+  return given({ pd, ...files, apiVersion, keyspace }) as unknown as Profile;
 }
 
 /**
@@ -108,7 +108,7 @@ export async function loadProfile(path: string): Promise<ProfileOptions> {
   const { pd, caPath, certPath, tokenFile, apiVersion, keyspace } = profile;
   const token = tokenFile === undefined ? undefined : followToken(tokenFile, path);
   const tls = (caPath ?? certPath) === undefined ? undefined : followFiles(profile);
-  return { pdEndpoints: pd, ...withoutUndefined({ tls, token, apiVersion, keyspace }) };
+  return { pdEndpoints: pd, ...given({ tls, token, apiVersion, keyspace }) };
 }
 
 /** Fills in the options that the caller did not set. The variable applies only if the caller names no cluster. */
@@ -126,8 +126,8 @@ export async function applyProfile<
   const { keyspace, ...loaded } = await loadProfile(path);
   // A keyspace implies API V2, as it does within a profile.
   const implied = options.keyspace === undefined ? {} : { apiVersion: 2 as const };
-  const inherited = options.apiVersion === 1 ? {} : withoutUndefined({ keyspace });
-  return { ...loaded, ...inherited, ...implied, ...withoutUndefined(options) } as O & ProfileOptions;
+  const inherited = options.apiVersion === 1 ? {} : given({ keyspace });
+  return { ...loaded, ...inherited, ...implied, ...given(options) } as O & ProfileOptions;
 }
 
 /** While the file is being replaced, it may be missing or empty. The last token is used until then. */
@@ -190,8 +190,4 @@ function read<T>(what: string, path: string, decode: (bytes: Uint8Array, path: s
     const reason = REASONS[(error as { code?: string }).code ?? ''] ?? describeError(error);
     throw new InvalidArgumentError(`cannot read the ${what} ${path}: ${reason}`);
   }
-}
-
-function withoutUndefined<T extends object>(values: T): { [K in keyof T]?: Exclude<T[K], undefined> } {
-  return Object.fromEntries(Object.entries(values).filter(([, value]) => value !== undefined)) as never;
 }

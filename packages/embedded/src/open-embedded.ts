@@ -13,8 +13,7 @@ import { describeError, silentLogger, TesseraError } from '@tessera/base';
 import { type Client, type ConnectOptions, connect, InvalidArgumentError } from '@tessera/client';
 import { EmbeddedError } from '@tessera/client/embedded-error';
 import { forgetSafePoint, revokeLeases, setLeaseHolders } from '@tessera/client/extension';
-
-import { OptionCheck } from '@tessera/client/option-check';
+import { given, OptionCheck } from '@tessera/client/option-check';
 import { makeDurableDirectory, type Network } from '@tessera/env';
 import { createNodeEnv, nodeVariables, warnProgram } from '@tessera/env/node';
 import { PdHttpClient } from '@tessera/pd-client/http';
@@ -22,7 +21,7 @@ import { Collector } from './collector.ts';
 import { consoleAddressOf, consoleOptionsOf, serveConsole, standByForConsole } from './console-server.ts';
 import { checkNotForeign } from './foreign-directory.ts';
 import { Membership } from './membership.ts';
-import { type EmbeddedOptions, given } from './options.ts';
+import type { EmbeddedOptions } from './options.ts';
 import { absolutePath, PD_ADDRESS, type Servers } from './servers.ts';
 
 const OPTIONS = new OptionCheck<EmbeddedOptions>({

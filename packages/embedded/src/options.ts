@@ -56,8 +56,3 @@ export interface EmbeddedOptions extends Pick<ConnectOptions, 'timeoutMs' | 'max
    */
   readonly transport?: 'direct' | 'grpc';
 }
-
-/** Omits the properties that are undefined. */
-export function given<T extends object>(options: T): { [K in keyof T]?: Exclude<T[K], undefined> } {
-  return Object.fromEntries(Object.entries(options).filter(([, value]) => value !== undefined)) as never;
-}

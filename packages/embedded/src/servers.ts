@@ -1,6 +1,7 @@
 /** The placement driver and the store that the owner of a directory runs, on an in-memory network of their own. */
 import { join, resolve } from 'node:path';
 import { isDeepStrictEqual } from 'node:util';
+import { given } from '@tessera/client/option-check';
 import type { Env } from '@tessera/env';
 import { MemoryNetwork } from '@tessera/env/memory';
 import { threadCpuSeconds, warnProgram } from '@tessera/env/node';
@@ -9,7 +10,7 @@ import { assemblePd } from '@tessera/pd-services/assemble';
 import { createEmbeddedStore, parseStoreConfig, type Store, type StoreConfig } from '@tessera/store/embedded';
 import { readIdent } from '@tessera/store/ident';
 import { consoleAddressOf } from './console-server.ts';
-import { type EmbeddedOptions, given } from './options.ts';
+import type { EmbeddedOptions } from './options.ts';
 import type { Settings } from './protocol.ts';
 import { StartupHelpers } from './startup-helpers.ts';
 

@@ -80,7 +80,7 @@ const OPEN: Rules<OpenOptions> = {
   timeoutMs: DURATION,
   keepVersionsMs: (value) =>
     typeof value === 'number' && value >= KEEP_MS ? undefined : `at least ${KEEP_MS} (10 minutes)`,
-  exclusive: (value) => (typeof value === 'boolean' ? undefined : 'true or false'),
+  exclusive: FLAG,
   preferAttached: FLAG,
   keepsOwner: FLAG,
   profile: NAME,

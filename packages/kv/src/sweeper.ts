@@ -5,7 +5,7 @@
  * that have expired in its snapshot, so it conflicts with a concurrent write instead of deleting the new value.
  */
 
-import { compareBytes, successor } from '@tessera/base';
+import { compareBytes, latin1, successor } from '@tessera/base';
 
 import { isLive } from '@tessera/kv-format';
 import type { Attempt, AutoScope } from './scope.ts';
@@ -40,7 +40,7 @@ async function removeBatch({ source, nowMs, context }: Attempt, indexKeys: reado
     await source.delete(indexKeys[i] as Uint8Array);
     if (records[i] === undefined || isLive(records[i], nowMs)) continue;
     await source.delete(key);
-    removed.add(Buffer.from(key).toString('latin1'));
+    removed.add(latin1(key));
   }
   return removed.size;
 }

@@ -203,6 +203,11 @@ function surplusOf(args: ArrayLike<unknown>, count: number): unknown {
     : Array.from(args).find((value, i) => i >= count && value !== undefined && value !== null);
 }
 
+/** Omits the properties that are undefined, which the option types of the client do not allow. */
+export function given<T extends object>(options: T): { [K in keyof T]?: Exclude<T[K], undefined> } {
+  return Object.fromEntries(Object.entries(options).filter(([, value]) => value !== undefined)) as never;
+}
+
 /** The same advice for several names, which are separated by spaces. */
 export function advise(names: string, advice: string): Advice {
   return Object.fromEntries(names.split(' ').map((name) => [name, advice]));

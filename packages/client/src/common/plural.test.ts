@@ -4,7 +4,7 @@ import { Prng } from '@tessera/base';
 import { Budget } from '../routing/budget.ts';
 
 test('messages: a count of one is followed by the singular', () => {
-  const budget = new Budget(20, 20);
+  const budget = new Budget(20);
   const failAgain = (): string => {
     budget.pauseMs(undefined, 'NotLeader', undefined, new Prng(1));
     return budget.failure('RawGet')?.message ?? '';

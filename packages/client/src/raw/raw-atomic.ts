@@ -10,8 +10,8 @@ import { Tessera } from '@tessera/proto/tesserapb';
 import { InvalidArgumentError, KeysApartError, RefusedError } from '../common/errors.ts';
 import type { KeySpace } from '../common/key-space.ts';
 import { reserveArguments } from '../common/write-memory.ts';
-import { Budget } from '../routing/budget.ts';
 import { type Command, MOVED, type RegionRequest } from '../routing/call.ts';
+import { type OperationLimits, operationLimits } from '../routing/fan-out.ts';
 import { type Bytes, toBytes } from '../routing/key-arguments.ts';
 import type { CachedRegion } from '../routing/region-cache.ts';
 import type { Router } from '../routing/router.ts';
@@ -102,24 +102,20 @@ export class AtomicBatch {
     const all = [...comparisons, ...writes];
     const [first] = all;
     if (first === undefined) return { applied: true };
-    const limits = this.#router.limits(options);
-    const budget = new Budget(limits.deadlineMs, limits.timeoutMs);
+    const limits = operationLimits(this.#router.limits(options));
     const command = comparisons.length === 0 ? BLIND : COMPARING;
     const sizeBytes = all.reduce((sum, { key, value }) => sum + key.length + (value?.length ?? 0), 0);
     using _ = reserveArguments(this.#router.directStore, sizeBytes);
     for (;;) {
-      const pinned = await this.#regionOf(all, { ...limits, budget });
+      const pinned = await this.#regionOf(all, limits);
       const request: Request = { comparisons, writes, cf };
       const place = { key: this.#keys.regionKey(first.key), sizeBytes, pinned };
-      const response = await this.#router.run(command, request, place, { ...limits, budget }).catch(explain);
+      const response = await this.#router.run(command, request, place, limits).catch(explain);
       if (response !== MOVED) return this.#resultOf(response);
     }
   }
 
-  async #regionOf(
-    all: readonly { readonly key: Uint8Array }[],
-    limits: Parameters<Router['locate']>[2] & { readonly budget: Budget },
-  ): Promise<CachedRegion> {
+  async #regionOf(all: readonly { readonly key: Uint8Array }[], limits: OperationLimits): Promise<CachedRegion> {
     let region: CachedRegion | undefined;
     for (const { key } of all) {
       const regionKey = this.#keys.regionKey(key);

@@ -8,13 +8,10 @@ import * as tikvpb from '@tessera/proto/tikvpb';
 import { type ClientError, RefusedError } from '../common/errors.ts';
 import type { KeySpace } from '../common/key-space.ts';
 import type { ValueSlab } from '../common/value-slab.ts';
-import type { Command, RegionRequest } from '../routing/call.ts';
+import type { Command, Open, RegionRequest } from '../routing/call.ts';
 import type { BatchPage } from '../routing/fan-out.ts';
 import type { KvPair, Page } from '../routing/kv-pair.ts';
 import type { CachedRegion } from '../routing/region-cache.ts';
-
-/** A request type of the generated code whose context the router fills in. */
-type Open<Init> = Omit<Init, 'context'> & RegionRequest;
 
 export interface CompareAndSwapResult {
   readonly swapped: boolean;

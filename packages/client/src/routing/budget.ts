@@ -1,4 +1,4 @@
-/** The retry budget of one user operation: its deadline, and an exponential backoff for each class of failure. */
+/** The retry budget of one user operation: an exponential backoff for each class of failure. */
 
 import type { Random } from '@tessera/env';
 import { backoffMs } from '@tessera/env';
@@ -7,7 +7,6 @@ import { plural } from '../common/plural.ts';
 import { BACKOFF, type BackoffClass } from './reaction.ts';
 
 export class Budget {
-  readonly deadlineMs: number;
   readonly timeoutMs: number;
   /** Whether an attempt of any call may have taken effect although no response arrived. */
   maybeApplied = false;
@@ -17,8 +16,7 @@ export class Budget {
   #lastReason = '';
   #lastError: unknown;
 
-  constructor(deadlineMs: number, timeoutMs: number) {
-    this.deadlineMs = deadlineMs;
+  constructor(timeoutMs: number) {
     this.timeoutMs = timeoutMs;
   }
 

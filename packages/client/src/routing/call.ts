@@ -22,6 +22,9 @@ export interface RegionRequest {
   context?: kvrpcpb.ContextInit;
 }
 
+/** A request type of the generated code whose context the router fills in. */
+export type Open<Init> = Omit<Init, 'context'> & RegionRequest;
+
 /** Additional fields of the request context. Without them, the region's shared context is sent unchanged. */
 export type ContextExtra = Pick<
   kvrpcpb.ContextInit,

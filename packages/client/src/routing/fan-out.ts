@@ -42,8 +42,8 @@ export interface Piece<Item> {
   readonly items: readonly Item[];
 }
 
-function operationLimits(limits: CallLimits): OperationLimits {
-  return { ...limits, budget: limits.budget ?? new Budget(limits.deadlineMs, limits.timeoutMs) };
+export function operationLimits(limits: CallLimits): OperationLimits {
+  return { ...limits, budget: limits.budget ?? new Budget(limits.timeoutMs) };
 }
 
 /** Splits and runs an operation. The outputs are in no particular order. */

@@ -1,6 +1,6 @@
 /** The keys, key ranges and page sizes that applications pass to calls, and their validation. */
 
-import { compareBytes, endsNoLater, prefixEnd } from '@tessera/base';
+import { compareBytes, earlierEnd, equalBytes, laterStart, prefixEnd } from '@tessera/base';
 import { InvalidArgumentError } from '../common/errors.ts';
 import type { KeySpace } from '../common/key-space.ts';
 import { show } from '../common/option-check.ts';
@@ -31,6 +31,10 @@ export function isByteArray(value: unknown): value is Uint8Array {
   return ArrayBuffer.isView(value) && (value as Uint8Array).BYTES_PER_ELEMENT === 1;
 }
 
+export function sortedDistinct(keys: readonly Uint8Array[]): Uint8Array[] {
+  return keys.toSorted(compareBytes).filter((key, i, all) => i === 0 || !equalBytes(key, all[i - 1] as Uint8Array));
+}
+
 /** The options by which an application selects keys. */
 export interface KeySelector {
   readonly prefix?: Bytes;
@@ -50,10 +54,8 @@ export function rangeOf(keys: KeySpace, { prefix, start, end }: KeySelector): St
   }
   if (prefix === undefined) return range;
   const first = keys.storeKey(toBytes(prefix));
-  const after = prefixEnd(first);
-  const lower = Buffer.compare(first, range.start) > 0 ? first : range.start;
-  const isCut = !endsNoLater(range.end, after);
-  const upper = isCut ? after : range.end;
+  const lower = laterStart(range.start, first);
+  const upper = earlierEnd(range.end, prefixEnd(first));
   return { start: lower, end: upper.length > 0 && Buffer.compare(lower, upper) > 0 ? lower : upper };
 }
 

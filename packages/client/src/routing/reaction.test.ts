@@ -55,7 +55,7 @@ test('reaction: StoreNotMatch refreshes the address, and lost proposals count as
 });
 
 test('budget: the backoff doubles from its base to its cap, separately for each class', () => {
-  const budget = new Budget(60_000, 60_000);
+  const budget = new Budget(60_000);
   const random = new Prng(1);
   const pause = (): number => budget.pauseMs('regionMiss', 'x', undefined, random);
   assert.deepEqual([pause(), pause(), pause()], [2, 4, 8]);
@@ -67,7 +67,7 @@ test('budget: the backoff doubles from its base to its cap, separately for each 
 });
 
 test('budget: a longer backoff requested by the store wins, and the first leader change has none', () => {
-  const budget = new Budget(60_000, 60_000);
+  const budget = new Budget(60_000);
   const random = new Prng(1);
   assert.equal(budget.pauseMs('regionMiss', 'x', undefined, random, 77), 77);
   assert.equal(budget.pauseMs('updateLeader', 'x', undefined, random), 0);
@@ -75,7 +75,7 @@ test('budget: a longer backoff requested by the store wins, and the first leader
 });
 
 test('budget: the final error reports the last reason and its class', () => {
-  const budget = new Budget(20, 20);
+  const budget = new Budget(20);
   assert.equal(budget.failure('RawGet'), undefined);
   budget.pauseMs('serverBusy', 'ServerIsBusy', undefined, new Prng(1));
   const busy = budget.failure('RawGet');

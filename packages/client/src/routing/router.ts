@@ -360,7 +360,7 @@ export class Router implements CallOwner, CallSink {
     }
     const { clock, random } = this.#env;
     call.reading = undefined;
-    call.budget ??= new Budget(call.deadlineMs, call.timeoutMs);
+    call.budget ??= new Budget(call.timeoutMs);
     if (call.maybeApplied) call.budget.maybeApplied = true;
     const pauseMs = call.budget.pauseMs(backoff, reason, error, random, wishMs);
     if (pauseMs <= 0) {

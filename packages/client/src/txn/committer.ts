@@ -9,7 +9,9 @@
  * everything back. If the outcome cannot be determined, the error is UndeterminedError and nothing is rolled back.
  * Other clients then resolve the locks.
  */
+
 import { assert, equalBytes, reportUnexpected, TesseraError } from '@tessera/base';
+import { laterTs } from '@tessera/codec';
 import * as kvrpcpb from '@tessera/proto/kvrpcpb';
 import { type ClientError, UndeterminedError } from '../common/errors.ts';
 import { type CallTarget, type ContextExtra, MOVED, type Moved } from '../routing/call.ts';
@@ -103,7 +105,7 @@ export class Committer {
     this.#onePc = plan.onePc && mayBeShort;
     this.#mayBeCommitted = this.#asyncCommit || this.#onePc;
     // Readers wait for a lock without a minimum instead of pushing it. Each push would force another validation.
-    this.#minCommitTs = plan.validate !== undefined ? 0n : largest([forUpdateTs, startTs]) + 1n;
+    this.#minCommitTs = plan.validate !== undefined ? 0n : laterTs(forUpdateTs, startTs) + 1n;
   }
 
   /** Returns the commit timestamp, or 0 if the transaction contained only existence checks. */
@@ -153,7 +155,7 @@ export class Committer {
     this.#onePc = false;
     if (!this.#plan.mutations.some(leavesLock)) return 0n;
     if (this.#asyncCommit && answers.every(({ minCommitTs }) => minCommitTs > 0n)) {
-      const commitTs = largest(answers.map(({ minCommitTs }) => minCommitTs));
+      const commitTs = answers.map(({ minCommitTs }) => minCommitTs).reduce(laterTs, 0n);
       await this.#finish(commitTs);
       return commitTs;
     }
@@ -385,12 +387,6 @@ export class Committer {
       throw new UndeterminedError(`commit: outcome unknown (${error.message})`, { cause: error });
     }
   }
-}
-
-function largest(timestamps: readonly bigint[]): bigint {
-  let most = 0n;
-  for (const ts of timestamps) if (ts > most) most = ts;
-  return most;
 }
 
 /** Rolls back both prewrite locks and pessimistic locks, in the background. */

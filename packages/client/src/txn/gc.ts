@@ -42,7 +42,7 @@ const DEFAULT_KEEP_MS = 10 * 60_000;
 const DEFAULT_TIMEOUT_MS = 10 * 60_000;
 const LOCKS_A_PAGE = 1024;
 /** The service ID that TiDB and PD use for the garbage collector itself. Its entry never expires. */
-const GC_WORKER = new TextEncoder().encode('gc_worker');
+const GC_WORKER = utf8('gc_worker');
 const FOR_EVER_SECONDS = 2n ** 63n - 1n;
 /** The etcd keys in which TiDB servers publish their oldest transactions, and from which client-go reads the safe point. */
 const MIN_START_TS = utf8('/tidb/server/minstartts/');

@@ -24,7 +24,6 @@ export interface Lock {
   readonly ttlMs: number;
   readonly txnSize: number;
   readonly isPessimistic: boolean;
-  readonly forUpdateTs: bigint;
   readonly minCommitTs: bigint;
   readonly useAsyncCommit: boolean;
   readonly secondaries: readonly Uint8Array[];
@@ -54,7 +53,6 @@ export function toLock(info: kvrpcpb.LockInfo): Lock {
     ttlMs: info.lockTtl,
     txnSize: info.txnSize,
     isPessimistic: info.lockType === kvrpcpb.Op.PessimisticLock,
-    forUpdateTs: info.lockForUpdateTs,
     minCommitTs: info.minCommitTs,
     useAsyncCommit: info.useAsyncCommit,
     secondaries: info.secondaries.map(copyBytes),

@@ -6,11 +6,13 @@
  *                                   -> committed / rolled back: ResolveLock
  *                                   -> expired async commit: CheckSecondaryLocks decides
  */
+
 import { latin1 } from '@tessera/base';
 import { physicalMsOf, TS_MAX } from '@tessera/codec';
 import * as kvrpcpb from '@tessera/proto/kvrpcpb';
 import { RefusedError } from '../common/errors.ts';
 import type { KeySpace } from '../common/key-space.ts';
+import type { CallLimits } from '../routing/call.ts';
 import { fanOutKeys, KEY, type Route } from '../routing/fan-out.ts';
 import type { CallOptions, Router } from '../routing/router.ts';
 import type { Background } from './background.ts';
@@ -122,7 +124,6 @@ export class LockResolver {
       ttlMs: 0,
       txnSize: 0,
       isPessimistic: false,
-      forUpdateTs: 0n,
       minCommitTs: 0n,
       useAsyncCommit: false,
       secondaries: [],
@@ -262,9 +263,8 @@ export class LockResolver {
     const startVersion = (locks[0] as Lock).startTs;
     const pessimistic = locks.filter(({ isPessimistic }) => isPessimistic);
     if (pessimistic.length > 0) {
-      const request = (part: readonly Uint8Array[]) => ({ keys: part, startVersion, forUpdateTs: TS_MAX });
       const lockedKeys = pessimistic.map(({ key }) => key);
-      await fanOutKeys(route, commands.pessimisticRollback, KEY, request, lockedKeys, operation.limits);
+      await unlockKeys(this.#context, lockedKeys, startVersion, operation.limits);
     }
     const written = locks.filter(({ isPessimistic }) => !isPessimistic);
     const [first] = written;
@@ -279,6 +279,17 @@ export class LockResolver {
     const toResolve = status.allKeys ?? written.map(({ key }) => key);
     await fanOutKeys(route, commands.resolveLock, KEY, request, toResolve, operation.limits);
   }
+}
+
+/** Releases the pessimistic locks that the transaction `startVersion` holds on `keys`. */
+export async function unlockKeys(
+  { route, commands }: LockContext,
+  keys: readonly Uint8Array[],
+  startVersion: bigint,
+  limits: CallLimits,
+): Promise<void> {
+  const request = (part: readonly Uint8Array[]) => ({ keys: part, startVersion, forUpdateTs: TS_MAX });
+  await fanOutKeys(route, commands.pessimisticRollback, KEY, request, keys, limits);
 }
 
 /** Returns false if the check only concerned a pessimistic lock, in which case the transaction may still continue. */

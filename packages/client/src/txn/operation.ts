@@ -19,7 +19,7 @@ export class Operation {
 
   static start(env: Pick<Env, 'clock' | 'random'>, router: Router, name: string, options: CallOptions): Operation {
     const { deadlineMs, timeoutMs, signal } = router.limits(options);
-    return new Operation(env, name, { deadlineMs, timeoutMs, signal, budget: new Budget(deadlineMs, timeoutMs) });
+    return new Operation(env, name, { deadlineMs, timeoutMs, signal, budget: new Budget(timeoutMs) });
   }
 
   /** Returns the same operation with other limits, such as an additional abort signal. */

@@ -9,23 +9,16 @@
  */
 
 import { equalBytes, latin1 } from '@tessera/base';
-import { laterTs, TS_MAX } from '@tessera/codec';
+import { laterTs } from '@tessera/codec';
 import * as kvrpcpb from '@tessera/proto/kvrpcpb';
 import { InvalidArgumentError, UndeterminedError } from '../common/errors.ts';
 import { quoteKey } from '../common/quote-key.ts';
 import type { CallTarget, ContextExtra, Moved } from '../routing/call.ts';
-import {
-  fanOutKeys,
-  KEY,
-  keyedFanOut,
-  type Measure,
-  type OperationLimits,
-  runFirst,
-  runPieces,
-} from '../routing/fan-out.ts';
+import { keyedFanOut, type Measure, type OperationLimits, runFirst, runPieces } from '../routing/fan-out.ts';
 import { PAGE_BYTES } from '../routing/scan.ts';
 import type { Heartbeat } from './heartbeat.ts';
 import { type Lock, Locked } from './key-errors.ts';
+import { unlockKeys } from './lock-resolver.ts';
 import { type HeldLock, MANAGED_TTL_MS } from './mutations.ts';
 import type { Operation } from './operation.ts';
 import type { TxnContext } from './txn-context.ts';
@@ -332,14 +325,8 @@ export class PessimisticLocks {
   /** Releases locks in the background. */
   async release(locks: readonly { readonly key: Uint8Array }[]): Promise<void> {
     if (locks.length === 0) return;
-    const { route, commands, background } = this.#context;
     const { limits } = this.#context.operation('unlock', {});
     const keys = locks.map(({ key }) => key);
-    const request = (part: readonly Uint8Array[]) => ({
-      keys: part,
-      startVersion: this.#startTs,
-      forUpdateTs: TS_MAX,
-    });
-    await background.run('unlock', () => fanOutKeys(route, commands.pessimisticRollback, KEY, request, keys, limits));
+    await this.#context.background.run('unlock', () => unlockKeys(this.#context, keys, this.#startTs, limits));
   }
 }

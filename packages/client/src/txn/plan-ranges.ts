@@ -1,5 +1,5 @@
 /** The ranges that a coprocessor plan still has to read. They are sorted and do not overlap. */
-import { compareBytes, endsNoLater, isBeforeEnd } from '@tessera/base';
+import { earlierEnd, isBeforeEnd, laterStart } from '@tessera/base';
 import type { StoreRange } from '../routing/fan-out.ts';
 
 /** The `tp` value of requests that carry a `tipb.DAGRequest`. */
@@ -19,9 +19,8 @@ export interface PlanPart {
 export function cutRanges(ranges: readonly StoreRange[], { start, end }: StoreRange): StoreRange[] {
   const parts: StoreRange[] = [];
   for (const range of ranges) {
-    const from = compareBytes(range.start, start) < 0 ? start : range.start;
-    const isOver = !endsNoLater(range.end, end);
-    const to = isOver ? end : range.end;
+    const from = laterStart(range.start, start);
+    const to = earlierEnd(range.end, end);
     if (isBeforeEnd(from, to)) parts.push({ start: from, end: to });
   }
   return parts;

@@ -14,14 +14,16 @@
  * Only the claim matters for correctness. A lock whose for-update timestamp is `startTs` proves that the key has no
  * later commit, which is what an optimistic prewrite checks. A reservation may therefore be partial, or be broken.
  */
+
 import { assert, compareBytes, concatBytes, equalBytes, reportUnexpected, TesseraError } from '@tessera/base';
-import { TS_MAX } from '@tessera/codec';
 import * as kvrpcpb from '@tessera/proto/kvrpcpb';
 import { type ClientError, UndeterminedError } from '../common/errors.ts';
 import { type CallTarget, type ContextExtra, MOVED, type Moved } from '../routing/call.ts';
-import { fanOutKeys, KEY, keyedFanOut, type OperationLimits, runPieces, type StoreRange } from '../routing/fan-out.ts';
+import { KEY, keyedFanOut, runPieces, type StoreRange } from '../routing/fan-out.ts';
+import { sortedDistinct } from '../routing/key-arguments.ts';
 import type { CallOptions } from '../routing/router.ts';
 import { type Lock, Locked, turnTaken } from './key-errors.ts';
+import { unlockKeys } from './lock-resolver.ts';
 import { MUTATION, type Mutation } from './mutations.ts';
 import type { Operation } from './operation.ts';
 import { Snapshot } from './snapshot.ts';
@@ -97,8 +99,7 @@ export class Reservation {
   }
 
   async #reserve({ keys, ranges }: Footprint, operation: Operation): Promise<void> {
-    const all = [...keys, ...(await this.#keysIn(ranges, operation))].sort(compareBytes);
-    this.#keys = all.filter((key, i) => i === 0 || !equalBytes(key, all[i - 1] as Uint8Array));
+    this.#keys = sortedDistinct([...keys, ...(await this.#keysIn(ranges, operation))]);
     const fanOut = keyedFanOut(this.#context.route, 'reserve', KEY, (items, place, limits) =>
       this.#reservePiece(items, place, operation.with(limits)),
     );
@@ -145,7 +146,7 @@ export class Reservation {
         const isLeftOver = equalBytes(lock.primary, this.#ticket.turnstile);
         const waits = lock.startTs < this.lockTs && !isLeftOver && (await resolver.resolve([lock], operation)) > 0;
         if (waits) await operation.pause('txnLockFast', 'a key is reserved');
-        else await this.#unlock(keys, lock.startTs, operation.limits);
+        else await unlockKeys(this.#context, keys, lock.startTs, operation.limits);
       } else if (keys.length > 1) {
         const halves = [keys.slice(0, keys.length >>> 1), keys.slice(keys.length >>> 1)];
         const outputs = await Promise.all(halves.map((half) => this.#reservePiece(half, place, operation)));
@@ -226,17 +227,11 @@ export class Reservation {
     };
   }
 
-  async #unlock(keys: readonly Uint8Array[], startVersion: bigint, limits: OperationLimits): Promise<void> {
-    const { route, commands } = this.#context;
-    const request = (part: readonly Uint8Array[]) => ({ keys: part, startVersion, forUpdateTs: TS_MAX });
-    await fanOutKeys(route, commands.pessimisticRollback, KEY, request, keys, limits);
-  }
-
   /** Releases the locks that the commit has not replaced, and then the turnstile, in the background. */
   release(): void {
     const { limits } = this.#context.operation('unlock', {});
     void this.#context.background.run('unlock', () =>
-      this.#unlock(this.#keys, this.lockTs, limits).finally(() => this.#ticket.release()),
+      unlockKeys(this.#context, this.#keys, this.lockTs, limits).finally(() => this.#ticket.release()),
     );
   }
 }

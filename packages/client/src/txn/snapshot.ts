@@ -17,7 +17,7 @@ import type {
   ReplicaChoice,
 } from '../routing/call.ts';
 import { fanOutGets, type Route, type StoreRange } from '../routing/fan-out.ts';
-import { type Bytes, ownRange, toBytes } from '../routing/key-arguments.ts';
+import { type Bytes, ownRange, pagingOf, rangeOf, toBytes } from '../routing/key-arguments.ts';
 import type { KvPair, Page } from '../routing/kv-pair.ts';
 import { PAGE_BYTES, type Step, scanPosition, walk, withStop } from '../routing/scan.ts';
 import type { ImmediateReads } from './immediate-reads.ts';
@@ -29,14 +29,7 @@ import type { ReadSet } from './read-set.ts';
 import type { PlanPage } from './txn-commands.ts';
 import type { TxnContext } from './txn-context.ts';
 import { KeyLockedError } from './txn-errors.ts';
-import {
-  CALL_OPTIONS,
-  pageSizeOf,
-  type ReadOptions,
-  rangeOf,
-  TXN_SCAN_OPTIONS,
-  type TxnScanOptions,
-} from './txn-options.ts';
+import { CALL_OPTIONS, type ReadOptions, TXN_SCAN_OPTIONS, type TxnScanOptions } from './txn-options.ts';
 
 /** The limit of lock marks per request. Marks are only an optimization, so the oldest ones are dropped. */
 const MAX_MARKS = 256;
@@ -213,7 +206,7 @@ export class Snapshot implements ReadMarks {
   steps(range: StoreRange, options: TxnScanOptions, limit: number): AsyncGenerator<Step, void, undefined> {
     const { reverse = false, keyOnly = false } = options;
     reportRead(this.#context.keys, range.start, range.end);
-    const pageSize = Math.min(this.#context.core.batchSize(pageSizeOf(options)), limit);
+    const pageSize = Math.min(this.#context.core.batchSize(pagingOf(options).pageSize), limit);
     const steps = walk(this.#context.keys, { range, reverse, limit, pageSize }, async (part, most, stop) => {
       let page = reverse ? undefined : this.#immediate()?.page(part, most, keyOnly, this.ts, options);
       const pause = page === undefined && !reverse ? this.#immediate()?.nextIteration() : undefined;

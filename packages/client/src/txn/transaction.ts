@@ -14,7 +14,7 @@ import { checkArgument, checkCall, LIST } from '../common/option-check.ts';
 import type { BufferMemory } from '../common/write-memory.ts';
 import type { ContextExtra } from '../routing/call.ts';
 import type { StoreRange } from '../routing/fan-out.ts';
-import { type Bytes, isByteArray, ownRange, toBytes } from '../routing/key-arguments.ts';
+import { type Bytes, isByteArray, ownRange, rangeOf, toBytes } from '../routing/key-arguments.ts';
 import type { KvPair } from '../routing/kv-pair.ts';
 import type { CallOptions } from '../routing/router.ts';
 import { type CommitPlan, Committer } from './committer.ts';
@@ -36,7 +36,6 @@ import {
   type LockKeysOptions,
   type LockOptions,
   type ReadOptions,
-  rangeOf,
   readingOf,
   TXN_PUT_OPTIONS,
   TXN_SCAN_OPTIONS,

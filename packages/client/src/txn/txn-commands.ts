@@ -11,15 +11,13 @@ import * as tikvpb from '@tessera/proto/tikvpb';
 import { type ClientError, RefusedError } from '../common/errors.ts';
 import type { KeySpace } from '../common/key-space.ts';
 import type { ValueSlab } from '../common/value-slab.ts';
-import type { AnyCall, Command, RegionRequest } from '../routing/call.ts';
+import type { AnyCall, Command, Open } from '../routing/call.ts';
 import type { BatchPage, StoreRange } from '../routing/fan-out.ts';
 import type { KvPair } from '../routing/kv-pair.ts';
 import type { CachedRegion } from '../routing/region-cache.ts';
 import { BEYOND_KEYS } from '../routing/scan.ts';
 import { CommitTsTooSmall, keyErrors, keyFailure, type Lock, Locked, toLock, toLocks } from './key-errors.ts';
 import { cutRanges } from './plan-ranges.ts';
-
-type Open<Init> = Omit<Init, 'context'> & RegionRequest;
 
 /** The result of a batch read: the entries found, with store keys, and the locks that blocked other keys. */
 export interface BatchRead extends BatchPage {

@@ -6,10 +6,8 @@ import { InvalidArgumentError } from '../common/errors.ts';
 import { CONDITION_NAMES, SCAN, SCAN_ADVICE, TTL_NAMES } from '../common/known-options.ts';
 import { advise, CALL_RULES, checkChoice, OptionCheck, type Rule } from '../common/option-check.ts';
 import type { ContextExtra, ReplicaChoice } from '../routing/call.ts';
-import { type Bytes, pagingOf } from '../routing/key-arguments.ts';
+import type { Bytes } from '../routing/key-arguments.ts';
 import type { CallOptions } from '../routing/router.ts';
-
-export { rangeOf } from '../routing/key-arguments.ts';
 
 /** Options of reads in a transaction or snapshot. */
 export type ReadOptions = CallOptions;
@@ -129,10 +127,6 @@ export function readingOf({
   if (replicaRead !== undefined) checkChoice('replicaRead', replicaRead, ['leader', 'follower', 'any']);
   if (staleRead) return { replica: replicaRead ?? 'any', stale: true };
   return replicaRead === undefined || replicaRead === 'leader' ? undefined : { replica: replicaRead, stale: false };
-}
-
-export function pageSizeOf(options: TxnScanOptions): number {
-  return pagingOf(options).pageSize;
 }
 
 const LOCK = { ...CALL_RULES, lockWaitMs: true } as const;

@@ -59,10 +59,6 @@ export class FeedCall {
     return this.#ended;
   }
 
-  get idle(): boolean {
-    return this.#spans.size === 0;
-  }
-
   has(regionId: number): boolean {
     return this.#spans.has(regionId);
   }

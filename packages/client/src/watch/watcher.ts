@@ -160,7 +160,7 @@ export class Watcher implements FeedCallOwner, SpanHost {
       peer: undefined,
       timer: undefined,
       again,
-      budget: new Budget(Number.POSITIVE_INFINITY, Number.POSITIVE_INFINITY),
+      budget: new Budget(Number.POSITIVE_INFINITY),
     };
     this.#followers.set(span, follower);
     return follower;
@@ -334,7 +334,7 @@ export class Watcher implements FeedCallOwner, SpanHost {
   initialized(span: Span): void {
     const follower = this.#followers.get(span);
     if (follower === undefined) return;
-    follower.budget = new Budget(Number.POSITIVE_INFINITY, Number.POSITIVE_INFINITY);
+    follower.budget = new Budget(Number.POSITIVE_INFINITY);
     // GC may have advanced between the earlier check and the scan.
     this.#options.check(span.resolvedTs).catch((error: unknown) => this.fail(error));
     if (this.#options.awaitsSubscriptions && this.#spans.every((one) => one.initialized)) this.#covers.resolve();

@@ -1,7 +1,7 @@
 /** The storage layout of a table: its column and index IDs, and the encoding of rows as key-value pairs. */
 
 import { types } from 'node:util';
-import { concatBytes, fromHex, must } from '@tessera/base';
+import { concatBytes, fromHex, must, viewOf } from '@tessera/base';
 import { tablePrefix } from '@tessera/codec';
 import { ByteSink, readRow, type Value, writeKeyDatum, writeRow } from '@tessera/datum';
 import { isPlain } from '../../common/copy-argument.ts';
@@ -287,7 +287,7 @@ export class Layout {
   /** Whether a stored row was written with a later definition, which has more columns. */
   lacksColumnsOf(row: Uint8Array): boolean {
     // Row format 2 has a flag for large ids at offset 1, the numbers of non-null and of null columns, and then the ids.
-    const view = new DataView(row.buffer, row.byteOffset, row.length);
+    const view = viewOf(row);
     const isBig = (view.getUint8(1) & 1) !== 0;
     for (let i = view.getUint16(2, true) + view.getUint16(4, true) - 1; i >= 0; i--) {
       if ((isBig ? view.getUint32(6 + 4 * i, true) : view.getUint8(6 + i)) > this.#lastColumnId) return true;

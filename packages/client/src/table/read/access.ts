@@ -9,9 +9,11 @@
  * checked again on the rows, so the ranges may be wider than necessary. The choice depends only on the shape of a
  * query, not on its values, and is cached.
  */
+
 import { compareBytes, concatBytes, prefixEnd, utf8 } from '@tessera/base';
 import { ByteSink, type Value, writeKeyDatum } from '@tessera/datum';
 import type { StoreRange } from '../../routing/fan-out.ts';
+import { sortedDistinct } from '../../routing/key-arguments.ts';
 import type { Column } from '../definition/column.ts';
 import type { Term } from '../definition/condition.ts';
 import type { Index } from '../definition/index-entry.ts';
@@ -287,8 +289,4 @@ function literalPrefix(pattern: Uint8Array): Uint8Array | undefined {
   const end = pattern.findIndex((byte) => PATTERN_BYTES.includes(byte));
   const fixed = end < 0 ? pattern : pattern.subarray(0, end);
   return fixed.length === 0 ? undefined : fixed;
-}
-
-function sortedDistinct(keys: Uint8Array[]): Uint8Array[] {
-  return keys.sort(compareBytes).filter((key, i) => i === 0 || compareBytes(key, keys[i - 1] as Uint8Array) > 0);
 }

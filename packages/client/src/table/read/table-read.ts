@@ -4,11 +4,12 @@
  * large one by a plan, so that the stores filter it.
  */
 
-import { compareBytes, EMPTY_BYTES, equalBytes, latin1, successor } from '@tessera/base';
+import { EMPTY_BYTES, equalBytes, latin1, successor } from '@tessera/base';
 import { type FieldType, readRows, type Value } from '@tessera/datum';
 import * as tipb from '@tessera/proto/tipb';
 import { RefusedError } from '../../common/errors.ts';
 import type { StoreRange } from '../../routing/fan-out.ts';
+import { sortedDistinct } from '../../routing/key-arguments.ts';
 import type { Column } from '../definition/column.ts';
 import { isSimple, matches, type Term } from '../definition/condition.ts';
 import type { Index } from '../definition/index-entry.ts';
@@ -283,9 +284,7 @@ async function* runPlan(
 }
 
 function pointPlan(data: Uint8Array, keys: readonly Uint8Array[]): SourcePlan {
-  const sorted = keys.toSorted(compareBytes);
-  const distinct = sorted.filter((key, i) => i === 0 || !equalBytes(key, sorted[i - 1] as Uint8Array));
-  return { data, ranges: distinct.map(pointOf), reverse: false, isPaged: false, arePoints: true };
+  return { data, ranges: sortedDistinct(keys).map(pointOf), reverse: false, isPaged: false, arePoints: true };
 }
 
 /** Returns the range of one key, in the form that stores treat as a point lookup. */
