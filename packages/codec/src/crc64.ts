@@ -5,6 +5,7 @@
  *
  * The 64 bits are held as two int32 halves, because bigint would cost 20 times more per byte.
  */
+import { u64OfHalves } from './fixed64.ts';
 
 const LOW = new Int32Array(1024);
 const HIGH = new Int32Array(1024);
@@ -30,10 +31,6 @@ for (let i = 256; i < 1024; i++) {
   const high = HIGH[i - 256] as number;
   LOW[i] = ((low >>> 8) | (high << 24)) ^ (LOW[low & 0xff] as number);
   HIGH[i] = (high >>> 8) ^ (HIGH[low & 0xff] as number);
-}
-
-function fromHalves(high: number, low: number): bigint {
-  return (BigInt(high >>> 0) << 32n) | BigInt(low >>> 0);
 }
 
 /**
@@ -117,7 +114,7 @@ export class Crc64Xor {
       }
       ones.zero();
     }
-    return fromHalves(this.#high ^ high, this.#low ^ low);
+    return u64OfHalves(this.#high ^ high, this.#low ^ low);
   }
 }
 
@@ -169,5 +166,5 @@ class Crc64 {
 export function crc64(bytes: Uint8Array): bigint {
   const crc = new Crc64(-1);
   crc.update(bytes, 0, bytes.length);
-  return fromHalves(~crc.high, ~crc.low);
+  return u64OfHalves(~crc.high, ~crc.low);
 }

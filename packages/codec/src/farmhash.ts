@@ -6,7 +6,7 @@
  * Google published the algorithm under the MIT licence and promises that it never changes. The bigint arithmetic is
  * slow (about 1 us), which is acceptable because it runs only when a transaction has to wait.
  */
-import { readU32 } from './fixed64.ts';
+import { i32leAt } from '@tessera/base';
 
 const K0 = 0xc3a5c85c97cb3127n;
 const K1 = 0xb492b66fbe98f273n;
@@ -26,8 +26,7 @@ export function fingerprint64(bytes: Uint8Array): bigint {
 }
 
 function word32(bytes: Uint8Array, at: number): bigint {
-  const big = readU32(bytes, at);
-  return BigInt(((big >>> 24) | ((big >>> 8) & 0xff00) | ((big & 0xff00) << 8) | (big << 24)) >>> 0);
+  return BigInt(i32leAt(bytes, at) >>> 0);
 }
 
 function word64(bytes: Uint8Array, at: number): bigint {

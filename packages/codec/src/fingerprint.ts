@@ -5,7 +5,9 @@
  * or in which two values have changed in the same way. A lost transaction often has that form. Incremental backups
  * store fingerprints, so the hash must never change.
  */
+
 import { KEYSPACE_PREFIX_BYTES } from './api-v2.ts';
+import { u64OfHalves } from './fixed64.ts';
 
 /** Combines the fingerprints of disjoint sets. */
 export function addFingerprints(a: bigint, b: bigint): bigint {
@@ -29,7 +31,7 @@ export class Fingerprint {
   }
 
   get value(): bigint {
-    return (BigInt(this.#sumHigh) << 32n) | BigInt(this.#sumLow);
+    return u64OfHalves(this.#sumHigh, this.#sumLow);
   }
 
   /** HOT. */

@@ -1,5 +1,7 @@
 /** The GC safe points of a cluster, and the rule for which of them applies to a key. */
+
 import { RAW_KEY_BYTE, TXN_KEY_BYTE } from './api-v2.ts';
+import { earlierTs, laterTs } from './timestamp.ts';
 
 export interface GcSafePoints {
   /** The cluster's safe point, which applies to every key outside `keyspaces`. */
@@ -20,11 +22,11 @@ export function safePointOf({ safePoint, keyspaces }: GcSafePoints, keyspaceId: 
 }
 
 export function lowestSafePoint({ safePoint, keyspaces }: GcSafePoints): bigint {
-  return [...(keyspaces?.values() ?? [])].reduce((a, b) => (a < b ? a : b), safePoint);
+  return [...(keyspaces?.values() ?? [])].reduce(earlierTs, safePoint);
 }
 
 export function highestSafePoint({ safePoint, keyspaces }: GcSafePoints): bigint {
-  return [...(keyspaces?.values() ?? [])].reduce((a, b) => (a > b ? a : b), safePoint);
+  return [...(keyspaces?.values() ?? [])].reduce(laterTs, safePoint);
 }
 
 /** Whether `next` allows the removal of any version that `known` does not. */

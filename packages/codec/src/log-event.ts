@@ -5,6 +5,7 @@
  *
  * Keys are as in the column family, with their timestamp and without the prefix 'z'.
  */
+import { concatBytes, viewOf } from '@tessera/base';
 import { CodecError } from './codec-error.ts';
 
 export const LOG_EVENT_BYTES = 8;
@@ -33,9 +34,7 @@ export class LogEvents {
   }
 
   push(key: Uint8Array, value: Uint8Array): void {
-    const joined = new Uint8Array(key.length + value.length);
-    joined.set(key);
-    joined.set(value, key.length);
+    const joined = concatBytes(key, value);
     this.add(joined, 0, key.length, key.length, joined.length);
   }
 
@@ -64,7 +63,7 @@ export class LogEventCursor {
 
   constructor(bytes: Uint8Array) {
     this.bytes = bytes;
-    this.#view = new DataView(bytes.buffer, bytes.byteOffset, bytes.length);
+    this.#view = viewOf(bytes);
   }
 
   next(): boolean {

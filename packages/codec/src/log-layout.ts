@@ -15,6 +15,7 @@
  *   v1/pd-keys/TS-PREVIOUS-HASH.json         the resource groups and label rules at a checkpoint
  *   v1/withdrawn/TS                          why later times must not be restored
  */
+import { isoTime } from '@tessera/base';
 import { physicalMsOf } from './timestamp.ts';
 
 export const LOG_FOLDERS = {
@@ -79,8 +80,7 @@ export function flushTsOf(name: string): bigint {
 
 /** Returns the folder of the data files whose newest change has this timestamp. Such folders sort by time. */
 export function hourFolder(ts: bigint): string {
-  // biome-ignore lint/style/noRestrictedGlobals: this formats a given time and does not read the clock
-  const time = new Date(physicalMsOf(ts)).toISOString();
+  const time = isoTime(physicalMsOf(ts));
   return `${LOG_FOLDERS.all}${time.slice(0, 10).replaceAll('-', '')}/${time.slice(11, 13)}/`;
 }
 

@@ -48,9 +48,9 @@ export function compareEncoded(source: Uint8Array, other: Uint8Array): number {
   return at - other.length;
 }
 
-/** The encoding of `source`, owned by the caller. `reserve` bytes of zeros follow, for a timestamp. */
-export function encodeBytes(source: Uint8Array, reserve = 0): Uint8Array {
-  const out = new Uint8Array(encodedBytesLength(source.length) + reserve);
+/** The encoding of `source`, owned by the caller. */
+export function encodeBytes(source: Uint8Array): Uint8Array {
+  const out = new Uint8Array(encodedBytesLength(source.length));
   writeEncodedBytes(out, 0, source);
   return out;
 }

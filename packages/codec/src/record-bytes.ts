@@ -8,11 +8,10 @@ import { halvesOf, readU32, readU64, u64OfHalves, writeU64, writeU64Halves, writ
 /** Reads forward; every method throws {@link CodecError} when the bytes end too early. Bytes it returns are views. */
 export class RecordReader {
   readonly bytes: Uint8Array;
-  #at: number;
+  #at = 0;
 
-  constructor(bytes: Uint8Array, offset = 0) {
+  constructor(bytes: Uint8Array) {
     this.bytes = bytes;
-    this.#at = offset;
   }
 
   get done(): boolean {

@@ -2,12 +2,13 @@
  * Engine keys of transactional data consist of 'z' and the memcomparable user key. In the write and default CFs a
  * descending timestamp follows, so that newer versions of a key sort first.
  */
+
 import { CodecError } from './codec-error.ts';
 import { readU64Desc, writeU64Desc } from './fixed64.ts';
+import { DATA_PREFIX } from './local-keys.ts';
 import { decodeBytes, encodedBytesLength, writeEncodedBytes } from './memcomparable.ts';
 
 export const TIMESTAMP_BYTES = 8;
-const DATA_PREFIX = 0x7a;
 
 /** 'z' + the encoded user key, owned by the caller. */
 export function txnDataKey(userKey: Uint8Array): Uint8Array {

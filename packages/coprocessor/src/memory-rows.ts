@@ -1,5 +1,6 @@
 /** A sorted, immutable set of rows in memory, which acts like a snapshot of a store. */
 
+import { partitionPoint } from '@tessera/base';
 import type { KeyRange } from '@tessera/proto/coprocessor';
 import type { RowBlock, RowReader } from './executors/range-scanner.ts';
 
@@ -33,14 +34,7 @@ export class MemoryRows {
 
   /** Returns the index of the first row at or after `key`. */
   lowerBound(key: Uint8Array): number {
-    let low = 0;
-    let high = this.#rows.length;
-    while (low < high) {
-      const middle = (low + high) >>> 1;
-      if (Buffer.compare((this.#rows[middle] as MemoryRow).key, key) < 0) low = middle + 1;
-      else high = middle;
-    }
-    return low;
+    return partitionPoint(this.#rows.length, (i) => Buffer.compare((this.#rows[i] as MemoryRow).key, key) < 0);
   }
 
   reader(): RowReader {

@@ -107,11 +107,6 @@ export class ByteSink {
     this.raw(SCRATCH_BYTES);
   }
 
-  f64be(value: number): void {
-    SCRATCH.setFloat64(0, value);
-    this.raw(SCRATCH_BYTES);
-  }
-
   /** Writes a varint that is below 2^32. */
   varU32(value: number): void {
     let rest = value;

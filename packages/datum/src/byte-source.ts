@@ -58,10 +58,6 @@ export class ByteSource {
     return this.#view(4).getFloat32(0, true);
   }
 
-  f64le(): number {
-    return this.#view(8).getFloat64(0, true);
-  }
-
   /** Reads a memcomparable integer: eight big-endian bytes with the sign bit flipped. */
   orderedI64(): bigint {
     return BigInt.asIntN(64, this.u64be() ^ (1n << 63n));

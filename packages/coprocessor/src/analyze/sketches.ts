@@ -1,11 +1,10 @@
 /** Sketches that estimate the number of distinct values and the frequency of each value in little memory. */
 
+import { u64OfHalves } from '@tessera/codec';
 import { type Budget, ITEM_UNITS, OBJECT_BYTES } from '@tessera/datum/budget';
 import type * as tipb from '@tessera/proto/tipb';
 import { KeyTable } from '../columns/key-table.ts';
 import type { Hash128 } from './murmur3.ts';
-
-const u64Of = (low: number, high: number): bigint => (BigInt(high >>> 0) << 32n) | BigInt(low >>> 0);
 
 /** A Flajolet-Martin sketch. It keeps the hashes with enough trailing zero bits that the set stays within its size. */
 export class FmSketch {
@@ -53,8 +52,8 @@ export class FmSketch {
   toMessage(): tipb.FMSketchInit {
     const hashes = this.#hashes;
     return {
-      mask: u64Of(this.#lowMask, this.#highMask),
-      hashset: Array.from({ length: hashes.size }, (_, i) => u64Of(hashes.wordOf(i, 0), hashes.wordOf(i, 1))),
+      mask: u64OfHalves(this.#highMask, this.#lowMask),
+      hashset: Array.from({ length: hashes.size }, (_, i) => u64OfHalves(hashes.wordOf(i, 1), hashes.wordOf(i, 0))),
     };
   }
 }
@@ -88,8 +87,8 @@ export class CmSketch {
   }
 
   #change(hash: Hash128, by: number): void {
-    const first = u64Of(hash[0] as number, hash[1] as number);
-    const second = u64Of(hash[2] as number, hash[3] as number);
+    const first = u64OfHalves(hash[1] as number, hash[0] as number);
+    const second = u64OfHalves(hash[3] as number, hash[2] as number);
     this.#budget.spend(ITEM_UNITS * this.#rows.length);
     for (const [i, row] of this.#rows.entries()) {
       const place = Number(BigInt.asUintN(64, first + second * BigInt(i)) % this.#width);

@@ -19,7 +19,6 @@ export interface Executor {
 export interface ScanProgress {
   /** Returns the number of rows read from each range that was started. */
   takeRowCounts(): number[];
-  readonly scannedRows: number;
   /** Returns the key range that is finished. The next page starts at its boundary. */
   takeRange(): { readonly start: Uint8Array; readonly end: Uint8Array };
 }

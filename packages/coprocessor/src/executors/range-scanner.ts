@@ -70,7 +70,6 @@ export class RangeScanner implements ScanProgress {
   #index = -1;
   #inRange = false;
   #counts: number[] = [];
-  scannedRows = 0;
   /** The start of the current page, in scan order. */
   #from: Uint8Array | undefined;
   /** Whether the reader's current row marks the progress of the scan, and whether all ranges are finished. */
@@ -163,7 +162,6 @@ export class RangeScanner implements ScanProgress {
   }
 
   #found(rows: number): true {
-    this.scannedRows += rows;
     this.#counts[this.#counts.length - 1] = (this.#counts.at(-1) ?? 0) + rows;
     this.#isAtRow = true;
     return true;
