@@ -1,11 +1,12 @@
-/** The retry budget of one user operation: its deadline, and an exponential backoff for each class of failure. */
+/** The retry budget of one user operation: an exponential backoff for each class of failure. */
+
 import type { Random } from '@tessera/env';
 import { backoffMs } from '@tessera/env';
 import { ClientError, DiskFullError, RegionUnavailableError, ServerBusyError } from '../common/errors.ts';
+import { plural } from '../common/plural.ts';
 import { BACKOFF, type BackoffClass } from './reaction.ts';
 
 export class Budget {
-  readonly deadlineMs: number;
   readonly timeoutMs: number;
   /** Whether an attempt of any call may have taken effect although no response arrived. */
   maybeApplied = false;
@@ -15,8 +16,7 @@ export class Budget {
   #lastReason = '';
   #lastError: unknown;
 
-  constructor(deadlineMs: number, timeoutMs: number) {
-    this.deadlineMs = deadlineMs;
+  constructor(timeoutMs: number) {
     this.timeoutMs = timeoutMs;
   }
 
@@ -37,7 +37,7 @@ export class Budget {
   /** Returns the error for an operation that timed out while retrying, or undefined if no attempt has failed. */
   failure(what: string): ClientError | undefined {
     if (this.#retries === 0) return undefined;
-    const message = `${what}: ${this.#lastReason} until the deadline of ${this.timeoutMs} ms (${this.#retries} retries)`;
+    const message = `${what}: ${this.#lastReason} until the deadline of ${this.timeoutMs} ms (${plural(this.#retries, 'retry', 'retries')})`;
     const cause =
       this.#lastError instanceof Error ? this.#lastError : new ClientError('Client:Region', this.#lastReason);
     const options = { cause, details: { reason: this.#lastReason, retries: this.#retries } };
