@@ -2,7 +2,7 @@
  * The authorization decision, as a pure function of the caller, the rule and the keys. Stores and PD use it for both
  * gRPC and HTTP.
  */
-import { EMPTY_BYTES, latin1, prefixEnd, startsWith } from '@tessera/base';
+import { EMPTY_BYTES, latin1, prefixEnd, quoteKey, startsWith } from '@tessera/base';
 
 export const ROLES = ['read', 'write', 'admin'] as const;
 /** `write` includes `read`. `admin` allows everything except the calls that servers make to each other. */
@@ -107,7 +107,7 @@ export function covers(prefix: Uint8Array, { start, end }: KeyOrRange): boolean 
 
 /** Formats a range for an error message. Keys are escaped and truncated, because they can be long and binary. */
 function describeKeys({ start, end }: KeyOrRange): string {
-  const text = (key: Uint8Array): string => JSON.stringify(latin1(key, 0, Math.min(key.length, 64)));
+  const text = (key: Uint8Array): string => quoteKey(key.subarray(0, 64));
   if (end === undefined) return `key ${text(start)}`;
   return `keys from ${text(start)} to ${end.length === 0 ? 'the last key' : text(end)}`;
 }

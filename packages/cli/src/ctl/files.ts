@@ -2,8 +2,7 @@
  * Offline `ctl` commands that inspect the files of a stopped store: SST files, blob files, the manifest, the Raft log
  * and the encryption keys. All reads verify checksums. On corruption the command fails and reports the file and offset.
  */
-import { fromLatin1, latin1, silentLogger, TesseraError, toHex } from '@tessera/base';
-import { plural } from '@tessera/dashboard/plural';
+import { fromLatin1, latin1, plural, silentLogger, TesseraError, toHex } from '@tessera/base';
 import {
   EncryptedDisk,
   EncryptionError,

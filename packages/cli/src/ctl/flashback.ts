@@ -4,9 +4,8 @@
  */
 
 import { createInterface } from 'node:readline/promises';
-import { EMPTY_BYTES, prefixEnd } from '@tessera/base';
+import { EMPTY_BYTES, plural, prefixEnd } from '@tessera/base';
 import { keyLayoutOf } from '@tessera/client/extension';
-import { plural } from '@tessera/dashboard/plural';
 import { Command } from 'commander';
 import { progressBar } from '../bulk/progress.ts';
 import { UsageError } from '../common/failure.ts';

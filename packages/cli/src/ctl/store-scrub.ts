@@ -1,6 +1,5 @@
 /** `ctl store scrub` and `ctl store accept-loss`, which use the `/repair` routes of a store's status port. */
-import { describeError, formatSize, SINCE, silentLogger, TesseraError } from '@tessera/base';
-import { plural } from '@tessera/dashboard/plural';
+import { describeError, formatSize, plural, SINCE, silentLogger, TesseraError } from '@tessera/base';
 import { sleep } from '@tessera/env';
 import { createNodeEnv } from '@tessera/env/node';
 import { Command } from 'commander';

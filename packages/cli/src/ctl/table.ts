@@ -1,9 +1,8 @@
 /** `ctl table`: inspects tables, and verifies and repairs their indexes. */
 
-import { TesseraError, toHex } from '@tessera/base';
+import { plural, TesseraError, toHex } from '@tessera/base';
 import type { Client, TableCheck, TableInfo, TableProblem } from '@tessera/client';
 import { migrationsIn } from '@tessera/client/extension';
-import { plural } from '@tessera/dashboard/plural';
 import { Command } from 'commander';
 import { existingTable, formatField, jsonRow, jsonValue, parseCondition } from '../bulk/formats/table-values.ts';
 import { UsageError } from '../common/failure.ts';

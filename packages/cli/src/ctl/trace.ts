@@ -1,9 +1,8 @@
 /** `ctl trace`: runs one operation and prints the server-side latency breakdown of each of its requests. */
 
 import { setTimeout } from 'node:timers/promises';
-import { EMPTY_BYTES } from '@tessera/base';
+import { EMPTY_BYTES, plural } from '@tessera/base';
 import type { Client, RequestTrace } from '@tessera/client';
-import { plural } from '@tessera/dashboard/plural';
 import { Command } from 'commander';
 import { UsageError } from '../common/failure.ts';
 import { json, print } from '../common/terminal.ts';

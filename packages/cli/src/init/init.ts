@@ -1,6 +1,6 @@
 /** `tessera init`: writes everything that a secure cluster needs, and maintains those files later. */
 
-import { plural } from '@tessera/dashboard/plural';
+import { plural } from '@tessera/base';
 import { Argument, Command, Option } from 'commander';
 import { UsageError } from '../common/failure.ts';
 import { commandLine } from '../common/hint.ts';

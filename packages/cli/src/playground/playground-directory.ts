@@ -1,6 +1,5 @@
 /** Validates the data directory of a playground. Errors explain a mismatch in terms of the playground's options. */
-import { TesseraError } from '@tessera/base';
-import { plural } from '@tessera/dashboard/plural';
+import { plural, TesseraError } from '@tessera/base';
 import { type Disk, DiskError, makeDurableDirectory } from '@tessera/env';
 import { readIdent, type StoreIdent, writeIdent } from '@tessera/store/ident';
 import { UsageError } from '../common/failure.ts';

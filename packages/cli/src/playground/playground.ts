@@ -8,7 +8,7 @@
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
-import { plural } from '@tessera/dashboard/plural';
+import { plural } from '@tessera/base';
 import type { Env } from '@tessera/env';
 import { Command, Option } from 'commander';
 import { UsageError } from '../common/failure.ts';

@@ -1,8 +1,7 @@
 /** Reads the config file of a command, and prints the result of `--config-check`. */
 import { expiriesOf } from '@tessera/access/notices';
-import { decodePemFile, decodeTextFile, describeError, isoTime } from '@tessera/base';
+import { decodePemFile, decodeTextFile, describeError, isoTime, plural } from '@tessera/base';
 import type { CertificateExpiry, Notices } from '@tessera/codec/store-report';
-import { plural } from '@tessera/dashboard/plural';
 import { inspectTls } from '@tessera/env/node';
 import { InvalidArgumentError, Option } from 'commander';
 import { UsageError } from '../common/failure.ts';

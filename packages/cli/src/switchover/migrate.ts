@@ -1,6 +1,6 @@
 /** `tessera migrate`: moves a running cluster from TiKV stores to Tessera stores, or back. */
 
-import { plural } from '@tessera/dashboard/plural';
+import { plural } from '@tessera/base';
 import { kindOfStore } from '@tessera/store/kinds';
 import {
   IGNORABLE_CHECKS,

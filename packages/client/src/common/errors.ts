@@ -2,8 +2,7 @@
  * The errors that client calls reject with. All extend one base class, and each subclass calls for a different reaction
  * from the application. `code` is stable, and `cause` holds the last error from the cluster.
  */
-import { type ErrorDetails, formatSize, TesseraError } from '@tessera/base';
-import { quoteKey, requoteDeniedKeys } from './quote-key.ts';
+import { type ErrorDetails, formatSize, quoteKey, TesseraError } from '@tessera/base';
 
 /** Optional information attached to an error. */
 export interface ClientErrorOptions {
@@ -135,7 +134,7 @@ export class RequestRejectedError extends ClientError {
   // Released applications compare `name`, so it keeps the original name of the class.
   override name = 'RefusedError';
   constructor(message: string, options?: ClientErrorOptions) {
-    super('Client:Refused', requoteDeniedKeys(message), options);
+    super('Client:Refused', message, options);
   }
 }
 

@@ -1,9 +1,9 @@
 /** The retry budget of one user operation: an exponential backoff for each class of failure. */
 
+import { plural } from '@tessera/base';
 import type { Random } from '@tessera/env';
 import { backoffMs } from '@tessera/env';
 import { ClientError, DiskFullError, RegionUnavailableError, ServerBusyError } from '../common/errors.ts';
-import { plural } from '../common/plural.ts';
 import { BACKOFF, type BackoffClass } from './reaction.ts';
 
 export class Budget {

@@ -2,11 +2,10 @@
  * Converts a `kvrpcpb.KeyError` to locks that must be resolved, or to an error for the application. Bytes are copied,
  * because responses are views of receive buffers.
  */
-import { copyBytes } from '@tessera/base';
+import { copyBytes, quoteKey } from '@tessera/base';
 import * as kvrpcpb from '@tessera/proto/kvrpcpb';
 import { type ClientError, RefusedError } from '../common/errors.ts';
 import type { KeySpace } from '../common/key-space.ts';
-import { quoteKey } from '../common/quote-key.ts';
 import {
   AlreadyExistsError,
   type Conflict,

@@ -8,11 +8,10 @@
  * release removes the lock of a later call, that lock is treated as lost.
  */
 
-import { equalBytes, latin1 } from '@tessera/base';
+import { equalBytes, latin1, quoteKey } from '@tessera/base';
 import { laterTs } from '@tessera/codec';
 import * as kvrpcpb from '@tessera/proto/kvrpcpb';
 import { InvalidArgumentError, UndeterminedError } from '../common/errors.ts';
-import { quoteKey } from '../common/quote-key.ts';
 import type { CallTarget, ContextExtra, Moved } from '../routing/call.ts';
 import { keyedFanOut, type Measure, type OperationLimits, runFirst, runPieces } from '../routing/fan-out.ts';
 import { PAGE_BYTES } from '../routing/scan.ts';

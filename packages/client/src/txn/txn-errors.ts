@@ -3,8 +3,8 @@
  * which `client.transaction` does automatically.
  */
 import type { ErrorDetails } from '@tessera/base';
+import { quoteKey } from '@tessera/base';
 import { ClientError, type ClientErrorOptions, DeadlineExceededError } from '../common/errors.ts';
-import { quoteKey } from '../common/quote-key.ts';
 
 /** The base class of transaction errors. The transaction did not commit. */
 export class TransactionError extends ClientError {

@@ -1,6 +1,7 @@
 /** Runs the garbage collector while this member is the leader, and reports data that nothing collects. */
+
+import { plural } from '@tessera/base';
 import type { Problem } from '@tessera/dashboard/api';
-import { plural } from '@tessera/dashboard/plural';
 import type { PdService, PdServiceHost } from '@tessera/pd/service-host';
 import { connectToOwnCluster } from '../own-client.ts';
 import { GarbageCollector } from './garbage-collector.ts';

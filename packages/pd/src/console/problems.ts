@@ -1,9 +1,9 @@
 /** Describes the cluster's current problems and their remedies. Each problem is listed once, most severe first. */
 
+import { plural } from '@tessera/base';
 import { decodeStoreReport, type Notices, type StoreReport } from '@tessera/codec/store-report';
 import { physicalMsOf } from '@tessera/codec/timestamp';
 import { type Problem, REGIONS_NOT_CHECKED, type StoreRow } from '@tessera/dashboard/api';
-import { plural } from '@tessera/dashboard/plural';
 import { isVoter } from '../cluster/region-peers.ts';
 import { scanRegions } from '../cluster/region-scan.ts';
 import type { Pacer } from '../common/pacer.ts';

@@ -1,5 +1,5 @@
 /** Durations in the console's sentences. */
-import { plural } from '@tessera/dashboard/plural';
+import { plural } from '@tessera/base';
 
 /** Formats a duration in its largest unit. */
 export function span(ms: number): string {

@@ -1,6 +1,5 @@
 /** HTTP routes to list, add, remove, pause, configure and diagnose schedulers, and to pause checkers. */
-import { isoTime, parseDurationMs } from '@tessera/base';
-import { plural } from '@tessera/dashboard/plural';
+import { isoTime, parseDurationMs, plural } from '@tessera/base';
 import type { PdContext } from '../context.ts';
 import { HttpError, type RouteRequest, type Routes, withErrorStatus } from '../port/router.ts';
 import { unescapeBytes } from '../port/url.ts';

@@ -1,6 +1,6 @@
 /** Builds the operators that administrators request. Each function returns a spec or an error message. */
 
-import { plural } from '@tessera/dashboard/plural';
+import { plural } from '@tessera/base';
 import type { RegionInfo } from '../cluster/region-info.ts';
 import { epochOf } from '../cluster/region-info.ts';
 import { isHealthy, isVoter, peerOn } from '../cluster/region-peers.ts';

@@ -1,6 +1,6 @@
 /** Decides whether a store can be removed: the remaining stores must be able to take all replicas that it holds. */
 
-import { plural } from '@tessera/dashboard/plural';
+import { plural } from '@tessera/base';
 import type { StoreView } from '../cluster/store-view.ts';
 import { areIsolated } from '../placement/distance.ts';
 import type { Rule } from '../placement/rule.ts';

@@ -4,7 +4,7 @@
  * loaded each store is.
  */
 
-import { plural } from '@tessera/dashboard/plural';
+import { plural } from '@tessera/base';
 import type { Heat } from '../cluster/heat.ts';
 import type { HotBucket } from '../cluster/hot-buckets.ts';
 import type { RegionInfo } from '../cluster/region-info.ts';

@@ -1,6 +1,5 @@
 /** `tessera backup schedule` and `tessera backup status`: backups that the cluster takes, and their state. */
-import { formatDurationMs, formatSize, isoTime, parseDurationMs } from '@tessera/base';
-import { plural } from '@tessera/dashboard/plural';
+import { formatDurationMs, formatSize, isoTime, parseDurationMs, plural } from '@tessera/base';
 import { storageText } from '@tessera/external-storage';
 import { SCHEDULE_TASK } from '@tessera/pd-client/log-task-keys';
 import { Command } from 'commander';

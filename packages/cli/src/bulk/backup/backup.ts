@@ -2,8 +2,7 @@
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import type { ChainOptions, FileFlaw, Place, Progress } from '@tessera/backup';
-import { formatSize } from '@tessera/base';
-import { plural } from '@tessera/dashboard/plural';
+import { formatSize, plural } from '@tessera/base';
 import { Command, Option } from 'commander';
 import { UsageError } from '../../common/failure.ts';
 import { leadOf, onClusterClock, POINT_IN_TIME, parsePointInTime, timeText } from '../../common/point-in-time.ts';

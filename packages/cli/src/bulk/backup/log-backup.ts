@@ -1,9 +1,8 @@
 /** `tessera backup log`: continuous backup for point-in-time recovery. The subcommands are named as in BR. */
 
-import { formatSize } from '@tessera/base';
+import { formatSize, plural } from '@tessera/base';
 import type { Client } from '@tessera/client';
 import { physicalMsOf } from '@tessera/codec/timestamp';
-import { plural } from '@tessera/dashboard/plural';
 import { secretsOf, storageText } from '@tessera/external-storage';
 import { Command } from 'commander';
 import { UsageError } from '../../common/failure.ts';

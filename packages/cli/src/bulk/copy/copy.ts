@@ -2,10 +2,9 @@
 import { existsSync, readdirSync, statSync } from 'node:fs';
 import { dirname, join, resolve } from 'node:path';
 import type { CopyEvent, CopyMode, CopyResult } from '@tessera/backup/copy';
-import { formatSize, silentLogger, TesseraError } from '@tessera/base';
+import { formatSize, plural, silentLogger, TesseraError } from '@tessera/base';
 import type { Client } from '@tessera/client';
 import type { ProfileOptions } from '@tessera/client/profile';
-import { plural } from '@tessera/dashboard/plural';
 import { createNodeEnv } from '@tessera/env/node';
 import { Command } from 'commander';
 import { UsageError } from '../../common/failure.ts';

@@ -1,7 +1,6 @@
 /** `tessera export` writes the key-value pairs of a snapshot to a CSV, TSV, JSON or hexadecimal file. */
-import { formatSize, prefixEnd, utf8 } from '@tessera/base';
+import { formatSize, plural, prefixEnd, utf8 } from '@tessera/base';
 import type { Client } from '@tessera/client';
-import { plural } from '@tessera/dashboard/plural';
 import { Command, Option } from 'commander';
 import { UsageError } from '../../common/failure.ts';
 import { terminal } from '../../common/terminal.ts';

@@ -1,9 +1,8 @@
 /**
  * `tessera export --table` writes the rows of one snapshot in primary key order. `tessera import` restores every value.
  */
-import { formatSize } from '@tessera/base';
+import { formatSize, plural } from '@tessera/base';
 import type { Columns } from '@tessera/client';
-import { plural } from '@tessera/dashboard/plural';
 import { UsageError } from '../../common/failure.ts';
 import { terminal } from '../../common/terminal.ts';
 import { type DatabaseOptions, withDatabase } from '../database.ts';

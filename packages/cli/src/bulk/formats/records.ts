@@ -1,6 +1,6 @@
 /** What the parsers of all import formats produce, and how they report doubtful input. */
 
-import { plural } from '@tessera/dashboard/plural';
+import { plural } from '@tessera/base';
 import { UsageError } from '../../common/failure.ts';
 import { terminal, visible } from '../../common/terminal.ts';
 

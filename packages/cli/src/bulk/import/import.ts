@@ -2,10 +2,9 @@
  * `tessera import` loads the records of data files as key-value pairs: by SST ingestion, or by ordinary writes if few.
  */
 
-import { formatSize, parseSize } from '@tessera/base';
+import { formatSize, parseSize, plural } from '@tessera/base';
 import type { Client } from '@tessera/client';
 import { inKeyspace, keyLayoutOf } from '@tessera/client/extension';
-import { plural } from '@tessera/dashboard/plural';
 import { Command, Option } from 'commander';
 import { isV1KeyInV2, needsKeyspace } from '../../common/connect-detecting.ts';
 import { UsageError } from '../../common/failure.ts';

@@ -3,7 +3,7 @@ import { createReadStream, createWriteStream, existsSync, mkdtempSync, readFileS
 import { tmpdir } from 'node:os';
 import { basename, join } from 'node:path';
 import { pipeline } from 'node:stream/promises';
-import { describeError } from '@tessera/base';
+import { describeError, plural } from '@tessera/base';
 import {
   type AnyDefinition,
   type AnyTable,
@@ -13,7 +13,6 @@ import {
   TxnTooLargeError,
 } from '@tessera/client';
 import { createWithDefaults, rowCheckOf } from '@tessera/client/extension';
-import { plural } from '@tessera/dashboard/plural';
 import { UsageError } from '../../common/failure.ts';
 import { json, print, terminal } from '../../common/terminal.ts';
 import { type DatabaseOptions, withDatabase } from '../database.ts';

@@ -1,13 +1,12 @@
 /** The storage layout of a table: its column and index IDs, and the encoding of rows as key-value pairs. */
 
 import { types } from 'node:util';
-import { concatBytes, fromHex, must, viewOf } from '@tessera/base';
+import { concatBytes, fromHex, must, plural, viewOf } from '@tessera/base';
 import { tablePrefix } from '@tessera/codec';
 import { ByteSink, readRow, type Value, writeKeyDatum, writeRow } from '@tessera/datum';
 import { isPlain } from '../../common/copy-argument.ts';
 import { InvalidArgumentError } from '../../common/errors.ts';
 import { show } from '../../common/option-check.ts';
-import { plural } from '../../common/plural.ts';
 import { Column } from './column.ts';
 import { timeOfMs } from './dates.ts';
 import type { Generator } from './definition.ts';

@@ -1,6 +1,6 @@
 /** Handles leftover learners: promotes them if the region needs voters, and removes them otherwise. */
 
-import { plural } from '@tessera/dashboard/plural';
+import { plural } from '@tessera/base';
 import type { RegionInfo } from '../../cluster/region-info.ts';
 import { downSeconds, isLearner, isPending } from '../../cluster/region-peers.ts';
 import { type OperatorSpec, Priority } from '../operator.ts';

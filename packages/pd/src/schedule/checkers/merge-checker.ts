@@ -3,7 +3,7 @@
  * where it matters they must belong to the same table and keyspace. If both neighbours qualify, the smaller one wins.
  */
 
-import { plural } from '@tessera/dashboard/plural';
+import { plural } from '@tessera/base';
 import type { RegionInfo } from '../../cluster/region-info.ts';
 import { isHealthy, peerOn } from '../../cluster/region-peers.ts';
 import { DISCONNECTED_AFTER_MS, type StoreView } from '../../cluster/store-view.ts';

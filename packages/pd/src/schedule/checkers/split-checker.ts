@@ -2,8 +2,7 @@
  * Splits regions at the boundaries of keyspaces, labelled ranges and placement rules, because a policy can only apply
  * to whole regions. API V2 clients also assume that a region's range is within their own keyspace.
  */
-import { fromLatin1 } from '@tessera/base';
-import { plural } from '@tessera/dashboard/plural';
+import { fromLatin1, plural } from '@tessera/base';
 import * as pdpb from '@tessera/proto/pdpb';
 import { epochOf, type RegionInfo } from '../../cluster/region-info.ts';
 import { keyspaceBoundariesIn } from '../key-boundaries.ts';

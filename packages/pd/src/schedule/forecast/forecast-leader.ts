@@ -7,7 +7,7 @@
  * the forecast's error, and the scheduler has no effect at all while the error is large. It is not enabled by default.
  */
 
-import { plural } from '@tessera/dashboard/plural';
+import { plural } from '@tessera/base';
 import type { RegionInfo } from '../../cluster/region-info.ts';
 import { isHealthy } from '../../cluster/region-peers.ts';
 import type { StoreView } from '../../cluster/store-view.ts';

@@ -5,7 +5,7 @@
  * A single peer moves only within its store group. Groups are balanced by moving all peers of a region at once.
  */
 
-import { plural } from '@tessera/dashboard/plural';
+import { plural } from '@tessera/base';
 import type { RegionInfo } from '../../cluster/region-info.ts';
 import { isHealthy } from '../../cluster/region-peers.ts';
 import type { Standing } from '../../cluster/store-index.ts';

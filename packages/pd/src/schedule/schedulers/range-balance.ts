@@ -3,8 +3,7 @@
  * a uniformly hot table. As in TiKV PD, there are two schedulers: scatter-range runs permanently, and balance-range
  * runs finite jobs.
  */
-import { isoTime, type KeyRange, toHex } from '@tessera/base';
-import { plural } from '@tessera/dashboard/plural';
+import { isoTime, type KeyRange, plural, toHex } from '@tessera/base';
 import type { RegionInfo } from '../../cluster/region-info.ts';
 import { isHealthy, isLearner, isVoter, peerOn } from '../../cluster/region-peers.ts';
 import type { StoreView } from '../../cluster/store-view.ts';

@@ -4,7 +4,7 @@
  * PD's `evict_slow_trend.go`.
  */
 
-import { plural } from '@tessera/dashboard/plural';
+import { plural } from '@tessera/base';
 import type { StoreView } from '../../cluster/store-view.ts';
 import type { View } from '../view.ts';
 import type { Run, Scheduler, SchedulerConfig } from './scheduler.ts';

@@ -1,6 +1,6 @@
 /** Moves all leaders off some stores (evict-leader) or to them (grant-leader): before maintenance, or for a test. */
 
-import { plural } from '@tessera/dashboard/plural';
+import { plural } from '@tessera/base';
 import { Priority } from '../operator.ts';
 import {
   freeRegions,

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { Prng } from '@tessera/base';
-import { Budget } from '../routing/budget.ts';
+import { Budget } from './budget.ts';
 
 test('messages: a count of one is followed by the singular', () => {
   const budget = new Budget(20);
