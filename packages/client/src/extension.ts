@@ -20,7 +20,6 @@ import type { Transaction } from './txn/transaction.ts';
 import type { TxnContext } from './txn/txn-context.ts';
 
 export { isInCallbackOf, runCallback } from './common/callback-context.ts';
-export { plural } from './common/plural.ts';
 export type { EntryWalk } from './table/migration/entry-batches.ts';
 export type { KeyLayout };
 

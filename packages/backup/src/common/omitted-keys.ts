@@ -1,7 +1,7 @@
 /** Finds what a command leaves out if it covers only a part of the cluster. */
 
+import { plural } from '@tessera/base';
 import { type Client, ClientError } from '@tessera/client';
-import { plural } from '@tessera/client/extension';
 import { LABEL_RULES, RESOURCE_GROUPS } from '@tessera/pd-client/application-keys';
 import {
   type ClusterMetadata,

@@ -15,8 +15,8 @@
  * after a crash.
  */
 
-import { ALL_KEYS, assert, describeError, EMPTY_BYTES, gapsOf, type KeyRange, must } from '@tessera/base';
-import { plural, replicationOf } from '@tessera/client/extension';
+import { ALL_KEYS, assert, describeError, EMPTY_BYTES, gapsOf, type KeyRange, must, plural } from '@tessera/base';
+import { replicationOf } from '@tessera/client/extension';
 import { physicalMsOf, TXN_KEY_BYTE } from '@tessera/codec';
 import { endsWithin, orAborted } from '@tessera/env';
 import { HistoryRecords, historyStart, type TimelineMarker } from '@tessera/history';

@@ -1,8 +1,7 @@
 /** Checks the SST files of a backup against its manifest. This needs no cluster. */
 
 import { createHash } from 'node:crypto';
-import { describeError, equalBytes } from '@tessera/base';
-import { plural } from '@tessera/client/extension';
+import { describeError, equalBytes, plural } from '@tessera/base';
 import { type ExternalStorage, ifDenied } from '@tessera/external-storage';
 import type { BackupMeta, File } from '@tessera/proto/backup';
 import { runConcurrently } from '../common/run-concurrently.ts';

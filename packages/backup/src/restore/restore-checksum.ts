@@ -1,8 +1,8 @@
 /** Compares the contents of a cluster with the full backup that has just been restored into it. */
 
-import { equalBytes, type KeyRange, toHex } from '@tessera/base';
+import { equalBytes, type KeyRange, plural, toHex } from '@tessera/base';
 import type { Client } from '@tessera/client';
-import { keyLayoutOf, plural } from '@tessera/client/extension';
+import { keyLayoutOf } from '@tessera/client/extension';
 import { decodeBytes, decodeRawValue, laterTs, physicalMsOf } from '@tessera/codec';
 import { HistoryRecords, historyStart } from '@tessera/history';
 import type { File } from '@tessera/proto/backup';

@@ -14,13 +14,14 @@ import {
   gapsOf,
   type KeyRange,
   overlapOf,
+  plural,
   splitAt,
   unionOf,
   utf8,
   widened,
 } from '@tessera/base';
 import type { Client } from '@tessera/client';
-import { inKeyspace, keyLayoutOf, plural } from '@tessera/client/extension';
+import { inKeyspace, keyLayoutOf } from '@tessera/client/extension';
 import { DEFAULT_KEYSPACE_ID, PD_KEYS, physicalMsOf } from '@tessera/codec';
 import type { Random } from '@tessera/env';
 import { subfolder } from '@tessera/external-storage';

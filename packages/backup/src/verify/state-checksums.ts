@@ -3,9 +3,8 @@
  * them. That detects a chain that lacks a change, whatever the cause.
  */
 
-import { compareBytes, endsNoLater, type KeyRange, rangesOverlap, without } from '@tessera/base';
+import { compareBytes, endsNoLater, type KeyRange, plural, rangesOverlap, without } from '@tessera/base';
 import type { Client } from '@tessera/client';
-import { plural } from '@tessera/client/extension';
 import { sleep } from '@tessera/env';
 import { BackupError } from '../common/backup-error.ts';
 import { BulkCluster } from '../common/bulk-cluster.ts';

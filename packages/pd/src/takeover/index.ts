@@ -1,5 +1,4 @@
 /** What the commands of `@tessera/switchover` share with the successors: PD's stored format, and the copy of an etcd. */
-export { plural } from '@tessera/dashboard/plural';
 export { formatBarrier, GC_WORKER, parseBarrier } from '../cluster/gc-records.ts';
 export { readClusterId } from '../cluster/identity.ts';
 export { CONFIG, configJson, defaultPdConfig, sharesUrl } from '../config/config.ts';

@@ -2,11 +2,15 @@
 import { compareBytes } from '@tessera/base';
 import { txnDataKey, userKeyOfDataKey } from '@tessera/codec';
 import * as kvrpcpb from '@tessera/proto/kvrpcpb';
+import { ResponseSize } from '../common/response-limit.ts';
 import { fail, keyErrorOf, type MvccFailure } from '../mvcc/mvcc-error.ts';
 import { mvccInfo } from '../mvcc/mvcc-info.ts';
 import type { MvccReader } from '../mvcc/mvcc-reader.ts';
 import { KeySteps, runSteps } from './key-steps.ts';
 import { commitRecordOf, type MvccTxn } from './mvcc-txn.ts';
+
+/** An error includes only the newest versions of its key, because no memory is reserved for it. */
+const DETAILS_BYTES_MAX = 256 * 1024;
 
 export function commit(request: kvrpcpb.CommitRequest, reader: MvccReader, txn: MvccTxn): kvrpcpb.CommitResponseInit {
   return runSteps(openCommit(request, reader, txn), reader);
@@ -71,7 +75,7 @@ export function commitKey(
       commitTs,
       key: userKey,
       minCommitTs: lock.minCommitTs,
-      mvccInfo: unexpected ? mvccInfo(reader, key) : undefined,
+      mvccInfo: unexpected ? mvccInfo(reader, key, new ResponseSize(undefined, DETAILS_BYTES_MAX)) : undefined,
     });
   }
   const isPessimistic = lock.forUpdateTs !== 0n;
@@ -100,6 +104,6 @@ function checkCommitted(
     startTs,
     commitTs,
     key: userKeyOfDataKey(key),
-    mvccInfo: unexpected ? mvccInfo(reader, key) : undefined,
+    mvccInfo: unexpected ? mvccInfo(reader, key, new ResponseSize(undefined, DETAILS_BYTES_MAX)) : undefined,
   });
 }

@@ -11,11 +11,10 @@
  */
 
 import { allRawKeys, type BulkCluster, isVersionedKey, Retry } from '@tessera/backup/cluster';
-import { compareBytes, copyBytes, equalBytes, type KeyRange, successor, toHex } from '@tessera/base';
+import { compareBytes, copyBytes, equalBytes, type KeyRange, plural, successor, toHex } from '@tessera/base';
 import { decodeBytes, findEncodedEnd, keyAtBoundary, type RawApi } from '@tessera/codec';
 import { sleep } from '@tessera/env';
 import type { GrpcClient } from '@tessera/grpc';
-import { plural } from '@tessera/pd/takeover';
 import type * as errorpb from '@tessera/proto/errorpb';
 import { CommandPri, type ContextInit, IsolationLevel } from '@tessera/proto/kvrpcpb';
 import type { Peer, Region } from '@tessera/proto/metapb';

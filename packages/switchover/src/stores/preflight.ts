@@ -7,12 +7,12 @@ import {
   formatSize,
   parseDurationMs,
   parseSize,
+  plural,
   prefixEnd,
   SINCE,
   utf8,
 } from '@tessera/base';
 import { PD_KEYS } from '@tessera/codec';
-import { plural } from '@tessera/pd/takeover';
 import { MetaStorage } from '@tessera/proto/meta_storagepb';
 import { error, type PreflightFinding, warning } from '../findings.ts';
 import {

@@ -13,10 +13,9 @@
  */
 
 import { BulkCluster, type PdRecord, Retry, readRawApi, runConcurrently, SafePoint } from '@tessera/backup/cluster';
-import { compareBytes, EMPTY_BYTES, isBeforeEnd } from '@tessera/base';
+import { compareBytes, EMPTY_BYTES, isBeforeEnd, plural } from '@tessera/base';
 import type { Client } from '@tessera/client';
 import { sleep } from '@tessera/env';
-import { plural } from '@tessera/pd/takeover';
 import { type Peer, PeerRole, type Region } from '@tessera/proto/metapb';
 import { type PreflightFinding, requireNoErrors } from '../findings.ts';
 import { SwitchoverError } from '../switchover-error.ts';
