@@ -3,7 +3,7 @@
  * ones are not copied.
  */
 
-import { keepCompiled } from '@tessera/base';
+import { giveChunk, keepCompiled } from '@tessera/base';
 
 /** Small messages share a chunk. The first gets a chunk of its exact size, because most queues hold only one. */
 const CHUNK_BYTES = 16 * 1024;
@@ -63,7 +63,8 @@ export class SendQueue {
     this.isCut = true;
     if (first.start < first.end) return;
     this.#chunks.shift();
-    if (first.isSpare && spares.length < SPARES_MAX) spares.push(first.bytes);
+    if (!first.isSpare) giveChunk(first.bytes);
+    else if (spares.length < SPARES_MAX) spares.push(first.bytes);
     if (this.#chunks.length === 0) keepCompiled(this);
   }
 }

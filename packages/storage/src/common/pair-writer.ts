@@ -4,7 +4,7 @@
  * V8's garbage collections, and encoding them all at the end would be one long step.
  */
 
-import { copyPart } from '@tessera/base';
+import { copyPart, SPARE_CHUNK_BYTES, takeChunk } from '@tessera/base';
 import { fieldBytes, type Writer } from '@tessera/proto';
 import * as kvrpcpb from '@tessera/proto/kvrpcpb';
 import type { ReadFlow } from './raft-kv.ts';
@@ -27,7 +27,7 @@ const SHORT_BYTES = 64;
  * A large response is a list of chunks of this size. A single buffer would be copied whenever it grows, and again when
  * sent.
  */
-const PIECE_BYTES = 256 * 1024;
+const PIECE_BYTES = SPARE_CHUNK_BYTES;
 
 export interface PairWriterOptions {
   /** Counts the keys and bytes that are added. */
@@ -97,24 +97,41 @@ export class PairWriter {
     commitTs = 0n,
   ): void {
     const writer = this.#writer;
-    if (writer.position >= PIECE_BYTES) this.#cut();
     const bytes = this.sizeBytes + keyLength + valueLength;
     if (bytes > this.#reservedBytes && !this.#grow(bytes)) return;
     if (this.#reads !== undefined) {
       this.#reads.keysRead++;
       this.#reads.bytesRead += keyLength + valueLength;
     }
-    writer.ensure(keyLength + valueLength + OVERHEAD_BYTES);
+    const fits = writer.position + keyLength + valueLength + OVERHEAD_BYTES <= PIECE_BYTES;
+    if (!fits && writer.position + keyLength + OVERHEAD_BYTES > PIECE_BYTES) this.#cut();
+    writer.ensure(keyLength + (fits ? valueLength : 0) + OVERHEAD_BYTES);
     writer.buffer[writer.position++] = PAIR_TAG;
     const timestampBytes = commitTs === 0n ? 0 : 1 + varintBytes(commitTs);
     writer.unsigned(fieldBytes(keyLength) + fieldBytes(valueLength) + timestampBytes);
     if (keyLength > 0) addField(writer, KEY_TAG, keys, keyStart, keyLength);
-    if (valueLength > 0) addField(writer, VALUE_TAG, values, valueStart, valueLength);
+    if (valueLength > 0) {
+      if (fits) addField(writer, VALUE_TAG, values, valueStart, valueLength);
+      else this.#addAcrossChunks(values, valueStart, valueLength);
+    }
     if (commitTs !== 0n) {
       writer.tag(COMMIT_TS_TAG);
       writer.big(commitTs);
     }
     this.count++;
+  }
+
+  #addAcrossChunks(from: Uint8Array, start: number, length: number): void {
+    const writer = this.#writer;
+    writer.buffer[writer.position++] = VALUE_TAG;
+    writer.unsigned(length);
+    for (let at = start; at < start + length; ) {
+      if (writer.position === writer.buffer.length) this.#cut();
+      const count = Math.min(start + length - at, writer.buffer.length - writer.position);
+      copyPart(writer.buffer, writer.position, from, at, at + count);
+      writer.position += count;
+      at += count;
+    }
   }
 
   /** Adds the error for a key that could not be read. */
@@ -148,7 +165,7 @@ export class PairWriter {
     this.#pieces ??= [];
     this.#pieces.push(piece);
     this.#piecesBytes += piece.length;
-    this.#writer.buffer = Buffer.allocUnsafeSlow(PIECE_BYTES + PIECE_BYTES / 8);
+    this.#writer.buffer = takeChunk();
     this.#writer.position = 0;
   }
 
@@ -158,6 +175,8 @@ export class PairWriter {
       this.#writer.unsigned(HAS_MORE_TAG);
       this.#writer.unsigned(1);
     }
+    // The last part of a response is copied.
+    if (this.#pieces !== undefined && this.#writer.position > PIECE_BYTES / 8) this.#cut();
     reply.doneEncoded(this.#writer.view(), this.#pieces);
   }
 }
