@@ -72,6 +72,34 @@ it('background read: returns the snapshot data despite later writes, flushes and
   }
 });
 
+for (const compression of ['none', 'zstd'] as const) {
+  it(`background read: returns large values that are not in blob files (${compression})`, async () => {
+    const random = new Prng(1);
+    const options = { directory: '/db', disk: new MemoryDisk(), tasks: microtasks, automaticCompaction: false };
+    const engine = await LsmEngine.open({ ...options, compression: [compression] });
+    const model = new Map<string, string>();
+    for (let file = 0; file < 4; file++) {
+      const batch = new WriteBatch();
+      for (let i = 0; i < 40; i++) {
+        const key = keyOf(random.int(0, 100));
+        const value = `${file}-${'v'.repeat(random.chance(0.2) ? random.int(100_000, 700_000) : 5000)}`;
+        model.set(key, value);
+        batch.put(CF.default, bytes(key), bytes(value));
+      }
+      engine.write(batch);
+      await engine.flush();
+    }
+    {
+      using snapshot = engine.snapshot();
+      const ranges = [{ cf: CF.default, lower: bytes('k'), upper: bytes('l') }];
+      const found = await engine.readInBackground(job, snapshot, ranges, { lower: 'k', upper: 'l', pageRows: 3 });
+      const expected = [...model].map(([key, value]) => `${key}=${value}`).sort();
+      assert.ok(found.join() === expected.join(), 'the rows differ');
+    }
+    await engine.close();
+  });
+}
+
 it('background read: reports a corrupt SST file and the engine continues', async () => {
   const disk = new MemoryDisk();
   const engine = await openOn(disk);

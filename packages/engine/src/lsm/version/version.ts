@@ -156,7 +156,7 @@ export class Version {
   }
 
   tableAt(path: string): Table | undefined {
-    this.#tablesByPath ??= new Map(this.files().map(({ table }) => [table.path, table]));
+    this.#tablesByPath ??= new Map(Array.from(this.files(), ({ table }) => [table.path, table]));
     return this.#tablesByPath.get(path);
   }
 
