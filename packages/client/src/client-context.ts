@@ -17,14 +17,17 @@ export class ClientContext {
   readonly keyspaceId: number | undefined;
   /** The `request_source` of requests to stores. */
   readonly requestSource: string;
+  /** The client's `timeoutMs` option. */
+  readonly timeoutMs: number;
 
   constructor(
     env: ClientContext['env'],
     credentials: Credentials,
     keyspaceId: number | undefined,
-    requestSource: string,
+    { name, timeoutMs }: { readonly name: string; readonly timeoutMs: number },
   ) {
-    this.requestSource = requestSource;
+    this.requestSource = name;
+    this.timeoutMs = timeoutMs;
     this.env = env;
     this.credentials = credentials;
     this.keyspaceId = keyspaceId;

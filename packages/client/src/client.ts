@@ -288,7 +288,7 @@ export class Client {
 
     this.#watching = { env, router: this.#router, txn: this.#txn };
     this[PARTS] = {
-      context: new ClientContext(env, credentials, keyspaceId, options.name),
+      context: new ClientContext(env, credentials, keyspaceId, options),
       watching: this.#watching,
       derive: (id, changes) =>
         new Client(env, pd, keySpacesOf(id), { ...options, ...changes, routers: changes ? new Map() : this.#routers }),

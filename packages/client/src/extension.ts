@@ -43,6 +43,11 @@ export function requestSourceOf(client: Client): string {
   return client[PARTS].context.requestSource;
 }
 
+/** Returns the timeout for a call that is given at least `leastMs`. The client's own can be longer, for overloaded stores. */
+export function timeoutOf(client: Client, leastMs: number): number {
+  return Math.max(leastMs, client[PARTS].context.timeoutMs);
+}
+
 /** Returns the client's ports. With them, another client reaches an embedded database on its private network. */
 export function portsOf(client: Client): ClientEnv {
   return client[PARTS].context.env;

@@ -14,7 +14,7 @@ import {
 } from '@tessera/base';
 import type { Client } from '@tessera/client';
 import { openChannel } from '@tessera/client/channels';
-import { clockOf, keyLayoutOf } from '@tessera/client/extension';
+import { clockOf, keyLayoutOf, timeoutOf } from '@tessera/client/extension';
 import { encodeBytes, findEncodedEnd } from '@tessera/codec';
 import { backoffMs, type Clock, sleep } from '@tessera/env';
 import { type GrpcClient, GrpcError, Status } from '@tessera/grpc';
@@ -47,7 +47,7 @@ export class BulkCluster implements Disposable {
   readonly #waitLimitMs: number;
   readonly #stores = new Map<number, Promise<GrpcClient>>();
 
-  constructor(client: Client, waitLimitMs = WAIT_LIMIT_MS) {
+  constructor(client: Client, waitLimitMs: number = timeoutOf(client, WAIT_LIMIT_MS)) {
     this.client = client;
     this.clock = clockOf(client);
     this.#waitLimitMs = waitLimitMs;

@@ -1,7 +1,7 @@
 /** Deletes key ranges in the target of a restore. */
 
 import { compareBytes, earlierEnd, type KeyRange } from '@tessera/base';
-import { keyLayoutOf } from '@tessera/client/extension';
+import { keyLayoutOf, timeoutOf } from '@tessera/client/extension';
 import { Tikv } from '@tessera/proto/tikvpb';
 import { BackupError } from './backup-error.ts';
 import { type BulkCluster, Retry, regionContextOf } from './bulk-cluster.ts';
@@ -34,7 +34,7 @@ async function deleteInFirstRegion(cluster: BulkCluster, range: KeyRange, isRaw:
   const endKey = earlierEnd(clientContext.keyOfBoundary(region.endKey, isRaw), range.endKey);
   const context = { ...regionContextOf(found), apiVersion: clientContext.apiVersion };
   const request = { context, startKey: range.startKey, endKey };
-  const options = { timeoutMs: DELETE_TIMEOUT_MS };
+  const options = { timeoutMs: timeoutOf(cluster.client, DELETE_TIMEOUT_MS) };
   const send = async () => {
     const store = await cluster.store(leader.storeId);
     return await (isRaw

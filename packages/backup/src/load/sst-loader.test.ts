@@ -24,7 +24,7 @@ function clusterOf(leads: readonly number[], versions: readonly number[]) {
   let lookups = 0;
   let leader = 0;
   const cluster = {
-    client: { [PARTS]: { context: { env: createMemoryEnv({ clock: new ManualClock(0) }) } } },
+    client: { [PARTS]: { context: { env: createMemoryEnv({ clock: new ManualClock(0) }), timeoutMs: 900_000 } } },
     border: (key: Uint8Array) => key,
     async ledRegionAt(): Promise<LedRegion> {
       leader = leads[lookups] as number;
@@ -37,7 +37,7 @@ function clusterOf(leads: readonly number[], versions: readonly number[]) {
         __: unknown,
         options?: { readonly timeoutMs?: number },
       ): Promise<{ error?: Partial<RegionError> }> => {
-        assert.ok((options?.timeoutMs ?? 0) > 0, 'a region without a quorum never responds');
+        assert.equal(options?.timeoutMs, 900_000, 'an ingestion waits as long as its client does');
         calls.push(`ingest ${storeId}`);
         return storeId === leads.at(-1) ? {} : { error: { message: 'not the leader', notLeader: {} as never } };
       };

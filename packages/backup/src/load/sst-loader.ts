@@ -4,7 +4,7 @@
  */
 
 import { endsNoLater, ignoreFault, type KeyRange } from '@tessera/base';
-import { randomBytes, requestSourceOf } from '@tessera/client/extension';
+import { randomBytes, requestSourceOf, timeoutOf } from '@tessera/client/extension';
 
 import type { GrpcClient } from '@tessera/grpc';
 import { FENCED_TEXT } from '@tessera/pd-client/copy-records';
@@ -57,7 +57,7 @@ export class SstLoader {
         if (Buffer.compare(found.region.startKey, border) === 0) return;
         const request = { context: regionContextOf(found), splitKeys: [key], isRawKv: this.#isRaw };
         const answer = await this.#call(found.leader.storeId, (store) =>
-          store.unary(Tikv.SplitRegion, request, { timeoutMs: SPLIT_TIMEOUT_MS }),
+          store.unary(Tikv.SplitRegion, request, { timeoutMs: timeoutOf(this.#cluster.client, SPLIT_TIMEOUT_MS) }),
         );
         if (answer.regionError !== undefined) throw new Retry(answer.regionError.message);
       });
@@ -135,7 +135,7 @@ export class SstLoader {
           store.unary(
             ImportSST.MultiIngest,
             { context: { ...regionContextOf(found), requestSource }, ssts: metas },
-            { timeoutMs: INGEST_TIMEOUT_MS, signal },
+            { timeoutMs: timeoutOf(this.#cluster.client, INGEST_TIMEOUT_MS), signal },
           ),
         );
         if (error?.diskFull !== undefined) throw diskFull(error.diskFull.storeId, error.message);

@@ -10,7 +10,7 @@
 
 import { earlierEnd, isBeforeEnd, type KeyRange, laterStart, SINCE, successor } from '@tessera/base';
 import type { Client } from '@tessera/client';
-import { keyLayoutOf } from '@tessera/client/extension';
+import { keyLayoutOf, timeoutOf } from '@tessera/client/extension';
 import { storageOf } from '@tessera/external-storage';
 import { Status } from '@tessera/grpc';
 import { type DeletedRange, splitByDeletions } from '@tessera/history';
@@ -218,7 +218,7 @@ class RestoreLog {
     const rule = move === undefined ? {} : { oldKeyPrefix: move.from, newKeyPrefix: move.to };
     const request = { context, metas: [meta], rewriteRules: [rule], storageBackend: place, cipherInfo: cipher };
     const { error } = await this.#cluster.call(found.leader.storeId, (store) =>
-      store.unary(method, request, { timeoutMs: APPLY_TIMEOUT_MS, signal }),
+      store.unary(method, request, { timeoutMs: timeoutOf(this.#cluster.client, APPLY_TIMEOUT_MS), signal }),
     );
     if (error !== undefined) throw importErrorOf(error, found.region.id);
   }

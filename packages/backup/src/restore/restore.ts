@@ -16,7 +16,7 @@ import {
   utf8,
 } from '@tessera/base';
 import type { Client } from '@tessera/client';
-import { keyLayoutOf } from '@tessera/client/extension';
+import { keyLayoutOf, timeoutOf } from '@tessera/client/extension';
 import { keyAtBoundary } from '@tessera/codec';
 import { ifDenied } from '@tessera/external-storage';
 import type { GrpcClient } from '@tessera/grpc';
@@ -242,7 +242,8 @@ export class BackupRestore {
   /** A store shares its rate limit among all groups that are in flight. */
   #downloadMs(sizeBytes: number): number {
     const { bytesPerSec = 0 } = this.#options;
-    return DOWNLOAD_TIMEOUT_MS + (bytesPerSec === 0 ? 0 : Math.ceil((GROUPS_AT_ONCE * sizeBytes * 2000) / bytesPerSec));
+    const throttledMs = bytesPerSec === 0 ? 0 : Math.ceil((GROUPS_AT_ONCE * sizeBytes * 2000) / bytesPerSec);
+    return timeoutOf(this.#cluster.client, DOWNLOAD_TIMEOUT_MS) + throttledMs;
   }
 
   // ---- the checkpoint

@@ -6,7 +6,7 @@
 
 import { describeError, earlierEnd, equalBytes, ignoreFault, type KeyRange, overlapping, splitAt } from '@tessera/base';
 import type { Client } from '@tessera/client';
-import { inKeyspace, keyLayoutOf } from '@tessera/client/extension';
+import { inKeyspace, keyLayoutOf, timeoutOf } from '@tessera/client/extension';
 import { keyspaceIdAt } from '@tessera/codec';
 import { storageOf } from '@tessera/external-storage';
 import {
@@ -140,7 +140,7 @@ export class RangeBackup {
       };
       const stream = store.stream(Backup.backup, receiver, {
         signal,
-        ...(isChecksumOnly && { timeoutMs: CHECKSUM_TIMEOUT_MS }),
+        ...(isChecksumOnly && { timeoutMs: timeoutOf(client, CHECKSUM_TIMEOUT_MS) }),
       });
       stream.send({
         ...range,
