@@ -78,6 +78,8 @@ export interface Load {
   readonly isCompressible: boolean;
   /** Without blob files, as in a store with TTL or API V2, compactions read every value. */
   readonly hasBlobFiles: boolean;
+  /** Whether the stores of a cluster use encryption at rest, which copies what they read and write. */
+  readonly isEncrypted: boolean;
   readonly operations: readonly Operation[];
   readonly faults: readonly Fault[];
   readonly seconds: number;
@@ -132,5 +134,6 @@ export function drawLoad(random: Prng): Load {
     operations,
     faults,
     seconds: random.int(10, 30),
+    isEncrypted: stores > 0 && random.chance(0.3),
   };
 }

@@ -6,6 +6,7 @@
  */
 
 import assert from 'node:assert/strict';
+import { randomBytes } from 'node:crypto';
 import { appendFileSync, mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -104,7 +105,7 @@ class Episode {
       stores: load.stores,
       places,
       status: load.threads === 1,
-      storeConfig: `rocksdb.titan.enabled = ${load.hasBlobFiles}`,
+      storeConfig: `rocksdb.titan.enabled = ${load.hasBlobFiles}\n${load.isEncrypted ? this.#encryptionConfig() : ''}`,
       pdConfig: 'schedule.max-merge-region-size = 0',
       mainOf: () => MAIN,
       argsOf: (name) => (name !== 'pd' && load.threads > 1 ? ['--threads', String(load.threads)] : []),
@@ -123,6 +124,17 @@ class Episode {
       const limitBytes = (name === 'pd' ? PD_BYTES : load.containerBytes) * LIMIT_SHARE;
       assert.ok((this.#peaks.get(name) as number) <= limitBytes, `${name} has exceeded ${limitBytes / MIB} MiB`);
     }
+  }
+
+  #encryptionConfig(): string {
+    const path = join(this.#directory, 'master.key');
+    appendFileSync(path, `${randomBytes(32).toString('hex')}\n`, { mode: 0o600 });
+    const settings = [
+      'data-encryption-method = "aes256-ctr"',
+      'master-key.type = "file"',
+      `master-key.path = "${path}"`,
+    ];
+    return settings.map((line) => `security.encryption.${line}\n`).join('');
   }
 
   #completed(counts: readonly (readonly [string, number])[]): void {

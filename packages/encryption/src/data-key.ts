@@ -53,6 +53,8 @@ export const IV_BYTES = 16;
  * inputs a new stream cipher is cheaper. Creating one costs as much as XORing 2 KiB.
  */
 const SMALL_BYTES = 2048;
+/** Each call of a cipher allocates twice the size of its input. */
+const PIECE_BYTES = 128 * 1024;
 const counters = new Uint8Array(SMALL_BYTES + 2 * BLOCK_BYTES);
 const counterView = new DataView(counters.buffer);
 
@@ -107,7 +109,9 @@ export class DataKey implements DataKeyFields {
     const cipher = createCipheriv(METHODS[this.method].stream, this.#secret, counters.subarray(0, BLOCK_BYTES));
     // This only advances the key stream, so the input does not matter.
     if (skip > 0) cipher.update(counters.subarray(0, skip));
-    target.set(cipher.update(source));
+    for (let at = 0; at < source.length; at += PIECE_BYTES) {
+      target.set(cipher.update(source.subarray(at, at + PIECE_BYTES)), at);
+    }
   }
 
   /** Authenticates the header of a file. */

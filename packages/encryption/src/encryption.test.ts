@@ -64,14 +64,14 @@ for (const method of DATA_ENCRYPTION_METHODS) {
     const cipher = method.replace('aes', 'aes-').replace('8c', '8-c');
     // A counter that overflows all its words.
     for (const iv of [random.fill(new Uint8Array(16)), new Uint8Array(16).fill(255)]) {
-      const plain = random.fill(new Uint8Array(40_000));
+      const plain = random.fill(new Uint8Array(300_000));
       const sealed = new Uint8Array(plain.length);
       key.transform(iv, 0, plain, sealed);
       const theirs = createDecipheriv(cipher, key.key, iv).update(sealed);
       assert.ok(theirs.equals(plain), 'read by others');
       for (let i = 0; i < 300; i++) {
         const at = random.int(0, plain.length);
-        const part = sealed.slice(at, at + random.int(0, random.pick([20, 5000, 40_000])));
+        const part = sealed.slice(at, at + random.int(0, random.pick([20, 5000, 40_000, 300_000])));
         key.transform(iv, at, part, part);
         assert.ok(Buffer.from(part).equals(plain.subarray(at, at + part.length)), `${at} ${part.length}`);
       }

@@ -13,14 +13,24 @@ export interface SalvagedFile {
   readonly badSectors: readonly number[];
 }
 
-/** Like `Disk.readFile`, but continues after an I/O error. */
-export async function salvageFile(disk: Disk, path: string): Promise<SalvagedFile> {
-  const whole = await disk.readFile(path).catch(unlessUnreadable);
+/**
+ * Like `Disk.readFile`, but continues after an I/O error. `bufferOf` supplies the memory for a large file, which is then
+ * read in pieces.
+ */
+export async function salvageFile(
+  disk: Disk,
+  path: string,
+  bufferOf?: (sizeBytes: number) => Uint8Array,
+): Promise<SalvagedFile> {
+  const whole = bufferOf === undefined ? await disk.readFile(path).catch(unlessUnreadable) : undefined;
   if (whole !== undefined) return { bytes: whole, badSectors: [] };
-  const file = await disk.open(path, 'read').catch(unlessUnreadable);
+  const open = (): Promise<DiskFile | undefined> => disk.open(path, 'read').catch(unlessUnreadable);
+  // One failure may be transient, so a file is tried twice either way.
+  const file = (await open()) ?? (bufferOf && (await open()));
   if (file === undefined) return { bytes: new Uint8Array(0), badSectors: [0] };
   try {
-    const bytes = new Uint8Array(await file.sizeBytes());
+    const sizeBytes = await file.sizeBytes();
+    const bytes = bufferOf?.(sizeBytes) ?? new Uint8Array(sizeBytes);
     return { bytes, badSectors: await readSectors(file, bytes, 0, READ_BYTES) };
   } finally {
     await file.close();
@@ -43,6 +53,7 @@ async function readSectors(
     const unit = target.subarray(at, at + unitBytes);
     const read = await file.read(unit, position + at).catch(unlessUnreadable);
     if (read === undefined) bad.push(...(await readSectors(file, unit, position + at, smaller)));
+    else unit.fill(0, read);
   }
   return bad;
 }

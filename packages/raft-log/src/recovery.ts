@@ -12,7 +12,7 @@
  *   recovery continues and keeps everything that is readable.
  */
 import { copyBytes, type Logger, must, silentLogger } from '@tessera/base';
-import { type Disk, type MemoryShare, salvageFile } from '@tessera/env';
+import { type Disk, type MemoryShare, Reservation, salvageFile } from '@tessera/env';
 import { readExtent } from './extent.ts';
 import {
   ALIGNMENT,
@@ -104,6 +104,16 @@ export async function recover(
   let badEnd: RaftLogError | undefined;
   let hasBadSectors = false;
   const pathOf = (id: number): string => `${directory}/${segmentFileName(id)}`;
+  // All segments share one buffer, because V8 would keep several of them as garbage.
+  let buffer = new Uint8Array(0);
+  using reservation = memory && new Reservation(memory);
+  const bufferOf = (sizeBytes: number): Uint8Array => {
+    if (sizeBytes > buffer.length || replay.keepsBytes) {
+      reservation?.resize(sizeBytes);
+      buffer = new Uint8Array(sizeBytes);
+    }
+    return buffer.subarray(0, sizeBytes);
+  };
   // A log that never had a batch has lost nothing.
   if (extent !== undefined && extent.sequence > 0 && extent.firstSegment < (ids[0] ?? Number.POSITIVE_INFINITY)) {
     replay.damaged(corruption(pathOf(extent.firstSegment), 0, 'segment is missing'));
@@ -114,8 +124,7 @@ export async function recover(
     if (before !== undefined && id !== before + 1) {
       replay.damaged(corruption(pathOf(before + 1), 0, 'segment is missing'));
     }
-    const { bytes, badSectors } = await salvageFile(disk, file);
-    using _ = await memory?.reserve(bytes.length);
+    const { bytes, badSectors } = await salvageFile(disk, file, bufferOf);
     const stored = decodeSegmentHeader(file, bytes);
     // A recycled file keeps its old header until the new one is written.
     const header = stored?.id === id ? stored : replay.lostHeader(file, id, bytes);
@@ -185,6 +194,11 @@ class Replay {
 
   constructor(onCorruption: OnCorruption) {
     this.#onCorruption = onCorruption;
+  }
+
+  /** Whether it still needs the bytes of an earlier segment. */
+  get keepsBytes(): boolean {
+    return this.#orphans !== undefined;
   }
 
   damaged(damage: RaftLogError): void {
