@@ -380,3 +380,27 @@ test('raw V2: writes wait for timestamps in order, and fail if none are availabl
   assert.equal((await poor.put('k', 'v')).error, 'Fail to get ts: no oracle');
   assert.equal((await poor.cas('k', {})).error, 'Fail to get ts: no oracle');
 });
+
+test('raw modes: a reverse scan in V2 does not read the value of every old version', async () => {
+  const engine = new MemoryEngine();
+  const mode = new Mode('V2', engine);
+  for (let i = 0; i < 50; i++) for (const key of ['a', 'b']) await mode.put(key, String(i));
+  let values = 0;
+  const snapshotOf = engine.snapshot.bind(engine);
+  engine.snapshot = () => {
+    const snapshot = snapshotOf();
+    const iteratorOf = snapshot.iterator.bind(snapshot);
+    snapshot.iterator = (...args) => {
+      const iterator = iteratorOf(...args);
+      const value = iterator.value.bind(iterator);
+      iterator.value = () => {
+        values++;
+        return value();
+      };
+      return iterator;
+    };
+    return snapshot;
+  };
+  assert.deepEqual(await mode.scan('', '', { reverse: true }), ['b=49', 'a=49']);
+  assert.equal(values, 2);
+});

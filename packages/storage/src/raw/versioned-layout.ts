@@ -6,6 +6,7 @@
  * The newest version is the current value, and a delete is also a version. Older versions become garbage once the safe
  * point has passed them (`gc/raw-filter.ts`).
  */
+import { must } from '@tessera/base';
 import {
   DATA_PREFIX,
   decodedBytesLength,
@@ -123,7 +124,7 @@ export class VersionedLayout implements RawLayout {
 
   rows(snapshot: EngineSnapshot, cf: ColumnFamily, range: DataRange, reverse: boolean): RawRows {
     const iterator = snapshot.iterator(cf, range);
-    return reverse ? new RowsBackwards(iterator) : new RowsForwards(iterator);
+    return reverse ? new RowsBackwards(iterator, (version) => snapshot.get(cf, version)) : new RowsForwards(iterator);
   }
 
   put(
@@ -235,18 +236,20 @@ class RowsForwards implements RawRows {
 }
 
 /**
- * A reverse scan sees the oldest version first. It keeps each version until a different key shows that it was the
- * newest.
+ * A reverse scan sees the oldest version first. It keeps the key of each version until a different key shows that it was
+ * the newest. Most rows have one version, so it reads the first value as it passes, and looks up a later one afterwards.
  */
 class RowsBackwards implements RawRows {
   readonly #iterator: EngineIterator;
   readonly #userKey = new Bytes();
   readonly #newest = new Bytes();
-  readonly #value = new Bytes();
+  readonly #lookUp: (version: Uint8Array) => Uint8Array | undefined;
+  #value: Uint8Array | undefined;
   #prefix: Uint8Array | undefined;
   #state: 'unplaced' | 'at-row' | 'searching' | 'stepping' = 'unplaced';
 
-  constructor(iterator: EngineIterator) {
+  constructor(iterator: EngineIterator, lookUp: (version: Uint8Array) => Uint8Array | undefined) {
+    this.#lookUp = lookUp;
     this.#iterator = iterator;
   }
 
@@ -276,7 +279,7 @@ class RowsBackwards implements RawRows {
   #keepAndStep(): void {
     const iterator = this.#iterator;
     // This may throw BlockMiss, which leaves the iterator in place.
-    this.#value.set(iterator.value());
+    this.#value = this.#prefix === undefined ? iterator.value() : undefined;
     const version = iterator.key();
     this.#newest.set(version);
     this.#prefix ??= version.slice(0, version.length - TIMESTAMP_BYTES);
@@ -295,7 +298,8 @@ class RowsBackwards implements RawRows {
   }
 
   value(): Uint8Array {
-    return this.#value.view;
+    this.#value ??= must(this.#lookUp(this.#newest.view), 'a snapshot has the versions that its iterator returns');
+    return this.#value;
   }
 
   [Symbol.dispose](): void {
