@@ -2,7 +2,7 @@
 import { setTimeout } from 'node:timers/promises';
 import { TesseraError } from '@tessera/base';
 import type { Problem } from '@tessera/dashboard/api';
-import { type PdApi, STATUS_TIMEOUT_MS, type StoreMeta } from './pd-api.ts';
+import type { PdApi, StoreMeta } from './pd-api.ts';
 
 type Api = Pick<PdApi, 'stores' | 'requestStore'>;
 
@@ -36,9 +36,9 @@ async function problemsOfStore(api: Api, store: StoreMeta, intervalMs: number): 
   ];
 }
 
-/** Returns the kinds of work that are waiting for memory now. */
+/** Returns the kinds of work that are waiting for memory now. An overloaded store may need seconds to respond. */
 async function waitingWork(api: Api, statusAddress: string): Promise<string[]> {
-  const { text } = await api.requestStore(statusAddress, 'GET', '/metrics', STATUS_TIMEOUT_MS);
+  const { text } = await api.requestStore(statusAddress, 'GET', '/metrics');
   return Array.from(text.matchAll(WAITING), ([, holder = '']) => holder.replaceAll('_', ' '));
 }
 
