@@ -84,6 +84,8 @@ export interface Helpers {
    * {@link HelperDied} if the thread dies, and with `KV:Helper:Busy` if too many jobs are queued.
    */
   run<I, O>(job: Job<I, O>, input: I, call: JobCall): Promise<O>;
+  /** Makes awaited jobs wait their turn from now on, because the process has no memory for a further thread. */
+  stayWithinLimit?(): void;
   /** Asks every thread to collect its garbage, which a busy one does at its next pause. */
   collectGarbage?(): void;
 }

@@ -25,6 +25,7 @@ import type { Disk, DiskFile, FileStat } from '../ports.ts';
 import { inheritOwner } from './inherit-owner.ts';
 import { lockDirectory } from './lock.ts';
 import { makeDirectorySync } from './make-directory.ts';
+import { collectBuffers } from './memory.ts';
 import { DIRECTORY_SYNC_FLAGS, OPEN_FLAGS, sortedNames } from './names.ts';
 import { plainBytes } from './plain-bytes.ts';
 import { retryWhileInUse } from './sharing-violations.ts';
@@ -72,6 +73,8 @@ class BlockingFile implements DiskFile {
   }
 
   #readAll(target: Uint8Array, position: number): number {
+    // A job may read and decode many large blocks between two of its pauses.
+    collectBuffers();
     let done = 0;
     while (done < target.length) {
       const read = readSync(this.#descriptor, target, done, target.length - done, position + done);

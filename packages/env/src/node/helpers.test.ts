@@ -98,6 +98,13 @@ it('helper threads: urgent jobs overtake running and queued jobs', async () => {
   assert.deepEqual(order, ['urgent', 'long', 'second']);
 });
 
+it('helper threads: awaited jobs take no further thread if the pool must stay within its limit', async () => {
+  const helpers = new NodeHelpers(2);
+  helpers.stayWithinLimit();
+  await Promise.all([false, true].map((isAwaited) => helpers.run(job, {}, callOn(nodeDisk, { isAwaited }))));
+  assert.equal(helpers.running, 1);
+});
+
 it('helper threads: awaited jobs wait for no other job, and take at most one further thread', async () => {
   const helpers = new NodeHelpers(2);
   const cancellation = new Cancellation();

@@ -211,6 +211,7 @@ export class NodeHelpers implements Helpers {
   readonly #helpers: Helper[] = [];
   readonly #waiting: Waiting[] = [];
   #failedStartMs = -Infinity;
+  #mayExceedLimit = true;
 
   /** `size` is the maximum number of threads. It is raised to two, because one is reserved for urgent jobs. */
   constructor(size: number, idleMs: number = APPLICATION_IDLE_MS) {
@@ -243,7 +244,7 @@ export class NodeHelpers implements Helpers {
         input,
         cancellation,
         urgent,
-        isAwaited,
+        isAwaited: isAwaited && this.#mayExceedLimit,
         service,
         reject,
         answer: (question) => call.answer(question),
@@ -271,6 +272,10 @@ export class NodeHelpers implements Helpers {
   async profile(order: ProfileOrder): Promise<readonly (ThreadProfile | undefined)[]> {
     const profiles = await Promise.all(this.#helpers.map((helper) => helper.profile(order)));
     return profiles.map((profile, i) => profile && { ...profile, thread: `${profile.thread}-${i + 1}` });
+  }
+
+  stayWithinLimit(): void {
+    this.#mayExceedLimit = false;
   }
 
   collectGarbage(): void {

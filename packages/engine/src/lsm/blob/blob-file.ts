@@ -40,6 +40,10 @@ export class BlobValue extends CacheEntry {
     this.buffer = buffer;
   }
 
+  override get isValue(): boolean {
+    return true;
+  }
+
   drop(): void {
     if (this.file.values.get(this.offset) === this) this.file.values.delete(this.offset);
     if (this.buffer !== undefined) this.pool?.leave(this.buffer);

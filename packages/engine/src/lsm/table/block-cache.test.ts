@@ -49,3 +49,23 @@ it('block cache: exceeds its capacity only for pinned entries, which it never ev
     assert.ok(cache.usedBytes <= 20 || entries.every(({ pins }) => pins > 0));
   }
 });
+
+it('block cache: a value that is large for the cache evicts nothing, and leaves when it is unpinned', () => {
+  class Value extends Entry {
+    override get isValue(): boolean {
+      return true;
+    }
+  }
+  const cache = new BlockCache(100);
+  const blocks = Array.from({ length: 90 }, () => insert(cache));
+  const values = [new Value(60), new Value(60)];
+  for (const value of values) {
+    value.pins = 1;
+    cache.insert(value);
+  }
+  assert.equal(cache.usedBytes, 210);
+  for (const value of values) value.pins = 0;
+  cache.shrink();
+  assert.deepEqual([cache.usedBytes, ...values.map(({ drops }) => drops)], [90, 1, 1]);
+  assert.ok(blocks.every(({ drops }) => drops === 0));
+});

@@ -16,7 +16,7 @@ export abstract class CacheEntry {
   idleRounds = 0;
   /** The number of operations that must find this entry when they retry after a miss. */
   pins = 0;
-  /** The position in the ring, or -1 if the entry is not cached. */
+  /** The position in the ring, {@link OVERSIZED}, or -1 if the entry is not cached. */
   slot = -1;
 
   constructor(sizeBytes: number, graceRounds = 0) {
@@ -26,6 +26,11 @@ export abstract class CacheEntry {
 
   /** Whether the entry counts against the cache's share for bloom filters. */
   get isFilter(): boolean {
+    return false;
+  }
+
+  /** Whether the entry is a single value, which is cheaper to load again than the blocks that it would evict. */
+  get isValue(): boolean {
     return false;
   }
 
@@ -40,6 +45,10 @@ const FULL_SHARE = 15 / 16;
  */
 const FILTERS_SHARE = 1 / 2;
 
+/** A value above this share of the capacity evicts nothing, and is kept only while it is pinned. */
+const VALUE_SHARE_MAX = 1 / 4;
+const OVERSIZED = -2;
+
 /** Smaller values stay in their blocks. A reader may hold one block of each of 40 sorted runs. */
 export const DETACHED_BYTES_MIN: number = 128 * 1024;
 
@@ -48,6 +57,8 @@ export class BlockCache {
   readonly detachedBytesMin: number;
   #capacityBytes: number;
   readonly #ring: CacheEntry[] = [];
+  readonly #oversized = new Set<CacheEntry>();
+  #oversizedBytes = 0;
   #hand = 0;
   #usedBytes = 0;
   #filterBytes = 0;
@@ -77,20 +88,27 @@ export class BlockCache {
   }
 
   get usedBytes(): number {
-    return this.#usedBytes;
+    return this.#usedBytes + this.#oversizedBytes;
   }
 
   insert(entry: CacheEntry): void {
     assert(entry.slot === -1, 'an entry is inserted once');
-    entry.slot = this.#ring.length;
-    this.#ring.push(entry);
-    this.#usedBytes += entry.sizeBytes;
-    if (entry.isFilter) this.#filterBytes += entry.sizeBytes;
+    if (entry.sizeBytes > this.#capacityBytes * VALUE_SHARE_MAX && entry.isValue) {
+      entry.slot = OVERSIZED;
+      this.#oversized.add(entry);
+      this.#oversizedBytes += entry.sizeBytes;
+    } else {
+      entry.slot = this.#ring.length;
+      this.#ring.push(entry);
+      this.#usedBytes += entry.sizeBytes;
+      if (entry.isFilter) this.#filterBytes += entry.sizeBytes;
+    }
     this.shrink();
   }
 
   /** Evicts down to the budget as far as pins allow. */
   shrink(): void {
+    if (this.#oversizedBytes > 0) for (const entry of this.#oversized) if (entry.pins === 0) this.remove(entry);
     let pinnedInRow = 0;
     while (this.#usedBytes > this.#capacityBytes && pinnedInRow < this.#ring.length) {
       if (this.#hand >= this.#ring.length) this.#hand = 0;
@@ -110,14 +128,19 @@ export class BlockCache {
 
   remove(entry: CacheEntry): void {
     if (entry.slot === -1) return;
-    const moved = this.#ring.pop() as CacheEntry;
-    if (moved !== entry) {
-      this.#ring[entry.slot] = moved;
-      moved.slot = entry.slot;
+    if (entry.slot === OVERSIZED) {
+      this.#oversized.delete(entry);
+      this.#oversizedBytes -= entry.sizeBytes;
+    } else {
+      const moved = this.#ring.pop() as CacheEntry;
+      if (moved !== entry) {
+        this.#ring[entry.slot] = moved;
+        moved.slot = entry.slot;
+      }
+      this.#usedBytes -= entry.sizeBytes;
+      if (entry.isFilter) this.#filterBytes -= entry.sizeBytes;
     }
     entry.slot = -1;
-    this.#usedBytes -= entry.sizeBytes;
-    if (entry.isFilter) this.#filterBytes -= entry.sizeBytes;
     entry.drop();
   }
 }

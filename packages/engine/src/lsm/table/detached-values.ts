@@ -7,7 +7,7 @@
  *
  *     reference = 0xff, block number, offset in the block (varints), path of the SST file
  */
-import { fromUtf8, utf8 } from '@tessera/base';
+import { fromUtf8, utf8, viewOf } from '@tessera/base';
 import { ByteReader, ByteWriter, KIND_BLOB, KIND_PUT, TRAILER_BYTES } from '../common/coding.ts';
 import type { BlockBufferPool } from './block-buffer-pool.ts';
 import { type BlockCache, CacheEntry } from './block-cache.ts';
@@ -18,6 +18,8 @@ import { BlockBuilder } from './table-format.ts';
 /** No stored blob index begins with this byte. */
 export const DETACHED_TYPE = 0xff;
 const RESTART_INTERVAL = 16;
+/** The rest of a block is small, but loading it again means reading its values. */
+const GRACE_ROUNDS = 8;
 /** Blocks are smaller than this. */
 const OFFSETS_PER_BLOCK = 2 ** 31;
 
@@ -40,6 +42,10 @@ class DetachedValue extends CacheEntry implements CachedValue {
     this.table = table;
     this.id = id;
     this.value = value;
+  }
+
+  override get isValue(): boolean {
+    return true;
   }
 
   drop(): void {
@@ -108,7 +114,8 @@ export function detachValues(
     found?.(id, value);
     cache.insert(value);
   }
-  return new DataBlock(table, ordinal, copyOf(builder.out.bytes, 0, builder.out.length));
+  const rest = copyOf(builder.out.bytes, 0, builder.out.length);
+  return new DataBlock(table, ordinal, rest, rest.length, viewOf(rest), GRACE_ROUNDS);
 }
 
 /** The `slice` of a Buffer would not copy. */

@@ -100,8 +100,15 @@ export class DataBlock extends CacheEntry {
   pool: BlockBufferPool | undefined;
 
   /** The block is the first `length` bytes. */
-  constructor(table: Table, ordinal: number, bytes: Uint8Array, length = bytes.length, view = viewOf(bytes)) {
-    super(length + 256);
+  constructor(
+    table: Table,
+    ordinal: number,
+    bytes: Uint8Array,
+    length = bytes.length,
+    view = viewOf(bytes),
+    graceRounds = 0,
+  ) {
+    super(length + 256, graceRounds);
     this.table = table;
     this.ordinal = ordinal;
     this.bytes = bytes;

@@ -11,6 +11,9 @@ import type { OnlineConfig } from '../../config/online-config.ts';
 import { type Caches, MemoryGuard } from './memory-guard.ts';
 import { described, divideMemory, type MemoryParts, type MemoryPlan } from './memory-plan.ts';
 
+/** With large values, a backup and a compaction together take about half of a budget of this size. */
+const FURTHER_THREAD_BUDGET_BYTES = 256 * 1024 * 1024;
+
 /** The components that have caches. */
 interface Consumers {
   readonly engine: KvEngine;
@@ -50,6 +53,7 @@ export function guardMemory(
   log: Logger,
 ): MemoryGuard | undefined {
   if (memory === undefined || plan === undefined) return undefined;
+  if (budget.limitBytes < FURTHER_THREAD_BUDGET_BYTES) helpers.stayWithinLimit?.();
   const guard = new MemoryGuard({
     clock,
     memory,
