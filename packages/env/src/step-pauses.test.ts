@@ -3,8 +3,8 @@ import { test } from 'node:test';
 import { ManualClock } from './memory/index.ts';
 import { pauseBetweenSteps, withStepPauses } from './step-pauses.ts';
 
-/** Returns the steps of 1 ms that each job runs in the last of several iterations with `otherMs` of other work. */
-async function stepsPerIteration(jobs: number, otherMs: number): Promise<number[]> {
+/** Returns the steps of 1 ms that each job runs in the last `counted` of 20 iterations with `otherMs` of other work. */
+async function stepsPerIteration(jobs: number, otherMs: number, counted = 1): Promise<number[]> {
   const clock = new ManualClock(0);
   const deferred: (() => void)[] = [];
   const tasks = withStepPauses(clock, (task) => void deferred.push(task));
@@ -18,7 +18,7 @@ async function stepsPerIteration(jobs: number, otherMs: number): Promise<number[
   };
   for (const i of steps.keys()) void job(i);
   for (let i = 0; i < 20; i++) {
-    steps.fill(0);
+    if (i <= 20 - counted) steps.fill(0);
     clock.advance(otherMs);
     for (const task of deferred.splice(0)) task();
     await new Promise(setImmediate);
@@ -39,4 +39,13 @@ test('step pauses: jobs share a quarter of the time of other work, up to a limit
 test('step pauses: many jobs do not lengthen the slice by waiting for each other', async () => {
   const total = (await stepsPerIteration(16, 0.1)).reduce((sum, steps) => sum + steps);
   assert.ok(total <= 16 * 1.25 + 1, `${total}`);
+});
+
+test('step pauses: an iteration is short however many jobs there are, and they take turns', async () => {
+  for (const otherMs of [0.1, 5000]) {
+    const total = (await stepsPerIteration(2000, otherMs)).reduce((sum, steps) => sum + steps);
+    assert.ok(total >= 16 && total <= 40, `${total}`);
+    const steps = await stepsPerIteration(100, otherMs, 20);
+    assert.ok(Math.min(...steps) > 0 && Math.max(...steps) - Math.min(...steps) <= 1, `${steps}`);
+  }
 });

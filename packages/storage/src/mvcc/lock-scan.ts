@@ -13,8 +13,8 @@ export interface LockedKey<Lock extends AnyLock = AnyLock> {
   readonly lock: Lock;
 }
 
-/** The maximum number of locks that a command examines per event-loop iteration: a millisecond or two of work. */
-export const LOCKS_PER_ITERATION = 2048;
+/** The maximum number of locks that a command examines in one step. Hundreds of first steps can share an iteration. */
+export const LOCKS_EXAMINED_PER_STEP = 256;
 
 export interface LockScan {
   /** A shared lock includes only the holders that match the filter. */
@@ -46,16 +46,17 @@ export function scanLocks(
   let count = 0;
   let passed: Uint8Array | undefined;
   for (let looks = 0; stored.valid || inMemory !== undefined; looks++) {
-    if (passed !== undefined && looks >= examinedMax) return { locks, hasMore: true, passed };
+    if (passed !== undefined) return { locks, hasMore: true, passed };
     const order = inMemory === undefined ? -1 : stored.valid ? compareBytes(stored.key(), inMemory.key) : 1;
-    const candidate = order > 0 && inMemory !== undefined ? inMemory : storedLock(stored);
+    const candidate = order > 0 ? inMemory : storedLock(stored, filter);
+    if (looks + 1 >= examinedMax) passed = candidate?.key ?? copyBytes(stored.key());
     if (order <= 0) {
       stored.next();
       reader.stats.locks++;
     }
     if (order >= 0) inMemory = nextOf(memory);
+    if (candidate === undefined) continue;
     const { key, lock } = candidate;
-    passed = key;
     if (lock.kind === 'shared') {
       const wanted = lock.filter(filter);
       if (wanted.size === 0) continue;
@@ -76,7 +77,10 @@ function nextOf(memory: Iterator<readonly [Uint8Array, LockRecord]> | undefined)
   return next === undefined || next.done === true ? undefined : { key: next.value[0], lock: next.value[1] };
 }
 
-function storedLock(cursor: EngineIterator): LockedKey {
+/** Returns undefined for a lock that the filter rejects. Copying costs several times as much as decoding. */
+function storedLock(cursor: EngineIterator, filter: (lock: LockRecord) => boolean): LockedKey | undefined {
+  const borrowed = decodeLock(cursor.value());
+  if (borrowed.kind !== 'shared' && !filter(borrowed)) return undefined;
   return { key: copyBytes(cursor.key()), lock: decodeLock(copyBytes(cursor.value())) };
 }
 

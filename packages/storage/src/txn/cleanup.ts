@@ -2,7 +2,7 @@
 import { physicalMsOf, txnDataKey, userKeyOfDataKey } from '@tessera/codec';
 import type * as kvrpcpb from '@tessera/proto/kvrpcpb';
 import { keyIsLocked } from '../mvcc/lock-info.ts';
-import { LOCKS_PER_ITERATION, scanLocks } from '../mvcc/lock-scan.ts';
+import { LOCKS_EXAMINED_PER_STEP, scanLocks } from '../mvcc/lock-scan.ts';
 import { fail, keyErrorOf, MvccFailure } from '../mvcc/mvcc-error.ts';
 import type { MvccReader } from '../mvcc/mvcc-reader.ts';
 import { KeySteps } from './key-steps.ts';
@@ -155,7 +155,7 @@ export function pessimisticLocksOf(
     end,
     SCAN_STEP_LOCKS,
     (lock) => lock.kind === 'pessimistic' && lock.startTs === startTs && lock.forUpdateTs <= forUpdateTs,
-    LOCKS_PER_ITERATION,
+    LOCKS_EXAMINED_PER_STEP,
   );
   const keys = locks.map(({ key }) => key);
   return { keys, next: hasMore ? (passed ?? keys.at(-1)) : undefined };

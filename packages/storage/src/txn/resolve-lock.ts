@@ -10,7 +10,7 @@ import { type LockRecord, txnDataKey, userKeyOfDataKey } from '@tessera/codec';
 import * as kvrpcpb from '@tessera/proto/kvrpcpb';
 import type { ResponseSize } from '../common/response-limit.ts';
 import { lockInfo, lockInfoBytes } from '../mvcc/lock-info.ts';
-import { LOCKS_PER_ITERATION, type LockedKey, locksOfTransactions, scanLocks } from '../mvcc/lock-scan.ts';
+import { LOCKS_EXAMINED_PER_STEP, type LockedKey, locksOfTransactions, scanLocks } from '../mvcc/lock-scan.ts';
 import { fail, keyErrorOf, type MvccFailure } from '../mvcc/mvcc-error.ts';
 import type { MvccReader } from '../mvcc/mvcc-reader.ts';
 import { cleanupKey, SCAN_STEP_LOCKS } from './cleanup.ts';
@@ -105,7 +105,7 @@ export function locksToResolve(
   end: Uint8Array | undefined,
 ): LocksToResolve {
   const isWanted = (lock: LockRecord): boolean => statuses.has(lock.startTs);
-  const { locks, hasMore, passed } = scanLocks(reader, from, end, SCAN_STEP_LOCKS, isWanted, LOCKS_PER_ITERATION);
+  const { locks, hasMore, passed } = scanLocks(reader, from, end, SCAN_STEP_LOCKS, isWanted, LOCKS_EXAMINED_PER_STEP);
   return { locks: locksOfTransactions(locks), next: hasMore ? (passed ?? locks.at(-1)?.key) : undefined };
 }
 
