@@ -57,6 +57,8 @@ interface LockContext {
 export class LockResolver {
   readonly #context: LockContext;
   readonly #ended = new Map<string, TxnStatus & { kind: 'ended' }>();
+  /** The transactions that are being resolved in the background in a whole region, as `startTs/regionId`. */
+  readonly #resolvingRegions = new Set<string>();
 
   constructor(context: LockContext) {
     this.#context = context;
@@ -109,10 +111,25 @@ export class LockResolver {
       }
       if (status.commitTs > 0n && status.commitTs <= readTs) marks.committed(lock.startTs);
       else marks.resolved(lock.startTs);
-      const own = this.#context.operation('resolve lock', {});
-      await this.#context.background.run('resolve lock', () => this.#clear(group, status, own));
+      await this.#context.background.run('resolve lock', () => this.#clearOnce(group, status));
     }
     return waitMs;
+  }
+
+  /** Many readers meet the same transaction, and each request for a region makes its store scan all locks there. */
+  async #clearOnce(locks: readonly Lock[], status: TxnStatus & { kind: 'ended' }): Promise<void> {
+    const { router, keys } = this.#context;
+    const { key, startTs, txnSize, isPessimistic } = locks[0] as Lock;
+    const isWholeRegion = txnSize >= BIG_TXN_KEYS && !isPessimistic;
+    const region = isWholeRegion ? router.map.region({ key: keys.regionKey(key) }) : undefined;
+    const id = `${startTs}/${region?.id}`;
+    if (this.#resolvingRegions.has(id)) return;
+    if (region !== undefined) this.#resolvingRegions.add(id);
+    try {
+      await this.#clear(locks, status, this.#context.operation('resolve lock', {}));
+    } finally {
+      this.#resolvingRegions.delete(id);
+    }
   }
 
   /** Determines the outcome of one of this client's own commits. If it is still undecided, this call decides it. */

@@ -52,6 +52,27 @@ test('locks: a reader pushes the commit timestamp of a live transaction and read
   await cluster.stop();
 });
 
+test('locks: concurrent readers ask once to resolve a large transaction in a region', async () => {
+  const cluster = await TestCluster.start();
+  const keys = Array.from({ length: 40 }, (_, i) => `k${i}`);
+  const [dying, reader] = [await cluster.client(), await cluster.client()];
+  await stuck(cluster, dying, keys);
+  void dying.close();
+  let resolves = 0;
+  cluster.inject = ({ kind }) => {
+    if (kind !== 'resolveLock') return undefined;
+    resolves++;
+    return 'silent';
+  };
+  cluster.env.clock.advance(30_000);
+  const snapshot = await cluster.until(reader.snapshot());
+  const values = await cluster.until(Promise.all(keys.slice(1).map((key) => snapshot.get(key))));
+  assert.ok(values.every((value) => value === undefined));
+  await cluster.settle();
+  assert.equal(resolves, 1);
+  await cluster.stop();
+});
+
 test('locks: the pushed transaction commits later than the read, with another timestamp', async () => {
   const cluster = await TestCluster.start();
   const client = await cluster.client();
