@@ -30,7 +30,15 @@ import {
 } from '../routing/fan-out.ts';
 import type { Heartbeat } from './heartbeat.ts';
 import { type CommitTsTooSmall, type Lock, Locked, turnTaken } from './key-errors.ts';
-import { leavesLock, lockTtlMs, MUTATION, type Mutation, RENEWED_FROM_BYTES, SHORTEST_TTL_MS } from './mutations.ts';
+import {
+  leavesLock,
+  lockTtlMs,
+  MANAGED_TTL_MS,
+  MUTATION,
+  type Mutation,
+  RENEWED_FROM_BYTES,
+  SHORTEST_TTL_MS,
+} from './mutations.ts';
 import type { Operation } from './operation.ts';
 import { contendedKeyOf, removeTicketLock } from './turn-ticket.ts';
 import type { Turn } from './turns.ts';
@@ -198,10 +206,11 @@ export class Committer {
   // First phase
 
   async #prewrite(): Promise<Prewritten[]> {
-    const { mutations, primary, heartbeat } = this.#plan;
+    const { mutations } = this.#plan;
     const { limits } = this.#operation;
     const whole = this.#singleRequestTarget();
     if (whole !== undefined) {
+      if (!this.#onePc) this.#keepAlive();
       const output = await this.#prewritePiece(mutations, whole, limits);
       if (output !== MOVED) return [output];
     }
@@ -218,8 +227,15 @@ export class Committer {
       },
     };
     const pieces = await counted.cut(mutations, limits);
-    if (this.#sizeBytes >= RENEWED_FROM_BYTES) heartbeat.start(primary);
+    this.#keepAlive();
     return await runPieces(counted, pieces, limits);
+  }
+
+  /** On an overloaded store, even a small commit outlasts its TTL, and readers would roll back every attempt. */
+  #keepAlive(): void {
+    const { heartbeat, primary, validate } = this.#plan;
+    if (this.#sizeBytes >= RENEWED_FROM_BYTES) heartbeat.start(primary);
+    else if (validate === undefined) heartbeat.start(primary, MANAGED_TTL_MS, SHORTEST_TTL_MS);
   }
 
   /** Returns the location of a single request for all mutations, if one cached region has them and they fit. */

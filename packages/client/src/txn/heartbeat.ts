@@ -25,14 +25,14 @@ export class Heartbeat {
     this.#startTs = startTs;
   }
 
-  /** Starts the heartbeats for `primary`, which is locked or being locked. It is idempotent. */
-  start(primary: Uint8Array, ttlMs = MANAGED_TTL_MS): void {
+  /** Starts the heartbeats for `primary`, which is locked or being locked with `firstTtlMs`. It is idempotent. */
+  start(primary: Uint8Array, ttlMs = MANAGED_TTL_MS, firstTtlMs = ttlMs): void {
     if (this.#primary !== undefined) return;
     this.#primary = primary;
     this.#ttlMs = ttlMs;
     this.#hasSeenLock = false;
     this.#confirmedAgeMs = this.#context.core.clock.ageMs(this.#startTs);
-    this.#arm();
+    this.#arm(firstTtlMs);
   }
 
   stop(): void {
@@ -42,8 +42,8 @@ export class Heartbeat {
   }
 
   /** The interval is half of the TTL, so that one heartbeat may be lost. */
-  #arm(): void {
-    this.#timer = this.#context.env.clock.setTimer(this.#ttlMs / 2, () => {
+  #arm(ttlMs = this.#ttlMs): void {
+    this.#timer = this.#context.env.clock.setTimer(ttlMs / 2, () => {
       this.#timer = undefined;
       void this.#context.background.run('heartbeat', () => this.#beat());
     });

@@ -162,6 +162,26 @@ test('locks: heartbeats that overtake a delayed prewrite go on, and keep its loc
   await cluster.stop();
 });
 
+for (const keys of [['a'], ['a', 'c']]) {
+  test(`locks: a small commit of ${keys.length} keys that takes longer than its TTL is not rolled back`, async () => {
+    const cluster = await TestCluster.start({ txnSplits: ['b'] });
+    const [writer, reader] = [await cluster.client(), await cluster.client()];
+    await writer.snapshot().then((snapshot) => snapshot.batchGet(keys));
+    cluster.inject = ({ kind }) =>
+      kind === 'commit' ? { message: 'held', serverIsBusy: { reason: 'held' } } : undefined;
+    const commit = put(writer, Object.fromEntries(keys.map((key) => [key, 'new'])), TWO_PHASES);
+    for (let i = 0; i < 10; i++) {
+      await cluster.settle();
+      cluster.env.clock.advance(1000);
+    }
+    assert.equal(await cluster.until((await reader.snapshot()).get('a')), undefined);
+    cluster.inject = () => undefined;
+    await cluster.until(commit);
+    assert.equal(text(await (await reader.snapshot()).get('a')), 'new');
+    await cluster.stop();
+  });
+}
+
 test('locks: a lock that was committed after the snapshot is not visible', async () => {
   const cluster = await TestCluster.start({ txnSplits: ['b'] });
   const [writer, reader] = [await cluster.client(), await cluster.client()];

@@ -65,7 +65,7 @@ export const MANAGED_TTL_MS = 20_000;
 export const SHORTEST_TTL_MS = 3000;
 const TTL_MS_PER_ROOT_MIB = 6000;
 const MIB = 1024 * 1024;
-/** Transactions of at least this size send heartbeats during the prewrite. */
+/** Transactions of at least this size start with the TTL that heartbeats maintain. */
 export const RENEWED_FROM_BYTES = MIB;
 
 /** Returns the TTL of optimistic locks. It counts from the start timestamp, and covers the rest of the commit. */
