@@ -19,7 +19,7 @@ import {
 
 const V1 = '/pd/api/v1';
 /** A firewall may hide the status ports, which must not delay a command for long. */
-export const STATUS_TIMEOUT_MS = 2000;
+const STATUS_TIMEOUT_MS = 2000;
 
 /** PD rejected the request. The message is PD's own. */
 class RefusedError extends TesseraError {
