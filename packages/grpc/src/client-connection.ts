@@ -180,7 +180,7 @@ export class ClientConnection extends Connection {
     const { keepaliveMs, keepaliveTimeoutMs } = this.#client;
     if (this.#pingedMs > this.lastReadMs) {
       if (++this.#checksSincePing < KEEPALIVE_CHECKS) this.#watch(keepaliveTimeoutMs / KEEPALIVE_CHECKS);
-      else this.host.tasks.defer(() => this.#giveUpUnlessRead());
+      else this.host.runLater({ runDeferred: () => this.#giveUpUnlessRead() });
     } else if (nowMs - this.lastReadMs >= keepaliveMs * (1 - KEEPALIVE_SLACK)) {
       this.#pingedMs = nowMs;
       this.writePing(KEEPALIVE_PING);
