@@ -234,6 +234,18 @@ export const CONDITIONS: Readonly<Record<string, Condition>> = {
       await cluster.sleep(9 * MINUTE);
     },
   },
+  'large-region': {
+    alerts: ['TiKV_approximate_region_size'],
+    pdConfig: { 'replication.max-replicas': 1 },
+    storeConfig: { 'coprocessor.region-split-size': '4GiB' },
+    async cause(cluster) {
+      // A region's size is measured after compression, so the value is random.
+      const value = noise(GIB / 1024);
+      for (let i = 0; i < 1100; i++) await cluster.put(keyOf(i), value);
+      cluster.repeat(1000, () => cluster.put(keyOf(0)));
+      await cluster.sleep(4 * MINUTE);
+    },
+  },
   corruption: {
     alerts: ['TiKV_critical_error'],
     storeConfig: SMALL_MEMTABLES,
