@@ -17,7 +17,7 @@ async function json(f: Fixture, path: string): Promise<Json> {
 
 test('http: before bootstrap, cluster routes fail and the other routes work', async () => {
   const f = await Fixture.start();
-  for (const path of ['stores', 'store/1', 'regions', 'region/id/2', 'cluster']) {
+  for (const path of ['stores', 'store/1', 'regions', 'region/id/2']) {
     const { status, json: text } = await f.http(`${V1}/${path}`);
     assert.equal(status, 500, path);
     assert.match(String(text), /^\[PD:cluster:ErrNotBootstrapped\]/);
@@ -27,6 +27,7 @@ test('http: before bootstrap, cluster routes fail and the other routes work', as
     `${V1}/status`,
     `${V1}/health`,
     `${V1}/config`,
+    `${V1}/cluster`,
     `${V1}/cluster/status`,
     '/health',
   ]) {

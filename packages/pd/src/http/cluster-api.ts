@@ -30,10 +30,11 @@ export function orThrow<T>(value: T | Failure): T {
 
 export function registerClusterApi(router: Router, pd: PdContext): void {
   const { cluster } = pd;
-  router.on('GET', `${V1}/cluster`, () => {
-    needCluster(pd);
-    return { id: pd.clusterId, max_peer_count: cluster.record?.maxPeerCount };
-  });
+  // TiDB Operator creates no store until this route responds, so it must not wait for the bootstrap.
+  router.on('GET', `${V1}/cluster`, () => ({
+    id: pd.clusterId,
+    max_peer_count: pd.settings.current['replication.max-replicas'],
+  }));
   router.on('GET', `${V1}/cluster/status`, () => {
     const ns = cluster.bootstrapTimeNs;
     return {
