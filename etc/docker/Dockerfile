@@ -7,12 +7,14 @@ RUN apt-get update \
  && apt-get install --yes --no-install-recommends bind9-dnsutils ca-certificates curl wget \
  && rm -rf /var/lib/apt/lists/* \
  && ln -sf bash /bin/sh
+# TiDB Operator 1.x mounts its start script over /usr/local/bin, so the servers must need nothing from that directory.
+RUN [ -e /usr/bin/node ] || cp /usr/local/bin/node /usr/bin/node
 ARG PACKAGE
 COPY ${PACKAGE} /tmp/tessera.tgz
 RUN npm install --global --omit=dev --no-audit --no-fund /tmp/tessera.tgz \
  && rm /tmp/tessera.tgz \
- && ln -s "$(command -v tessera)" /tikv-server \
- && ln -s "$(command -v tessera)" /pd-server \
+ && main="$(readlink -f "$(command -v tessera)")" \
+ && for link in /tikv-server /pd-server /usr/bin/tessera; do ln -sf "$main" $link; done \
  && install -d -o node -g node /data
 USER node
 VOLUME /data

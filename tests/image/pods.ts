@@ -94,8 +94,8 @@ export class Pods implements AsyncDisposable {
       const source = join(bundle, 'files', path);
       mkdirSync(source, { recursive: true });
       for (const [file, text] of Object.entries(contents)) writeFileSync(join(source, file), text);
-      // The mount of a directory would hide the image's programs in it.
-      for (const file of Object.keys(contents)) spec.mounts.push(bind(join(path, file), join(source, file), 'ro'));
+      // As the volume of a ConfigMap does, the mount hides the image's own files in this directory.
+      spec.mounts.push(bind(path, source, 'ro'));
     }
     const variables = Object.entries({ HOSTNAME: name, ...env }).map((pair) => pair.join('='));
     spec.hostname = name;
