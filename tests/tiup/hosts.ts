@@ -35,7 +35,7 @@ start() {
   ! runs supervisor || return 0
   user=$(value User)
   setsid bash -c "while :; do
-    setsid setpriv --reuid $user --regid $user --init-groups env HOME=/nonexistent $(value ExecStart) &
+    setsid setpriv --reuid $user --regid $user --init-groups env HOME=/nonexistent TMPDIR=/var/lib/tmp $(value ExecStart) &
     echo \\$! >$state.pid; wait; sleep 15
   done" </dev/null >>$state.log 2>&1 &
   echo $! >$state.supervisor
@@ -97,7 +97,9 @@ export class Hosts implements AsyncDisposable {
       ip link set tester master lan up`);
     execFileSync('sh', ['-ec', 'ip address add 10.0.0.99/24 dev eth0; ip link set eth0 up']);
     const homes = `mount -t tmpfs tmpfs /home; mkdir -p /etc/sudoers.d; sed -i '1s|:/root:|:/home:|' /etc/passwd`;
-    for (const host of HOSTS) await machines.run(`${homes}\n${installing(ON_HOSTS)}`, host);
+    // TiKV locks its port in the temporary directory, and the machines share /tmp.
+    const temporary = 'mkdir -m 1777 /var/lib/tmp';
+    for (const host of HOSTS) await machines.run(`${homes}\n${temporary}\n${installing(ON_HOSTS)}`, host);
     // TiUP takes some paths from the user's entry instead of HOME.
     await machines.run(
       `mkdir admin; mount --bind . /home; sed -i '1s|:/root:|:/home/admin:|' /etc/passwd\n${installing(ON_WORKSTATION)}`,

@@ -18,6 +18,14 @@ const CHANGES: readonly (readonly [string | RegExp, string])[] = [
   [`${VERSIONS[0]} --os`, `${VERSIONS.join(' ')} --os`],
 ];
 
+/** The machines share their memory and disk, and cannot raise the limit of file descriptors as TiUP's units do. */
+const TIKV_SETTINGS = [
+  'storage.block-cache.capacity: 1GiB',
+  'storage.reserve-space: 0KiB',
+  'rocksdb.max-open-files: 4096',
+  'raftdb.max-open-files: 1024',
+];
+
 /** Returns the page's first block that contains `marker`. */
 function block(marker: string): string {
   const blocks = [...readText('docs/operations/tiup.md').matchAll(/^```\w+\n(.*?)^```/gms)];
@@ -165,7 +173,9 @@ export const MOVE: readonly Step[] = [
   {
     name: 'deploy TiKV',
     async run(run) {
-      const topology = block('global:').replace(/^.*(component_sources|20161|monitoring_servers|rule_dir).*\n/gm, '');
+      const topology = block('global:')
+        .replace(/^.*(component_sources|20161|monitoring_servers|rule_dir).*\n/gm, '')
+        .replace('  tikv:\n', `$&${TIKV_SETTINGS.map((setting) => `    ${setting}\n`).join('')}`);
       await run.hosts.run(`${saved('topology.yaml', topology)}${lines('cluster deploy').slice(2, 4).join('\n')}`);
       await startLoad(run);
     },
@@ -174,7 +184,7 @@ export const MOVE: readonly Step[] = [
     name: 'replace the stores',
     async run(run) {
       const { hosts, hasTikv } = run;
-      const [prepare = '', scaleOut = '', migrate = '', ...removal] = lines('migrate prepare');
+      const [prepare = '', scaleOut = '', migrate = '', display = ''] = lines('migrate prepare');
       await hosts.run(saved('stores.yaml', block('20181, source')) + (hasTikv ? `${prepare}\n` : '') + scaleOut);
       if (hasTikv) await hosts.run(migrate);
       else {
@@ -185,7 +195,8 @@ export const MOVE: readonly Step[] = [
         }
         await untilRemoved(/:20160$/);
       }
-      await hosts.run(removal.join('\n'));
+      assert.equal((await hosts.run(display)).match(/^\S+:20160 .* Tombstone /gm)?.length, 3);
+      await hosts.run(block('--force'));
       await assertAllUp(run, 7);
     },
   },
