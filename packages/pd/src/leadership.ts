@@ -3,7 +3,7 @@
  * the leader: a follower forwards them, and a leader holds them until its lease is confirmed.
  */
 import { describeError, must } from '@tessera/base';
-import type { HttpResponse } from '@tessera/env';
+import { type HttpResponse, sleep } from '@tessera/env';
 import { type MethodEntry, type ServerCall, Status } from '@tessera/grpc';
 import { Scope } from './common/scope.ts';
 import type { MemberContext } from './context.ts';
@@ -12,6 +12,10 @@ import { createMemberApi } from './http/member-router.ts';
 import { type Leading, type MemberParts, startLeading } from './leading.ts';
 import type { Forwarding } from './members/forwarding.ts';
 import type { Router, UserRequest } from './port/router.ts';
+
+/** The maximum time that an HTTP request waits for an elected member to start as the leader, as in TiKV PD. */
+const START_WAIT_MS = 3000;
+const START_POLL_MS = 20;
 
 export class Leadership {
   readonly #parts: MemberParts;
@@ -119,7 +123,18 @@ export class Leadership {
     return { kind: 'unary', handler };
   }
 
+  /** Whether this member is elected, and therefore named as the leader, but does not serve yet. */
+  get #isStarting(): boolean {
+    return this.#leading === undefined && this.#parts.group.log.raft.isLeader && !this.#closed;
+  }
+
   async http(request: UserRequest): Promise<HttpResponse> {
+    if (this.#isStarting && this.#ownHttp?.serves(request, true) === false) {
+      // TiUP cannot repeat the request that it sends as soon as the leader has changed.
+      const { clock } = this.#parts.env;
+      const untilMs = clock.monotonicMs() + START_WAIT_MS;
+      while (this.#isStarting && clock.monotonicMs() < untilMs) await sleep(clock, START_POLL_MS);
+    }
     const leading = this.#leading;
     const { lease } = this.#parts.group.log;
     const leads =

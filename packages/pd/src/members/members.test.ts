@@ -1,6 +1,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { setImmediate as nextIteration } from 'node:timers/promises';
 import { fromUtf8, utf8 } from '@tessera/base';
+import { sleep } from '@tessera/env';
 import { MemoryDisk } from '@tessera/env/memory';
 import { Status } from '@tessera/grpc';
 import * as etcd from '@tessera/proto/etcdserverpb';
@@ -133,6 +135,39 @@ test('members: a leader keeps allocating timestamps if its leadership transfer i
   await trio.pass(4000);
   assert.ok((await trio.timestamp(await trio.leader(leader))) > before);
   await trio.close();
+});
+
+test('members: an HTTP request succeeds as soon as any member names the new leader', async (t) => {
+  const trio = new Trio();
+  t.after(() => trio.close());
+  // With slow syncs, a new leader takes a while to start.
+  for (const i of [0, 1, 2]) {
+    const disk = new MemoryDisk({ clock: trio.clock });
+    const open = disk.open.bind(disk);
+    disk.open = async (path, mode) => {
+      const file = await open(path, mode);
+      const sync = file.sync.bind(file);
+      return Object.assign(file, { writeDurably: undefined, sync: () => sleep(trio.clock, 50).then(sync) });
+    };
+    trio.disks[i] = disk;
+  }
+  await trio.start();
+  await trio.pass(1000);
+  const request = (i, path, init = {}) =>
+    trio.network.request(`http://127.0.0.1:${2379 + 10 * i}/pd/api/v1${path}`, init);
+  for (const asked of [0, 1, 2]) {
+    const leader = await trio.leader(0);
+    const successor = Trio.names[(leader + 1) % 3];
+    const transfer = request(leader, `/leader/transfer/${successor}`, { method: 'POST' });
+    // TiUP sends this request once, as soon as the leader has changed.
+    const change = async (i) => {
+      while (!fromUtf8((await request(i, '/leader')).body).includes(`"${successor}"`)) await nextIteration();
+      const { status, body } = await request(i, '/members/name/pd1', { method: 'POST', body: '{"leader-priority":0}' });
+      assert.equal(status, 200, fromUtf8(body));
+    };
+    await trio.during(Promise.all([transfer, change(asked), change((asked + 1) % 3)]));
+    await trio.pass(1000);
+  }
 });
 
 test('members: followers reject calls unless forwarding is requested, and always forward etcd calls', async () => {
