@@ -1,5 +1,5 @@
 /**
- * Runs the commands of docs/operations/kubernetes.md on a Kubernetes cluster with the Helm chart.
+ * Runs the commands of docs/operations/kubernetes.md on a Kubernetes cluster, with the Helm chart and with TiDB Operator 1.x.
  * A client writes all the time, and each step ends with a check that no acknowledged write is lost.
  */
 import assert from 'node:assert/strict';
@@ -48,6 +48,8 @@ export interface Target {
 class Namespace {
   readonly name = `tessera-test-${Date.now().toString(36)}`;
   readonly #kubeconfig: string;
+  /** The number of writes that earlier checks have reported. */
+  #reported = 0;
 
   constructor({ kubeconfig }: Target) {
     this.#kubeconfig = kubeconfig;
@@ -104,6 +106,41 @@ class Namespace {
     const { name } = JSON.parse(await this.run('kubectl exec db-pd-1 -- curl -fsS localhost:2379/pd/api/v1/leader'));
     await this.run(`kubectl delete pod ${pod} ${name} --grace-period=1`);
   }
+
+  /** Starts the pod that writes to four regions until the namespace is deleted. */
+  async startWriter(image: string): Promise<void> {
+    await this.ctl('region split --txn 1 2 3');
+    const env = [{ name: 'NAMESPACE', value: this.name }];
+    // From this directory, Node.js finds the image's globally installed package.
+    const writer = { name: 'writer', image, command: RUN_WRITER, workingDir: '/usr/local/lib', env };
+    const spec = { containers: [writer], restartPolicy: 'Never', terminationGracePeriodSeconds: 1 };
+    await this.create({ apiVersion: 'v1', kind: 'Pod', metadata: { name: 'writer' }, spec });
+    await this.run(`kubectl wait pod/writer --for=condition=Ready --timeout=${WAIT_MS}ms`);
+    await this.ctl('wait');
+  }
+
+  async #writes(): Promise<{ key: string; outcome: string; latencyMs: number }[]> {
+    return ((await this.run('kubectl logs writer')).match(/^\{"key".*\}$/gm) ?? []).map((line) => JSON.parse(line));
+  }
+
+  /** Checks that the writer makes progress, and that all of its acknowledged writes are stored. */
+  async check(step: string): Promise<void> {
+    const acknowledged = async () => (await this.#writes()).filter(({ outcome }) => outcome === 'ok');
+    const before = (await acknowledged()).length;
+    await until('the writer makes progress', WAIT_MS, async () => (await acknowledged()).length > before + 10, POLL_MS);
+    const expected = await acknowledged();
+    const stored = new Set((await this.run('kubectl exec writer --', ...RUN_WRITER, 'read')).split('\n'));
+    assert.deepEqual(
+      expected.filter(({ key }) => !stored.has(key)),
+      [],
+      'acknowledged writes are missing',
+    );
+    const recent = (await this.#writes()).slice(this.#reported);
+    this.#reported += recent.length;
+    const errors = recent.map(({ outcome }) => outcome).filter((outcome) => outcome !== 'ok');
+    const latencyMs = Math.max(...recent.map((write) => write.latencyMs));
+    console.log(`ok ${step}: ${expected.length} writes are intact; the slowest took ${latencyMs} ms; errors:`, errors);
+  }
 }
 
 export async function testChartOnKubelet(target: Target): Promise<void> {
@@ -116,26 +153,6 @@ export async function testChartOnKubelet(target: Target): Promise<void> {
     await space.ready('pd', 3, tag);
     await space.ready('store', stores, tag);
   };
-  const writes = async (): Promise<{ key: string; outcome: string; latencyMs: number }[]> =>
-    ((await space.run('kubectl logs writer')).match(/^\{"key".*\}$/gm) ?? []).map((line) => JSON.parse(line));
-  let reported = 0;
-  const check = async (step: string): Promise<void> => {
-    const acknowledged = async () => (await writes()).filter(({ outcome }) => outcome === 'ok');
-    const before = (await acknowledged()).length;
-    await until('the writer makes progress', WAIT_MS, async () => (await acknowledged()).length > before + 10, POLL_MS);
-    const expected = await acknowledged();
-    const stored = new Set((await space.run('kubectl exec writer --', ...RUN_WRITER, 'read')).split('\n'));
-    assert.deepEqual(
-      expected.filter(({ key }) => !stored.has(key)),
-      [],
-      'acknowledged writes are missing',
-    );
-    const recent = (await writes()).slice(reported);
-    reported += recent.length;
-    const errors = recent.map(({ outcome }) => outcome).filter((outcome) => outcome !== 'ok');
-    const latencyMs = Math.max(...recent.map((write) => write.latencyMs));
-    console.log(`ok ${step}: ${expected.length} writes are intact; the slowest took ${latencyMs} ms; errors:`, errors);
-  };
 
   const values = `image.repository=${repository},image.tag=${first},antiAffinity=preferred,store.minReadySeconds=10`;
   const resources = `pd.resources=${JSON.stringify(PD)},store.resources=${JSON.stringify(STORE)}`;
@@ -143,40 +160,71 @@ export async function testChartOnKubelet(target: Target): Promise<void> {
   await ready(3, first);
   const metrics = await space.run('kubectl exec db-store-0 -- curl -fsS localhost:20180/metrics');
   assert.match(metrics, new RegExp(`^tikv_server_memory_quota_bytes ${0.75 * 2 ** 30}$`, 'm'));
-  await space.ctl('region split --txn 1 2 3');
-  const env = [{ name: 'NAMESPACE', value: space.name }];
-  // From this directory, Node.js finds the image's globally installed package.
-  const writer = {
-    name: 'writer',
-    image: `${repository}:${first}`,
-    command: RUN_WRITER,
-    workingDir: '/usr/local/lib',
-    env,
-  };
-  const spec = { containers: [writer], restartPolicy: 'Never', terminationGracePeriodSeconds: 1 };
-  await space.create({ apiVersion: 'v1', kind: 'Pod', metadata: { name: 'writer' }, spec });
-  await space.run(`kubectl wait pod/writer --for=condition=Ready --timeout=${WAIT_MS}ms`);
-  await space.ctl('wait');
-  await check('helm install');
+  await space.startWriter(`${repository}:${first}`);
+  await space.check('helm install');
 
   await space.killWithPdLeader('db-store-0');
   await ready(3, first);
-  await check('a store and the PD leader were killed');
+  await space.check('a store and the PD leader were killed');
 
   await upgrade(`image.tag=${next}`);
   await ready(3, next);
-  await check('helm upgrade');
+  await space.check('helm upgrade');
 
   await upgrade('store.replicas=4');
   await ready(4, next);
   await space.filled('db-store-3');
-  await check('scale out');
+  await space.check('scale out');
 
   await space.ctl(`store delete ${(await space.store('db-store-3'))?.store.id}`);
   await until('the store is a tombstone', WAIT_MS, async () => !(await space.store('db-store-3')), POLL_MS);
   await upgrade('store.replicas=3');
   await ready(3, next);
   await space.run('kubectl delete pvc data-db-store-3');
-  await check('scale in');
+  await space.check('scale in');
+  await space.run(`kubectl delete namespace ${space.name}`);
+}
+
+/** The Operator must be installed. */
+export async function testOperatorOnKubelet(target: Target): Promise<void> {
+  const { repository, tags } = target;
+  const [first, next] = tags;
+  const space = new Namespace(target);
+  const patch = (spec: object) => space.run('kubectl patch tidbcluster db --type=merge -p', JSON.stringify({ spec }));
+  const ready = async (stores: number, tag: string): Promise<void> => {
+    await space.ready('pd', 3, tag);
+    await space.ready('tikv', stores, tag);
+    await space.run(`kubectl wait tidbcluster/db --for=condition=Ready --timeout=${WAIT_MS}ms`);
+  };
+
+  const servers = ({ requests, limits }: typeof PD) => {
+    return { baseImage: repository, replicas: 3, requests: { ...requests, storage: '10Gi' }, limits, config: {} };
+  };
+  const tikv = { ...servers(STORE), readinessProbe: { type: 'tcp' } };
+  const spec = { version: first, podSecurityContext: { fsGroup: 1000 }, pd: servers(PD), tikv };
+  const metadata = { name: 'db', annotations: { 'tidb.pingcap.com/tikv-min-ready-seconds': '10' } };
+  await space.run(`kubectl create namespace ${space.name}`);
+  await space.create({ apiVersion: 'pingcap.com/v1alpha1', kind: 'TidbCluster', metadata, spec });
+  await ready(3, first);
+  await space.startWriter(`${repository}:${first}`);
+  await space.check('the Operator created the cluster');
+
+  await space.killWithPdLeader('db-tikv-0');
+  await ready(3, first);
+  await space.check('a store and the PD leader were killed');
+
+  await patch({ version: next });
+  await ready(3, next);
+  await space.check('the Operator upgraded PD and the stores');
+
+  await patch({ tikv: { replicas: 4 } });
+  await ready(4, next);
+  await space.filled('db-tikv-3');
+  await space.check('scale out');
+
+  await patch({ tikv: { replicas: 3 } });
+  await ready(3, next);
+  assert.equal(await space.store('db-tikv-3'), undefined);
+  await space.check('scale in');
   await space.run(`kubectl delete namespace ${space.name}`);
 }

@@ -1,7 +1,7 @@
 /**
  * `npm run test:image -- [chart | operator]` runs clusters from an image in buildah's storage: the pods of the Helm chart, and the commands of
- * the pods of TiDB Operator 1.x and 2. The part `kubelet` uses a Kubernetes cluster instead, and runs only when it is named.
- * README.md lists what each part needs.
+ * the pods of TiDB Operator 1.x and 2. The parts `kubelet` and `kubelet-operator` use a Kubernetes cluster instead, and run only when they are
+ * named. README.md lists what each part needs.
  */
 import assert from 'node:assert/strict';
 import { spawnSync } from 'node:child_process';
@@ -14,7 +14,7 @@ import { connect } from '@tessera/client';
 import { ROOT } from '../../tools/house.ts';
 import { until } from '../support/cluster.ts';
 import { needed } from '../support/official-inputs.ts';
-import { testChartOnKubelet } from './kubelet.ts';
+import { testChartOnKubelet, testOperatorOnKubelet } from './kubelet.ts';
 import { NODE_ADDRESS, type Pod, Pods, sh } from './pods.ts';
 
 const INSIDE = '--inside';
@@ -205,11 +205,13 @@ async function testOperator2(pods: Pods): Promise<void> {
 
 const chosen = process.argv.slice(2).filter((part) => part !== INSIDE);
 const isInside = process.argv.includes(INSIDE);
-if (!isInside && chosen.includes('kubelet')) {
+if (!isInside && chosen.some((part) => part.startsWith('kubelet'))) {
   // The variable is not KUBECONFIG, so that the test never runs on a cluster by accident.
   const [kubeconfig, repository] = [needed('TEST_KUBECONFIG'), needed('IMAGE_REPOSITORY')];
-  await testChartOnKubelet({ kubeconfig, repository, tags: [needed('FIRST_TAG'), needed('NEXT_TAG')] });
-  if (chosen.length === 1) process.exit();
+  const target = { kubeconfig, repository, tags: [needed('FIRST_TAG'), needed('NEXT_TAG')] as const };
+  if (chosen.includes('kubelet')) await testChartOnKubelet(target);
+  if (chosen.includes('kubelet-operator')) await testOperatorOnKubelet(target);
+  if (chosen.every((part) => part.startsWith('kubelet'))) process.exit();
 }
 const [name, scripts] = [needed('IMAGE'), needed('OPERATOR_SCRIPTS')];
 if (!isInside) {
