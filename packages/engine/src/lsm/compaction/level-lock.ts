@@ -44,7 +44,7 @@ export class LevelLock {
     return promise;
   }
 
-  /** Runs the merge of the holder's compaction, and meanwhile the changes that do not conflict with it. */
+  /** Runs the merge of the holder's compaction. Changes that do not conflict with it run concurrently. */
   async share<T>(compaction: Compaction, merge: () => Promise<T>): Promise<T> {
     assert(this.#holders === 1, 'the holder of the lock shares it');
     this.#merging = compaction;
