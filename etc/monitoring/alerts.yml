@@ -130,7 +130,7 @@ groups:
         for: 1h
         labels: { severity: warning }
         annotations:
-          summary: "Garbage collection is off or blocked, so old MVCC versions accumulate. To enable it, run: tessera ctl config set gc.enable true"
+          summary: "Garbage collection is off or blocked, so old MVCC versions accumulate. If no TiDB runs it, enable it: tessera ctl config set gc.enable true"
       - alert: BackupFailing
         expr: tessera_pd_backup_failing > 0
         for: 5m
