@@ -153,14 +153,14 @@ test('members: an HTTP request succeeds as soon as any member names the new lead
   }
   await trio.start();
   await trio.pass(1000);
-  const request = (i, path, init = {}) =>
+  const request = (i: number, path: string, init = {}) =>
     trio.network.request(`http://127.0.0.1:${2379 + 10 * i}/pd/api/v1${path}`, init);
   for (const asked of [0, 1, 2]) {
     const leader = await trio.leader(0);
     const successor = Trio.names[(leader + 1) % 3];
     const transfer = request(leader, `/leader/transfer/${successor}`, { method: 'POST' });
     // TiUP sends this request once, as soon as the leader has changed.
-    const change = async (i) => {
+    const change = async (i: number) => {
       while (!fromUtf8((await request(i, '/leader')).body).includes(`"${successor}"`)) await nextIteration();
       const { status, body } = await request(i, '/members/name/pd1', { method: 'POST', body: '{"leader-priority":0}' });
       assert.equal(status, 200, fromUtf8(body));

@@ -177,7 +177,7 @@ export class ScheduleMetrics {
   }
 
   scattered(ok: boolean): void {
-    this.#scatters.inc({ type: 'scatter-region', event: ok ? 'success' : 'fail' });
+    this.#scatters.inc({ type: ok ? 'success' : 'fail', event: '' });
   }
 
   /** Brings the gauges up to date. */
