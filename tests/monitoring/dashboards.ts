@@ -10,7 +10,7 @@ import { basename, join } from 'node:path';
 import { must } from '@tessera/base';
 import { REASONS } from '../../tools/manual/metrics-ledger.ts';
 import { baseName } from '../../tools/manual/monitoring.ts';
-import { type Cluster, pause, unusedPort } from '../support/cluster.ts';
+import { type Cluster, pause, until, unusedPort } from '../support/cluster.ts';
 import { needed, officialFile } from '../support/official-inputs.ts';
 import { startTidb, type Tidb } from '../tidb/tidb.ts';
 
@@ -89,7 +89,15 @@ async function administer(cluster: Cluster): Promise<void> {
   await post('config/rule', { group_id: 'pd', id: 'all', start_key: '', end_key: '', role: 'learner', count: 1 });
   await pause(LOAD_MS / 8);
   await cluster.ask('config/rule/pd/all', { method: 'DELETE' });
-  await cluster.ask(`store/${await cluster.idOf(must(cluster.stores[0], 'there are stores'))}`, { method: 'DELETE' });
+  // Small regions move faster than Prometheus scrapes, so the removal is paused after the first ones.
+  const store = `store/${await cluster.idOf(must(cluster.stores[0], 'there are stores'))}`;
+  const replicas = async () => ((await cluster.ask(store)) as { status: { region_count: number } }).status.region_count;
+  await post('config', { 'replica-schedule-limit': 1 });
+  await cluster.ask(store, { method: 'DELETE' });
+  const before = await replicas();
+  await until('replicas leave the store', LOAD_MS, async () => (await replicas()) < before - 2, 100);
+  await post('config', { 'replica-schedule-limit': 0 });
+  await pause(LOAD_MS / 3);
 }
 
 async function load(tidb: Tidb): Promise<void> {
@@ -124,7 +132,8 @@ needed('TIDB_BIN');
 await using stack = new AsyncDisposableStack();
 const directory = mkdtempSync(join(tmpdir(), 'tessera-dashboards-'));
 stack.defer(async () => rmSync(directory, { recursive: true }));
-const storeConfig = `raftstore.pd-heartbeat-tick-interval = "5s"
+// Without a capacity, PD would move no replica on a machine whose disk is mostly full.
+const storeConfig = `raftstore = { pd-heartbeat-tick-interval = "5s", capacity = "10GiB" }
 coprocessor = { enable-region-bucket = true, region-bucket-size = "1MiB" }`;
 const tidb = stack.use(await startTidb({ directory, stores: 3, pds: 3, storeConfig }));
 const { cluster } = tidb;
