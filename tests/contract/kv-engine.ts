@@ -428,7 +428,7 @@ export function kvEngineContract(
           half.sizeBytes > all.sizeBytes * 0.2 && half.sizeBytes < all.sizeBytes * 0.8,
           `half ${half.sizeBytes}`,
         );
-        assert.deepEqual(engine.approximateStats(CF.lock), { sizeBytes: 0, keys: 0 });
+        assert.deepEqual(engine.approximateStats(CF.lock), { sizeBytes: 0, rawBytes: 0, keys: 0 });
       }),
     );
 

@@ -195,7 +195,10 @@ export interface EngineSnapshot extends Disposable {
 }
 
 export interface RangeStats {
+  /** The size as stored, which is after compression in SST files. */
   readonly sizeBytes: number;
+  /** The size of the keys and values before compression. */
+  readonly rawBytes: number;
   readonly keys: number;
 }
 
@@ -339,8 +342,8 @@ export interface KvEngine {
    */
   approximateStats(cf: ColumnFamily, start?: Uint8Array, end?: Uint8Array): RangeStats;
   /**
-   * Returns keys that split `[start, end)` into parts of about `pieceBytes`. It uses only SST file metadata and ignores
-   * unflushed writes, so the result may be empty.
+   * Returns keys that split `[start, end)` into parts of about `pieceBytes` before compression. It uses only SST file
+   * metadata and ignores unflushed writes, so the result may be empty.
    */
   approximateSplitKeys(cf: ColumnFamily, pieceBytes: number, start?: Uint8Array, end?: Uint8Array): Uint8Array[];
   signals(): EngineSignals;

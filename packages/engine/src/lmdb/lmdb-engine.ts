@@ -147,7 +147,7 @@ export class LmdbEngine implements KvEngine {
       keys++;
       sizeBytes += entry.key.length + entry.value.length;
     }
-    return { sizeBytes, keys };
+    return { sizeBytes, rawBytes: sizeBytes, keys };
   }
 
   approximateSplitKeys(cf: ColumnFamily, pieceBytes: number, start?: Uint8Array, end?: Uint8Array): Uint8Array[] {

@@ -102,7 +102,8 @@ export class MemoryEngine implements KvEngine {
   approximateStats(cf: ColumnFamily, start?: Uint8Array, end?: Uint8Array): RangeStats {
     this.#assertOpen();
     const from = start === undefined ? '' : latin1(start);
-    return rangeStats((this.#trees[cf] as BTree).root, from, end === undefined ? undefined : latin1(end));
+    const stats = rangeStats((this.#trees[cf] as BTree).root, from, end === undefined ? undefined : latin1(end));
+    return { ...stats, rawBytes: stats.sizeBytes };
   }
 
   /** Returns no keys, because there are no SST files to sample. */

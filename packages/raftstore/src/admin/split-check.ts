@@ -132,8 +132,14 @@ export class SplitCheck {
     return keys.length > 0;
   }
 
+  /** As in TiKV, a region's size is measured before compression. */
   #statsOf(region: KeyRange, cf: ColumnFamily): { readonly sizeBytes: number; readonly keys: number } {
-    return this.#store.engine.approximateStats(cf, dataKey(region.startKey), dataEndKey(region.endKey));
+    const { rawBytes, keys } = this.#store.engine.approximateStats(
+      cf,
+      dataKey(region.startKey),
+      dataEndKey(region.endKey),
+    );
+    return { sizeBytes: rawBytes, keys };
   }
 
   #largestFamily(region: KeyRange): readonly [ColumnFamily, number] {

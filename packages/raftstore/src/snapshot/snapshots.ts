@@ -202,7 +202,7 @@ export class Snapshots {
     const { config, engine, memory } = this.#options;
     const free = config.snapshotsMax - this.#outgoing.size;
     const [start, end] = [dataKey(region.startKey), dataEndKey(region.endKey)];
-    const valueBytes = free > 0 ? engine.approximateStats(CF.default, start, end).sizeBytes : 0;
+    const valueBytes = free > 0 ? engine.approximateStats(CF.default, start, end).rawBytes : 0;
     const bytes = SENDING_BYTES + VALUE_COPIES * Math.min(valueBytes, config.entryBytesMax);
     const fitting = memory.admits(bytes) ? Math.max(1, Math.floor((memory.capBytes - memory.usedBytes) / bytes)) : 0;
     if (!this.#sendQueue.take(to, Math.min(free, fitting))) return undefined;

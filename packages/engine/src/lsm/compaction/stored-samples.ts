@@ -1,11 +1,13 @@
 /** Samples the entries of SST files in proportion to their disk space, from which an owner can estimate its garbage. */
 import { EMPTY_BYTES, fromLatin1 } from '@tessera/base';
 import { COLUMN_FAMILIES, type ColumnFamily } from '../../kv-engine.ts';
+import type { SizeSample } from '../../table-summary.ts';
 import { KIND_BLOB, SEQUENCE_MAX, sameBytes } from '../common/coding.ts';
+import { allSamples } from '../read/estimates.ts';
 import { LookupKey } from '../read/lookup-key.ts';
 import { decodeBlobIndex } from '../table/blob-format.ts';
 import { BlockCursor } from '../table/block-cursor.ts';
-import type { DataBlock } from '../table/table.ts';
+import type { DataBlock, Table, TableMeta } from '../table/table.ts';
 import type { TableFile, Version } from '../version/version.ts';
 import { bytesWithBlobs } from './compaction-picker.ts';
 
@@ -56,27 +58,35 @@ function locate(sizes: readonly number[], fraction: number): { index: number; wi
   return { index: sizes.length - 1, within: 0 };
 }
 
+/** The blocks from `first` to `last`, and a fraction of their size. */
+interface Blocks {
+  readonly first: number;
+  readonly last: number;
+  readonly within: number;
+}
+
+function blockAt(table: Table, fraction: number): Blocks {
+  const sizes = Array.from({ length: table.blockCount }, (_, i) => table.storedBytes(i));
+  const { index, within } = locate(sizes, fraction);
+  return { first: index, last: index, within };
+}
+
+/** The manifest's samples divide a file into sections whose sizes include blob values. */
+function sectionAt(file: TableFile, meta: TableMeta, fraction: number): Blocks {
+  const samples = allSamples(file);
+  const sizes = samples.map(({ sizeBytes }, i) => sizeBytes - (samples[i - 1]?.sizeBytes ?? 0));
+  const { index, within } = locate(sizes, fraction);
+  const [before, after] = [samples[index - 1], samples[index] as SizeSample];
+  const last = Math.min(file.table.blockCount - 1, meta.find(fromLatin1(after.key)));
+  return { first: before === undefined ? 0 : Math.min(last, meta.find(fromLatin1(before.key)) + 1), last, within };
+}
+
 /** Returns undefined for a file that has only range deletions. */
 async function keyAt(file: TableFile, fraction: number): Promise<Uint8Array | undefined> {
-  const { table, samples } = file;
+  const { table } = file;
   const meta = await table.loadMeta();
   if (table.blockCount === 0) return undefined;
-  // The manifest's samples divide the file into sections whose sizes include blob values.
-  const ends = [...samples.map(({ sizeBytes }) => sizeBytes), bytesWithBlobs([file])];
-  const section = locate(
-    ends.map((end, i) => end - (ends[i - 1] ?? 0)),
-    fraction,
-  );
-  const [before, after] = [samples[section.index - 1], samples[section.index]];
-  let last = after === undefined ? table.blockCount - 1 : meta.find(fromLatin1(after.key));
-  let first = before === undefined ? 0 : Math.min(last, meta.find(fromLatin1(before.key)) + 1);
-  let { within } = section;
-  if (file.blobs.length === 0) {
-    const position = within * (last - first + 1);
-    first += Math.floor(position);
-    last = first;
-    within = position % 1;
-  }
+  const { first, last, within } = file.blobs.length === 0 ? blockAt(table, fraction) : sectionAt(file, meta, fraction);
   const keys: Uint8Array[] = [];
   const sizes: number[] = [];
   const cursor = new BlockCursor();

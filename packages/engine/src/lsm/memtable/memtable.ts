@@ -8,7 +8,7 @@
  * {@link RangeTombstones}.
  */
 import { assert, copyPart, copyRange, LONG_COPY_BYTES, latin1, viewOf } from '@tessera/base';
-import { COLUMN_FAMILIES, type ColumnFamily, type RangeStats } from '../../kv-engine.ts';
+import { COLUMN_FAMILIES, type ColumnFamily } from '../../kv-engine.ts';
 import { BATCH_DELETE, BATCH_DELETE_RANGE, BATCH_PUT, BatchCursor } from '../../write-batch.ts';
 import { compareRanges, KIND_DELETE, KIND_PUT } from '../common/coding.ts';
 import { NO_FAMILY } from '../common/key-schema.ts';
@@ -221,7 +221,11 @@ export class Memtable {
   }
 
   /** Estimates the number of keys in a range and their size with their newest values. */
-  stats(cf: ColumnFamily, start: Uint8Array | undefined, end: Uint8Array | undefined): RangeStats {
+  stats(
+    cf: ColumnFamily,
+    start: Uint8Array | undefined,
+    end: Uint8Array | undefined,
+  ): { sizeBytes: number; keys: number } {
     const found = { sizeBytes: 0, keys: 0 };
     const total = (this.#keys[cf] as number) - (cf === this.#transientFamily ? this.#removedKeys : 0);
     if (total === 0) return found;

@@ -13,6 +13,9 @@ import { RangeTombstones } from '../table/range-tombstones.ts';
 import { endsBefore, LEVELS, overlaps, type TableFile, type Version } from '../version/version.ts';
 import type { View } from './view.ts';
 
+/** A part of a memtable, or of an SST file in the unit of its samples. */
+type Part = Omit<RangeStats, 'rawBytes'>;
+
 export function signalsOf(view: View, options: ResolvedOptions): EngineSignals {
   const { memtables, version } = view;
   return {
@@ -66,13 +69,14 @@ export function rangeStatsOf(
   const start = startKey === undefined ? '' : latin1(startKey);
   const end = endKey === undefined ? undefined : latin1(endKey);
   const deletions = deletionsOf(memtables, version, cf);
-  let sizeBytes = 0;
-  let keys = 0;
+  let [sizeBytes, rawBytes, keys] = [0, 0, 0];
   for (let level = 0; level < LEVELS; level++) {
     for (const file of version.overlapping(cf, level, start, end)) {
       const part = partOf(file, start, end);
       const dead = deadPart(deletions, file.largestSequence, start, end, (from, to) => partOf(file, from, to));
-      sizeBytes += Math.max(0, part.sizeBytes - dead.sizeBytes);
+      const liveBytes = Math.max(0, part.sizeBytes - dead.sizeBytes);
+      sizeBytes += (liveBytes / Math.max(1, whole(file).sizeBytes)) * dataBytesOf(file);
+      rawBytes += liveBytes * blobExpansion(version, file);
       keys += Math.max(0, part.keys - dead.keys);
     }
   }
@@ -81,10 +85,22 @@ export function rangeStatsOf(
     const dead = deadPart(deletions, memtable.lastSequence, start, end, (from, to) =>
       memtable.stats(cf, fromLatin1(from), fromLatin1(to)),
     );
-    sizeBytes += Math.max(0, part.sizeBytes - dead.sizeBytes);
+    const liveBytes = Math.max(0, part.sizeBytes - dead.sizeBytes);
+    sizeBytes += liveBytes;
+    rawBytes += liveBytes;
     keys += Math.max(0, part.keys - dead.keys);
   }
-  return { sizeBytes: Math.round(sizeBytes), keys: Math.round(keys) };
+  return { sizeBytes: Math.round(sizeBytes), rawBytes: Math.round(rawBytes), keys: Math.round(keys) };
+}
+
+/** Returns the factor from a file's samples, which count blob records as stored, to its size before compression. */
+function blobExpansion(version: Version, file: TableFile): number {
+  let savedBytes = 0;
+  for (const { number, bytes } of file.blobs) {
+    const blobs = version.blobs.get(number)?.file;
+    if (blobs !== undefined) savedBytes += bytes * Math.max(0, blobs.valueBytes / blobs.recordBytes - 1);
+  }
+  return 1 + savedBytes / Math.max(1, whole(file).sizeBytes);
 }
 
 /** Range deletions that are known without reading a file. */
@@ -118,10 +134,10 @@ function deadPart(
   newestSequence: number,
   start: string,
   end: string | undefined,
-  part: (from: string, to: string) => RangeStats,
+  part: (from: string, to: string) => Part,
   snapshot = SEQUENCE_MAX,
-): RangeStats {
-  let most: RangeStats = { sizeBytes: 0, keys: 0 };
+): Part {
+  let most: Part = { sizeBytes: 0, keys: 0 };
   for (const set of deletions) {
     let sizeBytes = 0;
     let keys = 0;
@@ -152,11 +168,12 @@ export function splitKeysOf(
   for (const files of version.levels[cf] as readonly (readonly TableFile[])[]) {
     for (const file of files) {
       if (!overlaps(file, start, end)) continue;
+      const expansion = blobExpansion(version, file);
       let last = 0;
-      for (const sample of [...file.samples, lastSample(file)]) {
+      for (const sample of allSamples(file)) {
         const inside = sample.key > start && (end === undefined || sample.key < end);
         const isDead = deletions.some((set) => set.cover(sample.key, SEQUENCE_MAX) > file.largestSequence);
-        if (inside && !isDead) steps.push({ key: sample.key, bytes: sample.sizeBytes - last });
+        if (inside && !isDead) steps.push({ key: sample.key, bytes: (sample.sizeBytes - last) * expansion });
         last = sample.sizeBytes;
       }
     }
@@ -174,7 +191,7 @@ export function splitKeysOf(
 }
 
 /** Estimates the part of the file that is in `[start, end)`. */
-function partOf(file: TableFile, start: string, end: string | undefined): RangeStats {
+function partOf(file: TableFile, start: string, end: string | undefined): Part {
   const from = before(file, start);
   const to = end === undefined ? whole(file) : before(file, end);
   return { sizeBytes: Math.max(0, to.sizeBytes - from.sizeBytes), keys: Math.max(0, to.entries - from.entries) };
@@ -190,12 +207,18 @@ function before(file: TableFile, key: string): { sizeBytes: number; entries: num
   return { sizeBytes: (left.sizeBytes + right.sizeBytes) / 2, entries: (left.entries + right.entries) / 2 };
 }
 
-function whole(file: TableFile): { sizeBytes: number; entries: number } {
-  return { sizeBytes: dataBytesOf(file), entries: file.entries };
+/** Returns a sample that covers the whole file. If the file has none, its stored size is all that is known. */
+function whole(file: TableFile): SizeSample {
+  const last = file.samples.at(-1);
+  return last?.entries === file.entries
+    ? last
+    : { key: file.largest, sizeBytes: dataBytesOf(file), entries: file.entries };
 }
 
-function lastSample(file: TableFile): SizeSample {
-  return { key: file.largest, sizeBytes: dataBytesOf(file), entries: file.entries };
+/** Returns the samples of a file, the last of which covers all of it. */
+export function allSamples(file: TableFile): readonly SizeSample[] {
+  const last = whole(file);
+  return last === file.samples.at(-1) ? file.samples : [...file.samples, last];
 }
 
 /** Returns the size of the SST file plus the blob records that it references. */

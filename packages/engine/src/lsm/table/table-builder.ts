@@ -63,12 +63,15 @@ export interface TableOptions {
   readonly compression: Compression;
   /** The zstd level, from 1 to 22. The default is the library's. */
   readonly compressionLevel?: number;
-  /** The distance between size samples, which are used for split keys and range estimates. */
+  /** The distance in the file between size samples, which are used for split keys and range estimates. */
   readonly sampleEveryBytes: number;
   readonly collectors?: readonly TableCollector[] | undefined;
   /** Makes the file ingestible by RocksDB. */
   readonly forRocksDb?: boolean;
 }
+
+/** Data that compresses better than this is sampled by its uncompressed size, so that regions still split evenly. */
+const SAMPLED_RATIO_MAX = 8;
 
 const NO_COLLECTORS: readonly TableCollector[] = [];
 
@@ -257,6 +260,7 @@ export class SstBuilder {
     assert(!this.empty, 'an SST file is not empty');
     this.#blocks.settle();
     if (this.#data.count > 0) this.#closeBlock();
+    if (this.#entries > (this.#samples.at(-1)?.entries ?? 0)) this.#sample();
     if (this.#index.isWaiting) this.#index.add(this.#last, this.#lastKeyLength);
     const dataSize = this.#blocks.sizeBytes;
     const meta = new Map<string, BlockHandle>();
@@ -327,10 +331,20 @@ export class SstBuilder {
     this.#data.begin();
     this.#dataBlocks++;
     const written = this.#blocks.sizeBytes + this.#blobs.bytes;
-    if (written - this.#sampledBytes < this.#options.sampleEveryBytes) return;
+    const rawDistance = this.#rawBytes - (this.#samples.at(-1)?.sizeBytes ?? 0);
+    if (Math.max(written - this.#sampledBytes, rawDistance / SAMPLED_RATIO_MAX) < this.#options.sampleEveryBytes)
+      return;
     this.#sampledBytes = written;
+    this.#sample();
+  }
+
+  get #rawBytes(): number {
+    return this.#rawKeyBytes - TRAILER_BYTES * this.#entries + this.#rawValueBytes + this.#blobs.bytes;
+  }
+
+  #sample(): void {
     const key = latin1(this.#last, 0, this.#lastKeyLength);
-    this.#samples.push({ key, sizeBytes: written, entries: this.#entries });
+    this.#samples.push({ key, sizeBytes: this.#rawBytes, entries: this.#entries });
   }
 
   #sealData(): BlockHandle {

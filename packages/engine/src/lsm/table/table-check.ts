@@ -43,6 +43,7 @@ export class TableCheck {
   #key = new Uint8Array(256);
   #view = viewOf(this.#key);
   #userLength = 0;
+  #rawBytes = 0;
   /** The read position of `#varint`. */
   #reading = 0;
 
@@ -60,10 +61,6 @@ export class TableCheck {
   /** Blocks must be added in order. */
   add(block: DataBlock): void {
     const { ordinal } = block;
-    if (ordinal > 0 && ordinal % this.#blocksPerSample === 0) {
-      const sizeBytes = this.#table.offsetOf(ordinal);
-      this.samples.push({ key: this.largest, sizeBytes, entries: this.entries });
-    }
     const { bytes, view, restartsAt: end } = block;
     let restart = 0;
     for (let at = 0, length = 0; at < end; ) {
@@ -90,6 +87,7 @@ export class TableCheck {
       if (length + 3 > this.#key.length) this.#grow(length);
       copyWords(this.#view, shared, view, keyAt, unshared);
       this.#userLength = userLength;
+      this.#rawBytes += userLength + valueLength;
       if (this.entries++ === 0) this.smallest = this.largest;
       const kind = this.#key[userLength] as number;
       if (kind !== KIND_PUT) this.#other(block, kind);
@@ -97,6 +95,9 @@ export class TableCheck {
         this.#fail(block, 'the index does not match the first key of the block');
       }
       this.#visit?.(this.#key, userLength, kind === KIND_PUT, bytes, at - valueLength, at);
+    }
+    if ((ordinal + 1) % this.#blocksPerSample === 0 || ordinal + 1 === this.#table.blockCount) {
+      this.samples.push({ key: this.largest, sizeBytes: this.#rawBytes, entries: this.entries });
     }
     if (end === 0) return;
     // Seeks trust the restart points and the index, so valid checksums are not enough.

@@ -237,8 +237,8 @@ export class DebugService {
     const { region } = this.#peer(regionId);
     const { engine } = this.#parts.store;
     const entries = cfs.map((cf) => {
-      const { sizeBytes } = engine.approximateStats(familyOf(cf), dataKey(region.startKey), dataEndKey(region.endKey));
-      return { cf, size: sizeBytes };
+      const { rawBytes } = engine.approximateStats(familyOf(cf), dataKey(region.startKey), dataEndKey(region.endKey));
+      return { cf, size: rawBytes };
     });
     return { entries };
   }
