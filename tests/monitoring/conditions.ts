@@ -92,6 +92,18 @@ export const CONDITIONS: Readonly<Record<string, Condition>> = {
       await cluster.sleep(12 * MINUTE);
     },
   },
+  // TiDB sets its first safe point after more than ten minutes.
+  'snapshots-before-gc': {
+    alerts: [],
+    pdConfig: { ...NO_MOVES, 'gc.enable': false, 'replication.max-replicas': 1 },
+    async cause(cluster) {
+      await cluster.split(20);
+      cluster.repeat(100, (round) => cluster.put(keyOf(round % 20)));
+      await cluster.sleep(20_000);
+      await cluster.api('/pd/api/v1/config', { 'max-replicas': 3 });
+      await cluster.sleep(8 * MINUTE);
+    },
+  },
   'lost-store': {
     alerts: [
       'PD_cluster_lost_connect_tikv_nums',
@@ -239,8 +251,7 @@ export const CONDITIONS: Readonly<Record<string, Condition>> = {
     pdConfig: { 'replication.max-replicas': 1 },
     storeConfig: { 'coprocessor.region-split-size': '4GiB' },
     async cause(cluster) {
-      // A region's size is measured after compression, so the value is random.
-      const value = noise(GIB / 1024);
+      const value = new Uint8Array(GIB / 1024);
       for (let i = 0; i < 1100; i++) await cluster.put(keyOf(i), value);
       cluster.repeat(1000, () => cluster.put(keyOf(0)));
       await cluster.sleep(4 * MINUTE);

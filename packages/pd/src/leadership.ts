@@ -13,7 +13,7 @@ import { type Leading, type MemberParts, startLeading } from './leading.ts';
 import type { Forwarding } from './members/forwarding.ts';
 import type { Router, UserRequest } from './port/router.ts';
 
-/** The maximum time that an HTTP request waits for an elected member to start as the leader, as in TiKV PD. */
+/** The maximum time that an HTTP request waits for an elected member to start as the leader. */
 const START_WAIT_MS = 3000;
 const START_POLL_MS = 20;
 

@@ -39,6 +39,8 @@ export interface EngineStats {
   readonly compactions: number;
   /** Completed compactions, including trivial moves, by column family and reason. */
   readonly compactionReasons: readonly Readonly<Record<CompactionReason, number>>[];
+  /** Those of them whose input was smaller than one memtable, by column family. They follow early flushes. */
+  readonly smallCompactions: readonly number[];
   readonly compactionReadBytes: number;
   readonly compactionWrittenBytes: number;
   readonly compactionMs: number;
@@ -90,6 +92,7 @@ export class Statistics {
   flushMs = 0;
   compactions = 0;
   readonly compactionReasons = COLUMN_FAMILIES.map(() => ({ size: 0, garbage: 0, blobs: 0, request: 0 }));
+  readonly smallCompactions: number[] = COLUMN_FAMILIES.map(() => 0);
   compactionReadBytes = 0;
   compactionWrittenBytes = 0;
   compactionMs = 0;
@@ -107,9 +110,10 @@ export class Statistics {
   blobGcs = 0;
   blobGcFailures = 0;
 
-  compacted(cf: ColumnFamily, reason: CompactionReason): void {
+  compacted(cf: ColumnFamily, reason: CompactionReason, isSmall: boolean): void {
     const counts = this.compactionReasons[cf];
     if (counts !== undefined) counts[reason]++;
+    if (isSmall) this.smallCompactions[cf] = (this.smallCompactions[cf] ?? 0) + 1;
   }
 
   addFilterCounts(counts: Readonly<Record<string, number>>): void {

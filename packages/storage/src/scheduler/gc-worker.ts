@@ -65,6 +65,8 @@ interface Announced {
 /** Cumulative counters for metrics. */
 export interface GcStats {
   safePoint: bigint;
+  /** New safe points that were left to the compaction filter. The engine checks its SST files for each. */
+  filterRounds: number;
   deletedVersions: number;
   regions: number;
   failedRegions: number;
@@ -72,7 +74,14 @@ export interface GcStats {
 }
 
 export class GcWorker {
-  readonly stats: GcStats = { safePoint: 0n, deletedVersions: 0, regions: 0, failedRegions: 0, destroyedRanges: 0 };
+  readonly stats: GcStats = {
+    safePoint: 0n,
+    filterRounds: 0,
+    deletedVersions: 0,
+    regions: 0,
+    failedRegions: 0,
+    destroyedRanges: 0,
+  };
   readonly #options: GcWorkerOptions;
   readonly #scheduler: TxnScheduler;
   readonly #regions: RegionTxns;
@@ -146,8 +155,9 @@ export class GcWorker {
     this.#learned = safePoints;
     this.#highest = highestSafePoint(safePoints);
     learned(safePoints);
-    if (config.compactionFilter) this.stats.safePoint = safePoints.safePoint;
-    else await this.collect(safePoints);
+    if (!config.compactionFilter) return await this.collect(safePoints);
+    this.stats.safePoint = safePoints.safePoint;
+    this.stats.filterRounds++;
   }
 
   /** Runs one GC round over the regions that this store currently leads. */

@@ -11,6 +11,7 @@ import { LEVELS, overlaps, type TableFile, type Version, type VersionEdit } from
 import { pickBlobGc } from './blob-settings.ts';
 import {
   areDisjoint,
+  bytesWithBlobs,
   type Compaction,
   compactionOf,
   levelBelow,
@@ -220,7 +221,7 @@ export class Compactor {
         removed: inputs.map((file) => ({ level, file })),
         added: inputs.map((file) => ({ level: outputLevel, file })),
       }));
-      this.#owner.runner.statistics.compacted(compaction.cf, reason);
+      this.#count(compaction, reason);
       return inputs;
     }
     const { options, health } = this.#owner.context;
@@ -246,8 +247,13 @@ export class Compactor {
     ];
     const added = merged.files.map((file) => ({ level: outputLevel, file }));
     await this.#owner.install(() => ({ removed, added, addedBlobs: merged.blobs }));
-    this.#owner.runner.statistics.compacted(compaction.cf, reason);
+    this.#count(compaction, reason);
     return merged.files;
+  }
+
+  #count({ cf, inputs, overlapped }: Compaction, reason: CompactionReason): void {
+    const isSmall = bytesWithBlobs([...inputs, ...overlapped]) < this.#owner.context.options.memtableBytes;
+    this.#owner.runner.statistics.compacted(cf, reason, isSmall);
   }
 
   async #merge(

@@ -64,9 +64,15 @@ export function engineMetrics(engine: KvEngine, traffic: Traffic): string {
     ]),
     family('tikv_engine_event_total', 'counter', 'Number of engine events', [
       ['db="kv",cf="all",type="flush"', stats.flushes],
-      ...COLUMN_FAMILIES.map(
-        (cf): Sample => [`db="kv",cf="${CF_NAMES[cf]}",type="compaction"`, compactionsOf(stats, cf)],
-      ),
+      // Without a write-ahead log, every snapshot and shutdown flushes. `TiKV_GC_can_not_work` would take the resulting
+      // compactions as a sign that much has been written.
+      ...COLUMN_FAMILIES.flatMap((cf): Sample[] => {
+        const small = stats.smallCompactions[cf] ?? 0;
+        return [
+          [`db="kv",cf="${CF_NAMES[cf]}",type="compaction"`, compactionsOf(stats, cf) - small],
+          [`db="kv",cf="${CF_NAMES[cf]}",type="small_compaction"`, small],
+        ];
+      }),
       ['db="kv",cf="all",type="failure"', stats.failures],
     ]),
     garbageMetrics(stats),

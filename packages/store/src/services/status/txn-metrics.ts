@@ -228,7 +228,7 @@ export class TxnMetrics {
         ['type="gc"', stats.regions],
       ]),
       family('tikv_gcworker_gc_tasks_vec', 'counter', 'Counter of gc tasks processed by gc_worker', [
-        ['task="gc"', stats.regions],
+        ['task="gc"', stats.regions + stats.filterRounds],
         ['task="unsafe_destroy_range"', stats.destroyedRanges],
       ]),
       family(
