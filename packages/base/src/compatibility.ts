@@ -117,4 +117,6 @@ export const SINCE = {
   tikvDirectories: '0.7.0',
   /** Each recovery of PD begins a generation, which members, stores and clients compare. */
   pdGenerations: '0.7.0',
+  /** The size samples of SST files count bytes before compression. */
+  rawSizeSamples: '0.7.0',
 } as const;

@@ -10,8 +10,8 @@ export interface BlobUse {
 
 /**
  * The cumulative size and entry count of an SST file up to `key`. The size is that of the uncompressed keys and values
- * and of the referenced blob records, and the last sample covers the whole file. Before 0.7.0, the size was the
- * offset in the file, and the last sample could be missing.
+ * and of the referenced blob records, and the last sample covers the whole file. Before `SINCE.rawSizeSamples`, the
+ * size was the offset in the file, and the last sample could be missing.
  */
 export interface SizeSample {
   readonly key: string;
