@@ -10,7 +10,7 @@ import type { EvalType, FieldType } from '@tessera/datum/field-type';
 import { Slab } from '@tessera/datum/slab';
 import { writeChunkColumn } from '../columns/chunk-column.ts';
 import type { StoredColumn } from '../columns/stored-column.ts';
-import { TYPED, Vector } from '../columns/vector.ts';
+import { TYPED, UNSET, Vector } from '../columns/vector.ts';
 
 export type Column = Vector | StoredColumn;
 
@@ -20,6 +20,10 @@ export const UNUSED: Vector = Vector.constant('Int', null);
 /** Encoded values are charged to the budget in runs of at most this many values or bytes. */
 const RUN_CELLS = 256;
 const RUN_BYTES = 16 * 1024;
+
+/** Decoding a value of these types never warns, and fails only if the row is corrupt. */
+const QUIET_TYPES: ReadonlySet<EvalType> = new Set<EvalType>(['Int', 'Real', 'Decimal', 'Bytes']);
+const NO_ROWS = new Int32Array(0);
 
 export class Batch {
   schema: readonly FieldType[];
@@ -34,6 +38,9 @@ export class Batch {
   readonly #slab: Slab;
   /** The results of expressions, as a stack. */
   readonly results: Vector[] = [];
+  /** The columns that are decoded only for the rows that were selected whenever they were read. */
+  #partial: Map<number, Vector> | undefined;
+  #unset = NO_ROWS;
 
   constructor(
     schema: readonly FieldType[],
@@ -78,11 +85,49 @@ export class Batch {
       assert(column.size >= 0, 'a batch is not read after its release');
       return column;
     }
-    const decoded = this.newVector(column.field.type.evalType);
-    this.#owned.push(decoded);
-    yield* column.decode(decoded, this.rows, context);
-    this.columns[offset] = decoded;
+    const partial = this.#partial?.get(offset);
+    const decoded = partial ?? this.#vectorFor(column);
+    yield* column.decode(decoded, partial === undefined ? this.rows : this.#unsetRows(partial), context);
+    if (partial === undefined) this.columns[offset] = decoded;
     return decoded;
+  }
+
+  #vectorFor({ field }: StoredColumn): Vector {
+    const vector = this.newVector(field.type.evalType);
+    this.#owned.push(vector);
+    return vector;
+  }
+
+  // HOT
+  #unsetRows({ states }: Vector): Int32Array {
+    const { rows } = this;
+    const unset = this.#unset;
+    let count = 0;
+    for (let i = 0; i < rows.length; i++) {
+      const row = rows[i] as number;
+      unset[count] = row;
+      count += Number(states[row] === UNSET);
+    }
+    return unset.subarray(0, count);
+  }
+
+  /**
+   * Runs a step that may select any of the current rows again after it has deselected them, and that reads only the
+   * columns at `offsets`. Afterward these are decoded for the selected rows.
+   */
+  *reselecting(offsets: readonly number[], context: EvalContext, step: Work<void>): Work<void> {
+    const partial = new Map<number, Vector>();
+    for (const offset of offsets) {
+      const column = this.columns[offset] as Column;
+      if (column instanceof Vector) continue;
+      if (QUIET_TYPES.has(column.field.type.evalType)) partial.set(offset, this.#vectorFor(column));
+      else yield* this.column(offset, context);
+    }
+    this.#partial = partial;
+    this.#unset = new Int32Array(this.rows.length);
+    yield* step;
+    for (const offset of partial.keys()) this.columns[offset] = yield* this.column(offset, context);
+    this.#partial = undefined;
   }
 
   /** Encodes one value as a datum. A column that was never decoded keeps its stored encoding. */

@@ -1,7 +1,7 @@
 /**
  * Builds and evaluates expressions. An expression is checked once and then evaluated for whole batches: first every
  * argument for all rows, and then the function row by row. There is no short-circuit evaluation, so that warnings and
- * errors match TiKV's.
+ * errors match TiKV's. A filter skips only those operands of AND and OR that cannot cause any.
  */
 
 import { assert } from '@tessera/base';
@@ -26,6 +26,11 @@ export interface Expression {
   readonly constant: Value | null | undefined;
   /** The column offset of a plain column reference, and otherwise undefined. */
   readonly columnOffset: number | undefined;
+  /** Whether no function in the expression can warn or fail. */
+  readonly isQuiet: boolean;
+  /** For a call: the arguments that are evaluated for each batch, and {@link FunctionDefinition.decisive}. */
+  readonly args?: readonly Expression[];
+  readonly decisive?: boolean | undefined;
   /** The batch must not be empty. The result is valid until the batch releases it. */
   evaluate(context: EvalContext, batch: Batch): Work<Vector>;
 }
@@ -36,6 +41,7 @@ export class Constant implements Expression {
   readonly type: FieldType;
   readonly constant: Value | null;
   readonly columnOffset = undefined;
+  readonly isQuiet = true;
   /** Most constants of a long IN list never need a vector. */
   #vector: Vector | undefined;
 
@@ -54,6 +60,7 @@ class ColumnRef implements Expression {
   readonly type: FieldType;
   readonly constant = undefined;
   readonly columnOffset: number;
+  readonly isQuiet = true;
 
   constructor(type: FieldType, offset: number) {
     this.type = type;
@@ -70,8 +77,10 @@ class Call implements Expression {
   readonly type: FieldType;
   readonly constant = undefined;
   readonly columnOffset = undefined;
-  /** The arguments that are evaluated for each batch, and the types in which the function takes them. */
-  readonly #args: readonly Expression[];
+  readonly isQuiet: boolean;
+  readonly decisive: boolean | undefined;
+  readonly args: readonly Expression[];
+  /** The types in which the function takes the arguments. */
   readonly #types: readonly EvalType[];
   readonly #loop: RowLoop;
   readonly #repeated = new RepeatedStrings();
@@ -100,10 +109,13 @@ class Call implements Expression {
       constant: (index: number) => args[index]?.constant,
     };
     const evaluated = [...args.keys()].filter((i) => definition.prepares?.(call, i) !== true);
-    this.#args = evaluated.map((i) => args[i] as Expression);
+    this.args = evaluated.map((i) => args[i] as Expression);
     this.#types = evaluated.map((i) =>
       definition.takesAll === true ? (args[i] as Expression).type.evalType : wantedType(definition, i, args.length),
     );
+    this.isQuiet =
+      definition.isQuiet === true && this.args.every((arg, i) => arg.isQuiet && arg.type.evalType === this.#types[i]);
+    this.decisive = definition.decisive;
     this.#loop = new RowLoop(definition, definition.bind(call), this.#types);
   }
 
@@ -116,7 +128,7 @@ class Call implements Expression {
     const scratchBefore = budget.scratchBytes;
     const resultsBefore = results.length;
     const vectors: Vector[] = [];
-    for (const arg of this.#args) {
+    for (const arg of this.args) {
       const vector = yield* arg.evaluate(context, batch);
       const wanted = this.#types[vectors.length] as EvalType;
       vectors.push(vector.kind === wanted ? vector : converted(vector, wanted, batch, budget));

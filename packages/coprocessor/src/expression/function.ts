@@ -69,6 +69,10 @@ export interface FunctionDefinition extends Required<Shape> {
   readonly outcomes?: number;
   /** Whether arguments of any type are accepted, regardless of `args`. */
   readonly takesAll?: boolean;
+  /** Whether the function never warns or fails for a row, so that a filter may skip it. */
+  readonly isQuiet?: boolean;
+  /** For AND and OR: the truth value of one operand that decides the result. */
+  readonly decisive?: boolean;
   /** Whether {@link bind} has prepared a constant argument, which is then left out for each row. */
   readonly prepares?: (call: FunctionCall, index: number) => boolean;
   /** The same operation on two scaled decimals, which is tried first. */
@@ -143,11 +147,17 @@ export function defineOnRows<R extends EvalType>(
   return definitionOf(shape, returns, 'rows', bind);
 }
 
+/** Marks a function that only compares or tests its arguments. Comparisons of JSON values and of vectors can fail. */
+export function quiet(definition: FunctionDefinition): FunctionDefinition {
+  const types = [...definition.args, ...definition.rest];
+  return { ...definition, isQuiet: !types.includes('Json') && !types.includes('VectorFloat32') };
+}
+
 /** Defines a comparison by an order. The bits 1, 2 and 4 of `outcomes` are its results for less, equal and greater. */
 export function defineComparison(
   type: EvalType,
   outcomes: number,
   bind: (call: FunctionCall) => RowOrder,
 ): FunctionDefinition {
-  return { ...definitionOf({ args: [type, type] }, 'Int', 'order', bind), outcomes };
+  return quiet({ ...definitionOf({ args: [type, type] }, 'Int', 'order', bind), outcomes });
 }

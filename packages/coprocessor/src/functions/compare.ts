@@ -9,6 +9,7 @@ import {
   type FunctionCall,
   type FunctionDefinition,
   type FunctionTable,
+  quiet,
 } from '../expression/function.ts';
 import { VALUE_TYPES } from './value-types.ts';
 
@@ -46,6 +47,6 @@ export const compareFunctions: FunctionTable = Object.fromEntries(
       `${operator}${name}`,
       defineComparison(type, outcomes, (call) => orderOf(type, call)),
     ]),
-    [`NullEQ${name}`, nullSafeEquality(type)],
+    [`NullEQ${name}`, quiet(nullSafeEquality(type))],
   ]),
 );

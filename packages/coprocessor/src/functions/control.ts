@@ -2,7 +2,7 @@
 
 import type { EvalType } from '@tessera/datum/field-type';
 import type { Vector } from '../columns/vector.ts';
-import { defineOnRows, type FunctionDefinition, type FunctionTable } from '../expression/function.ts';
+import { defineOnRows, type FunctionDefinition, type FunctionTable, quiet } from '../expression/function.ts';
 import { truthOf } from './truth.ts';
 import { forTypes } from './value-types.ts';
 
@@ -34,7 +34,7 @@ export const controlFunctions: FunctionTable = {
     [`CaseWhen${name}`]: caseWhen(type),
     [`Coalesce${name}`]: coalesce(type),
     [`${name === 'Json' ? 'JSON' : name}AnyValue`]: anyValue(type),
-    [`${name}IsNull`]: isNull(type),
+    [`${name}IsNull`]: quiet(isNull(type)),
   })),
   VectorFloat32AnyValue: anyValue('VectorFloat32'),
   VectorFloat32IsNull: isNull('VectorFloat32'),

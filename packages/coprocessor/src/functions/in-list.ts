@@ -13,6 +13,7 @@ import {
   type FunctionCall,
   type FunctionDefinition,
   type FunctionTable,
+  quiet,
 } from '../expression/function.ts';
 import { forTypes } from './value-types.ts';
 
@@ -132,4 +133,4 @@ const isIn = (type: EvalType): FunctionDefinition => ({
   prepares: (call, index) => isPrepared(type, call, index),
 });
 
-export const inListFunctions: FunctionTable = forTypes((type, name) => ({ [`In${name}`]: isIn(type) }));
+export const inListFunctions: FunctionTable = forTypes((type, name) => ({ [`In${name}`]: quiet(isIn(type)) }));

@@ -3,7 +3,7 @@ import type { EvalType } from '@tessera/datum/field-type';
 import { Json, JsonType } from '@tessera/datum/json';
 import { compareJson } from '@tessera/datum/json-order';
 import type { Vector } from '../columns/vector.ts';
-import { define, defineOnRows, type FunctionDefinition, type FunctionTable } from '../expression/function.ts';
+import { define, defineOnRows, type FunctionDefinition, type FunctionTable, quiet } from '../expression/function.ts';
 import { forTypes } from './value-types.ts';
 
 /** JSON numbers are equal within a tolerance. */
@@ -19,18 +19,20 @@ export function truthOf(args: readonly Vector[], index: number, row: number): Tr
 
 /** One operand with the value `decisive` gives that result, even if the other is NULL. */
 function connective(decisive: boolean): FunctionDefinition {
-  return defineOnRows({ args: ['Int', 'Int'] }, 'Int', () => (_, args, row) => {
+  const definition = defineOnRows({ args: ['Int', 'Int'] }, 'Int', () => (_, args, row) => {
     const a = truthOf(args, 0, row);
     const b = truthOf(args, 1, row);
     return a === decisive || b === decisive ? decisive : a === null ? null : b;
   });
+  return { ...quiet(definition), decisive };
 }
 
 function test(type: EvalType, wanted: boolean, ofNull: false | null): FunctionDefinition {
-  return defineOnRows({ args: [type] }, 'Int', () => (_, args, row) => {
+  const definition = defineOnRows({ args: [type] }, 'Int', () => (_, args, row) => {
     const truth = truthOf(args, 0, row);
     return truth === null ? ofNull : truth === wanted;
   });
+  return quiet(definition);
 }
 
 export const truthFunctions: FunctionTable = {
