@@ -1,14 +1,15 @@
 /** Builds JSON values in the binary format. */
-import { assert } from '@tessera/base';
+import { assert, copyRange as copyWords, LastView } from '@tessera/base';
 import { Budget, ITEM_UNITS, type Work } from './budget.ts';
 import { ByteSink, copyRange } from './byte-sink.ts';
 import { compareSpans } from './byte-source.ts';
 import type { Duration } from './duration.ts';
+import { invalidData } from './eval-error.ts';
 import type { Int } from './int.ts';
 import { Json, JsonType, LITERAL_FALSE, LITERAL_TRUE } from './json.ts';
 import { checkLimit } from './limits.ts';
 import { Slab } from './slab.ts';
-import type { Span } from './span.ts';
+import { Span } from './span.ts';
 import type { Time } from './time.ts';
 
 const HEADER_BYTES = 8;
@@ -236,6 +237,98 @@ export class JsonBuilder {
     if (bytes.length <= SPARE_BYTES_MAX && spareBuilders.length < SPARE_BUILDERS_MAX) spareBuilders.push(this);
     return json;
   }
+}
+
+const KEY = new Span();
+const [SOURCE, TARGET] = [new LastView(), new LastView()];
+
+function setKey(target: DataView, start: number, index: number, offset: number, length: number): void {
+  target.setInt32(start + HEADER_BYTES + index * KEY_BYTES, offset, true);
+  target.setUint16(start + HEADER_BYTES + index * KEY_BYTES + 4, length, true);
+}
+
+function setEntry(target: DataView, at: number, type: number, offset: number): void {
+  target.setUint8(at, type);
+  target.setInt32(at + 1, offset, true);
+}
+
+/** Returns the offset in a container of the first payload of the children from `index` on, or the container's size. */
+function payloadOffset(parent: Json, index: number): number {
+  for (let i = index; i < parent.count; i++) {
+    if (parent.child(i, ITEM).type !== JsonType.literal) return ITEM.start - parent.start;
+  }
+  return parent.length;
+}
+
+/**
+ * Returns a copy of a container in which the child with a key or an index is set, or removed if `value` is undefined. An
+ * index beyond the end appends. The other keys and payloads are copied as whole ranges, and their offsets are shifted.
+ */
+// HOT
+export function withChild(parent: Json, place: Span | number, value: Json | undefined, budget: Budget): Json {
+  const { bytes, start, count, length } = parent;
+  const key = typeof place === 'number' ? undefined : place;
+  const found = typeof place !== 'number' ? parent.search(place) : place < count ? place : ~count;
+  if (found < 0 && value === undefined) return parent;
+  const index = found < 0 ? ~found : found;
+  const next = found < 0 ? index : index + 1;
+  const added = Number(value !== undefined) - (next - index);
+  const keyBytes = key === undefined ? 0 : KEY_BYTES;
+  const body = HEADER_BYTES + count * (keyBytes + ENTRY_BYTES);
+  // The bytes from `keyFrom` to `keyTo`, and from `valueFrom` to `valueTo`, are replaced.
+  let keyFrom = body;
+  let keyTo = body;
+  if (key !== undefined && count > 0) {
+    parent.keySpan(Math.min(index, count - 1), KEY);
+    keyFrom = (index < count ? KEY.start : KEY.end) - start;
+    keyTo = found < 0 ? keyFrom : KEY.end - start;
+  }
+  const valueFrom = payloadOffset(parent, index);
+  const valueTo = found < 0 || parent.child(index, ITEM).type === JsonType.literal ? valueFrom : ITEM.end - start;
+  if (keyFrom < body || valueFrom < keyTo) throw invalidData('the keys of a JSON object overlap its other parts');
+  const isInline = value === undefined || value.type === JsonType.literal;
+  const headerShift = added * (keyBytes + ENTRY_BYTES);
+  const keyShift = headerShift + (key === undefined || value === undefined ? 0 : key.length) - (keyTo - keyFrom);
+  const valueShift = keyShift + (isInline ? 0 : value.length) - (valueTo - valueFrom);
+  const size = length + valueShift;
+  checkLimit('valueBytes', size);
+  budget.allocate(size);
+  const json = new Json();
+  const to = payloadOf(parent.type, size, json).length;
+  const target = TARGET.of(json.bytes);
+  const source = bytes === json.bytes ? target : SOURCE.of(bytes);
+  target.setInt32(to, count + added, true);
+  target.setInt32(to + 4, size, true);
+  const entries = start + HEADER_BYTES + count * keyBytes;
+  const newEntries = to + HEADER_BYTES + (count + added) * keyBytes;
+  for (let i = 0; i < count; i++) {
+    if (i >= index && i < next) continue;
+    const j = i < index ? i : i + added;
+    if (key !== undefined) {
+      const at = HEADER_BYTES + start + i * KEY_BYTES;
+      const offset = source.getInt32(at, true) + (i < index ? headerShift : keyShift);
+      setKey(target, to, j, offset, source.getUint16(at + 4, true));
+    }
+    const type = source.getUint8(entries + i * ENTRY_BYTES);
+    const offset = source.getInt32(entries + i * ENTRY_BYTES + 1, true);
+    const shift = type === JsonType.literal ? 0 : offset < valueTo ? keyShift : valueShift;
+    setEntry(target, newEntries + j * ENTRY_BYTES, type, offset + shift);
+  }
+  copyWords(target, to + body + headerShift, source, start + body, keyFrom - body);
+  copyWords(target, to + keyTo + keyShift, source, start + keyTo, valueFrom - keyTo);
+  copyWords(target, to + valueTo + valueShift, source, start + valueTo, length - valueTo);
+  if (value !== undefined) {
+    const offset = isInline ? (value.bytes[value.start] as number) : valueFrom + keyShift;
+    setEntry(target, newEntries + index * ENTRY_BYTES, value.type, offset);
+    if (!isInline) copyRange(value.bytes, value.start, value.end, json.bytes, to + offset);
+    if (key !== undefined) {
+      setKey(target, to, index, keyFrom + headerShift, key.length);
+      copyRange(key.bytes, key.start, key.end, json.bytes, to + keyFrom + headerShift);
+    }
+  }
+  budget.allocate(-size);
+  budget.spend(ITEM_UNITS + size);
+  return json;
 }
 
 export function* jsonOfArray(items: readonly Json[], budget: Budget): Work<Json> {

@@ -215,20 +215,26 @@ export class Json {
     return out.set(this.bytes, start, this.#keyEnd(index, start));
   }
 
-  /** Returns the index of the member with this key, or -1. Keys are sorted bytewise. */
+  /** Returns the index of the member with this key, or -1. */
   find(key: Span): number {
-    let found = -1;
-    for (let low = 0, high = this.count; low < high; ) {
+    return Math.max(-1, this.search(key));
+  }
+
+  /** Returns the index of a key, or else the complement of the index that it would have. Keys are sorted bytewise. */
+  search(key: Span): number {
+    let isFound = false;
+    let low = 0;
+    for (let high = this.count; low < high; ) {
       const middle = (low + high) >>> 1;
       const at = this.#keyStart(middle);
       const order = compareSpans(this.bytes, at, this.#keyEnd(middle, at), key.bytes, key.start, key.end);
       if (order < 0) low = middle + 1;
       else {
         high = middle;
-        found = order === 0 ? middle : -1;
+        isFound = order === 0;
       }
     }
-    return found;
+    return isFound ? low : ~low;
   }
 
   /** Returns an element of an array, or the value of a member of an object. `out` may be this value. */

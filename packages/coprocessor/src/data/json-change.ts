@@ -3,7 +3,7 @@
 import { type Budget, ITEM_UNITS, OBJECT_BYTES, type Work } from '@tessera/datum/budget';
 import { QueryError } from '@tessera/datum/eval-error';
 import { Json, JsonType } from '@tessera/datum/json';
-import { JSON_NULL, JsonBuilder, jsonOfArray } from '@tessera/datum/json-build';
+import { JSON_NULL, JsonBuilder, jsonOfArray, withChild } from '@tessera/datum/json-build';
 import { compareJson } from '@tessera/datum/json-order';
 import { nested, type Recursion, recurse } from '@tessera/datum/json-recursion';
 import { checkLimit } from '@tessera/datum/limits';
@@ -119,21 +119,6 @@ export type Change = 'set' | 'insert' | 'replace';
 const ITEM = new Json();
 const KEY = new Span();
 
-/** Returns a copy of a container in which the child with a key or an index is set, or removed if `value` is undefined. */
-function* withChild(parent: Json, place: Span | number, value: Json | undefined, budget: Budget): Work<Json> {
-  const copy = JsonBuilder.of(parent.type, budget);
-  const isArray = typeof place === 'number';
-  const skipped = isArray ? place : parent.find(place);
-  const { count } = parent;
-  for (let i = 0; i < count; i++) {
-    const child = i === skipped ? value : parent.child(i, ITEM);
-    if (child !== undefined && (isArray ? copy : copy.addKey(parent.keySpan(i, KEY))).add(child)) yield;
-  }
-  if (value !== undefined && (skipped < 0 || skipped >= count)) (isArray ? copy : copy.addKey(place)).add(value);
-  while (copy.sort()) yield;
-  return copy.finish();
-}
-
 function memberNamed(object: Json, key: Span): Json | undefined {
   const index = object.find(key);
   return index < 0 ? undefined : object.child(index);
@@ -150,7 +135,8 @@ export function* changeJson(
   if (hasAsterisk || hasRange) throw new QueryError('Invalid path expression');
   const steps: { readonly parent: Json; readonly place: Span | number }[] = [];
   let json: Json | undefined = document;
-  for (const leg of legs) {
+  for (let i = 0; i < legs.length; i++) {
+    const leg = legs[i] as PathLeg;
     if (budget.spend(ITEM_UNITS)) yield;
     if (leg.kind === 'key' && json?.type === JsonType.object) {
       steps.push({ parent: json, place: leg.bytes });
@@ -170,8 +156,10 @@ export function* changeJson(
   }
   if (change === (json === undefined ? 'replace' : 'insert')) return document;
   let changed = value;
-  for (let step = steps.pop(); step !== undefined; step = steps.pop())
-    changed = yield* withChild(step.parent, step.place, changed, budget);
+  for (let step = steps.pop(); step !== undefined; step = steps.pop()) {
+    changed = withChild(step.parent, step.place, changed, budget);
+    if (budget.spend(0)) yield;
+  }
   return changed as Json;
 }
 

@@ -9,6 +9,7 @@ import { ErrorNumber, evaluationError, incorrectParameters, overflow, QueryError
 import type { Int } from '@tessera/datum/int';
 import { checkLimit, Limits } from '@tessera/datum/limits';
 import { valueSink } from '@tessera/datum/value-writer';
+import { SHORT_TEXT_BYTES_MAX, writeShortDigest } from '../data/short-digest.ts';
 import { define, defineWithNulls, type FunctionDefinition, type FunctionTable } from '../expression/function.ts';
 
 const SHA2 = new Map<Int, string>([
@@ -24,8 +25,12 @@ const HEADER_BYTES = 4;
 const SPACE = 0x20;
 const DOT = 0x2e;
 
-const hashed = (algorithm: string): FunctionDefinition =>
-  define(['Bytes'], 'Bytes', (_, text) => hash(algorithm, text.view()));
+const hashed = (algorithm: 'md5' | 'sha1'): FunctionDefinition =>
+  define(['Bytes'], 'Bytes', (context, text) =>
+    text.length <= SHORT_TEXT_BYTES_MAX
+      ? writeShortDigest(algorithm, text, context.newValue())
+      : hash(algorithm, text.view()),
+  );
 
 /** Deflating this much takes at most a few milliseconds. */
 const DEFLATE_BYTES = 128 * 1024;

@@ -5,6 +5,7 @@
  *
  * Where no offsets are needed, a step depends only on the threads and on two characters, so the steps are cached as the
  * transitions of a deterministic automaton. That decides whether there is a match, and skips to where one may start.
+ * Anchored states, which start no new threads, then find the end of a short match.
  */
 import { type Budget, ITEM_UNITS, resumable, type Work } from '@tessera/datum/budget';
 import { Span } from '@tessera/datum/span';
@@ -22,6 +23,13 @@ const [UNKNOWN, MATCH, NO_MATCH] = [0, -1, -2];
 const IDLE_MAX = NEIGHBOR_KINDS;
 /** A state has a transition for each ASCII character, and one for the end of the string. */
 const ROW = 0x81;
+/**
+ * The transition of an anchored state is one more than twice the next state, which is 0 without threads. It is one more
+ * again if a match ends before the character.
+ */
+const anchoredTransition = (next: number, isMatch: boolean): number => 1 + 2 * next + Number(isMatch);
+/** An attempt that is longer, or that uses up the slice, is left to the threads, which can yield. */
+const ANCHORED_BYTES_MAX = 256;
 /** The cache is cleared when it has this size. A pattern of 100 characters needs about a quarter of it. */
 const CACHE_BYTES_MAX = 256 * 1024;
 const ENTRY_BYTES = 64;
@@ -53,7 +61,7 @@ export class RegexpMachine {
   readonly #budget: Budget;
   readonly #reserve: (bytes: number) => void;
   /** Whether every match starts at the start of the text. */
-  readonly #isAnchored: boolean;
+  readonly #startsAtTextStart: boolean;
   readonly #hasAssertions: boolean;
   /** The captures of the thread that a step follows. */
   readonly #followed: Int32Array;
@@ -69,6 +77,8 @@ export class RegexpMachine {
   /** The instructions of the threads of each state, and the state for each such list and kind of preceding character. */
   #states: (readonly number[])[] = [];
   readonly #stateOfKey = new Map<string, number>();
+  /** The first anchored state for each idle state, or 0. */
+  readonly #anchoredStarts = new Int32Array(1 + IDLE_MAX);
   #transitions = new Int32Array(ROW * 2 * IDLE_MAX);
   /** Some transitions for other characters, each after its state and character. A collision replaces one. */
   #wideTransitions = NO_TRANSITIONS;
@@ -92,7 +102,7 @@ export class RegexpMachine {
     this.#reserve = reserve;
     let first = instructions[start] as Instruction;
     while (first.op === Op.save) first = instructions[first.next] as Instruction;
-    this.#isAnchored = first.assertion?.of === 'text' && first.assertion.isStart;
+    this.#startsAtTextStart = first.assertion?.of === 'text' && first.assertion.isStart;
     this.#hasAssertions = instructions.some(({ op }) => op === Op.assert);
     const width = 2 * Math.min(groupsMax, groups + 1);
     this.captures = new Int32Array(width);
@@ -158,7 +168,9 @@ export class RegexpMachine {
       const character = at < end ? characterAt(bytes, at, end) : END;
       const state = this.#current.count > 0 ? MATCH : this.#transition(this.#idleAt(text, at), text, at, character);
       if (state === NO_MATCH) return false;
-      if (state === MATCH || state > IDLE_MAX) {
+      const mayMatch = state === MATCH || state > IDLE_MAX;
+      if (mayMatch && this.#current.count === 0 && this.#matchesAt(text, at)) this.#hasCandidate = true;
+      else if (mayMatch) {
         if (!this.#hasCandidate) this.#startThread(at);
         if (this.#step(text, at, character)) this.#hasCandidate = true;
       }
@@ -177,17 +189,40 @@ export class RegexpMachine {
     return false;
   }
 
-  /** Skips the ASCII characters at which the cache knows that no match starts. */
+  /** Skips the characters at which the cache knows that no match starts. */
   #skipIdle(text: Span, from: number): number {
     const { bytes, end } = text;
     const transitions = this.#transitions;
     let at = from;
-    for (let state = this.#idleAt(text, at); at < end && (bytes[at] as number) < 0x80; at++) {
-      state = transitions[ROW * state + (bytes[at] as number)] as number;
+    for (let state = this.#idleAt(text, at); at < end; ) {
+      const character = characterAt(bytes, at, end);
+      state = character < 0x80 ? (transitions[ROW * state + character] as number) : this.#wide(state, character);
       if (state <= UNKNOWN || state > IDLE_MAX) break;
+      at += widthOf(character);
     }
     this.#budget.spend(at - from);
     return at;
+  }
+
+  /** Sets {@link captures} if they have no groups, and a short match starts at the offset. */
+  #matchesAt(text: Span, start: number): boolean {
+    if (this.captures.length > 2) return false;
+    const { bytes, end } = text;
+    const idle = this.#idleAt(text, start);
+    let state = (this.#anchoredStarts[idle] ||= this.#stateOf([this.#program.start], -idle));
+    let matchEnd = -1;
+    let at = start;
+    while (state !== 0 && at - start < ANCHORED_BYTES_MAX && !this.#budget.spend(1)) {
+      const character = at < end ? characterAt(bytes, at, end) : END;
+      const transition = this.#transition(state, text, at, character, true) - 1;
+      if ((transition & 1) === 1) matchEnd = at;
+      state = transition >> 1;
+      at += widthOf(character);
+    }
+    if (state !== 0 || matchEnd < 0) return false;
+    this.captures[0] = start;
+    this.captures[1] = matchEnd;
+    return true;
   }
 
   #startThread(at: number): void {
@@ -257,25 +292,33 @@ export class RegexpMachine {
   }
 
   /** Returns the state after the character at an offset. Afterward there are no current threads. */
-  #transition(state: number, text: Span, at: number, character: number): number {
+  #transition(state: number, text: Span, at: number, character: number, isAnchored = false): number {
     const key = character >= 0x80 ? (state << 21) | character : ROW * state + (character === END ? 0x80 : character);
-    const wide = this.#wideTransitions;
-    if (character < 0x80) return this.#transitions[key] || this.#learn(state, text, at, character, key);
-    const isKnown = wide.length > 0 && wide[wideSlotOf(key)] === key;
-    return isKnown ? (wide[wideSlotOf(key) + 1] as number) : this.#learn(state, text, at, character, key);
+    const known = character < 0x80 ? this.#transitions[key] : this.#wide(state, character);
+    return known || this.#learn(state, text, at, character, key, isAnchored);
   }
 
-  #learn(state: number, text: Span, at: number, character: number, key: number): number {
+  /** Returns the cached transition for a character that is not ASCII. */
+  #wide(state: number, character: number): number {
+    const key = (state << 21) | character;
+    const wide = this.#wideTransitions;
+    return wide.length > 0 && wide[wideSlotOf(key)] === key ? (wide[wideSlotOf(key) + 1] as number) : UNKNOWN;
+  }
+
+  #learn(state: number, text: Span, at: number, character: number, key: number, isAnchored: boolean): number {
     const isFull = this.#cacheBytes >= CACHE_BYTES_MAX;
     this.#current.count = 0;
     for (const pc of this.#states[state] as readonly number[]) this.#current.push(pc, this.#followed);
-    this.#current.push(this.#program.start, this.#followed);
+    if (!isAnchored) this.#current.push(this.#program.start, this.#followed);
     const isMatch = this.#step(text, at, character);
     const pcs = Array.from(this.#current.pcs.subarray(0, this.#current.count));
     this.#current.count = 0;
     if (isFull) this.#clearCache();
-    const isOver = character === END || (this.#isAnchored && pcs.length === 0);
-    const next = isMatch ? MATCH : isOver ? NO_MATCH : this.#stateOf(pcs, this.#idleAt(text, at + widthOf(character)));
+    const isOver = character === END || (this.#startsAtTextStart && pcs.length === 0);
+    const idle = isOver ? 0 : this.#idleAt(text, at + widthOf(character));
+    let next: number;
+    if (isAnchored) next = anchoredTransition(pcs.length === 0 ? 0 : this.#stateOf(pcs, -idle), isMatch);
+    else next = isMatch ? MATCH : isOver ? NO_MATCH : this.#stateOf(pcs, idle);
     if (character >= 0x80 && this.#wideTransitions.length === 0)
       this.#charge((this.#wideTransitions = new Int32Array(2 << WIDE_BITS)).byteLength);
     if (!isFull && character >= 0x80) this.#wideTransitions.set([key, next], wideSlotOf(key));
@@ -283,6 +326,7 @@ export class RegexpMachine {
     return next;
   }
 
+  /** `idle` is negated for an anchored state. */
   #stateOf(pcs: readonly number[], idle: number): number {
     if (pcs.length === 0) return idle;
     const key = `${idle}:${pcs}`;
@@ -309,6 +353,7 @@ export class RegexpMachine {
   #clearCache(): void {
     this.#states = Array.from({ length: 1 + IDLE_MAX }, () => []);
     this.#stateOfKey.clear();
+    this.#anchoredStarts.fill(0);
     this.#transitions.fill(UNKNOWN);
     this.#wideTransitions = NO_TRANSITIONS;
     this.#cacheBytes = 0;

@@ -13,8 +13,8 @@ import { parsePattern } from './parser.ts';
 import { compile, sizeOf } from './program.ts';
 import { PatternError } from './scanner.ts';
 
-const machineOf = (pattern: string, reserve: (bytes: number) => void = () => {}): RegexpMachine =>
-  new RegexpMachine(compile(parsePattern(pattern, '')), 10, new Budget(), reserve);
+const machineOf = (pattern: string, reserve: (bytes: number) => void = () => {}, groups = 10): RegexpMachine =>
+  new RegexpMachine(compile(parsePattern(pattern, '')), groups, new Budget(), reserve);
 
 /** Lists the byte ranges of the groups that took part in each match. */
 function matchesOf(machine: RegexpMachine, text: string): string {
@@ -44,8 +44,12 @@ test('regexp: syntax, classes, groups and the iteration over matches agree with 
       continue;
     }
     const machine = machineOf(pattern);
-    for (let i = 0; i < answers.length; i += 2)
-      assert.equal(matchesOf(machine, answers[i] ?? ''), answers[i + 1], JSON.stringify([pattern, answers[i]]));
+    const withoutGroups = machineOf(pattern, undefined, 1);
+    for (let i = 0; i < answers.length; i += 2) {
+      const [text = '', expected = ''] = answers.slice(i);
+      assert.equal(matchesOf(machine, text), expected, JSON.stringify([pattern, text]));
+      assert.equal(matchesOf(withoutGroups, text), expected.replace(/,\S*/g, ''), JSON.stringify([pattern, text]));
+    }
   }
 });
 
@@ -59,6 +63,19 @@ test('regexp: a pattern with more states than the cache holds still matches, in 
     assert.equal(complete(machine.test(new Span(utf8(text)))), new RegExp(pattern).test(text), text);
   }
   assert.ok(reservedBytes > 200_000 && reservedBytes < 300_000, `${reservedBytes} bytes`);
+});
+
+test('regexp: anchored states find the same matches as threads, in long texts and while the cache overflows', () => {
+  const prng = new Prng(1);
+  for (const pattern of ['[ab\u00e4]*a[ab\u00e4]{12}c', '[ab]+?\u00e4|a', String.raw`\b[^c]+`, '(?m)^[^c]*$']) {
+    const [threads, states] = [machineOf(`(${pattern})`), machineOf(pattern)];
+    for (let i = 0; i < 100; i++) {
+      const letters = Array.from({ length: 600 }, () =>
+        prng.pick(prng.chance(0.01) ? ['c', '\n'] : ['a', 'b', '\u00e4']),
+      );
+      assert.equal(matchesOf(states, letters.join('')), matchesOf(threads, letters.join('')).replace(/,\S*/g, ''));
+    }
+  }
 });
 
 test('regexp: the estimated size is at least the number of instructions', () => {
