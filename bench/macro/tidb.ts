@@ -1,11 +1,14 @@
 /**
- * `npm run bench -- tidb [sales] [events] [sales-cold] [sysbench] [tpcc]`: the same TiDB on Tessera and on TiKV,
- * or on two builds of Tessera. Both sides run at the same time, so that other load on the machine affects them alike.
+ * `npm run bench -- tidb [PART...]`: the same TiDB on Tessera and on TiKV, or on two builds of Tessera.
+ * Both sides run at the same time, so that other load on the machine affects them alike.
  *
- *   sales, events   queries over two tables, on one store with all data cached; an operation is a row of the table
- *   sales-cold      the same with a block cache and memtables of 8 MiB
+ *   sales, events, members
+ *                   queries over one table, on one store with all data cached; an operation is a row of the table
+ *   sales-cold      `sales` with a block cache and memtables of 8 MiB
  *   sysbench        its OLTP workloads with 16 connections, on one store
  *   tpcc            two warehouses and eight connections, on three stores with default settings
+ *   tpcc-cold       four warehouses, with a memory limit of 1 GiB and a block cache of 64 MiB for each store
+ *   tikv-build      only if named: `events` on TiKV beside MariaDB, whose programs must be on the `PATH`
  *
  * CPU time covers the stores and PD, and not TiDB. It needs `TIDB_BIN`, `TIKV_BIN`, `PD_BIN` and `TPC_BIN`
  * (tests/tidb/README.md), and `sysbench`. `TESSERA_BIN` selects an installed `tessera` in place of the sources.
@@ -13,6 +16,7 @@
  *   BENCH_BESIDE    a commit, or the path of an installed `tessera`, as the peer in place of TiKV and its PD
  *   BENCH_RUNS      the number of runs on new clusters (3). A row is their median, and its `cost` has their spread.
  *   BENCH_WINDOWS   the length of a run (3). A window is 4 s of sysbench, 20 s of TPC-C, or two executions of a query.
+ *                   TPC-C needs at least 15 to include flushes and compactions, and 60 to include GC.
  */
 import assert from 'node:assert/strict';
 import { execFile } from 'node:child_process';
@@ -23,11 +27,11 @@ import { unpackRelease } from '../../tests/support/release.ts';
 import { temporaryDirectory } from '../harness/loaded-cluster.ts';
 import { pairedChange } from '../harness/paired.ts';
 import { BenchUnavailable, type Figures, type Row, row, summary } from '../harness/row.ts';
-import { programOf, SqlCluster } from './tidb/sql-cluster.ts';
-import { EVENTS, SALES, type ScanTable, statementsToLoad } from './tidb/tables.ts';
+import { MARIADB, programOf, SqlCluster, TIKV } from './tidb/sql-cluster.ts';
+import { EVENTS, MEMBERS, SALES, type ScanTable, statementsToLoad } from './tidb/tables.ts';
 
 const BESIDE = process.env['BENCH_BESIDE'];
-const PEER = BESIDE ?? 'TiKV';
+const PEER = BESIDE ?? TIKV;
 const RUNS = Number(process.env['BENCH_RUNS'] ?? 3);
 /** One more window comes first, to warm up. */
 const WINDOWS = Number(process.env['BENCH_WINDOWS'] ?? 3);
@@ -39,31 +43,46 @@ const COLD = [
 ]
   .map((key) => `${key} = "8MiB"\n`)
   .join('');
+const LIMITED = 'memory-usage-limit = "1GiB"\nstorage.block-cache.capacity = "64MiB"\n';
 const SYSBENCH = ['point_select', 'read_only', 'update_index', 'write_only', 'read_write'];
 
 type Sides = readonly [ours: SqlCluster, peer: SqlCluster];
 type Measured = { readonly operations: number; readonly p50Ms?: number; readonly p99Ms: number };
-type Window = (cluster: SqlCluster) => Promise<Measured>;
+type Workload = (cluster: SqlCluster, windows: number) => Promise<Measured>;
 
-const PARTS: Readonly<Record<string, { stores: number; storeConfig: string; run(sides: Sides): Promise<Row[]> }>> = {
+interface Part {
+  readonly stores: number;
+  readonly storeConfig: string;
+  /** The two sides, if they are not Tessera and its peer. */
+  readonly mains?: readonly [string, string];
+  run(sides: Sides): Promise<Row[]>;
+}
+
+const PARTS: Readonly<Record<string, Part>> = {
   sales: { stores: 1, storeConfig: CACHED, run: (sides) => scans(sides, SALES, 'sales') },
   events: { stores: 1, storeConfig: CACHED, run: (sides) => scans(sides, EVENTS, 'events') },
+  members: { stores: 1, storeConfig: CACHED, run: (sides) => scans(sides, MEMBERS, 'members') },
   'sales-cold': { stores: 1, storeConfig: COLD, run: (sides) => scans(sides, SALES, 'cold') },
   sysbench: { stores: 1, storeConfig: CACHED, run: sysbench },
-  tpcc: { stores: 3, storeConfig: '', run: tpcc },
+  tpcc: { stores: 3, storeConfig: '', run: (sides) => tpcc(sides, 2, 'tpcc') },
+  'tpcc-cold': { stores: 3, storeConfig: LIMITED, run: (sides) => tpcc(sides, 4, 'tpcc, cold') },
+  'tikv-build': { stores: 1, storeConfig: CACHED, mains: [TIKV, MARIADB], run: (sides) => scans(sides, EVENTS, TIKV) },
 };
 
 export async function run(wanted: readonly string[]): Promise<Row[]> {
   await using parts = new AsyncDisposableStack();
   const ours = process.env['TESSERA_BIN'] ?? MAIN;
-  const peer = BESIDE === undefined || existsSync(BESIDE) ? BESIDE : unpackRelease(BESIDE, temporaryDirectory(parts));
+  const peer = PEER === TIKV || existsSync(PEER) ? PEER : unpackRelease(PEER, temporaryDirectory(parts));
   const rows: Row[] = [];
-  for (const name of wanted.length > 0 ? wanted : Object.keys(PARTS)) {
+  for (const name of wanted.length > 0 ? wanted : Object.keys(PARTS).filter((one) => !PARTS[one]?.mains)) {
+    const part = PARTS[name];
+    if (part === undefined) throw new BenchUnavailable(`it has no part ${name}, only ${Object.keys(PARTS).join(', ')}`);
     const runs: Row[][] = [];
-    for (let i = 0; i < RUNS; i++) runs.push(await runPart(name, [ours, peer], i % 2 === 1));
+    for (let i = 0; i < RUNS; i++) runs.push(await runPart(name, part, part.mains ?? [ours, peer], i % 2 === 1));
     for (const { name: rowName } of runs[0] as Row[]) {
       const own = runs.flat().filter((one) => one.name === rowName);
-      const merged = row(rowName, summary(own.map((one) => one.ours)), PEER, summary(own.map((one) => one.peer)));
+      const [first, second] = [summary(own.map((one) => one.ours)), summary(own.map((one) => one.peer))];
+      const merged = row(rowName, first, part.mains?.[1] ?? PEER, second);
       rows.push({ ...merged, cost: pairedChange(own.map((one) => [one.ours.cpuUsPerOp, one.peer.cpuUsPerOp])) });
     }
   }
@@ -73,13 +92,12 @@ export async function run(wanted: readonly string[]): Promise<Row[]> {
 /** Runs a part on new clusters. A process keeps its compiled code for life, so only new ones show all of the noise. */
 async function runPart(
   name: string,
-  mains: readonly [string, string | undefined],
+  part: Part,
+  mains: readonly [string, string],
   isPeerFirst: boolean,
 ): Promise<Row[]> {
-  const part = PARTS[name];
-  if (part === undefined) throw new BenchUnavailable(`it has no part ${name}, only ${Object.keys(PARTS).join(', ')}`);
   await using parts = new AsyncDisposableStack();
-  const start = (main: string | undefined): Promise<SqlCluster> =>
+  const start = (main: string): Promise<SqlCluster> =>
     SqlCluster.start(parts, main, { ...part, directory: temporaryDirectory(parts) });
   const early = isPeerFirst ? await start(mains[1]) : undefined;
   const sides: Sides = [await start(mains[0]), early ?? (await start(mains[1]))];
@@ -89,25 +107,24 @@ async function runPart(
   const memory = sides.map(({ residentMib }) => residentMib).join(' and ');
   const each = shares.map((share) => share.toFixed(2)).join(' ');
   console.log(
-    `${name}: ${mean.toFixed(3)} of the CPU time of ${PEER} (geometric mean of ${each}); ${memory} MiB resident`,
+    `${name}: ${mean.toFixed(3)} of the CPU time of ${part.mains?.[1] ?? PEER} (geometric mean of ${each}); ${memory} MiB resident`,
   );
   return rows;
 }
 
-/** The CPU time is the total of all windows, so that it includes the flushes and compactions in and between them. */
-async function race(name: string, sides: Sides, window: Window): Promise<Row> {
-  await Promise.all(sides.map(window));
+/** The figures are totals of one uninterrupted run, so that they include its flushes and compactions. */
+async function race(name: string, sides: Sides, workload: Workload): Promise<Row> {
+  await Promise.all(sides.map((cluster) => workload(cluster, 1)));
   const [startUs, startMs] = [sides.map(({ cpuUs }) => cpuUs), performance.now()];
-  const rounds: Measured[][] = [];
-  for (let i = 0; i < WINDOWS; i++) rounds.push(await Promise.all(sides.map(window)));
+  const timed = async (cluster: SqlCluster) => ({
+    ...(await workload(cluster, WINDOWS)),
+    tookMs: performance.now() - startMs,
+  });
+  const measured = await Promise.all([timed(sides[0]), timed(sides[1])]);
   const figuresOf = (side: 0 | 1): Figures => {
-    const windows = rounds.map((both) => both[side] as Measured);
-    const operations = windows.reduce((sum, one) => sum + one.operations, 0);
-    const totals = {
-      cpuUsPerOp: (sides[side].cpuUs - (startUs[side] as number)) / operations,
-      opsPerSec: (1000 * operations) / (performance.now() - startMs),
-    };
-    return summary(windows.map(({ p50Ms = 0, p99Ms }) => ({ ...totals, p50Ms, p99Ms })));
+    const { operations, p50Ms = 0, p99Ms, tookMs } = measured[side];
+    const cpuUsPerOp = (sides[side].cpuUs - (startUs[side] as number)) / operations;
+    return { cpuUsPerOp, opsPerSec: (1000 * operations) / tookMs, p50Ms, p99Ms };
   };
   return row(name, figuresOf(0), PEER, figuresOf(1));
 }
@@ -117,15 +134,15 @@ async function scans(sides: Sides, table: ScanTable, label: string): Promise<Row
   const rows: Row[] = [];
   for (const [name, query] of Object.entries(table.queries)) {
     let expected: unknown;
-    const window: Window = async (cluster) => {
-      const startMs = performance.now();
-      const result = await cluster.sql(query, query);
+    const workload: Workload = async (cluster, windows) => {
+      const [startMs, times] = [performance.now(), 2 * windows];
+      const result = (await cluster.sql(...new Array(times).fill(query))).map(String);
       expected ??= result;
       assert.deepEqual(result, expected, `the results of "${name}" differ`);
-      const tookMs = (performance.now() - startMs) / 2;
-      return { operations: 2 * table.rows, p50Ms: tookMs, p99Ms: tookMs };
+      const tookMs = (performance.now() - startMs) / times;
+      return { operations: times * table.rows, p50Ms: tookMs, p99Ms: tookMs };
     };
-    rows.push(await race(`${label}: ${name}`, sides, window));
+    rows.push(await race(`${label}: ${name}`, sides, workload));
   }
   return rows;
 }
@@ -149,32 +166,55 @@ async function sysbench(sides: Sides): Promise<Row[]> {
   await Promise.all(sides.map((cluster) => call(cluster, 'oltp_common', 'prepare')));
   const rows: Row[] = [];
   for (const name of SYSBENCH) {
-    const window: Window = async (cluster) => {
-      const text = await call(cluster, '--threads=16', '--time=4', '--percentile=99', `oltp_${name}`, 'run');
+    const workload: Workload = async (cluster, windows) => {
+      const text = await call(
+        cluster,
+        '--threads=16',
+        `--time=${4 * windows}`,
+        '--percentile=99',
+        `oltp_${name}`,
+        'run',
+      );
       return { operations: numberAfter('transactions:', text), p99Ms: numberAfter('99th percentile:', text) };
     };
-    rows.push(await race(name, sides, window));
+    rows.push(await race(name, sides, workload));
   }
   return rows;
 }
 
 /** The latencies are those of the transaction `NEW_ORDER`. */
-async function tpcc(sides: Sides): Promise<Row[]> {
+async function tpcc(sides: Sides, warehouses: number, label: string): Promise<Row[]> {
   const call = ({ port }: SqlCluster, ...args: readonly string[]): Promise<string> =>
-    outputOf(programOf('TPC_BIN'), ['tpcc', '-H', '127.0.0.1', '-P', `${port}`, '--warehouses', '2', ...args]);
-  for (const cluster of sides) {
+    outputOf(programOf('TPC_BIN'), [
+      'tpcc',
+      '-H',
+      '127.0.0.1',
+      '-P',
+      `${port}`,
+      '--warehouses',
+      `${warehouses}`,
+      ...args,
+    ]);
+  const load = async (cluster: SqlCluster): Promise<void> => {
     await call(cluster, 'prepare', '-T', '2', '--no-check');
     await cluster.sql(...(await cluster.sql('show tables')).map(([name]) => `analyze table ${name}`));
-  }
-  const result = await race('tpcc', sides, async (cluster) => {
-    const lines = (await call(cluster, 'run', '-T', '8', '--time', '20s'))
+  };
+  await Promise.all(sides.map(load));
+  const writtenKib = new Map<SqlCluster, number>();
+  const result = await race(label, sides, async (cluster, windows) => {
+    const { writtenBytes } = cluster;
+    const lines = (await call(cluster, 'run', '-T', '8', '--time', `${20 * windows}s`))
       .split('\n')
       .filter((line) => /^\[Summary\] [A-Z_]+(?<!_ERR) /.test(line));
     const operations = lines.reduce((sum, line) => sum + numberAfter('Count:', line), 0);
     const newOrder = lines.find((line) => line.includes('NEW_ORDER')) ?? '';
     const [p50Ms, p99Ms] = [numberAfter('50th(ms):', newOrder), numberAfter('99th(ms):', newOrder)];
+    writtenKib.set(cluster, Math.round((cluster.writtenBytes - writtenBytes) / operations / 1024));
     return { operations, p50Ms, p99Ms };
   });
+  const written = sides.map((cluster) => writtenKib.get(cluster)).join(' and ');
+  const disk = sides.map(({ diskMib }) => diskMib).join(' and ');
+  console.log(`${label}: ${written} KiB written per transaction; ${disk} MiB on disk`);
   await call(sides[0], 'check');
   return [result];
 }

@@ -1,17 +1,26 @@
-/** TiDB on the servers of Tessera or of TiKV, each a process on the loopback interface. */
-import { writeFileSync } from 'node:fs';
+/** TiDB on the servers of Tessera or of TiKV, or else MariaDB. Each server is a process on the loopback interface. */
+import { execFileSync } from 'node:child_process';
+import { readFileSync, writeFileSync } from 'node:fs';
+import { userInfo } from 'node:os';
 import { join, resolve } from 'node:path';
 import { createConnection } from 'mysql2/promise';
 import { pause, unusedPort } from '../../../tests/support/cluster.ts';
 import { Server } from '../../../tests/tidb/switch/deployment.ts';
 import { BenchUnavailable } from '../../harness/row.ts';
 import { cpuUsOf, residentMib } from '../../harness/server-process.ts';
+import { directoryBytes } from '../../micro/engine/fill-shape.ts';
+
+export const TIKV = 'TiKV';
+export const MARIADB = 'MariaDB';
 
 const START_MS = 300_000;
 /** TiKV does not start unless the limit of file descriptors exceeds `max-open-files`. */
 const TIKV_CONFIG = 'storage.reserve-space = "0KiB"\nrocksdb.max-open-files = 4096\nraftdb.max-open-files = 1024\n';
 /** With this cache, a repeated query would not reach the stores. */
 const TIDB_CONFIG = 'socket = ""\ntikv-client.copr-cache.capacity-mb = 0\n';
+
+// Ctrl-C does not reach other sessions, but every server is killed when this process exits.
+process.once('SIGINT', () => process.exit(130));
 
 export function programOf(variable: string): string {
   const path = process.env[variable];
@@ -20,7 +29,7 @@ export function programOf(variable: string): string {
 }
 
 export class SqlCluster implements AsyncDisposable {
-  /** TiDB's port. */
+  /** The port for SQL. */
   port = 0;
   readonly #directory: string;
   readonly #servers: Server[] = [];
@@ -29,19 +38,31 @@ export class SqlCluster implements AsyncDisposable {
     this.#directory = directory;
   }
 
-  /** `main` is the entry point of a build of Tessera. Without it, the servers are TiKV's. */
+  /** `main` is the entry point of a build of Tessera, {@link TIKV} or {@link MARIADB}. */
   static async start(
     parts: AsyncDisposableStack,
-    main: string | undefined,
+    main: string,
     options: { readonly directory: string; readonly stores: number; readonly storeConfig: string },
   ): Promise<SqlCluster> {
     const cluster = parts.use(new SqlCluster(options.directory));
-    await cluster.#start(main, options.stores, options.storeConfig);
+    await (main === MARIADB ? cluster.#startMariadb() : cluster.#start(main, options.stores, options.storeConfig));
     return cluster;
   }
 
-  async #start(main: string | undefined, stores: number, storeConfig: string): Promise<void> {
-    const isTikv = main === undefined;
+  async #startMariadb(): Promise<void> {
+    const options = ['--no-defaults', `--datadir=${this.#directory}/data`, `--user=${userInfo().username}`];
+    execFileSync('mariadb-install-db', options, { stdio: 'ignore' });
+    this.port = await unusedPort();
+    const command = [
+      ...['mariadbd', ...options, '--bind-address=127.0.0.1', `--port=${this.port}`],
+      ...[`--socket=${this.#directory}/socket`, '--skip-grant-tables', '--innodb-buffer-pool-size=1G'],
+    ];
+    this.#spawn('mariadb', command);
+    await this.#until(() => this.sql('select 1'));
+  }
+
+  async #start(main: string, stores: number, storeConfig: string): Promise<void> {
+    const isTikv = main === TIKV;
     const address = async (): Promise<string> => `127.0.0.1:${await unusedPort()}`;
     const pd = await address();
     this.#run('pd', '', [
@@ -68,7 +89,12 @@ export class SqlCluster implements AsyncDisposable {
 
   #run(name: string, config: string, command: readonly string[]): void {
     writeFileSync(join(this.#directory, `${name}.toml`), config);
-    this.#servers.push(new Server(this.#directory, name, 0, [...command, '--config', `${name}.toml`]).start());
+    this.#spawn(name, [...command, '--config', `${name}.toml`]);
+  }
+
+  /** Linux shares the CPU equally among sessions. Otherwise the side with more threads would get more of it. */
+  #spawn(name: string, command: readonly string[]): void {
+    this.#servers.push(new Server(this.#directory, name, 0, ['setsid', ...command]).start());
   }
 
   async #until(succeeds: () => Promise<unknown>): Promise<void> {
@@ -110,6 +136,17 @@ export class SqlCluster implements AsyncDisposable {
   /** The resident memory of the stores and PD. */
   get residentMib(): number {
     return this.#sum(residentMib);
+  }
+
+  /** The bytes that the stores and PD have written to the disk so far. */
+  get writtenBytes(): number {
+    return this.#sum((pid) => Number(/^write_bytes: (\d+)/m.exec(readFileSync(`/proc/${pid}/io`, 'utf8'))?.[1]));
+  }
+
+  /** The disk space of the stores, including their raft logs. */
+  get diskMib(): number {
+    const stores = this.#servers.filter(({ name }) => name.startsWith('store'));
+    return Math.round(stores.reduce((sum, { name }) => sum + directoryBytes(join(this.#directory, name)), 0) / 2 ** 20);
   }
 
   #sum(read: (pid: number) => number): number {

@@ -6,6 +6,8 @@ export interface ScanTable {
   readonly definition: string;
   /** The values of a row, as expressions of its number `n` and of a hash `h` of that. */
   readonly values: string;
+  /** Statements that run after the load. */
+  readonly changes?: readonly string[];
   readonly queries: Readonly<Record<string, string>>;
 }
 
@@ -77,9 +79,49 @@ export const EVENTS: ScanTable = {
   },
 };
 
+const COUNTERS = Array.from({ length: 24 }, (_, i) => `c${i}`);
+const ALL_MEMBERS = 'from members ignore index (by_name)';
+
+/** A table after years of use: wide, partitioned, altered and updated. Its queries spend their time in functions. */
+export const MEMBERS: ScanTable = {
+  name: 'members',
+  rows: 2 ** 17,
+  definition: `create table members (id binary(16) not null, branch int not null, name varchar(60) collate
+    utf8mb4_general_ci not null, address varchar(120) not null, roles set('read','write','audit','admin') not null,
+    rights bit(12) not null, age tinyint unsigned, joined date not null, balance decimal(14,2) not null, profile
+    json, ${COUNTERS.map((name) => `${name} int`).join(', ')}, primary key (id, branch), key by_name (name(6)))
+    charset utf8mb4 collate utf8mb4_bin partition by hash (branch) partitions 5`,
+  values: `unhex(md5(n)), h % 40, concat(left(md5(h), 5), elt(1 + h % 4, ' Müller', ' Žukauskas', ' Иванова', ' Ng')),
+    concat(h % 300, elt(1 + h div 5 % 4, ' Große Straße, Köln', ' rue de l’Été, Nîmes', ' улица Мира, Омск',
+    ' 中山路, 南京'), ', ', h % 99991), h div 3 % 16, h div 7 % 4096, if(h % 9 = 0, null, 18 + h % 70), '2010-01-01' +
+    interval h % 5000 day, h % 999983 / 100, json_object('plan', elt(1 + h % 3, 'free', 'team', 'firm'), 'seats',
+    h % 50, 'tags', json_array(h % 7, concat('t', h % 11))), ${COUNTERS.map((_, i) => `h div ${i + 1} % 1000`)}`,
+  changes: [
+    `alter table members add column tier int not null default 1, add column note varchar(20) default 'none'`,
+    `update members set tier = 2 + c0 % 3, balance = balance + 1 where c1 < 250`,
+    'delete from members where c2 < 50',
+  ],
+  queries: {
+    'added columns': `select tier, count(note), sum(c23) ${ALL_MEMBERS} group by tier order by tier`,
+    'ors of ands': `select count(*) ${ALL_MEMBERS} where ${COUNTERS.slice(0, 12)
+      .map((name, i) => `(${name} < ${20 + i} and age > ${20 + 4 * i} and c${i + 12} > 300)`)
+      .join(' or ')}`,
+    'nested replace': `select count(*) ${ALL_MEMBERS} where replace(replace(replace(address, 'ß', 'ss'), 'ö', 'oe'), ', ', '/') = '7 Grosse Strasse/Koeln/7'`,
+    'upper and left': `select count(*) ${ALL_MEMBERS} where left(upper(address), 9) = '17 УЛИЦА '`,
+    'md5 and sha1': `select count(*) ${ALL_MEMBERS} where md5(address) < '1' or sha1(name) < '1'`,
+    'set and bit': `select count(*) ${ALL_MEMBERS} where find_in_set('audit', roles) and rights & 5 = 5`,
+    'bit filter': `select count(*) ${ALL_MEMBERS} where rights > 1000`,
+    'prefix index': `select count(*), sum(balance) from members force index (by_name) where name like 'a%' or name like 'b%'`,
+    'json modification': `select sum(json_length(json_remove(json_set(profile, '$.seats', c3, '$.seen', name), '$.tags[0]'))) ${ALL_MEMBERS}`,
+    regexp_replace: `select sum(length(regexp_replace(address, '[0-9]+', '#'))) ${ALL_MEMBERS}`,
+    'whole rows': `select * ${ALL_MEMBERS} where c5 < 100 order by id limit 13000, 5`,
+    analyze: 'analyze table members',
+  },
+};
+
 const BATCH_ROWS = 2 ** 14;
 
-export function statementsToLoad({ name, rows, definition, values }: ScanTable): string[] {
+export function statementsToLoad({ name, rows, definition, values, changes = [] }: ScanTable): string[] {
   const numbers = (first: number): string =>
     `select ${first} + a.d * 256 + b.d n from digits a, digits b where a.d < 64`;
   return [
@@ -91,6 +133,7 @@ export function statementsToLoad({ name, rows, definition, values }: ScanTable):
       (_, i) =>
         `insert into ${name} select ${values} from (select n, crc32(n) h from (${numbers(i * BATCH_ROWS)}) x) y`,
     ),
+    ...changes,
     `analyze table ${name}`,
   ];
 }
