@@ -9,8 +9,8 @@ export interface BlobUse {
 }
 
 /**
- * The cumulative size and entry count of an SST file up to `key`. The size is that of the uncompressed keys and values
- * and of the referenced blob records, and the last sample covers the whole file. Before `SINCE.rawSizeSamples`, the
+ * The cumulative size and entry count of an SST file up to `key`. The size is that of the uncompressed keys and values,
+ * including those in blob files, and the last sample covers the whole file. Before `SINCE.rawSizeSamples`, the
  * size was the offset in the file, and the last sample could be missing.
  */
 export interface SizeSample {

@@ -33,7 +33,7 @@ export interface BlobRule {
   readonly compression: Compression;
   /** Target size of a blob file. */
   readonly fileBytes: number;
-  /** Every file that an input may refer to and that may have to be read. */
+  /** Every file that an input refers to. */
   readonly files: readonly (BlobSummary & { readonly path: string })[];
 }
 
@@ -53,6 +53,8 @@ export class BlobOutput {
   readonly #writer: SstWriter;
   readonly #source: BlobSource;
   readonly #relocate: ReadonlySet<number>;
+  /** The ratio of the values to the records of each blob file that an input refers to. */
+  readonly #ratios: ReadonlyMap<number, number>;
   /** Finished files. */
   readonly files: OutputBlob[] = [];
   /** The number and size of the values that came from another blob file. */
@@ -71,6 +73,8 @@ export class BlobOutput {
   valueBytes: Uint8Array = this.#index.bytes;
   valueStart = 0;
   valueEnd = 0;
+  /** The size of the value that the entry refers to, or 0. For an existing blob file, it is an estimate. */
+  referredBytes = 0;
 
   constructor(rule: BlobRule, cf: ColumnFamily, writer: SstWriter, source: BlobSource) {
     this.#rule = rule;
@@ -78,6 +82,7 @@ export class BlobOutput {
     this.#writer = writer;
     this.#source = source;
     this.#relocate = new Set(rule.relocate);
+    this.#ratios = new Map(rule.files.map((file) => [file.number, file.valueBytes / file.recordBytes]));
   }
 
   /** Buffered bytes that `advance` has not written yet. */
@@ -94,9 +99,13 @@ export class BlobOutput {
     this.valueBytes = valueBytes;
     this.valueStart = valueStart;
     this.valueEnd = valueEnd;
-    if (kind !== KIND_BLOB || (!this.#rule.inline && this.#relocate.size === 0)) return;
+    this.referredBytes = 0;
+    if (kind !== KIND_BLOB) return;
     const reference = decodeBlobIndex(valueBytes, valueStart, valueEnd, 'a blob index');
-    if (!this.#rule.inline && !this.#relocate.has(reference.number)) return;
+    if (!this.#rule.inline && !this.#relocate.has(reference.number)) {
+      this.referredBytes = Math.round(reference.size * (this.#ratios.get(reference.number) ?? 1));
+      return;
+    }
     const value = this.#source.blobValue(reference);
     this.moved++;
     this.movedBytes += value.length;
@@ -128,7 +137,7 @@ export class BlobOutput {
       valueEnd,
     );
     this.#entries++;
-    this.#valueBytes += valueEnd - valueStart;
+    this.#valueBytes += this.referredBytes = valueEnd - valueStart;
     this.#index.length = 0;
     encodeBlobIndex(this.#index, { number: this.#number, offset, size });
     this.kind = KIND_BLOB;

@@ -44,7 +44,7 @@ export function blobRuleFor(
   if (!separates && referred.size === 0) return undefined;
   const victims = version === undefined ? new Set<number>() : victimsOf(version, options);
   const relocate = [...referred].filter((number) => victims.has(number));
-  const files = (inline ? [...referred] : relocate).map((number) => {
+  const files = [...referred].map((number) => {
     const share = must(version?.blobs.get(number), 'a version lists every referenced blob file');
     const { path, sizeBytes, entries, recordBytes, valueBytes } = share.file;
     return { number, cf: share.file.cf, path, sizeBytes, entries, recordBytes, valueBytes };

@@ -149,6 +149,7 @@ export class MergeJob {
       blobs.separate(top.keyBytes, top.keyStart, top.keyEnd);
       const view = blobs.valueBytes === top.valueBytes ? top.valueView : this.#blobView.of(blobs.valueBytes);
       this.#add(top, blobs.kind, view, blobs.valueStart, blobs.valueEnd);
+      this.builder.countReferred(blobs.referredBytes);
     }
   }
 

@@ -73,3 +73,21 @@ for (const source of ['flush', 'compaction', 'blob files', 'ingestion']) {
     }
   });
 }
+
+it('range estimates: compressed blob values count for their own keys, also after a compaction has passed them on', async () => {
+  const blobs = { mode: 'normal', minBytes: 1000, compression: 'zstd' } as const;
+  const options = { directory: '/db', disk: new MemoryDisk(), tasks: microtasks, memtableBytes: 1 << 26, blobs };
+  const engine = await LsmEngine.open({ ...options, tableBytes: 1 << 20, compression: ['zstd'] });
+  for (const round of [0, 1]) {
+    const batch = new WriteBatch();
+    for (let i = round; i < KEYS; i += 2) batch.put(CF.default, keyOf(i), new Uint8Array(i < 3800 ? 900 : 40_000));
+    engine.write(batch);
+    await engine.flush();
+  }
+  await engine.compactRange(CF.default);
+  const small = engine.approximateStats(CF.default, keyOf(0), keyOf(3800)).rawBytes / (3800 * 900);
+  const large = engine.approximateStats(CF.default, keyOf(3800)).rawBytes / (200 * 40_000);
+  assert.ok(Math.abs(small - 1) < 0.25 && Math.abs(large - 1) < 0.25, `${small} and ${large} of the real sizes`);
+  assert.ok(engine.approximateSplitKeys(CF.default, 2_000_000, keyOf(3800)).length >= 2);
+  await engine.close();
+});

@@ -13,7 +13,7 @@ import { RangeTombstones } from '../table/range-tombstones.ts';
 import { endsBefore, LEVELS, overlaps, type TableFile, type Version } from '../version/version.ts';
 import type { View } from './view.ts';
 
-/** A part of a memtable, or of an SST file in the unit of its samples. */
+/** A part of a memtable or of an SST file, before compression. */
 type Part = Omit<RangeStats, 'rawBytes'>;
 
 export function signalsOf(view: View, options: ResolvedOptions): EngineSignals {
@@ -76,7 +76,7 @@ export function rangeStatsOf(
       const dead = deadPart(deletions, file.largestSequence, start, end, (from, to) => partOf(file, from, to));
       const liveBytes = Math.max(0, part.sizeBytes - dead.sizeBytes);
       sizeBytes += (liveBytes / Math.max(1, whole(file).sizeBytes)) * dataBytesOf(file);
-      rawBytes += liveBytes * blobExpansion(version, file);
+      rawBytes += liveBytes;
       keys += Math.max(0, part.keys - dead.keys);
     }
   }
@@ -91,16 +91,6 @@ export function rangeStatsOf(
     keys += Math.max(0, part.keys - dead.keys);
   }
   return { sizeBytes: Math.round(sizeBytes), rawBytes: Math.round(rawBytes), keys: Math.round(keys) };
-}
-
-/** Returns the factor from a file's samples, which count blob records as stored, to its size before compression. */
-function blobExpansion(version: Version, file: TableFile): number {
-  let savedBytes = 0;
-  for (const { number, bytes } of file.blobs) {
-    const blobs = version.blobs.get(number)?.file;
-    if (blobs !== undefined) savedBytes += bytes * Math.max(0, blobs.valueBytes / blobs.recordBytes - 1);
-  }
-  return 1 + savedBytes / Math.max(1, whole(file).sizeBytes);
 }
 
 /** Range deletions that are known without reading a file. */
@@ -168,12 +158,11 @@ export function splitKeysOf(
   for (const files of version.levels[cf] as readonly (readonly TableFile[])[]) {
     for (const file of files) {
       if (!overlaps(file, start, end)) continue;
-      const expansion = blobExpansion(version, file);
       let last = 0;
       for (const sample of allSamples(file)) {
         const inside = sample.key > start && (end === undefined || sample.key < end);
         const isDead = deletions.some((set) => set.cover(sample.key, SEQUENCE_MAX) > file.largestSequence);
-        if (inside && !isDead) steps.push({ key: sample.key, bytes: (sample.sizeBytes - last) * expansion });
+        if (inside && !isDead) steps.push({ key: sample.key, bytes: sample.sizeBytes - last });
         last = sample.sizeBytes;
       }
     }

@@ -100,6 +100,7 @@ export class SstBuilder {
   #deletions = 0;
   #rawKeyBytes = 0;
   #rawValueBytes = 0;
+  #referredBytes = 0;
   #dataBlocks = 0;
   readonly #packing = new PackingTrials();
   #smallest: string | undefined;
@@ -207,6 +208,13 @@ export class SstBuilder {
     this.#rawValueBytes += valueLength;
     if (kind === KIND_PUT && this.#collectors.length === 0) return;
     this.#count(kind, keyLength, valueLength);
+  }
+
+  /** Adds the value that the last entry refers to in a blob file to the size samples. */
+  countReferred(valueBytes: number): void {
+    this.#referredBytes += valueBytes;
+    // One block of blob indexes can stand for several regions.
+    if (valueBytes > 0) this.#sampleIfDue();
   }
 
   /** HOT. Closes the current block if it is full, and returns whether it did. Call it only between two user keys. */
@@ -330,6 +338,11 @@ export class SstBuilder {
     this.#index.closed(this.#sealData());
     this.#data.begin();
     this.#dataBlocks++;
+    this.#sampleIfDue();
+  }
+
+  #sampleIfDue(): void {
+    if (this.#entries === this.#samples.at(-1)?.entries) return;
     const written = this.#blocks.sizeBytes + this.#blobs.bytes;
     const rawDistance = this.#rawBytes - (this.#samples.at(-1)?.sizeBytes ?? 0);
     if (Math.max(written - this.#sampledBytes, rawDistance / SAMPLED_RATIO_MAX) < this.#options.sampleEveryBytes)
@@ -339,7 +352,12 @@ export class SstBuilder {
   }
 
   get #rawBytes(): number {
-    return this.#rawKeyBytes - TRAILER_BYTES * this.#entries + this.#rawValueBytes + this.#blobs.bytes;
+    return (
+      this.#rawKeyBytes -
+      TRAILER_BYTES * this.#entries +
+      this.#rawValueBytes +
+      Math.max(this.#referredBytes, this.#blobs.bytes)
+    );
   }
 
   #sample(): void {
