@@ -10,9 +10,10 @@ const PD = 'http://10.0.0.1:2379/pd/api/v1';
 const PROMETHEUS = 'http://10.0.0.2:9090/api/v1';
 const WAIT_MS = 600_000;
 
-/** Adapts the page to machines whose root directory is shared, and to a mirror without Grafana and the exporters. */
+/** Adapts the page to machines that share a root directory and a full disk, and to a mirror without Grafana and exporters. */
 const CHANGES: readonly (readonly [string | RegExp, string])[] = [
   [/\/tidb-(deploy|data)/g, '/var/lib/tidb-$1'],
+  ['memory-usage-limit: 4GiB', 'memory-usage-limit: 4GiB\n    raftstore.capacity: 10GiB'],
   ['- { host:', '- { ignore_exporter: true, host:'],
   [/^(grafana|alertmanager)_servers:\n.*\n/gm, ''],
   [`${VERSIONS[0]} --os`, `${VERSIONS.join(' ')} --os`],
