@@ -42,6 +42,8 @@ const SLOW_WRITE_MS = 2;
  * The maximum fraction of a segment that `shrink` rewrites in order to free it. A full disk has little space for more.
  */
 const SHRINK_LIVE_SHARE = 1 / 16;
+/** A log counts as idle if it grows by less than this fraction of a segment between two calls of `dropUnusedFiles`. */
+const IDLE_GROWTH_SHARE = 1 / 32;
 
 /** A rewrite adds about this many entries to one batch, so that it delays other writes by only a millisecond. */
 const REWRITE_STEP_ENTRIES = 512;
@@ -75,8 +77,8 @@ export class RaftLog {
   readonly #segmentBytes: number;
   readonly #purgeBytes: number;
   readonly #rewriteBytes: number;
-  /** The active segment at the last call of `dropUnusedFiles`. */
-  #checkedSegment = 0;
+  /** The end of the log at the last call of `dropUnusedFiles`. */
+  #checked = { id: 0, writeOffset: 0 };
   #pending: PayloadWriter;
   #pendingLocation: BatchLocation = { segment: 0, offset: 0, sequence: 0 };
   #pendingDone: FlushDone[] = [];
@@ -572,10 +574,15 @@ export class RaftLog {
     return segment !== undefined && this.#files.isOld(segment, keepBytes);
   }
 
-  /** Deletes the files that are kept for reuse if the log has not needed a new segment since the previous call. */
+  /**
+   * Deletes the files that are kept for reuse if the log has hardly grown since the previous call. Without them, every
+   * byte of the log is written twice, because a new file is zero-filled.
+   */
   async dropUnusedFiles(): Promise<void> {
-    const isUnused = this.#checkedSegment === this.#files.active.id;
-    this.#checkedSegment = this.#files.active.id;
+    const { id, writeOffset } = this.#files.active;
+    const grownBytes = writeOffset - this.#checked.writeOffset;
+    const isUnused = id === this.#checked.id && grownBytes < this.#segmentBytes * IDLE_GROWTH_SHARE;
+    this.#checked = { id, writeOffset };
     if (isUnused) await this.#files.dropRecycled();
   }
 

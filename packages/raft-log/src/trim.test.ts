@@ -131,3 +131,28 @@ for (const hasBadSector of [false, true]) {
     await log.close();
   });
 }
+
+test('raft log: a log that grows slowly keeps its recycled files, and an idle one deletes them', async () => {
+  const env = createMemoryEnv({ seed: 1 });
+  const log = await RaftLog.open(env, { directory: '/log', segmentBytes: SEGMENT });
+  let index = 1;
+  const append = async (bytes: number): Promise<void> => {
+    log.append(1, [{ index: index++, term: 1, data: new Uint8Array(bytes) }]);
+    await log.flushed();
+  };
+  const recycledAfterCheck = async (): Promise<boolean> => {
+    await log.dropUnusedFiles();
+    return (await env.disk.list('/log')).some((name) => name.endsWith('.recycled'));
+  };
+  for (let i = 0; i < 6; i++) await append(SEGMENT / 2);
+  log.compact(1, index);
+  await log.flushed();
+  await log.purge(SEGMENT);
+  for (let i = 0; i < 3; i++) {
+    await append(SEGMENT / 16);
+    assert.equal(await recycledAfterCheck(), true);
+  }
+  await append(10);
+  assert.equal(await recycledAfterCheck(), false);
+  await log.close();
+});

@@ -15,7 +15,7 @@ import type { StoreCore } from '../store/store-core.ts';
 const TRIM_LIVE_SHARE = 1 / 32;
 /** The compaction threshold, in entries, when disk space is low or the entries keep an old segment alive. */
 const TIGHT_THRESHOLD = 2;
-/** Recycled segment files are deleted if this many checks pass without a new segment: a minute by default. */
+/** Recycled segment files are deleted if the log hardly grows during this many checks: a minute by default. */
 const RECYCLED_CHECKS = 20;
 /**
  * A check visits at least this many peers per tick. Evenly loaded regions reach the threshold together, and proposing

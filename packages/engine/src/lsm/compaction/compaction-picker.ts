@@ -34,18 +34,42 @@ export function pickCompaction(version: Version, options: ResolvedOptions): Comp
   }
   if (pick === undefined) return undefined;
   const compaction = compactionFrom(version, options, pick.cf, pick.level);
-  return isWasteful(compaction, options) ? compactionOf(version, pick.cf, 0, 0, compaction.inputs) : compaction;
+  const { cf, inputs } = compaction;
+  const staysInLevel0 = inputs.length > 1 && isWasteful(compaction, options);
+  return staysInLevel0 ? compactionOf(version, cf, 0, 0, newestTier(inputs)) : compaction;
 }
 
+/** Level 0 moves into the base level when it has a third of the bytes that it overlaps there. */
+const OVERLAP_RATIO_MAX = 3;
+
 /**
- * Whether a compaction would rewrite much of the base level for a few small files of level 0, which are then merged with
- * each other instead. Such files come from flushes for durability: TiDB's GC causes one for each dropped table.
+ * Whether a compaction would rewrite much of the base level for small files of level 0, which are then merged with each
+ * other instead. Such files come from small memtables, from a memtable that several column families share, and from
+ * flushes for durability. `freedBytes` is the garbage that the compaction is expected to drop.
  */
-function isWasteful({ level, inputs, overlapped }: Compaction, { tableBytes }: ResolvedOptions): boolean {
-  if (level > 0 || inputs.length < 2) return false;
-  const inputBytes = bytesWithBlobs(inputs);
-  const overlappedBytes = overlapped.reduce((sum, file) => sum + file.sizeBytes, 0);
-  return inputBytes <= tableBytes && overlappedBytes >= Math.max(16 * inputBytes, 2 * tableBytes);
+export function isWasteful(
+  { level, inputs, overlapped }: Compaction,
+  options: ResolvedOptions,
+  freedBytes = 0,
+): boolean {
+  if (level > 0) return false;
+  // A base level that is behind must not make the files of level 0 grow with it.
+  const overlappedBytes = Math.min(
+    overlapped.reduce((sum, file) => sum + file.sizeBytes, 0),
+    options.levelBaseBytes,
+  );
+  const gainedBytes = Math.max(bytesWithBlobs(inputs), freedBytes);
+  return overlappedBytes >= Math.max(OVERLAP_RATIO_MAX * gainedBytes, 2 * options.tableBytes);
+}
+
+/** Returns the newest files of level 0, up to the first that is more than twice as large as all newer ones together. */
+function newestTier(newestFirst: readonly TableFile[]): readonly TableFile[] {
+  let bytes = 0;
+  for (const [i, { sizeBytes }] of newestFirst.entries()) {
+    if (i >= 2 && sizeBytes > 2 * bytes) return newestFirst.slice(0, i);
+    bytes += sizeBytes;
+  }
+  return newestFirst;
 }
 
 /**
@@ -71,7 +95,12 @@ export function bytesWithBlobs(files: readonly TableFile[]): number {
   return files.reduce((total, file) => file.blobs.reduce((sum, use) => sum + use.bytes, total + file.sizeBytes), 0);
 }
 
-function compactionFrom(version: Version, options: ResolvedOptions, cf: ColumnFamily, level: number): Compaction {
+export function compactionFrom(
+  version: Version,
+  options: ResolvedOptions,
+  cf: ColumnFamily,
+  level: number,
+): Compaction {
   // Level 0 files overlap, so take all of them. From a deeper level, take one file.
   const inputs = level === 0 ? version.level(cf, 0) : [cheapest(version, cf, level)];
   return compactionOf(version, cf, level, levelBelow(version, options, cf, level), inputs);

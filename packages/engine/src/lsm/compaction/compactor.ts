@@ -13,6 +13,7 @@ import {
   areDisjoint,
   bytesWithBlobs,
   type Compaction,
+  compactionFrom,
   compactionOf,
   levelBelow,
   pickCompaction,
@@ -203,19 +204,20 @@ export class Compactor {
     const { options } = this.#owner.context;
     const forSize = pickCompaction(version, options);
     if (forSize !== undefined) yield { compaction: forSize, reason: 'size' };
-    const forGarbage = this.garbage.pick(version, this.#owner.snapshots()[0]);
+    const isIdle = this.#idleSequence === this.#owner.flushedSequence();
+    const forGarbage = this.garbage.pick(version, this.#owner.snapshots()[0], isIdle);
     if (forGarbage !== undefined) yield { compaction: forGarbage, reason: 'garbage' };
     const blobs = pickBlobGc(version, options);
     if (blobs !== undefined) {
       const { cf, level, inputs } = blobs;
       yield { compaction: compactionOf(version, cf, level, level, inputs), reason: 'blobs' };
     }
-    const whileIdle = this.#idleSequence === this.#owner.flushedSequence() && pickIdleCompaction(version, options);
+    const whileIdle = isIdle && pickIdleCompaction(version, options);
     if (whileIdle) yield { compaction: whileIdle, reason: 'size' };
   }
 
   async #compact(compaction: Compaction, reason: CompactionReason): Promise<readonly TableFile[]> {
-    const { level, outputLevel, inputs, overlapped } = compaction;
+    const { cf, level, outputLevel, inputs, overlapped } = compaction;
     if (reason === 'size' && outputLevel > level && overlapped.length === 0 && areDisjoint(inputs)) {
       await this.#owner.install(() => ({
         removed: inputs.map((file) => ({ level, file })),
@@ -226,11 +228,14 @@ export class Compactor {
     }
     const { options, health } = this.#owner.context;
     const share = options.shares?.compactions;
-    if (share === undefined || level > 0 || outputLevel === 0) return await this.#rewrite(compaction, reason);
+    const groups = share === undefined || level > 0 ? [] : await groupsWithin(inputs, share.capBytes);
+    if (groups.length < 2) return await this.#rewrite(compaction, reason);
+    // Groups of one file would make no progress within level 0.
+    if (outputLevel === 0) return await this.#compact(compactionFrom(this.#owner.current(), options, cf, 0), reason);
     let outputs: readonly TableFile[] = [];
-    for (const group of await groupsWithin(inputs, share.capBytes)) {
+    for (const group of groups) {
       health.check();
-      outputs = await this.#rewrite(compactionOf(this.#owner.current(), compaction.cf, 0, outputLevel, group), reason);
+      outputs = await this.#rewrite(compactionOf(this.#owner.current(), cf, 0, outputLevel, group), reason);
     }
     return outputs;
   }

@@ -11,7 +11,7 @@ import type { ResolvedOptions } from '../options.ts';
 import { deletedKeysIn } from '../read/estimates.ts';
 import { RangeTombstones } from '../table/range-tombstones.ts';
 import { fileAtOrAfter, filesOverlap, LEVELS, type TableFile, type Version } from '../version/version.ts';
-import { bytesWithBlobs, type Compaction, compactionOf, levelBelow } from './compaction-picker.ts';
+import { bytesWithBlobs, type Compaction, compactionFrom, compactionOf, isWasteful } from './compaction-picker.ts';
 import { olderTables, shareWithOlderVersions } from './hidden-versions.ts';
 
 /**
@@ -78,15 +78,15 @@ export class Garbage {
   /**
    * Picks the file with the highest garbage ratio above the thresholds. Data that `oldestSnapshot` sees is not garbage.
    */
-  pick(version: Version, oldestSnapshot: number | undefined): Compaction | undefined {
+  pick(version: Version, oldestSnapshot: number | undefined, isIdle: boolean): Compaction | undefined {
+    const mayWait = !isIdle && this.#options.freeBytesMin === 0;
     let best = 0;
     let found: PlacedFile | undefined;
     for (const placed of placedFiles(version)) {
       if (oldestSnapshot !== undefined && oldestSnapshot < placed.file.largestSequence) continue;
-      const share = Math.max(
-        this.#shareOf(version, placed.file, oldestSnapshot),
-        this.#blobShareOf(version, placed, oldestSnapshot),
-      );
+      const byEntries = this.#shareOf(version, placed.file, oldestSnapshot);
+      const waits = byEntries > 0 && mayWait && placed.level === 0 && this.#isTooEarly(version, placed.file.cf);
+      const share = Math.max(waits ? 0 : byEntries, this.#blobShareOf(version, placed, oldestSnapshot));
       if (share <= best) continue;
       best = share;
       found = placed;
@@ -94,11 +94,23 @@ export class Garbage {
     if (found === undefined) return undefined;
     const { file, level } = found;
     const { cf } = file;
-    // Level 0 files overlap, so take all of them.
-    if (level === 0)
-      return compactionOf(version, cf, 0, levelBelow(version, this.#options, cf, 0), version.level(cf, 0));
+    if (level === 0) return compactionFrom(version, this.#options, cf, 0);
     const stays = level === LEVELS - 1 || !overlapsBelow(version, cf, level, file);
     return compactionOf(version, cf, level, stays ? level : level + 1, [file]);
+  }
+
+  /**
+   * Whether the garbage of level 0 is too little to justify rewriting the base level. While writes continue, it moves
+   * down with them. Each entry is assumed to free an older one and, outside the default column family, a long value.
+   */
+  #isTooEarly(version: Version, cf: ColumnFamily): boolean {
+    const compaction = compactionFrom(version, this.#options, cf, 0);
+    const entries = compaction.inputs.reduce(
+      (sum, { number, deletions }) => sum + deletions + (this.#redundant.get(number) ?? 0),
+      0,
+    );
+    const entryBytes = meanBytes(compaction.overlapped) + (cf === CF.default ? 0 : this.#valueBytes);
+    return isWasteful(compaction, this.#options, entries * entryBytes);
   }
 
   /**

@@ -132,3 +132,25 @@ for (const compression of ['none', 'zstd'] as const) {
     await engine.close();
   });
 }
+
+it('large values: files of level 0 that do not fit into the share together move down instead of merging', async () => {
+  const { engine, merges } = await openEngine({ automaticCompaction: true, tableBytes: MIB, compression: ['none'] });
+  const model = Array.from({ length: 10 }, (_, key) => new Uint8Array(2 * MIB).fill(key));
+  const write = async (keys: readonly number[]): Promise<void> => {
+    const batch = new WriteBatch();
+    for (const key of keys) batch.put(CF.default, fromLatin1(`k${key}`), model[key] as Uint8Array);
+    engine.write(batch);
+    await engine.flush();
+    await engine.settle();
+  };
+  await write([...model.keys()]);
+  await engine.compactRange(CF.default);
+  for (const key of [0, 3, 6, 9]) {
+    model[key] = new Uint8Array(1.5 * MIB);
+    await write([key]);
+  }
+  assert.equal(engine.version.level(CF.default, 0).length, 0);
+  assert.ok(merges.every(({ level, inputs }) => level > 0 || inputs === 1));
+  await check(engine, model);
+  await engine.close();
+});

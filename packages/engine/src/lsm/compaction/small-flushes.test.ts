@@ -1,59 +1,137 @@
+/** Flushes that are small compared with the base level, whose keys they are spread over. */
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
-import { fromLatin1, latin1, Prng, silentLogger } from '@tessera/base';
+import { fromLatin1, latin1, Prng } from '@tessera/base';
 import { MemoryDisk, microtasks } from '@tessera/env/memory';
 import { CF, runRead } from '../../kv-engine.ts';
 import { WriteBatch } from '../../write-batch.ts';
 import { LsmEngine } from '../lsm-engine.ts';
 
 const KEYS = 2000;
+const VALUE_BYTES = 240;
 const keyOf = (i: number): string => `key${String(i).padStart(4, '0')}`;
 
-it('small flushes with range deletions do not rewrite the base level, and survive a reopen', async () => {
-  const options = { directory: '/db', disk: new MemoryDisk(), tasks: microtasks, tableBytes: 32 * 1024 };
-  const outputLevels: unknown[] = [];
-  const debug = (message: string, fields?: Record<string, unknown>): void => {
-    if (message === 'compacted') outputLevels.push(fields?.['outputLevel']);
-  };
-  const open = () => LsmEngine.open({ ...options, compression: ['none'], log: { ...silentLogger, debug } });
-  const random = new Prng(1);
-  const model = new Map<string, string>();
-  const put = (batch: WriteBatch, i: number, value: string): void => {
-    batch.put(CF.default, fromLatin1(keyOf(i)), fromLatin1(value));
-    model.set(keyOf(i), value);
-  };
-  let engine = await open();
-  const all = new WriteBatch();
-  for (let i = 0; i < KEYS; i++) put(all, i, 'old'.repeat(80));
-  engine.write(all);
-  await engine.compactRange(CF.default);
-  outputLevels.length = 0;
+/** An engine whose base level has all keys, and a model of its rows. */
+class Loaded {
+  readonly #options = {
+    directory: '/db',
+    disk: new MemoryDisk(),
+    tasks: microtasks,
+    tableBytes: 32 * 1024,
+    compression: ['none'],
+    garbage: { tombstonesMin: 10, tombstonesPercent: 30, redundantMin: 10, redundantPercent: 20 },
+  } as const;
+  readonly #model = new Map<string, string>();
+  #batch = new WriteBatch();
+  engine!: LsmEngine;
 
-  for (let round = 0; round < 20; round++) {
-    const batch = new WriteBatch();
-    const first = random.int(0, KEYS - 3);
-    batch.deleteRange(CF.default, fromLatin1(keyOf(first)), fromLatin1(keyOf(first + 3)));
-    for (let i = first; i < first + 3; i++) model.delete(keyOf(i));
-    for (const i of [0, first + 1, KEYS - 1]) put(batch, i, `round ${round}`);
-    engine.write(batch);
-    await engine.flush();
-    await engine.settle();
-    if (round % 7 !== 5) continue;
-    await engine.close();
-    engine = await open();
+  static async open(): Promise<Loaded> {
+    const loaded = new Loaded();
+    loaded.engine = await LsmEngine.open(loaded.#options);
+    for (let i = 0; i < KEYS; i++) loaded.put(i, 'old');
+    await loaded.flush();
+    await loaded.engine.compactRange(CF.default);
+    await loaded.reopen();
+    return loaded;
   }
 
-  assert.deepEqual(outputLevels, [0, 0, 0, 0, 0, 0]);
-  {
-    using snapshot = engine.snapshot();
-    const rows = await runRead(engine, snapshot, () => {
+  put(i: number, text: string): void {
+    const value = text.padEnd(VALUE_BYTES);
+    this.#batch.put(CF.default, fromLatin1(keyOf(i)), fromLatin1(value));
+    this.#model.set(keyOf(i), value);
+  }
+
+  delete(i: number): void {
+    this.#batch.delete(CF.default, fromLatin1(keyOf(i)));
+    this.#model.delete(keyOf(i));
+  }
+
+  deleteRange(first: number, end: number): void {
+    this.#batch.deleteRange(CF.default, fromLatin1(keyOf(first)), fromLatin1(keyOf(end)));
+    for (let i = first; i < end; i++) this.#model.delete(keyOf(i));
+  }
+
+  async flush(): Promise<void> {
+    this.engine.write(this.#batch);
+    this.#batch = new WriteBatch();
+    await this.engine.flush();
+    await this.engine.settle();
+  }
+
+  async reopen(): Promise<void> {
+    await this.engine.close();
+    this.engine = await LsmEngine.open(this.#options);
+  }
+
+  get level0Files(): number {
+    return this.engine.version.level(CF.default, 0).length;
+  }
+
+  async check(): Promise<void> {
+    using snapshot = this.engine.snapshot();
+    const rows = await runRead(this.engine, snapshot, () => {
       using iterator = snapshot.iterator(CF.default);
       const found = new Map<string, string>();
       for (iterator.seekToFirst(); iterator.valid; iterator.next())
         found.set(latin1(iterator.key()), latin1(iterator.value()));
       return found;
     });
-    assert.deepEqual(rows, model);
+    assert.deepEqual(rows, this.#model);
   }
-  await engine.close();
+}
+
+for (const seed of [1, 2, 3]) {
+  it(`small flushes: drawn changes survive merges within level 0 and reopens, seed ${seed}`, async () => {
+    const [loaded, random] = [await Loaded.open(), new Prng(seed)];
+    for (let round = 0; round < 80; round++) {
+      // The changes meet on few keys, so that newer files hide entries of older files in level 0.
+      for (let left = random.pick([2, 2, 10, 60]); left > 0; left--) {
+        const i = random.chance(0.5) ? 100 * random.int(0, KEYS / 100) : random.int(0, KEYS);
+        if (random.chance(0.7)) loaded.put(i, `round ${round}`);
+        else if (random.chance(0.6)) loaded.delete(i);
+        else loaded.deleteRange(i, i + 3);
+      }
+      await loaded.flush();
+      if (random.chance(0.1)) await loaded.reopen();
+      assert.ok(loaded.level0Files < 4);
+      await loaded.check();
+    }
+    await loaded.engine.close();
+  });
+}
+
+for (const [flushesPerLevel, rewritesMax] of [
+  [20, 5],
+  [50, 7],
+  [200, 10],
+] as const) {
+  it(`small flushes: those of 1/${flushesPerLevel} of the base level are rewritten at most ${rewritesMax} times`, async () => {
+    const [loaded, random] = [await Loaded.open(), new Prng(1)];
+    for (let round = 0; round < flushesPerLevel; round++) {
+      for (let i = 0; i < KEYS / flushesPerLevel; i++) loaded.put(random.int(0, KEYS), `round ${round}`);
+      await loaded.flush();
+    }
+    const rewrites = loaded.engine.stats().compactionWrittenBytes / (KEYS * VALUE_BYTES);
+    assert.ok(rewrites > 1 && rewrites <= rewritesMax, `${rewrites}`);
+    await loaded.check();
+    await loaded.engine.close();
+  });
+}
+
+it('small flushes: their tombstones rewrite the base level if they are many, or once the engine is idle', async () => {
+  const loaded = await Loaded.open();
+  const filesAfterCheck = async (): Promise<number> => {
+    await loaded.engine.collectGarbage();
+    await loaded.engine.settle();
+    return loaded.level0Files;
+  };
+  for (let i = 0; i < KEYS; i += 20) loaded.delete(i);
+  await loaded.flush();
+  assert.equal(await filesAfterCheck(), 1);
+  assert.equal(await filesAfterCheck(), 0, 'no flush since the previous check');
+  for (let i = 1; i < KEYS; i += 2) loaded.delete(i);
+  await loaded.flush();
+  assert.equal(loaded.level0Files, 0);
+  await loaded.check();
+  await loaded.engine.close();
 });
