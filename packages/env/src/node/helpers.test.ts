@@ -145,6 +145,15 @@ it('helper threads: an idle thread exits, and the next job starts a new one', as
   }
 });
 
+it('helper threads: a thread that is needed again soon after the last one has exited stays longer', async () => {
+  const helpers = new NodeHelpers(2, 1, 3_600_000);
+  await helpers.run(job, { asks: [1] }, callOn());
+  while (helpers.running > 0) await pause(1);
+  await helpers.run(job, { asks: [2] }, callOn());
+  await pause(50);
+  assert.equal(helpers.running, 1);
+});
+
 for (const [name, make] of kinds) {
   it(`helpers (${name}): a service writes to the caller's log, blocks no other job, and ends with its signal`, async () => {
     const helpers = make();

@@ -43,10 +43,11 @@ const RESTART_MS = 10_000;
 /** The idle time after which a thread in an application's process exits. It holds 20 to 40 MiB. */
 const APPLICATION_IDLE_MS = 5000;
 /**
- * A new thread spends a few tenths of a second on loading and compiling its code. A server that flushes regularly keeps
- * its thread, so that this costs at most 1% of a core.
+ * A new thread spends about a second on loading and compiling its code, which is more than a small flush takes. A server
+ * that flushes every few minutes therefore keeps its thread. One that only flushes periodically does not.
  */
 const SERVER_IDLE_MS = 30_000;
+const SERVER_KEPT_MS = 240_000;
 
 const LOG_LEVELS: readonly LogLevel[] = ['debug', 'info', 'warn', 'error'];
 
@@ -207,16 +208,22 @@ class Helper {
 export class NodeHelpers implements Helpers {
   readonly #size: number;
   readonly #idleMs: number;
+  readonly #keptMs: number;
+  #lastJobEndMs = -Infinity;
   readonly #inline = new InlineHelpers({ defer: (task) => void realTimers.setImmediate(task) });
   readonly #helpers: Helper[] = [];
   readonly #waiting: Waiting[] = [];
   #failedStartMs = -Infinity;
   #mayExceedLimit = true;
 
-  /** `size` is the maximum number of threads. It is raised to two, because one is reserved for urgent jobs. */
-  constructor(size: number, idleMs: number = APPLICATION_IDLE_MS) {
+  /**
+   * `size` is the maximum number of threads. It is raised to two, because one is reserved for urgent jobs. An idle thread
+   * exits after `idleMs`. If the last one has exited and a job follows within `keptMs`, its thread stays that long.
+   */
+  constructor(size: number, idleMs: number = APPLICATION_IDLE_MS, keptMs: number = idleMs) {
     this.#size = Math.max(2, size);
     this.#idleMs = idleMs;
+    this.#keptMs = keptMs;
   }
 
   /** The number of live threads. */
@@ -312,9 +319,13 @@ export class NodeHelpers implements Helpers {
   }
 
   #start(): Helper {
+    const isRecurring = this.#helpers.length === 0 && realMonotonicMs() < this.#lastJobEndMs + this.#keptMs;
     const helper = new Helper(
-      this.#idleMs,
-      () => this.#dispatch(),
+      isRecurring ? this.#keptMs : this.#idleMs,
+      () => {
+        this.#lastJobEndMs = realMonotonicMs();
+        this.#dispatch();
+      },
       (gone) => {
         const at = this.#helpers.indexOf(gone);
         if (at >= 0) this.#helpers.splice(at, 1);
@@ -338,5 +349,5 @@ export const nodeHelpers: NodeHelpers = new NodeHelpers(Math.min(HELPERS_MAX, av
  */
 export function serverHelpers(loops: number): NodeHelpers {
   const cores = loops === 1 ? availableParallelism() - 1 : Math.floor(availableParallelism() / loops);
-  return new NodeHelpers(Math.min(HELPERS_MAX, cores), SERVER_IDLE_MS);
+  return new NodeHelpers(Math.min(HELPERS_MAX, cores), SERVER_IDLE_MS, SERVER_KEPT_MS);
 }
