@@ -1,7 +1,8 @@
 /** ANALYZE for an index or a clustered primary key. It reads the keys in order. */
 
-import { copyBytes, equalBytes, Heap } from '@tessera/base';
+import { compareBytes, equalBytes, Heap } from '@tessera/base';
 import { type Budget, OBJECT_BYTES, type Work } from '@tessera/datum/budget';
+import { copyRange } from '@tessera/datum/byte-sink';
 import type { EvalContext } from '@tessera/datum/context';
 import { datumEnd } from '@tessera/datum/datum';
 import { QueryError } from '@tessera/datum/eval-error';
@@ -29,7 +30,7 @@ export class AnalyzeIndex implements RowTask {
   readonly #distinct: FmSketch;
   #current: Frequent | undefined;
   /** The top of the heap is the least frequent value. */
-  readonly #frequent = new Heap<Frequent>((a, b) => (a.count - b.count || Buffer.compare(a.data, b.data)) < 0);
+  readonly #frequent = new Heap<Frequent>((a, b) => (a.count - b.count || compareBytes(a.data, b.data)) < 0);
   readonly #budget: Budget;
 
   constructor(request: tipb.AnalyzeIndexReq, isHandle: boolean, budget: Budget) {
@@ -47,14 +48,18 @@ export class AnalyzeIndex implements RowTask {
   *add({ key }: RowReader): Work<void> {
     const budget = this.#budget;
     const start = this.#isHandle ? handleStart(key) : indexColumnsStart(key);
+    const ends: number[] = [];
     let end = start;
     for (let i = 0; i < (this.#request.numColumns ?? 0); i++) {
       if (end === key.length) throw new QueryError(`${i}th column is missing in datum buffer`);
       end = datumEnd(key, end);
-      this.#counts?.insert(yield* murmur3(key.subarray(start, end), budget));
+      ends.push(end - start);
     }
-    const data = copyBytes(key.subarray(start, end));
+    const data = new Uint8Array(end - start);
+    copyRange(key, start, end, data, 0);
     const hash = yield* murmur3(data, budget);
+    for (const length of ends)
+      this.#counts?.insert(length === data.length ? hash : yield* murmur3(data, budget, length));
     this.#distinct.insert(hash);
     this.#histogram.append(data);
     if (!this.#hasTopN) return;
@@ -111,7 +116,7 @@ export class HandleStatistics {
     let end = 0;
     for (const { length } of datums) {
       end += length;
-      this.#counts?.insert(yield* murmur3(data.subarray(0, end), budget));
+      this.#counts?.insert(yield* murmur3(data, budget, end));
     }
     const hash = yield* murmur3(data, budget);
     this.#distinct.insert(hash);

@@ -13,8 +13,10 @@ export const HASH_PART_BYTES: number = 16 * 1024;
 const state = new BigUint64Array(2);
 const halves = new Int32Array(state.buffer);
 const input = new LastView();
+/** Input up to this size is copied, because a view of its array costs more. */
+const COPIED_BYTES_MAX = 128;
 /** The last bytes of the input, padded with zeros. */
-const tail = new Uint8Array(new ArrayBuffer(BLOCK));
+const tail = new Uint8Array(new ArrayBuffer(COPIED_BYTES_MAX + BLOCK));
 const tailView = viewOf(tail);
 
 /** Mixes whole blocks into the state. The padded tail is mixed in without stirring. */
@@ -50,10 +52,13 @@ function addToEachOther(): void {
 }
 
 function finish(bytes: Uint8Array, start: number, end: number, length: number): void {
-  const rest = end - ((end - start) % BLOCK);
+  const rest = end - start > COPIED_BYTES_MAX ? end - ((end - start) % BLOCK) : start;
   if (rest > start) addBlocks(input.of(bytes), start, rest, true);
-  for (let i = 0; i < BLOCK; i++) tail[i] = rest + i < end ? (bytes[rest + i] as number) : 0;
-  addBlocks(tailView, 0, BLOCK, false);
+  const whole = end - rest - ((end - rest) % BLOCK);
+  for (let i = 0; i < BLOCK; i += 4) tailView.setInt32(whole + i, 0);
+  for (let i = rest; i < end; i++) tail[i - rest] = bytes[i] as number;
+  if (whole > 0) addBlocks(tailView, 0, whole, true);
+  addBlocks(tailView, whole, whole + BLOCK, false);
   halves[0] = (halves[0] as number) ^ length;
   halves[2] = (halves[2] as number) ^ length;
   addToEachOther();
@@ -75,18 +80,19 @@ export function murmur3Short(bytes: Uint8Array, start: number, end: number): Has
 /** The work of hashing a short value. */
 export const HASH_UNITS = 32;
 
-export function* murmur3(bytes: Uint8Array, budget: Budget): Work<Hash128> {
+/** Hashes the first `length` bytes. */
+export function* murmur3(bytes: Uint8Array, budget: Budget, length = bytes.length): Work<Hash128> {
   const saved = new Int32Array(halves.length);
   let at = 0;
-  for (; bytes.length - at > HASH_PART_BYTES; at += HASH_PART_BYTES) {
+  for (; length - at > HASH_PART_BYTES; at += HASH_PART_BYTES) {
     halves.set(saved);
     addBlocks(viewOf(bytes), at, at + HASH_PART_BYTES, true);
     saved.set(halves);
     if (budget.spend(HASH_PART_BYTES)) yield;
   }
-  if (budget.spend(HASH_UNITS + bytes.length - at)) yield;
-  halves.set(saved);
-  finish(bytes, at, bytes.length, bytes.length);
-  saved.set(halves);
+  if (budget.spend(HASH_UNITS + length - at)) yield;
+  for (let i = 0; i < saved.length; i++) halves[i] = saved[i] as number;
+  finish(bytes, at, length, length);
+  for (let i = 0; i < saved.length; i++) saved[i] = halves[i] as number;
   return saved;
 }

@@ -3,7 +3,7 @@
 import { type Budget, ITEM_UNITS, OBJECT_BYTES, type Work } from '@tessera/datum/budget';
 import { QueryError } from '@tessera/datum/eval-error';
 import { Json, JsonType } from '@tessera/datum/json';
-import { JSON_NULL, JsonBuilder, jsonOfArray, withChild } from '@tessera/datum/json-build';
+import { JSON_NULL, JsonBuilder, withChild } from '@tessera/datum/json-build';
 import { compareJson } from '@tessera/datum/json-order';
 import { nested, type Recursion, recurse } from '@tessera/datum/json-recursion';
 import { checkLimit } from '@tessera/datum/limits';
@@ -118,57 +118,81 @@ export type Change = 'set' | 'insert' | 'replace';
 
 const ITEM = new Json();
 const KEY = new Span();
+const EMPTY_ARRAY = new Json(JsonType.array, Uint8Array.of(0, 0, 0, 0, 8, 0, 0, 0));
 
 function memberNamed(object: Json, key: Span): Json | undefined {
   const index = object.find(key);
   return index < 0 ? undefined : object.child(index);
 }
 
-/** Replacing with undefined removes a value. */
-export function* changeJson(
+/** A container on the way to a changed value, the place of the next value in it, and the step before. */
+interface Step {
+  readonly parent: Json;
+  readonly place: Span | number;
+  readonly outer: Step | undefined;
+}
+
+/** Returns the innermost step of a path, or undefined for the document itself, or null if nothing is to be changed. */
+function stepsTo(
   document: Json,
-  { legs, hasAsterisk, hasRange }: JsonPath,
-  value: Json | undefined,
-  change: Change,
+  legs: readonly PathLeg[],
+  change: Change | 'remove',
   budget: Budget,
-): Work<Json> {
-  if (hasAsterisk || hasRange) throw new QueryError('Invalid path expression');
-  const steps: { readonly parent: Json; readonly place: Span | number }[] = [];
+): Step | undefined | null {
+  let outer: Step | undefined;
   let json: Json | undefined = document;
+  budget.spend(ITEM_UNITS * legs.length);
   for (let i = 0; i < legs.length; i++) {
     const leg = legs[i] as PathLeg;
-    if (budget.spend(ITEM_UNITS)) yield;
     if (leg.kind === 'key' && json?.type === JsonType.object) {
-      steps.push({ parent: json, place: leg.bytes });
+      outer = { parent: json, place: leg.bytes, outer };
       json = memberNamed(json, leg.bytes);
-    } else if (leg.kind !== 'item' || json === undefined) return document;
+    } else if (leg.kind !== 'item' || json === undefined) return null;
     else if (json.type === JsonType.array) {
       const index = indexOf(leg.place, json.count);
-      if (index < 0) return document;
-      steps.push({ parent: json, place: index });
+      if (index < 0) return null;
+      outer = { parent: json, place: index, outer };
       json = index < json.count ? json.child(index) : undefined;
-    } else if (value === undefined || leg.place.fromEnd) return document;
+    } else if (change === 'remove' || leg.place.fromEnd) return null;
     else if (!isFirst(leg)) {
       // Adding an element after a value that is not an array creates an array of both.
-      steps.push({ parent: yield* jsonOfArray([json], budget), place: 1 });
+      outer = { parent: withChild(EMPTY_ARRAY, 0, json, budget), place: 1, outer };
       json = undefined;
     }
   }
-  if (change === (json === undefined ? 'replace' : 'insert')) return document;
-  let changed = value;
-  for (let step = steps.pop(); step !== undefined; step = steps.pop()) {
-    changed = withChild(step.parent, step.place, changed, budget);
-    if (budget.spend(0)) yield;
-  }
-  return changed as Json;
+  return (json === undefined ? change === 'replace' || change === 'remove' : change === 'insert') ? null : outer;
 }
 
-export function* removeFromJson(json: Json, paths: readonly JsonPath[], budget: Budget): Work<Json> {
+/** Applies a change at each path in turn. Unless it removes, `values` has the new value for each path. */
+export function* changeJson(
+  document: Json,
+  paths: readonly JsonPath[],
+  values: (index: number) => Json | undefined,
+  change: Change | 'remove',
+  budget: Budget,
+): Work<Json> {
+  let json = document;
+  for (let i = 0; i < paths.length; i++) {
+    const { legs, hasAsterisk, hasRange } = paths[i] as JsonPath;
+    if (hasAsterisk || hasRange) throw new QueryError('Invalid path expression');
+    let step = stepsTo(json, legs, change, budget);
+    let changed = step === null ? json : values(i);
+    for (; step; step = step.outer) {
+      if (budget.spend(0)) yield;
+      changed = withChild(step.parent, step.place, changed, budget);
+    }
+    json = changed as Json;
+    if (budget.spend(0)) yield;
+  }
+  return json;
+}
+
+const noValue = (): undefined => undefined;
+
+export function removeFromJson(json: Json, paths: readonly JsonPath[], budget: Budget): Work<Json> {
   if (paths.some(({ legs, hasAsterisk, hasRange }) => legs.length === 0 || hasAsterisk || hasRange))
     throw new QueryError('Invalid path expression');
-  let left = json;
-  for (const path of paths) left = yield* changeJson(left, path, undefined, 'replace', budget);
-  return left;
+  return changeJson(json, paths, noValue, 'remove', budget);
 }
 
 /** JSON_MERGE: merges adjacent objects, and then concatenates the remaining values into one array. */

@@ -16,7 +16,8 @@ export function indexOfUnits(text: Units, from: number, to: number, needle: Unit
   if (length > SHORT_NEEDLE) return searchLong(text, from, to - from, needle, start, length, 1);
   if (length === 0) return from;
   const first = needle[start];
-  const last = text instanceof Uint8Array ? Math.min(to - length, from + NATIVE_DISTANCE) : to - length;
+  const last =
+    to - length - from > NATIVE_DISTANCE && text instanceof Uint8Array ? from + NATIVE_DISTANCE : to - length;
   for (let at = from; at <= last; at++) {
     // Unrolled, because one iteration costs more than one comparison.
     for (; at + 3 <= last; at += 3) if (text[at] === first || text[at + 1] === first || text[at + 2] === first) break;

@@ -108,15 +108,10 @@ function checkPairs({ args }: FunctionCall, leading: number): void {
 /** The arguments are a document, followed by alternating paths and values. */
 const CHANGES: Shape = { args: ['Json'], rest: ['Bytes', 'Json'], least: 2 };
 
-function* changeAll(values: Arguments, paths: readonly JsonPath[], kind: Change, budget: Budget): Work<Json> {
-  let json = jsonAt(values, 0);
-  for (let i = 0; i < paths.length; i++)
-    json = yield* changeJson(json, paths[i] as JsonPath, jsonAt(values, 2 * i + 2), kind, budget);
-  return json;
-}
-
 function change(kind: Change): FunctionDefinition {
-  const definition = withPaths(CHANGES, 'Json', 0, (values, paths, budget) => changeAll(values, paths, kind, budget));
+  const definition = withPaths(CHANGES, 'Json', 0, (values, paths, budget) =>
+    changeJson(jsonAt(values, 0), paths, (i) => jsonAt(values, 2 * i + 2), kind, budget),
+  );
   return {
     ...definition,
     bind: (call) => {
@@ -230,7 +225,8 @@ function* arrayAppend(values: Arguments, paths: readonly JsonPath[], budget: Bud
     for (const added of [part, value])
       if (added.type === JsonType.array) yield* array.addItems(added);
       else if (array.add(added)) yield;
-    json = yield* changeJson(json, path, array.finish(), 'set', budget);
+    const appended = array.finish();
+    json = yield* changeJson(json, [path], () => appended, 'set', budget);
   }
   return json;
 }
