@@ -185,6 +185,32 @@ export const SCENARIOS: readonly Scenario[] = [
     },
   },
   {
+    name: 'merge of the newest files of level 0',
+    options: { automaticCompaction: true, tableBytes: 8192, levelBaseBytes: 1 << 20, blockBytes: 4096 },
+    prepare: async (subject) => {
+      const puts = (count: number, value: string): Op[] =>
+        Array.from({ length: count }, (_, i): Op => ['put', CF.default, `k${100 + i}`, value.repeat(1000)]);
+      subject.write(...puts(50, 'a'));
+      await subject.engine.compactRange(CF.default);
+      const deletions: Op[] = [
+        ['delete', CF.default, 'k101'],
+        ['deleteRange', CF.default, 'k104', 'k106'],
+      ];
+      for (const ops of [puts(8, 'b'), deletions.slice(0, 1), deletions.slice(1)]) {
+        subject.write(...ops);
+        await subject.engine.flush();
+      }
+      await subject.engine.settle();
+      assert.equal(subject.engine.version.level(CF.default, 0).length, 3);
+    },
+    run: async (subject) => {
+      subject.write(['put', CF.default, 'k105', 'c'], ['put', CF.default, 'k149', 'c']);
+      await subject.engine.flush();
+      // The merge runs in the background, so its failed sync is the cause of this error.
+      await subject.engine.settle().catch((error: Error) => Promise.reject(error.cause));
+    },
+  },
+  {
     name: 'ingestion of two SST files',
     prepare: async (subject) => {
       await subject.fill(2);

@@ -349,3 +349,46 @@ test('mvcc filter: random histories: reads at or above the safe point stay the s
   }
   assert.ok(records > 500, `${records} records`);
 });
+
+for (const seed of [1, 2, 3]) {
+  test(`mvcc filter: merges of the newest files of level 0 bring back no older version, seed ${seed}`, async () => {
+    const random = new Prng(seed);
+    const gc = await Gc.open({ automaticCompaction: true, blockBytes: 1024, tableBytes: 8192, compression: ['none'] });
+    const keys = Array.from({ length: 20 }, (_, i) => `k${100 + i}`);
+    const model = new Map<string, string>();
+    let ts = 0n;
+    const change = (name: string, value: string | undefined): void => {
+      ts += 2n;
+      const bytes = value === undefined ? undefined : Buffer.from(value);
+      if (bytes === undefined) gc.put(ts, key(name), record('delete', ts - 1n));
+      else if (bytes.length > 255) gc.put(ts, key(name), record('put', ts - 1n), bytes);
+      else gc.put(ts, key(name), record('put', ts - 1n, { shortValue: bytes }));
+      if (value === undefined) model.delete(name);
+      else model.set(name, value);
+    };
+    // Rows of the future make the base level large, and are invisible to reads.
+    const future = record('put', 9999n, { shortValue: new Uint8Array(250) });
+    for (let i = 0; i < 500; i++) gc.put(10_000n, key(`${random.pick(keys)}/${i}`), future);
+    for (const name of keys) change(name, 'first');
+    await gc.compactAll();
+    let partialMerges = 0;
+    for (let round = 0; round < 30; round++) {
+      gc.safePoint = ts;
+      const expected = [...model].sort();
+      for (let left = random.pick([2, 2, 2, 2, 2, 150]); left > 0; left--)
+        change(random.pick(keys), random.chance(0.3) ? undefined : `${round}`.padEnd(random.pick([250, 300])));
+      const oldest = gc.engine.version.level(CF.write, 0)[2];
+      await gc.engine.flush();
+      await gc.engine.settle();
+      if (oldest !== undefined && gc.engine.version.level(CF.write, 0).includes(oldest)) partialMerges++;
+      using snapshot = gc.engine.snapshot();
+      assert.deepEqual(await readAt(gc.engine, snapshot, keys, gc.safePoint), expected);
+      assert.deepEqual(await readAt(gc.engine, snapshot, keys, ts), [...model].sort());
+    }
+    assert.ok(partialMerges > 0);
+    gc.safePoint = 20_000n;
+    await gc.compactAll();
+    await checkNoGarbage(gc);
+    await gc.engine.close();
+  });
+}
