@@ -12,6 +12,7 @@ export const RELEASES = {
   '0.4.0': '1f3cd58f',
   '0.5.0': 'f083f865',
   '0.6.0': 'b386b52c',
+  '0.7.0': '8474134b',
 } as const;
 
 /** False in a checkout without history, such as a shallow clone or an archive. */
