@@ -140,6 +140,7 @@ async function runHistory(disk: SimDisk, seed: number, wrap: Wrap): Promise<Outc
       allowed = allowed.slice(current);
       if (prng.chance(0.3)) await log.purge();
       else if (prng.chance(0.15)) await log.minimize();
+      else if (prng.chance(0.1)) await log.rewriteAll();
     }
     assert.equal(await describeLog(log), describeModel(model));
     await log.close();

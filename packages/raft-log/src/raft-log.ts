@@ -91,6 +91,8 @@ export class RaftLog {
   #overlapTimer: Timer | undefined;
   /** Whether the next batch starts a small segment. */
   #startsSmall = false;
+  /** Settles when all queued operations that free segments have finished. */
+  #freeing: Promise<void> | undefined;
   #nextSequence: number;
   #syncedSequence: number;
   /** Entries that need not be read from disk. */
@@ -222,11 +224,6 @@ export class RaftLog {
     const first = must(this.#files.segments[old.length], 'raft log: a new segment').id;
     await this.#extent.write(first);
     await this.#files.retireBefore(first, this.lostAndFound);
-  }
-
-  async #dropOldest(): Promise<void> {
-    await this.#extent.write(must(this.#files.segments[1], 'raft log: the active segment cannot be dropped').id);
-    await this.#files.dropOldest();
   }
 
   /** The sequence number of the last durable batch. It only decreases if the log loses batches. */
@@ -550,7 +547,11 @@ export class RaftLog {
    * The purge stops at the first segment with more than `liveBytesMax` of live entries. With explicit limits it
    * therefore trims only mostly dead segments, so that recovery has less to read.
    */
-  async purge(keepBytes = this.#purgeBytes, liveBytesMax = Number.POSITIVE_INFINITY): Promise<number[]> {
+  purge(keepBytes = this.#purgeBytes, liveBytesMax = Number.POSITIVE_INFINITY): Promise<number[]> {
+    return this.#exclusively(() => this.#purge(keepBytes, liveBytesMax));
+  }
+
+  async #purge(keepBytes: number, liveBytesMax: number): Promise<number[]> {
     // Visit each segment at most once, because the live entries alone may exceed `purgeBytes`.
     const end = this.#files.active.id;
     while (this.#files.totalBytes > keepBytes) {
@@ -560,12 +561,53 @@ export class RaftLog {
       if (oldest >= end) return live.filter(({ slots }) => slots.length > 0).map(({ index }) => index.region);
       const large = live.filter(({ slots }) => slots.reduce((sum, slot) => sum + slot.length, 0) > this.#rewriteBytes);
       if (large.length > 0) return large.map(({ index }) => index.region);
-      await this.#rewrite(oldest, live);
-      const left = liveIn(this.#regions.values(), oldest);
-      assert(left?.length === 0, 'raft log: a segment to be dropped holds live entries');
-      await this.#dropOldest();
+      await this.#freeOldest({ mayRecycle: true }, live);
     }
     return [];
+  }
+
+  /**
+   * Moves all live data to new files, and deletes every segment and recycled file that existed before the call. On an
+   * encrypting disk, all segments then use the current key. The log remains usable meanwhile.
+   */
+  rewriteAll(): Promise<void> {
+    return this.#exclusively(async () => {
+      const first = await this.#startSmallSegment();
+      while (this.#files.oldest.id < first) await this.#freeOldest({ mayRecycle: false });
+    });
+  }
+
+  /** Runs the operations that free segments one at a time. */
+  async #exclusively<T>(work: () => Promise<T>): Promise<T> {
+    const previous = this.#freeing;
+    const { promise, resolve } = Promise.withResolvers<void>();
+    this.#freeing = promise;
+    try {
+      if (previous !== undefined) await previous;
+      return await work();
+    } finally {
+      if (this.#freeing === promise) this.#freeing = undefined;
+      resolve();
+    }
+  }
+
+  /** Rewrites the live data of the oldest segment, and drops the segment. */
+  async #freeOldest({ mayRecycle }: { readonly mayRecycle: boolean }, live?: readonly Live[]): Promise<void> {
+    const { id } = this.#files.oldest;
+    await this.#rewrite(id, live ?? liveIn(this.#regions.values(), id) ?? []);
+    assert(liveIn(this.#regions.values(), id)?.length === 0, 'raft log: a segment to be dropped holds live entries');
+    await this.#extent.write(must(this.#files.segments[1], 'raft log: the active segment cannot be dropped').id);
+    await this.#files.dropOldest(mayRecycle);
+  }
+
+  /** Deletes the spare files and continues in a new file of the initial size. Returns the id of the active segment. */
+  async #startSmallSegment(): Promise<number> {
+    this.#checkOpen();
+    // Only the writer of a batch may rotate, so this adds an item without effect in order to have a batch.
+    this.#startsSmall = true;
+    this.#pending.followsUnsynced(0);
+    await this.flushed();
+    return this.#files.active.id;
   }
 
   /** Whether the entry is in a segment that `purge(keepBytes)` would have to free. */
@@ -583,23 +625,18 @@ export class RaftLog {
     const grownBytes = writeOffset - this.#checked.writeOffset;
     const isUnused = id === this.#checked.id && grownBytes < this.#segmentBytes * IDLE_GROWTH_SHARE;
     this.#checked = { id, writeOffset };
-    if (isUnused) await this.#files.dropRecycled();
+    if (isUnused) await this.#exclusively(() => this.#files.dropRecycled());
   }
 
   /** Frees space on a full disk: deletes the oldest segments while they are mostly dead, and all recycled files. */
   async shrink(): Promise<void> {
     await this.purge(0, this.#segmentBytes * SHRINK_LIVE_SHARE);
-    await this.#files.dropRecycled();
+    await this.#exclusively(() => this.#files.dropRecycled());
   }
 
   /** Like `shrink`, but first moves on to a small segment, so that the active one is freed too. */
   async minimize(): Promise<void> {
-    const some = [...this.#regions.values()].find(({ state }) => state !== undefined);
-    if (some?.state === undefined) return;
-    // Only the writer of a batch may rotate, so this repeats a state in order to have a batch.
-    this.#startsSmall = true;
-    this.putState(some.region, some.state);
-    await this.flushed();
+    await this.#exclusively(() => this.#startSmallSegment());
     await this.shrink();
   }
 
@@ -607,14 +644,19 @@ export class RaftLog {
   async #rewrite(segment: number, live: readonly Live[]): Promise<void> {
     let part: Live[] = [];
     let bytes = 0;
-    for (const one of live) {
-      if (bytes >= REWRITE_BYTES) {
-        await this.#rewritePart(segment, part);
-        part = [];
-        bytes = 0;
+    for (const { index, slots } of live) {
+      let taken: Slot[] = [];
+      part.push({ index, slots: taken });
+      for (const slot of slots) {
+        if (bytes >= REWRITE_BYTES) {
+          await this.#rewritePart(segment, part);
+          part = [];
+          bytes = 0;
+        }
+        if (part.length === 0 || taken.length === REWRITE_STEP_ENTRIES) part.push({ index, slots: (taken = []) });
+        taken.push(slot);
+        bytes += slot.length + SLOT_BYTES;
       }
-      part.push(one);
-      for (const { length } of one.slots) bytes += length;
     }
     await this.#rewritePart(segment, part);
   }

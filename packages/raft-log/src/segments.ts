@@ -119,6 +119,10 @@ export class SegmentFiles {
     return must(this.segments.at(-1), 'raft log: no active segment');
   }
 
+  get oldest(): Segment {
+    return must(this.segments[0], 'raft log: no segment');
+  }
+
   get totalBytes(): number {
     return this.segments.reduce((sum, segment) => sum + segment.sizeBytes, 0);
   }
@@ -296,13 +300,14 @@ export class SegmentFiles {
   }
 
   /** Deletes or recycles the oldest segment, which must contain no live data. */
-  async dropOldest(): Promise<void> {
+  async dropOldest(mayRecycle: boolean): Promise<void> {
     assert(this.segments.length > 1, 'raft log: the active segment cannot be dropped');
     const { disk, directory, recycledMax, segmentBytes } = this.#options;
     const oldest = must(this.segments.shift(), 'raft log: a segment to drop');
     await Promise.allSettled(oldest.reads);
     await oldest.file.close();
-    if (this.#recycled.length < recycledMax && oldest.sizeBytes === segmentBytes) await this.#recycle(oldest);
+    if (mayRecycle && this.#recycled.length < recycledMax && oldest.sizeBytes === segmentBytes)
+      await this.#recycle(oldest);
     else await disk.remove(this.#path(oldest.id));
     await disk.syncDirectory(directory);
   }

@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { Prng } from '@tessera/base';
 import { createMemoryEnv, MemoryDisk } from '@tessera/env/memory';
 import { segmentFileName } from './format.ts';
 import { RaftLog } from './raft-log.ts';
@@ -155,4 +156,44 @@ test('raft log: a log that grows slowly keeps its recycled files, and an idle on
   await append(10);
   assert.equal(await recycledAfterCheck(), false);
   await log.close();
+});
+
+test('raft log: rewriteAll leaves no earlier file and loses nothing, concurrently with appends and purges', async () => {
+  for (let seed = 1; seed <= 12; seed++) {
+    const prng = new Prng(seed);
+    const env = createMemoryEnv({ seed });
+    const options = { directory: '/log', segmentBytes: SEGMENT, cacheBytes: 4 * BYTES };
+    let log = await RaftLog.open(env, options);
+    const written: Uint8Array[] = [];
+    const append = (): Promise<void> => {
+      for (let count = prng.chance(0.05) ? 700 : 1; count > 0; count--) {
+        const data = prng.fill(new Uint8Array(prng.int(1, count > 1 ? 9 : 4 * BYTES)));
+        log.append(1, [{ index: written.push(data), term: 1, data }]);
+      }
+      return log.flushed();
+    };
+    for (let index = 1; index < (seed - 1) * 10; index++) {
+      log.append(2, [{ index, term: 1, data: Buffer.alloc(8 * BYTES, 'secret') }]);
+      await append();
+    }
+    log.remove(2);
+    await log.purge(4 * SEGMENT);
+    let isDone = false;
+    const all = Promise.all([log.purge(3 * SEGMENT), log.rewriteAll(), log.purge(SEGMENT)]).finally(() => {
+      isDone = true;
+    });
+    while (!isDone) await append();
+    await all;
+    await log.close();
+    for (const name of await env.disk.list('/log')) {
+      assert.notEqual(name, segmentFileName(1));
+      assert.ok(!Buffer.from(await env.disk.readFile(`/log/${name}`)).includes('secret'), `seed ${seed}: ${name}`);
+    }
+    log = await RaftLog.open(env, options);
+    assert.deepEqual(
+      (await log.load(1, 1, written.length + 1)).map(({ data }) => data),
+      written,
+    );
+    await log.close();
+  }
 });
