@@ -74,6 +74,16 @@ const FORBIDDEN: readonly { readonly pattern: RegExp; readonly why: string; read
     why: 'refer to an entry of SINCE in base/src/compatibility.ts instead of a release number',
     except: /^(?!packages\/)|\/compatibility\.ts$|\/testing\/|\.(test\.ts|md)$/,
   },
+  {
+    pattern: /\binstanceof (Error|Date)\b/,
+    why: 'a value may come from another realm; use isError or isDate of @tessera/base',
+    except: /^(?!packages\/\S+\/src\/)|\/realms\.ts$|\/testing\/|\.(test\.ts|fuzz\.ts|md)$/,
+  },
+  {
+    pattern: /\binstanceof Uint8Array\b/,
+    why: 'an argument may come from another realm; use isBytes of @tessera/base',
+    except: /^(?!packages\/(client|kv|kv-format|embedded|backup)\/)|\/testing\/|\.(test\.ts|md)$/,
+  },
   { pattern: /@ts-(ignore|nocheck)/, why: 'fix the type, or say @ts-expect-error with the reason' },
   {
     pattern: /\b([Ff]acts|[Ff]eatures|(DESIGN|STYLE)\.md),? (sections? )?\d/,

@@ -4,7 +4,7 @@
  * a cluster or of an embedded database.
  */
 
-import { prefixEnd, utf8 } from '@tessera/base';
+import { isBytes, isDate, prefixEnd, utf8 } from '@tessera/base';
 import { type Client, ClosedError, InvalidArgumentError } from '@tessera/client';
 import { keyLayoutOf } from '@tessera/client/extension';
 import {
@@ -117,7 +117,7 @@ export interface FlashbackResult {
 const PROGRESS_RULES: Rules<ProgressOptions> = { signal: CALL_RULES.signal, onProgress: FUNCTION };
 const STORAGE_RULES: Rules<StorageOptions> = {
   ...PROGRESS_RULES,
-  key: rule((value) => value instanceof Uint8Array, 'a Uint8Array of 16, 24 or 32 bytes'),
+  key: rule((value) => isBytes(value), 'a Uint8Array of 16, 24 or 32 bytes'),
   bytesPerSec: true,
   sendCredentials: true,
 };
@@ -136,7 +136,7 @@ const RESTORE = new OptionCheck<RestoreOptions>(
 );
 const FLASHBACK: Rules<FlashbackOptions> = {
   ...PROGRESS_RULES,
-  prefix: rule((value) => typeof value === 'string' || value instanceof Uint8Array, 'a string or bytes'),
+  prefix: rule((value) => typeof value === 'string' || isBytes(value), 'a string or bytes'),
 };
 
 /** A client, or the database that `open` of `tessera-kv/kv` returns. */
@@ -266,7 +266,7 @@ async function placeOf(storageUrl: string, { key, sendCredentials = true }: Stor
 }
 
 function timestampOf(to: bigint | Date): bigint {
-  const ms = to instanceof Date ? to.getTime() : typeof to === 'bigint' ? physicalMsOf(to) : Number.NaN;
+  const ms = isDate(to) ? to.getTime() : typeof to === 'bigint' ? physicalMsOf(to) : Number.NaN;
   if (Number.isNaN(ms)) throw new InvalidArgumentError(`${to} is neither a timestamp (a bigint) nor a valid Date`);
   if (ms < FIRST_MS) {
     throw new InvalidArgumentError(

@@ -6,6 +6,7 @@
  * form `KV:<Class>:<Name>` (`etc/error_code.toml`) or PD's `PD:<class>:Err<Name>` (`errors.toml`).
  */
 import type { Logger } from './logger.ts';
+import { isError } from './realms.ts';
 
 export type ErrorDetails = Readonly<Record<string, string | number | bigint | boolean | undefined>>;
 
@@ -24,7 +25,7 @@ export class TesseraError extends Error {
 /** Returns the errno of a system error. Its message only repeats the errno and path that its wrapper already shows. */
 function errnoOf(error: unknown): string | undefined {
   const { code, syscall } = error as { code?: unknown; syscall?: unknown };
-  return error instanceof Error && syscall !== undefined && typeof code === 'string' ? code : undefined;
+  return isError(error) && syscall !== undefined && typeof code === 'string' ? code : undefined;
 }
 
 /**
@@ -34,10 +35,10 @@ export function describeError(error: unknown): string {
   const parts: string[] = [];
   let current: unknown = error;
   for (let depth = 0; current !== undefined && depth < 5; depth++) {
-    const text = current instanceof Error ? current.message || current.name : String(current);
+    const text = isError(current) ? current.message || current.name : String(current);
     const isSaid = parts.some((part) => part.includes(errnoOf(current) ?? text));
     if (!isSaid) parts.push(text);
-    current = current instanceof Error ? current.cause : undefined;
+    current = isError(current) ? current.cause : undefined;
   }
   return parts.join(': ');
 }
@@ -59,6 +60,6 @@ export function reportUnexpected(
   ) => unknown)[]
 ): undefined {
   if (expected.some((type) => error instanceof type)) return;
-  const stack = error instanceof Error ? error.stack : undefined;
+  const stack = isError(error) ? error.stack : undefined;
   log.error?.('unexpected error', { error: describeError(error), stack });
 }

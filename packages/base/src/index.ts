@@ -19,6 +19,7 @@ export { plural } from './plural.ts';
 export * from './prng.ts';
 export { quoteKey } from './quote-key.ts';
 export * from './range-lists.ts';
+export * from './realms.ts';
 export { redactingLogger } from './redacting-log.ts';
 export * from './request-json.ts';
 export * from './search.ts';

@@ -7,6 +7,7 @@
  */
 import { describeError } from './errors.ts';
 import type { LogFields, LogFunction, Logger } from './logger.ts';
+import { isBytes, isError } from './realms.ts';
 
 const KEY_FIELD = /^(keys?|primary|prefix)$|Keys?$/;
 const HEX_OR_QUOTED = /(?<![\w:./-])(?:[0-9A-F]{2})+(?!\w|[.:/-]\w)|"(?:[^"\\]|\\.)*"|(?<!\w)'[^']*'/g;
@@ -39,8 +40,8 @@ function redactFields(fields: object): LogFields {
 }
 
 function redactValue(name: string, value: unknown): unknown {
-  if (value instanceof Error) return redactText(describeError(value));
-  if (value instanceof Uint8Array) return '?';
+  if (isError(value)) return redactText(describeError(value));
+  if (isBytes(value)) return '?';
   if (Array.isArray(value)) return value.map((item) => redactValue(name, item));
   if (typeof value === 'object' && value !== null) return redactFields(value);
   if (typeof value !== 'string') return value;

@@ -8,6 +8,8 @@
  * In addition, a placeholder file occupies some space. A process that runs out of space releases half of the file, so
  * that it can start and delete data.
  */
+
+import { isError } from '@tessera/base';
 import { DiskError } from './faults.ts';
 import type { Disk, Random } from './ports.ts';
 
@@ -15,7 +17,7 @@ const NO_SPACE: ReadonlySet<string> = new Set(['ENOSPC', 'EDQUOT']);
 
 /** Returns true if `error` or one of its causes indicates a full disk or an exceeded quota. */
 export function isNoSpace(error: unknown): boolean {
-  for (let at = error; at instanceof Error; at = at.cause) {
+  for (let at = error; isError(at); at = at.cause) {
     if (at instanceof DiskError && NO_SPACE.has(at.errno)) return true;
   }
   return false;

@@ -3,7 +3,7 @@
  * retries, metrics and error messages without secrets. The vendor's SDK is loaded on the first request.
  */
 
-import { describeError } from '@tessera/base';
+import { describeError, isBytes } from '@tessera/base';
 import { backoffMs, sleep, type Timer } from '@tessera/env';
 import { CredentialError, OUTAGE_MS, OUTAGE_PAUSE, retryOutage, UNREACHABLE_MS } from '@tessera/env/cloud-credentials';
 import type { Bucket, Failure, Send } from './bucket.ts';
@@ -264,10 +264,9 @@ export class CloudStorage implements ExternalStorage {
 
   async write(name: string, pieces: Uint8Array | readonly Uint8Array[]): Promise<void> {
     const key = this.#keyOf(name);
-    const bytes =
-      pieces instanceof Uint8Array
-        ? Buffer.from(pieces.buffer, pieces.byteOffset, pieces.length)
-        : Buffer.concat(pieces);
+    const bytes = isBytes(pieces)
+      ? Buffer.from(pieces.buffer, pieces.byteOffset, pieces.length)
+      : Buffer.concat(pieces);
     await this.#run(`${this.url}: ${name}`, (bucket, send) => bucket.put(send, key, bytes), undefined, bytes.length);
   }
 

@@ -1,5 +1,5 @@
 /** Backup storage in a directory. On several machines, it must be a file system that all stores and tools share. */
-import { describeError, must } from '@tessera/base';
+import { describeError, isBytes, must } from '@tessera/base';
 import { type Disk, type DiskFile, makeDurableDirectory, openRemoteDisk } from '@tessera/env';
 import {
   checkName,
@@ -108,7 +108,7 @@ export class LocalStorage implements ExternalStorage {
 
   async write(name: string, bytes: Uint8Array | readonly Uint8Array[]): Promise<void> {
     const file = await this.create(name);
-    for (const piece of bytes instanceof Uint8Array ? [bytes] : bytes) await file.add(piece);
+    for (const piece of isBytes(bytes) ? [bytes] : bytes) await file.add(piece);
     await file.finish();
   }
 

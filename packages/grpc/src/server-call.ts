@@ -7,7 +7,7 @@
  * server explicitly and does not rely on an exception reaching the event loop.
  */
 
-import { assert, describeError, type Logger } from '@tessera/base';
+import { assert, describeError, isError, type Logger } from '@tessera/base';
 import { Reservation } from '@tessera/env';
 import { BudgetError, checkBudget, countElements, DecodeError } from '@tessera/proto';
 import type { Connection } from './connection.ts';
@@ -498,7 +498,7 @@ export class ServerStream extends Stream implements ServerCall {
     } else if (error instanceof GrpcError) {
       this.#stop(error, ErrorCode.CANCEL);
     } else {
-      const stack = error instanceof Error ? error.stack : undefined;
+      const stack = isError(error) ? error.stack : undefined;
       log.error?.('handler failed', { path: this.path, peer: this.peerAddress, error: describeError(error), stack });
       this.#stop(new GrpcError(Status.INTERNAL, describeError(error)), ErrorCode.INTERNAL_ERROR);
     }

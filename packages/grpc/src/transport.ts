@@ -5,7 +5,7 @@
  * Invariant: nothing is processed after `dead`.
  * HOT: one clock read and one write per read event.
  */
-import { AssertionError, describeError } from '@tessera/base';
+import { AssertionError, describeError, isError } from '@tessera/base';
 import type { Socket } from '@tessera/env';
 import { Backlog, type Outlet } from './backlog.ts';
 import type { ConnectionHost } from './host.ts';
@@ -216,7 +216,7 @@ export abstract class Transport implements Outlet {
     this.host.log.error?.('connection closed after an unexpected error', {
       peer: this.socket.peerAddress,
       error: describeError(error),
-      stack: error instanceof Error ? error.stack : undefined,
+      stack: isError(error) ? error.stack : undefined,
     });
     this.goAwayAndClose(ErrorCode.INTERNAL_ERROR, this.lastPeerStreamId(), 'internal error');
   }

@@ -1,5 +1,6 @@
 /** The step `updateEntries` of migrations. The client runs its batches (`entry-batches.ts`). */
 import { isDate } from 'node:util/types';
+import { isBytes } from '@tessera/base';
 import { InvalidArgumentError } from '@tessera/client';
 import type { EntryWalk } from '@tessera/client/extension';
 import { expiryOf, isLive, type KeyPart } from '@tessera/kv-format';
@@ -12,7 +13,7 @@ type Walker = (prefix: unknown, change: (...args: never[]) => unknown) => EntryW
 
 /** The label is part of a step's stored name. It is therefore spelled out here, as `util.inspect` of Node.js 24 prints it. */
 export function labelOf(part: unknown): string {
-  if (part instanceof Uint8Array) return `Uint8Array(${part.length}) ${labelOf([...part])}`;
+  if (isBytes(part)) return `Uint8Array(${part.length}) ${labelOf([...part])}`;
   if (Array.isArray(part)) return part.length === 0 ? '[]' : `[ ${part.map(labelOf).join(', ')} ]`;
   if (isDate(part)) return part.toISOString();
   if (typeof part !== 'string') return typeof part === 'bigint' ? `${part}n` : String(part);

@@ -1,6 +1,6 @@
 /** One delivery of a job to a consumer. */
 
-import { types } from 'node:util';
+import { isError } from '@tessera/base';
 import type { Claimed, JobFailure, JobRecord, JobStore } from '@tessera/kv-format';
 import { PermanentJobError } from './errors.ts';
 import { Lease } from './lease.ts';
@@ -138,11 +138,6 @@ function failureOf(error: unknown): JobFailure {
     ...(stack !== undefined && { stack }),
     ...(causes.length > 0 && { cause: causes.join('\nCaused by: ') }),
   };
-}
-
-/** Errors from another context, as under Jest, are not instances of this context's `Error`. */
-function isError(value: unknown): value is Error {
-  return value instanceof Error || types.isNativeError(value);
 }
 
 function describeFailure(error: unknown): string {

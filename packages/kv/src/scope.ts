@@ -6,6 +6,7 @@
  */
 
 import { tracingChannel } from 'node:diagnostics_channel';
+import { isError } from '@tessera/base';
 import {
   type Client,
   ClosedError,
@@ -266,7 +267,7 @@ export function checkNoArguments(method: string, args: ArrayLike<unknown>): void
 }
 
 export function isClosed(error: unknown): boolean {
-  return error instanceof ClosedError || (error instanceof Error && error.cause instanceof ClosedError);
+  return error instanceof ClosedError || (isError(error) && error.cause instanceof ClosedError);
 }
 
 /** Returns the timestamp at which a reader of a {@link Scope} reads. */

@@ -2,7 +2,7 @@
  * Starts and stops the leader's components as Raft leadership changes. Also routes the gRPC and HTTP requests that need
  * the leader: a follower forwards them, and a leader holds them until its lease is confirmed.
  */
-import { describeError, must } from '@tessera/base';
+import { describeError, isError, must } from '@tessera/base';
 import { type HttpResponse, sleep } from '@tessera/env';
 import { type MethodEntry, type ServerCall, Status } from '@tessera/grpc';
 import { Scope } from './common/scope.ts';
@@ -87,7 +87,7 @@ export class Leadership {
       // Writes are expected to fail if leadership was lost during initialization.
       if (scope.ending.aborted) return;
       log.error?.('failed to start as the PD leader', { term, error: describeError(error) });
-      this.failure = error instanceof Error ? error : new Error(String(error));
+      this.failure = isError(error) ? error : new Error(String(error));
       this.onFailure(this.failure);
       this.#notify();
     }

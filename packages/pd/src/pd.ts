@@ -3,7 +3,7 @@
  * driver while it is the leader (see leading.ts). The startup order is: directory lock, journal, port, leader election,
  * services. No request is served before the cluster has an ID.
  */
-import { describeError, must, redactingLogger } from '@tessera/base';
+import { describeError, isError, must, redactingLogger } from '@tessera/base';
 import { warnOfUnapplied } from '@tessera/base/config';
 import { type Env, endsWithin, makeDurableDirectory, orAborted, withDescriptorRetries } from '@tessera/env';
 import { type MethodEntry, Status } from '@tessera/grpc';
@@ -183,7 +183,7 @@ async function openPd(
   const endIntroductions = takenPort && durable.onApplied(introduce);
   const served = leadership.until(() => leadership.failure !== undefined || isServed(group, leadership));
   const rejection = await orAborted(Promise.race([replica.rejected, lifetime.stopping, served]), signal);
-  if (rejection instanceof Error) throw rejection;
+  if (isError(rejection)) throw rejection;
   const rival = group.rivalOf(group.self);
   if (rival !== undefined) throw duplicateError(group.self, rival);
   if (leadership.failure !== undefined) throw leadership.failure;
@@ -212,7 +212,7 @@ async function openPd(
   held = undefined;
   replica.successor?.serving();
   const fault = await orAborted(Promise.race([lifetime.stopping, untilInOffice(group, leadership)]), signal);
-  if (fault instanceof Error) throw fault;
+  if (isError(fault)) throw fault;
   log.info?.('PD is ready', { clientUrl: port.url, clusterId: clusterId.toString(), directory });
   const all = components.move();
   const stopped = lifetime.stopping.then(async (error) => {

@@ -6,6 +6,7 @@
  * found because each job fetches some of the files again, in rotation.
  */
 import { deserialize, serialize } from 'node:v8';
+import { isBytes } from '@tessera/base';
 import type { Clock } from '@tessera/env';
 import { type ExternalStorage, StorageError, type StoredFile } from '@tessera/external-storage';
 import { KnownFiles, PAGE_FILES } from './known-files.ts';
@@ -160,7 +161,7 @@ export class MeteredStorage implements ExternalStorage {
 
   async write(name: string, bytes: Uint8Array | readonly Uint8Array[]): Promise<void> {
     await this.#storage.write(name, bytes);
-    const parts = bytes instanceof Uint8Array ? [bytes] : bytes;
+    const parts = isBytes(bytes) ? [bytes] : bytes;
     this.#known.set({ name, sizeBytes: parts.reduce((sum, { length }) => sum + length, 0) });
   }
 

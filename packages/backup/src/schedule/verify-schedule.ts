@@ -17,6 +17,7 @@ import {
   EMPTY_BYTES,
   earlierEnd,
   isBeforeEnd,
+  isError,
   type KeyRange,
   must,
   rangesOverlap,
@@ -327,6 +328,6 @@ function isOfMetadata(error: unknown): boolean {
 
 function isDamage(error: unknown): boolean {
   if (isOfMetadata(error)) return true;
-  const cause = error instanceof Error && error.cause instanceof StorageError ? error.cause : error;
+  const cause = isError(error) && error.cause instanceof StorageError ? error.cause : error;
   return isCorruption(cause) || (cause instanceof StorageError && /:(NotFound|Damaged)$/.test(cause.code));
 }

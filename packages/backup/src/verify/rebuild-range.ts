@@ -12,6 +12,7 @@ import {
   copyBytes,
   earlierEnd,
   fromLatin1,
+  isBytes,
   type KeyRange,
   latin1,
   must,
@@ -138,7 +139,7 @@ class RangeRebuild {
       if (logged !== undefined && logged.commitTs > ts) return;
       this.#versions.delete(key);
       const value = this.#versionOf(ts, stored)?.value;
-      if (value instanceof Uint8Array) this.#add(key, value);
+      if (isBytes(value)) this.#add(key, value);
     });
     if (!this.#isRaw) {
       await this.#readBackup('default', (key, _, value) => {
@@ -150,7 +151,7 @@ class RangeRebuild {
       });
     }
     for (const [key, { value }] of this.#versions) {
-      if (value instanceof Uint8Array) this.#add(key, value);
+      if (isBytes(value)) this.#add(key, value);
       if (this.#isPauseDue()) await this.#options.pause();
     }
     const { pairs, bytes, checksum: crc64xor } = this.#crc;
@@ -180,7 +181,7 @@ class RangeRebuild {
     const version = known !== undefined && known.commitTs >= commitTs ? undefined : this.#versionOf(commitTs, stored);
     if (version === undefined) return;
     const { value } = version;
-    this.#versions.set(key, value instanceof Uint8Array ? { commitTs, value: copyBytes(value) } : version);
+    this.#versions.set(key, isBytes(value) ? { commitTs, value: copyBytes(value) } : version);
     this.#versionBytes += sizeOf(key, version) - (known === undefined ? 0 : sizeOf(key, known));
   }
 
@@ -248,5 +249,5 @@ class RangeRebuild {
 }
 
 function sizeOf(key: string, { value }: Version): number {
-  return key.length + (value instanceof Uint8Array ? value.length : 0) + VERSION_BYTES;
+  return key.length + (isBytes(value) ? value.length : 0) + VERSION_BYTES;
 }

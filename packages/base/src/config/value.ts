@@ -1,4 +1,6 @@
 /** Converts a single config value from TOML, JSON or a command line, and formats it for output. */
+
+import { isPlain } from '../realms.ts';
 import { formatDurationMs, formatExactSize, parseDurationMs, parseSize } from '../units.ts';
 import type { ConfigItem, ConfigKind } from './item.ts';
 
@@ -16,9 +18,7 @@ export const EXPECTED: Readonly<Record<ConfigKind, string>> = {
 
 /** Tables of TOML and JSON are plain objects; dates of TOML are not. */
 export function isTable(value: unknown): value is Readonly<Record<string, unknown>> {
-  if (typeof value !== 'object' || value === null) return false;
-  const prototype: unknown = Object.getPrototypeOf(value);
-  return prototype === Object.prototype || prototype === null;
+  return isPlain(value);
 }
 
 const isText = (value: unknown): value is string => typeof value === 'string';

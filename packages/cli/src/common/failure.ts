@@ -1,5 +1,5 @@
 /** Maps the error of a failed command to a message for stderr and an exit code. */
-import { describeError, TesseraError } from '@tessera/base';
+import { describeError, isError, TesseraError } from '@tessera/base';
 import { InvalidArgumentError } from 'commander';
 
 /** The command line or a config file is invalid. The exit code is 2. */
@@ -22,7 +22,7 @@ export function failureOf(error: unknown): { readonly text: string; readonly exi
   const usage = error instanceof TesseraError && USAGE_ERRORS.has(error.name);
   // Expected errors are printed as one line. Only bugs get a stack trace.
   const known = error instanceof TesseraError;
-  const text = known || !(error instanceof Error) ? describeError(error) : (error.stack ?? error.message);
+  const text = known || !isError(error) ? describeError(error) : (error.stack ?? error.message);
   const hint = OTHER_KEYS.test(text)
     ? '\nThe cluster uses a different API version or key mode than the request: see --api-version.'
     : '';

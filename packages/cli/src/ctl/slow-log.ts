@@ -1,5 +1,5 @@
 /** `ctl slow-log`: merges the slow logs of all stores. */
-import { TesseraError } from '@tessera/base';
+import { isError, TesseraError } from '@tessera/base';
 import type { SlowRequest } from '@tessera/dashboard/api';
 import type { Command } from 'commander';
 import { parsePositive } from '../common/options.ts';
@@ -25,7 +25,7 @@ export function slowLogCommand(): Command {
           if (status !== 200) throw new Error(text || `status ${status}`);
           return (JSON.parse(text) as Omit<SlowRequest, 'storeId'>[]).map((request) => ({ store: id, ...request }));
         } catch (error) {
-          terminal.err(`store ${id}: ${error instanceof Error ? error.message : String(error)}\n`);
+          terminal.err(`store ${id}: ${isError(error) ? error.message : String(error)}\n`);
           failed++;
           return [];
         }

@@ -1,5 +1,6 @@
 /** Runs a server until Ctrl-C or SIGTERM: creates the logger, starts the server and shuts it down gracefully. */
 import type { Logger } from '@tessera/base';
+import { isError } from '@tessera/base';
 import { VERSION } from '@tessera/base/version';
 import type { Env } from '@tessera/env';
 import { createNodeEnv } from '@tessera/env/node';
@@ -48,11 +49,11 @@ export async function serve(
     return;
   }
   const cause = await Promise.race(server.stopped === undefined ? [stop] : [stop, server.stopped]);
-  log.info?.('stopping', { cause: cause instanceof Error ? cause.message : cause });
+  log.info?.('stopping', { cause: isError(cause) ? cause.message : cause });
   limit.begin();
   await server.evictLeaders?.();
   await server.close();
-  if (cause instanceof Error) throw cause;
+  if (isError(cause)) throw cause;
   log.info?.('stopped', { component: name });
 }
 

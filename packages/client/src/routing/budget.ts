@@ -1,6 +1,6 @@
 /** The retry budget of one user operation: an exponential backoff for each class of failure. */
 
-import { plural } from '@tessera/base';
+import { isError, plural } from '@tessera/base';
 import type { Random } from '@tessera/env';
 import { backoffMs } from '@tessera/env';
 import { ClientError, DiskFullError, RegionUnavailableError, ServerBusyError } from '../common/errors.ts';
@@ -38,8 +38,7 @@ export class Budget {
   failure(what: string): ClientError | undefined {
     if (this.#retries === 0) return undefined;
     const message = `${what}: ${this.#lastReason} until the deadline of ${this.timeoutMs} ms (${plural(this.#retries, 'retry', 'retries')})`;
-    const cause =
-      this.#lastError instanceof Error ? this.#lastError : new ClientError('Client:Region', this.#lastReason);
+    const cause = isError(this.#lastError) ? this.#lastError : new ClientError('Client:Region', this.#lastReason);
     const options = { cause, details: { reason: this.#lastReason, retries: this.#retries } };
     if (this.#lastClass === 'diskFull') return new DiskFullError(message, options);
     return this.#lastClass === 'serverBusy'

@@ -1,7 +1,7 @@
 /** A table: the methods that write rows and change the schema, on top of those that query them. */
 
+import { isPlain } from '@tessera/base';
 import { tablePrefix } from '@tessera/codec';
-import { isPlain } from '../common/copy-argument.ts';
 import { InvalidArgumentError } from '../common/errors.ts';
 import { CALL_RULES, checkArgument, checkArity, checkCall, LIST, NAME, show } from '../common/option-check.ts';
 import type { CallOptions } from '../routing/router.ts';

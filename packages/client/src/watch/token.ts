@@ -7,7 +7,7 @@
  *
  * Applications receive it with the stamp of the database (`database-stamp.ts`).
  */
-import { fromHex, latin1, toHex } from '@tessera/base';
+import { fromHex, isDate, latin1, toHex } from '@tessera/base';
 import { composeTimestamp } from '@tessera/codec';
 import { InvalidArgumentError } from '../common/errors.ts';
 
@@ -25,7 +25,7 @@ export function tokenOf({ ts, key }: Place): string {
 export function placeOf(from: bigint | Date | string): Place {
   if (typeof from === 'bigint') return { ts: from };
   if (typeof from !== 'string') {
-    const ms = from instanceof Date ? from.getTime() : Number.NaN;
+    const ms = isDate(from) ? from.getTime() : Number.NaN;
     if (Number.isNaN(ms))
       throw new InvalidArgumentError(`${from} is not a timestamp (bigint), a Date or a watch token`);
     // The oracle never issues this timestamp, so stores do not take it for a position on another timeline.

@@ -2,7 +2,7 @@
  * The messages between a helper thread and its pool. Errors are serialized explicitly, because structured cloning loses
  * their class and fields.
  */
-import { AssertionError, type LogFields, type Logger, TesseraError } from '@tessera/base';
+import { AssertionError, isError, type LogFields, type Logger, TesseraError } from '@tessera/base';
 import { DiskError } from '../faults.ts';
 import type { RemoteDisk } from '../ports.ts';
 import type { ThreadProfile } from '../profiler.ts';
@@ -48,13 +48,12 @@ export interface SentError {
 const CAUSES_MAX = 5;
 
 export function sendError(error: unknown, depth = 0): SentError {
-  const isError = error instanceof Error;
-  const cause = isError && error.cause !== undefined && depth < CAUSES_MAX;
+  const cause = isError(error) && error.cause !== undefined && depth < CAUSES_MAX;
   return {
     code: error instanceof TesseraError ? error.code : undefined,
     isAssertion: error instanceof AssertionError,
-    message: isError ? error.message : String(error),
-    stack: isError ? error.stack : undefined,
+    message: isError(error) ? error.message : String(error),
+    stack: isError(error) ? error.stack : undefined,
     details: error instanceof TesseraError ? error.details : {},
     cause: cause ? sendError(error.cause, depth + 1) : undefined,
   };

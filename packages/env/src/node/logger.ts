@@ -8,7 +8,7 @@
  */
 import { createRequire } from 'node:module';
 import { dirname } from 'node:path';
-import { describeError, type LogFields, type LogFunction, type Logger, toHex } from '@tessera/base';
+import { describeError, isBytes, isError, type LogFields, type LogFunction, type Logger, toHex } from '@tessera/base';
 import type { DestinationStream, Logger as Pino } from 'pino';
 import { DiskError, errnoOf } from '../faults.ts';
 import { makeDirectorySync } from './make-directory.ts';
@@ -141,8 +141,8 @@ function plainFields(fields: object): Record<string, unknown> {
 
 function plainValue(value: unknown): unknown {
   if (typeof value === 'bigint') return value.toString();
-  if (value instanceof Uint8Array) return toHex(value);
-  if (value instanceof Error) {
+  if (isBytes(value)) return toHex(value);
+  if (isError(value)) {
     // An error with a code is expected, and its message suffices. Any other error is a bug, so log its stack.
     return errnoOf(value, '') === '' ? (value.stack ?? value.message) : describeError(value);
   }

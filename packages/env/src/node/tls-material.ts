@@ -7,14 +7,14 @@ import {
   type SecureContextOptions,
   type Server as TlsServer,
 } from 'node:tls';
-import { equalBytes, fromUtf8, type Logger } from '@tessera/base';
+import { equalBytes, fromUtf8, isBytes, type Logger } from '@tessera/base';
 import type { CertificateValidity, TlsMaterial, TlsOptions, TlsTexts } from '../network.ts';
 
 type Pem = TlsTexts[keyof TlsTexts];
 
 export function contextOptions(material: TlsTexts): SecureContextOptions {
   const pem = (text: Pem): Buffer | string | undefined =>
-    text instanceof Uint8Array ? Buffer.from(text.buffer, text.byteOffset, text.length) : text;
+    isBytes(text) ? Buffer.from(text.buffer, text.byteOffset, text.length) : text;
   return { ca: pem(material.ca), cert: pem(material.cert), key: pem(material.key), minVersion: 'TLSv1.2' };
 }
 
@@ -52,8 +52,7 @@ export function clientTlsOptions(tls: TlsOptions, host: string): ConnectionOptio
   };
 }
 
-const same = (a: Pem, b: Pem): boolean =>
-  a === b || (a instanceof Uint8Array && b instanceof Uint8Array && equalBytes(a, b));
+const same = (a: Pem, b: Pem): boolean => a === b || (isBytes(a) && isBytes(b) && equalBytes(a, b));
 
 /**
  * Applies changed TLS material to new connections. If the new material is unreadable or invalid, the error is logged

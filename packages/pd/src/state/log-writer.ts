@@ -6,7 +6,7 @@
  * the owner's `full`, and the queued appends wait for `retry`. Any other journal error is fatal: the owner is notified
  * once, and nothing more is written.
  */
-import { describeError, formatSize, type Logger } from '@tessera/base';
+import { describeError, formatSize, isError, type Logger } from '@tessera/base';
 import { type Clock, type Disk, DiskError, DiskHealth, type SpacePlaceholder, STALL_MS } from '@tessera/env';
 import type { Entry, HardState, StorageAppend } from '@tessera/raft';
 import type { Journal } from './journal.ts';
@@ -229,7 +229,7 @@ export class LogWriter {
     if (this.#stopped) return;
     this.#stopped = true;
     this.#options.log.error?.('journal failed, stopping', { error: describeError(error) });
-    this.#owner.failed(error instanceof Error ? error : new Error(String(error)));
+    this.#owner.failed(isError(error) ? error : new Error(String(error)));
   }
 
   /** Waits for writes in progress, then closes the journal. */

@@ -3,7 +3,7 @@
  * ISO 8601, and in JSON a bigint is a string, because many parsers would round it.
  */
 // biome-ignore-all lint/style/noRestrictedGlobals: a Date is a column value here, not the clock
-import { fromHex, parseUserJson, toHex } from '@tessera/base';
+import { fromHex, isDate, parseUserJson, toHex } from '@tessera/base';
 import type { AnyTable, Client, Columns } from '@tessera/client';
 import { UsageError } from '../../common/failure.ts';
 import { fieldText, isJsonObject, parseKeepingNumbers } from './exact-json.ts';
@@ -80,7 +80,7 @@ export function jsonRow(row: PlainRow, columns: Columns): PlainRow {
 
 export function jsonValue(value: unknown): unknown {
   if (value instanceof Uint8Array) return toHex(value);
-  if (value instanceof Date) return value.toISOString();
+  if (isDate(value)) return value.toISOString();
   return typeof value === 'bigint' ? String(value) : value;
 }
 

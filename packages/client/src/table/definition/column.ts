@@ -1,6 +1,6 @@
 /** Column types, and the conversion of their values between JavaScript and storage. */
 import { types } from 'node:util';
-import { AssertionError, copyBytes, fromUtf8, parseUserJson, utf8 } from '@tessera/base';
+import { AssertionError, copyBytes, fromUtf8, isBytes, isPlain, parseUserJson, utf8 } from '@tessera/base';
 import {
   ColumnType,
   DECIMALS,
@@ -16,7 +16,6 @@ import {
   textOfJson,
   type Value,
 } from '@tessera/datum';
-import { isPlain } from '../../common/copy-argument.ts';
 import { InvalidArgumentError } from '../../common/errors.ts';
 import { show } from '../../common/option-check.ts';
 import { dateOfText, dateOfTime, MILLIS, timeOfDate } from './dates.ts';
@@ -65,7 +64,7 @@ const KINDS: Readonly<Record<string, Kind>> = {
   },
   bytes: {
     type: new FieldType({ type: ColumnType.Blob, flag: TypeFlag.binary, collate: BINARY, length: -1 }),
-    toStored: (value) => (value instanceof Uint8Array ? copyBytes(value) : undefined),
+    toStored: (value) => (isBytes(value) ? copyBytes(value) : undefined),
     fromStored: (value) => copyBytes(value as Uint8Array),
   },
   boolean: {

@@ -7,8 +7,8 @@
  * As in SQL, a comparison with a null column is neither true nor false, and the row is excluded.
  */
 
+import { isPlain } from '@tessera/base';
 import type { Value } from '@tessera/datum';
-import { isPlain } from '../../common/copy-argument.ts';
 import { InvalidArgumentError } from '../../common/errors.ts';
 import { show } from '../../common/option-check.ts';
 import type { Column } from './column.ts';

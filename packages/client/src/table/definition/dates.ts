@@ -1,5 +1,7 @@
 // biome-ignore-all lint/style/noRestrictedGlobals: a Date is a value of the user here, not the clock
 /** Converts dates and datetimes between JavaScript and storage. */
+
+import { isDate } from '@tessera/base';
 import { Time } from '@tessera/datum';
 
 /** The number of fractional digits of a second. */
@@ -18,7 +20,7 @@ export function dateOfText(value: unknown): Time | undefined {
 
 /** Returns undefined unless `value` is a Date in the years 1 to 9999. */
 export function timeOfDate(value: unknown): Time | undefined {
-  if (!(value instanceof Date)) return undefined;
+  if (!isDate(value)) return undefined;
   const year = value.getUTCFullYear();
   if (!(year >= 1 && year <= 9999)) return undefined;
   const clock = [value.getUTCHours(), value.getUTCMinutes(), value.getUTCSeconds(), value.getUTCMilliseconds() * 1000];

@@ -1,10 +1,9 @@
 /** The storage layout of a table: its column and index IDs, and the encoding of rows as key-value pairs. */
 
 import { types } from 'node:util';
-import { concatBytes, fromHex, must, plural, viewOf } from '@tessera/base';
+import { concatBytes, fromHex, isBytes, isPlain, must, plural, viewOf } from '@tessera/base';
 import { tablePrefix } from '@tessera/codec';
 import { ByteSink, readRow, type Value, writeKeyDatum, writeRow } from '@tessera/datum';
-import { isPlain } from '../../common/copy-argument.ts';
 import { InvalidArgumentError } from '../../common/errors.ts';
 import { show } from '../../common/option-check.ts';
 import { Column } from './column.ts';
@@ -45,7 +44,7 @@ export interface Assignments {
 export function sizeBytesOf({ values }: Assignments): number {
   let bytes = 0;
   for (const value of values) {
-    if (value instanceof Uint8Array) bytes += value.length;
+    if (isBytes(value)) bytes += value.length;
     else if (typeof value === 'object' && value !== null && 'bytes' in value) bytes += value.bytes.length;
   }
   return bytes;
@@ -206,7 +205,7 @@ export class Layout {
       const value = given[column.name];
       // A column may have the name of a member that every object inherits, such as `constructor`.
       const isInherited =
-        (typeof value === 'function' || value === Object.prototype) && !Object.hasOwn(given, column.name);
+        (typeof value === 'function' || column.name === '__proto__') && !Object.hasOwn(given, column.name);
       if (value === undefined || isInherited) return undefined;
       return allowsIncrements && column.canIncrement && isPlain(value)
         ? incrementOf(column, value)

@@ -1,6 +1,6 @@
 /** Validates table definitions, and compares the application's definition with the stored one. */
 
-import { isPlain } from '../../common/copy-argument.ts';
+import { isPlain } from '@tessera/base';
 import { InvalidArgumentError } from '../../common/errors.ts';
 import { advise, checkArgument, checkChoice, LIST, NAME, OptionCheck, rule } from '../../common/option-check.ts';
 import { checkColumnName } from './alter-table.ts';

@@ -1,7 +1,7 @@
 /** The options of table calls. An unknown option is rejected, because it is usually a misplaced row or condition. */
 
+import { isPlain } from '@tessera/base';
 import type { Clock } from '@tessera/env';
-import { isPlain } from '../../common/copy-argument.ts';
 import { AbortedError, DeadlineExceededError, InvalidArgumentError } from '../../common/errors.ts';
 import { CALL_RULES, checkOptions, notOptions, type Rules } from '../../common/option-check.ts';
 import type { CallOptions } from '../../routing/router.ts';

@@ -3,7 +3,8 @@
  * sort, limit and aggregate their own rows, and the client merges the partial results.
  */
 
-import { copyArgument, isPlain } from '../../common/copy-argument.ts';
+import { isPlain } from '@tessera/base';
+import { copyArgument } from '../../common/copy-argument.ts';
 import { InvalidArgumentError } from '../../common/errors.ts';
 import { CALL_RULES, checkArity, checkCall, checkChoice, type Rules, show } from '../../common/option-check.ts';
 import type { CallOptions } from '../../routing/router.ts';

@@ -4,7 +4,8 @@
  *
  * HOT
  */
-import { isPlain } from '../../common/copy-argument.ts';
+
+import { isPlain } from '@tessera/base';
 import type { CallOptions } from '../../routing/router.ts';
 import type { Column } from '../definition/column.ts';
 import type { Index } from '../definition/index-entry.ts';

@@ -2,7 +2,7 @@
  * Dispatches raftstore events to the store's components, in the order in which they were added. An observer must not
  * call back into raftstore synchronously.
  */
-import { describeError, TesseraError } from '@tessera/base';
+import { describeError, isError, TesseraError } from '@tessera/base';
 import type { WriteBatch } from '@tessera/engine';
 import type { SSTMeta } from '@tessera/proto/import_sstpb';
 import type { LockInfo } from '@tessera/proto/kvrpcpb';
@@ -139,7 +139,7 @@ export class Observers implements Observer {
 export function stopOf(observers: Observers): Promise<Error> {
   const { promise, resolve } = Promise.withResolvers<Error>();
   const asError = (error: unknown): Error =>
-    error instanceof Error ? error : new TesseraError('KV:Raftstore:Stopped', describeError(error));
+    isError(error) ? error : new TesseraError('KV:Raftstore:Stopped', describeError(error));
   observers.add({ failed: (error) => resolve(asError(error)) });
   return promise;
 }

@@ -2,7 +2,7 @@
  * The response to a command, whether it came as a unary call, in BatchCommands or on a coprocessor stream. It encodes the
  * response with the execution details that TiKV reports, and turns an exception of the command into an error response.
  */
-import { assert, describeError } from '@tessera/base';
+import { assert, describeError, isError } from '@tessera/base';
 import { Writer } from '@tessera/proto';
 import { type Request as CoprocessorRequest, Response as CoprocessorResponse } from '@tessera/proto/coprocessor';
 import {
@@ -174,7 +174,7 @@ export abstract class CommandReply implements Reply<object>, RequestWork, SlowSo
   fail(thrown: unknown): void {
     if (this.hasPassedFence) this.#leaveFence();
     const error = describeError(thrown);
-    const stack = thrown instanceof Error ? thrown.stack : undefined;
+    const stack = isError(thrown) ? thrown.stack : undefined;
     this.#context.requestLog.error?.('request failed', { method: this.method, region: this.regionId, error, stack });
     if (this.#isAnswered) return;
     this.#memory?.release();

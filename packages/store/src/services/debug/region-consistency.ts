@@ -8,7 +8,7 @@
  *
  * Unlike TiKV's check and the periodic one, this check never proposes VerifyHash, so it cannot stop a store.
  */
-import { describeError, equalBytes, type Logger, must, SINCE, utf8 } from '@tessera/base';
+import { describeError, equalBytes, isError, type Logger, must, SINCE, utf8 } from '@tessera/base';
 import { highestSafePoint, type RawApi } from '@tessera/codec';
 import { CF_NAMES } from '@tessera/engine';
 import { sleep } from '@tessera/env';
@@ -175,7 +175,7 @@ export class RegionConsistency {
       await sleep(store.env.clock, POLL_MS);
     }
     const result = await must(this.#results.get(name), 'the loop has ended');
-    if (result instanceof Error) throw new GrpcError(Status.UNAVAILABLE, result.message);
+    if (isError(result)) throw new GrpcError(Status.UNAVAILABLE, result.message);
     return result;
   }
 

@@ -5,7 +5,7 @@
  */
 
 import { createDecipheriv } from 'node:crypto';
-import { ignoreFault } from '@tessera/base';
+import { ignoreFault, isError } from '@tessera/base';
 import { EngineError, type ExternalSst, externalTableBounds } from '@tessera/engine';
 import type { Cancellation, Clock, Disk, Helpers, Memory } from '@tessera/env';
 import { openStorage } from '@tessera/external-storage';
@@ -71,7 +71,7 @@ export function downloadError(name: string, error: unknown): unknown {
   if (isDiskFull(error)) return error;
   // Clients do not retry a file that is reported as corrupted.
   const isCorrupt = error instanceof EngineError && ['KV:Engine:Corruption', 'KV:Engine:Invalid'].includes(error.code);
-  const reason = error instanceof Error ? error.message : error;
+  const reason = isError(error) ? error.message : error;
   return new ImportError(`Cannot read ${name}: ${isCorrupt ? 'the file is corrupted: ' : ''}${reason}`);
 }
 
