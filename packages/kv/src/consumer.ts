@@ -7,6 +7,7 @@
  * transactions committed late.
  */
 
+import { AsyncResource } from 'node:async_hooks';
 import { AbortedError, WriteConflictError } from '@tessera/client';
 
 import { warnOnce } from '@tessera/client/option-check';
@@ -152,7 +153,9 @@ export class Consumer<T> implements AsyncDisposable {
         const { jobs, resumeMs } = await takeJobs<T>(this.#scope, this.#store, { limit, fromMs, autoRenew: true });
         taken = jobs.length;
         fromMs = resumeMs;
-        for (const { job, delivery } of jobs) this.#start(job, delivery, timeoutMs);
+        // A handler that calls `AsyncLocalStorage.enterWith` would otherwise change the context of this loop.
+        for (const { job, delivery } of jobs)
+          new AsyncResource('TesseraJob').runInAsyncScope(() => this.#start(job, delivery, timeoutMs));
       } catch (error) {
         if (isClosed(error)) break;
         // Losing every race for the oldest jobs to other consumers is not a failure.

@@ -1,4 +1,5 @@
 import assert from 'node:assert/strict';
+import { AsyncLocalStorage } from 'node:async_hooks';
 import { once } from 'node:events';
 import { readFileSync } from 'node:fs';
 import { mock, test } from 'node:test';
@@ -314,4 +315,21 @@ scenario('shutdown: stop and close keep their time limit when the servers are fr
     assert.ok(clock.monotonicMs() - beganMs <= 3100, `${clock.monotonicMs() - beganMs} ms`);
   }
   await waiting;
+});
+
+scenario('queue: each handler starts in the AsyncLocalStorage context of consume', async (db) => {
+  const [queue, tenant, seen] = [db.queue<string>('q'), new AsyncLocalStorage<string>(), [] as unknown[]];
+  const handler = async ({ id }: { id: string }): Promise<void> => {
+    seen.push(tenant.getStore());
+    tenant.enterWith(id);
+    await db.set('last', id);
+    seen.push(tenant.getStore() === id ? 'worker' : 'lost');
+  };
+  for (const name of 'abc') await queue.enqueue(name);
+  const consumer = tenant.run('worker', () => queue.consume(handler, { concurrency: 2 }));
+  await pause(1000);
+  await tenant.run('producer', () => queue.enqueue('d'));
+  await pause(1000);
+  await consumer.stop();
+  assert.deepEqual(seen, Array(8).fill('worker'));
 });
