@@ -29,6 +29,8 @@ import {
 } from './migration-reference.ts';
 
 const RELEASES = 6;
+/** Each warning is emitted only once in a process. */
+let hasWarnedOfSkip = false;
 const HISTORY_MS_MAX = 7_200_000;
 /** A loop whose work is done makes no call at all. */
 const LOOP_REFUSAL = /shares its callback|recorded as transaction\(\) and has completed/;
@@ -70,7 +72,12 @@ function compileUp(steps: readonly Written[], db: Database, build: number): KvMi
     else void one.step.run?.(m, { ...one, build });
   }
   const source = `return async function up(m) {\n${statements.join('\n')}\n}`;
-  return new Function('db, values, outside', source)(db, values, AsyncLocalStorage.snapshot());
+  return new Function('db, values, outside, hasWarnedOfSkip', source)(
+    db,
+    values,
+    AsyncLocalStorage.snapshot(),
+    () => hasWarnedOfSkip,
+  );
 }
 
 /** The id that a step without one has in a build. The developer needs it to find the step that an error means. */
@@ -103,8 +110,6 @@ export class MigrationModel {
   #isAnticipated = false;
   /** Whether the source code of the unfinished migration has changed without an edit of its steps. */
   #hasOtherCode = false;
-  /** The number of steps in the record when `migrate` has last failed. */
-  #completedSteps = 0;
   #build = 0;
   #lastId = 0;
 
@@ -152,7 +157,9 @@ export class MigrationModel {
       return record;
     };
     return [
-      mock.method(process, 'emitWarning', () => {}),
+      mock.method(process, 'emitWarning', (warning: unknown) => {
+        hasWarnedOfSkip ||= `${warning}`.includes('skips its completed transaction()');
+      }),
       mock.method(MigrationLog.prototype, 'advance', interrupted),
       mock.method(MigrationLog.prototype, 'lockKey', async function (this: MigrationLog) {
         return model.#isLockExpired ? Uint8Array.of(1) : await lockKey.call(this);
@@ -273,7 +280,6 @@ export class MigrationModel {
     } catch (error) {
       if (closed.aborted) return 'killed';
       if (!(error instanceof MigrationError)) throw error;
-      this.#completedSteps = (await db.migrations()).at(-1)?.steps.length ?? 0;
       return error.message;
     } finally {
       if (interrupt !== undefined) this.#interruption = undefined;
@@ -362,17 +368,13 @@ export class MigrationModel {
     );
   }
 
-  /** Passes the id that a refusal names to its step. Unchanged code is refused only if it may be a loop. */
+  /** Passes the id that a refusal names to its step. Unchanged code is never refused. */
   #confirm(steps: readonly Written[], failure: string): readonly Written[] | undefined {
     const id = UNCONFIRMED.exec(failure)?.[1];
     const builds = Array.from({ length: this.#build + 1 }, (_, build) => build);
     const at = steps.findIndex((one) => one.id === undefined && builds.some((build) => derivedId(one, build) === id));
     if (id === undefined || at < 0 || failure.includes('a bug')) return undefined;
-    // Such a step is the last one that has completed, or follows a loop's read.
-    const number = Number(/step (\d+), .*possibly shares/.exec(failure)?.[1]);
-    const mayDoubt =
-      number === this.#completedSteps || (number > 0 && steps.slice(0, at).some(({ step }) => step.kind === 'loop'));
-    assert.ok(this.#hasOtherCode || mayDoubt, failure);
+    assert.ok(this.#hasOtherCode, failure);
     this.#note('same step confirmed');
     this.#hasOtherCode = true;
     return steps.with(at, { ...(steps[at] as Written), id });

@@ -166,13 +166,21 @@ export class StepDrawer {
     const move = `(tx) => Promise.all([tx.delete(key), tx.increment(['done', key[1]], value), ${serial}])`;
     const options = hasIds ? `{ id: '${serial}-' + key[1] }` : '{}';
     const entries = "db.list({ prefix: ['todo'] }).toArray()";
+    // Nothing shows that the only remaining call of such a loop is a new one, so the developer must act on the warning.
+    const repair = `await outside(async () => {
+      const [left, ...others] = await ${entries};
+      if (left === undefined || others.length > 0 || !hasWarnedOfSkip()) return;
+      const { key, value } = left;
+      await db.transaction(async (tx) => (await tx.get(key)) !== undefined && (${move})(tx));
+    });`;
     return {
       title: `loop ${hasIds ? 'with' : 'without'} ids`,
       kind: 'loop',
       source: `for (const { key, value } of await ${shape === 'outside' ? `outside(() => ${entries})` : entries}) {
         await m.transaction(${move}, ${options});
         ${shape === 'two steps' ? `await m.transaction(() => ${serial});` : ''}
-      }`,
+      }
+      ${shape === 'outside' ? repair : ''}`,
       apply(reference) {
         for (const [key, value] of Object.entries(reference.todo))
           reference.done[+key] = (reference.done[+key] ?? 0) + value;

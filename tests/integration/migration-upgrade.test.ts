@@ -1,4 +1,4 @@
-/** Releases 0.5.0 and 0.6.0 leave migrations applied, interrupted or failed in a directory, and this release continues them. */
+/** Earlier releases leave migrations applied, interrupted or failed in a directory, and this release continues them. */
 import assert from 'node:assert/strict';
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -10,7 +10,7 @@ import { hasRelease, RELEASES, unpackRelease } from '../support/release.ts';
 
 const ROOT = mkdtempSync(join(tmpdir(), 'tessera-migration-upgrade-'));
 after(() => rmSync(ROOT, { recursive: true, force: true }));
-const OLD = ['0.5.0', '0.6.0'] as const;
+const OLD = ['0.5.0', '0.6.0', '0.7.0'] as const;
 const skip = !OLD.every((release) => hasRelease(RELEASES[release])) && 'the checkout has no history';
 if (!skip) for (const release of OLD) unpackRelease(RELEASES[release], join(ROOT, release));
 
@@ -120,6 +120,31 @@ test('migration upgrade: an interrupted loop is refused, and can be abandoned', 
   await db.migrate(listOf((m) => m.abandon('#step1-3')));
   assert.equal(await db.get('runs'), 3);
 });
+
+for (const release of ['0.6.0', '0.7.0']) {
+  test(`migration upgrade: after a failure of ${release}, single steps resume and a loop does not`, {
+    skip,
+  }, async (t) => {
+    t.mock.method(process, 'emitWarning', () => {});
+    let [isDown, count] = [true, 2];
+    const up: KvMigration['up'] = async (m) => {
+      await m.transaction((tx) => tx.increment('runs'));
+      assert.ok(!isDown);
+      await m.transaction((tx) => tx.increment('runs', 10));
+    };
+    const loop: KvMigration['up'] = async (m) => {
+      for (let i = 0; i < count; i++) await m.transaction((tx) => tx.increment('runs'));
+      assert.ok(!isDown);
+    };
+    await using single = await leftBy(up, 'failed', undefined, release);
+    await using looped = await leftBy(loop, 'failed', undefined, release);
+    [isDown, count] = [false, 1];
+    assert.deepEqual([await single.migrate(listOf(up)), await single.get('runs')], [['change'], 11]);
+    await assert.rejects(looped.migrate(listOf(loop)), /shares its callback/);
+    const late: KvMigration = { name: 'late', up: (m) => toCents(m) };
+    assert.deepEqual(await single.migrate(listOf(up).toSpliced(1, 0, late)), ['late']);
+  });
+}
 
 test('migration upgrade: a late migration is checked against what 0.6.0 has applied', { skip }, async (t) => {
   t.mock.method(process, 'emitWarning', () => {});

@@ -1,11 +1,13 @@
 /** Named migrations, and the protection of data from repeated calls and older definitions. */
 
 import assert from 'node:assert/strict';
+import { Prng } from '@tessera/base';
 import { tablePrefix } from '@tessera/codec';
 import { sleep } from '@tessera/env';
 import type { Client } from '../../client.ts';
 import { coreOf } from '../../testing/internals.ts';
 import { tableTest } from '../../testing/table-test.ts';
+import type { Transaction } from '../../txn/transaction.ts';
 import { changeTable } from '../catalog/catalog.ts';
 import { DuplicateRowError, MigrationError, TableChangedError } from '../definition/table-errors.ts';
 import { NO_WRITER, writerKey } from '../definition/table-keys.ts';
@@ -598,7 +600,7 @@ tableTest(
   },
 );
 
-tableTest('migrate: a loop that stops between its two calls is refused, wherever it is written', async (client) => {
+tableTest('migrate: a loop that has two calls left is refused, wherever it is written', async (client) => {
   let [todo, isKilled] = [['a', 'b'], false];
   const stop = (): void => {
     todo = todo.slice(1);
@@ -616,7 +618,7 @@ tableTest('migrate: a loop that stops between its two calls is refused, wherever
   ];
   const done: Migration[] = [];
   for (const [i, up] of ups.entries()) {
-    [todo, isKilled] = [['a', 'b'], false];
+    [todo, isKilled] = [['a', 'b', 'c'], false];
     await assert.rejects(client.migrate([...done, ...one(up, `${i}`)]), /killed/);
     const { message } = await client
       .migrate([...done, ...one(up, `${i}`)])
@@ -743,18 +745,21 @@ tableTest('identity: a loop with ids skips the calls that have completed, in any
   assert.deepEqual(calls, ['a', 'b', 'c', 'd']);
 });
 
-tableTest('identity: a loop of updateRows that stops after its first call is refused', async (client) => {
-  await (await client.table(V1)).insert(products(2));
-  const loop = (factors: readonly number[]): Migration[] =>
-    one(async (m) => {
-      for (const factor of factors) {
-        await m.updateRows('products', ({ price }) => ({ price: price * factor }));
-        if (factor === 2) throw new Error('killed');
-      }
-    });
-  await assert.rejects(client.migrate(loop([2, 3])), /killed/);
-  await assert.rejects(client.migrate(loop([3])), /possibly shares its callback/);
-});
+tableTest(
+  'identity: a loop of updateRows that stops after its first call is refused at its next repetition',
+  async (client) => {
+    await (await client.table(V1)).insert(products(2));
+    const loop = (factors: readonly number[]): Migration[] =>
+      one(async (m) => {
+        for (const factor of factors) {
+          await m.updateRows('products', ({ price }) => ({ price: price * factor }));
+          if (factor === 2) throw new Error('killed');
+        }
+      });
+    await assert.rejects(client.migrate(loop([2, 3, 4])), /killed/);
+    await assert.rejects(client.migrate(loop([3, 4])), /possibly shares its callback/);
+  },
+);
 
 tableTest(
   'identity: a column step resumes with another default, and restarts if it was interrupted',
@@ -782,7 +787,7 @@ tableTest(
 tableTest(
   'identity: after a kill, a loop over a list that the database does not hold is refused',
   async (client, cluster) => {
-    const [files, imported] = [['a', 'b'], [] as string[]];
+    const [files, imported] = [['a', 'b', 'c'], [] as string[]];
     const list = (afterStep: () => unknown, id?: string): Migration[] =>
       one(async (m) => {
         for (const file of [...files]) {
@@ -794,9 +799,41 @@ tableTest(
     const killed = await cluster.client();
     await assert.rejects(killed.migrate(list(() => killed.close())));
     const id = await advisedId(client.migrate(list(() => {})));
-    files.unshift('a');
+    files.unshift('a', 'b');
     await client.migrate(list(() => {}, id));
-    assert.deepEqual(imported, ['a', 'b']);
+    assert.deepEqual(imported, ['a', 'b', 'c']);
+  },
+);
+
+tableTest(
+  'identity: drawn steps without ids or loops resume after a failure between any two',
+  async (client, _, warnings) => {
+    const table = await client.table(V1);
+    await table.insert(products(1));
+    const prng = new Prng(1);
+    let done: Migration[] = [];
+    for (let round = 1; round <= 24; round++) {
+      const add = async (txn: Transaction): Promise<unknown> =>
+        table.within(txn).update(0, { price: ((await table.within(txn).get(0))?.price ?? 0) + 1 });
+      const parts: ((m: Migrator) => Promise<unknown>)[] = [
+        (m) => m.transaction(add),
+        (m) => m.transaction((txn) => table.within(txn).insert({ id: round, name: 'new', price: 0 })),
+        (m) => m.updateRows('products', ({ id, price }) => (id === 0 ? { price: price + 100 } : undefined)),
+        () => table.all(),
+        async () => (await client.snapshot()).get('setting'),
+      ];
+      const drawn = range(parts.length).flatMap(() => parts.splice(prng.int(0, parts.length), 1));
+      let failsAfter = 0;
+      const up = async (m: Migrator): Promise<void> => {
+        for (const [i, part] of drawn.entries()) await part(m).then(() => assert.notEqual(i, failsAfter, 'an outage'));
+      };
+      done = [...done, ...one(up, `drawn-${round}`)];
+      for (; failsAfter < drawn.length; failsAfter += prng.int(1, 3))
+        await assert.rejects(client.migrate(done), /an outage/);
+      await client.migrate(done);
+      assert.deepEqual([await table.count(), await table.sum('price')], [round + 1, 101 * round]);
+    }
+    assert.match(warnings.join(), /"drawn-\d+" skips its completed updateRows\(products\), which has no id \(step 2\)/);
   },
 );
 

@@ -3,11 +3,11 @@
  * others as a sequence of recorded transitions. A run is the only writer of its record: once another runner has changed
  * the record, the run ends, and `migrate` queues again.
  */
-import { assert, describeError, must, unreachable } from '@tessera/base';
+import { assert, describeError, isError, must, unreachable } from '@tessera/base';
 import { tablePrefix } from '@tessera/codec';
 import { orAborted } from '@tessera/env';
 import { isInCallbackOf, runCallback } from '../../common/callback-context.ts';
-import { AbortedError, ClosedError, InvalidArgumentError } from '../../common/errors.ts';
+import { AbortedError, ClosedError, DeadlineExceededError, InvalidArgumentError } from '../../common/errors.ts';
 import { warnOnce } from '../../common/option-check.ts';
 import { observeReads } from '../../common/read-observer.ts';
 import type { RunOptions } from '../../txn/run-transaction.ts';
@@ -34,16 +34,18 @@ import type { Migration } from './migration-types.ts';
 import { convertDefault, RewriteFailure, type RewritePlan, RowRewrite } from './row-rewrite.ts';
 import {
   adviceAfterFailure,
+  hashOfKeys,
   Replay,
   restsOnSource,
   type StepIdentity,
   StepMismatch,
   sourceOf,
 } from './step-identity.ts';
-import { conflictOf, KeyCollector, type TouchedData, touchedByStep, unionOf } from './touched-data.ts';
+import { conflictOf, KeyCollector, NO_DATA, type TouchedData, touchedByStep, unionOf } from './touched-data.ts';
 
 /** A transition loses only to other runners, to other schema changes and to deadlocks. */
 const ATTEMPTS = 20;
+const OUTAGES = [AbortedError, ClosedError, DeadlineExceededError];
 
 /** What differs between the client and the key-value API. */
 export interface MigrationScope<Tx> {
@@ -106,6 +108,7 @@ export class MigrationRun<Tx> {
   readonly #migration: Migration<Tx>;
   readonly #later: readonly MigrationRecord[];
   readonly #reads: KeyCollector;
+  readonly #readsOfUp: KeyCollector;
   readonly #writes: KeyCollector;
   #record: MigrationRecord;
   /** What the migration has touched, including what the current step has not committed yet. */
@@ -116,6 +119,7 @@ export class MigrationRun<Tx> {
   #hasAdvanced = false;
   /** Whether `up` has read data outside of its steps. */
   #hasRead = false;
+  #readByUp: TouchedData = NO_DATA;
 
   /** `later` has the records of the migrations that follow this one in the list, but have run before it. */
   constructor(
@@ -133,6 +137,7 @@ export class MigrationRun<Tx> {
     this.#later = later;
     this.#touched = record.touched;
     this.#reads = new KeyCollector(context.client, context.prefix);
+    this.#readsOfUp = new KeyCollector(context.client, context.prefix);
     this.#writes = new KeyCollector(context.client, context.prefix);
     this.#replay = new Replay(record, sourceOf(migration.up));
     this.#rewrite = new RowRewrite(context.client, context.txn);
@@ -147,7 +152,7 @@ export class MigrationRun<Tx> {
   async run(up: () => unknown): Promise<void> {
     try {
       try {
-        await observeReads((start, end) => void (this.#reads.add(start, end) && (this.#hasRead = true)), up);
+        await observeReads((start, end) => void (this.#readsOfUp.add(start, end) && (this.#hasRead = true)), up);
       } finally {
         for (let last: unknown; last !== this.#steps; ) {
           last = this.#steps;
@@ -159,7 +164,7 @@ export class MigrationRun<Tx> {
       await this.#finish();
     } catch (error) {
       if (error instanceof ClosedError || error instanceof AbortedError || error instanceof Superseded) throw error;
-      const reason = error instanceof Error ? error.message : describeError(error);
+      const reason = isError(error) ? error.message : describeError(error);
       // `up` may have wrapped the error of a step.
       const isMismatch =
         error instanceof StepMismatch || (await this.#steps.catch((one) => one)) instanceof StepMismatch;
@@ -219,7 +224,7 @@ export class MigrationRun<Tx> {
 
   async #perform(step: Work<Tx>): Promise<void> {
     const { identity } = step;
-    if (this.#replay.match(identity) === 'completed') return;
+    if ((await this.#replay.match(identity, () => this.#rehearse(step))) === 'completed') return;
     await this.#takeOver(identity);
     await this.#recordRepetition(identity);
     const columns = 'columns' in step ? step.columns : [];
@@ -236,6 +241,46 @@ export class MigrationRun<Tx> {
     }
   }
 
+  async #takeReadsOfUp(): Promise<TouchedData> {
+    this.#readByUp = unionOf(this.#readByUp, { reads: await this.#readsOfUp.take(), writes: [] });
+    return this.#readByUp;
+  }
+
+  /**
+   * If the migration has changed what `up` reads, a loop over that data now begins with another item. The callback of a
+   * transaction shows that by the keys that it writes, so it runs once more, and is rolled back.
+   */
+  async #rehearse(step: Work<Tx>): Promise<string | undefined> {
+    if (step.kind !== 'transaction') return undefined;
+    const { touched, identities } = this.#record;
+    const areWritesKnown = identities.every(({ digest }) => digest !== '');
+    const read = await this.#takeReadsOfUp();
+    if (areWritesKnown ? conflictOf(read, NO_DATA, touched) === undefined : !this.#hasRead) return undefined;
+    let keys: string | undefined;
+    const attempt = async (txn: Transaction, tx: Tx): Promise<never> => {
+      keys = await this.#runWork(step, txn, tx);
+      throw new Error('a rehearsal never commits');
+    };
+    await this.#context.transact(attempt).catch((error: unknown) => {
+      // Repeating a completed transaction may well fail, but an outage must not pass for that.
+      if (OUTAGES.some((kind) => error instanceof kind)) throw error;
+    });
+    return keys;
+  }
+
+  /** Calls the callback of a transaction. Returns the hash of its keys if a later run may have to compare them. */
+  async #runWork(step: Work<Tx> & { kind: 'transaction' }, txn: Transaction, tx: Tx): Promise<string | undefined> {
+    await step.work(tx);
+    if (!this.#recordOf(step.identity).mayRepeat) return undefined;
+    await this.#settle(txn, tx);
+    return hashOfKeys(txn.bufferedWrites());
+  }
+
+  async #settle(txn: Transaction, tx: Tx): Promise<void> {
+    await this.#context.settle?.(tx);
+    await txn.enqueue(async () => {});
+  }
+
   #checkNotAborted(): void {
     const { signal } = this.#context;
     if (signal?.aborted === true) throw new AbortedError('migrate was aborted', { cause: signal.reason });
@@ -243,7 +288,8 @@ export class MigrationRun<Tx> {
 
   /** Adds what the application's code has touched, and refuses a step whose result depends on the order of migrations. */
   async #checkOrder(step: string): Promise<void> {
-    this.#touched = unionOf(this.#touched, { reads: await this.#reads.take(), writes: await this.#writes.take() });
+    const reads = [...(await this.#takeReadsOfUp()).reads, ...(await this.#reads.take())];
+    this.#touched = unionOf(this.#touched, { reads, writes: await this.#writes.take() });
     for (const { name, touched } of this.#migration.outOfOrder === true ? [] : this.#later) {
       const data = conflictOf(this.#touched, this.#record.touched, touched);
       if (data === undefined) continue;
@@ -276,21 +322,17 @@ export class MigrationRun<Tx> {
     await this.#end(must(this.#record.progress, 'a cancelled step has progress'));
   }
 
-  /** Updates `mayRepeat` before a step. A later run may make only one call of a loop, and must know that there were several. */
+  /** Sets `isRepeated` before a step. A later run may make only one call of a loop, and must know that there were several. */
   async #recordRepetition(step: StepIdentity): Promise<void> {
     const { name, identities } = this.#record;
     const earlier = restsOnSource(step) ? identities.find(({ id }) => id === step.id) : undefined;
-    if (earlier === undefined) {
-      const { mayRepeat, ...last } = identities.at(-1) ?? { id: '', digest: '' };
-      if (mayRepeat && !last.followsRead) await this.#advance(async () => ({ identities: identities.with(-1, last) }));
-      return;
-    }
+    if (earlier === undefined) return;
     warnOnce(
       `migration "${name}" calls ${step.name} several times with one callback, so it cannot resume after an ` +
         'interruption; use updateRows() or updateEntries(), or pass a different { id } to each call',
     );
-    const marked = identities.with(identities.indexOf(earlier), { ...earlier, mayRepeat: true });
-    if (!earlier.mayRepeat) await this.#advance(async () => ({ identities: marked }));
+    const marked = identities.with(identities.indexOf(earlier), { ...earlier, isRepeated: true, mayRepeat: true });
+    if (!earlier.isRepeated) await this.#advance(async () => ({ identities: marked }));
   }
 
   #complete(name: string, identity: RecordedIdentity): RecordChanges {
@@ -300,17 +342,18 @@ export class MigrationRun<Tx> {
 
   #recordOf(step: StepIdentity): RecordedIdentity {
     const { id, digest } = step;
-    return { id, digest, ...(restsOnSource(step) && { mayRepeat: true }), ...(this.#hasRead && { followsRead: true }) };
+    if (!this.#hasRead) return { id, digest };
+    return { id, digest, followsRead: true, ...(restsOnSource(step) && { mayRepeat: true }) };
   }
 
   /** The first transition of a step. It completes a step that needs only one transaction. */
   async #begin(step: Work<Tx>): Promise<void> {
     const { name, id, digest } = step.identity;
-    const done = this.#complete(name, this.#recordOf(step.identity));
+    const recorded = this.#recordOf(step.identity);
     if (step.kind === 'transaction') {
-      return await this.#advanceInCallback(name, async (_, tx) => {
-        await step.work(tx);
-        return done;
+      return await this.#advanceInCallback(name, async (txn, tx) => {
+        const keys = await this.#runWork(step, txn, tx);
+        return this.#complete(name, { ...recorded, ...(keys !== undefined && { keys }) });
       });
     }
     if (step.kind === 'schema' || step.kind === 'rewrite') await this.#displaceIndexes(step);
@@ -318,7 +361,7 @@ export class MigrationRun<Tx> {
       const begun = await this.#start(txn, step);
       const table = step.kind === 'entries' ? '' : step.table;
       const progress = begun && { step: name, id, digest, code: this.#replay.code, table, rows: 0, ...begun };
-      return { ...(progress ? { progress, error: null } : done), touched: this.#touched };
+      return { ...(progress ? { progress, error: null } : this.#complete(name, recorded)), touched: this.#touched };
     });
   }
 
@@ -501,11 +544,10 @@ export class MigrationRun<Tx> {
 
   /** Performs a transition in a transaction that the application's callback reads and writes in. */
   #advanceInCallback(step: string, effect: (txn: Transaction, tx: Tx) => Promise<RecordChanges>): Promise<void> {
-    const { transact, settle, txn: context } = this.#context;
+    const { transact, txn: context } = this.#context;
     return this.#advanceWith(transact, async (txn, tx) => {
       const changes = await effect(txn, tx);
-      await settle?.(tx);
-      await txn.enqueue(async () => {});
+      await this.#settle(txn, tx);
       for (const key of txn.footprint().keys) this.#writes.add(context.keys.userKey(key));
       await this.#checkOrder(step);
       return { ...changes, touched: this.#touched };

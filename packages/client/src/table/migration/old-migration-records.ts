@@ -5,6 +5,7 @@
  * - Before `SINCE.stepIds`, a record has only the names of its steps.
  * - Before `SINCE.touchedData`, it lacks `touched` and the digests. The ids of its data steps are still valid, but the
  *   other ids are hashes that cannot be computed again.
+ * - Before `SINCE.loopEvidence`, the last step has `mayRepeat` until another one begins, even if nothing suggests a loop.
  */
 import type { MigrationRecord, Progress, RecordedIdentity, StoredRecord } from './migration-record.ts';
 import { NO_DATA, possiblyTouchedBy, unionOf } from './touched-data.ts';
@@ -12,8 +13,6 @@ import { NO_DATA, possiblyTouchedBy, unionOf } from './touched-data.ts';
 interface OldIdentity extends Partial<RecordedIdentity> {
   /** The step has a chosen id, and is not in a loop. */
   readonly isFixed?: true;
-  /** The step is one call of a loop without ids. */
-  readonly isRepeated?: true;
   /** The step has continued a failed one without an id, with which it may have shared only the name. */
   readonly isAssumed?: true;
 }
@@ -31,6 +30,7 @@ export function inCurrentFormat(stored: StoredRecord): MigrationRecord {
       digest: '',
       ...((old.id === undefined || !DATA_STEP.test(name)) && { isNameOnly: true }),
       ...((old.mayRepeat || old.isRepeated || old.isAssumed) && { mayRepeat: true }),
+      ...((old.isRepeated || old.isAssumed) && { isRepeated: true }),
       ...(!old.isFixed && { followsRead: true }),
     };
   };
@@ -44,7 +44,15 @@ export function inCurrentFormat(stored: StoredRecord): MigrationRecord {
     const isDoubtful = old.isInPlace && stored.error !== null;
     return { ...rest, id, digest, code: isAssumed ? '' : code, ...(isNameOnly && !isDoubtful && { isNameOnly }) };
   };
-  const identities = stored.steps.map((name, i) => convert(name, i + 1, stored.identities?.[i] ?? {}));
+  const converted = stored.steps.map((name, i) => convert(name, i + 1, stored.identities?.[i] ?? {}));
   const progress = stored.progress && convertProgress(stored.progress);
+  const lastPlaces = new Map([...converted, progress].map((one, i) => [one?.id, i]));
+  const identities = converted.map((one, i): RecordedIdentity => {
+    const { mayRepeat, ...plain } = one;
+    if (!mayRepeat || one.isRepeated) return one;
+    if (lastPlaces.get(one.id) !== i || (!one.followsRead && i < converted.length - 1))
+      return { ...one, isRepeated: true };
+    return one.followsRead ? one : plain;
+  });
   return { ...stored, identities, progress, touched };
 }

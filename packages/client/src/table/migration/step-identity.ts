@@ -8,12 +8,13 @@
  *
  * A data step without an id gets a hash of its callback's source code, such as `#3fa9c1d2`. An equal hash shows that the
  * code is the same, and any other is refused until the developer passes the recorded one as the id. The hash does not show
- * captured variables, so a call that looks like a completed one may be the next one of a loop. It is therefore not trusted
- * while the record says `mayRepeat`, or if `up` was edited while the step had changed only part of its data.
+ * captured variables, so a call that looks like a completed one may be the next one of a loop. It is skipped with a
+ * warning, unless there is evidence of a loop: a run has called the callback twice, or the call would write other keys than
+ * the recorded one. A step that has changed only part of its data does not continue if `up` was edited.
  */
 
 import { createHash } from 'node:crypto';
-import { assert } from '@tessera/base';
+import { assert, toHex } from '@tessera/base';
 import { InvalidArgumentError } from '../../common/errors.ts';
 import { warnOnce } from '../../common/option-check.ts';
 import type { MigrationRecord, Progress, RecordedIdentity } from './migration-record.ts';
@@ -56,6 +57,12 @@ function hashOf(text: string): string {
   return `#${createHash('sha256').update(text).digest('hex').slice(0, 8)}`;
 }
 
+/** Returns undefined if there are no writes. */
+export function hashOfKeys(writes: Iterable<{ readonly key: Uint8Array }>): string | undefined {
+  const keys = Array.from(writes, ({ key }) => toHex(key));
+  return keys.length === 0 ? undefined : hashOf(keys.sort().join());
+}
+
 export function jsonOf(value: unknown): string | undefined {
   return JSON.stringify(value, (_, one) => (typeof one === 'bigint' ? `${one}` : one));
 }
@@ -96,8 +103,8 @@ export class Replay {
     for (const one of this.#recorded) this.#noteDigest(one);
   }
 
-  /** Matches the next call. */
-  match(step: StepIdentity): 'completed' | 'pending' {
+  /** Matches the next call. `rehearse` returns {@link hashOfKeys} of what the call would write, if it can find that out. */
+  async match(step: StepIdentity, rehearse: () => Promise<string | undefined>): Promise<'completed' | 'pending'> {
     const { name, id } = step;
     if (this.#abandoned.has(id)) {
       throw new StepMismatch(`${name} has the abandoned id '${id}'; to run it from the start, pass another { id }`);
@@ -115,10 +122,12 @@ export class Replay {
     if (recorded === undefined) return 'pending';
     if (!isSame(recorded, step)) throw mismatch(recorded, COMPLETED, step);
     if (restsOnSource(step)) {
-      if (recorded.mayRepeat) throw this.#loopError(recorded);
+      if (recorded.isRepeated) throw this.#loopError(recorded);
+      const keys = recorded.mayRepeat && (await rehearse());
+      if (keys !== undefined && keys !== recorded.keys) throw this.#loopError(recorded);
       warnOnce(
-        `migration "${this.#record.name}" skips its completed ${name}, which has no id. If a loop calls it, and the ` +
-          "loop's items have changed since the interruption, check that none was left out",
+        `migration "${this.#record.name}" skips its completed ${name}, which has no id (step ${recorded.number}). ` +
+          "If a loop calls it, and the loop's items have changed since the interruption, check that none was left out",
       );
     }
     if (step.kind === 'column' && !recorded.isNameOnly && recorded.digest !== step.digest) {

@@ -71,11 +71,9 @@ export function touchedByStep(name: string, hasCallback: boolean, columns: reado
   }
 }
 
-/** Returns all that a step may have touched, if only its name was recorded. */
+/** Returns what a step has touched, as far as its name shows. The data of a transaction or of entries is not known. */
 export function possiblyTouchedBy(recorded: string): TouchedData {
   const name = recorded.replace(/^abandoned /, '');
-  if (name.startsWith('transaction(')) return { reads: [], writes: ['rows/', KEYS] };
-  if (name.startsWith('updateEntries(')) return { reads: [], writes: [KEYS] };
   return touchedByStep(name, /^(addColumn|makeRequired|changeColumn)\(/.test(name));
 }
 
