@@ -145,6 +145,8 @@ export interface Memory {
   readonly totalBytes: number;
   /** The size at which the JavaScript heap is full, or `totalBytes` if that is lower. */
   readonly heapLimitBytes?: number;
+  /** Returns how much the heap can grow before it or the machine is full. Garbage counts as used. */
+  heapFreeBytes?(): number;
   /** Returns the resident set size. Costs a system call. */
   usedBytes(): number;
   /** Forces a full garbage collection, which takes tens of milliseconds, or a cheap one of the young generation. */

@@ -3,6 +3,7 @@
 import { totalmem } from 'node:os';
 import { getHeapStatistics, setFlagsFromString } from 'node:v8';
 import { runInNewContext } from 'node:vm';
+import { resourceLimits } from 'node:worker_threads';
 import type { Memory } from '../ports.ts';
 import { cgroupMemoryBytes } from './cgroups.ts';
 import { realMonotonicMs } from './real-timers.ts';
@@ -17,13 +18,30 @@ export function nodeMemory(loops: number): Memory {
   const machine = Math.min(totalmem(), cgroupMemoryBytes());
   // Without a limit it is 0, or more than any machine has.
   const total = confined > 0 ? Math.min(confined, machine) : machine;
+  const usedBytes = statistic(() => process.memoryUsage.rss() / loops, 0);
   return {
     totalBytes: Math.floor(total / loops),
     heapLimitBytes: Math.min(total, getHeapStatistics().heap_size_limit),
-    usedBytes: statistic(() => process.memoryUsage.rss() / loops, 0),
+    heapFreeBytes: () =>
+      Math.min(oldGenerationBytes() * FULL - getHeapStatistics().used_heap_size, (total / loops) * FULL - usedBytes()),
+    usedBytes,
     collect: collectGarbage,
     received,
   };
+}
+
+/** V8 aborts shortly before its limit, when collections have become ineffective. */
+const FULL = 0.92;
+/** By default, the young generation is at most this part of the heap's limit. */
+const YOUNG_SHARE_MAX = 3 / 35;
+
+/** V8 reports only the sum of the limits of both generations, although the old one alone decides when the heap is full. */
+function oldGenerationBytes(): number {
+  const flags = `${process.env['NODE_OPTIONS']} ${process.execArgv.join(' ')}`.replaceAll('_', '-');
+  const mibOf = (space: string): number => Number(new RegExp(`.*--max-${space}-space-size=(\\d+)`).exec(flags)?.[1]);
+  const limitMib = getHeapStatistics().heap_size_limit / 2 ** 20;
+  const youngMib = 3 * mibOf('semi') || limitMib * YOUNG_SHARE_MAX;
+  return Math.min(limitMib, mibOf('old') || resourceLimits.maxOldGenerationSizeMb || limitMib - youngMib) * 2 ** 20;
 }
 
 type Collect = (options?: { readonly type: 'minor' }) => void;

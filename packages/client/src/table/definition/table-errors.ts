@@ -16,10 +16,10 @@ export class DuplicateRowError extends TransactionError {
   }
 }
 
-/** A query has more groups, or more rows to sort, than fit into half of the process's JavaScript heap. */
+/** A query has more groups, or more rows to sort, than fit into the process's JavaScript heap or its container. */
 export class QueryTooLargeError extends ClientError {
   override name = 'QueryTooLargeError';
-  /** The memory that one query may use for its groups or its sort. */
+  /** The estimated size of the groups or rows that did fit. */
   readonly limitBytes: number;
   constructor(kind: 'groups' | 'rows', count: number, limitBytes: number) {
     const advice =

@@ -25,6 +25,29 @@ test('long query: a sort equals the native one, and no step compares more than a
   }
 });
 
+test('long query: a query is refused only when the heap is nearly full, and after few collections', () => {
+  const prng = new Prng(2);
+  for (let round = 0; round < 200; round++) {
+    const heapLimitBytes = prng.int(128, 4096) * 2 ** 20;
+    const rowBytes = prng.int(300, 1200);
+    let [liveBytes, garbageBytes, collections, count] = [(heapLimitBytes * prng.int(0, 30)) / 100, 0, 0, 0];
+    const memory = {
+      totalBytes: heapLimitBytes,
+      heapLimitBytes,
+      usedBytes: () => 0,
+      heapFreeBytes: () => heapLimitBytes - liveBytes - garbageBytes,
+      collect: () => void ([garbageBytes, collections] = [0, collections + 1]),
+    };
+    const query = new LongQuery({ tasks: { defer: queueMicrotask }, memory }, undefined);
+    const fill = (): void => {
+      for (; liveBytes < heapLimitBytes; liveBytes += 1000 * rowBytes, garbageBytes += 1e6)
+        query.checkSize('rows', (count += 1000), count * 1000);
+    };
+    assert.throws(fill, { name: 'QueryTooLargeError' });
+    assert.ok(liveBytes > 0.85 * heapLimitBytes && collections < 20, `${liveBytes / heapLimitBytes}, ${collections}`);
+  }
+});
+
 test('long query: an abort takes effect at the end of a step', async () => {
   const query = new LongQuery({ tasks: { defer: queueMicrotask } }, AbortSignal.abort());
   await assert.rejects(

@@ -2,6 +2,8 @@
  * The part of a query that runs in the application's process: merging groups, sorting and converting rows. It works in
  * steps of a few milliseconds, between which the application's other work runs, and it limits the rows that it holds.
  */
+
+import { isBytes } from '@tessera/base';
 import type { Memory, Tasks } from '@tessera/env';
 import { AbortedError } from '../../common/errors.ts';
 import type { Values } from '../definition/layout.ts';
@@ -15,8 +17,13 @@ const MERGE_FACTOR = 8;
 const ROW_BYTES = 160;
 const VALUE_BYTES = 48;
 const OBJECT_BYTES = 256;
-/** The part of the JavaScript heap that one query may fill. */
-const HEAP_SHARE = 1 / 2;
+/** The heap is measured once the estimated size of a query exceeds this part of it. */
+const UNMEASURED_SHARE = 1 / 2;
+/** A measurement may need a full collection, so a query continues only if it can grow by this part before the next one. */
+const GROWTH_SHARE_MIN = 1 / 32;
+/** The arrays of a sort take this much for each row, and the results of groups this part of their estimated size. */
+const SORT_BYTES = 40;
+const GROUP_RESULT_SHARE = 1 / 3;
 
 export interface LongQueryEnv {
   readonly tasks: Tasks;
@@ -26,10 +33,13 @@ export interface LongQueryEnv {
 export class LongQuery {
   readonly #env: LongQueryEnv;
   readonly #signal: AbortSignal | undefined;
+  /** The estimated size at which the heap is measured next. */
+  #allowedBytes: number;
 
   constructor(env: LongQueryEnv, signal: AbortSignal | undefined) {
     this.#env = env;
     this.#signal = signal;
+    this.#allowedBytes = Math.floor((env.memory?.heapLimitBytes ?? Number.POSITIVE_INFINITY) * UNMEASURED_SHARE);
   }
 
   /** Ends a step. */
@@ -38,10 +48,16 @@ export class LongQuery {
     if (this.#signal?.aborted === true) throw new AbortedError('query was aborted', { cause: this.#signal.reason });
   }
 
-  /** Throws QueryTooLargeError if `count` groups or rows of `bytes` in total are too many to hold. */
+  /** Throws QueryTooLargeError if the process cannot hold more than `count` groups or rows, estimated at `bytes` in total. */
   checkSize(kind: 'groups' | 'rows', count: number, bytes: number): void {
-    const limitBytes = Math.floor((this.#env.memory?.heapLimitBytes ?? Number.POSITIVE_INFINITY) * HEAP_SHARE);
-    if (bytes > limitBytes) throw new QueryTooLargeError(kind, count, limitBytes);
+    const { memory } = this.#env;
+    if (bytes <= this.#allowedBytes || memory === undefined) return;
+    const comingBytes = count * SORT_BYTES + (kind === 'groups' ? bytes * GROUP_RESULT_SHARE : 0);
+    const spareBytes = (): number => (memory.heapFreeBytes?.() ?? 0) - comingBytes;
+    const stepBytes = (memory.heapLimitBytes ?? 0) * GROWTH_SHARE_MIN;
+    if (spareBytes() < stepBytes) memory.collect();
+    if (spareBytes() < stepBytes) throw new QueryTooLargeError(kind, count, this.#allowedBytes);
+    this.#allowedBytes = Math.floor(bytes + spareBytes() / 2);
   }
 
   /** Yields `items` in slices of one step each. */
@@ -49,6 +65,14 @@ export class LongQuery {
     for (let start = 0; start < items.length; start += STEP_ROWS) {
       if (start > 0) await this.pause();
       yield items.slice(start, start + STEP_ROWS);
+    }
+  }
+
+  /** Like {@link slices}, but removes the items, so that what the caller makes of them can take their memory. */
+  async *drain<T>(items: T[]): AsyncGenerator<T[], void> {
+    for (items.reverse(); items.length > 0; ) {
+      yield items.splice(-STEP_ROWS).reverse();
+      if (items.length > 0) await this.pause();
     }
   }
 
@@ -82,7 +106,7 @@ export function bytesOfRow(row: Values): number {
   let bytes = ROW_BYTES;
   for (const value of row) {
     bytes += value !== null && typeof value === 'object' ? OBJECT_BYTES : VALUE_BYTES;
-    if (value instanceof Uint8Array) bytes += value.length;
+    if (isBytes(value)) bytes += value.length;
   }
   return bytes;
 }

@@ -236,7 +236,9 @@ async function* sortRows(
     }
   };
   await Promise.all(readers.map(drain));
-  yield* work.slices((await work.sorted(rows, compare)).slice(0, limit));
+  rows = await work.sorted(rows, compare);
+  rows.length = Math.min(rows.length, limit);
+  yield* work.drain(rows);
 }
 
 /** Runs an aggregating plan over the rows that may satisfy `terms`, and yields the partial results in any order. */
