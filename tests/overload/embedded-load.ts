@@ -1,5 +1,5 @@
 /**
- * The application of an embedded load: `embedded-load.ts PACKAGE DIRECTORY SEED LOAD`. It runs the clients in the process
+ * The application of an embedded load: `embedded-load.ts PACKAGE DIRECTORY SEED LOAD LIMIT`. It runs the clients in the process
  * of the database, checks every key before and after reopening it, and prints its counts and its peak memory as JSON.
  */
 import { readFileSync } from 'node:fs';
@@ -10,10 +10,10 @@ import type * as kv from '@tessera/kv';
 import { type Load, TIMEOUT_MS } from './load.ts';
 import { Workload } from './workload.ts';
 
-const [root = '', directory = '', seed = '', json = ''] = process.argv.slice(2);
+const [root = '', directory = '', seed = '', json = '', limit = ''] = process.argv.slice(2);
 const load = JSON.parse(json) as Load;
 const { open } = (await import(pathToFileURL(join(root, 'dist/kv.js')).href)) as typeof kv;
-const storeConfig = { 'rocksdb.titan.enabled': load.hasBlobFiles };
+const storeConfig = { 'rocksdb.titan.enabled': load.hasBlobFiles, 'memory-usage-limit': Number(limit) };
 const options = { storeConfig, timeoutMs: TIMEOUT_MS, exclusive: Number(seed) % 2 === 0 };
 
 let database = await open(directory, options);

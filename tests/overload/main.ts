@@ -72,7 +72,9 @@ class Episode {
     const load = this.#load;
     const cgroup = parts.use(new MemoryCgroup('application', load.containerBytes));
     const directory = join(this.#directory, 'database');
-    const args = [join(MAIN, '../..'), directory, String(this.#seed), JSON.stringify(load)];
+    // Without a limit, the application may use its whole container.
+    const limitBytes = this.#random.pick([0, Math.floor(load.containerBytes * LIMIT_SHARE)]);
+    const args = [join(MAIN, '../..'), directory, String(this.#seed), JSON.stringify(load), String(limitBytes)];
     const application = new Program(
       args,
       [...cgroup.within, ...disk.within],
@@ -80,7 +82,7 @@ class Episode {
     );
     parts.defer(async () => void (await application.stop('SIGKILL')));
     await application.waitFor(/the load starts/);
-    this.#note(`the load starts in ${this.#directory}`);
+    this.#note(`the load starts in ${this.#directory} with the limit ${limitBytes / MIB} MiB`);
     if (load.faults.includes('slowSyncs')) await this.#slowSyncs(disk, directory);
     const { code, out, err } = await application.finished;
     assert.equal(code, 0, `the application has failed: ${err.slice(-2000)}`);
@@ -90,8 +92,7 @@ class Episode {
     };
     this.#peaks.set('application', peakBytes);
     this.#completed(counts);
-    const limitBytes = load.containerBytes * LIMIT_SHARE;
-    assert.ok(peakBytes <= limitBytes, `the application has exceeded ${limitBytes / MIB} MiB`);
+    assert.ok(limitBytes === 0 || peakBytes <= limitBytes, `the application has exceeded ${limitBytes / MIB} MiB`);
   }
 
   async #runCluster(disk: DiskFaults, parts: AsyncDisposableStack): Promise<void> {

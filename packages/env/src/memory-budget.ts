@@ -35,6 +35,8 @@ export interface ShareOptions {
    * reservation at a time even if no memory is free, because the two would otherwise wait for each other.
    */
   readonly awaitedBy?: MemoryShare;
+  /** Set if the memory belongs to an embedding application. It takes nothing from other shares, and only its cap limits it. */
+  readonly isExternal?: boolean;
 }
 
 /** `onGrowth` is called after this many bytes were reserved. A sample of the resident memory takes 10 us. */
@@ -180,6 +182,8 @@ export class MemoryShare {
   readonly isUrgent: boolean;
   readonly awaitedBy: MemoryShare | undefined;
   readonly #capBytes: (() => number) | undefined;
+  /** The usage beyond which the share takes common memory. */
+  readonly #ownBytes: number;
   #usedBytes = 0;
   #blockedBytes = 0;
   /** The oldest waiter is first. */
@@ -196,6 +200,7 @@ export class MemoryShare {
     this.isUrgent = options.isUrgent ?? false;
     this.awaitedBy = options.awaitedBy;
     this.#capBytes = options.capBytes;
+    this.#ownBytes = options.isExternal === true ? NEVER : this.floorBytes;
   }
 
   get usedBytes(): number {
@@ -203,7 +208,7 @@ export class MemoryShare {
   }
 
   get holdsCommon(): boolean {
-    return this.#usedBytes > this.floorBytes;
+    return this.#usedBytes > this.#ownBytes;
   }
 
   /** Whether no holder can release its memory before another share is granted some. */
@@ -264,7 +269,7 @@ export class MemoryShare {
   }
 
   #commonBytesFor(bytes: number): number {
-    const overBytes = this.#usedBytes - this.floorBytes;
+    const overBytes = this.#usedBytes - this.#ownBytes;
     return Math.max(0, overBytes + bytes) - Math.max(0, overBytes);
   }
 

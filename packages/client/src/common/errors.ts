@@ -42,8 +42,8 @@ export class ClosedError extends ClientError {
 }
 
 /**
- * The client already has `maxInFlight` calls in flight, or the pending writes of an embedded database fill their part
- * of its `memory-usage-limit`. Nothing was sent. Reduce the concurrency and retry.
+ * The client already has `maxInFlight` calls in flight, or the pending writes of an embedded database fill the process's
+ * memory or their part of an explicit `memory-usage-limit`. Nothing was sent. Reduce the concurrency and retry.
  */
 export class OverloadedError extends ClientError {
   override name = 'OverloadedError';
@@ -51,7 +51,7 @@ export class OverloadedError extends ClientError {
     const message =
       unit === 'calls'
         ? `more than ${limit} calls in flight; reduce the concurrency or raise maxInFlight`
-        : `pending writes would hold more than ${formatSize(limit)}; retry when some have completed, or raise memory-usage-limit`;
+        : `pending writes would hold more than ${formatSize(limit)}; retry when some have completed, or raise the container's memory or memory-usage-limit`;
     super('Client:Overloaded', message, { details: { limit, unit } });
   }
 }

@@ -1,6 +1,6 @@
 /**
  * The memory of writes that have not completed, in a process that also runs the store. It is recorded in the store's
- * budget, because `memory-usage-limit` applies to the whole process.
+ * budget. Its shares are parts of an explicit `memory-usage-limit`, and otherwise grow until the machine's memory is full.
  *
  * - A call copies its arguments before it returns, so it cannot wait for memory first. It is rejected if the copies of
  *   the pending calls fill their share.
@@ -13,6 +13,9 @@ import { type Clock, endsWithin, type MemoryShare, orAborted, Reservation } from
 import { type DirectStore, SMALL_REQUEST_BYTES } from '@tessera/grpc';
 import { AbortedError, OverloadedError } from './errors.ts';
 
+/** A transaction reserves ahead, because determining the cap can cost a system call. */
+const GROWTH_STEP_BYTES = 8 * 1024;
+
 /**
  * Reserves the copies that a call has made of its arguments, or throws OverloadedError. The call must not await anything
  * before it, or the copies of all rejected calls would exist at once.
@@ -20,12 +23,13 @@ import { AbortedError, OverloadedError } from './errors.ts';
 export function reserveArguments(store: DirectStore | undefined, bytes: number): Disposable | undefined {
   const share = bytes > SMALL_REQUEST_BYTES ? store?.writeMemory?.arguments : undefined;
   if (share === undefined) return undefined;
-  if (share.usedBytes > 0 && share.usedBytes + bytes > share.capBytes) {
+  const { usedBytes, capBytes } = share;
+  if (usedBytes > 0 && usedBytes + bytes > capBytes) {
     share.budget.grown(bytes);
     throw overloaded(share);
   }
   const reservation = new Reservation(share);
-  reservation.resize(Math.min(bytes, share.capBytes));
+  reservation.resize(Math.min(bytes, capBytes));
   return reservation;
 }
 
@@ -62,9 +66,11 @@ export class BufferMemory {
       this.#reservation = new Reservation(share, share.budget.clock.monotonicMs());
     }
     const reservation = this.#reservation;
-    const growthBytes = Math.min(bytes, share.capBytes) - reservation.bytes;
+    if (bytes <= reservation.bytes) return;
+    const { capBytes } = share;
+    const growthBytes = Math.min(bytes + GROWTH_STEP_BYTES, capBytes) - reservation.bytes;
     if (growthBytes <= 0) return;
-    if (share.usedBytes + growthBytes > share.capBytes || (reservation.bytes === 0 && share.waiting > 0)) {
+    if (share.usedBytes + growthBytes > capBytes || (reservation.bytes === 0 && share.waiting > 0)) {
       this.#lackedBytes = bytes;
       share.budget.grown(growthBytes);
       throw this.error();

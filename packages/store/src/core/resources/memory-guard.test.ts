@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { silentLogger } from '@tessera/base';
+import { Prng, silentLogger } from '@tessera/base';
 import { MemoryBudget, Reservation } from '@tessera/env';
 import { createMemoryEnv } from '@tessera/env/memory';
 import { parseStoreConfig } from '../../config/config.ts';
@@ -22,11 +22,14 @@ class Fixture {
   /** The part of the used memory that a full garbage collection frees. */
   garbage = 0;
   raftCache = 0;
+  blocks = 0;
+  youngCollections = 0;
   sizes = { blocks: 0, raftEntries: 0, freeMemtables: 0 };
   arenaTrims = 0;
   helperCollections = 0;
   readonly guard: MemoryGuard;
   readonly caches: Caches = {
+    usedBytes: () => this.raftCache + this.blocks,
     raftCacheBytes: () => this.raftCache,
     evictRaftCache: () => {
       const bytes = this.raftCache;
@@ -36,15 +39,17 @@ class Fixture {
     },
     resize: (sizes) => {
       this.sizes = sizes;
+      this.garbage += Math.max(0, this.blocks - sizes.blocks);
+      this.blocks = Math.min(this.blocks, sizes.blocks);
     },
     trimFreeMemtables: () => this.arenaTrims++,
   };
 
-  constructor() {
+  constructor(guarded = plan) {
     this.guard = new MemoryGuard({
       clock: this.env.clock,
       log: silentLogger,
-      plan,
+      plan: guarded,
       budget: this.budget,
       evictRatio: 0.1,
       collectInHelpers: () => this.helperCollections++,
@@ -52,7 +57,7 @@ class Fixture {
         totalBytes: 1024 * MIB,
         usedBytes: () => this.used,
         collect: (generation) => {
-          if (generation === 'young') return;
+          if (generation === 'young') return void this.youngCollections++;
           this.used -= this.garbage;
           this.garbage = 0;
         },
@@ -119,7 +124,7 @@ test('memory guard: memory that no share explains is withheld from the caches an
   const { freeBytes } = fixture.budget;
   fixture.used = HIGH + MIB;
   fixture.later(4000);
-  assert.equal(fixture.guard.collections, 1, 'a collection that would find nothing waits five seconds');
+  assert.equal(fixture.guard.collections, 1);
   assert.ok(fixture.guard.withheldBytes > 0);
   assert.equal(fixture.budget.freeBytes, freeBytes - fixture.guard.withheldBytes);
   fixture.later(60_000);
@@ -146,4 +151,48 @@ test('memory guard: unused arenas are trimmed twice a minute, even far below the
   const before = fixture.arenaTrims;
   for (let i = 0; i < 300; i++) fixture.later();
   assert.equal(fixture.arenaTrims - before, 2);
+});
+
+test('memory guard: a collection is repeated only after the usage has grown or the store has released memory', () => {
+  const fixture = new Fixture();
+  fixture.work.resize(100 * MIB);
+  fixture.used = HIGH + MIB;
+  for (let i = 0; i < 1000; i++) {
+    fixture.work.resize((i % 2 === 0 ? 150 : 100) * MIB);
+    fixture.later();
+  }
+  assert.equal(fixture.guard.collections, 2, 'one at 150 MiB, and one at 100 MiB');
+  fixture.used += 40 * MIB;
+  fixture.later(60_000);
+  assert.equal(fixture.guard.collections, 3);
+  fixture.work.release();
+  fixture.garbage = 100 * MIB;
+  fixture.later(60_000);
+  assert.deepEqual([fixture.guard.collections, fixture.garbage], [4, 0]);
+});
+
+const GUEST = divideMemory(parseStoreConfig(''), { totalBytes: 1024 * MIB, helperThreads: 2, isEmbedded: true }).plan;
+
+test('memory guard: an idle guest never collects, however the application grows and shrinks', () => {
+  const [fixture, prng] = [new Fixture(GUEST), new Prng(1)];
+  for (let i = 0; i < 1000; i++) {
+    fixture.used = prng.int(100, 1024) * MIB;
+    fixture.later(prng.pick([200, 6000]));
+  }
+  assert.deepEqual([fixture.guard.collections, fixture.youngCollections], [0, 0]);
+});
+
+test('memory guard: a guest keeps its cache until the machine is nearly full, and then frees its own memory', () => {
+  const fixture = new Fixture(GUEST);
+  fixture.blocks = 200 * MIB;
+  fixture.used = 800 * MIB;
+  fixture.later(60_000);
+  assert.deepEqual([fixture.blocks, fixture.guard.collections], [200 * MIB, 0]);
+  fixture.used = 950 * MIB;
+  fixture.later(60_000);
+  assert.ok(fixture.used < GUEST.highWaterBytes);
+  fixture.used += 150 * MIB;
+  fixture.garbage = 150 * MIB;
+  fixture.work.resize(30 * MIB);
+  assert.equal(fixture.garbage, 0);
 });

@@ -6,6 +6,8 @@
  * - Released memory stays resident until V8 collects it, so the guard forces collections near the high-water mark.
  * - What is still resident afterwards belongs to no share: fragmentation, the heap, or an embedding application. The
  *   guard withholds that much from the caches and the budget until the usage has fallen.
+ * - A collection needs a reason to expect garbage: the usage has grown, or the store has released memory. A guest
+ *   (`MemoryPlan.isGuest`) counts only the growth that it has caused, because the application's garbage is V8's concern.
  */
 import { formatSize, type Logger } from '@tessera/base';
 import type { Clock, Memory, MemoryBudget, Timer } from '@tessera/env';
@@ -17,11 +19,9 @@ const SAMPLE_MS = 200;
 /** As in TiKV, cache eviction starts at 90% of the high-water mark, but no more than 1 GiB below it. */
 const NEAR = 0.9;
 const NEAR_BYTES_MAX = 1024 * MIB;
-/**
- * A full collection takes tens of milliseconds. It is repeated after this time, or when the usage has grown by
- * {@link REGROWTH_SHARE} of the limit, because otherwise it would find little garbage.
- */
-const COLLECT_MS = 5000;
+/** Above the mark, more memory is withheld at this interval. */
+const RELIEF_MS = 5000;
+/** A full collection takes tens of milliseconds or more, so it waits until it could free this part of the limit. */
 const REGROWTH_SHARE = 1 / 32;
 const REGROWTH_SHARE_MIN = 1 / 64;
 /** A collection of the young generation takes a millisecond, and frees the buffers of most requests. */
@@ -39,6 +39,8 @@ const LINE_MS = 60_000;
 const TRIM_MS = 30_000;
 
 export interface Caches {
+  /** Returns the memory that all caches hold. */
+  usedBytes(): number;
   /** Returns the size of the raft entry cache. */
   raftCacheBytes(): number;
   /** Returns the number of bytes that were evicted. */
@@ -69,16 +71,18 @@ export class MemoryGuard {
   readonly #nearBytes: number;
   #caches: Caches | undefined;
   #timer: Timer | undefined;
-  #collectedMs = Number.NEGATIVE_INFINITY;
+  #relievedMs = Number.NEGATIVE_INFINITY;
   #trimmedMs = Number.NEGATIVE_INFINITY;
   #warnedMs = Number.NEGATIVE_INFINITY;
   /** The lowest usage since the last full collection, and since the last one of any kind. */
   #lowBytes = 0;
   #youngLowBytes = 0;
+  /** What the shares and the caches held at the last full collection, or at the last sample below the mark. */
+  #heldBytes = 0;
+  /** Approximately the sum of all reservations since the last full collection. */
+  #allocatedBytes = 0;
   /** `storage.block-cache.capacity` */
   #blockCacheBytes: number;
-  /** The capacity that the caches have now. */
-  #cachedBytes = 0;
   /** The memory that is taken from the caches and the budget, because the process has used it for something else. */
   withheldBytes = 0;
   /** The resident memory at the last sample. */
@@ -96,7 +100,10 @@ export class MemoryGuard {
   }
 
   start(): void {
-    this.#options.budget.onGrowth = (bytes) => this.#check(bytes);
+    this.#options.budget.onGrowth = (bytes) => {
+      this.#allocatedBytes += Math.max(MIB, bytes);
+      this.#check(bytes);
+    };
     this.#sample();
   }
 
@@ -131,42 +138,59 @@ export class MemoryGuard {
     const { clock, memory, plan, evictRatio } = this.#options;
     const caches = this.#caches;
     this.#fitCaches();
-    if (this.#measure() + comingBytes < this.#nearBytes) return;
+    const expectedBytes = this.#measure() + comingBytes;
+    if (expectedBytes < plan.highWaterBytes) this.#heldBytes = this.#held();
+    if (expectedBytes < this.#nearBytes) return;
     if (caches !== undefined && caches.raftCacheBytes() > this.usedBytes * evictRatio) {
       this.evictedBytes += caches.evictRaftCache();
     }
-    if (this.usedBytes >= this.#youngLowBytes + YOUNG_REGROWTH_BYTES) {
+    if (this.usedBytes >= this.#youngLowBytes + YOUNG_REGROWTH_BYTES && (comingBytes > 0 || !plan.isGuest)) {
       memory.collect('young');
       this.#youngLowBytes = this.#measure();
     }
     if (this.usedBytes + comingBytes < plan.highWaterBytes) return;
     // The closer the last collection has left the usage to the limit, the sooner the next one is due.
-    const regrowthBytes = Math.min(plan.limitBytes * REGROWTH_SHARE, (plan.limitBytes - this.#lowBytes) / 4);
-    const hasRegrown = this.usedBytes >= this.#lowBytes + Math.max(regrowthBytes, plan.limitBytes * REGROWTH_SHARE_MIN);
-    if (hasRegrown || clock.monotonicMs() - this.#collectedMs >= COLLECT_MS) this.#collect();
+    const regrowthBytes = Math.min(plan.limitBytes * REGROWTH_SHARE, (plan.processBytes - this.#lowBytes) / 4);
+    const grownBytes = Math.min(this.usedBytes - this.#lowBytes, plan.isGuest ? this.#allocatedBytes : this.usedBytes);
+    if (grownBytes >= Math.max(regrowthBytes, plan.limitBytes * REGROWTH_SHARE_MIN)) this.#collect();
+    else if (clock.monotonicMs() - this.#relievedMs < RELIEF_MS) return;
+    else if (this.#hasReleased()) this.#collect();
+    this.#relieve();
   }
 
   #collect(): void {
-    const { clock, memory, log, plan, budget, collectInHelpers } = this.#options;
-    this.#collectedMs = clock.monotonicMs();
     this.collections++;
-    collectInHelpers();
-    memory.collect();
-    if (this.#measure() >= this.#nearBytes) {
-      const cachedBytes = this.#cachedBytes;
-      this.#withhold(this.withheldBytes + this.usedBytes - this.#nearBytes);
-      // What the caches have dropped is garbage too.
-      if (this.usedBytes >= plan.highWaterBytes && this.#cachedBytes < cachedBytes) memory.collect();
-    }
+    this.#options.collectInHelpers();
+    this.#options.memory.collect();
     this.#lowBytes = this.#measure();
     this.#youngLowBytes = this.usedBytes;
-    if (this.usedBytes < plan.highWaterBytes || this.#collectedMs - this.#warnedMs < LINE_MS) return;
-    this.#warnedMs = this.#collectedMs;
+    this.#heldBytes = this.#held();
+    this.#allocatedBytes = 0;
+  }
+
+  /** Withholds the excess that no collection can free. */
+  #relieve(): void {
+    const { clock, log, plan, budget } = this.#options;
+    this.#relievedMs = clock.monotonicMs();
+    if (this.usedBytes < this.#nearBytes) return;
+    this.#withhold(this.withheldBytes + this.usedBytes - this.#nearBytes);
+    // What the caches have dropped is garbage too.
+    if (this.usedBytes >= plan.highWaterBytes && this.#hasReleased()) this.#collect();
+    if (this.usedBytes < plan.highWaterBytes || this.#relievedMs - this.#warnedMs < LINE_MS) return;
+    this.#warnedMs = this.#relievedMs;
     log.warn?.('memory usage is above the high-water mark: shrinking caches and delaying work', {
       used: formatSize(this.usedBytes),
-      limit: formatSize(plan.limitBytes),
+      limit: formatSize(plan.processBytes),
       reserved: formatSize(budget.usedBytes),
     });
+  }
+
+  #held(): number {
+    return this.#options.budget.usedBytes + (this.#caches?.usedBytes() ?? 0);
+  }
+
+  #hasReleased(): boolean {
+    return this.#held() <= this.#heldBytes - this.plan.limitBytes * REGROWTH_SHARE_MIN;
   }
 
   #measure(): number {
@@ -191,7 +215,6 @@ export class MemoryGuard {
     const blocksMin = Math.min(CACHE_BYTES_MIN, this.#blockCacheBytes);
     const raftEntries = Math.min(plan.parts.raftEntries, Math.max(0, spareBytes - blocksMin));
     const blocks = Math.min(this.#blockCacheBytes, Math.max(blocksMin, spareBytes - raftEntries));
-    this.#cachedBytes = blocks + raftEntries;
     this.#caches?.resize({ blocks, raftEntries, freeMemtables: Math.max(0, spareBytes - raftEntries - blocks) });
   }
 }

@@ -3,7 +3,8 @@
  * (`store-memory.ts`). The memtables and the caches are sized so that they leave part of it to requests even when they
  * are full. Sizes that the operator has set are kept, and the other sizes are adjusted to fit. The functions are pure.
  *
- * If no limit is configured, it is 75% of the memory of the machine or cgroup, as in TiKV.
+ * If no limit is configured, it is 75% of the memory of the machine or cgroup, as in TiKV. An embedded database is
+ * then a guest: the limit sizes its own budget, and the application may use the rest of the machine.
  */
 import { formatSize } from '@tessera/base';
 import { ConfigError } from '../../config/config.ts';
@@ -49,6 +50,9 @@ const BUDGET_BYTES_MIN = 32 * MIB;
  */
 const HEADROOM_BYTES_MIN = 256 * MIB;
 const HEADROOM_SHARE_MAX = 1 / 6;
+/** The headroom of a guest is larger, because the kernel kills a process that exceeds the machine's memory. */
+const GUEST_HEADROOM_BYTES_MIN = 384 * MIB;
+const GUEST_HEADROOM_SHARE_MAX = 1 / 5;
 /** TiKV's default limit, as a share of the machine's memory. */
 const MACHINE_SHARE = 0.75;
 
@@ -64,6 +68,10 @@ export interface MemoryParts {
 
 export interface MemoryPlan {
   readonly limitBytes: number;
+  /** Whether the limit applies only to the store's own memory, and not to that of an application in the same process. */
+  readonly isGuest: boolean;
+  /** The resident memory that the process must not exceed. It is the limit, or the machine's memory for a guest. */
+  readonly processBytes: number;
   /** Above this usage, garbage is collected, caches shrink and work waits. */
   readonly highWaterBytes: number;
   readonly parts: MemoryParts;
@@ -156,13 +164,17 @@ export function divideMemory(config: StoreConfig, machine: MemoryMachine): Divid
     if (wanted > 0) throw new ConfigError(text);
     warnings.push(text);
   }
-  const headroomBytes = isSet(HIGH_WATER)
-    ? 0
+  const isGuest = machine.isEmbedded === true && wanted === 0 && !isSet(HIGH_WATER);
+  const processBytes = isGuest ? totalBytes : limitBytes;
+  const headroomBytes = isGuest
+    ? Math.min(GUEST_HEADROOM_BYTES_MIN, totalBytes * GUEST_HEADROOM_SHARE_MAX)
     : Math.min(HEADROOM_BYTES_MIN, limitBytes * HEADROOM_SHARE_MAX) + untunedBytes / 2;
-  const highWaterBytes = Math.floor(Math.min(limitBytes * config[HIGH_WATER], limitBytes - headroomBytes));
+  const highWaterBytes = Math.floor(
+    Math.min(processBytes * config[HIGH_WATER], processBytes - (isSet(HIGH_WATER) ? 0 : headroomBytes)),
+  );
   return {
     config: { ...config, [MEMTABLE]: memtableBytes, [RAFT_CACHE]: raftEntries, [CACHE]: blockCache },
-    plan: { limitBytes, highWaterBytes, parts },
+    plan: { limitBytes, isGuest, processBytes, highWaterBytes, parts },
     warnings,
   };
 }

@@ -77,6 +77,7 @@ export function manageCaches(
 ): void {
   const lsm = engine instanceof LsmEngine ? engine : undefined;
   const caches: Caches = {
+    usedBytes: () => raftLog.cache.bytes + (lsm === undefined ? 0 : lsm.cache.usedBytes + lsm.options.arenas.freeBytes),
     raftCacheBytes: () => raftLog.cache.bytes,
     evictRaftCache: () => raftLog.evictCache(),
     resize: ({ blocks, raftEntries, freeMemtables }) => {

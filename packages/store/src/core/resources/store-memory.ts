@@ -9,6 +9,8 @@ import { budgetBytesOf, type MemoryPlan } from './memory-plan.ts';
 
 /** The quota of the coprocessor if there is no memory limit. */
 const COPROCESSOR_BYTES_MAX = 512 * MIB;
+/** Pending writes leave this part of a guest's headroom to the work that completes them. */
+const DRAIN_SHARE = 1 / 2;
 
 export interface StoreMemory {
   readonly budget: MemoryBudget;
@@ -38,8 +40,6 @@ export function openStoreMemory(env: Env, plan: MemoryPlan | undefined, online: 
   const grpc = serverMemory(budget, config['server.grpc-memory-pool-quota']);
   const windowKey = 'server.grpc-stream-initial-window-size';
   const coprocessorBytes = plan === undefined ? COPROCESSOR_BYTES_MAX : plan.limitBytes / 8;
-  // The memory of the application is withheld from the budget. However much that is, writes keep a part of their shares.
-  const writesBytes = (): number => Math.max(budget.availableBytes, budget.commonBytes / 4);
   return {
     budget,
     grpc: config.configuredKeys.includes(windowKey) ? { ...grpc, initialWindowBytes: config[windowKey] } : grpc,
@@ -71,11 +71,7 @@ export function openStoreMemory(env: Env, plan: MemoryPlan | undefined, online: 
     // A job reserves again for each of thousands of regions, and would wait behind all clients every time.
     jobs: budget.share('backups and imports', { capBytes: () => limitBytes / 3, isLasting: true, isUrgent: true }),
     changes: budget.share('change feeds and log backup', { isLasting: true }),
-    writes: {
-      // Both wait for the memory of requests, which is granted one request at a time when nothing else is free.
-      arguments: budget.share('pending writes', { capBytes: () => writesBytes() * (3 / 4), isLasting: true }),
-      transactions: budget.share('transactions', { capBytes: () => writesBytes() / 4, isLasting: true }),
-    },
+    writes: writeMemory(env, plan, budget),
     sizeWithin: (key, part) => {
       const { current } = online;
       return current.configuredKeys.includes(key)
@@ -83,4 +79,20 @@ export function openStoreMemory(env: Env, plan: MemoryPlan | undefined, online: 
         : Math.min(current[key], Math.floor(limitBytes * part));
     },
   };
+}
+
+/** Both shares wait for the memory of requests, which is granted one request at a time when nothing else is free. */
+function writeMemory({ memory }: Env, plan: MemoryPlan | undefined, budget: MemoryBudget): WriteMemory {
+  const open = (name: string, part: number): MemoryShare => {
+    // The memory of the application is withheld from the budget. However much that is, writes keep a part of their shares.
+    const budgetedBytes = (): number => Math.max(budget.availableBytes, budget.commonBytes / 4) * part;
+    if (memory === undefined || plan?.isGuest !== true) {
+      return budget.share(name, { capBytes: budgetedBytes, isLasting: true });
+    }
+    const fullBytes = plan.processBytes - (plan.processBytes - plan.highWaterBytes) * DRAIN_SHARE;
+    const capBytes = (): number => Math.max(budgetedBytes(), share.usedBytes + fullBytes - memory.usedBytes());
+    const share = budget.share(name, { capBytes, isLasting: true, isExternal: true });
+    return share;
+  };
+  return { arguments: open('pending writes', 3 / 4), transactions: open('transactions', 1 / 4) };
 }
