@@ -234,7 +234,7 @@ class RowSource {
       }
       const [line] = unknown.values();
       if (line !== undefined) problems.push(`${file.where(line)}: ${this.#unknownFields([...unknown.keys()])}`);
-      problems.push(...notation.decide());
+      problems.push(...notation.decide((text) => this.warnings.add(text)));
       this.#notations.set(index, notation);
       const empty = problems.length === 0 ? notation.doubtfulEmpty : undefined;
       if (empty !== undefined) {

@@ -22,6 +22,7 @@ import {
   type TrailingMinus,
   USUAL_DATE_ORDERS,
 } from './choices.ts';
+import { isExportCell, isExportLayout } from './export-form.ts';
 import { plainDate, plainNumber, splitCurrency, trailingMinusMeanings } from './local-values.ts';
 import type { Locale } from './locale.ts';
 import { Lookalikes } from './lookalikes.ts';
@@ -140,6 +141,8 @@ class Choice<T extends string> {
 export class FileNotation {
   #layout: CsvLayout = { separator: ',', hasCr: false, hasQuotedHeader: false };
   #isDecided = false;
+  /** Whether `tessera export` could have written all that was observed. */
+  #mayBeExport = false;
   readonly #options: NotationOptions;
   readonly #report: Report;
   /** The first problem of each topic. */
@@ -189,12 +192,14 @@ export class FileNotation {
   /** Call it before the first cell. */
   setLayout(layout: CsvLayout): void {
     this.#layout = layout;
+    this.#mayBeExport = isExportLayout(layout) && notationFlagIn(this.#options) === undefined;
     const isCertain = this.#options.quoting !== undefined || layout.hasCr;
     this.#quotingDoubt = isCertain ? undefined : new QuotingDoubt();
   }
 
   observe(given: Cell, type: string, isQuoted: boolean): void {
     assert(!this.#isDecided, 'all cells are observed before the notation is decided');
+    this.#mayBeExport &&= isExportCell(given.column, given.text, type, isQuoted);
     this.#quotingDoubt?.observe(given, isQuoted, this.#layout.separator);
     if (this.#nullMarker.observe(given, type, isQuoted)) return;
     const text = given.text.trim();
@@ -274,8 +279,8 @@ export class FileNotation {
     return plainDate(text, { order, centuryStart, locale, months: this.#months });
   }
 
-  /** Returns the reasons to refuse the file, such as values with two readings. */
-  decide(): string[] {
+  /** Returns the reasons to refuse the file, such as values with two readings. An export only causes warnings. */
+  decide(warn: (text: string) => void): string[] {
     this.#nullMarker.decide();
     this.#quotingDoubt?.decide(this.#layout, this.#nullMarker.hasEscapedNull, this.#report);
     const { name, locales = [] } = this.#months.undecided() ?? {};
@@ -291,8 +296,22 @@ export class FileNotation {
     if (doubt !== undefined)
       this.#report('lookalike', doubt.cell, `which could ${doubt.readings}. Choose with that option`);
     for (const choice of [this.#decimalSeparator, this.#trailingMinus, this.#dash, this.#dateOrder]) choice.decide();
+    if (this.#mayBeExport) this.#assumeExport(warn);
     this.#isDecided = this.#problems.size === 0;
     return [...this.#problems.values()];
+  }
+
+  /** The first possible value of each option is that of an export. */
+  #assumeExport(warn: (text: string) => void): void {
+    // A spreadsheet that groups digits with points separates its fields with semicolons or tabs.
+    const readings = {
+      '--null': 'text',
+      ...(this.#layout.separator === ',' && { '--decimal-separator': 'a fraction' }),
+    };
+    for (const [option, reading] of Object.entries(readings)) {
+      const problem = this.#problems.get(option);
+      if (this.#problems.delete(option)) warn(`${problem}. It is read as ${reading}, as in a file of tessera export`);
+    }
   }
 
   /** The first empty text that is read as null, although the file may be a database's, in which it is the empty string. */
