@@ -18,10 +18,12 @@ import { type NotationOptions, notationFlagIn } from '../notation/file-notation.
 import { Locale } from '../notation/locale.ts';
 import { progressBar } from '../progress.ts';
 import { ImportSource, type SourceOptions } from './import-source.ts';
+import { PairSorter } from './pair-sorter.ts';
 import { PairWriter } from './pair-writer.ts';
 
+const MIB = 1024 * 1024;
 /** A record must fit in a string, and V8 limits strings to just under twice this length. */
-const RECORD_SIZE_OPTION_MAX = 256 * 1024 * 1024;
+const RECORD_SIZE_OPTION_MAX = 256 * MIB;
 
 interface ImportFlags extends DatabaseOptions, SourceOptions, NotationOptions {
   readonly table?: string;
@@ -145,13 +147,18 @@ async function printPairs(source: ImportSource): Promise<void> {
 }
 
 async function load(source: ImportSource, options: ImportFlags, ttlSeconds: number | undefined): Promise<void> {
-  const partial = 'some of the records were imported; run the command again to import all of them';
+  const partial = 'some of the records may have been imported; run the command again to import all of them';
   await withDatabase(
     { ...options, createIfMissing: true, detectFor: options.raw === true ? 'raw' : undefined },
     async (client, signal) => {
-      const bar = progressBar('import');
+      let bar = progressBar('read');
       const slower = (why: string): void =>
         terminal.err(`${why}\nContinuing with ordinary writes, which are slower.\n`);
+      const onNoSpace = (why: string): void =>
+        terminal.err(
+          `Sorting in parts, which costs the stores more: ${why}. Set TMPDIR to a larger disk to avoid that.\n`,
+        );
+      using sorter = new PairSorter({ onNoSpace });
       let writer: PairWriter | undefined;
       try {
         for await (const pairs of source.read(signal)) {
@@ -159,10 +166,16 @@ async function load(source: ImportSource, options: ImportFlags, ttlSeconds: numb
           const settings = { raw: options.raw, ttlSeconds, signal, slower };
           writer ??= await PairWriter.open(await clientFor(client, options, pairs), settings);
           for (const pair of pairs) {
-            if (writer.add(pair)) await writer.load();
+            if (sorter.add(pair)) await writer.addAll(sorter.drain());
           }
-          bar.update({ ...source.progress, bytes: writer.bytes });
+          bar.update({ ...source.progress, bytes: source.bytes });
         }
+        bar.stop();
+        bar = progressBar('import');
+        const total = Math.ceil(source.bytes / MIB);
+        await writer?.addAll(sorter.drain(), (bytes) =>
+          bar.update({ done: Math.min(total, Math.floor(bytes / MIB)), total, bytes }),
+        );
         await writer?.finish();
       } catch (error) {
         if (writer !== undefined && writer.pairs > 0 && !signal.aborted) {

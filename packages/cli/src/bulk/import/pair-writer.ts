@@ -56,6 +56,15 @@ export class PairWriter {
     return this.#waitingBytes >= LOAD_BYTES || this.#waiting.length >= LOAD_PAIRS;
   }
 
+  /** Adds the pairs, and loads each batch that they fill. `onLoaded` receives the total size of the loaded batches. */
+  async addAll(pairs: Iterable<Pair>, onLoaded?: (bytes: number) => void): Promise<void> {
+    for (const pair of pairs) {
+      if (!this.add(pair)) continue;
+      await this.load();
+      onLoaded?.(this.bytes);
+    }
+  }
+
   async load(): Promise<void> {
     const pairs = this.#take();
     if (this.#clock.monotonicMs() >= this.#tablesFromMs) {
