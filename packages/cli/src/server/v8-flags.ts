@@ -20,6 +20,6 @@ export const SERVER_FLAGS: readonly string[] = [
   // Objects with more than 12 private fields must never become dictionaries (see `keepCompiled`).
   '--fast-properties-soft-limit=128',
   // V8 takes a moderate load for idleness, and collects garbage every 100 s. By default, that collection also discards the
-  // compiled code of every class without a live instance, which is hundreds of functions. Node.js 24 has this flag.
-  ...(Number.parseInt(process.versions.v8, 10) >= 13 ? ['--no-memory-reducer-favors-memory'] : []),
+  // compiled code of every class without a live instance, which is hundreds of functions. Only Node.js 24 has this flag.
+  ...(Number.parseInt(process.versions.v8, 10) === 13 ? ['--no-memory-reducer-favors-memory'] : []),
 ];
