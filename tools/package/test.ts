@@ -11,6 +11,7 @@ import { cpSync, mkdirSync, mkdtempSync, readdirSync, rmSync, statSync, writeFil
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { ROOT } from '../house.ts';
+import { manifestOf } from './declarations.ts';
 
 /** Skips the newest Node.js, the installation from a git URL and the executable. The release workflow runs them. */
 const IS_QUICK = process.argv.includes('--quick');
@@ -93,7 +94,7 @@ function run(cwd: string, program: string, ...args: readonly string[]): string {
   // Remove the variables that npm set for this script, so that npm in another folder starts clean.
   const env = Object.fromEntries(Object.entries(process.env).filter(([name]) => !name.startsWith('npm_')));
   const result = spawnSync(program, args, { cwd, env, encoding: 'utf8', timeout: STEP_TIMEOUT_MS });
-  if (result.status === 0 && !/Warning/.test(result.stderr)) return result.stdout;
+  if (result.status === 0 && !/Warning|unrecognized flag/.test(result.stderr)) return result.stdout;
   throw new Error(`${program} ${args.join(' ')}: ${result.error?.message ?? ''}\n${result.stdout}${result.stderr}`);
 }
 
@@ -223,6 +224,7 @@ try {
       const node = join(own, 'node_modules/.bin/node');
       run(packed, node, 'job.mjs', `data-${version}`);
       run(packed, node, 'job.cjs', `data-${version}`);
+      run(packed, node, 'node_modules/tessera-kv/bin/tessera.js', 'store', '--help');
     });
     const node = join(top, `node-${version}/node_modules/.bin/node`);
     await playground(packed, [node, join(packed, 'node_modules/tessera-kv/bin/tessera.js')]);
@@ -232,6 +234,15 @@ try {
     install(packed, 'typescript@5.9', '@types/node@22');
     run(packed, 'node_modules/.bin/tsc', '-p', '.');
     run(packed, process.execPath, 'job.mjs', 'data-typescript');
+  });
+  step('TypeScript with module commonjs, which ignores `exports`', () => {
+    const names = Object.keys(manifestOf('package.json').exports).filter((name) => !name.endsWith('.json'));
+    const imports = names.map((name, i) => `import type * as entry${i} from 'tessera-kv${name.slice(1)}';`);
+    const main = "import { open } from 'tessera-kv/kv'; open(':memory:').then((db) => db.close());";
+    writeFileSync(join(packed, 'common.cts'), [...imports, main].join('\n'));
+    const flags = ['--strict', '--skipLibCheck', '--module', 'commonjs', '--target', 'es2022'];
+    run(packed, 'node_modules/.bin/tsc', ...flags, 'common.cts');
+    run(packed, process.execPath, 'common.cjs');
   });
   if (!IS_QUICK) {
     step('npm install from a git URL gives the same files', () => {
