@@ -14,6 +14,7 @@ export const RELEASES = {
   '0.6.0': 'b386b52c',
   '0.7.0': '8474134b',
 } as const;
+export const PREVIOUS_RELEASE = Object.keys(RELEASES).at(-1) as keyof typeof RELEASES;
 
 /** False in a checkout without history, such as a shallow clone or an archive. */
 export function hasRelease(commit: string): boolean {
@@ -27,12 +28,29 @@ export function hasRelease(commit: string): boolean {
 
 /** Unpacks the release into `directory`, using this checkout's installed libraries. Returns its entry point. */
 export function unpackRelease(commit: string, directory: string): string {
+  extract(commit, directory, ['packages', 'package.json']);
+  const program = join(directory, 'packages/cli/bin/tessera.js');
+  return existsSync(program) ? program : join(directory, 'packages/cli/src/main.ts');
+}
+
+/** Builds the published files of the release in `directory`. */
+export function buildRelease(commit: string, directory: string): void {
+  extract(commit, directory, []);
+  execFileSync(process.execPath, ['tools/package/build.ts'], { cwd: directory });
+}
+
+function extract(commit: string, directory: string, paths: readonly string[]): void {
   mkdirSync(directory, { recursive: true });
-  const archive = execFileSync('git', ['archive', commit, 'packages', 'package.json'], {
+  const archive = execFileSync('git', ['archive', commit, ...paths], {
     cwd: ROOT,
     maxBuffer: 2 ** 28,
   });
   execFileSync('tar', ['x', '-C', directory], { input: archive });
+  linkLibraries(directory);
+}
+
+/** Lets a copy of the repository import its own packages, and this checkout's installed libraries. */
+export function linkLibraries(directory: string): void {
   const [from, to] = [join(ROOT, 'node_modules'), join(directory, 'node_modules')];
   mkdirSync(join(to, '@tessera'), { recursive: true });
   for (const name of readdirSync(from)) if (name !== '@tessera') symlinkSync(join(from, name), join(to, name));
@@ -41,6 +59,4 @@ export function unpackRelease(commit: string, directory: string): string {
     const own = join(ROOT, 'packages', name, 'node_modules');
     if (existsSync(own)) cpSync(own, join(directory, 'packages', name, 'node_modules'), { recursive: true });
   }
-  const program = join(directory, 'packages/cli/bin/tessera.js');
-  return existsSync(program) ? program : join(directory, 'packages/cli/src/main.ts');
 }

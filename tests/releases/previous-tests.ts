@@ -1,0 +1,69 @@
+/**
+ * `npm run test:previous -- [--changed] [PART...]` runs the previous release's tests of the public API and of the commands,
+ * unchanged, in a copy of this checkout. A test may fail only if `exceptions.ts` lists it, and a listed test must fail.
+ *
+ * `--changed` omits the files that this checkout still has byte for byte, because `npm run test:all` runs those.
+ */
+import { execFileSync } from 'node:child_process';
+import { cpSync, existsSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { dirname, join, matchesGlob } from 'node:path';
+import { run } from 'node:test';
+import { pathToFileURL } from 'node:url';
+import { parseArgs } from 'node:util';
+import { ROOT } from '../../tools/house.ts';
+import { hasRelease, linkLibraries, PREVIOUS_RELEASE, RELEASES } from '../support/release.ts';
+import { EXCEPTIONS } from './exceptions.ts';
+
+const PUBLIC = '{packages/{cli,client,embedded,kv},tests/{integration,sharing},examples}/**/*.test.ts';
+/** The tests of internal classes, and those that start still older releases. */
+const OMITTED = '{packages/client/src/{common,routing}/*,tests/integration/*-upgrade.test.ts}';
+
+const { values, positionals } = parseArgs({ options: { changed: { type: 'boolean' } }, allowPositionals: true });
+const commit = RELEASES[PREVIOUS_RELEASE];
+if (!hasRelease(commit)) throw new Error(`this clone lacks release ${PREVIOUS_RELEASE}; fetch the full history`);
+const git = (...args: string[]): Buffer => execFileSync('git', args, { cwd: ROOT, maxBuffer: 2 ** 26 });
+const pathsOf = (...args: string[]): string[] =>
+  git(...args)
+    .toString()
+    .split('\0')
+    .slice(0, -1);
+
+const all = pathsOf('ls-tree', '-rz', '--name-only', commit).filter(
+  (path) => matchesGlob(path, PUBLIC) && !matchesGlob(path, OMITTED),
+);
+const changed = new Set(pathsOf('diff', '-z', '--name-only', '--no-renames', commit));
+const files = all
+  .filter((path) => values.changed !== true || changed.has(path))
+  .filter((path) => positionals.length === 0 || positionals.some((part) => path.includes(part)));
+if (files.length === 0 && values.changed !== true)
+  throw new Error(`no test file has ${positionals.join(' or ')} in its path`);
+
+const copy = mkdtempSync(join(tmpdir(), 'tessera-previous-'));
+process.once('exit', () => rmSync(copy, { recursive: true, force: true }));
+for (const path of pathsOf('ls-files', '-z', '--cached', '--others', '--exclude-standard')) {
+  if (existsSync(join(ROOT, path))) cpSync(join(ROOT, path), join(copy, path));
+}
+linkLibraries(copy);
+for (const path of files) {
+  mkdirSync(dirname(join(copy, path)), { recursive: true });
+  writeFileSync(join(copy, path), git('show', `${commit}:${path}`));
+}
+
+process.env['NODE_COMPILE_CACHE'] = join(copy, '.compile-cache');
+const execArgv = ['--import', pathToFileURL(join(copy, 'tools/test-setup.ts')).href];
+const expected = new Set(EXCEPTIONS.filter(({ file }) => files.includes(file)).flatMap(({ tests }) => tests));
+const counts = { passed: 0, excepted: 0, failed: 0 };
+for await (const { type, data } of run({ cwd: copy, files, execArgv, concurrency: 2, timeout: 600_000 })) {
+  if (type === 'test:stderr') process.stderr.write(data.message);
+  if (type === 'test:pass' && data.skip === undefined) counts.passed++;
+  if (type !== 'test:fail' || Reflect.get(data.details.error, 'failureType') === 'subtestsFailed') continue;
+  if (expected.delete(data.name)) counts.excepted++;
+  else {
+    counts.failed++;
+    console.log(`FAILED ${data.name}\n`, data.details.error.cause ?? data.details.error);
+  }
+}
+for (const name of expected) console.log(`FAILED ${name}\n  It is listed as an exception, but did not fail.`);
+console.log(`${files.length} of ${all.length} test files of ${PREVIOUS_RELEASE}:`, counts);
+process.exitCode = counts.failed + expected.size === 0 ? 0 : 1;
