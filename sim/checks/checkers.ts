@@ -47,7 +47,16 @@ export class Checkers {
   calm = false;
   /** Whether a fault has damaged the store's Raft log. A power loss alone must never be taken for that. */
   mayLoseLog: (storeId: number) => boolean = () => false;
-  readonly counts = { elections: 0, splits: 0, merges: 0, destroyed: 0, members: 0, comparisons: 0, logLosses: 0 };
+  readonly counts = {
+    elections: 0,
+    splits: 0,
+    merges: 0,
+    destroyed: 0,
+    members: 0,
+    comparisons: 0,
+    logLosses: 0,
+    forcedTruncations: 0,
+  };
 
   constructor(trace: Trace, failed: (failure: CheckFailure) => void) {
     this.#trace = trace;
@@ -106,6 +115,10 @@ export class Checkers {
       merged: (target, source) => {
         this.counts.merges++;
         this.#trace.note(`store ${storeId}: region ${source.id} becomes part of ${target.id}`);
+      },
+      truncationForced: (regionId, index) => {
+        this.counts.forcedTruncations++;
+        this.#trace.note(`store ${storeId}: region ${regionId} is forced to truncate up to ${index}`);
       },
       logLost: (cause, evidence) => {
         this.counts.logLosses++;

@@ -140,6 +140,7 @@ export class Cluster extends Simulation<SimStore> {
       case 'split':
       case 'merge':
       case 'transfer':
+      case 'truncate':
       case 'members':
         return this.#operators.act(order, prng);
       case 'join': {

@@ -279,6 +279,7 @@ function both(product: Observer, checks: Observer): Required<Observer> {
       checks.merged?.(...event);
     },
     failed: (error) => product.failed?.(error),
+    truncationForced: (...event) => checks.truncationForced?.(...event),
     logLost: (...event) => checks.logLost?.(...event),
     writesLost: async (cause) => await product.writesLost?.(cause),
     beforeLossAccepted: async () => await product.beforeLossAccepted?.(),

@@ -20,7 +20,7 @@ export function smallLsm(memtableBytes: number): Partial<LsmOptions> {
 export function smallLog(segmentBytes: number): Partial<RaftLogOptions> {
   // In two thirds of the runs with faults, writes overlap on a disk of any speed.
   const overlap = [32, 128].includes(segmentBytes / 1024) ? { concurrentWrites: 3, slowWriteMs: 0 } : {};
-  return { segmentBytes, cacheBytes: 16 * 1024, purgeBytes: 3 * segmentBytes, ...overlap };
+  return { segmentBytes, cacheBytes: 16 * 1024, ...overlap };
 }
 
 /** Returns a function that reports the number of open engine snapshots. */

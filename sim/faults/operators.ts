@@ -69,7 +69,17 @@ export class Operators {
         return this.#transfer(led, prng);
       case 'members':
         return this.#changeMembers(led, prng);
+      case 'truncate':
+        return this.#truncate(led);
     }
+  }
+
+  /** Makes the most drastic request of a follower whose Raft log is full. */
+  #truncate({ node: { store }, region }: Led): string | undefined {
+    const peer = store?.peers.get(region.id);
+    if (store === undefined || peer === undefined) return undefined;
+    store.guard(() => store.gc.truncateUpTo(peer, peer.applied));
+    return `truncate the log of region ${region.id}`;
   }
 
   /**

@@ -57,7 +57,17 @@ export type Fault =
   | 'cut-begin';
 
 /** The kinds of administrative operations. */
-export type Order = 'split' | 'merge' | 'transfer' | 'members' | 'drain' | 'join' | 'scatter' | 'swing' | 'resign';
+export type Order =
+  | 'split'
+  | 'merge'
+  | 'transfer'
+  | 'members'
+  | 'drain'
+  | 'join'
+  | 'scatter'
+  | 'swing'
+  | 'resign'
+  | 'truncate';
 
 export type Act = Fault | Order | 'call';
 

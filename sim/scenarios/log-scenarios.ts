@@ -1,4 +1,4 @@
-/** Scenarios in which stores lose parts of their Raft logs (`log-faults.ts`). */
+/** Scenarios in which stores lose parts of their Raft logs (`log-faults.ts`), or must truncate them. */
 import { BASE, type Scenario } from './scenario.ts';
 
 const OTHER_FAULTS = { crash: 2, 'crash-at': 2, kill: 1, storm: 1, isolate: 2, pause: 1 } as const;
@@ -17,6 +17,19 @@ export const LOG_SCENARIOS = {
     about: 'the Raft logs of several or all stores are damaged at once, and every entry keeps a readable copy',
     faults: { ...OTHER_FAULTS, 'log-damage': 4, 'logs-damage': 10 },
     memtableKib: [32, 256],
+  },
+  'log-limit': {
+    ...BASE,
+    about:
+      'Raft logs reach their size limits, which differ between stores, while replicas lag and regions split and merge',
+    faultEveryMs: 2500,
+    faults: { ...OTHER_FAULTS, isolate: 6 },
+    orderEveryMs: 200,
+    loss: [0, 0.01],
+    delayMs: [2, 10],
+    orders: { split: 3, merge: 6, transfer: 2, members: 1, truncate: 6 },
+    callEveryMs: 6,
+    paces: [32, 96, 4096].map((kib) => ({ logBytesMax: kib * 1024, logGcCountLimit: 1e9 })),
   },
   rollbacks: {
     ...THREE_STORES,

@@ -18,7 +18,6 @@ const OPTIONS: RaftLogOptions = {
   segmentBytes: 4096,
   cacheBytes: 600,
   purgeBytes: 3 * 4096,
-  rewriteBytes: 2000,
 };
 const REGIONS = 4;
 
@@ -140,7 +139,7 @@ async function runHistory(disk: SimDisk, seed: number, wrap: Wrap): Promise<Outc
       allowed = allowed.slice(current);
       if (prng.chance(0.3)) await log.purge();
       else if (prng.chance(0.15)) await log.minimize();
-      else if (prng.chance(0.1)) await log.rewriteAll();
+      else if (step % 25 === 0) await log.rewriteAll();
     }
     assert.equal(await describeLog(log), describeModel(model));
     await log.close();

@@ -3,4 +3,4 @@ export { RaftLogError } from './format.ts';
 export { type InspectedRaftLog, inspectRaftLog } from './inspect.ts';
 export { type LogEntry, PSEUDO_REGION_BASE } from './items.ts';
 export type { RaftLogOptions } from './options.ts';
-export { RaftLog } from './raft-log.ts';
+export { type OldEntries, RaftLog } from './raft-log.ts';

@@ -9,13 +9,8 @@ export interface RaftLogOptions {
   readonly cacheBytes?: number;
   /** Recovery reserves one segment at a time from this share. */
   readonly memory?: MemoryShare | undefined;
-  /** `purge` keeps the total size of the segments below this limit. Default 1 GiB. */
+  /** The size of the newest segments that `purge` keeps unless it is given another. Default 1 GiB. */
   readonly purgeBytes?: number;
-  /**
-   * If a region has more than this many live bytes in the oldest segment, `purge` reports the region instead of
-   * rewriting its entries. Default 1 MiB.
-   */
-  readonly rewriteBytes?: number;
   /** The maximum number of batches that are written concurrently to a slow disk (`write-overlap.ts`). Default 1. */
   readonly concurrentWrites?: number;
   /** A disk is slow if its fastest writes take at least this long. Default 2 ms, which is twice the timer resolution. */

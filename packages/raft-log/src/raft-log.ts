@@ -28,8 +28,10 @@ import {
   type BatchLocation,
   entryChecksum,
   type Live,
+  liveBytesBySegment,
   liveIn,
   RegionIndex,
+  rewrittenBytes,
   runsOf,
   type Slot,
 } from './region-index.ts';
@@ -42,6 +44,8 @@ const SLOW_WRITE_MS = 2;
  * The maximum fraction of a segment that `shrink` rewrites in order to free it. A full disk has little space for more.
  */
 const SHRINK_LIVE_SHARE = 1 / 16;
+/** Segments are freed only if at most this fraction of them must be rewritten, so repeated purges come to an end. */
+const LIVE_SHARE_MAX = 1 / 2;
 /** A log counts as idle if it grows by less than this fraction of a segment between two calls of `dropUnusedFiles`. */
 const IDLE_GROWTH_SHARE = 1 / 32;
 
@@ -61,6 +65,13 @@ const SKIPPED_IDS = 100;
 /** `error` is undefined if everything written before the `flush` is durable. The callback must not throw. */
 export type FlushDone = (error: RaftLogError | undefined) => void;
 
+/** The live entries in the segments that a purge would have to free. */
+export interface OldEntries {
+  /** The size of those segments. */
+  readonly segmentBytes: number;
+  readonly regions: readonly { readonly region: number; readonly lastIndex: number; readonly bytes: number }[];
+}
+
 interface Batch {
   readonly payload: PayloadWriter;
   readonly place: BatchLocation;
@@ -76,7 +87,6 @@ export class RaftLog {
   readonly #regions: Map<number, RegionIndex>;
   readonly #segmentBytes: number;
   readonly #purgeBytes: number;
-  readonly #rewriteBytes: number;
   /** The end of the log at the last call of `dropUnusedFiles`. */
   #checked = { id: 0, writeOffset: 0 };
   #pending: PayloadWriter;
@@ -134,7 +144,6 @@ export class RaftLog {
     this.cache = new EntryCache(options.cacheBytes ?? 64 << 20);
     this.#segmentBytes = options.segmentBytes ?? SEGMENT_BYTES;
     this.#purgeBytes = options.purgeBytes ?? 1 << 30;
-    this.#rewriteBytes = options.rewriteBytes ?? 1 << 20;
     this.#nextSequence = nextSequence;
     this.#syncedSequence = nextSequence - 1;
   }
@@ -538,32 +547,43 @@ export class RaftLog {
   }
 
   /**
-   * Frees old segments until the total size is at most `keepBytes`, rewriting the few live entries of idle regions.
-   *
-   * Returns the regions that block the purge: those with more than `rewriteBytes` of live entries in the oldest segment
-   * or, if one pass was not enough, those with any. The owner should compact their logs (even if that forces a
-   * snapshot) and call again.
-   *
-   * The purge stops at the first segment with more than `liveBytesMax` of live entries. With explicit limits it
-   * therefore trims only mostly dead segments, so that recovery has less to read.
+   * Frees the segments before the newest `keepBytes` and rewrites their live data, as far as that frees at least twice
+   * what it writes. It passes a segment that is full of live data if enough garbage follows. To free more, the owner
+   * must first compact the regions that `oldEntries` lists.
    */
-  purge(keepBytes = this.#purgeBytes, liveBytesMax = Number.POSITIVE_INFINITY): Promise<number[]> {
-    return this.#exclusively(() => this.#purge(keepBytes, liveBytesMax));
+  purge(keepBytes = this.#purgeBytes): Promise<void> {
+    return this.#exclusively(async () => {
+      const live = liveBytesBySegment(this.#regions.values());
+      let best = { id: 0, gain: 0 };
+      let gain = 0;
+      for (const { id, sizeBytes } of this.#files.old(keepBytes)) {
+        gain += sizeBytes * LIVE_SHARE_MAX - (live.get(id) ?? 0);
+        if (gain > best.gain) best = { id, gain };
+      }
+      while (this.#files.oldest.id <= best.id) await this.#freeOldest({ mayRecycle: true });
+    });
   }
 
-  async #purge(keepBytes: number, liveBytesMax: number): Promise<number[]> {
-    // Visit each segment at most once, because the live entries alone may exceed `purgeBytes`.
-    const end = this.#files.active.id;
-    while (this.#files.totalBytes > keepBytes) {
-      const oldest = must(this.#files.segments[0], 'raft log: a segment').id;
-      const live = liveIn(this.#regions.values(), oldest, liveBytesMax);
-      if (live === undefined) return [];
-      if (oldest >= end) return live.filter(({ slots }) => slots.length > 0).map(({ index }) => index.region);
-      const large = live.filter(({ slots }) => slots.reduce((sum, slot) => sum + slot.length, 0) > this.#rewriteBytes);
-      if (large.length > 0) return large.map(({ index }) => index.region);
-      await this.#freeOldest({ mayRecycle: true }, live);
-    }
-    return [];
+  /** A cheaper `purge`, which stops at the first segment that is not mostly dead or has more than `liveBytesMax` of entries. */
+  trim(keepBytes: number, liveBytesMax: number): Promise<void> {
+    return this.#exclusively(async () => {
+      for (const { id, sizeBytes } of this.#files.old(keepBytes)) {
+        const live = liveIn(this.#regions.values(), id, liveBytesMax);
+        if (live === undefined || rewrittenBytes(live, id) > sizeBytes * LIVE_SHARE_MAX) return;
+        await this.#freeOldest({ mayRecycle: true }, live);
+      }
+    });
+  }
+
+  /** Returns what holds back `purge(keepBytes)`. Takes time proportional to the number of entries. */
+  oldEntries(keepBytes: number): OldEntries {
+    const old = this.#files.old(keepBytes);
+    const lastOld = old.at(-1)?.id ?? 0;
+    const regions = [...this.#regions.values()].map((index) => index.entriesUpTo(lastOld));
+    return {
+      segmentBytes: old.reduce((sum, { sizeBytes }) => sum + sizeBytes, 0),
+      regions: regions.filter(({ bytes }) => bytes > 0),
+    };
   }
 
   /**
@@ -630,7 +650,7 @@ export class RaftLog {
 
   /** Frees space on a full disk: deletes the oldest segments while they are mostly dead, and all recycled files. */
   async shrink(): Promise<void> {
-    await this.purge(0, this.#segmentBytes * SHRINK_LIVE_SHARE);
+    await this.trim(0, this.#segmentBytes * SHRINK_LIVE_SHARE);
     await this.#exclusively(() => this.#files.dropRecycled());
   }
 

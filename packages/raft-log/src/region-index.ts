@@ -6,6 +6,9 @@
 import { assert, crc32OfRange, must } from '@tessera/base';
 import type { LogEntry } from './items.ts';
 
+/** The approximate size of the numbers that precede an entry or a state in a batch. */
+const FRAMING_BYTES = 8;
+
 /** The location of a batch, filled in when the batch is written. */
 export interface BatchLocation {
   segment: number;
@@ -96,6 +99,18 @@ export class RegionIndex {
     for (let i = this.#head; i < this.#slots.length; i++) yield this.#slots[i] as Slot;
   }
 
+  /** Returns the size and the highest index of the entries in the segments up to `segment`. */
+  entriesUpTo(segment: number): { region: number; lastIndex: number; bytes: number } {
+    const found = { region: this.region, lastIndex: 0, bytes: 0 };
+    for (let i = this.#head; i < this.#slots.length; i++) {
+      const { place, index, length } = this.#slots[i] as Slot;
+      if (place.segment === 0 || place.segment > segment) continue;
+      found.lastIndex = index;
+      found.bytes += length + FRAMING_BYTES;
+    }
+    return found;
+  }
+
   /**
    * Returns the cached entries `[low, high)` up to a total of `maxBytes`, but at least one. Returns undefined if one of
    * them is not cached. The range must be within the region's log.
@@ -150,4 +165,27 @@ export function liveIn(
     if (slots.length > 0 || index.stateLocation?.segment === segment) live.push({ index, slots });
   }
   return live;
+}
+
+/** Returns about how many bytes a rewrite of the live data of `segment` appends. */
+export function rewrittenBytes(live: readonly Live[], segment: number): number {
+  let bytes = 0;
+  for (const { index, slots } of live) {
+    if (index.stateLocation?.segment === segment) bytes += (index.state?.length ?? 0) + FRAMING_BYTES;
+    for (const { length } of slots) bytes += length + FRAMING_BYTES;
+  }
+  return bytes;
+}
+
+/** Returns `rewrittenBytes` for all segments, in one pass. */
+export function liveBytesBySegment(regions: Iterable<RegionIndex>): Map<number, number> {
+  const bytes = new Map<number, number>();
+  const add = ({ segment }: BatchLocation, length: number): void => {
+    bytes.set(segment, (bytes.get(segment) ?? 0) + length + FRAMING_BYTES);
+  };
+  for (const index of regions) {
+    if (index.stateLocation !== undefined) add(index.stateLocation, index.state?.length ?? 0);
+    for (const { place, length } of index.slots()) add(place, length);
+  }
+  return bytes;
 }

@@ -127,6 +127,15 @@ export class SegmentFiles {
     return this.segments.reduce((sum, segment) => sum + segment.sizeBytes, 0);
   }
 
+  /** Returns the segments for which `isOld` holds, oldest first. */
+  old(keepBytes: number): Segment[] {
+    let count = 0;
+    for (let bytes = this.totalBytes; bytes > keepBytes && count < this.segments.length - 1; count++) {
+      bytes -= (this.segments[count] as Segment).sizeBytes;
+    }
+    return this.segments.slice(0, count);
+  }
+
   /** Whether the segment is not the active one, and exceeds `keepBytes` together with all newer segments. */
   isOld(id: number, keepBytes: number): boolean {
     if (id === this.active.id || id < (this.segments[0]?.id ?? 0)) return false;

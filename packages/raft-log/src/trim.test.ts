@@ -23,15 +23,15 @@ test('raft log: a trim rewrites and frees mostly dead segments, and stops at one
   };
   await write(1, 400);
   const before = log.totalBytes;
-  await log.purge(2 * SEGMENT, 4 * BYTES);
+  await log.trim(2 * SEGMENT, 4 * BYTES);
   assert.equal(log.totalBytes, before, 'all of it is live');
   log.compact(2, 300);
   await log.flushed();
-  await log.purge(2 * SEGMENT, 4 * BYTES);
+  await log.trim(2 * SEGMENT, 4 * BYTES);
   assert.ok(log.totalBytes < before / 2 && log.totalBytes > 2 * SEGMENT, `${log.totalBytes} of ${before}`);
   log.compact(2, 390);
   await log.flushed();
-  await log.purge(2 * SEGMENT, 4 * BYTES);
+  await log.trim(2 * SEGMENT, 4 * BYTES);
   assert.ok(log.totalBytes <= 2 * SEGMENT, `${log.totalBytes}`);
   await log.close();
   log = await RaftLog.open(env, options);
@@ -194,6 +194,30 @@ test('raft log: rewriteAll leaves no earlier file and loses nothing, concurrentl
       (await log.load(1, 1, written.length + 1)).map(({ data }) => data),
       written,
     );
+    await log.close();
+  }
+});
+
+test('raft log: purges of drawn live and dead data stop writing, and leave at most twice the live data', async () => {
+  for (let seed = 1; seed <= 20; seed++) {
+    const prng = new Prng(seed);
+    const log = await RaftLog.open(createMemoryEnv({ seed }), { directory: '/log', segmentBytes: SEGMENT });
+    const liveShare = prng.pick([0.1, 0.4, 0.7, 1]);
+    let liveBytes = 0;
+    for (let region = 1; region <= 150; region++) {
+      const data = prng.fill(new Uint8Array(prng.int(1, 10 * BYTES)));
+      if (seed % 4 === 0) log.putState(region, data);
+      else log.append(region, [{ index: 1, term: 1, data }]);
+      if (region < 20 || prng.chance(liveShare)) liveBytes += data.length;
+      else log.remove(region);
+      await log.flushed();
+    }
+    const batchesAfterPurges = async (): Promise<number> => {
+      for (let i = 0; i < 4; i++) await Promise.all([log.purge(2 * SEGMENT), log.trim(SEGMENT, 4 * SEGMENT)]);
+      return log.syncedSequence;
+    };
+    assert.equal(await batchesAfterPurges(), await batchesAfterPurges(), `seed ${seed}`);
+    assert.ok(log.totalBytes <= 2 * liveBytes + 2 * SEGMENT, `seed ${seed}: ${log.totalBytes} for ${liveBytes}`);
     await log.close();
   }
 });

@@ -51,6 +51,11 @@ export class ApplyQueue {
     return this.blocked && this.#store.engine.signals().immutableMemtables >= this.#store.config.memtablesMax;
   }
 
+  /** Whether the peer's entries wait for a flush, a merge source or an ingestion. */
+  isWaiting(peer: Peer): boolean {
+    return this.blocked || this.#held.has(peer);
+  }
+
   /** The size of the entries that wait to be applied. */
   get waitingBytes(): number {
     let bytes = 0;

@@ -4,9 +4,10 @@ import { must, utf8 } from '@tessera/base';
 import { dataKey } from '@tessera/codec';
 import { CF, LsmEngine, runRead } from '@tessera/engine';
 import { MemoryDisk, microtasks } from '@tessera/env/memory';
+import { AdminCmdType, AdminRequest } from '@tessera/proto/raft_cmdpb';
 import { batchSplit } from '../admin/split-check.ts';
 import type { RaftstoreConfig } from '../common/config.ts';
-import { TestStores } from '../testing/test-stores.ts';
+import { TestStores, type TestStoresOptions } from '../testing/test-stores.ts';
 
 const VALUE = utf8('v'.repeat(2000));
 const keyOf = (i: number): Uint8Array => utf8(`k${String(i).padStart(5, '0')}`);
@@ -188,4 +189,136 @@ test('raft log gc: regions that reach the threshold together are compacted over 
     compacted = now;
   }
   assert.equal(compacted, regions);
+});
+
+const LIMIT = 512 << 10;
+const LARGE = new Uint8Array(8 << 10);
+
+/** Three stores on LSM engines, where no count limit truncates a log. */
+async function openLimited(options: TestStoresOptions = {}): Promise<TestStores> {
+  const stores = await TestStores.open({
+    count: 3,
+    engine: (_, { disk }) => LsmEngine.open({ directory: '/db', disk, tasks: microtasks }),
+    config: { logBytesMax: LIMIT, logGcThreshold: 1000, awakePeersMax: 0 },
+    ...options,
+  });
+  await stores.until(() => [...stores.node(1).store.peers.keys()].every((id) => stores.leader(id) !== undefined));
+  return stores;
+}
+
+/** Writes `bytes` to a region, and returns the largest size that the log of store `watched` had meanwhile. */
+async function overwrite(stores: TestStores, region: number, bytes: number, watched: number): Promise<number> {
+  let largest = 0;
+  await stores.until(() => stores.leader(region) !== undefined);
+  for (let written = 0; written < bytes; written += LARGE.length) {
+    const key = utf8(String(region - 1).padStart(6, '0'));
+    assert.equal(await stores.put(must(stores.leader(region), 'a leader'), [[key, LARGE]]), undefined);
+    await stores.advance(100, 50);
+    largest = Math.max(largest, stores.node(watched).raftLog.totalBytes);
+  }
+  return largest;
+}
+
+function caughtUp(stores: TestStores, id: number): Promise<void> {
+  const peers = [...stores.node(id).store.peers];
+  return stores.until(() => peers.every(([region, { applied }]) => applied === stores.leader(region)?.lastIndex));
+}
+
+function followerStore(stores: TestStores): number {
+  return (stores.nodeOf(must(stores.leader(1), 'a leader')).store.storeId % 3) + 1;
+}
+
+test('log limit: a short outage needs no snapshot, and a long one only for the region that fills the log', async () => {
+  const stores = await openLimited({ regions: 2 });
+  await overwrite(stores, 1, 0.7 * LIMIT, 1);
+  for (const [bytes, snapshots] of [
+    [0.35 * LIMIT, 0],
+    [3 * LIMIT, 1],
+  ] as const) {
+    stores.cut.add(3);
+    await overwrite(stores, 2, 1, 1);
+    assert.ok((await overwrite(stores, 1, bytes, 1)) <= LIMIT);
+    assert.ok(stores.node(2).raftLog.totalBytes <= LIMIT);
+    await stores.advance(7000, 50);
+    const { syncedSequence } = stores.node(1).raftLog;
+    await stores.advance(20_000, 100);
+    assert.equal(stores.node(1).raftLog.syncedSequence, syncedSequence, 'an idle store writes nothing');
+    stores.cut.clear();
+    await caughtUp(stores, 3);
+    assert.equal(stores.snapshots, snapshots);
+  }
+  await stores.close();
+});
+
+test('log limit: it holds on a follower of many small regions whose leaders have no limit', async () => {
+  const regions = 40;
+  const stores = await openLimited({ regions, configOf: (id) => (id === 3 ? {} : { logBytesMax: 2 ** 30 }) });
+  for (let region = 1; region <= regions; region++) {
+    assert.ok((await overwrite(stores, region, 4 * LARGE.length, 3)) <= LIMIT, `region ${region}`);
+  }
+  assert.equal(stores.snapshots, 0);
+  await stores.close();
+});
+
+test('log limit: a follower that cannot apply stops appending, and catches up later', async () => {
+  const stores = await openLimited();
+  const id = followerStore(stores);
+  const { engine } = stores.node(id);
+  const [signals, flush] = [engine.signals.bind(engine), engine.flush.bind(engine)];
+  const stall = Promise.withResolvers<void>();
+  engine.signals = () => ({ ...signals(), immutableMemtables: 16 });
+  engine.flush = () => stall.promise.then(() => flush());
+  assert.ok((await overwrite(stores, 1, 3 * LIMIT, id)) <= LIMIT + LIMIT / 8);
+  engine.signals = signals;
+  stall.resolve();
+  await caughtUp(stores, id);
+  await stores.close();
+});
+
+test('log limit: the entries after a snapshot in flight are kept, up to an eighth of the limit', async () => {
+  const stores = await openLimited();
+  stores.cut.add(followerStore(stores));
+  await overwrite(stores, 1, 1, 1);
+  const leader = must(stores.leader(1), 'a leader');
+  leader.onSnapshotSent(leader.applied);
+  for (const isKept of [true, false]) {
+    await overwrite(stores, 1, LIMIT / 12, 1);
+    const { applied, sentSnapshotIndex } = leader;
+    stores.nodeOf(leader).store.gc.truncateUpTo(leader, applied);
+    await stores.advance(100);
+    assert.equal(leader.apply.truncatedIndex, isKept ? sentSnapshotIndex : applied);
+  }
+  await stores.close();
+});
+
+test('log limit: a region in flashback can be forced to truncate, and a paused store cannot', async () => {
+  const stores = await openLimited();
+  await overwrite(stores, 1, 1, 1);
+  const leader = must(stores.leader(1), 'a leader');
+  const request = { cmdType: AdminCmdType.PrepareFlashback, prepareFlashback: { startTs: 5n } };
+  assert.equal(await stores.admin(leader, AdminRequest.decode(AdminRequest.encode(request))), undefined);
+  const { gc, pause } = stores.nodeOf(leader).store;
+  const { applied, truncatedIndex } = leader.apply;
+  pause.extend(500);
+  for (const expected of [truncatedIndex, applied]) {
+    gc.truncateUpTo(leader, applied + 100);
+    await stores.advance(1000);
+    for (const { store } of stores.nodes.values()) assert.equal(store.peers.get(1)?.apply.truncatedIndex, expected);
+  }
+  await stores.close();
+});
+
+test('raft log gc: entries that were truncated just before a restart are dropped after it', async () => {
+  const { stores } = await open({ logGcThreshold: 10 });
+  await putRows(stores, 0, 200);
+  await stores.advance(4000, 100);
+  const { truncatedIndex } = must(stores.leader(1), 'a leader').apply;
+  await stores.restart(1);
+  await stores.advance(4000, 100);
+  const { raftLog, engine } = stores.node(1);
+  assert.ok((raftLog.firstIndex(1) ?? 0) < truncatedIndex, 'the engine has not flushed them');
+  await engine.flush();
+  await stores.advance(4000);
+  assert.equal(raftLog.firstIndex(1), truncatedIndex + 1);
+  await stores.close();
 });

@@ -50,7 +50,7 @@ export interface RaftstoreConfig {
   readonly logGcThreshold: number;
   /** `raft-log-gc-count-limit`: the maximum number of entries kept for a lagging replica before it needs a snapshot. */
   readonly logGcCountLimit: number;
-  /** When the raft log's files exceed this size, the engine is flushed so that the log can be compacted. */
+  /** The size limit of the raft log's segments. Near it, regions are forced to truncate and the engine is flushed. */
   readonly logBytesMax: number;
   /** When the raft log's files exceed this size (two segments), the oldest is purged if it has little live data. */
   readonly logTrimBytes: number;

@@ -124,6 +124,8 @@ export interface Observer {
   mergeOver?(regionId: number): void;
   /** An entry was applied on this store. The simulator's checkers use this. */
   applied?(regionId: number, entry: Entry): void;
+  /** To bound a raft log, the leader proposes to drop entries up to `index` that a member has not received. */
+  truncationForced?(regionId: number, index: number): void;
   /** The store has detected that its raft log lacks batches that were durable (`amnesia.ts`). */
   logLost?(cause: 'corrupt-log' | 'older-copy', evidence: string): void;
   /**

@@ -12,6 +12,7 @@ import { stepTransferHandshake, type TransferringStore } from '../admin/leader-t
 import type { Merging } from '../admin/merging.ts';
 import { recordContact } from '../admin/region-stats.ts';
 import type { ApplyQueue } from '../apply/apply-queue.ts';
+import { type LogGc, TRUNCATION_REQUEST } from '../apply/log-gc.ts';
 import type { PeerLifecycle } from '../lifecycle/peer-lifecycle.ts';
 import type { Amnesia } from '../liveness/amnesia.ts';
 import type { Hibernation } from '../liveness/hibernation.ts';
@@ -29,6 +30,7 @@ import { classify } from './classify.ts';
 export interface ReceivingStore extends TransferringStore {
   readonly applies: ApplyQueue;
   readonly amnesia: Amnesia;
+  readonly gc: LogGc;
   readonly hibernation: Hibernation;
   readonly lifecycle: Pick<PeerLifecycle, 'destroy'>;
   readonly merging: Merging;
@@ -112,6 +114,7 @@ function step(store: ReceivingStore, peer: Peer, envelope: RaftMessage): void {
     const { type, index } = extraMsg;
     if (type === ExtraMessageType.MsgWantRollbackMerge) store.merging.onWantRollback(peer, index);
     else if (type === ExtraMessageType.MsgCheckStalePeer) store.merging.onNotMerged(peer, fromPeer.id, index);
+    else if (type === TRUNCATION_REQUEST) store.gc.truncateUpTo(peer, index);
     else if (type === ExtraMessageType.MsgRejectRaftLogCausedByMemoryUsage) {
       // The appends in flight are lost. Probe with one append per heartbeat until the follower accepts them again.
       if (peer.isLeader) peer.raft.reportUnreachable(fromPeer.id);
@@ -125,7 +128,10 @@ function step(store: ReceivingStore, peer: Peer, envelope: RaftMessage): void {
   // A TiKV leader with a valid lease builds this response outside of raft, and leaves the sender unset.
   if (message.msgType === MessageType.MsgReadIndexResp && message.from === 0) message.from = fromPeer.id;
   if (fromPeer.id !== message.from || message.to !== peer.peerId) return;
-  if (message.msgType === MessageType.MsgAppend && !store.pressure.admitAppend(message.entries)) {
+  if (
+    message.msgType === MessageType.MsgAppend &&
+    (store.gc.isBackedUp(peer) || !store.pressure.admitAppend(message.entries))
+  ) {
     // TiKV panics on the rejection message (`unimplemented!`). Its leader detects the gap with its next append instead.
     if (store.remoteStores.isOurs(fromPeer.storeId)) store.outbox.rejectAppend(peer, fromPeer);
     return;

@@ -616,6 +616,11 @@ export class Peer implements PeerState, Replica {
     this.#compactions.push({ sequence, index: this.#apply.truncatedIndex });
   }
 
+  /** Whether a log compaction is scheduled. */
+  get awaitsFlush(): boolean {
+    return this.#compactions.length > 0;
+  }
+
   /** Runs the scheduled log compactions that the engine's `persistedSequence` allows. */
   compactLog(persistedSequence: number): void {
     for (let next = this.#compactions[0]; next !== undefined; next = this.#compactions[0]) {

@@ -22,6 +22,7 @@ import { fieldBytes, Reader, Writer } from '@tessera/proto';
 import type { SSTMeta } from '@tessera/proto/import_sstpb';
 import type { Peer, Region } from '@tessera/proto/metapb';
 import {
+  AdminCmdType,
   type AdminRequestInit,
   CmdType,
   DeleteRangeRequest,
@@ -206,6 +207,17 @@ export function encodeTables(region: Region, metas: readonly SSTMeta[]): Uint8Ar
 /** Passing `proposer` selects TiKV's rules for membership changes (`MemberRules`). */
 export function encodeAdmin(region: Region, adminRequest: AdminRequestInit, proposer?: Peer): Uint8Array {
   const header = { regionId: region.id, regionEpoch: region.regionEpoch, peer: proposer };
+  return RaftCmdRequest.encode({ header, adminRequest });
+}
+
+/** Unlike other admin commands, it also takes effect during a flashback, whose writes can fill the log. */
+export function encodeCompactLog(region: Region, compactIndex: number, compactTerm: number): Uint8Array {
+  const header = {
+    regionId: region.id,
+    regionEpoch: region.regionEpoch,
+    flags: region.isInFlashback ? FLASHBACK_FLAG : 0,
+  };
+  const adminRequest = { cmdType: AdminCmdType.CompactLog, compactLog: { compactIndex, compactTerm } };
   return RaftCmdRequest.encode({ header, adminRequest });
 }
 

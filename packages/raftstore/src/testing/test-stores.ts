@@ -109,9 +109,8 @@ export class TestStores {
     const config = configOf === undefined ? this.#options.config : { ...this.#options.config, ...configOf(id) };
     const raftLog = await RaftLog.open(env, {
       directory: '/raft',
-      segmentBytes: 1 << 20,
+      segmentBytes: Math.min(1 << 20, (config?.logBytesMax ?? Number.POSITIVE_INFINITY) / 8),
       salvage: true,
-      ...(config?.logBytesMax !== undefined && { purgeBytes: config.logBytesMax }),
     });
     const store = await RaftStore.open(env, {
       storeId: id,

@@ -256,13 +256,21 @@ export const ITEMS = {
     },
   ),
   'raft-engine.dir': text('', 'Directory of the raft log. If empty, raft-engine in storage.data-dir is used.'),
-  'raft-engine.target-file-size': size(64 * MIB, 'Size of one segment file of the raft log.', {
-    min: MIB,
-    max: 1024 * MIB,
-  }),
-  'raft-engine.purge-threshold': size(1024 * MIB, 'Purge old segment files when the raft log exceeds this size.', {
-    min: 2 * MIB,
-  }),
+  'raft-engine.target-file-size': size(
+    64 * MIB,
+    'Size of one segment file of the raft log. At most an eighth of purge-threshold is used.',
+    {
+      min: MIB,
+      max: 1024 * MIB,
+    },
+  ),
+  'raft-engine.purge-threshold': size(
+    1024 * MIB,
+    'Size limit of the raft log. Near it, the store flushes its memtables and truncates the logs that hold old files, even if a lagging replica then needs a snapshot.',
+    {
+      min: 2 * MIB,
+    },
+  ),
   'raft-engine.recovery-mode': text(
     'tolerate-tail-corruption',
     'What a store does with a corrupt or outdated raft log. By default it restores the entries from other replicas, and does not start if a region has none. With tolerate-any-corruption it continues at once and may lose acknowledged writes; use that for one start only. absolute-consistency is the same as the default.',

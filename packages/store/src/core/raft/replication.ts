@@ -151,11 +151,19 @@ async function openEngine(
   return engine;
 }
 
+/** The log is freed in whole segments, so its limit must span at least this many. */
+const SEGMENTS_MIN = 8;
+const PAGE_BYTES = 4096;
+
+function segmentBytes(config: StoreConfig): number {
+  const pages = Math.floor(config['raft-engine.purge-threshold'] / SEGMENTS_MIN / PAGE_BYTES);
+  return Math.min(config['raft-engine.target-file-size'], pages * PAGE_BYTES);
+}
+
 function raftLogOptions(config: StoreConfig) {
   return {
     directory: raftEngineDirectory(config),
-    segmentBytes: config['raft-engine.target-file-size'],
-    purgeBytes: config['raft-engine.purge-threshold'],
+    segmentBytes: segmentBytes(config),
     cacheBytes: config['raft-engine.memory-limit'],
     concurrentWrites: config['raft-engine.max-concurrent-writes'],
     salvage: true,
