@@ -81,6 +81,7 @@ export const PD_ROUTES: HttpRules = table({
     GET /pd/api/v1/config/rules/region/{region}
     GET /pd/api/v1/config/rules/region/{region}/detail
     GET /pd/api/v1/config/schedule
+    GET /pd/api/v1/encryption
     GET /pd/api/v1/gc/safepoint
     GET /pd/api/v1/hotspot/buckets
     GET /pd/api/v1/hotspot/regions/history
@@ -283,6 +284,7 @@ export const STORE_ROUTES: HttpRules = table({
     GET /metrics
     GET /config
     GET /config/online
+    GET /encryption
     GET /engine_type
     GET /resource_groups
     GET /region/{id}

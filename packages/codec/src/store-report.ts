@@ -30,10 +30,21 @@ export interface CertificateExpiry {
   readonly renewMs: number;
 }
 
-/** What a server reports about its own configuration: certificates that expire, and settings that it does not enforce. */
+export interface EncryptionStatus {
+  /** Whether new files are encrypted. If not, the sizes are 0. */
+  readonly isEnabled: boolean;
+  /** The size of the data files that are not encrypted yet. */
+  readonly plaintextBytes: number;
+  /** The size of the data files that are encrypted with a data key other than the current one. */
+  readonly retiredKeyBytes: number;
+}
+
+/** What a server reports about its own configuration: certificates, settings that it does not enforce, and encryption. */
 export interface Notices {
   readonly expiries: readonly CertificateExpiry[];
   readonly unkept: readonly UnkeptPromise[];
+  /** Releases before `SINCE.encryptionStatus` do not report it. */
+  readonly encryption?: EncryptionStatus;
 }
 
 /** The upper bounds of the latency buckets in seconds, which are TiKV's. One more bucket holds all slower requests. */
@@ -181,13 +192,20 @@ function decodeLoad(values: ReadonlyMap<string, number>): LoadReport | undefined
 }
 
 /** PD members exchange their notices in the same form. */
-export function encodeNotices({ expiries, unkept }: Notices): Entry[] {
+export function encodeNotices({ expiries, unkept, encryption }: Notices): Entry[] {
   return [
     ...expiries.flatMap(({ type, expiresMs, renewMs }) => [
       { key: `certificate-expires:${type}`, value: Math.max(0, expiresMs) },
       { key: `certificate-renew:${type}`, value: Math.max(0, renewMs) },
     ]),
     ...unkept.slice(0, UNKEPT_MAX).map(({ key, reason }) => ({ key: `${UNKEPT}${key}: ${reason}`, value: 1 })),
+    ...(encryption === undefined
+      ? []
+      : [
+          { key: 'encryption-enabled', value: Number(encryption.isEnabled) },
+          { key: 'encryption-plaintext-bytes', value: encryption.plaintextBytes },
+          { key: 'encryption-retired-key-bytes', value: encryption.retiredKeyBytes },
+        ]),
   ];
 }
 
@@ -204,5 +222,12 @@ export function decodeNotices(values: readonly Entry[]): Notices {
       : [];
     return key === undefined ? [] : [{ key, reason }];
   });
-  return { expiries, unkept };
+  const enabled = find('encryption-enabled');
+  if (enabled === undefined) return { expiries, unkept };
+  const encryption = {
+    isEnabled: enabled === 1,
+    plaintextBytes: find('encryption-plaintext-bytes') ?? 0,
+    retiredKeyBytes: find('encryption-retired-key-bytes') ?? 0,
+  };
+  return { expiries, unkept, encryption };
 }

@@ -10,6 +10,7 @@ import { assemblePd } from '@tessera/pd-services/assemble';
 import { createEmbeddedStore, parseStoreConfig, type Store, type StoreConfig } from '@tessera/store/embedded';
 import { readIdent } from '@tessera/store/ident';
 import { consoleAddressOf } from './console-server.ts';
+import { encryptExisting, pdEncryptionOf } from './encryption.ts';
 import type { EmbeddedOptions } from './options.ts';
 import type { Settings } from './protocol.ts';
 import { StartupHelpers } from './startup-helpers.ts';
@@ -52,19 +53,21 @@ export async function startServers(outer: Env, directory: string, options: Embed
   await using parts = new AsyncDisposableStack();
   const recorded = (await readIdent(env.disk, join(directory, 'store')))?.api;
   let apiVersion = options.apiVersion ?? (recorded === 'V2' ? 2 : 1);
+  const storeOptions = (): EmbeddedOptions => {
+    const enableTtl = options.enableTtl ?? (apiVersion === 2 || recorded === 'V1ttl');
+    return { ...options, apiVersion, enableTtl };
+  };
+  const encryption = await pdEncryptionOf(env, directory, storeConfigOf(env, directory, storeOptions()));
   const pd = await assemblePd(
     env,
-    pdConfigOf(directory, { ...options, apiVersion }),
+    pdConfigOf(directory, { ...options, apiVersion }, encryption),
     { isEmbedded: true, marksSnapshots: true, splitsDefaultKeyspace: apiVersion === 2 },
     // Keyspaces need the schedulers from the start, because those split the regions at their boundaries.
     { load: loadManagement, isDeferred: apiVersion !== 2 },
   );
   parts.defer(() => pd.close());
   options.signal?.throwIfAborted();
-  const start = (): Promise<StartedStore> => {
-    const enableTtl = options.enableTtl ?? (apiVersion === 2 || recorded === 'V1ttl');
-    return startStore(env, directory, { ...options, apiVersion, enableTtl });
-  };
+  const start = (): Promise<StartedStore> => startStore(env, directory, storeOptions());
   let { store, config, hasHiddenV1Data } = await start();
   // A release before `SINCE.apiVersionCheck` switched this directory to API V2. An application that does not request V2
   // expects its V1 data.
@@ -93,6 +96,7 @@ export async function startServers(outer: Env, directory: string, options: Embed
     void pd.stopped.then((error) => error && fail(error));
   });
   helpers.isServing = true;
+  parts.use(await encryptExisting(env, directory, store));
   const running = parts.move();
   const close = (): Promise<void> => {
     helpers.isServing = false;
@@ -101,8 +105,13 @@ export async function startServers(outer: Env, directory: string, options: Embed
   return { network, pd, store, settings, failed, close };
 }
 
-function pdConfigOf(directory: string, { apiVersion, keyspace, keepVersionsMs }: EmbeddedOptions): PdConfig {
+function pdConfigOf(
+  directory: string,
+  { apiVersion, keyspace, keepVersionsMs }: EmbeddedOptions,
+  encryption: Record<string, unknown> = {},
+): PdConfig {
   return parsePdConfig('', {
+    ...encryption,
     'data-dir': join(directory, 'pd'),
     'client-urls': `http://${PD_ADDRESS}`,
     // PD validates and displays the time, but its own collector stays off (see collector.ts).

@@ -61,6 +61,7 @@ export class Encryption {
   readonly #times: DictionaryTime[] = [];
   #timer: Timer | undefined;
   #rotation: Promise<void> = Promise.resolve();
+  #afterCheck: (() => Promise<unknown>) | undefined;
   #dictionaryBytes = 0;
   #rotationFailures = 0;
 
@@ -111,6 +112,12 @@ export class Encryption {
     return encryption;
   }
 
+  /** Rejects as {@link open} would if the master keys cannot decrypt the directory's dictionary. It writes nothing. */
+  static async checkMasterKey(env: Env, directory: string, config: EncryptionConfig): Promise<void> {
+    const path = `${directory}/${KEY_DICTIONARY_NAME}`;
+    if ((await env.disk.stat(path)) !== undefined) await unlock(env, path, await env.disk.readFile(path), config);
+  }
+
   /**
    * Rejects if a file needs a key that the dictionary lacks. A missing or outdated dictionary must not be written,
    * because a new key would take the ID of the absent one, and no dictionary could then decrypt all files.
@@ -145,15 +152,30 @@ export class Encryption {
     return this.#ring.size === 0 ? 0 : await this.#census.count();
   }
 
+  /** The ID of the data key for new files, or undefined if they are written in plaintext. All other keys are retired. */
+  get currentKeyId(): number | undefined {
+    return this.#ring.current?.id;
+  }
+
+  /** Runs `task` after each periodic check for a rotation. `close` waits for it, and a failure is logged. */
+  afterEachCheck(task: () => Promise<unknown>): void {
+    this.#afterCheck = task;
+  }
+
   get keys(): ExportedKeys {
     return this.#ring.export();
   }
 
   #arm(): void {
     this.#timer = this.#env.clock.setTimer(ROTATION_CHECK_MS, () => {
-      this.rotateIfDue().catch((error) => {
+      const rotated = this.rotateIfDue().catch((error) => {
         this.#rotationFailures++;
         this.#log.error?.('data key rotation failed; keeping the current key', { error: describeError(error) });
+      });
+      this.#rotation = rotated.then(async () => {
+        await this.#afterCheck?.().catch((error) => {
+          this.#log.warn?.('failed to check the encryption of the data files', { error: describeError(error) });
+        });
       });
       this.#arm();
     });

@@ -3,7 +3,7 @@
  * directory and reads the headers of the files that it has not seen before.
  */
 import { type Disk, DiskError, isUnreadable } from '@tessera/env';
-import { FILE_HEADER_BYTES, inspectFileHeader } from './file-header.ts';
+import { FILE_HEADER_BYTES, type FileHeaderReport, inspectFileHeader } from './file-header.ts';
 import { KEY_DICTIONARY_NAME } from './key-dictionary.ts';
 
 type Kind = 'directory' | 'encrypted' | 'plain';
@@ -53,18 +53,23 @@ export class FileCensus {
     if (stat === undefined) return undefined;
     if (stat.directory) return 'directory';
     if (stat.sizeBytes < FILE_HEADER_BYTES) return undefined;
-    const file = await this.#disk.open(path, 'read');
-    try {
-      const header = new Uint8Array(FILE_HEADER_BYTES);
-      await file.read(header, 0);
-      return inspectFileHeader(header) === undefined ? 'plain' : 'encrypted';
-    } finally {
-      await file.close();
-    }
+    return (await readFileHeader(this.#disk, path)) === undefined ? 'plain' : 'encrypted';
   }
 }
 
-function ignoreInaccessible(error: unknown): undefined {
+/** Returns undefined for a plaintext file. */
+export async function readFileHeader(disk: Disk, path: string): Promise<FileHeaderReport | undefined> {
+  const file = await disk.open(path, 'read');
+  try {
+    const header = new Uint8Array(FILE_HEADER_BYTES);
+    await file.read(header, 0);
+    return inspectFileHeader(header);
+  } finally {
+    await file.close();
+  }
+}
+
+export function ignoreInaccessible(error: unknown): undefined {
   const isInaccessible = error instanceof DiskError && ['ENOENT', 'EACCES', 'EPERM'].includes(error.errno);
   if (!isInaccessible && !isUnreadable(error)) throw error;
 }

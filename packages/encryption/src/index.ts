@@ -7,3 +7,5 @@ export { readKeyDictionary } from './key-dictionary.ts';
 export { type ExportedKeys, KeyRing } from './key-ring.ts';
 export type { MasterKeyConfig } from './master-key.ts';
 export { MASTER_KEY_TYPES, masterKeyConfigOf, masterKeyProblem } from './master-key-config.ts';
+export { type PendingFile, PendingFiles } from './pending-files.ts';
+export { RewritableDisk } from './rewritable-disk.ts';

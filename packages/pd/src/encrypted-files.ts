@@ -1,17 +1,28 @@
 /** Encryption at rest for PD, whose files contain token hashes, credentials of log backups, and region boundaries. */
+import { describeError } from '@tessera/base';
 import {
   Encryption,
   type EncryptionConfig,
   FILE_HEADER_BYTES,
-  inspectFileHeader,
   masterKeyConfigOf,
+  PendingFiles,
+  RewritableDisk,
 } from '@tessera/encryption';
-import { type Disk, type DiskFile, DiskLayer, type Env, type OpenMode, unlessUnreadable } from '@tessera/env';
+import {
+  type Disk,
+  type DiskFile,
+  DiskLayer,
+  type Env,
+  isNoSpace,
+  isUnreadable,
+  type OpenMode,
+  unlessUnreadable,
+} from '@tessera/env';
 import type { PdConfig } from './config/items.ts';
 import { decodeLogHeader, JournalCorruptError } from './state/journal-format.ts';
 
 /** The subdirectories of the data directory that are accessed through the encrypted disk. */
-const ENCRYPTED_DIRECTORIES = ['journal', 'region-meta'];
+const ENCRYPTED_DIRECTORIES = ['journal', 'region-meta', 'journal-damaged', 'lost+found', 'lost+found.tessera'];
 
 /**
  * Returns the disk for the encrypted directories, and adds its cleanup to `components`. Rejects with EncryptionError if
@@ -22,7 +33,7 @@ export async function openEncryptedFiles(
   config: PdConfig,
   directory: string,
   components: AsyncDisposableStack,
-): Promise<Disk> {
+): Promise<{ readonly disk: Disk; readonly pending: PendingFiles }> {
   const method = config['security.encryption.data-encryption-method'] as EncryptionConfig['method'];
   const encryption = await Encryption.open({ ...env, disk: new DurableHeaders(env.disk) }, directory, {
     method,
@@ -33,11 +44,26 @@ export async function openEncryptedFiles(
   components.defer(() => encryption.close());
   // Without its key, an encrypted journal would look corrupt and be rebuilt.
   await encryption.checkComplete();
-  if (encryption.stats().dataKeys === 0) return env.disk;
+  const pending = new PendingFiles(env.disk, encryption);
+  if (encryption.stats().dataKeys === 0) return { disk: env.disk, pending };
   await checkLogHeaders(env.disk, encryption.disk, `${directory}/journal`);
-  if (method === 'plaintext') return encryption.disk;
-  for (const name of ENCRYPTED_DIRECTORIES) await encryptExisting(env.disk, encryption.disk, `${directory}/${name}`);
-  return encryption.disk;
+  const disk = new RewritableDisk(encryption.disk);
+  const roots = ENCRYPTED_DIRECTORIES.map((name) => `${directory}/${name}`);
+  // PD may append to a file for a long time, and its files are small, so it rewrites them whenever the key changes.
+  const rewrite = async (): Promise<void> => {
+    const files = await pending.find(roots);
+    for (const { path } of files) {
+      await disk.rewrite(path).catch((error: unknown) => {
+        // PD must start on a full disk, and the journal's recovery handles a bad sector.
+        if (!isNoSpace(error) && !isUnreadable(error)) throw error;
+        env.log.warn?.('failed to encrypt a file with the current data key', { path, error: describeError(error) });
+      });
+    }
+    if (files.length > 0) await pending.find(roots);
+  };
+  await rewrite();
+  encryption.afterEachCheck(rewrite);
+  return { disk, pending };
 }
 
 /**
@@ -73,29 +99,5 @@ async function checkLogHeaders(plain: Disk, encrypted: Disk, directory: string):
     const bytes = isDecrypted ? undefined : await plain.readFile(path).catch(unlessUnreadable);
     if (bytes === undefined || decodeLogHeader(bytes) !== undefined) continue;
     throw new JournalCorruptError(path, 0, 'neither an encryption header nor a journal header');
-  }
-}
-
-/**
- * PD may append to a file for a long time, so files from before encryption was enabled are rewritten at once. Each file
- * is replaced atomically, and the next start continues after a crash.
- */
-async function encryptExisting(plain: Disk, encrypted: Disk, directory: string): Promise<void> {
-  if ((await plain.stat(directory)) === undefined) return;
-  const temporary = `${directory}/encrypting.tmp`;
-  if ((await plain.stat(temporary)) !== undefined) await plain.remove(temporary);
-  for (const name of await plain.list(directory)) {
-    const path = `${directory}/${name}`;
-    const bytes = await plain.readFile(path).catch(unlessUnreadable);
-    if (bytes === undefined || inspectFileHeader(bytes) !== undefined) continue;
-    const file = await encrypted.open(temporary, 'create');
-    try {
-      await file.write(bytes, 0);
-      await file.sync();
-    } finally {
-      await file.close();
-    }
-    await plain.rename(temporary, path);
-    await plain.syncDirectory(directory);
   }
 }

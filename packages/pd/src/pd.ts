@@ -83,8 +83,8 @@ async function openPd(
   const { users } = trust;
   const channels = new MemberChannels(env, trust);
   components.defer(() => channels.close());
-  const encryptedDisk = await openEncryptedFiles(env, config, directory, components);
-  const notices = new MemberNotices(config, trust.tls);
+  const { disk: encryptedDisk, pending } = await openEncryptedFiles(env, config, directory, components);
+  const notices = new MemberNotices(config, trust.tls, pending);
   const markers = options.marksSnapshots === true ? new SnapshotMarkers(encryptedDisk, env.disk, directory) : undefined;
   let leadership: Leadership | undefined;
   // A member that has taken the port of TiKV's PD holds calls until it serves. An error would end the watches of clients.

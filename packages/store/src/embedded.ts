@@ -6,6 +6,7 @@ import { assembleStore } from './store.ts';
 import type { Store } from './store-api.ts';
 
 export { parseStoreConfig } from './config/config.ts';
+export { checkMasterKey } from './core/boot/data-directory.ts';
 export type { Store, StoreConfig };
 
 export function createEmbeddedStore(env: Env, config: StoreConfig, options: StoreOptions): Promise<Store> {

@@ -8,6 +8,7 @@ import type { StoreContext } from './core/store-context.ts';
 import type { BusyKeys } from './services/busy-keys/busy-keys.ts';
 import { openDebug } from './services/debug/open-debug.ts';
 import { ResourceMetering } from './services/metering/resource-metering.ts';
+import type { Reencryption } from './services/reencryption/reencryption.ts';
 import { StatusServer } from './services/status/status-server.ts';
 import { StoreMetrics, type StoreMetricsParts } from './services/status/store-metrics.ts';
 import { TxnMetrics } from './services/status/txn-metrics.ts';
@@ -17,6 +18,7 @@ export interface InspectedParts
     Pick<StoreContext, 'options' | 'users' | 'certificates'>,
     Pick<Rpc, 'context'> {
   readonly busyKeys: BusyKeys;
+  readonly reencryption: Reencryption;
 }
 
 export async function openInspection(host: ServiceHost, inspected: InspectedParts): Promise<StatusServer> {
@@ -59,13 +61,18 @@ export async function openInspection(host: ServiceHost, inspected: InspectedPart
     processMetrics: options.processMetrics ?? true,
   });
   parts.defer(async () => metrics.close());
-  openDebug(host, () => metrics.text());
+  openDebug(
+    host,
+    () => metrics.text(),
+    () => inspected.reencryption.run(),
+  );
   return new StatusServer({
     clock,
     metrics,
     diskHealth: store.diskHealth,
     profiles: profiling.pages,
     repair,
+    encryptionStatus: () => inspected.reencryption.status(),
     slowLog: context.metrics.slowLog,
     busyKeys: inspected.busyKeys,
     resources: context.resources,

@@ -21,6 +21,8 @@ export interface Store {
   readonly direct: DirectStore;
   /** @internal Reclaims disk space when an embedded database requests it. Only the LSM engine has one. */
   readonly reclaimer: Reclaimer | undefined;
+  /** @internal Encrypts the existing files when an embedded database requests it. */
+  readonly reencryption: { status(): Promise<{ readonly plaintextBytes: number }>; run(): Promise<void> };
   /** Resolves with the error if the store stops because of a failed sync, lost metadata or a violated invariant. */
   readonly stopped: Promise<Error>;
   /**

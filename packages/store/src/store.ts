@@ -5,6 +5,7 @@
 import { certificateMetrics, expiriesOf } from '@tessera/access/notices';
 import { describeError, must, redactingLogger } from '@tessera/base';
 import { warnOfUnapplied } from '@tessera/base/config';
+import { RewritableDisk } from '@tessera/encryption';
 import { type Env, endsWithin, withDescriptorRetries } from '@tessera/env';
 import { checkStoreConfig } from './config/config.ts';
 import { configFileEditor } from './config/config-file.ts';
@@ -61,6 +62,7 @@ import { openBuckets } from './services/buckets/open.ts';
 import { type BusyKeys, openBusyKeys } from './services/busy-keys/busy-keys.ts';
 import { ImportFiles } from './services/import/import-files.ts';
 import { openLoadSplit } from './services/load-split/open.ts';
+import { Reencryption } from './services/reencryption/reencryption.ts';
 import { SelfRepair } from './services/repair/self-repair.ts';
 import { openResolvedTs } from './services/resolved-ts/resolved-ts.ts';
 import { openSpaceReclaimer } from './services/space-reclaimer/space-reclaimer.ts';
@@ -101,7 +103,8 @@ async function openStore(
   const { diskHealth, dataDisk } = monitorDisk(env, config, log, options.embedded !== undefined);
   const { encryption, placeholder } = await takeDirectory({ ...env, disk: dataDisk }, config, log, parts);
   const background = new BackgroundMetrics();
-  const clusterState = await ClusterState.open(env.disk, config['storage.data-dir'], log);
+  const rewritable = new RewritableDisk(encryption.disk);
+  const clusterState = await ClusterState.open(env.disk, config['storage.data-dir'], log, rewritable);
   parts.defer(() => clusterState.close());
   const { facts } = clusterState;
   const saved = options.pdClient === undefined ? await identForStartWithoutPd(bootOptions, facts) : undefined;
@@ -155,7 +158,7 @@ async function openStore(
   try {
     // Raftstore needs these files before any service starts, because it applies committed ingestions as it opens.
     const importDirectory = `${config['storage.data-dir']}/import`;
-    imports = await ImportFiles.open(encryption.disk, importDirectory, log.child({ name: 'import' }));
+    imports = await ImportFiles.open(rewritable, importDirectory, log.child({ name: 'import' }));
     parts.defer(async () => imports.close());
     const context = isReplacing ? { ...storeContext, ident: { ...known, engineUsed: false } } : storeContext;
     replication = await replicate(context, isPdDown ? facts.stores : stores.map(knownStoreOf), imports);
@@ -181,7 +184,7 @@ async function openStore(
   const ident = { ...(await resolveApiVersion(replication, known, config, options)), engineUsed: true };
   if (!known.engineUsed || isReplacing || known.api !== ident.api)
     await writeIdent(env.disk, config['storage.data-dir'], ident);
-  const service = openServices(storeContext, replication, imports, modules);
+  const service = openServices(storeContext, replication, imports, rewritable, modules);
   await service.optional.startDataServices();
   const { fence } = service.context;
   const following = new AbortController();
@@ -260,6 +263,7 @@ async function openStore(
     direct,
     memory: memory.budget,
     reclaimer: openSpaceReclaimer(service.host, space),
+    reencryption: service.reencryption,
     stopped,
     evictLeaders: () => {
       replication.store.announceStop();
@@ -275,6 +279,7 @@ interface Service extends Rpc {
   readonly busyKeys: BusyKeys;
   readonly optional: OptionalServices;
   readonly repair: SelfRepair;
+  readonly reencryption: Reencryption;
 }
 
 /** Opens the request path of the core, and plugs the services into it. A service is given the services that it needs. */
@@ -282,6 +287,7 @@ function openServices(
   storeContext: StoreContext,
   replication: Replicated,
   imports: ImportFiles,
+  rewritable: RewritableDisk,
   modules: ServiceModules,
 ): Service {
   const rpc = openRpc(storeContext, replication);
@@ -292,7 +298,14 @@ function openServices(
   openLoadSplit(host);
   openBuckets(host);
   const optional = new OptionalServices(modules, host, server, { ...storeContext, resolvedTs, imports });
-  return { ...rpc, host, busyKeys, optional, repair: new SelfRepair(host) };
+  return {
+    ...rpc,
+    host,
+    busyKeys,
+    optional,
+    repair: new SelfRepair(host),
+    reencryption: new Reencryption(host, rewritable),
+  };
 }
 
 interface Reporting {
@@ -355,7 +368,11 @@ function startReporting(storeContext: StoreContext, replication: Replicated, ser
     replication: new ReplicationModes(store, pd, log),
     amnesia: store.amnesia,
     diskHealth: store.diskHealth,
-    notices: () => ({ expiries: expiries(), unkept: config.unkeptPromises }),
+    notices: () => ({
+      expiries: expiries(),
+      unkept: config.unkeptPromises,
+      encryption: service.reencryption.lastStatus,
+    }),
     isStopping: () => store.isStopping,
     confirmOnlyVoters: () =>
       // The next heartbeat tries again if PD is unreachable.

@@ -34,6 +34,7 @@ const SUBCOMMANDS: Subcommands = {
   manifest: async () => (await import('./files.ts')).manifestCommand(),
   'slow-log': async () => (await import('./slow-log.ts')).slowLogCommand(),
   'raft-log': async () => (await import('./files.ts')).raftLogCommand(),
+  'encryption-status': async () => (await import('./encryption-status.ts')).encryptionStatusCommand(),
   'encryption-meta': async () => (await import('./files.ts')).encryptionMetaCommand(),
 };
 

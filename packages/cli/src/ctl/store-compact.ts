@@ -7,13 +7,16 @@ import { parseId, parseWord } from '../common/options.ts';
 import { json, print, terminal } from '../common/terminal.ts';
 import { isJson, withClient } from './session.ts';
 
-/** `write` is compacted first, because garbage-collecting its versions also deletes their values in `default`. */
+/**
+ * `write` is compacted first, because garbage-collecting its versions also deletes their values in `default`. After
+ * `raft`, an encrypted store also rewrites its other files that do not use the current data key.
+ */
 const FAMILIES = ['write', 'default', 'lock', 'raft'];
 
 export function compactCommand(): Command {
   return new Command('compact')
     .description(
-      'run a manual compaction of all SST files to reclaim the disk space of deleted and garbage-collected data',
+      'run a manual compaction of all SST files to reclaim the disk space of deleted and garbage-collected data, and encrypt all data files with the current data key',
     )
     .argument('<store>', 'store ID, or "all" to compact every store in turn')
     .option('--cf <family>', `compact only this column family: ${FAMILIES.join(', ')}`, parseWord(FAMILIES))

@@ -22,6 +22,7 @@ import {
   type RangeStats,
 } from '../kv-engine.ts';
 import type { WriteBatch } from '../write-batch.ts';
+import { numberOfName, originalName } from './common/files.ts';
 import { Health } from './common/health.ts';
 import { Compactor } from './compaction/compactor.ts';
 import { Flusher } from './compaction/flusher.ts';
@@ -326,6 +327,20 @@ export class LsmEngine implements KvEngine {
   async compactRange(cf: ColumnFamily, start?: Uint8Array, end?: Uint8Array): Promise<void> {
     await this.flush();
     await this.#compactor.compactRange(cf, start === undefined ? '' : latin1(start), end && latin1(end));
+  }
+
+  /**
+   * Replaces the named SST and blob files, the manifest and the write-ahead logs with new files. An old file is deleted
+   * when no snapshot reads it any more.
+   */
+  async replaceFiles(names: readonly string[]): Promise<void> {
+    const numbers = names.flatMap((name) => numberOfName(originalName(name))?.number ?? []);
+    await this.#compactor.replaceFiles(new Set(numbers), 'request');
+    await this.flush();
+    await this.#levelLock.hold(async () => {
+      await this.#versions.restart(() => this.#view.drop(0, false));
+      await this.#obsolete.sweep(this.options, this.cache);
+    });
   }
 
   /**

@@ -372,9 +372,11 @@ function memberProblems({ group, memberId }: PdContext): Problem[] {
   });
 }
 
+type ServerNotices = readonly [name: string, notices: Notices | undefined];
+
 /** Reports expiring certificates and settings that are not enforced. Servers with the same notice share one problem. */
 async function noticeProblems(pd: PdContext, stores: readonly StoreRow[], pacer: Pacer): Promise<Problem[]> {
-  const servers: (readonly [name: string, notices: Notices | undefined])[] = [
+  const servers: ServerNotices[] = [
     ...pd.group.members.map(
       ({ name, memberId }) =>
         [`PD “${name}”`, memberId === pd.memberId ? pd.notices.own : pd.notices.of(memberId)] as const,
@@ -411,7 +413,35 @@ async function noticeProblems(pd: PdContext, stores: readonly StoreRow[], pacer:
       todo,
     })),
   );
-  return abridged(problems, 'of certificates and settings');
+  const { length } = pd.group.members;
+  return [
+    ...abridged(problems, 'of certificates and settings'),
+    ...encryptionProblems(servers.slice(0, length), servers.slice(length)),
+  ];
+}
+
+function encryptionProblems(members: readonly ServerNotices[], stores: readonly ServerNotices[]): Problem[] {
+  const problems: Problem[] = [];
+  const namesOf = (servers: readonly ServerNotices[]): string => names(servers.map(([name]) => name));
+  const unencrypted = members.filter(([, notices]) => notices?.encryption?.isEnabled === false);
+  if (unencrypted.length > 0 && stores.some(([, notices]) => notices?.encryption?.isEnabled)) {
+    problems.push({
+      level: 'warn',
+      what: `Stores use encryption at rest, but the files of ${namesOf(unencrypted)} are not encrypted.`,
+      todo: 'They contain the keys at which regions are split. Set security.encryption on each PD member, and restart the members one at a time.',
+    });
+  }
+  const plaintextOf = ([, notices]: ServerNotices): number => notices?.encryption?.plaintextBytes ?? 0;
+  const incomplete = [...members, ...stores].filter((server) => plaintextOf(server) > 0);
+  if (incomplete.length > 0) {
+    const bytes = incomplete.reduce((sum, server) => sum + plaintextOf(server), 0);
+    problems.push({
+      level: 'info',
+      what: `${Math.ceil(bytes / 2 ** 20)} MiB of data files on ${namesOf(incomplete)} are not encrypted yet.`,
+      todo: 'Run "tessera ctl store compact all". A PD member encrypts its files automatically, and logs why it cannot.',
+    });
+  }
+  return problems;
 }
 
 function names(all: readonly string[]): string {

@@ -34,6 +34,12 @@ export function registerMemberApi(router: Router, member: MemberContext): void {
   // Only the leader is in contact with all members, so its view of their health is preferred.
   for (const prefix of ['/pd', V1]) router.on('GET', `${prefix}/health`, health, { leaderFirst: true });
   router.on('GET', '/health', health);
+  const encryption = () =>
+    group.members.map(({ name, memberId }) => ({
+      name,
+      ...(memberId === member.memberId ? member.notices.own : member.notices.of(memberId))?.encryption,
+    }));
+  router.on('GET', `${V1}/encryption`, encryption, { leaderFirst: true });
   router.on('GET', `${V1}/members`, () => {
     const leader = group.leader === undefined ? null : memberJson(group.leader);
     return {

@@ -2,6 +2,7 @@
 import { expiriesOf } from '@tessera/access/notices';
 import type { ServerTls } from '@tessera/access/tls';
 import { decodeNotices, encodeNotices, type Notices } from '@tessera/codec/store-report';
+import type { PendingFiles } from '@tessera/encryption';
 import type { GrpcServer } from '@tessera/grpc';
 import { NoticesResponse, Peer } from '@tessera/proto/pdpeer';
 import { unkeptPromisesOf } from '../config/config.ts';
@@ -20,15 +21,21 @@ interface RoundTrips {
 export class MemberNotices {
   readonly #config: PdConfig;
   readonly #tls: ServerTls | undefined;
+  readonly #pending: PendingFiles;
   readonly #received = new Map<bigint, Notices>();
 
-  constructor(config: PdConfig, tls: ServerTls | undefined) {
+  constructor(config: PdConfig, tls: ServerTls | undefined, pending: PendingFiles) {
+    this.#pending = pending;
     this.#config = config;
     this.#tls = tls;
   }
 
   get own(): Notices {
-    return { expiries: expiriesOf(this.#tls?.validity), unkept: unkeptPromisesOf(this.#config) };
+    return {
+      expiries: expiriesOf(this.#tls?.validity),
+      unkept: unkeptPromisesOf(this.#config),
+      encryption: this.#pending.status,
+    };
   }
 
   /** Returns the last notices of another member. They are kept while it is unreachable, which an expiry can cause. */

@@ -36,6 +36,7 @@ export function blobRuleFor(
   cf: ColumnFamily,
   inputs: readonly TableFile[],
   options: ResolvedOptions,
+  relocated?: ReadonlySet<number>,
 ): BlobRule | undefined {
   const { mode, minBytes, compression, fileBytes } = options.blobs;
   const separates = mode === 'normal' && cf === BLOB_FAMILY;
@@ -43,7 +44,7 @@ export function blobRuleFor(
   const referred = new Set(inputs.flatMap((file) => file.blobs.map((use) => use.number)));
   if (!separates && referred.size === 0) return undefined;
   const victims = version === undefined ? new Set<number>() : victimsOf(version, options);
-  const relocate = [...referred].filter((number) => victims.has(number));
+  const relocate = [...referred].filter((number) => victims.has(number) || relocated?.has(number));
   const files = [...referred].map((number) => {
     const share = must(version?.blobs.get(number), 'a version lists every referenced blob file');
     const { path, sizeBytes, entries, recordBytes, valueBytes } = share.file;

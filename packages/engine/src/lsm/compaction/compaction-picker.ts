@@ -15,6 +15,8 @@ export interface Compaction {
   readonly inputs: readonly TableFile[];
   /** The files of `outputLevel` that overlap the inputs. */
   readonly overlapped: readonly TableFile[];
+  /** Blob files whose values are moved even if they are not victims. */
+  readonly relocated?: ReadonlySet<number>;
 }
 
 export function pickCompaction(version: Version, options: ResolvedOptions): Compaction | undefined {

@@ -118,6 +118,21 @@ export class Compactor {
     }
   }
 
+  /** Rewrites SST files within their levels until the current version has none of these SST and blob files. */
+  async replaceFiles(numbers: ReadonlySet<number>, reason: CompactionReason): Promise<void> {
+    const isAffected = (file: TableFile): boolean =>
+      numbers.has(file.number) || file.blobs.some(({ number }) => numbers.has(number));
+    const replaceOne = async (): Promise<boolean> => {
+      const version = this.#owner.current();
+      const found = version.placedFiles().find(({ file }) => isAffected(file));
+      if (found === undefined) return false;
+      const { file, level } = found;
+      await this.#rewrite({ ...compactionOf(version, file.cf, level, level, [file]), relocated: numbers }, reason);
+      return true;
+    };
+    while (await this.#owner.lock.hold(replaceOne));
+  }
+
   /**
    * Returns the edit that adds the entries of `file`, which belongs to no level and may have any flushed sequence
    * numbers. Everything that overlaps it is first compacted into one level, where a merge can order the entries. The
@@ -262,7 +277,7 @@ export class Compactor {
   }
 
   async #merge(
-    { cf, level, outputLevel, inputs, overlapped }: Compaction,
+    { cf, level, outputLevel, inputs, overlapped, relocated }: Compaction,
     version: Version,
     reason: CompactionReason,
   ): Promise<Merged> {
@@ -274,7 +289,7 @@ export class Compactor {
     if (memory !== undefined) {
       for (const run of runs) memory.resize(Math.min(memory.bytes + (await runBytes(run)), memory.share.capBytes));
     }
-    const task = compactionTask(version, cf, runs, outputLevel, options);
+    const task = compactionTask(version, cf, runs, outputLevel, options, relocated);
     const [merged] = await this.#owner.runner.run([task], false);
     assert(merged !== undefined, 'one task has one outcome');
     try {

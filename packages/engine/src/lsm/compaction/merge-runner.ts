@@ -229,6 +229,7 @@ export function compactionTask(
   runs: readonly (readonly TableFile[])[],
   outputLevel: number,
   options: ResolvedOptions,
+  relocated?: ReadonlySet<number>,
 ): MergeTask {
   const inputs = new Set(runs.flat());
   const hull = hullOf([...inputs]);
@@ -261,7 +262,7 @@ export function compactionTask(
     table: tableOptionsAt(options, cf, depthOf(options, version, cf, outputLevel)),
     // Level 0 files must have disjoint sequence ranges, so a level 0 output cannot be split.
     tableBytes: outputLevel > 0 ? options.tableBytes : Number.POSITIVE_INFINITY,
-    blobs: blobRuleFor(version, cf, [...inputs], options),
+    blobs: blobRuleFor(version, cf, [...inputs], options, relocated),
   };
 }
 

@@ -136,11 +136,9 @@ export class VersionSet {
   }
 
   /** Starts a new manifest with only the current version. This is the first write after opening. */
-  restart(): Promise<void> {
-    return this.commit(
-      () => ({ added: [], removed: [] }),
-      () => {},
-    );
+  restart(installed = (): void => {}): Promise<void> {
+    this.#queue = this.#queue.then(() => this.#dropWriter());
+    return this.commit(() => ({ added: [], removed: [] }), installed);
   }
 
   async close(): Promise<void> {

@@ -29,6 +29,11 @@ export interface TableFile extends SstSummary {
   references: number;
 }
 
+export interface PlacedFile {
+  readonly file: TableFile;
+  readonly level: number;
+}
+
 /** An SST file whose entries in a lost range were unreadable, with the blob files that it refers to. */
 export interface LostSource {
   readonly file: TableFile;
@@ -153,6 +158,12 @@ export class Version {
 
   *files(): Generator<TableFile> {
     for (const levels of this.levels) for (const files of levels) yield* files;
+  }
+
+  *placedFiles(): Generator<PlacedFile, undefined> {
+    for (const levels of this.levels) {
+      for (const [level, files] of levels.entries()) for (const file of files) yield { file, level };
+    }
   }
 
   tableAt(path: string): Table | undefined {

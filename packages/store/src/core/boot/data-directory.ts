@@ -30,6 +30,11 @@ export async function takeDirectory(
   return { encryption, placeholder };
 }
 
+/** Rejects with EncryptionError if the store has data keys that the configured master keys cannot decrypt. */
+export function checkMasterKey(env: Env, config: StoreConfig): Promise<void> {
+  return Encryption.checkMasterKey(env, config['storage.data-dir'], encryptionConfig(config));
+}
+
 function encryptionConfig(config: StoreConfig): EncryptionConfig {
   return {
     method: config['security.encryption.data-encryption-method'] as EncryptionConfig['method'],

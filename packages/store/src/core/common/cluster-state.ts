@@ -49,7 +49,8 @@ const NO_FACTS: ClusterFacts = { address: '', startSeconds: 0, stores: [] };
 
 export class ClusterState {
   readonly #disk: Disk;
-  readonly #path: string;
+  readonly #encrypted: Disk;
+  readonly path: string;
   readonly #log: Logger;
   #facts = NO_FACTS;
   /** The encoding of the facts that are known to be on disk. */
@@ -57,19 +58,25 @@ export class ClusterState {
   #saving: Promise<boolean> = Promise.resolve(true);
   #closed = false;
 
-  private constructor(disk: Disk, dataDir: string, log: Logger) {
+  private constructor(disk: Disk, dataDir: string, log: Logger, encrypted: Disk) {
+    this.#encrypted = encrypted;
     this.#disk = disk;
-    this.#path = `${dataDir}/${FILE}`;
+    this.path = `${dataDir}/${FILE}`;
     this.#log = log;
   }
 
-  static async open(disk: Disk, dataDir: string, log: Logger): Promise<ClusterState> {
-    const state = new ClusterState(disk, dataDir, log);
-    if ((await disk.stat(state.#path)) === undefined) return state;
-    const facts = parseFacts(fromUtf8((await salvageFile(disk, state.#path)).bytes));
-    if (facts === undefined) log.warn?.('ignoring a corrupt file; PD will supply its contents', { file: state.#path });
+  /** The file is written to `encrypted` only if it has user keys, because earlier releases can read only plaintext. */
+  static async open(disk: Disk, dataDir: string, log: Logger, encrypted = disk): Promise<ClusterState> {
+    const state = new ClusterState(disk, dataDir, log, encrypted);
+    if ((await disk.stat(state.path)) === undefined) return state;
+    const facts = parseFacts(fromUtf8((await salvageFile(encrypted, state.path)).bytes));
+    if (facts === undefined) log.warn?.('ignoring a corrupt file; PD will supply its contents', { file: state.path });
     else [state.#facts, state.#saved] = [facts, JSON.stringify(facts)];
     return state;
+  }
+
+  get hasUserKeys(): boolean {
+    return Object.keys(this.#facts.historyStarts ?? {}).some((prefix) => prefix !== '');
   }
 
   get facts(): ClusterFacts {
@@ -103,11 +110,15 @@ export class ClusterState {
     if (text === this.#saved) return true;
     try {
       const content = { format: FORMAT, facts, checksum: crc32c(utf8(text)) };
-      await replaceFile(this.#disk, this.#path, utf8(`${JSON.stringify(content)}\n`));
+      await replaceFile(
+        this.hasUserKeys ? this.#encrypted : this.#disk,
+        this.path,
+        utf8(`${JSON.stringify(content)}\n`),
+      );
       this.#saved = text;
       return true;
     } catch (error) {
-      this.#log.warn?.('failed to save the cluster state', { file: this.#path, error: describeError(error) });
+      this.#log.warn?.('failed to save the cluster state', { file: this.path, error: describeError(error) });
       return false;
     }
   }

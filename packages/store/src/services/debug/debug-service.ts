@@ -31,6 +31,8 @@ export interface DebugParts {
   readonly consistency: RegionConsistency;
   /** Returns the response body of GET /metrics. */
   readonly metrics: () => Promise<string>;
+  /** Rewrites the data files that do not use the current data key. */
+  readonly reencrypt: () => Promise<void>;
 }
 
 const notFound = (what: string): GrpcError => new GrpcError(Status.NOT_FOUND, `not found ${what}`);
@@ -251,6 +253,8 @@ export class DebugService {
       throw new GrpcError(Status.UNIMPLEMENTED, 'this storage engine does not support compaction');
     const bound = (key: Uint8Array): Uint8Array | undefined => (key.length === 0 ? undefined : key);
     await engine.compactRange(familyOf(cf), bound(fromKey), bound(toKey));
+    // This is the last step of compacting a whole store, so few SST files are left to rewrite.
+    if (cf === 'raft' && fromKey.length + toKey.length === 0) await this.#parts.reencrypt();
     return {};
   }
 

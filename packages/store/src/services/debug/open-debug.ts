@@ -6,7 +6,7 @@ import type { ServiceHost } from '../../core/service-host.ts';
 import { DebugService } from './debug-service.ts';
 import { RegionConsistency } from './region-consistency.ts';
 
-export function openDebug(host: ServiceHost, metrics: () => Promise<string>): void {
+export function openDebug(host: ServiceHost, metrics: () => Promise<string>, reencrypt: () => Promise<void>): void {
   const { env, ident, online, pd, log, server, storages } = host;
   const { store, clientOf } = host.replication;
   const config = online.current;
@@ -20,6 +20,7 @@ export function openDebug(host: ServiceHost, metrics: () => Promise<string>): vo
     responses: host.memory.grpc.responses,
     consistency,
     metrics,
+    reencrypt,
   }).register(server);
   const files = { logFile: config['log.file.filename'], slowLogFile: config['slow-log-file'] };
   registerDiagnostics(server, { disk: env.disk, machine: env.machine, ...files });

@@ -6,6 +6,7 @@ import type { HttpGate } from '@tessera/access';
 import type { AllowedNames } from '@tessera/access/tls';
 import { JsonLimitError, parseRequestJson } from '@tessera/base';
 import { ignoredKeyGroup } from '@tessera/base/config';
+import type { EncryptionStatus } from '@tessera/codec/store-report';
 import {
   type Clock,
   type DiskHealth,
@@ -32,6 +33,7 @@ export interface StatusParts {
   readonly metrics: StoreMetrics;
   readonly profiles: ProfilePages;
   readonly repair: SelfRepair;
+  readonly encryptionStatus: () => Promise<EncryptionStatus>;
   readonly slowLog: SlowLog;
   readonly busyKeys: BusyKeys;
   readonly resources: ResourceControl;
@@ -162,6 +164,7 @@ export class StatusServer {
     'GET /repair': async () => json(await this.#parts.repair.status()),
     'POST /repair/scrub': () => this.#scrub(),
     'POST /repair/accept-loss': async () => json(await this.#parts.repair.acceptLoss()),
+    'GET /encryption': async () => json(await this.#parts.encryptionStatus()),
     'GET /engine_type': () => text(200, this.#parts.config.current['storage.engine']),
     'GET /region/{id}': ({ name }) => this.#region(name),
     'GET /profiles': (routed) => this.#profile(routed),
