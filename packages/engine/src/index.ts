@@ -4,14 +4,21 @@ export { spansWithin, spansWithout, unionOfSpans } from './key-spans.ts';
 export * from './kv-engine.ts';
 export { LmdbEngine } from './lmdb/lmdb-engine.ts';
 export { compareRanges, KIND_PUT } from './lsm/common/coding.ts';
-export type { StoredSample } from './lsm/compaction/stored-samples.ts';
 export { ExternalTableWriter, externalTableBounds, readExternalTable } from './lsm/external-table.ts';
 export { checkTable, checkTableFile } from './lsm/ingest.ts';
 export { LsmEngine } from './lsm/lsm-engine.ts';
 export type { BlobSettings, LsmOptions } from './lsm/options.ts';
 export { openSnapshot } from './lsm/read/sequential-snapshot.ts';
 export { type EngineStats, GARBAGE_BOUNDS } from './lsm/statistics.ts';
-export type { CompactionFilter, FilterJob, MergePolicy, PolicyModule } from './lsm/table/policy.ts';
+export type {
+  CompactionFilter,
+  FilterJob,
+  GarbageJudge,
+  MergePolicy,
+  PolicyModule,
+  Remedy,
+  SampledEntry,
+} from './lsm/table/policy.ts';
 export { RangeIndex } from './lsm/table/range-index.ts';
 export type { Compression } from './lsm/table/sealed-block.ts';
 export { SstBuilder, type TableCollector } from './lsm/table/table-builder.ts';

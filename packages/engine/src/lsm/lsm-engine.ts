@@ -24,12 +24,12 @@ import {
 import type { WriteBatch } from '../write-batch.ts';
 import { numberOfName, originalName } from './common/files.ts';
 import { Health } from './common/health.ts';
+import { bytesWithBlobs } from './compaction/compaction-picker.ts';
 import { Compactor } from './compaction/compactor.ts';
 import { Flusher } from './compaction/flusher.ts';
 import { type LevelChange, LevelLock } from './compaction/level-lock.ts';
 import { MergeRunner } from './compaction/merge-runner.ts';
 import { ObsoleteTables } from './compaction/obsolete-ssts.ts';
-import { type StoredSample, sampleStored, storedBytes } from './compaction/stored-samples.ts';
 import { type ExternalSst, Ingestion, type IngestionContext } from './ingest.ts';
 import { WriteAheadLog } from './log/write-ahead-log.ts';
 import type { Memtable } from './memtable/memtable.ts';
@@ -148,6 +148,10 @@ export class LsmEngine implements KvEngine {
       snapshots: () => this.#snapshots.sequences(),
       install: (edit) => this.#commit(edit),
       syncFiltered: () => this.#wal.sync(),
+      flushFiltered: async () => {
+        if (this.#writes.filteredSequence > this.persistedSequence) await this.flush({ inBackground: true });
+      },
+      writtenBytes: () => this.#writes.writtenBytes,
       idle: () => this.#writes.flushFiltered(),
       failed: (error) => this.health.backgroundFailed('compaction', error),
     });
@@ -283,15 +287,14 @@ export class LsmEngine implements KvEngine {
 
   /** The size of all SST files and of the blob values that they reference. */
   get storedBytes(): number {
-    return storedBytes(this.version);
+    return bytesWithBlobs([...this.version.files()]);
   }
 
-  /** Samples the stored entries. Each sample stands for one `count`th of {@link storedBytes}. */
-  async sampleStored(count: number): Promise<StoredSample[]> {
+  /** Estimates how much of {@link storedBytes} a full compaction would free. It does not see unflushed writes. */
+  async estimateGarbageBytes(): Promise<number> {
     this.health.check();
-    const version = this.version.retain();
-    const samples = sampleStored(version, count).finally(() => version.release());
-    return await this.#loads.during(samples).catch((error) => this.health.rethrow(error));
+    const survey = this.#compactor.reclaimer.survey.run(this.version);
+    return (await this.#loads.during(survey).catch((error) => this.health.rethrow(error))).garbageBytes;
   }
 
   /** Changes the blob settings, starting with the next flush or compaction. */
@@ -357,11 +360,14 @@ export class LsmEngine implements KvEngine {
     if (hasRangeDeletion) await this.flush({ inBackground: true }).catch(ignoreFault);
     await this.#loads.during(this.#compactor.collectGarbage()).catch((error) => this.health.rethrow(error));
     this.#removeObsolete();
+    // A survey may be the last reader of files that were compacted meanwhile.
+    void this.#compactor.reclaimer.running?.then(() => this.#removeObsolete());
   }
 
   /** Resolves when no compaction is due; for tests and tools. */
   async settle(): Promise<void> {
     this.#compactor.schedule();
+    await this.#compactor.reclaimer.running;
     await this.#levelLock.idle();
     this.health.check();
   }
@@ -408,6 +414,7 @@ export class LsmEngine implements KvEngine {
     this.#runner.cancel();
     // Wait for loads first: a load can reopen its file, and garbage estimation can start a compaction.
     await this.#loads.ended();
+    await this.#compactor.reclaimer.running;
     await this.#levelLock.idle();
     await this.#flusher.running?.catch(() => {});
     await this.damage.mirror.idle();

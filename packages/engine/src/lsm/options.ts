@@ -50,7 +50,7 @@ export interface GarbageOptions {
   /** An SST file is compacted if its tombstones reach both this count and this percentage of its entries. */
   readonly tombstonesMin: number;
   readonly tombstonesPercent: number;
-  /** The corresponding thresholds for entries that the policy classifies as garbage. */
+  /** The corresponding thresholds for obsolete versions. The percentage also limits the bytes of all kinds of garbage. */
   readonly redundantMin: number;
   readonly redundantPercent: number;
 }

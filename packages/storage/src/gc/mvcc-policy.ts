@@ -18,17 +18,11 @@ import {
   writeU64,
 } from '@tessera/codec';
 import { CF, type ColumnFamily, type MergePolicy, type PolicyModule, type TableCollector } from '@tessera/engine';
-import type { StorageApi } from '../common/api-check.ts';
+import { MvccJudge, type MvccPolicySettings } from './garbage-judge.ts';
 import { MvccFilter } from './mvcc-filter.ts';
 import { isRawVersion, RawFilter, TtlFilter } from './raw-filter.ts';
-import { TtlCollector, ttlGarbageIn } from './ttl-collector.ts';
 
-/** A safe point of 0 disables the collection of versions. */
-export interface MvccPolicySettings extends GcSafePoints {
-  readonly api: StorageApi;
-  /** Unix time. */
-  readonly nowSeconds: number;
-}
+export type { MvccPolicySettings };
 
 /** TiKV's SST property names. The values are big-endian u64. */
 const MIN_TS = 'tikv.min_ts';
@@ -204,14 +198,6 @@ function garbageIn(properties: ReadonlyMap<string, Uint8Array>, safePoint: bigin
   return Math.floor((found.versions - found.rows + found.deletes) * shareAtOrBelow(found, safePoint));
 }
 
-/** Estimates how many keys in an SST file have a version at or below the safe point. */
-function settledKeysIn(properties: ReadonlyMap<string, Uint8Array>, safePoint: bigint): number {
-  const found = readMvccProperties(properties);
-  if (found === undefined) return 0;
-  // Rollback and lock records do not hide older versions.
-  return Math.floor(Math.min(found.rows, found.puts + found.deletes) * shareAtOrBelow(found, safePoint));
-}
-
 /** Assumes that the versions are evenly distributed over time. */
 function shareAtOrBelow({ minTs, maxTs }: MvccProperties, safePoint: bigint): number {
   if (safePoint < minTs) return 0;
@@ -234,15 +220,12 @@ export const policy: PolicyModule = {
         return job.cf === CF.write ? new MvccFilter(job, settings) : new RawFilter(job, settings, nowSeconds);
       },
       collectors(cf, isFiltered) {
-        if (hasTtl(cf)) return [new TtlCollector()];
         return hasVersions(cf) ? [new MvccCollector(settings, isFiltered, cf === CF.default)] : [];
       },
-      garbage(cf, properties) {
-        if (hasTtl(cf)) return ttlGarbageIn(properties, nowSeconds);
+      obsoleteVersions(cf, properties) {
         return hasVersions(cf) && collects ? garbageIn(properties, safePointOfFile(properties, settings)) : 0;
       },
-      settledKeys: (cf, properties) =>
-        hasVersions(cf) && collects ? settledKeysIn(properties, safePointOfFile(properties, settings)) : 0,
+      judge: () => new MvccJudge(settings),
     };
   },
   mayDelete: (compacted, target) => compacted === CF.write && target === CF.default,

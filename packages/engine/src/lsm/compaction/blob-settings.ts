@@ -19,13 +19,30 @@ const GC_BATCH_BYTES = 64 * 1024 * 1024;
  */
 const BLOB_FAMILY: ColumnFamily = 0;
 
-function victimsOf(version: Version, { blobs }: ResolvedOptions): Set<number> {
+function victimsOf(version: Version, { blobs }: ResolvedOptions, ratio = blobs.discardableRatio): Set<number> {
   const victims = new Set<number>();
   if (blobs.mode !== 'normal') return victims;
   for (const [number, { file, liveBytes }] of version.blobs) {
     // Rewriting a file without garbage would only reproduce it.
     const garbage = file.recordBytes - liveBytes;
-    if (garbage > 0 && garbage >= file.recordBytes * blobs.discardableRatio) victims.add(number);
+    if (garbage > 0 && garbage >= file.recordBytes * ratio) victims.add(number);
+  }
+  return victims;
+}
+
+/**
+ * Returns the next blob files to rewrite in an idle engine that has too much garbage. The default `discardableRatio` alone
+ * would let them take twice their live size. A higher one shows that the owner prefers fewer writes to less space.
+ */
+export function idleVictimsOf(version: Version, options: ResolvedOptions): Set<number> {
+  const { blobs, garbage, freeBytesMin } = options;
+  const victims = new Set<number>();
+  if (blobs.disableGc || blobs.discardableRatio > 0.5 || freeBytesMin > 0) return victims;
+  let liveBytes = 0;
+  for (const number of victimsOf(version, options, garbage.redundantPercent / 200)) {
+    victims.add(number);
+    liveBytes += version.blobs.get(number)?.liveBytes ?? 0;
+    if (liveBytes >= blobs.fileBytes) break;
   }
   return victims;
 }

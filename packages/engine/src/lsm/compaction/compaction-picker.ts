@@ -75,8 +75,8 @@ function newestTier(newestFirst: readonly TableFile[]): readonly TableFile[] {
 }
 
 /**
- * The maximum size of the upper levels of an idle column family, as a fraction of its deepest level. They may hold
- * newer versions of the same keys, so this bounds the space amplification.
+ * The maximum size of the upper levels of an idle column family, as a fraction of its deepest level. They are not
+ * compressed, and each of them costs a read a lookup.
  */
 const IDLE_UPPER_SHARE = 0.2;
 

@@ -20,8 +20,9 @@ import {
   pickIdleCompaction,
 } from './compaction-picker.ts';
 import { coveredTables, hasRangeDeletions } from './covered-ssts.ts';
+import { DeadEntries } from './dead-entries.ts';
 import { OutOfSpaceCompactions } from './disk-space.ts';
-import { Garbage } from './garbage.ts';
+import { GarbageReclaimer } from './garbage-reclaimer.ts';
 import { groupsWithin, runBytes } from './input-memory.ts';
 import type { LevelLock } from './level-lock.ts';
 import { compactionTask, type Merged, type MergeRunner } from './merge-runner.ts';
@@ -38,6 +39,10 @@ export interface CompactorOwner {
   install(makeEdit: (current: Version) => VersionEdit | undefined): Promise<void>;
   /** Resolves when the deletions issued by compaction filters so far are durable. */
   syncFiltered(): Promise<void>;
+  /** Resolves when those deletions are in SST files. */
+  flushFiltered(): Promise<void>;
+  /** Returns the total size of the batches that the engine's owner has written. */
+  writtenBytes(): number;
   /** Called when no compaction is due. */
   idle(): void;
   failed(error: unknown): void;
@@ -53,11 +58,21 @@ export class Compactor {
   /** Set if two garbage checks saw the same flushed sequence number. The engine counts as idle until the next flush. */
   #idleSequence: number | undefined;
   readonly #outOfSpace = new OutOfSpaceCompactions();
-  readonly garbage: Garbage;
+  readonly #deadEntries: DeadEntries;
+  readonly reclaimer: GarbageReclaimer;
 
   constructor(owner: CompactorOwner) {
     this.#owner = owner;
-    this.garbage = new Garbage(owner.context.options);
+    this.#deadEntries = new DeadEntries(owner.context.options);
+    const { statistics } = owner.runner;
+    this.reclaimer = new GarbageReclaimer({
+      ...owner,
+      removedEntries: () => statistics.entriesDropped + statistics.entriesFiltered,
+      catchUp: () => owner.lock.hold(async () => {}).then(owner.flushFiltered),
+      compact: (pick) =>
+        owner.lock.hold(() => this.#compactGarbage(pick(owner.current()))).finally(() => this.schedule()),
+      replaceBlobFiles: (numbers) => this.replaceFiles(numbers, 'blobs'),
+    });
   }
 
   /** Starts automatic compactions when one is due. */
@@ -87,20 +102,31 @@ export class Compactor {
     );
   }
 
-  /** Estimates the garbage in all SST files and starts any compactions that this makes due. */
+  /** Checks the SST files for garbage, and starts the compactions that are worthwhile. */
   async collectGarbage(): Promise<void> {
     const flushed = this.#owner.flushedSequence();
     if (flushed === this.#checkedSequence) this.#idleSequence = flushed;
     this.#checkedSequence = flushed;
-    await this.#findGarbage();
+    await this.#countDeadEntries();
     // The filter may drop more by now, so a compaction that ran out of space may fit.
     this.#outOfSpace.clear();
     this.schedule();
+    if (this.#owner.context.options.automaticCompaction) this.reclaimer.start(this.#idleSequence === flushed);
   }
 
-  async #findGarbage(only?: readonly TableFile[]): Promise<void> {
+  async #compactGarbage(compaction: Compaction | undefined): Promise<readonly TableFile[] | undefined> {
+    if (compaction === undefined || this.#outOfSpace.rulesOut(compaction)) return undefined;
+    return await this.#compactDue(compaction, 'garbage').catch((error) => {
+      // Other compactions may still fit, and make space for this one.
+      if (!isNoSpace(error)) throw error;
+      this.#owner.failed(error);
+      return undefined;
+    });
+  }
+
+  async #countDeadEntries(only?: readonly TableFile[]): Promise<void> {
     const version = this.#owner.current().retain();
-    await this.garbage.look(version, only).finally(() => version.release());
+    await this.#deadEntries.look(version, only).finally(() => version.release());
   }
 
   /** Compacts `[start, end)` level by level down to the deepest level that overlaps it, which is also rewritten. */
@@ -186,15 +212,18 @@ export class Compactor {
     for (const { compaction, reason } of this.#due()) {
       isDue = true;
       if (this.#outOfSpace.rulesOut(compaction)) continue;
-      await this.#compactDue(compaction, reason);
+      const outputs = await this.#compactDue(compaction, reason);
+      if (reason === 'garbage') {
+        this.#deadEntries.compacted(compaction, outputs);
+        await this.#countDeadEntries(outputs);
+      }
       return true;
     }
     return !isDue;
   }
 
-  async #compactDue(compaction: Compaction, reason: CompactionReason): Promise<void> {
+  async #compactDue(compaction: Compaction, reason: CompactionReason): Promise<readonly TableFile[]> {
     const { statistics } = this.#owner.runner;
-    const [version, oldestSnapshot] = [this.#owner.current(), this.#owner.snapshots()[0]];
     let outputs: readonly TableFile[];
     try {
       outputs = await this.#compact(compaction, reason);
@@ -204,14 +233,11 @@ export class Compactor {
       throw error;
     }
     if (reason === 'blobs') statistics.blobGcs++;
-    if (reason !== 'garbage') return;
-    this.garbage.compacted(compaction, outputs, version, oldestSnapshot);
-    // The outputs may shadow more versions in deeper levels.
-    await this.#findGarbage(outputs);
+    return outputs;
   }
 
   /**
-   * Yields due compactions by priority: oversized levels, SST files with garbage, blob garbage collection, which
+   * Yields due compactions by priority: oversized levels, SST files with dead entries, blob garbage collection, which
    * rewrites SST files within their level, and the upper levels of an idle engine.
    */
   *#due(): Generator<{ readonly compaction: Compaction; readonly reason: CompactionReason }, void> {
@@ -220,7 +246,7 @@ export class Compactor {
     const forSize = pickCompaction(version, options);
     if (forSize !== undefined) yield { compaction: forSize, reason: 'size' };
     const isIdle = this.#idleSequence === this.#owner.flushedSequence();
-    const forGarbage = this.garbage.pick(version, this.#owner.snapshots()[0], isIdle);
+    const forGarbage = this.#deadEntries.pick(version, this.#owner.snapshots()[0], isIdle);
     if (forGarbage !== undefined) yield { compaction: forGarbage, reason: 'garbage' };
     const blobs = pickBlobGc(version, options);
     if (blobs !== undefined) {

@@ -205,7 +205,7 @@ function whole(file: TableFile): SizeSample {
 }
 
 /** Returns the samples of a file, the last of which covers all of it. */
-export function allSamples(file: TableFile): readonly SizeSample[] {
+function allSamples(file: TableFile): readonly SizeSample[] {
   const last = whole(file);
   return last === file.samples.at(-1) ? file.samples : [...file.samples, last];
 }

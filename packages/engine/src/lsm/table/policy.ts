@@ -45,12 +45,38 @@ export interface MergePolicy {
   filter?(job: FilterJob): CompactionFilter | undefined;
   /** Creates the collectors for one SST file. `isFiltered` indicates whether its entries passed through the filter. */
   collectors?(cf: ColumnFamily, isFiltered: boolean): readonly TableCollector[];
-  /** Estimates from an SST file's properties how many of its entries the filter would remove now. */
-  garbage?(cf: ColumnFamily, properties: ReadonlyMap<string, Uint8Array>): number;
-  /**
-   * Estimates how many keys of an SST file make all of their older versions removable. For versioned column families.
-   */
-  settledKeys?(cf: ColumnFamily, properties: ReadonlyMap<string, Uint8Array>): number;
+  /** Estimates from an SST file's properties how many of its entries are obsolete versions, which scans must skip. */
+  obsoleteVersions?(cf: ColumnFamily, properties: ReadonlyMap<string, Uint8Array>): number;
+  /** Creates the judge of the sampled entries of one SST file. It runs on the main thread. */
+  judge?(): GarbageJudge;
+}
+
+/**
+ * The compaction that frees an entry:
+ * - `rewrite`: one of its file alone.
+ * - `merge`: one of its file together with all files that overlap it.
+ * - `referrer`: one of the same keys in the column family whose filter deletes it (see {@link PolicyModule.mayDelete}).
+ */
+export type Remedy = 'rewrite' | 'merge' | 'referrer';
+
+export interface StoredVersion {
+  readonly key: Uint8Array;
+  /** Undefined if the value is in a blob file. */
+  readonly value: Uint8Array | undefined;
+}
+
+export interface SampledEntry extends StoredVersion {
+  readonly cf: ColumnFamily;
+  /** Yields the first few entries of SST files, from `key` on, that differ from it only in their version suffix. */
+  versionsFrom(cf: ColumnFamily, key: Uint8Array): AsyncIterable<StoredVersion & { readonly isInSameFile: boolean }>;
+}
+
+/** Predicts the decisions of the compaction filter. A wrong prediction costs space or a compaction, but never data. */
+export interface GarbageJudge {
+  /** Returns undefined if the entry is live. */
+  remedyFor(entry: SampledEntry): Promise<Remedy | undefined>;
+  /** Whether all verdicts so far are still valid under the owner's current settings. */
+  holdsUnder(settings: unknown): boolean;
 }
 
 /** The module whose `import.meta.url` is `module` must export this under the name `policy`. */

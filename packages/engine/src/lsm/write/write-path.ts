@@ -30,8 +30,9 @@ export class WritePath {
   sequence: number;
   readonly #parts: WritePathParts;
   readonly #olderKeys: OlderKeyLookup;
-  /** The sequence number of the last filter deletion that may still be in the active memtable, or 0. */
+  /** The sequence number of the last filter deletion, or 0. */
   #filteredSequence = 0;
+  #writtenBytes = 0;
 
   constructor(sequence: number, parts: WritePathParts) {
     this.sequence = sequence;
@@ -39,7 +40,17 @@ export class WritePath {
     this.#olderKeys = new OlderKeyLookup(parts.view, parts.flusher);
   }
 
+  /** The total size of the owner's batches. */
+  get writtenBytes(): number {
+    return this.#writtenBytes;
+  }
+
+  get filteredSequence(): number {
+    return this.#filteredSequence;
+  }
+
   write(batch: WriteBatch): number {
+    this.#writtenBytes += batch.sizeBytes;
     return this.#write(batch, false);
   }
 
@@ -56,9 +67,8 @@ export class WritePath {
   flushFiltered(): void {
     const { view, flusher } = this.#parts;
     const filtered = this.#filteredSequence;
-    const { firstSequence, lastSequence } = view.memtables[0] as Memtable;
-    this.#filteredSequence = 0;
-    if (filtered === 0 || filtered < firstSequence || filtered > lastSequence) return;
+    const { empty, firstSequence, lastSequence } = view.memtables[0] as Memtable;
+    if (empty || filtered < firstSequence || filtered > lastSequence) return;
     view.rotate();
     flusher.inBackground();
   }
