@@ -341,6 +341,8 @@ export interface KvEngine {
    * except those covered by a newer range deletion. An absent bound is unbounded.
    */
   approximateStats(cf: ColumnFamily, start?: Uint8Array, end?: Uint8Array): RangeStats;
+  /** Like {@link approximateStats}, but reads enough data to get `rawBytes` and `keys` right to within a quarter. */
+  measureRange?(cf: ColumnFamily, start: Uint8Array, end: Uint8Array): Promise<RangeStats>;
   /**
    * Returns keys that split `[start, end)` into parts of about `pieceBytes` before compression. It uses only SST file
    * metadata and ignores unflushed writes, so the result may be empty.

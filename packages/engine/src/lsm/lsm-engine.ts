@@ -11,7 +11,7 @@
  * disk failure the state is unchanged: writes stay in memory, and the next trigger retries.
  */
 import { assert, ignoreFault, latin1 } from '@tessera/base';
-import { makeDurableDirectory } from '@tessera/env';
+import { makeDurableDirectory, pauseBetweenSteps } from '@tessera/env';
 import {
   type BlockMiss,
   type ColumnFamily,
@@ -43,6 +43,7 @@ import { LiveView } from './read/live-view.ts';
 import { Loads } from './read/loads.ts';
 import type { LsmSnapshot } from './read/lsm-snapshot.ts';
 import { NearRowLookup } from './read/near-row.ts';
+import { measureRange } from './read/range-measure.ts';
 import { SnapshotList } from './read/snapshot-list.ts';
 import { TombstoneScanner } from './read/tombstone-scanner.ts';
 import { TransientFilters } from './read/transient-filter.ts';
@@ -267,6 +268,13 @@ export class LsmEngine implements KvEngine {
   approximateStats(cf: ColumnFamily, start?: Uint8Array, end?: Uint8Array): RangeStats {
     this.health.check();
     return rangeStatsOf(this.#view.current, cf, start, end);
+  }
+
+  async measureRange(cf: ColumnFamily, start: Uint8Array, end: Uint8Array): Promise<RangeStats> {
+    using _keepsView = this.snapshot();
+    const pause = (): Promise<void> => pauseBetweenSteps(this.options.tasks).then(() => this.health.check());
+    const stats = measureRange(this.#view.current, cf, start, end, pause);
+    return await this.#loads.during(stats).catch((error) => this.health.rethrow(error));
   }
 
   approximateSplitKeys(cf: ColumnFamily, pieceBytes: number, start?: Uint8Array, end?: Uint8Array): Uint8Array[] {

@@ -7,9 +7,9 @@
  * is scanned in pages that yield to the event loop.
  */
 
-import { compareBytes, copyBytes, type KeyRange } from '@tessera/base';
+import { compareBytes, copyBytes, ignoreFault, type KeyRange } from '@tessera/base';
 import { DATA_PREFIX, dataEndKey, dataKey, findEncodedEnd, TIMESTAMP_BYTES } from '@tessera/codec';
-import { CF, type ColumnFamily, type EngineSnapshot, isCorruption, runRead } from '@tessera/engine';
+import { CF, type ColumnFamily, type EngineSnapshot, isCorruption, type RangeStats, runRead } from '@tessera/engine';
 import { pauseBetweenSteps } from '@tessera/env';
 import type { Region } from '@tessera/proto/metapb';
 import { AdminCmdType, AdminRequest, BatchSplitRequest, SplitRequest } from '@tessera/proto/raft_cmdpb';
@@ -27,6 +27,7 @@ export class SplitCheck {
   #ticks = 0;
   /** The regions to check. */
   readonly #queue = new Set<number>();
+  readonly #unmeasured = new Set<Peer>();
   #running = false;
 
   constructor(store: StoreCore) {
@@ -42,15 +43,45 @@ export class SplitCheck {
     this.#run();
   }
 
-  /** Refreshes the peer's size estimate. */
+  /** Refreshes the peer's size in the background. A peer that has none gets a rough estimate at once. */
   measure(peer: Peer): void {
-    const { stats } = peer;
+    const { engine, env } = this.#store;
+    if (peer.stats.sizeBytes === undefined || engine.measureRange === undefined) this.#record(peer, []);
+    peer.stats.measuredMs = env.clock.monotonicMs();
+    if (engine.measureRange === undefined) return;
+    const isMeasuring = this.#unmeasured.size > 0;
+    this.#unmeasured.add(peer);
+    if (!isMeasuring) this.#measureQueued().catch((error) => this.#store.fail(error));
+  }
+
+  async #measureQueued(): Promise<void> {
+    for (const peer of this.#unmeasured) {
+      await pauseBetweenSteps(this.#store.env.tasks);
+      await this.#measureAccurately(peer);
+      this.#unmeasured.delete(peer);
+    }
+  }
+
+  async #measureAccurately(peer: Peer): Promise<void> {
+    const { region } = peer;
+    const [start, end] = [dataKey(region.startKey), dataEndKey(region.endKey)];
+    const measured: (RangeStats | undefined)[] = [];
+    // The engine reports a corrupt file, and the rough estimate needs no file.
+    for (const cf of DATA_FAMILIES)
+      measured[cf] = await this.#store.engine.measureRange?.(cf, start, end).catch(ignoreFault);
+    if (this.#store.stopped || peer.destroyed) return;
+    if (peer.region === region) this.#record(peer, measured);
+    else await this.#measureAccurately(peer);
+  }
+
+  /** `measured` is indexed by column family. What it lacks is estimated. */
+  #record({ stats, region }: Peer, measured: readonly (RangeStats | undefined)[]): void {
+    const { engine, env } = this.#store;
     stats.sizeBytes = 0;
-    stats.keys = 0;
-    stats.measuredMs = this.#store.env.clock.monotonicMs();
+    stats.measuredMs = env.clock.monotonicMs();
     for (const cf of DATA_FAMILIES) {
-      const part = this.#statsOf(peer.region, cf);
-      stats.sizeBytes += part.sizeBytes;
+      const part = measured[cf] ?? engine.approximateStats(cf, dataKey(region.startKey), dataEndKey(region.endKey));
+      stats.sizeBytes += part.rawBytes;
       // Like TiKV, count only commit records. RawKV data may consist of many small keys and is split by size alone.
       if (cf === CF.write) stats.keys = part.keys;
     }
@@ -119,7 +150,8 @@ export class SplitCheck {
     const peer = this.#store.peers.get(regionId);
     if (this.#store.stopped || peer?.isLeader !== true || peer.installing || peer.merging) return false;
     peer.stats.bytesSinceCheck = 0;
-    this.measure(peer);
+    await this.#measureAccurately(peer);
+    if (this.#store.stopped || peer.destroyed) return false;
     const { sizeBytes = 0, keys: rows = 0 } = peer.stats;
     if (sizeBytes < config.regionMaxBytes && rows < config.regionMaxKeys) return false;
     const pieces = Math.max(Math.floor(sizeBytes / config.regionSplitBytes), Math.floor(rows / config.regionSplitKeys));

@@ -17,6 +17,7 @@ import {
   type BlobReference,
   decodeBlobIndex,
   encodeBlobIndex,
+  indexedValueBytes,
 } from '../table/blob-format.ts';
 import type { SstWriter } from '../table/merge-output.ts';
 import type { Compression } from '../table/sealed-block.ts';
@@ -45,6 +46,8 @@ export interface OutputBlob extends BlobSummary {
 interface BlobSource {
   /** The result is borrowed until the next call. */
   blobValue(reference: BlobReference): Uint8Array;
+  /** Returns the approximate size of a value, without reading it. */
+  blobValueBytes(reference: BlobReference): number;
 }
 
 export class BlobOutput {
@@ -53,8 +56,6 @@ export class BlobOutput {
   readonly #writer: SstWriter;
   readonly #source: BlobSource;
   readonly #relocate: ReadonlySet<number>;
-  /** The ratio of the values to the records of each blob file that an input refers to. */
-  readonly #ratios: ReadonlyMap<number, number>;
   /** Finished files. */
   readonly files: OutputBlob[] = [];
   /** The number and size of the values that came from another blob file. */
@@ -82,7 +83,6 @@ export class BlobOutput {
     this.#writer = writer;
     this.#source = source;
     this.#relocate = new Set(rule.relocate);
-    this.#ratios = new Map(rule.files.map((file) => [file.number, file.valueBytes / file.recordBytes]));
   }
 
   /** Buffered bytes that `advance` has not written yet. */
@@ -103,7 +103,9 @@ export class BlobOutput {
     if (kind !== KIND_BLOB) return;
     const reference = decodeBlobIndex(valueBytes, valueStart, valueEnd, 'a blob index');
     if (!this.#rule.inline && !this.#relocate.has(reference.number)) {
-      this.referredBytes = Math.round(reference.size * (this.#ratios.get(reference.number) ?? 1));
+      const indexed = indexedValueBytes(valueBytes, valueEnd, reference);
+      this.referredBytes = indexed ?? this.#source.blobValueBytes(reference);
+      if (indexed === undefined) this.#refer(reference);
       return;
     }
     const value = this.#source.blobValue(reference);
@@ -138,8 +140,12 @@ export class BlobOutput {
     );
     this.#entries++;
     this.#valueBytes += this.referredBytes = valueEnd - valueStart;
+    this.#refer({ number: this.#number, offset, size });
+  }
+
+  #refer(reference: BlobReference): void {
     this.#index.length = 0;
-    encodeBlobIndex(this.#index, { number: this.#number, offset, size });
+    encodeBlobIndex(this.#index, reference, this.referredBytes);
     this.kind = KIND_BLOB;
     this.valueBytes = this.#index.bytes;
     this.valueStart = 0;

@@ -8,7 +8,7 @@ import type { BlobFile } from '../blob/blob-file.ts';
 import type { BlobOutput } from '../blob/blob-output.ts';
 import { corruption } from '../common/coding.ts';
 import { syncFile, tableName } from '../common/files.ts';
-import { type BlobReference, readBlobRecord } from '../table/blob-format.ts';
+import { BLOB_RECORD_BYTES, type BlobReference, readBlobRecord, recordedValueBytes } from '../table/blob-format.ts';
 import type { OutputTable, SstWriter } from '../table/merge-output.ts';
 import type { BlockSource, DataBlock, MissingBlocks, Table, TableMeta } from '../table/table.ts';
 import type { MergeJob } from './merge-job.ts';
@@ -29,9 +29,9 @@ const BLOB_CHUNKS_BYTES = 16 * READ_CHUNK_BYTES;
 
 /** Thrown when a job's next input is not loaded. It is like BlockMiss, but has no snapshot. */
 class InputMiss {
-  readonly missing: MissingBlocks | BlobReference;
+  readonly missing: MissingBlocks | BlobReference | { readonly headerOf: BlobReference };
 
-  constructor(missing: MissingBlocks | BlobReference) {
+  constructor(missing: InputMiss['missing']) {
     this.missing = missing;
   }
 }
@@ -58,6 +58,8 @@ export class JobSource implements BlockSource {
   readonly #blobRuns = new Map<number, { readonly offset: number; readonly bytes: Uint8Array }>();
   /** The blob file whose chunk is in the buffer for large values. */
   #largeBlobRun: number | undefined;
+  /** The last record whose header was read. */
+  #header: (BlobReference & { readonly valueBytes: number }) | undefined;
 
   constructor(blockBytes: number, blobs: ReadonlyMap<number, BlobFile> = new Map()) {
     this.#runBlocks = Math.max(1, Math.floor(READ_CHUNK_BYTES / blockBytes));
@@ -83,6 +85,20 @@ export class JobSource implements BlockSource {
     return readBlobRecord(run.bytes, offset - run.offset, size, this.#blob(number), offset).value;
   }
 
+  blobValueBytes(reference: BlobReference): number {
+    const { number, offset, size } = reference;
+    const { valueBytes, recordBytes } = this.#blob(number);
+    if (valueBytes <= recordBytes) return size;
+    if (this.#header?.number !== number || this.#header.offset !== offset) throw new InputMiss({ headerOf: reference });
+    return this.#header.valueBytes;
+  }
+
+  /** The size only serves estimates, so an unreadable record does not fail the merge. */
+  async #loadHeader(reference: BlobReference): Promise<void> {
+    const header = await this.#blob(reference.number).read(reference.offset, BLOB_RECORD_BYTES).catch(ignoreFault);
+    this.#header = { ...reference, valueBytes: (header && recordedValueBytes(header, reference)) ?? reference.size };
+  }
+
   meta(table: Table): TableMeta {
     const meta = table.meta ?? this.#metas.get(table);
     if (meta === undefined) throw new InputMiss({ table, first: -1, last: -1 });
@@ -103,6 +119,10 @@ export class JobSource implements BlockSource {
         return step();
       } catch (thrown) {
         if (!(thrown instanceof InputMiss)) throw thrown;
+        if ('headerOf' in thrown.missing) {
+          await this.#loadHeader(thrown.missing.headerOf);
+          continue;
+        }
         if ('offset' in thrown.missing) {
           await this.#loadBlobs(thrown.missing);
           continue;

@@ -7,7 +7,7 @@
  * the tree if its tombstone would hide nothing. Range deletions are rare and are stored outside the arena as
  * {@link RangeTombstones}.
  */
-import { assert, copyPart, copyRange, LONG_COPY_BYTES, latin1, viewOf } from '@tessera/base';
+import { assert, compareBytes, copyPart, copyRange, LONG_COPY_BYTES, latin1, viewOf } from '@tessera/base';
 import { COLUMN_FAMILIES, type ColumnFamily } from '../../kv-engine.ts';
 import { BATCH_DELETE, BATCH_DELETE_RANGE, BATCH_PUT, BatchCursor } from '../../write-batch.ts';
 import { compareRanges, KIND_DELETE, KIND_PUT } from '../common/coding.ts';
@@ -225,6 +225,7 @@ export class Memtable {
     cf: ColumnFamily,
     start: Uint8Array | undefined,
     end: Uint8Array | undefined,
+    samplesMin = SAMPLE,
   ): { sizeBytes: number; keys: number } {
     const found = { sizeBytes: 0, keys: 0 };
     const total = (this.#keys[cf] as number) - (cf === this.#transientFamily ? this.#removedKeys : 0);
@@ -233,13 +234,24 @@ export class Memtable {
       return found;
     }
     const { words } = this;
-    this.tree.sample(cf, total, SAMPLE, start, end, (entry, keys) => {
+    this.tree.sample(cf, total, samplesMin, start, end, (entry, keys) => {
       const newest = words[headerOf(entry) + NEWEST] as number;
       const valueBytes = words[headerOf(newest) + VALUE_LENGTH] as number;
       found.keys += keys;
       found.sizeBytes += (keyEndOf(words, entry) - entry + valueBytes) * keys;
     });
     return found;
+  }
+
+  /** Returns keys that divide the range into parts of very roughly `partKeys` keys. */
+  dividingKeys(cf: ColumnFamily, start: Uint8Array, end: Uint8Array, partKeys: number): Uint8Array[] {
+    const total = this.#keys[cf] as number;
+    const keys: Uint8Array[] = [];
+    if (total <= partKeys || compareBytes(start, end) >= 0) return keys;
+    this.tree.sample(cf, total, Math.ceil(total / partKeys), start, end, (entry) => {
+      keys.push(new Uint8Array(this.buffer, entry, keyEndOf(this.words, entry) - entry).slice());
+    });
+    return keys.filter((key) => compareBytes(key, start) > 0 && compareBytes(key, end) < 0);
   }
 
   #insert(cursor: BatchCursor, sequence: number, seenSequence: number, olderKeys: OlderKeys): void {

@@ -14,7 +14,15 @@ import { endsBefore, LEVELS, overlaps, type TableFile, type Version } from '../v
 import type { View } from './view.ts';
 
 /** A part of a memtable or of an SST file, before compression. */
-type Part = Omit<RangeStats, 'rawBytes'>;
+export type Part = Omit<RangeStats, 'rawBytes'>;
+
+/** Measures the part of a file or memtable that is in `[start, end)`. */
+export type Measure = (source: TableFile | Memtable, cf: ColumnFamily, start: string, end: string | undefined) => Part;
+
+export const fromSamples: Measure = (source, cf, start, end) =>
+  'table' in source
+    ? partOf(source, start, end)
+    : source.stats(cf, fromLatin1(start), end === undefined ? end : fromLatin1(end));
 
 export function signalsOf(view: View, options: ResolvedOptions): EngineSignals {
   const { memtables, version } = view;
@@ -65,6 +73,7 @@ export function rangeStatsOf(
   cf: ColumnFamily,
   startKey: Uint8Array | undefined,
   endKey: Uint8Array | undefined,
+  measure = fromSamples,
 ): RangeStats {
   const start = startKey === undefined ? '' : latin1(startKey);
   const end = endKey === undefined ? undefined : latin1(endKey);
@@ -72,8 +81,8 @@ export function rangeStatsOf(
   let [sizeBytes, rawBytes, keys] = [0, 0, 0];
   for (let level = 0; level < LEVELS; level++) {
     for (const file of version.overlapping(cf, level, start, end)) {
-      const part = partOf(file, start, end);
-      const dead = deadPart(deletions, file.largestSequence, start, end, (from, to) => partOf(file, from, to));
+      const part = measure(file, cf, start, end);
+      const dead = deadPart(deletions, file.largestSequence, start, end, (from, to) => measure(file, cf, from, to));
       const liveBytes = Math.max(0, part.sizeBytes - dead.sizeBytes);
       sizeBytes += (liveBytes / Math.max(1, whole(file).sizeBytes)) * dataBytesOf(file);
       rawBytes += liveBytes;
@@ -81,10 +90,8 @@ export function rangeStatsOf(
     }
   }
   for (const memtable of memtables) {
-    const part = memtable.stats(cf, startKey, endKey);
-    const dead = deadPart(deletions, memtable.lastSequence, start, end, (from, to) =>
-      memtable.stats(cf, fromLatin1(from), fromLatin1(to)),
-    );
+    const part = measure(memtable, cf, start, end);
+    const dead = deadPart(deletions, memtable.lastSequence, start, end, (from, to) => measure(memtable, cf, from, to));
     const liveBytes = Math.max(0, part.sizeBytes - dead.sizeBytes);
     sizeBytes += liveBytes;
     rawBytes += liveBytes;
@@ -205,7 +212,7 @@ function whole(file: TableFile): SizeSample {
 }
 
 /** Returns the samples of a file, the last of which covers all of it. */
-function allSamples(file: TableFile): readonly SizeSample[] {
+export function allSamples(file: TableFile): readonly SizeSample[] {
   const last = whole(file);
   return last === file.samples.at(-1) ? file.samples : [...file.samples, last];
 }

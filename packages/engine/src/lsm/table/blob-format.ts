@@ -9,12 +9,14 @@
  *    place  = "\xffTSRPLC\xfe", hash of the file number and the record's offset (u32)
  *    footer = record count (u64), total record bytes (u64), total value bytes (u64), crc32 of these 24 bytes (u32),
  *             "TSRBLOBE"
- *    index  = 1, file number, record offset, record size (varints), compression (1 byte)
+ *    index  = 1, file number, record offset, record size (varints), ratio (1 byte)
+ *    ratio  = 128 + 8 * log2(value size / record size), rounded; or 0 if it is unknown
  *
  * The place reveals a misdirected write. It counts as part of the key, which reads ignore, so releases before
  * `SINCE.blobPlaces` can read these records. Their own records have no place.
  *
  * Records are in key order. A blob index uses RocksDB's encoding and entry kind (17), so that sst_dump can list it.
+ * The ratio takes the place of RocksDB's compression type, which releases before `SINCE.blobRatios` set to 0 and ignore.
  */
 import { crc32 } from '@tessera/base';
 import type { ColumnFamily } from '../../kv-engine.ts';
@@ -24,7 +26,7 @@ import { compressZstd, KEPT_STREAM_BYTES_MAX, unpackZstd } from './zstd.ts';
 
 export const BLOB_HEADER_BYTES = 28;
 export const BLOB_FOOTER_BYTES = 36;
-const BLOB_RECORD_BYTES = 17;
+export const BLOB_RECORD_BYTES = 17;
 const VERSION = 1;
 const MAGIC = [0x54, 0x53, 0x52, 0x42, 0x4c, 0x4f, 0x42, 0x31] as const;
 const END_MAGIC = [0x54, 0x53, 0x52, 0x42, 0x4c, 0x4f, 0x42, 0x45] as const;
@@ -39,6 +41,10 @@ const SAMPLE_BYTES = 16 * 1024;
 const INDEX_TYPE = 1;
 const COMPRESSION_NONE = 0;
 const COMPRESSION_ZSTD = 7;
+const RATIO_ONE = 128;
+const RATIO_MAX = 254;
+/** Steps per doubling, which gives a value's size to within 5%. */
+const RATIO_STEPS = 8;
 
 export interface BlobReference {
   readonly number: number;
@@ -47,12 +53,23 @@ export interface BlobReference {
   readonly size: number;
 }
 
-export function encodeBlobIndex(out: ByteWriter, { number, offset, size }: BlobReference): void {
+export function encodeBlobIndex(out: ByteWriter, { number, offset, size }: BlobReference, valueBytes = size): void {
   out.u8(INDEX_TYPE);
   out.varint(number);
   out.varint(offset);
   out.varint(size);
-  out.u8(COMPRESSION_NONE);
+  out.u8(Math.min(RATIO_MAX, RATIO_ONE + Math.round(RATIO_STEPS * Math.log2(Math.max(1, valueBytes / size)))));
+}
+
+/** Returns the approximate size of the value of the blob index that ends at `end`, if the index records it. */
+export function indexedValueBytes(bytes: Uint8Array, end: number, { size }: BlobReference): number | undefined {
+  const ratio = bytes[end - 1] as number;
+  return ratio < RATIO_ONE ? undefined : Math.round(size * 2 ** ((ratio - RATIO_ONE) / RATIO_STEPS));
+}
+
+/** Returns the unverified value size in the header of a record, or undefined if the record is not of this size. */
+export function recordedValueBytes(header: Uint8Array, { size }: BlobReference): number | undefined {
+  return blobRecordLength(header, 0) === size ? readU32(header, 12) : undefined;
 }
 
 /** HOT. Decodes `bytes[start, end)` in place, because creating a view would cost more than decoding. */
