@@ -123,4 +123,8 @@ export const SINCE = {
   pdGenerations: '0.7.0',
   /** The size samples of SST files count bytes before compression. */
   rawSizeSamples: '0.7.0',
+  /** Stores and PD members report how much of their data is not encrypted with the current data key. */
+  encryptionStatus: '0.8.0',
+  /** A blob index records the compression ratio of its value. */
+  blobRatios: '0.8.0',
 } as const;
