@@ -110,7 +110,7 @@ class Subject {
 
   get sizeBytes(): number {
     const { version } = this.engine;
-    return [...version.files(), ...version.blobs.values().map(({ file }) => file)].reduce(
+    return [...version.files(), ...Array.from(version.blobs.values(), ({ file }) => file)].reduce(
       (sum, file) => sum + file.sizeBytes,
       0,
     );
@@ -131,7 +131,7 @@ class Subject {
   }
 }
 
-for (let seed = 1; seed <= Number(env.TESSERA_SPACE_SEEDS ?? 16); seed++) {
+for (let seed = 1; seed <= Number(env['TESSERA_SPACE_SEEDS'] ?? 16); seed++) {
   const load = LOADS[seed % LOADS.length] as Load;
   test(`gc: an idle engine shrinks to 1.5 times its compacted size, and then rests (${load}, seed ${seed})`, async () => {
     const [subject, random] = [new Subject(), new Prng(seed)];

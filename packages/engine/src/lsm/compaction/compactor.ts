@@ -150,7 +150,7 @@ export class Compactor {
       numbers.has(file.number) || file.blobs.some(({ number }) => numbers.has(number));
     const replaceOne = async (): Promise<boolean> => {
       const version = this.#owner.current();
-      const found = version.placedFiles().find(({ file }) => isAffected(file));
+      const found = [...version.placedFiles()].find(({ file }) => isAffected(file));
       if (found === undefined) return false;
       const { file, level } = found;
       await this.#rewrite({ ...compactionOf(version, file.cf, level, level, [file]), relocated: numbers }, reason);

@@ -215,8 +215,8 @@ export class GarbageReclaimer {
 
 /** Returns the size of all SST and blob files. */
 function diskBytesOf(version: Version): number {
-  const sstBytes = version.files().reduce((sum, file) => sum + file.sizeBytes, 0);
-  return version.blobs.values().reduce((sum, { file }) => sum + file.recordBytes, sstBytes);
+  const sstBytes = [...version.files()].reduce((sum, file) => sum + file.sizeBytes, 0);
+  return [...version.blobs.values()].reduce((sum, { file }) => sum + file.recordBytes, sstBytes);
 }
 
 function isPresent(version: Version, { file, level }: PlacedFile): boolean {

@@ -95,7 +95,7 @@ it('range estimates: compressed blob values count for their own keys, also after
 });
 
 it('range measures: sizes and key counts are right within a quarter, for drawn mixes of values', async () => {
-  for (let seed = 1; seed <= Number(env.TESSERA_SPACE_SEEDS ?? 6); seed++) {
+  for (let seed = 1; seed <= Number(env['TESSERA_SPACE_SEEDS'] ?? 6); seed++) {
     const random = new Prng(seed);
     const engine = await LsmEngine.open({
       directory: '/db',
