@@ -182,10 +182,10 @@ export function randomOps(random: Prng, count: number, maxValueBytes = 40): Op[]
 }
 
 /** Compares every kind of read on `snapshot` with `model`. It is repeatable, so cache misses are allowed. */
-export function compareReads(snapshot: EngineSnapshot, model: ModelEngine, seed: number): void {
+export function compareReads(snapshot: EngineSnapshot, model: ModelEngine, seed: number, drawKey = randomKey): void {
   const random = new Prng(seed);
   const cf = random.pick(COLUMN_FAMILIES);
-  const keys = Array.from({ length: 8 }, () => randomKey(random));
+  const keys = Array.from({ length: 8 }, () => drawKey(random));
   const family = model.families[cf] as Map<string, string>;
   const got = snapshot.multiGet(cf, keys.map(bytes));
   keys.forEach((key, i) => {
@@ -202,11 +202,11 @@ export function compareReads(snapshot: EngineSnapshot, model: ModelEngine, seed:
     const row = found && [latin1(found.key()), latin1(found.value())];
     assert.deepEqual(row, near, `nearest ${JSON.stringify(key)} in ${shared} bytes`);
   }
-  const lower = random.chance(0.5) ? randomKey(random) : undefined;
-  const upper = random.chance(0.5) ? randomKey(random) : undefined;
+  const lower = random.chance(0.5) ? drawKey(random) : undefined;
+  const upper = random.chance(0.5) ? drawKey(random) : undefined;
   const expected = model.rows(cf, lower, upper);
   assert.deepEqual(rows(snapshot, cf, lower, upper), expected, 'scan');
-  compareWalk(snapshot, cf, expected, lower, upper, random);
+  compareWalk(snapshot, cf, expected, lower, upper, random, drawKey);
 }
 
 /** Moves one iterator randomly and compares it with an index into `expected`. */
@@ -217,6 +217,7 @@ function compareWalk(
   lower: string | undefined,
   upper: string | undefined,
   random: Prng,
+  drawKey: (random: Prng) => string,
 ): void {
   using iterator = snapshot.iterator(cf, {
     lower: lower === undefined ? undefined : bytes(lower),
@@ -226,7 +227,7 @@ function compareWalk(
   let at = -1;
   let backward = false;
   for (let step = 0; step < 16; step++) {
-    const target = randomKey(random);
+    const target = drawKey(random);
     const move = random.int(0, at >= 0 ? 11 : 4);
     if (move < 8) backward = move === 1 || move === 3 || move > 5;
     if (move === 0) {
@@ -408,6 +409,37 @@ export function kvEngineContract(
           it.seekToFirst();
           assert.equal(at(), 'c');
         });
+      }),
+    );
+
+    it(
+      'bounds: keys of any length serve for lookups, seeks, ranges and deletions',
+      withEngine(async (engine) => {
+        const random = new Prng(1);
+        const model = new ModelEngine();
+        const keyOf = (lengths: readonly number[]) => (from: Prng) =>
+          from.pick(['\x00', 'm', '\xff']).repeat(from.pick(lengths)) + randomKey(from).slice(0, from.int(0, 3));
+        // Every engine stores keys of 1977 bytes.
+        const stored = keyOf([0, 1975]);
+        const bound = (from: Prng): string => stored(from) + keyOf([0, 0, 0, 1, 30, 9000, 70_000])(from);
+        for (let step = 0; step < 60; step++) {
+          const ops = COLUMN_FAMILIES.flatMap((cf): Op[] => [
+            ...Array.from({ length: 4 }, (): Op => ['put', cf, stored(random), `${step}`]),
+            random.chance(0.3)
+              ? ['deleteRange', cf, bound(random), bound(random)]
+              : ['delete', cf, bound(random).slice(0, 9000)],
+          ]);
+          engine.write(batchOf(...ops));
+          model.apply(ops);
+          if (step % 20 === 10) await engine.flush();
+          await read(engine, (snapshot) => compareReads(snapshot, model, step, bound));
+          const [start = '', end = ''] = [bound(random), bound(random)].sort();
+          assert.ok(engine.approximateStats(CF.default, bytes(start), bytes(end)).keys >= 0);
+          for (const key of engine
+            .approximateSplitKeys(CF.default, 2000, bytes(start), bytes(end))
+            .map((one) => latin1(one)))
+            assert.ok(start <= key && key < end);
+        }
       }),
     );
 

@@ -4,9 +4,9 @@
  * database, and each key has a one-byte column family prefix.
  *
  * Every write is a separate transaction. LMDB syncs transactions in order in the background, so a crash leaves a prefix
- * of the writes. Reads never throw a miss; data that is not in memory causes a blocking page fault. Keys are limited to
- * {@link LMDB_KEY_BYTES_MAX} bytes. LMDB accesses its files directly, which bypasses the disk port and encryption at
- * rest.
+ * of the writes. Reads never throw a miss; data that is not in memory causes a blocking page fault. Stored keys are
+ * limited to {@link LMDB_KEY_BYTES_MAX} bytes, but a key of any length can be a bound, or be looked up or deleted. LMDB
+ * accesses its files directly, which bypasses the disk port and encryption at rest.
  */
 import { assert, compareBytes, copyBytes, EMPTY_BYTES, equalBytes } from '@tessera/base';
 import type { Database, RootDatabase, Transaction } from 'lmdb';
@@ -34,24 +34,31 @@ const LMDB_KEY_BYTES_MAX = 1977;
 const META_FAMILY = 255;
 const SEQUENCE_KEY = Uint8Array.of(META_FAMILY, 0x73);
 
+export interface LmdbOptions {
+  readonly directory: string;
+  /** For tests only, because a power loss can then destroy the database. */
+  readonly noSync?: boolean;
+  /** Decides whether a put whose key is too long may be skipped. By default, such a put fails its batch. */
+  readonly isDispensable?: (cf: ColumnFamily, value: Uint8Array) => boolean;
+}
+
 export class LmdbEngine implements KvEngine {
+  readonly #options: LmdbOptions;
   readonly #db: Root;
   #sequence: number;
   #persisted: number;
   #closed = false;
   readonly #snapshots = new Set<LmdbSnapshot>();
 
-  private constructor(db: Root, sequence: number) {
+  private constructor(db: Root, sequence: number, options: LmdbOptions) {
+    this.#options = options;
     this.#db = db;
     this.#sequence = sequence;
     this.#persisted = sequence;
   }
 
-  /**
-   * Opens or creates the database in `directory`. Rejects if the optional package `lmdb` is not installed. `noSync` is
-   * for tests only, because a power loss can then destroy the database.
-   */
-  static async open(options: { readonly directory: string; readonly noSync?: boolean }): Promise<LmdbEngine> {
+  /** Opens or creates the database. Rejects if the optional package `lmdb` is not installed. */
+  static async open(options: LmdbOptions): Promise<LmdbEngine> {
     let lmdb: typeof import('lmdb');
     try {
       lmdb = await import('lmdb');
@@ -79,7 +86,7 @@ export class LmdbEngine implements KvEngine {
       throw new EngineError('KV:Engine:Io', `cannot open LMDB in ${options.directory}`, { cause });
     }
     const stored = db.get(SEQUENCE_KEY);
-    return new LmdbEngine(db, stored === undefined ? 0 : Number(Buffer.from(stored).readBigUInt64LE()));
+    return new LmdbEngine(db, stored === undefined ? 0 : Number(Buffer.from(stored).readBigUInt64LE()), options);
   }
 
   get sequence(): number {
@@ -99,7 +106,7 @@ export class LmdbEngine implements KvEngine {
     if (batch.count === 0) return this.#sequence;
     const sequence = this.#sequence + batch.count;
     const encoded = batch.encoded();
-    checkKeys(encoded);
+    checkKeys(encoded, this.#options);
     this.#db.transactionSync(() => {
       const cursor = new BatchCursor(encoded);
       while (cursor.next()) this.#apply(cursor);
@@ -113,14 +120,16 @@ export class LmdbEngine implements KvEngine {
 
   #apply(cursor: BatchCursor): void {
     const { cf } = cursor;
-    const key = prefixed(cf, cursor.bytes.subarray(cursor.keyStart, cursor.keyEnd));
+    const key = cursor.bytes.subarray(cursor.keyStart, cursor.keyEnd);
     const value = cursor.bytes.subarray(cursor.valueStart, cursor.valueEnd);
-    if (cursor.kind === BATCH_PUT) this.#db.putSync(key, copyBytes(value));
-    else if (cursor.kind === BATCH_DELETE) this.#db.removeSync(key);
-    else {
-      const end = prefixed(cf, value);
-      if (compareBytes(key, end) >= 0) return;
-      const doomed = [...this.#db.getKeys({ start: key, end })].map((found) => copyBytes(found));
+    if (cursor.kind === BATCH_PUT || cursor.kind === BATCH_DELETE) {
+      if (key.length > LMDB_KEY_BYTES_MAX) return;
+      if (cursor.kind === BATCH_PUT) this.#db.putSync(prefixed(cf, key), copyBytes(value));
+      else this.#db.removeSync(prefixed(cf, key));
+    } else {
+      const range = rangeOf(cf, key, value);
+      if (compareBytes(range.start, range.end) >= 0) return;
+      const doomed = [...this.#db.getKeys(range)].map((found) => copyBytes(found));
       for (const found of doomed) this.#db.removeSync(found);
     }
   }
@@ -184,11 +193,12 @@ export class LmdbEngine implements KvEngine {
 }
 
 /** Validates key sizes before the transaction starts, so that a batch is never applied partially. */
-function checkKeys(encoded: Uint8Array): void {
+function checkKeys(encoded: Uint8Array, { isDispensable }: LmdbOptions): void {
   const cursor = new BatchCursor(encoded);
   while (cursor.next()) {
     const length = cursor.keyEnd - cursor.keyStart;
-    if (length > LMDB_KEY_BYTES_MAX) {
+    if (length <= LMDB_KEY_BYTES_MAX || cursor.kind !== BATCH_PUT) continue;
+    if (isDispensable?.(cursor.cf, cursor.bytes.subarray(cursor.valueStart, cursor.valueEnd)) !== true) {
       throw new EngineError(
         'KV:Engine:Invalid',
         `key of ${length} bytes exceeds LMDB's limit of ${LMDB_KEY_BYTES_MAX} bytes`,
@@ -212,9 +222,24 @@ function prefixed(cf: ColumnFamily, key: Uint8Array): Uint8Array {
   return bytes;
 }
 
+/** Returns the first prefixed key at or after `key` that LMDB accepts. No stored key is between the two. */
+function ceilingOf(cf: ColumnFamily, key: Uint8Array): Uint8Array {
+  const bytes = floorOf(cf, key);
+  if (key.length <= LMDB_KEY_BYTES_MAX) return bytes;
+  // The search stops at the prefix of the column family at the latest.
+  const last = bytes.findLastIndex((byte) => byte !== 0xff);
+  bytes[last] = (bytes[last] as number) + 1;
+  return bytes.subarray(0, last + 1);
+}
+
+/** Returns the last prefixed key at or before `key` that LMDB accepts. */
+function floorOf(cf: ColumnFamily, key: Uint8Array): Uint8Array {
+  return prefixed(cf, key.subarray(0, LMDB_KEY_BYTES_MAX));
+}
+
 function rangeOf(cf: ColumnFamily, start?: Uint8Array, end?: Uint8Array): { start: Uint8Array; end: Uint8Array } {
-  const last = end === undefined ? Buffer.from([prefixOf(cf) + 1]) : prefixed(cf, end);
-  return { start: prefixed(cf, start ?? EMPTY_BYTES), end: last };
+  const last = end === undefined ? Buffer.from([prefixOf(cf) + 1]) : ceilingOf(cf, end);
+  return { start: ceilingOf(cf, start ?? EMPTY_BYTES), end: last };
 }
 
 class LmdbSnapshot implements EngineSnapshot {
@@ -293,12 +318,12 @@ class LmdbIterator implements EngineIterator {
   }
 
   seek(key: Uint8Array): void {
-    const target = prefixed(this.#cf, key);
+    const target = ceilingOf(this.#cf, key);
     this.#from(compareBytes(target, this.#lower) < 0 ? this.#lower : target, false, true);
   }
 
   seekForPrev(key: Uint8Array): void {
-    const target = prefixed(this.#cf, key);
+    const target = floorOf(this.#cf, key);
     if (compareBytes(target, this.#upper) >= 0) this.#from(this.#upper, true, false);
     else this.#from(target, true, true);
   }

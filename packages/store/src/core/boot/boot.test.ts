@@ -169,7 +169,7 @@ test('boot: large values go to blob files; another run mode keeps them readable'
   }),
 );
 
-test('boot: a store on LMDB keeps its data over a restart', () =>
+test('boot: a store on LMDB keeps its data over a restart, also after the rollback of an oversized key', () =>
   withCluster(async (cluster) => {
     // LMDB writes real files, even though the other components use an in-memory disk.
     const dataDir = await mkdtemp(join(tmpdir(), 'tessera-store-lmdb-'));
@@ -179,6 +179,9 @@ test('boot: a store on LMDB keeps its data over a restart', () =>
       const first = await cluster.startStore(changes);
       const context = cluster.context();
       await cluster.client().unary(Tikv.RawPut, { context, key: key('k'), value: key('v') });
+      const rollback = { context, keys: [key('k'.repeat(2000))], startVersion: 5n };
+      const { error, regionError } = await cluster.client().unary(Tikv.KvBatchRollback, rollback);
+      assert.deepEqual([error, regionError], [undefined, undefined]);
       await cluster.withTime(first.close(), 1000);
       const second = await cluster.startStore(changes);
       const answer = await cluster.client().unary(Tikv.RawGet, { context, key: key('k') });

@@ -5,7 +5,7 @@
  */
 
 import { describeError, EMPTY_BYTES, type Logger } from '@tessera/base';
-import { STORE_IDENT_KEY } from '@tessera/codec';
+import { decodeWriteRecord, STORE_IDENT_KEY } from '@tessera/codec';
 import { CF, type EngineError, type KvEngine, LmdbEngine, LsmEngine, runRead, WriteBatch } from '@tessera/engine';
 import { type DiskHealth, type Env, endsWithin } from '@tessera/env';
 import { StoreIdent as EngineIdent } from '@tessera/proto/raft_serverpb';
@@ -120,7 +120,11 @@ async function openEngine(
   stopped: (error: EngineError) => void,
 ): Promise<KvEngine> {
   if (config['storage.kv-engine'] === 'lmdb') {
-    return await LmdbEngine.open({ directory: `${config['storage.data-dir']}/lmdb` });
+    return await LmdbEngine.open({
+      directory: `${config['storage.data-dir']}/lmdb`,
+      // A rollback record only prevents a late prewrite, and the prewrite of an oversized key is always rejected.
+      isDispensable: (cf, value) => cf === CF.write && decodeWriteRecord(value).kind === 'rollback',
+    });
   }
   const engine = await LsmEngine.open({
     directory: `${config['storage.data-dir']}/db`,
