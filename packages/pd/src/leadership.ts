@@ -4,7 +4,7 @@
  */
 import { describeError, isError, must } from '@tessera/base';
 import { type HttpResponse, sleep } from '@tessera/env';
-import { type MethodEntry, type ServerCall, Status } from '@tessera/grpc';
+import { GrpcError, HeldCall, type MethodEntry, type ServerCall, Status } from '@tessera/grpc';
 import { Scope } from './common/scope.ts';
 import type { MemberContext } from './context.ts';
 import { rejectForeignPage } from './http/browser-check.ts';
@@ -16,6 +16,11 @@ import type { Router, UserRequest } from './port/router.ts';
 /** The maximum time that an HTTP request waits for an elected member to start as the leader. */
 const START_WAIT_MS = 3000;
 const START_POLL_MS = 20;
+/** The maximum time that a call of etcd's API waits for a leader. It is etcd's base request timeout, and covers several elections. */
+const ELECTION_WAIT_MS = 5000;
+const WAITS_FOR_ELECTION = /^\/etcdserverpb\.(KV|Lease)\//;
+/** The metadata with which a client of etcd chooses to fail immediately if there is no leader. */
+const REQUIRE_LEADER = 'hasleader';
 
 export class Leadership {
   readonly #parts: MemberParts;
@@ -108,6 +113,26 @@ export class Leadership {
 
   /** Implements `ServerOptions.route` for the RPCs that only the leader serves. */
   route(path: string): MethodEntry | undefined {
+    if (!this.#isElecting || !WAITS_FOR_ELECTION.test(path)) return this.#entryOf(path);
+    return { kind: 'stream', handler: (call) => new HeldCall(call, this.#entryAfterElection(call)) };
+  }
+
+  get #isElecting(): boolean {
+    return this.#leading === undefined && !this.#forwarding.hasLeader && !this.#closed;
+  }
+
+  /** etcd holds a request until it has a leader, and its clients do not retry a write that has failed. */
+  async #entryAfterElection(call: ServerCall): Promise<MethodEntry> {
+    const { clock } = this.#parts.env;
+    const untilMs = clock.monotonicMs() + (call.metadata.get(REQUIRE_LEADER) === 'true' ? 0 : ELECTION_WAIT_MS);
+    while (this.#isElecting && !call.closed && clock.monotonicMs() < untilMs) await sleep(clock, START_POLL_MS);
+    await this.#leading?.management.get();
+    const entry = this.#entryOf(call.path);
+    if (entry === undefined) throw new GrpcError(Status.UNIMPLEMENTED, `unknown method ${call.path}`);
+    return entry;
+  }
+
+  #entryOf(path: string): MethodEntry | undefined {
     const leading = this.#leading;
     if (leading === undefined) return this.#forwarding.methods(path);
     const entry = leading.methods.find(path);

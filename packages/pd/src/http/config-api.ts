@@ -59,9 +59,11 @@ export function registerConfigApi(router: Router, pd: PdContext): void {
   router.on('GET', `${V1}/config/default`, () => configJson(defaultPdConfig()));
   router.on('GET', `${V1}/config/replication-mode`, () => configJson(settings.lasting, 'replication-mode.'));
   router.on('POST', `${V1}/config/replication-mode`, async (request) => {
-    const leaves = CONFIG.leaves((request.json() ?? {}) as Record<string, unknown>);
+    // TiUP sends scheduling limits here under `set` around every rolling restart. TiKV's PD ignores them too.
+    const { set, ...items } = (request.json() ?? {}) as Json;
+    const leaves = CONFIG.leaves(items);
     await settings.change(Object.fromEntries(leaves.map(([path, value]) => [`replication-mode.${path}`, value])));
-    return 'The replication mode config is updated.';
+    return `The replication mode config is updated.${set === undefined ? '' : ' The field "set" has no effect.'}`;
   });
   router.on('GET', `${V1}/replication_mode/status`, () => pd.replication.json());
   router.on('GET', `${V1}/config/cluster-version`, () => formatVersion(pd.cluster.stores.clusterVersion()));

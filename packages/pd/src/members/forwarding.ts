@@ -70,6 +70,11 @@ export class Forwarding {
     return leader === undefined || leader.memberId === self.memberId ? undefined : leader.clientUrls[0];
   }
 
+  /** Whether another member is the leader, and its address is known. */
+  get hasLeader(): boolean {
+    return this.#leaderUrl() !== undefined;
+  }
+
   /** Forwards or rejects a call that only the leader serves. */
   forward(call: ServerCall): StreamReceiver {
     const { metadata } = call;

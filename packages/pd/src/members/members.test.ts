@@ -8,6 +8,7 @@ import { Status } from '@tessera/grpc';
 import * as etcd from '@tessera/proto/etcdserverpb';
 import * as pdpb from '@tessera/proto/pdpb';
 import type { Pd } from '../pd-api.ts';
+import { createPd } from '../testing/create-pd.ts';
 import { rejectsWith } from '../testing/fixture.ts';
 import { Trio } from '../testing/trio.ts';
 
@@ -351,5 +352,21 @@ test('members: one member forces a new cluster after the others are permanently 
   assert.equal((await trio.during(trio.client(survivor).unary(etcd.KV.Range, { key }))).count, 1);
   assert.ok((await trio.call(survivor, pdpb.PD.AllocID, { count: 1 })).id > id);
   assert.ok((await trio.timestamp(survivor)) > before);
+  await trio.close();
+});
+
+test("members: a write through etcd's API waits for an election, unless its client requires a leader", async () => {
+  const trio = new Trio();
+  await trio.start();
+  await trio.pass(1000);
+  for (const i of [0, 1, 2]) trio.kill(i);
+  const starting = Promise.all([0, 1, 2].map((i) => createPd(trio.env(i), trio.config(i))));
+  await trio.pass(200);
+  const put = (i: number, metadata = new Map<string, string>()): Promise<etcd.PutResponse> =>
+    trio.client(i).unary(etcd.KV.Put, { key: utf8(`k${i}`), value: utf8('v') }, { metadata });
+  const puts = Promise.all([0, 1, 2].map((i) => put(i)));
+  await rejectsWith(trio.during(put(0, new Map([['hasleader', 'true']]))), Status.UNAVAILABLE, /no leader/);
+  assert.equal(new Set((await trio.during(puts)).map(({ header }) => header?.revision)).size, 3);
+  for (const [i, pd] of (await trio.during(starting)).entries()) trio.running.set(i, pd);
   await trio.close();
 });
