@@ -17,7 +17,7 @@ import { impliedCommand } from '../common/server-names.ts';
 import { print } from '../common/terminal.ts';
 import { checkCertificates, given, metricsAddressOption, printConfigCheck, readConfigFile } from './config-file.ts';
 import { serve } from './serve.ts';
-import { rejectTikvDirectory } from './tikv-directory.ts';
+import { markDirectory, rejectTikvDirectory } from './tikv-directory.ts';
 
 interface PdFlags {
   readonly config?: string;
@@ -145,6 +145,7 @@ async function runPd(flags: PdFlags): Promise<void> {
   if (flags.configCheck === true)
     return printConfigCheck(ignoredKeys(config), { expiries, unkept: unkeptPromisesOf(config) });
   await serve('pd', config, async (env, signal) => {
+    await markDirectory(env, 'pd', directory);
     const pd = await createPd(env, config, { signal, marksSnapshots: true });
     if (impliedCommand(process.argv[1]) === 'pd') markAsMember(directory, env.log);
     print(`ready: pd ${pd.clientUrl}, cluster ${pd.clusterId}`);

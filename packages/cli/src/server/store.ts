@@ -24,7 +24,7 @@ import { lowLimitLaunch, memoryLaunch, missingSettings, relaunch } from './memor
 import { serve } from './serve.ts';
 import { slowLogOf } from './server-log.ts';
 import { StoreThreads, storeLayout, widenDiskPool } from './store-threads.ts';
-import { rejectTikvDirectory } from './tikv-directory.ts';
+import { markDirectory, rejectTikvDirectory } from './tikv-directory.ts';
 
 interface StoreFlags {
   readonly config?: string;
@@ -165,6 +165,7 @@ async function runStore(flags: StoreFlags): Promise<void> {
     'store',
     wanted,
     async (env, signal, logs) => {
+      await markDirectory(env, 'store', dataDir);
       const config = withinDescriptors(wanted, env.log);
       if (layout.count > 1 || !layout.isFirstInRoot) {
         const saveConfig =

@@ -2,14 +2,57 @@
  * Recognizes the directories of TiKV and its PD. Tessera uses some of the same file names with other formats, so a
  * server must not start there: PD would found an empty cluster, and a store would report intact files as corrupt. The
  * checks only read, and they run before the log file is opened, which may be in the same directory.
+ *
+ * In the other direction, marker files make TiKV and its PD fail before they write to a directory of Tessera.
  */
-import { closeSync, existsSync, openSync, readdirSync, readSync } from 'node:fs';
-import { join } from 'node:path';
+import { closeSync, existsSync, mkdirSync, openSync, readdirSync, readSync, writeFileSync } from 'node:fs';
+import { dirname, join } from 'node:path';
 import { TesseraError } from '@tessera/base';
+import { type Env, makeDurableDirectory } from '@tessera/env';
 import { IDENT_FILE } from '@tessera/store/ident';
 
 /** The first bytes of an unencrypted log file of TiKV's Raft Engine (`src/file_pipe_log/format.rs` there). */
 const RAFT_ENGINE_MAGIC = 'RAFT-LOG-FILE-HEADER';
+
+/**
+ * Each marker puts a file where the other program needs a directory, or the reverse. No name may be one by which
+ * {@link rejectTikvDirectory} of any release recognizes TiKV.
+ */
+const MARKERS = {
+  // TiKV validates the first path even in `--config-check`, which TiUP runs before it restarts any server. A setting can
+  // replace that path, but not the second one, where every start saves its configuration (`src/config/mod.rs` there).
+  store: ['log-backup-temp', 'tmp_tikv.toml/README'],
+  // etcd creates its snapshot directory before any of its files.
+  pd: ['member/snap'],
+} as const;
+
+const MARKER_TEXT = 'This data directory belongs to Tessera. This file prevents TiKV and its PD from starting here.\n';
+
+/** Creates the markers that are missing. A failure, as on a full disk, does not prevent the start. */
+export async function markDirectory({ disk, log }: Env, server: keyof typeof MARKERS, dataDir: string): Promise<void> {
+  try {
+    await makeDurableDirectory(disk, dataDir);
+  } catch {
+    // The server reports a directory that it cannot create.
+    return;
+  }
+  for (const path of MARKERS[server].map((name) => join(dataDir, name))) {
+    try {
+      const found = await disk.stat(path);
+      if (found === undefined) {
+        mkdirSync(dirname(path), { recursive: true });
+        writeFileSync(path, MARKER_TEXT);
+      } else if (found.directory) {
+        // It may hold the only copy of a TiKV cluster's metadata, so only the operator may remove it.
+        log.warn?.('TiKV or its PD has run in this data directory: see "If TiUP has installed TiKV" in the manual', {
+          path,
+        });
+      }
+    } catch (error) {
+      log.warn?.('failed to create the file that prevents TiKV and its PD from starting here', { path, error });
+    }
+  }
+}
 
 /** Throws if the data directory of a store or of PD, or the store's separate Raft log directory, belongs to TiKV. */
 export function rejectTikvDirectory(dataDir: string, raftLogDir = ''): void {
