@@ -8,6 +8,8 @@ import { Machines } from '../support/machines.ts';
 const HOSTS = ['10.0.0.1', '10.0.0.2', '10.0.0.3', '10.0.0.4'] as const;
 /** The version that the guide deploys, and the one to which it upgrades. Both have the same programs. */
 export const VERSIONS = ['v8.5.5', 'v8.5.6'] as const;
+/** A file in the package of Tessera's store that stands in for TiKV's package. */
+export const STAND_IN = 'stands-in-for-tikv';
 
 const SKIP_OPTIONS = 'while :; do case $1 in -o | -i) shift 2 ;; -r | -C) shift ;; *) break ;; esac; done';
 
@@ -121,7 +123,7 @@ export class Hosts implements AsyncDisposable {
       ln -s ${prometheus} prometheus/prometheus; ln -s ${promtool} prometheus/promtool; ln -s ${rules.join(' ')} prometheus
       pack() { tar -ch $2 | gzip -1 >$1.tar.gz; }
       pack cluster tiup-cluster; pack tidb tidb-server; pack pd pd-server; pack prometheus prometheus
-      ${tikv === undefined ? 'ln -s ../tessera-tikv-*.tar.gz tikv.tar.gz' : `ln -s ${tikv} tikv-server; pack tikv tikv-server`}
+      ${tikv === undefined ? `zcat ../tessera-tikv-*.tar.gz >tikv.tar; touch ${STAND_IN}; tar -rf tikv.tar ${STAND_IN}; gzip -1 tikv.tar` : `ln -s ${tikv} tikv-server; pack tikv tikv-server`}
       tiup mirror publish cluster v1.16.5 cluster.tar.gz tiup-cluster
       for version in ${VERSIONS.join(' ')}; do
         for name in tidb pd tikv; do tiup mirror publish $name $version $name.tar.gz $name-server; done
