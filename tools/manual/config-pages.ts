@@ -26,7 +26,7 @@ function cellsOf<Items extends ConfigItems>(config: ConfigTable<Items>, key: key
   const item = config.item(key);
   return [
     code(config.toml(key, item.default)),
-    valuesOf(item, (value) => config.shown(key, value)),
+    valuesOf(item, (value) => config.shown(key, value)) + (item.orZero === true ? ', or 0 to disable' : ''),
     item.online === true ? 'yes' : '',
   ];
 }

@@ -83,9 +83,7 @@ export class Encryption {
   static async open(env: Env, directory: string, config: EncryptionConfig): Promise<Encryption> {
     const { method, masterKey } = config;
     const path = `${directory}/${KEY_DICTIONARY_NAME}`;
-    if (masterKey.type === 'plaintext' && method !== 'plaintext') {
-      throw missingMasterKey(path, `data-encryption-method is ${method}`);
-    }
+    requireMasterKey(directory, method, masterKey.type);
     const startMs = env.clock.monotonicMs();
     const bytes = (await env.disk.stat(path)) === undefined ? undefined : await env.disk.readFile(path);
     const stored = bytes && (await unlock(env, path, bytes, config));
@@ -235,6 +233,12 @@ export class Encryption {
     await this.#rotation.catch(() => undefined);
     this.#timer?.cancel();
   }
+}
+
+/** Throws {@link EncryptionError} if encryption is enabled without a master key. It reads nothing. */
+export function requireMasterKey(directory: string, method: string, masterKeyType: string): void {
+  if (masterKeyType !== 'plaintext' || method === 'plaintext') return;
+  throw missingMasterKey(`${directory}/${KEY_DICTIONARY_NAME}`, `data-encryption-method is ${method}`);
 }
 
 function missingMasterKey(path: string, why: string): EncryptionError {

@@ -12,6 +12,7 @@ export {
   parsePdConfig,
   samplePdConfig,
   unkeptPromisesOf,
+  validatePdConfig,
 } from './config/config.ts';
 export { CONFIG_KEYS, type ConfigKey, type PdConfig } from './config/items.ts';
 export type { PdObserver } from './observer.ts';

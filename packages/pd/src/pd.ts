@@ -12,7 +12,7 @@ import * as pdpb from '@tessera/proto/pdpb';
 import { readClusterId } from './cluster/identity.ts';
 import { RegionCache } from './cluster/region-cache.ts';
 import { Lifetime } from './common/lifetime.ts';
-import { checkPdConfig, dataDirectoryOf, ignoredKeys, splitUrls, unkeptPromisesOf } from './config/config.ts';
+import { dataDirectoryOf, ignoredKeys, splitUrls, unkeptPromisesOf, validatePdConfig } from './config/config.ts';
 import type { PdConfig } from './config/items.ts';
 import type { MemberContext } from './context.ts';
 import { openEncryptedFiles } from './encrypted-files.ts';
@@ -67,7 +67,7 @@ async function openPd(
   options: PdOptions,
   { management, services }: PdComponents,
 ): Promise<Pd> {
-  checkPdConfig(config);
+  validatePdConfig(config);
   const { signal, observer, isEmbedded = false } = options;
   const directory = dataDirectoryOf(config);
   await makeDurableDirectory(env.disk, directory);

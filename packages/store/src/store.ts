@@ -7,7 +7,6 @@ import { describeError, must, redactingLogger } from '@tessera/base';
 import { warnOfUnapplied } from '@tessera/base/config';
 import { RewritableDisk } from '@tessera/encryption';
 import { type Env, endsWithin, withDescriptorRetries } from '@tessera/env';
-import { checkStoreConfig } from './config/config.ts';
 import { configFileEditor } from './config/config-file.ts';
 import type { StoreConfig } from './config/items.ts';
 import { followLogLevel } from './config/log-level.ts';
@@ -46,6 +45,7 @@ import { ReplicationModes } from './core/pd/replication-mode.ts';
 import { StalePeers } from './core/pd/stale-peers.ts';
 import { StoreHeartbeat } from './core/pd/store-heartbeat.ts';
 import { type Replicated, replicate } from './core/raft/replicate.ts';
+import { machineOf, validateSavedConfig, validateStoreConfig } from './core/resources/config-validation.ts';
 import { DiskGuard } from './core/resources/disk-guard.ts';
 import { diskHealthMetrics, monitorDisk } from './core/resources/disk-monitor.ts';
 import { guardMemory, manageCaches, memoryHolders, planMemory } from './core/resources/memory.ts';
@@ -78,7 +78,8 @@ export async function assembleStore(
   options: StoreOptions,
   modules: ServiceModules,
 ): Promise<Store> {
-  checkStoreConfig(given);
+  const validate = options.configPath === undefined ? validateStoreConfig : validateSavedConfig;
+  given = validate(given, machineOf(env, options.embedded !== undefined));
   if (given['security.redact-info-log']) {
     env = { ...env, log: redactingLogger(env.log) };
     options = { ...options, ...(options.slowLog && { slowLog: redactingLogger(options.slowLog) }) };
@@ -118,6 +119,13 @@ async function openStore(
     path === undefined
       ? undefined
       : { path, overriddenKeys, save: options.saveConfig ?? configFileEditor(env.disk, path, memoryBytes) },
+    (changed) => {
+      // The next start derives the automatic sizes again.
+      const { configuredKeys } = changed;
+      const configured = Object.entries(changed).filter(([key]) => configuredKeys.includes(key));
+      const next = { ...given, ...Object.fromEntries(configured), configuredKeys };
+      validateStoreConfig(next, machineOf(env, options.embedded !== undefined));
+    },
   );
   const memory = openStoreMemory(env, plan, online);
   const memoryGuard = guardMemory(env, plan, memory.budget, online, log);

@@ -4,7 +4,9 @@
  * several keys, and supplies the error class through `fault`.
  */
 import type { ConfigItem, ConfigItems, ConfigKind, ConfigOf } from './item.ts';
+import { closestSupported, type TikvDomain } from './tikv-domain.ts';
 import { lineWhere } from './toml.ts';
+import type { UnkeptPromise } from './unapplied.ts';
 import { convert, EXPECTED, isTable, outOfBounds, shown, tomlText } from './value.ts';
 
 export interface ChangeableKey {
@@ -28,6 +30,8 @@ export interface ConfigTableOptions {
   readonly bareDurations?: boolean;
   /** Older names of keys. Where a file has both, the current name wins. */
   readonly aliases?: Readonly<Record<string, string>>;
+  /** The keys for which TiKV accepts more values than their items do. */
+  readonly tikvDomains?: Readonly<Record<string, TikvDomain>>;
 }
 
 export class ConfigTable<Items extends ConfigItems> {
@@ -92,15 +96,23 @@ export class ConfigTable<Items extends ConfigItems> {
 
   /**
    * Converts a value from TOML, JSON or a command line to the configuration's units. `memoryBytes` is the machine's
-   * memory, for keys that accept a percentage of it. Throws `fault`.
+   * memory, for keys that accept a percentage of it. If the caller passes `replaced`, a value that only TiKV supports
+   * becomes the closest supported one, and is reported there. Throws `fault`.
    */
-  read(key: keyof Items & string, value: unknown, memoryBytes?: number): unknown {
+  read(key: keyof Items & string, value: unknown, memoryBytes?: number, replaced?: UnkeptPromise[]): unknown {
     const item = this.item(key);
     const result = convert(item, value, { bareDurations: this.#options.bareDurations ?? false, memoryBytes });
     const expected = item.ofMemory === true ? `${EXPECTED.size} or "45%" of the memory` : EXPECTED[item.kind];
     const problem = result === undefined ? expected : outOfBounds(item, result);
-    if (problem !== undefined) throw this.#fault(key, problem, value);
-    return result;
+    if (problem === undefined) return result;
+    const domain = this.#options.tikvDomains?.[key];
+    const closest = domain && closestSupported(item, domain, result);
+    if (closest === undefined || replaced === undefined) throw this.#fault(key, problem, value);
+    if (result !== 0 || domain?.zero !== 'default') {
+      const reason = `Tessera does not support ${JSON.stringify(value)}, and uses ${tomlText(item, closest)} instead.`;
+      replaced.push({ key, reason });
+    }
+    return closest;
   }
 
   /** Throws `fault` for the first value that is out of its bounds. */

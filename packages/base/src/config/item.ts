@@ -12,6 +12,8 @@ export interface ConfigItem<T> {
   readonly about?: string;
   readonly min?: number;
   readonly max?: number;
+  /** 0 is valid even though it is below `min`. It disables the limit or the task. */
+  readonly orZero?: boolean;
   readonly oneOf?: readonly string[];
   /** A size that is written as a number of bytes, without a unit. */
   readonly bare?: boolean;

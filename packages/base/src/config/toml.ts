@@ -1,5 +1,6 @@
 /** Parses TOML, reports syntax errors with a line number and a hint, and finds the line that sets a key. */
 import { parse, TomlError } from 'smol-toml';
+import { isTable, saturated } from './value.ts';
 
 export type TomlTable = Readonly<Record<string, unknown>>;
 
@@ -17,12 +18,20 @@ export class TomlFault extends Error {
 const DEPTH_MAX = 32;
 /** The number of characters that {@link lineWhere} may parse in total. A long multi-line value makes it quadratic. */
 const SEARCH_LENGTH_MAX = 16 * 1024 * 1024;
+const OPTIONS = { integersAsBigInt: 'asNeeded' } as const;
 
 /** Throws {@link TomlFault}. */
 export function readToml(text: string): TomlTable {
   const document = parseToml(text);
-  if (!isTooDeep(document)) return document;
+  if (!isTooDeep(document)) return withSafeNumbers(document) as TomlTable;
   throw new TomlFault(lineWhere(text, isTooDeep) ?? 1, `keys or values are nested more than ${DEPTH_MAX} levels deep`);
+}
+
+function withSafeNumbers(value: unknown): unknown {
+  if (typeof value === 'bigint' || typeof value === 'number') return saturated(Number(value));
+  if (Array.isArray(value)) return value.map(withSafeNumbers);
+  if (!isTable(value)) return value;
+  return Object.fromEntries(Object.entries(value).map(([name, child]) => [name, withSafeNumbers(child)]));
 }
 
 function isTooDeep(value: unknown, depth = 0): boolean {
@@ -32,7 +41,7 @@ function isTooDeep(value: unknown, depth = 0): boolean {
 
 function parseToml(text: string): TomlTable {
   try {
-    return parse(text);
+    return parse(text, OPTIONS);
   } catch (error) {
     if (!(error instanceof TomlError)) throw error;
     const line = text.split('\n')[error.line - 1] ?? '';
@@ -88,7 +97,7 @@ export function lineWhere(text: string, holds: (document: TomlTable) => boolean)
       const beginning = lines.slice(0, end).join('\n');
       budget -= beginning.length;
       try {
-        return holds(parse(beginning));
+        return holds(parse(beginning, OPTIONS));
       } catch {}
     }
     return false;

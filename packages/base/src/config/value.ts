@@ -43,7 +43,7 @@ export function convert(
     case 'flag':
       return typeof value === 'boolean' ? value : { true: true, false: false }[spelled(item, String(value))];
     case 'integer': {
-      const number = isText(value) && /^-?\d{1,15}$/.test(value) ? Number(value) : value;
+      const number = isText(value) && /^-?\d{1,20}$/.test(value) ? saturated(Number(value)) : value;
       return Number.isSafeInteger(number) ? number : undefined;
     }
     case 'float': {
@@ -51,10 +51,10 @@ export function convert(
       return Number.isFinite(number) ? number : undefined;
     }
     case 'duration':
-      if (isText(value)) return value === '0' ? 0 : parseDurationMs(value);
+      if (isText(value)) return value === '0' ? 0 : durationOf(value);
       return bareDurations && isNatural(value) ? value : undefined;
     case 'size':
-      if (isText(value)) return parseSize(value) ?? (item.ofMemory === true ? shareOf(memoryBytes, value) : undefined);
+      if (isText(value)) return sizeOf(value) ?? (item.ofMemory === true ? shareOf(memoryBytes, value) : undefined);
       return isNatural(value) ? value : undefined;
     case 'list':
       if (isText(value)) return value.split(',').flatMap((part) => part.trim() || []);
@@ -62,6 +62,32 @@ export function convert(
     case 'map':
       return isTable(value) && Object.values(value).every(isText) ? { ...value } : undefined;
   }
+}
+
+/** TiKV's files use the largest 64-bit integers and infinity for "no limit". The largest safe integer has the same effect. */
+export function saturated(value: number): number {
+  return Math.max(-Number.MAX_SAFE_INTEGER, Math.min(Number.MAX_SAFE_INTEGER, value));
+}
+
+/** TiKV reads the number before a unit as a float, so ".5GB" and "1e3ms" are valid. */
+const NUMBER = String.raw`\+?(?:\d+(?:\.\d*)?|\.\d+)(?:[eE][-+]?\d{1,2})?`;
+const SIZE = new RegExp(String.raw`^(${NUMBER})\s*([a-zA-Z]*)$`);
+const DURATION_PART = new RegExp(String.raw`\s*(${NUMBER})\s*([nuµμm]s|[dhms])`, 'gy');
+
+function sizeOf(text: string): number | undefined {
+  const [, number, unit] = SIZE.exec(text.trim()) ?? [];
+  const unitBytes = unit === undefined ? undefined : parseSize(`1${unit}`);
+  return unitBytes === undefined ? undefined : saturated(Math.round(Number(number) * unitBytes));
+}
+
+/** PD reads durations as Go does, with units in any order and down to nanoseconds. The result has whole microseconds. */
+function durationOf(text: string): number | undefined {
+  let totalMs = 0;
+  const rest = text.replace(DURATION_PART, (_, number: string, unit: string) => {
+    totalMs += Number(number) * (parseDurationMs(`1${unit}`) ?? (unit === 'ns' ? 1e-6 : 1e-3));
+    return '';
+  });
+  return rest === text || rest.trim() !== '' ? undefined : saturated(Math.round(totalMs * 1000)) / 1000;
 }
 
 function spelled({ spellings }: ConfigItem<unknown>, value: string): string {
@@ -79,7 +105,7 @@ function shareOf(memoryBytes: number | undefined, text: string): number | undefi
 /** Returns the constraint that `value` violates, or undefined. The value must already have the right kind. */
 export function outOfBounds(item: ConfigItem<unknown>, value: unknown): string | undefined {
   if (item.oneOf !== undefined && !item.oneOf.includes(String(value))) return `one of ${item.oneOf.join(', ')}`;
-  if (typeof value !== 'number') return undefined;
+  if (typeof value !== 'number' || (value === 0 && item.orZero === true)) return undefined;
   if (item.min !== undefined && !(value >= item.min)) return `at least ${withUnit(item, item.min)}`;
   if (item.max !== undefined && value > item.max) return `at most ${withUnit(item, item.max)}`;
   return undefined;

@@ -104,3 +104,23 @@ test('official tools: leftovers of TiKV do not stop a server that has its own da
   const pd = directoryWith({ 'member/snap/db': '', 'journal/1.log': '' });
   assert.equal((await run('pd', '--config-check', '--data-dir', pd)).code, 0);
 });
+
+test('official tools: the configuration check predicts the start, also with threads', async () => {
+  for (const [args, toml, isValid, pattern] of [
+    ['store', 'memory-usage-limit = "100MiB"', false, /100MiB is less than/],
+    ['store --threads 8', 'memory-usage-limit = "1GiB"', false, /128MiB is less than/],
+    ['store --threads 2', 'raft-engine.dir = "log"', false, /cannot be used with --threads/],
+    [
+      'store',
+      'memory-usage-limit = "1GiB"\nstorage.block-cache.capacity = "1GiB"',
+      true,
+      /WARNING: storage.block-cache/,
+    ],
+    ['pd', 'security.encryption.data-encryption-method = "aes128-ctr"', false, /configure the master key/],
+  ] as const) {
+    const config = join(directoryWith({ 'config.toml': toml }), 'config.toml');
+    const { code, text } = await run(...args.split(' '), '--config-check', '--config', config);
+    assert.equal(code === 0, isValid, text);
+    assert.match(text, pattern);
+  }
+});

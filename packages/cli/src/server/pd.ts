@@ -9,6 +9,7 @@ import {
   parsePdConfig,
   samplePdConfig,
   unkeptPromisesOf,
+  validatePdConfig,
 } from '@tessera/pd';
 import { createPd } from '@tessera/pd-services';
 import { Command, type ParseOptionsResult } from 'commander';
@@ -138,7 +139,7 @@ function markAsMember(directory: string, log: Logger): void {
 async function runPd(flags: PdFlags): Promise<void> {
   if (flags.printSampleConfig === true) return print(samplePdConfig());
   if (process.env['PD_SERVICE_MODE']?.toLowerCase() === 'api') throw noMicroservices('PD_SERVICE_MODE=api');
-  const config = pdConfig(flags);
+  const config = validatePdConfig(pdConfig(flags));
   const expiries = checkCertificates(config);
   const directory = dataDirectoryOf(config);
   rejectTikvDirectory(directory);

@@ -2,17 +2,20 @@
 import { existsSync } from 'node:fs';
 import { availableParallelism } from 'node:os';
 import { join } from 'node:path';
-import type { Logger } from '@tessera/base';
-import { descriptorsMax, nodeMemory, threadCpuSeconds } from '@tessera/env/node';
+import { type Logger, silentLogger } from '@tessera/base';
+import { createNodeEnv, descriptorsMax, nodeMemory, threadCpuSeconds } from '@tessera/env/node';
 import {
   configFileEditor,
   createStore,
   defaultStoreConfig,
+  machineOf,
   memoryLimit,
   openFilesMax,
   parseStoreConfig,
   type StoreConfig,
   sampleStoreConfig,
+  stopLimitMs,
+  validateSavedConfig,
 } from '@tessera/store';
 import { IDENT_FILE } from '@tessera/store/ident';
 import { Command, Option } from 'commander';
@@ -23,7 +26,7 @@ import { checkCertificates, given, metricsAddressOption, printConfigCheck, readC
 import { lowLimitLaunch, memoryLaunch, missingSettings, relaunch } from './memory-launch.ts';
 import { serve } from './serve.ts';
 import { slowLogOf } from './server-log.ts';
-import { StoreThreads, storeLayout, widenDiskPool } from './store-threads.ts';
+import { StoreThreads, storeLayout, threadConfig, widenDiskPool } from './store-threads.ts';
 import { markDirectory, rejectTikvDirectory } from './tikv-directory.ts';
 
 interface StoreFlags {
@@ -141,14 +144,20 @@ async function runStore(flags: StoreFlags): Promise<void> {
   if (flags.configInfo !== undefined && flags.configCheck !== true) return print(json(wanted));
   // TiUP checks the configuration before it restarts a store, so a TiKV store that it would replace keeps running.
   rejectTikvDirectory(wanted['storage.data-dir'], wanted['raft-engine.dir']);
-  if (flags.configCheck === true)
-    return printConfigCheck(wanted.ignoredKeys, { expiries, unkept: wanted.unkeptPromises });
-  // TiUP passes the empty value to the check. A store that started with it might join the wrong cluster.
-  if (flags.pd?.length === 0) throw new UsageError('--pd is empty: specify the endpoints of PD, or omit the option');
   const { totalBytes } = nodeMemory(1);
   const machine = { cores: availableParallelism(), memoryBytes: memoryLimit(wanted, totalBytes) };
   const dataDir = wanted['storage.data-dir'];
   const layout = storeLayout(flags.threads, machine, (name) => existsSync(join(dataDir, name, IDENT_FILE)));
+  const usesThreads = layout.count > 1 || !layout.isFirstInRoot;
+  if (flags.configCheck === true) {
+    const env = createNodeEnv({ log: silentLogger, loops: layout.count, profiles: true });
+    // The stores of a process have equal shares, and the last one has the highest ports.
+    const config = usesThreads ? threadConfig(wanted, layout.count - 1, layout) : wanted;
+    const { ignoredKeys, unkeptPromises } = validateSavedConfig(config, machineOf(env));
+    return printConfigCheck(ignoredKeys, { expiries, unkept: unkeptPromises });
+  }
+  // TiUP passes the empty value to the check. A store that started with it might join the wrong cluster.
+  if (flags.pd?.length === 0) throw new UsageError('--pd is empty: specify the endpoints of PD, or omit the option');
   // The launch could not know that `--threads auto` means a single store here.
   const single = layout.count === 1 ? memoryLaunch(['store']) : undefined;
   relaunch(
@@ -167,7 +176,7 @@ async function runStore(flags: StoreFlags): Promise<void> {
     async (env, signal, logs) => {
       await markDirectory(env, 'store', dataDir);
       const config = withinDescriptors(wanted, env.log);
-      if (layout.count > 1 || !layout.isFirstInRoot) {
+      if (usesThreads) {
         const saveConfig =
           flags.config === undefined ? undefined : configFileEditor(env.disk, flags.config, totalBytes);
         const threads = await StoreThreads.start(config, layout, options, { logs, saveConfig }, signal);
@@ -185,6 +194,6 @@ async function runStore(flags: StoreFlags): Promise<void> {
       print(`ready: store ${store.id} ${store.address}, status ${store.statusAddress}`);
       return store;
     },
-    wanted['server.graceful-shutdown-timeout'],
+    stopLimitMs(wanted['server.graceful-shutdown-timeout']),
   );
 }

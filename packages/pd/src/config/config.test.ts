@@ -50,10 +50,10 @@ const wrong: [string, RegExp][] = [
   ],
   ['nonsense-that-is-like-nothing = 1', /unknown config key nonsense-that-is-like-nothing$/],
   ['[schedule]\nmax-store-down-time = 5', /schedule.max-store-down-time must be a duration such as "10s", got 5/],
-  ['tso-save-interval = "1ms"', /tso-save-interval must be at least 100ms/],
+  ['gc.run-interval = "1ms"', /gc.run-interval must be at least 1m/],
   ['lease = "soon"', /lease must be a whole number, got "soon"/],
   ['[log]\nlevel = "loud"', /log.level must be one of debug, info/],
-  ['[replication]\nmax-replicas = 0', /replication.max-replicas must be at least 1/],
+  ['[replication]\nmax-replicas = -1', /replication.max-replicas must be at least 1/],
   ['client-urls = "127.0.0.1:2379"', /client-urls must be http:\/\/host:port/],
   ['client-urls = "http://a:1,http://b:2"', /client-urls must have exactly one URL/],
   ['join = "a:b"', /join must be http:\/\/host:port/],
@@ -170,4 +170,18 @@ test('config: a deprecated switch applies unless the file also has its current n
   assert.equal(makesUp('disable-make-up-replica = false'), true);
   assert.equal(makesUp('enable-make-up-replica = true\ndisable-make-up-replica = true'), true);
   assert.equal(parsePdConfig('enable-redact-log = true')['security.redact-info-log'], true);
+});
+
+test("config: values of TiKV's PD are accepted, and reported if they are replaced", () => {
+  const config = parsePdConfig(
+    'tso-save-interval = "900µs"\nreplication.max-replicas = 0\nelection-interval = "500ms2s"',
+  );
+  assert.partialDeepStrictEqual(config, {
+    'tso-save-interval': 100,
+    'replication.max-replicas': 3,
+    'election-interval': 2500,
+  });
+  assert.deepEqual(unkeptPromisesOf(config), [
+    { key: 'tso-save-interval', reason: 'Tessera does not support "900µs", and uses "100ms" instead.' },
+  ]);
 });

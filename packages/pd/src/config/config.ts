@@ -11,7 +11,7 @@ import {
   unkeptPromises,
 } from '@tessera/base/config';
 import { KEYSPACE_ID_MAX } from '@tessera/codec';
-import { masterKeyProblem } from '@tessera/encryption';
+import { masterKeyProblem, requireMasterKey } from '@tessera/encryption';
 import { KEYSPACE_NAME } from '../state/keys.ts';
 import {
   CONFIG_KEYS,
@@ -21,7 +21,9 @@ import {
   IGNORED_SETTINGS,
   ITEMS,
   type PdConfig,
+  REPLACED_SETTINGS,
 } from './items.ts';
+import { TIKV_DOMAINS } from './tikv-domains.ts';
 
 export class ConfigError extends TesseraError {
   override name = 'ConfigError';
@@ -32,6 +34,7 @@ export class ConfigError extends TesseraError {
 
 export const CONFIG = new ConfigTable(ITEMS, {
   fault: (path, problem) => new ConfigError(`${path} ${problem}`),
+  tikvDomains: TIKV_DOMAINS,
   aliases: {
     'log-level': 'log.level',
     'log-file': 'log.file.filename',
@@ -90,7 +93,8 @@ function configOf(document: TomlTable, changes: Partial<PdConfig>, onIgnored?: (
   const ignored = all.filter(([path]) => !CONFIG.has(path) && ignoredKeyGroup('pd', path) !== undefined);
   for (const [path] of ignored) onIgnored?.(path);
   const leaves = all.filter((leaf) => !ignored.includes(leaf));
-  const values: Record<string, unknown> = { ...readValues(leaves), ...changes };
+  const replaced: UnkeptPromise[] = [];
+  const values: Record<string, unknown> = { ...readValues(leaves, replaced), ...changes };
   // Values from the command line are still unparsed strings.
   for (const [key, value] of Object.entries(changes))
     if (typeof value === 'string') Object.assign(values, readValues([[key, value]]));
@@ -101,7 +105,7 @@ function configOf(document: TomlTable, changes: Partial<PdConfig>, onIgnored?: (
     const defaults = CONFIG.defaults();
     for (const key of ['client-urls', 'peer-urls'] as const) values[key] ??= defaults[key].replace('http:', 'https:');
   }
-  const config = defaultPdConfig(values as Partial<PdConfig>);
+  const config = defaultPdConfig({ ...values, ...(replaced.length > 0 && { [REPLACED_SETTINGS]: replaced }) });
   return checkPdConfig(ignored.length === 0 ? config : { ...config, [IGNORED_SETTINGS]: ignored });
 }
 
@@ -128,7 +132,10 @@ function withCurrentSwitches(leaves: readonly [string, unknown][]): [string, unk
 }
 
 /** Converts TOML or JSON values, keyed by path, to the units of {@link PdConfig}. Errors name the path. */
-export function readValues(values: Iterable<readonly [path: string, value: unknown]>): Partial<PdConfig> {
+export function readValues(
+  values: Iterable<readonly [path: string, value: unknown]>,
+  replaced?: UnkeptPromise[],
+): Partial<PdConfig> {
   const result: Record<string, unknown> = {};
   for (const [path, value] of values) {
     if (!CONFIG.has(path)) {
@@ -136,9 +143,21 @@ export function readValues(values: Iterable<readonly [path: string, value: unkno
       throw new ConfigError(`unknown config key ${path}${near === undefined ? '' : `, did you mean ${near}?`}`);
     }
     // A string may be empty even if it has a `oneOf` list.
-    result[path] = value === '' && CONFIG.item(path).kind === 'text' ? value : CONFIG.read(path, value);
+    result[path] =
+      value === '' && CONFIG.item(path).kind === 'text' ? value : CONFIG.read(path, value, undefined, replaced);
   }
   return result as Partial<PdConfig>;
+}
+
+/** Throws unless a member can start with the complete config. The start, online changes and `--config-check` all use it. */
+export function validatePdConfig(config: PdConfig): PdConfig {
+  checkPdConfig(config);
+  requireMasterKey(
+    dataDirectoryOf(config),
+    config['security.encryption.data-encryption-method'],
+    config['security.encryption.master-key.type'],
+  );
+  return config;
 }
 
 /** Validates the bounds of every key and the constraints between keys. Returns its argument. */
@@ -294,7 +313,10 @@ export function ignoredKeys(config: PdConfig): string[] {
 /** Returns the ignored settings that promise security, privacy, durability or a bound on a resource. */
 export function unkeptPromisesOf(config: PdConfig): UnkeptPromise[] {
   const inert = inertKeys(config).map((key) => [key, config[key]] as const);
-  return unkeptPromises('pd', [...(config[IGNORED_SETTINGS] ?? []), ...inert]);
+  return [
+    ...(config[REPLACED_SETTINGS] ?? []),
+    ...unkeptPromises('pd', [...(config[IGNORED_SETTINGS] ?? []), ...inert]),
+  ];
 }
 
 function place(json: Record<string, unknown>, path: readonly string[], value: unknown): void {

@@ -18,6 +18,7 @@ import {
   map,
   size,
   text,
+  type UnkeptPromise,
 } from '@tessera/base/config';
 import { DATA_ENCRYPTION_METHODS, MASTER_KEY_TYPES } from '@tessera/encryption';
 import { GC_ITEMS } from './gc-items.ts';
@@ -488,9 +489,13 @@ export const EXPLICIT_LEADER_LIMIT: unique symbol = Symbol('explicit leader-sche
 /** The keys in the file that are not in the table, and have no effect, with their values. Absent if there are none. */
 export const IGNORED_SETTINGS: unique symbol = Symbol('ignored settings');
 
+/** The values in the file that only TiKV PD supports, and that were replaced. Absent if there are none. */
+export const REPLACED_SETTINGS: unique symbol = Symbol('replaced settings');
+
 /** All settings by dotted path: durations in milliseconds, sizes in bytes. */
 export type PdConfig = ConfigOf<typeof ITEMS> & {
   readonly [EXPLICIT_MAX_REPLICAS]?: true;
   readonly [EXPLICIT_LEADER_LIMIT]?: true;
   readonly [IGNORED_SETTINGS]?: readonly (readonly [key: string, value: unknown])[];
+  readonly [REPLACED_SETTINGS]?: readonly UnkeptPromise[];
 };

@@ -4,7 +4,7 @@
  */
 import { fromUtf8, type Logger, nearestKey } from '@tessera/base';
 import type { PdStorage, Write } from '../state/pd-storage.ts';
-import { CONFIG, ConfigError, checkPdConfig, isolationLevelProblem, readValues, withChanges } from './config.ts';
+import { CONFIG, ConfigError, isolationLevelProblem, readValues, validatePdConfig, withChanges } from './config.ts';
 import { CONFIG_KEYS, type ConfigKey, type PdConfig } from './items.ts';
 import type { TemporarySettings, Values } from './temporary.ts';
 
@@ -14,6 +14,7 @@ const SECTIONS = ['schedule', 'replication', 'pd-server', 'keyspace'];
 const STORE_LIMIT = /^(add|remove)-peer-\d{1,16}$/;
 const LOG_LEVEL = 'log.level';
 const ISOLATION_LEVEL = 'replication.isolation-level';
+const LOCATION_LABELS = 'replication.location-labels';
 const DEFAULT_LIMITS: Readonly<Record<string, ConfigKey>> = {
   'default-add-peer': 'schedule.default-store-limit.add-peer',
   'default-remove-peer': 'schedule.default-store-limit.remove-peer',
@@ -27,6 +28,7 @@ export class Settings {
   readonly #storage: PdStorage;
   readonly #key: string;
   readonly #temporary: TemporarySettings;
+  readonly #log: Logger;
   #changed: Record<string, unknown> = {};
   /**
    * Called before every persistent change. It can reject the change by throwing a {@link ConfigError}, or return
@@ -39,21 +41,24 @@ export class Settings {
   constructor(config: PdConfig, storage: PdStorage, key: string, temporary: TemporarySettings, log: Logger) {
     this.#storage = storage;
     this.#key = key;
+    this.#log = log;
     this.#temporary = temporary;
     this.#lasting = config;
     this.#current = config;
     const saved = storage.get(key);
     if (saved === undefined) return;
     try {
-      this.#changed = Object.fromEntries(CONFIG.leaves(JSON.parse(fromUtf8(saved))));
+      const changed = Object.fromEntries(CONFIG.leaves(JSON.parse(fromUtf8(saved))));
       // A release before `SINCE.isolationLevelCheck` saved any isolation level. An invalid one had no effect, and must
-      // not void the other settings.
-      const merged = withChanges(config, readValues(Object.entries(this.#changed)));
-      const problem = isolationLevelProblem(merged[ISOLATION_LEVEL], merged['replication.location-labels']);
+      // not void the location labels.
+      const isolation = Object.entries(changed).filter(([name]) => isIsolationKey(name));
+      const merged = withChanges(config, readValues(isolation));
+      const problem = isolationLevelProblem(merged[ISOLATION_LEVEL], merged[LOCATION_LABELS]);
       if (problem !== undefined) {
         log.warn?.('the saved isolation-level is invalid and is ignored', { problem });
-        this.#changed[ISOLATION_LEVEL] = '';
+        changed[ISOLATION_LEVEL] = '';
       }
+      this.#changed = validChanges(config, changed, log);
       this.#lasting = applyChanges(config, this.#changed);
     } catch (error) {
       log.warn?.('ignoring invalid saved online settings', { error: String(error) });
@@ -66,7 +71,8 @@ export class Settings {
     const overlay = this.#temporary.values;
     if (overlay !== this.#overlay) {
       const known = Object.entries(overlay).filter(([name]) => CONFIG.has(name));
-      this.#current = known.length === 0 ? this.#lasting : applyChanges(this.#lasting, Object.fromEntries(known));
+      const valid = known.length === 0 ? undefined : validChanges(this.#lasting, Object.fromEntries(known), this.#log);
+      this.#current = valid === undefined ? this.#lasting : applyChanges(this.#lasting, valid);
       this.#overlay = overlay;
     }
     return this.#current;
@@ -126,7 +132,40 @@ function readChanges(values: Values): Record<string, unknown> {
 }
 
 function applyChanges(config: PdConfig, changes: Values): PdConfig {
-  return checkPdConfig(withChanges(config, readValues(Object.entries(changes))));
+  return validatePdConfig(withChanges(config, readValues(Object.entries(changes))));
+}
+
+/**
+ * Returns the saved changes that are valid on top of `config`, and warns of each other one. A change was valid when it was
+ * made, but the file may differ now, or a temporary setting on which it depended may have expired.
+ */
+function validChanges(config: PdConfig, changes: Values, log: Logger): Values {
+  const problemOf = (values: Values): string | undefined => {
+    try {
+      applyChanges(config, values);
+      return undefined;
+    } catch (error) {
+      if (error instanceof ConfigError) return error.message;
+      throw error;
+    }
+  };
+  if (problemOf(changes) === undefined) return changes;
+  // The level and the labels of the file may each rule out the other one's change.
+  const isolation = Object.fromEntries(Object.entries(changes).filter(([key]) => isIsolationKey(key)));
+  const valid = problemOf(isolation) === undefined ? isolation : {};
+  // A change can depend on one that comes later.
+  for (const isLastPass of [false, true]) {
+    for (const [setting, value] of Object.entries(changes)) {
+      const problem = problemOf({ ...valid, [setting]: value });
+      if (problem === undefined) valid[setting] = value;
+      else if (isLastPass) log.warn?.('ignoring an invalid saved setting', { setting, value: String(value), problem });
+    }
+  }
+  return valid;
+}
+
+function isIsolationKey(key: string): boolean {
+  return key === ISOLATION_LEVEL || key === LOCATION_LABELS;
 }
 
 /** Returns the full path of a key that may lack its section. Throws {@link ConfigError} if there is no such key. */

@@ -28,6 +28,7 @@ export const BUCKET_ITEMS = {
     10 * SECOND,
     'Interval at which the load of buckets is reported to PD.',
     {
+      orZero: true,
       min: 100,
       max: HOUR,
       ...ONLINE,

@@ -18,6 +18,8 @@ export function withConfigValue(toml: string, key: ConfigKey, value: unknown): s
   const lines = toml === '' ? [] : toml.replace(/\n$/, '').split('\n');
   let at = '';
   let endOfSection = -1;
+  /** A line whose dotted key defines the section, which then must not get a header. */
+  let dotted: { readonly line: number; readonly table: string } | undefined;
   for (const [i, line] of lines.entries()) {
     const header = /^\s*\[([^[\]]+)\]\s*(?:#.*)?$/.exec(line);
     if (header !== null) at = normalizeKey((header[1] as string).trim());
@@ -29,8 +31,12 @@ export function withConfigValue(toml: string, key: ConfigKey, value: unknown): s
       return `${lines.join('\n')}\n`;
     }
     if (at === section && line.trim() !== '') endOfSection = i;
+    if (at.length < section.length && path?.startsWith(`${section}.`)) dotted = { line: i, table: at };
   }
-  if (endOfSection === -1 && section !== '') lines.push('', `[${section}]`, setting);
+  if (dotted !== undefined) {
+    const relative = dotted.table === '' ? section : section.slice(dotted.table.length + 1);
+    lines.splice(dotted.line, 0, `${relative}.${setting}`);
+  } else if (endOfSection === -1 && section !== '') lines.push('', `[${section}]`, setting);
   else lines.splice(endOfSection + 1, 0, setting);
   return `${lines.join('\n').replace(/^\n/, '')}\n`;
 }

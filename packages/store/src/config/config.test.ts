@@ -80,10 +80,7 @@ test('config: an invalid value is rejected with its path', () => {
   for (const [toml, text] of [
     ['[storage]\nmax-key-size = "big"', 'storage.max-key-size: must be a size such as "64MiB", got "big"'],
     ['[storage]\nmax-key-size = 0', 'storage.max-key-size: must be at least 1B, got 0'],
-    [
-      '[raftstore]\npd-heartbeat-tick-interval = "1ms"',
-      'raftstore.pd-heartbeat-tick-interval: must be at least 100ms, got "1ms"',
-    ],
+    ['[resource-metering]\nprecision = "1ms"', 'resource-metering.precision: must be at least 100ms, got "1ms"'],
     ['[log]\nlevel = "loud"', 'log.level: must be one of debug, info, warn, error, got "loud"'],
     ['[storage]\nenable-ttl = 1', 'storage.enable-ttl: must be true or false, got 1'],
     [
@@ -308,4 +305,29 @@ test('config: TiKV spellings are accepted: log level aliases, memory percentages
     'zstd',
   );
   assert.deepEqual(read('[raftstore]\nstore-max-batch-size = 1024').ignoredKeys, ['raftstore.store-max-batch-size']);
+});
+
+test('config: values of TiKV are accepted, and reported if they are replaced', () => {
+  for (const [key, text, value, isReplaced = false] of [
+    ['server.snap-io-max-bytes-per-sec', '0', 0],
+    ['cdc.incremental-scan-speed-limit', '"0MB"', 0],
+    ['cdc.min-ts-interval', '"0s"', 1000],
+    ['raftstore.split-region-check-tick-interval', '"0s"', 0],
+    ['raftstore.max-peer-down-duration', '" 1h .5 m"', 3_630_000],
+    ['raftstore.capacity', '"1e3 KB"', 1_024_000],
+    ['server.grpc-memory-pool-quota', '"9223372036854775807B"', Number.MAX_SAFE_INTEGER],
+    ['pd.retry-max-count', '9223372036854775807', Number.MAX_SAFE_INTEGER],
+    ['gc.ratio-threshold', 'inf', Number.MAX_SAFE_INTEGER],
+    ['rocksdb.defaultcf.titan.blob-run-mode', '"kReadOnly"', 'read-only'],
+    ['server.labels', '{ rack = "_1" }', { rack: '_1' }],
+    ['raftstore.raft-entry-max-size', '"3GB"', 2 ** 30, true],
+    ['raftstore.pd-heartbeat-tick-interval', '"1ms"', 100, true],
+    ['raftstore.pd-heartbeat-tick-interval', '"0s"', 3_600_000, true],
+    ['causal-ts.renew-batch-min-size', '9000', 8192, true],
+    ['storage.engine', '"partitioned-raft-kv"', 'raft-kv', true],
+  ] as const) {
+    const config = parseStoreConfig(`${key} = ${text}`);
+    assert.deepEqual([config[key], config.unkeptPromises.map((one) => one.key)], [value, isReplaced ? [key] : []], key);
+  }
+  assert.match(problem('raftstore.raft-entry-max-size = "4GB"'), /must be at most 1GiB/);
 });

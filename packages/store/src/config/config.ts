@@ -16,6 +16,7 @@ import {
 import { masterKeyProblem } from '@tessera/encryption';
 import { MIB } from './item-kinds.ts';
 import { CONFIG_KEYS, type ConfigKey, ITEMS, type StoreConfig } from './items.ts';
+import { TIKV_DOMAINS } from './tikv-domains.ts';
 
 export class ConfigError extends TesseraError {
   override name = 'ConfigError';
@@ -52,6 +53,7 @@ export const CONFIG = new ConfigTable(ITEMS, {
   // Durations that have already been converted to milliseconds are read by the same code.
   bareDurations: true,
   aliases: ALIASES,
+  tikvDomains: TIKV_DOMAINS,
 });
 
 /** This assumes about 100 bytes per key-value pair. */
@@ -98,6 +100,7 @@ function configOf(document: TomlTable, changes: Readonly<Record<string, unknown>
   const values: Record<string, unknown> = {};
   const ignored = new Map<string, unknown>();
   const unkept: UnkeptPromise[] = [];
+  const replaced: UnkeptPromise[] = [];
   for (const [path, value] of [...CONFIG.leaves(document), ...Object.entries(changes)]) {
     if (!CONFIG.has(path)) {
       if (ignoredKeyGroup('store', path) === undefined) throw unknownKey(path);
@@ -105,20 +108,42 @@ function configOf(document: TomlTable, changes: Readonly<Record<string, unknown>
       continue;
     }
     try {
-      values[path] = CONFIG.read(path, value, memoryBytes);
+      values[path] = CONFIG.read(path, value, memoryBytes, replaced);
     } catch (error) {
       if (!(error instanceof ConfigError) || CONFIG.item(path).wasIgnored !== true) throw error;
       unkept.push({ key: path, reason: `The value ${error.message.slice(path.length + 2)}.` });
     }
   }
   const configuredKeys = Object.keys(values).sort();
+  replaced.push(...orderLimits(values));
   const given = { ...regionLimits(values), ...(values as Partial<StoreConfig>) };
   if ((given['security.cert-allowed-san']?.length ?? 0) > 0 && (given['security.cert-path'] ?? '') === '') {
     unkept.push({ key: 'security.cert-allowed-san', reason: 'TLS is off; set ca-path, cert-path and key-path.' });
   }
   const ignoredKeys = [...ignored.keys(), ...unkept.map(({ key }) => key)];
-  unkept.push(...unkeptPromises('store', ignored));
+  unkept.push(...replaced, ...unkeptPromises('store', ignored));
   return checkStoreConfig(defaultStoreConfig({ ...given, ignoredKeys, unkeptPromises: unkept, configuredKeys }));
+}
+
+/** Pairs of a lower and an upper limit whose order TiKV does not check, with the minimum distance between them. */
+const ORDERED_LIMITS = [
+  [
+    'storage.flow-control.soft-pending-compaction-bytes-limit',
+    'storage.flow-control.hard-pending-compaction-bytes-limit',
+    1,
+  ],
+  ['causal-ts.renew-batch-min-size', 'causal-ts.renew-batch-max-size', 0],
+] as const;
+
+/** Reduces each lower limit in `values` that conflicts with its upper limit, and reports it. */
+function orderLimits(values: Record<string, unknown>): UnkeptPromise[] {
+  const numberOf = (key: ConfigKey): number => Number(values[key] ?? CONFIG.item(key).default);
+  return ORDERED_LIMITS.flatMap(([key, upper, distance]) => {
+    const max = numberOf(upper) - distance;
+    if (numberOf(key) <= max) return [];
+    values[key] = max;
+    return [{ key, reason: `It conflicts with ${upper}, so Tessera uses ${CONFIG.toml(key, max)} instead.` }];
+  });
 }
 
 /** Derives the other region limits from `region-split-size` and `region-split-keys`, as TiKV does. */
@@ -143,7 +168,7 @@ export function unknownKey(path: string): ConfigError {
 }
 
 const LABEL_KEY = /^\$?[a-zA-Z0-9](?:[-a-zA-Z0-9_./]*[a-zA-Z0-9])?$/;
-const LABEL_VALUE = /^[a-zA-Z0-9](?:[-a-zA-Z0-9_./]*[a-zA-Z0-9])?$/;
+const LABEL_VALUE = /^[-a-zA-Z0-9_./]*$/;
 
 /** Raft would reject these values too, but its error would not name the key. */
 function checkElections(config: StoreConfig): void {

@@ -30,6 +30,7 @@ export const FEED_ITEMS = {
     },
   ),
   'cdc.incremental-scan-speed-limit': size(128 * MIB, 'Maximum throughput of incremental scans, in bytes per second.', {
+    orZero: true,
     min: 1024,
     ...ONLINE,
   }),

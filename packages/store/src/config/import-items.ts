@@ -36,6 +36,6 @@ export const IMPORT_RAFTSTORE_ITEMS = {
   'raftstore.cleanup-import-sst-interval': duration(
     10 * MINUTE,
     'Interval at which stale imported SST files are removed. A file that is never ingested is removed after six intervals.',
-    { min: SECOND, max: 24 * HOUR },
+    { orZero: true, min: SECOND, max: 24 * HOUR },
   ),
 } as const;

@@ -4,7 +4,7 @@ import * as items from '@tessera/base/config';
 
 type Extra = Pick<
   ConfigItem<never>,
-  'min' | 'max' | 'oneOf' | 'spellings' | 'ofMemory' | 'online' | 'bare' | 'wasIgnored'
+  'min' | 'max' | 'orZero' | 'oneOf' | 'spellings' | 'ofMemory' | 'online' | 'bare' | 'wasIgnored'
 >;
 
 /** Makes the description a required argument. */

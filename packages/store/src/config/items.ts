@@ -152,7 +152,16 @@ export const ITEMS = {
     'Compression of each value in a blob file: none or zstd. The other algorithms of TiKV are accepted and treated as zstd.',
     {
       oneOf: BLOB_COMPRESSIONS,
-      spellings: { no: 'none', snappy: 'zstd', zlib: 'zstd', bzip2: 'zstd', lz4: 'zstd', lz4hc: 'zstd' },
+      spellings: {
+        no: 'none',
+        snappy: 'zstd',
+        zlib: 'zstd',
+        bz2: 'zstd',
+        bzip2: 'zstd',
+        'zstd-not-final': 'zstd',
+        lz4: 'zstd',
+        lz4hc: 'zstd',
+      },
     },
   ),
   'rocksdb.defaultcf.titan.discardable-ratio': float(
@@ -166,7 +175,11 @@ export const ITEMS = {
   'rocksdb.defaultcf.titan.blob-run-mode': text(
     'normal',
     'Mode of blob storage: normal, read-only (no new blobs are written) or fallback (compactions move values back into SST files).',
-    { oneOf: BLOB_RUN_MODES, ...ONLINE },
+    {
+      oneOf: BLOB_RUN_MODES,
+      spellings: { knormal: 'normal', kreadonly: 'read-only', kfallback: 'fallback' },
+      ...ONLINE,
+    },
   ),
   'rocksdb.write-buffer-limit': size(
     0,
@@ -274,7 +287,10 @@ export const ITEMS = {
   'raft-engine.recovery-mode': text(
     'tolerate-tail-corruption',
     'What a store does with a corrupt or outdated raft log. By default it restores the entries from other replicas, and does not start if a region has none. With tolerate-any-corruption it continues at once and may lose acknowledged writes; use that for one start only. absolute-consistency is the same as the default.',
-    { oneOf: ['tolerate-tail-corruption', 'absolute-consistency', 'tolerate-any-corruption'] },
+    {
+      oneOf: ['tolerate-tail-corruption', 'absolute-consistency', 'tolerate-any-corruption'],
+      spellings: { 'tolerate-corrupted-tail-records': 'tolerate-tail-corruption' },
+    },
   ),
   'raft-engine.max-concurrent-writes': integer(
     3,

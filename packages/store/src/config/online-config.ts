@@ -3,7 +3,7 @@
  * them is applied, and the components that use them are then notified.
  */
 import { describeError } from '@tessera/base';
-import { ignoredKeyGroup, unkeptPromises } from '@tessera/base/config';
+import { ignoredKeyGroup, type UnkeptPromise, unkeptPromises } from '@tessera/base/config';
 import { CONFIG, ConfigError, canonicalKey, checkStoreConfig, regionLimits, unknownKey } from './config.ts';
 import { effectiveConfig } from './effective-config.ts';
 import type { ConfigKey, StoreConfig } from './items.ts';
@@ -16,17 +16,22 @@ export interface ConfigFile {
   readonly overriddenKeys: readonly string[];
 }
 
+/** Throws {@link ConfigError} unless a store can start with the configuration. */
+type Validation = (config: StoreConfig) => unknown;
+
 export class OnlineConfig {
   /** The values that the store chose for automatic settings, such as a free port or a memory limit. */
   readonly chosen: { -readonly [K in ConfigKey]?: StoreConfig[K] } = {};
   #config: StoreConfig;
   readonly #memoryBytes: number | undefined;
   readonly #file: ConfigFile | undefined;
+  readonly #validate: Validation;
 
   readonly #appliers: ((config: StoreConfig) => void)[] = [];
 
   /** `memoryBytes` is the memory of the machine, for sizes that are given as a percentage. */
-  constructor(config: StoreConfig, memoryBytes?: number, file?: ConfigFile) {
+  constructor(config: StoreConfig, memoryBytes?: number, file?: ConfigFile, validate: Validation = checkStoreConfig) {
+    this.#validate = validate;
     this.#file = file;
     this.#config = config;
     this.#memoryBytes = memoryBytes;
@@ -47,8 +52,11 @@ export class OnlineConfig {
     apply(this.#config);
   }
 
-  /** Applies a change by dotted path; '_' may stand for '-'. Throws {@link ConfigError} naming the first wrong key. */
-  update(change: Readonly<Record<string, unknown>>): ReadonlyMap<ConfigKey, unknown> {
+  /**
+   * Applies a change by dotted path; '_' may stand for '-'. Throws {@link ConfigError} naming the first wrong key. A value
+   * that only TiKV supports is accepted if its replacement can be reported in `replaced`.
+   */
+  update(change: Readonly<Record<string, unknown>>, replaced?: UnkeptPromise[]): ReadonlyMap<ConfigKey, unknown> {
     const values = new Map<ConfigKey, unknown>();
     for (const [name, value] of Object.entries(change)) {
       const key = canonicalKey(name);
@@ -58,14 +66,16 @@ export class OnlineConfig {
         throw new ConfigError(`${key}: can not be changed: it has no effect here. ${group.reason}`);
       }
       if (CONFIG.item(key).online !== true) throw new ConfigError(`${key}: can not be changed while running`);
-      values.set(key, CONFIG.read(key, value, this.#memoryBytes));
+      values.set(key, CONFIG.read(key, value, this.#memoryBytes, replaced));
     }
     const configuredKeys = [...new Set([...this.#config.configuredKeys, ...values.keys()])];
     const next: StoreConfig = { ...this.#config, ...Object.fromEntries(values), configuredKeys };
     // The limits that were not set follow the size of a region, as they will at the next start.
     const given = Object.fromEntries(Object.entries(next).filter(([key]) => configuredKeys.includes(key)));
     const isResized = values.has('coprocessor.region-split-size') || values.has('coprocessor.region-split-keys');
-    this.#config = checkStoreConfig({ ...next, ...(isResized && regionLimits(given)), ...given });
+    const complete = { ...next, ...(isResized && regionLimits(given)), ...given };
+    this.#validate(complete);
+    this.#config = complete;
     for (const apply of this.#appliers) apply(this.#config);
     return values;
   }
@@ -82,8 +92,10 @@ export class OnlineConfig {
         ignoredKeyGroup('store', key) !== undefined &&
         unkeptPromises('store', [[key, value]]).length === 0,
     );
-    const values = this.update(Object.fromEntries(entries.filter((entry) => !skipped.includes(entry))));
+    const replaced: UnkeptPromise[] = [];
+    const values = this.update(Object.fromEntries(entries.filter((entry) => !skipped.includes(entry))), replaced);
     const warnings = skipped.map(([key]) => `${key} has no effect in Tessera`);
+    warnings.push(...replaced.map(({ key, reason }) => `${key}: ${reason}`));
     const obstacle = isPermanent && values.size > 0 ? await this.#persist(values) : undefined;
     if (obstacle !== undefined)
       warnings.push(`the change is in effect only until the store stops, because ${obstacle}`);

@@ -47,6 +47,7 @@ export const RAFTSTORE_ITEMS = {
     10 * SECOND,
     'Interval at which regions that have grown are checked for a split.',
     {
+      orZero: true,
       min: 100,
       max: HOUR,
       ...ONLINE,
@@ -121,6 +122,7 @@ export const RAFTSTORE_ITEMS = {
     { min: 1, ...ONLINE },
   ),
   'raftstore.max-snapshot-file-raw-size': size(100 * MIB, 'Maximum amount of data in one file of a raft snapshot.', {
+    orZero: true,
     min: 1024,
     ...ONLINE,
   }),
@@ -153,6 +155,7 @@ export const RAFTSTORE_ITEMS = {
     5 * MINUTE,
     'Interval at which SST files are checked for tombstones and obsolete versions.',
     {
+      orZero: true,
       min: 1000,
       max: 24 * HOUR,
       ...ONLINE,

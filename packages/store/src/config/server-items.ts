@@ -114,7 +114,7 @@ export const SERVER_ITEMS = {
   'server.snap-io-max-bytes-per-sec': size(
     100 * MIB,
     'Maximum total throughput for writing and sending raft snapshots, in bytes per second.',
-    { min: 1024, ...ONLINE },
+    { orZero: true, min: 1024, ...ONLINE },
   ),
   'server.snap-min-ingest-size': size(
     2 * MIB,

@@ -8,7 +8,7 @@ import { type GcSafePoints, hasAdvanced } from '@tessera/codec';
 import type { LsmEngine, LsmOptions } from '@tessera/engine';
 import type { Clock, Timer } from '@tessera/env';
 import { type MvccPolicySettings, mvccPolicy } from '@tessera/storage';
-import type { StoreConfig } from '../../config/items.ts';
+import { ITEMS, type StoreConfig } from '../../config/items.ts';
 import { apiOf } from '../../config/storage-api.ts';
 
 /** TiKV's thresholds apply to a region, which corresponds to about ten of our SST files. */
@@ -128,9 +128,9 @@ export class EngineGc {
   }
 
   #arm(): void {
-    this.#timer = this.#clock.setTimer(this.#config[INTERVAL], () => {
+    this.#timer = this.#clock.setTimer(this.#config[INTERVAL] || ITEMS[INTERVAL].default, () => {
       if (this.#config['gc.ratio-threshold'] >= 0) this.#resume();
-      this.#check();
+      if (this.#config[INTERVAL] > 0) this.#check();
       if (this.#engine !== undefined) this.#arm();
     });
   }

@@ -8,6 +8,7 @@ import type { RaftLog } from '@tessera/raft-log';
 import type { RaftStoreApi } from '@tessera/raftstore';
 import type { StoreConfig } from '../../config/items.ts';
 import type { OnlineConfig } from '../../config/online-config.ts';
+import { machineOf } from './config-validation.ts';
 import { type Caches, MemoryGuard } from './memory-guard.ts';
 import { described, divideMemory, type MemoryParts, type MemoryPlan } from './memory-plan.ts';
 
@@ -29,15 +30,9 @@ export interface ResolvedMemory {
 }
 
 /** Throws ConfigError if the configured sizes exceed the configured limit. */
-export function planMemory(
-  { memory, helpers }: Env,
-  config: StoreConfig,
-  log: Logger,
-  isEmbedded: boolean,
-): ResolvedMemory {
-  if (memory === undefined && config['memory-usage-limit'] === 0) return { config, plan: undefined };
-  const machine = { totalBytes: memory?.totalBytes ?? Number.POSITIVE_INFINITY, helperThreads: helpers.threads ?? 0 };
-  const divided = divideMemory(config, { ...machine, isEmbedded });
+export function planMemory(env: Env, config: StoreConfig, log: Logger, isEmbedded: boolean): ResolvedMemory {
+  if (env.memory === undefined && config['memory-usage-limit'] === 0) return { config, plan: undefined };
+  const divided = divideMemory(config, machineOf(env, isEmbedded));
   for (const warning of divided.warnings) log.warn?.(warning);
   const { limitBytes, parts } = divided.plan;
   log.info?.('memory', { limit: formatSize(limitBytes), parts: described(parts) });

@@ -15,7 +15,7 @@ import type { Clock, Timer } from '@tessera/env';
 import type { SSTMeta } from '@tessera/proto/import_sstpb';
 import type { BucketsInit, Region, RegionEpoch } from '@tessera/proto/metapb';
 import type { ChangeListener, Observer, RaftStoreApi, Replica } from '@tessera/raftstore';
-import type { StoreConfig } from '../../config/items.ts';
+import { ITEMS, type StoreConfig } from '../../config/items.ts';
 import type { ReadRange } from '../load-split/split-key.ts';
 import { RegionBuckets } from './region-buckets.ts';
 
@@ -90,13 +90,12 @@ export class BucketKeeper implements Observer {
   }
 
   #arm(): void {
-    this.#timer = this.#options.clock.setTimer(
-      this.#options.config()['raftstore.report-region-buckets-tick-interval'],
-      () => {
-        this.tick();
-        this.#arm();
-      },
-    );
+    const key = 'raftstore.report-region-buckets-tick-interval';
+    // The timer also runs while reports are disabled, because they can be enabled online.
+    this.#timer = this.#options.clock.setTimer(this.#options.config()[key] || ITEMS[key].default, () => {
+      if (this.#options.config()[key] > 0) this.tick();
+      this.#arm();
+    });
   }
 
   // HOT: called for every read.

@@ -19,7 +19,7 @@ export function openChangeFeed(host: ServiceHost, resolvedTs: ResolvedTs): Chang
     config.minTsIntervalMs = changed['cdc.min-ts-interval'];
     config.scansMax = changed['cdc.incremental-scan-concurrency'];
     config.pendingScansMax = changed['cdc.incremental-scan-concurrency-limit'];
-    config.scanBytesPerSecond = changed['cdc.incremental-scan-speed-limit'];
+    config.scanBytesPerSecond = changed['cdc.incremental-scan-speed-limit'] || Number.POSITIVE_INFINITY;
     config.bufferBytesMax = host.memory.sizeWithin('cdc.sink-memory-quota', 1 / 4);
   });
   const { txn, flow, ranges, history, timestamp } = storages;

@@ -45,7 +45,7 @@ export class CleanUp {
   }
 
   #arm(): void {
-    if (this.#closed) return;
+    if (this.#closed || this.#intervalMs === 0) return;
     this.#timer = this.#options.clock.setTimer(this.#intervalMs, () => {
       this.#running = this.#run()
         .catch((error) =>
