@@ -128,3 +128,28 @@ test('embedded memory: batchGetForUpdate locks and reads more than fits into one
     await txn.commit();
     await other.lockKeys(keys, { lockWaitMs: 0 });
   }));
+
+for (const [name, prepare] of Object.entries(WRITES)) {
+  test(`embedded memory: without a limit, ${name} is rejected only if the container is full`, async () => {
+    const clock = new ManualClock();
+    let residentBytes = 250 * MIB;
+    const memory = { totalBytes: 512 * MIB, usedBytes: () => residentBytes, collect: () => {} };
+    const run = async (): Promise<void> => {
+      await using db = await openEmbedded('/db', { env: { ...createMemoryEnv({ clock }), memory } });
+      const [write, read] = await prepare(db);
+      await Promise.all(many(40, write));
+      assert.equal(Buffer.compare((await read(39)) as Uint8Array, largeValue(39)), 0);
+      residentBytes = 480 * MIB;
+      const outcomes = await Promise.all(
+        many(40, (i) =>
+          write(40 + i).then(
+            () => 'written',
+            (error) => error.name,
+          ),
+        ),
+      );
+      assert.deepEqual(new Set(outcomes), new Set(['written', 'OverloadedError']));
+    };
+    await withTime(clock, run());
+  });
+}

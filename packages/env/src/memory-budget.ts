@@ -79,6 +79,11 @@ export class MemoryBudget {
     return this.shares.reduce((sum, share) => sum + share.usedBytes, 0);
   }
 
+  /** The part of {@link usedBytes} that belongs to an embedding application. */
+  get externalBytes(): number {
+    return this.shares.reduce((sum, share) => sum + (share.isExternal ? share.usedBytes : 0), 0);
+  }
+
   /** The size of the part that all shares can use. */
   get commonBytes(): number {
     return this.#commonBytes;
@@ -180,6 +185,7 @@ export class MemoryShare {
   readonly floorBytes: number;
   readonly isLasting: boolean;
   readonly isUrgent: boolean;
+  readonly isExternal: boolean;
   readonly awaitedBy: MemoryShare | undefined;
   readonly #capBytes: (() => number) | undefined;
   /** The usage beyond which the share takes common memory. */
@@ -200,7 +206,8 @@ export class MemoryShare {
     this.isUrgent = options.isUrgent ?? false;
     this.awaitedBy = options.awaitedBy;
     this.#capBytes = options.capBytes;
-    this.#ownBytes = options.isExternal === true ? NEVER : this.floorBytes;
+    this.isExternal = options.isExternal ?? false;
+    this.#ownBytes = this.isExternal ? NEVER : this.floorBytes;
   }
 
   get usedBytes(): number {

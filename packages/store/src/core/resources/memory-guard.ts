@@ -11,7 +11,7 @@
  */
 import { formatSize, type Logger } from '@tessera/base';
 import type { Clock, Memory, MemoryBudget, Timer } from '@tessera/env';
-import type { MemoryPlan } from './memory-plan.ts';
+import { type MemoryPlan, PENDING_GROWTH } from './memory-plan.ts';
 
 const MIB = 1024 * 1024;
 /** The sampling interval. A sample takes 10 us. */
@@ -133,9 +133,11 @@ export class MemoryGuard {
     this.#timer = clock.setTimer(SAMPLE_MS, () => this.#sample());
   }
 
-  /** `comingBytes` have been reserved and are about to be allocated. */
-  #check(comingBytes: number): void {
-    const { clock, memory, plan, evictRatio } = this.#options;
+  /** `reservedBytes` are about to be allocated. */
+  #check(reservedBytes: number): void {
+    const { clock, memory, plan, budget, evictRatio } = this.#options;
+    // Garbage must not be the reason for rejecting a write.
+    const comingBytes = reservedBytes + budget.externalBytes * PENDING_GROWTH;
     const caches = this.#caches;
     this.#fitCaches();
     const expectedBytes = this.#measure() + comingBytes;

@@ -53,6 +53,8 @@ const HEADROOM_SHARE_MAX = 1 / 6;
 /** The headroom of a guest is larger, because the kernel kills a process that exceeds the machine's memory. */
 const GUEST_HEADROOM_BYTES_MIN = 384 * MIB;
 const GUEST_HEADROOM_SHARE_MAX = 1 / 5;
+/** The pending writes of a guest need this part of their size as free memory, because rows are encoded after their call. */
+export const PENDING_GROWTH: number = 1 / 2;
 /** TiKV's default limit, as a share of the machine's memory. */
 const MACHINE_SHARE = 0.75;
 

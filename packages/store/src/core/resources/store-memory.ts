@@ -5,7 +5,7 @@ import { type RaftMemory, raftMemory } from '@tessera/raftstore';
 import { MIB } from '../../config/item-kinds.ts';
 import type { ConfigKey } from '../../config/items.ts';
 import type { OnlineConfig } from '../../config/online-config.ts';
-import { budgetBytesOf, type MemoryPlan } from './memory-plan.ts';
+import { budgetBytesOf, type MemoryPlan, PENDING_GROWTH } from './memory-plan.ts';
 
 /** The quota of the coprocessor if there is no memory limit. */
 const COPROCESSOR_BYTES_MAX = 512 * MIB;
@@ -90,9 +90,8 @@ function writeMemory({ memory }: Env, plan: MemoryPlan | undefined, budget: Memo
       return budget.share(name, { capBytes: budgetedBytes, isLasting: true });
     }
     const fullBytes = plan.processBytes - (plan.processBytes - plan.highWaterBytes) * DRAIN_SHARE;
-    const capBytes = (): number => Math.max(budgetedBytes(), share.usedBytes + fullBytes - memory.usedBytes());
-    const share = budget.share(name, { capBytes, isLasting: true, isExternal: true });
-    return share;
+    const capBytes = (): number => Math.max(budgetedBytes(), (fullBytes - memory.usedBytes()) / PENDING_GROWTH);
+    return budget.share(name, { capBytes, isLasting: true, isExternal: true });
   };
   return { arguments: open('pending writes', 3 / 4), transactions: open('transactions', 1 / 4) };
 }
