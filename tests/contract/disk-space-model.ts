@@ -3,7 +3,10 @@
  * hold. Every history must also leave the data that a model predicts.
  *
  * - The raft log stays within its bound after every write.
+ * - After garbage collection, the data files shrink to the manual's bound within the manual's time.
  * - An idle store stops writing, also while another one is down.
+ * - With encryption, no file of a store or of PD contains a key or a value. If it is enabled later, that holds after a
+ *   manual compaction.
  *
  * Run more seeds with `npm run test:disk-space -- [SEED] --minutes N`.
  */
@@ -13,8 +16,11 @@ import { type Client, connect } from '@tessera/client';
 import { encodeBytes } from '@tessera/codec';
 import { sleep } from '@tessera/env';
 import { createMemoryEnv, ManualClock, MemoryDisk, withTime } from '@tessera/env/memory';
+import { GrpcClient } from '@tessera/grpc';
+import { DB, Debug } from '@tessera/proto/debugpb';
 import type { Store } from '../../tools/package/server.ts';
 import { InProcessCluster, type Settings } from '../support/in-process-cluster.ts';
+import { filesContaining } from '../support/raw-files.ts';
 import { runSeeds } from '../support/seeds.ts';
 
 const KIB = 1024;
@@ -29,9 +35,22 @@ const STEP_MS = 200;
 /** An idle store must write nothing for this long, within `SETTLE_MS` after the load. */
 const QUIET_MS = 15_000;
 const SETTLE_MS = 120_000;
+const SST_BYTES = 64 * KIB;
+/** The manual's 20 MiB are two and a half SST files, and its thirty minutes are six check intervals. */
+const SLACK_BYTES = 2.5 * SST_BYTES;
+const CHECK_MS = 2000;
+const RECLAIM_MS = 6 * CHECK_MS;
+/** A store polls the safe point, and applies it only after clients have had time to learn it. */
+const SAFE_POINT_DELAY_MS = 30_000;
 const SHORT_TTL_SECONDS = 5;
 const DATA_DIRECTORY = '/store';
 const MASTER_KEY_FILE = '/master.key';
+const ENCRYPTION = {
+  'security.encryption.data-encryption-method': 'aes256-ctr',
+  'security.encryption.data-key-rotation-period': '1m',
+  'security.encryption.master-key.type': 'file',
+  'security.encryption.master-key.path': MASTER_KEY_FILE,
+};
 /** Every key and every value starts with these strings, so that a search of the files finds them. */
 const KEY_MARK = 'user-key/';
 const VALUE_MARK = 'user-value/';
@@ -134,12 +153,13 @@ export class DiskSpaceModel {
       'storage.data-dir': DATA_DIRECTORY,
       'storage.reserve-space': '0KiB',
       'raft-engine.purge-threshold': `${PURGE_BYTES / KIB}KiB`,
-      ...(this.#plan.isEncrypted && {
-        'security.encryption.data-encryption-method': 'aes256-ctr',
-        'security.encryption.master-key.type': 'file',
-        'security.encryption.master-key.path': MASTER_KEY_FILE,
-      }),
+      'rocksdb.defaultcf.target-file-size-base': `${SST_BYTES / KIB}KiB`,
+      ...this.#encryption,
     };
+  }
+
+  get #encryption(): Settings {
+    return this.#plan.isEncrypted ? ENCRYPTION : {};
   }
 
   run(): Promise<void> {
@@ -153,7 +173,7 @@ export class DiskSpaceModel {
       await file.write(utf8(`${'5a'.repeat(32)}\n`), 0);
       await file.close();
     }
-    await cluster.addPd();
+    await cluster.addPd(this.#encryption);
     for (const machine of this.#machines) await this.#start(machine);
     const apiVersion = this.#plan.api === 'V2' ? 2 : 1;
     await using client = await connect({ pdEndpoints: [cluster.pdUrl], env: this.#env, apiVersion, timeoutMs: 60_000 });
@@ -163,6 +183,7 @@ export class DiskSpaceModel {
       const machine = down === undefined ? undefined : this.#machines[down];
       if (machine !== undefined) await this.#stop(machine);
       await this.#load(client, bytes);
+      if (this.#plan.isEncrypted) await this.#checkUnreadable();
       if (bytes > PURGE_BYTES) await this.#checkIdle();
       if (machine !== undefined) await this.#start(machine);
       await this.#load(client, 4 * STEP_BYTES);
@@ -175,10 +196,13 @@ export class DiskSpaceModel {
 
   // ---- the cluster
 
-  async #start(machine: Machine): Promise<void> {
+  async #start(machine: Machine, changes: Settings = {}): Promise<void> {
     this.#note('start', `store ${machine.index}`);
     const env = { ...this.#env, disk: machine.disk };
-    machine.store = await this.#cluster.addStore({ 'server.addr': `127.0.0.1:${20_160 + machine.index}` }, { env });
+    machine.store = await this.#cluster.addStore(
+      { ...changes, 'server.addr': `127.0.0.1:${20_160 + machine.index}` },
+      { env },
+    );
     void machine.store.stopped.then((error) => (this.#failure ??= error));
   }
 
@@ -197,6 +221,23 @@ export class DiskSpaceModel {
     });
     assert.equal(response.status, 200, fromUtf8(response.body));
     return JSON.parse(fromUtf8(response.body)) as T;
+  }
+
+  async #callStores(call: (store: GrpcClient) => Promise<unknown>): Promise<void> {
+    for (const { index } of this.#machines) {
+      const store = new GrpcClient({ ...this.#env, host: '127.0.0.1', port: 20_160 + index });
+      await call(store).finally(() => store.close());
+    }
+  }
+
+  #configure(configName: string, configValue: string): Promise<void> {
+    return this.#callStores((store) => store.unary(Debug.ModifyTikvConfig, { configName, configValue }));
+  }
+
+  /** Makes the calls of `ctl store compact all`. */
+  async #compact(): Promise<void> {
+    for (const cf of ['write', 'default', 'lock', 'raft'])
+      await this.#callStores((store) => store.unary(Debug.Compact, { db: DB.KV, cf }));
   }
 
   async #replicated(): Promise<void> {
@@ -287,9 +328,68 @@ export class DiskSpaceModel {
 
   /** Checks what must hold after the load, when all stores are up and the short TTLs have expired. */
   async #checkAtRest(client: Client): Promise<void> {
+    await this.#configure('raftstore.region-compact-check-interval', `${CHECK_MS}ms`);
+    await this.#configure('storage.flush-interval', `${2 * CHECK_MS}ms`);
+    if (this.#plan.api === 'V2' || !this.#plan.isRaw) {
+      await client.gc({ keepMs: 1000 });
+      await sleep(this.#clock, SAFE_POINT_DELAY_MS);
+    }
+    await sleep(this.#clock, RECLAIM_MS);
+    const sizes = await this.#dataBytes();
     await this.#checkIdle();
     await this.#checkLogBound();
     await this.#checkData(client);
+    if (this.#plan.isEncrypted) await this.#checkUnreadable();
+    await this.#checkSpace(sizes);
+    if (!this.#plan.isEncrypted) await this.#encrypt();
+    await this.#checkUnreadable();
+    await this.#checkData(client);
+  }
+
+  #dataBytes(): Promise<number[]> {
+    const sizeOf = async ({ disk }: Machine): Promise<number> =>
+      [...(await filesOf(disk, `${DATA_DIRECTORY}/db`))].reduce(
+        (sum, [path, bytes]) => sum + (/\.(sst|blob)$/.test(path) ? bytes : 0),
+        0,
+      );
+    return Promise.all(this.#machines.map(sizeOf));
+  }
+
+  async #checkSpace(sizes: readonly number[]): Promise<void> {
+    await this.#configure('rocksdb.defaultcf.titan.discardable-ratio', '0.001');
+    await this.#compact();
+    await sleep(this.#clock, 1000);
+    // The model's size shows that the compaction itself has dropped the garbage.
+    const liveBytes = [...this.#expected.values()].reduce((sum, { length }) => sum + length, 0);
+    for (const [index, compacted] of (await this.#dataBytes()).entries()) {
+      const what = `store ${index} has ${sizes[index]} bytes, ${compacted} after a compaction, and ${liveBytes} are live`;
+      this.#note('space', what);
+      assert.ok(must(sizes[index], 'a size') <= 1.5 * compacted + SLACK_BYTES, what);
+      assert.ok(compacted <= 1.5 * liveBytes + SLACK_BYTES, what);
+    }
+  }
+
+  /** Follows the manual's procedure for an existing cluster. */
+  async #encrypt(): Promise<void> {
+    assert.notDeepEqual(await this.#readableFiles(), []);
+    await this.#cluster.close();
+    await this.#cluster.addPd(ENCRYPTION);
+    await Promise.all(this.#machines.map((machine) => this.#start(machine, ENCRYPTION)));
+    await this.#compact();
+  }
+
+  async #readableFiles(): Promise<string[]> {
+    const found: string[] = [];
+    for (const { disk } of [this.#env, ...this.#machines]) {
+      const directory = disk === this.#env.disk ? '/pd' : DATA_DIRECTORY;
+      for (const mark of [KEY_MARK, VALUE_MARK]) found.push(...(await filesContaining(disk, directory, mark)));
+    }
+    return found;
+  }
+
+  async #checkUnreadable(): Promise<void> {
+    this.#note('search');
+    assert.deepEqual(await this.#readableFiles(), []);
   }
 
   async #checkLogBound(): Promise<void> {
