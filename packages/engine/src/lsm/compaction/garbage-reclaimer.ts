@@ -92,7 +92,8 @@ export class GarbageReclaimer {
       return;
     const tried = new WeakMap<TableFile, Remedy>();
     for (let suspects: Set<TableFile> | undefined = new Set(); suspects !== undefined; ) {
-      await owner.catchUp();
+      // A flush at every check would raise the write amplification of a busy engine.
+      if (suspects.size > 0 || owner.writtenBytes() < this.#idleUntilBytes) await owner.catchUp();
       const removedBefore = owner.removedEntries();
       const version = owner.current();
       const survey: Survey = await this.survey.run(version, suspects).catch((error) => health.rethrow(error));
