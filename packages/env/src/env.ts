@@ -1,5 +1,6 @@
 /** All ports together. */
 import type { Logger } from '@tessera/base';
+import type { Compressor } from './compression.ts';
 import type { Helpers } from './helpers.ts';
 import type { Machine } from './machine.ts';
 import type { CertificateValidity, Network, TlsMaterial } from './network.ts';
@@ -16,6 +17,8 @@ export interface Env {
   readonly network: Network;
   readonly tasks: Tasks;
   readonly helpers: Helpers;
+  /** If absent, raft log batches and raft messages are compressed on the event loop. */
+  readonly compressor?: Compressor | undefined;
   /** If absent, memory use is neither limited nor monitored. */
   readonly memory?: Memory | undefined;
   /** If absent, no hardware or load information is reported. */

@@ -1,6 +1,7 @@
 /** The ports for time, randomness, disk and network. Implementations: `@tessera/env/node`, `@tessera/env/memory`. */
 
 export * from './backoff.ts';
+export { type CompressionFormat, type Compressor, inlineCompressor } from './compression.ts';
 export { DeadlineWheel, type WheelEntry } from './deadline-wheel.ts';
 export { withDescriptorRetries } from './descriptor-retries.ts';
 export { type DiskCondition, DiskHealth, STALL_MS } from './disk-health.ts';

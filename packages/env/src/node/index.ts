@@ -1,7 +1,9 @@
 /** The ports on Node: the only product code that touches time, randomness, files, sockets and the process. */
+
 import type { Logger } from '@tessera/base';
 import type { Env } from '../env.ts';
 import { nodeClock, nodeRandom, nodeTasks } from './clock.ts';
+import { nodeCompressor } from './compressor.ts';
 import { nodeDisk } from './disk.ts';
 import { nodeHelpers, serverHelpers } from './helpers.ts';
 import { nodeMachine } from './machine.ts';
@@ -41,6 +43,7 @@ export function createNodeEnv({ log, network, loops = 1, profiles = false }: Nod
     network: createNodeNetwork(log.child({ name: 'network' }), network, loops),
     tasks: nodeTasks,
     helpers,
+    compressor: nodeCompressor,
     memory: nodeMemory(loops),
     machine: nodeMachine,
     profiler: profiles ? new NodeProfiler(helpers) : undefined,
