@@ -6,7 +6,7 @@
  * retried once on the next connection.
  */
 import { AssertionError, describeError } from '@tessera/base';
-import { isAcceptedEncoding } from './gzip.ts';
+import { ENCODING_FIELDS, isAcceptedEncoding } from './gzip.ts';
 import type { HeaderList } from './header-list.ts';
 import type { ConnectionHost } from './host.ts';
 import { ConstantField } from './hpack-encoder.ts';
@@ -38,7 +38,6 @@ const TE = new ConstantField('te', 'trailers');
 const CONTENT_TYPE = new ConstantField('content-type', 'application/grpc');
 const USER_AGENT = new ConstantField('user-agent', 'tessera');
 const ACCEPT_ENCODING = new ConstantField('grpc-accept-encoding', 'identity,gzip,deflate');
-const ENCODING_GZIP = new ConstantField('grpc-encoding', 'gzip');
 
 /** One entry for each method that this process calls. */
 const PATHS = new Map<string, ConstantField>();
@@ -109,6 +108,7 @@ export abstract class ClientCallStream extends Stream {
   start(): void {
     this.opened = true;
     this.gzipFromBytes = this.owner.gzipFromBytes;
+    if (this.gzipFromBytes !== Number.POSITIVE_INFINITY) this.sentEncoding ??= 'gzip';
     const { encoder, output, peerFrameBytes } = this.connection;
     const frame = output.openFrame();
     const writer = output.writer;
@@ -121,7 +121,7 @@ export abstract class ClientCallStream extends Stream {
     encoder.constant(writer, CONTENT_TYPE);
     encoder.constant(writer, USER_AGENT);
     encoder.constant(writer, ACCEPT_ENCODING);
-    if (this.gzipFromBytes !== Number.POSITIVE_INFINITY) encoder.constant(writer, ENCODING_GZIP);
+    if (this.sentEncoding !== undefined) encoder.constant(writer, ENCODING_FIELDS[this.sentEncoding]);
     this.#sentFields = this.owner.fields;
     for (const field of this.#sentFields) encoder.constant(writer, field);
     if (this.deadlineMs !== undefined) {

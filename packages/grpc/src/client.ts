@@ -23,6 +23,7 @@ import type {
   ClientState,
   ClientStream,
   GrpcClientApi,
+  StreamOptions,
   UnaryDone,
 } from './types.ts';
 import { UnaryCall } from './unary-call.ts';
@@ -120,7 +121,7 @@ export class GrpcClient extends Host implements GrpcClientApi, CallOwner, Client
   stream<Q, QI, R, RI>(
     method: Method<Q, QI, R, RI>,
     receiver: ClientReceiver<R>,
-    options: CallOptions = {},
+    options: StreamOptions = {},
   ): ClientStream<QI> {
     const call = new StreamingCall(this, method, receiver, options);
     call.begin();

@@ -1,10 +1,12 @@
 /** Against @grpc/grpc-js over real sockets: its client on our server, our client on its server. */
+
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import test, { after, before } from 'node:test';
 import * as grpc from '@grpc/grpc-js';
 import { fromUtf8, silentLogger, utf8 } from '@tessera/base';
 import type { Listener } from '@tessera/env';
+import { inlineCompressor } from '@tessera/env';
 import { createNodeEnv } from '@tessera/env/node';
 import { GrpcClient } from './client.ts';
 import { GrpcServer } from './server.ts';
@@ -233,6 +235,31 @@ test('grpc-js server: our client, all it can do', async () => {
     seen,
     Array.from({ length: 50 }, (_, i) => `M${i}`),
   );
+  client.close();
+  js.forceShutdown();
+});
+
+test('grpc-js server: it reads streams that are compressed in either encoding', async () => {
+  const { server: js, port } = await jsServer();
+  const client = new GrpcClient({ ...env, host: '127.0.0.1', port });
+  const sent = ['a'.repeat(100_000), 'b', 'c'.repeat(2000)];
+  for (const encoding of ['gzip', 'deflate'] as const) {
+    const seen: string[] = [];
+    const ended = Promise.withResolvers<GrpcError | undefined>();
+    const compression = { encoding, fromBytes: 1024, compressor: inlineCompressor };
+    const stream = client.stream(
+      TEST.both,
+      { message: (bytes) => void seen.push(fromUtf8(bytes)), end: ended.resolve },
+      { compression },
+    );
+    for (const text of sent) stream.send(utf8(text));
+    stream.halfClose();
+    assert.equal(await ended.promise, undefined);
+    assert.deepEqual(
+      seen,
+      sent.map((text) => text.toUpperCase()),
+    );
+  }
   client.close();
   js.forceShutdown();
 });

@@ -2,9 +2,16 @@
  * Message compression. It is synchronous: a message is handled in one step anyway, and the size limit bounds the time.
  */
 
-import { gunzipSync, gzipSync, inflateSync } from 'node:zlib';
+import { deflateSync, gunzipSync, gzipSync, inflateSync } from 'node:zlib';
 import { describeError } from '@tessera/base';
+import { ConstantField } from './hpack-encoder.ts';
 import { GrpcError, Status } from './status.ts';
+import type { MessageEncoding } from './types.ts';
+
+export const ENCODING_FIELDS = {
+  gzip: new ConstantField('grpc-encoding', 'gzip'),
+  deflate: new ConstantField('grpc-encoding', 'deflate'),
+};
 
 /** The accepted encodings. `deflate` is zlib's format, as in gRPC C-core. */
 export const ACCEPTED_ENCODINGS = 'identity,gzip,deflate';
@@ -29,6 +36,6 @@ export function decompress(encoding: string, bytes: Uint8Array, limitBytes: numb
 }
 
 /** Uses level 1, because the network between stores and clients is rarely the bottleneck. */
-export function compress(bytes: Uint8Array): Uint8Array {
-  return gzipSync(bytes, { level: 1 });
+export function compress(encoding: MessageEncoding, bytes: Uint8Array): Uint8Array {
+  return (encoding === 'gzip' ? gzipSync : deflateSync)(bytes, { level: 1 });
 }

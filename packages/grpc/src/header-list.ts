@@ -18,6 +18,7 @@ export class HeaderList implements FieldSink {
   contentLength = -1;
   encoding = 'identity';
   acceptsGzip = false;
+  acceptsDeflate = false;
   /** Undefined if the header is absent, and NaN if it is malformed. */
   timeoutMs: number | undefined = undefined;
   grpcStatus = '';
@@ -97,6 +98,7 @@ export class HeaderList implements FieldSink {
         this.encoding = value;
         break;
       case FieldKind.GRPC_ACCEPT_ENCODING:
+        this.acceptsDeflate = /(?:^|,)\s*deflate\s*(?:,|$)/.test(value);
         this.acceptsGzip = /(?:^|,)\s*gzip\s*(?:,|$)/.test(value);
         break;
       case FieldKind.GRPC_STATUS:

@@ -12,7 +12,7 @@ import { Reservation } from '@tessera/env';
 import { BudgetError, checkBudget, countElements, DecodeError } from '@tessera/proto';
 import type { Connection } from './connection.ts';
 import type { DecompressionQuota } from './decompression-quota.ts';
-import { ACCEPTED_ENCODINGS } from './gzip.ts';
+import { ACCEPTED_ENCODINGS, ENCODING_FIELDS } from './gzip.ts';
 import type { HeaderList } from './header-list.ts';
 import { ConstantField } from './hpack-encoder.ts';
 import { ErrorCode, Flag, FrameType } from './http2.ts';
@@ -34,7 +34,6 @@ import type { Admission, AnyMethod, Encoder, MethodEntry, RequestBudget, ServerC
 const STATUS_200 = new ConstantField(':status', '200');
 const CONTENT_TYPE = new ConstantField('content-type', 'application/grpc');
 const GRPC_STATUS_OK = new ConstantField('grpc-status', '0');
-const ENCODING_GZIP = new ConstantField('grpc-encoding', 'gzip');
 const NO_PAIRS: readonly string[] = [];
 
 interface CallEnd {
@@ -536,7 +535,7 @@ export class ServerStream extends Stream implements ServerCall {
     encoder.begin(writer);
     encoder.constant(writer, STATUS_200);
     encoder.constant(writer, CONTENT_TYPE);
-    if (this.gzipFromBytes !== Number.POSITIVE_INFINITY) encoder.constant(writer, ENCODING_GZIP);
+    if (this.sentEncoding !== undefined) encoder.constant(writer, ENCODING_FIELDS[this.sentEncoding]);
     for (let i = 0; i < pairs.length; i += 2) encoder.literal(writer, pairs[i] as string, pairs[i + 1] as string);
     output.closeFrame(start, FrameType.HEADERS, Flag.END_HEADERS, this.id, peerFrameBytes);
   }

@@ -13,10 +13,12 @@ import { type CallHost, ServerStream, writeTrailers } from './server-call.ts';
 import { type MemoryNeeds, Stall } from './stall.ts';
 import { GrpcError, Status } from './status.ts';
 import { TextResponse } from './text-response.ts';
-import type { Admission, MethodEntry } from './types.ts';
+import type { Admission, MessageEncoding, MethodEntry } from './types.ts';
 
 export interface ServerHost extends ConnectionHost, CallHost {
   readonly gzipFromBytes: number;
+  /** Undefined if responses are not compressed. */
+  readonly encoding: MessageEncoding | undefined;
   readonly loadMethods: ((path: string) => Promise<unknown>) | undefined;
   find(path: string): MethodEntry | undefined;
   started(): void;
@@ -152,7 +154,11 @@ export class ServerConnection extends Connection {
 
   #open(streamId: number, ended: boolean, head: HeaderList, entry: MethodEntry): void {
     const call = new ServerStream(this.server, entry, head, this.lastReadMs);
-    if (head.acceptsGzip) call.gzipFromBytes = this.server.gzipFromBytes;
+    const { encoding } = this.server;
+    if (encoding !== undefined && (encoding === 'gzip' ? head.acceptsGzip : head.acceptsDeflate)) {
+      call.sentEncoding = encoding;
+      call.gzipFromBytes = this.server.gzipFromBytes;
+    }
     this.addStream(call, streamId);
     if (head.contentLength >= 0) call.bodyLeft = head.contentLength;
     this.server.started();

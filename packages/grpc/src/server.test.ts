@@ -1,7 +1,7 @@
 /** What a server does with well-formed calls, by the frames it writes. */
 import assert from 'node:assert/strict';
 import test from 'node:test';
-import { gunzipSync, gzipSync } from 'node:zlib';
+import { gunzipSync, gzipSync, inflateSync } from 'node:zlib';
 import { fromUtf8, latin1, utf8 } from '@tessera/base';
 import { DecodeError } from '@tessera/proto';
 import { Flag, PREFACE } from './http2.ts';
@@ -380,4 +380,20 @@ test('server: a drained server leaves no timer behind, however far the deadlines
   peer.socket.events?.closed(undefined);
   await drained;
   assert.equal(fixture.clock.advanceToNextTimer(), false);
+});
+
+test('server: responses use deflate if it is configured and accepted', () => {
+  const text = utf8('deflate '.repeat(500));
+  const peer = echoServer({ gzipFromBytes: 1000, encoding: 'deflate' }).connect();
+  const respond = (id: number, accepted: string) => {
+    peer.send(
+      peer.request(id, UNARY, { 'grpc-accept-encoding': accepted }),
+      dataFrame(id, message(text), Flag.END_STREAM),
+    );
+    return peer.take();
+  };
+  const [head, data] = respond(1, 'gzip, deflate');
+  assert.equal(head?.headers['grpc-encoding'], 'deflate');
+  assert.ok(inflateSync(data?.payload.subarray(5) ?? '').equals(text));
+  assert.equal(respond(3, 'gzip')[0]?.headers['grpc-encoding'], undefined);
 });

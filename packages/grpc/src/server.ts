@@ -16,6 +16,7 @@ import type {
   Admission,
   AnyMethod,
   GrpcServerApi,
+  MessageEncoding,
   MethodEntry,
   RequestBudget,
   ServerOptions,
@@ -30,6 +31,7 @@ const SWEEPS_PER_STALL = 4;
 
 export class GrpcServer extends Host implements GrpcServerApi, ServerHost {
   readonly gzipFromBytes: number;
+  readonly encoding: MessageEncoding | undefined;
   readonly requestLog: Logger;
   readonly decompression: DecompressionQuota;
   readonly shares: ServerMemory | undefined;
@@ -58,6 +60,7 @@ export class GrpcServer extends Host implements GrpcServerApi, ServerHost {
     super({ ...options, limits: { ...options.limits, streamWindowBytes }, unsent: shares?.responses });
     this.shares = shares;
     this.windowBytesMax = windowBytesMax;
+    this.encoding = options.gzipFromBytes === undefined ? undefined : (options.encoding ?? 'gzip');
     this.gzipFromBytes = options.gzipFromBytes ?? Number.POSITIVE_INFINITY;
     this.requestLog = throttledLog(options.log, options.clock);
     this.decompression = new DecompressionQuota(options.tasks);

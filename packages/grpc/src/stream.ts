@@ -15,7 +15,7 @@ import { FRAME_HEADER_BYTES, FrameType, readU32, writeU32 } from './http2.ts';
 import type { OpenStream } from './open-stream.ts';
 import { SendQueue } from './send-queue.ts';
 import { GrpcError, Status } from './status.ts';
-import type { Encoder } from './types.ts';
+import type { Encoder, MessageEncoding } from './types.ts';
 
 /** Compressed flag and length before each message. */
 const PREFIX_BYTES = 5;
@@ -46,6 +46,8 @@ export abstract class Stream implements OpenStream<Connection>, WheelEntry {
   /** The encoding of incoming messages, and the size from which outgoing messages are compressed. */
   encoding = 'identity';
   gzipFromBytes = Number.POSITIVE_INFINITY;
+  /** The encoding that the headers announce for outgoing messages. */
+  sentEncoding: MessageEncoding | undefined = undefined;
   /** The bytes that remain according to content-length, or undefined without that header. */
   bodyLeft: number | undefined = undefined;
 
@@ -339,7 +341,12 @@ export abstract class Stream implements OpenStream<Connection>, WheelEntry {
   }
 
   /** Frames one message; `flags` are for its last DATA frame. False when a limit stopped the call. */
-  protected sendMessage<I>(type: Encoder<I> | undefined, message: I | Uint8Array, flags: number): boolean {
+  protected sendMessage<I>(
+    type: Encoder<I> | undefined,
+    message: I | Uint8Array,
+    flags: number,
+    isCompressed = false,
+  ): boolean {
     const connection = this.connection;
     const { output, host } = connection;
     if (connection.bufferedBytes > host.limits.connectionBufferBytes) {
@@ -367,9 +374,9 @@ export abstract class Stream implements OpenStream<Connection>, WheelEntry {
       this.onSendFault(new GrpcError(Status.RESOURCE_EXHAUSTED, text));
       return false;
     }
-    let compressed = 0;
-    if (size >= this.gzipFromBytes) {
-      const packed = compress(writer.buffer.subarray(start + MESSAGE_OFFSET, writer.position));
+    let compressed = isCompressed ? 1 : 0;
+    if (size >= this.gzipFromBytes && this.sentEncoding !== undefined && !isCompressed) {
+      const packed = compress(this.sentEncoding, writer.buffer.subarray(start + MESSAGE_OFFSET, writer.position));
       writer.position = start + MESSAGE_OFFSET;
       writer.raw(packed);
       size = packed.length;

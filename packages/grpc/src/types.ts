@@ -7,7 +7,7 @@
  */
 
 import type { Logger } from '@tessera/base';
-import type { Clock, MemoryShare, Network, Reservation, Socket, Tasks, TlsOptions } from '@tessera/env';
+import type { Clock, Compressor, MemoryShare, Network, Reservation, Socket, Tasks, TlsOptions } from '@tessera/env';
 import type { MessageType, Method } from '@tessera/proto';
 import type { ServerMemory } from './server-memory.ts';
 import type { GrpcError, Metadata, Status } from './status.ts';
@@ -195,8 +195,10 @@ export interface ServerOptions {
    * Returns the budget of a method's request messages. Default: `DEFAULT_BUDGET`, and a small one for health checks.
    */
   readonly budgetOf?: (path: string) => RequestBudget | undefined;
-  /** Compress responses of at least this size for clients that accept gzip. By default, nothing is compressed. */
+  /** Compress responses of at least this size for clients that accept `encoding`. By default, nothing is compressed. */
   readonly gzipFromBytes?: number;
+  /** The encoding of compressed responses. Default gzip. */
+  readonly encoding?: MessageEncoding;
   /**
    * Called once per connection. If it returns a string, every call on the connection is rejected with UNAUTHENTICATED
    * and that message. Stores and PD use it for `security.cert-allowed-cn`, the allowed common names of client
@@ -276,6 +278,21 @@ export interface CallOptions {
   readonly metadata?: Metadata | undefined;
   /** Aborting cancels the call: CANCELLED. */
   readonly signal?: AbortSignal | undefined;
+}
+
+/** A `grpc-encoding` that compresses. `deflate` is zlib's format. */
+export type MessageEncoding = 'gzip' | 'deflate';
+
+/** Compresses the messages of a stream asynchronously. They stay in order, and count as buffered meanwhile. */
+export interface StreamCompression {
+  readonly encoding: MessageEncoding;
+  /** The minimum size of a message that is compressed. */
+  readonly fromBytes: number;
+  readonly compressor: Compressor;
+}
+
+export interface StreamOptions extends CallOptions {
+  readonly compression?: StreamCompression | undefined;
 }
 
 /** Bytes fields of `response` are views into the received chunk. Exactly one argument is present. Must not throw. */

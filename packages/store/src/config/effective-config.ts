@@ -28,3 +28,9 @@ export function effectiveConfig(config: StoreConfig): StoreConfig {
     'raftstore.raft-store-max-leader-lease': leaderLeaseMs(config),
   };
 }
+
+/** Returns the compression of gRPC messages, or undefined if there is none. */
+export function messageEncoding(config: StoreConfig): 'gzip' | 'deflate' | undefined {
+  const type = config['server.grpc-compression-type'];
+  return type === 'gzip' || type === 'deflate' ? type : undefined;
+}

@@ -55,12 +55,16 @@ export const SERVER_ITEMS = {
   ),
   'server.grpc-compression-type': text(
     'none',
-    'Compression of gRPC responses: none, or gzip for clients that accept it.',
-    { oneOf: ['none', 'gzip'] },
+    'Compression of the raft messages and snapshots that this store sends, and of its responses to clients that accept the encoding.',
+    { oneOf: ['none', 'gzip', 'deflate'] },
   ),
-  'server.grpc-min-message-size-to-compress': size(4096, 'Minimum size of a response that is compressed, in bytes.', {
-    bare: true,
-  }),
+  'server.grpc-min-message-size-to-compress': size(
+    4096,
+    'Minimum size of a response, a batch of raft messages or a snapshot chunk that is compressed, in bytes.',
+    {
+      bare: true,
+    },
+  ),
   'server.forward-max-connections-per-address': integer(
     4,
     'Maximum number of connections to each store to which requests are forwarded.',

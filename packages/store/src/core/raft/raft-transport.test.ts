@@ -1,9 +1,11 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { Prng } from '@tessera/base';
+import { type Compressor, inlineCompressor, type Network } from '@tessera/env';
 import { createMemoryEnv, ManualClock } from '@tessera/env/memory';
 import { GrpcServer } from '@tessera/grpc';
 import { Message, MessageType } from '@tessera/proto/eraftpb';
-import { RaftMessage } from '@tessera/proto/raft_serverpb';
+import { Done, RaftMessage, SnapshotChunk } from '@tessera/proto/raft_serverpb';
 import { BatchRaftMessage, Tikv } from '@tessera/proto/tikvpb';
 import { RaftTransport } from './raft-transport.ts';
 
@@ -73,3 +75,63 @@ test('raft transport: heartbeats overtake a backlog of appends, which stay in or
   transport.close();
   await listener.close();
 });
+
+for (const encoding of ['gzip', 'deflate'] as const) {
+  test(`raft transport: ${encoding} compresses drawn messages and snapshot chunks, which stay in order`, async () => {
+    const env = createMemoryEnv({ clock: new ManualClock(), seed: 1 });
+    const prng = new Prng(encoding.length);
+    const server = new GrpcServer(env);
+    const [entries, chunks]: [Uint8Array[], Uint8Array[]] = [[], []];
+    server.stream(Tikv.BatchRaft, () => ({
+      message(bytes) {
+        for (const { message } of BatchRaftMessage.decode(bytes).msgs)
+          entries.push(new Uint8Array(message?.entries[0]?.data ?? []));
+      },
+      halfClosed: () => {},
+    }));
+    server.stream(Tikv.Snapshot, (call) => ({
+      message: (bytes) => void chunks.push(new Uint8Array(SnapshotChunk.decode(bytes).data)),
+      halfClosed: () => call.reply(Done, {}),
+    }));
+    const listener = await env.network.listen({ host: '127.0.0.1', port: 0, onSocket: (one) => server.onSocket(one) });
+    let wireBytes = 0;
+    const connect = env.network.connect.bind(env.network);
+    env.network.connect = async (...args: Parameters<Network['connect']>) => {
+      const socket = await connect(...args);
+      const write = socket.write.bind(socket);
+      socket.write = (bytes, ...rest) => {
+        wireBytes += bytes.length;
+        return write(bytes, ...rest);
+      };
+      return socket;
+    };
+    const compressor: Compressor = async (format, bytes) => {
+      for (let steps = prng.int(0, 4); steps > 0; steps--) await new Promise(setImmediate);
+      return await inlineCompressor(format, bytes);
+    };
+    const compression = { encoding, fromBytes: 4096, compressor };
+    const transport = new RaftTransport({
+      ...env,
+      credentials: {},
+      compression,
+      addressOf: async () => `127.0.0.1:${listener.port}`,
+    });
+    const sent = Array.from({ length: 40 }, (_, i) =>
+      prng.chance(0.2) ? prng.fill(new Uint8Array(5000)) : new Uint8Array(prng.pick([10, 9000, 600_000])).fill(i),
+    );
+    transport.send(2, [new RaftMessage()]);
+    const delivered = Promise.withResolvers<boolean>();
+    transport.sendSnapshot(2, new RaftMessage(), ReadableStream.from(sent), delivered.resolve);
+    assert.equal(await delivered.promise, true);
+    for (const data of sent) {
+      const message = Message.decode(Message.encode({ msgType: MessageType.MsgAppend, entries: [{ data }] }));
+      transport.send(2, [Object.assign(new RaftMessage(), { regionId: 1, message })]);
+      if (prng.chance(0.5)) await new Promise(setImmediate);
+    }
+    for (let i = 0; i < 10_000 && entries.length <= sent.length; i++) await new Promise(setImmediate);
+    assert.deepEqual([entries.slice(1), chunks.slice(1)], [sent, sent]);
+    assert.ok(wireBytes > 0 && wireBytes < 600_000, `${wireBytes} bytes were sent`);
+    transport.close();
+    await listener.close();
+  });
+}

@@ -11,7 +11,15 @@
  */
 import { describeError, type Logger, reportUnexpected, TesseraError } from '@tessera/base';
 import type { Clock, MemoryShare, Network, Tasks, Timer } from '@tessera/env';
-import { type ClientReceiver, type ClientStream, type Credentials, GrpcClient, GrpcError, Status } from '@tessera/grpc';
+import {
+  type ClientReceiver,
+  type ClientStream,
+  type Credentials,
+  GrpcClient,
+  GrpcError,
+  Status,
+  type StreamCompression,
+} from '@tessera/grpc';
 import { exponentialBuckets, HistogramFamily } from '@tessera/profiling/metrics';
 import { MessageType } from '@tessera/proto/eraftpb';
 import type { Done, RaftMessage } from '@tessera/proto/raft_serverpb';
@@ -63,6 +71,8 @@ export interface RaftTransportOptions {
   readonly credentials: Credentials;
   /** Records the messages that other stores have not taken yet. */
   readonly unsent?: MemoryShare;
+  /** Applies to raft messages and snapshots. TiKV and all releases accept both encodings, whatever their own setting. */
+  readonly compression?: StreamCompression | undefined;
   /** Returns the address of a store as registered in PD. Rejects if PD does not respond or the store was removed. */
   addressOf(storeId: number): Promise<string>;
 }
@@ -139,7 +149,7 @@ export class RaftTransport implements Transport {
     const link = this.#link(storeId);
     const client = await link.connect();
     const upload = new Upload();
-    const stream = client.stream(Tikv.Snapshot, upload.receiver);
+    const stream = client.stream(Tikv.Snapshot, upload.receiver, { compression: this.#options.compression });
     try {
       stream.send({ message: head });
       for await (const data of chunks) {
@@ -356,7 +366,11 @@ class Link {
       const client = await this.connect();
       await client.connect();
       if (this.#closed || this.#stream?.closed === false) return;
-      const stream = client.stream(Tikv.BatchRaft, { message: () => {}, end: (error) => this.#ended(error) });
+      const stream = client.stream(
+        Tikv.BatchRaft,
+        { message: () => {}, end: (error) => this.#ended(error) },
+        { compression: this.#options.compression },
+      );
       if (stream.closed) return;
       this.#stream = stream;
       this.#isShutDown = false;

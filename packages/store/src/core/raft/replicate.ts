@@ -1,7 +1,9 @@
 /** Sets up replication at startup: the transport to other stores, and the regions of this store. */
-import { endsWithin } from '@tessera/env';
+
+import { endsWithin, inlineCompressor } from '@tessera/env';
 import type { GrpcClient } from '@tessera/grpc';
 import type { ImportedTables, RaftStoreApi } from '@tessera/raftstore';
+import { messageEncoding } from '../../config/effective-config.ts';
 import type { KnownStore } from '../common/cluster-state.ts';
 import { isPdUnreachable } from '../common/pd-errors.ts';
 import { knownStoreOf } from '../common/store-kinds.ts';
@@ -45,12 +47,15 @@ export async function replicate(
     } else await lookUp(storeId);
     return addresses.get(storeId) ?? '';
   };
+  const encoding = messageEncoding(storeContext.config);
+  const fromBytes = storeContext.config['server.grpc-min-message-size-to-compress'];
   const transport = new RaftTransport({
     network,
     clock,
     tasks,
     credentials,
     addressOf,
+    compression: encoding && { encoding, fromBytes, compressor: env.compressor ?? inlineCompressor },
     unsent: storeContext.memory.raftMessages,
     log: log.child({ name: 'raft-client' }),
   });

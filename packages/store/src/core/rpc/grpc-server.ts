@@ -1,9 +1,11 @@
 /** Creates the store's gRPC server with the configured limits. */
+
 import type { GrpcGate } from '@tessera/access';
 import type { AllowedNames } from '@tessera/access/tls';
 import type { Logger } from '@tessera/base';
 import type { Env } from '@tessera/env';
 import { DEFAULT_LIMITS, GrpcServer, type ServerMemory } from '@tessera/grpc';
+import { messageEncoding } from '../../config/effective-config.ts';
 import type { StoreConfig } from '../../config/items.ts';
 import { requestBudgets } from './request-budgets.ts';
 
@@ -17,6 +19,7 @@ export function newGrpcServer(
 ): GrpcServer {
   const streamWindowBytes = config['server.grpc-stream-initial-window-size'];
   const totalBufferBytes = Math.min(config['server.grpc-memory-pool-quota'], DEFAULT_LIMITS.totalBufferBytes);
+  const encoding = messageEncoding(config);
   return new GrpcServer({
     clock,
     tasks,
@@ -38,8 +41,6 @@ export function newGrpcServer(
       const allowed = config['security.cert-allowed-cn'].join(', ');
       return reason && `Common name check fail, reason: ${reason}, cert_allowed_cn: ${allowed}`;
     },
-    ...(config['server.grpc-compression-type'] === 'gzip'
-      ? { gzipFromBytes: config['server.grpc-min-message-size-to-compress'] }
-      : {}),
+    ...(encoding && { encoding, gzipFromBytes: config['server.grpc-min-message-size-to-compress'] }),
   });
 }

@@ -26,6 +26,9 @@ const KEYS_BUDGET: RequestBudget = { ...DEFAULT_BUDGET, messageBytes: 64 * MIB }
 /** A rejected raft message would be sent again and again, so raft gets all that the transport allows. */
 const RAFT_BUDGET: RequestBudget = { ...DEFAULT_BUDGET, decompressedBytes: DEFAULT_BUDGET.messageBytes };
 
+/** A compressed chunk reserves memory for its largest possible size. Tessera and TiKV send chunks of 1 MiB. */
+const SNAPSHOT_BUDGET: RequestBudget = { ...DEFAULT_BUDGET, decompressedBytes: 4 * MIB };
+
 /** `entryBytesMax` is `raftstore.raft-entry-max-size`: a write that fits into a raft entry is within the budget. */
 export function requestBudgets(entryBytesMax: number): (path: string) => RequestBudget | undefined {
   const dataBudget: RequestBudget = {
@@ -36,7 +39,7 @@ export function requestBudgets(entryBytesMax: number): (path: string) => Request
   const budgets = new Map<string, RequestBudget>([
     ...DATA_METHODS.map(({ path }) => [path, dataBudget] as const),
     ...RAFT_METHODS.map(({ path }) => [path, { ...RAFT_BUDGET, isUrgent: true }] as const),
-    [Tikv.Snapshot.path, RAFT_BUDGET],
+    [Tikv.Snapshot.path, SNAPSHOT_BUDGET],
   ]);
   // The server has its own budget for health checks.
   return (path) => budgets.get(path) ?? (path.startsWith('/grpc.health.') ? undefined : KEYS_BUDGET);
