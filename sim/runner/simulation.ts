@@ -347,6 +347,7 @@ const ORDERS: ReadonlySet<string> = new Set<Order>([
   'scatter',
   'swing',
   'resign',
+  'truncate',
 ]);
 
 function leadsSomething({ up, store }: StoreView): boolean {

@@ -18,3 +18,9 @@ test('simulator: detects a lease that is too long, and writes that are acknowled
     assert.ok(await seedsUntilCaught(mutant, 20, 20), name);
   }
 });
+
+test('simulator: reaches forced truncations of the Raft log', async () => {
+  const { failure, summary } = await runOnce({ scenario: 'log-limit', seed: 3, seconds: 5 });
+  assert.ifError(failure);
+  assert.match(summary, /"forcedTruncations":[1-9]/);
+});
