@@ -20,7 +20,9 @@ export function smallLsm(memtableBytes: number): Partial<LsmOptions> {
 export function smallLog(segmentBytes: number): Partial<RaftLogOptions> {
   // In two thirds of the runs with faults, writes overlap on a disk of any speed.
   const overlap = [32, 128].includes(segmentBytes / 1024) ? { concurrentWrites: 3, slowWriteMs: 0 } : {};
-  return { segmentBytes, cacheBytes: 16 * 1024, ...overlap };
+  // In another two thirds, all but the smallest batches are compressed.
+  const compressionThresholdBytes = [16, 32].includes(segmentBytes / 1024) ? 300 : 0;
+  return { segmentBytes, compressionThresholdBytes, cacheBytes: 16 * 1024, ...overlap };
 }
 
 /** Returns a function that reports the number of open engine snapshots. */

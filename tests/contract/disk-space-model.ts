@@ -79,6 +79,8 @@ function drawPlan(seed: number, prng: Prng) {
     deleteShare: prng.pick([0, 0.1, 0.4]),
     ttlShare: isRaw && api !== 'V1' ? prng.pick([0.3, 0.9]) : 0,
     regions: prng.pick([1, 4, 24]),
+    /** Without compression, compressible values fill the raft log too. */
+    compresses: seed % 3 === 0,
     isEncrypted: prng.chance(0.5),
     /** One phase is an outage that exceeds the bound of the log. `down` is the index of the store that is stopped. */
     phases: [
@@ -155,6 +157,8 @@ export class DiskSpaceModel {
       'raft-engine.purge-threshold': `${PURGE_BYTES / KIB}KiB`,
       'rocksdb.defaultcf.target-file-size-base': `${SST_BYTES / KIB}KiB`,
       ...this.#encryption,
+      'raft-engine.batch-compression-threshold': this.#plan.compresses ? '8KiB' : 0,
+      'server.grpc-compression-type': this.#plan.compresses ? 'deflate' : 'none',
     };
   }
 

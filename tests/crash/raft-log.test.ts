@@ -18,6 +18,8 @@ const OPTIONS: RaftLogOptions = {
   segmentBytes: 4096,
   cacheBytes: 600,
   purgeBytes: 3 * 4096,
+  // About a third of the batches of a history are compressed.
+  compressionThresholdBytes: 720,
 };
 const REGIONS = 4;
 
@@ -85,7 +87,9 @@ function change(log: RaftLog, model: Model, prng: Prng, step: number): void {
     const overwrite = state.entries.size > 0 && prng.chance(0.2);
     const first = overwrite ? prng.int(Math.max(state.first, state.last - 3), state.last + 1) : state.last + 1;
     const entries = Array.from({ length: prng.int(1, 4) }, (_, i) => {
-      const bytes = Buffer.from(`${step}`.padEnd(prng.int(3, 300), 'x'));
+      const bytes = Buffer.from(
+        `${step}${Buffer.from(prng.fill(new Uint8Array(150))).toString('hex')}`.slice(0, prng.int(3, 300)),
+      );
       // Pass the data in one or two chunks.
       const cut = prng.chance(0.5) ? 0 : prng.int(1, bytes.length);
       return {
@@ -139,7 +143,7 @@ async function runHistory(disk: SimDisk, seed: number, wrap: Wrap): Promise<Outc
       allowed = allowed.slice(current);
       if (prng.chance(0.3)) await log.purge();
       else if (prng.chance(0.15)) await log.minimize();
-      else if (step % 25 === 0) await log.rewriteAll();
+      else if (step % 25 === 0) await (step === 25 ? log.rewriteAll() : log.decompress());
     }
     assert.equal(await describeLog(log), describeModel(model));
     await log.close();
@@ -330,7 +334,7 @@ test('raft log: a flipped bit anywhere is detected and reported, or is outside t
     const disk = new SimDisk();
     const log = await RaftLog.open(envOf(disk, 7), { ...OPTIONS, purgeBytes: 1 << 20 });
     for (let i = 1; i <= 12; i++) {
-      log.append(1, [{ index: i, term: 1, data: Buffer.alloc(700, i) }]);
+      log.append(1, [{ index: i, term: 1, data: Buffer.alloc(i % 3 === 0 ? 5000 : 700, i) }]);
       await log.flushed();
     }
     await log.close();
@@ -364,7 +368,7 @@ test('raft log: a flipped bit anywhere is detected and reported, or is outside t
 test('raft log: an evicted entry that is corrupt on disk is reported and never returned', async () => {
   const disk = new SimDisk();
   const log = await RaftLog.open(envOf(disk, 5), { ...OPTIONS, cacheBytes: 0, purgeBytes: 1 << 20 });
-  const dataOf = (index: number): Buffer => Buffer.alloc(300, index);
+  const dataOf = (index: number): Buffer => Buffer.alloc(index % 3 === 0 ? 900 : 300, index);
   for (let index = 1; index <= 12; index++) {
     log.append(1, [{ index, term: 1, data: dataOf(index) }]);
     await log.flushed();

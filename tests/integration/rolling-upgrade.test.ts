@@ -33,6 +33,8 @@ class Load {
       const value = String(this.count);
       await client.transaction(async (txn) => {
         await txn.put('counter', value);
+        // Large enough to be compressed in raft messages and in the raft log.
+        if (this.count % 8 === 0) await txn.put('document', value.padEnd(40_000, '{"status":"shipped"}'));
         await txn.put(`row/${value.padStart(6, '0')}`, value);
       });
       // A replica read contacts the leader, whichever releases the two stores run.
@@ -56,15 +58,25 @@ for (const [version, commit] of Object.entries(RELEASES)) {
   test(title, { skip }, () => upgradeFrom(commit));
 }
 
+/** A crash leaves the raft log compressed. The old release must reject it, and open it after a clean stop of the new one. */
+async function decompressAfterCrash(store: Member, old: string): Promise<void> {
+  await store.stop('SIGKILL');
+  store.main = old;
+  await assert.rejects(store.start(), /unsupported format version 2/);
+  store.main = undefined;
+  await store.start();
+}
+
 async function upgradeFrom(commit: string): Promise<void> {
   const directory = mkdtempSync(join(tmpdir(), 'tessera-upgrade-'));
   try {
     const old = unpackRelease(commit, join(directory, 'release'));
     // The third store runs the new release from the start, so it receives snapshots from an old leader.
     const mainOf = (name: string): string | undefined => (name === 'store3' ? undefined : old);
-    // With the previous release, PD members of both releases also form one Raft group.
+    // With the previous release, PD members of both releases also form one Raft group, and raft messages are compressed.
     const pds = Object.values<string>(RELEASES).at(-1) === commit ? 3 : 1;
-    const cluster = await Cluster.start({ directory, stores: 3, pds, mainOf });
+    const storeConfig = pds === 3 ? 'server.grpc-compression-type = "gzip"\n' : '';
+    const cluster = await Cluster.start({ directory, stores: 3, pds, storeConfig, mainOf });
     const [first, second, third] = cluster.stores as [Member, Member, Member];
     await cluster.replicated(3, REPLICATED_MS);
     const client = await connect({ pdEndpoints: cluster.pdEndpoints });
@@ -94,6 +106,7 @@ async function upgradeFrom(commit: string): Promise<void> {
     const canDowngrade = Object.values<string>(RELEASES).slice(-3).includes(commit);
     for (const { member, main } of canDowngrade ? [...upgrades, ...downgrades] : upgrades) {
       const before = load.count;
+      if (pds === 3 && member === third) await decompressAfterCrash(member, old);
       member.main = main;
       await member.stop('SIGTERM');
       await member.start();

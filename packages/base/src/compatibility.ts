@@ -127,4 +127,6 @@ export const SINCE = {
   encryptionStatus: '0.8.0',
   /** A blob index records the compression ratio of its value. */
   blobRatios: '0.8.0',
+  /** Large batches of the raft log are compressed, in segments of version 2. */
+  compressedBatches: '0.8.0',
 } as const;

@@ -22,7 +22,12 @@ import {
 import { ITEM, readPayload } from './items.ts';
 import { RaftLog } from './raft-log.ts';
 
-const OPTIONS = { directory: '/log', segmentBytes: 16 * ALIGNMENT, cacheBytes: 0 } as const;
+const OPTIONS = {
+  directory: '/log',
+  segmentBytes: 16 * ALIGNMENT,
+  cacheBytes: 0,
+  compressionThresholdBytes: 400,
+} as const;
 
 async function makeLog(): Promise<Map<string, Uint8Array>> {
   const env = createMemoryEnv({ disk: new MemoryDisk() });
@@ -135,6 +140,10 @@ function fuzzPayload(random: Prng): void {
     state: (_region, position, length) => inside(position, length),
     compact: () => void seen++,
     remove: () => void seen++,
+    frames: ({ bounds }) => {
+      inside(bounds.at(-1) ?? -1, 0);
+      return true;
+    },
   });
   assert.ok(seen <= bytes.length);
 }

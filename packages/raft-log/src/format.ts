@@ -4,7 +4,7 @@
  * A segment is a header block followed by batches, each starting at a multiple of 512 bytes:
  *
  *   header   0  8  magic "TSRAFTLG"
- *            8  4  format version, 1
+ *            8  4  format version: 2 if batches may be compressed, otherwise 1
  *           12  4  crc32 of bytes 16..32
  *           16  8  segment id
  *           24  8  nonce, random
@@ -33,6 +33,9 @@ export const ALIGNMENT = 512;
 export const HEADER_BYTES = 512;
 export const BATCH_HEADER_BYTES = 32;
 const VERSION = 1;
+/** Releases before `SINCE.compressedBatches` reject such a segment by its version, and leave the log unchanged. */
+const COMPRESSED_VERSION = 2;
+const VERSIONS = [VERSION, COMPRESSED_VERSION];
 const SEGMENT_MAGIC = [0x54, 0x53, 0x52, 0x41, 0x46, 0x54, 0x4c, 0x47] as const;
 export const BATCH_MAGIC = 0x424c5254;
 
@@ -70,6 +73,8 @@ function view(bytes: Uint8Array): DataView {
 export interface SegmentHeader {
   readonly id: number;
   readonly nonce: bigint;
+  /** Whether the segment may contain compressed batches. */
+  readonly isCompressed: boolean;
 }
 
 export const ZERO_FILLED_OFFSET = 32;
@@ -79,7 +84,7 @@ export function encodeSegmentHeader(header: SegmentHeader, isZeroFilled = false)
   block[ZERO_FILLED_OFFSET] = isZeroFilled ? 1 : 0;
   block.set(SEGMENT_MAGIC);
   const data = view(block);
-  data.setUint32(8, VERSION, true);
+  data.setUint32(8, header.isCompressed ? COMPRESSED_VERSION : VERSION, true);
   data.setBigUint64(16, BigInt(header.id), true);
   data.setBigUint64(24, header.nonce, true);
   data.setUint32(12, crc32(block.subarray(16, 32)), true);
@@ -93,15 +98,19 @@ export function decodeSegmentHeader(file: string, block: Uint8Array): SegmentHea
   if (data.getUint32(12, true) !== crc32(block.subarray(16, 32))) return undefined;
   const version = data.getUint32(8, true);
   // The checksum does not cover the version. A single flipped bit is corruption, so later formats must avoid such
-  // numbers (3, 5, 9 and so on).
-  if (version !== VERSION && isPowerOfTwo((version ^ VERSION) >>> 0)) return undefined;
-  if (version !== VERSION) {
+  // numbers (3, 5, 6, 9 and so on).
+  if (VERSIONS.some((known) => version !== known && isPowerOfTwo((version ^ known) >>> 0))) return undefined;
+  if (!VERSIONS.includes(version)) {
     throw new RaftLogError(
       'KV:RaftLog:Invalid',
-      `${file}: unsupported format version ${version} (this release reads version ${VERSION})`,
+      `${file}: unsupported format version ${version} (this release reads versions ${VERSIONS.join(' and ')})`,
     );
   }
-  return { id: Number(data.getBigUint64(16, true)), nonce: data.getBigUint64(24, true) };
+  return {
+    id: Number(data.getBigUint64(16, true)),
+    nonce: data.getBigUint64(24, true),
+    isCompressed: version === COMPRESSED_VERSION,
+  };
 }
 
 function isPowerOfTwo(value: number): boolean {

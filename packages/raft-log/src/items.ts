@@ -6,6 +6,8 @@
  *   compact  3, region, index                         deletes the entries below index
  *   remove   4, region                                deletes the region's entries and state
  *   rewrite  5, as entries                            live entries moved here from an old segment; replaces nothing
+ *   frames   6, item count, raw length, the length of each frame, the frames, padding length, padding
+ *                                                     other items, compressed in frames of 64 KiB; always the first item
  *
  * A batch that was written while n earlier ones were not synced yet ends with a `remove` of the region 2^51 + n. No such
  * region exists, so releases before `SINCE.unsyncedBatches` ignore it.
@@ -15,7 +17,22 @@
 import { must } from '@tessera/base';
 import type { Disk } from '@tessera/env';
 
-export const ITEM = { entries: 1, state: 2, compact: 3, remove: 4, rewrite: 5 } as const;
+export const ITEM = { entries: 1, state: 2, compact: 3, remove: 4, rewrite: 5, frames: 6 } as const;
+
+/** The uncompressed size of a frame. Smaller ones compress worse, and larger ones make one entry costlier to read. */
+export const FRAME_BYTES = 64 << 10;
+/** Frames are padded to this fraction of their contents, so that the size of the log still bounds the time of a recovery. */
+const FRAMES_SHARE_MIN = 1 / 8;
+/** Not zero, because recovery takes a sector of zeros for an unwritten one. */
+const PADDING = 0xff;
+
+/** The layout of a compressed batch. */
+export interface Frames {
+  /** The size of the uncompressed payload. */
+  readonly rawBytes: number;
+  /** The position of each frame, followed by the end of the last one. */
+  readonly bounds: readonly number[];
+}
 
 /** The owner stores records of its own as the states of region 0 and of the regions from this id on. */
 export const PSEUDO_REGION_BASE = 2 ** 50;
@@ -150,6 +167,25 @@ export class PayloadWriter {
     this.#varint(region);
   }
 
+  /** Replaces all items with `frames`, their compressed form. */
+  replaceWithFrames(frames: readonly Uint8Array[]): Frames {
+    const { items, payloadBytes: rawBytes } = this;
+    this.position = this.#headroom;
+    this.items = 1;
+    for (const value of [ITEM.frames, items, rawBytes]) this.#varint(value);
+    for (const { length } of frames) this.#varint(length);
+    const bounds = [this.position];
+    for (const frame of frames) {
+      this.#raw(frame);
+      bounds.push(this.position);
+    }
+    const padding = Math.max(0, Math.ceil(rawBytes * FRAMES_SHARE_MIN) - this.payloadBytes);
+    this.#varint(padding);
+    this.#buffer.fill(PADDING, this.position, this.position + padding);
+    this.position += padding;
+    return { rawBytes, bounds };
+  }
+
   /** Records that this many of the preceding batches are not synced yet. */
   followsUnsynced(batches: number): void {
     this.remove(UNSYNCED_BASE + batches);
@@ -162,6 +198,8 @@ export interface PayloadVisitor {
   state(region: number, position: number, length: number): void;
   compact(region: number, index: number): void;
   remove(region: number): void;
+  /** Receives `items` compressed items, and returns false if they are malformed. If absent, frames are malformed. */
+  frames?(frames: Frames, items: number): boolean;
 }
 
 /**
@@ -178,6 +216,10 @@ export function readPayload(
   const cursor = new Cursor(bytes, start, end);
   for (let item = 0; item < count && !cursor.broken; item++) {
     const kind = cursor.varint();
+    if (kind === ITEM.frames) {
+      if (item > 0 || !readFrames(cursor, end - start, visitor)) return false;
+      continue;
+    }
     const region = cursor.varint();
     if (kind === ITEM.entries || kind === ITEM.rewrite) {
       const first = cursor.varint();
@@ -201,6 +243,16 @@ export function readPayload(
   return !cursor.broken && cursor.position === end;
 }
 
+function readFrames(cursor: Cursor, payloadBytes: number, visitor: PayloadVisitor): boolean {
+  const items = cursor.varint();
+  const rawBytes = cursor.varint();
+  if (rawBytes * FRAMES_SHARE_MIN > payloadBytes) return false;
+  const lengths = Array.from({ length: Math.ceil(rawBytes / FRAME_BYTES) }, () => cursor.varint());
+  const bounds = [...lengths.map((length) => cursor.skip(length)), cursor.position];
+  cursor.skip(cursor.varint());
+  return !cursor.broken && visitor.frames?.({ rawBytes, bounds }, items) === true;
+}
+
 /** Returns the number of preceding batches that were not synced when this payload was written. */
 export function unsyncedBefore(bytes: Uint8Array, start: number, end: number, count: number): number {
   let batches = 0;
@@ -208,7 +260,15 @@ export function unsyncedBefore(bytes: Uint8Array, start: number, end: number, co
   const remove = (region: number): void => {
     batches = Math.max(batches, region - UNSYNCED_BASE);
   };
-  return readPayload(bytes, start, end, count, { entry: ignore, state: ignore, compact: ignore, remove }) ? batches : 0;
+  return readPayload(bytes, start, end, count, {
+    entry: ignore,
+    state: ignore,
+    compact: ignore,
+    remove,
+    frames: () => true,
+  })
+    ? batches
+    : 0;
 }
 
 class Cursor {

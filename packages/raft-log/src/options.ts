@@ -11,6 +11,8 @@ export interface RaftLogOptions {
   readonly memory?: MemoryShare | undefined;
   /** The size of the newest segments that `purge` keeps unless it is given another. Default 1 GiB. */
   readonly purgeBytes?: number;
+  /** Batches of at least this size are compressed. Default 0, which disables compression. */
+  readonly compressionThresholdBytes?: number;
   /** The maximum number of batches that are written concurrently to a slow disk (`write-overlap.ts`). Default 1. */
   readonly concurrentWrites?: number;
   /** A disk is slow if its fastest writes take at least this long. Default 2 ms, which is twice the timer resolution. */

@@ -9,7 +9,16 @@
  * - Changes appear in the file in the order in which they were made in memory.
  */
 import { assert, copyBytes, type Logger, must } from '@tessera/base';
-import { type Clock, type Env, LOST_AND_FOUND, LostAndFound, makeDurableDirectory, type Timer } from '@tessera/env';
+import {
+  type Clock,
+  type Env,
+  inlineCompressor,
+  LOST_AND_FOUND,
+  LostAndFound,
+  makeDurableDirectory,
+  type Timer,
+} from '@tessera/env';
+import { BatchCompression } from './compression.ts';
 import { EntryCache } from './entry-cache.ts';
 import { EXTENT_FILE, ExtentWriter } from './extent.ts';
 import {
@@ -35,7 +44,7 @@ import {
   runsOf,
   type Slot,
 } from './region-index.ts';
-import { extendsSpan, offsetOf, RECYCLED_SUFFIX, SegmentFiles, writeDurably } from './segments.ts';
+import { extendsSpan, RECYCLED_SUFFIX, SegmentFiles, writeDurably } from './segments.ts';
 import { WriteOverlap } from './write-overlap.ts';
 
 const SEGMENT_BYTES = 64 << 20;
@@ -98,6 +107,7 @@ export class RaftLog {
   readonly #inFlight: Batch[] = [];
   #isAcknowledging = false;
   readonly #overlap: WriteOverlap;
+  readonly #compression: BatchCompression;
   #overlapTimer: Timer | undefined;
   /** Whether the next batch starts a small segment. */
   #startsSmall = false;
@@ -139,6 +149,10 @@ export class RaftLog {
     this.#newPayload = () => new PayloadWriter(BATCH_HEADER_BYTES, env.disk);
     this.#pending = this.#newPayload();
     this.#overlap = new WriteOverlap(options.concurrentWrites ?? 1, options.slowWriteMs ?? SLOW_WRITE_MS);
+    this.#compression = new BatchCompression(
+      env.compressor ?? inlineCompressor,
+      options.compressionThresholdBytes ?? 0,
+    );
     this.#files = files;
     this.#regions = regions;
     this.cache = new EntryCache(options.cacheBytes ?? 64 << 20);
@@ -396,7 +410,9 @@ export class RaftLog {
     const fits = writeOffset + alignUp(this.#pending.position + UNSYNCED_ITEM_BYTES) <= sizeBytes;
     // The offset is 0 while that batch waits for a new segment.
     const followsSynced = (this.#inFlight[0] as Batch).place.offset > HEADER_BYTES;
-    if (!fits || !followsSynced || this.#startsSmall || this.#pending.items === 0) return undefined;
+    // Batches take their offsets in order, and the last one has none while it is being compressed.
+    const isPlaced = (this.#inFlight.at(-1) as Batch).place.offset > 0;
+    if (!fits || !followsSynced || !isPlaced || this.#startsSmall || this.#pending.items === 0) return undefined;
     return this.#overlap.delayMs(this.#inFlight.length, this.#clock.monotonicMs());
   }
 
@@ -440,14 +456,25 @@ export class RaftLog {
   }
 
   async #writeBatch(payload: PayloadWriter, place: BatchLocation): Promise<void> {
+    const files = this.#files;
+    const startsSmall = this.#startsSmall;
+    this.#startsSmall = false;
+    // The first compressed batch needs a new segment, which cannot start while other batches are in flight.
+    const compresses = (files.active.isCompressed || this.#inFlight.length === 1) && this.#compression.admits(payload);
+    if (compresses) {
+      const frames = await this.#compression.compress(payload);
+      this.#checkOpen();
+      if (frames !== undefined) place.frames = frames;
+    }
+    const isCompressed = place.frames !== undefined;
+    if (isCompressed || this.#compression.thresholdBytes === 0) files.createsCompressed = isCompressed;
     const unsynced = this.#nextSequence - 1 - this.#syncedSequence;
     if (unsynced > 0) payload.followsUnsynced(unsynced);
     const length = alignUp(payload.position);
-    if (this.#startsSmall) {
-      this.#startsSmall = false;
-      await this.#files.rotateToSmall(length);
-    }
-    if (this.#files.active.writeOffset + length > this.#files.active.sizeBytes) await this.#files.rotate(length);
+    // A small segment is ready sooner than one of the full size.
+    if (startsSmall || (isCompressed && !files.active.isCompressed)) await files.rotateToSmall(length);
+    else if (files.active.writeOffset + length > files.active.sizeBytes) await files.rotate(length);
+    assert(files.active.isCompressed || !isCompressed, 'raft log: the version of a segment allows its batches');
     const segment = this.#files.active;
     const sequence = this.#nextSequence++;
     assert(
@@ -463,7 +490,9 @@ export class RaftLog {
     segment.writeOffset += length;
     const startedAtMs = this.#clock.monotonicMs();
     this.#overlap.started(startedAtMs);
-    await writeDurably(segment.file, block, place.offset);
+    const written = writeDurably(segment.file, block, place.offset);
+    if (compresses) this.#advance();
+    await written;
     this.#overlap.finished(startedAtMs, unsynced === 0, this.#clock.monotonicMs());
   }
 
@@ -595,6 +624,22 @@ export class RaftLog {
       const first = await this.#startSmallSegment();
       while (this.#files.oldest.id < first) await this.#freeOldest({ mayRecycle: false });
     });
+  }
+
+  /** Whether a segment has the format that releases before `SINCE.compressedBatches` reject. */
+  get isCompressed(): boolean {
+    return this.#files.segments.some(({ isCompressed }) => isCompressed);
+  }
+
+  /** The uncompressed size of all entries and states. Takes time proportional to the number of entries. */
+  get liveBytes(): number {
+    return [...liveBytesBySegment(this.#regions.values()).values()].reduce((sum, bytes) => sum + bytes, 0);
+  }
+
+  /** Disables compression, and rewrites the log in the format that all releases read. */
+  decompress(): Promise<void> {
+    this.#compression.thresholdBytes = 0;
+    return this.rewriteAll();
   }
 
   /** Runs the operations that free segments one at a time. */
@@ -729,7 +774,7 @@ export class RaftLog {
 
   /** Returns the entries of `slots`, which are in one segment. Those of all regions share reads. */
   async #contentsOf(slots: readonly Slot[]): Promise<Map<Slot, LogEntry>> {
-    const sorted = slots.toSorted((a, b) => offsetOf(a) - offsetOf(b));
+    const sorted = slots.toSorted((a, b) => a.place.offset - b.place.offset || a.position - b.position);
     const entries = await this.#read(sorted, { gapBytes: Number.POSITIVE_INFINITY });
     // The copy keeps an entry from holding the rest of its span in memory.
     return new Map(entries.map((entry, i) => [sorted[i] as Slot, { ...entry, data: copyBytes(entry.data) }]));
@@ -748,6 +793,7 @@ export class RaftLog {
     if (this.#inFlight.length > 0 || this.#pendingDone.length > 0)
       await new Promise<void>((resolve) => this.#idle.push(resolve));
     this.#failure ??= new RaftLogError('KV:RaftLog:Closed', `${this.#directory}: the raft log is closed`);
+    await this.#freeing;
     await this.#extent.close();
     await this.#files.close();
   }

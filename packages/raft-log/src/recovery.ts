@@ -13,6 +13,7 @@
  */
 import { copyBytes, type Logger, must, silentLogger } from '@tessera/base';
 import { type Disk, type MemoryShare, Reservation, salvageFile } from '@tessera/env';
+import { decompressFrames } from './compression.ts';
 import { readExtent } from './extent.ts';
 import {
   ALIGNMENT,
@@ -28,7 +29,7 @@ import {
   segmentFileName,
   ZERO_FILLED_OFFSET,
 } from './format.ts';
-import { ITEM, readPayload, unsyncedBefore } from './items.ts';
+import { ITEM, type PayloadVisitor, readPayload, unsyncedBefore } from './items.ts';
 import { type BatchLocation, entryChecksum, RegionIndex, type Slot } from './region-index.ts';
 
 export interface RecoveredSegment extends SegmentHeader {
@@ -290,7 +291,7 @@ class Replay {
       const batch = decodeBatchHeader(bytes, at, undefined);
       if (batch === undefined || batch.sequence < this.nextSequence) continue;
       this.damaged(corruption(file, 0, 'unreadable segment header'));
-      return { id, nonce: new DataView(bytes.buffer, bytes.byteOffset + at).getBigUint64(8, true) };
+      return { id, nonce: new DataView(bytes.buffer, bytes.byteOffset + at).getBigUint64(8, true), isCompressed: true };
     }
     return undefined;
   }
@@ -328,6 +329,21 @@ class Replay {
 
   #batch(bytes: Uint8Array, end: number, items: number, place: BatchLocation): boolean {
     return readPayload(bytes, place.offset + BATCH_HEADER_BYTES, end, items, {
+      ...this.#visitor(bytes, place.offset, place),
+      frames: (frames, count) => {
+        const raw = decompressFrames(bytes.subarray(frames.bounds[0]), frames);
+        const bounds = frames.bounds.map((position) => position - place.offset);
+        const inner = { ...place, frames: { ...frames, bounds } };
+        return (
+          raw !== undefined && readPayload(raw, 0, raw.length, count, this.#visitor(raw, -BATCH_HEADER_BYTES, inner))
+        );
+      },
+    });
+  }
+
+  /** Replays the items of a batch whose header is at `origin` of `bytes`. */
+  #visitor(bytes: Uint8Array, origin: number, place: BatchLocation): PayloadVisitor {
+    return {
       entry: (kind, region, index, term, position, length) => {
         const draft = this.#draft(region);
         const present = draft.slots.get(index);
@@ -339,7 +355,7 @@ class Replay {
           index,
           term,
           place,
-          position: position - place.offset,
+          position: position - origin,
           length,
           checksum: entryChecksum(bytes, position, length),
           data: undefined,
@@ -362,7 +378,7 @@ class Replay {
       remove: (region) => {
         this.#drafts.delete(region);
       },
-    });
+    };
   }
 
   /**

@@ -4,7 +4,7 @@
  * Invariant: the slots are the live entries `firstIndex .. lastIndex`, without gaps.
  */
 import { assert, crc32OfRange, must } from '@tessera/base';
-import type { LogEntry } from './items.ts';
+import type { Frames, LogEntry } from './items.ts';
 
 /** The approximate size of the numbers that precede an entry or a state in a batch. */
 const FRAMING_BYTES = 8;
@@ -15,6 +15,8 @@ export interface BatchLocation {
   /** Offset of the batch's header in the file. */
   offset: number;
   sequence: number;
+  /** Present if the batch is compressed. Its bounds count from the start of the batch. */
+  frames?: Frames;
 }
 
 export interface Slot {
@@ -22,7 +24,7 @@ export interface Slot {
   readonly index: number;
   readonly term: number;
   place: BatchLocation;
-  /** Offset of the entry's bytes from the start of the batch. */
+  /** Offset of the entry's bytes from the start of the uncompressed batch. */
   position: number;
   readonly length: number;
   /** The checksum of the entry's bytes, with which it is verified without the rest of its batch. */

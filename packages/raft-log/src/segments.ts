@@ -15,15 +15,19 @@ import {
   type Timer,
   unlessUnreadable,
 } from '@tessera/env';
+import { decompressFrames, frameAt } from './compression.ts';
 import {
   alignUp,
+  BATCH_HEADER_BYTES,
   corruption,
   encodeSegmentHeader,
   HEADER_BYTES,
   parseSegmentFileName,
   RaftLogError,
+  type SegmentHeader,
   segmentFileName,
 } from './format.ts';
+import { FRAME_BYTES } from './items.ts';
 import type { RecoveredSegment } from './recovery.ts';
 import { type BatchLocation, entryChecksum, type Slot } from './region-index.ts';
 
@@ -44,9 +48,7 @@ const SPACE_RETRY_MS = 100;
 /** The maximum size of one read of several entries. Verifying and copying them takes about a millisecond. */
 const SPAN_BYTES = 256 << 10;
 
-export interface Segment {
-  readonly id: number;
-  readonly nonce: bigint;
+export interface Segment extends SegmentHeader {
   readonly file: DiskFile;
   readonly sizeBytes: number;
   writeOffset: number;
@@ -78,6 +80,8 @@ export class SegmentFiles {
   /** Set while a batch waits for free disk space. Calling it triggers the next attempt immediately. */
   #waiting: (() => void) | undefined;
   #closing = false;
+  /** Whether the segments that are created from now on may contain compressed batches. */
+  createsCompressed = false;
   /** The segment after this one has the initial size again. */
   #restartAfter: Segment | undefined;
 
@@ -95,9 +99,9 @@ export class SegmentFiles {
     nextId: number,
   ): Promise<SegmentFiles> {
     const files = new SegmentFiles(options, recycled, nextId);
-    for (const { id, nonce, sizeBytes, writeOffset } of found) {
-      const file = await options.disk.open(files.#path(id), 'read-write');
-      files.segments.push({ id, nonce, file, sizeBytes, writeOffset, reads: new Set() });
+    for (const segment of found) {
+      const file = await options.disk.open(files.#path(segment.id), 'read-write');
+      files.segments.push({ ...segment, file, reads: new Set() });
     }
     if (files.segments.length === 0) {
       files.segments.push(await files.#prepare());
@@ -149,13 +153,15 @@ export class SegmentFiles {
   async readEntries(span: readonly EntryLocation[]): Promise<Uint8Array[]> {
     const [first, last] = [span[0], span.at(-1)] as [EntryLocation, EntryLocation];
     const segment = this.#segmentOf(first.place);
-    const bytes = new Uint8Array(offsetOf(last) + last.length - offsetOf(first));
-    const isRead = await readInto(segment, bytes, offsetOf(first));
+    const bytes = await readRange(segment, first, offsetOf(last) + last.length - offsetOf(first));
     const entries: Uint8Array[] = [];
     for (const entry of span) {
       const at = offsetOf(entry) - offsetOf(first);
-      if (isRead && entryChecksum(bytes, at, entry.length) === entry.checksum) {
-        entries.push(bytes.subarray(at, at + entry.length));
+      if (bytes !== undefined && entryChecksum(bytes, at, entry.length) === entry.checksum) {
+        // A view would keep whole frames in memory.
+        entries.push(
+          first.place.frames === undefined ? bytes.subarray(at, at + entry.length) : bytes.slice(at, at + entry.length),
+        );
       } else if (span.length === 1) throw corruption(segment.file.path, entry.place.offset, 'unreadable batch');
       // A bad sector between the entries must not fail them, so they are then read one by one.
       else entries.push(...(await this.readEntries([entry])));
@@ -183,8 +189,8 @@ export class SegmentFiles {
   async rotate(batchBytes: number): Promise<void> {
     const needed = HEADER_BYTES + batchBytes;
     let next = await this.#prepared();
-    if (next !== undefined && next.sizeBytes < needed) {
-      // The prepared file is too small. Recycle it, so that it is extended to the required size.
+    if (next !== undefined && (next.sizeBytes < needed || next.isCompressed !== this.createsCompressed)) {
+      // The prepared file is too small or has another version. Recycle it, so that it is prepared again.
       await next.file.close();
       await this.#recycle(next);
       this.#nextId = next.id;
@@ -298,10 +304,11 @@ export class SegmentFiles {
     const file = await disk.open(path, 'reuse');
     try {
       const nonce = new DataView(random.fill(new Uint8Array(8)).buffer).getBigUint64(0);
-      await file.write(encodeSegmentHeader({ id, nonce }, used === undefined), 0);
+      const header = { id, nonce, isCompressed: this.createsCompressed };
+      await file.write(encodeSegmentHeader(header, used === undefined), 0);
       await file.sync();
       await disk.syncDirectory(directory);
-      return { id, nonce, file, sizeBytes, writeOffset: HEADER_BYTES, reads: new Set() };
+      return { ...header, file, sizeBytes, writeOffset: HEADER_BYTES, reads: new Set() };
     } catch (error) {
       await file.close().catch(ignoreFault);
       throw error;
@@ -356,17 +363,36 @@ export class SegmentFiles {
   }
 }
 
-/** Returns false if the file is too short or has a bad sector in the range. */
-async function readInto(segment: Segment, bytes: Uint8Array, offset: number): Promise<boolean> {
+/** Returns undefined if the file is too short or has a bad sector in the range. */
+async function readStored(segment: Segment, offset: number, length: number): Promise<Uint8Array | undefined> {
+  const bytes = new Uint8Array(length);
   const read = segment.file.read(bytes, offset);
   segment.reads.add(read);
-  return (await read.finally(() => segment.reads.delete(read)).catch(unlessUnreadable)) === bytes.length;
+  return (await read.finally(() => segment.reads.delete(read)).catch(unlessUnreadable)) === length ? bytes : undefined;
+}
+
+/** Returns at least `length` uncompressed bytes from the start of an entry on, or undefined if they are unreadable. */
+async function readRange(
+  segment: Segment,
+  { place, position }: EntryLocation,
+  length: number,
+): Promise<Uint8Array | undefined> {
+  const { frames, offset } = place;
+  if (frames === undefined) return await readStored(segment, offset + position, length);
+  const [first, end] = [frameAt(position), frameAt(position + length - 1) + 1];
+  const [from, to] = [frames.bounds[first], frames.bounds[end]] as [number, number];
+  const stored = await readStored(segment, offset + from, to - from);
+  return (
+    stored &&
+    decompressFrames(stored, frames, first, end)?.subarray(position - BATCH_HEADER_BYTES - first * FRAME_BYTES)
+  );
 }
 
 /** A copy of a slot's position, which stays valid while a rewrite moves the slot. */
 export type EntryLocation = Readonly<Pick<Slot, 'place' | 'position' | 'length' | 'checksum'>>;
 
-export function offsetOf({ place, position }: EntryLocation): number {
+/** For a compressed batch, only the difference between two of its entries has a meaning. */
+function offsetOf({ place, position }: EntryLocation): number {
   return place.offset + position;
 }
 
@@ -375,8 +401,11 @@ export function extendsSpan(span: readonly EntryLocation[], next: EntryLocation,
   const [first, last] = [span[0], span.at(-1)];
   if (first === undefined || last === undefined) return true;
   const gapBytes = offsetOf(next) - offsetOf(last) - last.length;
-  const isNear = next.place.segment === first.place.segment && gapBytes >= 0 && gapBytes <= gapBytesMax;
-  return isNear && offsetOf(next) + next.length - offsetOf(first) <= SPAN_BYTES;
+  const isNear =
+    (first.place.frames ?? next.place.frames) === undefined
+      ? next.place.segment === first.place.segment && gapBytes <= gapBytesMax
+      : next.place === first.place && gapBytes <= FRAME_BYTES;
+  return isNear && gapBytes >= 0 && offsetOf(next) + next.length - offsetOf(first) <= SPAN_BYTES;
 }
 
 /**

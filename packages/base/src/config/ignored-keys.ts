@@ -219,7 +219,7 @@ export const IGNORED_KEYS: readonly IgnoredKeyGroup[] = [
       [pd] update-interval
       [pessimistic-txn] monitor-membership-interval
       [quota] enable-auto-tune max-delay-duration
-      [raft-engine] batch-compression-threshold bytes-per-sync enable enable-log-recycle format-version
+      [raft-engine] bytes-per-sync enable enable-log-recycle format-version
         prefill-for-recycle recovery-read-block-size recovery-threads
       [raftdb] allow-concurrent-memtable-write bytes-per-sync compaction-readahead-size create-if-missing
         enable-pipelined-write enable-unordered-write enabled max-background-flushes max-background-jobs

@@ -284,6 +284,11 @@ export const ITEMS = {
       min: 2 * MIB,
     },
   ),
+  'raft-engine.batch-compression-threshold': size(
+    8192,
+    'Compress raft log batches of at least this size. 0 disables compression.',
+    { min: 0, ...WAS_IGNORED },
+  ),
   'raft-engine.recovery-mode': text(
     'tolerate-tail-corruption',
     'What a store does with a corrupt or outdated raft log. By default it restores the entries from other replicas, and does not start if a region has none. With tolerate-any-corruption it continues at once and may lose acknowledged writes; use that for one start only. absolute-consistency is the same as the default.',

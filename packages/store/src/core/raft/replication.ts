@@ -95,11 +95,14 @@ export async function openReplication(options: ReplicationOptions, parts: AsyncD
     // Raftstore reads its online settings at each use, and the other settings cannot have changed.
     Object.assign(store.config, raftstoreConfig(changed), { memtablesMax: stallingMemtables(changed) });
   });
+  if (raftLog.isCompressed && config['raft-engine.batch-compression-threshold'] === 0) void decompressLog(raftLog, log);
   parts.defer(async () => {
+    const hasFailed = store.stopped;
     flush.close();
     store.close();
     await flushAtEnd(engine, options);
     await store.finished();
+    if (raftLog.isCompressed && !hasFailed) await decompressAtEnd(store, options);
   });
   return { engine, raftLog, store, gc, kv, recovery };
 }
@@ -111,6 +114,35 @@ async function flushAtEnd(engine: KvEngine, { env, log, stopTime }: ReplicationO
     log.info?.('the flush at shutdown timed out: the next startup will replay the raft log');
   } catch (error) {
     log.warn?.('the flush at shutdown failed', { error: describeError(error) });
+  }
+}
+
+/** A shutdown rewrites at most this much of the raft log, which takes about a second. */
+const DECOMPRESSED_BYTES_MAX = 128 << 20;
+const STAYS_COMPRESSED =
+  'the raft log stays compressed: before a downgrade, start once with raft-engine.batch-compression-threshold = 0';
+
+/** Leaves a log that releases before `SINCE.compressedBatches` can open. Little of it is live after the final flush. */
+async function decompressAtEnd(
+  { gc, raftLog, space }: OpenedRaftStore['store'],
+  { env, log, stopTime }: ReplicationOptions,
+): Promise<void> {
+  try {
+    gc.dropFlushed();
+    const isCheap = !space.isTight && raftLog.liveBytes <= DECOMPRESSED_BYTES_MAX;
+    if (!isCheap || !(await endsWithin(env.clock, stopTime.flushMs(), raftLog.decompress())))
+      log.info?.(STAYS_COMPRESSED);
+  } catch (error) {
+    log.warn?.(STAYS_COMPRESSED, { error: describeError(error) });
+  }
+}
+
+async function decompressLog(raftLog: RaftLog, log: Logger): Promise<void> {
+  try {
+    await raftLog.decompress();
+    log.info?.('the raft log is no longer compressed');
+  } catch (error) {
+    log.warn?.('failed to decompress the raft log', { error: describeError(error) });
   }
 }
 
@@ -170,6 +202,7 @@ function raftLogOptions(config: StoreConfig) {
     segmentBytes: segmentBytes(config),
     cacheBytes: config['raft-engine.memory-limit'],
     concurrentWrites: config['raft-engine.max-concurrent-writes'],
+    compressionThresholdBytes: config['raft-engine.batch-compression-threshold'],
     salvage: true,
     freshSegment: config['security.encryption.data-encryption-method'] !== 'plaintext',
   };
