@@ -144,6 +144,8 @@ test('corrupt raft log: the first store of a new cluster recovers its last batch
   const { cluster, stores } = await threeReplicas();
   const [a, b] = stores;
   await put(cluster, 'corrupted');
+  // The quorum that acknowledged the write need not include this store.
+  await cluster.pass(20);
   a.kill();
   await corrupt(a, '.raftlog', 'corrupted');
   await start(cluster, a);
