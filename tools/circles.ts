@@ -131,6 +131,7 @@ const FOLDER_LAYERS: Readonly<Record<string, readonly string[]>> = {
     'services/recovery',
     'services/repair',
     'services/space-reclaimer',
+    'services/reencryption',
     'services/busy-keys',
     'services/load-split',
     'services/buckets',

@@ -12,7 +12,11 @@ const encryptedWith = (path: string) => ({
   'security.encryption.master-key.type': 'file',
   'security.encryption.master-key.path': path,
 });
-const SMALL_REGIONS = { 'coprocessor.region-split-size': '1MiB', 'coprocessor.region-max-size': '1MiB', 'raftstore.region-split-check-diff': '64KiB' };
+const SMALL_REGIONS = {
+  'coprocessor.region-split-size': '1MiB',
+  'coprocessor.region-max-size': '1MiB',
+  'raftstore.region-split-check-diff': '64KiB',
+};
 const KEYS = 60;
 const valueFor = (i: number): Uint8Array =>
   concatBytes(utf8('PATIENT'), new Prng(i + 1).fill(new Uint8Array(i % 2 === 0 ? 80_000 : 100)));
@@ -35,8 +39,7 @@ for (const before of ['new', 'plaintext', 'encrypted only in its store']) {
         const storeConfig = { ...encryptedWith('/a.key'), 'storage.data-dir': '/db/store' };
         await (await InProcessCluster.start({ env, directory: '/db', storeConfig })).close();
       }
-      if (before !== 'plaintext')
-        await assert.rejects(open(encryptedWith('/b.key')), /different master key/);
+      if (before !== 'plaintext') await assert.rejects(open(encryptedWith('/b.key')), /different master key/);
       await (await open(encryptedWith('/a.key'))).close();
       assert.deepEqual(await leaks(), []);
 

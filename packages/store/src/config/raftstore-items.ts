@@ -153,7 +153,7 @@ export const RAFTSTORE_ITEMS = {
   ),
   'raftstore.region-compact-check-interval': duration(
     5 * MINUTE,
-    'Interval at which SST files are checked for tombstones and obsolete versions.',
+    'Interval at which SST files are checked for tombstones, obsolete versions and expired keys.',
     {
       orZero: true,
       min: 1000,
@@ -184,7 +184,7 @@ export const RAFTSTORE_ITEMS = {
   ),
   'raftstore.region-compact-redundant-rows-percent': integer(
     20,
-    'Minimum percentage of obsolete MVCC versions in an SST file that triggers its compaction. See also region-compact-min-redundant-rows.',
+    'Minimum percentage of obsolete MVCC versions in an SST file that triggers its compaction. See also region-compact-min-redundant-rows. An idle store also compacts while more than this percentage of its bytes are garbage.',
     { min: 1, max: 100, ...ONLINE },
   ),
   'raftstore.consistency-check-interval': duration(
