@@ -7,10 +7,10 @@ import { after, test } from 'node:test';
 import { pathToFileURL } from 'node:url';
 import { Prng } from '@tessera/base';
 import { connect } from '@tessera/client';
-import { runCli } from '../../packages/cli/src/cli.ts';
-import { terminal } from '../../packages/cli/src/common/terminal.ts';
-import { InProcessCluster } from '../support/in-process-cluster.ts';
-import { hasRelease, RELEASES, unpackRelease } from '../support/release.ts';
+import { InProcessCluster } from '../../../../../tests/support/in-process-cluster.ts';
+import { hasRelease, RELEASES, unpackRelease } from '../../../../../tests/support/release.ts';
+import { runCli } from '../../cli.ts';
+import { terminal } from '../../common/terminal.ts';
 
 const ROOT = mkdtempSync(join(tmpdir(), 'tessera-export-upgrade-'));
 const cluster = await InProcessCluster.start();
