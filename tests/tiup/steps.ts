@@ -110,7 +110,7 @@ async function assertTessera({ hosts }: Run): Promise<void> {
   const topology = await hosts.run(block('| grep'));
   const size = (await hosts.run('stat -c %s tessera/pd-server')).trim();
   for (const role of ['pd', 'tikv']) {
-    const servers = instances.filter((instance: { role: string }) => instance.role === role);
+    const servers = instances.filter((instance: { role: string }) => instance.role.split(' ')[0] === role);
     assert.equal(topology.match(new RegExp(`source: tessera-${role}`, 'g'))?.length, servers.length, topology);
     for (const { id, deploy_dir: directory } of servers) {
       const [host, port] = id.split(':');
