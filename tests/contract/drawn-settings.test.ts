@@ -5,6 +5,7 @@ import { fromUtf8, Prng, utf8 } from '@tessera/base';
 import type { ConfigItem } from '@tessera/base/config';
 import { replaceFile } from '@tessera/env';
 import { CONFIG as PD, parsePdConfig, validatePdConfig } from '@tessera/pd';
+import { Trio } from '@tessera/pd/testing';
 import {
   machineOf,
   parseStoreConfig,
@@ -13,8 +14,7 @@ import {
   type StoreConfig,
   validateSavedConfig,
 } from '@tessera/store';
-import { Trio } from '../../packages/pd/src/testing/trio.ts';
-import { MemoryLog, TestCluster } from '../../packages/store/src/testing/test-cluster.ts';
+import { MemoryLog, TestCluster } from '@tessera/store/testing';
 
 const SEEDS = Array.from({ length: Number(process.env['SETTINGS_SEEDS'] ?? 8) }, (_, i) => i + 1);
 const FILE = '/store.toml';

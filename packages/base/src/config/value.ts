@@ -48,7 +48,7 @@ export function convert(
     }
     case 'float': {
       const number = isText(value) && value !== '' ? Number(value) : value;
-      return Number.isFinite(number) ? number : undefined;
+      return Number.isFinite(number) ? saturated(Number(number)) : undefined;
     }
     case 'duration':
       if (isText(value)) return value === '0' ? 0 : durationOf(value);
