@@ -168,8 +168,12 @@ test('memory pressure: a log is truncated past an absent follower when its index
   const { storeId, raftLog, memory } = stores.nodeOf(leader).store;
   const absent = (storeId % 3) + 1;
   stores.cut.add(absent);
-  for (let i = 0; raftLog.indexBytes < 2 * memory.logIndex.capBytes; i++)
+  // The log may already be truncated during the writes, so they end by what they have added to the index.
+  for (let i = 0, addedBytes = 0; addedBytes < 2 * memory.logIndex.capBytes; i++) {
+    const before = raftLog.indexBytes;
     assert.equal(await put(stores, `k${i}`), undefined);
+    addedBytes += Math.max(0, raftLog.indexBytes - before);
+  }
   await stores.advance(20_000);
   assert.ok(raftLog.indexBytes <= memory.logIndex.capBytes);
   stores.cut.delete(absent);
