@@ -378,7 +378,7 @@ function startReporting(storeContext: StoreContext, replication: Replicated, ser
     diskHealth: store.diskHealth,
     notices: () => ({
       expiries: expiries(),
-      unkept: config.unkeptPromises,
+      unkept: storeContext.online.current.unkeptPromises,
       encryption: service.reencryption.lastStatus,
     }),
     isStopping: () => store.isStopping,

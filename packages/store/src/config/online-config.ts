@@ -75,7 +75,8 @@ export class OnlineConfig {
     const isResized = values.has('coprocessor.region-split-size') || values.has('coprocessor.region-split-keys');
     const complete = { ...next, ...(isResized && regionLimits(given)), ...given };
     this.#validate(complete);
-    this.#config = complete;
+    const unkept = complete.unkeptPromises.filter(({ key }) => !values.has(key as ConfigKey));
+    this.#config = { ...complete, unkeptPromises: unkept };
     for (const apply of this.#appliers) apply(this.#config);
     return values;
   }
