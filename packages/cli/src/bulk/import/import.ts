@@ -156,7 +156,7 @@ async function load(source: ImportSource, options: ImportFlags, ttlSeconds: numb
         terminal.err(`${why}\nContinuing with ordinary writes, which are slower.\n`);
       const onNoSpace = (why: string): void =>
         terminal.err(
-          `Sorting in parts, which costs the stores more: ${why}. Set TMPDIR to a larger disk to avoid that.\n`,
+          `Sorting in parts, which costs the stores more: ${why}. Set TMPDIR to a writable directory with more space.\n`,
         );
       using sorter = new PairSorter({ onNoSpace });
       let writer: PairWriter | undefined;
