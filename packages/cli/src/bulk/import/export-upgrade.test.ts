@@ -1,4 +1,4 @@
-/** Every release that can export a table does so with drawn rows, and this release imports the files without options. */
+/** Every release that can export a table does so with drawn rows, and this release imports the files. */
 import assert from 'node:assert/strict';
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -59,7 +59,11 @@ for (const [seed, [release, commit]] of Object.entries(RELEASES).slice(2).entrie
       const [rows, args] = [await table.all(), [join(ROOT, `${name}.csv`), '--table', name, '--pd', cluster.pdUrl]];
       assert.equal(await old.runCli(['export', ...args]), 0);
       for (const { id } of rows) await table.delete(id);
-      assert.equal(await runCli(['import', ...args]), 0, errors);
+      // Before 0.6.0, an export could have 1.234 as its only fraction, which a spreadsheet writes for a thousand.
+      if ((await runCli(['import', ...args])) !== 0) {
+        assert.ok(seed < 3 && /--decimal-separator/.test(errors) && !/--null/.test(errors), errors);
+        assert.equal(await runCli(['import', ...args, '--decimal-separator', 'point']), 0, errors);
+      }
       assert.deepEqual(await table.all(), rows);
     }
   });

@@ -1,6 +1,6 @@
 /**
  * Recognizes a CSV file that `tessera export --table` could have written, byte for byte. Before `SINCE.unambiguousExports`,
- * an export could have two readings: it did not quote the text `NULL`, and its only fraction could look like a thousand.
+ * an export did not quote the text `NULL`, which therefore had two readings.
  */
 import { quoted } from '../export/export-encoder.ts';
 import type { CsvLayout } from '../formats/csv-records.ts';
@@ -27,8 +27,6 @@ export function isExportCell(column: string, text: string, type: string, isQuote
   // An empty string has quotes, and so has a row that equals the header.
   if (text === '' || text === column) return true;
   if (isQuoted !== (quoted(text) !== text)) return false;
-  const scale = /^decimal\(\d+, ?(\d+)\)/.exec(type)?.[1];
-  if (/\.\d{3}$/.test(text) && Number(scale) < 3) return false;
   if (baseType(type) === 'json') return text === 'null' || !NULL_TEXT.test(text);
   return FORMS[baseType(type)]?.test(text) ?? true;
 }

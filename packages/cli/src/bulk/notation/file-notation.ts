@@ -192,7 +192,8 @@ export class FileNotation {
   /** Call it before the first cell. */
   setLayout(layout: CsvLayout): void {
     this.#layout = layout;
-    this.#mayBeExport = isExportLayout(layout) && notationFlagIn(this.#options) === undefined;
+    const { null: marker, quoting, columns } = this.#options;
+    this.#mayBeExport = isExportLayout(layout) && (marker ?? quoting ?? columns) === undefined;
     const isCertain = this.#options.quoting !== undefined || layout.hasCr;
     this.#quotingDoubt = isCertain ? undefined : new QuotingDoubt();
   }
@@ -279,8 +280,8 @@ export class FileNotation {
     return plainDate(text, { order, centuryStart, locale, months: this.#months });
   }
 
-  /** Returns the reasons to refuse the file, such as values with two readings. An export only causes warnings. */
-  decide(warn: (text: string) => void): string[] {
+  /** Returns the reasons to refuse the file, such as values with two readings. The text `NULL` in an export only causes a warning. */
+  decide(warn?: (text: string) => void): string[] {
     this.#nullMarker.decide();
     this.#quotingDoubt?.decide(this.#layout, this.#nullMarker.hasEscapedNull, this.#report);
     const { name, locales = [] } = this.#months.undecided() ?? {};
@@ -296,22 +297,13 @@ export class FileNotation {
     if (doubt !== undefined)
       this.#report('lookalike', doubt.cell, `which could ${doubt.readings}. Choose with that option`);
     for (const choice of [this.#decimalSeparator, this.#trailingMinus, this.#dash, this.#dateOrder]) choice.decide();
-    if (this.#mayBeExport) this.#assumeExport(warn);
+    // The first possible marker is that of an export.
+    const nullProblem = this.#problems.get('--null');
+    if (this.#mayBeExport && this.#problems.delete('--null')) {
+      warn?.(`${nullProblem}. It is read as text, as in a file of tessera export`);
+    }
     this.#isDecided = this.#problems.size === 0;
     return [...this.#problems.values()];
-  }
-
-  /** The first possible value of each option is that of an export. */
-  #assumeExport(warn: (text: string) => void): void {
-    // A spreadsheet that groups digits with points separates its fields with semicolons or tabs.
-    const readings = {
-      '--null': 'text',
-      ...(this.#layout.separator === ',' && { '--decimal-separator': 'a fraction' }),
-    };
-    for (const [option, reading] of Object.entries(readings)) {
-      const problem = this.#problems.get(option);
-      if (this.#problems.delete(option)) warn(`${problem}. It is read as ${reading}, as in a file of tessera export`);
-    }
   }
 
   /** The first empty text that is read as null, although the file may be a database's, in which it is the empty string. */

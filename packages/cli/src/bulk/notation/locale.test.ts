@@ -35,7 +35,7 @@ function read(type: string, separator: string, cells: readonly string[], options
   notation.setLayout({ hasCr: true, hasQuotedHeader: false, separator });
   try {
     for (const [i, cell] of cells.entries()) notation.observe({ column: 'v', line: i + 2, text: cell }, type, false);
-    const problems = notation.decide(assert.fail);
+    const problems = notation.decide();
     if (problems.length > 0) return problems.join('\n');
     return cells.map((cell) => parseValue('v', type, notation.plain(type, cell, false), assert.fail));
   } catch (error) {
