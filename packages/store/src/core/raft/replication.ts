@@ -119,6 +119,8 @@ async function flushAtEnd(engine: KvEngine, { env, log, stopTime }: ReplicationO
 
 /** A shutdown rewrites at most this much of the raft log, which takes about a second. */
 const DECOMPRESSED_BYTES_MAX = 128 << 20;
+/** Closing the log waits for the writes that have begun, so the rewrite does not begin with less time than this. */
+const DECOMPRESSION_MS_MIN = 2000;
 const STAYS_COMPRESSED =
   'the raft log stays compressed: before a downgrade, start once with raft-engine.batch-compression-threshold = 0';
 
@@ -127,6 +129,7 @@ async function decompressAtEnd(
   { gc, raftLog, space }: OpenedRaftStore['store'],
   { env, log, stopTime }: ReplicationOptions,
 ): Promise<void> {
+  if (stopTime.flushMs() < DECOMPRESSION_MS_MIN) return log.info?.(STAYS_COMPRESSED);
   try {
     gc.dropFlushed();
     const isCheap = !space.isTight && raftLog.liveBytes <= DECOMPRESSED_BYTES_MAX;
