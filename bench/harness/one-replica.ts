@@ -45,7 +45,7 @@ export class OneReplica implements RaftKv {
       region: this.#region,
       appliedIndex: 0,
       term: TERM,
-      flow: { keysRead: 0, bytesRead: 0 },
+      flow: { keysRead: 0, bytesRead: 0, timedMs: 0, offLoopMs: 0 },
       retain: nothing,
       release: nothing,
     };

@@ -6,6 +6,7 @@ export { DATA_FAMILIES } from './common/data-families.ts';
 export { EMPTY_CONTEXT } from './common/empty-context.ts';
 export { MissingHistory } from './common/missing-history.ts';
 export * from './common/raft-kv.ts';
+export { type ReadFlow, type RowSample, type RowSampler, reportReadLoad } from './common/read-load.ts';
 export * from './common/region-check.ts';
 export * from './common/region-errors.ts';
 export { continueRequest, type Reply, type RequestWork, WorkTimes } from './common/reply.ts';

@@ -136,7 +136,7 @@ export class TestTxn implements RaftKv {
       region: this.#region(context.regionId) as metapb.Region,
       appliedIndex: 0,
       term: TERM,
-      flow: { keysRead: 0, bytesRead: 0 },
+      flow: { keysRead: 0, bytesRead: 0, timedMs: 0, offLoopMs: 0 },
       retain: () => {},
       release: () => {},
     };

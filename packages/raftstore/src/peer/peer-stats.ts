@@ -2,7 +2,7 @@
  * The traffic counters of a peer. Apply counts writes, `storage` counts the data read (through `RegionView.flow`), and
  * the service counts requests.
  */
-import type { ReadFlow } from '@tessera/storage';
+import type { ReadFlow, RowSampler } from '@tessera/storage';
 
 /** Request kinds, named as in pdpb.QueryStats. */
 export const QUERY_KINDS = [
@@ -73,9 +73,12 @@ export class PeerStats implements ReadFlow {
   ingestions = 0;
   bytesWritten = 0;
   keysWritten = 0;
-  /** The three read counters are cumulative since the peer was created. */
+  /** The read counters are cumulative since the peer was created. */
   bytesRead = 0;
   keysRead = 0;
+  timedMs = 0;
+  offLoopMs = 0;
+  sampler: RowSampler | undefined;
   readonly queries: number[] = [...NO_QUERIES];
   readonly reportedForRegion = new TrafficMark();
   readonly reportedForStore = new TrafficMark();

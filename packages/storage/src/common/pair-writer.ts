@@ -7,7 +7,7 @@
 import { copyPart, SPARE_CHUNK_BYTES, takeChunk } from '@tessera/base';
 import { fieldBytes, type Writer } from '@tessera/proto';
 import * as kvrpcpb from '@tessera/proto/kvrpcpb';
-import type { ReadFlow } from './raft-kv.ts';
+import type { ReadFlow } from './read-load.ts';
 import type { ReadMemory, Reply } from './reply.ts';
 import { RESPONSE_BYTES_MAX, responseTooLarge } from './response-limit.ts';
 

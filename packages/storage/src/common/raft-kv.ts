@@ -7,14 +7,9 @@
 import type { EngineSnapshot, KvEngine, WriteBatch } from '@tessera/engine';
 import type { ReadIndexRequestInit } from '@tessera/proto/raft_cmdpb';
 import type { errorpb, kvrpcpb, metapb } from './messages.ts';
+import type { ReadFlow } from './read-load.ts';
 
 export type RegionError = errorpb.ErrorInit;
-
-/** Cumulative read statistics of one region, for PD. */
-export interface ReadFlow {
-  keysRead: number;
-  bytesRead: number;
-}
 
 /** A point-in-time view of one region. */
 export interface RegionSnapshot {

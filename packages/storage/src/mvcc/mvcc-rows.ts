@@ -3,9 +3,10 @@
  *
  * A scan can stop and resume at any point: after a block miss or `pause`, it seeks past the last row that it returned.
  */
-import { compareBytes, EMPTY_BYTES } from '@tessera/base';
+import { compareBytes, copyBytes, EMPTY_BYTES } from '@tessera/base';
 import { briefDataKey, txnDataKey, userKeyOfDataKey } from '@tessera/codec';
 import { BlockMiss, type EngineSnapshot } from '@tessera/engine';
+import { type RowSample, selectRow } from '../common/read-load.ts';
 import { afterVersions, DeletedKeyRun } from './deleted-key-run.ts';
 import type { ReadView } from './lock-info.ts';
 import { MvccFailure } from './mvcc-error.ts';
@@ -48,6 +49,8 @@ export class MvccRows {
   readonly stats: MvccStats = newMvccStats();
   /** Increases with each finished lookup and whenever a scan has passed keys that it will not read again. */
   progress = 0;
+  /** If set, it receives the keys of some of the rows. */
+  sample: RowSample | undefined;
   readonly #data: EngineSnapshot;
   #view: ReadView;
   #withCommitTs = false;
@@ -112,6 +115,7 @@ export class MvccRows {
     this.progress++;
     if (found === undefined) return false;
     this.#key = key;
+    if (this.sample !== undefined) this.#sampleRow(this.sample);
     if (found instanceof MvccFailure) {
       this.#blocked(found);
       return true;
@@ -163,6 +167,7 @@ export class MvccRows {
     this.failure = undefined;
     if (scan.failure !== undefined) this.#blocked(scan.failure);
     this.#at(scan.key, scan.key);
+    if (this.sample !== undefined) this.#sampleRow(this.sample);
     this.value = scan.value;
     this.commitTs = scan.commitTs;
     return true;
@@ -174,9 +179,12 @@ export class MvccRows {
    */
   nextRows(most: number, withKeys: boolean): RowBlock | undefined {
     const block = (this.#block ??= this.#options.block ?? spareBlocks.pop() ?? new RowBlock());
+    const { sample } = this;
+    // Only the last key of a block is always known, so a block ends at the next row of the sample.
+    const count = sample === undefined ? most : Math.min(most, sample.next - sample.rows + 1);
     const rowKey = this.#withCommitTs
       ? undefined
-      : this.#read((reader) => this.#walk(reader).plainRows(block, most, withKeys));
+      : this.#read((reader) => this.#walk(reader).plainRows(block, count, withKeys));
     if (rowKey === undefined) {
       if (!this.next()) return undefined;
       const { key, value } = this;
@@ -186,7 +194,14 @@ export class MvccRows {
     }
     this.failure = undefined;
     this.#at((this.#scan as MvccScan).key, rowKey);
+    if (sample !== undefined) this.#sampleRow(sample, block.count);
     return block;
+  }
+
+  /** Counts `rows`, of which the current row is the last. */
+  #sampleRow(sample: RowSample, rows = 1): void {
+    sample.rows += rows;
+    while (sample.rows > sample.next) selectRow(sample, copyBytes(this.key));
   }
 
   /** Releases the engine iterators. The scan resumes after the last row that it returned. */

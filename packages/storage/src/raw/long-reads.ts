@@ -2,6 +2,7 @@
  * Reads of many keys: RawBatchGet, RawScan, RawBatchScan and RawChecksum. Each runs in steps (`long-tasks.ts`) and
  * writes its results directly into the encoded response, without an object per row.
  */
+import { copyBytes } from '@tessera/base';
 import { Crc64Xor, liveValueLength } from '@tessera/codec';
 import type { DataRange } from '@tessera/engine';
 import { CF, type ColumnFamily } from '@tessera/engine';
@@ -9,6 +10,7 @@ import type { Writer } from '@tessera/proto';
 import type { kvrpcpb } from '../common/messages.ts';
 import { PairWriter } from '../common/pair-writer.ts';
 import type { RegionSnapshot } from '../common/raft-kv.ts';
+import { type RowSample, selectRow } from '../common/read-load.ts';
 import type { ReadMemory, Reply } from '../common/reply.ts';
 import type { LongTask } from '../read-pool/long-tasks.ts';
 import type { RawRows } from './layout.ts';
@@ -137,6 +139,7 @@ class ScanTask implements LongTask<kvrpcpb.RawScanResponseInit> {
   progress = 0;
   #range = 0;
   #rowsOfRange = 0;
+  readonly #sample: RowSample | undefined;
   #cursor: RawRows | undefined;
 
   constructor(
@@ -148,6 +151,7 @@ class ScanTask implements LongTask<kvrpcpb.RawScanResponseInit> {
   ) {
     this.#ranges = ranges;
     this.#options = options;
+    this.#sample = region.flow.sampler?.begin();
     this.#region = region;
     this.#env = env;
     this.#out = out;
@@ -159,6 +163,7 @@ class ScanTask implements LongTask<kvrpcpb.RawScanResponseInit> {
     const now = api === 'V1' ? 0 : this.#env.nowSeconds();
     const out = this.#out;
     const bytesAtMost = out.sizeBytes + STEP_BYTES;
+    const sample = this.#sample;
     let rows = 0;
     while (this.#range < this.#ranges.length && limit > 0) {
       this.#cursor ??= this.#env.layout.rows(
@@ -177,6 +182,7 @@ class ScanTask implements LongTask<kvrpcpb.RawScanResponseInit> {
         if (length >= 0) {
           out.add(cursor.key(), stored, keyOnly ? 0 : length);
           this.#rowsOfRange++;
+          if (sample !== undefined && ++sample.rows > sample.next) selectRow(sample, copyBytes(cursor.key()));
         }
         if (out.isClosed) return true;
         if (++rows >= STEP_ROWS || out.sizeBytes >= bytesAtMost) return false;
@@ -190,6 +196,7 @@ class ScanTask implements LongTask<kvrpcpb.RawScanResponseInit> {
   }
 
   answer(reply: Reply<kvrpcpb.RawScanResponseInit>): void {
+    if (this.#sample !== undefined) this.#region.flow.sampler?.finish(this.#sample, true);
     if (this.#out.full) reply.done({ kvs: [failedPair(this.#out.fullText)] });
     else this.#out.answer(reply);
   }

@@ -6,6 +6,7 @@ import { txnDataKey, userKeyOfDataKey } from '@tessera/codec';
 import type { kvrpcpb } from '../common/messages.ts';
 import { PairWriter, type PairWriterOptions } from '../common/pair-writer.ts';
 import type { RegionSnapshot } from '../common/raft-kv.ts';
+import type { RowSampler } from '../common/read-load.ts';
 import type { ReadMemory, Reply, RequestWork } from '../common/reply.ts';
 import { ResponseSize } from '../common/response-limit.ts';
 import { giveArena, takeArena } from '../common/spare-arenas.ts';
@@ -78,6 +79,7 @@ class PairsTask implements LongTask<PairsResponse> {
   readonly #out: PairWriter;
   readonly #read: PairsRead;
   readonly #count: () => void;
+  readonly #sampler: RowSampler | undefined;
 
   constructor(
     open: (out: PairWriter) => PairsRead,
@@ -88,6 +90,8 @@ class PairsTask implements LongTask<PairsResponse> {
   ) {
     this.#out = new PairWriter(this.#arena, options);
     this.#read = open(this.#out);
+    this.#sampler = region.flow.sampler;
+    this.#read.rows.sample = this.#sampler?.begin();
     this.#count = () => dependencies.count(this.#read.rows, region, work);
   }
 
@@ -110,7 +114,9 @@ class PairsTask implements LongTask<PairsResponse> {
   }
 
   end(): void {
-    this.#read.rows.pause();
+    const { rows } = this.#read;
+    rows.pause();
+    if (rows.sample !== undefined) this.#sampler?.finish(rows.sample, false);
     giveArena(this.#arena);
   }
 }

@@ -40,7 +40,7 @@ export class TestRegion implements RaftKv {
   lockCheck: ReadIndexRequestInit | undefined;
   leaderLock: kvrpcpb.LockInfo | undefined;
   term = 6;
-  readonly flow = { keysRead: 0, bytesRead: 0 };
+  readonly flow = { keysRead: 0, bytesRead: 0, timedMs: 0, offLoopMs: 0 };
   /** If set, all reads share this snapshot, as within one event-loop iteration. Otherwise each gets a new one. */
   shared: EngineSnapshot | undefined;
 

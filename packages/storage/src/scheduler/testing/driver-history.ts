@@ -78,7 +78,7 @@ class FaultyRegion implements RaftKv {
       region,
       appliedIndex: 0,
       term,
-      flow: { keysRead: 0, bytesRead: 0 },
+      flow: { keysRead: 0, bytesRead: 0, timedMs: 0, offLoopMs: 0 },
       retain: () => {},
       release: () => {},
     };

@@ -25,7 +25,9 @@ import {
   keyNotInRegion,
   type LongTask,
   mvcc,
+  type ReadFlow,
   type RegionSnapshot,
+  reportReadLoad,
   type TaskLimits,
   type TxnLongRead,
   txn,
@@ -131,7 +133,10 @@ class RowsTask implements LongTask<Response> {
   readonly limits: TaskLimits;
   readonly #memory: Reservation;
   readonly #heap: Memory | undefined;
+  readonly #clock: Clock;
+  readonly #flow: ReadFlow;
 
+  #timeMs = 0;
   #answer: CoprocessorResult | undefined;
   #failure: Response | undefined;
 
@@ -150,8 +155,11 @@ class RowsTask implements LongTask<Response> {
     this.limits = { durationMs: limits.durationMs(), lateText: LATE };
     this.#memory = memory;
     this.#heap = heap;
+    this.#clock = clock;
+    this.#flow = region.flow;
     const view = mvcc.readViewOf(request.context, request.startTs);
     this.#rows = new mvcc.MvccRows(region.data, view);
+    this.#rows.sample = region.flow.sampler?.begin();
     if (request.isCacheEnabled) this.#rows.needHoldsForLater();
     if (request.tp === RequestType.dag) this.#cacheLastVersion = region.appliedIndex;
     // A replica or stale read has checked only the request's ranges for locks, so it must not look up other rows.
@@ -199,12 +207,14 @@ class RowsTask implements LongTask<Response> {
 
   step(): boolean {
     const { blockReadBytes } = readCounts;
+    const startMs = this.#clock.monotonicMs();
     try {
       this.#answer = this.#run.step();
     } catch (thrown) {
       if (thrown instanceof mvcc.BlockedRead) this.#failure = failed(mvcc.keyErrorOf(thrown.failure));
       else this.#failure = rejection(thrown);
     } finally {
+      this.#timeMs += this.#clock.monotonicMs() - startMs;
       this.#count(this.#rows);
       // Most blocks that a long scan reads are not cached.
       this.#heap?.received?.((readCounts.blockReadBytes - blockReadBytes) / 2);
@@ -226,6 +236,7 @@ class RowsTask implements LongTask<Response> {
   }
 
   end(): void {
+    reportReadLoad(this.#flow, { timeMs: this.#timeMs, isOffLoop: false, sample: this.#rows.sample });
     this.#rows.close();
     this.#memory.release();
     // The rows of a response are in its chunks and in its message.
