@@ -9,9 +9,11 @@
  *
  * With `BENCH_ENGINE=lsm`, both use the LSM engine and read compacted SST files from the block cache.
  */
+
 import { silentLogger, utf8 } from '@tessera/base';
 import type { KvEngine } from '@tessera/engine';
 import { MemoryEngine } from '@tessera/engine/testing/memory-engine';
+import { countedTasks } from '@tessera/env/memory';
 import * as kvrpcpb from '@tessera/proto/kvrpcpb';
 import { RawStorage, type Reply, TxnStorage } from '@tessera/storage';
 import { OneReplica, TERM } from '../harness/one-replica.ts';
@@ -68,7 +70,7 @@ async function fixture(): Promise<Fixture> {
   const [kv, rawKv] = [new OneReplica(await openEngine()), new OneReplica(await openEngine())];
   // The clock is frozen, so that no read yields to the event loop.
   const clock = { wallMs: () => Date.now(), monotonicMs: () => 0, setTimer: () => ({ cancel() {} }) };
-  const tasks = { defer: (task: () => void) => queueMicrotask(task) };
+  const tasks = countedTasks((task) => queueMicrotask(task));
   const options = { clock, tasks, log: silentLogger, api: 'V1', maxKeySizeBytes: 8192 } as const;
   const txn = new TxnStorage({ ...options, kv, timestamp: async () => 1n });
   txn.observer.leaderChanged(kv.region, 1, 1, TERM);

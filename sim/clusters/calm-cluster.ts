@@ -2,9 +2,11 @@
  * A whole cluster on virtual time without random faults. Tests of PD and stores together take seconds instead of
  * minutes.
  */
+
 import { must, Prng, silentLogger } from '@tessera/base';
 import { type Client, type ClientEnv, connect } from '@tessera/client';
 import type { Network } from '@tessera/env';
+import { countedTasks } from '@tessera/env/memory';
 import type { PdConfig } from '@tessera/pd';
 import type { StoreConfig } from '@tessera/store';
 import { Links } from '../world/links.ts';
@@ -93,7 +95,7 @@ export class CalmCluster {
 
   #envOf(network: Network, process: SimProcess): ClientEnv {
     const clock = new SimClock(new MachineClock(this.scheduler, 1, 0), process);
-    const tasks = { defer: (task: () => void): void => process.after(0, 'task', task) };
+    const tasks = countedTasks((task) => process.after(0, 'task', task));
     return { clock, tasks, network, random: this.prng, log: silentLogger };
   }
 

@@ -8,6 +8,7 @@ import type { ClientEnv } from '@tessera/client';
 import { type Client, connect } from '@tessera/client';
 import { encodeBytes, keyspacePrefix } from '@tessera/codec';
 import { CF } from '@tessera/engine';
+import { countedTasks } from '@tessera/env/memory';
 import * as pdpb from '@tessera/proto/pdpb';
 import type { StoreConfig } from '@tessera/store';
 import { CheckFailure } from '../checks/check-failure.ts';
@@ -100,7 +101,7 @@ export class ProductCluster extends Simulation<ProductStore> {
     for (let id = 1; id <= count; id++) this.#addStore(id);
     this.#clientProcess = new SimProcess(scheduler);
     const clock = new SimClock(new MachineClock(scheduler, 1, 0), this.#clientProcess);
-    const tasks = { defer: (task: () => void): void => this.#clientProcess.after(0, 'task', task) };
+    const tasks = countedTasks((task) => this.#clientProcess.after(0, 'task', task));
     const network = this.#internet.networkOf(CLIENT_ID, this.#clientProcess);
     this.#clientEnv = { clock, tasks, network, random: new Prng(setup.u32()), log: silentLogger };
   }

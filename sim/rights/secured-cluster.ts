@@ -1,10 +1,12 @@
 /** PD and three stores with `security.users` enabled, on virtual time and without faults. */
+
 import { scryptSync } from 'node:crypto';
 import { encodeUsers, type Grant } from '@tessera/access';
 import { USER_HEADER } from '@tessera/access/cluster';
 import { must, Prng, silentLogger, utf8 } from '@tessera/base';
 import { type Client, type ClientEnv, connect } from '@tessera/client';
 import { encodeBytes } from '@tessera/codec';
+import { countedTasks } from '@tessera/env/memory';
 import { GrpcClient } from '@tessera/grpc';
 import { KV } from '@tessera/proto/etcdserverpb';
 import type * as kvrpcpb from '@tessera/proto/kvrpcpb';
@@ -66,7 +68,7 @@ export class SecuredCluster {
     this.#stores = [1, 2, 3].map((id) => new ProductStore(node(id), SECURITY, sizes, {}));
     this.env = {
       clock: new SimClock(new MachineClock(scheduler, 1, 0), this.#process),
-      tasks: { defer: (task) => this.#process.after(0, 'task', task) },
+      tasks: countedTasks((task) => this.#process.after(0, 'task', task)),
       network: internet.networkOf(CLIENT_ID, this.#process),
       random: prng,
       log: silentLogger,

@@ -47,6 +47,8 @@ export function drawSettings(prng: Prng, { memtableKib, product }: Scenario): Se
       consistencyCheckTicks: product ? 0 : prng.pick([0, 5, 20]),
       staleCheckTicks: 30,
       mergeCheckTicks: 2 * heartbeatTicks,
+      // In half of the runs, each entry is a batch, so a backlog takes several iterations.
+      applyBatchBytes: heartbeatTicks % 2 === 0 ? 64 * 1024 : 1,
       memtablesMax: prng.pick([1, 8]),
     },
   };

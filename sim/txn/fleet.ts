@@ -2,8 +2,10 @@
  * The client processes that run transactions. Each has its own machine, so it can be partitioned or crash
  * independently, at any event of its process. A crashed client restarts with its next call.
  */
+
 import { Prng, silentLogger } from '@tessera/base';
 import { type Client, type ClientEnv, ClientError, connect } from '@tessera/client';
+import { countedTasks } from '@tessera/env/memory';
 import type { Scheduler } from '../world/scheduler.ts';
 import { MachineClock, SimClock } from '../world/sim-clock.ts';
 import type { SimInternet } from '../world/sim-internet.ts';
@@ -111,7 +113,7 @@ export class Fleet {
       reject(new ClientDied(`client ${client} died`));
     });
     const clock = new SimClock(new MachineClock(scheduler, 1, 0), process);
-    const tasks = { defer: (task: () => void): void => process.after(0, 'task', task) };
+    const tasks = countedTasks((task) => process.after(0, 'task', task));
     const network = internet.networkOf(machineOfClient(client), process);
     const env = { clock, tasks, network, random: new Prng(prng.u32()), log: silentLogger };
     const life: Life = { process, died, session: this.#connect(env) };

@@ -2,8 +2,10 @@
  * A machine that runs one process. Its disk and clock outlive the process. Subclasses implement startup, and this class
  * implements crashes and kills.
  */
+
 import { type Prng, silentLogger } from '@tessera/base';
 import { type Env, InlineHelpers, type Network } from '@tessera/env';
+import { countedTasks } from '@tessera/env/memory';
 import type { Scheduler } from './scheduler.ts';
 import { type MachineClock, SimClock } from './sim-clock.ts';
 import { SimDisk, type SimDiskFaults } from './sim-disk.ts';
@@ -72,7 +74,7 @@ export abstract class SimMachine {
   protected boot(network: (process: SimProcess) => Network): { readonly process: SimProcess; readonly env: Env } {
     const process = new SimProcess(this.#scheduler);
     this.process = process;
-    const tasks = { defer: (task: () => void): void => process.after(0, 'task', task) };
+    const tasks = countedTasks((task) => process.after(0, 'task', task));
     const env: Env = {
       clock: new SimClock(this.clock, process),
       tasks,

@@ -64,7 +64,7 @@ export class FuzzCluster {
   constructor(loop: EventLoop, shape: ClusterShape, random: Prng) {
     this.loop = loop;
     this.shape = shape;
-    this.network = new MemoryNetwork(loop);
+    this.network = new MemoryNetwork(loop.tasks);
     const { clock } = loop;
     const log: Logger = {
       error: (_, fields) => {
@@ -75,7 +75,7 @@ export class FuzzCluster {
     };
     this.envs = Array.from({ length: shape.pdMembers + shape.stores }, () => {
       const disk = new MemoryDisk({ clock });
-      return createMemoryEnv({ clock, tasks: loop, network: this.network, disk, log, seed: random.u32() });
+      return createMemoryEnv({ clock, tasks: loop.tasks, network: this.network, disk, log, seed: random.u32() });
     });
     this.#servers = new InProcessCluster({ env: must(this.envs[0], 'there is a PD member'), api: shape.api });
   }
@@ -167,7 +167,7 @@ export class FuzzCluster {
     const name = `${port} ${token} ${gzip}`;
     let client = this.#clients.get(name);
     if (client === undefined) {
-      const env = createMemoryEnv({ clock: this.loop.clock, tasks: this.loop, network: this.network });
+      const env = createMemoryEnv({ clock: this.loop.clock, tasks: this.loop.tasks, network: this.network });
       client = new GrpcClient({ ...env, host: '127.0.0.1', port, token, ...(gzip && { gzipFromBytes: 1 }) });
       this.#clients.set(name, client);
     }

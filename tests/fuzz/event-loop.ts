@@ -4,7 +4,7 @@
  */
 import { setImmediate } from 'node:timers/promises';
 import type { Tasks } from '@tessera/env';
-import { ManualClock } from '@tessera/env/memory';
+import { countedTasks, ManualClock } from '@tessera/env/memory';
 
 /** A violated invariant. */
 export class Finding extends Error {
@@ -20,8 +20,9 @@ function cpuMs(): number {
   return (user + system) / 1000;
 }
 
-export class EventLoop implements Tasks, Disposable {
+export class EventLoop implements Disposable {
   readonly clock = new ManualClock();
+  readonly tasks: Tasks = countedTasks((task) => this.defer(task));
   longestIterationMs = 0;
   readonly #iterationMsMax: number;
   #tasks: (() => void)[] = [];

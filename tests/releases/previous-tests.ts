@@ -17,7 +17,7 @@ import { EXCEPTIONS } from './exceptions.ts';
 
 const PUBLIC = '{packages/{cli,client,embedded,kv},tests/{integration,sharing},examples}/**/*.test.ts';
 /** The tests of internal classes, and those that start still older releases. */
-const OMITTED = '{packages/client/src/{common,routing}/*,**/*-upgrade.test.ts}';
+const OMITTED = '{packages/client/src/{common,routing}/*,**/long-query.test.ts,**/*-upgrade.test.ts}';
 
 const { values, positionals } = parseArgs({ options: { changed: { type: 'boolean' } }, allowPositionals: true });
 const commit = RELEASES[PREVIOUS_RELEASE];

@@ -7,7 +7,7 @@
  */
 
 import { silentLogger } from '@tessera/base';
-import type { Env, TlsOptions } from '@tessera/env';
+import { type Env, type TlsOptions, withScheduler } from '@tessera/env';
 import { createNodeEnv, warnProgram } from '@tessera/env/node';
 import type { DirectStore, Metadata } from '@tessera/grpc';
 import type { PdClient, TsoTime } from '@tessera/pd-client';
@@ -167,7 +167,7 @@ export async function connect(given: Partial<ConnectOptions> = {}): Promise<Clie
   }
   CONNECT_OPTIONS.check('connect', options);
   const { name = 'tessera', timeoutMs = DEFAULT_TIMEOUT_MS } = options;
-  const env = options.env ?? createNodeEnv({ log: silentLogger });
+  const env = withScheduler(options.env ?? createNodeEnv({ log: silentLogger }));
   const { apiVersion = 1, keyspace = DEFAULT_KEYSPACE } = options;
   if (apiVersion === 1 && keyspace !== DEFAULT_KEYSPACE) {
     // This is only a warning, because releases before `SINCE.keyspaceWarning` ignored the option silently and

@@ -14,7 +14,7 @@ import { type Client, type ConnectOptions, connect, InvalidArgumentError } from 
 import { EmbeddedError } from '@tessera/client/embedded-error';
 import { forgetSafePoint, revokeLeases, setLeaseHolders } from '@tessera/client/extension';
 import { given, OptionCheck } from '@tessera/client/option-check';
-import { makeDurableDirectory, type Network } from '@tessera/env';
+import { makeDurableDirectory, type Network, withScheduler } from '@tessera/env';
 import { createNodeEnv, nodeVariables, warnProgram } from '@tessera/env/node';
 import { PdHttpClient } from '@tessera/pd-client/http';
 import { Collector } from './collector.ts';
@@ -57,7 +57,7 @@ export async function openEmbedded(directory: string, options: EmbeddedOptions =
   const consoleOptions = consoleOptionsOf(options.console);
   checkSharing(options);
   const isShared = options.exclusive === false;
-  const env = options.env ?? createNodeEnv({ log: options.log ?? silentLogger });
+  const env = withScheduler(options.env ?? createNodeEnv({ log: options.log ?? silentLogger }));
   const { timeoutMs, maxInFlight, keyspace, signal, transport = nodeVariables['TESSERA_TEST_TRANSPORT'] } = options;
   const { onError = (error) => env.log.warn?.('background work failed', { error: describeError(error) }) } = options;
   const parts = new AsyncDisposableStack();

@@ -121,7 +121,7 @@ export class InlineHelpers implements Helpers {
       get cancelled(): boolean {
         return call.cancellation.cancelled;
       },
-      pause: () => new Promise<void>((resolve) => this.#tasks.defer(resolve)),
+      pause: () => this.#tasks.background.yield(),
       ask: async (question) => await call.answer(question),
     });
     return structuredClone(result);

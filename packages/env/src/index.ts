@@ -21,5 +21,5 @@ export * from './ownership.ts';
 export * from './ports.ts';
 export * from './profiler.ts';
 export * from './salvage-file.ts';
+export { createTasks, withScheduler } from './scheduler.ts';
 export * from './sleep.ts';
-export { pauseBetweenSteps, sliceAfterWaitMs } from './step-pauses.ts';

@@ -1,13 +1,13 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { Prng } from '@tessera/base';
-import { ManualClock } from './memory/index.ts';
+import { countedTasks, ManualClock } from './memory/index.ts';
 import { MemoryBudget, Reservation } from './memory-budget.ts';
 
 function open(limitBytes: number) {
   const clock = new ManualClock();
   const deferred: (() => void)[] = [];
-  const budget = new MemoryBudget({ clock, tasks: { defer: (task) => void deferred.push(task) } }, limitBytes);
+  const budget = new MemoryBudget({ clock, tasks: countedTasks((task) => void deferred.push(task)) }, limitBytes);
   const step = (): void => {
     clock.advance(1);
     while (deferred.length > 0) deferred.shift()?.();

@@ -129,14 +129,44 @@ export interface Disk {
   space(path: string): Promise<{ totalBytes: number; freeBytes: number }>;
 }
 
+/** A class of work, which gets a share of the event loop's time from the scheduler (`scheduler.ts`). */
+export interface WorkClass {
+  /** Resolves when the caller may continue, which is at once while the time slice lasts. */
+  yield(): Promise<void>;
+  /** Returns whether the caller may run a step now. If not, it passes the step to {@link WorkClass.enqueue}. */
+  mayRun(): boolean;
+  /** Runs `step` when the class is scheduled, in FIFO order unless it goes `first`. It must not throw. */
+  enqueue(step: () => void, position?: 'first'): void;
+  /** Like `items.map(each)`, but yields between the items. */
+  map<T, U>(items: Iterable<T>, each: (item: T) => U): Promise<U[]>;
+  /** Counts an expensive step as this many. It matters only on a virtual clock, where steps take no time. */
+  countSteps(steps: number): void;
+  /**
+   * Creates a class that shares the time of this one, whose own steps have the weight 1 and the priority 0. A higher
+   * priority goes first, and weights divide the time within a priority. No class starves.
+   */
+  subclass(weight: number, priority?: number): WorkClass;
+  setWeight(weight: number): void;
+  /** The queued steps of a suspended class do not run. */
+  setSuspended(isSuspended: boolean): void;
+  /** Counts a cost that the class has caused elsewhere against its share. */
+  charge(ms: number): void;
+}
+
 export interface Tasks {
   /**
    * Runs `task` after the I/O events of this event-loop iteration, before the loop waits again. Tasks run in FIFO
-   * order.
+   * order. It is for batching. Long work yields to one of the classes instead.
    */
   defer(task: () => void): void;
-  /** Implements `pauseBetweenSteps`. If it is absent, a job runs one step in each iteration. */
-  pause?(): Promise<void>;
+  /** Replication, applying entries and heartbeats. */
+  readonly raft: WorkClass;
+  /** Requests that take microseconds, and the start of every other request. */
+  readonly short: WorkClass;
+  /** Requests that take many steps, such as scans, large writes and listings. */
+  readonly long: WorkClass;
+  /** Jobs, such as backups, snapshots and garbage collection. */
+  readonly background: WorkClass;
 }
 
 /** The memory limit and usage of this process, or of one store's share of it. */

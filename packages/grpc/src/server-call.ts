@@ -8,10 +8,9 @@
  */
 
 import { assert, describeError, isError, type Logger } from '@tessera/base';
-import { Reservation } from '@tessera/env';
+import { Reservation, type Tasks, type WorkClass } from '@tessera/env';
 import { BudgetError, checkBudget, countElements, DecodeError } from '@tessera/proto';
 import type { Connection } from './connection.ts';
-import type { DecompressionQuota } from './decompression-quota.ts';
 import { ACCEPTED_ENCODINGS, ENCODING_FIELDS } from './gzip.ts';
 import type { HeaderList } from './header-list.ts';
 import { ConstantField } from './hpack-encoder.ts';
@@ -73,7 +72,7 @@ export function writeTrailers(
 export interface CallHost {
   /** A rate-limited log for failures that requests cause. */
   readonly requestLog: Logger;
-  readonly decompression: DecompressionQuota;
+  readonly tasks: Tasks;
   /** Undefined if the server has no memory budget. */
   readonly shares: ServerMemory | undefined;
   /** The size to which the window of a busy stream may grow. */
@@ -295,7 +294,7 @@ export class ServerStream extends Stream implements ServerCall {
 
   /** A call is paused while its token is being verified, so nothing is decompressed for an unauthenticated caller. */
   protected override onCompressedMessage(bytes: Uint8Array): void {
-    if (this.holdsMessages || this.paused || this.#server.decompression.isUsedUp) this.#hold(bytes, true);
+    if (this.holdsMessages || this.paused || !this.#work.mayRun()) this.#hold(bytes, true);
     else this.#dispatchCompressed(bytes, this.#takeArriving());
   }
 
@@ -329,17 +328,23 @@ export class ServerStream extends Stream implements ServerCall {
     this.#pausedBytes = 0;
   }
 
+  /** Gzip expands by a factor of up to a thousand, so one socket read can hold seconds of work. */
+  get #work(): WorkClass {
+    return this.#isUrgent ? this.#server.tasks.raft : this.#server.tasks.short;
+  }
+
   #deliverLater(): void {
-    this.#server.decompression.wait(() => this.#deliverHeld());
+    this.#work.enqueue(() => this.#deliverHeld());
   }
 
   #deliverHeld(): void {
     if (!this.holdsMessages) return;
-    while (!this.closed && !this.paused && !this.#server.decompression.isUsedUp) {
+    while (!this.closed && !this.paused) {
       const message = this.#takeHeld();
       if (message === undefined) break;
       if (message.isCompressed) this.#dispatchCompressed(message.bytes, message.memory);
       else this.#dispatch(message.bytes, message.memory);
+      if (message.isCompressed && !this.#work.mayRun()) break;
     }
     if (this.#held !== undefined) {
       if (!this.closed && !this.paused) this.#deliverLater();
@@ -382,8 +387,8 @@ export class ServerStream extends Stream implements ServerCall {
   #dispatchCompressed(bytes: Uint8Array, memory: Reservation | undefined): void {
     const limit = this.#decompressedBytesMax();
     const message = this.decompress(bytes, limit);
-    // A rejected message may have been expanded up to the limit. Setting zlib up costs as much as a small message.
-    this.#server.decompression.charge(Math.max(SMALL_MESSAGE_BYTES, message?.length ?? limit));
+    // A rejected message may have been expanded up to the limit.
+    this.#work.countSteps((message?.length ?? limit) / SMALL_MESSAGE_BYTES);
     memory?.resize(message === undefined ? 0 : Math.min(memory.bytes, requestCost(message.length)));
     if (message === undefined) return;
     // The decompressed message cannot wait in flow control, so its elements may overdraw the budget.

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { MemoryBudget } from '@tessera/env';
-import { ManualClock } from '@tessera/env/memory';
+import { countedTasks, ManualClock } from '@tessera/env/memory';
 import { Flag } from './http2.ts';
 import { serverMemory } from './server-memory.ts';
 import { BYTES, TEST } from './testing/bytes-service.ts';
@@ -17,7 +17,7 @@ const LARGE = message(new Uint8Array(60 * KIB));
 function open() {
   const due: (() => void)[] = [];
   const budget = new MemoryBudget(
-    { clock: new ManualClock(), tasks: { defer: (task) => void due.push(task) } },
+    { clock: new ManualClock(), tasks: countedTasks((task) => void due.push(task)) },
     1 << 20,
   );
   const shares = serverMemory(budget, 1 << 30);

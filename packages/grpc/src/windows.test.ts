@@ -7,7 +7,7 @@ import assert from 'node:assert/strict';
 import test from 'node:test';
 import { concatBytes } from '@tessera/base';
 import type { Network, Socket } from '@tessera/env';
-import { createMemoryEnv } from '@tessera/env/memory';
+import { countedTasks, createMemoryEnv } from '@tessera/env/memory';
 import fc from 'fast-check';
 import { GrpcClient } from './client.ts';
 import { Flag, PREFACE } from './http2.ts';
@@ -90,7 +90,7 @@ class ClientSide implements Side {
 
   private constructor() {
     const network = { connect: async (): Promise<Socket> => this.peer.socket } as unknown as Network;
-    const tasks = { defer: (task: () => void) => void this.#deferred.push(task) };
+    const tasks = countedTasks((task) => void this.#deferred.push(task));
     this.#client = new GrpcClient({ ...createMemoryEnv({ tasks }), network, host: 'h', port: 1 });
   }
 

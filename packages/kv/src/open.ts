@@ -6,7 +6,7 @@ import { type Client, type ConnectOptions, connect, InvalidArgumentError } from 
 import { chooseKeys } from '@tessera/client/api-version';
 import { cursorStampOf, keyLayoutOf, sharedServicesOf } from '@tessera/client/extension';
 import type { ConsoleOptions } from '@tessera/embedded';
-import { type Env, InlineHelpers } from '@tessera/env';
+import { type Env, InlineHelpers, withScheduler } from '@tessera/env';
 import { beforeExit, createApplicationEnv, holdProcess } from '@tessera/env/application';
 import { warnProgram } from '@tessera/env/node';
 import { Layout, namespacePrefix } from '@tessera/kv-format';
@@ -121,7 +121,7 @@ export async function open(...args: readonly unknown[]): Promise<Database> {
   }
   const namespace = setting('namespace', target, options) ?? 'default';
   const layout = new Layout(namespace);
-  const env = options.env ?? createApplicationEnv(target.kind !== 'cluster');
+  const env = withScheduler(options.env ?? createApplicationEnv(target.kind !== 'cluster'));
   const report = reporter(options.onError);
   const { client, hasEntries } = await holdProcess(
     target.kind === 'cluster'

@@ -1,5 +1,5 @@
 /** A PD member of a cluster, with all its services. */
-import type { Env } from '@tessera/env';
+import { type Env, withScheduler } from '@tessera/env';
 import type { Pd, PdConfig, PdOptions } from '@tessera/pd';
 import { MANAGEMENT } from '@tessera/pd/management';
 import { assemblePd } from './assemble.ts';
@@ -12,5 +12,5 @@ import { assemblePd } from './assemble.ts';
  * the journal is corrupt, and NetworkError if a port is in use.
  */
 export function createPd(env: Env, config: PdConfig, options: PdOptions = {}): Promise<Pd> {
-  return assemblePd(env, config, options, MANAGEMENT);
+  return assemblePd(withScheduler(env), config, options, MANAGEMENT);
 }

@@ -4,7 +4,7 @@
  * begins and stopped when it ends.
  */
 import type { HttpGate } from '@tessera/access';
-import type { Clock, Random } from '@tessera/env';
+import type { Clock, Random, Tasks } from '@tessera/env';
 import type { ProfilePages } from '@tessera/profiling';
 import type { DiagnosticsParts } from '@tessera/profiling/diagnostics';
 import type { Cluster } from './cluster/cluster.ts';
@@ -48,6 +48,7 @@ export interface MemberContext {
   /** The regions that this member has learned from stores or from the leader. */
   readonly regions: RegionCache;
   readonly clock: Clock;
+  readonly tasks: Tasks;
   readonly random: Random;
   readonly watches: WatchHub;
   readonly notices: MemberNotices;

@@ -315,6 +315,7 @@ function memberContext(parts: MemberParts, clusterId: bigint, lifetime: Lifetime
     group,
     regions,
     clock: env.clock,
+    tasks: env.tasks,
     random: env.random,
     watches,
     metrics,

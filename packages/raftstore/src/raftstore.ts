@@ -58,6 +58,9 @@ import { MemoryPressure } from './store/memory-pressure.ts';
 import { ReplicationModeState } from './store/replication-mode.ts';
 import { Ticker } from './ticker.ts';
 
+/** An iteration handles this many peers whatever the time, so that they share one write and one sync. */
+const PEERS_AT_ONCE = 64;
+
 type PendingAppend = { readonly peer: Peer; readonly append: StorageAppend };
 
 export class RaftStore {
@@ -106,6 +109,7 @@ export class RaftStore {
   readonly pause = new RegionPause(() => this.nowMs());
   #dirty: Peer[] = [];
   #isIterationDue = false;
+  #hasBacklog = false;
   readonly #spares = new SpareReplicas(this);
   readonly #ticker: Ticker;
   #isStopping = false;
@@ -274,12 +278,28 @@ export class RaftStore {
     this.env.tasks.defer(this.#onIterationDue);
   }
 
+  /** Gives a backlog the share of the time that raft is entitled to. */
+  #continueLater(): void {
+    if (this.#hasBacklog) return;
+    this.#hasBacklog = true;
+    this.env.tasks.raft.enqueue(() => {
+      this.#hasBacklog = false;
+      this.guard(() => this.#runIteration());
+    });
+  }
+
   #runIteration(): void {
     const dirty = this.#dirty;
     this.#dirty = [];
     const appends: PendingAppend[] = [];
     const nowMs = this.nowMs();
-    for (const peer of dirty) {
+    for (let i = 0; i < dirty.length; i++) {
+      if (i >= PEERS_AT_ONCE && !this.env.tasks.raft.mayRun()) {
+        this.#dirty = dirty.slice(i).concat(this.#dirty);
+        this.#continueLater();
+        break;
+      }
+      const peer = dirty[i] as Peer;
       peer.dequeue();
       if (!peer.destroyed && !peer.installing) this.#runPeer(peer, nowMs, appends);
     }
@@ -294,7 +314,7 @@ export class RaftStore {
         this.onAppended(error, appends);
       });
     }
-    this.applies.drain();
+    if (this.applies.drain()) this.#continueLater();
     this.batcher.endIteration(nowMs);
     this.outbox.flush();
     this.applyContext.reply();

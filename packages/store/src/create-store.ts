@@ -1,5 +1,5 @@
 /** A store of a cluster, which has all its services from the start. */
-import type { Env } from '@tessera/env';
+import { type Env, withScheduler } from '@tessera/env';
 import type { StoreConfig } from './config/items.ts';
 import type { StoreOptions } from './core/common/store-options.ts';
 import { openDataServices } from './data-services.ts';
@@ -14,7 +14,7 @@ export type { Store };
  * DiskError or NetworkError, in which case nothing is left running.
  */
 export async function createStore(env: Env, config: StoreConfig, options: StoreOptions = {}): Promise<Store> {
-  return await assembleStore(env, config, options, {
+  return await assembleStore(withScheduler(env), config, options, {
     loadDataServices: async () => openDataServices,
     loadInspection: async () => openInspection,
     isDeferred: false,

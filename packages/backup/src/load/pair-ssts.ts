@@ -167,7 +167,7 @@ export async function tablesOf(
     bytes += key.length + value.length;
     if (bytes < PIECE_BYTES) continue;
     bytes = 0;
-    await new Promise<void>((resolve) => tasks.defer(resolve));
+    await tasks.background.yield();
   }
   const finished = rows.tables.flatMap((tables) => tables.finish());
   keepCompiled(rows);

@@ -46,7 +46,7 @@ export async function restorableTimes(
   corrupt: ReadonlySet<string>,
   runningLog: string,
 ): Promise<Restorable> {
-  const pause = (): Promise<void> => new Promise((resolve) => tasks.defer(resolve));
+  const pause = (): Promise<void> => tasks.background.yield();
   let reached: Times[] = [];
   const gaps: Gap[] = [];
   for (const full of catalog.fulls.filter(({ isExpired }) => !isExpired)) {

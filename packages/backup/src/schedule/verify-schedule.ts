@@ -285,7 +285,7 @@ class Round implements Disposable {
     if (chain === undefined) return { ...must(ranges[0], 'there is a range to rebuild'), ...NO_KEYS };
     const { env, signal } = this.#context;
     const pause = async (): Promise<void> => {
-      await new Promise<void>((resolve) => env.tasks.defer(resolve));
+      await env.tasks.background.yield();
       signal.throwIfAborted();
     };
     return await rebuildChecksum(chain, ranges, { bytesMax, expirySeconds: this.#expirySeconds, pause });

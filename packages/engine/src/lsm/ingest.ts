@@ -5,7 +5,7 @@
  * an ingested file.
  */
 import { assert, ignoreFault } from '@tessera/base';
-import { type Disk, DiskError, pauseBetweenSteps, type Tasks } from '@tessera/env';
+import { type Disk, DiskError, type Tasks } from '@tessera/env';
 import { COLUMN_FAMILIES, type ColumnFamily, EngineError, type ExternalSst } from '../kv-engine.ts';
 import type { SstSummary } from '../table-summary.ts';
 import { syncDirectory, syncFile, tableName } from './common/files.ts';
@@ -117,7 +117,7 @@ export class Ingestion {
       throw new EngineError('KV:Engine:Invalid', `${path}: the SST file to ingest does not exist`);
     if (checked?.sizeBytes === stat.sizeBytes) return checked;
     return await scanFile(new Table(options.disk, path, stat.sizeBytes), async () => {
-      await pauseBetweenSteps(options.tasks);
+      await options.tasks.background.yield();
       this.#context.health.check();
     });
   }
@@ -152,7 +152,7 @@ export async function checkTableFile(
 ): Promise<SstSummary> {
   const stat = await disk.stat(path);
   if (stat === undefined) throw new EngineError('KV:Engine:Invalid', `${path}: the SST file to ingest does not exist`);
-  const pause = (): Promise<void> => pauseBetweenSteps(tasks);
+  const pause = (): Promise<void> => tasks.background.yield();
   return await scanFile(new Table(disk, path, stat.sizeBytes), pause, visit);
 }
 
@@ -179,7 +179,7 @@ export async function checkTable(
     for (const block of table.blocksOf(bytes, i, i)) check.add(block);
     if (table.offsetOf(i) < slice) continue;
     slice += READ_CHUNK_BYTES;
-    await pauseBetweenSteps(tasks);
+    await tasks.background.yield();
   }
   return summaryOf(table, check);
 }

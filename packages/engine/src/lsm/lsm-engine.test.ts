@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { it } from 'node:test';
 import { AssertionError, fromLatin1, latin1, Prng } from '@tessera/base';
 import { DiskError, type DiskFile, type Helpers, InlineHelpers, type OpenMode } from '@tessera/env';
-import { ManualClock, MemoryDisk, microtasks } from '@tessera/env/memory';
+import { countedTasks, ManualClock, MemoryDisk, microtasks } from '@tessera/env/memory';
 import { LOGGING, logDeletion, policy } from '../../../../tests/support/gone-policy.ts';
 import { BlockMiss, CF, type EngineSnapshot, runRead } from '../kv-engine.ts';
 import { WriteBatch } from '../write-batch.ts';
@@ -227,7 +227,7 @@ it('ingest: writes before and after an ingestion never share an SST file', async
   });
   const held: (() => void)[] = [];
   let holding = false;
-  const tasks = { defer: (task: () => void) => (holding ? held.push(task) : queueMicrotask(task)) };
+  const tasks = countedTasks((task) => (holding ? held.push(task) : queueMicrotask(task)));
   const engine = await openOn(disk, { tasks, memtableBytes: 1024 });
   await externalTable(disk, '/one', { a: 'one' });
   atPrepared = () => {

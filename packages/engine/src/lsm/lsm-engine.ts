@@ -11,7 +11,7 @@
  * disk failure the state is unchanged: writes stay in memory, and the next trigger retries.
  */
 import { assert, ignoreFault, latin1 } from '@tessera/base';
-import { makeDurableDirectory, pauseBetweenSteps } from '@tessera/env';
+import { makeDurableDirectory } from '@tessera/env';
 import {
   type BlockMiss,
   type ColumnFamily,
@@ -103,7 +103,7 @@ export class LsmEngine implements KvEngine {
     this.cache = new BlockCache(parts.options.blockCacheBytes, parts.options.detachedBytesMin);
     const pool = new BlockBufferPool(this.#snapshots);
     this.inlineReader = new InlineBlockReader(this.cache, pool);
-    this.#loads = new Loads(this.cache, pool, parts.options.tasks, parts.options.shares?.blockReads);
+    this.#loads = new Loads(this.cache, pool, () => parts.options.tasks.long.yield(), parts.options.shares?.blockReads);
     this.#view = new LiveView(parts.options, parts.versions, parts.wal, () => this.#changed());
     this.#scanner = new TombstoneScanner(this, this.#view, this.#snapshots);
     this.#transientFilters = new TransientFilters(
@@ -272,7 +272,7 @@ export class LsmEngine implements KvEngine {
 
   async measureRange(cf: ColumnFamily, start: Uint8Array, end: Uint8Array): Promise<RangeStats> {
     using _keepsView = this.snapshot();
-    const pause = (): Promise<void> => pauseBetweenSteps(this.options.tasks).then(() => this.health.check());
+    const pause = (): Promise<void> => this.options.tasks.background.yield().then(() => this.health.check());
     const stats = measureRange(this.#view.current, cf, start, end, pause);
     return await this.#loads.during(stats).catch((error) => this.health.rethrow(error));
   }

@@ -79,8 +79,7 @@ function clockFollowingFakes(): Pick<Clock, 'wallMs' | 'calendarOffsetMs'> {
 export function createApplicationEnv(followsFakeDate: boolean): Env {
   const time = followsFakeDate ? clockFollowingFakes() : { wallMs: real.now };
   const clock: Clock = { ...time, monotonicMs, setTimer };
-  const tasks = { defer: (task: () => void): void => void real.setImmediate(task) };
-  return { ...createNodeEnv({ log: silentLogger, network: { unref: true } }), clock, tasks };
+  return { ...createNodeEnv({ log: silentLogger, network: { unref: true } }), clock };
 }
 
 let holds = 0;

@@ -1,9 +1,11 @@
 /** The real clock, randomness and event loop. */
+
 import { randomFillSync } from 'node:crypto';
 // The global `performance` is a getter, which would run on every clock read.
 import { performance } from 'node:perf_hooks';
 import type { Clock, Random, Tasks, Timer } from '../ports.ts';
-import { withStepPauses } from '../step-pauses.ts';
+import { createTasks } from '../scheduler.ts';
+import { realMonotonicMs, realTimers } from './real-timers.ts';
 
 /** setTimeout turns anything larger into 1 ms. */
 const MAX_TIMEOUT_MS = 2 ** 31 - 1;
@@ -60,7 +62,14 @@ export const nodeRandom: Random = {
   fill: (bytes) => randomFillSync(bytes),
 };
 
+/** An application has few sockets to poll, and each event-loop iteration costs it CPU time. */
+const APPLICATION_SLICE_MS = 1;
+
+const realTime = { monotonicMs: realMonotonicMs };
 /** setImmediate runs after the poll phase, in order of submission, with microtasks drained in between. */
-export const nodeTasks: Tasks = withStepPauses(nodeClock, (task) => {
-  setImmediate(task);
-});
+const defer = (task: () => void): void => void realTimers.setImmediate(task);
+
+/** The scheduler of a server's thread. */
+export const nodeTasks: Tasks = createTasks(realTime, defer);
+/** The scheduler of an application's thread, which its clients and embedded databases share. */
+export const applicationTasks: Tasks = createTasks(realTime, defer, APPLICATION_SLICE_MS);

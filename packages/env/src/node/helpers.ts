@@ -7,6 +7,7 @@
  * If no thread can start, because a resource is exhausted, the host forbids threads or a bundler has dropped their files,
  * jobs run on the event loop instead.
  */
+
 import { availableParallelism } from 'node:os';
 import { MessageChannel, type MessagePort, receiveMessageOnPort, Worker } from 'node:worker_threads';
 import { describeError, TesseraError } from '@tessera/base';
@@ -21,6 +22,7 @@ import {
 } from '../helpers.ts';
 import type { RemoteDisk } from '../ports.ts';
 import type { ThreadProfile } from '../profiler.ts';
+import { nodeTasks } from './clock.ts';
 import { type FromHelper, type LogLevel, receiveError, sendError, type ToHelper } from './helper-messages.ts';
 import { realMonotonicMs, realTimers } from './real-timers.ts';
 import type { ProfileOrder } from './thread-profiler.ts';
@@ -210,7 +212,7 @@ export class NodeHelpers implements Helpers {
   readonly #idleMs: number;
   readonly #keptMs: number;
   #lastJobEndMs = -Infinity;
-  readonly #inline = new InlineHelpers({ defer: (task) => void realTimers.setImmediate(task) });
+  readonly #inline = new InlineHelpers(nodeTasks);
   readonly #helpers: Helper[] = [];
   readonly #waiting: Waiting[] = [];
   #failedStartMs = -Infinity;

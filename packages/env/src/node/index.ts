@@ -2,7 +2,7 @@
 
 import type { Logger } from '@tessera/base';
 import type { Env } from '../env.ts';
-import { nodeClock, nodeRandom, nodeTasks } from './clock.ts';
+import { applicationTasks, nodeClock, nodeRandom, nodeTasks } from './clock.ts';
 import { nodeCompressor } from './compressor.ts';
 import { nodeDisk } from './disk.ts';
 import { nodeHelpers, serverHelpers } from './helpers.ts';
@@ -30,7 +30,7 @@ export interface NodeEnvOptions {
   readonly network?: NodeNetworkOptions;
   /** The number of store threads in this process, which share the cores. Default 1. */
   readonly loops?: number;
-  /** Enables profiling. Leave it off when Tessera runs inside an application's process. */
+  /** Enables profiling and a server's short time slices. Leave it off when Tessera runs inside an application's process. */
   readonly profiles?: boolean;
 }
 
@@ -41,7 +41,7 @@ export function createNodeEnv({ log, network, loops = 1, profiles = false }: Nod
     random: nodeRandom,
     disk: nodeDisk,
     network: createNodeNetwork(log.child({ name: 'network' }), network, loops),
-    tasks: nodeTasks,
+    tasks: profiles ? nodeTasks : applicationTasks,
     helpers,
     compressor: nodeCompressor,
     memory: nodeMemory(loops),

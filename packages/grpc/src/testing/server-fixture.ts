@@ -1,6 +1,6 @@
 /** A server with a manual clock, a manually run task queue, and scripted peers. */
 import { type LogFields, type Logger, silentLogger } from '@tessera/base';
-import { ManualClock } from '@tessera/env/memory';
+import { countedTasks, ManualClock } from '@tessera/env/memory';
 import { GrpcServer } from '../server.ts';
 import type { ServerOptions } from '../types.ts';
 import { RawPeer, type TestSocket } from './raw-peer.ts';
@@ -22,7 +22,7 @@ export class ServerFixture {
       this.logged.push({ level, message, fields });
     };
     const log: Logger = { ...silentLogger, warn: at('warn'), error: at('error') };
-    const tasks = { defer: (task: () => void) => void this.#deferred.push(task) };
+    const tasks = countedTasks((task) => void this.#deferred.push(task));
     this.server = new GrpcServer({ clock: this.clock, tasks, log, ...options });
   }
 

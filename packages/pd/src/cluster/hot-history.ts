@@ -4,7 +4,7 @@
  * peers and takes about 10 KiB of PD's replicated state.
  */
 import { fromUtf8, toHex } from '@tessera/base';
-import type { Clock } from '@tessera/env';
+import type { Clock, Tasks } from '@tessera/env';
 import type { PdConfig } from '../config/items.ts';
 import type { Keys } from '../state/keys.ts';
 import type { PdStorage } from '../state/pd-storage.ts';
@@ -37,6 +37,7 @@ export interface HotHistoryParts {
   readonly storage: PdStorage;
   readonly keys: Keys;
   readonly clock: Clock;
+  readonly tasks: Tasks;
   readonly cluster: Cluster;
   readonly config: () => PdConfig;
 }
@@ -67,7 +68,7 @@ export class HotHistory {
 
   async #sample(kind: HotKind, wallMs: number): Promise<HotRecord[]> {
     const { regions, stores, heat } = this.#parts.cluster;
-    const hottest = await hotPeers(kind, regions.tree, stores.all(), this.#parts.clock, MAX_PEERS);
+    const hottest = await hotPeers(kind, regions.tree, stores.all(), this.#parts.tasks, MAX_PEERS);
     return hottest.map((peer) => {
       const { meta, startKey, endKey } = peer.region;
       return {

@@ -4,10 +4,9 @@
  * reports.
  */
 
-import type { Clock } from '@tessera/env';
+import type { Tasks } from '@tessera/env';
 import * as metapb from '@tessera/proto/metapb';
 import type * as pdpb from '@tessera/proto/pdpb';
-import { Pacer } from '../common/pacer.ts';
 import { exceeds, type Flow, type HotKind, READ_MIN, WRITE_MIN } from './flow.ts';
 import { type RegionInfo, readQueries } from './region-info.ts';
 import { scanRegions, Top } from './region-scan.ts';
@@ -56,7 +55,7 @@ export async function hotPeers(
   kind: HotKind,
   tree: RegionTree,
   stores: readonly StoreInfo[],
-  clock: Clock,
+  tasks: Tasks,
   limit = Number.POSITIVE_INFINITY,
 ): Promise<HotPeer[]> {
   const top = new Top<HotPeer>(
@@ -64,8 +63,8 @@ export async function hotPeers(
     (a, b) => b.bytes - a.bytes || a.storeId - b.storeId || a.region.meta.id - b.region.meta.id,
   );
   const visit: HotVisitor = (storeId, region, flow, atSeconds) => top.add(hotPeer(region, storeId, flow, atSeconds));
-  if (kind === 'write') await scanRegions(tree, clock, (region) => eachWrittenPeer(region, visit));
-  else await new Pacer(clock).map(stores, (store) => eachReadPeer(tree, store, visit));
+  if (kind === 'write') await scanRegions(tree, tasks, (region) => eachWrittenPeer(region, visit));
+  else await tasks.long.map(stores, (store) => eachReadPeer(tree, store, visit));
   return top.items;
 }
 

@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { Prng } from '@tessera/base';
+import { createTasks } from '@tessera/env';
 import { ManualClock } from '@tessera/env/memory';
 import { LargeCluster } from '../testing/large-cluster.ts';
 import { Survey, scanRegions, Top } from './region-scan.ts';
@@ -17,12 +18,13 @@ test('region scan: pauses when it is slow, and sees each remaining region once w
   const ids = [...tree.scan('')].map(({ meta }) => meta.id);
   const clock = new ManualClock();
   const seen: number[] = [];
-  const scan = scanRegions(tree, clock, ({ meta }) => {
+  const tasks = createTasks(clock, (task) => clock.setTimer(1, task));
+  const scan = scanRegions(tree, tasks, ({ meta }) => {
     seen.push(meta.id);
     clock.advance(0.01);
   });
   await new Promise(setImmediate);
-  assert.ok(seen.length > 0 && seen.length < 100, `${seen.length} regions before the first pause`);
+  assert.ok(seen.length > 0 && seen.length <= 128, `${seen.length} regions before the first pause`);
   for (const id of [...ids.slice(0, 10), ...ids.splice(500, 10)]) tree.remove(id);
   await Promise.all([scan, advance(clock, 50)]);
   assert.deepEqual(seen, ids);

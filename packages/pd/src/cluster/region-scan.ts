@@ -3,8 +3,7 @@
  * regions change. It visits each part of the key space once, so a region that is merged meanwhile may be seen twice.
  */
 import type { KeyRange } from '@tessera/base';
-import { type Clock, endsWithin } from '@tessera/env';
-import { Pacer } from '../common/pacer.ts';
+import { type Clock, endsWithin, type Tasks } from '@tessera/env';
 import type { RegionInfo } from './region-info.ts';
 import type { RegionTree } from './region-tree.ts';
 
@@ -15,13 +14,12 @@ const ALL: KeyRange<string> = { startKey: '', endKey: '' };
 /** Visits the regions of a range in key order. */
 export async function scanRegions(
   tree: RegionTree,
-  clock: Clock,
+  tasks: Tasks,
   visit: (region: RegionInfo) => void,
   { startKey, endKey }: KeyRange<string> = ALL,
 ): Promise<void> {
-  const pacer = new Pacer(clock);
   // A change of the tree invalidates its iterators, so each batch starts a new one.
-  for (let from: string | undefined = startKey; from !== undefined; await pacer.pace()) {
+  for (let from: string | undefined = startKey; from !== undefined; await tasks.long.yield()) {
     const regions: Iterable<RegionInfo> = tree.scan(from, endKey);
     let left = BATCH;
     from = undefined;

@@ -7,7 +7,6 @@ import type { Leaving, Load, Overview, Problem, StoreRow } from '@tessera/dashbo
 import * as metapb from '@tessera/proto/metapb';
 import { Survey } from '../cluster/region-scan.ts';
 import type { StoreInfo } from '../cluster/stores.ts';
-import { Pacer } from '../common/pacer.ts';
 import type { PdContext } from '../context.ts';
 import type { Router } from '../port/router.ts';
 import type { Operator } from '../schedule/operator.ts';
@@ -27,14 +26,14 @@ export function registerOverview(router: Router, pd: PdContext, extensions: read
   router.on('GET', `${API}/overview`, async (request): Promise<Overview> => {
     const page = numberParam(request, 'page', 0, Number.MAX_SAFE_INTEGER);
     const found = await survey.latest();
-    const pacer = new Pacer(pd.clock);
+    const work = pd.tasks.long;
     const members = pd.cluster.stores.all().filter(({ meta }) => meta.state !== metapb.StoreState.Tombstone);
-    const stores = await pacer.map(members, (store) => storeRow(pd, store));
-    const reports = await pacer.map(members, ({ stats }) => decodeStoreReport(stats?.opLatencies).load);
+    const stores = await work.map(members, (store) => storeRow(pd, store));
+    const reports = await work.map(members, ({ stats }) => decodeStoreReport(stats?.opLatencies).load);
     const isEmbedded = reports.some((report) => report?.isEmbedded);
     const ofServices = extensions.flatMap((extension) => extension.problems?.(isEmbedded) ?? []);
-    const problems = await problemsOf(pd, stores, found, ofServices, pacer);
-    await pacer.pace();
+    const problems = await problemsOf(pd, stores, found, ofServices, work);
+    await work.yield();
     const sum = (of: (store: StoreRow) => number): number => stores.reduce((total, store) => total + of(store), 0);
 
     return {
@@ -64,7 +63,7 @@ export function registerOverview(router: Router, pd: PdContext, extensions: read
   router.on('GET', `${API}/load`, async (request): Promise<Load> => {
     const storeId = numberParam(request, 'store', 0, Number.MAX_SAFE_INTEGER) || undefined;
     return {
-      points: await new Pacer(pd.clock).map(pd.cluster.load.series(pd.clock.wallMs(), storeId), (point) => point),
+      points: await pd.tasks.long.map(pd.cluster.load.series(pd.clock.wallMs(), storeId), (point) => point),
     };
   });
 }

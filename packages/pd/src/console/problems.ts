@@ -4,9 +4,9 @@ import { plural } from '@tessera/base';
 import { decodeStoreReport, type Notices, type StoreReport } from '@tessera/codec/store-report';
 import { physicalMsOf } from '@tessera/codec/timestamp';
 import { type Problem, REGIONS_NOT_CHECKED, type StoreRow } from '@tessera/dashboard/api';
+import type { WorkClass } from '@tessera/env';
 import { isVoter } from '../cluster/region-peers.ts';
 import { scanRegions } from '../cluster/region-scan.ts';
-import type { Pacer } from '../common/pacer.ts';
 import type { PdContext } from '../context.ts';
 import { labelOf } from '../placement/rule.ts';
 import { span } from './wording.ts';
@@ -66,7 +66,7 @@ export async function surveyRegions(pd: PdContext): Promise<Findings> {
   const found = noFindings();
   /** The end of the previous region, or undefined after the last one. */
   let covered: string | undefined = '';
-  await scanRegions(regions.tree, pd.clock, (region) => {
+  await scanRegions(regions.tree, pd.tasks, (region) => {
     const voters = region.meta.peers.filter(isVoter);
     if (voters.filter(({ storeId }) => alive.has(storeId)).length * 2 <= voters.length) found.lost++;
     else if (region.leader === undefined) found.leaderless++;
@@ -87,17 +87,17 @@ export async function problemsOf(
   stores: readonly StoreRow[],
   surveyed: Findings | undefined,
   ofServices: readonly Problem[],
-  pacer: Pacer,
+  work: WorkClass,
 ): Promise<Problem[]> {
   if (!pd.cluster.bootstrapped) {
     const todo = `Start a store: tessera store --pd ${pd.group.self.clientUrls[0]?.replace(/^https?:\/\//, '')}`;
     return [
       { level: 'info', what: 'The cluster has no store yet.', todo },
-      ...(await noticeProblems(pd, stores, pacer)),
+      ...(await noticeProblems(pd, stores, work)),
     ];
   }
   const found = surveyed ?? noFindings();
-  const ofStores = await pacer.map(stores, (store) => storeProblems(pd, store));
+  const ofStores = await work.map(stores, (store) => storeProblems(pd, store));
   const problems = [...abridged(ofStores.flat(), 'of stores'), ...regionProblems(pd, stores, found)];
   if (surveyed === undefined)
     problems.push({ level: 'info', what: REGIONS_NOT_CHECKED, todo: 'This takes a few seconds.' });
@@ -116,7 +116,7 @@ export async function problemsOf(
     ...memberProblems(pd),
     ...barrierProblems(pd),
     ...quotaProblems(pd),
-    ...(await noticeProblems(pd, stores, pacer)),
+    ...(await noticeProblems(pd, stores, work)),
     ...ofServices,
   );
   return problems.sort(bySeverity);
@@ -375,13 +375,13 @@ function memberProblems({ group, memberId }: PdContext): Problem[] {
 type ServerNotices = readonly [name: string, notices: Notices | undefined];
 
 /** Reports expiring certificates and settings that are not enforced. Servers with the same notice share one problem. */
-async function noticeProblems(pd: PdContext, stores: readonly StoreRow[], pacer: Pacer): Promise<Problem[]> {
+async function noticeProblems(pd: PdContext, stores: readonly StoreRow[], work: WorkClass): Promise<Problem[]> {
   const servers: ServerNotices[] = [
     ...pd.group.members.map(
       ({ name, memberId }) =>
         [`PD “${name}”`, memberId === pd.memberId ? pd.notices.own : pd.notices.of(memberId)] as const,
     ),
-    ...(await pacer.map(
+    ...(await work.map(
       stores.filter(({ state }) => state !== 'Tombstone'),
       ({ id }) => [`store ${id}`, decodeStoreReport(pd.cluster.stores.get(id)?.stats?.opLatencies).notices] as const,
     )),

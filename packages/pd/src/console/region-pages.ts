@@ -5,7 +5,6 @@ import type { RegionInfo } from '../cluster/region-info.ts';
 import { epochOf, overlap } from '../cluster/region-info.ts';
 import { isHealthy } from '../cluster/region-peers.ts';
 import { scanRegions, Top } from '../cluster/region-scan.ts';
-import { Pacer } from '../common/pacer.ts';
 import type { PdContext } from '../context.ts';
 import { HttpError, idParam, type RouteRequest, type Router } from '../port/router.ts';
 import { KEYS_END, METRICS, type Metric } from '../traffic/key-columns.ts';
@@ -89,11 +88,11 @@ async function listRegions(pd: PdContext, request: RouteRequest): Promise<Region
     top.add(region);
   };
   if (storeId > 0) {
-    await new Pacer(pd.clock).map(tree.byStore.allRegionsOf(storeId), (id) => {
+    await pd.tasks.long.map(tree.byStore.allRegionsOf(storeId), (id) => {
       const region = tree.byId(id);
       if (region !== undefined && overlap(region, range)) visit(region);
     });
-  } else if (onlyTroubled || sort !== undefined) await scanRegions(tree, pd.clock, visit, range);
+  } else if (onlyTroubled || sort !== undefined) await scanRegions(tree, pd.tasks, visit, range);
   else {
     for (const region of tree.scan(range.startKey, range.endKey)) {
       if (matching === limit) break;

@@ -15,7 +15,7 @@ export function registerHotApi(router: Routes, pd: PdContext): void {
   for (const kind of ['read', 'write'] as const) {
     router.on('GET', `${V1}/hotspot/regions/${kind}`, async (request) => {
       const stores = new Set(request.query.getAll('store_id').map(Number));
-      const hot = await hotPeers(kind, pd.cluster.regions.tree, pd.cluster.stores.all(), pd.clock);
+      const hot = await hotPeers(kind, pd.cluster.regions.tree, pd.cluster.stores.all(), pd.tasks);
       const wanted = stores.size === 0 ? hot : hot.filter(({ storeId }) => stores.has(storeId));
       const degree = ({ storeId, region }: HotPeer): number =>
         pd.cluster.heat.peer(kind, storeId, region.meta.id)?.degree ?? 0;

@@ -5,7 +5,6 @@
 import { fromHex, latin1, toHex, utf8 } from '@tessera/base';
 import type { RegionInfo } from '../cluster/region-info.ts';
 import { scanRegions, take } from '../cluster/region-scan.ts';
-import { Pacer } from '../common/pacer.ts';
 import type { PdContext } from '../context.ts';
 import { HttpError, idParam, type RouteRequest, type Routes, rawResponse, toJson } from '../port/router.ts';
 import { unescapeBytes } from '../port/url.ts';
@@ -74,7 +73,7 @@ export function registerRegionApi(router: Routes, pd: PdContext): void {
 /** Responds with all regions that match, in key order. */
 export async function matchingRegions(pd: PdContext, matches: (region: RegionInfo) => boolean): Promise<unknown> {
   const regions: RegionInfo[] = [];
-  await scanRegions(pd.cluster.regions.tree, pd.clock, (region) => matches(region) && regions.push(region));
+  await scanRegions(pd.cluster.regions.tree, pd.tasks, (region) => matches(region) && regions.push(region));
   return await listResponse(pd, regions);
 }
 
@@ -82,18 +81,18 @@ export async function matchingRegions(pd: PdContext, matches: (region: RegionInf
  * Serializes a long list in parts and without indentation. A million regions would otherwise block PD for longer than an
  * election timeout, and exceed the maximum length of a string.
  */
-async function listResponse({ clock }: PdContext, regions: readonly RegionInfo[]): Promise<unknown> {
+async function listResponse({ tasks }: PdContext, regions: readonly RegionInfo[]): Promise<unknown> {
   if (regions.length <= INDENTED_MAX) return regionsJson(regions);
-  const pacer = new Pacer(clock);
+  const work = tasks.long;
   const parts = [utf8(`{"count":${regions.length},"regions":[`)];
   for (let at = 0; at < regions.length; at += PART_REGIONS) {
     const text = toJson(regions.slice(at, at + PART_REGIONS).map(regionJson), 0).slice(1, -1);
     parts.push(utf8(at + PART_REGIONS < regions.length ? `${text},` : `${text}]}\n`));
-    await pacer.pace();
+    await work.yield();
   }
   const body = new Uint8Array(parts.reduce((sum, { length }) => sum + length, 0));
   let offset = 0;
-  await pacer.map(parts, (part) => {
+  await work.map(parts, (part) => {
     body.set(part, offset);
     offset += part.length;
   });

@@ -48,7 +48,7 @@ function registerQueries(router: Routes, pd: PdContext): void {
   for (const [name, amount] of Object.entries(TOPS)) {
     router.on('GET', `${V1}/regions/${name}`, async (request) => {
       const top = new Top<RegionInfo>(limitOf(request), (a, b) => amount(b) - amount(a) || a.meta.id - b.meta.id);
-      await scanRegions(tree, pd.clock, (region) => top.add(region));
+      await scanRegions(tree, pd.tasks, (region) => top.add(region));
       return regionsJson(top.items);
     });
   }
@@ -72,7 +72,7 @@ function registerHistograms(router: Routes, pd: PdContext): void {
       const width = Number(query.get('bound') ?? bucket);
       if (!Number.isSafeInteger(width) || width < 1) throw new HttpError(400, 'bound must be a positive number');
       const counts = new Map<number, number>();
-      await scanRegions(pd.cluster.regions.tree, pd.clock, (region) => {
+      await scanRegions(pd.cluster.regions.tree, pd.tasks, (region) => {
         const index = Math.floor(amount(region) / width);
         counts.set(index, (counts.get(index) ?? 0) + 1);
       });

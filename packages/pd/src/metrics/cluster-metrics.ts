@@ -3,7 +3,7 @@
  * scrape.
  */
 
-import type { Clock } from '@tessera/env';
+import type { Clock, WorkClass } from '@tessera/env';
 import { Counter, Gauge, type Registry } from 'prom-client';
 import type { Cluster } from '../cluster/cluster.ts';
 import type { Flow } from '../cluster/flow.ts';
@@ -11,7 +11,6 @@ import { eachReadPeer } from '../cluster/hot-peers.ts';
 import type { IdAllocator } from '../cluster/id-allocator.ts';
 import type { RegionCache } from '../cluster/region-cache.ts';
 import type { Tso } from '../cluster/tso.ts';
-import type { Pacer } from '../common/pacer.ts';
 import type { Settings } from '../config/settings.ts';
 import type { RegionLabelStore } from '../placement/region-labels.ts';
 import type { RuleStore } from '../placement/rule-store.ts';
@@ -109,14 +108,14 @@ export class ClusterMetrics {
   }
 
   /** Without a census, the gauges that count regions are left out. */
-  async refresh(parts: ClusterParts, census: RegionCensus | undefined, pacer: Pacer): Promise<void> {
+  async refresh(parts: ClusterParts, census: RegionCensus | undefined, work: WorkClass): Promise<void> {
     const { clusterId, clock, cluster, tso, placementRules } = parts;
     this.reset();
     this.#refreshRegions(parts);
     if (census !== undefined) this.#refreshCensus(census);
     this.#metadata.set({ type: `cluster${clusterId}` }, 0);
     const read = new HotSums();
-    await pacer.map(cluster.stores.all(), (store) => {
+    await work.map(cluster.stores.all(), (store) => {
       for (const { key, value } of store.meta.labels)
         this.#labels.set({ type: 'label', name: `${key}:${value}`, store: store.meta.id }, 1);
       for (const type of ['read', 'write'] as const) {
@@ -125,8 +124,8 @@ export class ClusterMetrics {
       }
       eachReadPeer(cluster.regions.tree, store, read.add);
     });
-    await this.#refreshHot(cluster, 'read', read, pacer);
-    if (census !== undefined) await this.#refreshHot(cluster, 'write', census.written, pacer);
+    await this.#refreshHot(cluster, 'read', read, work);
+    if (census !== undefined) await this.#refreshHot(cluster, 'write', census.written, work);
     const rules = placementRules.current;
     this.#rules.set({ type: 'rule_count' }, rules.all().length);
     this.#rules.set({ type: 'group_count' }, rules.groups().length);
@@ -172,12 +171,17 @@ export class ClusterMetrics {
     }
   }
 
-  async #refreshHot(cluster: Cluster, kind: 'read' | 'write', { byStore: sums }: HotSums, pacer: Pacer): Promise<void> {
+  async #refreshHot(
+    cluster: Cluster,
+    kind: 'read' | 'write',
+    { byStore: sums }: HotSums,
+    work: WorkClass,
+  ): Promise<void> {
     const { stores } = cluster;
     const led = new HotSum();
     for (const { leader } of sums.values()) led.add(leader);
     this.#refreshMeans(cluster, kind, led);
-    await pacer.map(sums, ([store, sum]) => {
+    await work.map(sums, ([store, sum]) => {
       const labels = { address: stores.get(store)?.meta.address ?? '', store };
       for (const role of ['peer', 'leader'] as const) {
         const { regions: count, bytes, keys, queries } = sum[role];

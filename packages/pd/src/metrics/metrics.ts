@@ -3,7 +3,7 @@
  * histograms are updated as events occur. Gauges are computed on each scrape.
  */
 
-import type { Env } from '@tessera/env';
+import type { Env, WorkClass } from '@tessera/env';
 import { ProcessMetrics } from '@tessera/profiling/metrics';
 import { Counter, Gauge, Histogram, Registry } from 'prom-client';
 import type { Gc } from '../cluster/gc.ts';
@@ -11,7 +11,6 @@ import type { RegionCache } from '../cluster/region-cache.ts';
 import { Survey } from '../cluster/region-scan.ts';
 import type { StoreStateName } from '../cluster/store-view.ts';
 import type { TsoEvent } from '../cluster/tso.ts';
-import { Pacer } from '../common/pacer.ts';
 import type { Scope } from '../common/scope.ts';
 import { PD_GIT_HASH, PD_VERSION } from '../common/version.ts';
 import type { ReplicationModes } from '../replication/replication-modes.ts';
@@ -61,7 +60,7 @@ interface MemberParts {
 }
 
 /** The sources of the gauges. */
-interface MeasuredParts extends ScheduledParts, ClusterParts {
+interface MeasuredParts extends ScheduledParts, ClusterParts, Pick<Env, 'tasks'> {
   readonly gc: Gc;
   readonly replication: ReplicationModes;
 }
@@ -86,7 +85,7 @@ export class Metrics {
   /** The census of each term as the leader, by that term's cluster. */
   readonly #surveys = new WeakMap<object, Survey<RegionCensus>>();
   #rendering: Promise<string> | undefined;
-  readonly #env: Pick<Env, 'clock'>;
+  readonly #env: Pick<Env, 'clock' | 'tasks'>;
   readonly #process: ProcessMetrics;
   /** The addresses of the stores that have opened a heartbeat stream, by ID. */
   readonly #addresses = new Map<number, string>();
@@ -192,7 +191,7 @@ export class Metrics {
   readonly schedule = new ScheduleMetrics(this.#registry, this.#heartbeats);
   readonly #cluster = new ClusterMetrics(this.#registry);
 
-  constructor(env: Pick<Env, 'clock' | 'machine' | 'memory'>, quotaBytes: number) {
+  constructor(env: Pick<Env, 'clock' | 'tasks' | 'machine' | 'memory'>, quotaBytes: number) {
     this.#env = env;
     this.#process = new ProcessMetrics(env);
     // The alert looks for a change, which the first value of a series is not.
@@ -271,8 +270,8 @@ export class Metrics {
     counts.set(storeId, (counts.get(storeId) ?? 0) + 1);
   }
 
-  async #countHeartbeats(counts: Map<number, number>, status: string, pacer: Pacer): Promise<void> {
-    await pacer.map([...counts.keys()], (store) => {
+  async #countHeartbeats(counts: Map<number, number>, status: string, work: WorkClass): Promise<void> {
+    await work.map([...counts.keys()], (store) => {
       const address = this.#addresses.get(store) ?? '';
       this.#heartbeats.inc({ address, store, type: 'report', status }, counts.get(store));
       counts.delete(store);
@@ -319,7 +318,7 @@ export class Metrics {
   /** Renders the Prometheus text format. `pd` is set only on the leader; followers omit the leader's metrics. */
   render(member: MemberParts, pd?: MeasuredParts): Promise<string> {
     // Rendering resets the gauges and then pauses, so concurrent scrapes share one result.
-    this.#rendering ??= this.#render(member, new Pacer(this.#env.clock), pd).finally(() => {
+    this.#rendering ??= this.#render(member, this.#env.tasks.long, pd).finally(() => {
       this.#rendering = undefined;
     });
     return this.#rendering;
@@ -327,11 +326,11 @@ export class Metrics {
 
   async #render(
     { group: { log }, regions }: MemberParts,
-    pacer: Pacer,
+    work: WorkClass,
     pd: MeasuredParts | undefined,
   ): Promise<string> {
-    await this.#countHeartbeats(this.#heartbeatsOk, 'ok', pacer);
-    await this.#countHeartbeats(this.#heartbeatsRefused, 'err', pacer);
+    await this.#countHeartbeats(this.#heartbeatsOk, 'ok', work);
+    await this.#countHeartbeats(this.#heartbeatsRefused, 'err', work);
     const { condition, directory } = log.disks.health;
     for (const name of ['slow', 'stalled']) this.#disk.set({ condition: name, directory }, Number(name === condition));
     this.#role.set({ service: 'PD' }, pd === undefined ? 0 : 1);
@@ -343,7 +342,7 @@ export class Metrics {
       for (const gauge of [this.#clusterStatus, this.#tso, this.#safePoint]) gauge.reset();
       this.#cluster.reset();
       this.schedule.reset();
-    } else await this.#renderLeader(pd, pacer);
+    } else await this.#renderLeader(pd, work);
     // The series of removed stores are dropped. A follower does not track stores, so it drops those of all stores.
     const ids = new Set(pd?.cluster.stores.views().map(({ id }) => id));
     this.times.retainStores(ids);
@@ -358,16 +357,16 @@ export class Metrics {
     this.#etcdState.set({ type: 'journalRecovering' }, log.raft.hasAmnesia ? 1 : 0);
     const replication = pd === undefined ? '' : replicationMetrics(pd.replication);
     const others = this.reports.text() + this.#process.text() + replication;
-    return `${await render(this.#registry, pacer, (id) => ids.has(id))}\n${await this.times.text(pacer)}${others}`;
+    return `${await render(this.#registry, work, (id) => ids.has(id))}\n${await this.times.text(work)}${others}`;
   }
 
-  async #renderLeader(pd: MeasuredParts, pacer: Pacer): Promise<void> {
+  async #renderLeader(pd: MeasuredParts, work: WorkClass): Promise<void> {
     const survey = this.#surveys.get(pd.cluster) ?? new Survey(pd.clock, () => takeCensus(pd));
     this.#surveys.set(pd.cluster, survey);
     const census = await survey.latest();
     this.#renderCluster(pd);
-    await this.schedule.refresh(pd, census, pacer);
-    await this.#cluster.refresh(pd, census, pacer);
+    await this.schedule.refresh(pd, census, work);
+    await this.#cluster.refresh(pd, census, work);
     this.#tso.set({ type: 'tso', dc: 'global' }, pd.tso.physicalMs);
     this.#tso.set({ type: 'save', dc: 'global' }, pd.tso.limitMs);
     const gc = pd.gc.state(undefined);

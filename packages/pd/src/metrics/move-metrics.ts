@@ -2,11 +2,11 @@
  * Metrics about moves between stores and the inputs of schedulers, with TiKV PD's names. They are counted when
  * operators start and finish, or computed on each scrape. Used by {@link ScheduleMetrics}.
  */
+import type { WorkClass } from '@tessera/env';
 import { Counter, Gauge, Histogram, type Registry } from 'prom-client';
 import type { Cluster } from '../cluster/cluster.ts';
 import type { RegionInfo } from '../cluster/region-info.ts';
 import type { StoreView } from '../cluster/store-view.ts';
-import type { Pacer } from '../common/pacer.ts';
 import type { Coordinator } from '../schedule/coordinator.ts';
 import type { OperatorFacts } from '../schedule/model.ts';
 import { BALANCE_REGION, tolerance } from '../schedule/schedulers/balance-region.ts';
@@ -109,7 +109,7 @@ export class MoveMetrics {
 
   async refresh(
     { scheduling, cluster }: { readonly scheduling: Coordinator; readonly cluster: Cluster },
-    pacer: Pacer,
+    work: WorkClass,
   ): Promise<void> {
     this.reset();
     const { peers, leaders } = scheduling.scatterer.given;
@@ -125,7 +125,7 @@ export class MoveMetrics {
         cluster.regions.tree.byStore.loadOf(store.id).regions > 0 &&
         (fullest === undefined || view.regionScore(store) > view.regionScore(fullest));
       if (isFuller) fullest = store;
-      await pacer.pace();
+      await work.yield();
     }
     this.#tolerance.set({ scheduler: BALANCE_REGION }, fullest === undefined ? 0 : tolerance(view, fullest));
     const slow = scheduling.schedulers.shown(EVICT_SLOW_STORE) as { 'evict-stores'?: readonly number[] } | undefined;

@@ -1,6 +1,6 @@
 /** The counts over all regions that the metrics need, from a single scan. */
 
-import type { Clock } from '@tessera/env';
+import type { Tasks } from '@tessera/env';
 import type { Cluster } from '../cluster/cluster.ts';
 import type { Flow } from '../cluster/flow.ts';
 import { eachWrittenPeer, type HotVisitor } from '../cluster/hot-peers.ts';
@@ -52,11 +52,11 @@ interface CensusParts {
   readonly settings: Settings;
   readonly placementRules: RuleStore;
   readonly scheduling: Coordinator;
-  readonly clock: Clock;
+  readonly tasks: Tasks;
 }
 
 export async function takeCensus(pd: CensusParts): Promise<RegionCensus> {
-  const { cluster, settings, placementRules, scheduling, clock } = pd;
+  const { cluster, settings, placementRules, scheduling, tasks } = pd;
   const view = scheduling.view(true);
   const context = regionCheckContext(settings.current, cluster.stores, placementRules.current);
   const checks = Object.entries(REGION_CHECKS).map(([name, matches]) => ({ name, matches, count: 0 }));
@@ -65,7 +65,7 @@ export async function takeCensus(pd: CensusParts): Promise<RegionCensus> {
   const isolation = new Map<string, number>();
   const risks = { singleCopy: 0, hostQuorum: 0, spanningGroups: 0 };
   const written = new HotSums();
-  await scanRegions(cluster.regions.tree, clock, (region) => {
+  await scanRegions(cluster.regions.tree, tasks, (region) => {
     for (const check of checks) if (check.matches(region, context)) check.count++;
     const level = labels.length === 0 ? 'none' : isolationOf(region, labels, label);
     isolation.set(level, (isolation.get(level) ?? 0) + 1);

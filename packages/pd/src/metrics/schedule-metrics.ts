@@ -2,9 +2,9 @@
  * Scheduling metrics with TiKV PD's names. Counters record the events of operators, checkers and schedulers. Gauges for
  * stores, regions, limits and settings are computed on each scrape.
  */
+import type { WorkClass } from '@tessera/env';
 import { Counter, Gauge, Histogram, type Registry } from 'prom-client';
 import type { Cluster } from '../cluster/cluster.ts';
-import type { Pacer } from '../common/pacer.ts';
 import { CONFIG_KEYS } from '../config/items.ts';
 import type { Settings } from '../config/settings.ts';
 import type { RuleStore } from '../placement/rule-store.ts';
@@ -181,15 +181,15 @@ export class ScheduleMetrics {
   }
 
   /** Brings the gauges up to date. */
-  async refresh(pd: ScheduledParts, census: RegionCensus | undefined, pacer: Pacer): Promise<void> {
+  async refresh(pd: ScheduledParts, census: RegionCensus | undefined, work: WorkClass): Promise<void> {
     for (const [name, count] of census?.states ?? [])
       this.#regionsStatus.set({ type: `${name.replace(/-region$/, '')}-region-count` }, count);
     // TiKV PD's alert on missing peers has this spelling, and its dashboards have the other one.
     if (census !== undefined)
       this.#regionsStatus.set({ type: 'miss_peer_region_count' }, census.states.get('miss-peer') ?? 0);
-    await this.#refreshStores(pd, pacer);
+    await this.#refreshStores(pd, work);
     this.#refreshDrains(pd);
-    await this.#moves.refresh(pd, pacer);
+    await this.#moves.refresh(pd, work);
     const { schedulers, patrol, standstill } = pd.scheduling;
     this.#schedulerStatus.reset();
     for (const name of schedulers.names()) {
@@ -207,12 +207,12 @@ export class ScheduleMetrics {
     }
   }
 
-  async #refreshStores(pd: ScheduledParts, pacer: Pacer): Promise<void> {
+  async #refreshStores(pd: ScheduledParts, work: WorkClass): Promise<void> {
     const { stores, regions, heat } = pd.cluster;
     const view = pd.scheduling.view(true);
     this.#storeStatus.reset();
     this.#storeLimit.reset();
-    await pacer.map(view.stores, (store) => {
+    await work.map(view.stores, (store) => {
       const set = (type: string, value: number): void =>
         this.#storeStatus.set({ address: store.address, store: store.id, type }, value);
       const load = regions.tree.byStore.loadOf(store.id);

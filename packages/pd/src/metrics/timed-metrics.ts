@@ -1,6 +1,6 @@
 /** Latency histograms for PD's most frequent operations, with TiKV PD's names. Used by {@link Metrics}. */
+import type { WorkClass } from '@tessera/env';
 import { exponentialBuckets, family, GrowingHistogram, HistogramFamily } from '@tessera/profiling/metrics';
-import type { Pacer } from '../common/pacer.ts';
 
 /** 10 us to 5 s. */
 const SECONDS = exponentialBuckets(1e-5, 2, 20);
@@ -105,11 +105,11 @@ export class TimedMetrics {
     }
   }
 
-  async text(pacer: Pacer): Promise<string> {
+  async text(work: WorkClass): Promise<string> {
     const fixed = [this.#tsoBatch, this.#tso, this.#txns, this.#queries, this.#queryParts].map((one) => one.text());
     const byStore: string[] = [];
     for (const histogram of [this.#heartbeats, this.#delays, this.#buckets])
-      byStore.push((await pacer.map(histogram.texts(), String)).join(''));
+      byStore.push((await work.map(histogram.texts(), String)).join(''));
     const queried = family(
       'pd_core_query_region_count',
       'counter',

@@ -1,17 +1,14 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import type { Clock } from '@tessera/env';
+import { createTasks } from '@tessera/env';
+import { countedTasks } from '@tessera/env/memory';
 import type { ServerCall } from '@tessera/grpc';
 import { HeartbeatQueue } from './heartbeat-queue.ts';
 
 test('heartbeats: a few are processed immediately, a burst in ordered slices, and a flooding stream is paused', () => {
   const iterations: (() => void)[] = [];
   let nowMs = 0;
-  const clock = {
-    setTimer: (_: number, iteration: () => void) => iterations.push(iteration),
-    monotonicMs: () => nowMs,
-  } as unknown as Clock;
-  const queue = new HeartbeatQueue(clock);
+  const queue = new HeartbeatQueue(createTasks({ monotonicMs: () => nowMs }, (task) => iterations.push(task)));
   const said: string[] = [];
   const call = { pause: () => said.push('pause'), resume: () => said.push('resume') } as unknown as ServerCall;
   const taken: number[] = [];
@@ -44,8 +41,7 @@ test('heartbeats: a few are processed immediately, a burst in ordered slices, an
 
 test('heartbeats: many paused streams are resumed over several iterations, and each keeps its order', () => {
   const iterations: (() => void)[] = [];
-  const clock = { setTimer: (_: number, run: () => void) => iterations.push(run), monotonicMs: () => 0 };
-  const queue = new HeartbeatQueue(clock as unknown as Clock);
+  const queue = new HeartbeatQueue(countedTasks((task) => iterations.push(task)));
   const paused = new Set<number>();
   const bytes = Uint8Array.from({ length: 200 }, (_, i) => i);
   const streams = Array.from({ length: 50 }, (_, id) => {
@@ -66,7 +62,7 @@ test('heartbeats: many paused streams are resumed over several iterations, and e
 });
 
 test('heartbeats: a stream is closed when the queue is full', () => {
-  const queue = new HeartbeatQueue({ setTimer: () => undefined, monotonicMs: () => 0 } as unknown as Clock);
+  const queue = new HeartbeatQueue(countedTasks(() => undefined));
   let isClosed = false;
   const call = { pause: () => undefined, finish: () => (isClosed = true) } as unknown as ServerCall;
   const [taker, message] = [{ take: () => undefined }, new Uint8Array(1)];

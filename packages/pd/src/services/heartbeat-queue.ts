@@ -1,20 +1,10 @@
 /**
- * Processes region heartbeats in time slices. A store that has just connected to the PD leader reports all its regions
+ * Holds region heartbeats until they are scheduled. A store that has just connected to the PD leader reports all its regions
  * at once, and timestamp requests must not wait for all of those heartbeats.
  */
-import type { Clock } from '@tessera/env';
+import type { Tasks } from '@tessera/env';
 import { type ServerCall, Status } from '@tessera/grpc';
 
-/** The maximum size and the usual duration of a slice. A timestamp request waits for at most one slice. */
-const SLICE = 1024;
-const SLICE_MS = 1;
-/**
- * If other work has kept a backlog waiting for longer, the slice is as long as that wait, up to this. Heartbeats would
- * otherwise get almost no time on a saturated leader.
- */
-const SLICE_MS_MAX = 10;
-/** The clock is read once per this many heartbeats. */
-const CLOCK_EACH = 16;
 /** Streams are paused while this many heartbeats are queued. */
 const WAITING_MAX = 512;
 /**
@@ -23,7 +13,7 @@ const WAITING_MAX = 512;
  * and report again.
  */
 const OVERLOAD = 200_000;
-/** Streams are resumed a few per slice, because each may then send a whole window at once. */
+/** Streams are resumed a few per iteration, because each may then send a whole window at once. */
 const RESUMED_MAX = 4;
 
 export interface HeartbeatTaker {
@@ -43,25 +33,20 @@ interface Batch {
 }
 
 export class HeartbeatQueue {
-  readonly #clock: Clock;
+  readonly #tasks: Tasks;
   #first: Batch | undefined;
   #last: Batch | undefined;
   #waiting = 0;
   readonly #paused = new Set<ServerCall>();
-  /** The number of heartbeats processed in the current slice, and its start time. */
-  #taken = 0;
-  #sinceMs = 0;
-  #sliceMs = SLICE_MS;
   #isArmed = false;
 
-  constructor(clock: Clock) {
-    this.#clock = clock;
+  constructor(tasks: Tasks) {
+    this.#tasks = tasks;
   }
 
   /** Passes the message to `taker` immediately, or queues it in FIFO order if the slice is used up. */
   add(call: ServerCall, taker: HeartbeatTaker, message: Uint8Array): void {
-    this.#arm();
-    if (this.#waiting === 0 && this.#hasTime()) {
+    if (this.#waiting === 0 && this.#tasks.raft.mayRun()) {
       taker.take(message);
       return;
     }
@@ -69,6 +54,7 @@ export class HeartbeatQueue {
       call.finish(Status.RESOURCE_EXHAUSTED, `${OVERLOAD} region heartbeats are waiting: reconnect later`);
       return;
     }
+    this.#arm();
     const { buffer, byteOffset, length } = message;
     if (this.#last?.taker !== taker || this.#last.buffer !== buffer) {
       const batch: Batch = { taker, buffer, bounds: [], next: 0, following: undefined };
@@ -85,31 +71,18 @@ export class HeartbeatQueue {
   #arm(): void {
     if (this.#isArmed) return;
     this.#isArmed = true;
-    const armedMs = this.#clock.monotonicMs();
-    this.#clock.setTimer(0, () => {
-      // The timer itself takes a millisecond.
-      const waitedMs = this.#waiting < WAITING_MAX ? 0 : this.#clock.monotonicMs() - armedMs - 1;
-      this.#sliceMs = Math.min(SLICE_MS_MAX, Math.max(SLICE_MS, waitedMs));
-      this.#isArmed = false;
-      this.#taken = 0;
-      this.#slice();
-    });
+    this.#tasks.raft.enqueue(() => this.#takeWaiting());
   }
 
-  #hasTime(): boolean {
-    if (this.#taken === 0) this.#sinceMs = this.#clock.monotonicMs();
-    else if (this.#taken % CLOCK_EACH === 0 && this.#clock.monotonicMs() - this.#sinceMs >= this.#sliceMs)
-      this.#taken = SLICE;
-    return this.#taken < SLICE && ++this.#taken > 0;
-  }
-
-  #slice(): void {
-    for (let batch = this.#first; batch !== undefined && this.#hasTime(); batch = this.#first) {
+  #takeWaiting(): void {
+    this.#isArmed = false;
+    for (let batch = this.#first; batch !== undefined; batch = this.#first) {
       const message = new Uint8Array(batch.buffer, batch.bounds[batch.next++], batch.bounds[batch.next++]);
       if (batch.next === batch.bounds.length) this.#first = batch.following;
       if (this.#first === undefined) this.#last = undefined;
       this.#waiting--;
       batch.taker.take(message);
+      if (!this.#tasks.raft.mayRun()) break;
     }
     if (this.#waiting > 0) {
       this.#arm();
@@ -118,7 +91,7 @@ export class HeartbeatQueue {
     let left = RESUMED_MAX;
     for (const call of this.#paused) {
       if (left-- === 0) {
-        this.#arm();
+        this.#tasks.defer(() => this.#arm());
         return;
       }
       this.#paused.delete(call);

@@ -23,7 +23,7 @@ export function registerRegionService(rpc: Rpc, pd: LeaderContext): void {
 }
 
 function registerHeartbeats(rpc: Rpc, pd: LeaderContext): void {
-  const queue = new HeartbeatQueue(pd.clock);
+  const queue = new HeartbeatQueue(pd.tasks);
   const quiet = new QuietHeartbeat((id) => pd.cluster.regions.tree.byId(id));
   rpc.stream(PD.RegionHeartbeat, (call) => {
     pd.witnesses?.noteRequestOfStore();

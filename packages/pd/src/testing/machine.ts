@@ -2,8 +2,17 @@
  * The environment of one member in a multi-member test. The member can be killed at any point, or partitioned from the
  * other members. Clients stay connected during a partition.
  */
-import type { Clock, ConnectOptions, Env, Listener, Network, Socket, SocketEvents } from '@tessera/env';
-import { NetworkError } from '@tessera/env';
+import {
+  type Clock,
+  type ConnectOptions,
+  createTasks,
+  type Env,
+  type Listener,
+  type Network,
+  NetworkError,
+  type Socket,
+  type SocketEvents,
+} from '@tessera/env';
 
 export class Machine {
   /** The offset of this machine's wall clock. */
@@ -20,7 +29,7 @@ export class Machine {
       monotonicMs: () => env.clock.monotonicMs(),
       setTimer: (delayMs, callback) => env.clock.setTimer(delayMs, () => this.#killed || callback()),
     };
-    const tasks = { defer: (task: () => void) => env.tasks.defer(() => this.#killed || task()) };
+    const tasks = createTasks(clock, (task) => env.tasks.defer(() => this.#killed || task()));
     return { ...env, clock, tasks, network: this.#network(env) };
   }
 

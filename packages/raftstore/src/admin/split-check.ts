@@ -10,7 +10,6 @@
 import { compareBytes, copyBytes, ignoreFault, type KeyRange } from '@tessera/base';
 import { DATA_PREFIX, dataEndKey, dataKey, findEncodedEnd, TIMESTAMP_BYTES } from '@tessera/codec';
 import { CF, type ColumnFamily, type EngineSnapshot, isCorruption, type RangeStats, runRead } from '@tessera/engine';
-import { pauseBetweenSteps } from '@tessera/env';
 import type { Region } from '@tessera/proto/metapb';
 import { AdminCmdType, AdminRequest, BatchSplitRequest, SplitRequest } from '@tessera/proto/raft_cmdpb';
 import { DATA_FAMILIES, keyInRegion } from '@tessera/storage';
@@ -56,7 +55,7 @@ export class SplitCheck {
 
   async #measureQueued(): Promise<void> {
     for (const peer of this.#unmeasured) {
-      await pauseBetweenSteps(this.#store.env.tasks);
+      await this.#store.env.tasks.background.yield();
       await this.#measureAccurately(peer);
       this.#unmeasured.delete(peer);
     }
@@ -199,7 +198,7 @@ export class SplitCheck {
     while (from !== undefined && !this.#store.stopped) {
       const lower: Uint8Array = from;
       from = await runRead(engine, snapshot, () => walk.page(snapshot, cf, lower));
-      await pauseBetweenSteps(env.tasks);
+      await env.tasks.background.yield();
     }
   }
 }

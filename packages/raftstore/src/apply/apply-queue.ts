@@ -16,9 +16,6 @@ interface ApplyingStore extends IngestingStore {
   readonly merging: { mayGoOn(peer: Peer): boolean };
 }
 
-/** A batch ends at this size, so that a backlog needs neither a large batch nor an oversized memtable. */
-const BATCH_BYTES = 1024 * 1024;
-
 interface Queued {
   readonly peer: Peer;
   readonly apply: StorageApply;
@@ -87,20 +84,24 @@ export class ApplyQueue {
     this.ingestion.drop(peer);
   }
 
-  /** Applies all queued entries. */
-  drain(): void {
-    if (this.blocked) return;
+  /** Applies one batch, and further ones while the time slice lasts. Returns true if more could be applied. */
+  drain(): boolean {
+    if (this.blocked) return false;
     this.#release();
-    while (this.#queued.length > 0) {
+    const { raft } = this.#store.env.tasks;
+    for (let isFirst = true; this.#queued.length > 0; isFirst = false) {
+      if (!isFirst && !raft.mayRun()) return true;
       if (this.#lacksMemory()) {
         this.blocked = true;
         // The flush stays rate-limited although all writers are waiting. Otherwise they would only refill the
         // memtables faster.
         this.#store.flushEngine(() => this.#unblock(), { inBackground: true });
-        return;
+        return false;
       }
       this.#applyBatch();
+      if (!isFirst) raft.countSteps(Number.POSITIVE_INFINITY);
     }
+    return false;
   }
 
   #applyBatch(): void {
@@ -115,10 +116,10 @@ export class ApplyQueue {
         const one = queued[next++] as Queued;
         this.#apply(one);
         touched.add(one);
-      } while (next < queued.length && batch.sizeBytes < BATCH_BYTES);
+      } while (next < queued.length && batch.sizeBytes < store.config.applyBatchBytes);
       if (next < queued.length) this.#queued = queued.slice(next).concat(this.#queued);
       this.#release();
-    } while (this.#queued.length > 0 && batch.sizeBytes < BATCH_BYTES);
+    } while (this.#queued.length > 0 && batch.sizeBytes < store.config.applyBatchBytes);
     const sequence = store.applyContext.write();
     this.ingestion.onWritten(sequence);
     const nowMs = store.nowMs();
@@ -146,7 +147,7 @@ export class ApplyQueue {
       held.push(one);
       return;
     }
-    one.done = applyEntries(peer, apply, one.done, this.#store.lifecycle);
+    one.done = applyEntries(peer, apply, one.done, this.#store.lifecycle, this.#store.config.applyBatchBytes);
     if (one.done < apply.entries.length && !peer.destroyed && peer.halted === undefined) this.#held.set(peer, [one]);
   }
 

@@ -89,13 +89,19 @@ type Wait = 'wait' | 'halted';
 
 /**
  * Applies entries starting at `entries[from]` and returns the total number applied. Stops before an entry that must
- * wait or halts the peer, and after one that destroys the peer. The caller notifies raft after it has written the
- * batch.
+ * wait or halts the peer, and after one that destroys the peer or fills the batch to `batchBytes`. The caller notifies raft
+ * after it has written the batch.
  */
-export function applyEntries(peer: Peer, { entries }: StorageApply, from: number, target: ApplyTarget): number {
+export function applyEntries(
+  peer: Peer,
+  { entries }: StorageApply,
+  from: number,
+  target: ApplyTarget,
+  batchBytes: number,
+): number {
   const truncatedBefore = peer.apply.truncatedIndex;
   let at = from;
-  for (; at < entries.length; at++) {
+  for (; at < entries.length && (at === from || target.context.batch.sizeBytes < batchBytes); at++) {
     const entry = entries[at] as Entry;
     assert(entry.index === peer.applied + 1, 'entries are applied in the order of the log, each once');
     const error = applyOrHalt(peer, entry, target);

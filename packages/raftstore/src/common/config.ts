@@ -111,6 +111,8 @@ export interface RaftstoreConfig {
   readonly rejectAppendsRatio: number;
   /** Apply stalls at this many immutable memtables. The engine itself rejects writes at 16. */
   memtablesMax: number;
+  /** An engine batch ends at this size, which is a few milliseconds of work with the smallest keys. */
+  applyBatchBytes: number;
   /**
    * Set when the data was restored from volume snapshots taken at different times. No peer campaigns automatically,
    * because only one of them may have all entries that another has applied. Client requests are rejected.
@@ -176,6 +178,7 @@ export const DEFAULT_RAFTSTORE_CONFIG: RaftstoreConfig = {
   maxPeerDownMs: 600_000,
   rejectAppendsRatio: 0.2,
   memtablesMax: 8,
+  applyBatchBytes: 64 * 1024,
   isRecovering: false,
   acceptsLogLoss: false,
 };

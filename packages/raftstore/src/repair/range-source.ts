@@ -13,7 +13,7 @@ import {
   spansWithin,
   spansWithout,
 } from '@tessera/engine';
-import { pauseBetweenSteps, sleep } from '@tessera/env';
+import { sleep } from '@tessera/env';
 import {
   type FetchRangeRequest,
   type FetchRangeResponseInit,
@@ -135,7 +135,7 @@ export class RangeSource {
           break;
         }
         if (bytes > CHUNK_BYTES_MAX && from !== undefined) return Outcome.TooLarge;
-        await pauseBetweenSteps(env.tasks);
+        await env.tasks.background.yield();
         if (this.#store.stopped) return Outcome.Retry;
       }
     }

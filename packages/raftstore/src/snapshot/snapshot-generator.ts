@@ -15,7 +15,7 @@ import {
   runRead,
   WriteBatch,
 } from '@tessera/engine';
-import { type Disk, pauseBetweenSteps, type Tasks } from '@tessera/env';
+import type { Disk, Tasks } from '@tessera/env';
 import type { Region } from '@tessera/proto/metapb';
 import { DATA_FAMILIES } from '@tessera/storage';
 import { PlainRowsWriter } from './plain-rows.ts';
@@ -102,7 +102,7 @@ class Generation {
         pending = 0;
       }
       if ((this.#writer?.sizeBytes ?? 0) >= tableBytes && !this.#isPlain) await this.#finish();
-      await pauseBetweenSteps(tasks);
+      await tasks.background.yield();
     }
     await this.#finish();
     return true;

@@ -26,7 +26,7 @@ import {
   writeU64Desc,
 } from '@tessera/codec';
 import { CF, type ColumnFamily, type EngineSnapshot, type KvEngine, runRead } from '@tessera/engine';
-import { pauseBetweenSteps, type Tasks } from '@tessera/env';
+import type { Tasks } from '@tessera/env';
 import { isRawVersion, ttlExpiryOf } from './raw-filter.ts';
 
 /** One page takes about a millisecond. */
@@ -69,7 +69,7 @@ interface Progress extends FamilyChecksum {
 export async function checksumFamily(scan: ChecksumScan, cf: ColumnFamily, crc = 0): Promise<FamilyChecksum> {
   let progress: Progress = { crc, entries: 0, next: dataKey(scan.region.startKey) };
   while (progress.next !== undefined) {
-    await pauseBetweenSteps(scan.tasks);
+    await scan.tasks.background.yield();
     scan.checkUsable();
     const [before, lower]: [Progress, Uint8Array] = [progress, progress.next];
     progress = await runRead(scan.engine, scan.snapshot, () => addPage(scan, cf, lower, before));

@@ -5,7 +5,7 @@ import { concatBytes, fromUtf8, Prng, silentLogger, utf8 } from '@tessera/base';
 import { Crc64Xor, encodeBytes, timestampOfKey, userKeyOfDataKey } from '@tessera/codec';
 import { CF, type KvEngine } from '@tessera/engine';
 import { MemoryEngine } from '@tessera/engine/testing/memory-engine';
-import { ManualClock } from '@tessera/env/memory';
+import { countedTasks, ManualClock } from '@tessera/env/memory';
 import { CausalTs, defaultCausalTsConfig } from '../causal-ts/causal-ts.ts';
 import type { StorageApi } from '../common/api-check.ts';
 import { kvrpcpb } from '../common/messages.ts';
@@ -51,7 +51,7 @@ class Mode {
     this.storage = new RawStorage({
       kv: this.region,
       clock: this.clock,
-      tasks: { defer: (task) => void this.deferred.push(task) },
+      tasks: countedTasks((task) => void this.deferred.push(task)),
       log: silentLogger,
       api,
       maxKeySizeBytes: 64,

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { compareBytes, fromUtf8, silentLogger, utf8 } from '@tessera/base';
 import { Crc64Xor } from '@tessera/codec';
-import { ManualClock } from '@tessera/env/memory';
+import { countedTasks, ManualClock } from '@tessera/env/memory';
 import fc from 'fast-check';
 import type { StorageApi } from '../common/api-check.ts';
 import { kvrpcpb } from '../common/messages.ts';
@@ -24,7 +24,7 @@ interface Rig {
 function rig(api: StorageApi = 'V1', region = new TestRegion(key(''), key('')), maxKeySizeBytes = 8): Rig {
   const clock = new ManualClock(NOW_MS);
   const deferred: (() => void)[] = [];
-  const tasks = { defer: (task: () => void) => void deferred.push(task) };
+  const tasks = countedTasks((task) => void deferred.push(task));
   const storage = new RawStorage({ kv: region, clock, tasks, log: silentLogger, api, maxKeySizeBytes });
   return { storage, region, clock, deferred, advanceMs: (ms) => clock.advance(ms) };
 }

@@ -1,12 +1,12 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { BlockMiss } from '@tessera/engine';
-import { ManualClock } from '@tessera/env/memory';
+import { countedTasks, ManualClock } from '@tessera/env/memory';
 import { LongTasks } from './long-tasks.ts';
 
 /** Runs tasks whose steps all end in a miss, and returns the most loads that one of them had pinned at a time. */
 async function mostPinned(tasks: number, progressOf: (step: number) => number): Promise<number> {
-  const options = { clock: { monotonicMs: () => 0 }, tasks: { defer: setImmediate } };
+  const options = { clock: { monotonicMs: () => 0 }, tasks: countedTasks(setImmediate) };
   const runner = new LongTasks(options as never);
   let most = 0;
   const run = (done: () => void): void => {
@@ -46,7 +46,7 @@ test('long tasks: blocks stay pinned until the task has made progress', async ()
 test('long tasks: streams whose clients do not read leave their permits to other tasks, and end at their deadline', () => {
   const clock = new ManualClock(0);
   const deferred: (() => void)[] = [];
-  const runner = new LongTasks({ clock, tasks: { defer: (task: () => void) => deferred.push(task) } } as never);
+  const runner = new LongTasks({ clock, tasks: countedTasks((task) => deferred.push(task)) } as never);
   const drain = (): void => {
     while (deferred.length > 0) deferred.shift()?.();
   };

@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { createTasks } from '@tessera/env';
 import { ManualClock } from '@tessera/env/memory';
 import { kvrpcpb } from '../common/messages.ts';
 import { type PooledRead, ReadPool, type ReadPoolConfig } from './read-pool.ts';
@@ -11,12 +12,12 @@ class Rig {
   readonly pool: ReadPool;
 
   constructor(config: Partial<ReadPoolConfig> = {}) {
-    const tasks = { defer: (task: () => void) => void this.deferred.push(task) };
+    const tasks = createTasks(this.clock, (task) => void this.deferred.push(task));
     this.pool = new ReadPool({ clock: this.clock, tasks }, { tasksMax: 10, heavyMax: 2, ...config });
   }
 
   /** A read of `steps` steps of 6 ms: heavy after the first. */
-  read(name: string, steps: number, { startTs = 0n, taskId = 0n, isLimited = false } = {}): void {
+  read(name: string, steps: number, { startTs = 0n, taskId = 0n, isLimited = false, priority = 0 } = {}): void {
     let left = steps;
     const run = (): void => {
       this.ran.push(name);
@@ -24,7 +25,7 @@ class Rig {
       if (--left > 0) this.pool.again(read);
       else this.pool.end(read);
     };
-    const context = Object.assign(new kvrpcpb.Context(), { taskId });
+    const context = Object.assign(new kvrpcpb.Context(), { taskId, priority });
     const read: PooledRead = this.pool.begin(run, context, startTs, isLimited);
     this.pool.start(read);
   }
@@ -90,4 +91,13 @@ test('read pool: the requests of one query are demoted together, independently o
   rig.read('b', 1, { startTs: 7n, taskId: 3n });
   rig.read('c', 1, { startTs: 8n });
   assert.equal(rig.drain().slice(before), 'bca');
+});
+
+test('read pool: a query of high priority waits for no permit of the reports, which do not starve', () => {
+  const rig = new Rig({ tasksMax: 100 });
+  for (let i = 0; i < 16; i++) rig.read('l', 100, { isLimited: true, priority: kvrpcpb.CommandPri.Low });
+  while (rig.ran.length < 40) rig.deferred.shift()?.();
+  rig.read('h', 200, { isLimited: true, priority: kvrpcpb.CommandPri.High });
+  const others = rig.drain().lastIndexOf('h') - 240;
+  assert.ok(others >= 2 && others < 10, `${others} steps of reports ran meanwhile`);
 });

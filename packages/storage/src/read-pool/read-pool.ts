@@ -1,20 +1,25 @@
 /**
- * The step queue and limits shared by all long reads of a store: raw, transactional and coprocessor. It corresponds to
+ * The scheduling and limits shared by all long reads of a store: raw, transactional and coprocessor. It corresponds to
  * TiKV's unified read pool, with time slices of one event loop instead of threads.
  *
  * A rejected read receives the estimated wait time, so that the client can try another replica.
  */
-import type { Clock } from '@tessera/env';
+
+import type { Clock, Tasks, WorkClass } from '@tessera/env';
 import { kvrpcpb } from '../common/messages.ts';
 import type { RegionError } from '../common/raft-kv.ts';
 import { serverIsBusy } from '../common/region-errors.ts';
+import type { Lane } from '../resource-control/lanes.ts';
 import type { ResourceControl } from '../resource-control/resource-control.ts';
-import { StepQueue, type StepQueueOptions, Steps, type UsedTime } from './step-queue.ts';
+import { levelsOf, type StepOwner, Steps, type UsedTime } from './steps.ts';
 
 export interface ReadPoolConfig {
   /** Maximum number of concurrent reads. Each holds a snapshot and a partial response. */
   tasksMax: number;
-  /** Maximum number of concurrent coprocessor tasks that have used more than {@link LIGHT_MS}. */
+  /**
+   * Maximum number of concurrent coprocessor tasks that have used more than {@link LIGHT_MS}. A class that has none of
+   * them may run one more, so that an urgent query does not wait for the end of a report.
+   */
   heavyMax: number;
 }
 
@@ -49,10 +54,12 @@ class StepTime {
   #sinceMs = 0;
   meanMs = 0;
 
-  add(tookMs: number, nowMs: number): void {
+  add(tookMs: number, clock: Clock): void {
     this.#sumMs += tookMs;
     this.#count++;
-    if (this.#sumMs < 100 || nowMs - this.#sinceMs < 200) return;
+    if (this.#sumMs < 100) return;
+    const nowMs = clock.monotonicMs();
+    if (nowMs - this.#sinceMs < 200) return;
     this.meanMs = 0.3 * (this.#sumMs / this.#count) + 0.7 * this.meanMs;
     this.#sinceMs = nowMs;
     this.#sumMs = 0;
@@ -65,34 +72,41 @@ export interface PooledRead {
   readonly steps: Steps;
   /** The read needs a permit if it turns out to be heavy. */
   readonly isLimited: boolean;
-  hasPermit: boolean;
+  /** The class for which the read holds a permit. */
+  permit: WorkClass | undefined;
 }
 
 export class ReadPool {
   readonly config: ReadPoolConfig;
   readonly #clock: Clock;
   readonly #resources: ResourceControl | undefined;
-  readonly #queue: StepQueue;
+  readonly #short: WorkClass;
+  /** Owns the requests that have no resource group. */
+  readonly #common: StepOwner;
   readonly #stepTime = new StepTime();
   #running = 0;
-  #permits = 0;
-  /** Heavy reads without a permit. */
-  readonly #waiting: PooledRead[] = [];
+  /** The heavy reads that have a permit. */
+  readonly #permitted: PooledRead[] = [];
+  /** The heavy reads without a permit, by class. */
+  readonly #waiting = new Map<WorkClass, PooledRead[]>();
   readonly #recent = new Array<Query | undefined>(RECENT_QUERIES).fill(undefined);
   /** The queries that have left `#recent`. The older generation is dropped every {@link FORGET_MS}. */
   #queries = new Map<bigint, Query>();
   #olderQueries = new Map<bigint, Query>();
   #forgotMs: number;
 
-  constructor(options: StepQueueOptions, config = defaultReadPoolConfig(), resources?: ResourceControl) {
+  constructor(
+    options: { readonly clock: Clock; readonly tasks: Tasks },
+    config = defaultReadPoolConfig(),
+    resources?: ResourceControl,
+  ) {
     this.config = config;
     this.#resources = resources;
     this.#clock = options.clock;
     this.#forgotMs = options.clock.monotonicMs();
-    this.#queue = new StepQueue(options, (tookMs, lane) => {
-      this.#stepTime.add(tookMs, this.#clock.monotonicMs());
-      if (lane !== undefined) resources?.charge(lane, tookMs);
-    });
+    this.#short = options.tasks.short;
+    const took = (ms: number): void => this.#stepTime.add(ms, this.#clock);
+    this.#common = { levels: levelsOf(options.tasks.long.subclass(1)), took };
   }
 
   /** The number of reads in progress. */
@@ -119,38 +133,67 @@ export class ReadPool {
    */
   begin(run: () => void, context: kvrpcpb.Context | undefined, startTs: bigint, isLimited: boolean): PooledRead {
     this.#running++;
-    const lane = this.#resources?.laneOf(context);
-    const steps = new Steps(run, context?.priority ?? kvrpcpb.CommandPri.Normal, this.#queryOf(context, startTs), lane);
-    return { steps, isLimited, hasPermit: false };
+    return { steps: this.stepsOf(run, context, startTs), isLimited, permit: undefined };
   }
 
+  /**
+   * Returns the steps of a read or of a large write. A write that `endsLocks` does not wait for its resource group's
+   * turn, because other groups may wait for those locks.
+   */
+  stepsOf(run: () => void, context: kvrpcpb.Context | undefined, startTs: bigint, endsLocks = false): Steps {
+    const lane = this.#resources?.laneOf(context);
+    const owner = lane === undefined ? this.#common : this.#ownerOf(lane, endsLocks);
+    const priority = context?.priority ?? kvrpcpb.CommandPri.Normal;
+    return new Steps(run, this.#clock, priority, this.#queryOf(context, startTs), owner);
+  }
+
+  #ownerOf(lane: Lane, endsLocks: boolean): StepOwner {
+    const took = (ms: number): void => {
+      this.#common.took(ms);
+      this.#resources?.charge(lane, ms);
+    };
+    return { levels: (endsLocks ? this.#common : lane).levels, took };
+  }
+
+  /** Most reads end in their first step, which therefore counts as a short request. */
   start({ steps }: PooledRead): void {
-    this.#queue.start(steps);
+    if (steps.level === 0 && this.#short.mayRun()) steps.run();
+    else steps.enqueue();
   }
 
   /** Queues the read's next step. */
   again(read: PooledRead): void {
-    if (read.isLimited && !read.hasPermit && this.#usedMs(read) >= LIGHT_MS) {
-      if (this.#permits >= this.config.heavyMax) {
-        this.#waiting.push(read);
-        return;
-      }
-      this.#permits++;
-      read.hasPermit = true;
+    read.steps.endStep();
+    const { work } = read.steps;
+    if (!read.isLimited || read.permit === work || read.steps.times.processMs < LIGHT_MS) {
+      read.steps.enqueue();
+      return;
     }
-    const waitMs = read.steps.lane?.isBackground === true ? (this.#resources?.background.waitMs() ?? 0) : 0;
-    if (waitMs === 0) this.#queue.push(read.steps);
-    else this.#clock.setTimer(waitMs, () => this.#queue.push(read.steps));
+    // A read that was demoted needs a permit for its new class.
+    const waiting = this.#waiting.get(work) ?? [];
+    this.#waiting.set(work, waiting);
+    waiting.push(read);
+    if (read.permit === undefined) this.#grantPermits();
+    else this.releasePermit(read);
   }
 
-  /** Includes the step that is just ending. */
-  #usedMs({ steps: { times } }: PooledRead): number {
-    return times.processMs + this.#clock.monotonicMs() - times.startedMs;
+  #grantPermits(): void {
+    const permitted = this.#permitted;
+    for (const [work, waiting] of this.#waiting) {
+      while (permitted.length < this.config.heavyMax || permitted.every(({ permit }) => permit !== work)) {
+        const next = waiting.shift();
+        if (next === undefined) break;
+        next.permit = work;
+        permitted.push(next);
+        next.steps.enqueue();
+      }
+      if (waiting.length === 0) this.#waiting.delete(work);
+    }
   }
 
   /** Queues a read ahead of the others, because its blocks have been loaded from disk. */
   resume({ steps }: PooledRead): void {
-    this.#queue.resume(steps);
+    steps.resume();
   }
 
   end(read: PooledRead): void {
@@ -160,16 +203,10 @@ export class ReadPool {
 
   /** A read that waits for its client does not keep other heavy reads waiting. {@link again} takes a new permit. */
   releasePermit(read: PooledRead): void {
-    if (!read.hasPermit) return;
-    read.hasPermit = false;
-    this.#permits--;
-    while (this.#permits < this.config.heavyMax) {
-      const next = this.#waiting.shift();
-      if (next === undefined) return;
-      this.#permits++;
-      next.hasPermit = true;
-      this.#queue.push(next.steps);
-    }
+    if (read.permit === undefined) return;
+    read.permit = undefined;
+    this.#permitted.splice(this.#permitted.indexOf(read), 1);
+    this.#grantPermits();
   }
 
   /**

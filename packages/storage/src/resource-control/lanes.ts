@@ -1,10 +1,13 @@
 /**
  * A store's view of resource groups: how many request units each has consumed, and which group runs next under load.
  *
- * A group's `used` is its consumed request units divided by its rate, which is its virtual time in seconds. The group
- * with the lowest value runs first. An idle group does not accumulate credit: it resumes at the virtual time of the
- * other groups (start-time fair queueing).
+ * Each group and priority has its own classes in the scheduler. As in TiKV, a higher priority goes first, and the groups
+ * of one priority share the store in proportion to their rates.
  */
+import type { Tasks, WorkClass } from '@tessera/env';
+import { levelsOf } from '../read-pool/steps.ts';
+
+type ParentClasses = Pick<Tasks, 'short' | 'long' | 'background'>;
 
 export interface GroupSettings {
   /** The name of a keyspace's group is prefixed with the keyspace id: `7/report`. */
@@ -48,76 +51,66 @@ export class Group {
   units = 0;
   /** Requests that had to wait. */
   waited = 0;
-  used = 0;
-  /** The increase of {@link used} per request unit. */
-  weight = 1;
-  readonly #lanes: Lane[] = [];
+  #weight = 1;
+  readonly #parents: ParentClasses;
+  readonly #lanes: (Lane | undefined)[] = [];
 
-  constructor(settings: GroupSettings) {
+  constructor(settings: GroupSettings, parents: ParentClasses) {
     this.name = settings.name;
     this.settings = settings;
+    this.#parents = parents;
   }
 
+  /** The group's rate, as a fraction of the largest. */
+  get weight(): number {
+    return this.#weight;
+  }
+
+  set weight(weight: number) {
+    this.#weight = weight;
+    for (const lane of this.#lanes) lane?.setWeight(weight);
+  }
+
+  /** Priority 0 is background work. */
+  lane(priority: number): Lane {
+    return (this.#lanes[priority] ??= new Lane(this, priority, this.#parents));
+  }
+}
+
+/** The classes of work for one group and priority. */
+export class Lane {
+  readonly group: Group;
+  readonly isBackground: boolean;
+  readonly short: WorkClass;
+  /** The classes for the steps of long requests. */
+  readonly levels: readonly WorkClass[];
+  readonly #long: WorkClass;
+
+  constructor(group: Group, priority: number, { short, long, background }: ParentClasses) {
+    this.group = group;
+    this.isBackground = priority === 0;
+    const within = (parent: WorkClass): WorkClass =>
+      (this.isBackground ? background : parent).subclass(group.weight, priority - PRIORITY_MIDDLE);
+    this.short = within(short);
+    this.#long = within(long);
+    this.levels = levelsOf(this.#long);
+  }
+
+  setWeight(weight: number): void {
+    this.short.setWeight(weight);
+    this.#long.setWeight(weight);
+  }
+
+  /** Charges for what the scheduler cannot time, such as replicating, applying and compacting a write. */
   charge(units: number): void {
-    this.units += units;
-    this.used += units * this.weight;
+    this.group.units += units;
+    this.short.charge(units / UNITS_A_MS);
+    this.#long.charge(units / UNITS_A_MS);
   }
 
   /** Charges for CPU time and written bytes, without the fixed cost per request. */
   chargeWork(cpuMs: number, writtenBytes: number): void {
     this.charge(cpuMs * UNITS_A_MS + writtenBytes * UNITS_A_WRITTEN_BYTE);
-  }
-
-  /** Priority 0 is background work. */
-  lane(priority: number): Lane {
-    return (this.#lanes[priority] ??= new Lane(this, priority));
-  }
-}
-
-/** A request that may have to queue. */
-export interface Admissible {
-  /** `waited` is true if the request was queued. */
-  run(waited: boolean): void;
-  /** Called if the queue is full. */
-  refuse(): void;
-}
-
-/** The FIFO queue for one group and priority. */
-export class Lane {
-  readonly group: Group;
-  readonly priority: number;
-  readonly isBackground: boolean;
-  #waiting: Admissible[] = [];
-  /** The index of the first queued request. `Array.shift` is avoided because it moves all other elements. */
-  #next = 0;
-
-  constructor(group: Group, priority: number) {
-    this.group = group;
-    this.priority = priority;
-    this.isBackground = priority === 0;
-  }
-
-  get isEmpty(): boolean {
-    return this.#next === this.#waiting.length;
-  }
-
-  push(request: Admissible): void {
-    this.#waiting.push(request);
-  }
-
-  /** The lane must not be empty. */
-  shift(): Admissible {
-    const next = this.#waiting[this.#next++] as Admissible;
-    if (this.#next >= 1024 || this.isEmpty) {
-      this.#waiting = this.#waiting.slice(this.#next);
-      this.#next = 0;
-    }
-    return next;
-  }
-
-  /** Returns whether this lane's requests run before those of `other`. */
-  precedes(other: Lane): boolean {
-    return this.priority === other.priority ? this.group.used < other.group.used : this.priority > other.priority;
   }
 }
 
@@ -135,11 +128,11 @@ export class Groups {
   /** The groups of each keyspace, by their names without the prefix. */
   #byKeyspace = new Map<number, Map<string, Group>>();
   #default: Group;
-  /** The virtual time of the group that was served last. */
-  #floor = 0;
+  readonly #parents: ParentClasses;
 
-  constructor() {
-    this.#default = new Group(defaultSettings());
+  constructor(parents: ParentClasses) {
+    this.#parents = parents;
+    this.#default = new Group(defaultSettings(), parents);
     this.#groups.set(DEFAULT_GROUP, this.#default);
   }
 
@@ -159,9 +152,9 @@ export class Groups {
     for (const { rate } of wanted) if (rate < UNLIMITED_RATE) largest = Math.max(largest, rate);
     this.#groups = new Map(
       wanted.map((one) => {
-        const group = this.#groups.get(one.name) ?? new Group(one);
+        const group = this.#groups.get(one.name) ?? new Group(one, this.#parents);
         group.settings = one;
-        group.weight = 1 / Math.max(1, Math.min(one.rate, largest));
+        group.weight = Math.max(1, Math.min(one.rate, largest)) / largest;
         return [one.name, group];
       }),
     );
@@ -195,16 +188,6 @@ export class Groups {
     const own = group.settings.backgroundJobs;
     const jobs = own.length > 0 ? own : this.#default.settings.backgroundJobs;
     return jobs.length > 0 && jobs.includes(source.slice(source.lastIndexOf('_') + 1));
-  }
-
-  /** Called when a request of `group` arrives. */
-  joins(group: Group): void {
-    if (group.used < this.#floor) group.used = this.#floor;
-  }
-
-  /** Called when a request of `group` is served. */
-  serves(group: Group): void {
-    this.#floor = group.used;
   }
 }
 

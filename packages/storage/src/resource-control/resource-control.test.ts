@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { createTasks } from '@tessera/env';
 import { ManualClock } from '@tessera/env/memory';
 import type { GroupSettings } from './lanes.ts';
 import { ResourceControl } from './resource-control.ts';
@@ -19,7 +20,7 @@ class Rig {
   readonly deferred: (() => void)[] = [];
   readonly control = new ResourceControl({
     clock: this.clock,
-    tasks: { defer: (task) => void this.deferred.push(task) },
+    tasks: createTasks(this.clock, (task) => void this.deferred.push(task)),
   });
   readonly ran: string[] = [];
 
@@ -53,7 +54,7 @@ const count = (ran: readonly string[], name: string): number => ran.filter((one)
 test('resource control: a group above its rate does not delay groups that are within theirs', () => {
   const rig = new Rig(group('greedy', 100), group('steady', 1000));
   rig.send('greedy', 10_000, 0.125);
-  assert.equal(rig.ran.length, 8);
+  assert.equal(rig.ran.length, 16);
   for (let i = 0; i < 100; i++) {
     rig.send('steady', 1);
     assert.equal(rig.iterate()[0], 'steady');
@@ -89,7 +90,7 @@ test('resource control: a higher group or request priority runs first, without s
   rig.send('low', 500);
   rig.send('high', 500);
   const ran: string[] = [];
-  for (let i = 0; i < 40; i++) ran.push(...rig.iterate());
+  for (let i = 0; i < 20; i++) ran.push(...rig.iterate());
   assert.ok(count(ran, 'high') > 14 * count(ran, 'low'));
   assert.ok(count(ran, 'low') > 10);
   rig.send('low', 5, 0.1, { overridePriority: 16 });
@@ -104,7 +105,7 @@ test('resource control: background work gets the idle time, at least a tenth, an
     for (let ms = 0; ms < seconds * 1000; ms++) {
       const startMs = rig.clock.monotonicMs();
       if (requestsMs > 0) rig.send('default', 1, requestsMs);
-      rig.iterate();
+      while (rig.iterate().length > 0 && rig.clock.monotonicMs() < startMs + 0.95);
       rig.clock.advance(Math.max(0, startMs + 1 - rig.clock.monotonicMs()));
     }
     return (rig.control.background.usedMs - before) / (seconds * 1000);

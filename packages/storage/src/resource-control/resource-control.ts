@@ -1,51 +1,51 @@
 /**
- * Shares a busy store among resource groups. While the event loop keeps up, a request runs immediately. Requests that
- * exceed the time budget of an iteration are queued, and the groups that have used the least of their rate run first:
- *
- *   request --> budget left and nothing queued --> run
- *           \-> its lane --> next iteration: highest priority first, then the least used group --> run
+ * Admits requests to the scheduler, and accounts for what each resource group consumes. While the event loop keeps up,
+ * a request runs immediately. Otherwise it waits in the class of its group and priority (`lanes.ts`).
  *
  * This corresponds to the priority queues of TiKV's thread pools (`components/resource_control`). Clients enforce a
  * group's overall rate limit by fetching request units from PD.
  */
-import { type Clock, sleep, type Tasks, type Timer } from '@tessera/env';
+import { type Clock, sleep, type Tasks, type Timer, type WorkClass } from '@tessera/env';
 import { BackgroundTime } from './background-time.ts';
-import { type Admissible, type GroupSettings, Groups, type Lane, type ResourceContext, UNITS_A_MS } from './lanes.ts';
+import { type GroupSettings, Groups, type Lane, type ResourceContext, UNITS_A_MS } from './lanes.ts';
 
-/** The time budget for requests per event-loop iteration, which is also the interval between scheduling decisions. */
-const SLICE_MS = 1;
-/** Bounds an iteration when the clock does not advance during it, as in simulations. */
-const REQUESTS_PER_ITERATION = 256;
-/** Every Nth pick ignores priorities, so that no priority starves. */
-const FAIR_EVERY = 16;
 /** Maximum number of queued requests across all groups. Further requests are rejected. */
 const WAITING_MAX = 65_536;
 
+/** A request that may have to queue. */
+export interface Admissible {
+  /** `waited` is true if the request was queued. */
+  run(waited: boolean): void;
+  /** Called if the queue is full. */
+  refuse(): void;
+}
+
 export class ResourceControl {
-  /** False if there are no groups or `resource-control.enabled` is off. Requests then bypass admission. */
+  /** False if there are no groups or `resource-control.enabled` is off. All requests then share one class. */
   active = false;
-  readonly groups = new Groups();
+  readonly groups: Groups;
   readonly background: BackgroundTime;
   readonly #clock: Clock;
-  readonly #tasks: Tasks;
-  /** The lanes that have queued requests. */
-  readonly #waiting = new Set<Lane>();
-  #waitingCount = 0;
-  #picks = 0;
-  #deferred = false;
+  readonly #short: WorkClass;
+  /** The requests of the groups' background jobs. It is suspended while they have used up their share. */
+  readonly #limited: WorkClass;
+  #waiting = 0;
   #timer: Timer | undefined;
-  #spentMs = 0;
-  #ran = 0;
   #enabled = true;
+  #isClosed = false;
+  /** Whether a request is being timed, which includes any steps that it runs at once. */
+  #isTiming = false;
 
   constructor({ clock, tasks }: { readonly clock: Clock; readonly tasks: Tasks }) {
     this.#clock = clock;
-    this.#tasks = tasks;
+    this.#short = tasks.short;
+    this.#limited = tasks.background.subclass(1);
+    this.groups = new Groups({ short: tasks.short, long: tasks.long, background: this.#limited });
     this.background = new BackgroundTime(clock);
   }
 
   get waiting(): number {
-    return this.#waitingCount;
+    return this.#waiting;
   }
 
   set enabled(enabled: boolean) {
@@ -65,44 +65,51 @@ export class ResourceControl {
   }
 
   /** Runs `request` now or queues it. */
-  admit(lane: Lane, request: Admissible): void {
-    this.groups.joins(lane.group);
-    const isFree = this.#waitingCount === 0 && this.#spentMs < SLICE_MS && this.#ran < REQUESTS_PER_ITERATION;
-    if (isFree && (!lane.isBackground || this.background.waitMs() === 0)) {
-      this.#run(lane, request, false);
-    } else if (this.#waitingCount >= WAITING_MAX) {
-      request.refuse();
-      return;
-    } else {
-      this.#waitingCount++;
-      lane.group.waited++;
-      lane.push(request);
-      this.#waiting.add(lane);
+  admit(lane: Lane | undefined, request: Admissible): void {
+    const work = lane?.short ?? this.#short;
+    if (lane?.isBackground !== true && work.mayRun()) this.run(lane, request, false);
+    else if (this.#waiting >= WAITING_MAX) request.refuse();
+    else {
+      this.#waiting++;
+      if (lane !== undefined) lane.group.waited++;
+      work.enqueue(() => {
+        this.#waiting--;
+        if (!this.#isClosed) this.run(lane, request, true);
+      });
     }
-    this.#wake();
   }
 
   /** Drops all queued requests. */
   close(): void {
+    this.#isClosed = true;
     this.#timer?.cancel();
-    this.#waiting.clear();
-    this.#waitingCount = 0;
   }
 
-  #run(lane: Lane, request: Admissible, waited: boolean): void {
-    this.groups.serves(lane.group);
+  /** Runs `request` without queueing it, at the expense of `lane`. */
+  run(lane: Lane | undefined, request: Admissible, waited: boolean): void {
+    if (lane === undefined) {
+      request.run(waited);
+      return;
+    }
     const startedMs = this.#clock.monotonicMs();
+    this.#isTiming = true;
     request.run(waited);
-    const tookMs = this.#clock.monotonicMs() - startedMs;
-    this.#spentMs += tookMs;
-    this.#ran++;
-    this.charge(lane, tookMs);
+    this.#isTiming = false;
+    this.charge(lane, this.#clock.monotonicMs() - startedMs);
   }
 
-  /** Charges `lane` for `tookMs` of work. `isStep` is set for work other than requests. */
+  /** Records `tookMs` of work for `lane`. `isStep` is set for work other than requests. */
   charge(lane: Lane, tookMs: number, isStep = false): void {
-    lane.group.charge(tookMs * UNITS_A_MS);
+    if (this.#isTiming) return;
+    lane.group.units += tookMs * UNITS_A_MS;
     this.background.took(tookMs, lane.isBackground, isStep);
+    if (lane.isBackground && this.#timer === undefined && !this.#isClosed) this.#limitBackground();
+  }
+
+  #limitBackground(): void {
+    const waitMs = this.background.waitMs();
+    this.#limited.setSuspended(waitMs > 0);
+    this.#timer = waitMs > 0 ? this.#clock.setTimer(waitMs, () => this.#limitBackground()) : undefined;
   }
 
   /**
@@ -113,44 +120,5 @@ export class ResourceControl {
     this.charge(lane, tookMs, true);
     const waitMs = lane.isBackground ? this.background.waitMs(true) : 0;
     if (waitMs > 0) await sleep(this.#clock, waitMs);
-  }
-
-  #wake(): void {
-    if (this.#deferred) return;
-    this.#deferred = true;
-    this.#tasks.defer(() => this.#runSlice());
-  }
-
-  #runSlice(): void {
-    this.#deferred = false;
-    this.#spentMs = 0;
-    this.#ran = 0;
-    while (this.#waitingCount > 0 && this.#spentMs < SLICE_MS && this.#ran < REQUESTS_PER_ITERATION) {
-      const lane = this.#pick();
-      if (lane === undefined) {
-        this.#timer ??= this.#clock.setTimer(this.background.waitMs(), () => {
-          this.#timer = undefined;
-          this.#wake();
-        });
-        return;
-      }
-      const next = lane.shift();
-      if (lane.isEmpty) this.#waiting.delete(lane);
-      this.#waitingCount--;
-      this.#run(lane, next, true);
-    }
-    if (this.#waitingCount > 0) this.#wake();
-  }
-
-  /** Returns undefined if only background work is queued and it has used up its share. */
-  #pick(): Lane | undefined {
-    const byUse = ++this.#picks % FAIR_EVERY === 0;
-    const mayBackground = this.background.waitMs() === 0;
-    let best: Lane | undefined;
-    for (const lane of this.#waiting) {
-      if (lane.isBackground && !mayBackground) continue;
-      if (best === undefined || (byUse ? lane.group.used < best.group.used : lane.precedes(best))) best = lane;
-    }
-    return best;
   }
 }

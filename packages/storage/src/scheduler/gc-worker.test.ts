@@ -3,6 +3,7 @@ import { test } from 'node:test';
 import { silentLogger, utf8 } from '@tessera/base';
 import { encodeBytes } from '@tessera/codec';
 import { CF, WriteBatch } from '@tessera/engine';
+import { countedTasks } from '@tessera/env/memory';
 import { kvrpcpb } from '../common/messages.ts';
 import { notLeader } from '../common/region-errors.ts';
 import { TestRegion } from '../testing/test-region.ts';
@@ -18,7 +19,7 @@ async function fixture(region?: TestRegion, config = CONFIG): Promise<Fixture> {
   const made: Fixture = Object.assign(new TxnRig(region), { safePoint: 0n as bigint | undefined });
   made.storage.openGc({
     clock: made.clock,
-    tasks: { defer: (task) => queueMicrotask(task) },
+    tasks: countedTasks((task) => queueMicrotask(task)),
     log: silentLogger,
     safePoints: async () => ({ safePoint: made.safePoint ?? assert.fail('no PD') }),
     destroyRange: async (lower, upper) => {

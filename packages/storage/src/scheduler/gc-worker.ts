@@ -15,7 +15,7 @@ import {
   safePointOf,
   txnDataKey,
 } from '@tessera/codec';
-import { type Clock, pauseBetweenSteps, sleep, type Tasks } from '@tessera/env';
+import { type Clock, sleep, type Tasks } from '@tessera/env';
 import { kvrpcpb, type metapb } from '../common/messages.ts';
 import { gcCandidates, gcKey } from '../txn/gc.ts';
 import { RegionScanner } from './region-scanner.ts';
@@ -238,7 +238,7 @@ export class GcWorker {
 
   /** Yields to other work on the event loop. */
   #yield(): Promise<void> {
-    return pauseBetweenSteps(this.#options.tasks);
+    return this.#options.tasks.background.yield();
   }
 
   /**

@@ -49,6 +49,7 @@ test('resolve lock of a region: skips thousands of unrelated locks over several 
   for (let at = 0; at < 5000; at += 500) {
     r.prewrite(10n, 'a00000', Object.fromEntries(Array.from({ length: 500 }, (_, i) => [`a${at + i}`, '1'])));
   }
+  r.runDeferred();
   r.prewrite(11n, 'z', { z: '1' });
   const init = { startVersion: 11n, commitVersion: 20n };
   const resolve = r.send(

@@ -11,23 +11,25 @@ import type { RegionSnapshot } from '../common/raft-kv.ts';
 import { countReads, startCountingReads } from '../common/read-counting.ts';
 import type { RequestWork } from '../common/reply.ts';
 import type { MvccReader } from '../mvcc/mvcc-reader.ts';
-import { type StepQueue, Steps } from '../read-pool/step-queue.ts';
+import type { Steps } from '../read-pool/steps.ts';
 import type { KeySteps } from '../txn/key-steps.ts';
 import type { MvccTxn } from '../txn/mvcc-txn.ts';
 import type { TxnScheduler } from './txn-scheduler.ts';
 
-/**
- * The number of keys from which a command runs in steps: two to four milliseconds of work. The official clients send a
- * few hundred keys per request.
- */
-export const LONG_KEYS = 512;
+/** The number of keys from which a command runs in steps: up to a millisecond of work. */
+export const LONG_KEYS = 128;
 /** Keys per step: a third of a millisecond for a prewrite. */
 const STEP_KEYS = 64;
+/**
+ * Up to this many keys, a command stays ahead of its class. If the commands of a large transaction alternated, all of them
+ * would hold their memory until the end, and then reach raft at once.
+ */
+const AHEAD_KEYS = 2048;
 
 export interface LongJob {
   readonly txn: MvccTxn;
-  readonly priority: number;
   readonly work: RequestWork | undefined;
+  stepsOf(step: () => void): Steps;
   /** Returns false if the job has ended, for example because its reads are no longer valid. */
   isActive(): boolean;
   /** Starts or restarts the action from scratch. Returns undefined if no key needs processing. */
@@ -39,7 +41,6 @@ export interface LongJob {
 
 export class LongAction {
   readonly #scheduler: TxnScheduler;
-  readonly #queue: StepQueue;
   readonly #region: RegionSnapshot;
   readonly #job: LongJob;
   readonly #steps: Steps;
@@ -51,16 +52,15 @@ export class LongAction {
 
   constructor(scheduler: TxnScheduler, region: RegionSnapshot, job: LongJob) {
     this.#scheduler = scheduler;
-    this.#queue = scheduler.longActions;
     this.#region = region;
     this.#job = job;
     this.#stepKeys = Math.min(STEP_KEYS, scheduler.options.longKeys ?? STEP_KEYS);
-    this.#steps = new Steps(() => this.#step(), job.priority);
+    this.#steps = job.stepsOf(() => this.#step());
   }
 
   start(): void {
     this.#region.retain();
-    this.#queue.push(this.#steps);
+    this.#steps.enqueue('first');
   }
 
   #step(): void {
@@ -89,7 +89,7 @@ export class LongAction {
       }
       if (response === undefined && keys !== undefined && end < keys.count) {
         if (work !== undefined) countReads(work);
-        this.#queue.push(this.#steps);
+        this.#steps.enqueue(end < AHEAD_KEYS ? 'first' : undefined);
         return;
       }
       this.#isOver = true;
@@ -110,7 +110,7 @@ export class LongAction {
     if (this.#job.txn.changes !== changes) this.#keys = undefined;
     try {
       await this.#region.engine.load(miss);
-      this.#queue.resume(this.#steps);
+      this.#steps.resume();
     } catch (error) {
       this.#end();
       this.#job.fault(error);

@@ -5,7 +5,6 @@
 import { compareBytes, EMPTY_BYTES, prefixEnd } from '@tessera/base';
 import { txnDataKey, userKeyOfDataKey } from '@tessera/codec';
 import { type DataRange, runRead } from '@tessera/engine';
-import { pauseBetweenSteps } from '@tessera/env';
 import { EMPTY_CONTEXT } from '../common/empty-context.ts';
 import type { kvrpcpb } from '../common/messages.ts';
 import type { RegionRejection, RegionSnapshot } from '../common/raft-kv.ts';
@@ -44,7 +43,7 @@ export class RegionScanner {
    * Yields to the event loop between two reads, which would otherwise run in one iteration if their data is in memory.
    */
   pause(): Promise<void> {
-    return pauseBetweenSteps(this.#scheduler.options.tasks);
+    return this.#scheduler.options.tasks.background.yield();
   }
 
   /** Reads without latches. Returns `failure` if the region rejects the read or the read fails. */

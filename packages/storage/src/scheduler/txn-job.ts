@@ -9,6 +9,7 @@
  *
  * HOT: allocates no promise and no closure while the data is in memory and leadership is confirmed.
  */
+
 import { assert } from '@tessera/base';
 import { BlockMiss, retryRead, WriteBatch } from '@tessera/engine';
 import { EMPTY_CONTEXT } from '../common/empty-context.ts';
@@ -27,6 +28,7 @@ import { corruptReplica, deadlineExceeded, staleCommand } from '../common/region
 import { noteSnapshot, noteWrite, type RequestWork, WorkTimes } from '../common/reply.ts';
 import type { MvccReader } from '../mvcc/mvcc-reader.ts';
 import { isLate } from '../read-pool/driver.ts';
+import type { Steps } from '../read-pool/steps.ts';
 import type { KeySteps } from '../txn/key-steps.ts';
 import { MvccTxn } from '../txn/mvcc-txn.ts';
 import { LONG_KEYS, LongAction } from './long-action.ts';
@@ -38,6 +40,8 @@ import { KIND_INDEX } from './txn-stats.ts';
 
 /** For fewer keys, emptying a list costs more than keeping it. */
 const MANY_KEYS = 16;
+/** A command with this many keys is a long request. */
+const QUEUED_KEYS = 48;
 
 /** The request that a job belongs to. */
 export interface JobOrigin {
@@ -56,6 +60,7 @@ export abstract class TxnJob implements LatchJob, WriteListener {
   latched: Latched | undefined;
   /** Whether flow control applies. */
   mayBeRejected = true;
+  endsLocks = false;
   readonly #startTs: bigint;
   readonly #borrows: boolean;
   #txn: MvccTxn | undefined;
@@ -113,6 +118,27 @@ export abstract class TxnJob implements LatchJob, WriteListener {
   }
 
   run(): void {
+    if (this.keys.length < QUEUED_KEYS) this.#start();
+    else this.#startWhenScheduled();
+  }
+
+  #startWhenScheduled(): void {
+    const steps = this.#stepsOf(() => {
+      try {
+        this.#start();
+      } catch (thrown) {
+        this.fault(thrown);
+      }
+    });
+    if (steps.work.mayRun()) steps.run();
+    else steps.enqueue();
+  }
+
+  #stepsOf(step: () => void): Steps {
+    return this.scheduler.pool.stepsOf(step, this.context, this.#startTs, this.endsLocks);
+  }
+
+  #start(): void {
     const { stats, options } = this.scheduler;
     const { clock, kv } = options;
     const latchWaitMs = clock.monotonicMs() - this.receivedMs;
@@ -180,7 +206,7 @@ export abstract class TxnJob implements LatchJob, WriteListener {
     const startedMs = clock.monotonicMs();
     new LongAction(this.scheduler, region, {
       txn,
-      priority: this.context.priority,
+      stepsOf: (step) => this.#stepsOf(step),
       work: this.work,
       isActive: () => {
         if (!this.#knowsLocks()) this.#end(staleCommand());

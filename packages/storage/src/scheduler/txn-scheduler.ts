@@ -10,7 +10,7 @@ import type { LockWaits } from '../lock-wait/lock-waits.ts';
 import { failureOfFault, keyErrorOf } from '../mvcc/mvcc-error.ts';
 import { type MemoryPessimisticLocks, MvccReader, newMvccStats } from '../mvcc/mvcc-reader.ts';
 import type { DriverOptions } from '../read-pool/driver.ts';
-import { StepQueue } from '../read-pool/step-queue.ts';
+import { ReadPool } from '../read-pool/read-pool.ts';
 import type { KnownStatus } from '../txn/mvcc-txn.ts';
 import { IterationReader } from './iteration-reader.ts';
 import { KnownCommitted } from './known-committed.ts';
@@ -45,6 +45,8 @@ interface ScheduledJob extends LatchJob {
   readonly keys: readonly Uint8Array[];
   /** Whether the job may be rejected when writes back up on a slow disk. */
   mayBeRejected: boolean;
+  /** Whether the job finishes a transaction, for which others may wait. */
+  endsLocks: boolean;
 }
 
 export class TxnScheduler {
@@ -55,7 +57,8 @@ export class TxnScheduler {
   readonly latches = new Latches(JOBS_MAX);
   /** The write batch of the job that is currently between its action and its proposal. */
   readonly batch = new WriteBatch();
-  readonly longActions: StepQueue;
+  /** Schedules the steps of commands with many keys. */
+  readonly pool: ReadPool;
   /** The size of the writes that are proposed but not applied yet. */
   writingBytes = 0;
   readonly #committed = new KnownCommitted(KNOWN_COMMITTED_MAX);
@@ -65,13 +68,14 @@ export class TxnScheduler {
     this.options = options;
     this.regions = regions;
     this.waits = waits;
-    this.longActions = new StepQueue(options);
+    this.pool = options.readPool ?? new ReadPool(options);
     this.#iterationReader = new IterationReader(options.tasks);
   }
 
   /** Starts the job as soon as it has its latches. Returns false if the store is busy. */
   submit(job: ScheduledJob, mayBeRejected: boolean): boolean {
     this.stats.arrived(job.kind, job.context.priority);
+    job.endsLocks = !mayBeRejected;
     // As in TiKV's need_flow_control, a high-priority request is never throttled or rejected by flow control.
     job.mayBeRejected = mayBeRejected && job.context.priority !== kvrpcpb.CommandPri.High;
     const isBusy = job.mayBeRejected && this.writingBytes >= (this.options.writingBytesMax ?? WRITING_BYTES_MAX);

@@ -339,7 +339,7 @@ test('a scan that waits for the disk in every step does not keep its blocks pinn
     engine.mostPinned = 0;
     const request = { version: 30n, limit: 99, reverse, startKey: utf8(reverse ? 'z' : '') };
     const scan = r.send(kvrpcpb.ScanRequest, kvrpcpb.ScanResponse, (s, q, a) => s.scan(q, a), request);
-    while (scan.value === undefined) await settle();
+    for (; scan.value === undefined; r.runDeferred()) await settle();
     assert.equal(scan.now.pairs.length, 20);
     assert.ok(engine.loads - loadsBefore >= 20 && engine.mostPinned <= 3, `${engine.mostPinned} were pinned`);
   }

@@ -1,19 +1,23 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { Prng } from '@tessera/base';
+import { createTasks } from '@tessera/env';
+import { microtasks } from '@tessera/env/memory';
 import { tableTest } from '../../testing/table-test.ts';
 import { LongQuery, STEP_ROWS } from './long-query.ts';
 
-test('long query: a sort equals the native one, and no step compares more than a bounded number of rows', async () => {
+test('long query: a sort equals the native one, and no iteration compares more than a bounded number of rows', async () => {
   const prng = new Prng(1);
   for (const length of [0, 1, STEP_ROWS, STEP_ROWS + 1, 5 * STEP_ROWS - 3, 50 * STEP_ROWS]) {
     const items = Array.from({ length }, (_, place) => ({ place, key: prng.int(0, 1000) }));
-    let [compared, most] = [0, 0];
+    let [compared, most, nowMs] = [0, 0, 0];
     const defer = (task: () => void): void => {
       compared = 0;
-      queueMicrotask(task);
+      setImmediate(task);
     };
-    const sorted = await new LongQuery({ tasks: { defer } }, undefined).sorted(items, (a, b) => {
+    const tasks = createTasks({ monotonicMs: () => nowMs }, defer);
+    const sorted = await new LongQuery({ tasks }, undefined).sorted(items, (a, b) => {
+      nowMs++;
       most = Math.max(most, ++compared);
       return a.key - b.key;
     });
@@ -21,7 +25,7 @@ test('long query: a sort equals the native one, and no step compares more than a
       sorted,
       items.toSorted((a, b) => a.key - b.key),
     );
-    assert.ok(most < 12 * STEP_ROWS, `${most} comparisons in one step`);
+    assert.ok(most < 24 * STEP_ROWS, `${most} comparisons in one iteration`);
   }
 });
 
@@ -38,7 +42,7 @@ test('long query: a query is refused only when the heap is nearly full, and afte
       heapFreeBytes: () => heapLimitBytes - liveBytes - garbageBytes,
       collect: () => void ([garbageBytes, collections] = [0, collections + 1]),
     };
-    const query = new LongQuery({ tasks: { defer: queueMicrotask }, memory }, undefined);
+    const query = new LongQuery({ tasks: microtasks, memory }, undefined);
     const fill = (): void => {
       for (; liveBytes < heapLimitBytes; liveBytes += 1000 * rowBytes, garbageBytes += 1e6)
         query.checkSize('rows', (count += 1000), count * 1000);
@@ -49,7 +53,7 @@ test('long query: a query is refused only when the heap is nearly full, and afte
 });
 
 test('long query: an abort takes effect at the end of a step', async () => {
-  const query = new LongQuery({ tasks: { defer: queueMicrotask } }, AbortSignal.abort());
+  const query = new LongQuery({ tasks: microtasks }, AbortSignal.abort());
   await assert.rejects(
     query.sorted(Array(2 * STEP_ROWS).fill(0), () => 0),
     { name: 'AbortedError' },

@@ -44,7 +44,7 @@ export class LongQuery {
 
   /** Ends a step. */
   async pause(): Promise<void> {
-    await new Promise<void>((resolve) => this.#env.tasks.defer(resolve));
+    await this.#env.tasks.long.yield();
     if (this.#signal?.aborted === true) throw new AbortedError('query was aborted', { cause: this.#signal.reason });
   }
 

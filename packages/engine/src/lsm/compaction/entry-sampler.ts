@@ -1,6 +1,6 @@
 /** Samples the entries of SST files in proportion to their disk space, and looks up the entries that may supersede them. */
 import { compareBytes, EMPTY_BYTES, fromLatin1, latin1, type Prng } from '@tessera/base';
-import { pauseBetweenSteps, Reservation } from '@tessera/env';
+import { Reservation } from '@tessera/env';
 import type { ColumnFamily } from '../../kv-engine.ts';
 import { KIND_BLOB, KIND_DELETE, SEQUENCE_MAX } from '../common/coding.ts';
 import type { Health } from '../common/health.ts';
@@ -196,7 +196,7 @@ export class EntrySampler implements Disposable {
     }
     this.#keptBytes += bytes;
     this.#memory?.resize(Math.min(this.#keptBytes, this.#memory.share.capBytes));
-    await pauseBetweenSteps(this.#context.options.tasks);
+    await this.#context.options.tasks.background.yield();
     this.#context.health.check();
   }
 }

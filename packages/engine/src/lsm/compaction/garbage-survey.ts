@@ -7,7 +7,6 @@
  * change, or until the time or safe point arrives that its judge awaits, so an idle engine soon stops reading.
  */
 import { latin1, Prng } from '@tessera/base';
-import { pauseBetweenSteps } from '@tessera/env';
 import { COLUMN_FAMILIES, type ColumnFamily } from '../../kv-engine.ts';
 import { SEQUENCE_MAX } from '../common/coding.ts';
 import type { Health } from '../common/health.ts';
@@ -134,7 +133,7 @@ export class GarbageSurvey {
       )
         known.push(estimate);
       else unknown.set(file, placed);
-      if ((known.length + unknown.size) % STEP_FILES === 0) await pauseBetweenSteps(tasks);
+      if ((known.length + unknown.size) % STEP_FILES === 0) await tasks.background.yield();
     }
     return { known, unknown };
   }

@@ -2,7 +2,7 @@
  * Loads missing blocks and tracks all file reads in progress, so that the engine can wait for them before it closes
  * files.
  */
-import { Cancellation, type MemoryShare, Reservation, type Tasks } from '@tessera/env';
+import { Cancellation, type MemoryShare, Reservation } from '@tessera/env';
 import type { BlockLoads, BlockMiss } from '../../kv-engine.ts';
 import type { MissingBlob } from '../blob/blob-file.ts';
 import type { BlockBufferPool } from '../table/block-buffer-pool.ts';
@@ -25,17 +25,17 @@ const GROUP_BYTES_MAX = 4 * 1024 * 1024;
 export class Loads {
   readonly #cache: BlockCache;
   readonly #pool: BlockBufferPool;
-  readonly #tasks: Tasks;
+  readonly #pause: () => Promise<void>;
   readonly #memory: MemoryShare | undefined;
   readonly #inProgress = new Set<Promise<unknown>>();
   /** Cancels reads in helper threads. */
   readonly cancellation = new Cancellation();
 
-  constructor(cache: BlockCache, pool: BlockBufferPool, tasks: Tasks, memory?: MemoryShare) {
+  constructor(cache: BlockCache, pool: BlockBufferPool, pause: () => Promise<void>, memory?: MemoryShare) {
     this.#memory = memory;
     this.#cache = cache;
     this.#pool = pool;
-    this.#tasks = tasks;
+    this.#pause = pause;
   }
 
   /** Loads everything that a miss lists. If one part fails, it rejects after the other parts have finished. */
@@ -55,9 +55,7 @@ export class Loads {
       if (this.cancellation.cancelled) return;
     }
     const parts = missing.map((one) =>
-      one === PAUSE
-        ? new Promise<void>((resolve) => this.#tasks.defer(resolve))
-        : loadMissing(this.#cache, this.#pool, one, snapshot, loaded),
+      one === PAUSE ? this.#pause() : loadMissing(this.#cache, this.#pool, one, snapshot, loaded),
     );
     const failed = (await this.during(Promise.allSettled(parts))).find((part) => part.status === 'rejected');
     if (failed !== undefined) throw failed.reason;

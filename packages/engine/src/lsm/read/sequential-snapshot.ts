@@ -51,7 +51,7 @@ export function openSnapshot(given: unknown, context: JobContext): OpenedSnapsho
   const pool = new BlockBufferPool();
   const inlineReader = new InlineBlockReader(cache, pool);
   const owner = { cache, inlineReader, health: new Health(), nearRowLookup: new NearRowLookup(), released: () => {} };
-  const loads = new Loads(cache, pool, { defer: (task) => void context.pause().then(task) });
+  const loads = new Loads(cache, pool, () => context.pause());
   const snapshot = new SequentialSnapshot(owner, view, shipped.sequence, undefined);
   return {
     snapshot,

@@ -168,7 +168,7 @@ export class TombstoneScanner {
   }
 
   #yield(): Promise<void> {
-    return new Promise((resolve) => this.#engine.options.tasks.defer(resolve));
+    return this.#engine.options.tasks.background.yield();
   }
 
   /** Like `runRead`, but resumes after a miss instead of restarting, and gives up after skipping `passes` keys. */

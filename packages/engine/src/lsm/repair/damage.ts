@@ -11,7 +11,7 @@
  * undone (`restoration.ts`).
  */
 import { describeError, ignoreFault, type KeySpan } from '@tessera/base';
-import { type FoundFile, pauseBetweenSteps } from '@tessera/env';
+import type { FoundFile } from '@tessera/env';
 import { spansWithin } from '../../key-spans.ts';
 import {
   type ColumnFamily,
@@ -65,7 +65,7 @@ export class Damage implements EngineDamage {
     this.#context = {
       disk,
       pause: async () => {
-        await pauseBetweenSteps(tasks);
+        await tasks.background.yield();
         owner.health.check();
       },
     };

@@ -1,7 +1,7 @@
 /** A TxnStorage on a test region. Requests and responses go through their wire encoding. */
 import assert from 'node:assert/strict';
 import { fromUtf8, silentLogger, utf8 } from '@tessera/base';
-import { ManualClock } from '@tessera/env/memory';
+import { countedTasks, ManualClock } from '@tessera/env/memory';
 import { kvrpcpb, type metapb } from '../../common/messages.ts';
 import type { RaftKv } from '../../common/raft-kv.ts';
 import type { Reply } from '../../common/reply.ts';
@@ -38,7 +38,7 @@ export class TxnRig<R extends TestedRegion = TestRegion> {
     this.storage = new TxnStorage({
       kv: region,
       clock: this.clock,
-      tasks: { defer: (task) => void this.deferred.push(task) },
+      tasks: countedTasks((task) => void this.deferred.push(task)),
       log: silentLogger,
       api: 'V1',
       maxKeySizeBytes: 8192,

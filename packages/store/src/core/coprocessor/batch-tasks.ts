@@ -17,8 +17,8 @@ type Run = (request: coprocessor.Request, reply: Reply<coprocessor.ResponseInit>
 
 /** The maximum number of tasks in one request. TiDB's `tidb_store_batch_size` defaults to 4. */
 const TASKS_MAX = 4096;
-/** Each task decodes the plan again. Tasks with this many plan bytes in total start in one event-loop iteration. */
-const START_BYTES_MAX = 64 * 1024;
+/** Each task decodes the plan again. This many of its bytes take about as long as a short request. */
+const STEP_PLAN_BYTES = 256;
 const TASK_BYTES = 4096;
 
 function requestOf(
@@ -93,14 +93,13 @@ export function runWithTasks(
     continueRequest(part, () => run(one, part));
   };
 
-  const startFrom = (from: number): void => {
-    let bytes = 0;
+  const startFrom = (from: number, isScheduled: boolean): void => {
     for (let i = from; i < tasks.length; i++) {
-      if (bytes >= START_BYTES_MAX) {
-        eventLoop.defer(() => startFrom(i));
+      eventLoop.short.countSteps((TASK_BYTES + request.data.length) / STEP_PLAN_BYTES);
+      if (!(isScheduled && i === from) && !eventLoop.short.mayRun()) {
+        eventLoop.short.enqueue(() => startFrom(i, true));
         return;
       }
-      bytes += TASK_BYTES + request.data.length;
       const task = tasks[i] as coprocessor.StoreBatchTask;
       const work = new TaskWork();
       start(requestOf(request, task), work, ({ data, regionError, locked, otherError }) => {
@@ -113,6 +112,5 @@ export function runWithTasks(
   start(request, reply.work, (response) => {
     first = response;
   });
-  if (request.data.length < START_BYTES_MAX) startFrom(0);
-  else eventLoop.defer(() => startFrom(0));
+  startFrom(0, false);
 }

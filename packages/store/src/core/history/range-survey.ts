@@ -2,7 +2,7 @@
 import { copyBytes } from '@tessera/base';
 import { earlierTs, timestampOfKey } from '@tessera/codec';
 import { CF, type DataRange, type EngineSnapshot, type KvEngine, runRead } from '@tessera/engine';
-import { pauseBetweenSteps, type Tasks } from '@tessera/env';
+import type { Tasks } from '@tessera/env';
 import { mvcc } from '@tessera/storage';
 
 /** The survey yields after each page, which takes about a millisecond. */
@@ -25,7 +25,7 @@ export async function emptyUntil(
   let next: Uint8Array | undefined = lower;
   for (let page = 0; next !== undefined; page++) {
     if (page === PAGES_MAX || isCollected(emptyTs)) return 0n;
-    if (page > 0) await pauseBetweenSteps(tasks);
+    if (page > 0) await tasks.long.yield();
     const from: Uint8Array = next;
     next = await runRead(engine, snapshot, () => {
       using records = mvcc.txnIterator(snapshot, CF.write, { lower: from, upper });

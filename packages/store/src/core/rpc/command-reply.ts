@@ -251,7 +251,7 @@ export abstract class CommandReply implements Reply<object>, RequestWork, SlowSo
     const buckets = this.metrics.buckets.current;
     if (this.source !== undefined) sources.answered(this.source, elapsedMs);
     const { lane, command } = this;
-    if (lane !== undefined) lane.group.charge(unitsOf(command.reads, this.processedBytes, this.writtenBytes));
+    lane?.charge(unitsOf(command.reads, this.processedBytes, this.writtenBytes));
     if (this.command.type === COPROCESSOR) coprocessor.answered(this.request as CoprocessorRequest, this, elapsedMs);
     if (command.reads && buckets?.counts(this.regionId) === true)
       buckets.answered(this.regionId, command, this.request);

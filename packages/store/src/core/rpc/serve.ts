@@ -38,16 +38,19 @@ function admitMetered(context: ServiceContext, command: Command, request: Contex
 function admit(context: ServiceContext, command: Command, request: ContextRequest, reply: CommandReply): void {
   const lane = context.resources.laneOf(request.context);
   if (lane === undefined) {
-    command.run(context, request, reply);
+    // Commands keep their order, so that a rollback does not overtake the lock request that it undoes.
+    if (context.tasks.short.mayRun()) command.run(context, request, reply);
+    else context.resources.admit(lane, new WaitingCommand(context, command, request, reply));
     return;
   }
   reply.lane = lane;
   // The penalty is what the client has consumed for this group on other stores.
   const penalty = request.context?.resourceControlContext?.penalty;
-  if (penalty !== undefined) lane.group.chargeWork(penalty.totalCpuTimeMs, penalty.writeBytes);
+  if (penalty !== undefined) lane.chargeWork(penalty.totalCpuTimeMs, penalty.writeBytes);
   if (command.isRawWrite) reply.writtenBytes = rawBytesOf(request);
-  if (command.mayWait) context.resources.admit(lane, new WaitingCommand(context, command, request, reply));
-  else command.run(context, request, reply);
+  const waiting = new WaitingCommand(context, command, request, reply);
+  if (command.mayWait) context.resources.admit(lane, waiting);
+  else context.resources.run(lane, waiting, false);
 }
 
 class WaitingCommand implements Admissible {

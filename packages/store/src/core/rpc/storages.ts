@@ -70,7 +70,7 @@ export function openStorages(
   parts.defer(async () => kv.close());
   const maxKeySizeBytes = maxKeyBytes(online.current);
   const resources = openResourceControl(env, { online, pd, log }, parts);
-  const readPool = openReadPool(env, online, resources, options.embedded !== undefined);
+  const readPool = openReadPool(env, online, resources);
   const causalTs = new CausalTs({
     clock,
     log: log.child({ name: 'causal-ts' }),

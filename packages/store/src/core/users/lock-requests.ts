@@ -11,7 +11,7 @@
 import { grantsFor, mayWrite, type Verdict, type Who } from '@tessera/access';
 import { equalBytes, latin1, startsWith } from '@tessera/base';
 import { TS_MAX } from '@tessera/codec';
-import { type Clock, sleep } from '@tessera/env';
+import type { Tasks } from '@tessera/env';
 import type * as kvrpcpb from '@tessera/proto/kvrpcpb';
 import { Tikv } from '@tessera/proto/tikvpb';
 import type { StoreCalls } from './store-calls.ts';
@@ -30,7 +30,7 @@ export type Search = (id: string, search: () => Promise<boolean>) => Promise<boo
 
 export interface LockRequestOptions {
   readonly stores: StoreCalls;
-  readonly clock: Clock;
+  readonly tasks: Tasks;
   readonly who: Who;
   readonly context: kvrpcpb.Context | undefined;
   /** A timestamp that PD issued after the request arrived. */
@@ -199,7 +199,7 @@ export class LockRequest {
   async #traces(keys: readonly Uint8Array[], startTs: bigint): Promise<Trace[]> {
     const traces: Trace[] = [];
     for (let at = 0; at < keys.length; at += KEYS_PER_STEP) {
-      if (at > 0) await sleep(this.#options.clock, 0);
+      if (at > 0) await this.#options.tasks.long.yield();
       const step = keys.slice(at, at + KEYS_PER_STEP);
       traces.push(...(await Promise.all(step.map((key) => this.#outcomes.traceOn(key, startTs)))));
     }

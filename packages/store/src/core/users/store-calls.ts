@@ -176,7 +176,7 @@ export class StoreCalls {
     startKey: Uint8Array = EMPTY_BYTES,
     endKey: Uint8Array = EMPTY_BYTES,
   ): AsyncGenerator<readonly kvrpcpb.LockInfo[]> {
-    const { clock } = this.#options.env;
+    const { clock, tasks } = this.#options.env;
     // A page can end among the holders of a shared lock, so the next page begins with the last key again.
     for (let from = startKey, limit = LOCKS_PER_PAGE, failures = 0; ; ) {
       const request = { context, maxVersion, startKey: from, endKey, limit };
@@ -194,7 +194,7 @@ export class StoreCalls {
       if (last === undefined || page.length < limit) return;
       if (locks.length === 1) limit *= 2;
       from = last.sharedLockInfos.length > 0 ? last.key : successor(last.key);
-      await sleep(clock, 0);
+      await tasks.long.yield();
     }
   }
 

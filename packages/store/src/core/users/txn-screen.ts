@@ -13,7 +13,7 @@
 import { mayWrite, type Screen, type Verdict, type Who } from '@tessera/access';
 import { describeError, TesseraError } from '@tessera/base';
 import { TS_MAX } from '@tessera/codec';
-import type { Clock } from '@tessera/env';
+import type { Tasks } from '@tessera/env';
 import type { PdClient } from '@tessera/pd-client';
 import type { Method } from '@tessera/proto';
 import * as kvrpcpb from '@tessera/proto/kvrpcpb';
@@ -39,17 +39,17 @@ interface Work {
 export class TxnScreen implements Screen {
   readonly #stores: StoreCalls;
   readonly #pd: PdClient;
-  readonly #clock: Clock;
+  readonly #tasks: Tasks;
   readonly #checks = new Map<string, Check>();
   /** By user name, while the user has lock-resolution requests in progress. */
   readonly #work = new Map<string, Work>();
   /** The newest timestamp that this store has received from PD. */
   #issued = 0n;
 
-  constructor(stores: StoreCalls, pd: PdClient, clock: Clock) {
+  constructor(stores: StoreCalls, pd: PdClient, tasks: Tasks) {
     this.#stores = stores;
     this.#pd = pd;
-    this.#clock = clock;
+    this.#tasks = tasks;
     this.#timed(Tikv.KvGet, ({ version }) => version);
     this.#timed(Tikv.KvBatchGet, ({ version }) => version);
     this.#timed(Tikv.KvScan, ({ version }) => version);
@@ -142,7 +142,7 @@ export class TxnScreen implements Screen {
         throw unverifiable(`user ${who.name} has ${LOCK_REQUESTS_MAX} lock-resolution requests in progress`);
       }
       const now = await this.#now();
-      return await serve(new LockRequest({ stores: this.#stores, clock: this.#clock, who, context, now, search }));
+      return await serve(new LockRequest({ stores: this.#stores, tasks: this.#tasks, who, context, now, search }));
     } catch (error) {
       if (error instanceof RegionRejection) return { response: { regionError: error.regionError } };
       // Any other exception fails the request, which logs it.

@@ -60,7 +60,7 @@ export class Users {
     };
     const access = new Access({ ...env, log, clusterTokens, clusterNames, refreshUsers });
     const stores = new StoreCalls({ env, log, pd, credentials });
-    const screen = new TxnScreen(stores, pd, env.clock);
+    const screen = new TxnScreen(stores, pd, env.tasks);
     const grpc = new GrpcGate(access, storeRules(config['storage.api-version'] === 1), screen);
     const users: Users = new Users(access, grpc, new HttpGate(access, STORE_ROUTES), stores, pd, env.clock, log);
     try {

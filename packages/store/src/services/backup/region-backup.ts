@@ -14,7 +14,7 @@ import {
   runRead,
   type SnapshotInput,
 } from '@tessera/engine';
-import { type Clock, type Job, type JobContext, pauseBetweenSteps, type Random, type Tasks } from '@tessera/env';
+import type { Clock, Job, JobContext, Random, Tasks } from '@tessera/env';
 import type { ExternalStorage } from '@tessera/external-storage';
 import type { CipherInfo, FileInit } from '@tessera/proto/backup';
 import { Context } from '@tessera/proto/kvrpcpb';
@@ -241,7 +241,7 @@ class RegionBackup {
     const staysInline = isSmall || (this.#plan.isChecksumOnly && engine.flushesToRead?.(ranges) === true);
     if (engine.readInBackground !== undefined && !staysInline)
       return engine.readInBackground(background, data, ranges, input);
-    const pause = (): Promise<void> => pauseBetweenSteps(tasks);
+    const pause = (): Promise<void> => tasks.background.yield();
     return inline(engine, data, input, { pause, cancelled: false });
   }
 

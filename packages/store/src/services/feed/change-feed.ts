@@ -11,7 +11,7 @@
  */
 import { EMPTY_BYTES, type KeyRange, type Logger, rangeCovers } from '@tessera/base';
 import { logicalOf, type RawApi } from '@tessera/codec';
-import { type Clock, type MemoryShare, pauseBetweenSteps, type Tasks } from '@tessera/env';
+import type { Clock, MemoryShare, Tasks } from '@tessera/env';
 import { type GrpcServerApi, type ServerCall, Status, type StreamReceiver } from '@tessera/grpc';
 import {
   type HistoryRecords,
@@ -270,7 +270,7 @@ export class ChangeFeed implements Observer, Isolated {
       api,
       quota: this.#quota,
       defer: this.#requests.defer,
-      pause: () => pauseBetweenSteps(this.#options.tasks),
+      pause: () => this.#options.tasks.background.yield(),
       changesDelivered: this.#rounds.changesDelivered,
       failed: (error) => this.#failures.report(regionId, 'the change feed of a region failed', error),
       snapshot: () => kv.localSnapshot(regionId),

@@ -7,7 +7,7 @@
  */
 import { earlierEnd, laterStart, must } from '@tessera/base';
 import { dataEndKey, dataKey, RAW_KEY_BYTE } from '@tessera/codec';
-import { type Clock, pauseBetweenSteps, type Tasks } from '@tessera/env';
+import type { Clock, Tasks } from '@tessera/env';
 import type { ErrorInit } from '@tessera/proto/cdcpb';
 import { Context } from '@tessera/proto/kvrpcpb';
 import { type RaftStoreApi, RateLimiter, type RegionKv } from '@tessera/raftstore';
@@ -38,8 +38,6 @@ export interface ScanQueueOptions {
   loadGaps(subscription: Subscription): Promise<void>;
 }
 
-/** Scans yield to other requests after running this long. */
-const SLICE_MS = 2;
 /** A scan waits this long for its subscriber, because its snapshot keeps memtables and SST files from being freed. */
 const BLOCKED_MS_MAX = 60_000;
 /** The range of raw keys in API V2. */
@@ -62,8 +60,6 @@ export class ScanQueue {
   #limiter: RateLimiter;
   #limiterRate: number;
   #closed = false;
-  /** When the scans last yielded. */
-  #restedMs = 0;
   /** The number of scans that have started and are not blocked. */
   running = 0;
 
@@ -214,10 +210,7 @@ export class ScanQueue {
       this.#limiter = new RateLimiter(this.#options.clock, scanBytesPerSecond);
     }
     if (bytes > 0) await this.#limiter.take(bytes);
-    const { clock, tasks } = this.#options;
-    if (clock.monotonicMs() - this.#restedMs < SLICE_MS) return;
-    await pauseBetweenSteps(tasks);
-    this.#restedMs = clock.monotonicMs();
+    await this.#options.tasks.background.yield();
   }
 }
 

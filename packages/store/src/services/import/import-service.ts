@@ -4,7 +4,7 @@
  */
 import { describeError, type Logger } from '@tessera/base';
 import { LsmEngine, runRead } from '@tessera/engine';
-import { type Clock, pauseBetweenSteps, type Tasks } from '@tessera/env';
+import type { Clock, Tasks } from '@tessera/env';
 import { type GrpcServerApi, PushedStream, type ServerCall, Status } from '@tessera/grpc';
 import * as sst from '@tessera/proto/import_sstpb';
 import type { Context } from '@tessera/proto/kvrpcpb';
@@ -281,7 +281,7 @@ export class ImportService {
         const page = await runRead(engine, region.data, () => findDuplicates(region.data, request, start));
         if (page.pairs.length > 0) call.send(sst.DuplicateDetectResponse, { pairs: page.pairs });
         from = page.next;
-        await pauseBetweenSteps(tasks);
+        await tasks.background.yield();
       }
     } catch (error) {
       call.send(sst.DuplicateDetectResponse, { keyError: errorMessage(error) });

@@ -14,16 +14,7 @@
 import { assert, describeError, ignoreFault, type KeyRange, type Logger, overlapOf } from '@tessera/base';
 import { earlierTs, keyAtBoundary } from '@tessera/codec';
 import type { DataRange } from '@tessera/engine';
-import {
-  type Clock,
-  type Disk,
-  type MemoryShare,
-  pauseBetweenSteps,
-  type Random,
-  sleep,
-  type Tasks,
-  type Timer,
-} from '@tessera/env';
+import { type Clock, type Disk, type MemoryShare, type Random, sleep, type Tasks, type Timer } from '@tessera/env';
 import { forkText, type HistoryRecords, type RangeDeletion, type Restart } from '@tessera/history';
 import type { PdClient } from '@tessera/pd-client';
 import { LOG_FORKED } from '@tessera/pd-client/log-task-keys';
@@ -394,7 +385,7 @@ export class LogBackup implements Observer, Isolated, IngestionLog {
         await this.#limiter.take(log.scannedBytes - scannedBytes);
         scannedBytes = log.scannedBytes;
         if (this.#bytes > this.#options.config.bufferBytes) await this.flush();
-        await pauseBetweenSteps(this.#options.tasks);
+        await this.#options.tasks.background.yield();
       }
       await this.#logMissedIngestions(peer, task, log);
       log.isScanned = !log.isOver;

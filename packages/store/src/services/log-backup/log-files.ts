@@ -22,7 +22,7 @@ import {
   timestampOfKey,
 } from '@tessera/codec';
 import { dataFileName, flushName, headName, LOG_FOLDERS, parseFlushName } from '@tessera/codec/log-layout';
-import { type Clock, type Disk, pauseBetweenSteps, type Random, type Tasks } from '@tessera/env';
+import type { Clock, Disk, Random, Tasks } from '@tessera/env';
 import {
   compressLogPart,
   type ExternalStorage,
@@ -239,7 +239,7 @@ export class LogFiles {
   }
 
   #letOthersRun(): Promise<void> {
-    return pauseBetweenSteps(this.#dependencies.tasks);
+    return this.#dependencies.tasks.background.yield();
   }
 }
 

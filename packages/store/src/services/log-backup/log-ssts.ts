@@ -4,7 +4,7 @@
  * ingestion timestamp. The ingestion is acknowledged only after that, and after a crash the next leader repeats it.
  */
 import type { KeyRange } from '@tessera/base';
-import { pauseBetweenSteps, type Tasks } from '@tessera/env';
+import type { Tasks } from '@tessera/env';
 import type { PdClient } from '@tessera/pd-client';
 import type { RegionKv, Replica } from '@tessera/raftstore';
 import type { LogFiles } from './log-files.ts';
@@ -41,7 +41,7 @@ export async function logIngestion(
     const range = dataRangeOf(ingested);
     for await (const _ of scanRegion(snapshot, log, { since: 0n, raw: rawClock !== undefined, range })) {
       if (log.sizeBytes >= FLUSH_BYTES) await write();
-      await pauseBetweenSteps(tasks);
+      await tasks.background.yield();
     }
     await write();
   } finally {

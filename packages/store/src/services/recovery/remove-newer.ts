@@ -14,7 +14,7 @@ import {
   versionedKey,
 } from '@tessera/codec';
 import { CF, type EngineSnapshot, type KvEngine, runRead, WriteBatch } from '@tessera/engine';
-import { pauseBetweenSteps, type Tasks } from '@tessera/env';
+import type { Tasks } from '@tessera/env';
 import { mvcc } from '@tessera/storage';
 
 /** The number of rows per engine write. The event loop runs other work between two writes. */
@@ -53,7 +53,7 @@ export async function removeNewer(
         removed(keys, newest);
       }
       from = next;
-      await pauseBetweenSteps(dependencies.tasks);
+      await dependencies.tasks.background.yield();
     }
   }
   await dependencies.engine.flush();

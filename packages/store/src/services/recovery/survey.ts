@@ -17,7 +17,7 @@ import {
   timestampOfKey,
 } from '@tessera/codec';
 import { CF, type EngineIterator, runRead } from '@tessera/engine';
-import { endsWithin, pauseBetweenSteps } from '@tessera/env';
+import { endsWithin } from '@tessera/env';
 import { Status } from '@tessera/grpc';
 import {
   Repair,
@@ -131,7 +131,7 @@ async function surveyKeys({
         }
         return undefined;
       });
-      await pauseBetweenSteps(env.tasks);
+      await env.tasks.background.yield();
     }
   };
   const ofKey = (rows: EngineIterator): bigint => timestampOfKey(rows.key());

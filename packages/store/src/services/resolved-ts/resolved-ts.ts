@@ -21,7 +21,7 @@ import {
   reportUnexpected,
   TesseraError,
 } from '@tessera/base';
-import { type Clock, pauseBetweenSteps, type Tasks, type Timer } from '@tessera/env';
+import type { Clock, Tasks, Timer } from '@tessera/env';
 import type { GrpcClient, GrpcServerApi } from '@tessera/grpc';
 import type { PdClient } from '@tessera/pd-client';
 import * as kvrpcpb from '@tessera/proto/kvrpcpb';
@@ -213,7 +213,7 @@ export class ResolvedTs implements Observer, Isolated {
     const confirmed = await this.#confirm(led, ts, CALL_TIMEOUT_MS);
     const settled: LeaderInfo[] = [];
     for (const [i, info] of confirmed.entries()) {
-      if (i % REGIONS_PER_SLICE === REGIONS_PER_SLICE - 1) await pauseBetweenSteps(tasks);
+      if (i % REGIONS_PER_SLICE === REGIONS_PER_SLICE - 1) await tasks.raft.yield();
       if (this.#closed) return;
       const readState = await this.#resolve(info, ts);
       if (readState !== undefined) settled.push({ ...info, readState });
