@@ -9,9 +9,12 @@ import { runBesideLmdb, shortened } from './kv-engine-metamorphic.ts';
 
 const SEEDS = Array.from({ length: 12 }, (_, i) => i + 1);
 
-for (const seed of SEEDS) {
-  it(`LsmEngine: random history with crashes and full disks, seed ${seed}`, () => new History(seed).run());
-}
+it('LsmEngine: random histories with crashes and full disks, also during concurrent compactions', async (t) => {
+  const histories = SEEDS.map((seed) => new History(seed));
+  for (const [i, history] of histories.entries()) await t.test(`seed ${SEEDS[i]}`, () => history.run());
+  assert.ok(histories.filter(({ concurrent }) => concurrent.operations > 0).length > SEEDS.length / 4);
+  assert.ok(histories.some(({ concurrent }) => concurrent.crashes > 0));
+});
 
 for (let seed = 101; seed <= 104; seed++) {
   it(`LsmEngine and LMDB: the same history with crashes, ingestions, blobs and encryption, seed ${seed}`, () =>

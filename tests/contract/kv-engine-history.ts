@@ -51,6 +51,7 @@ function randomOptions(random: Prng, torn: TornDisk, isEncrypted: boolean): LsmO
     staticLevelFamilies: random.chance(0.3) ? COLUMN_FAMILIES : [],
     gapKeysMin: random.pick([1, 4, 256]),
     detachedBytesMin: random.pick([1, 8, 1e6]),
+    compactionsMax: random.pick([1, 2, 8, 8]),
   };
 }
 
@@ -90,6 +91,8 @@ export class History {
   readonly #encrypted: boolean;
   readonly #native: KvEngine | undefined;
   stepsDone = 0;
+  /** The number of sampled disk operations and of crashes while several compactions were running. */
+  readonly concurrent = { operations: 0, crashes: 0 };
 
   /** `native` must be empty. The caller keeps ownership of it. */
   constructor(seed: number, native?: KvEngine) {
@@ -119,7 +122,11 @@ export class History {
   }
 
   #beforeOperation(operation: string, path: string): void {
+    // Statistics are too expensive to collect at every operation.
+    const isConcurrent = this.#untilCrash >= 0 && this.#engine.stats().runningCompactions > 1;
+    if (isConcurrent) this.concurrent.operations++;
     if (this.#untilCrash >= 0 && this.#untilCrash-- === 0) {
+      if (isConcurrent) this.concurrent.crashes++;
       const acknowledged = this.#engine.persistedSequence;
       this.#crash = { disk: this.#disk.crash(this.#random), acknowledged, written: this.#engine.sequence };
     }

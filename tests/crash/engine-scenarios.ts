@@ -103,6 +103,8 @@ export interface Scenario {
   readonly options?: Partial<LsmOptions>;
   /** The minimum number of power losses per operation, for scenarios in which few of them hit the critical state. */
   readonly seeds?: number;
+  /** The minimum number of compactions that start during another one, if nothing fails. */
+  readonly concurrentCompactions?: number;
   prepare(subject: Subject): Promise<void>;
   /** Whether the scenario writes data, which persists even if it fails later. */
   readonly writes?: boolean;
@@ -207,6 +209,16 @@ export const SCENARIOS: readonly Scenario[] = [
       subject.write(['put', CF.default, 'k105', 'c'], ['put', CF.default, 'k149', 'c']);
       await subject.engine.flush();
       // The merge runs in the background, so its failed sync is the cause of this error.
+      await subject.engine.settle().catch((error: Error) => Promise.reject(error.cause));
+    },
+  },
+  {
+    name: 'concurrent compactions',
+    options: { automaticCompaction: true, level0CompactionTrigger: 2, tableBytes: 8192, levelBaseBytes: 1 << 20 },
+    concurrentCompactions: 2,
+    prepare: (subject) => subject.fill(1),
+    run: async (subject) => {
+      await subject.fill(1);
       await subject.engine.settle().catch((error: Error) => Promise.reject(error.cause));
     },
   },

@@ -29,6 +29,7 @@ async function cutAt(scenario: Scenario, isEncrypted: boolean, cut: number, seed
   for (let i = 0; i < 200; i++) await undefined;
   const wasCut = subject.disk.off;
   if (!wasCut && failure !== undefined) throw failure;
+  if (!wasCut) assert.ok(subject.engine.stats().concurrentCompactions >= (scenario.concurrentCompactions ?? 0));
   const acknowledged = Math.max(before, subject.engine.persistedSequence);
   subject.disk.faults = {};
   await subject.engine.close().catch(() => {});

@@ -49,7 +49,7 @@ test('settings: unkept promises and an expiring certificate are reported everywh
     `security = { ca-path = "${path('ca')}", ${pair} }
     server = { addr = "127.0.0.1:0", status-addr = "127.0.0.1:0" }
     quota.foreground-cpu-time = 1000
-    rocksdb.max-background-jobs = 4`,
+    rocksdb.max-sub-compactions = 4`,
   );
   const flags = (kind: string): string[] => [
     ...[kind, '--config', path(`${kind}.toml`), '--data-dir', path(kind), '--log-file', path(`${kind}.log`)],
@@ -60,7 +60,7 @@ test('settings: unkept promises and an expiring certificate are reported everywh
   assert.equal(code, 0);
   assert.match(out, /^WARNING: quota\.foreground-cpu-time is not enforced\. .*resource groups/m);
   assert.match(out, /^WARNING: the certificate expires at \d{4}-/m);
-  assert.match(out, /^without effect here: 1 key\n {2}rocksdb\.max-background-jobs$/m);
+  assert.match(out, /^without effect here: 1 key\n {2}rocksdb\.max-sub-compactions$/m);
 
   const pd = new Program(flags('pd'));
   const [, pdUrl = ''] = await pd.waitFor(/^ready: pd (\S+),/m);

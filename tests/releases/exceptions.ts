@@ -20,4 +20,11 @@ export const EXCEPTIONS: readonly Exception[] = [
       'A migration without a loop could not resume after a step without an id. These loops make one call in each run, ' +
       'so nothing distinguishes them from such a migration, and their step is skipped with a warning.',
   },
+  {
+    file: 'tests/integration/settings.test.ts',
+    tests: [
+      'settings: unkept promises and an expiring certificate are reported everywhere, and SIGHUP reopens the logs',
+    ],
+    wrongResult: 'rocksdb.max-background-jobs was ignored, and the test expects it among the keys without effect.',
+  },
 ];

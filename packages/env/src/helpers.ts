@@ -63,6 +63,9 @@ export class Cancellation {
   }
 }
 
+/** An idle thread uses 18 MiB. A compaction adds heap, two 0.5 MB buffers per input, and the index of an SST file. */
+export const HELPER_THREAD_BYTES: number = 36 * 1024 * 1024;
+
 export interface JobCall {
   /** The job's disk. If it has no `Disk.remote`, other threads cannot open it, and the job runs on the event loop. */
   readonly disk: Disk;
@@ -71,6 +74,8 @@ export interface JobCall {
   readonly urgent?: boolean;
   /** A client waits for the job. One such job runs beyond the limit of the pool, so that compactions cannot hold it up. */
   readonly isAwaited?: boolean;
+  /** The caller has reserved {@link HELPER_THREAD_BYTES}, so the job runs beyond the limit of the pool. */
+  readonly hasOwnThread?: boolean;
   /** A service gets a thread beyond the limit of the pool, so that it neither waits for other jobs nor blocks them. */
   readonly service?: JobService;
   answer(question: unknown): unknown;
@@ -79,6 +84,8 @@ export interface JobCall {
 export interface Helpers {
   /** The maximum number of threads. If absent, jobs run on the event loop. */
   readonly threads?: number;
+  /** The cores that a server's event loop and its threads may use. It is absent or 1 in an application's process. */
+  readonly cores?: number;
   /**
    * Resolves with the job's result or rejects with its error. A TesseraError keeps its code and details. Rejects with
    * {@link HelperDied} if the thread dies, and with `KV:Helper:Busy` if too many jobs are queued.

@@ -261,7 +261,7 @@ export const IGNORED_KEYS: readonly IgnoredKeyGroup[] = [
         historical-usage-window-mins priority-ctl-strategy
       [rocksdb] allow-concurrent-memtable-write auto-tuned bytes-per-sync compaction-readahead-size create-if-missing
         enable-multi-batch-write enable-pipelined-write enable-unordered-write max-background-flushes
-        max-background-jobs max-manifest-file-size max-sub-compactions max-total-wal-size rate-limiter-auto-tuned
+        max-manifest-file-size max-sub-compactions max-total-wal-size rate-limiter-auto-tuned
         rate-limiter-refill-period use-direct-io-for-flush-and-compaction wal-bytes-per-sync
         writable-file-max-buffer-size write-buffer-flush-oldest-first write-buffer-stall-ratio
       [rocksdb.*cf] block-based-bloom-filter block-cache-size block-size bloom-filter-bits-per-key

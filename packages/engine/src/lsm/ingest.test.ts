@@ -187,6 +187,7 @@ test('ingest: an ingestion does not overtake a deletion of files', async () => {
 test('ingest: ingestions during one compaction add a limited number of files to level 0', async () => {
   const { engine, ingest, finish } = await stuckCompaction(CF.default);
   for (let i = 0; i < 20 && (await ingest(CF.default, 'm')); i++);
-  assert.equal(engine.signals().level0Files[CF.default], 8);
+  // Two files belong to the compaction, and two to a merge within level 0, which is stuck too.
+  assert.equal(engine.signals().level0Files[CF.default], 10);
   assert.deepEqual(await finish(CF.default, 'm'), ['new']);
 });

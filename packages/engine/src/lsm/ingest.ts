@@ -10,12 +10,11 @@ import { COLUMN_FAMILIES, type ColumnFamily, EngineError, type ExternalSst } fro
 import type { SstSummary } from '../table-summary.ts';
 import { syncDirectory, syncFile, tableName } from './common/files.ts';
 import type { Health } from './common/health.ts';
-import type { Compaction } from './compaction/compaction-picker.ts';
-import { hullOf } from './compaction/merge-runner.ts';
+import { type Compaction, rangeOf } from './compaction/compaction-picker.ts';
 import type { ResolvedOptions } from './options.ts';
 import { Table } from './table/table.ts';
 import { type EntryVisitor, TableCheck } from './table/table-check.ts';
-import { filesOverlap, LEVELS, overlaps, type TableFile, type Version, type VersionEdit } from './version/version.ts';
+import { filesOverlap, LEVELS, type TableFile, type Version, type VersionEdit } from './version/version.ts';
 
 export type { ExternalSst };
 
@@ -43,7 +42,7 @@ interface Prepared {
   readonly summary: SstSummary;
 }
 
-export class Ingestion {
+export class SstIngestion {
   readonly #context: IngestionContext;
   readonly #tables: readonly ExternalSst[];
   readonly #prepared: Prepared[] = [];
@@ -70,20 +69,20 @@ export class Ingestion {
     }
   }
 
-  /** Whether the files can be installed while the merge of a compaction is running. */
-  mayRunDuring(merging: Compaction, current: Version): boolean {
+  /** Whether the files can be installed while the merges of these compactions are running. */
+  mayRunDuring(merging: readonly Compaction[], current: Version): boolean {
     const { policy, level0CompactionTrigger } = this.#context.options;
     // A filter's deletions get new sequence numbers, so they would also delete what is ingested before them.
     const mayBeDeleted = ({ cf }: Prepared): boolean =>
-      policy !== undefined && (policy.module.mayDelete?.(merging.cf, cf) ?? true);
+      policy !== undefined && merging.some((one) => policy.module.mayDelete?.(one.cf, cf) ?? true);
     const hasRoom = (cf: ColumnFamily): boolean =>
-      current.level(cf, 0).filter((file) => !merging.inputs.includes(file)).length <
+      current.level(cf, 0).filter((file) => !merging.some(({ inputs }) => inputs.includes(file))).length <
       LEVEL0_TRIGGERS_MAX * level0CompactionTrigger;
     return !this.#prepared.some(mayBeDeleted) && COLUMN_FAMILIES.every(hasRoom);
   }
 
   /** Returns the edit that adds all files. File `i` gets sequence number `firstSequence + i`, so later files win. */
-  edit(current: Version, firstSequence: number, merging: Compaction | undefined): VersionEdit {
+  edit(current: Version, firstSequence: number, merging: readonly Compaction[]): VersionEdit {
     const { options } = this.#context;
     const added: { level: number; file: TableFile }[] = [];
     this.#prepared.forEach(({ cf, number, path, summary }, i) => {
@@ -98,7 +97,10 @@ export class Ingestion {
         table: new Table(options.disk, path, summary.sizeBytes, sequence),
         references: 0,
       };
-      added.push({ level: Math.min(deepestFree(current, file, added), deepestAbove(merging, file)), file });
+      added.push({
+        level: Math.min(deepestFree(current, file, added), ...merging.map((one) => deepestAbove(one, file))),
+        file,
+      });
     });
     // The caller has flushed all earlier writes.
     return { added, removed: [], flushedSequence: firstSequence + added.length - 1 };
@@ -243,7 +245,9 @@ function deepestFree(
   added: readonly { readonly level: number; readonly file: TableFile }[],
 ): number {
   const isFree = (level: number): boolean =>
-    !version.level(file.cf, level).some((other) => filesOverlap(other, file)) &&
+    !version
+      .overlapping(file.cf, level, file.smallest, `${file.largest}\0`)
+      .some((other) => filesOverlap(other, file)) &&
     !added.some((other) => other.level === level && other.file.cf === file.cf && filesOverlap(other.file, file));
   let level = 0;
   if (!isFree(0)) return 0;
@@ -253,10 +257,9 @@ function deepestFree(
 }
 
 /** Returns the deepest level at which the file cannot collide with the outputs of a compaction, which are older. */
-function deepestAbove(merging: Compaction | undefined, file: TableFile): number {
-  if (merging?.cf !== file.cf) return LEVELS - 1;
-  const { smallest, largest } = hullOf([...merging.inputs, ...merging.overlapped]);
-  return overlaps(file, smallest, `${largest}\0`) ? Math.max(0, merging.outputLevel - 1) : LEVELS - 1;
+function deepestAbove(merging: Compaction, file: TableFile): number {
+  const collides = merging.cf === file.cf && filesOverlap(file, rangeOf(merging));
+  return collides ? Math.max(0, merging.outputLevel - 1) : LEVELS - 1;
 }
 
 /** Makes a durable hard link to the file, or a copy if linking fails. */

@@ -4,7 +4,7 @@
  * Writes and cached reads are synchronous. Disk work runs in the background or in asynchronous methods:
  * - A flush moves the memtables of all column families to level 0 in one edit, so a crash leaves a prefix of the
  *   writes.
- * - Compactions move data to the next level in use, one at a time.
+ * - Compactions move data to the next level in use. Those that do not overlap run concurrently.
  * - Manual compaction, ingestion and file deletion exclude each other and compactions. Flushes continue meanwhile.
  *
  * A failed sync stops the engine, and a corrupt file makes a key range unreadable (`repair/damage.ts`). After any other
@@ -30,7 +30,7 @@ import { Flusher } from './compaction/flusher.ts';
 import { type LevelChange, LevelLock } from './compaction/level-lock.ts';
 import { MergeRunner } from './compaction/merge-runner.ts';
 import { ObsoleteTables } from './compaction/obsolete-ssts.ts';
-import { type ExternalSst, Ingestion, type IngestionContext } from './ingest.ts';
+import { type ExternalSst, type IngestionContext, SstIngestion } from './ingest.ts';
 import { WriteAheadLog } from './log/write-ahead-log.ts';
 import type { Memtable } from './memtable/memtable.ts';
 import type { BlobSettings } from './options.ts';
@@ -312,7 +312,9 @@ export class LsmEngine implements KvEngine {
   }
 
   /** Changes the settings of the compactions that start from now on. */
-  setCompaction(changes: Required<Pick<LsmOptions, 'levelBaseBytes' | 'tableBytes' | 'garbage'>>): void {
+  setCompaction(
+    changes: Required<Pick<LsmOptions, 'levelBaseBytes' | 'tableBytes' | 'garbage' | 'compactionsMax'>>,
+  ): void {
     Object.assign(this.options, changes);
     this.options.levelSizes.setBaseBytes(changes.levelBaseBytes);
     this.#compactor.schedule();
@@ -398,7 +400,7 @@ export class LsmEngine implements KvEngine {
    */
   async ingest(tables: readonly ExternalSst[]): Promise<void> {
     this.health.check();
-    const ingestion = new Ingestion(this.#context, tables);
+    const ingestion = new SstIngestion(this.#context, tables);
     await ingestion.prepare();
     const install: LevelChange<void> = async (merging) => {
       // Flush everything written so far. Later writes are newer than the ingested keys.

@@ -128,6 +128,8 @@ export interface LsmOptions extends Partial<KeySchema> {
   readonly garbage?: GarbageOptions;
   /** Called for each write that deletes a range, whose space only a flush and `collectGarbage` reclaim. */
   readonly onRangeDeletion?: (() => void) | undefined;
+  /** The maximum number of compactions that run at the same time. */
+  readonly compactionsMax?: number;
   /** If false, compactions run only on request. */
   readonly automaticCompaction?: boolean;
   /**
@@ -197,6 +199,7 @@ export function resolveOptions(options: LsmOptions): ResolvedOptions {
     level0CompactionTrigger: 4,
     tableBytes: 8 * 1024 * 1024,
     automaticCompaction: true,
+    compactionsMax: 4,
     gapKeysMin: GAP_KEYS_MIN,
     detachedBytesMin: DETACHED_BYTES_MIN,
 

@@ -37,6 +37,8 @@ export interface EngineStats {
   readonly flushedBytes: number;
   readonly flushMs: number;
   readonly compactions: number;
+  /** Compactions that started while another one was running. */
+  readonly concurrentCompactions: number;
   /** Completed compactions, including trivial moves, by column family and reason. */
   readonly compactionReasons: readonly Readonly<Record<CompactionReason, number>>[];
   /** Those of them whose input was smaller than one memtable, by column family. They follow early flushes. */
@@ -91,6 +93,7 @@ export class Statistics {
   flushedBytes = 0;
   flushMs = 0;
   compactions = 0;
+  concurrentCompactions = 0;
   readonly compactionReasons = COLUMN_FAMILIES.map(() => ({ size: 0, garbage: 0, blobs: 0, request: 0 }));
   readonly smallCompactions: number[] = COLUMN_FAMILIES.map(() => 0);
   compactionReadBytes = 0;

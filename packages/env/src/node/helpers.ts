@@ -24,6 +24,7 @@ import type { RemoteDisk } from '../ports.ts';
 import type { ThreadProfile } from '../profiler.ts';
 import { nodeTasks } from './clock.ts';
 import { type FromHelper, type LogLevel, receiveError, sendError, type ToHelper } from './helper-messages.ts';
+import { nodeMachine } from './machine.ts';
 import { realMonotonicMs, realTimers } from './real-timers.ts';
 import type { ProfileOrder } from './thread-profiler.ts';
 import { startOfThread } from './thread-start.ts';
@@ -60,6 +61,7 @@ interface Waiting {
   readonly cancellation: Cancellation;
   readonly urgent: boolean;
   readonly isAwaited: boolean;
+  readonly hasOwnThread: boolean;
   readonly service: JobService | undefined;
   answer(question: unknown): unknown;
   resolve(result: unknown): void;
@@ -208,6 +210,7 @@ class Helper {
 }
 
 export class NodeHelpers implements Helpers {
+  readonly cores: number;
   readonly #size: number;
   readonly #idleMs: number;
   readonly #keptMs: number;
@@ -222,7 +225,8 @@ export class NodeHelpers implements Helpers {
    * `size` is the maximum number of threads. It is raised to two, because one is reserved for urgent jobs. An idle thread
    * exits after `idleMs`. If the last one has exited and a job follows within `keptMs`, its thread stays that long.
    */
-  constructor(size: number, idleMs: number = APPLICATION_IDLE_MS, keptMs: number = idleMs) {
+  constructor(size: number, idleMs: number = APPLICATION_IDLE_MS, keptMs: number = idleMs, cores = 1) {
+    this.cores = cores;
     this.#size = Math.max(2, size);
     this.#idleMs = idleMs;
     this.#keptMs = keptMs;
@@ -254,6 +258,7 @@ export class NodeHelpers implements Helpers {
         cancellation,
         urgent,
         isAwaited: isAwaited && this.#mayExceedLimit,
+        hasOwnThread: service !== undefined || (call.hasOwnThread === true && this.#mayExceedLimit),
         service,
         reject,
         answer: (question) => call.answer(question),
@@ -305,13 +310,13 @@ export class NodeHelpers implements Helpers {
   }
 
   /**
-   * Returns the index of the next job to run, or -1. Services and one awaited job do not count towards the limit. Of
-   * the other jobs, urgent ones go first, and the rest must leave one thread free.
+   * Returns the index of the next job to run, or -1. Jobs with their own thread and one awaited job do not count towards
+   * the limit. Of the other jobs, urgent ones go first, and the rest must leave one thread to them.
    */
   #next(): number {
-    const running = this.#helpers.flatMap(({ job }) => (job === undefined || job.service !== undefined ? [] : [job]));
+    const running = this.#helpers.flatMap(({ job }) => (job === undefined || job.hasOwnThread ? [] : [job]));
     const runsAwaited = running.some((job) => job.isAwaited);
-    const beyond = this.#waiting.findIndex((job) => job.service !== undefined || (job.isAwaited && !runsAwaited));
+    const beyond = this.#waiting.findIndex((job) => job.hasOwnThread || (job.isAwaited && !runsAwaited));
     if (beyond >= 0) return beyond;
     const busy = running.length - (runsAwaited ? 1 : 0);
     if (busy >= this.#size) return -1;
@@ -351,5 +356,5 @@ export const nodeHelpers: NodeHelpers = new NodeHelpers(Math.min(HELPERS_MAX, av
  */
 export function serverHelpers(loops: number): NodeHelpers {
   const cores = loops === 1 ? availableParallelism() - 1 : Math.floor(availableParallelism() / loops);
-  return new NodeHelpers(Math.min(HELPERS_MAX, cores), SERVER_IDLE_MS, SERVER_KEPT_MS);
+  return new NodeHelpers(Math.min(HELPERS_MAX, cores), SERVER_IDLE_MS, SERVER_KEPT_MS, nodeMachine.cpuQuota() / loops);
 }

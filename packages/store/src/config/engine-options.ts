@@ -54,3 +54,13 @@ export function backgroundWriteRate(config: StoreConfig): number {
   const limits = [config['rocksdb.rate-bytes-per-sec'], config['storage.io-rate-limit.max-bytes-per-sec']];
   return limits.includes(0) ? Math.max(...limits) : Math.min(...limits);
 }
+
+/** The default of `rocksdb.max-background-jobs` is within these bounds. The upper one is TiKV's. */
+const BACKGROUND_JOBS_MIN = 3;
+const BACKGROUND_JOBS_MAX = 9;
+
+/** `rocksdb.max-background-jobs`, without the job for flushes. */
+export function compactionsMax(config: StoreConfig, cores: number, isEmbedded: boolean): number {
+  const byCores = Math.min(BACKGROUND_JOBS_MAX, Math.max(BACKGROUND_JOBS_MIN, Math.floor(cores)));
+  return Math.max(1, (config['rocksdb.max-background-jobs'] || (isEmbedded ? 0 : byCores)) - 1);
+}

@@ -186,6 +186,11 @@ export const ITEMS = {
     'Maximum total size of all memtables. With 0, only flow control limits their number.',
     { min: 0 },
   ),
+  'rocksdb.max-background-jobs': integer(
+    0,
+    'Maximum number of flushes and compactions that run at the same time. One is reserved for flushes, and one compaction can always run. 0 means one for each core, from 3 to 9, and 2 in an embedded database.',
+    { min: 0, ...WAS_IGNORED, ...ONLINE },
+  ),
   'rocksdb.max-open-files': integer(
     40_960,
     'Maximum number of SST and blob files that are kept open for reading. -1 means no limit.',

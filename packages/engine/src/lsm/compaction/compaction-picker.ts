@@ -3,8 +3,10 @@
  * divided by its target; for level 0 it is the file count divided by the trigger. The level with the highest score of
  * at least 1 is compacted first.
  */
+import { assert } from '@tessera/base';
 import { COLUMN_FAMILIES, type ColumnFamily } from '../../kv-engine.ts';
 import type { ResolvedOptions } from '../options.ts';
+import type { KeyBounds } from '../table/key-bounds.ts';
 import { fileAtOrAfter, filesOverlap, LEVELS, type TableFile, type Version } from '../version/version.ts';
 
 export interface Compaction {
@@ -19,26 +21,101 @@ export interface Compaction {
   readonly relocated?: ReadonlySet<number>;
 }
 
-export function pickCompaction(version: Version, options: ResolvedOptions): Compaction | undefined {
-  let best = 1;
-  let pick: { cf: ColumnFamily; level: number } | undefined;
+/**
+ * Whether two compactions must not run at the same time. A compaction owns its key range in all levels from its input to
+ * its output. Level 0 is ordered by age instead: a merge within it owns only its files, and only one compaction leaves it.
+ *
+ * Compactions of other levels need no coordination. Each treats the inputs of the other as present when it decides what
+ * to drop, and outputs hold no key that their inputs lacked.
+ */
+function conflicts(a: Compaction, b: Compaction): boolean {
+  if (a.cf !== b.cf || a.level > b.outputLevel || b.level > a.outputLevel) return false;
+  if (a.outputLevel === 0 || b.outputLevel === 0) return a.inputs.some((file) => b.inputs.includes(file));
+  return (a.level === 0 && b.level === 0) || filesOverlap(rangeOf(a), rangeOf(b));
+}
+
+export function isFree(compaction: Compaction, running: readonly Compaction[]): boolean {
+  return !running.some((other) => conflicts(compaction, other));
+}
+
+/** Returns the key range that the outputs of a compaction may cover. */
+export function rangeOf({ inputs, overlapped }: Compaction): KeyBounds {
+  return hullOf([...inputs, ...overlapped]);
+}
+
+export function hullOf(files: readonly TableFile[]): KeyBounds {
+  const [first, ...rest] = files;
+  assert(first !== undefined, 'a compaction has inputs');
+  let { smallest, largest } = first;
+  for (const file of rest) {
+    if (file.smallest < smallest) smallest = file.smallest;
+    if (file.largest > largest) largest = file.largest;
+  }
+  return { smallest, largest, largestExclusive: false };
+}
+
+/** The number of a level's cheapest files that are tried while other compactions occupy parts of it. */
+const CANDIDATES_MAX = 64;
+
+/**
+ * Returns the compactions of the levels with a score of at least `scoreMin`, most urgent first. None conflicts with a
+ * `running` one, or with a more urgent one that has to wait, which would otherwise starve. `taken` has these two kinds.
+ */
+export function pickCompactions(
+  version: Version,
+  options: ResolvedOptions,
+  running: readonly Compaction[],
+  scoreMin: number,
+): { readonly free: readonly Compaction[]; readonly taken: readonly Compaction[] } {
+  const free: Compaction[] = [];
+  const taken = [...running];
+  const due: { cf: ColumnFamily; level: number; score: number }[] = [];
   for (const cf of COLUMN_FAMILIES) {
     const sinking = options.levelSizes.sinking(version, cf);
-    if (sinking !== undefined) return { cf, ...sinking, inputs: version.level(cf, sinking.level), overlapped: [] };
+    // An empty level may be about to receive the outputs of a running compaction.
+    if (sinking !== undefined && !running.some((other) => other.cf === cf))
+      free.push({ cf, ...sinking, inputs: version.level(cf, sinking.level), overlapped: [] });
     const targets = options.levelSizes.targets(version, cf);
     for (let level = 0; level < LEVELS - 1; level++) {
-      const score = scoreOf(version, options, cf, level, targets[level] as number);
-      if (score >= best && (pick === undefined || score > best)) {
-        best = score;
-        pick = { cf, level };
-      }
+      const leaving = running.flatMap((one) => (one.cf === cf && one.level === level ? one.inputs : []));
+      const score = scoreOf(version, options, cf, level, (targets[level] as number) + sizeOf(leaving));
+      if (score >= scoreMin) due.push({ cf, level, score });
     }
   }
-  if (pick === undefined) return undefined;
-  const compaction = compactionFrom(version, options, pick.cf, pick.level);
-  const { cf, inputs } = compaction;
-  const staysInLevel0 = inputs.length > 1 && isWasteful(compaction, options);
-  return staysInLevel0 ? compactionOf(version, cf, 0, 0, newestTier(inputs)) : compaction;
+  for (const { cf, level } of due.sort((a, b) => b.score - a.score)) {
+    const candidates =
+      level === 0
+        ? level0Compactions(version, options, cf, running)
+        : cheapestFirst(version, cf, level).map((file) => compactionOf(version, cf, level, level + 1, [file]));
+    const found = candidates.find((one) => isFree(one, taken));
+    if (found !== undefined) free.push(found);
+    else taken.push(...candidates.slice(0, 1));
+  }
+  return { free, taken };
+}
+
+/** Returns the regular compaction of level 0, and a merge of its small new files for the case that the former must wait. */
+function level0Compactions(
+  version: Version,
+  options: ResolvedOptions,
+  cf: ColumnFamily,
+  running: readonly Compaction[],
+): Compaction[] {
+  const down = compactionFrom(version, options, cf, 0);
+  const { inputs } = down;
+  const stays = inputs.length > 1 && isWasteful(down, options);
+  const regular = stays ? compactionOf(version, cf, 0, 0, newestTier(inputs)) : down;
+  // Merges within level 0 that overlap in time could keep its files from ever moving down.
+  if (running.some((one) => one.cf === cf && one.outputLevel === 0)) return [down];
+  const busy = inputs.findIndex((file) => running.some((one) => one.inputs.includes(file)));
+  const newest = newestTier(busy < 0 ? inputs : inputs.slice(0, busy));
+  // Large files stay as they are, so that flow control sees a backlog of bytes.
+  const pays = newest.length >= Math.max(2, options.level0CompactionTrigger) && sizeOf(newest) <= options.memtableBytes;
+  return pays ? [regular, compactionOf(version, cf, 0, 0, newest)] : [regular];
+}
+
+function sizeOf(files: readonly TableFile[]): number {
+  return files.reduce((sum, file) => sum + file.sizeBytes, 0);
 }
 
 /** Level 0 moves into the base level when it has a third of the bytes that it overlaps there. */
@@ -56,10 +133,7 @@ export function isWasteful(
 ): boolean {
   if (level > 0) return false;
   // A base level that is behind must not make the files of level 0 grow with it.
-  const overlappedBytes = Math.min(
-    overlapped.reduce((sum, file) => sum + file.sizeBytes, 0),
-    options.levelBaseBytes,
-  );
+  const overlappedBytes = Math.min(sizeOf(overlapped), options.levelBaseBytes);
   const gainedBytes = Math.max(bytesWithBlobs(inputs), freedBytes);
   return overlappedBytes >= Math.max(OVERLAP_RATIO_MAX * gainedBytes, 2 * options.tableBytes);
 }
@@ -104,7 +178,7 @@ export function compactionFrom(
   level: number,
 ): Compaction {
   // Level 0 files overlap, so take all of them. From a deeper level, take one file.
-  const inputs = level === 0 ? version.level(cf, 0) : [cheapest(version, cf, level)];
+  const inputs = level === 0 ? version.level(cf, 0) : cheapestFirst(version, cf, level).slice(0, 1);
   return compactionOf(version, cf, level, levelBelow(version, options, cf, level), inputs);
 }
 
@@ -139,7 +213,7 @@ function overlappedBy(files: readonly TableFile[], inputs: readonly TableFile[])
   const first = inputs[0];
   if (first === undefined) return [];
   let hull = first;
-  for (const file of inputs) {
+  for (const file of inputs.slice(1)) {
     const starts = file.smallest < hull.smallest;
     const smallest = (starts ? file : hull).smallest;
     const wider = file.largest > hull.largest || (file.largest === hull.largest && !file.largestExclusive);
@@ -167,20 +241,20 @@ function scoreOf(
   return 1 + (bytes - targetBytes) / Math.max(targetBytes, options.levelBaseBytes);
 }
 
-/** Returns the file with the lowest ratio of overlapping bytes in the next level to its own size. */
-function cheapest(version: Version, cf: ColumnFamily, level: number): TableFile {
+/** Versions share the lists of unchanged levels, so a flush does not invalidate a ranking. */
+const rankings = new WeakMap<readonly TableFile[], { below: readonly TableFile[]; cheapest: readonly TableFile[] }>();
+
+/** Returns the files with the lowest ratios of overlapping bytes in the next level to their own size. */
+function cheapestFirst(version: Version, cf: ColumnFamily, level: number): readonly TableFile[] {
   const below = version.level(cf, level + 1);
   const files = version.level(cf, level);
-  let best = files[0] as TableFile;
-  let bestCost = Number.POSITIVE_INFINITY;
-  for (const file of files) {
-    let overlap = 0;
-    for (const other of overlappedBy(below, [file])) overlap += other.sizeBytes;
-    const cost = overlap / file.sizeBytes;
-    if (cost < bestCost) {
-      bestCost = cost;
-      best = file;
-    }
-  }
-  return best;
+  const known = rankings.get(files);
+  if (known?.below === below) return known.cheapest;
+  const cheapest = files
+    .map((file) => ({ file, cost: sizeOf(overlappedBy(below, [file])) / file.sizeBytes }))
+    .sort((a, b) => a.cost - b.cost)
+    .slice(0, CANDIDATES_MAX)
+    .map(({ file }) => file);
+  rankings.set(files, { below, cheapest });
+  return cheapest;
 }

@@ -1,7 +1,10 @@
-/** Runs compactions, one at a time. */
+/**
+ * Runs compactions. They are chosen and installed one at a time, under the level lock, and the merges of those that do not
+ * conflict run concurrently. The first merge never waits for memory, and a further one starts only if its memory is free.
+ */
 
 import { assert } from '@tessera/base';
-import { isNoSpace, Reservation } from '@tessera/env';
+import { HELPER_THREAD_BYTES, isNoSpace, Reservation } from '@tessera/env';
 import { CF_NAMES, type ColumnFamily } from '../../kv-engine.ts';
 import { syncDirectory } from '../common/files.ts';
 import type { Health } from '../common/health.ts';
@@ -15,17 +18,21 @@ import {
   type Compaction,
   compactionFrom,
   compactionOf,
+  isFree,
   levelBelow,
-  pickCompaction,
+  pickCompactions,
   pickIdleCompaction,
 } from './compaction-picker.ts';
 import { coveredTables, hasRangeDeletions } from './covered-ssts.ts';
 import { DeadEntries } from './dead-entries.ts';
 import { OutOfSpaceCompactions } from './disk-space.ts';
 import { GarbageReclaimer } from './garbage-reclaimer.ts';
-import { groupsWithin, runBytes } from './input-memory.ts';
+import { groupsWithin, inputBytes, runsOf } from './input-memory.ts';
 import type { LevelLock } from './level-lock.ts';
 import { compactionTask, type Merged, type MergeRunner } from './merge-runner.ts';
+
+/** A thread beyond the pool costs memory and a second of CPU time, so only a level with this score gets one. */
+const BACKLOG_SCORE = 2;
 
 export interface CompactorOwner {
   readonly context: { readonly options: ResolvedOptions; readonly health: Health };
@@ -50,7 +57,12 @@ export interface CompactorOwner {
 
 export class Compactor {
   readonly #owner: CompactorOwner;
-  #running = false;
+  /** Whether a call of `schedule` waits for the lock. */
+  #isQueued = false;
+  /** The number of merges that use a thread of the helper pool. */
+  #pooledMerges = 0;
+  /** Whether the last compaction has failed. The next flush retries it alone, so that two failing ones cannot restart each other. */
+  #hasFailed = false;
   /** The last version that was found to have no file covered by a range deletion. */
   #uncovered: Version | undefined;
   /** The flushed sequence number at the last garbage check. */
@@ -68,9 +80,16 @@ export class Compactor {
     this.reclaimer = new GarbageReclaimer({
       ...owner,
       removedEntries: () => statistics.entriesDropped + statistics.entriesFiltered,
-      catchUp: () => owner.lock.hold(async () => {}).then(owner.flushFiltered),
-      compact: (pick) =>
-        owner.lock.hold(() => this.#compactGarbage(pick(owner.current()))).finally(() => this.schedule()),
+      catchUp: () => owner.lock.passed().then(owner.flushFiltered),
+      compact: (pick) => {
+        const mayRunDuring = (merging: readonly Compaction[]): boolean => {
+          const compaction = pick(owner.current());
+          return compaction === undefined || (this.#hasSlot() && !this.#needsThread() && isFree(compaction, merging));
+        };
+        return owner.lock
+          .hold(() => this.#compactGarbage(pick(owner.current())), mayRunDuring)
+          .finally(() => this.schedule());
+      },
       replaceBlobFiles: (numbers) => this.replaceFiles(numbers, 'blobs'),
     });
   }
@@ -78,28 +97,51 @@ export class Compactor {
   /** Starts automatic compactions when one is due. */
   schedule(): void {
     const { options } = this.#owner.context;
-    if (this.#running || !options.automaticCompaction) return;
+    const { lock } = this.#owner;
+    if (this.#isQueued || !options.automaticCompaction || !this.#hasSlot()) return;
     if (!this.#mayHaveCovered() && this.#due().next().done) {
-      this.#owner.idle();
+      if (lock.merging.length === 0) this.#owner.idle();
       return;
     }
-    this.#running = true;
+    this.#isQueued = true;
     const work = async (): Promise<boolean> => {
+      this.#isQueued = false;
       if (this.#mayHaveCovered()) await this.#dropCovered();
       if (!this.#outOfSpace.isEmpty) this.#outOfSpace.measured(await this.#freeBytes());
       return await this.#compactOnce();
     };
-    this.#owner.lock.hold(work).then(
-      (shouldContinue) => {
-        this.#running = false;
-        if (shouldContinue) this.schedule();
-      },
-      (error) => {
-        // The next flush triggers a retry.
-        this.#running = false;
-        this.#owner.failed(error);
-      },
-    );
+    lock
+      .hold(work, () => true)
+      .then(
+        (shouldContinue) => {
+          if (shouldContinue) this.schedule();
+        },
+        (error) => this.#owner.failed(error),
+      );
+  }
+
+  /** Whether a further merge may start. On a nearly full disk, the outputs of two might not fit where one would. */
+  #hasSlot(): boolean {
+    const { compactionsMax, freeBytesMin } = this.#owner.context.options;
+    const isLimited = freeBytesMin > 0 || !this.#outOfSpace.isEmpty || this.#hasFailed;
+    return this.#owner.lock.merging.length < (isLimited ? 1 : compactionsMax);
+  }
+
+  /** Whether the next merge needs a thread beyond the pool, which keeps one of its threads for flushes. */
+  #needsThread(): boolean {
+    const { threads = Number.POSITIVE_INFINITY } = this.#owner.context.options.helpers;
+    return this.#owner.lock.merging.length > 0 && this.#pooledMerges >= Math.max(1, threads - 1);
+  }
+
+  /** Whether a compaction can run concurrently with the merges in progress. The caller must hold the lock. */
+  async #fits(compaction: Compaction): Promise<boolean> {
+    const { merging } = this.#owner.lock;
+    if (merging.length === 0) return true;
+    if (!this.#hasSlot() || !isFree(compaction, merging)) return false;
+    const share = this.#owner.context.options.shares?.compactions;
+    if (share === undefined) return true;
+    const bytes = (await inputBytes(compaction)) + (this.#needsThread() ? HELPER_THREAD_BYTES : 0);
+    return share.usedBytes + bytes <= share.capBytes && share.admits(bytes);
   }
 
   /** Checks the SST files for garbage, and starts the compactions that are worthwhile. */
@@ -116,6 +158,7 @@ export class Compactor {
 
   async #compactGarbage(compaction: Compaction | undefined): Promise<readonly TableFile[] | undefined> {
     if (compaction === undefined || this.#outOfSpace.rulesOut(compaction)) return undefined;
+    if (!(await this.#fits(compaction))) return undefined;
     return await this.#compactDue(compaction, 'garbage').catch((error) => {
       // Other compactions may still fit, and make space for this one.
       if (!isNoSpace(error)) throw error;
@@ -157,6 +200,7 @@ export class Compactor {
       return true;
     };
     while (await this.#owner.lock.hold(replaceOne));
+    this.schedule();
   }
 
   /**
@@ -177,9 +221,9 @@ export class Compactor {
       if (inputs.length === 0) continue;
       await this.#compact(compactionOf(version, cf, level, this.#below(version, cf, level), inputs), 'request');
     }
-    const version = this.#owner.current().retain();
-    const compaction = compactionOf(version, cf, 0, bottom, [file]);
-    const { files, blobs } = await this.#merge(compaction, version, 'request').finally(() => version.release());
+    const compaction = compactionOf(this.#owner.current(), cf, 0, bottom, [file]);
+    using _memory = await this.#reserve(compaction, false);
+    const { files, blobs } = await this.#merge(compaction, 'request', false);
     const atBottom = (one: TableFile): { level: number; file: TableFile } => ({ level: bottom, file: one });
     return { removed: compaction.overlapped.map(atBottom), added: files.map(atBottom), addedBlobs: blobs };
   }
@@ -195,7 +239,10 @@ export class Compactor {
 
   async #dropCovered(): Promise<void> {
     const version = this.#owner.current().retain();
-    const removed = await coveredTables(version).finally(() => version.release());
+    const covered = await coveredTables(version).finally(() => version.release());
+    const removed = covered.filter(({ file, level }) =>
+      isFree(compactionOf(version, file.cf, level, level, [file]), this.#owner.lock.merging),
+    );
     // Concurrent flushes only add files, so the files to remove are still present.
     if (removed.length > 0) await this.#owner.install(() => ({ added: [], removed }));
     else this.#uncovered = version;
@@ -206,12 +253,12 @@ export class Compactor {
     return (await disk.space(directory)).freeBytes;
   }
 
-  /** Returns false if compactions are due but none has enough disk space. The next flush checks again. */
+  /** Returns false if compactions are due but none has enough disk space or memory. The next flush or compaction checks again. */
   async #compactOnce(): Promise<boolean> {
     let isDue = false;
     for (const { compaction, reason } of this.#due()) {
       isDue = true;
-      if (this.#outOfSpace.rulesOut(compaction)) continue;
+      if (this.#outOfSpace.rulesOut(compaction) || !(await this.#fits(compaction))) continue;
       const outputs = await this.#compactDue(compaction, reason);
       if (reason === 'garbage') {
         this.#deadEntries.compacted(compaction, outputs);
@@ -227,7 +274,9 @@ export class Compactor {
     let outputs: readonly TableFile[];
     try {
       outputs = await this.#compact(compaction, reason);
+      this.#hasFailed = false;
     } catch (error) {
+      this.#hasFailed = true;
       if (reason === 'blobs') statistics.blobGcFailures++;
       if (isNoSpace(error)) this.#outOfSpace.failed(compaction, await this.#freeBytes());
       throw error;
@@ -243,17 +292,18 @@ export class Compactor {
   *#due(): Generator<{ readonly compaction: Compaction; readonly reason: CompactionReason }, void> {
     const version = this.#owner.current();
     const { options } = this.#owner.context;
-    const forSize = pickCompaction(version, options);
-    if (forSize !== undefined) yield { compaction: forSize, reason: 'size' };
+    const needsThread = this.#needsThread();
+    const bySize = pickCompactions(version, options, this.#owner.lock.merging, needsThread ? BACKLOG_SCORE : 1);
+    for (const compaction of bySize.free) yield { compaction, reason: 'size' };
+    if (needsThread) return;
+    const { taken } = bySize;
     const isIdle = this.#idleSequence === this.#owner.flushedSequence();
     const forGarbage = this.#deadEntries.pick(version, this.#owner.snapshots()[0], isIdle);
-    if (forGarbage !== undefined) yield { compaction: forGarbage, reason: 'garbage' };
+    if (forGarbage !== undefined && isFree(forGarbage, taken)) yield { compaction: forGarbage, reason: 'garbage' };
     const blobs = pickBlobGc(version, options);
-    if (blobs !== undefined) {
-      const { cf, level, inputs } = blobs;
-      yield { compaction: compactionOf(version, cf, level, level, inputs), reason: 'blobs' };
-    }
-    const whileIdle = isIdle && pickIdleCompaction(version, options);
+    const forBlobs = blobs && compactionOf(version, blobs.cf, blobs.level, blobs.level, blobs.inputs);
+    if (forBlobs !== undefined && isFree(forBlobs, taken)) yield { compaction: forBlobs, reason: 'blobs' };
+    const whileIdle = isIdle && taken.length === 0 && pickIdleCompaction(version, options);
     if (whileIdle) yield { compaction: whileIdle, reason: 'size' };
   }
 
@@ -269,24 +319,32 @@ export class Compactor {
     }
     const { options, health } = this.#owner.context;
     const share = options.shares?.compactions;
-    const groups = share === undefined || level > 0 ? [] : await groupsWithin(inputs, share.capBytes);
+    // A concurrent compaction has been found to fit as a whole.
+    const isWhole = share === undefined || level > 0 || this.#owner.lock.merging.length > 0;
+    const groups = isWhole ? [] : await groupsWithin(inputs, share.capBytes);
     if (groups.length < 2) return await this.#rewrite(compaction, reason);
     // Groups of one file would make no progress within level 0.
     if (outputLevel === 0) return await this.#compact(compactionFrom(this.#owner.current(), options, cf, 0), reason);
     let outputs: readonly TableFile[] = [];
     for (const group of groups) {
       health.check();
-      outputs = await this.#rewrite(compactionOf(this.#owner.current(), cf, 0, outputLevel, group), reason);
+      outputs = await this.#rewrite(compactionOf(this.#owner.current(), cf, 0, outputLevel, group), reason, compaction);
     }
     return outputs;
   }
 
-  async #rewrite(compaction: Compaction, reason: CompactionReason): Promise<readonly TableFile[]> {
+  /** `whole` is the compaction of which this one is a step. Concurrent changes stay clear of all of it. */
+  async #rewrite(compaction: Compaction, reason: CompactionReason, whole = compaction): Promise<readonly TableFile[]> {
     const { level, outputLevel, inputs, overlapped } = compaction;
-    const version = this.#owner.current().retain();
-    const merge = (): Promise<Merged> => this.#merge(compaction, version, reason).finally(() => version.release());
+    const { lock } = this.#owner;
+    assert(isFree(compaction, lock.merging), 'concurrent compactions do not conflict');
+    const hasOwnThread = this.#needsThread();
+    using _memory = await this.#reserve(compaction, hasOwnThread);
+    const merge = (): Promise<Merged> => this.#merge(compaction, reason, hasOwnThread);
     // A requested compaction is one of several steps that expect the levels to stay as they are.
-    const merged = await (reason === 'request' ? merge() : this.#owner.lock.share(compaction, merge));
+    const merging = reason === 'request' ? merge() : lock.share(whole, merge);
+    if (reason !== 'request') this.schedule();
+    const merged = await merging;
     const removed = [
       ...inputs.map((file) => ({ level, file })),
       ...overlapped.map((file) => ({ level: outputLevel, file })),
@@ -302,21 +360,24 @@ export class Compactor {
     this.#owner.runner.statistics.compacted(cf, reason, isSmall);
   }
 
-  async #merge(
-    { cf, level, outputLevel, inputs, overlapped, relocated }: Compaction,
-    version: Version,
-    reason: CompactionReason,
-  ): Promise<Merged> {
+  /** A compaction frees memory, so it does not wait for any. The caches and other work shrink for it. */
+  async #reserve(compaction: Compaction, hasOwnThread: boolean): Promise<Reservation | undefined> {
+    const share = this.#owner.context.options.shares?.compactions;
+    if (share === undefined) return undefined;
+    const memory = new Reservation(share);
+    memory.resize(Math.min(await inputBytes(compaction), share.capBytes) + (hasOwnThread ? HELPER_THREAD_BYTES : 0));
+    return memory;
+  }
+
+  /** The inputs need no reference, because no other change removes them from the current version. */
+  async #merge(compaction: Compaction, reason: CompactionReason, hasOwnThread: boolean): Promise<Merged> {
+    const { cf, level, outputLevel, inputs, overlapped, relocated } = compaction;
     const { options } = this.#owner.context;
-    const runs = level === 0 ? inputs.map((file) => [file]) : [inputs];
-    if (overlapped.length > 0) runs.push(overlapped);
-    // A compaction frees memory, so it does not wait for any. The caches and other work give way to it.
-    using memory = options.shares && new Reservation(options.shares.compactions);
-    if (memory !== undefined) {
-      for (const run of runs) memory.resize(Math.min(memory.bytes + (await runBytes(run)), memory.share.capBytes));
-    }
-    const task = compactionTask(version, cf, runs, outputLevel, options, relocated);
-    const [merged] = await this.#owner.runner.run([task], false);
+    const task = compactionTask(this.#owner.current(), cf, runsOf(compaction), outputLevel, options, relocated);
+    if (!hasOwnThread) this.#pooledMerges++;
+    const [merged] = await this.#owner.runner.run([task], false, hasOwnThread).finally(() => {
+      if (!hasOwnThread) this.#pooledMerges--;
+    });
     assert(merged !== undefined, 'one task has one outcome');
     try {
       await syncDirectory(options.disk, options.directory);

@@ -15,6 +15,9 @@ export function hasRangeDeletions(version: Version): boolean {
   return COLUMN_FAMILIES.some((cf) => version.filesWithTombstones(cf).length > 0);
 }
 
+/** For each level list without a covered file, the newest range deletion that it was compared with. */
+const checkedAt = new WeakMap<readonly TableFile[], number>();
+
 /** Loads the range deletions of files that have not been opened yet. The caller must retain `version`. */
 export async function coveredTables(version: Version): Promise<readonly Placed[]> {
   const covered: Placed[] = [];
@@ -24,7 +27,12 @@ export async function coveredTables(version: Version): Promise<readonly Placed[]
     for (const { table } of files) if (table.tombstones === undefined) await table.loadMeta();
     const tombstones = version.tombstones(cf) as RangeTombstones;
     (version.levels[cf] as readonly (readonly TableFile[])[]).forEach((ofLevel, level) => {
-      for (const file of ofLevel) if (tombstones.coversAll(file, file.largestSequence)) covered.push({ level, file });
+      if (checkedAt.get(ofLevel) === tombstones.newest) return;
+      const found = ofLevel.filter(
+        (file) => file.largestSequence < tombstones.newest && tombstones.coversAll(file, file.largestSequence),
+      );
+      if (found.length === 0) checkedAt.set(ofLevel, tombstones.newest);
+      for (const file of found) covered.push({ level, file });
     });
   }
   return covered;

@@ -3,10 +3,12 @@
  * TiKV's `region-compact-*` triggers. They count entries, whatever their size; disk space is the job of
  * `garbage-reclaimer.ts`.
  */
-import type { ColumnFamily } from '../../kv-engine.ts';
+import { pauseBetweenSteps } from '@tessera/env';
+import { COLUMN_FAMILIES, type ColumnFamily } from '../../kv-engine.ts';
 import { SEQUENCE_MAX } from '../common/coding.ts';
 import type { ResolvedOptions } from '../options.ts';
 import { deletedKeysIn } from '../read/estimates.ts';
+import { RangeTombstones } from '../table/range-tombstones.ts';
 import {
   fileAtOrAfter,
   filesOverlap,
@@ -21,12 +23,21 @@ import { bytesWithBlobs, type Compaction, compactionFrom, compactionOf, isWastef
  * If a rewrite drops less than this fraction, its outputs are not picked again until another compaction replaces them.
  */
 const FRUITFUL_SHARE = 0.1;
+/** The number of files that are examined without yielding. */
+const STEP_FILES = 512;
 
 export class DeadEntries {
   readonly #options: ResolvedOptions;
   /** The latest counts of obsolete versions. */
   readonly #redundant = new WeakMap<TableFile, number>();
   readonly #fruitless = new WeakSet<TableFile>();
+  /** The files that were above the thresholds when they were last examined. A pick ignores all other files. */
+  readonly #suspects = new Set<TableFile>();
+  /** The files and level lists that have been examined under `#thresholds`. */
+  #examined = new WeakSet<TableFile | readonly TableFile[]>();
+  #thresholds = '';
+  /** For each column family, the newest range deletion whose files have been examined. */
+  readonly #deletedAt: number[] = COLUMN_FAMILIES.map(() => 0);
 
   constructor(options: ResolvedOptions) {
     this.#options = options;
@@ -36,10 +47,57 @@ export class DeadEntries {
   async look(version: Version, only?: readonly TableFile[]): Promise<void> {
     const { policy: owner } = this.#options;
     const policy = owner?.module.create(owner.settings()) ?? {};
+    let files = 0;
     for (const file of only ?? version.files()) {
       if (policy.obsoleteVersions === undefined) return;
       this.#redundant.set(file, policy.obsoleteVersions(file.cf, await file.table.loadProperties()));
+      this.#examine(version, file);
+      if (++files % STEP_FILES === 0) await pauseBetweenSteps(this.#options.tasks);
     }
+  }
+
+  #examine(version: Version, file: TableFile): void {
+    this.#examined.add(file);
+    if (this.#shareOf(version, file, undefined) > 0) this.#suspects.add(file);
+  }
+
+  /** Examines the files that are new, and those under new range deletions. */
+  #examineChanges(version: Version): void {
+    const thresholds = JSON.stringify([this.#options.garbage, this.#options.freeBytesMin > 0]);
+    if (thresholds !== this.#thresholds) this.#examined = new WeakSet();
+    this.#thresholds = thresholds;
+    for (const files of version.levels.flat()) {
+      if (this.#examined.has(files)) continue;
+      this.#examined.add(files);
+      for (const file of files) if (!this.#examined.has(file)) this.#examine(version, file);
+    }
+    for (const cf of COLUMN_FAMILIES) {
+      const deletions = version.tombstones(cf);
+      const since = this.#deletedAt[cf] as number;
+      if (!(deletions instanceof RangeTombstones) || deletions.newest <= since) continue;
+      this.#deletedAt[cf] = deletions.newest;
+      const affected = new Set<TableFile>();
+      deletions.each('', undefined, (start, end, sequences) => {
+        if (sequences.every((sequence) => sequence <= since)) return;
+        for (let level = 0; level < LEVELS; level++) {
+          for (const file of version.overlapping(cf, level, start, end)) affected.add(file);
+        }
+      });
+      for (const file of affected) this.#examine(version, file);
+    }
+  }
+
+  /** Returns a limited number of suspects, and moves them to the end so that the next call continues with the rest. */
+  #nextSuspects(version: Version): PlacedFile[] {
+    const found: PlacedFile[] = [];
+    for (const file of this.#suspects) {
+      if (found.length === STEP_FILES) break;
+      this.#suspects.delete(file);
+      const level = version.levelOf(file);
+      if (level >= 0 && !this.#fruitless.has(file)) found.push({ file, level });
+    }
+    for (const { file } of found) this.#suspects.add(file);
+    return found;
   }
 
   /**
@@ -49,7 +107,8 @@ export class DeadEntries {
     const mayWait = !isIdle && this.#options.freeBytesMin === 0;
     let best = 0;
     let found: PlacedFile | undefined;
-    for (const placed of version.placedFiles()) {
+    this.#examineChanges(version);
+    for (const placed of this.#nextSuspects(version)) {
       if (oldestSnapshot !== undefined && oldestSnapshot < placed.file.largestSequence) continue;
       const byEntries = this.#shareOf(version, placed.file, oldestSnapshot);
       const waits = byEntries > 0 && mayWait && placed.level === 0 && this.#isTooEarly(version, placed.file.cf);

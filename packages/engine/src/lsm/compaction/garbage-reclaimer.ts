@@ -28,7 +28,7 @@ export interface ReclaimerOwner {
   writtenBytes(): number;
   /** Returns the total number of entries that compactions have removed. */
   removedEntries(): number;
-  /** Resolves when the running compaction has ended, and the deletions of compaction filters are in SST files. */
+  /** Resolves when the running compactions have ended, and the deletions of compaction filters are in SST files. */
   catchUp(): Promise<void>;
   /** Runs the compaction that `pick` returns under the level lock. Resolves with its outputs, if there was one. */
   compact(pick: (current: Version) => Compaction | undefined): Promise<readonly TableFile[] | undefined>;
@@ -221,7 +221,7 @@ function diskBytesOf(version: Version): number {
 }
 
 function isPresent(version: Version, { file, level }: PlacedFile): boolean {
-  return version.level(file.cf, level).includes(file);
+  return version.levelOf(file) === level;
 }
 
 /** Returns the next compaction from `level` for a target. A file that `isNew` has just been filtered. */

@@ -5,12 +5,13 @@
  */
 import { ignoreFault } from '@tessera/base';
 import type { TableFile } from '../version/version.ts';
+import type { Compaction } from './compaction-picker.ts';
 import { READ_CHUNK_BYTES } from './table-writer.ts';
 
 const CHUNKS_PER_RUN = 2;
 
 /** Returns the memory that a sorted run needs beyond its usual chunks. A merge reports the files that cannot be read. */
-export async function runBytes(run: readonly TableFile[]): Promise<number> {
+async function runBytes(run: readonly TableFile[]): Promise<number> {
   let largestBytes = 0;
   for (const { table, sizeBytes, entries } of run) {
     // Loading the index of every file would cost more than the estimate is worth.
@@ -20,6 +21,17 @@ export async function runBytes(run: readonly TableFile[]): Promise<number> {
     largestBytes = Math.max(largestBytes, table.largestBlockBytes());
   }
   return CHUNKS_PER_RUN * Math.max(0, largestBytes - READ_CHUNK_BYTES);
+}
+
+export function runsOf({ level, inputs, overlapped }: Compaction): (readonly TableFile[])[] {
+  const runs = level === 0 ? inputs.map((file) => [file]) : [inputs];
+  return overlapped.length > 0 ? [...runs, overlapped] : runs;
+}
+
+export async function inputBytes(compaction: Compaction): Promise<number> {
+  let bytes = 0;
+  for (const run of runsOf(compaction)) bytes += await runBytes(run);
+  return bytes;
 }
 
 /** Splits files of level 0 into groups that each need at most `bytesMax` or have one file. The oldest group is first. */

@@ -1,97 +1,110 @@
 /**
  * Lets changes to the levels run one at a time, in the order of their calls. The merge of a compaction can take
- * minutes, so the next change may run during it if it does not conflict with that compaction.
+ * minutes, so its holder lends the lock meanwhile, to the following changes that do not conflict with it:
+ *
+ *   compaction A   pick |--------- merge ---------| install
+ *   compaction B          pick |-- merge --| install
+ *   ingestion                    install
+ *   file deletion                          (waits for all merges)   install
  */
 import { assert } from '@tessera/base';
 import type { Health } from '../common/health.ts';
 import type { Compaction } from './compaction-picker.ts';
 
-/** `merging` is the compaction whose merge is running. Its edit is installed after this change has ended. */
-export type LevelChange<T> = (merging: Compaction | undefined) => Promise<T>;
+/** `merging` are the compactions whose merges are running. Their edits are not installed while the change has the lock. */
+export type LevelChange<T> = (merging: readonly Compaction[]) => Promise<T>;
 
-interface Waiter {
-  readonly mayRunDuring: ((merging: Compaction) => boolean) | undefined;
-  /** Never rejects. */
-  readonly run: LevelChange<void>;
-}
+type Condition = (merging: readonly Compaction[]) => boolean;
 
 export class LevelLock {
   readonly #health: Health;
-  readonly #waiters: Waiter[] = [];
-  /** Resolves when all changes that were queued so far have ended. */
-  #last: Promise<void> = Promise.resolve();
-  #holders = 0;
-  #merging: Compaction | undefined;
-  /** The change that is running during a merge. */
-  #concurrent: Promise<void> | undefined;
+  readonly #waiters: { readonly mayRunDuring: Condition | undefined; resolve(): void }[] = [];
+  /** The holders whose merges have ended. They precede all waiters. */
+  readonly #returning: (() => void)[] = [];
+  /** The changes that have not ended yet. */
+  readonly #pending = new Set<Promise<unknown>>();
+  #isHeld = false;
+  #merging: readonly Compaction[] = [];
 
   constructor(health: Health) {
     this.#health = health;
   }
 
   get isHeld(): boolean {
-    return this.#holders > 0;
+    return this.#isHeld;
   }
 
-  hold<T>(change: LevelChange<T>, mayRunDuring?: (merging: Compaction) => boolean): Promise<T> {
-    const { promise, resolve, reject } = Promise.withResolvers<T>();
-    const waiter: Waiter = { mayRunDuring, run: (merging) => this.#run(change, merging).then(resolve, reject) };
-    this.#waiters.push(waiter);
-    this.#last = this.#last.then(() =>
-      this.#waiters[0] === waiter ? this.#waiters.shift()?.run(undefined) : undefined,
-    );
-    this.#admit();
-    return promise;
+  get merging(): readonly Compaction[] {
+    return this.#merging;
   }
 
-  /** Runs the merge of the holder's compaction. Changes that do not conflict with it run concurrently. */
+  /** Without `mayRunDuring`, the change waits until no merge is running. */
+  hold<T>(change: LevelChange<T>, mayRunDuring?: Condition): Promise<T> {
+    const ended: Promise<T> = this.#run(change, mayRunDuring).finally(() => this.#pending.delete(ended));
+    this.#pending.add(ended);
+    return ended;
+  }
+
+  /** Runs the merge of the holder's compaction without the lock, and takes the lock again afterwards. */
   async share<T>(compaction: Compaction, merge: () => Promise<T>): Promise<T> {
-    assert(this.#holders === 1, 'the holder of the lock shares it');
-    this.#merging = compaction;
-    this.#admit();
+    assert(this.#isHeld, 'the holder of the lock shares it');
+    this.#merging = [...this.#merging, compaction];
+    this.#release();
     try {
       return await merge();
     } finally {
-      this.#merging = undefined;
-      await this.#concurrent;
+      await new Promise<void>((resolve) => {
+        this.#returning.push(resolve);
+        this.#admit();
+      });
+      this.#merging = this.#merging.filter((other) => other !== compaction);
     }
+  }
+
+  /** Resolves when the changes that were queued so far have ended. It delays no later change. */
+  async passed(): Promise<void> {
+    await Promise.allSettled(this.#pending);
   }
 
   /** Resolves when all queued changes, and those that they cause, have ended. */
   async idle(): Promise<void> {
-    let last: Promise<void>;
     do {
-      last = this.#last;
-      await last;
+      await this.passed();
       // Lets the caller of a change queue the next one.
       await Promise.resolve();
-      await Promise.resolve();
-    } while (last !== this.#last);
+    } while (this.#pending.size > 0);
+  }
+
+  #release(): void {
+    this.#isHeld = false;
+    this.#admit();
   }
 
   #admit(): void {
-    const merging = this.#merging;
-    if (merging === undefined || this.#concurrent !== undefined) return;
-    // Only the first waiter is considered. An ingestion that overtook a deletion of files would lose its own.
-    const [waiter] = this.#waiters;
-    if (waiter?.mayRunDuring?.(merging) !== true) return;
-    this.#waiters.shift();
-    this.#concurrent = waiter.run(merging).then(() => {
-      this.#concurrent = undefined;
-      this.#admit();
-    });
+    if (this.#isHeld) return;
+    const next = this.#returning.shift() ?? this.#nextWaiter();
+    this.#isHeld = next !== undefined;
+    next?.();
   }
 
-  async #run<T>(change: LevelChange<T>, merging: Compaction | undefined): Promise<T> {
-    this.#holders++;
+  /** Only the first waiter is considered. An ingestion that overtook a deletion of files would lose its own. */
+  #nextWaiter(): (() => void) | undefined {
+    const mayRun = this.#merging.length === 0 || this.#waiters[0]?.mayRunDuring?.(this.#merging) === true;
+    return mayRun ? this.#waiters.shift()?.resolve : undefined;
+  }
+
+  async #run<T>(change: LevelChange<T>, mayRunDuring: Condition | undefined): Promise<T> {
+    await new Promise<void>((resolve) => {
+      this.#waiters.push({ mayRunDuring, resolve });
+      this.#admit();
+    });
     try {
       this.#health.check();
-      assert(this.#holders === (merging === undefined ? 1 : 2), 'only one change to the levels runs at a time');
-      return await change(merging);
+      return await change(this.#merging);
     } catch (error) {
       return this.#health.rethrowFromChange(error);
     } finally {
-      this.#holders--;
+      this.#release();
     }
   }
 }

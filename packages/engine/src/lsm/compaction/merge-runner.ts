@@ -3,7 +3,7 @@
  * the helper's requests, and wraps the output files. Errors are rethrown as engine errors, whichever thread they come
  * from.
  */
-import { assert, TesseraError } from '@tessera/base';
+import { TesseraError } from '@tessera/base';
 import { Cancellation, DiskError } from '@tessera/env';
 import { EngineError } from '../../kv-engine.ts';
 import { WriteBatch } from '../../write-batch.ts';
@@ -15,8 +15,9 @@ import { Statistics } from '../statistics.ts';
 import type { KeyBounds } from '../table/key-bounds.ts';
 import { RangeTombstones, type Tombstone } from '../table/range-tombstones.ts';
 import { Table } from '../table/table.ts';
-import { LEVELS, overlaps, type TableFile, type Version } from '../version/version.ts';
+import { fileAtOrAfter, LEVELS, overlaps, type TableFile, type Version } from '../version/version.ts';
 import { blobRuleFor } from './blob-settings.ts';
+import { hullOf } from './compaction-picker.ts';
 import { job, type MergeOutcome, type MergeTask, type Question, type TableReference } from './merge-task.ts';
 import { removeOutputs } from './table-writer.ts';
 import { WriteRate } from './write-rate.ts';
@@ -48,14 +49,15 @@ export class MergeRunner {
   }
 
   /** Runs the tasks and syncs their outputs, but not the directory. After a failure, all outputs are removed. */
-  async run(tasks: readonly MergeTask[], urgent: boolean): Promise<Merged[]> {
+  async run(tasks: readonly MergeTask[], urgent: boolean, hasOwnThread = false): Promise<Merged[]> {
     const { options } = this.#owner;
     const { disk } = options;
     const startMs = options.clock?.monotonicMs() ?? 0;
     const running = urgent ? 'runningFlushes' : 'runningCompactions';
+    if (!urgent && this.statistics.runningCompactions > 0) this.statistics.concurrentCompactions++;
     this.statistics[running]++;
     try {
-      const outcomes = await this.#runJob(tasks, urgent);
+      const outcomes = await this.#runJob(tasks, urgent, hasOwnThread);
       this.#count(tasks, outcomes, urgent, (options.clock?.monotonicMs() ?? 0) - startMs);
       return outcomes.map((outcome, i) => ({
         ...outcome,
@@ -75,7 +77,7 @@ export class MergeRunner {
     }
   }
 
-  #runJob(tasks: readonly MergeTask[], urgent: boolean): Promise<readonly MergeOutcome[]> {
+  #runJob(tasks: readonly MergeTask[], urgent: boolean, hasOwnThread: boolean): Promise<readonly MergeOutcome[]> {
     const { disk, directory, policy } = this.#owner.options;
     const reference = policy && { module: policy.module.module, settings: policy.settings() };
     return runJob(
@@ -86,6 +88,7 @@ export class MergeRunner {
         disk,
         cancellation: this.#cancellation,
         urgent,
+        hasOwnThread,
         answer: (question) => this.#answer(question as Question, urgent),
       },
     );
@@ -287,22 +290,10 @@ function coveringOf(version: Version, cf: MergeTask['cf'], hull: KeyBounds): rea
 function neighbours(version: Version, cf: MergeTask['cf'], level: number, hull: KeyBounds): readonly TableFile[] {
   const files = version.level(cf, level);
   if (level === 0) return files;
-  const from = files.findIndex((file) => overlaps(file, hull.smallest, undefined));
-  if (from < 0) return [];
+  const from = fileAtOrAfter(files, hull.smallest);
   let to = from;
   while (to < files.length && (files[to] as TableFile).smallest <= hull.largest) to++;
   return files.slice(from, to + 1);
-}
-
-export function hullOf(files: readonly TableFile[]): KeyBounds {
-  const [first, ...rest] = files;
-  assert(first !== undefined, 'a compaction has inputs');
-  let { smallest, largest } = first;
-  for (const file of rest) {
-    if (file.smallest < smallest) smallest = file.smallest;
-    if (file.largest > largest) largest = file.largest;
-  }
-  return { smallest, largest, largestExclusive: false };
 }
 
 function boundsOf({ smallest, largest, largestExclusive }: TableFile): KeyBounds {

@@ -25,7 +25,7 @@ export interface TableFile extends SstSummary {
   /** If positive, the sequence number of all entries. It is set for ingested files. */
   readonly globalSequence: number;
   readonly table: Table;
-  /** The number of versions that contain the file. */
+  /** The number of referenced level lists that contain the file. */
   references: number;
 }
 
@@ -111,6 +111,26 @@ export interface BlobShare {
   readonly liveBytes: number;
 }
 
+/** What is known about the file list of one level. Versions share it, so an edit costs only the levels that it changes. */
+interface LevelSummary {
+  /** The number of versions that contain the list. */
+  references: number;
+  readonly sizeBytes: number;
+  readonly withTombstones: readonly TableFile[];
+}
+
+const summaries = new WeakMap<readonly TableFile[], LevelSummary>();
+
+function summaryOf(files: readonly TableFile[]): LevelSummary {
+  let summary = summaries.get(files);
+  if (summary === undefined) {
+    const sizeBytes = files.reduce((sum, file) => sum + file.sizeBytes, 0);
+    summary = { references: 0, sizeBytes, withTombstones: files.filter((file) => file.rangeDeletions > 0) };
+    summaries.set(files, summary);
+  }
+  return summary;
+}
+
 export class Version {
   /** All referenced blob files, by file number. */
   readonly blobs: ReadonlyMap<number, BlobShare>;
@@ -126,7 +146,6 @@ export class Version {
   /** The column family that `transientFilter` covers, or `NO_FAMILY` while there is no filter. */
   filteredFamily: number = NO_FAMILY;
   readonly #tombstones: (RangeTombstones | undefined)[] = [];
-  readonly #levelBytes: (number | undefined)[] = [];
   readonly #onObsolete: OnObsolete;
   #tablesByPath: Map<string, Table> | undefined;
 
@@ -140,7 +159,9 @@ export class Version {
     this.levels = levels;
     this.blobs = blobs;
     this.#onObsolete = onObsolete;
-    for (const file of this.files()) file.references++;
+    for (const files of levels.flat()) {
+      if (summaryOf(files).references++ === 0) for (const file of files) file.references++;
+    }
     for (const { file } of blobs.values()) file.references++;
   }
 
@@ -166,6 +187,13 @@ export class Version {
     }
   }
 
+  /** Returns the level of a file, or -1 if the version does not contain it. */
+  levelOf(file: TableFile): number {
+    return (this.levels[file.cf] ?? []).findIndex((files, level) =>
+      level === 0 ? files.includes(file) : files[fileAtOrAfter(files, file.smallest)] === file,
+    );
+  }
+
   tableAt(path: string): Table | undefined {
     this.#tablesByPath ??= new Map(Array.from(this.files(), ({ table }) => [table.path, table]));
     return this.#tablesByPath.get(path);
@@ -185,7 +213,10 @@ export class Version {
   release(): void {
     assert(this.references > 0, 'a version is released once');
     if (--this.references > 0) return;
-    for (const file of this.files()) if (--file.references === 0) this.#onObsolete(file);
+    for (const files of this.levels.flat()) {
+      if (--summaryOf(files).references > 0) continue;
+      for (const file of files) if (--file.references === 0) this.#onObsolete(file);
+    }
     for (const { file } of this.blobs.values()) if (--file.references === 0) this.#onObsolete(file);
   }
 
@@ -213,11 +244,16 @@ export class Version {
     for (const { level, file } of edit.added) filesOf(file.cf, level).push(file);
     for (const ofFamily of levels) {
       ofFamily.forEach((files, level) => {
-        if (touched.has(files as TableFile[])) (files as TableFile[]).sort(level === 0 ? newestFirst : byKey);
+        if (!touched.has(files as TableFile[])) return;
+        (files as TableFile[]).sort(level === 0 ? newestFirst : byKey);
+        checkLevel(files, level);
       });
     }
     const next = new Version(levels, this.#blobsAfter(edit), this.#onObsolete, edit.lost ?? this.lost);
-    next.check();
+    next.#tombstones.push(...this.#tombstones);
+    for (const { file } of [...edit.added, ...edit.removed]) {
+      if (file.rangeDeletions > 0) next.#tombstones[file.cf] = undefined;
+    }
     return next;
   }
 
@@ -248,19 +284,12 @@ export class Version {
   }
 
   bytesOf(cf: ColumnFamily, level: number): number {
-    return (this.#levelBytes[cf * LEVELS + level] ??= this.level(cf, level).reduce(
-      (sum, file) => sum + file.sizeBytes,
-      0,
-    ));
+    return summaryOf(this.level(cf, level)).sizeBytes;
   }
 
   /** Returns the files with range deletions. Every read needs their deletions to be loaded. */
   filesWithTombstones(cf: ColumnFamily): TableFile[] {
-    const found: TableFile[] = [];
-    for (const files of this.levels[cf] as readonly (readonly TableFile[])[]) {
-      for (const file of files) if (file.rangeDeletions > 0) found.push(file);
-    }
-    return found;
+    return (this.levels[cf] ?? []).flatMap((files) => summaryOf(files).withTombstones);
   }
 
   /** Returns the range deletions of all files in the column family, or else the files that must be opened first. */
@@ -275,27 +304,15 @@ export class Version {
     this.#tombstones[cf] = all;
     return all;
   }
+}
 
-  /**
-   * Asserts that level 0 is disjoint by sequence number and deeper levels by key. An edit that violates this must not
-   * be written.
-   */
-  check(): void {
-    for (const ofFamily of this.levels) {
-      const newest = ofFamily[0] ?? [];
-      for (let i = 1; i < newest.length; i++) {
-        const older = (newest[i] as TableFile).largestSequence;
-        assert((newest[i - 1] as TableFile).smallestSequence > older, 'level 0 files have disjoint sequence ranges');
-      }
-      for (const files of ofFamily.slice(1)) {
-        for (let i = 1; i < files.length; i++) {
-          assert(
-            endsBefore(files[i - 1] as TableFile, (files[i] as TableFile).smallest),
-            'the files of a level are disjoint',
-          );
-        }
-      }
-    }
+/** Asserts that level 0 is disjoint by sequence number, and a deeper level by key. It runs before an edit is written. */
+function checkLevel(files: readonly TableFile[], level: number): void {
+  for (let i = 1; i < files.length; i++) {
+    const before = files[i - 1] as TableFile;
+    const file = files[i] as TableFile;
+    if (level > 0) assert(endsBefore(before, file.smallest), 'the files of a level are disjoint');
+    else assert(before.smallestSequence > file.largestSequence, 'level 0 files have disjoint sequence ranges');
   }
 }
 

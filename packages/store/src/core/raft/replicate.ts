@@ -63,7 +63,10 @@ export async function replicate(
   const parted = { ...storeContext, env: { ...env, disk: encryption.disk }, transport, engine: options.engine };
   const others = stores.filter(({ id }) => id !== storeContext.ident.storeId);
   const otherStores = new Map(others.map((store) => [store.id, store.kind]));
-  const opened = await openReplication({ ...parted, imports, otherStores }, parts);
+  const opened = await openReplication(
+    { ...parted, imports, otherStores, isEmbedded: options.embedded !== undefined },
+    parts,
+  );
   raftstore = opened.store;
   return { ...opened, sent: transport.stats, clientOf: (storeId) => transport.clientOf(storeId) };
 }

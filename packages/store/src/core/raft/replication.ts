@@ -19,7 +19,13 @@ import {
   type Transport,
 } from '@tessera/raftstore';
 import { leaderLeaseMs, raftEngineDirectory } from '../../config/effective-config.ts';
-import { backgroundWriteRate, blobSettings, levelOptions, openFilesMax } from '../../config/engine-options.ts';
+import {
+  backgroundWriteRate,
+  blobSettings,
+  compactionsMax,
+  levelOptions,
+  openFilesMax,
+} from '../../config/engine-options.ts';
 import type { StoreConfig } from '../../config/items.ts';
 import type { OnlineConfig } from '../../config/online-config.ts';
 import type { Observers } from '../common/observers.ts';
@@ -51,6 +57,7 @@ export interface ReplicationOptions {
   readonly otherStores: ReadonlyMap<number, StoreKind>;
   /** Defaults to the LSM engine in `db`. The caller must close an engine that it supplies. */
   readonly engine: KvEngine | undefined;
+  readonly isEmbedded: boolean;
   readonly stopTime: StopTime;
   readonly memory: StoreMemory;
 }
@@ -150,7 +157,7 @@ async function decompressLog(raftLog: RaftLog, log: Logger): Promise<void> {
 }
 
 async function openEngine(
-  { env, config, online, log, memory }: ReplicationOptions,
+  { env, config, online, log, memory, isEmbedded }: ReplicationOptions,
   gc: EngineGc,
   stopped: (error: EngineError) => void,
 ): Promise<KvEngine> {
@@ -184,7 +191,12 @@ async function openEngine(
   env.descriptorCaches?.add(engine.options.disk);
   online.subscribe((changed) => {
     const { levelBaseBytes, tableBytes } = levelOptions(changed);
-    engine.setCompaction({ levelBaseBytes, tableBytes, garbage: garbageOptions(changed) });
+    engine.setCompaction({
+      levelBaseBytes,
+      tableBytes,
+      garbage: garbageOptions(changed),
+      compactionsMax: compactionsMax(changed, env.helpers.cores ?? 1, isEmbedded),
+    });
     engine.setBlobs(blobSettings(changed));
   });
   return engine;

@@ -7,6 +7,7 @@
  * then a guest: the limit sizes its own budget, and the application may use the rest of the machine.
  */
 import { formatSize } from '@tessera/base';
+import { HELPER_THREAD_BYTES } from '@tessera/env';
 import { ConfigError } from '../../config/config.ts';
 import type { ConfigKey, StoreConfig } from '../../config/items.ts';
 
@@ -21,8 +22,6 @@ const RUNTIME_BYTES = 88 * MIB;
  * database leaves this much more to them, but at most two thirds of what it can spare.
  */
 const UNTUNED_BYTES_MAX = 256 * MIB;
-/** An idle thread uses 18 MiB. A compaction adds heap, two 0.5 MB buffers per input, and the index of an SST file. */
-const HELPER_BYTES = 36 * MIB;
 /** A memtable's arena also holds the index of its keys. */
 const ARENA_SHARE = 9 / 8;
 /**
@@ -113,7 +112,7 @@ export function engineMemory(of: {
   readonly blockCacheBytes: number;
 }): Pick<MemoryParts, 'helpers' | 'memtables' | 'blockCache'> {
   return {
-    helpers: of.helperThreads * HELPER_BYTES,
+    helpers: of.helperThreads * HELPER_THREAD_BYTES,
     memtables: Math.ceil((of.memtablesWaiting + 1) * of.memtableBytes * ARENA_SHARE),
     blockCache: of.blockCacheBytes,
   };
@@ -143,7 +142,7 @@ export function divideMemory(config: StoreConfig, machine: MemoryMachine): Divid
     (isSet(MEMTABLE) ? memtablesOf(config[MEMTABLE]) : 0) +
     (isSet(RAFT_CACHE) ? config[RAFT_CACHE] : 0) +
     (isSet(CACHE) ? config[CACHE] : 0);
-  const serverBytes = PROGRAM_BYTES + RUNTIME_BYTES + helperThreads * HELPER_BYTES;
+  const serverBytes = PROGRAM_BYTES + RUNTIME_BYTES + helperThreads * HELPER_THREAD_BYTES;
   const spareBytes = machine.isEmbedded === true ? limitBytes - serverBytes - taken - 2 * BUDGET_BYTES_MIN : 0;
   const untunedBytes = whole(spareBytes * (2 / 3), 0, UNTUNED_BYTES_MAX);
   const fixed = serverBytes + untunedBytes;

@@ -189,9 +189,9 @@ test('config change: an invalid change is rejected as a whole, and the error nam
 });
 
 test('config change: a tuning key without effect is skipped with a warning, and an unkept promise is rejected', async () => {
-  assert.deepEqual(await ask('/config', 'POST', { 'rocksdb.max-background-jobs': 1, 'log.level': 'warn' }), [
+  assert.deepEqual(await ask('/config', 'POST', { 'rocksdb.max-sub-compactions': 1, 'log.level': 'warn' }), [
     200,
-    '{"warnings":["rocksdb.max-background-jobs has no effect in Tessera"]}',
+    '{"warnings":["rocksdb.max-sub-compactions has no effect in Tessera"]}',
   ]);
   assert.equal(levels.at(-1), 'warn');
   const [status, text] = await ask('/config', 'POST', { 'quota.foreground-cpu-time': 1000, 'log.level': 'info' });
