@@ -1,6 +1,6 @@
 /**
  * Simulates minutes of flow control on a disk that is too slow. In the model, flushes and compactions share the disk's
- * write bandwidth, and writers always demand more. Writes must progress every second, and the backlog must stay
+ * write bandwidth, and writers always demand more. Writes must progress at a steady rate, and the backlog must stay
  * bounded.
  */
 import assert from 'node:assert/strict';
@@ -127,9 +127,17 @@ for (const [diskMib, wantedMib, valueBytes, memtableMib = 64] of [
     }
     const silent = puts.filter((count) => count === 0).length;
     assert.equal(silent, 0, `${silent} seconds without a write`);
+    // The slowest disk needs eight minutes for the memtables of the first burst.
+    for (let second = 480; second < puts.length; second += 60) {
+      const minute = puts.slice(second, second + 60);
+      const swing = Math.max(...minute) / Math.min(...minute);
+      assert.ok(swing <= (memtableMib === 64 ? 2 : 4), `the rate varies by a factor of ${swing} after ${second} s`);
+    }
     // Small memtables produce more files during one compaction.
     const isBounded = memtableMib === 64 ? memtables < 10 && files < 40 : memtables <= 10 && files < 80;
     assert.ok(isBounded, `${memtables} memtables and ${files} L0 files waited`);
     assert.ok(controller.delayed > 0);
+    controller.observe(new SlowEngine(MIB).signals(), 920_000);
+    assert.ok(controller.idle, 'the limit ends with the overload');
   });
 }

@@ -6,6 +6,7 @@
  *   recent write throughput, or at the flush throughput if that is lower, and falls smoothly to a tenth of it at twice
  *   the threshold. At twice the memtable threshold, writes stop to bound memory use. A flush frees all of its
  *   memtables at once, so the limit also spreads the remaining memtables over the time that the flush may still take.
+ * - When the backlog has gone, a steady limit remains for as long as writers reach it (`steady-rate.ts`).
  * - Between the soft and hard limits for pending compaction bytes, a growing fraction of writes is rejected. At the
  *   hard limit, all are.
  *
@@ -13,6 +14,7 @@
  */
 import type { EngineSignals } from '@tessera/engine';
 import { FlushSpeed } from './flush-speed.ts';
+import { SteadyRate } from './steady-rate.ts';
 
 export interface FlowControlConfig {
   readonly enable: boolean;
@@ -39,6 +41,8 @@ const BASE_RATE_MIN = 1024 * 1024;
 const FLUSH_MS_MIN = 2000;
 /** The part of the last memtable that is spread over the remaining time, so that it outlasts a very long flush. */
 const LAST_MEMTABLE_SHARE = 1 / 8;
+/** Below the thresholds, writers may use the quota that they have left unused during this time. */
+const BURST_MS = 100;
 /** Throughput is sampled in intervals of this length. The estimate is the 90th percentile of the last 5 s. */
 const SAMPLE_MS = 100;
 const SAMPLES = 50;
@@ -54,10 +58,11 @@ export class FlowController {
   /** There is no memory for more memtables. */
   #isFull = false;
   readonly #speed = new FlushSpeed();
+  readonly #steady = new SteadyRate();
   /** Set in import mode, where writes are throttled only by memtables and not by compaction. */
   #ignoresCompactions = false;
   #reason = '';
-  /** The rate limit in bytes per second while `#severity` is above 0. */
+  /** The rate limit in bytes per second, or Infinity. */
   #rate = Number.POSITIVE_INFINITY;
   /** The write throughput when throttling began. */
   #baseRate = 0;
@@ -85,7 +90,7 @@ export class FlowController {
 
   /** True if writes are neither delayed nor rejected. */
   get idle(): boolean {
-    return this.#severity === 0 && this.#discardRatio === 0;
+    return this.#rate === Number.POSITIVE_INFINITY && this.#discardRatio === 0;
   }
 
   /** The rate limit in bytes per second, or Infinity. */
@@ -136,23 +141,33 @@ export class FlowController {
     const byFiles = excess(files, l0FilesThreshold);
     this.#observePending(this.#ignoresCompactions ? [0] : signals.pendingCompactionBytes);
     const severity = Math.max(byMemtables, byFiles);
+    const { bytesPerSec: flushRate, isMeasured } = this.#speed;
+    if (severity > 0) this.#steady.extend(nowMs);
+    const steadyRate = isMeasured
+      ? this.#steady.update(signals.immutableMemtables / memtablesThreshold, files / l0FilesThreshold, flushRate, nowMs)
+      : Number.POSITIVE_INFINITY;
     if (severity === 0) {
       this.#lift();
+      this.#rate = Math.max(RATE_MIN, steadyRate);
+      if (Number.isFinite(steadyRate)) this.#reason = 'writes arrive faster than flushes and compactions proceed';
       return;
     }
     this.#reason =
       byMemtables >= byFiles
         ? `${signals.immutableMemtables} memtables are waiting to be flushed`
         : `${files} L0 files are waiting for compaction`;
-    if (this.#severity === 0) {
+    if (this.#rate === Number.POSITIVE_INFINITY) {
       this.#baseRate = Math.max(this.flow, BASE_RATE_MIN);
       this.#paidUntilMs = nowMs;
     }
     this.#severity = severity;
     this.#isFull = byMemtables >= 1;
-    const share = RATE_SHARE_MIN + (1 - RATE_SHARE_MIN) * (1 - severity) ** 2;
-    const limit = share * Math.min(this.#baseRate, this.#speed.bytesPerSec);
-    this.#rate = Math.max(RATE_MIN, Math.min(limit, this.#rateWithinMemory(signals)));
+    const baseRate = Math.min(this.#baseRate, flushRate);
+    if (byFiles > 0 && isMeasured) this.#steady.lowerTo(shareAt(byFiles) * baseRate);
+    this.#rate = Math.max(
+      RATE_MIN,
+      Math.min(shareAt(severity) * baseRate, steadyRate, this.#rateWithinMemory(signals)),
+    );
   }
 
   /** Assumes that the flush in progress takes as long again as it has taken so far, so it needs no measured speed. */
@@ -172,21 +187,24 @@ export class FlowController {
 
   /** Whether {@link admit} would reject a write now, for a reason that the next flush or compaction may remove. */
   isBlocked(nowMs: number): boolean {
-    return this.#severity > 0 && (this.#isFull || this.#paidUntilMs - nowMs > WAIT_MS_MAX);
+    return this.#rate !== Number.POSITIVE_INFINITY && (this.#isFull || this.#paidUntilMs - nowMs > WAIT_MS_MAX);
   }
 
   /** Returns the delay in milliseconds for a write of `bytes`, or {@link REFUSED}. */
   admit(bytes: number, nowMs: number): number {
     if (this.#discards()) return this.#refuse(`${this.#pendingBytes} bytes are pending compaction`);
-    if (this.#severity === 0) {
+    if (this.#rate === Number.POSITIVE_INFINITY) {
       this.#count(bytes, nowMs);
       return 0;
     }
     const waitMs = Math.max(0, this.#paidUntilMs - nowMs);
     if (this.isBlocked(nowMs)) return this.#refuse(this.#reason);
-    this.#paidUntilMs = nowMs + waitMs + (bytes * 1000) / this.#rate;
+    this.#paidUntilMs =
+      Math.max(this.#paidUntilMs, this.#severity > 0 ? nowMs : nowMs - BURST_MS) + (bytes * 1000) / this.#rate;
     this.#count(bytes, nowMs);
-    if (waitMs > 0) this.delayed++;
+    if (waitMs === 0) return 0;
+    this.delayed++;
+    this.#steady.extend(nowMs + waitMs);
     return waitMs;
   }
 
@@ -253,6 +271,10 @@ export class FlowController {
 /** Returns the end of a wait whose remaining time is scaled by `left`. */
 export function shortened(untilMs: number, nowMs: number, left: number): number {
   return Math.min(untilMs, nowMs + (untilMs - nowMs) * left);
+}
+
+function shareAt(severity: number): number {
+  return RATE_SHARE_MIN + (1 - RATE_SHARE_MIN) * (1 - severity) ** 2;
 }
 
 /** Returns 0 up to the threshold, rising to 1 at twice the threshold. */

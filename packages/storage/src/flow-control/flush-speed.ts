@@ -14,7 +14,11 @@ const SILENCE_MS_MAX = 1000;
 
 export class FlushSpeed {
   #bytesPerSec = Number.POSITIVE_INFINITY;
+  /** Whether a flush has been timed. Until then, `bytesPerSec` is only an upper bound. */
+  isMeasured = false;
   #waiting = 0;
+  /** The number of memtables in the flush in progress. */
+  #flushing = 0;
   #memtableBytes = 0;
   /** The observed start time of the flush in progress. */
   #startMs = 0;
@@ -41,8 +45,10 @@ export class FlushSpeed {
     } else {
       // A flush that is still running already gives an upper bound on the speed.
       const meanBytes = memtableBytes / (immutableMemtables + 1);
-      if (meanBytes >= TELLING_BYTES_MIN) this.#bytesPerSec = Math.min(this.#bytesPerSec, meanBytes / seconds);
+      if (meanBytes >= TELLING_BYTES_MIN)
+        this.#bytesPerSec = Math.min(this.#bytesPerSec, (this.#flushing * meanBytes) / seconds);
     }
+    if (this.#startMs === nowMs) this.#flushing = immutableMemtables;
     this.#observedMs = nowMs;
     this.#waiting = immutableMemtables;
     this.#memtableBytes = memtableBytes;
@@ -50,6 +56,7 @@ export class FlushSpeed {
 
   #learn(bytesPerSec: number): void {
     const last = this.#bytesPerSec;
-    this.#bytesPerSec = last === Number.POSITIVE_INFINITY ? bytesPerSec : last + (bytesPerSec - last) * NEWEST_WEIGHT;
+    this.#bytesPerSec = this.isMeasured ? last + (bytesPerSec - last) * NEWEST_WEIGHT : bytesPerSec;
+    this.isMeasured = true;
   }
 }

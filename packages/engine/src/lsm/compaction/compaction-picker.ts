@@ -110,7 +110,8 @@ function level0Compactions(
   const busy = inputs.findIndex((file) => running.some((one) => one.inputs.includes(file)));
   const newest = newestTier(busy < 0 ? inputs : inputs.slice(0, busy));
   // Large files stay as they are, so that flow control sees a backlog of bytes.
-  const pays = newest.length >= Math.max(2, options.level0CompactionTrigger) && sizeOf(newest) <= options.memtableBytes;
+  const pays =
+    newest.length >= Math.max(2, options.level0CompactionTrigger) && sizeOf(newest) <= options.levelBaseBytes / 4;
   return pays ? [regular, compactionOf(version, cf, 0, 0, newest)] : [regular];
 }
 
