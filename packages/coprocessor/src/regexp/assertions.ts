@@ -18,19 +18,25 @@ const EDGES: Readonly<Record<WordEdge, (isAfterWord: boolean, isBeforeWord: bool
   'end-half': (_, isBeforeWord) => !isBeforeWord,
 };
 
+const ASCII_END = 0x80;
+
 /** Tests the character that contains the byte at an offset. */
 function isWordAt({ bytes, start, end }: Span, at: number, isUnicode: boolean): boolean {
-  if (at < start || at >= end || (!isUnicode && (bytes[at] as number) >= 0x80)) return false;
+  if (at < start || at >= end || (!isUnicode && (bytes[at] as number) >= ASCII_END)) return false;
   return WORD_CHARACTERS.has(characterAt(bytes, characterStart(bytes, at), end));
 }
 
-export const NEIGHBOR_KINDS = 6;
+const Neighbor = { none: 0, lineFeed: 1, carriageReturn: 2, nonWord: 3, asciiWord: 4, unicodeWord: 5 } as const;
+export const NEIGHBOR_KINDS: number = Object.keys(Neighbor).length;
 
 /** Returns a number below {@link NEIGHBOR_KINDS} for everything that an assertion can see before an offset. */
 export function neighborBefore(text: Span, at: number): number {
-  if (at === text.start) return 0;
+  if (at === text.start) return Neighbor.none;
   const byte = text.bytes[at - 1] as number;
-  return byte === LF ? 1 : byte === CR ? 2 : !isWordAt(text, at - 1, true) ? 3 : byte < 0x80 ? 4 : 5;
+  if (byte === LF) return Neighbor.lineFeed;
+  if (byte === CR) return Neighbor.carriageReturn;
+  if (!isWordAt(text, at - 1, true)) return Neighbor.nonWord;
+  return byte < ASCII_END ? Neighbor.asciiWord : Neighbor.unicodeWord;
 }
 
 export function holdsAt(assertion: Assertion, text: Span, at: number): boolean {
