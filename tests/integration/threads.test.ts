@@ -1,15 +1,16 @@
 /** `tessera store --threads N`: several stores in one process. */
 import assert from 'node:assert/strict';
-import { mkdtemp, readdir, readFile, rm, writeFile } from 'node:fs/promises';
+import { cp, mkdtemp, readdir, readFile, rename, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, test } from 'node:test';
 import { connect } from '@tessera/client';
+import { ControlPlane, eventually, KUBERNETES_TOOLS } from './kubernetes.ts';
 import { killAll, Program } from './program.ts';
 
 after(killAll);
 
-test('store --threads: two stores in one process serve, stop together, and restart with their data', async () => {
+test('store --threads: two stores in one process serve, stop together, restart with their data, and shrink to one', async () => {
   const directory = await mkdtemp(join(tmpdir(), 'tessera-test-'));
   const pd = new Program(['pd', '--client-urls', 'http://127.0.0.1:0', '--data-dir', join(directory, 'pd')]);
   const [, address = ''] = await pd.waitFor(/^ready: pd http:\/\/(\S+), /m);
@@ -38,8 +39,31 @@ test('store --threads: two stores in one process serve, stop together, and resta
   const again = await start();
   assert.deepEqual(again.ids, first.ids);
   assert.equal(Buffer.from((await client.raw.get('k')) ?? []).toString(), 'v');
-  await client.close();
   assert.equal((await again.store.stop('SIGTERM')).code, 0);
+
+  // The store that will be removed gets the only replica.
+  const directoryOf = (n: number): string => join(directory, 'stores', `store-${n}`);
+  const [{ region } = assert.fail()] = await client.pd.scanRegions(new Uint8Array(), new Uint8Array(), 1);
+  if (region.peers[0]?.storeId === [...again.ids][0]) {
+    for (const [from, to] of [
+      [1, 3],
+      [2, 1],
+      [3, 2],
+    ] as const)
+      await rename(directoryOf(from), directoryOf(to));
+  }
+  const copy = join(directory, 'copy');
+  await cp(directoryOf(2), copy, { recursive: true, filter: (path) => !path.includes('placeholder') });
+  for (const isResumed of [false, true]) {
+    // A crash can leave the directory of a tombstone.
+    if (isResumed) await rename(copy, directoryOf(2));
+    const shrinking = new Program([...args, '--data-dir', join(directory, 'stores'), '--threads', '1', '--shrink']);
+    await shrinking.waitFor(/^ready: store/m);
+    await eventually(async () => assert.doesNotMatch(String(await readdir(join(directory, 'stores'))), /store-2/));
+    assert.equal(Buffer.from((await client.raw.get('k')) ?? []).toString(), 'v');
+    assert.equal((await shrinking.stop('SIGTERM')).code, 0);
+  }
+  await client.close();
   assert.equal((await pd.stop('SIGTERM')).code, 0);
   await rm(directory, { recursive: true });
 });

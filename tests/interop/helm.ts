@@ -92,6 +92,9 @@ async function plain({ plane, pods, apply, exec }: Release): Promise<void> {
     plane.run('helm', 'template', CHART, ...values.map((value) => `--set=${value}`));
   assert.match(await render('pd.config=gc.enable = false'), /enable = false/);
   assert.match(await render('serviceAccount.name=existing'), /serviceAccountName: "existing"/);
+  assert.match(await render('store.threads=4'), /- --threads=4\n +- --shrink\n/);
+  assert.doesNotMatch(await render('store.threads=auto'), /--shrink/);
+  await assert.rejects(render('store.threads=21'), /threads/);
   await assert.rejects(render('pd.config=not toml'), /pd\.config is not valid TOML/);
   await assert.rejects(render('serviceAccount.annotations.a=b'), /needs serviceAccount\.create/);
 

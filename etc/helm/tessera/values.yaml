@@ -50,6 +50,9 @@ pd:
 
 store:
   replicas: 3
+  # The number of stores in each pod, from 1 to 20, or "auto". Allow two cores and 3Gi of memory for each. If you lower
+  # the number, each pod moves the data of its extra stores away and deletes them. Empty keeps the stores of the volume.
+  threads: ""
   config: ""
   storage: { size: 100Gi, className: "" }
   # A store limits its memory use to 75% of the container's limit.

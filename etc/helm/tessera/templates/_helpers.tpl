@@ -143,6 +143,12 @@ args:
   - --pd={{ include "tessera.pdEndpoints" . }}
   # PD spreads the replicas of a region over hosts. They share a host only if there are too few nodes.
   - --labels=host=$(NODE)
+  {{- with .Values.store.threads }}
+  - --threads={{ . }}
+  {{- if ne (toString .) "auto" }}
+  - --shrink
+  {{- end }}
+  {{- end }}
 ports:
   - { name: grpc, containerPort: 20160 }
   - { name: status, containerPort: 20180 }

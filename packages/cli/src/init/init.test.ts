@@ -93,6 +93,9 @@ test('init: bundles lose the files that the inventory no longer describes, and f
   );
   assert.deepEqual(threads, ['1', 'auto', '4']);
   assert.equal(parsePdConfig(read('hosts/a/pd.toml'), {})['replication.isolation-level'], 'host');
+  assert.doesNotMatch(read('hosts/c/tessera-store.service'), /--shrink/);
+  await init('update c --threads 2');
+  assert.match(read('hosts/c/tessera-store.service'), /--shrink --threads 2/);
   await init('renew');
   assert.match(read('hosts/a/tessera-pd.service'), /^ReadWritePaths=-\/mnt\/a -\/srv\/b$/m);
 });

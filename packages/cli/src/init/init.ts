@@ -309,12 +309,18 @@ async function update(names: readonly string[], _: unknown, command: Command): P
     throw new UsageError('hosts can be named only together with --threads');
   const chosen = names.length === 0 ? inventory.hosts : names.map((name) => findHost(inventory, name));
   const hosts = inventory.hosts.map((host) =>
-    threads !== undefined && chosen.includes(host) ? { ...host, threads } : host,
+    threads !== undefined && chosen.includes(host) ? withThreads(host, threads) : host,
   );
   const { publish } = await import('./setup.ts');
   publish(directory, { ...inventory, hosts, ...(backupDir && { backupDirs: backupDir }) });
   printInstallation(directory, inventory.hosts, inventory.tidbHosts);
   print('Then restart each server whose unit or configuration has changed, and run "tessera ctl wait" after each.');
+}
+
+function withThreads({ shrinks, ...host }: Host, threads: number | 'auto'): Host {
+  const mayHaveMore =
+    threads !== 'auto' && (shrinks === true || typeof host.threads !== 'number' || host.threads > threads);
+  return { ...host, threads, ...(mayHaveMore && { shrinks: true }) };
 }
 
 async function rotateSecret(secret: Rotated, step: RotationStep, command: Command): Promise<void> {

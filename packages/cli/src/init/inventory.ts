@@ -11,6 +11,8 @@ export interface Host {
   readonly pd?: 'founder' | 'joiner';
   /** The number of stores on the host. A host without it runs as many as its data directory has, or one. */
   readonly threads?: number | 'auto';
+  /** Set if `threads` was lowered, so that the host removes its extra stores. */
+  readonly shrinks?: boolean;
 }
 
 export interface Client {

@@ -248,7 +248,7 @@ export function publish(directory: ClusterDirectory, inventory: Inventory): void
       'ca.pem': ca,
       'install.sh': INSTALL_SCRIPT,
       'store.toml': storeConfig(inventory, host),
-      'tessera-store.service': storeUnit(inventory, host.threads),
+      'tessera-store.service': storeUnit(inventory, host.threads, host.shrinks),
       'pd.toml': host.pd && pdConfig(inventory, host),
       'tessera-pd.service': host.pd && pdUnit(inventory),
     });

@@ -44,7 +44,7 @@ LimitNOFILE=65536
 ${hardening(settings)}`;
 }
 
-export function storeUnit(settings: UnitSettings, threads?: Host['threads']): string {
+export function storeUnit(settings: UnitSettings, threads?: Host['threads'], shrinks = false): string {
   return `# Runs a store. Configuration: /etc/tessera/store.toml (\`tessera store --print-sample-config\`).
 [Unit]
 Description=Tessera store
@@ -55,7 +55,7 @@ Wants=network-online.target
 [Service]
 Type=exec
 User=tessera
-ExecStart=tessera store --config /etc/tessera/store.toml --data-dir /var/lib/tessera/store${threads === undefined ? '' : ` --threads ${threads}`}
+ExecStart=tessera store --config /etc/tessera/store.toml --data-dir /var/lib/tessera/store${shrinks ? ' --shrink' : ''}${threads === undefined ? '' : ` --threads ${threads}`}
 StateDirectory=tessera/store
 StateDirectoryMode=0700
 LogsDirectory=tessera

@@ -18,6 +18,7 @@ import { UsageError } from '../common/failure.ts';
 import { labelOf } from '../common/options.ts';
 import { SEMI_SPACE_MIB } from './memory-launch.ts';
 import type { ServerLog } from './server-log.ts';
+import type { ExtraStore } from './shrink.ts';
 
 const LOOPBACK = /^(127\.[\d.]+|::1|localhost)$/;
 
@@ -28,7 +29,7 @@ export type FromStoreThread =
   | { readonly kind: 'log'; readonly path: string; readonly line: string }
   | { readonly kind: 'save'; readonly values: ConfigValues }
   | { readonly kind: 'stopped' }
-  | { readonly kind: 'failed'; readonly text: string };
+  | { readonly kind: 'failed'; readonly text: string; readonly isTombstone?: boolean };
 
 /** Each `save` gets one `saved`, in the same order. */
 export type ToStoreThread = { readonly kind: 'stop' } | { readonly kind: 'saved'; readonly failure?: string };
@@ -78,6 +79,8 @@ export interface Machine {
 
 export interface StoreLayout {
   readonly count: number;
+  /** With `--shrink`, the stores beyond this number run only until they are removed. */
+  readonly keptCount?: number;
   /** Whether the first store is in the data directory itself, because it runs alone or once did. */
   readonly isFirstInRoot: boolean;
 }
@@ -90,6 +93,7 @@ export function storeLayout(
   wanted: number | 'auto' | undefined,
   { cores, memoryBytes }: Machine,
   hasStore: (name: string) => boolean,
+  shrinks = false,
 ): StoreLayout {
   let existing = 1;
   while (hasStore(`store-${existing + 1}`)) existing++;
@@ -99,6 +103,8 @@ export function storeLayout(
   // Releases before `SINCE.rootStore` ignored a store in the directory itself when they ran several, so a directory can
   // have both.
   if (isInSubdirectory && hasStore('.') && (wanted ?? 1) === 1) return { count: 1, isFirstInRoot: true };
+  if (shrinks && existing > count)
+    return { ...storeLayout(existing, { cores, memoryBytes }, hasStore), keptCount: count };
   return { count, isFirstInRoot: !isInSubdirectory && (count === 1 || hasStore('.')) };
 }
 
@@ -157,13 +163,17 @@ export function widenDiskPool(stores: number): void {
 
 export class StoreThreads {
   readonly stores: readonly Ready[];
+  readonly extraStores: readonly ExtraStore[];
   /** Resolves with the error of the first store that fails. */
   readonly stopped: Promise<Error>;
   readonly #threads: readonly StoreThread[];
 
-  private constructor(threads: readonly StoreThread[], stores: readonly Ready[]) {
+  private constructor(threads: readonly StoreThread[], stores: readonly (Ready | undefined)[]) {
     this.#threads = threads;
-    this.stores = stores;
+    this.stores = stores.filter((store) => store !== undefined);
+    this.extraStores = threads.flatMap((thread, i) =>
+      thread.isExtra ? [{ id: stores[i]?.id, directory: thread.directory, stop: () => thread.stop() }] : [],
+    );
     this.stopped = Promise.race(threads.map((thread) => thread.fault));
   }
 
@@ -177,7 +187,11 @@ export class StoreThreads {
   ): Promise<StoreThreads> {
     const threads = Array.from({ length: layout.count }, (_, i) => {
       const options = { ...shared, processMetrics: i === 0 };
-      return new StoreThread({ config: threadConfig(config, i, layout), stores: layout.count, options }, services);
+      return new StoreThread(
+        { config: threadConfig(config, i, layout), stores: layout.count, options },
+        services,
+        i >= (layout.keptCount ?? layout.count),
+      );
     });
     const stop = (): void => threads.forEach((thread) => void thread.stop());
     signal.addEventListener('abort', stop, { once: true });
@@ -197,13 +211,18 @@ export class StoreThreads {
 }
 
 class StoreThread {
-  readonly ready: Promise<Ready>;
+  /** Resolves with undefined if the store is an extra one that has been removed from the cluster. */
+  readonly ready: Promise<Ready | undefined>;
+  readonly isExtra: boolean;
+  readonly directory: string;
   readonly fault: Promise<Error>;
   readonly #worker: Worker;
   readonly #ended: Promise<void>;
 
-  constructor(workerData: StoreThreadData, { logs, saveConfig }: ThreadServices) {
-    const ready = Promise.withResolvers<Ready>();
+  constructor(workerData: StoreThreadData, { logs, saveConfig }: ThreadServices, isExtra: boolean) {
+    this.isExtra = isExtra;
+    this.directory = workerData.config['storage.data-dir'];
+    const ready = Promise.withResolvers<Ready | undefined>();
     const fault = Promise.withResolvers<Error>();
     this.ready = ready.promise;
     this.ready.catch(() => {});
@@ -218,6 +237,7 @@ class StoreThread {
     this.#worker.on('message', (message: FromStoreThread) => {
       if (message.kind === 'ready') ready.resolve(message);
       else if (message.kind === 'log') logs.writerOf(message.path)?.write(message.line);
+      else if (message.kind === 'failed' && message.isTombstone === true && isExtra) ready.resolve(undefined);
       else if (message.kind === 'failed') failed(new TesseraError('CLI:StoreEnded', message.text));
       else if (message.kind === 'save') {
         saveConfig?.(forProcess(message.values, workerData.stores)).then(

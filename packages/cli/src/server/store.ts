@@ -26,6 +26,7 @@ import { checkCertificates, given, metricsAddressOption, printConfigCheck, readC
 import { lowLimitLaunch, memoryLaunch, missingSettings, relaunch } from './memory-launch.ts';
 import { serve } from './serve.ts';
 import { slowLogOf } from './server-log.ts';
+import { shrink } from './shrink.ts';
 import { StoreThreads, storeLayout, threadConfig, widenDiskPool } from './store-threads.ts';
 import { markDirectory, rejectTikvDirectory } from './tikv-directory.ts';
 
@@ -41,6 +42,7 @@ interface StoreFlags {
   readonly pd?: string[];
   readonly labels?: Record<string, string>;
   readonly threads?: number | 'auto';
+  readonly shrink?: boolean;
   readonly logLevel?: string;
   readonly logFile?: string;
   readonly smallCache?: true;
@@ -82,6 +84,10 @@ export function storeCommand(): Command {
       '--threads <count>',
       'number of stores to run in this process, each with its own thread and port, or auto to derive it from the cores and the memory (default: the stores in the data directory, or 1)',
       parseThreads(THREADS_MAX),
+    )
+    .option(
+      '--shrink',
+      'if the data directory has more stores than --threads, move their replicas to other stores and then delete them',
     )
     .option('-L, --log-level <level>', 'log level: debug, info, warn or error')
     .option('-f, --log-file <file>', 'write logs to this file instead of stderr')
@@ -147,7 +153,10 @@ async function runStore(flags: StoreFlags): Promise<void> {
   const { totalBytes } = nodeMemory(1);
   const machine = { cores: availableParallelism(), memoryBytes: memoryLimit(wanted, totalBytes) };
   const dataDir = wanted['storage.data-dir'];
-  const layout = storeLayout(flags.threads, machine, (name) => existsSync(join(dataDir, name, IDENT_FILE)));
+  if (flags.shrink === true && typeof flags.threads !== 'number')
+    throw new UsageError('--shrink needs the number of stores to keep: add --threads with a number');
+  const hasStore = (name: string): boolean => existsSync(join(dataDir, name, IDENT_FILE));
+  const layout = storeLayout(flags.threads, machine, hasStore, flags.shrink);
   const usesThreads = layout.count > 1 || !layout.isFirstInRoot;
   if (flags.configCheck === true) {
     const env = createNodeEnv({ log: silentLogger, loops: layout.count, profiles: true });
@@ -183,6 +192,7 @@ async function runStore(flags: StoreFlags): Promise<void> {
         for (const { id, address, statusAddress } of threads.stores) {
           print(`ready: store ${id} ${address}, status ${statusAddress}`);
         }
+        if (flags.shrink === true) void shrink(env, config, threads.extraStores, signal);
         return threads;
       }
       const store = await createStore(env, config, {
@@ -192,6 +202,8 @@ async function runStore(flags: StoreFlags): Promise<void> {
         ...slowLogOf(config, logs.writerOf),
       });
       print(`ready: store ${store.id} ${store.address}, status ${store.statusAddress}`);
+      // A crash may have interrupted the deletion of the last directory.
+      if (flags.shrink === true) void shrink(env, config, [], signal);
       return store;
     },
     stopLimitMs(wanted['server.graceful-shutdown-timeout']),

@@ -1,5 +1,6 @@
 /** The worker thread that runs one store of `tessera store --threads N`. `store-threads.ts` starts and stops it. */
 import { parentPort, workerData } from 'node:worker_threads';
+import { TesseraError } from '@tessera/base';
 import { createNodeEnv, threadCpuSeconds } from '@tessera/env/node';
 import { ConfigError, createStore, type StoreOptions } from '@tessera/store';
 import { failureOf } from '../common/failure.ts';
@@ -45,6 +46,7 @@ try {
   await store.close();
   post(fault === undefined ? { kind: 'stopped' } : { kind: 'failed', ...failureOf(fault) });
 } catch (error) {
-  post(stopping.signal.aborted ? { kind: 'stopped' } : { kind: 'failed', ...failureOf(error) });
+  const isTombstone = error instanceof TesseraError && error.code === 'KV:Store:Tombstone';
+  post(stopping.signal.aborted ? { kind: 'stopped' } : { kind: 'failed', ...failureOf(error), isTombstone });
 }
 parent.close();

@@ -130,13 +130,21 @@ export class PdAdmin {
     }
   }
 
+  /** Returns the metrics of a store in Prometheus's text format. */
+  metricsOf({ statusAddress }: StoreInfo): Promise<string> {
+    return this.#readStatus(statusAddress, '/metrics');
+  }
+
+  async #readStatus(statusAddress: string, path: string): Promise<string> {
+    if (statusAddress === '') throw new Error('it has no status port');
+    const { status, text } = await callHttp(this.#cluster.client, statusAddress, path, { timeoutMs: TIMEOUT_MS });
+    if (status !== 200) throw new Error(`${statusAddress} returned HTTP ${status}`);
+    return text;
+  }
+
   /** Reads the configuration from the status port of a store. Rejects if that is not possible. */
   async settingsOf({ address, statusAddress }: StoreInfo): Promise<Settings> {
-    if (statusAddress === '') throw new Error('it has no status port');
-    const options = { timeoutMs: TIMEOUT_MS };
-    const { status, text } = await callHttp(this.#cluster.client, statusAddress, '/config?full=true', options);
-    if (status !== 200) throw new Error(`${statusAddress} returned HTTP ${status}`);
-    const settings = new Map(flatten(JSON.parse(text)));
+    const settings = new Map(flatten(JSON.parse(await this.#readStatus(statusAddress, '/config?full=true'))));
     // The default status address is a loopback address, at which another store may be listening on this machine.
     const reached = settings.get('server.advertise-addr') || settings.get('server.addr') || address;
     if (reached !== address) throw new Error(`the store at ${reached} responded at ${statusAddress}`);

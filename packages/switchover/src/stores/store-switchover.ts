@@ -17,9 +17,10 @@ import { compareBytes, EMPTY_BYTES, isBeforeEnd, plural } from '@tessera/base';
 import type { Client } from '@tessera/client';
 import { sleep } from '@tessera/env';
 import { type Peer, PeerRole, type Region } from '@tessera/proto/metapb';
-import { type PreflightFinding, requireNoErrors } from '../findings.ts';
+import { type PreflightFinding, requireNoErrors, warning } from '../findings.ts';
 import { SwitchoverError } from '../switchover-error.ts';
 import { compareReplicas } from './compare-replicas.ts';
+import { describeCpuShortage } from './cpu-usage.ts';
 import { type IdentifyStore, IMPLEMENTATION_NAMES, type Implementation, PdAdmin, type StoreInfo } from './pd-admin.ts';
 import { type IgnorableCheck, preflight, storeText } from './preflight.ts';
 import { type SwitchoverRecord, switchoverRecord } from './record.ts';
@@ -91,7 +92,11 @@ export class StoreSwitchover implements Disposable {
 
   /** `to` defaults to the direction of the migration in progress, and otherwise to Tessera. */
   async check(to?: Implementation): Promise<PreflightFinding[]> {
-    return await this.#preflight(to ?? (await this.#records.load())?.to ?? 'tessera', true);
+    const direction = to ?? (await this.#records.load())?.to ?? 'tessera';
+    const findings = await this.#preflight(direction, true);
+    if (direction === 'tikv') return findings;
+    const shortages = await describeCpuShortage(this.#admin, this.#cluster.clock, await this.#admin.stores());
+    return [...findings, ...shortages.map((text) => warning('cpu', text))];
   }
 
   /** Pauses PD's balancing, so that new stores can be started without receiving replicas. */
