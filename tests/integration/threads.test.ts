@@ -5,7 +5,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, test } from 'node:test';
 import { connect } from '@tessera/client';
-import { ControlPlane, eventually, KUBERNETES_TOOLS } from './kubernetes.ts';
+import { eventually } from '../support/machines.ts';
 import { killAll, Program } from './program.ts';
 
 after(killAll);

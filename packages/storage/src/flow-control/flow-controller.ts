@@ -141,11 +141,10 @@ export class FlowController {
     const byFiles = excess(files, l0FilesThreshold);
     this.#observePending(this.#ignoresCompactions ? [0] : signals.pendingCompactionBytes);
     const severity = Math.max(byMemtables, byFiles);
-    const { bytesPerSec: flushRate, isMeasured } = this.#speed;
+    const { bytesPerSec: flushRate, sustainedBytesPerSec: sustainedRate } = this.#speed;
     if (severity > 0) this.#steady.extend(nowMs);
-    const steadyRate = isMeasured
-      ? this.#steady.update(signals.immutableMemtables / memtablesThreshold, files / l0FilesThreshold, flushRate, nowMs)
-      : Number.POSITIVE_INFINITY;
+    const memtables = signals.immutableMemtables / memtablesThreshold;
+    const steadyRate = this.#steady.update(memtables, files / l0FilesThreshold, sustainedRate, nowMs);
     if (severity === 0) {
       this.#lift();
       this.#rate = Math.max(RATE_MIN, steadyRate);
@@ -163,7 +162,8 @@ export class FlowController {
     this.#severity = severity;
     this.#isFull = byMemtables >= 1;
     const baseRate = Math.min(this.#baseRate, flushRate);
-    if (byFiles > 0 && isMeasured) this.#steady.lowerTo(shareAt(byFiles) * baseRate);
+    if (byFiles > 0 && Number.isFinite(sustainedRate))
+      this.#steady.lowerTo(shareAt(byFiles) * Math.min(1, this.#baseRate / sustainedRate));
     this.#rate = Math.max(
       RATE_MIN,
       Math.min(shareAt(severity) * baseRate, steadyRate, this.#rateWithinMemory(signals)),

@@ -8,14 +8,14 @@ import type { EngineSignals } from '@tessera/engine';
 /** The weight of the latest flush in the moving average. */
 const NEWEST_WEIGHT = 0.5;
 /** Smaller flushes are ignored, because syncs and the sampling delay dominate their duration. */
-const TELLING_BYTES_MIN = 1024 * 1024;
+const TELLING_BYTES_MIN = 512 * 1024;
 /** Sampling stops while there are no writes. After a longer gap, the end time of a flush is unknown. */
 const SILENCE_MS_MAX = 1000;
 
 export class FlushSpeed {
   #bytesPerSec = Number.POSITIVE_INFINITY;
-  /** Whether a flush has been timed. Until then, `bytesPerSec` is only an upper bound. */
-  isMeasured = false;
+  /** The speeds of the last two flushes. */
+  #recent: readonly number[] = [Number.POSITIVE_INFINITY];
   #waiting = 0;
   /** The number of memtables in the flush in progress. */
   #flushing = 0;
@@ -29,6 +29,11 @@ export class FlushSpeed {
     return this.#bytesPerSec;
   }
 
+  /** The higher speed of the last two flushes, or Infinity. A single stall of the disk does not lower it. */
+  get sustainedBytesPerSec(): number {
+    return Math.max(...this.#recent);
+  }
+
   /** How long the flush in progress had been running at the last observation. */
   get runningMs(): number {
     return this.#observedMs - this.#startMs;
@@ -37,6 +42,8 @@ export class FlushSpeed {
   observe({ immutableMemtables, memtableBytes }: EngineSignals, nowMs: number): void {
     const seconds = (nowMs - this.#startMs) / 1000;
     const freedBytes = this.#memtableBytes - memtableBytes;
+    // A flush has started and ended between two observations.
+    if (this.#waiting === 0 && freedBytes >= TELLING_BYTES_MIN) this.#recent = [Number.POSITIVE_INFINITY];
     if (this.#waiting === 0 || seconds <= 0) this.#startMs = nowMs;
     else if (immutableMemtables < this.#waiting || freedBytes >= TELLING_BYTES_MIN) {
       const isTelling = freedBytes >= TELLING_BYTES_MIN && nowMs - this.#observedMs <= SILENCE_MS_MAX;
@@ -56,7 +63,7 @@ export class FlushSpeed {
 
   #learn(bytesPerSec: number): void {
     const last = this.#bytesPerSec;
-    this.#bytesPerSec = this.isMeasured ? last + (bytesPerSec - last) * NEWEST_WEIGHT : bytesPerSec;
-    this.isMeasured = true;
+    this.#bytesPerSec = Number.isFinite(this.#recent[0]) ? last + (bytesPerSec - last) * NEWEST_WEIGHT : bytesPerSec;
+    this.#recent = [bytesPerSec, this.#recent[0] as number];
   }
 }

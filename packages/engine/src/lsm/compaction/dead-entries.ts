@@ -3,7 +3,6 @@
  * TiKV's `region-compact-*` triggers. They count entries, whatever their size; disk space is the job of
  * `garbage-reclaimer.ts`.
  */
-import { pauseBetweenSteps } from '@tessera/env';
 import { COLUMN_FAMILIES, type ColumnFamily } from '../../kv-engine.ts';
 import { SEQUENCE_MAX } from '../common/coding.ts';
 import type { ResolvedOptions } from '../options.ts';
@@ -52,7 +51,7 @@ export class DeadEntries {
       if (policy.obsoleteVersions === undefined) return;
       this.#redundant.set(file, policy.obsoleteVersions(file.cf, await file.table.loadProperties()));
       this.#examine(version, file);
-      if (++files % STEP_FILES === 0) await pauseBetweenSteps(this.#options.tasks);
+      if (++files % STEP_FILES === 0) await this.#options.tasks.background.yield();
     }
   }
 
