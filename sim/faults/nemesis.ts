@@ -68,6 +68,7 @@ export class Nemesis {
         return this.#clock(fault, store, prng);
       case 'disk-hang':
       case 'disk-lag':
+      case 'unsynced-crash':
       case 'disk-outage':
         return this.#stallFaults.act(fault, store, prng);
       case 'slow-disk':

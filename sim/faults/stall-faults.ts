@@ -3,6 +3,7 @@
  *
  * `disk-hang` and `disk-lag` combine with any other fault. `disk-outage` hangs one disk at a time, and checks liveness
  * while it hangs: another server must take over. It is valid only in scenarios without other faults.
+ * `unsynced-crash` is a power loss of a store whose raft log lags behind its followers and its engine.
  */
 import type { Prng } from '@tessera/base';
 import { CheckFailure } from '../checks/check-failure.ts';
@@ -10,13 +11,14 @@ import type { Scheduler } from '../world/scheduler.ts';
 import type { SimMachine } from '../world/sim-machine.ts';
 import type { DiskDelay } from '../world/slow-disk.ts';
 
-export type StallFault = 'disk-hang' | 'disk-lag' | 'disk-outage';
+export type StallFault = 'disk-hang' | 'disk-lag' | 'disk-outage' | 'unsynced-crash';
 
 interface Cluster {
   readonly scheduler: Scheduler;
   readonly stores: ReadonlyMap<number, SimMachine>;
   readonly pds: readonly SimMachine[];
   leaders(): readonly SimMachine[];
+  stop(store: SimMachine, how: 'crash', restartMs: number): void;
 }
 
 /** The time for a failover, from the first operation that hangs. */
@@ -35,6 +37,7 @@ export class StallFaults {
   }
 
   act(kind: StallFault, store: SimMachine, prng: Prng): string | undefined {
+    if (kind === 'unsynced-crash') return this.#crashUnsynced(store, prng);
     const { pds, stores, scheduler } = this.#cluster;
     const isPd = pds.length > 0 && prng.chance(0.3);
     const pd = prng.chance(0.7) ? pds.find((one) => one.grantsTimestamps) : undefined;
@@ -51,6 +54,15 @@ export class StallFaults {
     if (scheduler.nowMs < this.#nextOutageMs) return undefined;
     this.#nextOutageMs = scheduler.nowMs + OUTAGE_MS + CATCH_UP_MS;
     return this.#inject([machine], this.#withFailoverCheck(machine, fault), OUTAGE_MS);
+  }
+
+  #crashUnsynced(store: SimMachine, prng: Prng): string {
+    const fault: DiskDelay = { operations: 'syncs', path: '/raft', delayMs: prng.pick([150, 2000, 2000]) };
+    const [afterMs, restartMs] = [prng.int(300, 1400), prng.int(20, 400)];
+    this.#cluster.scheduler.after(afterMs, () => {
+      if (store.diskSpeed.fault === fault && !store.down) this.#cluster.stop(store, 'crash', restartMs);
+    });
+    return `${this.#inject([store], fault, afterMs + 1)}, and then lose power`;
   }
 
   /** Ends all faults. */

@@ -88,9 +88,22 @@ export const MUTANTS: readonly Mutant[] = [
   {
     name: 'lease-unapplied',
     what: 'a lease read does not wait for committed entries to be applied',
-    scenario: 'mix',
+    scenario: 'low-memory',
     apply: () =>
       onPeers(({ reads }) => void (reads.addApplied = (read) => queueMicrotask(() => read.grant(undefined)))),
+  },
+  {
+    name: 'leader-unsynced',
+    what: 'a leader commits and applies its entries before its own sync',
+    scenario: 'slow-leaders',
+    apply: () =>
+      onPeers(({ raft, storage }) => {
+        const append = storage.append.bind(storage);
+        storage.append = (work) => {
+          append(work);
+          if (raft.isLeader) raft.onAppended(work);
+        };
+      }),
   },
   {
     name: 'read-index-alone',

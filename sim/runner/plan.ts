@@ -26,6 +26,7 @@ export type Fault =
   /** Disk operations of stores or PD members hang or take up to seconds (`stall-faults.ts`). */
   | 'disk-hang'
   | 'disk-lag'
+  | 'unsynced-crash'
   | 'disk-outage'
   | 'disk-full'
   /** Another process temporarily uses most of a disk's free space. */

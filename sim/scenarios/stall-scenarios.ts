@@ -11,6 +11,14 @@ export const STALL_SCENARIOS = {
     faults: FAULTS,
     orders: { split: 3, merge: 2, transfer: 4, members: 6 },
   },
+  'slow-leaders': {
+    ...BASE,
+    about: 'leaders sync their logs later than their followers, and lose power meanwhile',
+    stores: [3, 3],
+    memtableKib: [8],
+    faults: { 'unsynced-crash': 1 },
+    orders: { split: 3, transfer: 1 },
+  },
   'disk-stalls-bank': {
     ...TXN,
     load: 'bank',

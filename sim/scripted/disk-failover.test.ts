@@ -1,7 +1,7 @@
 /** How long clients wait when a disk hangs or is slow, and what operators see. All times are virtual. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { must } from '@tessera/base';
+import { fromUtf8, must } from '@tessera/base';
 import type { CalmCluster } from '../clusters/calm-cluster.ts';
 import { PD_ID, PD_PORT, StoreRegistry } from '../clusters/product-nodes.ts';
 import {
@@ -104,6 +104,46 @@ test('disk failover: commit latency recovers from a slow disk, and an idle store
   cluster.store(machine).diskSpeed.fault = undefined;
   await cluster.pass(15_000);
   assert.equal((await cluster.page(machine, STATUS_PORT, '/status')).text, '');
+  await close(cluster);
+});
+
+test('slow leader: reads do not wait for its syncs, and a power loss takes back nothing that they have seen', async () => {
+  const cluster = await replicatedCluster();
+  const { raw } = cluster.client;
+  await cluster.wait(raw.put('counter', '0'));
+  let acknowledged = 0;
+  let seen = 0;
+  const write = (): void => {
+    const next = acknowledged + 1;
+    raw.put('counter', String(next)).then(
+      () => {
+        acknowledged = next;
+        write();
+      },
+      () => {},
+    );
+  };
+  write();
+  const reads = new SteadyCalls(cluster, async () => {
+    const least = Math.max(seen, acknowledged);
+    const value = Number(fromUtf8(must(await raw.get('counter'), 'the counter')));
+    assert.ok(value >= least, `read ${value} after ${least}`);
+    seen = Math.max(seen, value);
+  });
+  for (const machine of STORES) cluster.store(machine).diskSpeed.fault = { ...HANG, delayMs: 30 };
+  for (const slowMs of [1010, 1100]) {
+    const leader = cluster.store(await leaderOf(cluster));
+    const [startMs, before] = [cluster.scheduler.nowMs, acknowledged];
+    leader.diskSpeed.fault = { ...HANG, delayMs: 170 };
+    await cluster.pass(slowMs);
+    assertServed(reads, 20, startMs);
+    assert.ok(acknowledged > before);
+    leader.crash();
+    leader.diskSpeed.fault = { ...HANG, delayMs: 30 };
+    await cluster.wait(leader.start(new StoreRegistry()));
+    await cluster.pass(6000);
+  }
+  assert.deepEqual(reads.errors, []);
   await close(cluster);
 });
 

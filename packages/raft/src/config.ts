@@ -29,6 +29,7 @@ export function resolveConfig(config: RaftConfig): ResolvedConfig {
     stepDownOnRemoval: config.stepDownOnRemoval ?? true,
     batchAppend: config.batchAppend ?? true,
     skipBroadcastCommit: config.skipBroadcastCommit ?? false,
+    commitAfterOwnSync: config.commitAfterOwnSync ?? false,
     maxSizePerMsgBytes,
     // TiKV's raft-entry-max-size.
     maxEntrySizeBytes: config.maxEntrySizeBytes ?? 8 * MIB,

@@ -286,7 +286,8 @@ export class RaftCore {
 
   /** Advances a leader's commit index to the quorum's match index. Only entries of its own term count (Raft 5.4.2). */
   maybeCommit(): boolean {
-    return this.log.tryCommit(Math.min(this.tracker.committedIndex(), this.log.lastIndex), this.term);
+    const ownIndex = this.config.commitAfterOwnSync ? this.tracker.ackedIndex(this.id) : undefined;
+    return this.log.tryCommit(Math.min(this.tracker.committedIndex(), ownIndex ?? this.log.lastIndex), this.term);
   }
 
   get committedInTerm(): boolean {

@@ -77,6 +77,11 @@ export interface RaftConfig {
   readonly batchAppend?: boolean;
   /** Followers learn the commit index from the next append or heartbeat instead of a separate message. */
   readonly skipBroadcastCommit?: boolean;
+  /**
+   * A leader commits an entry only when its own storage has it too. It can then apply every committed entry at once, so
+   * reads, which wait for the commit index, never wait for its disk.
+   */
+  readonly commitAfterOwnSync?: boolean;
   /** Maximum size of an append message. A message can always hold one entry. Default 1 MiB. */
   readonly maxSizePerMsgBytes?: number;
   /** Maximum size of a proposed entry's data and context. Default 8 MiB. */

@@ -68,6 +68,7 @@ export class Cluster {
       asyncStorageWrites: random.chance(0.8),
       batchAppend: random.chance(0.6),
       skipBroadcastCommit: random.chance(0.4),
+      commitAfterOwnSync: random.chance(0.5),
       disableProposalForwarding: random.chance(0.5),
       maxSizePerMsgBytes: small ? random.int(1, 120) : 4096,
       maxApplyingBytes: small ? random.int(1, 200) : 4096,

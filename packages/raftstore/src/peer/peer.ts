@@ -169,6 +169,7 @@ export class Peer implements PeerState, Replica {
       preVote: true,
       checkQuorum: true,
       skipBroadcastCommit: true,
+      commitAfterOwnSync: true,
       maxSizePerMsgBytes: config.messageBytesMax,
       // `flush` enforces `entryBytesMax` instead. The limit can change, and a merge that started under another limit
       // must still finish.
