@@ -3,6 +3,11 @@
  * `@tessera/profiling` stores and renders them.
  */
 
+/** The name of the calling thread in profiles. */
+export const LOOP_THREAD = 'event-loop';
+/** The frame of a heap profile that stands for a thread's array buffers. V8 records no stacks for them. */
+export const BUFFERS_FRAME = '(array buffers)';
+
 /** A node of the call tree. */
 export interface CallNode {
   readonly name: string;
@@ -40,6 +45,8 @@ export interface LoopSampler {
 export interface Profiler {
   /** The used heap size of the calling thread, which V8 must scan for a heap profile. */
   readonly heapBytes: number;
+  /** The size of the calling thread's array buffers, which are outside its heap. */
+  readonly bufferBytes: number;
   /**
    * Starts sampling the event loop. Each sample costs the loop about 0.2 ms, regardless of the heap size. Samples are
    * taken at function entries and loop iterations, so time outside JavaScript is attributed to the code that follows.
@@ -52,6 +59,9 @@ export interface Profiler {
    * megabyte.
    */
   begin(samplesPerSecond: number, threads?: 'all' | 'helpers'): CpuRecording;
-  /** Returns the sampled allocation sites of live objects. Costs a full garbage collection on each thread. */
+  /**
+   * Returns the sampled allocation sites of live objects. Costs a full garbage collection on each thread. That of the
+   * calling thread has finished when the call returns its promise.
+   */
   heap(): Promise<readonly ThreadProfile[]>;
 }

@@ -4,10 +4,11 @@
  *
  *   event loop   . . . . . . . . . . . . . . . . . . . . . .    sampled continuously, up to twice a second
  *   helpers      |-- 58 s --|== 2 s ==|-- 58 s --|== 2 s ==|    recorded for 2 s per minute
- *   heap                              ^                         sampled when due
+ *   heap                              ^                         sampled about every half hour, at a random time
  */
 import { describeError, type Logger } from '@tessera/base';
-import type { Clock, CpuRecording, LoopSampler, Profiler, ThreadProfile, Timer } from '@tessera/env';
+import type { Clock, CpuRecording, LoopSampler, Profiler, Random, ThreadProfile, Timer } from '@tessera/env';
+import type { HeapProfiles } from './heap-profiles.ts';
 import { encodePprof } from './pprof.ts';
 import type { ProfileArchive, ProfileKind } from './profile-archive.ts';
 
@@ -17,23 +18,28 @@ const RECORDING_MS = 2000;
 /** Helpers get as many samples per minute as the event loop, so that their flame graphs have the same scale. */
 const SAMPLES_PER_SECOND = (LOOP_SAMPLES_PER_SECOND * MINUTE_MS) / RECORDING_MS;
 /**
- * A heap sample runs a full garbage collection, which pauses the thread and blocks all requests. It is skipped if the
- * expected pause exceeds this limit. `HEAP_TIME_FACTOR` bounds its share of the total time.
+ * A heap sample runs a full garbage collection, which pauses the thread and blocks all requests. If the expected
+ * pause exceeds this limit, the profile is saved without stacks.
  */
 const GC_PAUSE_MS_MAX = 100;
-const HEAP_TIME_FACTOR = 10_000;
 /**
  * A heap sample also makes V8 discard the compiled code of all classes without a live instance. A store under load then
  * uses up to twice the CPU time for 10 to 15 seconds. Samples are therefore rare, and none is taken at startup.
  */
 const HEAP_PAUSE_MS = 30 * MINUTE_MS;
 const HEAP_FIRST_MS = 5 * MINUTE_MS;
-/** The assumed pause per megabyte of heap, until the first sample has measured it. */
-const HEAP_MS_PER_MB = 0.5;
+/** Servers that start together must not pause together, so each interval varies by this much. */
+const HEAP_JITTER_MS = 10 * MINUTE_MS;
+/** The assumed pause, until samples have measured it. */
+const HEAP_MS_PER_BYTE = 0.5 / 1e6;
+/** After this many profiles without stacks, the pause is measured again. The machine may only have been busy. */
+const SKIPS_MAX = 4;
 
 export interface ContinuousProfilerParts {
   readonly clock: Clock;
   readonly profiler: Profiler;
+  readonly heap: HeapProfiles;
+  readonly random: Random;
   readonly archive: ProfileArchive;
   readonly log: Logger;
 }
@@ -43,8 +49,10 @@ export class ContinuousProfiler {
   readonly #loop: LoopSampler;
   #loopSinceMs: number;
   #helpers: CpuRecording | undefined;
-  #heapDueMs: number;
-  #heapMsPerByte = HEAP_MS_PER_MB / 1e6;
+  #heapTimer: Timer;
+  /** The pauses of the last two heap samples. The shorter one counts, so that one slow sample changes nothing. */
+  #heapMsPerByte: readonly [number, number] = [HEAP_MS_PER_BYTE, HEAP_MS_PER_BYTE];
+  #skips = 0;
   #timer: Timer;
   #closed = false;
   /** Suppresses repeated warnings until a profile is saved again. */
@@ -55,7 +63,7 @@ export class ContinuousProfiler {
     this.#parts = parts;
     this.#loop = profiler.sampleLoop(LOOP_SAMPLES_PER_SECOND);
     this.#loopSinceMs = clock.wallMs();
-    this.#heapDueMs = clock.monotonicMs() + HEAP_FIRST_MS;
+    this.#heapTimer = this.#sampleHeapAfter(HEAP_FIRST_MS);
     this.#timer = this.#pause();
   }
 
@@ -66,23 +74,27 @@ export class ContinuousProfiler {
       this.#helpers = profiler.begin(SAMPLES_PER_SECOND, 'helpers');
       this.#timer = clock.setTimer(RECORDING_MS, () => {
         this.#timer = this.#pause();
-        void this.#end(sinceMs);
+        void this.#report(this.#end(sinceMs));
       });
     });
   }
 
   async #end(helpersSinceMs: number): Promise<void> {
-    const { clock, log } = this.#parts;
+    const { clock } = this.#parts;
     const [helpers, loopSinceMs] = [this.#helpers, this.#loopSinceMs];
     this.#helpers = undefined;
     this.#loopSinceMs = clock.wallMs();
+    // The recording must end even if the sampler thread has died.
+    const ofHelpers = (await helpers?.end()) ?? [];
+    const loop = await this.#loop.take();
+    if (loop !== undefined) await this.#keep('cpu', [loop], loopSinceMs, MINUTE_MS);
+    await this.#keep('cpu', ofHelpers, helpersSinceMs, RECORDING_MS);
+  }
+
+  async #report(saving: Promise<void>): Promise<void> {
+    const { log } = this.#parts;
     try {
-      // The recording must end even if the sampler thread has died.
-      const ofHelpers = (await helpers?.end()) ?? [];
-      const loop = await this.#loop.take();
-      if (loop !== undefined) await this.#keep('cpu', [loop], loopSinceMs, MINUTE_MS);
-      await this.#keep('cpu', ofHelpers, helpersSinceMs, RECORDING_MS);
-      await this.#sampleHeap();
+      await saving;
       this.#failing = false;
     } catch (error) {
       if (!this.#failing && !this.#closed)
@@ -91,17 +103,29 @@ export class ContinuousProfiler {
     }
   }
 
-  async #sampleHeap(): Promise<void> {
-    const { clock, profiler } = this.#parts;
+  #sampleHeapAfter(delayMsMin: number): Timer {
+    const { clock, random } = this.#parts;
+    return clock.setTimer(delayMsMin + (random.u32() % HEAP_JITTER_MS), () => {
+      this.#heapTimer = this.#sampleHeapAfter(HEAP_PAUSE_MS - HEAP_JITTER_MS / 2);
+      void this.#report(this.#sampleHeap().then((heap) => this.#keep('heap', heap, clock.wallMs(), 0)));
+    });
+  }
+
+  async #sampleHeap(): Promise<readonly ThreadProfile[]> {
+    const { clock, profiler, heap } = this.#parts;
     const { heapBytes } = profiler;
+    const measured = Math.min(...this.#heapMsPerByte);
+    const msPerByte = this.#skips < SKIPS_MAX ? measured : Math.min(measured, HEAP_MS_PER_BYTE);
+    if (heapBytes * msPerByte > GC_PAUSE_MS_MAX) {
+      this.#skips++;
+      return heap.withoutStacks();
+    }
+    this.#skips = 0;
     const startedMs = clock.monotonicMs();
-    if (this.#closed || startedMs < this.#heapDueMs) return;
-    if (heapBytes * this.#heapMsPerByte > GC_PAUSE_MS_MAX) return;
-    const heap = await profiler.heap();
-    const tookMs = clock.monotonicMs() - startedMs;
-    this.#heapMsPerByte = tookMs / Math.max(1, heapBytes);
-    this.#heapDueMs = startedMs + Math.max(HEAP_PAUSE_MS, tookMs * HEAP_TIME_FACTOR);
-    await this.#keep('heap', heap, clock.wallMs(), 0);
+    // The wait for busy helper threads is not a pause.
+    const sampled = heap.withStacks();
+    this.#heapMsPerByte = [this.#heapMsPerByte[1], (clock.monotonicMs() - startedMs) / Math.max(1, heapBytes)];
+    return await sampled;
   }
 
   async #keep(
@@ -121,6 +145,7 @@ export class ContinuousProfiler {
   async close(): Promise<void> {
     this.#closed = true;
     this.#timer.cancel();
+    this.#heapTimer.cancel();
     await Promise.all([this.#loop.close(), this.#helpers?.end().catch(() => undefined)]);
   }
 }

@@ -13,6 +13,7 @@
 import { describeError, type Logger } from '@tessera/base';
 import { type Clock, type HttpResponse, type Profiler, sleep, type ThreadProfile } from '@tessera/env';
 import { flameGraph } from './flame-graph.ts';
+import { HeapProfiles, type MemoryHolders } from './heap-profiles.ts';
 import { encodePprof, treeOfPprof } from './pprof.ts';
 import type { ProfileArchive, ProfileKind } from './profile-archive.ts';
 
@@ -30,6 +31,7 @@ export interface ProfilePagesParts {
   /** Whether `/debug/pprof` defaults to flame graphs, as in TiKV, instead of pprof files. */
   readonly drawn: boolean;
   readonly secondsDefault: number;
+  readonly holders?: MemoryHolders | undefined;
   readonly log: Logger;
 }
 
@@ -67,7 +69,10 @@ export class ProfilePages {
     if (kind === 'cpu' && this.#recording) return text(500, 'Already in CPU Profiling');
     try {
       const timeMs = clock.wallMs();
-      const threads = kind === 'cpu' ? await this.#record(profiler, seconds, frequency) : await profiler.heap();
+      const threads =
+        kind === 'cpu'
+          ? await this.#record(profiler, seconds, frequency)
+          : await new HeapProfiles(profiler, this.#parts.holders).withStacks();
       const file = encodePprof(threads, { kind, timeMs, durationMs: kind === 'cpu' ? seconds * 1000 : 0 });
       const isDrawn = kind === 'cpu' ? contentType !== 'application/protobuf' : query.get('jeprof') === 'true';
       const wanted = format || (drawn && isDrawn ? 'svg' : 'pprof');

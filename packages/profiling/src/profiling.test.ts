@@ -18,6 +18,7 @@ function profileOf(thread: string, self: number, sampleMs: number): ThreadProfil
 /** A fake profiler. The loop sampler and each recording report an identifying number as their sample count. */
 class CountingProfiler implements Profiler {
   heapBytes = 50e6;
+  bufferBytes = 1000;
   taken = 0;
   begun = 0;
   heaps = 0;
@@ -83,7 +84,6 @@ test('continuous profiles: one is saved per minute and served by ID in every for
     Array.from({ length: 10 }, (_, i) => (i % 2 === 0 ? [2000, 'helper-1'] : [60_000, 'event-loop'])),
   );
   assert.deepEqual(profiler.asked, Array(5).fill('helpers 60'));
-  assert.ok(list.some(({ kind }) => kind === 'heap'));
   const page = async (id: string | undefined, format: string) => await pages.get(`/profiles/${id}`, query(format));
   const tree = JSON.parse(String((await page(cpu.at(-1)?.id, 'format=tree'))?.body)) as FrameTree;
   assert.deepEqual([tree.value, tree.children[0]?.name], [1, 'work work.ts']);
@@ -98,24 +98,51 @@ test('continuous profiles: one is saved per minute and served by ID in every for
   assert.equal(profiler.open, 0);
 });
 
-test('continuous profiles: heap samples are spaced by their cost, and skipped if the pause would be long', async () => {
+test('continuous profiles: slow heap samples make stacks rarer, but never end heap profiles', async () => {
   const { start, minutes, profiler, env } = setUp();
-  profiler.standStill = () => env.clock.advance(30);
-  const { close } = await start();
+  const { pages, close } = await start();
+  const saved = async () => String((await pages.get('/profiles', query()))?.body).split('"kind":"heap"').length;
+  /** Returns for each of the next profiles whether it has paused the thread. */
+  const next = async (count: number, pauseMs: number): Promise<string> => {
+    profiler.standStill = () => env.clock.advance(pauseMs);
+    let paused = '';
+    while (paused.length < count) {
+      const [heaps, before] = [profiler.heaps, await saved()];
+      for (let waited = 0; (await saved()) === before; waited += 5) {
+        assert.ok(waited <= 35);
+        await minutes(5);
+      }
+      paused += profiler.heaps - heaps;
+    }
+    return paused;
+  };
   await minutes(4);
   assert.equal(profiler.heaps, 0);
-  await minutes(30);
-  assert.equal(profiler.heaps, 1);
-  await minutes(1);
-  assert.equal(profiler.heaps, 2);
-  // 50 MB took 30 ms, so these would take 240.
+  assert.deepEqual([await next(1, 300), await next(2, 30)], ['1', '11']);
+  assert.deepEqual([await next(6, 300), await next(2, 30)], ['110000', '11']);
   profiler.heapBytes = 400e6;
-  await minutes(40);
-  assert.equal(profiler.heaps, 2);
-  assert.equal(profiler.taken, 75, 'the loop is looked at all the same');
-  profiler.heapBytes = 100e6;
-  await minutes(1);
-  assert.equal(profiler.heaps, 3);
+  assert.equal(await next(6, 240), '000000');
+  await close();
+});
+
+test('continuous profiles: servers that start together pause at different times', async () => {
+  const { start, minutes, profiler, env } = setUp();
+  const timesMs: number[] = [];
+  profiler.standStill = () => void timesMs.push(env.clock.monotonicMs());
+  const servers = [await start(), await start(), await start()];
+  await minutes(15);
+  assert.equal(new Set(timesMs.map((ms) => Math.floor(ms / 1000))).size, 3);
+  for (const { close } of servers) await close();
+});
+
+test('heap profiles: buffers are attributed to their holders', async () => {
+  const { pages, close } = await setUp({ holders: () => Object.entries({ memtables: 700, responses: 0 }) }).start();
+  const tree = JSON.parse(String((await pages.get('/debug/pprof/heap', query('format=tree')))?.body)) as FrameTree;
+  const buffers = tree.children.find(({ name }) => name === '(array buffers)')?.children ?? [];
+  assert.deepEqual(Object.fromEntries(buffers.map(({ name, value }) => [name, value])), {
+    memtables: 700,
+    '(pools and garbage)': 300,
+  });
   await close();
 });
 

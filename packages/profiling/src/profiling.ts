@@ -2,6 +2,7 @@
 import type { Logger } from '@tessera/base';
 import type { Env } from '@tessera/env';
 import { ContinuousProfiler } from './continuous-profiler.ts';
+import { HeapProfiles, type MemoryHolders } from './heap-profiles.ts';
 import { ProfileArchive } from './profile-archive.ts';
 import { ProfilePages } from './profile-pages.ts';
 
@@ -14,6 +15,8 @@ export interface ProfilingOptions {
   readonly drawn: boolean;
   /** The default duration of a `/debug/pprof/profile` recording. */
   readonly secondsDefault: number;
+  /** Attributes the buffers in heap profiles. */
+  readonly holders?: MemoryHolders;
 }
 
 export interface Profiling {
@@ -23,12 +26,15 @@ export interface Profiling {
 
 /** Starts profiling if the environment has a profiler. Rejects with DiskError if the directory is unusable. */
 export async function openProfiling(env: Env, log: Logger, options: ProfilingOptions): Promise<Profiling> {
-  const { clock, disk, profiler } = env;
-  const { directory, sizeMax, drawn, secondsDefault } = options;
+  const { clock, disk, profiler, random } = env;
+  const { directory, sizeMax, drawn, secondsDefault, holders } = options;
   const archive =
     profiler === undefined || sizeMax === 0 ? undefined : await ProfileArchive.open(disk, directory, sizeMax);
-  const pages = new ProfilePages({ clock, profiler, archive, drawn, secondsDefault, log });
-  const continuous = profiler && archive && new ContinuousProfiler({ clock, profiler, archive, log });
+  const pages = new ProfilePages({ clock, profiler, archive, drawn, secondsDefault, holders, log });
+  const continuous =
+    profiler &&
+    archive &&
+    new ContinuousProfiler({ clock, random, profiler, heap: new HeapProfiles(profiler, holders), archive, log });
   return {
     pages,
     async close() {

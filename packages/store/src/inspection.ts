@@ -2,6 +2,7 @@
 import { openProfiling } from '@tessera/profiling';
 import { STORE_VERSION } from './core/common/version.ts';
 import { RaftMetrics } from './core/raft/raft-metrics.ts';
+import { memoryHolders } from './core/resources/memory.ts';
 import type { Rpc } from './core/rpc/open-rpc.ts';
 import type { ServiceHost } from './core/service-host.ts';
 import type { StoreContext } from './core/store-context.ts';
@@ -32,6 +33,7 @@ export async function openInspection(host: ServiceHost, inspected: InspectedPart
     sizeMax: online.current['profiling.size-limit'],
     drawn: true,
     secondsDefault: 10,
+    holders: () => memoryHolders(host.memory.budget, replication),
   });
   parts.defer(() => profiling.close());
   new ResourceMetering(host).register(server);

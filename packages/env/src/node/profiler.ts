@@ -1,12 +1,12 @@
 /** Profiles of an event loop and of its helper threads together. */
 import { getHeapStatistics } from 'node:v8';
-import type { CpuRecording, LoopSampler, Profiler, ThreadProfile } from '../profiler.ts';
+import { type CpuRecording, LOOP_THREAD, type LoopSampler, type Profiler, type ThreadProfile } from '../profiler.ts';
 import type { NodeHelpers } from './helpers.ts';
 import { NodeLoopSampler } from './loop-sampler.ts';
-import { type ProfileOrder, ThreadProfiler } from './thread-profiler.ts';
+import { bufferBytes, type ProfileOrder, ThreadProfiler } from './thread-profiler.ts';
 
 export class NodeProfiler implements Profiler {
-  readonly #loop = new ThreadProfiler('event-loop');
+  readonly #loop = new ThreadProfiler(LOOP_THREAD);
   readonly #helpers: NodeHelpers;
   #recordings = 0;
 
@@ -16,6 +16,10 @@ export class NodeProfiler implements Profiler {
 
   get heapBytes(): number {
     return getHeapStatistics().used_heap_size;
+  }
+
+  get bufferBytes(): number {
+    return bufferBytes();
   }
 
   sampleLoop(samplesPerSecond: number): LoopSampler {

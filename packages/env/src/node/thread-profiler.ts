@@ -1,6 +1,6 @@
 /** Profiles the current thread through V8's inspector, which is loaded on first use. */
 import type { Session } from 'node:inspector';
-import type { CallNode, ThreadProfile } from '../profiler.ts';
+import { BUFFERS_FRAME, type CallNode, type ThreadProfile } from '../profiler.ts';
 import { sourceOf } from './source-index.ts';
 import { statistic } from './statistic.ts';
 
@@ -9,6 +9,8 @@ import { statistic } from './statistic.ts';
  */
 export const HEAP_SAMPLE_BYTES = 4 * 1024 * 1024;
 const IDLE = '(idle)';
+
+export const bufferBytes: () => number = statistic(() => process.memoryUsage().arrayBuffers, 0);
 
 interface CallFrame {
   readonly functionName: string;
@@ -119,13 +121,7 @@ export class ThreadProfiler {
       children: node.children.map(treeOf),
     });
     const root = treeOf(head);
-    const outside = {
-      name: '(array buffers)',
-      file: '',
-      line: 0,
-      self: statistic(() => process.memoryUsage().arrayBuffers, 0)(),
-      children: [],
-    };
+    const outside = { name: BUFFERS_FRAME, file: '', line: 0, self: bufferBytes(), children: [] };
     return { thread: this.#thread, root: { ...root, children: [...root.children, outside] }, sampleMs: 0 };
   }
 }
