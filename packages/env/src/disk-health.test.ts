@@ -89,3 +89,19 @@ test('disk health: after a read has blocked the event loop, reads go to the thre
   assert.equal(health.problem, 'the disk of / is slow');
   assert.equal(file.readNow?.(new Uint8Array(1), 0), false);
 });
+
+test('disk health: a long queue of reads is not a stall, but a read in it that hangs is', async () => {
+  const queue: ((bytes: number) => void)[] = [];
+  const slow = { read: () => new Promise((resolve) => queue.push(resolve)) };
+  const { health, disk, pass } = setUp({ open: async () => slow } as unknown as Disk);
+  const file = await disk.open('/db/1.sst', 'read');
+  const reads = Array.from({ length: 100 }, () => file.read(new Uint8Array(1), 0));
+  for (const read of reads.slice(0, -1)) {
+    pass(100);
+    queue.shift()?.(1);
+    await read;
+    assert.equal(health.condition, 'healthy');
+  }
+  pass(1500);
+  assert.equal(health.problem, 'the disk of /db is stalled');
+});

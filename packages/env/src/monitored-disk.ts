@@ -9,6 +9,14 @@ import type { Clock, Disk, DiskFile, RemoteDisk } from './ports.ts';
 
 /** More than the helper threads of a store. A call that finds no free slot is not monitored. */
 const SLOTS = 32;
+/** A store has this many threads for reads. Further reads are queued, which says nothing about the disk. */
+const TIMED_READS_MAX = 10;
+
+interface Read {
+  readonly path: string;
+  /** Undefined while the read is queued. */
+  pending: PendingOperation | undefined;
+}
 
 export interface MonitoredDiskOptions {
   readonly clock: Clock;
@@ -25,6 +33,8 @@ export class MonitoredDisk extends ObservedDisk {
   readonly #calls = new Int32Array(new SharedArrayBuffer(4 * (1 + SLOTS)));
   /** The calls that the last check found, by slot. */
   readonly #seen = new Map<number, { readonly call: number; readonly pending: PendingOperation }>();
+  readonly #queuedReads = new Set<Read>();
+  #timedReads = 0;
 
   constructor(below: Disk, options: MonitoredDiskOptions) {
     super(below);
@@ -40,9 +50,37 @@ export class MonitoredDisk extends ObservedDisk {
     return { module: new URL('./monitored-remote-disk.ts', import.meta.url).href, settings };
   }
 
-  protected override async observe<T>(operation: string, path: string, work: () => Promise<T>): Promise<T> {
+  protected override observe<T>(operation: string, path: string, work: () => Promise<T>): Promise<T> {
+    return operation === 'read' ? this.#observeRead(path, work) : this.#observeOther(operation, path, work);
+  }
+
+  async #observeRead<T>(path: string, work: () => Promise<T>): Promise<T> {
+    const read: Read = { path, pending: undefined };
+    this.#queuedReads.add(read);
+    this.#timeNextRead();
+    try {
+      return await work();
+    } finally {
+      if (read.pending === undefined) this.#queuedReads.delete(read);
+      else {
+        this.#options.health.end(read.pending);
+        this.#timedReads--;
+        this.#timeNextRead();
+      }
+    }
+  }
+
+  #timeNextRead(): void {
+    const [read] = this.#queuedReads;
+    if (read === undefined || this.#timedReads >= TIMED_READS_MAX) return;
+    this.#queuedReads.delete(read);
+    this.#timedReads++;
+    read.pending = this.#options.health.begin('read', read.path, STALL_MS);
+  }
+
+  async #observeOther<T>(operation: string, path: string, work: () => Promise<T>): Promise<T> {
     const { health } = this.#options;
-    const pending = health.begin(operation, path, operation === 'read' ? STALL_MS : BACKGROUND_STALL_MS);
+    const pending = health.begin(operation, path, BACKGROUND_STALL_MS);
     try {
       return await work();
     } finally {

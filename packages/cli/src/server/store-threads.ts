@@ -16,7 +16,7 @@ import { describeError, PROCESS_LABEL, TesseraError } from '@tessera/base';
 import { type ConfigKey, parseAddress, type StoreConfig, type StoreOptions } from '@tessera/store';
 import { UsageError } from '../common/failure.ts';
 import { labelOf } from '../common/options.ts';
-import { SEMI_SPACE_MIB } from './memory-launch.ts';
+import { relaunch, SEMI_SPACE_MIB } from './memory-launch.ts';
 import type { ServerLog } from './server-log.ts';
 import type { ExtraStore } from './shrink.ts';
 
@@ -149,8 +149,8 @@ function nextPort(address: string, index: number): string {
   return address.replace(/:(\d+)$/, (text, port) => (port === '0' ? text : `:${Number(port) + index}`));
 }
 
-/** Three for concurrent writes to the Raft log, and three for reads. libuv's default is four for the whole process. */
-const DISK_THREADS = 6;
+/** Ten for reads, and six that are kept for writes (`thread-pool.ts` in env). libuv's default is four for the process. */
+const DISK_THREADS = 16;
 
 /**
  * Sizes the libuv thread pool, which all event loops of a process share. Each Raft log sync occupies a thread until it
@@ -158,7 +158,11 @@ const DISK_THREADS = 6;
  * the process.
  */
 export function widenDiskPool(stores: number): void {
-  process.env['UV_THREADPOOL_SIZE'] ??= String(DISK_THREADS * stores);
+  if (process.env['UV_THREADPOOL_SIZE'] !== undefined) return;
+  const env = { UV_THREADPOOL_SIZE: String(DISK_THREADS * stores) };
+  // Earlier versions of Node.js have already started the pool, to load modules.
+  if (Number.parseInt(process.versions.node, 10) >= 24) Object.assign(process.env, env);
+  else relaunch({ flags: [], env });
 }
 
 export class StoreThreads {

@@ -2,6 +2,7 @@
 import { promisify } from 'node:util';
 import { deflate, gzip, zstdCompress } from 'node:zlib';
 import { type Compressor, compressionOptions, inlineCompressor } from '../compression.ts';
+import { Lane, readLane } from './thread-pool.ts';
 
 /** Handing a smaller input to another thread costs the event loop more than compressing it, about 0.2 ms. */
 const INLINE_BYTES_MAX = { gzip: 16 << 10, deflate: 16 << 10, zstd: 32 << 10 };
@@ -10,28 +11,14 @@ const JOBS_MAX = 2;
 
 const COMPRESS = { gzip: promisify(gzip), deflate: promisify(deflate), zstd: promisify(zstdCompress) };
 
-/** Runs jobs in FIFO order. Each caller waits for its jobs, which bounds the queue. */
-class Lane {
-  #running = 0;
-  readonly #waiting: (() => void)[] = [];
+const logLane = new Lane(() => JOBS_MAX);
+const messageLane = new Lane(() => JOBS_MAX);
 
-  async run<T>(job: () => Promise<T>): Promise<T> {
-    if (this.#running < JOBS_MAX) this.#running++;
-    else await new Promise<void>((resolve) => this.#waiting.push(resolve));
-    try {
-      return await job();
-    } finally {
-      const next = this.#waiting.shift();
-      if (next === undefined) this.#running--;
-      else next();
-    }
-  }
-}
-
-/** Each format has its own queue, so that a commit does not wait for the chunks of snapshots. */
-const LANES = { gzip: new Lane(), deflate: new Lane(), zstd: new Lane() };
-
-export const nodeCompressor: Compressor = (format, bytes) =>
-  bytes.length <= INLINE_BYTES_MAX[format]
-    ? inlineCompressor(format, bytes)
-    : LANES[format].run(() => COMPRESS[format](bytes, compressionOptions(format, bytes.length)));
+/** The raft log uses zstd. The other formats use the threads of reads, so that it does not wait for the chunks of snapshots. */
+export const nodeCompressor: Compressor = (format, bytes) => {
+  if (bytes.length <= INLINE_BYTES_MAX[format]) return inlineCompressor(format, bytes);
+  const compress = () => COMPRESS[format](bytes, compressionOptions(format, bytes.length));
+  return format === 'zstd'
+    ? logLane.run(format, compress)
+    : messageLane.run(format, () => readLane.run(format, compress));
+};

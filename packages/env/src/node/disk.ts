@@ -2,6 +2,7 @@
  * The disk port over Node's file handles. Every rejection is a {@link DiskError} that names operation and path.
  */
 import { type FileHandle, link, open, readdir, readFile, rename, rmdir, stat, statfs, unlink } from 'node:fs/promises';
+import { dirname } from 'node:path';
 import { DiskError, errnoOf } from '../faults.ts';
 import type { Disk, DiskFile, FileStat } from '../ports.ts';
 import { DurableWrites, deviceMemory } from './durable-writes.ts';
@@ -13,6 +14,7 @@ import { DIRECTORY_SYNC_FLAGS, OPEN_FLAGS, sortedNames } from './names.ts';
 import { plainBytes } from './plain-bytes.ts';
 import { retryWhileInUse } from './sharing-violations.ts';
 import { syncFile } from './sync-file.ts';
+import { readLane } from './thread-pool.ts';
 
 const inlineReads = new InlineReads();
 
@@ -28,17 +30,25 @@ class NodeFile implements DiskFile {
   readonly path: string;
   readonly #handle: FileHandle;
   readonly #durable: DurableWrites;
-  /** The descriptor must stay open while these are in flight. */
-  readonly #syncs = new Set<Promise<void>>();
+  readonly #directory: string;
+  /** The syncs and reads for which the descriptor must stay open. */
+  readonly #pending = new Set<Promise<unknown>>();
 
   constructor(path: string, handle: FileHandle) {
     this.path = path;
+    this.#directory = dirname(path);
     this.#handle = handle;
     this.#durable = new DurableWrites(handle);
   }
 
   read(target: Uint8Array, position: number): Promise<number> {
-    return named('read', this.path, this.#readAll(target, position));
+    const read = readLane.run(this.#directory, () => this.#readAll(target, position));
+    return this.#keepOpen(named('read', this.path, read));
+  }
+
+  #keepOpen<T>(work: Promise<T>): Promise<T> {
+    this.#pending.add(work);
+    return work.finally(() => this.#pending.delete(work));
   }
 
   /** Loops because the kernel may return a short read anywhere, not only at the end of the file. */
@@ -73,9 +83,7 @@ class NodeFile implements DiskFile {
   }
 
   sync(): Promise<void> {
-    const synced = named('fdatasync', this.path, syncFile(this.#handle, 'data'));
-    this.#syncs.add(synced);
-    return synced.finally(() => this.#syncs.delete(synced));
+    return this.#keepOpen(named('fdatasync', this.path, syncFile(this.#handle, 'data')));
   }
 
   truncate(sizeBytes: number): Promise<void> {
@@ -87,7 +95,7 @@ class NodeFile implements DiskFile {
   }
 
   async close(): Promise<void> {
-    await Promise.allSettled(this.#syncs);
+    await Promise.allSettled(this.#pending);
     await this.#durable.close();
     await named('close', this.path, this.#handle.close());
   }
@@ -128,11 +136,12 @@ export const nodeDisk: Disk = {
   remote: { module: new URL('./blocking-disk.ts', import.meta.url).href, settings: undefined },
   memory: deviceMemory,
   open: async (path, mode) => {
-    const handle = await named('open', path, open(path, OPEN_FLAGS[mode], 0o644));
+    const openFile = () => open(path, OPEN_FLAGS[mode], 0o644);
+    const handle = await named('open', path, mode === 'read' ? readLane.run('open', openFile) : openFile());
     if (mode === 'create' || mode === 'open-or-create') inheritOwner(path);
     return new NodeFile(path, handle);
   },
-  readFile: async (path) => plainBytes(await named('read', path, readFile(path))),
+  readFile: async (path) => plainBytes(await readLane.run('whole files', () => named('read', path, readFile(path)))),
   stat: (path) => named('stat', path, statOrAbsent(path)),
   list: async (path) => sortedNames(await named('list', path, readdir(path))),
   makeDirectory: async (path) => {

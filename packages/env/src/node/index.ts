@@ -10,6 +10,7 @@ import { nodeMachine } from './machine.ts';
 import { nodeMemory } from './memory.ts';
 import { createNodeNetwork, type NodeNetworkOptions } from './network.ts';
 import { NodeProfiler } from './profiler.ts';
+import { sharePoolAmong } from './thread-pool.ts';
 import { inspectTls } from './tls-material.ts';
 
 export { threadCpuSeconds } from './cpu.ts';
@@ -35,6 +36,7 @@ export interface NodeEnvOptions {
 }
 
 export function createNodeEnv({ log, network, loops = 1, profiles = false }: NodeEnvOptions): Env {
+  sharePoolAmong(loops);
   const helpers = profiles || loops > 1 ? serverHelpers(loops) : nodeHelpers;
   return {
     clock: nodeClock,
