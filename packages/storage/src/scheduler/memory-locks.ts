@@ -6,14 +6,14 @@
  * lock is *leaving*. Commands still see it, but it is no longer persisted before a leader transfer or merge, because it
  * would then overwrite its replacement.
  */
-import { copyBytes, latin1, TransientMap } from '@tessera/base';
+import { copyBytes, equalBytes, fromLatin1, latin1, TransientMap } from '@tessera/base';
 import { encodeLockRecord, type LockRecord } from '@tessera/codec';
 import { CF, type WriteBatch } from '@tessera/engine';
+import type { MemoryShare } from '@tessera/env';
 import type { LockedKey } from '../mvcc/lock-scan.ts';
 import type { MemoryPessimisticLocks } from '../mvcc/mvcc-reader.ts';
 
 interface MemoryPessimisticLock {
-  readonly key: Uint8Array;
   readonly lock: LockRecord;
   readonly sizeBytes: number;
   /** The number of proposals in flight that replace the lock. */
@@ -22,12 +22,33 @@ interface MemoryPessimisticLock {
   leavingVersion: number;
 }
 
-/** The memory used by a lock's map entry, objects and strings, in addition to its bytes. */
+/** What a lock counts against the configured size limits, in addition to its bytes. */
 const OVERHEAD_BYTES = 160;
+/** What it reserves beyond that: its objects are larger than TiKV's, and V8 lets a heap grow to twice its live size. */
+const HEAP_BYTES = 800;
 
 /** The total for all regions of a store. */
-export interface MemoryLockUse {
-  sizeBytes: number;
+export class MemoryLockUse {
+  readonly #memory: MemoryShare | undefined;
+  #sizeBytes = 0;
+
+  constructor(memory: MemoryShare | undefined) {
+    this.#memory = memory;
+  }
+
+  get sizeBytes(): number {
+    return this.#sizeBytes;
+  }
+
+  admits(count: number, sizeBytes: number, limitBytes: number): boolean {
+    return this.#sizeBytes + sizeBytes <= limitBytes && this.#memory?.admits(sizeBytes + count * HEAP_BYTES) !== false;
+  }
+
+  /** Both arguments are negative for locks that were removed. */
+  add(count: number, sizeBytes: number): void {
+    this.#sizeBytes += sizeBytes;
+    this.#memory?.add(sizeBytes + count * HEAP_BYTES);
+  }
 }
 
 export class MemoryLockTable implements MemoryPessimisticLocks {
@@ -54,7 +75,7 @@ export class MemoryLockTable implements MemoryPessimisticLocks {
     for (const [id] of this.#locks) if (id >= from && (to === undefined || id < to)) ids.push(id);
     for (const id of ids.sort()) {
       const found = this.#locks.get(id);
-      if (found !== undefined) yield [found.key, found.lock];
+      if (found !== undefined) yield [fromLatin1(id), found.lock];
     }
   }
 
@@ -62,18 +83,14 @@ export class MemoryLockTable implements MemoryPessimisticLocks {
   put(locks: readonly LockedKey<LockRecord>[], limitBytes: number, allLimitBytes: number): boolean {
     let more = 0;
     for (const { key, lock } of locks) more += OVERHEAD_BYTES + 2 * key.length + lock.primary.length;
-    if (this.#sizeBytes + more > limitBytes || this.#use.sizeBytes + more > allLimitBytes) return false;
+    if (this.#sizeBytes + more > limitBytes || !this.#use.admits(locks.length, more, allLimitBytes)) return false;
+    let primary: Uint8Array | undefined;
     for (const { key, lock } of locks) {
       const sizeBytes = OVERHEAD_BYTES + 2 * key.length + lock.primary.length;
       const id = latin1(key);
       this.#delete(id);
-      this.#insert(id, {
-        key,
-        lock: { ...lock, primary: copyBytes(lock.primary) },
-        sizeBytes,
-        leaving: 0,
-        leavingVersion: 0,
-      });
+      if (primary === undefined || !equalBytes(primary, lock.primary)) primary = copyBytes(lock.primary);
+      this.#insert(id, { lock: { ...lock, primary }, sizeBytes, leaving: 0, leavingVersion: 0 });
     }
     return true;
   }
@@ -81,7 +98,7 @@ export class MemoryLockTable implements MemoryPessimisticLocks {
   #insert(id: string, lock: MemoryPessimisticLock): void {
     this.#locks.set(id, lock);
     this.#sizeBytes += lock.sizeBytes;
-    this.#use.sizeBytes += lock.sizeBytes;
+    this.#use.add(1, lock.sizeBytes);
   }
 
   #delete(id: string): boolean {
@@ -89,7 +106,7 @@ export class MemoryLockTable implements MemoryPessimisticLocks {
     if (found === undefined) return false;
     this.#locks.delete(id);
     this.#sizeBytes -= found.sizeBytes;
-    this.#use.sizeBytes -= found.sizeBytes;
+    this.#use.add(-1, -found.sizeBytes);
     return true;
   }
 
@@ -150,8 +167,8 @@ export class MemoryLockTable implements MemoryPessimisticLocks {
    * not count as a replacement.
    */
   writeTo(batch: WriteBatch, version: number): void {
-    for (const [, { key, lock, leaving, leavingVersion }] of this.#locks) {
-      if (leaving === 0 || leavingVersion < version) batch.put(CF.lock, key, encodeLockRecord(lock));
+    for (const [id, { lock, leaving, leavingVersion }] of this.#locks) {
+      if (leaving === 0 || leavingVersion < version) batch.put(CF.lock, fromLatin1(id), encodeLockRecord(lock));
     }
   }
 
@@ -161,12 +178,13 @@ export class MemoryLockTable implements MemoryPessimisticLocks {
     for (const [id, lock] of this.#locks) {
       if (id < from || id >= to) continue;
       this.#delete(id);
+      target.#delete(id);
       target.#insert(id, lock);
     }
   }
 
   clear(): void {
-    this.#use.sizeBytes -= this.#sizeBytes;
+    this.#use.add(-this.#locks.size, -this.#sizeBytes);
     this.#sizeBytes = 0;
     this.#locks.clear();
   }

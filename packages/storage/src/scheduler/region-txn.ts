@@ -8,14 +8,14 @@
 import type { Logger } from '@tessera/base';
 import { dataEndKey, dataKey, type LockRecord } from '@tessera/codec';
 import { WriteBatch } from '@tessera/engine';
-import { type Clock, sleep } from '@tessera/env';
+import { type Clock, type MemoryShare, sleep } from '@tessera/env';
 import type { ReadIndexRequest } from '@tessera/proto/raft_cmdpb';
 import { kvrpcpb, type metapb } from '../common/messages.ts';
 import type { RegionSnapshot } from '../common/raft-kv.ts';
 import type { LockedKey } from '../mvcc/lock-scan.ts';
 import type { ConcurrencyManager } from '../txn/concurrency-manager.ts';
 import type { TxnEnv } from '../txn/mvcc-txn.ts';
-import { MemoryLockTable, type MemoryLockUse } from './memory-locks.ts';
+import { MemoryLockTable, MemoryLockUse } from './memory-locks.ts';
 import type { PessimisticTxnConfig } from './pessimistic-config.ts';
 
 /**
@@ -99,6 +99,7 @@ export interface RegionTxnOptions {
   readonly log: Logger;
   readonly concurrency: ConcurrencyManager;
   readonly pessimistic: PessimisticTxnConfig;
+  readonly lockMemory?: MemoryShare | undefined;
   readonly isKnownCommitted: (startTs: bigint) => boolean;
   /** Fetches a timestamp from the TSO. Rejects if it is unreachable. */
   readonly timestamp: () => Promise<bigint>;
@@ -115,13 +116,14 @@ export class RegionTxns implements RegionObserver {
   /** The ids of the led regions that start at the first key. There can be two while a merge is applied. */
   readonly #first = new Set<number>();
   readonly #unled: RegionTxn;
-  readonly use: MemoryLockUse = { sizeBytes: 0 };
+  readonly use: MemoryLockUse;
   /** Counts the lock requests that were kept in memory and those that did not fit. */
   readonly kept = { success: 0, full: 0 };
   #closed = false;
 
   constructor(options: RegionTxnOptions) {
     this.#options = options;
+    this.use = new MemoryLockUse(options.lockMemory);
     this.#unled = this.#newRegion();
   }
 
@@ -144,6 +146,7 @@ export class RegionTxns implements RegionObserver {
    */
   keep(region: RegionTxn, locks: readonly LockedKey<LockRecord>[], snapshot: RegionSnapshot): boolean {
     const { pessimistic } = this.#options;
+    if (this.#closed) return false;
     if (!pessimistic.inMemory || !pessimistic.pipelined || region.term === 0 || region.term !== snapshot.term)
       return false;
     if (region.region?.regionEpoch?.version !== snapshot.region.regionEpoch?.version) return false;
@@ -248,6 +251,7 @@ export class RegionTxns implements RegionObserver {
   close(): void {
     this.#closed = true;
     for (const { locks } of this.#regions.values()) locks.clear();
+    for (const locks of this.#orphans.values()) locks.clear();
     this.#regions.clear();
   }
 

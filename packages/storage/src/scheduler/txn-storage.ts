@@ -3,6 +3,7 @@
  * leadership is confirmed. The commands are defined in `txn/`, and `txn-reads.ts` and `txn-job.ts` execute them.
  */
 
+import type { MemoryShare } from '@tessera/env';
 import { describeError } from '@tessera/base';
 import { dataKey, earlierTs } from '@tessera/codec';
 import type { DataRange, KvEngine } from '@tessera/engine';
@@ -47,6 +48,8 @@ export interface TxnStorageOptions extends DriverOptions {
   readonly direct?: RaftKv;
   /** Changes take effect at runtime. */
   readonly pessimistic?: PessimisticTxnConfig;
+  /** The share of in-memory pessimistic locks. Locks that do not fit are written through Raft. */
+  readonly lockMemory?: MemoryShare | undefined;
   /** See `TxnSchedulerOptions`. */
   readonly longKeys?: number | undefined;
   /** See `TxnSchedulerOptions`. */

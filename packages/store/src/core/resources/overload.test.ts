@@ -186,3 +186,21 @@ test('overload: a read that shares a message with a large write does not wait fo
   lasting.add(-bytes);
   await cluster.close();
 });
+
+test('overload: pessimistic locks that do not fit into their share are written, and still exclude other transactions', async () => {
+  const { cluster, client, context, budget, share } = await open(0, () => 0);
+  const lock = async (keys: Uint8Array[], startVersion: bigint) => {
+    const mutations = keys.map((key) => ({ op: Op.PessimisticLock, key }));
+    const own = { primaryLock: keyOf(0), startVersion, forUpdateTs: startVersion, waitTimeout: -1, lockTtl: 600_000 };
+    return (await cluster.withTime(client.unary(Tikv.KvPessimisticLock, { context, mutations, ...own }), 10)).errors;
+  };
+  const locks = share('pessimistic locks');
+  const otherBytes = locks.capBytes - 150 * KIB;
+  locks.add(otherBytes);
+  for (const from of [0, 100]) assert.deepEqual(await lock(keysOf(from, 100), 10n), []);
+  assert.ok(locks.usedBytes > otherBytes && locks.usedBytes <= locks.capBytes);
+  for (const i of [50, 150]) assert.equal((await lock([keyOf(i)], 20n))[0]?.locked?.lockVersion, 10n);
+  locks.add(-otherBytes);
+  await cluster.close();
+  assert.equal(budget.usedBytes, 0);
+});

@@ -20,6 +20,8 @@ export interface StoreMemory {
   readonly raftMessages: MemoryShare;
   readonly engine: Readonly<Record<'memtables' | 'blockReads' | 'compactions', MemoryShare>>;
   readonly coprocessor: MemoryShare;
+  /** In-memory pessimistic locks. */
+  readonly locks: MemoryShare;
   /** The regions that are being backed up, and the files that are being downloaded or uploaded. */
   readonly jobs: MemoryShare;
   /** What change feeds and the log backup keep for their regions. Unread events are responses. */
@@ -68,6 +70,7 @@ export function openStoreMemory(env: Env, plan: MemoryPlan | undefined, online: 
       // It is rejected instead of queued, so a queue that is never empty would starve it.
       isUrgent: true,
     }),
+    locks: budget.share('pessimistic locks', { capBytes: () => limitBytes / 8, isLasting: true }),
     // A job reserves again for each of thousands of regions, and would wait behind all clients every time.
     jobs: budget.share('backups and imports', { capBytes: () => limitBytes / 3, isLasting: true, isUrgent: true }),
     changes: budget.share('change feeds and log backup', { isLasting: true }),

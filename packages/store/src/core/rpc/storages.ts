@@ -90,6 +90,7 @@ export function openStorages(
     ...driver,
     timestamp,
     pessimistic,
+    lockMemory: memory.locks,
     writingBytesMax: online.current['storage.scheduler-pending-write-threshold'],
     direct: kv.direct,
   });
