@@ -13,6 +13,7 @@ export {
   type ServerMemory,
   SMALL_REQUEST_BYTES,
   serverMemory,
+  TINY_REQUEST_BYTES,
   WORKING_BYTES_MAX,
 } from './server-memory.ts';
 export * from './status.ts';

@@ -16,6 +16,8 @@ const MIB = 1024 * KIB;
 
 /** Requests up to this size have their own share, so that commits and point reads do not queue behind large writes. */
 export const SMALL_REQUEST_BYTES: number = 16 * KIB;
+/** Requests up to this size, such as point reads, overtake the larger requests of their own client. */
+export const TINY_REQUEST_BYTES: number = 4 * KIB;
 /** The call and the decoded request. */
 const CALL_BYTES = KIB;
 /** A nested message or an entry of a repeated field: its decoded objects, what a handler keeps for each key, and as much garbage. */

@@ -39,6 +39,23 @@ test('router: concurrent calls are sent in frames of up to 128, and responses ma
   await cluster.stop();
 });
 
+test('router: small calls overtake large ones, except for raw writes of the same key', async () => {
+  const cluster = await TestCluster.start();
+  const { raw } = await cluster.client();
+  await raw.get('warm');
+  const finished: string[] = [];
+  const calls = {
+    upload: raw.put('file', new Uint8Array(2 << 20)),
+    overwrite: raw.put('file', 'last'),
+    put: raw.put('other', 'v'),
+    get: raw.get('warm'),
+  };
+  await Promise.all(Object.entries(calls).map(([name, call]) => call.then(() => finished.push(name))));
+  assert.deepEqual(finished.slice(0, 2).sort(), ['get', 'put']);
+  assert.equal((await raw.get('file'))?.length, 4);
+  await cluster.stop();
+});
+
 test('router: a cold start with many keys needs only a few PD requests', async () => {
   const cluster = await TestCluster.start();
   const { raw } = await cluster.client();

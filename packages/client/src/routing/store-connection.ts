@@ -5,6 +5,9 @@
  * matched by request ID. If the stream breaks, all its calls are returned to the router, and the next call opens a new
  * stream. Unary calls are used if the store does not support BatchCommands, or a particular command in it.
  *
+ * A stream delivers its messages in order, and so does TCP. Large calls therefore use a second connection, which is opened
+ * when it is first needed, so that small calls overtake them.
+ *
  * HOT: per call, one map entry and no closure.
  */
 import { TransientMap } from '@tessera/base';
@@ -17,10 +20,11 @@ import {
   GrpcError,
   type Metadata,
   Status,
+  TINY_REQUEST_BYTES,
 } from '@tessera/grpc';
 import type { Method } from '@tessera/proto';
 import * as tikvpb from '@tessera/proto/tikvpb';
-import type { AnyCall, RegionResponse } from './call.ts';
+import type { AnyCall, CallHolder, RegionResponse } from './call.ts';
 import { listenToTraces, type RequestTrace } from './request-trace.ts';
 import { StallWatch } from './stall-watch.ts';
 import type { CallSink, StoreTransport } from './store-transport.ts';
@@ -40,8 +44,57 @@ export interface StoreAddress extends Credentials {
 type Stream = ClientStream<tikvpb.BatchCommandsRequestInit>;
 
 export class StoreConnection implements StoreTransport {
+  readonly #small: BatchChannel;
+  readonly #large: BatchChannel;
+
+  constructor(
+    env: ConnectionEnv,
+    address: StoreAddress,
+    sink: CallSink,
+    traces?: { readonly traceId: bigint; readonly onTrace: (trace: RequestTrace) => void },
+  ) {
+    this.#small = new BatchChannel(env, address, sink, undefined);
+    this.#large = new BatchChannel(env, address, sink, new Map());
+    if (traces === undefined) return;
+    listenToTraces(this.#small.channel, `${address.host}:${address.port}`, traces.traceId, traces.onTrace);
+  }
+
+  /** Sends the call at the end of this event-loop iteration. */
+  submit(call: AnyCall): void {
+    const isLarge = call.sizeBytes > TINY_REQUEST_BYTES || this.#large.hasWriteBefore(call);
+    (isLarge ? this.#large : this.#small).submit(call);
+  }
+
+  call<Q, QI, R, RI>(method: Method<Q, QI, R, RI>, request: QI, timeoutMs: number): Promise<R> {
+    return this.#small.channel.unary(method, request, { timeoutMs });
+  }
+
+  stream<Q, QI, R, RI>(
+    method: Method<Q, QI, R, RI>,
+    receiver: ClientReceiver<R>,
+    metadata: Metadata | undefined,
+  ): ClientStream<QI> {
+    return this.#small.channel.stream(method, receiver, { metadata });
+  }
+
+  retire(): void {
+    this.#small.retire();
+    this.#large.retire();
+  }
+
+  close(): void {
+    this.#small.close();
+    this.#large.close();
+  }
+}
+
+function isRawWrite({ command }: AnyCall): boolean {
+  return command.effect !== 'read' && command.name.startsWith('Raw');
+}
+
+class BatchChannel implements CallHolder {
   readonly #env: ConnectionEnv;
-  readonly #channel: GrpcClient;
+  readonly channel: GrpcClient;
   readonly #sink: CallSink;
   readonly #pending = new TransientMap<number, AnyCall>();
   /** Calls that wait for the next flush or for the stream to become writable. `maxInFlight` bounds the length. */
@@ -56,30 +109,35 @@ export class StoreConnection implements StoreTransport {
   #unaryOnly = false;
   #retired = false;
   #isClosed = false;
+  /** The last pending raw write of each key, if they are tracked. */
+  readonly #rawWrites: Map<string, AnyCall> | undefined;
 
-  constructor(
-    env: ConnectionEnv,
-    address: StoreAddress,
-    sink: CallSink,
-    traces?: { readonly traceId: bigint; readonly onTrace: (trace: RequestTrace) => void },
-  ) {
+  constructor(env: ConnectionEnv, address: StoreAddress, sink: CallSink, rawWrites: Map<string, AnyCall> | undefined) {
+    this.#rawWrites = rawWrites;
     this.#env = env;
     this.#sink = sink;
     const isWaiting = (): boolean => this.#pending.size + this.#queue.length > 0;
     this.#stalls = new StallWatch(env.clock, isWaiting, () => sink.stalled(this.#batchedCalls()));
     const { clock, network, tasks, log } = env;
-    const { host, port } = address;
     // The router paces retries. A long reconnect backoff would only delay the detection of a restarted store.
     const pacing = { connectTimeoutMs: 5000, backoffMinMs: 1, backoffMaxMs: 100 };
-    this.#channel = new GrpcClient({ clock, network, tasks, log, ...address, ...pacing });
-    if (traces !== undefined) listenToTraces(this.#channel, `${host}:${port}`, traces.traceId, traces.onTrace);
+    this.channel = new GrpcClient({ clock, network, tasks, log, ...address, ...pacing });
   }
 
   get inFlight(): number {
     return this.#pending.size + this.#queue.length + this.#unaryCalls;
   }
 
-  /** Sends the call at the end of this event-loop iteration. */
+  /** Whether `call` is a raw write that would overtake an earlier one of its key on another channel. */
+  hasWriteBefore(call: AnyCall): boolean {
+    const writes = this.#rawWrites;
+    return writes !== undefined && writes.size > 0 && isRawWrite(call) && writes.has(call.key);
+  }
+
+  #untrack(call: AnyCall): void {
+    if (this.#rawWrites?.get(call.key) === call) this.#rawWrites.delete(call.key);
+  }
+
   submit(call: AnyCall): void {
     call.connection = this;
     if (call.command.kind === undefined || this.#unaryOnly) {
@@ -87,6 +145,7 @@ export class StoreConnection implements StoreTransport {
       return;
     }
     this.#queue.push(call);
+    if (this.#rawWrites !== undefined && isRawWrite(call)) this.#rawWrites.set(call.key, call);
     if (this.#flushDue) return;
     this.#flushDue = true;
     this.#env.tasks.defer(() => {
@@ -97,24 +156,12 @@ export class StoreConnection implements StoreTransport {
 
   /** Unregisters a call that was settled without a response. A late response is dropped. */
   forget(call: AnyCall): void {
+    this.#untrack(call);
     if (call.requestId !== 0) this.#pending.delete(call.requestId);
     // A call that is retried elsewhere must not be sent from this queue later.
     else if (!call.settled) this.#queue = this.#queue.filter((queued) => queued !== call);
     call.requestId = 0;
     this.#closeIfDone();
-  }
-
-  call<Q, QI, R, RI>(method: Method<Q, QI, R, RI>, request: QI, timeoutMs: number): Promise<R> {
-    return this.#channel.unary(method, request, { timeoutMs });
-  }
-
-  /** Opens a separate streaming call, which is cancelled when the connection closes. */
-  stream<Q, QI, R, RI>(
-    method: Method<Q, QI, R, RI>,
-    receiver: ClientReceiver<R>,
-    metadata: Metadata | undefined,
-  ): ClientStream<QI> {
-    return this.#channel.stream(method, receiver, { metadata });
   }
 
   /** Closes the connection after the last pending response. No new calls may be submitted. */
@@ -126,7 +173,7 @@ export class StoreConnection implements StoreTransport {
   close(): void {
     this.#isClosed = true;
     this.#stalls.close();
-    this.#channel.close();
+    this.channel.close();
   }
 
   #closeIfDone(): void {
@@ -181,7 +228,7 @@ export class StoreConnection implements StoreTransport {
       },
     };
     this.#receiver = receiver;
-    this.#stream = this.#channel.stream(tikvpb.Tikv.BatchCommands, receiver);
+    this.#stream = this.channel.stream(tikvpb.Tikv.BatchCommands, receiver);
     return this.#stream;
   }
 
@@ -192,6 +239,7 @@ export class StoreConnection implements StoreTransport {
       const call = this.#pending.get(id);
       if (call === undefined) continue;
       this.#pending.delete(id);
+      this.#untrack(call);
       call.requestId = 0;
       const cmd = responses[i]?.cmd;
       if (cmd === undefined) {
@@ -227,6 +275,7 @@ export class StoreConnection implements StoreTransport {
   #giveBack(error: GrpcError): void {
     const calls = this.#batchedCalls();
     this.#pending.clear();
+    this.#rawWrites?.clear();
     this.#queue = [];
     for (const call of calls) {
       call.requestId = 0;
@@ -241,7 +290,7 @@ export class StoreConnection implements StoreTransport {
     const timeoutMs = Math.max(1, call.deadlineMs - this.#env.clock.monotonicMs());
     this.#unaryCalls++;
     let ended = false;
-    const unary = this.#channel.call(call.command.method, call.request, { timeoutMs }, (error, response) => {
+    const unary = this.channel.call(call.command.method, call.request, { timeoutMs }, (error, response) => {
       ended = true;
       this.#unaryCalls--;
       call.cancelWait = undefined;

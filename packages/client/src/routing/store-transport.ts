@@ -4,7 +4,7 @@
  */
 import type { ClientReceiver, ClientStream, DirectStore, GrpcError, Metadata } from '@tessera/grpc';
 import type { Method } from '@tessera/proto';
-import type { AnyCall, CallHolder, RegionResponse } from './call.ts';
+import type { AnyCall, RegionResponse } from './call.ts';
 
 /** Receives the outcome of each attempt. */
 export interface CallSink {
@@ -15,7 +15,7 @@ export interface CallSink {
   stalled(calls: readonly AnyCall[]): void;
 }
 
-export interface StoreTransport extends CallHolder {
+export interface StoreTransport {
   /** Sends one attempt of a call. The sink may receive a successful response before this returns. */
   submit(call: AnyCall): void;
   /** Returns a store in this process, if reads that cost as much as `cost` point reads may run on it now. */

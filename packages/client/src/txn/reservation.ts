@@ -51,7 +51,7 @@ export interface Footprint {
   readonly ranges: readonly StoreRange[];
 }
 
-/** What {@link Reservation.claim} needs to know about the attempt. */
+/** What {@link KeyReservation.claim} needs to know about the attempt. */
 export interface Claimant {
   readonly startTs: bigint;
   readonly primary: Uint8Array;
@@ -60,7 +60,7 @@ export interface Claimant {
   readonly mayGiveWay: boolean;
 }
 
-export class Reservation {
+export class KeyReservation {
   readonly #context: TxnContext;
   readonly #ticket: Ticket;
   /** The TTL of the locks, counted from {@link lockTs}. */
@@ -80,10 +80,10 @@ export class Reservation {
     footprint: Footprint,
     attemptMs: number,
     { signal, timeoutMs }: CallOptions,
-  ): Promise<Reservation | undefined> {
+  ): Promise<KeyReservation | undefined> {
     const holdMs = Math.ceil(Math.min(Math.max(HOLD_MS_MIN, HOLD_FACTOR * attemptMs), HOLD_MS_MAX));
     const firstKey = footprint.keys.reduce((a, b) => (compareBytes(a, b) <= 0 ? a : b));
-    const reservation = new Reservation(context, firstKey, holdMs);
+    const reservation = new KeyReservation(context, firstKey, holdMs);
     if ((await reservation.#ticket.grantedWithin(timeoutMs, signal)) === undefined) return undefined;
     reservation.#ttlMs += context.core.clock.ageMs(reservation.lockTs);
     const operation = context.operation('reserve', { timeoutMs: Math.ceil(holdMs / 2), ...(signal && { signal }) });

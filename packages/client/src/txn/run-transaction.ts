@@ -11,7 +11,7 @@ import { AbortedError, InvalidArgumentError } from '../common/errors.ts';
 import { checkArgument, FUNCTION } from '../common/option-check.ts';
 import { BufferMemory } from '../common/write-memory.ts';
 import type { Claim, Contender } from './conflict-queues.ts';
-import type { Footprint, Reservation } from './reservation.ts';
+import type { Footprint, KeyReservation } from './reservation.ts';
 import type { Transaction } from './transaction.ts';
 import type { Line, Turn } from './turns.ts';
 import type { TxnContext } from './txn-context.ts';
@@ -129,7 +129,7 @@ function queueAhead({ conflicts, turns }: TxnContext, txn: Transaction, attempt:
 class Retries {
   /** The turn of the next or current attempt. */
   turn: Turn | undefined;
-  reservation: Reservation | undefined;
+  reservation: KeyReservation | undefined;
   readonly #context: TxnContext;
   readonly #contender: Contender;
   readonly #options: RunOptions;
@@ -163,8 +163,10 @@ class Retries {
     this.#previous = txn;
     if (this.#footprint === undefined) return;
     // Few applications need this module.
-    const { Reservation } = await import('./reservation.ts');
-    this.reservation = await Reservation.take(this.#context, this.#footprint, attemptMs, this.#options).catch(aborted);
+    const { KeyReservation } = await import('./reservation.ts');
+    this.reservation = await KeyReservation.take(this.#context, this.#footprint, attemptMs, this.#options).catch(
+      aborted,
+    );
   }
 
   endAttempt(): void {

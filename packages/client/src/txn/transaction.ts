@@ -23,7 +23,7 @@ import { type HeldLock, leavesLock, type Mutation, mutationsOf } from './mutatio
 import type { Operation } from './operation.ts';
 import { type LockWish, PessimisticLocks } from './pessimistic-locks.ts';
 import { ReadSet } from './read-set.ts';
-import type { Footprint, Reservation } from './reservation.ts';
+import type { Footprint, KeyReservation } from './reservation.ts';
 import { Snapshot } from './snapshot.ts';
 import type { Turn } from './turns.ts';
 import type { TxnContext } from './txn-context.ts';
@@ -98,7 +98,7 @@ export class Transaction {
   #queue: Promise<unknown> | undefined;
   #state: TransactionState = 'active';
   #turn: Turn | undefined;
-  #reservation: Reservation | undefined;
+  #reservation: KeyReservation | undefined;
   #mayGiveWay = false;
   #topic: Uint8Array | undefined;
 
@@ -156,7 +156,7 @@ export class Transaction {
   // Turns (`turns.ts`)
 
   /** @internal Sets the turn and reservation of this attempt, and whether it is retried if another client has the turn. */
-  takePart(turn: Turn | undefined, reservation: Reservation | undefined, mayGiveWay: boolean): void {
+  takePart(turn: Turn | undefined, reservation: KeyReservation | undefined, mayGiveWay: boolean): void {
     this.#turn = turn;
     this.#reservation = reservation;
     this.#mayGiveWay = mayGiveWay;
@@ -477,7 +477,7 @@ export class Transaction {
   }
 
   /** Converts an optimistic commit to a pessimistic one of the reservation's transaction. */
-  async #claim(reservation: Reservation, plan: CommitPlan, options: CallOptions): Promise<CommitPlan> {
+  async #claim(reservation: KeyReservation, plan: CommitPlan, options: CallOptions): Promise<CommitPlan> {
     const mutations = await reservation.claim(plan.mutations, plan, this.#operation('commit', options));
     const { lockTs } = reservation;
     this.#heartbeat = new Heartbeat(this.#context, lockTs);
