@@ -87,10 +87,17 @@ export const MUTANTS: readonly Mutant[] = [
   },
   {
     name: 'lease-unapplied',
-    what: 'a lease read does not wait for committed entries to be applied',
-    scenario: 'low-memory',
+    what: 'a leader commits before its own sync, and its lease reads do not wait for the committed entries',
+    scenario: 'slow-leaders',
     apply: () =>
-      onPeers(({ reads }) => void (reads.addApplied = (read) => queueMicrotask(() => read.grant(undefined)))),
+      onPeers(({ raft, reads, storage }) => {
+        reads.addApplied = (read) => queueMicrotask(() => read.grant(undefined));
+        const append = storage.append.bind(storage);
+        storage.append = (work) => {
+          append(work);
+          if (raft.isLeader) raft.onAppended({ ...work, lastIndex: 0 });
+        };
+      }),
   },
   {
     name: 'leader-unsynced',

@@ -61,8 +61,7 @@ export class StoreConnection implements StoreTransport {
 
   /** Sends the call at the end of this event-loop iteration. */
   submit(call: AnyCall): void {
-    const isLarge = call.sizeBytes > TINY_REQUEST_BYTES || this.#large.hasWriteBefore(call);
-    (isLarge ? this.#large : this.#small).submit(call);
+    (isLarge(call) || this.#large.hasWriteBefore(call) ? this.#large : this.#small).submit(call);
   }
 
   call<Q, QI, R, RI>(method: Method<Q, QI, R, RI>, request: QI, timeoutMs: number): Promise<R> {
@@ -86,6 +85,11 @@ export class StoreConnection implements StoreTransport {
     this.#small.close();
     this.#large.close();
   }
+}
+
+/** A lock request is never overtaken, because a rollback that arrived before it would leave its locks behind. */
+function isLarge({ sizeBytes, command }: AnyCall): boolean {
+  return sizeBytes > TINY_REQUEST_BYTES && command.kind !== 'pessimisticLock';
 }
 
 function isRawWrite({ command }: AnyCall): boolean {
