@@ -8,7 +8,8 @@
  * limited to {@link LMDB_KEY_BYTES_MAX} bytes, but a key of any length can be a bound, or be looked up or deleted. LMDB
  * accesses its files directly, which bypasses the disk port and encryption at rest.
  */
-import { assert, compareBytes, copyBytes, EMPTY_BYTES, equalBytes } from '@tessera/base';
+
+import { assert, compareBytes, copyBytes, EMPTY_BYTES, equalBytes, fromLatin1 } from '@tessera/base';
 import type { Database, RootDatabase, Transaction } from 'lmdb';
 import {
   type BlockMiss,
@@ -25,6 +26,7 @@ import {
 } from '../kv-engine.ts';
 import { SingleRow } from '../single-row.ts';
 import { BATCH_DELETE, BATCH_PUT, BatchCursor, type WriteBatch } from '../write-batch.ts';
+import { SizeSample } from './size-sample.ts';
 
 type Store = Database<Uint8Array, Uint8Array>;
 type Root = RootDatabase<Uint8Array, Uint8Array>;
@@ -49,15 +51,18 @@ export class LmdbEngine implements KvEngine {
   #persisted: number;
   #closed = false;
   readonly #snapshots = new Set<LmdbSnapshot>();
+  readonly #sizes = new SizeSample();
 
   private constructor(db: Root, sequence: number, options: LmdbOptions) {
     this.#options = options;
     this.#db = db;
     this.#sequence = sequence;
     this.#persisted = sequence;
+    for (const { key, value } of db.getRange({ start: Uint8Array.of(1) }))
+      this.#sizes.set(key, key.length + value.length);
   }
 
-  /** Opens or creates the database. Rejects if the optional package `lmdb` is not installed. */
+  /** Opens or creates the database, and reads it once to sample its sizes. Rejects if `lmdb` is not installed. */
   static async open(options: LmdbOptions): Promise<LmdbEngine> {
     let lmdb: typeof import('lmdb');
     try {
@@ -124,14 +129,24 @@ export class LmdbEngine implements KvEngine {
     const value = cursor.bytes.subarray(cursor.valueStart, cursor.valueEnd);
     if (cursor.kind === BATCH_PUT || cursor.kind === BATCH_DELETE) {
       if (key.length > LMDB_KEY_BYTES_MAX) return;
-      if (cursor.kind === BATCH_PUT) this.#db.putSync(prefixed(cf, key), copyBytes(value));
-      else this.#db.removeSync(prefixed(cf, key));
+      if (cursor.kind === BATCH_PUT) this.#put(prefixed(cf, key), copyBytes(value));
+      else this.#remove(prefixed(cf, key));
     } else {
       const range = rangeOf(cf, key, value);
       if (compareBytes(range.start, range.end) >= 0) return;
       const doomed = [...this.#db.getKeys(range)].map((found) => copyBytes(found));
-      for (const found of doomed) this.#db.removeSync(found);
+      for (const found of doomed) this.#remove(found);
     }
+  }
+
+  #put(key: Uint8Array, value: Uint8Array): void {
+    this.#db.putSync(key, value);
+    this.#sizes.set(key, key.length + value.length);
+  }
+
+  #remove(key: Uint8Array): void {
+    this.#db.removeSync(key);
+    this.#sizes.set(key, 0);
   }
 
   snapshot(): EngineSnapshot {
@@ -147,29 +162,16 @@ export class LmdbEngine implements KvEngine {
     throw new EngineError('KV:Engine:Invalid', 'the LMDB engine has no block misses to load');
   }
 
-  /** LMDB has no estimates, so this scans the range. The result is exact, but expensive for a large range. */
   approximateStats(cf: ColumnFamily, start?: Uint8Array, end?: Uint8Array): RangeStats {
     this.#check();
-    let sizeBytes = 0;
-    let keys = 0;
-    for (const entry of this.#db.getRange(rangeOf(cf, start, end))) {
-      keys++;
-      sizeBytes += entry.key.length + entry.value.length;
-    }
-    return { sizeBytes, rawBytes: sizeBytes, keys };
+    const range = rangeOf(cf, start, end);
+    return this.#sizes.stats(range.start, range.end);
   }
 
   approximateSplitKeys(cf: ColumnFamily, pieceBytes: number, start?: Uint8Array, end?: Uint8Array): Uint8Array[] {
     this.#check();
-    const keys: Uint8Array[] = [];
-    let piece = 0;
-    for (const entry of this.#db.getRange(rangeOf(cf, start, end))) {
-      piece += entry.key.length + entry.value.length;
-      if (piece < pieceBytes) continue;
-      piece = 0;
-      keys.push(copyBytes(entry.key.subarray(1)));
-    }
-    return keys;
+    const range = rangeOf(cf, start, end);
+    return this.#sizes.splitKeys(range.start, range.end, pieceBytes).map((key) => fromLatin1(key.slice(1)));
   }
 
   signals(): EngineSignals {
