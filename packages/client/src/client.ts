@@ -83,7 +83,10 @@ export interface ConnectOptions {
   readonly maxInFlight?: number;
   /** The client name in the statistics of the stores and PD. Default: 'tessera'. */
   readonly name?: string;
-  /** The resource group that requests are accounted to. The client does not wait for the group's request units. */
+  /**
+   * The resource group that requests are accounted to.
+   * A call waits for the group's request units for up to half of its timeout.
+   */
   readonly resourceGroup?: string;
   /**
    * Called with the server-side latency breakdown of each request. Tracing adds overhead, so use it for debugging only.
@@ -276,6 +279,7 @@ export class Client {
         context: { clusterId, apiVersion: raw.apiVersion, requestSource: options.name, ...traced, ...grouped },
         timeoutMs: options.timeoutMs,
         maxInFlight: options.maxInFlight,
+        resourceGroup,
         directStore,
         openStore: ({ host, port }, sink) => {
           const openGrpc = (): StoreConnection =>

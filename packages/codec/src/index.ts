@@ -14,6 +14,7 @@ export * from './log-event.ts';
 export * from './memcomparable.ts';
 export * from './pd-keys.ts';
 export * from './raw-value.ts';
+export * from './request-units.ts';
 export * from './shared-locks.ts';
 export * from './timestamp.ts';
 export * from './versioned-key.ts';

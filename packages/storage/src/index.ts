@@ -22,7 +22,7 @@ export { RawStorage } from './raw/raw-storage.ts';
 export type { LongTask, TaskLimits } from './read-pool/long-tasks.ts';
 export { defaultReadPoolConfig, ReadPool } from './read-pool/read-pool.ts';
 export { SafeTsTable } from './resolved-ts/safe-ts-table.ts';
-export { type GroupSettings, type Lane, unitsOf } from './resource-control/lanes.ts';
+export type { GroupSettings, Lane } from './resource-control/lanes.ts';
 export { type Admissible, ResourceControl } from './resource-control/resource-control.ts';
 export type { GcConfig } from './scheduler/gc-worker.ts';
 export { defaultPessimisticTxnConfig, type PessimisticTxnConfig } from './scheduler/pessimistic-config.ts';

@@ -1,10 +1,10 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { Prng } from '@tessera/base';
-import { Budget } from './budget.ts';
+import { RetryBudget } from './budget.ts';
 
 test('messages: a count of one is followed by the singular', () => {
-  const budget = new Budget(20);
+  const budget = new RetryBudget(20);
   const failAgain = (): string => {
     budget.pauseMs(undefined, 'NotLeader', undefined, new Prng(1));
     return budget.failure('RawGet')?.message ?? '';

@@ -6,7 +6,7 @@ import { backoffMs } from '@tessera/env';
 import { ClientError, DiskFullError, RegionUnavailableError, ServerBusyError } from '../common/errors.ts';
 import { BACKOFF, type BackoffClass } from './reaction.ts';
 
-export class Budget {
+export class RetryBudget {
   readonly timeoutMs: number;
   /** Whether an attempt of any call may have taken effect although no response arrived. */
   maybeApplied = false;

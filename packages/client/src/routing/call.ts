@@ -12,7 +12,7 @@ import type * as kvrpcpb from '@tessera/proto/kvrpcpb';
 import type * as metapb from '@tessera/proto/metapb';
 import type { BatchCommandsRequest_RequestInit } from '@tessera/proto/tikvpb';
 import type { ClientError } from '../common/errors.ts';
-import type { Budget } from './budget.ts';
+import type { RetryBudget } from './budget.ts';
 import type { CachedRegion } from './region-cache.ts';
 
 export type BatchKind = NonNullable<BatchCommandsRequest_RequestInit['cmd']>['kind'];
@@ -96,7 +96,7 @@ export interface CallLimits {
   /** The timeout from which the deadline was computed, used in messages. */
   readonly timeoutMs: number;
   readonly signal?: AbortSignal | undefined;
-  readonly budget?: Budget | undefined;
+  readonly budget?: RetryBudget | undefined;
 }
 
 export class RegionCall<Request extends RegionRequest, Output> implements WheelEntry {
@@ -120,7 +120,7 @@ export class RegionCall<Request extends RegionRequest, Output> implements WheelE
   reading: ReplicaChoice | undefined;
   attempts = 0;
   /** The budget shared by all calls of one user operation. It is created at the first failure. */
-  budget: Budget | undefined;
+  budget: RetryBudget | undefined;
   resolve!: (output: Output | Moved) => void;
   reject!: (error: ClientError) => void;
 

@@ -9,7 +9,7 @@
 import { compareBytes, type KeySpan } from '@tessera/base';
 import { ClientError, UndeterminedError } from '../common/errors.ts';
 import type { KeySpace } from '../common/key-space.ts';
-import { Budget } from './budget.ts';
+import { RetryBudget } from './budget.ts';
 import {
   type CallLimits,
   type CallTarget,
@@ -35,7 +35,7 @@ export interface FanOut<Item, Output> {
 }
 
 /** Call limits with the retry budget that all sub-requests of an operation share. */
-export type OperationLimits = CallLimits & { readonly budget: Budget };
+export type OperationLimits = CallLimits & { readonly budget: RetryBudget };
 
 export interface Piece<Item> {
   readonly region: CachedRegion;
@@ -43,7 +43,7 @@ export interface Piece<Item> {
 }
 
 export function operationLimits(limits: CallLimits): OperationLimits {
-  return { ...limits, budget: limits.budget ?? new Budget(limits.timeoutMs) };
+  return { ...limits, budget: limits.budget ?? new RetryBudget(limits.timeoutMs) };
 }
 
 /** Splits and runs an operation. The outputs are in no particular order. */

@@ -4,7 +4,7 @@ import { type Env, sleep } from '@tessera/env';
 import { PdError } from '@tessera/pd-client';
 import { ErrorType } from '@tessera/proto/pdpb';
 import { AbortedError, ClientError, ClosedError, RefusedError } from '../common/errors.ts';
-import type { Budget } from './budget.ts';
+import type { RetryBudget } from './budget.ts';
 import type { CallLimits } from './call.ts';
 import type { ClusterMap } from './cluster-map.ts';
 import type { BackoffClass } from './reaction.ts';
@@ -20,7 +20,7 @@ export async function locate(
   place: Place,
   what: string,
   limits: CallLimits,
-  budget: Budget,
+  budget: RetryBudget,
 ): Promise<CachedRegion> {
   for (;;) {
     if (isAborted(limits)) throw new AbortedError(`${what} was aborted`, { cause: limits.signal?.reason });

@@ -3,7 +3,7 @@ import { test } from 'node:test';
 import { Prng } from '@tessera/base';
 import * as errorpb from '@tessera/proto/errorpb';
 import { DeadlineExceededError, RegionUnavailableError, ServerBusyError } from '../common/errors.ts';
-import { Budget } from './budget.ts';
+import { RetryBudget } from './budget.ts';
 import { reactTo } from './reaction.ts';
 
 /** Encodes and decodes the error, as if a store had sent it. */
@@ -55,7 +55,7 @@ test('reaction: StoreNotMatch refreshes the address, and lost proposals count as
 });
 
 test('budget: the backoff doubles from its base to its cap, separately for each class', () => {
-  const budget = new Budget(60_000);
+  const budget = new RetryBudget(60_000);
   const random = new Prng(1);
   const pause = (): number => budget.pauseMs('regionMiss', 'x', undefined, random);
   assert.deepEqual([pause(), pause(), pause()], [2, 4, 8]);
@@ -67,7 +67,7 @@ test('budget: the backoff doubles from its base to its cap, separately for each 
 });
 
 test('budget: a longer backoff requested by the store wins, and the first leader change has none', () => {
-  const budget = new Budget(60_000);
+  const budget = new RetryBudget(60_000);
   const random = new Prng(1);
   assert.equal(budget.pauseMs('regionMiss', 'x', undefined, random, 77), 77);
   assert.equal(budget.pauseMs('updateLeader', 'x', undefined, random), 0);
@@ -75,7 +75,7 @@ test('budget: a longer backoff requested by the store wins, and the first leader
 });
 
 test('budget: the final error reports the last reason and its class', () => {
-  const budget = new Budget(20);
+  const budget = new RetryBudget(20);
   assert.equal(budget.failure('RawGet'), undefined);
   budget.pauseMs('serverBusy', 'ServerIsBusy', undefined, new Prng(1));
   const busy = budget.failure('RawGet');

@@ -14,7 +14,7 @@ import type * as metapb from '@tessera/proto/metapb';
  * backoff after a split.
  */
 export const BACKOFF = {
-  /** The first leader switch has no backoff (see Budget). Later ones do, in case replicas name each other as leader. */
+  /** The first leader switch has no backoff (see RetryBudget). Later ones do, in case replicas name each other as leader. */
   updateLeader: { baseMs: 1, capMs: 100, jitter: 'equal' },
   regionMiss: { baseMs: 2, capMs: 500, jitter: 'none' },
   regionScheduling: { baseMs: 2, capMs: 500, jitter: 'none' },
@@ -27,7 +27,7 @@ export const BACKOFF = {
   txnLock: { baseMs: 10, capMs: 3000, jitter: 'equal' },
   /** A reader encountered the lock of another transaction, and has tried to push its commit timestamp. */
   txnLockFast: { baseMs: 2, capMs: 3000, jitter: 'equal' },
-  /** A lock was resolved. The first retry has no backoff (see Budget). Later ones do, in case locks keep appearing. */
+  /** A lock was resolved. The first retry has no backoff (see RetryBudget). Later ones do, in case locks keep appearing. */
   txnLockGone: { baseMs: 2, capMs: 500, jitter: 'equal' },
   /** A secondary lock exists, but the primary lock of its transaction does not exist yet. */
   txnNotFound: { baseMs: 2, capMs: 500, jitter: 'none' },

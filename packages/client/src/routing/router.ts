@@ -10,6 +10,7 @@
  *
  * HOT: dispatch, answered and settle run once per call and allocate nothing.
  */
+
 import { AssertionError, describeError, reportUnexpected } from '@tessera/base';
 import { DeadlineWheel, type Env } from '@tessera/env';
 import { type DirectStore, type GrpcError, Status } from '@tessera/grpc';
@@ -24,7 +25,7 @@ import {
   OverloadedError,
   RefusedError,
 } from '../common/errors.ts';
-import { Budget } from './budget.ts';
+import { RetryBudget } from './budget.ts';
 import {
   type AnyCall,
   type CallLimits,
@@ -44,6 +45,7 @@ import { outOfTime, undetermined } from './outcome.ts';
 import { type BackoffClass, reactTo } from './reaction.ts';
 import type { CachedRegion, ContextBase } from './region-cache.ts';
 import type { Place } from './region-loader.ts';
+import { RequestUnits } from './request-units.ts';
 import type { CallSink, StoreTransport } from './store-transport.ts';
 
 /** The default limit of calls in flight. Each takes about 1 KiB, excluding its keys and values. */
@@ -59,6 +61,7 @@ export interface RouterOptions {
   readonly context: ContextBase;
   readonly timeoutMs: number;
   readonly maxInFlight?: number | undefined;
+  readonly resourceGroup?: string | undefined;
   /** The store of an embedded database. */
   readonly directStore?: DirectStore | undefined;
   readonly openStore: (endpoint: Endpoint, sink: CallSink) => StoreTransport;
@@ -90,6 +93,7 @@ export class Router implements CallOwner, CallSink {
   readonly onePcBytesMax: number;
   readonly #wheel: DeadlineWheel;
   readonly #movedLeaders: MovedLeaders;
+  readonly #units: RequestUnits | undefined;
   #closed = false;
 
   constructor(env: RouterEnv, options: RouterOptions) {
@@ -100,6 +104,8 @@ export class Router implements CallOwner, CallSink {
     this.onePcBytesMax = Math.min(DIRECT_ONE_PC_BYTES, (options.directStore?.entryBytesMax ?? 0) / 4);
     const openStore = (endpoint: Endpoint): StoreTransport => options.openStore(endpoint, this);
     this.map = new ClusterMap(options.pd, options.context, env, openStore);
+    const { resourceGroup } = options;
+    if (resourceGroup) this.#units = new RequestUnits(env, options.pd, resourceGroup, (call) => this.#dispatch(call));
     this.#wheel = new DeadlineWheel(env.clock);
     this.#movedLeaders = new MovedLeaders(options.pd, this.map, (call, leader) => this.#followLeader(call, leader));
   }
@@ -136,7 +142,7 @@ export class Router implements CallOwner, CallSink {
   }
 
   /** Looks up the region for a location, in order to group keys. Rejects with ClientError only. */
-  locate(place: Place, what: string, limits: CallLimits, budget: Budget): Promise<CachedRegion> {
+  locate(place: Place, what: string, limits: CallLimits, budget: RetryBudget): Promise<CachedRegion> {
     return this.#closed ? Promise.reject(new ClosedError()) : locate(this.#env, this.map, place, what, limits, budget);
   }
 
@@ -164,7 +170,8 @@ export class Router implements CallOwner, CallSink {
     } else {
       this.#wheel.add(call);
       call.signal?.addEventListener('abort', call);
-      this.#dispatch(call);
+      if (this.#units === undefined) this.#dispatch(call);
+      else this.#units.admit(call);
     }
   }
 
@@ -198,6 +205,7 @@ export class Router implements CallOwner, CallSink {
       this.#react(call, response.regionError);
       return;
     }
+    this.#units?.answered(call, response);
     let output: unknown;
     try {
       output = call.command.output(response as never, call);
@@ -360,7 +368,7 @@ export class Router implements CallOwner, CallSink {
     }
     const { clock, random } = this.#env;
     call.reading = undefined;
-    call.budget ??= new Budget(call.timeoutMs);
+    call.budget ??= new RetryBudget(call.timeoutMs);
     if (call.maybeApplied) call.budget.maybeApplied = true;
     const pauseMs = call.budget.pauseMs(backoff, reason, error, random, wishMs);
     if (pauseMs <= 0) {

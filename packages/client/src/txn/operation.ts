@@ -1,7 +1,7 @@
 /** One user operation on transactional data, with its deadline, retry budget and backoff. */
 import { type Env, sleep } from '@tessera/env';
 import { AbortedError, type ClientError, DeadlineExceededError } from '../common/errors.ts';
-import { Budget } from '../routing/budget.ts';
+import { RetryBudget } from '../routing/budget.ts';
 import type { OperationLimits } from '../routing/fan-out.ts';
 import type { BackoffClass } from '../routing/reaction.ts';
 import type { CallOptions, Router } from '../routing/router.ts';
@@ -19,7 +19,7 @@ export class Operation {
 
   static start(env: Pick<Env, 'clock' | 'random'>, router: Router, name: string, options: CallOptions): Operation {
     const { deadlineMs, timeoutMs, signal } = router.limits(options);
-    return new Operation(env, name, { deadlineMs, timeoutMs, signal, budget: new Budget(timeoutMs) });
+    return new Operation(env, name, { deadlineMs, timeoutMs, signal, budget: new RetryBudget(timeoutMs) });
   }
 
   /** Returns the same operation with other limits, such as an additional abort signal. */

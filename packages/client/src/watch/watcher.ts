@@ -29,7 +29,7 @@ import {
 } from '../common/errors.ts';
 import type { KeySpace } from '../common/key-space.ts';
 import { ValueSlab } from '../common/value-slab.ts';
-import { Budget } from '../routing/budget.ts';
+import { RetryBudget } from '../routing/budget.ts';
 import { fatalPdError } from '../routing/locate.ts';
 import { type BackoffClass, reactTo } from '../routing/reaction.ts';
 import type { CachedRegion } from '../routing/region-cache.ts';
@@ -72,7 +72,7 @@ interface Follower {
   region: CachedRegion | undefined;
   peer: metapb.Peer | undefined;
   /** The backoff between attempts. It is reset when an initial scan completes. */
-  budget: Budget;
+  budget: RetryBudget;
   timer: Timer | undefined;
   /** Whether the span was subscribed before. In API V1, raw changes between two subscriptions are lost. */
   again: boolean;
@@ -160,7 +160,7 @@ export class Watcher implements FeedCallOwner, SpanHost {
       peer: undefined,
       timer: undefined,
       again,
-      budget: new Budget(Number.POSITIVE_INFINITY),
+      budget: new RetryBudget(Number.POSITIVE_INFINITY),
     };
     this.#followers.set(span, follower);
     return follower;
@@ -334,7 +334,7 @@ export class Watcher implements FeedCallOwner, SpanHost {
   initialized(span: Span): void {
     const follower = this.#followers.get(span);
     if (follower === undefined) return;
-    follower.budget = new Budget(Number.POSITIVE_INFINITY);
+    follower.budget = new RetryBudget(Number.POSITIVE_INFINITY);
     // GC may have advanced between the earlier check and the scan.
     this.#options.check(span.resolvedTs).catch((error: unknown) => this.fail(error));
     if (this.#options.awaitsSubscriptions && this.#spans.every((one) => one.initialized)) this.#covers.resolve();

@@ -4,6 +4,7 @@
  * Each group and priority has its own classes in the scheduler. As in TiKV, a higher priority goes first, and the groups
  * of one priority share the store in proportion to their rates.
  */
+import { UNITS_A_MS, UNITS_A_WRITTEN_BYTE } from '@tessera/codec';
 import type { Tasks, WorkClass } from '@tessera/env';
 import { levelsOf } from '../read-pool/steps.ts';
 
@@ -30,19 +31,6 @@ const PRIORITY_MIDDLE = 8;
 const UNLIMITED_RATE = 0x7fff_ffff;
 /** The lower bound for the rate of the largest group, as in TiKV. */
 const LARGEST_RATE_MIN = 10_000;
-
-/** Request units per millisecond of CPU time: the default of PD's clients. */
-export const UNITS_A_MS = 1 / 3;
-const UNITS_A_READ = 1 / 8;
-const UNITS_A_READ_BYTE = 1 / 65_536;
-const UNITS_A_WRITE = 1;
-const UNITS_A_WRITTEN_BYTE = 1 / 1024;
-
-export function unitsOf(reads: boolean, readBytes: number, writtenBytes: number): number {
-  return reads
-    ? UNITS_A_READ + readBytes * UNITS_A_READ_BYTE
-    : UNITS_A_WRITE + writtenBytes * UNITS_A_WRITTEN_BYTE + readBytes * UNITS_A_READ_BYTE;
-}
 
 export class Group {
   readonly name: string;

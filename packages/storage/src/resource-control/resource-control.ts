@@ -5,9 +5,10 @@
  * This corresponds to the priority queues of TiKV's thread pools (`components/resource_control`). Clients enforce a
  * group's overall rate limit by fetching request units from PD.
  */
+import { UNITS_A_MS } from '@tessera/codec';
 import { type Clock, sleep, type Tasks, type Timer, type WorkClass } from '@tessera/env';
 import { BackgroundTime } from './background-time.ts';
-import { type GroupSettings, Groups, type Lane, type ResourceContext, UNITS_A_MS } from './lanes.ts';
+import { type GroupSettings, Groups, type Lane, type ResourceContext } from './lanes.ts';
 
 /** Maximum number of queued requests across all groups. Further requests are rejected. */
 const WAITING_MAX = 65_536;
@@ -21,7 +22,7 @@ export interface Admissible {
 }
 
 export class ResourceControl {
-  /** False if there are no groups or `resource-control.enabled` is off. All requests then share one class. */
+  /** False if there are no groups or `resource-control.enabled` is off. */
   active = false;
   readonly groups: Groups;
   readonly background: BackgroundTime;
@@ -64,9 +65,9 @@ export class ResourceControl {
     return this.active ? this.groups.laneOf(context) : undefined;
   }
 
-  /** Runs `request` now or queues it. */
-  admit(lane: Lane | undefined, request: Admissible): void {
-    const work = lane?.short ?? this.#short;
+  /** Runs `request` now or queues it. Without a lane, it waits in the class of its client. */
+  admit(lane: Lane | undefined, request: Admissible, ofClient: WorkClass = this.#short): void {
+    const work = lane?.short ?? ofClient;
     if (lane?.isBackground !== true && work.mayRun()) this.run(lane, request, false);
     else if (this.#waiting >= WAITING_MAX) request.refuse();
     else {

@@ -12,7 +12,7 @@
 
 import type { Guard, Verdict } from '@tessera/access';
 import { assert } from '@tessera/base';
-import type { Reservation } from '@tessera/env';
+import type { Reservation, WorkClass } from '@tessera/env';
 import { type ServerCall, Status, type StreamReceiver, WORKING_BYTES_MAX } from '@tessera/grpc';
 import { type DecodeError, Writer } from '@tessera/proto';
 import * as kvrpcpb from '@tessera/proto/kvrpcpb';
@@ -130,6 +130,10 @@ class BatchReply extends CommandReply {
     return this.#stream.call.bufferedBytes > BACKLOG_BYTES;
   }
 
+  override get queue(): WorkClass {
+    return this.#stream.queue;
+  }
+
   protected override get isAbandoned(): boolean {
     return this.#stream.call.closed;
   }
@@ -182,6 +186,7 @@ class BatchReply extends CommandReply {
 export class BatchStream implements StreamReceiver {
   writer = new Writer(256);
   readonly call: ServerCall;
+  readonly queue: WorkClass;
   readonly #context: ServiceContext;
   /** Undefined if authorization is disabled. */
   readonly #guard: Guard | undefined;
@@ -200,6 +205,7 @@ export class BatchStream implements StreamReceiver {
 
   constructor(call: ServerCall, context: ServiceContext) {
     this.call = call;
+    this.queue = context.tasks.short.subclass(1);
     this.#context = context;
     this.#guard = context.gate?.guardOf(call);
     context.streams.add(this);

@@ -2,18 +2,13 @@
  * The response to a command, whether it came as a unary call, in BatchCommands or on a coprocessor stream. It encodes the
  * response with the execution details that TiKV reports, and turns an exception of the command into an error response.
  */
+
 import { assert, describeError, isError } from '@tessera/base';
+import { unitsOf } from '@tessera/codec';
+import type { WorkClass } from '@tessera/env';
 import { Writer } from '@tessera/proto';
 import { type Request as CoprocessorRequest, Response as CoprocessorResponse } from '@tessera/proto/coprocessor';
-import {
-  continueRequest,
-  type Lane,
-  type Reply,
-  type RequestWork,
-  serverIsBusy,
-  unitsOf,
-  WorkTimes,
-} from '@tessera/storage';
+import { continueRequest, type Lane, type Reply, type RequestWork, serverIsBusy, WorkTimes } from '@tessera/storage';
 import { COPROCESSOR, type RequestMetrics } from '../metrics/request-metrics.ts';
 import type { SlowSource } from '../metrics/slow-log.ts';
 import type { Command, ContextRequest } from './command.ts';
@@ -86,6 +81,11 @@ export abstract class CommandReply implements Reply<object>, RequestWork, SlowSo
     this.#repeatable = command.isRepeatable ? request : undefined;
     this.metrics = metrics;
     if (metrics.sources.takes()) this.source = request.context?.requestSource ?? '';
+  }
+
+  /** The class in which the requests of the same stream wait, so that a flood delays only its own client. */
+  get queue(): WorkClass | undefined {
+    return undefined;
   }
 
   abstract get receivedMs(): number;

@@ -38,7 +38,7 @@ test('resource groups: a flood in one group does not delay another once PD has t
       while (flood.answers.size < before + 5000) await settle();
       return first;
     };
-    assert.equal(await answeredBefore('steady'), 5000, 'requests are served in arrival order');
+    assert.ok((await answeredBefore('greedy')) <= 1500, 'without groups, the clients share the store');
 
     cluster.pd.putMetadata([group('greedy', 100), group('steady', 1000)]);
     await settle();

@@ -40,7 +40,7 @@ function admit(context: ServiceContext, command: Command, request: ContextReques
   if (lane === undefined) {
     // Commands keep their order, so that a rollback does not overtake the lock request that it undoes.
     if (context.tasks.short.mayRun()) command.run(context, request, reply);
-    else context.resources.admit(lane, new WaitingCommand(context, command, request, reply));
+    else context.resources.admit(lane, new WaitingCommand(context, command, request, reply), reply.queue);
     return;
   }
   reply.lane = lane;

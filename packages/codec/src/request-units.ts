@@ -1,0 +1,12 @@
+/** The prices of requests in request units, which are the defaults of PD's clients. */
+
+/** Request units per millisecond of CPU time. */
+export const UNITS_A_MS: number = 1 / 3;
+export const UNITS_A_WRITTEN_BYTE: number = 1 / 1024;
+const UNITS_A_READ = 1 / 8;
+const UNITS_A_READ_BYTE = 1 / 65_536;
+const UNITS_A_WRITE = 1;
+
+export function unitsOf(reads: boolean, readBytes: number, writtenBytes: number): number {
+  return readBytes * UNITS_A_READ_BYTE + (reads ? UNITS_A_READ : UNITS_A_WRITE + writtenBytes * UNITS_A_WRITTEN_BYTE);
+}
