@@ -43,6 +43,9 @@ export class LockWaits {
   readonly #wheel: DeadlineWheel;
   readonly #queues = new TransientMap<string, LockQueue>();
   readonly #detected = new Set<bigint>();
+  /** The waiters of each region and of each transaction, so that an event does not visit all waiters. */
+  readonly #byRegion = new Map<number, Set<Waiter>>();
+  readonly #byTxn = new Map<bigint, Set<Waiter>>();
   #waiting = 0;
   #closed = false;
 
@@ -118,6 +121,8 @@ export class LockWaits {
     const nowMs = this.#options.clock.monotonicMs();
     const waiter = new Waiter(request, queue, userKey, fingerprint64(userKey), nowMs, (late) => this.#timedOut(late));
     queue.push(waiter);
+    addTo(this.#byRegion, request.context.regionId, waiter);
+    addTo(this.#byTxn, request.startTs, waiter);
     this.onQueued.current?.(queue.size);
     this.#waiting++;
     this.counts.wait_for++;
@@ -156,6 +161,8 @@ export class LockWaits {
     const { queue } = waiter;
     waiter.left = true;
     queue.remove(waiter);
+    removeFrom(this.#byRegion, waiter.request.context.regionId, waiter);
+    removeFrom(this.#byTxn, waiter.request.startTs, waiter);
     this.#wheel.remove(waiter);
     this.#waiting--;
     this.onEnd.current?.(this.#options.clock.monotonicMs() - waiter.sinceMs);
@@ -213,8 +220,8 @@ export class LockWaits {
     for (const { key, startTs, forUpdateTs } of locks) {
       const queue = this.#queues.get(latin1(key));
       if (queue === undefined) continue;
-      for (const waiter of queue.waiters()) {
-        if (waiter.request.startTs !== startTs || waiter.request.forUpdateTs > forUpdateTs) continue;
+      for (const waiter of [...(this.#byTxn.get(startTs) ?? [])]) {
+        if (waiter.queue !== queue || waiter.request.forUpdateTs > forUpdateTs) continue;
         this.#remove(waiter);
         waiter.request.fail({ locked: queue.lock });
       }
@@ -284,10 +291,11 @@ export class LockWaits {
       this.#endReservation(queue);
       if (queue.size === 0) continue;
       queue.lock = ownedLock(lockInfo(lock, userKeyOfDataKey(key)));
+      const holders = holdersOf(queue.lock);
       for (const waiter of queue.waiters()) {
         waiter.updatedMs = nowMs;
         waiter.isBehindReservation = false;
-        if (waiter.left || sameItems(waiter.waitFor, holdersOf(queue.lock))) continue;
+        if (waiter.left || sameItems(waiter.waitFor, holders)) continue;
         this.#forget(waiter);
         this.#detect(waiter);
       }
@@ -295,33 +303,29 @@ export class LockWaits {
   }
 
   #deadlockFound({ entry, deadlockKeyHash, deadlockKey, waitChain }: deadlock.DeadlockResponseInit): void {
-    for (const [, queue] of [...this.#queues]) {
-      for (const waiter of queue.waiters()) {
-        const { request, keyHash } = waiter;
-        if (request.startTs !== entry?.txn || keyHash !== entry.keyHash) continue;
-        const { waitForTxn = 0n } = entry;
-        if (!waiter.waitFor.includes(waitForTxn)) continue;
-        // The detector does not keep the edge that closed the cycle, but it may have other edges of this wait.
-        waiter.waitFor = waiter.waitFor.filter((txn) => txn !== waitForTxn);
-        this.counts.deadlock++;
-        this.#remove(waiter);
-        const lock = { lockTs: waitForTxn, lockKey: waiter.userKey };
-        request.fail({ deadlock: { ...lock, deadlockKeyHash, deadlockKey, waitChain } });
-        return;
-      }
+    for (const waiter of this.#byTxn.get(entry?.txn ?? 0n) ?? []) {
+      const { request, keyHash } = waiter;
+      if (keyHash !== entry?.keyHash) continue;
+      const { waitForTxn = 0n } = entry;
+      if (!waiter.waitFor.includes(waitForTxn)) continue;
+      // The detector does not keep the edge that closed the cycle, but it may have other edges of this wait.
+      waiter.waitFor = waiter.waitFor.filter((txn) => txn !== waitForTxn);
+      this.counts.deadlock++;
+      this.#remove(waiter);
+      const lock = { lockTs: waitForTxn, lockKey: waiter.userKey };
+      request.fail({ deadlock: { ...lock, deadlockKeyHash, deadlockKey, waitChain } });
+      return;
     }
   }
 
   /** Fails the region's waiters whose context is no longer valid. */
   recheck(regionId: number, check: (context: kvrpcpb.Context) => RegionError | undefined): void {
-    for (const [, queue] of [...this.#queues]) {
-      for (const waiter of queue.waiters()) {
-        if (waiter.request.context.regionId !== regionId) continue;
-        const error = check(waiter.request.context);
-        if (error === undefined) continue;
-        this.#remove(waiter);
-        waiter.request.refuse(error);
-      }
+    for (const waiter of [...(this.#byRegion.get(regionId) ?? [])]) {
+      if (waiter.left) continue;
+      const error = check(waiter.request.context);
+      if (error === undefined) continue;
+      this.#remove(waiter);
+      waiter.request.refuse(error);
     }
   }
 
@@ -340,6 +344,15 @@ export class LockWaits {
     }
     this.#wheel.close();
   }
+}
+
+function addTo<K>(index: Map<K, Set<Waiter>>, key: K, waiter: Waiter): void {
+  index.set(key, (index.get(key) ?? new Set<Waiter>()).add(waiter));
+}
+
+function removeFrom<K>(index: Map<K, Set<Waiter>>, key: K, waiter: Waiter): void {
+  const waiters = index.get(key);
+  if (waiters?.delete(waiter) === true && waiters.size === 0) index.delete(key);
 }
 
 /** Returns one wait-for entry for each transaction that holds the lock. */

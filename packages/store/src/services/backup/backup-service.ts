@@ -4,6 +4,7 @@
  * and the client requests it again from the current leader.
  */
 import {
+  compareBytes,
   describeError,
   EMPTY_BYTES,
   earlierEnd,
@@ -12,6 +13,7 @@ import {
   type Logger,
   laterStart,
   PieceMemory,
+  partitionPoint,
 } from '@tessera/base';
 import { keyAtBoundary } from '@tessera/codec';
 import { columnFamilyByName } from '@tessera/engine';
@@ -38,6 +40,23 @@ export interface LocalPeer {
   readonly region: Region;
   readonly peer: Peer;
   readonly isLeader: boolean;
+}
+
+/** A range of user keys within one replica. */
+type Part = LocalPeer & { readonly range: KeyRange };
+
+/** Returns the intersections of a range with `regions`, which are in key order. */
+function partsOf(range: KeyRange, regions: readonly Part[]): Part[] {
+  const parts: Part[] = [];
+  const first = partitionPoint(regions.length, (i) => !isBeforeEnd(range.startKey, (regions[i] as Part).range.endKey));
+  for (let i = first; i < regions.length; i++) {
+    const one = regions[i] as Part;
+    if (!isBeforeEnd(one.range.startKey, range.endKey)) break;
+    const startKey = laterStart(range.startKey, one.range.startKey);
+    const endKey = earlierEnd(range.endKey, one.range.endKey);
+    if (isBeforeEnd(startKey, endKey)) parts.push({ ...one, range: { startKey, endKey } });
+  }
+  return parts;
 }
 
 export interface BackupServiceOptions extends RegionBackupContext {
@@ -101,12 +120,15 @@ export class BackupService {
       const missing = this.#options.txn.missingHistory.rejectionOf(request.endVersion, range);
       if (missing !== undefined) throw new BackupError(undefined, missing);
     }
-    const parts = ranges.flatMap((range) => this.#partsOf(range, plan));
+    const { background } = this.#options.tasks;
+    const regions = await this.#regionsOf(plan);
+    const parts = (await background.map(ranges, (range) => partsOf(range, regions))).flat();
     if (!plan.isChecksumOnly)
       log.info?.('backup started', { regions: parts.length, storage: plan.storage.url, ts: request.endVersion });
     const next = parts[Symbol.iterator]();
     const work = async (): Promise<void> => {
       for (const part of next) {
+        await background.yield();
         if (!(await stream.ready())) return;
         // A helper thread writes the files of a directory as it builds them. Other files are built in memory.
         const isBuffered = !plan.isChecksumOnly && plan.storage.remote === undefined;
@@ -154,27 +176,23 @@ export class BackupService {
     };
   }
 
-  /** The parts of the range that this store leads, or has a replica of if replica reads are allowed. */
-  #partsOf(range: KeyRange, { versions, raw, replicaRead }: BackupPlan): (LocalPeer & { range: KeyRange })[] {
+  /** The regions that this store leads, or has a replica of if replica reads are allowed, in key order. */
+  async #regionsOf({ versions, raw, replicaRead }: BackupPlan): Promise<Part[]> {
     const userKey = (border: Uint8Array): Uint8Array => {
       if (border.length === 0) return EMPTY_BYTES;
       return versions === undefined ? rawKeyOfBoundary(border, raw.from) : keyAtBoundary(border);
     };
-    const parts: (LocalPeer & { range: KeyRange })[] = [];
-    for (const one of this.#options.peers()) {
-      if (!one.isLeader && !replicaRead) continue;
-      const startKey = laterStart(range.startKey, userKey(one.region.startKey));
-      const regionEnd = userKey(one.region.endKey);
-      // The region ends before the first key of this kind.
-      if (regionEnd.length === 0 && one.region.endKey.length > 0) continue;
-      const endKey = earlierEnd(range.endKey, regionEnd);
-      if (!isBeforeEnd(startKey, endKey)) continue;
-      parts.push({ ...one, range: { startKey, endKey } });
-    }
-    return parts;
+    const peers = this.#options.peers().filter(({ isLeader }) => isLeader || replicaRead);
+    const regions = await this.#options.tasks.background.map(peers, (one) => {
+      const range = { startKey: userKey(one.region.startKey), endKey: userKey(one.region.endKey) };
+      // Such a region ends before the first key of this kind.
+      if (range.endKey.length === 0 && one.region.endKey.length > 0) return [];
+      return isBeforeEnd(range.startKey, range.endKey) ? [{ ...one, range }] : [];
+    });
+    return regions.flat().sort((a, b) => compareBytes(a.range.startKey, b.range.startKey));
   }
 
-  async #backUpPart(call: ServerCall, plan: BackupPlan, part: LocalPeer & { range: KeyRange }): Promise<void> {
+  async #backUpPart(call: ServerCall, plan: BackupPlan, part: Part): Promise<void> {
     const apiVersion = APIS.indexOf(plan.raw.to);
     const replicaRead = plan.replicaRead && !part.isLeader;
     const { clock } = this.#options;
