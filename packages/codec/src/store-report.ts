@@ -39,12 +39,22 @@ export interface EncryptionStatus {
   readonly retiredKeyBytes: number;
 }
 
-/** What a server reports about its own configuration: certificates, settings that it does not enforce, and encryption. */
+const STALL_CAUSES = ['code', 'gc', 'system'] as const;
+
+/** The stalls of an event loop in the last ten minutes that had one cause. */
+export interface RecentStalls {
+  readonly cause: (typeof STALL_CAUSES)[number];
+  readonly count: number;
+  readonly longestMs: number;
+}
+
+/** What a server reports about itself: certificates, settings that it does not enforce, encryption and stalls. */
 export interface Notices {
   readonly expiries: readonly CertificateExpiry[];
   readonly unkept: readonly UnkeptPromise[];
   /** Releases before `SINCE.encryptionStatus` do not report it. */
   readonly encryption?: EncryptionStatus;
+  readonly stalls?: readonly RecentStalls[];
 }
 
 /** The upper bounds of the latency buckets in seconds, which are TiKV's. One more bucket holds all slower requests. */
@@ -192,8 +202,12 @@ function decodeLoad(values: ReadonlyMap<string, number>): LoadReport | undefined
 }
 
 /** PD members exchange their notices in the same form. */
-export function encodeNotices({ expiries, unkept, encryption }: Notices): Entry[] {
+export function encodeNotices({ expiries, unkept, encryption, stalls = [] }: Notices): Entry[] {
   return [
+    ...stalls.flatMap(({ cause, count, longestMs }) => [
+      { key: `stalls:${cause}`, value: count },
+      { key: `stall-longest-ms:${cause}`, value: longestMs },
+    ]),
     ...expiries.flatMap(({ type, expiresMs, renewMs }) => [
       { key: `certificate-expires:${type}`, value: Math.max(0, expiresMs) },
       { key: `certificate-renew:${type}`, value: Math.max(0, renewMs) },
@@ -222,12 +236,17 @@ export function decodeNotices(values: readonly Entry[]): Notices {
       : [];
     return key === undefined ? [] : [{ key, reason }];
   });
+  const stalls = STALL_CAUSES.flatMap((cause) => {
+    const count = find(`stalls:${cause}`);
+    return count === undefined ? [] : [{ cause, count, longestMs: find(`stall-longest-ms:${cause}`) ?? 0 }];
+  });
+  const notices = { expiries, unkept, ...(stalls.length > 0 && { stalls }) };
   const enabled = find('encryption-enabled');
-  if (enabled === undefined) return { expiries, unkept };
+  if (enabled === undefined) return notices;
   const encryption = {
     isEnabled: enabled === 1,
     plaintextBytes: find('encryption-plaintext-bytes') ?? 0,
     retiredKeyBytes: find('encryption-retired-key-bytes') ?? 0,
   };
-  return { expiries, unkept, encryption };
+  return { ...notices, encryption };
 }

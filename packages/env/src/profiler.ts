@@ -42,7 +42,23 @@ export interface LoopSampler {
   close(): Promise<void>;
 }
 
+/** With `system`, the thread did not run: the machine was busy or suspended, or a system call blocked. */
+export type StallCause = 'code' | 'gc' | 'system';
+
+/** A long iteration of the event loop. */
+export interface Stall {
+  readonly cause: StallCause;
+  readonly durationMs: number;
+  readonly cpuMs: number;
+  /** The time in V8's garbage collector. */
+  readonly gcMs: number;
+  /** The functions that were running, innermost first. It is empty unless the loop is being sampled. */
+  readonly stack: readonly string[];
+}
+
 export interface Profiler {
+  /** Reports each stall of the event loop, until the returned function is called. */
+  watchStalls?(listener: (stall: Stall) => void): () => void;
   /** The used heap size of the calling thread, which V8 must scan for a heap profile. */
   readonly heapBytes: number;
   /** The size of the calling thread's array buffers, which are outside its heap. */

@@ -197,7 +197,7 @@ function build(parts: MemberParts, storage: PdStorage, clusterId: bigint, scope:
   regions.lead(storage.log.term);
   const cluster = new Cluster({ storage, regions, keys, clock, log, ids, clusterId, rules, temporary, lease });
   const keyspaces = new Keyspaces(storage, keys, clock);
-  const placementRules = new RuleStore({ storage, keys, settings, clock, log });
+  const placementRules = new RuleStore({ storage, keys, settings, clock, tasks: env.tasks, log });
   const { random } = env;
   const current = () => settings.current;
   const tso = createTso(parts, storage, keys);

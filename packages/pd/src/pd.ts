@@ -3,11 +3,13 @@
  * driver while it is the leader (see leading.ts). The startup order is: directory lock, journal, port, leader election,
  * services. No request is served before the cluster has an ID.
  */
+
 import { describeError, isError, must, redactingLogger } from '@tessera/base';
 import { warnOfUnapplied } from '@tessera/base/config';
 import { type Env, endsWithin, makeDurableDirectory, orAborted, withDescriptorRetries } from '@tessera/env';
 import { type MethodEntry, Status } from '@tessera/grpc';
 import { openProfiling, type ProfilePages } from '@tessera/profiling';
+import { Stalls } from '@tessera/profiling/stalls';
 import * as pdpb from '@tessera/proto/pdpb';
 import { readClusterId } from './cluster/identity.ts';
 import { RegionCache } from './cluster/region-cache.ts';
@@ -84,7 +86,9 @@ async function openPd(
   const channels = new MemberChannels(env, trust);
   components.defer(() => channels.close());
   const { disk: encryptedDisk, pending } = await openEncryptedFiles(env, config, directory, components);
-  const notices = new MemberNotices(config, trust.tls, pending);
+  const stalls = new Stalls(env, log);
+  components.defer(stalls.close);
+  const notices = new MemberNotices(config, trust.tls, pending, stalls);
   const markers = options.marksSnapshots === true ? new SnapshotMarkers(encryptedDisk, env.disk, directory) : undefined;
   let leadership: Leadership | undefined;
   // A member that has taken the port of TiKV's PD holds calls until it serves. An error would end the watches of clients.
@@ -266,6 +270,7 @@ function followRegions(
   registerRegionLookups(rpc, {
     tree: regions.tree,
     clock,
+    tasks: member.tasks,
     queried: (query) => metrics.times.regionsQueried(query),
     get missing() {
       return sync.isRunning ? undefined : NOT_FOUND;

@@ -2,11 +2,13 @@
  * Assembles a store. All dependencies are injected as ports and configuration, so that `main`, tests and the simulator
  * build it in the same way. Components start in TiKV's order and stop in reverse order.
  */
+
 import { certificateMetrics, expiriesOf } from '@tessera/access/notices';
 import { describeError, must, redactingLogger } from '@tessera/base';
 import { warnOfUnapplied } from '@tessera/base/config';
 import { RewritableDisk } from '@tessera/encryption';
 import { type Env, endsWithin, withDescriptorRetries } from '@tessera/env';
+import { Stalls } from '@tessera/profiling/stalls';
 import { configFileEditor } from './config/config-file.ts';
 import type { StoreConfig } from './config/items.ts';
 import { followLogLevel } from './config/log-level.ts';
@@ -347,7 +349,9 @@ function startReporting(storeContext: StoreContext, replication: Replicated, ser
   const descriptorsMax = env.machine?.descriptorsMax?.();
   const loadParts = { clock, descriptorsMax, memory: env.memory, requests: service.context.metrics, space, isEmbedded };
   const expiries = () => expiriesOf(storeContext.certificates?.validity);
-  background.more.push(() => certificateMetrics(expiries()));
+  const stalls = new Stalls(env, log);
+  parts.defer(stalls.close);
+  background.more.push(() => certificateMetrics(expiries()) + stalls.metrics());
   const heartbeat = new StoreHeartbeat({
     clock,
     log,
@@ -380,6 +384,7 @@ function startReporting(storeContext: StoreContext, replication: Replicated, ser
       expiries: expiries(),
       unkept: storeContext.online.current.unkeptPromises,
       encryption: service.reencryption.lastStatus,
+      stalls: stalls.recent,
     }),
     isStopping: () => store.isStopping,
     confirmOnlyVoters: () =>

@@ -1,19 +1,23 @@
 /**
  * Continuous low-overhead profiling of an event loop. A dedicated thread (loop-sampler.worker.ts) takes the samples.
  */
+
 import { threadId, Worker } from 'node:worker_threads';
 import type { CallNode, LoopSampler, ThreadProfile } from '../profiler.ts';
+import type { StallWatch } from './stall-detector.ts';
 import { startOfThread } from './thread-start.ts';
 
 export interface SamplerData {
   /** The thread of the sampled event loop. 0 is the main thread. */
   readonly threadId: number;
   readonly intervalMs: number;
+  /** See {@link StallWatch}. */
+  readonly deadlineNs: BigInt64Array;
 }
 
 export type ToSampler = 'take' | 'close';
-/** The samples since the previous `take`. */
-export type FromSampler = CallNode;
+/** The samples since the previous `take`, or the stack of a stall. */
+export type FromSampler = CallNode | { readonly deadlineNs: bigint; readonly stack: readonly string[] };
 
 /** The thread holds about one minute of stack samples. */
 const HEAP_MEGABYTES_MAX = 32;
@@ -26,14 +30,18 @@ export class NodeLoopSampler implements LoopSampler {
   readonly #ended = Promise.withResolvers<void>();
   #fault: unknown;
 
-  constructor(samplesPerSecond: number) {
+  constructor(samplesPerSecond: number, stalls: StallWatch) {
     this.#intervalMs = 1000 / samplesPerSecond;
     this.#worker = new Worker(new URL('./loop-sampler.worker.ts', import.meta.url), {
-      workerData: { threadId, intervalMs: this.#intervalMs } satisfies SamplerData,
+      workerData: { threadId, intervalMs: this.#intervalMs, deadlineNs: stalls.deadlineNs } satisfies SamplerData,
       ...startOfThread(),
       resourceLimits: { maxOldGenerationSizeMb: HEAP_MEGABYTES_MAX, maxYoungGenerationSizeMb: YOUNG_MEGABYTES_MAX },
     });
     this.#worker.on('message', (root: FromSampler) => {
+      if ('stack' in root) {
+        stalls.captured(root.deadlineNs, root.stack);
+        return;
+      }
       const profile = { thread: 'event-loop', root, sampleMs: this.#intervalMs };
       this.#requests.shift()?.resolve(root.children.length === 0 ? undefined : profile);
       if (this.#requests.length === 0) this.#worker.unref();

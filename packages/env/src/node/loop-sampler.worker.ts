@@ -1,6 +1,7 @@
 /**
  * The sampling thread of loop-sampler.ts. A few times per second it has V8 interrupt the event loop at a point where
- * JavaScript may run, and captures the stack. V8's own profiler would scan the whole heap first.
+ * JavaScript may run, and captures the stack. V8's own profiler would scan the whole heap first. It also
+ * captures the stack when the loop misses the deadline of the stall detector.
  */
 import { Session } from 'node:inspector';
 import { setTimeout as sleep } from 'node:timers/promises';
@@ -11,7 +12,7 @@ import { sourceOf } from './source-index.ts';
 
 if (parentPort === null) throw new Error('this module must run as a worker thread');
 const owner = parentPort;
-const { threadId, intervalMs } = workerData as SamplerData;
+const { threadId, intervalMs, deadlineNs } = workerData as SamplerData;
 
 /**
  * Runs on the sampled thread, so it must restore all state. It drops its own two frames. An idle loop has no others.
@@ -34,6 +35,9 @@ const QUESTION = { method: 'Runtime.evaluate', params: { expression: STACK, sile
  * correct.
  */
 const INTERVALS_MAX = 4;
+const STALL_FRAMES = 12;
+/** A stall is sampled again after this time and then at doubling intervals, so its last stack shows its longest part. */
+const RESAMPLE_MS = 50;
 
 /** Innermost first. */
 type ReportedFrames = readonly (readonly [
@@ -132,11 +136,33 @@ owner.on('message', (message: ToSampler) => {
 });
 
 const ask = threadId === 0 ? askMain : await throughMain();
+
+async function capture(): Promise<ReportedFrames> {
+  const reported = await ask();
+  return typeof reported === 'string' ? (JSON.parse(reported) as ReportedFrames) : [];
+}
+
+function describe([name, url, line, column]: ReportedFrames[number]): string {
+  const source = sourceOf(url ?? '', line ?? 0, column ?? 0);
+  return `${name || '(anonymous)'} (${source.file.slice(source.file.lastIndexOf('/') + 1)}:${source.line})`;
+}
+
+/** Waits for `delayMs`, and captures the stacks of stalls meanwhile. */
+async function watchFor(delayMs: number): Promise<void> {
+  const endMs = performance.now() + delayMs;
+  for (let leftMs = delayMs; leftMs > 0; leftMs = endMs - performance.now()) {
+    const deadline = Atomics.load(deadlineNs, 0);
+    const lateMs = deadline === 0n ? -leftMs : Number(process.hrtime.bigint() - deadline) / 1e6;
+    const stack = lateMs < 0 ? [] : (await capture()).slice(0, STALL_FRAMES).map(describe);
+    if (stack.length > 0) owner.postMessage({ deadlineNs: deadline, stack } satisfies FromSampler);
+    await sleep(Math.ceil(Math.min(leftMs, lateMs < 0 ? -lateMs : RESAMPLE_MS + lateMs)));
+  }
+}
+
 for (let intervals = 1; ; ) {
   // The jitter avoids sampling in step with the loop's own timers.
-  await sleep(intervals * intervalMs * (0.5 + Math.random()));
-  const reported = await ask();
-  const frames = typeof reported === 'string' ? (JSON.parse(reported) as ReportedFrames) : [];
+  await watchFor(intervals * intervalMs * (0.5 + Math.random()));
+  const frames = await capture();
   if (frames.length > 0) add(frames, intervals);
   intervals = frames.length > 0 ? 1 : Math.min(2 * intervals, INTERVALS_MAX);
 }

@@ -1,13 +1,23 @@
 /** Profiles of an event loop and of its helper threads together. */
+
 import { getHeapStatistics } from 'node:v8';
-import { type CpuRecording, LOOP_THREAD, type LoopSampler, type Profiler, type ThreadProfile } from '../profiler.ts';
+import {
+  type CpuRecording,
+  LOOP_THREAD,
+  type LoopSampler,
+  type Profiler,
+  type Stall,
+  type ThreadProfile,
+} from '../profiler.ts';
 import type { NodeHelpers } from './helpers.ts';
 import { NodeLoopSampler } from './loop-sampler.ts';
+import { StallDetector } from './stall-detector.ts';
 import { bufferBytes, type ProfileOrder, ThreadProfiler } from './thread-profiler.ts';
 
 export class NodeProfiler implements Profiler {
   readonly #loop = new ThreadProfiler(LOOP_THREAD);
   readonly #helpers: NodeHelpers;
+  readonly #stalls = new StallDetector();
   #recordings = 0;
 
   constructor(helpers: NodeHelpers) {
@@ -22,10 +32,14 @@ export class NodeProfiler implements Profiler {
     return bufferBytes();
   }
 
+  watchStalls(listener: (stall: Stall) => void): () => void {
+    return this.#stalls.watch(listener);
+  }
+
   sampleLoop(samplesPerSecond: number): LoopSampler {
     this.#loop.sampleHeap();
     try {
-      return new NodeLoopSampler(samplesPerSecond);
+      return new NodeLoopSampler(samplesPerSecond, this.#stalls);
     } catch (error) {
       // No thread can be created. This is reported like a thread that has died.
       return { take: () => Promise.reject(error), close: async () => {} };

@@ -1,7 +1,7 @@
 /** Describes the cluster's current problems and their remedies. Each problem is listed once, most severe first. */
 
 import { plural } from '@tessera/base';
-import { decodeStoreReport, type Notices, type StoreReport } from '@tessera/codec/store-report';
+import { decodeStoreReport, type Notices, type RecentStalls, type StoreReport } from '@tessera/codec/store-report';
 import { physicalMsOf } from '@tessera/codec/timestamp';
 import { type Problem, REGIONS_NOT_CHECKED, type StoreRow } from '@tessera/dashboard/api';
 import type { WorkClass } from '@tessera/env';
@@ -417,6 +417,7 @@ async function noticeProblems(pd: PdContext, stores: readonly StoreRow[], work: 
   return [
     ...abridged(problems, 'of certificates and settings'),
     ...encryptionProblems(servers.slice(0, length), servers.slice(length)),
+    ...stallProblems(servers),
   ];
 }
 
@@ -473,5 +474,36 @@ function barrierProblems(pd: PdContext): Problem[] {
         todo: 'Stop that backup, change feed or transaction if it is no longer needed.',
       },
     ];
+  });
+}
+
+/** Shorter stalls are only in the log and the metrics. This is a quarter of the shortest election timeout. */
+const NOTABLE_STALL_MS = 250;
+const STALL_TEXTS: Readonly<Record<RecentStalls['cause'], readonly [reason: string, todo: string]>> = {
+  code: ["in Tessera's code", 'Search the log for "stalled", which shows the stack, and report it as a bug.'],
+  gc: [
+    "in V8's garbage collector",
+    'Raise the memory limit if it is nearly reached, or spread the regions over more stores.',
+  ],
+  system: [
+    'because the system did not run it',
+    'Check the machine for other load, a CPU limit, swapping and suspension.',
+  ],
+};
+
+/** A stall is over when it is reported, so it is no reason to fail a health check. */
+function stallProblems(servers: readonly ServerNotices[]): Problem[] {
+  const found = servers.flatMap(([name, { stalls = [] } = {}]) =>
+    stalls.filter(({ longestMs }) => longestMs >= NOTABLE_STALL_MS).map((stall) => ({ name, ...stall })),
+  );
+  return [...Map.groupBy(found, ({ cause }) => cause)].map(([cause, same]) => {
+    const [reason, todo] = STALL_TEXTS[cause];
+    const times = plural(
+      same.reduce((sum, { count }) => sum + count, 0),
+      'time',
+    );
+    const longestMs = Math.max(...same.map((stall) => stall.longestMs));
+    const what = `The event loop of ${names(same.map(({ name }) => name))} stalled ${reason}: ${times} in the last ten minutes, for up to ${longestMs} ms.`;
+    return { level: 'info', what, todo };
   });
 }

@@ -17,7 +17,7 @@ export function createMemberApi(member: MemberContext): Router {
 
 export function registerMetrics(router: Router, render: () => Promise<string>, member: MemberContext): void {
   router.on('GET', '/metrics', async () => {
-    const body = (await render()) + certificateMetrics(member.notices.own.expiries);
+    const body = (await render()) + certificateMetrics(member.notices.own.expiries) + member.notices.stalls.metrics();
     return rawResponse({ status: 200, headers: { 'content-type': member.metrics.contentType }, body });
   });
 }

@@ -2,7 +2,7 @@
  * HTTP routes for regions by ID, key, range and store, and for region statistics and range holes. Keys are the raw
  * bytes of the URL, or hex.
  */
-import { fromHex, latin1, toHex, utf8 } from '@tessera/base';
+import { fromHex, type KeyRange, latin1, toHex, utf8 } from '@tessera/base';
 import type { RegionInfo } from '../cluster/region-info.ts';
 import { scanRegions, take } from '../cluster/region-scan.ts';
 import type { PdContext } from '../context.ts';
@@ -16,6 +16,8 @@ import { NO_REGION, regionJson, regionsJson } from './shapes.ts';
 const DEFAULT_LIMIT = 16;
 const MAX_LIMIT = 10_240;
 const INDENTED_MAX = 1000;
+/** A sort cannot yield, so more regions than this are found by a scan. */
+const SORTED_MAX = 5000;
 const PART_REGIONS = 32;
 
 export function registerRegionApi(router: Routes, pd: PdContext): void {
@@ -25,18 +27,22 @@ export function registerRegionApi(router: Routes, pd: PdContext): void {
   router.on('GET', `${V1}/regions/key`, (request) => {
     const from = keyOf(request, 'key');
     const end = keyOf(request, 'end_key');
-    return regionsJson(take(tree.scan(from, end), limitOf(request)));
+    return listResponse(pd, take(tree.scan(from, end), limitOf(request)));
   });
   router.on('GET', `${V1}/regions/store/{id}`, (request) => {
     const id = idParam(request);
-    const regions = tree.byStore.allRegionsOf(id).flatMap((regionId) => tree.byId(regionId) ?? []);
+    const matches = isOn(id, request.query.get('type') ?? 'all');
+    const ids = tree.byStore.allRegionsOf(id);
+    if (ids.length > SORTED_MAX) return matchingRegions(pd, matches);
+    const regions = ids.flatMap((regionId) => tree.byId(regionId) ?? []);
     regions.sort((a, b) => (a.startKey < b.startKey ? -1 : 1));
-    return listResponse(pd, [...on(regions, id, request.query.get('type') ?? 'all')]);
+    return listResponse(pd, regions.filter(matches));
   });
   router.on('GET', `${V1}/regions/keyspace/id/{id}`, (request) => {
     const [from, to, txnFrom, txnTo] = keyspaceBoundaries(idParam(request));
-    const regions = [...tree.scan(from ?? '', to), ...tree.scan(txnFrom ?? '', txnTo)];
-    return regionsJson(take(new Set(regions), limitOf(request)));
+    const limit = limitOf(request);
+    const regions = [...take(tree.scan(from ?? '', to), limit), ...take(tree.scan(txnFrom ?? '', txnTo), limit)];
+    return listResponse(pd, take(new Set(regions), limit));
   });
   router.on('GET', `${V1}/regions/sibling/{id}`, (request) => {
     const region = regionParam(pd, request);
@@ -66,7 +72,7 @@ export function registerRegionApi(router: Routes, pd: PdContext): void {
   router.on('GET', `${V1}/stats/region`, (request) => {
     const from = keyOf(request, 'start_key');
     const to = keyOf(request, 'end_key');
-    return statistics(tree.scan(from, to), request.query.has('count'));
+    return statistics(pd, { startKey: from, endKey: to }, request.query.has('count'));
   });
 }
 
@@ -134,21 +140,25 @@ export function limitOf(request: RouteRequest): number {
   return limit <= 0 ? MAX_LIMIT : Math.min(limit, MAX_LIMIT);
 }
 
-function* on(regions: Iterable<RegionInfo>, storeId: number, type: string): Generator<RegionInfo> {
+function isOn(storeId: number, type: string): (region: RegionInfo) => boolean {
   if (!['all', 'leader', 'learner', 'pending'].includes(type)) throw new HttpError(400, `unknown region type ${type}`);
-  for (const region of regions) {
+  return (region) => {
     const peer = region.meta.peers.find((candidate) => candidate.storeId === storeId);
-    if (peer === undefined) continue;
+    if (peer === undefined) return false;
     const pending = region.pendingPeers.some((candidate) => candidate.storeId === storeId);
     const matches = { leader: region.leader?.storeId === storeId, learner: peer.role === 1, pending };
-    if (type === 'all' || matches[type as keyof typeof matches]) yield region;
-  }
+    return type === 'all' || matches[type as keyof typeof matches];
+  };
 }
 
 const SUMS = ['leader', 'peer'].flatMap((who) => ['count', 'size', 'keys'].map((what) => `store_${who}_${what}`));
 
 /** `countOnly` omits everything except the count, as in TiKV PD. */
-function statistics(regions: Iterable<RegionInfo>, countOnly: boolean): Record<string, unknown> {
+async function statistics(
+  pd: PdContext,
+  range: KeyRange<string>,
+  countOnly: boolean,
+): Promise<Record<string, unknown>> {
   let count = 0;
   let empty = 0;
   let size = 0;
@@ -159,9 +169,9 @@ function statistics(regions: Iterable<RegionInfo>, countOnly: boolean): Record<s
     const byStore = (sums[name] ??= {});
     byStore[storeId] = (byStore[storeId] ?? 0) + amount;
   };
-  for (const { meta, leader, stats } of regions) {
+  const visit = ({ meta, leader, stats }: RegionInfo): void => {
     count++;
-    if (countOnly) continue;
+    if (countOnly) return;
     if (stats.approximateSizeMib <= 1) empty++;
     size += stats.approximateSizeMib;
     userSize += stats.approximateKvSizeMib;
@@ -176,7 +186,8 @@ function statistics(regions: Iterable<RegionInfo>, countOnly: boolean): Record<s
       add('store_peer_size', peer.storeId, stats.approximateSizeMib);
       add('store_peer_keys', peer.storeId, stats.approximateKeys);
     }
-  }
+  };
+  await scanRegions(pd.cluster.regions.tree, pd.tasks, visit, range);
   const byStore = countOnly ? Object.fromEntries(SUMS.map((name) => [name, null])) : sums;
   return { count, empty_count: empty, storage_size: size, user_storage_size: userSize, storage_keys: keys, ...byStore };
 }

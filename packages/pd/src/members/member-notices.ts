@@ -1,9 +1,11 @@
 /** The notices of all PD members, which the leader collects for the console: see `@tessera/codec/store-report`. */
+
 import { expiriesOf } from '@tessera/access/notices';
 import type { ServerTls } from '@tessera/access/tls';
 import { decodeNotices, encodeNotices, type Notices } from '@tessera/codec/store-report';
 import type { PendingFiles } from '@tessera/encryption';
 import type { GrpcServer } from '@tessera/grpc';
+import type { Stalls } from '@tessera/profiling/stalls';
 import { NoticesResponse, Peer } from '@tessera/proto/pdpeer';
 import { unkeptPromisesOf } from '../config/config.ts';
 import type { PdConfig } from '../config/items.ts';
@@ -19,12 +21,14 @@ interface RoundTrips {
 }
 
 export class MemberNotices {
+  readonly stalls: Stalls;
   readonly #config: PdConfig;
   readonly #tls: ServerTls | undefined;
   readonly #pending: PendingFiles;
   readonly #received = new Map<bigint, Notices>();
 
-  constructor(config: PdConfig, tls: ServerTls | undefined, pending: PendingFiles) {
+  constructor(config: PdConfig, tls: ServerTls | undefined, pending: PendingFiles, stalls: Stalls) {
+    this.stalls = stalls;
     this.#pending = pending;
     this.#config = config;
     this.#tls = tls;
@@ -35,6 +39,7 @@ export class MemberNotices {
       expiries: expiriesOf(this.#tls?.validity),
       unkept: unkeptPromisesOf(this.#config),
       encryption: this.#pending.status,
+      stalls: this.stalls.recent,
     };
   }
 

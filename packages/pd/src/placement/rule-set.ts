@@ -42,14 +42,14 @@ export class RuleSet {
 
   #applying(index: number): readonly Rule[] {
     const { startKey, endKey } = this.#ranges.span(index);
-    const range = `range {${toHex(startKey)}, ${toHex(endKey)}}`;
+    const range = (): string => `range {${toHex(startKey)}, ${toHex(endKey)}}`;
     const rules = this.#ranges.items(index);
-    if (rules.length === 0) throw refused(`no rule for ${range}`);
+    if (rules.length === 0) throw refused(`no rule for ${range()}`);
     const applied = withoutHidden(rules, this.#groups);
     const leaders = sum(applied.filter(({ role }) => role === 'leader'));
-    if (leaders > 1) throw refused(`multiple leader replicas for ${range}`);
+    if (leaders > 1) throw refused(`multiple leader replicas for ${range()}`);
     if (leaders + sum(applied.filter(({ role }) => role === 'voter')) < 1) {
-      throw refused(`needs at least one leader or voter for ${range}`);
+      throw refused(`needs at least one leader or voter for ${range()}`);
     }
     return applied;
   }
@@ -81,7 +81,8 @@ export class RuleSet {
   }
 
   bundles(): readonly GroupBundle[] {
-    return this.groups().map((group) => ({ ...group, rules: this.ofGroup(group.id) }));
+    const rules = Map.groupBy(this.#rules.values(), ({ groupId }) => groupId);
+    return this.groups().map((group) => ({ ...group, rules: rules.get(group.id) ?? NONE }));
   }
 
   /** Returns the rules that cover a key, including overridden ones. */

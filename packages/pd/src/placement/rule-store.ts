@@ -4,7 +4,7 @@
  * From then on, a change to those settings also updates the rule, as long as the two still agree.
  */
 import { fromUtf8, type Logger } from '@tessera/base';
-import type { Clock } from '@tessera/env';
+import type { Clock, Tasks } from '@tessera/env';
 import { ConfigError } from '../config/config.ts';
 import type { PdConfig } from '../config/items.ts';
 import type { Settings } from '../config/settings.ts';
@@ -51,6 +51,7 @@ export interface RuleStoreParts {
   readonly keys: Keys;
   readonly settings: Settings;
   readonly clock: Clock;
+  readonly tasks: Tasks;
   readonly log: Logger;
 }
 
@@ -91,7 +92,7 @@ export class RuleStore {
       const nowSeconds = Math.floor(clock.wallMs() / 1000);
       const rules = [...draft.rules.values()].map((rule) => this.#versioned(rule, before, nowSeconds));
       const after = new RuleSet(rules, draft.groups.values());
-      const writes = [...this.#ruleWrites(after), ...this.#groupWrites(after)];
+      const writes = [...(await this.#ruleWrites(after)), ...(await this.#groupWrites(after))];
       if (writes.length === 0) return;
       await storage.write(writes);
       this.#current = after;
@@ -103,21 +104,22 @@ export class RuleStore {
     const known = before.get(rule.groupId, rule.id);
     const follows = follow(rule, this.#config);
     if (known === undefined) return { ...rule, follows, version: 0, createdSeconds: nowSeconds };
+    if (known === rule) return known;
     const { version, createdSeconds } = known;
     const next = { ...rule, follows, version, createdSeconds };
     return serializeRule(next) === serializeRule({ ...known, follows }) ? known : { ...next, version: version + 1 };
   }
 
   /** Returns the writes for the rules that differ from the stored ones. */
-  #ruleWrites(after: RuleSet): Write[] {
+  async #ruleWrites(after: RuleSet): Promise<Write[]> {
     const prefix = this.#parts.keys.placementRulePrefix;
-    return this.#differences(
+    return await this.#differences(
       prefix,
-      after.all().map((rule) => [prefix + fileOf(rule), serializeRule(rule)]),
+      await this.#parts.tasks.long.map(after.all(), (rule) => [prefix + fileOf(rule), serializeRule(rule)] as const),
     );
   }
 
-  #groupWrites(after: RuleSet): Write[] {
+  #groupWrites(after: RuleSet): Promise<Write[]> {
     const prefix = this.#parts.keys.placementGroupPrefix;
     const kept = after.groups().filter(({ index, override }) => index !== 0 || override);
     return this.#differences(
@@ -126,8 +128,11 @@ export class RuleStore {
     );
   }
 
-  #differences(prefix: string, wanted: readonly (readonly [key: string, value: string])[]): Write[] {
-    const there = new Map(this.#parts.storage.list(prefix).map(({ key, value }) => [key, fromUtf8(value)]));
+  async #differences(prefix: string, wanted: readonly (readonly [key: string, value: string])[]): Promise<Write[]> {
+    const { storage, tasks } = this.#parts;
+    const there = new Map(
+      await tasks.long.map(storage.list(prefix), ({ key, value }) => [key, fromUtf8(value)] as const),
+    );
     const writes: Write[] = wanted
       .filter(([key, value]) => there.get(key) !== value)
       .map(([key, value]) => ({ key, value }));

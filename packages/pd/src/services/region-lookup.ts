@@ -1,12 +1,14 @@
 /** pdpb.PD: region lookups. The leader serves them, and so does a synced follower if the client allows it. */
+
 import { latin1, toHex } from '@tessera/base';
-import type { Clock } from '@tessera/env';
+import type { Clock, Tasks } from '@tessera/env';
 import * as pdpb from '@tessera/proto/pdpb';
 import { Failure, unknown } from '../cluster/failure.ts';
 import type { RegionInfo } from '../cluster/region-info.ts';
 import { take } from '../cluster/region-scan.ts';
 import type { RegionTree } from '../cluster/region-tree.ts';
 import type { RegionQuery } from '../metrics/timed-metrics.ts';
+import { listInParts, withParts } from './long-lists.ts';
 import type { Rpc } from './rpc.ts';
 
 const { PD } = pdpb;
@@ -19,6 +21,7 @@ export interface KnownRegions {
   /** If set, lookups currently fail with this error. */
   readonly missing: Failure | undefined;
   readonly clock: Clock;
+  readonly tasks: Tasks;
   /** Called after each QueryRegion request. */
   queried(query: RegionQuery): void;
   /** The error to return if no region is found. If omitted, the response is empty instead. */
@@ -44,18 +47,24 @@ export function registerRegionLookups(rpc: Rpc, known: KnownRegions): void {
   rpc.pd(PD.GetRegion, ({ regionKey, needBuckets }) => respond(tree.byKey(latin1(regionKey)), needBuckets));
   rpc.pd(PD.GetPrevRegion, ({ regionKey, needBuckets }) => respond(tree.previousOf(latin1(regionKey)), needBuckets));
   rpc.pd(PD.GetRegionByID, ({ regionId, needBuckets }) => respond(tree.byId(regionId), needBuckets));
-  rpc.pd(PD.ScanRegions, ({ startKey, endKey, limit }) => {
-    const regions = take(tree.scan(latin1(startKey), latin1(endKey)), limit);
-    const refused = known.missing ?? (regions.length === 0 ? known.none : undefined);
+  rpc.pd(withParts(PD.ScanRegions), ({ startKey, endKey, limit }) => {
+    const found = take(tree.scan(latin1(startKey), latin1(endKey)), limit);
+    const refused = known.missing ?? (found.length === 0 ? known.none : undefined);
     if (refused !== undefined) return refused;
-    return {
+    return listInParts(known.tasks, pdpb.ScanRegionsResponse, found, (regions) => ({
       regions: regions.map((region) => describe(region, false)),
       // Older clients read these two fields instead of `regions`.
       regionMetas: regions.map((region) => region.meta),
       leaders: regions.map((region) => region.leader ?? {}),
-    };
+    }));
   });
-  rpc.pd(PD.BatchScanRegions, (request) => known.missing ?? batchScan(known, request));
+  rpc.pd(withParts(PD.BatchScanRegions), (request) => {
+    const found = known.missing ?? batchScan(known, request);
+    if (found instanceof Failure) return found;
+    return listInParts(known.tasks, pdpb.BatchScanRegionsResponse, found, (regions) => ({
+      regions: regions.map((region) => describe(region, request.needBuckets)),
+    }));
+  });
   rpc.stream(PD.QueryRegion, (call) => ({
     message: (bytes) => {
       const request = pdpb.QueryRegionRequest.decode(bytes);
@@ -66,11 +75,8 @@ export function registerRegionLookups(rpc: Rpc, known: KnownRegions): void {
   }));
 }
 
-function batchScan(
-  { tree, none }: KnownRegions,
-  request: pdpb.BatchScanRegionsRequest,
-): Failure | pdpb.BatchScanRegionsResponseInit {
-  const regions: pdpb.RegionInit[] = [];
+function batchScan({ tree, none }: KnownRegions, request: pdpb.BatchScanRegionsRequest): Failure | RegionInfo[] {
+  const regions: RegionInfo[] = [];
   let position = '';
   for (const [i, range] of request.ranges.entries()) {
     const from = latin1(range.startKey);
@@ -80,16 +86,16 @@ function batchScan(
     position = to || '\uffff';
     let next: string | undefined = from;
     for (const region of tree.scan(from, to)) {
-      if (request.limit > 0 && regions.length >= request.limit) return { regions };
+      if (request.limit > 0 && regions.length >= request.limit) return regions;
       if (request.containAllKeyRange && next !== undefined && region.startKey > next) return hole(next);
       next = region.endKey || undefined;
       // A region that spans two ranges is returned only once.
-      if (regions.at(-1)?.region?.id !== region.meta.id) regions.push(describe(region, request.needBuckets));
+      if (regions.at(-1) !== region) regions.push(region);
     }
     const reached = next === undefined || (to !== '' && next >= to);
     if (request.containAllKeyRange && !reached) return hole(next ?? '');
   }
-  return regions.length === 0 && none !== undefined ? none : { regions };
+  return regions.length === 0 && none !== undefined ? none : regions;
 }
 
 function hole(key: string): Failure {

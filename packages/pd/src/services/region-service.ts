@@ -14,6 +14,7 @@ export function registerRegionService(rpc: Rpc, pd: LeaderContext): void {
   registerRegionLookups(rpc, {
     tree: cluster.regions.tree,
     clock: pd.clock,
+    tasks: pd.tasks,
     queried: (query) => pd.metrics.times.regionsQueried(query),
     get missing() {
       return cluster.missing;

@@ -33,7 +33,11 @@ export interface LogWriterOwner {
   /** Called when the disk is too full for these entries. They wait for `retry`, and the owner may clear their data. */
   full(entries: readonly Entry[]): void;
   /** Returns the current state, without the hard state, and the written entries after it. */
-  snapshot(): { readonly snapshot: Omit<StoredSnapshot, 'hardState'>; readonly tail: readonly Entry[] };
+  snapshot(): {
+    readonly snapshot: Omit<StoredSnapshot, 'hardState' | 'content'>;
+    readonly content: Promise<Uint8Array>;
+    readonly tail: readonly Entry[];
+  };
   /** Called when the snapshot at `index` is durable. */
   snapshotWritten(index: number): void;
   failed(error: Error): void;
@@ -208,12 +212,12 @@ export class LogWriter {
 
   /** Captures the state synchronously, between two frames, and then writes it concurrently with later frames. */
   async #startSnapshot(): Promise<void> {
-    const { snapshot, tail } = this.#owner.snapshot();
+    const { snapshot, content, tail } = this.#owner.snapshot();
     const hardState = this.#hardState;
     if (!(await this.#journal.startFile(snapshot.index, hardState, tail))) return;
     const { index } = snapshot;
-    this.#snapshotting = this.#journal
-      .writeSnapshot({ ...snapshot, hardState })
+    this.#snapshotting = content
+      .then((encoded) => this.#journal.writeSnapshot({ ...snapshot, content: encoded, hardState }))
       .then((isWritten) => {
         if (isWritten) this.#owner.snapshotWritten(index);
         else this.#options.log.warn?.('not enough disk space for a snapshot, so the log keeps growing', { index });

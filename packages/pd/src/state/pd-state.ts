@@ -5,8 +5,10 @@
  * The state consists of keys with their history (PD's own and those of etcd clients), leases, region metadata and
  * members.
  */
+
 import { latin1, TesseraError, writeLatin1 } from '@tessera/base';
 import { PD_KEYS } from '@tessera/codec';
+import type { WorkClass } from '@tessera/env';
 import { Reader, Writer } from '@tessera/proto';
 import type * as etcd from '@tessera/proto/etcdserverpb';
 import * as metapb from '@tessera/proto/metapb';
@@ -17,6 +19,9 @@ import { idOf, Members } from './members.ts';
 import { type KeyVersion, MvccKv } from './mvcc-kv.ts';
 import { REFUSALS, type Refusal } from './refusal.ts';
 import { applyTxn } from './txn.ts';
+
+/** About a millisecond of encoding. */
+const STEP_VERSIONS = 1024;
 
 /** `revision` is the revision of the key-value store after the command. */
 export type ApplyResult =
@@ -91,6 +96,23 @@ export class PdState {
    * synchronous pass, which takes about 10 ms per 10 MiB.
    */
   encode(): Uint8Array {
+    const { writer, versions, finish } = this.#beginEncoding();
+    for (const version of versions) writeVersion(version, writer);
+    return finish();
+  }
+
+  /** Encodes the state as it is now, in steps between which it may change. */
+  async encodeInSteps(work: WorkClass): Promise<Uint8Array> {
+    const { writer, versions, finish } = this.#beginEncoding();
+    for (const [i, version] of versions.entries()) {
+      writeVersion(version, writer);
+      if ((i + 1) % STEP_VERSIONS === 0) await work.yield();
+    }
+    return finish();
+  }
+
+  /** Encodes everything but the versions of the keys, which are immutable. */
+  #beginEncoding(): { writer: Writer; versions: readonly KeyVersion[]; finish(): Uint8Array } {
     const writer = new Writer(this.kv.sizeBytes + (1 << 16));
     writer.unsigned(this.kv.revision);
     writer.unsigned(this.kv.compactRevision);
@@ -102,7 +124,16 @@ export class PdState {
     }
     const versions = this.kv.versions();
     writer.unsigned(versions.length);
-    for (const version of versions) writeVersion(version, writer);
+    const rest = this.#encodeRest();
+    const finish = (): Uint8Array => {
+      writer.raw(rest);
+      return writer.view();
+    };
+    return { writer, versions, finish };
+  }
+
+  #encodeRest(): Uint8Array {
+    const writer = new Writer();
     writer.unsigned(this.regions.size);
     for (const bytes of this.regions.values()) writer.bytes(bytes);
     const members = this.members.all();

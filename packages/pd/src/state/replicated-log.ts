@@ -81,7 +81,7 @@ export class ReplicatedLog implements LogWriterOwner {
     this.memberId = start.memberId;
     this.state = start.state;
     this.#storage = start.storage;
-    this.#storage.current = () => this.snapshot();
+    this.#storage.current = () => this.#storage.snapshotAt(this.#appliedIndex, this.#confState, this.state.encode());
     this.#confState = start.confState;
     this.#appliedIndex = start.applied;
     const { raft, tickMs, promiseMs } = createRaft(options, start);
@@ -414,8 +414,9 @@ export class ReplicatedLog implements LogWriterOwner {
     for (const listener of this.#listeners) listener();
   }
 
-  snapshot(): SnapshotWithTail {
-    return this.#storage.snapshotAt(this.#appliedIndex, this.#confState, this.state.encode());
+  snapshot(): SnapshotWithTail & { readonly content: Promise<Uint8Array> } {
+    const content = this.state.encodeInSteps(this.#options.tasks.background);
+    return { ...this.#storage.snapshotAt(this.#appliedIndex, this.#confState, EMPTY_BYTES), content };
   }
 
   snapshotWritten(index: number): void {

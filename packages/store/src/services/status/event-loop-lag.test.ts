@@ -3,7 +3,7 @@ import { test } from 'node:test';
 import type { Clock } from '@tessera/env';
 import { ManualClock } from '@tessera/env/memory';
 import { collectDefaultMetrics, Registry } from 'prom-client';
-import { EventLoopLag } from './event-loop-lag.ts';
+import { LagMetrics } from './event-loop-lag.ts';
 
 test('event loop lag: an idle loop has no lag, and a blocked loop reports how long it was blocked', async () => {
   const time = new ManualClock();
@@ -15,7 +15,7 @@ test('event loop lag: an idle loop has no lag, and a blocked loop reports how lo
   };
   const registry = new Registry();
   collectDefaultMetrics({ register: registry, eventLoopMonitoringPrecision: 60_000 });
-  const lag = new EventLoopLag(clock);
+  const lag = new LagMetrics(clock);
   lag.register(registry);
   const scrape = async (): Promise<Record<string, number>> => {
     const lines = (await registry.metrics()).matchAll(/^nodejs_eventloop_lag_(\w+) (\S+)$/gm);

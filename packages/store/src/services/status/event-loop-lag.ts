@@ -22,7 +22,7 @@ const HELP: readonly (readonly [string, string])[] = [
   ['_p99', 'The 99th percentile of the recorded event loop delays.'],
 ];
 
-export class EventLoopLag {
+export class LagMetrics {
   readonly #clock: Clock;
   /** The lag samples since the last scrape, in seconds. */
   #samples: number[] = [];

@@ -31,7 +31,7 @@ import { feedMetrics } from '../feed/feed-metrics.ts';
 import type { SelfRepair } from '../repair/self-repair.ts';
 import { EncryptionMetrics } from './encryption-metrics.ts';
 import { engineMetrics, flowControlMetrics } from './engine-metrics.ts';
-import { EventLoopLag } from './event-loop-lag.ts';
+import { LagMetrics } from './event-loop-lag.ts';
 import { readMetrics } from './read-metrics.ts';
 import { resolvedTsMetrics } from './resolved-ts-metrics.ts';
 import { resourceMetrics } from './resource-metrics.ts';
@@ -107,7 +107,7 @@ export class StoreMetrics {
   readonly #encryption = new EncryptionMetrics();
   readonly #registry = new Registry();
   readonly #parts: StoreMetricsParts;
-  readonly #lag: EventLoopLag | undefined;
+  readonly #lag: LagMetrics | undefined;
   readonly #process: ProcessMetrics | undefined;
   readonly #stalls: WriteStalls;
 
@@ -234,11 +234,11 @@ export class StoreMetrics {
       set({}, server.stats().openCalls),
     );
     if (parts.processMetrics) {
-      // Its event loop samples are replaced by `EventLoopLag`, so prom-client only needs to sample rarely.
+      // Its event loop samples are replaced by `LagMetrics`, so prom-client only needs to sample rarely.
       collectDefaultMetrics({ register: this.#registry, eventLoopMonitoringPrecision: 60_000 });
       for (const name of PROCESS_METRICS) this.#registry.removeSingleMetric(name);
       this.#process = new ProcessMetrics(parts.env);
-      this.#lag = new EventLoopLag(parts.clock);
+      this.#lag = new LagMetrics(parts.clock);
       this.#lag.register(this.#registry);
     }
   }
