@@ -6,7 +6,7 @@ import { createNodeEnv } from '@tessera/env/node';
 import { openStorage, storageOf } from '@tessera/external-storage';
 
 export const BULK_KINDS = ['backup', 'restore', 'import', 'export'] as const;
-export type BulkKind = (typeof BULK_KINDS)[number];
+type BulkKind = (typeof BULK_KINDS)[number];
 
 const PAIRS = 60_000;
 const VALUE_BYTES = 400;
@@ -55,23 +55,14 @@ export class BulkWork {
     await backup(this.#client, { ...this.#placeOf(name), raw: true, range: rangeOf(0) });
   }
 
-  /** Returns the number of entries transferred. An export stops early when `isWanted` returns false. */
-  async run(kind: BulkKind, isWanted: () => boolean): Promise<number> {
+  async run(kind: BulkKind): Promise<void> {
     if (kind === 'backup') await this.#backup(`${this.#parts++}`);
     else if (kind === 'restore')
       await restore(this.#client, { ...this.#placeOf('first'), allowNonEmpty: true, checksum: false });
     else if (kind === 'import') await this.#loader.load(pairsOf(this.#parts++));
-    else return await this.#export(isWanted);
-    return PAIRS;
-  }
-
-  async #export(isWanted: () => boolean): Promise<number> {
-    const { startKey: start, endKey: end } = rangeOf(0);
-    let pairs = 0;
-    for await (const page of this.#client.raw.scanPages({ start, end, pageSize: PAGE })) {
-      pairs += page.length;
-      if (!isWanted()) break;
+    else {
+      const { startKey: start, endKey: end } = rangeOf(0);
+      for await (const _ of this.#client.raw.scanPages({ start, end, pageSize: PAGE }));
     }
-    return pairs;
   }
 }
