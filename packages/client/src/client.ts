@@ -81,6 +81,11 @@ export interface ConnectOptions {
   readonly timeoutMs?: number;
   /** The maximum number of concurrent calls. Further calls reject with {@link OverloadedError}. Default: 100,000. */
   readonly maxInFlight?: number;
+  /**
+   * The location of the client in terms of the stores' labels, such as `{ zone: 'eu-1' }`. Reads with
+   * `replicaRead: 'closest'` prefer the stores that have all of these labels.
+   */
+  readonly labels?: Readonly<Record<string, string>>;
   /** The client name in the statistics of the stores and PD. Default: 'tessera'. */
   readonly name?: string;
   /**
@@ -145,6 +150,13 @@ const CONNECT_OPTIONS = new OptionCheck<ConnectOptions>({
   keyspace: true,
   timeoutMs: true,
   maxInFlight: true,
+  labels: (value) =>
+    typeof value === 'object' &&
+    value !== null &&
+    !Array.isArray(value) &&
+    Object.values(value).every((one) => typeof one === 'string')
+      ? undefined
+      : "an object of strings, such as { zone: 'eu-1' }",
   name: true,
   resourceGroup: true,
   onTrace: true,
@@ -250,6 +262,7 @@ export class Client {
     options: Pick<ConnectOptions, 'tls' | 'token' | 'maxInFlight' | 'onClose' | 'onTrace' | 'resourceGroup'> & {
       readonly timeoutMs: number;
       readonly name: string;
+      readonly labels?: ConnectOptions['labels'];
       readonly aloneSince: bigint;
       /** @internal */
       readonly directStore?: DirectStore | undefined;
@@ -280,6 +293,7 @@ export class Client {
         timeoutMs: options.timeoutMs,
         maxInFlight: options.maxInFlight,
         resourceGroup,
+        labels: options.labels,
         directStore,
         openStore: ({ host, port }, sink) => {
           const openGrpc = (): StoreConnection =>

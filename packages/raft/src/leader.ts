@@ -221,7 +221,7 @@ export function leaseValid(core: RaftCore): boolean {
   return confirmedTick >= 0 && core.ticks - confirmedTick < core.electionTicks - 1;
 }
 
-function answerRead(core: RaftCore, from: number, context: Uint8Array, index: number): void {
+export function answerRead(core: RaftCore, from: number, context: Uint8Array, index: number): void {
   if (from === core.id) {
     core.readStates = withItem(core.readStates, { index, context });
     return;

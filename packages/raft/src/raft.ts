@@ -10,7 +10,7 @@
  *
  * The node has no clock and does no I/O. It is not reentrant, so its storage must not call back into it.
  */
-import { EMPTY_BYTES, must, TesseraError } from '@tessera/base';
+import { assert, EMPTY_BYTES, must, TesseraError } from '@tessera/base';
 import { isReport } from './amnesia.ts';
 import { type AnyConfChange, asConfChangeV2, encodeConfChange } from './conf-change-codec.ts';
 import { applyChange, checkConfiguration, fromConfState } from './confchange.ts';
@@ -18,7 +18,15 @@ import { resolveConfig } from './config.ts';
 import { RaftCore } from './core.ts';
 import { campaign, campaignForNextTerm } from './election.ts';
 import { forgetLeader, takeCommitted } from './follower.ts';
-import { checkQuorum, leaseValid, onConfigurationChanged, propose, proposeConfChange, transferTo } from './leader.ts';
+import {
+  answerRead,
+  checkQuorum,
+  leaseValid,
+  onConfigurationChanged,
+  propose,
+  proposeConfChange,
+  transferTo,
+} from './leader.ts';
 import { Outbox } from './outbox.ts';
 import { announceCommitTo, broadcastHeartbeat, sendAppends } from './replication.ts';
 import { type PeerStatus, peerStatus, type RaftStatus, raftStatus } from './status.ts';
@@ -164,6 +172,16 @@ export class Raft {
     const message = newMessage(MessageType.MsgReadIndex, this.#core.id, NONE, 0);
     message.entries = [newEntry(EntryType.EntryNormal, context, EMPTY_BYTES)];
     return step(this.#core, message) as ProposeResult;
+  }
+
+  /**
+   * Responds to the ReadIndex request of node `from` with the commit index, without a round of heartbeats. The caller
+   * must hold a lease, which guarantees that no other leader has been elected.
+   */
+  confirmReadUnderLease(from: number, context: Uint8Array): void {
+    const core = this.#core;
+    assert(core.role === 'leader' && core.committedInTerm, 'a lease needs a leader that has committed in its term');
+    answerRead(core, from, context, core.log.committed);
   }
 
   /** Transfers leadership to `to`. A follower forwards the request to the leader. */

@@ -81,13 +81,11 @@ export class RegionKv implements RaftKv {
     const error = this.#checkRead(context, peer, readTs);
     if (error !== undefined) return reads.refuse(error);
     assert(peer !== undefined, 'a validated context has a peer');
-    let check: Uint8Array | undefined;
-    if (lockCheck !== undefined && context.replicaRead) {
-      check = ReadIndexRequest.encode(lockCheck);
-      // A leader checks its own in-memory locks. A follower sends the check with its ReadIndex request.
-      const lock = peer.isLeader
-        ? this.#store.observer.readIndex?.(peer.region.id, ReadIndexRequest.decode(check))
-        : undefined;
+    const check = context.replicaRead ? lockCheck : undefined;
+    // A leader checks its own in-memory locks. A follower sends the check with its ReadIndex request.
+    if (check !== undefined && peer.isLeader) {
+      const request = ReadIndexRequest.decode(ReadIndexRequest.encode(check));
+      const lock = this.#store.observer.readIndex?.(peer.region.id, request);
       if (lock !== undefined) return refusedByLock(lock);
     }
     const leased = !context.replicaRead && peer.leaseValid(this.#store.nowMs());

@@ -33,7 +33,7 @@ export type ContextExtra = Pick<
 
 /** The replica that a read tries first. After any failure, the next attempt is an ordinary read at the leader. */
 export interface ReplicaChoice {
-  readonly replica: 'leader' | 'follower' | 'any';
+  readonly replica: 'leader' | 'follower' | 'any' | 'closest';
   /** Whether this is a stale read, which the replica serves without contacting the leader. */
   readonly stale: boolean;
 }

@@ -36,12 +36,13 @@ export class ClusterMap {
     context: ContextBase,
     { clock, log }: Pick<Env, 'clock' | 'log'>,
     openStore: (endpoint: Endpoint) => StoreTransport,
+    labels: Readonly<Record<string, string>> = {},
   ) {
     this.#regions = new RegionCache(context);
     this.#nowMs = () => clock.monotonicMs();
     this.lookupFailed = (error) => reportUnexpected(log, error, TesseraError);
     this.#loader = new RegionLoader(pd, this.#regions, this.#nowMs, this.lookupFailed);
-    this.stores = new StoreCache(pd, openStore, this.lookupFailed);
+    this.stores = new StoreCache(pd, openStore, this.lookupFailed, labels);
   }
 
   /** Returns the cached region for a location, if there is one. */
@@ -54,11 +55,12 @@ export class ClusterMap {
     if (choice === 'leader') return region.leader;
     const { peers, leader } = region;
     this.#roundRobin = (this.#roundRobin + 1) % 0x4000_0000;
-    for (let i = 0; i < peers.length; i++) {
-      const peer = peers[(this.#roundRobin + i) % peers.length] as metapb.Peer;
-      if ((choice === 'any' || peer !== leader) && !this.#isAvoided(peer.storeId)) return peer;
-    }
-    return leader;
+    const eligible = peers.filter(
+      (peer) =>
+        !this.#isAvoided(peer.storeId) &&
+        (choice === 'closest' ? this.stores.isClose(peer.storeId) : choice === 'any' || peer !== leader),
+    );
+    return eligible[this.#roundRobin % eligible.length] ?? leader;
   }
 
   /** Records that the store failed a read that another replica could have served. */

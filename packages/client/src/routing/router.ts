@@ -59,6 +59,7 @@ const DIRECT_ONE_PC_BYTES = 512 * 1024;
 export interface RouterOptions {
   readonly pd: PdClient;
   readonly context: ContextBase;
+  readonly labels?: Readonly<Record<string, string>> | undefined;
   readonly timeoutMs: number;
   readonly maxInFlight?: number | undefined;
   readonly resourceGroup?: string | undefined;
@@ -103,9 +104,9 @@ export class Router implements CallOwner, CallSink {
     this.directStore = options.directStore;
     this.onePcBytesMax = Math.min(DIRECT_ONE_PC_BYTES, (options.directStore?.entryBytesMax ?? 0) / 4);
     const openStore = (endpoint: Endpoint): StoreTransport => options.openStore(endpoint, this);
-    this.map = new ClusterMap(options.pd, options.context, env, openStore);
     const { resourceGroup } = options;
     if (resourceGroup) this.#units = new RequestUnits(env, options.pd, resourceGroup, (call) => this.#dispatch(call));
+    this.map = new ClusterMap(options.pd, options.context, env, openStore, options.labels);
     this.#wheel = new DeadlineWheel(env.clock);
     this.#movedLeaders = new MovedLeaders(options.pd, this.map, (call, leader) => this.#followLeader(call, leader));
   }

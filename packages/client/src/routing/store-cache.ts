@@ -21,9 +21,17 @@ export class StoreCache {
   readonly #failed: LookupFailed;
   readonly #entries = new Map<number, Entry>();
   readonly #resolving = new Map<number, Promise<StoreTransport | undefined>>();
+  readonly #labels: readonly (readonly [key: string, value: string])[];
+  readonly #closeIds = new Set<number>();
   #closed = false;
 
-  constructor(pd: PdClient, open: (endpoint: Endpoint) => StoreTransport, failed: LookupFailed) {
+  constructor(
+    pd: PdClient,
+    open: (endpoint: Endpoint) => StoreTransport,
+    failed: LookupFailed,
+    labels: Readonly<Record<string, string>> = {},
+  ) {
+    this.#labels = Object.entries(labels);
     this.#failed = failed;
     this.#pd = pd;
     this.#open = open;
@@ -32,6 +40,11 @@ export class StoreCache {
   /** Returns the cached connection. If there is none, call {@link resolve}. */
   connection(storeId: number): StoreTransport | undefined {
     return this.#entries.get(storeId)?.connection;
+  }
+
+  /** Whether the store had all of the client's labels at its last lookup. No store is close to a client without labels. */
+  isClose(storeId: number): boolean {
+    return this.#closeIds.has(storeId);
   }
 
   /** Resolves to undefined if the store has been removed. Rejects with PdError if PD is unavailable. */
@@ -76,6 +89,11 @@ export class StoreCache {
   async #endpoint(storeId: number): Promise<Endpoint | undefined> {
     try {
       const { store } = await this.#pd.getStore(storeId);
+      const matches = this.#labels.every(([key, value]) =>
+        store.labels.some((one) => one.key === key && one.value === value),
+      );
+      if (matches && this.#labels.length > 0) this.#closeIds.add(storeId);
+      else this.#closeIds.delete(storeId);
       return store.state === metapb.StoreState.Tombstone ? undefined : parseEndpoint(store.address);
     } catch (error) {
       // PD returns "invalid store ID" for unknown stores.

@@ -387,6 +387,28 @@ test('replica reads: followers are used round-robin, with a fallback to the lead
   await cluster.stop();
 });
 
+test('replica reads: the closest replica serves reads, or the leader if there is none or it is down', async () => {
+  const cluster = await TestCluster.start({ stores: 3 });
+  for (const { id, address } of cluster.stores)
+    cluster.pd.stores.set(id, { id, address, labels: [{ key: 'zone', value: `z${id}` }] });
+  const asked = new Set<number>();
+  cluster.inject = ({ storeId }) => void asked.add(storeId);
+  const servers = async (labels: Record<string, string>): Promise<number[]> => {
+    const client = await cluster.client({ labels });
+    await put(client, { a: '1' });
+    const snapshot = await client.snapshot(undefined, { replicaRead: 'closest' });
+    asked.clear();
+    for (let i = 0; i < 4; i++) assert.equal(text(await cluster.until(snapshot.get('a'))), '1');
+    return [...asked];
+  };
+  for (const id of [1, 2, 3]) assert.deepEqual(await servers({ zone: `z${id}` }), [id]);
+  for (const labels of [{}, { zone: 'z9' }, { zone: 'z2', rack: 'r' }]) assert.deepEqual(await servers(labels), [1]);
+  await cluster.store(2).stop();
+  assert.deepEqual(await servers({ zone: 'z2' }), [1]);
+  await assert.rejects(cluster.client({ labels: 'z2' as never }), /labels.*an object of strings/);
+  await cluster.stop();
+});
+
 test('stale reads: a replica that is not ready sends the reader to the leader', async () => {
   const cluster = await TestCluster.start({ stores: 3 });
   const client = await cluster.client();

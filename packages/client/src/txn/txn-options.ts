@@ -35,8 +35,11 @@ export type Priority = 'low' | 'normal' | 'high';
 
 /** Options that control how a snapshot is read. */
 export interface SnapshotOptions {
-  /** The replicas that serve reads. Follower reads are as up to date as leader reads. Default: 'leader'. */
-  readonly replicaRead?: 'leader' | 'follower' | 'any';
+  /**
+   * The replicas that serve reads. Follower reads are as up to date as leader reads. 'closest' selects the replicas on
+   * stores that have the client's `labels`, or the leader if there is none. Default: 'leader'.
+   */
+  readonly replicaRead?: 'leader' | 'follower' | 'any' | 'closest';
   /**
    * Lets any replica serve the read without contacting the leader, if its resolved timestamp has passed the snapshot's
    * timestamp. Otherwise the leader serves it. The snapshot must be some seconds old for this, up to the stores'
@@ -124,7 +127,7 @@ export function readingOf({
   replicaRead,
   staleRead = false,
 }: Omit<SnapshotOptions, 'isolation'>): ReplicaChoice | undefined {
-  if (replicaRead !== undefined) checkChoice('replicaRead', replicaRead, ['leader', 'follower', 'any']);
+  if (replicaRead !== undefined) checkChoice('replicaRead', replicaRead, ['leader', 'follower', 'any', 'closest']);
   if (staleRead) return { replica: replicaRead ?? 'any', stale: true };
   return replicaRead === undefined || replicaRead === 'leader' ? undefined : { replica: replicaRead, stale: false };
 }

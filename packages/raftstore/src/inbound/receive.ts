@@ -148,8 +148,8 @@ function step(store: ReceivingStore, peer: Peer, envelope: RaftMessage): void {
   if (peer.resting && !letsSleep(peer, message)) store.hibernation.wake(peer, message.from === peer.raft.leader);
   if (!peer.initialized && peer.storage.awaited.keeps(envelope, (key) => store.regions.find(key))) return;
   if (stepTransferHandshake(store, peer, message)) return;
-  if (message.msgType === MessageType.MsgReadIndex && !checkLocks(store, peer, message)) return;
-  if (peer.raft.step(message) === 'entries-lost') store.amnesia.onEntriesLost(peer);
+  if (message.msgType === MessageType.MsgReadIndex && peer.isLeader) serveReadIndex(store, peer, message);
+  else if (peer.raft.step(message) === 'entries-lost') store.amnesia.onEntriesLost(peer);
   if (message.msgType === MessageType.MsgRequestPreVote) store.hibernation.onCandidate(peer, message.from);
   if (isMember && peer.isLeader && recordContact(peer, message.from, store.nowMs())) {
     store.observer.heartbeatDue?.(peer.region.id);
@@ -157,10 +157,24 @@ function step(store: ReceivingStore, peer: Peer, envelope: RaftMessage): void {
   store.markDirty(peer);
 }
 
-/** Replaces the lock check in a ReadIndex request with its result. Returns false if the message is malformed. */
-function checkLocks(store: ReceivingStore, peer: Peer, message: Message): boolean {
+/**
+ * Serves a follower's ReadIndex request as the leader would serve a read of its own: it raises maxTs, checks the
+ * in-memory locks, and needs a round of heartbeats only if it has no lease.
+ */
+function serveReadIndex(store: ReceivingStore, peer: Peer, message: Message): void {
   const [entry] = message.entries;
-  if (entry === undefined || !hasChecks(entry.data) || !peer.isLeader) return true;
+  if (entry === undefined || message.entries.length > 1 || !checkLocks(store, peer, entry)) return;
+  if (peer.leaseValid(store.nowMs()) && !peer.merging && !peer.forced) {
+    peer.raft.confirmReadUnderLease(message.from, entry.data);
+    return;
+  }
+  peer.raft.step(message);
+  peer.reads.renewLease();
+}
+
+/** Replaces the lock check in a ReadIndex request with its result. Returns false if the request is malformed. */
+function checkLocks(store: ReceivingStore, peer: Peer, entry: { data: Uint8Array }): boolean {
+  if (!hasChecks(entry.data)) return true;
   try {
     const regionId = peer.region.id;
     const answer = answerChecks(entry.data, (request) => store.observer.readIndex?.(regionId, request));

@@ -5,9 +5,11 @@
 import { noItems, withItem } from '@tessera/base';
 import { DecodeError } from '@tessera/proto';
 import type { LockInfo } from '@tessera/proto/kvrpcpb';
+import { ReadIndexRequest, type ReadIndexRequestInit } from '@tessera/proto/raft_cmdpb';
 import type { Raft, ReadState } from '@tessera/raft';
 import type { RegionError } from '@tessera/storage';
 import { encodeContext, encodeRelease1, isAnswerTo, isOfRelease1, locksIn, type Requester } from './read-context.ts';
+import { shareChecks } from './shared-checks.ts';
 
 /** Called when the batch is in the engine, or with an error if the store stopped first. */
 export type Answer = (failure?: RegionError) => void;
@@ -19,8 +21,8 @@ export interface Replies {
 
 /** A read that needs a ReadIndex round. `grant` is called when the read may run, or with an error. */
 export interface PendingRead {
-  /** An encoded ReadIndexRequest that the leader must check against its in-memory locks. */
-  readonly check: Uint8Array | undefined;
+  /** What the leader must check against its in-memory locks. */
+  readonly check: ReadIndexRequestInit | undefined;
   /** The start time of its round. */
   requestedMs: number;
   grant(error: RegionError | undefined): void;
@@ -35,7 +37,7 @@ interface ReadRound {
   /** The term in which this peer led when the round started, or 0 if it was not the leader. */
   readonly ledTerm: number;
   reads: readonly PendingRead[];
-  /** The reads with a lock check, in the order of their checks in the context. */
+  /** The reads with a lock check. They share one, except in the layout that lists their checks in this order. */
   readonly checked: readonly PendingRead[];
   index: number | undefined;
   ticks: number;
@@ -45,6 +47,11 @@ interface ReadRound {
 const ROUNDS_MAX = 8;
 /** `raft-read-index-retry-interval-ticks`. */
 const READ_RETRY_TICKS = 4;
+/**
+ * A follower holds new reads back while its last request is unanswered and younger than this, because each request wakes
+ * the leader. It is longer than a round trip between zones, and short enough for a lost request to delay few reads.
+ */
+const GATHER_MS = 5;
 
 export class PeerReads {
   /** Whether the leader runs a release before `SINCE.tikvReplication`, which uses a different context layout. */
@@ -57,6 +64,8 @@ export class PeerReads {
   /** Lease reads, grouped by the index that they wait for. */
   #behind: { readonly index: number; readonly reads: PendingRead[] }[] = [];
   #roundNumber = 0;
+  /** The unanswered round for which the waiting reads are held back. */
+  #awaited: ReadRound | undefined;
   /** Pending responses to reads that encountered a lock. */
   readonly #locked: (() => void)[] = [];
 
@@ -77,6 +86,11 @@ export class PeerReads {
     return true;
   }
 
+  /** Has a leader start a round of its own. Those that it runs for its followers do not renew its lease. */
+  renewLease(): void {
+    if (this.idle) this.add({ check: undefined, requestedMs: 0, grant: () => {}, locked: () => {} });
+  }
+
   /**
    * Queues a lease read until the committed entries are applied here. Another replica may already have applied them and
    * returned their data.
@@ -89,24 +103,32 @@ export class PeerReads {
   }
 
   /**
-   * Issues one ReadIndex request for all waiting reads, and a separate one for each read with a lock check, because
-   * TiKV's context holds only one check. Raft confirms all requests of an iteration with one round of heartbeats.
+   * Issues one ReadIndex request for the waiting reads without a lock check, and usually one for those with a check.
+   * Raft confirms all requests of an iteration with one round of heartbeats.
    */
   startRound(nowMs: number): void {
+    this.#awaited = undefined;
     if (this.#waiting.length === 0 || this.#rounds.length >= ROUNDS_MAX) return;
+    const last = this.#rounds.at(-1);
+    if (!this.#raft.isLeader && last !== undefined && last.index === undefined && nowMs - last.atMs < GATHER_MS) {
+      this.#awaited = last;
+      return;
+    }
     const reads = this.#waiting;
     this.#waiting = noItems();
     const checked = reads.filter(({ check }) => check !== undefined);
     if (this.asksRelease1 && !this.#raft.isLeader) {
-      const checks = checked.map(({ check }) => check as Uint8Array);
+      const checks = checked.map(({ check }) => ReadIndexRequest.encode(check ?? {}));
       this.#ask(encodeRelease1(this.#asker.peerId, ++this.#roundNumber, checks), reads, checked, nowMs);
       return;
     }
     const plain = reads.filter(({ check }) => check === undefined);
     if (plain.length > 0) this.#ask(encodeContext(this.#asker, ++this.#roundNumber), plain, [], nowMs);
-    for (const read of checked) {
-      this.#ask(encodeContext(this.#asker, ++this.#roundNumber, read.check), [read], [read], nowMs);
-    }
+    for (const check of shareChecks(checked)) this.#askToCheck(check, check.reads, nowMs);
+  }
+
+  #askToCheck(check: ReadIndexRequestInit, reads: readonly PendingRead[], nowMs: number): void {
+    this.#ask(encodeContext(this.#asker, ++this.#roundNumber, ReadIndexRequest.encode(check)), reads, reads, nowMs);
   }
 
   #ask(context: Uint8Array, reads: readonly PendingRead[], checked: readonly PendingRead[], nowMs: number): void {
@@ -125,7 +147,8 @@ export class PeerReads {
   }
 
   get waitsForRound(): boolean {
-    return this.#waiting.length > 0 && this.#rounds.length < ROUNDS_MAX;
+    const isHeld = this.#awaited !== undefined && this.#awaited.index === undefined;
+    return this.#waiting.length > 0 && this.#rounds.length < ROUNDS_MAX && !isHeld;
   }
 
   /** Returns the start time of the newest confirmed round that this peer led, if there is one. */
@@ -148,6 +171,12 @@ export class PeerReads {
     } catch (error) {
       if (error instanceof DecodeError) return false;
       throw error;
+    }
+    if (locks.size > 0 && round.checked.length > 1 && !isOfRelease1(context)) {
+      // The response names only the first lock of a shared check, so each read needs a check of its own.
+      round.reads = [];
+      for (const read of round.checked) this.#askToCheck(read.check ?? {}, [read], round.atMs);
+      return true;
     }
     for (const [number, lock] of locks) {
       const read = round.checked[number];

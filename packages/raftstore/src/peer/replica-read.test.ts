@@ -1,10 +1,11 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { EMPTY_BYTES, fromUtf8, must, utf8 } from '@tessera/base';
-import { dataKey, encodeBytes } from '@tessera/codec';
+import { dataKey, encodeBytes, TS_MAX } from '@tessera/codec';
 import { CF } from '@tessera/engine';
 import { LockInfo } from '@tessera/proto/kvrpcpb';
 import { ReadIndexRequest, type ReadIndexRequestInit } from '@tessera/proto/raft_cmdpb';
+import { MessageType } from '@tessera/raft';
 import type { RegionRejection, RegionSnapshot } from '@tessera/storage';
 import type { Observer } from '../common/ports.ts';
 import { TestStores } from '../testing/test-stores.ts';
@@ -57,8 +58,8 @@ test('replica read: an in-memory lock on the leader blocks only conflicting read
   const asked: string[] = [];
   const observer: Observer = {
     readIndex: (regionId, { startTs, keyRanges }) => {
-      asked.push(`${regionId} ${startTs} ${new TextDecoder().decode(keyRanges[0]?.startKey)}`);
-      if (keyRanges[0]?.startKey[0] !== 0x6c) return undefined;
+      asked.push(`${regionId} ${startTs} ${keyRanges.map(({ startKey }) => fromUtf8(startKey))}`);
+      if (!keyRanges.some(({ startKey }) => startKey[0] === 0x6c)) return undefined;
       const lock = new LockInfo();
       lock.key = utf8('locked');
       return lock;
@@ -75,7 +76,32 @@ test('replica read: an in-memory lock on the leader blocks only conflicting read
     assert.deepEqual([free.kind, plain.kind], ['snapshot', 'snapshot']);
     assert.equal(locked.kind === 'refused' && fromUtf8(must(locked.locked, 'a lock').key), 'locked');
   }
-  assert.deepEqual(asked, ['1 7 a', '1 8 l', '1 7 a', '1 8 l']);
+  assert.deepEqual(asked, ['1 8 a,l', '1 7 a', '1 8 l', '1 7 a', '1 8 l']);
+  await stores.close();
+});
+
+test('replica read: concurrent reads cost a leader with a lease one request and no heartbeats', async () => {
+  const sent: (number | undefined)[] = [];
+  const asked: [bigint, number][] = [];
+  const stores = await TestStores.open({
+    count: 3,
+    onSend: (messages) => sent.push(...messages.map(({ message }) => message?.msgType)),
+    observer: () => ({ readIndex: (_, { startTs, keyRanges }) => void asked.push([startTs, keyRanges.length]) }),
+  });
+  const leader = must(stores.leader(1), 'a leader');
+  await stores.put(leader, [[utf8('k'), utf8('v')]]);
+  sent.length = 0;
+  await Promise.all(
+    [5n, 9n, TS_MAX, 7n].map((startTs) =>
+      read(stores, followerOf(stores, leader), { startTs, keyRanges: [range('a', 'b')] }),
+    ),
+  );
+  // A read of the latest version does not raise maxTs, so it must not hide the other timestamps.
+  assert.deepEqual(asked, [
+    [9n, 1],
+    [TS_MAX, 1],
+  ]);
+  assert.ok(!sent.includes(MessageType.MsgHeartbeat));
   await stores.close();
 });
 

@@ -1,5 +1,6 @@
 /** A read that waits for its ReadIndex round, or for previously committed entries to be applied. */
 import type { LockInfo } from '@tessera/proto/kvrpcpb';
+import type { ReadIndexRequestInit } from '@tessera/proto/raft_cmdpb';
 import type { ReadWait, RegionError, RegionRejection, RegionSnapshot } from '@tessera/storage';
 import { raftstoreIsBusy } from '../common/errors.ts';
 import type { PendingRead } from './peer-reads.ts';
@@ -7,12 +8,12 @@ import type { PendingRead } from './peer-reads.ts';
 export class WaitingRead implements ReadWait, PendingRead {
   readonly kind = 'wait';
   requestedMs = 0;
-  readonly check: Uint8Array | undefined;
+  readonly check: ReadIndexRequestInit | undefined;
   readonly #again: () => RegionSnapshot | RegionRejection;
   #callback: ((grant: RegionSnapshot | RegionRejection) => void) | undefined;
   #early: RegionError | undefined;
 
-  constructor(again: () => RegionSnapshot | RegionRejection, check: Uint8Array | undefined) {
+  constructor(again: () => RegionSnapshot | RegionRejection, check: ReadIndexRequestInit | undefined) {
     this.#again = again;
     this.check = check;
   }
