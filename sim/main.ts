@@ -10,6 +10,7 @@ import { describeError } from '@tessera/base';
 import { enableInvariantChecks } from '@tessera/engine/invariants';
 import { compareSchedulers } from './balance/compare-schedulers.ts';
 import { checkSettling } from './balance/settling.ts';
+import { checkSpreading } from './balance/simulated-site.ts';
 import { checkCopies } from './copy/copy-run.ts';
 import { runMutants } from './mutants/mutation.ts';
 import { runProcedures } from './pd/procedures.ts';
@@ -113,6 +114,8 @@ async function run(command: Command): Promise<boolean> {
       return true;
     case 'settling':
       return await checkSettling(command, print);
+    case 'spreading':
+      return await checkSpreading(command, print);
     case 'copy':
       return await checkCopies(command, print);
     case 'members':

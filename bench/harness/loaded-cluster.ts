@@ -74,6 +74,7 @@ capacity = "${cacheMiB}MiB"
 [rocksdb.defaultcf]
 write-buffer-size = "${Math.max(cacheMiB / 4, 4)}MiB"
 [split]
+region-cpu-overload-threshold-ratio = 0
 qps-threshold = 100000000
 byte-threshold = 100000000000
 ${storeConfig}`,

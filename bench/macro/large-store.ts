@@ -68,6 +68,7 @@ const STORE_CONFIG = `memory-usage-limit = "1GiB"
 [storage]
 reserve-space = "0KiB"
 [split]
+region-cpu-overload-threshold-ratio = 0
 qps-threshold = 100000000
 byte-threshold = 100000000000
 ${SCALE < 1 ? SCALED_CONFIG : ''}`;

@@ -60,7 +60,8 @@ async function overload(name: string, load: Load): Promise<Row> {
     directory: temporaryDirectory(parts),
     stores: 3,
     status: true,
-    storeConfig: 'memory-usage-limit = "768MiB"\nsplit.qps-threshold = 100000000\nsplit.byte-threshold = 100000000000',
+    storeConfig:
+      'memory-usage-limit = "768MiB"\nsplit.region-cpu-overload-threshold-ratio = 0\nsplit.qps-threshold = 100000000\nsplit.byte-threshold = 100000000000',
     // Without scheduling, every leader change is an election.
     pdConfig: '[schedule]\nmerge-schedule-limit = 0\nleader-schedule-limit = 0\nhot-region-schedule-limit = 0',
     mainOf: () => process.env['TESSERA_BIN'],

@@ -3,14 +3,15 @@
  * region lookups while 50,000 regions send heartbeats as fast as possible; the peer has no heartbeats. Row `million`
  * takes several minutes. It prints how long a killed PD needs to serve a million regions again, and its memory usage at
  * that point. Row `large` has 1,600 stores as well (`pd-regions/large.ts`). Row `rebalance` runs the schedulers on
- * virtual time, and prints how long they need to balance the leaders of 100,000 regions after a store has restarted.
+ * virtual time, and prints how long they need to balance the leaders of 100,000 regions after a store has restarted, and
+ * when that store has its share of the load, which is on a tenth of the regions.
  */
 import { type ChildProcess, spawn } from 'node:child_process';
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { createInterface } from 'node:readline';
-import { silentLogger } from '@tessera/base';
+import { Prng, silentLogger } from '@tessera/base';
 import { createNodeEnv } from '@tessera/env/node';
 import { LargeCluster } from '@tessera/pd/testing';
 import { PdClient } from '@tessera/pd-client';
@@ -121,13 +122,25 @@ function rebalance(): void {
     [100, 16],
   ] as const) {
     const cluster = new LargeCluster({ hosts, storesPerHost, regions: 100_000, limit: 15 });
+    const prng = new Prng(1);
+    const works = new Map(
+      [...cluster.tree.all()].map(({ meta }) => [
+        meta.id,
+        prng.chance(0.1) ? prng.int(20, 60) * cluster.stores.length : 0,
+      ]),
+    );
+    cluster.workOf = (id) => works.get(id) ?? 0;
+    cluster.run(90_000);
     cluster.setState([1], 'Disconnected');
     cluster.run(30_000);
     cluster.setState([1], 'Up');
-    const tookMs = cluster.run(600_000, () => cluster.isBalanced('leaders', 0.02));
+    const loadedMs = cluster.run(600_000, () => cluster.shareOf(1) >= 0.8);
+    const ledThen = cluster.tree.byStore.loadOf(1).leaders;
+    const tookMs = loadedMs + cluster.run(600_000, () => cluster.isBalanced('leaders', 0.02));
     console.log(
       `rebalance: ${hosts * storesPerHost} stores are within 2 % or 2 leaders of the mean ${tookMs / 1000} s after the restart; ` +
-        `the restarted store leads ${cluster.tree.byStore.loadOf(1).leaders} regions`,
+        `the restarted store leads ${cluster.tree.byStore.loadOf(1).leaders} regions and has ${cluster.shareOf(1).toFixed(2)} times the mean load; ` +
+        `it had 0.8 times after ${loadedMs / 1000} s, with ${ledThen} regions`,
     );
   }
 }

@@ -57,6 +57,7 @@ max-replicas = 1
 const STORE_CONFIG = `[storage]
 flush-interval = "2s"
 [split]
+region-cpu-overload-threshold-ratio = 0
 qps-threshold = 1000000000
 byte-threshold = "1TB"
 `;

@@ -8,7 +8,7 @@ import { type Client, type ClientEnv, connect } from '@tessera/client';
 import type { Network } from '@tessera/env';
 import { countedTasks } from '@tessera/env/memory';
 import type { PdConfig } from '@tessera/pd';
-import type { StoreConfig } from '@tessera/store';
+import type { StoreConfig, StoreOptions } from '@tessera/store';
 import { Links } from '../world/links.ts';
 import { Scheduler } from '../world/scheduler.ts';
 import { MachineClock, SimClock } from '../world/sim-clock.ts';
@@ -41,6 +41,7 @@ export interface CalmOptions {
   readonly started?: number;
   /** One for each store. The stores run on the machines 1, 2, ... in this order. */
   readonly stores: readonly Partial<StoreConfig>[];
+  readonly optionsOf?: (machine: number) => StoreOptions;
 }
 
 export class CalmCluster {
@@ -87,7 +88,8 @@ export class CalmCluster {
     const cluster = new CalmCluster(options);
     await cluster.pdComesBack();
     const registry = new StoreRegistry();
-    for (const store of cluster.#stores.slice(0, options.started)) await cluster.wait(store.start(registry));
+    for (const store of cluster.#stores.slice(0, options.started))
+      await cluster.wait(store.start(registry, options.optionsOf?.(store.id)));
     const env = cluster.#envOf(cluster.#network, cluster.#process);
     cluster.#client = await cluster.wait(connect({ pdEndpoints: pdEndpoints(options.pds), env }));
     return cluster;

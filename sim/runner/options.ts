@@ -9,6 +9,7 @@ export const HELP = `usage: npm run sim -- [SEED] [options]         runs seeds f
        npm run sim -- --mutants [NAME]        breaks the product on purpose; every mutant must be caught
        npm run sim -- --schedulers [LOAD]     schedulers beside each other on model stores, under loads of days
        npm run sim -- --settling [SEED]       checks that the schedulers stop moving under a steady load
+       npm run sim -- --spreading [SEED]      checks that a drawn load spreads over the stores, also after an event
        npm run sim -- --copy [SEED]           runs "tessera copy" between two clusters under faults
        npm run sim -- --members [SEED]        runs the procedures for PD's members under power loss
        npm run sim -- --list                  scenarios by name
@@ -29,7 +30,7 @@ A failure prints the line that replays it. Exit code: 0 all passed, 1 something 
 export type Command =
   | { readonly kind: 'help' | 'list' }
   | { readonly kind: 'schedulers'; readonly load: LoadName | undefined; readonly seeds: number }
-  | { readonly kind: 'settling'; readonly from: number; readonly seeds: number }
+  | { readonly kind: 'settling' | 'spreading'; readonly from: number; readonly seeds: number }
   | {
       readonly kind: 'copy';
       readonly from: number;
@@ -84,7 +85,12 @@ export function parseCommand(args: readonly string[]): Command {
     if (load !== first) throw new UsageError(`no load "${first}"; there are ${LOAD_NAMES.join(', ')}`);
     return { kind: 'schedulers', load, seeds: seeds ?? 1 };
   }
-  if (values.settling) return { kind: 'settling', from: numberOf('the seed', first) ?? 1, seeds: seeds ?? 1 };
+  if (values.settling || values.spreading)
+    return {
+      kind: values.settling ? 'settling' : 'spreading',
+      from: numberOf('the seed', first) ?? 1,
+      seeds: seeds ?? 1,
+    };
   if (values.copy)
     return { kind: 'copy', from: numberOf('the seed', first) ?? 1, seeds: seeds ?? 1, seconds, trace: values.trace };
   const minutes = numberOf('--minutes', values.minutes);
@@ -127,6 +133,7 @@ function parse(args: readonly string[]) {
         list: { type: 'boolean', default: false },
         mutants: { type: 'boolean', default: false },
         schedulers: { type: 'boolean', default: false },
+        spreading: { type: 'boolean', default: false },
         settling: { type: 'boolean', default: false },
         members: { type: 'boolean', default: false },
         copy: { type: 'boolean', default: false },

@@ -52,6 +52,8 @@ async function wrongReads(seed: number, partitions: boolean): Promise<Version[]>
     }
   };
   const write = async (key: string): Promise<void> => {
+    // A pending write would leave a lock on the deposed leader, which hides a missing lease.
+    if (isPartitioned && writer === client) return;
     // With causal consistency, only the leader's maxTs keeps a commit above the earlier reads.
     const txn = await writer.begin({ asyncCommit: true, onePc: prng.chance(0.5), causalConsistency: true });
     const value = ++counter;
@@ -69,6 +71,7 @@ async function wrongReads(seed: number, partitions: boolean): Promise<Version[]>
   await cluster.pass(partitions ? 400 : 250);
   if (partitions) {
     [pauseMs, isPartitioned] = [1000, true];
+    await cluster.pass(200);
     for (const machine of MACHINES.slice(0, 2)) cluster.partition(machine, MACHINES.slice(2), 7000);
     await cluster.pass(5000);
     // A new client finds the new leader, and takes the stores of the minority for its followers.

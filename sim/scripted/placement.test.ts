@@ -167,3 +167,22 @@ test('placement: scattered regions move into store groups with their data, and t
   assert.deepEqual(await groups(), assigned);
   await cluster.close();
 });
+
+test('placement: a scatter directly after a split waits for pending peers', async () => {
+  const cluster = await CalmCluster.start({
+    seed: 4,
+    stores: [...'abc'].map((host) => ({ 'server.labels': { host } })),
+  });
+  await cluster.pass(5000);
+  await cluster.http('/config', { 'leader-schedule-limit': 0 });
+  const { leader } = await regionOf(cluster, 'a');
+  // One follower learns of the split late.
+  cluster.deafen(leader.store_id === 1 ? 2 : 1, [1, 2, 3], 2500);
+  const splitKeys = [...'abc'].map((key) => Buffer.from(key));
+  const { regionsId } = await cluster.wait(cluster.client.pd.call(pdpb.PD.SplitRegions, { splitKeys, retryLimit: 3 }));
+  await cluster.pass(300);
+  assert.ok((await cluster.http<{ count: number }>('/regions/check/pending-peer')).count > 0);
+  const scattered = await cluster.wait(cluster.client.pd.call(pdpb.PD.ScatterRegion, { regionsId, retryLimit: 1 }));
+  assert.deepEqual([scattered.finishedPercentage, scattered.failedRegionsId], [100, []]);
+  await cluster.close();
+});

@@ -33,6 +33,7 @@ const NOT_CARRIED: Readonly<Record<string, string>> = {
 /** Packages of our own, for what TiKV and PD do not have. */
 const OUR_PACKAGES: Readonly<Record<string, string>> = {
   tesseraimport: 'restores of logs below the GC safe point',
+  tesseraload: 'the load of regions in store heartbeats',
   pdpeer: 'among placement drivers',
   tesserapb: 'calls that TiKV answers with UNIMPLEMENTED',
 };

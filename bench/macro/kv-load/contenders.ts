@@ -36,7 +36,8 @@ export interface Shape {
   readonly pauseMs?: number;
 }
 
-const NO_LOAD_SPLITS = '[split]\nqps-threshold = 1000000000\nbyte-threshold = "1TB"\n';
+const NO_LOAD_SPLITS =
+  '[split]\nregion-cpu-overload-threshold-ratio = 0.0\nqps-threshold = 1000000000\nbyte-threshold = "1TB"\n';
 /** The load generator uses a single region, so both load-based and size-based splits are disabled. */
 export const ONE_REGION = `${NO_LOAD_SPLITS}[coprocessor]
 region-split-size = "10GB"

@@ -19,3 +19,4 @@ export * from './shared-locks.ts';
 export * from './timestamp.ts';
 export * from './versioned-key.ts';
 export * from './write-record.ts';
+export { WORK } from './work.ts';

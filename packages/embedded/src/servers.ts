@@ -25,6 +25,7 @@ const STORE_DEFAULTS = {
   // Load-based splitting spreads a busy range over stores. With one store it would only prevent one-phase commits.
   'split.qps-threshold': Number.MAX_SAFE_INTEGER,
   'split.byte-threshold': Number.MAX_SAFE_INTEGER,
+  'split.region-cpu-overload-threshold-ratio': 0,
   // The memory of the machine belongs to the application.
   'storage.block-cache.auto-size': false,
   // There is no follower that could need old entries.

@@ -162,10 +162,11 @@ export class PdClient {
     {
       storeReport,
       drAutosyncStatus,
+      load,
       ...options
-    }: PdCallOptions & Pick<pdpb.StoreHeartbeatRequestInit, 'storeReport' | 'drAutosyncStatus'> = {},
+    }: PdCallOptions & Pick<pdpb.StoreHeartbeatRequestInit, 'storeReport' | 'drAutosyncStatus' | 'load'> = {},
   ): Promise<pdpb.StoreHeartbeatResponse> {
-    return this.call(pdpb.PD.StoreHeartbeat, { stats, storeReport, drAutosyncStatus }, options);
+    return this.call(pdpb.PD.StoreHeartbeat, { stats, storeReport, drAutosyncStatus, load }, options);
   }
 
   /** Returns the PD members and their leader, as the leader sees them. */

@@ -8,7 +8,7 @@ export type { ChangeListener, ImportedTables, Observer, Transport } from './comm
 export { type RaftMemory, raftMemory } from './common/raft-memory.ts';
 export type { StoreKind } from './common/remote-stores.ts';
 export { SlowTrend } from './common/slow-trend.ts';
-export { QUERY_KINDS, type QueryKind, type ReadTraffic, readQueriesOf } from './peer/peer-stats.ts';
+export { QUERY_KINDS, type QueryKind, type ReadTraffic, readQueriesOf, requestWork } from './peer/peer-stats.ts';
 export type { Replica } from './peer/replica.ts';
 /** For the simulator and benchmarks. Packages use `openRaftStore`, which `tools/tidy.ts` enforces. */
 export { RaftStore } from './raftstore.ts';

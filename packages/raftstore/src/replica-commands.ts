@@ -4,6 +4,7 @@
  */
 import type { BucketMetaInit, Peer as MetaPeer, Region } from '@tessera/proto/metapb';
 import type { RaftMessage } from '@tessera/proto/raft_serverpb';
+import type { RowSampler } from '@tessera/storage';
 import type { ReportingStore } from './admin/region-stats.ts';
 import {
   countQuery,
@@ -56,6 +57,12 @@ export class ReplicaCommands {
 
   countQuery(regionId: number, kind: number, count: number): void {
     countQuery(this.#store, regionId, kind, count);
+  }
+
+  /** Has the region's long reads report their rows to `sampler`. */
+  setRowSampler(regionId: number, sampler: RowSampler | undefined): void {
+    const peer = this.#store.peers.get(regionId);
+    if (peer !== undefined) peer.stats.sampler = sampler;
   }
 
   takeRegionFacts(regionId: number): RegionFacts | undefined {

@@ -39,6 +39,7 @@ import type { StoreOptions } from './core/common/store-options.ts';
 import { BackgroundMetrics } from './core/metrics/background-metrics.ts';
 import { logLossMetrics } from './core/metrics/log-loss-metrics.ts';
 import { type EvictionOptions, evictLeaders } from './core/pd/leader-eviction.ts';
+import type { LoadMeter } from './core/pd/load-meter.ts';
 import { LoadReporter } from './core/pd/load-reporter.ts';
 import { watchPdIsolation } from './core/pd/pd-isolation.ts';
 import { RegionAdmin } from './core/pd/region-admin.ts';
@@ -287,6 +288,7 @@ async function openStore(
 interface Service extends Rpc {
   readonly host: ServiceHost;
   readonly busyKeys: BusyKeys;
+  readonly loadMeter: LoadMeter;
   readonly optional: OptionalServices;
   readonly repair: SelfRepair;
   readonly reencryption: Reencryption;
@@ -305,11 +307,12 @@ function openServices(
   const host: ServiceHost = { ...storeContext, replication, server, peerStreams, storages, requests: context };
   const resolvedTs = openResolvedTs(host);
   const busyKeys = openBusyKeys(host);
-  openLoadSplit(host);
+  const loadMeter = openLoadSplit(host, storeContext.options.cpuSeconds);
   openBuckets(host);
   const optional = new OptionalServices(modules, host, server, { ...storeContext, resolvedTs, imports });
   return {
     ...rpc,
+    loadMeter,
     host,
     busyKeys,
     optional,
@@ -334,7 +337,8 @@ function startReporting(storeContext: StoreContext, replication: Replicated, ser
   registerRegionService(service.server, admin, service.context.forwarder, apiOf(config));
   const instruct = admin.instruct.bind(admin);
   const storeCount = (): number => clusterState.facts.stores.length;
-  const reporter = new RegionReporter({ clock, tasks, pd, store, storeCount, instruct, background });
+  const { loadMeter } = service;
+  const reporter = new RegionReporter({ clock, tasks, pd, store, loadMeter, storeCount, instruct, background });
   observers.add({ splitWanted: admin.splitWanted.bind(admin) });
   observers.add(reporter);
   observers.add(new StalePeers({ store, pd, background, log: log.child({ name: 'stale-peers' }) }));
@@ -369,6 +373,7 @@ function startReporting(storeContext: StoreContext, replication: Replicated, ser
     storeId: ident.storeId,
     startSeconds: Math.floor(clock.wallMs() / 1000),
     written: () => store.written,
+    takeLoad: () => loadMeter.takeReport(storeCount() + 1),
     takeReads: () => store.commands.takeStoreReads(),
     regions: () => ({ count: store.replicas.count, busy: store.busy }),
     slowScore: () => store.slowness.round(store.nowMs()),

@@ -286,7 +286,7 @@ export const IGNORED_KEYS: readonly IgnoredKeyGroup[] = [
         inspect-network-interval max-grpc-send-msg-len raft-client-backoff-step raft-client-grpc-send-msg-buffer
         raft-client-initial-reconnect-backoff raft-client-max-backoff raft-client-queue-size raft-msg-max-batch-size
         request-batch-enable-cross-command request-batch-wait-duration stats-concurrency status-thread-pool-size
-      [split] grpc-thread-cpu-overload-threshold-ratio key-threshold region-cpu-overload-threshold-ratio size-threshold
+      [split] grpc-thread-cpu-overload-threshold-ratio key-threshold size-threshold
         unified-read-pool-thread-cpu-overload-threshold-ratio
       [storage] gc-ratio-threshold scheduler-concurrency scheduler-notify-capacity scheduler-worker-pool-size
         ttl-check-poll-interval txn-status-cache-capacity

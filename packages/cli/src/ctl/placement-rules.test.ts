@@ -62,5 +62,8 @@ test('ctl config placement-rules: loaded to a file, edited, saved, shown and del
   assert.equal(placed.start_key, '7480000000000000ff4a00000000000000f8');
   assert.equal(JSON.parse(await run('rule-group', 'show', 'eu')).override, true);
   assert.equal(JSON.parse(await run('show', '--group', 'eu'))[0].start_key, '65753a0000000000fa');
+  await run('place', 'logs', '--prefix', 'log:', '--replicas', '1');
+  const [anywhere] = JSON.parse(await run('show', '--group', 'logs'));
+  assert.deepEqual([anywhere.count, anywhere.label_constraints ?? []], [1, []]);
   assert.equal(await run('disable'), 'The config is updated.\n');
 });

@@ -198,14 +198,14 @@ interface Placing extends KeyForm {
   readonly prefix?: string;
   readonly namespace?: string;
   readonly table?: string;
-  readonly labels: Readonly<Record<string, string>>;
+  readonly labels?: Readonly<Record<string, string>>;
   readonly replicas: number;
 }
 
 function placeCommand(): Command {
   return withKeyForm(
     new ApiCommand('place').description(
-      'place a keyspace, namespace, table or key prefix on the stores that have the given labels',
+      'set the number of replicas of a keyspace, namespace, table or key prefix, and the stores that may hold them',
     ),
     'the prefix',
   )
@@ -213,10 +213,14 @@ function placeCommand(): Command {
     .option('--prefix <prefix>', 'key prefix to place')
     .option('--namespace <name>', 'namespace of open() whose entries, locks and queues to place')
     .option('--table <table>', 'name of the table, or ID of the TiDB table, whose rows and indexes to place')
-    .requiredOption('--labels <labels>', 'labels that the stores must have, such as zone=eu', parseLabels)
+    .option(
+      '--labels <labels>',
+      'labels that the stores must have, such as zone=eu; by default, any store qualifies',
+      parseLabels,
+    )
     .option('--replicas <count>', 'number of replicas', (text) => parsePositive('--replicas', text), 3)
     .apiAction(async (api, name: string, placing: Placing) => {
-      const { labels, replicas } = placing;
+      const { labels = {}, replicas } = placing;
       const ranges = await rangesOf(api, api.options, placing);
       const replication = await api.get<Readonly<Record<string, string>>>('/config/replicate');
       const locationLabels = (replication['location-labels'] ?? '').split(',').filter((label) => label !== '');

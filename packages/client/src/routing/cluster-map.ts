@@ -20,13 +20,20 @@ const AVOID_MS = 10_000;
 /** A cached region is evicted after this many responses with an older epoch. One call makes them within a second. */
 const OLDER_EPOCHS_MAX = 8;
 
+/** A larger burst of point reads takes long enough to be worth dividing among the replicas. */
+const BURST_READS_MAX = 256;
+
 export class ClusterMap {
   readonly #regions: RegionCache;
   readonly #loader: RegionLoader;
   readonly #nowMs: () => number;
   /** Maps a store ID to the time until which the store is avoided. */
   readonly #avoided = new Map<number, number>();
+  readonly #tasks: Env['tasks'];
   #roundRobin = 0;
+  /** The rotation of point reads, and the number that this event-loop iteration has sent to replicas. */
+  #burst = 0;
+  #burstReads = 0;
   readonly stores: StoreCache;
   /** The rejection handler of background lookups, which a later call repeats. It logs bugs, and never throws. */
   readonly lookupFailed: LookupFailed;
@@ -34,11 +41,12 @@ export class ClusterMap {
   constructor(
     pd: PdClient,
     context: ContextBase,
-    { clock, log }: Pick<Env, 'clock' | 'log'>,
+    { clock, log, tasks }: Pick<Env, 'clock' | 'log' | 'tasks'>,
     openStore: (endpoint: Endpoint) => StoreTransport,
     labels: Readonly<Record<string, string>> = {},
   ) {
     this.#regions = new RegionCache(context);
+    this.#tasks = tasks;
     this.#nowMs = () => clock.monotonicMs();
     this.lookupFailed = (error) => reportUnexpected(log, error, TesseraError);
     this.#loader = new RegionLoader(pd, this.#regions, this.#nowMs, this.lookupFailed);
@@ -51,16 +59,30 @@ export class ClusterMap {
   }
 
   /** Picks replicas round-robin and skips stores that recently failed. Falls back to the leader. */
-  replica(region: CachedRegion, choice: ReplicaChoice['replica']): metapb.Peer {
+  replica(region: CachedRegion, choice: ReplicaChoice['replica'], isPointRead: boolean): metapb.Peer {
     if (choice === 'leader') return region.leader;
     const { peers, leader } = region;
-    this.#roundRobin = (this.#roundRobin + 1) % 0x4000_0000;
+    const position = isPointRead ? this.#joinBurst() + region.id : ++this.#roundRobin;
     const eligible = peers.filter(
       (peer) =>
         !this.#isAvoided(peer.storeId) &&
         (choice === 'closest' ? this.stores.isClose(peer.storeId) : choice === 'any' || peer !== leader),
     );
-    return eligible[this.#roundRobin % eligible.length] ?? leader;
+    return eligible[position % eligible.length] ?? leader;
+  }
+
+  /**
+   * The point reads that one event-loop iteration sends to a region go to the same replica. They then share a frame and a
+   * ReadIndex request, which cost more than the reads themselves.
+   */
+  #joinBurst(): number {
+    if (this.#burstReads === 0) {
+      this.#tasks.defer(() => {
+        this.#burstReads = 0;
+      });
+    }
+    if (this.#burstReads++ % BURST_READS_MAX === 0) this.#burst++;
+    return this.#burst;
   }
 
   /** Records that the store failed a read that another replica could have served. */

@@ -78,7 +78,7 @@ export interface CallOptions {
   readonly signal?: AbortSignal | undefined;
 }
 
-export type RouterEnv = Pick<Env, 'clock' | 'random' | 'log'> & Partial<Pick<Env, 'network'>>;
+export type RouterEnv = Pick<Env, 'clock' | 'random' | 'log' | 'tasks'> & Partial<Pick<Env, 'network'>>;
 
 export class Router implements CallOwner, CallSink {
   readonly #env: RouterEnv;
@@ -187,7 +187,10 @@ export class Router implements CallOwner, CallSink {
       void this.#findRegion(call);
       return;
     }
-    const peer = call.reading === undefined ? region.leader : this.map.replica(region, call.reading.replica);
+    const peer =
+      call.reading === undefined
+        ? region.leader
+        : this.map.replica(region, call.reading.replica, call.command.kind === 'get');
     const connection = this.map.stores.connection(peer.storeId);
     call.region = region;
     call.peer = peer;

@@ -6,6 +6,7 @@ import { describeError, fromLatin1, type Logger } from '@tessera/base';
 import type { Clock } from '@tessera/env';
 import * as metapb from '@tessera/proto/metapb';
 import * as pdpb from '@tessera/proto/pdpb';
+import type { StoreLoad } from '@tessera/proto/tesseraload';
 import type { TemporarySettings } from '../config/temporary.ts';
 import type { Keys } from '../state/keys.ts';
 import { type PdStorage, readU64, u64Bytes } from '../state/pd-storage.ts';
@@ -48,7 +49,7 @@ export class Cluster {
   readonly regions: Regions;
   readonly streams: HeartbeatStreams;
   readonly drains: DrainProgress;
-  readonly heat = new Heat();
+  readonly heat: Heat;
   readonly hotBuckets = new HotBuckets();
   /** Read and write traffic by key range, for the console. */
   readonly traffic = new HeatMap();
@@ -64,6 +65,7 @@ export class Cluster {
     this.#record = record === undefined ? undefined : metapb.Cluster.decode(record);
     this.stores = new Stores(storage, keys, clock, options.rules, options.temporary);
     this.regions = new Regions(options.regions);
+    this.heat = new Heat(this.regions.tree);
     this.streams = new HeartbeatStreams(options.clusterId, options.lease);
     this.drains = new DrainProgress(this.stores, this.regions.tree);
   }
@@ -123,10 +125,10 @@ export class Cluster {
   }
 
   /** Handles a store heartbeat. Offline stores that have no regions left become tombstones. */
-  storeHeartbeat(stats: pdpb.StoreStats): Failure | metapb.Store {
+  storeHeartbeat(stats: pdpb.StoreStats, load?: StoreLoad): Failure | metapb.Store {
     const store = this.stores.heartbeat(stats);
     if (store instanceof Failure) return store;
-    this.heat.storeReported(stats);
+    this.heat.storeReported(stats, load);
     this.load.record(stats, this.#options.clock.wallMs());
     for (const regionId of stats.damagedRegionsId) {
       this.#options.log.error?.('store reports a corrupt region', { store: stats.storeId, region: regionId });

@@ -4,6 +4,7 @@ import * as metapb from '@tessera/proto/metapb';
 import fc from 'fast-check';
 import { Heat } from './heat.ts';
 import { NO_STATS, type RegionInfo, regionFromMeta } from './region-info.ts';
+import { RegionTree } from './region-tree.ts';
 
 const STORES = [1, 2, 3, 4, 5];
 
@@ -17,7 +18,7 @@ const report = fc.record({
 test('heat: write load counts only for the current peers of a region, and once for its leader', () => {
   fc.assert(
     fc.property(fc.array(report, { maxLength: 30 }), (reports) => {
-      const heat = new Heat();
+      const heat = new Heat(new RegionTree());
       const regions = new Map<number, RegionInfo>();
       for (const { id, stores, ...stats } of reports) {
         const peers = stores.map((storeId) => ({ id: 10 * id + storeId, storeId }));

@@ -3,9 +3,13 @@
  * every minute. Rates are smoothed so that a short burst triggers no scheduling, and each peer has a hot degree that
  * counts its hot reports. The state is only in memory, because heartbeats rebuild it soon after a restart.
  */
+import { WORK } from '@tessera/codec';
 import type * as pdpb from '@tessera/proto/pdpb';
+import type { StoreLoad } from '@tessera/proto/tesseraload';
 import { exceeds, type Flow, type HotKind, READ_MIN, WRITE_MIN } from './flow.ts';
+import { Loads } from './loads.ts';
 import { type RegionInfo, readQueries, writeQueries } from './region-info.ts';
+import type { RegionTree } from './region-tree.ts';
 
 export interface HeatEntry {
   readonly storeId: number;
@@ -40,7 +44,16 @@ function scaled({ bytes, keys, queries }: Flow, seconds: number): Flow {
   return { bytes: bytes / seconds, keys: keys / seconds, queries: queries / seconds };
 }
 
+function readWork({ bytes, keys, queries }: Flow): number {
+  return queries * (WORK.request + WORK.lookup) + keys * WORK.keyRead + bytes * WORK.byteRead;
+}
+
+function writeWork({ bytes, keys, queries }: Flow): number {
+  return queries * (WORK.request + WORK.proposal) + keys * WORK.keyWritten + bytes * WORK.byteWritten;
+}
+
 export class Heat {
+  readonly loads: Loads;
   /** By store, then by region. */
   readonly #peers: Readonly<Record<HotKind, Map<number, Map<number, HeatEntry>>>> = {
     read: new Map(),
@@ -49,6 +62,10 @@ export class Heat {
   readonly #stores: Readonly<Record<HotKind, Map<number, Flow>>> = { read: new Map(), write: new Map() };
   /** The flows of the write-hot regions, by the store of their leader and then by region. */
   readonly #led = new Map<number, Map<number, Flow>>();
+
+  constructor(tree: RegionTree) {
+    this.loads = new Loads(tree);
+  }
 
   /** Returns the total write load of the hot regions that a store leads. */
   ledWrites(storeId: number): Flow {
@@ -88,30 +105,48 @@ export class Heat {
     return most;
   }
 
-  /** Records a store heartbeat, which has the store's total reads and writes and its read-hot regions. */
-  storeReported(stats: pdpb.StoreStats): void {
+  /**
+   * Records a store heartbeat, which has the store's total reads and writes and its read-hot regions. TiKV and older
+   * stores send no `load`, so it is estimated from that traffic.
+   */
+  storeReported(stats: pdpb.StoreStats, load?: StoreLoad): void {
     const { storeId, interval, queryStats } = stats;
+    if (load !== undefined && load.seconds > 0) this.loads.storeReported(storeId, load);
     const seconds = (interval?.endTimestamp ?? 0) - (interval?.startTimestamp ?? 0);
     if (seconds < MIN_SECONDS) return;
     const read = { bytes: stats.bytesRead, keys: stats.keysRead, queries: readQueries(queryStats) };
     const written = { bytes: stats.bytesWritten, keys: stats.keysWritten, queries: writeQueries(queryStats) };
     this.#stores.read.set(storeId, mix(this.#stores.read.get(storeId), scaled(read, seconds)));
     this.#stores.write.set(storeId, mix(this.#stores.write.get(storeId), scaled(written, seconds)));
-    const reported = new Set<number>();
+    const reported = new Map<number, number>();
     for (const { regionId, readBytes, readKeys, queryStats: queries } of stats.peerStats) {
-      reported.add(regionId);
       const flow = scaled({ bytes: readBytes, keys: readKeys, queries: readQueries(queries) }, seconds);
+      reported.set(regionId, readWork(flow));
       this.#note('read', storeId, regionId, flow);
     }
     // Stores report only hot peers, so a peer that is missing from the report has cooled down.
     for (const { regionId } of this.peersOf('read', storeId))
       if (!reported.has(regionId)) this.#note('read', storeId, regionId, NO_FLOW);
+    if (load === undefined) this.#estimate(storeId, reported, (readWork(read) + writeWork(written)) / seconds);
+  }
+
+  /** `works` has the work of the store's read-hot regions, and receives that of the write-hot ones. */
+  #estimate(storeId: number, works: Map<number, number>, allWork: number): void {
+    for (const { regionId, flow } of this.peersOf('write', storeId)) {
+      const queries = this.#led.get(storeId)?.has(regionId) === true ? flow.queries : 0;
+      works.set(regionId, (works.get(regionId) ?? 0) + writeWork({ ...flow, queries }));
+    }
+    const peers = Array.from(works, ([regionId, work]) => ({ regionId, work }));
+    this.loads.storeReported(storeId, { peers, otherWork: peers.reduce((rest, { work }) => rest - work, allWork) });
   }
 
   /** Records a region heartbeat. Every peer has the same write load as the leader. */
   regionReported(previous: RegionInfo | undefined, region: RegionInfo): void {
     const { meta, stats, leader } = region;
-    if (previous !== undefined && previous !== region) this.#forgetFormerPeers(previous, region);
+    if (previous !== undefined && previous !== region) {
+      this.#forgetFormerPeers(previous, region);
+      this.loads.regionChanged(previous, region);
+    }
     const { writtenBytes, writtenKeys, writeQueries: queries, seconds } = stats;
     if (seconds >= MIN_SECONDS) {
       const flow = scaled({ bytes: writtenBytes, keys: writtenKeys, queries }, seconds);
@@ -133,7 +168,8 @@ export class Heat {
   }
 
   /** Removes a region that no longer exists. */
-  forget(regionId: number, storeIds: Iterable<number>): void {
+  forget(regionId: number, storeIds: readonly number[]): void {
+    this.loads.forget(regionId, storeIds);
     for (const storeId of storeIds) {
       this.#peers.read.get(storeId)?.delete(regionId);
       this.#peers.write.get(storeId)?.delete(regionId);

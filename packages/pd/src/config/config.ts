@@ -14,6 +14,7 @@ import { KEYSPACE_ID_MAX } from '@tessera/codec';
 import { masterKeyProblem, requireMasterKey } from '@tessera/encryption';
 import { KEYSPACE_NAME } from '../state/keys.ts';
 import {
+  BALANCER_NAMES,
   CONFIG_KEYS,
   type ConfigKey,
   EXPLICIT_LEADER_LIMIT,
@@ -208,6 +209,11 @@ export function checkPdConfig(config: PdConfig): PdConfig {
   }
   const isolation = isolationLevelProblem(config['replication.isolation-level'], config['replication.location-labels']);
   if (isolation !== undefined) throw new ConfigError(`replication.isolation-level ${isolation}`);
+  const stranger = config['schedule.scheduler-priorities'].find((name) => !BALANCER_NAMES.includes(name));
+  if (stranger !== undefined)
+    throw new ConfigError(
+      `schedule.scheduler-priorities must list some of ${BALANCER_NAMES.join(', ')}, got "${stranger}"`,
+    );
   if (compactionRetention(config) === undefined) {
     throw new ConfigError(
       `auto-compaction-retention-v2 must be a duration (periodic) or a count (revision), got ${JSON.stringify(config['auto-compaction-retention-v2'])}`,

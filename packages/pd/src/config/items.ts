@@ -33,6 +33,16 @@ const ONLINE = { online: true } as const;
 /** The value is stored, displayed and changeable online, but no scheduler uses it yet. */
 const PLANNED = { online: true, inert: true } as const;
 
+/** The schedulers that balance. The others carry out an administrator's request or relieve an unhealthy store. */
+export const BALANCER_NAMES: readonly string[] = [
+  'balance-range',
+  'scatter-range',
+  'balance-hot-region',
+  'forecast-leader',
+  'balance-leader',
+  'balance-region',
+];
+
 export const ITEMS = {
   name: text('pd', { about: 'Name of this PD member. It must be unique in the cluster.' }),
   'data-dir': text('', { about: 'Directory that holds the data of this member. If empty, default.NAME is used.' }),
@@ -264,6 +274,11 @@ export const ITEMS = {
   'schedule.max-store-group-size': integer(32, {
     about:
       'Maximum number of stores in a store group. PD keeps the replicas of a region in one group, which limits the connections and heartbeats of each store. 0 disables store groups.',
+    ...ONLINE,
+  }),
+  'schedule.scheduler-priorities': list(BALANCER_NAMES, {
+    about:
+      'The balancing schedulers, from the highest priority to the lowest. A scheduler that waits for a store limit goes before those after it, and before those that are not listed. Repairs always go first.',
     ...ONLINE,
   }),
   'schedule.max-store-preparing-time': duration(48 * HOUR, PLANNED),

@@ -5,7 +5,7 @@ import { HttpError, type RouteRequest, type Routes, withErrorStatus } from '../p
 import { unescapeBytes } from '../port/url.ts';
 import { Checkers } from '../schedule/checkers/checkers.ts';
 import { GRANT_HOT_REGION, SHUFFLE_HOT_REGION } from '../schedule/schedulers/grant-hot.ts';
-import { HOT_REGION } from '../schedule/schedulers/hot-region.ts';
+import { HOT_REGION } from '../schedule/schedulers/hot-config.ts';
 import {
   BALANCE_RANGE,
   type JobRequest,

@@ -11,7 +11,7 @@ import { Checkers } from './checkers/checkers.ts';
 import { silentStore, whyNotMerged } from './checkers/merge-checker.ts';
 import { lost } from './checkers/replica-checker.ts';
 import type { SchedulePorts } from './model.ts';
-import { type Operator, type OperatorSpec, Priority } from './operator.ts';
+import { isBalancing, type Operator, type OperatorSpec, Priority } from './operator.ts';
 import { Operators } from './operators.ts';
 import { Patrol } from './patrol.ts';
 import { RecentRegions } from './recent-regions.ts';
@@ -48,6 +48,7 @@ export class Coordinator {
       const result = this.operators.add(spec, region);
       return typeof result === 'string' ? result : undefined;
     },
+    withRank: (rank, run) => this.limits.withRank(rank, run),
     busy: (region) => this.operators.of(region.meta.id) !== undefined,
   };
   #prepared = false;
@@ -305,6 +306,6 @@ function riskOf(view: View, region: RegionInfo): string | undefined {
 
 /** Returns whether a repair should replace the running operator, because the region has lost a peer in the meantime. */
 function isOutweighed(view: View, region: RegionInfo, running: Operator, operators: Operators): boolean {
-  if (running.priority >= Priority.high || operators.isMerging(region.meta.id)) return false;
+  if ((running.priority >= Priority.high && !isBalancing(running)) || operators.isMerging(region.meta.id)) return false;
   return region.meta.peers.some((peer) => lost(view, region, peer) !== undefined);
 }

@@ -56,7 +56,8 @@ test('large cluster: a hot region leaves a store group that is hot as a whole, w
   const config = { 'schedule.leader-schedule-limit': 0, 'schedule.region-schedule-limit': 0 };
   const cluster = new LargeCluster({ hosts: 12, storesPerHost: 8, zones: 3, regions: 288, config });
   const [group = []] = cluster.coordinator.view(true).groups;
-  for (let report = 0; report < 5; report++) {
+  for (let report = 0; report < 3; report++) {
+    cluster.run(10_000);
     for (const { id: storeId } of group) {
       const led = cluster.tree.byStore.regionsOf(storeId, 'leader');
       const reads = (regions: number) => ({ get: regions * 1e4 });
@@ -111,6 +112,21 @@ test('large cluster: a restarted store gets its leaders back, also among scatter
     cluster.setState([1], 'Up');
     assert.ok(cluster.run(MINUTE_MS, () => cluster.isBalanced('leaders', 0.02)) < 10_000);
   }
+});
+
+test('balance-leader: a restarted store gets its share of the busy leaders first, and then nothing moves', () => {
+  const cluster = new LargeCluster({ hosts: 3, storesPerHost: 1, regions: 1500 });
+  cluster.workOf = (id) => (id % 7 === 0 ? 200 : 0);
+  cluster.setState([1], 'Disconnected');
+  cluster.run(20_000);
+  cluster.setState([1], 'Up');
+  cluster.run(MINUTE_MS, () => cluster.shareOf(1) > 0.9);
+  assert.ok(cluster.tree.byStore.loadOf(1).leaders < 200);
+  cluster.run(30_000);
+  assert.ok(cluster.isBalanced('leaders', 0.02) && Math.abs(cluster.shareOf(1) - 1) < 0.1);
+  const started = new Map(cluster.started);
+  cluster.run(MINUTE_MS);
+  assert.deepEqual(cluster.started, started);
 });
 
 test('leader-schedule-limit: grows with the regions unless it is set', () => {

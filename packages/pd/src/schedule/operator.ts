@@ -38,6 +38,11 @@ export interface OperatorSpec {
   readonly partner?: { readonly spec: OperatorSpec; readonly region: RegionInfo };
 }
 
+/** Returns whether the operator only improves the balance. Every repair displaces it, whatever their priorities are. */
+export function isBalancing({ kind, priority }: OperatorSpec): boolean {
+  return priority < Priority.urgent && (kind === 'leader' || kind === 'region' || kind === 'hot-region');
+}
+
 export class Operator implements OperatorSpec {
   readonly desc: string;
   readonly brief: string;

@@ -10,7 +10,14 @@ import { covers, epochOf } from '../cluster/region-info.ts';
 import { type ConfigKey, EXPLICIT_LEADER_LIMIT } from '../config/items.ts';
 import { Influence } from './influence.ts';
 import type { SchedulePorts } from './model.ts';
-import { Operator, type OperatorKind, type OperatorSpec, type OperatorState, Priority } from './operator.ts';
+import {
+  isBalancing,
+  Operator,
+  type OperatorKind,
+  type OperatorSpec,
+  type OperatorState,
+  Priority,
+} from './operator.ts';
 import { describeStep, flawOf, isDone, type OperatorStep, orderOf, repeatMs, timeoutOf } from './steps.ts';
 import type { LimitClass, StoreLimits } from './store-limits.ts';
 
@@ -136,7 +143,7 @@ export class Operators {
     assert(!this.#running.has(operator.regionId), 'a region has at most one operator');
     this.#running.set(operator.regionId, operator);
     this.#count(operator, 1);
-    this.#influence.set(operator, region);
+    this.#influence.set(operator, region, this.#ports.heat.loads);
     this.#ports.events.operator(operator.desc, 'create');
     this.#ports.events.operator(operator.desc, 'start');
     this.#ports.events.operatorStarted(operator);
@@ -155,7 +162,11 @@ export class Operators {
     if (known.meta !== region.meta) return `region ${region.meta.id} has changed since the operator was planned`;
     if (known.leader === undefined) return `region ${region.meta.id} has no leader`;
     const former = this.#running.get(region.meta.id);
-    if (former !== undefined && former.priority >= spec.priority) {
+    if (
+      former !== undefined &&
+      former.priority >= spec.priority &&
+      !(isBalancing(former) && classOf(spec) === 'repair')
+    ) {
       return `region ${region.meta.id} already has an operator: ${former.desc} {${former.brief}}`;
     }
     const full = passive ? undefined : this.full(spec.kind);
@@ -187,7 +198,7 @@ export class Operators {
       operator.stepStartedMs = nowMs;
       operator.repeatAtMs = 0;
     }
-    this.#influence.set(operator, region);
+    this.#influence.set(operator, region, this.#ports.heat.loads);
     const step = operator.current;
     if (step === undefined) {
       this.#end(operator, 'success', 'done');

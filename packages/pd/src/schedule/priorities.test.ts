@@ -12,6 +12,8 @@ import { noRules } from '../testing/no-rules.ts';
 import { storeView } from '../testing/store-view.ts';
 import { Coordinator } from './coordinator.ts';
 import type { SchedulePorts } from './model.ts';
+import { planMove } from './move.ts';
+import { Priority } from './operator.ts';
 
 const MINUTE = 60_000;
 
@@ -49,6 +51,63 @@ test('priorities: balancing does not slow down the repair of replicas', () => {
   assert.ok(beside <= alone + 3000, `${beside} ms beside balance, ${alone} ms without`);
 });
 
+test('priorities: a repair displaces a balancing move of any priority, but not that of an administrator', () => {
+  for (const [kind, priority, state] of [
+    ['region', Priority.low, 'replaced'],
+    ['hot-region', Priority.high, 'replaced'],
+    ['admin', Priority.urgent, 'running'],
+  ] as const) {
+    const cluster = new ModelCluster({
+      seed: 1,
+      stores: [...'abcde'],
+      regions: 1,
+      initial: [1, 2, 3],
+      sizeMib: () => 500,
+    });
+    cluster.run(1000);
+    const { coordinator, tree } = cluster;
+    const region = tree.byId(1) ?? assert.fail();
+    const steps = planMove(coordinator.view(), region, 2, 4);
+    assert.ok(typeof steps !== 'string');
+    const move = coordinator.operators.add({ desc: 'move', brief: '', reason: '', kind, priority, steps }, region);
+    cluster.run(2000);
+    cluster.store(3).offline = true;
+    cluster.run(3000);
+    assert.equal(typeof move === 'string' ? move : move.state, state, kind);
+  }
+});
+
+test('priorities: scheduler-priorities decides which scheduler gets a scarce store limit', () => {
+  const names = ['balance-hot-region', 'balance-region'];
+  for (const [order, winner] of [
+    [names, /"move-hot/],
+    [names.toReversed(), /"balance-region/],
+  ] as const) {
+    const config = { 'schedule.scheduler-priorities': order };
+    const cluster = new ModelCluster({
+      seed: 1,
+      stores: [...'abc'],
+      regions: 120,
+      initial: [1, 2, 3],
+      limit: 6,
+      sizeMib: () => 96,
+      config,
+    });
+    cluster.reads = () => 500;
+    cluster.schedule(...names.map((name) => `${name}-scheduler`));
+    cluster.run(2 * MINUTE);
+    cluster.addStore('d');
+    cluster.run(15_000);
+    const since = cluster.log.length;
+    cluster.run(MINUTE);
+    const moves = cluster.log
+      .slice(since)
+      .filter((line) => /operator started.*mv peer: store \[\d] to \[4]/.test(line));
+    assert.ok(moves.length >= 3);
+    for (const move of moves) assert.match(move, winner);
+  }
+});
+
 test('balance-leader: leaders of 10,000 regions are balanced 30 s after a store returns', () => {
   const prng = new Prng(1);
   const tree = new RegionTree();
@@ -73,7 +132,7 @@ test('balance-leader: leaders of 10,000 regions are balanced 30 s after a store 
     random: prng,
     config: () => config,
     tree,
-    heat: new Heat(),
+    heat: new Heat(tree),
     stores: () => stores,
     store: (id) => stores[id - 1],
     isHot: () => false,

@@ -3,7 +3,8 @@
  * refilled at the configured rate in regions per minute. Small regions cost less, and empty ones are free.
  *
  * Repairs are limited only by other repairs, while balancing is charged for both. Repairs therefore always run at the
- * full rate, and balancing uses what remains.
+ * full rate, and balancing uses what remains. Among the schedulers, one that has found a bucket empty gets its next
+ * tokens before those with a lower priority.
  */
 import type { LimitType, StoreRates } from '../cluster/store-view.ts';
 import { describeStep, type OperatorStep } from './steps.ts';
@@ -22,21 +23,43 @@ export type LimitClass = 'repair' | 'balance';
 interface Bucket {
   tokens: number;
   filledMs: number;
+  /** The scheduler that waits for the next tokens. */
+  claim?: { readonly rank: number; readonly untilMs: number } | undefined;
 }
+
+/** A claim outlasts the longest interval between two runs of a scheduler. */
+const CLAIM_MS = 6000;
 
 export class StoreLimits {
   readonly #rates: (storeId: number) => StoreRates;
   /** By class, direction and store. */
   readonly #buckets = new Map<string, Bucket>();
+  #rank: number | undefined;
 
   constructor(rates: (storeId: number) => StoreRates) {
     this.#rates = rates;
   }
 
+  /** Runs a scheduler with its position in `schedule.scheduler-priorities`. */
+  withRank<T>(rank: number, run: () => T): T {
+    this.#rank = rank;
+    try {
+      return run();
+    } finally {
+      this.#rank = undefined;
+    }
+  }
+
   /** Returns whether a peer of the given size may be added or removed now. */
   available(storeId: number, type: LimitType, sizeMib: number, nowMs: number, who: LimitClass = 'balance'): boolean {
     const cost = costOf(sizeMib);
-    return cost === 0 || this.#fill(storeId, type, nowMs, who).tokens >= cost;
+    if (cost === 0) return true;
+    const bucket = this.#fill(storeId, type, nowMs, who);
+    const [rank, { claim, tokens }] = [this.#rank, bucket];
+    if (rank === undefined) return tokens >= cost;
+    if (claim !== undefined && claim.rank < rank && nowMs < claim.untilMs) return false;
+    if (tokens < cost) bucket.claim = { rank, untilMs: nowMs + CLAIM_MS };
+    return tokens >= cost;
   }
 
   /** Describes the first step that exceeds a limit. Returns undefined if all steps may proceed. */

@@ -26,6 +26,7 @@ import type { RecentRegions } from './recent-regions.ts';
 import { isWorthMoving, type Load, leaderScore, regionScore } from './score.ts';
 import { votersOf } from './steps.ts';
 import type { LimitClass, StoreLimits } from './store-limits.ts';
+import { StoreLoads } from './store-loads.ts';
 
 export interface ViewParts {
   readonly ports: SchedulePorts;
@@ -45,8 +46,8 @@ export interface ViewParts {
   readonly startMs: number;
   /** Counts a checker event. It does nothing in a view that only serves explanations. */
   readonly count: (checker: string, event: string) => void;
-  /** Returns whether a scheduler other than `asker` would undo a leader transfer. */
-  readonly worsens?: (asker: string, region: RegionInfo, fromStore: number, toStore: number) => boolean;
+  /** Returns whether a scheduler other than `asker` would undo a move of a leader or a peer. */
+  readonly worsens?: (asker: string, region: RegionInfo, fromStore: number, toStore: number, view: View) => boolean;
   /** The stores whose leaders are being evicted. */
   readonly evicted: ReadonlySet<number>;
 }
@@ -79,6 +80,7 @@ export function listStores<T>(stores: readonly T[], describe: (store: T) => stri
   return [...stores.slice(0, LISTED_MAX).map(describe), ...more].join(separator);
 }
 
+const BUSY = 'is busy';
 const NO_STORES: readonly StoreView[] = [];
 
 /** The constraints that a rule puts on the stores of its peers. */
@@ -120,6 +122,7 @@ export class View {
   readonly #parts: ViewParts;
   readonly #topology: Topology;
   #defaultBound: DistanceBound | undefined;
+  #loads: StoreLoads | undefined;
   #spent = 0;
   /** Stores that only take peers of rules that name their label. */
   readonly #reserved: ReadonlySet<number>;
@@ -289,11 +292,28 @@ export class View {
   }
 
   isHot(region: RegionInfo): boolean {
-    return this.#parts.ports.isHot(region);
+    const [storeId, regionId] = [region.leader?.storeId ?? 0, region.meta.id];
+    const hasWork = this.heat.loads.workOf(storeId, regionId) > 0;
+    return (hasWork && this.loads.isNotable(storeId, regionId)) || this.#parts.ports.isHot(region);
+  }
+
+  /** The loads of the stores that may lead regions. A busy store is among them, because it needs the relief. */
+  get loads(): StoreLoads {
+    this.#loads ??= new StoreLoads(
+      this.stores.filter(
+        (store) =>
+          store.leaderWeight > 0 &&
+          (!this.#reserved.has(store.id) || this.tree.byStore.loadOf(store.id).leaders > 0) &&
+          (this.rejectsLeader(store) ?? BUSY) === BUSY,
+      ),
+      this.heat.loads,
+      this.#parts.influence(),
+    );
+    return this.#loads;
   }
 
   worsens(asker: string, region: RegionInfo, fromStore: number, toStore: number): boolean {
-    return this.#parts.worsens?.(asker, region, fromStore, toStore) ?? false;
+    return this.#parts.worsens?.(asker, region, fromStore, toStore, this) ?? false;
   }
 
   /** Unix milliseconds. */
@@ -393,7 +413,7 @@ export class View {
     if (this.#parts.evicted.has(store.id)) return 'is having its leaders evicted (evict-leader-scheduler)';
     if (this.rejectsLeaders(store)) return 'has a label with the property reject-leader';
     if (store.isStopping === true) return 'is stopping';
-    if (store.busy) return 'is busy';
+    if (store.busy) return BUSY;
     return store.slowScore >= SLOW_SCORE ? `is slow (score ${store.slowScore})` : undefined;
   }
 
@@ -406,7 +426,7 @@ export class View {
   /** Returns why the store should not receive a peer of the given size now, or undefined if it may. */
   rejectsPeer(store: StoreView, sizeMib: number): string | undefined {
     if (store.state !== 'Up') return `is ${store.state}`;
-    if (store.busy) return 'is busy';
+    if (store.busy) return BUSY;
     const snapshots = this.config['schedule.max-snapshot-count'];
     if (store.receivingSnapshots > snapshots || store.sendingSnapshots > snapshots)
       return 'has too many snapshots in progress';

@@ -51,10 +51,10 @@ export function registerClusterService(rpc: Rpc, pd: LeaderContext): void {
     if (store === undefined) throw new GrpcError(Status.INVALID_ARGUMENT, 'invalid put store: store is missing');
     return (await cluster.stores.put(store)) ?? { replicationStatus: pd.replication.status };
   });
-  rpc.pd(PD.StoreHeartbeat, ({ stats, storeReport, drAutosyncStatus }) => {
+  rpc.pd(PD.StoreHeartbeat, ({ stats, load, storeReport, drAutosyncStatus }) => {
     if (stats === undefined) throw new GrpcError(Status.INVALID_ARGUMENT, 'invalid store heartbeat: stats are missing');
     if (cluster.missing !== undefined) return cluster.missing;
-    const meta = cluster.storeHeartbeat(stats);
+    const meta = cluster.storeHeartbeat(stats, load);
     if (meta instanceof Failure) return meta;
     pd.witnesses?.noteRequestOfStore();
     if (stats.interval !== undefined)

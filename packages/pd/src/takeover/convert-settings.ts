@@ -6,7 +6,7 @@ import { describeError, fromUtf8 } from '@tessera/base';
 import type { TakeoverFinding } from '@tessera/proto/pdpeer';
 import { CONFIG, checkPdConfig, defaultPdConfig, maxMergeKeys, readValues } from '../config/config.ts';
 import type { PdConfig } from '../config/items.ts';
-import { HOT_REGION } from '../schedule/schedulers/hot-region.ts';
+import { HOT_REGION } from '../schedule/schedulers/hot-config.ts';
 import { BALANCE_RANGE, SCATTER_RANGE, SCATTER_RANGE_PREFIX } from '../schedule/schedulers/range-balance.ts';
 import type { SchedulerConfig } from '../schedule/schedulers/scheduler.ts';
 import { completeConfig, DEFAULT_SCHEDULERS } from '../schedule/schedulers/schedulers.ts';

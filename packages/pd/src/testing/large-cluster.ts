@@ -23,6 +23,9 @@ import { storeView } from './store-view.ts';
 const STEP_MS = 2;
 /** From PD's command to the heartbeat that shows its effect: several round trips, an election and two syncs. */
 const COMMAND_MS = 50;
+const REPORT_MS = 10_000;
+/** The number of peers that a store of a small cluster lists in its report. */
+const LISTED_MAX = 2000;
 
 export interface LargeOptions {
   readonly hosts: number;
@@ -40,12 +43,14 @@ export interface LargeOptions {
 export class LargeCluster {
   nowMs = 0;
   readonly tree = new RegionTree();
-  readonly heat = new Heat();
+  readonly heat = new Heat(this.tree);
   readonly regions: ModelRegions;
   readonly coordinator: Coordinator;
   stores: readonly StoreView[] = [];
   /** The number of operators that have started, by their description. */
   readonly started = new Map<string, number>();
+  /** Returns the work per second of a region's leader. If it is set, stores report their load. */
+  workOf: ((regionId: number) => number) | undefined;
   readonly #config: PdConfig;
   readonly #zones: number;
   readonly #prng = new Prng(1);
@@ -142,7 +147,33 @@ export class LargeCluster {
     const known = this.tree.byId(meta.id)?.meta;
     const info = regionFromHeartbeat(request, known && sameRegion(known, meta) ? known : ownRegion(meta));
     const result = this.tree.put(info);
-    if (isNews && result.kind === 'put') this.coordinator.heartbeat(result.previous, info);
+    if (!isNews || result.kind !== 'put') return;
+    this.heat.regionReported(result.previous, info);
+    this.coordinator.heartbeat(result.previous, info);
+  }
+
+  #reportLoads(workOf: (regionId: number) => number): void {
+    for (const { id } of this.stores) {
+      const all = this.tree.byStore
+        .regionsOf(id, 'leader')
+        .filter((regionId) => workOf(regionId) > 0)
+        .map((regionId) => {
+          const version = this.tree.byId(regionId)?.meta.regionEpoch?.version;
+          return { regionId, version, isLeader: true, work: workOf(regionId) };
+        })
+        .sort((a, b) => b.work - a.work);
+      const otherWork = all.slice(LISTED_MAX).reduce((sum, { work }) => sum + work, 0);
+      this.heat.loads.storeReported(id, { cpu: this.workOn(id), otherWork, peers: all.slice(0, LISTED_MAX) });
+    }
+  }
+
+  workOn(storeId: number): number {
+    return this.tree.byStore.regionsOf(storeId, 'leader').reduce((sum, id) => sum + (this.workOf?.(id) ?? 0), 0);
+  }
+
+  /** The work of a store as a multiple of the mean. */
+  shareOf(storeId: number): number {
+    return (this.workOn(storeId) * this.stores.length) / this.stores.reduce((sum, { id }) => sum + this.workOn(id), 0);
   }
 
   /** Runs until `isDone`, which is checked once a second, but at most for `limitMs`. Returns the elapsed time. */
@@ -150,6 +181,7 @@ export class LargeCluster {
     const startMs = this.nowMs;
     while (this.nowMs - startMs < limitMs && (this.nowMs % 1000 > 0 || !isDone())) {
       this.nowMs += STEP_MS;
+      if (this.nowMs % REPORT_MS === 0 && this.workOf !== undefined) this.#reportLoads(this.workOf);
       const waiting = this.#inbox.findIndex(({ atMs }) => atMs > this.nowMs);
       for (const { storeId, order } of this.#inbox.splice(0, waiting < 0 ? this.#inbox.length : waiting)) {
         const region = this.regions.execute(storeId, order);

@@ -94,7 +94,7 @@ export class ModelCluster {
   readonly stores = new Map<number, ModelStore>();
   readonly regions = new Map<number, ModelRegion>();
   readonly tree = new RegionTree();
-  readonly heat = new Heat();
+  readonly heat = new Heat(this.tree);
   readonly coordinator: Coordinator;
   readonly log: string[] = [];
   orders = 0;
@@ -467,9 +467,17 @@ export class ModelCluster {
     );
     const result = this.tree.put(regionFromHeartbeat(request, region.meta));
     if (result.kind === 'stale') return;
-    for (const gone of result.removed) this.coordinator.removed(gone, this.tree.byId(region.id));
+    for (const gone of result.removed) {
+      this.heat.forget(
+        gone.meta.id,
+        gone.meta.peers.map(({ storeId }) => storeId),
+      );
+      this.coordinator.removed(gone, this.tree.byId(region.id));
+    }
     const info = this.tree.byId(region.id);
-    if (info !== undefined) this.coordinator.heartbeat(result.previous, info);
+    if (info === undefined) return;
+    this.heat.regionReported(result.previous, info);
+    this.coordinator.heartbeat(result.previous, info);
   }
 
   #execute(storeId: number, order: pdpb.RegionHeartbeatResponseInit): void {

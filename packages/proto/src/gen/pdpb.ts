@@ -7,6 +7,7 @@ import * as eraftpb from './eraftpb.ts';
 import * as metapb from './metapb.ts';
 import * as raft_serverpb from './raft_serverpb.ts';
 import * as replication_modepb from './replication_modepb.ts';
+import * as tesseraload from './tesseraload.ts';
 
 export const EventType = {
   PUT: 0,
@@ -4883,6 +4884,7 @@ export interface StoreHeartbeatRequestInit {
   readonly stats?: StoreStatsInit | undefined;
   readonly storeReport?: StoreReportInit | undefined;
   readonly drAutosyncStatus?: replication_modepb.StoreDRAutoSyncStatusInit | undefined;
+  readonly load?: tesseraload.StoreLoadInit | undefined;
 }
 
 export class StoreHeartbeatRequest {
@@ -4891,12 +4893,14 @@ export class StoreHeartbeatRequest {
   declare stats: StoreStats | undefined;
   declare storeReport: StoreReport | undefined;
   declare drAutosyncStatus: replication_modepb.StoreDRAutoSyncStatus | undefined;
+  declare load: tesseraload.StoreLoad | undefined;
 
   constructor() {
     this.header = undefined;
     this.stats = undefined;
     this.storeReport = undefined;
     this.drAutosyncStatus = undefined;
+    this.load = undefined;
   }
 
   static merge(m: StoreHeartbeatRequest, r: Reader): StoreHeartbeatRequest {
@@ -4907,6 +4911,7 @@ export class StoreHeartbeatRequest {
         case 2: { if (tag !== 18) break; const outer = r.enter(); m.stats = StoreStats.merge(m.stats ?? new StoreStats(), r); r.leave(outer); continue; }
         case 3: { if (tag !== 26) break; const outer = r.enter(); m.storeReport = StoreReport.merge(m.storeReport ?? new StoreReport(), r); r.leave(outer); continue; }
         case 4: { if (tag !== 34) break; const outer = r.enter(); m.drAutosyncStatus = replication_modepb.StoreDRAutoSyncStatus.merge(m.drAutosyncStatus ?? new replication_modepb.StoreDRAutoSyncStatus(), r); r.leave(outer); continue; }
+        case 10101: { if (tag !== 80810) break; const outer = r.enter(); m.load = tesseraload.StoreLoad.merge(m.load ?? new tesseraload.StoreLoad(), r); r.leave(outer); continue; }
       }
       r.skip(tag);
     }
@@ -4918,6 +4923,7 @@ export class StoreHeartbeatRequest {
     { const v = m.stats; if (v !== undefined) { w.tag(18); const at = w.begin(); StoreStats.write(v, w); w.end(at); } }
     { const v = m.storeReport; if (v !== undefined) { w.tag(26); const at = w.begin(); StoreReport.write(v, w); w.end(at); } }
     { const v = m.drAutosyncStatus; if (v !== undefined) { w.tag(34); const at = w.begin(); replication_modepb.StoreDRAutoSyncStatus.write(v, w); w.end(at); } }
+    { const v = m.load; if (v !== undefined) { w.tag(80810); const at = w.begin(); tesseraload.StoreLoad.write(v, w); w.end(at); } }
   }
 
   static shapeOf(n: number): FieldShape {
@@ -4926,6 +4932,7 @@ export class StoreHeartbeatRequest {
       case 2: return StoreStats;
       case 3: return StoreReport;
       case 4: return replication_modepb.StoreDRAutoSyncStatus;
+      case 10101: return tesseraload.StoreLoad;
       default: return undefined;
     }
   }

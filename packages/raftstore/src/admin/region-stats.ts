@@ -99,8 +99,7 @@ export function takeStoreReads(store: ReportingStore): StoreReads {
 // HOT: every request.
 /** Counts a request for `count` keys, even if it is rejected later. `kind` is an index into `QUERY_KINDS`. */
 export function countQuery(store: ReportingStore, regionId: number, kind: number, count: number): void {
-  const peer = store.peers.get(regionId);
-  if (peer !== undefined) peer.stats.queries[kind] = (peer.stats.queries[kind] as number) + count;
+  store.peers.get(regionId)?.stats.queried(kind, count);
 }
 
 function downPeers(store: ReportingStore, leader: Peer): DownPeer[] {

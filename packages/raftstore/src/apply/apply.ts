@@ -178,7 +178,7 @@ function applyTables(
   if (outcome !== 'ingested') throw new UnknownEntryError(outcome.failure);
   const bytes = metas.reduce((sum, { length, totalBytes }) => sum + (totalBytes || length), 0);
   const keys = metas.reduce((sum, { totalKvs }) => sum + totalKvs, 0);
-  peer.stats.wrote(bytes, keys);
+  peer.stats.grew(bytes, keys);
   target.onData(bytes, keys);
   return error;
 }

@@ -2,6 +2,7 @@
  * The traffic counters of a peer. Apply counts writes, `storage` counts the data read (through `RegionView.flow`), and
  * the service counts requests.
  */
+import { WORK } from '@tessera/codec';
 import type { ReadFlow, RowSampler } from '@tessera/storage';
 
 /** Request kinds, named as in pdpb.QueryStats. */
@@ -27,6 +28,16 @@ export function readQueriesOf({ queries }: Pick<ReadTraffic, 'queries'>): number
   let sum = 0;
   for (const kind of READ_KINDS) sum += queries[kind] as number;
   return sum;
+}
+
+const GET = QUERY_KINDS.indexOf('get');
+const SETUP_WORK = QUERY_KINDS.map((kind) =>
+  kind === 'scan' ? WORK.seek : kind === 'coprocessor' ? WORK.plan : WORK.proposal,
+);
+
+/** Returns the work of a request for `count` keys, without its rows and its raft entry. */
+export function requestWork(kind: number, count: number): number {
+  return WORK.request + (kind === GET ? count * WORK.lookup : (SETUP_WORK[kind] as number));
 }
 
 /** Reads and requests since the last report. */
@@ -80,6 +91,8 @@ export class PeerStats implements ReadFlow {
   offLoopMs = 0;
   sampler: RowSampler | undefined;
   readonly queries: number[] = [...NO_QUERIES];
+  /** The cumulative work of requests and applied entries. */
+  #work = 0;
   readonly reportedForRegion = new TrafficMark();
   readonly reportedForStore = new TrafficMark();
   /** Size estimates. Undefined if they must be recomputed. */
@@ -98,7 +111,24 @@ export class PeerStats implements ReadFlow {
   /** The members that the last heartbeat to PD reported as pending. */
   readonly pending = new Set<number>();
 
+  /** All work since the peer was created, in the unit of `WORK`. */
+  get work(): number {
+    return this.#work + this.keysRead * WORK.keyRead + this.bytesRead * WORK.byteRead;
+  }
+
+  queried(kind: number, count: number): void {
+    this.queries[kind] = (this.queries[kind] as number) + count;
+    this.#work += requestWork(kind, count);
+  }
+
+  /** Counts an applied entry of writes. */
   wrote(bytes: number, keys: number): void {
+    this.#work += WORK.entry + keys * WORK.keyWritten + bytes * WORK.byteWritten;
+    this.grew(bytes, keys);
+  }
+
+  /** Counts new data. Ingested SST files cause no work per key. */
+  grew(bytes: number, keys: number): void {
     this.bytesWritten += bytes;
     this.keysWritten += keys;
     this.bytesSinceCheck += bytes;

@@ -82,17 +82,21 @@ type Check = (request: ReadIndexRequest) => LockInfo | undefined;
 export function answerChecks(context: Uint8Array, check: Check): Uint8Array | undefined {
   if (isOfRelease1(context)) return answerRelease1(context, check);
   const reader = new Reader(context, ID_BYTES);
-  const writer = new Writer(ID_BYTES + 128);
-  writer.raw(context.subarray(0, ID_BYTES));
+  let answer = context.subarray(0, ID_BYTES);
   while (reader.position < reader.limit) {
     const flag = context[reader.position++];
     // Later versions may append unknown fields.
     if (flag !== REQUEST && flag !== LOCK) break;
     const bytes = reader.bytes();
-    const lock = flag === REQUEST ? check(ReadIndexRequest.decode(copyBytes(bytes))) : undefined;
-    if (lock !== undefined) writeField(writer, LOCK, LockInfo.encode(lock));
+    const lock = flag === REQUEST ? check(ReadIndexRequest.decode(bytes)) : undefined;
+    if (lock === undefined) continue;
+    const writer = new Writer(ID_BYTES + 128);
+    writer.raw(answer);
+    writeField(writer, LOCK, LockInfo.encode(lock));
+    answer = writer.finish();
+    break;
   }
-  return writer.finish();
+  return answer;
 }
 
 /**

@@ -1,7 +1,7 @@
 /** What the rest of the store may know about a peer. `peer.ts` documents the members. */
 import type { BucketMetaInit, Peer as MetaPeer, Region } from '@tessera/proto/metapb';
 import type { MergeState } from '@tessera/proto/raft_serverpb';
-import type { ReadTraffic } from './peer-stats.ts';
+import type { PeerStats, ReadTraffic } from './peer-stats.ts';
 
 /** A read-only view of this store's replica of a region. It follows the replica, also after that is destroyed. */
 export interface Replica {
@@ -22,6 +22,6 @@ export interface Replica {
   readonly changingRange: boolean;
   readonly changingMembers: boolean;
   readonly buckets: BucketMetaInit | undefined;
-  /** The reads since the replica was created. */
-  readonly stats: ReadTraffic;
+  /** The reads and the work since the replica was created. */
+  readonly stats: ReadTraffic & Readonly<Pick<PeerStats, 'work' | 'timedMs' | 'offLoopMs'>>;
 }

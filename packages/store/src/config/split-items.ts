@@ -16,6 +16,11 @@ export const SPLIT_ITEMS = {
     'Split a region that serves this many bytes of reads per second (load-based splitting).',
     { min: 1, ...ONLINE },
   ),
+  'split.region-cpu-overload-threshold-ratio': float(
+    0.25,
+    'Split a region whose reads and writes take this share of a core, unless the cluster has a single store. 0 disables all splits by CPU time, including those that PD makes to balance the stores.',
+    { min: 0, ...ONLINE },
+  ),
   'split.detect-times': integer(
     10,
     'Number of consecutive seconds for which a region must exceed a load threshold before it is split.',
@@ -25,18 +30,18 @@ export const SPLIT_ITEMS = {
       ...ONLINE,
     },
   ),
-  'split.sample-num': integer(20, 'Number of reads per second that are sampled to choose a split key.', {
+  'split.sample-num': integer(20, 'Number of keys per second that are sampled to choose a split key.', {
     min: 1,
     max: 10_000,
     ...ONLINE,
   }),
-  'split.sample-threshold': integer(100, 'Minimum number of sampled reads that is required to choose a split key.', {
+  'split.sample-threshold': integer(100, 'Minimum number of samples that is required to choose a split key.', {
     min: 1,
     ...ONLINE,
   }),
   'split.split-balance-score': float(
     0.8,
-    'Maximum imbalance of reads between the two sides of a split key. 0 requires equal load on both sides.',
+    'Maximum imbalance of load between the two sides of a split key. 0 requires equal load on both sides.',
     {
       min: 0,
       max: 1,
@@ -45,7 +50,7 @@ export const SPLIT_ITEMS = {
   ),
   'split.split-contained-score': float(
     0.5,
-    'Maximum fraction of sampled reads that may span both sides of a split key.',
+    'Maximum fraction of the sampled load that both new regions would have, because its requests span the split key.',
     {
       min: 0,
       max: 1,

@@ -83,6 +83,7 @@ export const TIKV_DOMAINS: { readonly [K in ConfigKey]?: TikvDomain } = {
   'slow-log-threshold': ANY,
   'split.byte-threshold': ANY,
   'split.detect-times': ANY,
+  'split.region-cpu-overload-threshold-ratio': ANY,
   'split.sample-num': ANY,
   'split.sample-threshold': ANY,
   'storage.engine': { choices: ['partitioned-raft-kv', 'raft-kv2'] },

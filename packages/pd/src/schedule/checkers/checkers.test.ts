@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import * as metapb from '@tessera/proto/metapb';
 import type * as pdpb from '@tessera/proto/pdpb';
+import { Heat } from '../../cluster/heat.ts';
 import { ownRegion, type RegionInfo, regionFromMeta } from '../../cluster/region-info.ts';
 import { RegionTree } from '../../cluster/region-tree.ts';
 import type { StoreView } from '../../cluster/store-view.ts';
@@ -82,6 +83,7 @@ function verdict(cluster: string, about: string, config: Partial<PdConfig> = {},
     stores: () => all.filter(({ state }) => state !== 'Tombstone'),
     tree,
     nextKeyspace: () => undefined,
+    heat: new Heat(tree),
     ...noRules(settings),
     ...(rules.length === 0 ? {} : { rules: () => new RuleSet(rules, []) }),
   } as unknown as SchedulePorts;

@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import * as metapb from '@tessera/proto/metapb';
 import type * as pdpb from '@tessera/proto/pdpb';
+import { Heat } from '../../cluster/heat.ts';
 import { ownRegion, type RegionInfo, regionFromMeta } from '../../cluster/region-info.ts';
 import { RegionTree } from '../../cluster/region-tree.ts';
 import type { StoreView } from '../../cluster/store-view.ts';
@@ -91,6 +92,7 @@ function verdict(row: Case): string {
     stores: () => stores,
     tree,
     isHot: ({ meta }: RegionInfo) => row.hot?.includes(meta.id) === true,
+    heat: new Heat(tree),
     ...noRules(settings),
     nextKeyspace: (from: number) => row.keyspaces?.find((id) => id >= from),
   } as unknown as SchedulePorts;

@@ -8,12 +8,15 @@
  */
 
 import { plural } from '@tessera/base';
+import { WORK } from '@tessera/codec';
 import type { RegionInfo } from '../../cluster/region-info.ts';
 import { isHealthy } from '../../cluster/region-peers.ts';
 import type { StoreView } from '../../cluster/store-view.ts';
 import { Priority } from '../operator.ts';
 import { BALANCE_LEADER } from '../schedulers/balance-leader.ts';
+import { BALANCE_REGION } from '../schedulers/balance-region.ts';
 import {
+  hasFarMoreLeaders,
   leaderCandidates,
   type Run,
   type Scheduler,
@@ -27,6 +30,10 @@ import { addTo, NO_LOAD, Outlook, type Profile } from './outlook.ts';
 
 export const FORECAST_LEADER = 'forecast-leader-scheduler';
 
+/** Histories count load in point reads per second, each of which is this much work. */
+const READ_WORK = WORK.request + WORK.lookup;
+/** The load from which a region is tracked. */
+const TRACKED_MIN = 32;
 /** Maximum number of tracked regions. */
 const MAX_REGIONS = 1000;
 /** Maximum number of histories that are persisted across a restart. */
@@ -89,7 +96,7 @@ export class ForecastLeader implements Scheduler {
   readonly minIntervalMs = 1000;
   #minGain = 0.05;
   readonly #tracked = new Map<number, Tracked>();
-  /** The requests per second of each store that belong to no tracked region. */
+  /** The load of each store that belongs to no tracked region. */
   #background: ReadonlyMap<number, number> = new Map();
   /** The view at the last sample. */
   #view: View | undefined;
@@ -136,16 +143,16 @@ export class ForecastLeader implements Scheduler {
     const led = new Map<number, number>();
     const background = new Map<number, number>();
     for (const { id } of view.stores) {
-      let untracked = 0;
-      for (const kind of ['read', 'write'] as const) {
-        untracked += heat.storeFlow(kind, id).queries;
-        for (const { regionId, flow } of heat.peersOf(kind, id)) {
-          const leads = tree.byId(regionId)?.leader?.storeId === id;
-          if (leads && !this.#tracked.has(regionId) && this.#tracked.size < MAX_REGIONS)
-            this.#tracked.set(regionId, track(new LoadHistory()));
-          if (leads) led.set(regionId, (led.get(regionId) ?? 0) + flow.queries);
-          if (this.#tracked.has(regionId) && (leads || kind === 'read')) untracked -= flow.queries;
-        }
+      const { peerWork, otherWork, peers } = heat.loads.of(id);
+      let untracked = (peerWork + otherWork) / READ_WORK;
+      for (const { regionId, work } of peers.values()) {
+        const region = tree.byId(regionId);
+        if (region?.leader?.storeId !== id) continue;
+        const load = Math.max(0, work - heat.loads.followerWork(region)) / READ_WORK;
+        if (load >= TRACKED_MIN && !this.#tracked.has(regionId) && this.#tracked.size < MAX_REGIONS)
+          this.#tracked.set(regionId, track(new LoadHistory()));
+        led.set(regionId, load);
+        if (this.#tracked.has(regionId)) untracked -= load;
       }
       const before = this.#background.get(id) ?? 0;
       background.set(id, before + (Math.max(0, untracked) - before) * NEWEST_BACKGROUND);
@@ -211,6 +218,8 @@ export class ForecastLeader implements Scheduler {
   worsens(region: RegionInfo, fromStore: number, toStore: number, asker: string): boolean {
     const view = this.#view;
     if (view === undefined || this.#trust === undefined || !this.#tracked.has(region.meta.id)) return false;
+    if (asker === BALANCE_REGION || region.leader?.storeId !== fromStore) return false;
+    if (asker === BALANCE_LEADER && hasFarMoreLeaders(view, fromStore, toStore)) return false;
     // This scheduler does not run while `leader-schedule-limit` is reached, and an old forecast must not block others.
     if (view.wallMs - this.#sampledWallMs > SETTLE_MS) return false;
     const { outlook, regions } = this.#forecastOf(view, this.#trust);
@@ -271,15 +280,10 @@ function track(history: LoadHistory): Tracked {
   return { history, leaderStore: 0, movedMs: Number.NEGATIVE_INFINITY };
 }
 
-/** Compares the reported loads, not the forecast. Reads and writes are balanced separately, so either one counts. */
-function isOverloaded({ heat, stores }: View, storeId: number, peak: number): boolean {
-  const up = stores.filter(({ state }) => state === 'Up');
-  const load = heat.storeFlow('read', storeId).queries + heat.storeFlow('write', storeId).queries;
-  const ratio = load > peak ? OVERLOADED : OVERLOADED_OFF_PEAK;
-  return (['read', 'write'] as const).some((kind) => {
-    const total = up.reduce((sum, { id }) => sum + heat.storeFlow(kind, id).queries, 0);
-    return heat.storeFlow(kind, storeId).queries * up.length > ratio * total;
-  });
+/** Compares the reported loads, not the forecast. */
+function isOverloaded({ loads }: View, storeId: number, peak: number): boolean {
+  const isAtPeak = loads.of(storeId) > loads.costOf(storeId, peak * READ_WORK);
+  return loads.of(storeId) > loads.mean * (isAtPeak ? OVERLOADED : OVERLOADED_OFF_PEAK);
 }
 
 /**

@@ -1,13 +1,14 @@
 /**
  * Balances leaders by transferring them from the store with the highest score to the follower with the lowest, a few
  * per run. In a large cluster, few of a store's leaders have a follower on any given store, so the stores with the
- * lowest scores also search their own followers.
+ * lowest scores also search their own followers. Busy regions go first while that also evens out the load.
  */
 import type { RegionInfo } from '../../cluster/region-info.ts';
 import type { StoreView } from '../../cluster/store-view.ts';
 import { Priority } from '../operator.ts';
 import { listStores, type View } from '../view.ts';
 import {
+  busyRegions,
   freeRegions,
   leaderCandidates,
   leastLeaders,
@@ -22,6 +23,9 @@ import { StoreSweep } from './store-sweep.ts';
 export const BALANCE_LEADER = 'balance-leader-scheduler';
 const DEFAULT_BATCH = 4;
 const MAX_BATCH = 100;
+/** The default batch grows with the cluster, as `leader-schedule-limit` does. A batch of four allows 400 transfers a second. */
+const REGIONS_PER_TRANSFER = 10_000;
+const GROWN_BATCH_MAX = 12;
 /** If `tolerant-size-ratio` is not set, a difference below this fraction of a store's leaders is treated as noise. */
 const AUTO_RATIO = 0.005;
 
@@ -47,7 +51,10 @@ export class BalanceLeader implements Scheduler {
   }
 
   run(run: Run): string {
-    for (let started = 0; started < this.#batch; started++) {
+    const { view } = run;
+    const grown = Math.min(GROWN_BATCH_MAX, Math.floor(view.tree.size / REGIONS_PER_TRANSFER));
+    const batch = this.#batch === DEFAULT_BATCH ? Math.max(this.#batch, grown) : this.#batch;
+    for (let started = 0; started < batch && view.full('leader') === undefined; started++) {
       const why = this.#one(run);
       if (why !== undefined) return why;
     }
@@ -102,8 +109,8 @@ export class BalanceLeader implements Scheduler {
   #moveFrom(run: Run, source: StoreView): string | undefined {
     const { view } = run;
     let why = `store ${source.id}: none of its leaders can move to a store with a lower score`;
-    for (const region of coldestFirst(view, freeRegions(run, source.id, 'leader'))) {
-      const target = leastLeaders(view, leaderCandidates(view, region));
+    const regions = [...busyRegions(run, source.id, true), ...freeRegions(run, source.id, 'leader')];
+    for (const { region, target } of byLoad(view, regions, (one) => leastLeaders(view, leaderCandidates(view, one)))) {
       if (target === undefined || !isWanted(view, region, source, target)) continue;
       const refused = transfer(run, region, source, target);
       if (refused === undefined) return undefined;
@@ -115,7 +122,7 @@ export class BalanceLeader implements Scheduler {
   #moveTo(run: Run, target: StoreView): string | undefined {
     const { view } = run;
     let why = `store ${target.id}: none of its followers has a leader on a store with a higher score`;
-    for (const region of coldestFirst(view, freeRegions(run, target.id, 'follower'))) {
+    for (const { region } of byLoad(view, freeRegions(run, target.id, 'follower'), () => target)) {
       const source = view.store(region.leader?.storeId ?? 0);
       if (source?.state !== 'Up' || !isWanted(view, region, source, target)) continue;
       if (!leaderCandidates(view, region).includes(target)) continue;
@@ -128,8 +135,7 @@ export class BalanceLeader implements Scheduler {
 }
 
 function isWanted(view: View, region: RegionInfo, source: StoreView, target: StoreView): boolean {
-  if (!isBetter(view, source, target, region)) return false;
-  return !(isLoadFirst(view, source, target) && view.worsens(BALANCE_LEADER, region, source.id, target.id));
+  return isBetter(view, source, target, region) && !view.worsens(BALANCE_LEADER, region, source.id, target.id);
 }
 
 function transfer(run: Run, region: RegionInfo, source: StoreView, target: StoreView): string | undefined {
@@ -138,21 +144,18 @@ function transfer(run: Run, region: RegionInfo, source: StoreView, target: Store
   return run.add(transferLeader('balance-leader', region, target, { priority: Priority.medium, reason }), region);
 }
 
-/** While leader counts differ by at most this much, balancing the load takes precedence over balancing the counts. */
-const LOAD_FIRST = 10;
-
-function isLoadFirst(view: View, source: StoreView, target: StoreView): boolean {
-  const { byStore } = view.tree;
-  return byStore.loadOf(source.id).leaders - byStore.loadOf(target.id).leaders <= LOAD_FIRST;
-}
-
-/** Balance counts with the coldest regions, so that the hot ones are left to the hot-region scheduler. */
-function coldestFirst({ heat }: View, regions: Iterable<RegionInfo>): RegionInfo[] {
-  const asked = (region: RegionInfo): number =>
-    heat.regionFlow('read', region).queries + heat.regionFlow('write', region).queries;
-  return Array.from(regions, (region) => ({ region, queries: asked(region) }))
-    .sort((a, b) => a.queries - b.queries)
-    .map(({ region }) => region);
+/** Orders transfers: first those that even out the load, from the busiest down, and then the rest from the coldest up. */
+function byLoad(
+  view: View,
+  regions: Iterable<RegionInfo>,
+  targetOf: (region: RegionInfo) => StoreView | undefined,
+): { readonly region: RegionInfo; readonly target: StoreView | undefined }[] {
+  return Array.from(regions, (region) => {
+    const target = targetOf(region);
+    const [from, to] = [region.leader?.storeId ?? 0, target?.id ?? 0];
+    const work = view.heat.loads.shift(region.meta.id, from, to);
+    return { region, target, rank: work > 0 && view.loads.helps(work, from, to) ? -work : Math.abs(work) };
+  }).sort((a, b) => a.rank - b.rank);
 }
 
 /** After the move, the source's score must not be below the target's. Otherwise the leader would be moved back. */

@@ -1,6 +1,7 @@
 /**
  * Balances data by moving a peer from the store with the highest region score to a store with a low score that has no
- * peer of the region. A move never reduces the isolation of the replicas.
+ * peer of the region. A move never reduces the isolation of the replicas. Busy regions go first while that also evens
+ * out the load.
  *
  * A single peer moves only within its store group. Groups are balanced by moving all peers of a region at once.
  */
@@ -13,7 +14,7 @@ import type { StoreView } from '../../cluster/store-view.ts';
 import { describeMoves, movesOf, planMoves, relocateToGroup } from '../move.ts';
 import { type OperatorSpec, Priority } from '../operator.ts';
 import { listStores, type View } from '../view.ts';
-import { below, PICKS, pickRegion, type Run, type Scheduler } from './scheduler.ts';
+import { below, busyRegions, PICKS, pickRegion, type Run, type Scheduler } from './scheduler.ts';
 import { StoreSweep } from './store-sweep.ts';
 
 export const BALANCE_REGION = 'balance-region-scheduler';
@@ -83,6 +84,16 @@ export class BalanceRegion implements Scheduler {
   /** Starts one move and returns undefined, or returns why it did not. */
   #moveFrom(run: Run, source: StoreView): string | undefined {
     const { view } = run;
+    for (const region of busyRegions(run, source.id, false)) {
+      const target = view.isComplete(region) && isHealthy(region) ? bestTarget(view, region, source) : undefined;
+      if (
+        target === undefined ||
+        !view.loads.helps(view.heat.loads.workOf(source.id, region.meta.id), source.id, target.id)
+      )
+        continue;
+      if (!view.releasesPeer(source, region.stats.approximateSizeMib)) break;
+      if (move(run, region, new Map([[source.id, target.id]])) === undefined) return undefined;
+    }
     let why = `store ${source.id}: no better store was found for any of its regions`;
     for (let i = 0; i < PICKS; i++) {
       const region = pick(run, source);
@@ -117,6 +128,7 @@ export class BalanceRegion implements Scheduler {
       const target = moved.find(({ from }) => from === source)?.store;
       const deltaMib = Math.max(sizeMib, tolerance(view, source));
       if (target === undefined || !view.isWorthMoving(source, target, deltaMib)) continue;
+      if (moved.some(({ from, store }) => disturbsLoad(view, region, from, store))) continue;
       // The other peers must not lose more than this one gains, or the region would come back.
       const gain = moved.reduce(
         (sum, { from, store }) => sum + view.regionScore(from, -deltaMib) - view.regionScore(store, deltaMib),
@@ -159,12 +171,19 @@ function bestTarget(view: View, region: RegionInfo, source: StoreView): StoreVie
   for (const store of home) {
     const score = view.regionScore(store, deltaMib);
     if (score >= bestScore || !view.isWorthMoving(source, store, deltaMib)) continue;
+    if (disturbsLoad(view, region, source, store)) continue;
     if (view.rejectsRegion(store, region, others, place) !== undefined) continue;
     if (view.isolation(store, others, place) < isolation) continue;
     best = store;
     bestScore = score;
   }
   return best;
+}
+
+/** The balance of the load goes before that of the data, except on a store that is running out of space. */
+function disturbsLoad(view: View, region: RegionInfo, source: StoreView, target: StoreView): boolean {
+  if (view.lowOnSpace(source, view.tree.byStore.loadOf(source.id).regions)) return false;
+  return view.worsens(BALANCE_REGION, region, source.id, target.id);
 }
 
 /** Returns the size difference, in MiB, below which stores count as balanced. */
@@ -178,7 +197,11 @@ export function tolerance(view: View, source: StoreView): number {
 /** Starts the moves and returns undefined, or returns why it did not. */
 function move(run: Run, region: RegionInfo, moves: ReadonlyMap<number, number>): string | undefined {
   const { view } = run;
-  const steps = planMoves(view, region, moves);
+  // The work of a busy leader goes to the store that was checked for it, and not to any follower.
+  const leaderStore = region.leader?.storeId ?? 0;
+  const keepsLead =
+    view.heat.loads.workOf(leaderStore, region.meta.id) > 0 && view.mayLead(moves.get(leaderStore) ?? 0);
+  const steps = planMoves(view, region, moves, keepsLead);
   if (typeof steps === 'string') return steps;
   const stores = view.storesOf([...moves].flat().map((storeId) => ({ storeId })));
   const scores = stores.map((store) => `store ${store.id} is ${Math.round(view.regionScore(store))}`);

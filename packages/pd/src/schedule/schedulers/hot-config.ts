@@ -3,6 +3,8 @@
  */
 import { type SchedulerConfig, SchedulerError } from './scheduler.ts';
 
+export const HOT_REGION = 'balance-hot-region-scheduler';
+
 export type Dimension = 'byte' | 'key' | 'query';
 
 export interface HotConfig {
@@ -57,6 +59,15 @@ export const HOT_DEFAULTS: SchedulerConfig = {
   'history-sample-duration': '5m0s',
   'history-sample-interval': '30s',
 };
+
+/** Returns a setting that was changed and has a meaning only when bytes, keys or queries are balanced, if there is one. */
+export function trafficSettingOf(config: SchedulerConfig): string | undefined {
+  return Object.keys(HOT_DEFAULTS).find(
+    (name) =>
+      /-priorities$|^min-hot-(byte|key|query)-rate$|^forbid-rw-type$/.test(name) &&
+      String(config[name]) !== String(HOT_DEFAULTS[name]),
+  );
+}
 
 function refuse(problem: string): never {
   throw new SchedulerError(`[PD:scheduler:ErrSchedulerConfig]wrong scheduler config, ${problem}`);

@@ -81,3 +81,21 @@ test('hot regions: a region that overloads any store is split by its buckets unt
   cluster.run(600_000);
   assert.deepEqual(cluster.log.slice(settled), []);
 });
+
+test('hot regions: the settings of TiKV PD for bytes, keys and queries keep their meaning', () => {
+  for (const [config, moves] of [
+    [{ 'read-priorities': ['byte', 'key'] }, true],
+    [{ 'forbid-rw-type': 'read' }, false],
+    [{ 'min-hot-query-rate': 5000 }, false],
+  ] as const) {
+    const cluster = hotCluster(1, 6, () => 3000);
+    cluster.coordinator.schedulers.remove('balance-leader-scheduler');
+    cluster.coordinator.schedulers.put('balance-hot-region-scheduler', { config, pausedUntilWallMs: 0 });
+    cluster.run(120_000);
+    assert.equal(hotMoves(cluster) > 0, moves);
+    assert.equal(
+      cluster.log.some((line) => line.includes('byte load of store')),
+      moves,
+    );
+  }
+});

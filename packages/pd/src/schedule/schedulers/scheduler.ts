@@ -37,8 +37,8 @@ export interface Scheduler {
   readonly evicts?: ReadonlySet<number>;
   /** The minimum interval between runs. */
   readonly minIntervalMs?: number;
-  /** Returns whether this scheduler would undo the leader transfer that the scheduler `asker` is considering. */
-  worsens?(region: RegionInfo, fromStore: number, toStore: number, asker: string): boolean;
+  /** Returns whether this scheduler would undo the move of a leader or a peer that the scheduler `asker` is considering. */
+  worsens?(region: RegionInfo, fromStore: number, toStore: number, asker: string, view: View): boolean;
   /** Learned state as a JSON value. It is persisted periodically and restored after a restart. */
   memory?: unknown;
   readonly config: SchedulerConfig;
@@ -76,6 +76,30 @@ export function* freeRegions(run: Run, storeId: number, standing: Standing): Gen
   for (let i = 0; i < PICKS; i++) {
     const region = pickRegion(run, storeId, standing);
     if (region !== undefined && run.free(region)) yield region;
+  }
+}
+
+/**
+ * Yields the busiest schedulable regions of a store whose work would fit onto a store with less load. The schedulers that
+ * balance counts and sizes try them first, so that a new or restarted store does not get only idle regions.
+ */
+export function* busyRegions(run: Run, storeId: number, onlyLed: boolean): Generator<RegionInfo, void, undefined> {
+  const { view } = run;
+  const { busiest } = view.heat.loads.of(storeId);
+  if (busiest.length === 0) return;
+  const { loads } = view;
+  const group = view.groupOf(storeId).filter(({ id }) => loads.has(id));
+  const lowest = group.reduce((least, { id }) => Math.min(least, loads.of(id)), loads.mean);
+  const spare = Math.min((loads.of(storeId) - lowest - loads.noise) / 2, loads.mean - lowest);
+  const least = loads.leastWork(storeId);
+  let left = spare > 0 ? PICKS : 0;
+  for (const { regionId, work } of busiest) {
+    if (left === 0) return;
+    const region = work > least && loads.costOf(storeId, work) <= spare ? view.tree.byId(regionId) : undefined;
+    if (region === undefined || (onlyLed && region.leader?.storeId !== storeId) || !run.free(region)) continue;
+    left--;
+    view.spend(PICK_COST);
+    yield region;
   }
 }
 
@@ -157,4 +181,11 @@ export function splitAt(
     steps: [{ kind: 'split-region', policy: CheckPolicy.USEKEY, keys: keys.map(fromLatin1), version }],
     ...about,
   };
+}
+
+/** A forecast or hot traffic may keep leaders on a store only while it has at most this many more than the target. */
+const LEADER_GAP_MAX = 10;
+
+export function hasFarMoreLeaders({ tree: { byStore } }: View, storeId: number, otherId: number): boolean {
+  return byStore.loadOf(storeId).leaders - byStore.loadOf(otherId).leaders > LEADER_GAP_MAX;
 }

@@ -4,6 +4,7 @@
  */
 import type { Random } from '@tessera/env';
 import type { RegionInfo } from '../../cluster/region-info.ts';
+import { BALANCER_NAMES } from '../../config/items.ts';
 import { FORECAST_LEADER, ForecastLeader } from '../forecast/forecast-leader.ts';
 import type { ScheduleEvents } from '../model.ts';
 import type { OperatorSpec } from '../operator.ts';
@@ -11,7 +12,8 @@ import type { View } from '../view.ts';
 import { BALANCE_LEADER, BalanceLeader } from './balance-leader.ts';
 import { BALANCE_REGION, BalanceRegion } from './balance-region.ts';
 import { GRANT_HOT_REGION, GrantHotRegion, SHUFFLE_HOT_REGION, ShuffleHotRegion } from './grant-hot.ts';
-import { HOT_REGION, HotRegion } from './hot-region.ts';
+import { HOT_REGION } from './hot-config.ts';
+import { HotRegion } from './hot-region.ts';
 import { BALANCE_WITNESS, LABEL, LabelScheduler, TRANSFER_WITNESS_LEADER, WitnessScheduler } from './label.ts';
 import { BALANCE_RANGE, BalanceRange, SCATTER_RANGE, SCATTER_RANGE_PREFIX, ScatterRange } from './range-balance.ts';
 import { type Scheduler, type SchedulerConfig, SchedulerError } from './scheduler.ts';
@@ -53,15 +55,7 @@ const TYPES: Readonly<Record<string, (name: string) => Scheduler>> = {
   [RANDOM_MERGE]: () => new RandomMerge(),
 };
 const SCHEDULER_NAMES: readonly string[] = Object.keys(TYPES);
-/** The schedulers that balance load. The others carry out an administrator's request or relieve an unhealthy store. */
-const BALANCERS: ReadonlySet<string> = new Set([
-  BALANCE_LEADER,
-  BALANCE_REGION,
-  HOT_REGION,
-  FORECAST_LEADER,
-  BALANCE_RANGE,
-  SCATTER_RANGE,
-]);
+const BALANCERS: ReadonlySet<string> = new Set(BALANCER_NAMES.map((name) => `${name}-scheduler`));
 export const DEFAULT_SCHEDULERS: readonly string[] = [BALANCE_LEADER, BALANCE_REGION, HOT_REGION, EVICT_SLOW_STORE];
 
 /** The persisted state of one scheduler. */
@@ -172,10 +166,14 @@ export class Schedulers {
     return evicted ?? NO_STORES;
   }
 
-  /** Returns whether a scheduler other than `asker` would undo a leader transfer. */
-  worsens(asker: string, region: RegionInfo, fromStore: number, toStore: number): boolean {
+  /** Returns whether a scheduler other than `asker` would undo a move of a leader or a peer. */
+  worsens(asker: string, region: RegionInfo, fromStore: number, toStore: number, view: View): boolean {
     for (const [name, { scheduler }] of this.#entries) {
-      if (name !== asker && scheduler.worsens?.(region, fromStore, toStore, asker) === true && !this.isPaused(name))
+      if (
+        name !== asker &&
+        scheduler.worsens?.(region, fromStore, toStore, asker, view) === true &&
+        !this.isPaused(name)
+      )
         return true;
     }
     return false;
@@ -201,15 +199,21 @@ export class Schedulers {
   }
 
   /**
-   * Runs the schedulers that are due or, in a large cluster, the one that is most overdue. Returns the monotonic time of
+   * Runs the schedulers that are due, by priority, or, in a large cluster, the one that is most overdue. Returns the monotonic time of
    * the next call, in milliseconds.
    */
   tick(view: View, random: Random, operators: OperatorSink): number {
     const { nowMs } = view;
     const active = [...this.#entries].filter(([name]) => !this.isPaused(name)).map(([, entry]) => entry);
-    const due = active.filter(({ dueMs }) => nowMs >= dueMs);
+    const order = view.config['schedule.scheduler-priorities'];
+    const rankOf = ({ scheduler }: Entry): number => {
+      const type = typeOf(scheduler.name);
+      const rank = order.findIndex((name) => type === `${name}-scheduler`);
+      return rank >= 0 || !BALANCERS.has(type) ? rank : order.length;
+    };
+    const due = active.filter(({ dueMs }) => nowMs >= dueMs).sort((a, b) => rankOf(a) - rankOf(b));
     const chosen = view.isLarge ? due.sort((a, b) => a.dueMs - b.dueMs).slice(0, 1) : due;
-    for (const entry of chosen) this.#run(entry, view, random, operators);
+    for (const entry of chosen) operators.withRank(rankOf(entry), () => this.#run(entry, view, random, operators));
     return Math.min(nowMs + MAX_INTERVAL_MS, ...active.map(({ dueMs }) => dueMs));
   }
 
@@ -251,6 +255,8 @@ export class Schedulers {
 export interface OperatorSink {
   add(spec: OperatorSpec, region: RegionInfo): string | undefined;
   busy(region: RegionInfo): boolean;
+  /** See `StoreLimits.withRank`. */
+  withRank(rank: number, run: () => void): void;
 }
 
 const NO_STORES: ReadonlySet<number> = new Set();

@@ -202,7 +202,7 @@ export class BackgroundMetrics {
       family('tikv_server_raft_message_recv_total', 'counter', 'Number of raft messages received from other stores', [
         ['', this.raftMessages],
       ]),
-      family('tikv_load_base_split_event', 'counter', 'Number of load-based split attempts on read-hot regions', [
+      family('tikv_load_base_split_event', 'counter', 'Number of load-based split attempts on hot regions', [
         ['type="ready_to_split"', this.loadSplits.split],
         ['type="no_balance_key"', this.loadSplits.noKey],
       ]),

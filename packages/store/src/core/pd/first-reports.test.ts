@@ -28,7 +28,13 @@ async function reportsBySecond(storeCount: number): Promise<number[]> {
     background: { regionReported: () => undefined },
   } as unknown as RegionReporterOptions;
   const { tasks } = createMemoryEnv({ clock });
-  const reporter = new RegionReporter({ ...parts, clock, tasks, storeCount: () => storeCount });
+  const reporter = new RegionReporter({
+    ...parts,
+    clock,
+    tasks,
+    loadMeter: { cpuOf: () => 0 },
+    storeCount: () => storeCount,
+  });
   reporter.intervalMs = 3_600_000;
   connected();
   const counts: number[] = [];

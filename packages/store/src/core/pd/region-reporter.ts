@@ -11,6 +11,7 @@ import type { PdClient, RegionHeartbeats } from '@tessera/pd-client';
 import type * as pdpb from '@tessera/proto/pdpb';
 import type { Observer, RaftStoreApi } from '@tessera/raftstore';
 import type { BackgroundMetrics } from '../metrics/background-metrics.ts';
+import type { LoadMeter } from './load-meter.ts';
 import { queryStats } from './read-traffic.ts';
 
 const TICK_MS = 1000;
@@ -22,6 +23,7 @@ export interface RegionReporterOptions {
   readonly tasks: Tasks;
   readonly pd: PdClient;
   readonly store: RaftStoreApi;
+  readonly loadMeter: Pick<LoadMeter, 'cpuOf'>;
   readonly background: BackgroundMetrics;
   /** Returns the number of stores in the cluster, as far as this store knows. */
   storeCount(): number;
@@ -135,7 +137,8 @@ export class RegionReporter implements Observer {
     // PD treats 0 as an unknown size.
     const approximateSize = Math.max(1, approximateSizeBytes);
     const { bytesRead, keysRead } = reads;
-    const traffic = { bytesRead, keysRead, queryStats: queryStats(reads) };
+    const cpuUsage = Math.round(100 * this.#options.loadMeter.cpuOf(regionId));
+    const traffic = { bytesRead, keysRead, cpuUsage, queryStats: queryStats(reads) };
     if (!this.#stream.send({ ...same, ...traffic, approximateSize })) return;
     this.sent++;
     this.#options.background.regionReported(facts);

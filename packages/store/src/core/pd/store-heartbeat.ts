@@ -8,6 +8,7 @@ import { encodeStoreReport, type Notices } from '@tessera/codec/store-report';
 import type { Clock, DiskHealth, Timer } from '@tessera/env';
 import { type PdClient, PdError } from '@tessera/pd-client';
 import * as pdpb from '@tessera/proto/pdpb';
+import type { StoreLoadInit } from '@tessera/proto/tesseraload';
 import {
   type OpenedRaftStore,
   type RaftStoreApi,
@@ -39,6 +40,7 @@ export interface StoreHeartbeatOptions {
   written(): { readonly bytes: number; readonly keys: number };
   /** Returns the read statistics since the last call. */
   takeReads(): StoreReads;
+  takeLoad(): StoreLoadInit;
   regions(): { readonly count: number; readonly busy: boolean };
   readonly diskHealth: DiskHealth;
   /** Returns the expiry of the certificates and the settings that are not enforced, for the console. */
@@ -139,7 +141,8 @@ export class StoreHeartbeat {
     try {
       const storeReport = this.#report;
       const { replication } = this.#options;
-      const options = { timeoutMs: this.intervalMs, signal, storeReport, drAutosyncStatus: replication.status };
+      const load = this.#options.takeLoad();
+      const options = { timeoutMs: this.intervalMs, signal, load, storeReport, drAutosyncStatus: replication.status };
       const { recoveryPlan, replicationStatus } = await this.#options.pd.storeHeartbeat(this.#stats(), options);
       this.sent++;
       if (this.#report === storeReport) this.#report = undefined;

@@ -25,11 +25,7 @@ export function openBuckets(host: ServiceHost): void {
     counts: (regionId) => keeper.counts(regionId),
     answered: (regionId, command, request) => {
       const range = request === undefined ? undefined : readRangeOf(command, request, rawEncoded, pick);
-      if (range === undefined) return;
-      const { limit = 0, reverse = false } = request as { readonly limit?: number; readonly reverse?: boolean };
-      // A scan with a limit usually ends in the bucket in which it starts.
-      const begin = reverse ? range.end : range.start;
-      keeper.answered(regionId, limit > 0 && begin.length > 0 ? { start: begin, end: begin } : range);
+      if (range !== undefined) keeper.answered(regionId, range);
     },
   });
 }

@@ -1,133 +1,135 @@
 /**
- * Load-based splitting. A region with more reads than one event loop should serve is split, so that PD can move part of
- * the load to another store. Once per second, the splitter checks the read load of each region that this store leads,
- * and samples the reads of regions above a threshold. If the load lasts for `split.detect-times` seconds, the region is
- * split at a key that balances the samples.
+ * Load-based splitting. The splitter samples the load of the busy regions that this store leads, which serves two ends:
  *
- *  each request --> read(): takes a sample if the region is hot
- *  each second  --> tick(): closes a round of samples; after enough rounds, chooses a key --> split()
+ * - A region that exceeds a threshold of `split` for `split.detect-times` seconds is halved. This works under any PD.
+ * - Store heartbeats offer the split keys to PD, which uses them if it cannot balance the stores with whole regions.
  */
-import { type Logger, type Prng, toHex } from '@tessera/base';
-import type { Clock, Timer } from '@tessera/env';
+import { type Logger, toHex } from '@tessera/base';
 import type { Region } from '@tessera/proto/metapb';
-import { type RaftStoreApi, readQueriesOf } from '@tessera/raftstore';
+import { fittingSplitKeys, type RaftStoreApi, type Replica, withoutParting } from '@tessera/raftstore';
 import type { StoreConfig } from '../../config/items.ts';
 import type { BackgroundMetrics } from '../../core/metrics/background-metrics.ts';
-import { chooseSplitKey, type ReadRange } from './split-key.ts';
+import type { ReplicaLoad } from '../../core/pd/load-meter.ts';
+import { LoadSamples, type SamplingOptions } from './load-samples.ts';
+import { findSplitPoints, type SplitPoint } from './split-key.ts';
 
-const TICK_MS = 1000;
+/** A store that uses less than this share of a core gains nothing from a split. */
+const STORE_CPU_MIN = 0.05;
+/** Regions with less than this share of their store's load are small enough for PD to balance. */
+const SHARE_MIN = 0.08;
+/** Below this work per second, a store's CPU time is not caused by the region, but by background jobs. */
+const HOT_WORK_MIN = 2000;
+/** PD disregards smaller differences between stores. */
+const WORK_MIN = 250;
+/** Sampling continues through a lull of this many seconds. */
+const LULL_SECONDS = 5;
 
-/** The sampled reads of a hot region. */
-interface Evidence {
-  /** One entry per second. */
-  readonly rounds: ReadRange[][];
-  /** The samples of the current second. */
-  samples: ReadRange[];
-  /** The number of reads in the current second, including those that were not sampled. */
-  seen: number;
+interface Watched {
+  readonly replica: Replica;
+  readonly version: number | undefined;
+  readonly load: LoadSamples;
+  /** The consecutive seconds above a threshold. */
+  hotSeconds: number;
+  lullSeconds: number;
 }
 
-interface Totals {
-  readonly queries: number;
-  readonly bytes: number;
-}
-
-export interface LoadSplitterOptions {
-  readonly clock: Clock;
-  readonly random: Prng;
+export interface LoadSplitterOptions extends SamplingOptions {
   readonly log: Logger;
   readonly background: BackgroundMetrics;
-  readonly store: Pick<RaftStoreApi, 'replicas'>;
+  readonly commands: Pick<RaftStoreApi['commands'], 'setRowSampler'>;
   readonly config: () => StoreConfig;
+  hasOtherStores(): boolean;
   split(region: Region, keys: readonly Uint8Array[]): void;
 }
 
 export class LoadSplitter {
   readonly #options: LoadSplitterOptions;
-  readonly #busy = new Map<number, Evidence>();
-  /** The read counters of each region at the last tick. */
-  #totals = new Map<number, Totals>();
-  #timer: Timer | undefined;
+  readonly #watched = new Map<number, Watched>();
 
   constructor(options: LoadSplitterOptions) {
     this.#options = options;
-    this.#arm();
   }
 
-  close(): void {
-    this.#timer?.cancel();
+  /** HOT: called for every request. Returns undefined unless the region is being sampled. */
+  samplesOf(regionId: number): LoadSamples | undefined {
+    return this.#watched.size === 0 ? undefined : this.#watched.get(regionId)?.load;
   }
 
-  #arm(): void {
-    this.#timer = this.#options.clock.setTimer(TICK_MS, () => {
-      this.tick();
-      this.#arm();
+  /** Returns the keys at which PD may split the region. */
+  offeredPoints(regionId: number): SplitPoint[] {
+    const watched = this.#watched.get(regionId);
+    const isEnabled = this.#options.config()['split.region-cpu-overload-threshold-ratio'] > 0;
+    return (watched !== undefined && isEnabled ? this.#pointsOf(watched) : undefined) ?? [];
+  }
+
+  /** Called each second. */
+  measured(loads: readonly ReplicaLoad[]): void {
+    const config = this.#options.config();
+    this.#endSecond(config);
+    const cpuMax = config['split.region-cpu-overload-threshold-ratio'];
+    const storeCpu = loads.reduce((sum, { cpu }) => sum + cpu, 0);
+    for (const { replica, work, cpu, readQueries, bytesRead } of loads) {
+      if (!replica.isLeader) continue;
+      const usesCpu = cpuMax > 0 && work >= WORK_MIN;
+      const isHot =
+        readQueries >= config['split.qps-threshold'] ||
+        bytesRead >= config['split.byte-threshold'] ||
+        (usesCpu && cpu >= cpuMax && work >= HOT_WORK_MIN && this.#options.hasOtherStores());
+      if (!isHot && !(usesCpu && storeCpu >= STORE_CPU_MIN && cpu >= SHARE_MIN * storeCpu)) continue;
+      const watched = this.#watched.get(replica.region.id) ?? this.#watch(replica, work, config);
+      watched.lullSeconds = 0;
+      watched.hotSeconds = isHot ? watched.hotSeconds + 1 : 0;
+      if (watched.hotSeconds > config['split.detect-times']) this.#halve(watched);
+    }
+  }
+
+  #endSecond(config: StoreConfig): void {
+    const perSecond = config['split.sample-num'];
+    const kept = Math.max(config['split.sample-threshold'], 2 * perSecond * config['split.detect-times']);
+    for (const [regionId, watched] of this.#watched) {
+      const { replica, version, load } = watched;
+      load.endSecond(perSecond, kept);
+      if (watched.lullSeconds++ > 0) watched.hotSeconds = 0;
+      const isSame = replica.isLeader && !replica.destroyed && replica.region.regionEpoch?.version === version;
+      if (isSame && watched.lullSeconds <= LULL_SECONDS) continue;
+      this.#watched.delete(regionId);
+      this.#options.commands.setRowSampler(regionId, undefined);
+    }
+  }
+
+  #watch(replica: Replica, work: number, config: StoreConfig): Watched {
+    const { id, regionEpoch } = replica.region;
+    const load = new LoadSamples(this.#options, work, config['split.sample-num']);
+    const watched = { replica, version: regionEpoch?.version, load, hotSeconds: 0, lullSeconds: 0 };
+    this.#watched.set(id, watched);
+    this.#options.commands.setRowSampler(id, load);
+    return watched;
+  }
+
+  /** Returns undefined while there are too few samples. */
+  #pointsOf({ replica: { region }, load: { samples } }: Watched): SplitPoint[] | undefined {
+    const config = this.#options.config();
+    if (samples.length < config['split.sample-threshold']) return undefined;
+    return findSplitPoints(samples, {
+      balanceMax: config['split.split-balance-score'],
+      containedMax: config['split.split-contained-score'],
+      fit: (key) => fittingSplitKeys(region, withoutParting(region, [key]))[0],
     });
   }
 
-  // HOT: called for every read, and nearly always returns false.
-  /** Whether reads of the region are currently sampled. */
-  samples(regionId: number): boolean {
-    return this.#busy.size > 0 && this.#busy.has(regionId);
-  }
-
-  /** Offers a read for reservoir sampling within the current second. `range` is called only if the read is kept. */
-  read(regionId: number, range: () => ReadRange | undefined): void {
-    const evidence = this.#busy.get(regionId);
-    if (evidence === undefined) return;
-    const kept = this.#options.config()['split.sample-num'];
-    const place = evidence.samples.length < kept ? evidence.samples.length : this.#options.random.int(0, evidence.seen);
-    evidence.seen++;
-    if (place >= kept) return;
-    const sample = range();
-    if (sample !== undefined) evidence.samples[place] = sample;
-  }
-
-  tick(): void {
-    const config = this.#options.config();
-    const totals = new Map<number, Totals>();
-    for (const peer of this.#options.store.replicas.all()) {
-      if (!peer.isLeader) continue;
-      const { id } = peer.region;
-      const now = { queries: readQueriesOf(peer.stats), bytes: peer.stats.bytesRead };
-      const before = this.#totals.get(id);
-      totals.set(id, now);
-      const isBusy =
-        before !== undefined &&
-        (now.queries - before.queries >= config['split.qps-threshold'] ||
-          now.bytes - before.bytes >= config['split.byte-threshold']);
-      if (isBusy) this.#witness(peer.region, config);
-      else this.#busy.delete(id);
-    }
-    this.#totals = totals;
-    for (const id of this.#busy.keys()) if (!totals.has(id)) this.#busy.delete(id);
-  }
-
-  #witness(region: Region, config: StoreConfig): void {
-    const evidence = this.#busy.get(region.id);
-    if (evidence === undefined) {
-      this.#busy.set(region.id, { rounds: [], samples: [], seen: 0 });
-      return;
-    }
-    if (evidence.samples.length > 0) evidence.rounds.push(evidence.samples);
-    evidence.samples = [];
-    evidence.seen = 0;
-    if (evidence.rounds.length < config['split.detect-times']) return;
-    this.#busy.delete(region.id);
-    const reads = evidence.rounds.flat();
-    const { random, log, split, background } = this.#options;
-    const scores = {
-      balanceMax: config['split.split-balance-score'],
-      containedMax: config['split.split-contained-score'],
-      tried: config['split.sample-num'],
-    };
-    const key = reads.length < config['split.sample-threshold'] ? undefined : chooseSplitKey(reads, scores, random);
-    if (key === undefined) {
+  #halve(watched: Watched): void {
+    const { log, split, background } = this.#options;
+    const points = this.#pointsOf(watched);
+    if (points === undefined) return;
+    watched.hotSeconds = 0;
+    const [middle] = points.sort((a, b) => Math.abs(a.share - 0.5) - Math.abs(b.share - 0.5));
+    if (middle === undefined) {
       background.loadSplits.noKey++;
       return;
     }
+    const { region } = watched.replica;
     background.loadSplits.split++;
-    log.info?.('splitting a region because of its read load', { region: region.id, key: toHex(key) });
-    split(region, [key]);
+    log.info?.('splitting a region because of its load', { region: region.id, key: toHex(middle.key) });
+    split(region, [middle.key]);
   }
 }

@@ -1,15 +1,18 @@
-/** Determines the key range that a request reads, in the encoding of region boundaries. */
+/** Determines the key range that a request accesses, in the encoding of region boundaries. */
 import { copyBytes } from '@tessera/base';
 import { encodeBytes } from '@tessera/codec';
 import type { ReadRange } from './split-key.ts';
 
-/** The fields in which read requests specify their keys. Each request type uses one of these forms. */
+/** The fields in which requests specify their keys. Each request type uses one of these forms. */
 interface ReadRequest {
   readonly key?: Uint8Array;
   readonly keys?: readonly Uint8Array[];
   readonly startKey?: Uint8Array;
   readonly endKey?: Uint8Array;
   readonly reverse?: boolean;
+  readonly limit?: number;
+  readonly mutations?: readonly { readonly key: Uint8Array }[];
+  readonly pairs?: readonly { readonly key: Uint8Array }[];
   readonly ranges?: readonly {
     readonly startKey?: Uint8Array;
     readonly endKey?: Uint8Array;
@@ -30,10 +33,20 @@ export function readRangeOf(
   rawEncoded: boolean,
   pick: (count: number) => number,
 ): ReadRange | undefined {
-  const { key, keys, startKey, endKey, reverse, ranges } = request as ReadRequest;
+  const {
+    key,
+    keys,
+    startKey,
+    endKey,
+    reverse,
+    ranges,
+    limit = 0,
+    mutations,
+    pairs = mutations,
+  } = request as ReadRequest;
   const own = (bytes: Uint8Array): Uint8Array => (isRaw && !rawEncoded ? copyBytes(bytes) : encodeBytes(bytes));
   const end = (bytes: Uint8Array): Uint8Array => (bytes.length === 0 ? NONE : own(bytes));
-  const point = key ?? (keys === undefined ? undefined : keys[pick(keys.length)]);
+  const point = key ?? keys?.[pick(keys.length)] ?? pairs?.[pick(pairs.length)]?.key;
   if (point !== undefined) {
     const owned = own(point);
     return { start: owned, end: owned };
@@ -41,5 +54,7 @@ export function readRangeOf(
   const range = ranges === undefined ? undefined : ranges[pick(ranges.length)];
   const [from, to] = [range?.startKey ?? range?.start ?? startKey, range?.endKey ?? range?.end ?? endKey];
   if (from === undefined || to === undefined) return undefined;
+  // A scan with a limit usually ends close to where it starts.
+  if (limit > 0 && from.length > 0) return { start: own(from), end: own(from) };
   return reverse === true ? { start: end(to), end: end(from) } : { start: end(from), end: end(to) };
 }

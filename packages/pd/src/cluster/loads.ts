@@ -1,0 +1,193 @@
+/**
+ * The work that each peer causes its store, in the unit of `WORK` per second. The load of a store is the sum over the
+ * peers that it has now: when a leader or a peer moves, its work moves along immediately. Schedulers therefore see the
+ * effect of a move without waiting for reports, and many warm regions count as much as one hot region.
+ */
+import { EMPTY_BYTES, latin1 } from '@tessera/base';
+import type { PeerLoadInit, StoreLoadInit } from '@tessera/proto/tesseraload';
+import { epochOf, type RegionInfo } from './region-info.ts';
+import { peerOn } from './region-peers.ts';
+import type { RegionTree } from './region-tree.ts';
+
+/** The weight of the newest report in a peer's work. */
+const NEWEST = 0.5;
+/** The weight of the newest report in a store's speed, which changes rarely and is noisier. */
+const NEWEST_SPEED = 0.25;
+/** A peer is forgotten below this work, which is one point read in ten seconds. */
+const WORK_MIN = 1;
+
+export interface SplitPoint {
+  readonly key: string;
+  /** The share of the region's load that is before the key. */
+  readonly share: number;
+}
+
+export interface PeerLoad {
+  readonly regionId: number;
+  readonly work: number;
+  readonly splitPoints: readonly SplitPoint[];
+}
+
+interface PeerEntry extends PeerLoad {
+  work: number;
+  splitPoints: readonly SplitPoint[];
+  /** The number of the store's last report that listed the peer, or that may predate the peer's role. */
+  report: number;
+}
+
+const NO_POINTS: readonly SplitPoint[] = [];
+
+/** The load of one store. */
+class Ledger {
+  readonly peers = new Map<number, PeerEntry>();
+  /** The sum over `peers`. */
+  peerWork = 0;
+  /** The work that is not attributed to a region. */
+  otherWork = 0;
+  reports = 0;
+  /** The smoothed CPU time in microseconds per second, and the work that was done in it. Both are 0 for an estimate. */
+  readonly measured = { cpu: 0, work: 0 };
+  #busiest: PeerLoad[] | undefined;
+
+  /** The peers as of the last report, in descending order of their work at that time. */
+  get busiest(): readonly PeerLoad[] {
+    this.#busiest ??= [...this.peers.values()].sort((a, b) => b.work - a.work);
+    return this.#busiest;
+  }
+
+  beginReport(otherWork: number): void {
+    this.reports++;
+    this.otherWork = otherWork;
+    this.#busiest = undefined;
+  }
+
+  set(regionId: number, work: number, report: number, splitPoints = NO_POINTS): void {
+    const entry = this.peers.get(regionId) ?? { regionId, work: 0, report, splitPoints };
+    const kept = work < WORK_MIN ? 0 : work;
+    this.peerWork += kept - entry.work;
+    entry.work = kept;
+    entry.report = report;
+    entry.splitPoints = splitPoints;
+    if (kept > 0) this.peers.set(regionId, entry);
+    else this.peers.delete(regionId);
+  }
+}
+
+export type StoreLedger = Readonly<Pick<Ledger, 'peerWork' | 'otherWork' | 'reports' | 'measured' | 'busiest'>> & {
+  readonly peers: ReadonlyMap<number, PeerLoad>;
+};
+
+const IDLE: StoreLedger = new Ledger();
+
+/** Reports come from the network, where a number may be negative or NaN. */
+function amountOf(value = 0): number {
+  return value > 0 && value < Number.MAX_SAFE_INTEGER ? value : 0;
+}
+
+export class Loads {
+  readonly #tree: RegionTree;
+  readonly #stores = new Map<number, Ledger>();
+
+  constructor(tree: RegionTree) {
+    this.#tree = tree;
+  }
+
+  of(storeId: number): StoreLedger {
+    return this.#stores.get(storeId) ?? IDLE;
+  }
+
+  workOf(storeId: number, regionId: number): number {
+    return this.#stores.get(storeId)?.peers.get(regionId)?.work ?? 0;
+  }
+
+  /** Returns the work that a further follower of the region would have. */
+  followerWork({ meta, leader }: RegionInfo): number {
+    let sum = 0;
+    for (const { storeId } of meta.peers) if (storeId !== leader?.storeId) sum += this.workOf(storeId, meta.id);
+    return sum / Math.max(1, meta.peers.length - 1);
+  }
+
+  /** Returns the work that changes stores if the peer on `from` hands its role to `to`, which may have no peer yet. */
+  shift(regionId: number, from: number, to: number): number {
+    return this.workOf(from, regionId) - this.workOf(to, regionId);
+  }
+
+  #ledger(storeId: number): Ledger {
+    let ledger = this.#stores.get(storeId);
+    if (ledger === undefined) {
+      ledger = new Ledger();
+      this.#stores.set(storeId, ledger);
+    }
+    return ledger;
+  }
+
+  /** Records a store's report. One without `cpu` is an estimate, whose peers have no version and no role. */
+  storeReported(storeId: number, { cpu, otherWork, peers = [] }: StoreLoadInit): void {
+    const ledger = this.#ledger(storeId);
+    ledger.beginReport(amountOf(otherWork));
+    // A peer that is not listed is either idle or included in the other work.
+    const fading = ledger.otherWork > 0 ? 0 : 1 - NEWEST;
+    const allWork = peers.reduce((sum, { work }) => sum + amountOf(work), ledger.otherWork);
+    for (const peer of peers) this.#peerReported(ledger, storeId, peer, cpu === undefined);
+    for (const { regionId, work, report } of ledger.peers.values())
+      if (report < ledger.reports) ledger.set(regionId, work * fading, report);
+    if (cpu === undefined) return;
+    const { measured } = ledger;
+    measured.cpu += (amountOf(cpu) - measured.cpu) * NEWEST_SPEED;
+    measured.work += (allWork - measured.work) * NEWEST_SPEED;
+  }
+
+  #peerReported(ledger: Ledger, storeId: number, peer: PeerLoadInit, isEstimate: boolean): void {
+    const { regionId = 0, splitPoints = [] } = peer;
+    const work = amountOf(peer.work);
+    const region = this.#tree.byId(regionId);
+    if (region === undefined || peerOn(region, storeId) === undefined) return;
+    const known = ledger.peers.get(regionId);
+    const leads = region.leader?.storeId === storeId;
+    const hasRole = isEstimate ? known?.report !== ledger.reports : peer.isLeader === leads;
+    const isReliable =
+      hasRole && (isEstimate || (peer.version === epochOf(region.meta).version && !peer.isProvisional));
+    if (isReliable) {
+      const points = splitPoints.map(({ key = EMPTY_BYTES, share }) => ({ key: latin1(key), share: amountOf(share) }));
+      const smoothed = known === undefined ? work : known.work + (work - known.work) * NEWEST;
+      ledger.set(regionId, smoothed, ledger.reports, points.length > 0 ? points : NO_POINTS);
+    } else if (known !== undefined) known.report = ledger.reports;
+    else if (hasRole) ledger.otherWork += work;
+  }
+
+  /** Moves the region's work along with its peers and its leader. */
+  regionChanged(previous: RegionInfo, region: RegionInfo): void {
+    const [from, to] = [previous.leader?.storeId, region.leader?.storeId];
+    if (previous.meta === region.meta && from === to) return;
+    const { id, peers } = region.meta;
+    if (epochOf(previous.meta).version !== epochOf(region.meta).version) {
+      this.forget(
+        id,
+        previous.meta.peers.map(({ storeId }) => storeId),
+      );
+      return;
+    }
+    const set = (storeId: number, work: number): void => {
+      const ledger = this.#ledger(storeId);
+      ledger.set(id, work, ledger.reports + 1);
+    };
+    for (const { storeId } of peers)
+      if (peerOn(previous, storeId) === undefined) set(storeId, this.followerWork(previous));
+    if (from !== undefined && to !== undefined && from !== to) {
+      const [led, followed] = [this.workOf(from, id), this.workOf(to, id)];
+      // The former leader keeps an entry, which marks its next report as outdated.
+      set(from, led > 0 ? Math.max(followed, WORK_MIN) : followed);
+      set(to, led);
+    }
+    for (const { storeId } of previous.meta.peers) if (peerOn(region, storeId) === undefined) set(storeId, 0);
+  }
+
+  /** Called after a split or a merge. The work stays with the stores until they report the new regions. */
+  forget(regionId: number, storeIds: readonly number[]): void {
+    for (const storeId of storeIds) {
+      const ledger = this.#ledger(storeId);
+      ledger.otherWork += this.workOf(storeId, regionId);
+      ledger.set(regionId, 0, 0);
+    }
+  }
+}
