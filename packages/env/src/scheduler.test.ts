@@ -129,3 +129,10 @@ test("scheduler: an application's environment that has only defer gets one", asy
   assert.deepEqual(await env.tasks.background.map([1, 2], String), ['1', '2']);
   assert.equal(withScheduler(env), env);
 });
+
+test('scheduler: functions that one event wakes do not all pass before the first has used its time', async () => {
+  const loop = new Loop();
+  for (let i = 0; i < 100; i++) void loop.tasks.short.yield().then(() => (loop.nowMs += 3));
+  await loop.run(1);
+  assert.equal(loop.nowMs, 6);
+});

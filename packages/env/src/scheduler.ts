@@ -62,6 +62,7 @@ class Slice extends FairQueue<Step> {
   #waitingSinceMs = 0;
   #resumed = 0;
   #isServing = false;
+  #isPassing = false;
 
   constructor(root: FairQueue<Step>, policy: Policy, clock: Stopwatch, wake: () => void) {
     super(root, policy.weight);
@@ -80,6 +81,21 @@ class Slice extends FairQueue<Step> {
     }
     return this.#takeStep(nowMs);
   }
+
+  /**
+   * Like `mayRun`, for a function that continues in a later microtask. Only one may be between the check and its step,
+   * because all functions that one event has woken would otherwise pass before any of them has used time.
+   */
+  mayPass(): boolean {
+    if (this.#isPassing || !this.mayRun()) return false;
+    this.#isPassing = true;
+    void RESOLVED.then(this.#passed);
+    return true;
+  }
+
+  readonly #passed = (): void => {
+    this.#isPassing = false;
+  };
 
   countSteps(steps: number): void {
     if (this.#clock.monotonicMs() === this.#lastReadMs) this.#stepsLeft -= steps;
@@ -177,7 +193,7 @@ class ScheduledClass implements WorkClass {
   }
 
   yield(): Promise<void> {
-    if (this.#slice.mayRun()) return RESOLVED;
+    if (this.#slice.mayPass()) return RESOLVED;
     return new Promise((resume) => {
       this.enqueue({ resume });
       this.#slice.handOver();

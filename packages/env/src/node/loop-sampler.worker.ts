@@ -35,7 +35,7 @@ const QUESTION = { method: 'Runtime.evaluate', params: { expression: STACK, sile
  * correct.
  */
 const INTERVALS_MAX = 4;
-const STALL_FRAMES = 12;
+const STALL_FRAMES = 20;
 /** A stall is sampled again after this time and then at doubling intervals, so its last stack shows its longest part. */
 const RESAMPLE_MS = 50;
 

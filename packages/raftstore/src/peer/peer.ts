@@ -43,6 +43,9 @@ import type { PeerStorage } from './peer-storage.ts';
 import type { Replica } from './replica.ts';
 import { StoreLease } from './store-lease.ts';
 
+/** Writes share an entry up to this size, because an entry is applied without yielding. */
+const COMBINED_BYTES_MAX = 128 * 1024;
+
 type Lifecycle =
   | { readonly kind: 'running' }
   /** Created by a split that is not durable yet. */
@@ -713,7 +716,8 @@ export class Peer implements PeerState, Replica {
     // regardless of their order in the entry.
     const { deletesRange } = batch;
     // Allow for the tags and lengths that encoding adds to each operation, and for the entry's header.
-    const isFull = this.#builder.sizeBytes + batch.sizeBytes + 24 * batch.count > entryBytesMax;
+    const isFull =
+      this.#builder.sizeBytes + batch.sizeBytes + 24 * batch.count > Math.min(entryBytesMax, COMBINED_BYTES_MAX);
     if (!this.#builder.empty && (hasMoved || isFull || deletesRange)) this.flush(nowMs);
     if (this.#builder.empty) {
       this.#buildingEpoch = this.#region.regionEpoch;

@@ -236,8 +236,11 @@ export abstract class TxnJob implements LatchJob, WriteListener {
       using reader = this.scheduler.readerOf(region);
       this.#attempt(region, reader);
     };
+    // Many commands may wait for the same block.
+    const work = this.keys.length < MANY_KEYS ? undefined : this.#stepsOf(operation).work;
+    const engine = work && { load: (missed: BlockMiss) => region.engine.load(missed).then(() => work.yield()) };
     try {
-      await retryRead(region.engine, region.data, operation, miss, this.work);
+      await retryRead(engine ?? region.engine, region.data, operation, miss, this.work);
     } catch (error) {
       this.fault(error);
     } finally {
