@@ -1,7 +1,7 @@
 /** PD's HTTP API for the administration commands, with the errors and the output that they share. */
 
 import { TesseraError } from '@tessera/base';
-import type { Network } from '@tessera/env';
+import { type Network, NetworkError } from '@tessera/env';
 import { type HttpOptions, type HttpResult, PdHttpClient, requestHttp } from '@tessera/pd-client/http';
 import { Command } from 'commander';
 import { parseEndpoints } from '../common/options.ts';
@@ -121,7 +121,13 @@ export class PdApi {
   async #request<T>(method: string, path: string, body?: unknown): Promise<T> {
     this.#http ??= new PdHttpClient(this.#network, parseEndpoints(this.options.pd), () => this.#httpOptions());
     const target = /^\/(pd|dashboard)\//.test(path) ? path : V1 + path;
-    return this.#read<T>(path, await this.#http.request(method, target, body));
+    const response = await this.#http.request(method, target, body).catch((error: unknown) => {
+      const isReset = error instanceof NetworkError && error.errno === 'ECONNRESET';
+      if (!isReset || tlsOptions(this.options) !== undefined) throw error;
+      const advice = 'If the cluster uses TLS, pass --profile, or --ca-path, --cert-path and --key-path.';
+      throw new TesseraError(error.code, `${error.message}\n${advice}`, { details: error.details });
+    });
+    return this.#read<T>(path, response);
   }
 
   #httpOptions(): HttpOptions {

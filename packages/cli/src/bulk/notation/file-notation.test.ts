@@ -62,6 +62,7 @@ const CASES: readonly Case[] = [
   ['int', ',', ['¥1,200-'], [1200], '--trailing-minus', 'whole'],
   ['real', ',', ['5-', '2.50-'], [-5, -2.5]],
   ['real', ',', ['2.50-'], /does not agree with --trailing-minus whole/, '--trailing-minus', 'whole'],
+  ['real', ';', ['n/a'], /pass it to --null/],
   ['real', ';', ['CHF 5.-'], /specify the file's --locale/],
   ['real', ';', ['CHF 5.-', "CHF-1'200.50"], [5, -1200.5], '--locale', 'de-CH'],
   ['real', ';', ['1'], /--locale expects a known locale/, '--locale', 'x_y'],

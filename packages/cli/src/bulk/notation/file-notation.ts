@@ -213,7 +213,8 @@ export class FileNotation {
     let advice = calendar
       ? 'and note that --locale supports only the Gregorian and the Buddhist calendar'
       : `or specify ${locale === undefined ? "the file's" : 'another'} --locale`;
-    if (type.startsWith('duration')) advice = 'and note that months and years have no fixed length';
+    if (!/\p{N}/u.test(text)) advice = 'or pass it to --null if it means that the value is missing';
+    else if (type.startsWith('duration')) advice = 'and note that months and years have no fixed length';
     else if (kind === 'date' && /^\d{4}-(\d\d-)?00\b/.test(text)) advice = 'or export zero dates as NULL';
     this.#report(`invalid ${cell.column}`, cell, `${invalidValue(type)}, ${advice}`);
   }
