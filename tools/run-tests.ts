@@ -7,24 +7,15 @@
  *   npm run coverage           the fast tier with a coverage report; accepts `--all` and parts of paths
  *
  * `--check-skips` fails the run if a test is skipped for a reason that `.ci/skips.json` does not list. Other options go
- * to the runner. Suites that need other toolchains (`tests/interop`) have their own command.
+ * to the runner. The opt-in suites have their own command (`suites.ts`).
  */
 import { spawn } from 'node:child_process';
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { availableParallelism, tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
-import { filesMatching, ROOT } from './house.ts';
-
-/** Tests that start whole stores or real processes, run the simulator, or inject crashes. */
-const SLOW_TIER = [
-  '{tests,sim,examples,tools}/**/*.test.ts',
-  'packages/{cli,embedded,kv,store}/**/*.test.ts',
-  'packages/switchover/src/stores/*.test.ts',
-  // The longest randomized tests of the other packages.
-  'packages/raft/src/cluster.test.ts',
-  'packages/{engine,coprocessor,storage}/**/{lsm-rows,blobs,typed-paths,raw-modes}.test.ts',
-];
+import { ROOT } from './house.ts';
+import { FAST_TIER as fast, processesOf, SLOW_TIER as slow } from './test-tiers.ts';
 
 const COVERAGE = [
   '--experimental-test-coverage',
@@ -39,8 +30,6 @@ const CHECK_SKIPS = [
   '--test-reporter-destination=stdout',
 ];
 
-const FILES_PER_PROCESS = 40;
-
 /** The limit for the whole run, several times what a slow machine needs. */
 const LIMIT_MS = 45 * 60_000;
 
@@ -50,8 +39,6 @@ const options = given
   .flatMap((option) => ({ '--coverage': COVERAGE, '--check-skips': CHECK_SKIPS })[option] ?? [option]);
 const filters = given.filter((argument) => !argument.startsWith('-'));
 
-const slow = filesMatching(...SLOW_TIER).filter((path) => !path.startsWith('tests/interop/'));
-const fast = filesMatching('packages/**/*.test.ts').filter((path) => !slow.includes(path));
 const wantsBoth = given.includes('--all') || filters.length > 0;
 const tier = given.includes('--slow') ? slow : wantsBoth ? [...slow, ...fast] : fast;
 const files = tier.filter((path) => filters.length === 0 || filters.some((part) => path.includes(part)));
@@ -63,33 +50,25 @@ if (files.length === 0) {
 const entryDirectory = mkdtempSync(join(tmpdir(), 'tessera-tests-'));
 process.once('exit', () => rmSync(entryDirectory, { recursive: true, force: true }));
 
-/**
- * Combines the fast tier's files into a few modules per package, so that they share processes. Loading and compiling a
- * package again for each file costs as much as its tests. Files of the slow tier change global state, and run alone.
- */
-function combine(paths: readonly string[]): string[] {
-  const groups = Map.groupBy(paths, (path) => (slow.includes(path) ? undefined : path.split('/')[1]));
-  const entries = groups.get(undefined) ?? [];
-  // Start with the largest packages, so that the run does not end with one long process.
-  for (const [name, group] of [...groups].sort(([, a], [, b]) => b.length - a.length)) {
-    if (name === undefined) continue;
-    for (let from = 0; from < group.length; from += FILES_PER_PROCESS) {
-      const urls = group.slice(from, from + FILES_PER_PROCESS).map((path) => pathToFileURL(join(ROOT, path)).href);
-      const entry = join(entryDirectory, `${String(entries.length).padStart(3, '0')}-${name}.test.mjs`);
-      writeFileSync(entry, urls.map((url) => `import ${JSON.stringify(url)};\n`).join(''));
-      entries.push(entry);
-    }
-  }
-  return entries;
-}
+// The runner starts its files in alphabetical order.
+const entries = processesOf(files).map((paths, i) => {
+  const entry = join(entryDirectory, `${String(i).padStart(3, '0')}-${paths[0]?.replaceAll('/', '-')}.mjs`);
+  const urls = paths.map((path) => pathToFileURL(join(ROOT, path)).href);
+  writeFileSync(entry, urls.map((url) => `import ${JSON.stringify(url)};\n`).join(''));
+  return entry;
+});
 
 // Tests of real processes spend part of their time waiting, so one more file than there are cores keeps all cores busy.
 const concurrency = Math.min(8, availableParallelism() + 1);
 const runner = ['--test', `--test-concurrency=${concurrency}`, '--test-reporter=spec', '--test-timeout=600000'];
 const setup = ['--import', pathToFileURL(join(ROOT, 'tools/test-setup.ts')).href];
 // Each process loads hundreds of modules. The compile cache saves two thirds of that time.
-const env = { NODE_COMPILE_CACHE: join(tmpdir(), 'node-compile-cache'), ...process.env };
-const child = spawn(process.execPath, [...setup, ...runner, ...options, ...combine(files)], {
+const env = {
+  NODE_COMPILE_CACHE: join(tmpdir(), 'node-compile-cache'),
+  TESSERA_RELEASES: entryDirectory,
+  ...process.env,
+};
+const child = spawn(process.execPath, [...setup, ...runner, ...options, ...entries], {
   cwd: ROOT,
   stdio: 'inherit',
   env,

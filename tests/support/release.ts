@@ -1,6 +1,15 @@
 /** Released versions of the program, taken from the repository's own history. */
 import { execFileSync } from 'node:child_process';
-import { cpSync, existsSync, mkdirSync, readdirSync, symlinkSync } from 'node:fs';
+import {
+  cpSync,
+  existsSync,
+  mkdirSync,
+  mkdtempSync,
+  readdirSync,
+  realpathSync,
+  renameSync,
+  symlinkSync,
+} from 'node:fs';
 import { join } from 'node:path';
 import { ROOT } from '../../tools/house.ts';
 
@@ -16,6 +25,8 @@ export const RELEASES = {
 } as const;
 export const PREVIOUS_RELEASE = Object.keys(RELEASES).at(-1) as keyof typeof RELEASES;
 
+const SOURCES = ['packages', 'package.json'];
+
 /** False in a checkout without history, such as a shallow clone or an archive. */
 export function hasRelease(commit: string): boolean {
   try {
@@ -28,9 +39,28 @@ export function hasRelease(commit: string): boolean {
 
 /** Unpacks the release into `directory`, using this checkout's installed libraries. Returns its entry point. */
 export function unpackRelease(commit: string, directory: string): string {
-  extract(commit, directory, ['packages', 'package.json']);
+  const shared = process.env['TESSERA_RELEASES'];
+  if (shared === undefined) extract(commit, directory, SOURCES);
+  else {
+    const copy = sharedCopy(commit, shared);
+    mkdirSync(directory, { recursive: true });
+    for (const name of readdirSync(copy)) symlinkSync(join(copy, name), join(directory, name));
+  }
   const program = join(directory, 'packages/cli/bin/tessera.js');
   return existsSync(program) ? program : join(directory, 'packages/cli/src/main.ts');
+}
+
+/** The tests of one run share a copy of each release, because the compile cache identifies a module by its path. */
+function sharedCopy(commit: string, parent: string): string {
+  const link = join(parent, commit);
+  if (existsSync(link)) return realpathSync(link);
+  const copy = mkdtempSync(`${link}-`);
+  extract(commit, copy, SOURCES);
+  // A server that is killed saves nothing to the cache, so this fills it.
+  execFileSync(process.execPath, ['-e', "import('@tessera/store'); import('@tessera/pd')"], { cwd: copy });
+  symlinkSync(copy, `${copy}.link`);
+  renameSync(`${copy}.link`, link);
+  return realpathSync(link);
 }
 
 /** Builds the published files of the release in `directory`. */
