@@ -1,7 +1,8 @@
 /** Concurrent callers of the TypeScript client or of client-go. Each caller runs one transaction at a time. */
+
 import { must } from '@tessera/base';
 import type { Client, Transaction } from '@tessera/client';
-import { LineProgram } from './line-program.ts';
+import { Process } from '../../tests/support/process.ts';
 import { buildGoProgram } from './programs.ts';
 import { WORKLOADS } from './workloads.ts';
 
@@ -53,10 +54,10 @@ export function typeScriptCallers(client: Client): Callers {
 
 /** Builds tests/interop/go/load in `directory`, and connects it to the cluster. */
 export async function goCallers(directory: string, pdEndpoints: readonly string[]): Promise<Callers & Disposable> {
-  const program = await LineProgram.start(buildGoProgram('load', directory), pdEndpoints);
+  const program = await Process.interactive(buildGoProgram('load', directory), pdEndpoints);
   return {
     pid: program.pid,
     run: async (job, durationMs) => JSON.parse(await program.request(JSON.stringify({ ...job, durationMs }))),
-    [Symbol.dispose]: () => program[Symbol.dispose](),
+    [Symbol.dispose]: () => void program.stop(),
   };
 }

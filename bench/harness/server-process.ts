@@ -1,11 +1,9 @@
 /** Starts a server as a child process, waits until it is ready, measures its CPU and stops it by its own pid. */
-import { type ChildProcess, spawn } from 'node:child_process';
-import { readdirSync, readFileSync } from 'node:fs';
-import { createServer } from 'node:net';
 
-const READY_TIMEOUT_MS = 60_000;
+import { readdirSync, readFileSync } from 'node:fs';
+import { Process } from '../../tests/support/process.ts';
+
 const STOP_TIMEOUT_MS = 5000;
-const OUTPUT_CHARS_MAX = 64_000;
 
 export interface ServerProcess {
   readonly pid: number;
@@ -23,54 +21,18 @@ export async function startServer(
   args: readonly string[],
   ready: RegExp,
 ): Promise<{ readonly server: ServerProcess; readonly match: RegExpExecArray }> {
-  const child = spawn(program, args, { stdio: ['ignore', 'pipe', 'pipe'] });
+  const running = new Process([program, ...args]);
   const server: ServerProcess = {
-    pid: child.pid ?? -1,
-    cpuUs: () => cpuUsOf(child.pid ?? -1),
-    stop: () => stop(child, 'SIGTERM'),
-    kill: () => stop(child, 'SIGKILL'),
+    pid: running.pid,
+    cpuUs: () => cpuUsOf(running.pid),
+    stop: async () => {
+      const limit = setTimeout(() => running.stop(), STOP_TIMEOUT_MS);
+      await running.stop('SIGTERM');
+      clearTimeout(limit);
+    },
+    kill: async () => void (await running.stop()),
   };
-  try {
-    return { server, match: await readyLine(child, ready) };
-  } catch (error) {
-    await stop(child, 'SIGTERM');
-    throw error;
-  }
-}
-
-function readyLine(child: ChildProcess, ready: RegExp): Promise<RegExpExecArray> {
-  return new Promise((resolve, reject) => {
-    let output = '';
-    const fail = (why: string): void => {
-      clearTimeout(timer);
-      reject(new Error(`${child.spawnargs.join(' ')} ${why}:\n${output}`));
-    };
-    const timer = setTimeout(() => fail('was not ready in time'), READY_TIMEOUT_MS);
-    const look = (chunk: Buffer): void => {
-      if (output.length > OUTPUT_CHARS_MAX) return;
-      output += chunk.toString();
-      const match = ready.exec(output);
-      if (match === null) return;
-      clearTimeout(timer);
-      resolve(match);
-    };
-    child.stdout?.on('data', look);
-    child.stderr?.on('data', look);
-    child.once('error', (error) => fail(error.message));
-    child.once('exit', (code) => fail(`ended with ${code}`));
-  });
-}
-
-function stop(child: ChildProcess, signal: 'SIGTERM' | 'SIGKILL'): Promise<void> {
-  return new Promise((resolve) => {
-    if (child.pid === undefined || child.exitCode !== null || child.signalCode !== null) return resolve();
-    const patience = setTimeout(() => child.kill('SIGKILL'), STOP_TIMEOUT_MS);
-    child.once('exit', () => {
-      clearTimeout(patience);
-      resolve();
-    });
-    child.kill(signal);
-  });
+  return { server, match: await running.waitFor(ready, 'both') };
 }
 
 /** The last CPU time that was read for each thread of each process. A store's idle helper threads exit. */
@@ -117,16 +79,4 @@ export function threadCpuUsOf(pid: number): Map<string, number> {
     }
   }
   return found;
-}
-
-/** Returns a port that was just free, for programs that cannot pick one themselves. */
-export function freePort(): Promise<number> {
-  return new Promise((resolve, reject) => {
-    const probe = createServer();
-    probe.once('error', reject);
-    probe.listen(0, '127.0.0.1', () => {
-      const address = probe.address();
-      probe.close(() => resolve(typeof address === 'object' && address !== null ? address.port : 0));
-    });
-  });
 }

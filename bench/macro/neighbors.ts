@@ -6,6 +6,7 @@
  * `BENCH_SEED` draws the order of the neighbors, their sizes and their concurrency. `BENCH_STORES` (3) is the size of each
  * cluster, `BENCH_WINDOW_SECS` (8) the length of a window, and `BENCH_MAIN` the `main.js` of another build.
  */
+
 import { randomInt } from 'node:crypto';
 import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -13,8 +14,8 @@ import { setTimeout } from 'node:timers/promises';
 import { Prng } from '@tessera/base';
 import { type Client, connect } from '@tessera/client';
 import { Cluster } from '../../tests/support/cluster.ts';
+import { Process } from '../../tests/support/process.ts';
 import { ROOT } from '../../tools/house.ts';
-import { LineProgram } from '../harness/line-program.ts';
 import { figuresOf, temporaryDirectory } from '../harness/loaded-cluster.ts';
 import { cpuOf } from '../harness/many-regions.ts';
 import { BenchUnavailable, type Row, round, row } from '../harness/row.ts';
@@ -76,7 +77,7 @@ export async function run(wanted: readonly string[]): Promise<Row[]> {
   await client.transaction((txn) => txn.batchPut(Array.from({ length: 100 }, (_, i) => [`light/${i}`, 'x'] as const)));
   await lightLoad(client, []);
   const neighbor = parts.use(
-    await LineProgram.start(process.execPath, [join(import.meta.dirname, 'neighbors/process.ts')]),
+    await Process.interactive(process.execPath, [join(import.meta.dirname, 'neighbors/process.ts')]),
   );
   const stallsMs = (): number[] =>
     readFileSync(join(directory, 'ours.stalls'), 'utf8').split('\n').slice(0, -1).map(Number);

@@ -16,12 +16,13 @@
  *
  * `BENCH_BESIDE=COMMIT` measures the servers of that commit instead, and `BENCH_CLIENT=go` uses client-go.
  */
+
 import { availableParallelism } from 'node:os';
 import { setTimeout } from 'node:timers/promises';
 import { must } from '@tessera/base';
 import { unusedPort } from '../../tests/support/cluster.ts';
+import { Process } from '../../tests/support/process.ts';
 import { type Callers, goCallers, type Job, typeScriptCallers } from '../harness/callers.ts';
-import { LineProgram } from '../harness/line-program.ts';
 import { figuresOf, SMALL, startLoaded, temporaryDirectory, WARM_UP_MS } from '../harness/loaded-cluster.ts';
 import { cpuOf } from '../harness/many-regions.ts';
 import { buildCProgram, withDiskFaults } from '../harness/programs.ts';
@@ -93,7 +94,7 @@ async function start(parts: AsyncDisposableStack): Promise<Bench> {
   const proxyPorts = new Map<string, number>();
   for (const name of MEMBERS) proxyPorts.set(name, await unusedPort());
   const addressOf = (name: string): string => `127.0.0.1:${proxyPorts.get(name)}`;
-  const started = Promise.withResolvers<LineProgram>();
+  const started = Promise.withResolvers<Process>();
   const commit = process.env['BENCH_BESIDE'];
   const {
     cluster,
@@ -108,7 +109,7 @@ async function start(parts: AsyncDisposableStack): Promise<Bench> {
         : ['--advertise-addr', addressOf(name), '--pd', addressOf('pd')],
     beforeStart: ({ members }) => {
       const routes = members.map(({ name, port }) => `${proxyPorts.get(name)}:${port}`);
-      started.resolve(LineProgram.start(proxyProgram, routes).then((program) => parts.use(program)));
+      started.resolve(Process.interactive(proxyProgram, routes).then((program) => parts.use(program)));
     },
   });
   const proxy = await started.promise;

@@ -14,14 +14,16 @@
  * Gunther's scalability law, n / (1 + s (n - 1)), where s is the shared fraction. They give the median and the worst
  * quartile of the rounds. A shared disk shows in the latency of puts (p50), not in their CPU time.
  */
+
 import { spawnSync } from 'node:child_process';
 import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { availableParallelism, tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { must } from '@tessera/base';
 import { Program } from '../../tests/integration/program.ts';
+import { unusedPort } from '../../tests/support/cluster.ts';
 import { BenchUnavailable, type Figures, median, quantile, type Row, row, summary } from '../harness/row.ts';
-import { freePort, threadCpuUsOf } from '../harness/server-process.ts';
+import { threadCpuUsOf } from '../harness/server-process.ts';
 import { Loader } from './kv-load/contenders.ts';
 
 const SHAPE = { connections: 4, inFlight: 16, valueBytes: 100 };
@@ -142,8 +144,8 @@ class Host implements AsyncDisposable {
   async #start(): Promise<void> {
     const directory = this.#directory;
     mkdirSync(directory, { recursive: true });
-    this.#pdPort = await freePort();
-    const peerPort = await freePort();
+    this.#pdPort = await unusedPort();
+    const peerPort = await unusedPort();
     const configs = { pd: join(directory, 'pd.toml'), store: join(directory, 'store.toml') };
     writeFileSync(configs.pd, PD_CONFIG);
     writeFileSync(configs.store, STORE_CONFIG);

@@ -14,8 +14,10 @@
  * transaction every 100 ms. A region's gap is the longest time without a commit, from the fault until it has recovered.
  * p50 and p99 are the median and the longest gap. The baseline is the target: 3 s with few regions, and 5 s with many.
  *
- * `write-gap/disk-rows.ts` has the rows for disk faults and rolling restarts, which `disks` selects.
+ * `write-gap/disk-rows.ts` has the rows for disk faults and rolling restarts, which `disks` selects. The row
+ * `pd-kill` kills PD's leader instead.
  */
+
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -25,6 +27,7 @@ import { Cluster, type Member, pause, type RegionView } from '../../tests/suppor
 import { REGIONS } from '../harness/many-regions.ts';
 import { median, type Row, round } from '../harness/row.ts';
 import { measureDiskRows } from './write-gap/disk-rows.ts';
+import { measurePdFailure } from './write-gap/pd-row.ts';
 import { Proxies } from './write-gap/proxies.ts';
 
 const FAULTS = ['pd-cut', 'one-way', 'partition', 'pause', 'kill'] as const;
@@ -51,7 +54,11 @@ interface Setup {
 }
 
 export async function run(wanted: readonly string[]): Promise<Row[]> {
-  return [...(await measureStoreFailures(wanted)), ...(await measureDiskRows(wanted))];
+  return [
+    ...(await measureStoreFailures(wanted)),
+    ...(await measureDiskRows(wanted)),
+    ...(await measurePdFailure(wanted)),
+  ];
 }
 
 async function measureStoreFailures(wanted: readonly string[]): Promise<Row[]> {

@@ -1,5 +1,5 @@
 /**
- * `npm run bench -- engine-background`: writes a million 28-byte keys (`BENCH_KEYS=10000000` for more) with 100-byte
+ * `npm run bench -- engine-background`: writes a million 28-byte keys (`BENCH_KEYS=1e6,1e7` for other sizes) with 100-byte
  * values in random order, with continuous flushes and leveled compactions. The peer is db_bench from rocksdb-tools with
  * the same memtable, SST file and level sizes, without WAL or compression.
  *
@@ -37,11 +37,12 @@ interface Filled {
 }
 
 export async function run(): Promise<Row[]> {
-  return fillBoth(Number(process.env['BENCH_KEYS'] ?? 1_000_000), '');
+  const sizes = (process.env['BENCH_KEYS'] ?? '1000000').split(',').map(Number);
+  return sizes.flatMap((keys) => fillBoth(keys, sizes.length === 1 ? '' : `-${keys / 1e6}m`));
 }
 
 /** Returns the rows for one data size. `suffix` is appended to their names. */
-export function fillBoth(keys: number, suffix: string): Row[] {
+function fillBoth(keys: number, suffix: string): Row[] {
   const root = mkdtempSync(join(tmpdir(), 'tessera-bench-background-'));
   try {
     const theirs = native(join(root, 'native'), keys);

@@ -1,4 +1,5 @@
 /** Uses the tracker through HTTP: embedded, and on a cluster whose leading store is killed midway. */
+
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import { mkdtempSync, rmSync } from 'node:fs';
@@ -9,7 +10,8 @@ import { createInterface } from 'node:readline';
 import { Readable } from 'node:stream';
 import { after, test } from 'node:test';
 import { open } from '@tessera/kv';
-import { Cluster, type Member, pause } from '../../tests/support/cluster.ts';
+import { Cluster, type Member } from '../../tests/support/cluster.ts';
+import { eventually } from '../../tests/support/eventually.ts';
 import { createTrackerServer } from './http.ts';
 import { openTracker } from './tracker.ts';
 
@@ -19,13 +21,6 @@ const LIMIT_MS = 120_000;
 
 interface Issue {
   readonly id: number;
-}
-
-async function until(isTrue: () => Promise<boolean>): Promise<void> {
-  for (let waitedMs = 0; !(await isTrue()); waitedMs += 50) {
-    assert.ok(waitedMs < LIMIT_MS, `timed out waiting for ${isTrue}`);
-    await pause(50);
-  }
 }
 
 async function useTracker(location: string, midway: () => Promise<unknown>): Promise<void> {
@@ -69,7 +64,7 @@ async function useTracker(location: string, midway: () => Promise<unknown>): Pro
   assert.deepEqual(pages, [stillOpen.slice(0, 5), stillOpen.slice(5, 10), stillOpen.slice(10)]);
 
   const inbox = (token: string): Promise<string[]> => call('GET', '/inbox', token);
-  await until(async () => (await inbox(grace)).length >= 12 && (await inbox(ada)).length >= 1);
+  await eventually(async () => (await inbox(grace)).length >= 12 && (await inbox(ada)).length >= 1);
   assert.deepEqual((await inbox(grace)).sort(), ids.map((id) => `ada assigned #${id} to you`).sort());
   assert.deepEqual(await inbox(ada), [`grace closed #${closed}`]);
 
@@ -84,7 +79,7 @@ async function useTracker(location: string, midway: () => Promise<unknown>): Pro
   assert.deepEqual(updates.sort(), ids.map((id) => `insert ${id}`).sort());
 
   const shortLived = await (await openTracker(db, { sessionMs: 50 })).logIn('ada');
-  await until(async () => (await request('GET', '/inbox', shortLived)).status === 401);
+  await eventually(async () => (await request('GET', '/inbox', shortLived)).status === 401);
   await inbox(ada);
 }
 

@@ -1,12 +1,13 @@
 /** Installs and starts the emulators of `npm run test:cloud`. They listen on loopback and have dummy credentials. */
-import { spawn, spawnSync } from 'node:child_process';
-import { once } from 'node:events';
+
+import { spawnSync } from 'node:child_process';
 import { existsSync, mkdirSync, writeFileSync } from 'node:fs';
 import { createRequire } from 'node:module';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { setTimeout as sleep } from 'node:timers/promises';
-import { freePort } from '../../bench/harness/server-process.ts';
+import { unusedPort } from '../support/cluster.ts';
+import { eventually } from '../support/eventually.ts';
+import { Process } from '../support/process.ts';
 
 export const TOOLS = join(tmpdir(), 'tessera-emulators');
 export const SDK_MODULES = join(TOOLS, 'sdks/node_modules');
@@ -14,7 +15,6 @@ export const ACCESS_KEY = 'dummy';
 export const SECRET_KEY = 'dummy+secret/key';
 const AZURE_KEY = Buffer.from('a dummy key >>> with + and / ???').toString('base64');
 const BUCKET = 'backups';
-const READY_MS = 180_000;
 
 export interface Running {
   readonly endpoint: string;
@@ -34,7 +34,7 @@ export interface Emulator {
 }
 
 let nextPort = Number(process.env['PORT_BASE'] ?? 0);
-const takePort = async (): Promise<number> => (nextPort === 0 ? await freePort() : nextPort++);
+const takePort = async (): Promise<number> => (nextPort === 0 ? await unusedPort() : nextPort++);
 
 function run(program: string, args: readonly string[], input = ''): void {
   const { status, error, stderr } = spawnSync(program, args, { cwd: TOOLS, input, encoding: 'utf8', timeout: 900_000 });
@@ -66,19 +66,10 @@ const installSdks = (): void => npmInstall('sdks', '@azure/storage-blob@12', '@g
 
 /** Starts a server and waits until it answers HTTP requests on `port`. Returns its URL. */
 async function serve(parts: AsyncDisposableStack, cwd: string, port: number, command: string[]): Promise<string> {
-  const [program = '', ...args] = command;
-  const child = spawn(program, args, { cwd, stdio: 'ignore' });
-  const exited = once(child, 'exit');
-  parts.defer(async () => {
-    child.kill('SIGKILL');
-    await exited;
-  });
+  const server = parts.use(new Process(command, { cwd }));
   const endpoint = `http://127.0.0.1:${port}`;
-  for (const endMs = performance.now() + READY_MS; child.exitCode === null && performance.now() < endMs; ) {
-    if ((await fetch(endpoint).catch(() => undefined)) !== undefined) return endpoint;
-    await sleep(250);
-  }
-  throw new Error(`${command.join(' ')} did not start`);
+  await eventually(() => fetch(endpoint), { what: `${command.join(' ')} has started`, needs: [server] });
+  return endpoint;
 }
 
 async function create(url: string, init: RequestInit): Promise<void> {

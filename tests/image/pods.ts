@@ -2,12 +2,13 @@
  * Stands in for a Kubernetes node. It runs containers of one image with runc, each with its own address, DNS name, volumes and
  * memory limit. The process must have its own network and mount namespaces.
  */
+
 import assert from 'node:assert/strict';
-import { type ChildProcess, execFileSync, spawn } from 'node:child_process';
+import { execFileSync } from 'node:child_process';
 import { createSocket } from 'node:dgram';
-import { once } from 'node:events';
-import { chownSync, mkdirSync, openSync, readFileSync, writeFileSync } from 'node:fs';
+import { chownSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { Process } from '../support/process.ts';
 
 /** The address of this process, which also serves DNS. */
 export const NODE_ADDRESS = '10.1.0.1';
@@ -40,7 +41,7 @@ export class Pods implements AsyncDisposable {
   readonly addresses = new Map<string, string>();
   readonly #image: Image;
   readonly #directory: string;
-  readonly #running = new Map<string, { readonly child: ChildProcess; readonly exited: Promise<unknown[]> }>();
+  readonly #running = new Map<string, Process>();
   readonly #dns = createSocket('udp4');
   #starts = 1;
 
@@ -107,24 +108,21 @@ export class Pods implements AsyncDisposable {
     spec.linux.cgroupsPath = `tessera-${process.pid}-${name}`;
     spec.linux.resources.memory = { limit: memoryBytes };
     writeFileSync(join(bundle, 'config.json'), JSON.stringify(spec));
-    const log = openSync(join(bundle, 'log'), 'a');
-    const child = spawn('runc', ['run', '--bundle', bundle, name], { stdio: ['ignore', log, log] });
-    this.#running.set(name, { child, exited: once(child, 'exit') });
+    this.#running.set(name, new Process(['runc', 'run', '--bundle', bundle, name], { logFile: join(bundle, 'log') }));
   }
 
   /** Runs a command in a container, as `kubectl exec` does. Rejects if it fails. */
   async exec(name: string, ...command: string[]): Promise<void> {
-    const [code] = await once(spawn('runc', ['exec', name, ...command], { stdio: 'ignore' }), 'exit');
-    assert.equal(code, 0, command.join(' '));
+    await new Process(['runc', 'exec', name, ...command]).succeeds();
   }
 
   /** Fails if the container has exited by itself, as it does at its memory limit. */
   async stop(name: string, signal: 'TERM' | 'KILL'): Promise<void> {
-    const { child, exited } = this.#running.get(name) ?? assert.fail(`${name} has not started`);
+    const { child, finished } = this.#running.get(name) ?? assert.fail(`${name} has not started`);
     this.#running.delete(name);
     assert.equal(child.exitCode, null, this.log(name));
     sh(`runc kill ${name} ${signal}`);
-    const [code] = await exited;
+    const { code } = await finished;
     if (signal === 'TERM') assert.equal(code, 0, this.log(name));
   }
 
@@ -133,10 +131,10 @@ export class Pods implements AsyncDisposable {
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
-    for (const [name, { exited }] of this.#running) {
+    for (const [name, { finished }] of this.#running) {
       console.log(this.log(name));
       sh(`runc kill ${name} KILL || :`);
-      await exited;
+      await finished;
     }
     this.#dns.close();
   }

@@ -1,4 +1,5 @@
 /** Backups, logs, schedules and copies that an earlier release began continue after its servers have been upgraded. */
+
 import assert from 'node:assert/strict';
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -8,13 +9,13 @@ import { toHex } from '@tessera/base';
 import { type Client, connect } from '@tessera/client';
 import { physicalMsOf } from '@tessera/codec';
 import { openEmbedded } from '@tessera/embedded';
-import { Cluster, pause } from '../support/cluster.ts';
+import { Cluster } from '../support/cluster.ts';
+import { eventually } from '../support/eventually.ts';
 import { hasRelease, RELEASES, unpackRelease } from '../support/release.ts';
 import { killAll, MAIN, Program } from './program.ts';
 
 const directory = mkdtempSync(join(tmpdir(), 'tessera-backup-upgrade-'));
 const storeConfig = '[log-backup]\nmax-flush-interval = "1s"\nmin-ts-interval = "1s"\n';
-const WAIT_MS = 180_000;
 
 after(() => {
   killAll();
@@ -37,18 +38,6 @@ async function succeed(main: string, ...args: string[]): Promise<string> {
   const { code, out, err } = await new Program(args, [], main).finished;
   assert.equal(code, 0, `${args.join(' ')}: ${out}${err}`);
   return out;
-}
-
-/** Repeats an assertion until it holds. */
-async function eventually(check: () => Promise<unknown>): Promise<void> {
-  for (const deadlineMs = performance.now() + WAIT_MS; ; await pause(300)) {
-    try {
-      await check();
-      return;
-    } catch (error) {
-      if (performance.now() > deadlineMs) throw error;
-    }
-  }
 }
 
 async function pairsOf(client: Client): Promise<string[]> {

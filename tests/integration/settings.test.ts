@@ -1,15 +1,16 @@
 /** Settings as an operator meets them: warnings, certificate expiry, log files, and changes that must survive a restart. */
+
 import assert from 'node:assert/strict';
 import { existsSync, mkdtempSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, test } from 'node:test';
-import { setTimeout as sleep } from 'node:timers/promises';
 import { fromUtf8, silentLogger } from '@tessera/base';
 import { createNodeEnv } from '@tessera/env/node';
 import { parsePdConfig } from '@tessera/pd';
 import { parseStoreConfig } from '@tessera/store';
 import { TestAuthority } from '../support/certificates.ts';
+import { eventually } from '../support/eventually.ts';
 import { hasRelease, RELEASES, unpackRelease } from '../support/release.ts';
 import { killAll, Program, run } from './program.ts';
 
@@ -20,10 +21,6 @@ after(() => {
   killAll();
   rmSync(directory, { recursive: true, force: true, maxRetries: 3 });
 });
-
-async function until(isDone: () => boolean | Promise<boolean>): Promise<void> {
-  while (!(await isDone())) await sleep(100);
-}
 
 const logHas = (name: string, text: string): boolean =>
   existsSync(path(name)) && readFileSync(path(name), 'utf8').includes(text);
@@ -76,13 +73,17 @@ test('settings: unkept promises and an expiring certificate are reported everywh
     /The setting pd-server.server-memory-limit is not enforced on PD/,
     /The TLS certificate of PD “pd”, store \d+, store \d+ expires in/,
   ];
-  await until(async () => {
+  await eventually(async () => {
     const overview = await get(`${pdUrl}/dashboard/api/overview`);
     return problems.every((problem) => problem.test(overview));
   });
   const tls = ['ca', 'cert', 'key'].map((name) => `--${name}-path=${path(name)}`);
   const doctor = await run(['ctl', '--pd', pdUrl, ...tls, '--timeout', '60', 'doctor']);
   assert.equal(doctor.code, 1);
+  assert.match(
+    (await run(['ctl', '--pd', new URL(pdUrl).host, 'doctor'])).err,
+    /If the cluster uses TLS, pass --profile/,
+  );
   for (const problem of problems) assert.match(doctor.out, problem);
 
   for (const [name, server] of [
@@ -91,7 +92,7 @@ test('settings: unkept promises and an expiring certificate are reported everywh
   ] as const) {
     renameSync(path(name), path(`${name}.1`));
     server.child.kill('SIGHUP');
-    await until(() => logHas(name, 'reopened the log files'));
+    await eventually(() => logHas(name, 'reopened the log files'));
     assert.equal((await server.stop('SIGTERM')).code, 0);
   }
 });

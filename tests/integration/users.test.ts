@@ -14,6 +14,7 @@ import { GrpcClient, type GrpcError, Status } from '@tessera/grpc';
 import { open } from '@tessera/kv';
 import * as health from '@tessera/proto/grpc.health.v1';
 import { Tikv } from '@tessera/proto/tikvpb';
+import { eventually } from '../support/eventually.ts';
 import { InProcessCluster } from '../support/in-process-cluster.ts';
 
 const PD = '127.0.0.1:2379';
@@ -56,17 +57,8 @@ async function addUser(name: string, grants: readonly object[], token = admin): 
   const { status, text } = await http('/pd/api/v1/users', token, 'POST', { name, grants });
   assert.equal(status, 200, text);
   const made = (JSON.parse(text) as { token: string }).token;
-  await soon(async () => (await http('/metrics', made, 'GET', undefined, STATUS)).status === 200);
+  await eventually(async () => (await http('/metrics', made, 'GET', undefined, STATUS)).status === 200);
   return made;
-}
-
-/** Stores refresh the users every second. */
-async function soon(condition: () => Promise<boolean>): Promise<void> {
-  for (let i = 0; i < 200; i++) {
-    if (await condition()) return;
-    await sleep(env.clock, 50);
-  }
-  assert.fail('not within ten seconds');
 }
 
 const connectAs = (token?: string): Promise<Client> =>
@@ -224,10 +216,10 @@ test('users: revocation takes effect within seconds, also for open streams', asy
     (await http('/pd/api/v1/users/eve', admin, 'PUT', { grants: [{ role: 'read', prefix: '' }] })).status,
     200,
   );
-  await soon(() => eve.raw.put('eve', '2').then(() => false, refused(/needs the role write/)));
+  await eventually(() => eve.raw.put('eve', '2').then(() => false, refused(/needs the role write/)));
   assert.equal(fromUtf8((await eve.raw.get('eve')) ?? utf8('')).length, 1);
   assert.equal((await http('/pd/api/v1/users/eve', admin, 'DELETE')).status, 200);
-  await soon(() => eve.raw.get('eve').then(() => false, refused(/removed/)));
+  await eventually(() => eve.raw.get('eve').then(() => false, refused(/removed/)));
   await assert.rejects(ended, refused(/removed/));
   await assert.rejects(connectAs(token), refused(/removed/));
 });

@@ -1,5 +1,7 @@
 /** Runs a program to completion with a time limit, and keeps its output for failure reports. */
-import { spawn, spawnSync } from 'node:child_process';
+
+import { spawnSync } from 'node:child_process';
+import { Process } from '../support/process.ts';
 
 export interface CommandResult {
   readonly code: number | null;
@@ -13,37 +15,16 @@ export interface CommandOptions {
   readonly timeoutMs: number;
 }
 
-/** Enough for all case results of a suite, while bounding memory if a program prints endlessly. */
-const OUTPUT_CHARS_MAX = 4 << 20;
-
-export function runCommand(program: string, args: readonly string[], options: CommandOptions): Promise<CommandResult> {
-  return new Promise((resolve) => {
-    const child = spawn(program, args, {
-      cwd: options.cwd,
-      env: { ...process.env, ...options.env },
-      stdio: ['ignore', 'pipe', 'pipe'],
-    });
-    let output = '';
-    let timedOut = false;
-    const keep = (chunk: Buffer): void => {
-      if (output.length < OUTPUT_CHARS_MAX) output += chunk.toString();
-    };
-    child.stdout.on('data', keep);
-    child.stderr.on('data', keep);
-    const timer = setTimeout(() => {
-      timedOut = true;
-      child.kill('SIGKILL');
-    }, options.timeoutMs);
-    const end = (code: number | null): void => {
-      clearTimeout(timer);
-      resolve({ code, output, timedOut });
-    };
-    child.on('error', (error) => {
-      output += error.message;
-      end(null);
-    });
-    child.on('close', end);
-  });
+export async function runCommand(
+  program: string,
+  args: readonly string[],
+  options: CommandOptions,
+): Promise<CommandResult> {
+  const running = new Process([program, ...args], { cwd: options.cwd, env: { ...process.env, ...options.env } });
+  const timer = setTimeout(() => running.stop(), options.timeoutMs);
+  const { code } = await running.finished;
+  clearTimeout(timer);
+  return { code, output: running.output, timedOut: running.child.killed };
 }
 
 /** Like {@link runCommand}, but throws with the end of the output if the program fails. */

@@ -2,6 +2,7 @@
  * Installs and upgrades the Helm chart on a real Kubernetes API server, whose controller creates the pods. No container
  * runs: local processes stand in for the pods (`pod-processes.ts`).
  */
+
 import assert from 'node:assert/strict';
 import { spawnSync } from 'node:child_process';
 import { randomBytes } from 'node:crypto';
@@ -9,7 +10,8 @@ import { cpSync, existsSync, mkdtempDisposableSync, mkdtempSync, readFileSync, r
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { TestAuthority } from '../support/certificates.ts';
-import { ControlPlane, eventually, KUBERNETES_TOOLS } from './kubernetes.ts';
+import { eventually } from '../support/eventually.ts';
+import { ControlPlane, KUBERNETES_TOOLS } from './kubernetes.ts';
 import { PODS, type Pod, PodProcesses } from './pod-processes.ts';
 import { checkRollouts } from './rollouts.ts';
 import type { CaseResult, ScenarioSuite } from './suite.ts';

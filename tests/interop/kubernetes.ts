@@ -2,35 +2,25 @@
  * A Kubernetes control plane on loopback: etcd, the API server, and the controllers that create the pods of a
  * StatefulSet. It has no nodes. Its tools get a private environment, so they cannot reach the developer's cluster.
  */
-import { type ChildProcess, execFile, spawn } from 'node:child_process';
+
+import { execFile } from 'node:child_process';
 import { randomUUID } from 'node:crypto';
-import { once } from 'node:events';
-import { closeSync, openSync, writeFileSync } from 'node:fs';
+import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { setTimeout as sleep } from 'node:timers/promises';
 import { promisify } from 'node:util';
-import { freePort } from '../../bench/harness/server-process.ts';
 import { TestAuthority } from '../support/certificates.ts';
+import { unusedPort } from '../support/cluster.ts';
+import { eventually } from '../support/eventually.ts';
+import { Process } from '../support/process.ts';
 
 export const KUBERNETES_TOOLS = ['helm', 'kubectl', 'etcd', 'kube-apiserver', 'kube-controller-manager'];
 export const NAMESPACE = 'test';
 const WAIT_MS = 300_000;
 
-/** Repeats `attempt` until it resolves, and rejects with its last error after five minutes. */
-export async function eventually<T>(attempt: () => Promise<T>): Promise<T> {
-  for (const deadline = Date.now() + WAIT_MS; ; await sleep(500)) {
-    try {
-      return await attempt();
-    } catch (error) {
-      if (Date.now() > deadline) throw error;
-    }
-  }
-}
-
 export class ControlPlane implements AsyncDisposable {
   readonly #directory: string;
   readonly #env: NodeJS.ProcessEnv;
-  readonly #servers: ChildProcess[] = [];
+  readonly #servers: Process[] = [];
 
   constructor(directory: string) {
     this.#directory = directory;
@@ -39,8 +29,8 @@ export class ControlPlane implements AsyncDisposable {
 
   async start(): Promise<void> {
     const { ca, cert, key } = await (await TestAuthority.create()).issue('kubernetes');
-    const [token, port] = [randomUUID(), await freePort()];
-    const [etcd, peer] = [`http://127.0.0.1:${await freePort()}`, `http://127.0.0.1:${await freePort()}`];
+    const [token, port] = [randomUUID(), await unusedPort()];
+    const [etcd, peer] = [`http://127.0.0.1:${await unusedPort()}`, `http://127.0.0.1:${await unusedPort()}`];
     const kubeconfig = {
       clusters: [{ name: 'local', cluster: { server: `https://127.0.0.1:${port}`, 'certificate-authority': 'ca' } }],
       users: [{ name: 'admin', user: { token } }],
@@ -71,10 +61,9 @@ export class ControlPlane implements AsyncDisposable {
   }
 
   #serve(commandLine: string): void {
-    const [program = '', ...args] = commandLine.split(/\s+/);
-    const log = openSync(join(this.#directory, `${program}.log`), 'w');
-    this.#servers.push(spawn(program, args, { cwd: this.#directory, env: this.#env, stdio: ['ignore', log, log] }));
-    closeSync(log);
+    const command = commandLine.split(/\s+/);
+    const logFile = join(this.#directory, `${command[0]}.log`);
+    this.#servers.push(new Process(command, { cwd: this.#directory, env: this.#env, logFile }));
   }
 
   /** Runs a tool against this cluster, and returns its output. */
@@ -88,8 +77,6 @@ export class ControlPlane implements AsyncDisposable {
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
-    for (const server of this.#servers.toReversed()) {
-      if (server.kill('SIGKILL')) await once(server, 'exit');
-    }
+    for (const server of this.#servers.toReversed()) await server.stop();
   }
 }

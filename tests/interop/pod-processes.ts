@@ -2,6 +2,7 @@
  * Stands in for the kubelet. It runs the pods of a control plane as local processes, with their arguments, environment,
  * volumes and probes, and reports them as ready. Mount paths, DNS names and ports are mapped to this machine.
  */
+
 import assert from 'node:assert/strict';
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { get as getHttp } from 'node:http';
@@ -10,7 +11,8 @@ import { connect } from 'node:net';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { type Finished, Program } from '../integration/program.ts';
-import { type ControlPlane, eventually } from './kubernetes.ts';
+import { eventually } from '../support/eventually.ts';
+import type { ControlPlane } from './kubernetes.ts';
 
 const FIRST_PORT = Number(process.env['HELM_TEST_PORT'] ?? 27_400);
 export const PODS = ['pd', 'store'].flatMap((component) => [0, 1, 2].map((i) => `db-${component}-${i}`));

@@ -3,21 +3,22 @@
  * stores through PD and evaluate every alert rule. No alert may fire on a healthy cluster, and the expected ones must
  * fire when a store is killed, when it keeps restarting, and when PD loses its quorum.
  */
+
 import assert from 'node:assert/strict';
 import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { freePort, startServer } from '../../bench/harness/server-process.ts';
+import { startServer } from '../../bench/harness/server-process.ts';
 import { ROOT } from '../../tools/house.ts';
 import { killAll } from '../integration/program.ts';
-import { Cluster, pause } from '../support/cluster.ts';
+import { Cluster, pause, unusedPort } from '../support/cluster.ts';
+import { eventually } from '../support/eventually.ts';
 import { works } from './command.ts';
 import type { CaseResult, ScenarioSuite } from './suite.ts';
 
 const FILES = join(ROOT, 'etc/monitoring');
 const STORES = 3;
 const WAIT_MS = 180_000;
-const PAUSE_MS = 500;
 
 interface Target {
   readonly health: string;
@@ -45,7 +46,7 @@ export const PROMETHEUS: ScenarioSuite = {
     });
     const cluster = await Cluster.start({ directory, pds: 3, stores: STORES, status: true });
     await cluster.replicated(STORES, WAIT_MS);
-    const address = `127.0.0.1:${await freePort()}`;
+    const address = `127.0.0.1:${await unusedPort()}`;
     const { server } = await startServer('prometheus', flagsOf(directory, cluster, address), /ready to receive/);
     parts.defer(() => server.stop());
     const results: CaseResult[] = [];
@@ -71,14 +72,14 @@ function flagsOf(directory: string, { pd, pds }: Cluster, address: string): stri
 
 const CASES: Readonly<Record<string, (api: string, cluster: Cluster) => Promise<void>>> = {
   async targets(api) {
-    await until(async () => {
+    await eventually(async () => {
       const { activeTargets } = (await ask(api, 'targets')) as { readonly activeTargets: readonly Target[] };
       const up = activeTargets.filter(({ health }) => health === 'up').map(({ labels }) => labels.store ?? labels.job);
       assert.equal(up.length, STORES + 3, `only ${up} answer`);
     });
   },
   async 'rules-are-quiet'(api) {
-    await until(async () => {
+    await eventually(async () => {
       const rules = await rulesOf(api);
       assert.deepEqual(
         rules.filter(({ health }) => health !== 'ok'),
@@ -89,10 +90,10 @@ const CASES: Readonly<Record<string, (api: string, cluster: Cluster) => Promise<
   },
   async 'a-store-dies'(api, cluster) {
     await cluster.stores[0]?.stop('SIGKILL');
-    await until(async () => assert.deepEqual(await firing(api), ['MetricsMissing', 'StoreAway']));
+    await eventually(async () => assert.deepEqual(await firing(api), ['MetricsMissing', 'StoreAway']));
   },
   async 'a-store-keeps-restarting'(api, cluster) {
-    await until(async () => {
+    await eventually(async () => {
       await cluster.stores[0]?.start();
       await pause(3000);
       await cluster.stores[0]?.stop('SIGKILL');
@@ -102,7 +103,7 @@ const CASES: Readonly<Record<string, (api: string, cluster: Cluster) => Promise<
   async 'pd-loses-its-quorum'(api, cluster) {
     assert.ok(!(await firing(api)).includes('PdWithoutLeader'));
     for (const member of cluster.pds.slice(1)) await member.stop('SIGKILL');
-    await until(async () => assert.ok((await firing(api)).includes('PdWithoutLeader')));
+    await eventually(async () => assert.ok((await firing(api)).includes('PdWithoutLeader')));
   },
 };
 
@@ -124,15 +125,4 @@ async function firing(api: string): Promise<readonly string[]> {
     .filter(({ state }) => state === 'firing')
     .map(({ name }) => name)
     .sort();
-}
-
-/** Retries until the check passes, and reports its last failure on timeout. */
-async function until(check: () => Promise<void>): Promise<void> {
-  for (const endMs = performance.now() + WAIT_MS; ; await pause(PAUSE_MS)) {
-    try {
-      return await check();
-    } catch (error) {
-      if (performance.now() > endMs) throw error;
-    }
-  }
 }

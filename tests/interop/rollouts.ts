@@ -2,9 +2,11 @@
  * Checks which pods the real StatefulSet controller stops in an upgrade, with the default values of the chart and of the
  * plain manifest. No server runs: the test reports the readiness of the pods, as a kubelet would.
  */
+
 import assert from 'node:assert/strict';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { type ControlPlane, eventually } from './kubernetes.ts';
+import { eventually } from '../support/eventually.ts';
+import type { ControlPlane } from './kubernetes.ts';
 
 /** How long the controller gets to stop a pod that it must not stop. It takes milliseconds for one that it may stop. */
 const GRACE_MS = 5000;

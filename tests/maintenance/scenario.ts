@@ -5,6 +5,7 @@
  *
  * `main.ts` starts this file in an empty directory and in namespaces of its own. Its argument is the Go application.
  */
+
 import assert from 'node:assert/strict';
 import { copyFileSync, mkdirSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { loadavg } from 'node:os';
@@ -14,6 +15,7 @@ import { fromUtf8, silentLogger } from '@tessera/base';
 import { physicalMsOf } from '@tessera/codec';
 import { createNodeEnv } from '@tessera/env/node';
 import { MAIN, Program } from '../integration/program.ts';
+import { eventually } from '../support/eventually.ts';
 import { RELEASES, unpackRelease } from '../support/release.ts';
 import { manualBlock, manualCommand, type Values } from './manual.ts';
 import { createNetwork, Server, shell } from './servers.ts';
@@ -55,13 +57,9 @@ async function step(name: string, work: () => Promise<void>): Promise<void> {
   await Promise.race([work(), timedOut]);
 }
 
-async function until(isDone: () => boolean | Promise<boolean>): Promise<void> {
-  while (!(await isDone())) await sleep(500);
-}
-
-function untilApplicationsContinue(): Promise<void> {
+function untilApplicationsContinue(): Promise<unknown> {
   const timeMs = Date.now();
-  return until(() => workload.hasPassed(timeMs));
+  return eventually(() => workload.hasPassed(timeMs));
 }
 
 /** Runs a command of the manual as the administrator, and returns its output. */
@@ -96,7 +94,7 @@ async function storeStates(): Promise<string[]> {
 /** Waits until the checks of the rolling upgrade page list no region. */
 async function untilReplicasAreHealthy(): Promise<void> {
   for (const check of ['miss-peer', 'down-peer', 'pending-peer']) {
-    await until(async () => (await getJson<{ count: number }>(`/regions/check/${check}`)).count === 0);
+    await eventually(async () => (await getJson<{ count: number }>(`/regions/check/${check}`)).count === 0);
   }
 }
 
@@ -184,7 +182,7 @@ async function changeEverywhere(logLine: string, change: (server: Server) => voi
   const changing = [...now.pds, ...now.stores].map(async (server) => {
     const before = count(server);
     await change(server);
-    await until(() => count(server) > before);
+    await eventually(() => count(server) > before);
   });
   await Promise.all(changing);
 }
@@ -248,9 +246,9 @@ async function replaceStores(): Promise<void> {
   await Promise.all(newStores.map((store) => install(store)));
   for (const { id } of oldStores) await tessera('cluster-administration', 'tessera ctl store delete 4', { 4: id });
   now.stores = newStores;
-  await until(async () => (await storeStates()).length === newStores.length);
+  await eventually(async () => (await storeStates()).length === newStores.length);
   for (const store of oldStores) {
-    await until(async () => (await get(store, '/status')).status === 503);
+    await eventually(async () => (await get(store, '/status')).status === 503);
     await store.stop();
   }
   const { text: targets } = await get(now.pds[0], '/prometheus/targets');
@@ -298,7 +296,7 @@ async function rotateMasterKey(): Promise<void> {
 async function restore(): Promise<void> {
   // Stores prefetch the timestamps of raw writes, so a restore is exact only up to 3 s before the checkpoint.
   const completeMs = Date.now() + 3000;
-  await until(async () => {
+  await eventually(async () => {
     const status = await tessera('point-in-time-recovery', 'tessera backup log status', {}, '--json');
     const [, checkpoint = '0'] = /"checkpoint\w*": *"?(\d+)/.exec(status) ?? assert.fail(status);
     return physicalMsOf(BigInt(checkpoint)) > completeMs;

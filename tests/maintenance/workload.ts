@@ -8,12 +8,13 @@
  *     ack STREAM TIME_MS COUNT
  *     error STREAM TIME_MS MESSAGE
  */
+
 import assert from 'node:assert/strict';
-import { type ChildProcess, spawn } from 'node:child_process';
-import { openSync } from 'node:fs';
+import { createWriteStream } from 'node:fs';
 import { createInterface } from 'node:readline';
 import { fromUtf8 } from '@tessera/base';
 import type { Client } from '@tessera/client';
+import { Process } from '../support/process.ts';
 
 const GAP_MS_MAX = 5000;
 const WRITING_STREAMS = ['go-2pc', 'go-async', 'ts-txn', 'ts-raw'] as const;
@@ -30,12 +31,14 @@ export class Workload {
   /** The step of the scenario, for reports. */
   step = '';
   readonly #streams = new Map<string, Stream>();
-  readonly #children: ChildProcess[] = [];
+  readonly #children: Process[] = [];
   readonly #faults: string[] = [];
 
   start(name: string, command: string, args: readonly string[]): void {
-    const child = spawn(command, args, { stdio: ['ignore', 'pipe', openSync(`${name}.log`, 'a')] });
-    this.#children.push(child);
+    const started = new Process([command, ...args]);
+    const { child } = started;
+    this.#children.push(started);
+    child.stderr?.pipe(createWriteStream(`${name}.log`, { flags: 'a' }));
     child.on('exit', (code) => child.killed || this.#faults.push(`${name} exited with ${code} in "${this.step}"`));
     if (child.stdout !== null) createInterface(child.stdout).on('line', (line) => this.#record(line));
   }
@@ -66,8 +69,7 @@ export class Workload {
   }
 
   async stop(): Promise<void> {
-    const closed = (child: ChildProcess): Promise<unknown> => new Promise((done) => child.once('close', done));
-    await Promise.all(this.#children.filter((child) => child.kill()).map(closed));
+    await Promise.all(this.#children.map((child) => child.stop('SIGTERM')));
   }
 
   /** Prints the longest gap of each stream. Throws if one is too long, or if an operation has failed. */

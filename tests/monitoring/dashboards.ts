@@ -2,8 +2,7 @@
  * `npm run test:dashboards -- [--verbose] [FILE...]` runs a cluster of real processes with TiDB under SQL load, lets
  * Prometheus scrape it, and evaluates every query of the official dashboards. It fails if a panel is empty without a reason.
  */
-import { spawn } from 'node:child_process';
-import { once } from 'node:events';
+
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { basename, join } from 'node:path';
@@ -12,6 +11,7 @@ import { REASONS } from '../../tools/manual/metrics-ledger.ts';
 import { baseName } from '../../tools/manual/monitoring.ts';
 import { type Cluster, pause, until, unusedPort } from '../support/cluster.ts';
 import { needed, officialFile } from '../support/official-inputs.ts';
+import { Process } from '../support/process.ts';
 import { startTidb, type Tidb } from '../tidb/tidb.ts';
 
 interface Panel {
@@ -158,9 +158,7 @@ const config = join(directory, 'prometheus.yml');
 writeFileSync(config, JSON.stringify({ global: { scrape_interval: '5s' }, scrape_configs: jobs }));
 const address = `127.0.0.1:${await unusedPort()}`;
 const flags = [`--config.file=${config}`, `--storage.tsdb.path=${directory}/tsdb`, `--web.listen-address=${address}`];
-const child = spawn(prometheus, flags, { stdio: 'ignore' });
-const exited = once(child, 'exit');
-stack.defer(async () => void (child.kill() && (await exited)));
+stack.use(new Process([prometheus, ...flags]));
 
 async function hasData(query: string): Promise<boolean> {
   const end = Date.now() / 1000;

@@ -2,6 +2,7 @@
  * Runs Tessera's commands and the recoveries of its stores under TiKV's PD. Each must work, or be refused at once and leave
  * no key or safe point in PD.
  */
+
 import assert from 'node:assert/strict';
 import { cpSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -11,7 +12,8 @@ import { createNodeEnv } from '@tessera/env/node';
 import { GrpcClient } from '@tessera/grpc';
 import { KV } from '@tessera/proto/etcdserverpb';
 import { pause } from '../support/cluster.ts';
-import { Deployment, type Server } from '../tidb/switch/deployment.ts';
+import type { Server } from '../support/process.ts';
+import { Deployment } from '../tidb/switch/deployment.ts';
 
 /** This is well below the time that a command spends on retries. */
 const REFUSAL_MS = 8000;

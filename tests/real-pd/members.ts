@@ -1,4 +1,5 @@
 /** What happens between the members of the two PDs: joins, the rescue of a move, `pd-recover`, and a move under TiDB. */
+
 import assert from 'node:assert/strict';
 import { rmSync } from 'node:fs';
 import { join } from 'node:path';
@@ -8,8 +9,9 @@ import { GrpcClient } from '@tessera/grpc';
 import { Cluster, KV } from '@tessera/proto/etcdserverpb';
 import { Takeover, TakeoverPhase } from '@tessera/proto/pdpeer';
 import { unusedPort } from '../support/cluster.ts';
+import { Server } from '../support/process.ts';
 import { sql } from '../tidb/switch/bank.ts';
-import { Deployment, Server } from '../tidb/switch/deployment.ts';
+import { Deployment } from '../tidb/switch/deployment.ts';
 
 const env = createNodeEnv({ log: silentLogger });
 

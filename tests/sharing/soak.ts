@@ -3,6 +3,7 @@
  * Afterwards, every acknowledged transfer must exist, the balances must follow from the transfers, and every transfer
  * must have exactly one receipt. A failed run keeps its directory.
  */
+
 import assert from 'node:assert/strict';
 import { type ChildProcess, fork } from 'node:child_process';
 import { randomInt } from 'node:crypto';
@@ -10,8 +11,8 @@ import { once } from 'node:events';
 import { mkdtempSync, readdirSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { setTimeout as sleep } from 'node:timers/promises';
 import { open } from '@tessera/kv';
+import { eventually } from '../support/eventually.ts';
 import { issueReceipts, type Report, readAll, type Transfer } from './bank.ts';
 
 const STALL_MS = 180_000;
@@ -26,12 +27,6 @@ export interface SoakResult {
   readonly transfers: number;
   /** The times from an owner's exit until a write that started after it was acknowledged. */
   readonly takeoversMs: number[];
-}
-
-async function until(what: string, condition: () => boolean | Promise<boolean>, pauseMs = 10): Promise<void> {
-  for (const endMs = performance.now() + STALL_MS; !(await condition()); await sleep(pauseMs)) {
-    assert.ok(performance.now() < endMs, `timed out waiting for ${what}`);
-  }
 }
 
 export async function soak({ processes, isDone, log }: SoakOptions): Promise<SoakResult> {
@@ -60,11 +55,10 @@ export async function soak({ processes, isDone, log }: SoakOptions): Promise<Soa
     if (!hasExited(child) && child.kill(signal)) await once(child, 'exit');
     assert.ok(!child.exitCode, `a process failed; the data is in ${directory}`);
   };
+  const checkAlive = (): void =>
+    assert.ok(![...children.keys()].some(hasExited), `a process failed; the data is in ${directory}`);
   const progress = (what: string, condition: () => boolean): Promise<void> =>
-    until(what, () => {
-      assert.ok(![...children.keys()].some(hasExited), `a process failed; the data is in ${directory}`);
-      return condition();
-    });
+    eventually(condition, { what, timeoutMs: STALL_MS, pauseMs: 10, needs: [{ checkAlive }] }).then(checkAlive);
   const stopOwner = async (signal: NodeJS.Signals): Promise<void> => {
     let owner: ChildProcess | undefined;
     await progress('an owner', () => {
@@ -113,7 +107,10 @@ async function verify(directory: string, acknowledged: readonly string[]): Promi
   }
   assert.deepEqual(await readAll(db, 'account'), balances);
   issueReceipts(db);
-  await until('the remaining jobs', async () => (await readAll(db, 'receipt')).size >= transfers.size, 1000);
+  await eventually(async () => (await readAll(db, 'receipt')).size >= transfers.size, {
+    timeoutMs: STALL_MS,
+    pauseMs: 1000,
+  });
   assert.deepEqual(await readAll(db, 'receipt'), new Map([...transfers.keys()].map((id) => [id, 1])));
   return transfers.size;
 }

@@ -2,6 +2,7 @@
  * A cluster as an operator runs it. PD and the stores are separate processes with their own files and ports, and can be
  * killed, paused and restarted individually. Ports stay the same across restarts.
  */
+
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { createServer } from 'node:net';
 import { join } from 'node:path';
@@ -9,6 +10,7 @@ import { silentLogger } from '@tessera/base';
 import type { TlsMaterial } from '@tessera/env';
 import { createNodeEnv } from '@tessera/env/node';
 import { type Finished, Program } from '../integration/program.ts';
+import { eventually } from './eventually.ts';
 
 /** Where a member runs. */
 export interface Place {
@@ -275,6 +277,10 @@ export class Cluster {
     await Promise.all(this.stores.map((store) => store.stop(signal)));
     await Promise.all(this.pds.map((pd) => pd.stop(signal)));
   }
+
+  [Symbol.asyncDispose](): Promise<void> {
+    return this.stop('SIGKILL');
+  }
 }
 
 async function placementDriver(options: ClusterOptions): Promise<Member[]> {
@@ -315,25 +321,14 @@ function isWell(region: RegionView, replicas: number): boolean {
   return voters === replicas && ill === 0 && (region.leader?.store_id ?? 0) > 0;
 }
 
-/** Polls a condition, for which an exception counts as false. At the timeout, it throws with the last exception. */
+/** {@link eventually}, with a description first. */
 export async function until(
   what: string | (() => string),
   timeoutMs: number,
   isTrue: () => Promise<boolean>,
   pauseMs = 100,
 ): Promise<void> {
-  let failure = '';
-  for (const endMs = performance.now() + timeoutMs; performance.now() < endMs; await pause(pauseMs)) {
-    try {
-      if (await isTrue()) return;
-      failure = '';
-    } catch (error) {
-      failure = `: ${error}`;
-    }
-  }
-  throw new Error(
-    `timed out after ${timeoutMs} ms waiting until ${typeof what === 'string' ? what : what()}${failure}`,
-  );
+  await eventually(isTrue, { what, timeoutMs, pauseMs });
 }
 
 export function pause(ms: number): Promise<void> {

@@ -13,7 +13,6 @@ import { once } from 'node:events';
 import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { setTimeout as sleep } from 'node:timers/promises';
 
 /** The directory of an installed `tessera-kv` can replace the checkout, to test a packed build. */
 const PACKAGE = process.env['TESSERA_TEST_PACKAGE'];
@@ -110,19 +109,7 @@ export function machinesUnavailable(): string | false {
   return status !== 0 && 'needs namespaces, bridges, overlayfs, util-linux, useradd, curl and openssl';
 }
 
-/** Repeats `check` until it resolves, for up to two minutes. */
-export async function eventually(check: () => Promise<unknown>): Promise<void> {
-  for (const deadline = Date.now() + 120_000; Date.now() < deadline; await sleep(1000)) {
-    if (
-      await check().then(
-        () => true,
-        () => false,
-      )
-    )
-      return;
-  }
-  await check();
-}
+export { eventually } from './eventually.ts';
 
 export class Machines implements AsyncDisposable {
   readonly #root = mkdtempSync(join(tmpdir(), 'tessera-machines-'));

@@ -1,12 +1,14 @@
 /** A TiCDC server from `CDC_BIN` on the loopback interface. */
-import { type ChildProcess, execFile, spawn } from 'node:child_process';
-import { once } from 'node:events';
+
+import { execFile } from 'node:child_process';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
-import { pause, unusedPort } from '../support/cluster.ts';
+import { unusedPort } from '../support/cluster.ts';
+import { eventually } from '../support/eventually.ts';
+import { Process } from '../support/process.ts';
 import { PROGRAM_ENV, type Tidb } from './tidb.ts';
 
-const WAIT_MS = 300_000;
+const FAILED = '"state":"failed"';
 
 export interface Ticdc extends AsyncDisposable {
   /** Replicates the database `test` into that of the other server. */
@@ -21,29 +23,27 @@ export async function startTicdc({ cluster, directory }: Tidb): Promise<Ticdc> {
   const program = process.env['CDC_BIN'] ?? '';
   const address = `127.0.0.1:${await unusedPort()}`;
   const options = { cwd: directory, env: { ...PROGRAM_ENV, HOME: directory } };
-  let child: ChildProcess | undefined;
-  process.once('exit', () => child?.kill('SIGKILL'));
+  let server: Process;
   const get = async (path: string): Promise<string | undefined> => {
     const response = await fetch(`http://${address}/api/v2/${path}`, { signal: AbortSignal.timeout(10_000) });
     return response.ok ? await response.text() : undefined;
   };
   const poll = async (path: string, isDone: (body: string) => boolean): Promise<void> => {
     let body: string | undefined;
-    for (const endMs = performance.now() + WAIT_MS; performance.now() < endMs; await pause(500)) {
-      if (child?.exitCode !== null) throw new Error(`TiCDC has exited: see ${join(directory, 'cdc.log')}`);
-      body = await get(path).catch(() => undefined);
-      if (body !== undefined && isDone(body)) return;
-    }
-    throw new Error(`timed out waiting for TiCDC's ${path}: ${body}`);
+    const probe = async (): Promise<boolean> => {
+      body = await get(path);
+      return body !== undefined && (body.includes(FAILED) || isDone(body));
+    };
+    await eventually(probe, { what: () => `TiCDC's ${path} changes from ${body}`, needs: [server] });
+    if (path !== 'changefeeds' && body?.includes(FAILED)) throw new Error(`the changefeed has failed: ${body}`);
   };
   const start = async (): Promise<void> => {
     const pd = cluster.pdEndpoints.map((endpoint) => `http://${endpoint}`).join(',');
     const files = ['--data-dir', join(directory, 'cdc'), '--log-file', join(directory, 'cdc.log')];
-    child = spawn(program, ['server', '--addr', address, '--pd', pd, ...files], { ...options, stdio: 'ignore' });
-    await once(child, 'spawn');
+    server = new Process([program, 'server', '--addr', address, '--pd', pd, ...files], options);
     await poll('changefeeds', () => true);
   };
-  const kill = async (): Promise<void> => void (child?.kill('SIGKILL') && (await once(child, 'exit')));
+  const kill = async (): Promise<void> => void (await server.stop());
   await start();
   return {
     async createChangefeed(name, { port }) {
@@ -52,7 +52,6 @@ export async function startTicdc({ cluster, directory }: Tidb): Promise<Ticdc> {
     },
     awaitCheckpoint: (name, ts) =>
       poll(`changefeeds/${name}`, (body) => {
-        if (body.includes('"state":"failed"')) throw new Error(`the changefeed has failed: ${body}`);
         // JSON.parse would round the timestamp.
         return BigInt(/"checkpoint_ts":(\d+)/.exec(body)?.[1] ?? 0) >= ts;
       }),

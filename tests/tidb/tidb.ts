@@ -1,13 +1,13 @@
 /** A TiDB server from `TIDB_BIN`, and BR from `BR_BIN`, on a cluster of real processes on the loopback interface. */
-import { execFile, spawn } from 'node:child_process';
-import { once } from 'node:events';
-import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
+
+import { execFile } from 'node:child_process';
+import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { type Connection, type ConnectionOptions, createConnection } from 'mysql2/promise';
-import { Cluster, pause, unusedPort } from '../support/cluster.ts';
-
-const START_MS = 300_000;
+import { Cluster, unusedPort } from '../support/cluster.ts';
+import { eventually } from '../support/eventually.ts';
+import { Process } from '../support/process.ts';
 
 export interface TidbOptions {
   readonly directory: string;
@@ -57,11 +57,9 @@ export async function startTidb(options: TidbOptions): Promise<Tidb> {
     ...['-status-host', '127.0.0.1', '-status', `${status}`, '-store', 'tikv', '-path', cluster.pdEndpoints.join(',')],
     ...['-config', configFile, '-log-file', logFile],
   ];
-  const child = spawn(process.env['TIDB_BIN'] ?? '', args, { cwd: directory, env: PROGRAM_ENV, stdio: 'ignore' });
-  await once(child, 'spawn');
-  const exited = once(child, 'exit');
-  process.once('exit', () => child.kill('SIGKILL'));
-  stack.defer(async () => void (child.kill('SIGKILL') && (await exited)));
+  const server = stack.use(
+    new Process([process.env['TIDB_BIN'] ?? '', ...args], { cwd: directory, env: PROGRAM_ENV, logFile }),
+  );
 
   const connect = (more: ConnectionOptions = {}): Promise<Connection> =>
     createConnection({ host: '127.0.0.1', port, user: 'root', database: 'test', rowsAsArray: true, ...more });
@@ -88,13 +86,8 @@ export async function startTidb(options: TidbOptions): Promise<Tidb> {
     const all = [...words, ...server, '--logfile', join(directory, 'dumpling.log')];
     await promisify(execFile)(process.env['DUMPLING_BIN'] ?? '', all, { cwd: directory, env: PROGRAM_ENV });
   };
-  const shutDown = async (): Promise<void> => void (child.kill('SIGTERM') && (await exited));
-  const endMs = performance.now() + START_MS;
-  while ((await sql('select 1').catch(() => undefined)) === undefined) {
-    if (child.exitCode !== null || performance.now() > endMs)
-      throw new Error(`TiDB did not start: ${readFileSync(logFile, 'utf8').slice(-2000)}`);
-    await pause(500);
-  }
+  const shutDown = async (): Promise<void> => void (await server.stop('SIGTERM'));
+  await eventually(() => sql('select 1'), { what: 'TiDB has started', needs: [server] });
   const running = stack.move();
   return {
     cluster,

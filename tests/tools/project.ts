@@ -1,12 +1,10 @@
 /** A copy of `application/` in which a tool is installed and run. */
-import assert from 'node:assert/strict';
-import { type ChildProcess, spawn } from 'node:child_process';
-import { once } from 'node:events';
+
 import { cpSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { delimiter, dirname, join } from 'node:path';
-import { setTimeout as sleep } from 'node:timers/promises';
+import { eventually } from '../support/eventually.ts';
+import { Process } from '../support/process.ts';
 
-const TIMEOUT_MS = 300_000;
 const QUIET = {
   NO_COLOR: '1',
   DO_NOT_TRACK: '1',
@@ -15,44 +13,19 @@ const QUIET = {
   DENO_NO_UPDATE_CHECK: '1',
 };
 
-export class Running implements AsyncDisposable {
-  output = '';
-  readonly child: ChildProcess;
-  readonly #closed: Promise<unknown>;
-  #hasClosed = false;
-
-  constructor([program = '', ...args]: readonly string[], cwd: string, env: NodeJS.ProcessEnv) {
-    this.child = spawn(program, args, { cwd, env, detached: true });
-    const append = (chunk: unknown): void => {
-      this.output += String(chunk);
-    };
-    this.child.stdout?.on('data', append);
-    this.child.stderr?.on('data', append);
-    this.#closed = once(this.child, 'close')
-      .catch(append)
-      .then(() => {
-        this.#hasClosed = true;
-      });
-  }
-
+export class Running extends Process {
   async until(what: string, condition: () => boolean | Promise<boolean>): Promise<void> {
-    for (const endMs = performance.now() + TIMEOUT_MS; !(await condition()); await sleep(100)) {
-      assert.ok(!this.#hasClosed && performance.now() < endMs, `expected ${what}, but the output is:\n${this.output}`);
-    }
+    await eventually(condition, { what: () => `${what}, with this output:\n${this.output}`, needs: [this] });
   }
 
   prints(text: string): Promise<void> {
     return this.until(`"${text}"`, () => this.output.includes(text));
   }
 
-  succeeds(): Promise<void> {
-    return this.until('exit code 0', () => this.#hasClosed && this.child.exitCode === 0);
-  }
-
-  /** Kills the process and its descendants. */
-  async [Symbol.asyncDispose](): Promise<void> {
-    if (!this.#hasClosed && this.child.pid !== undefined) process.kill(-this.child.pid, 'SIGKILL');
-    await this.#closed;
+  /** A program that does not exit is a fault that these tests look for. */
+  override async succeeds(): Promise<string> {
+    await this.until('the exit', () => this.hasExited);
+    return await super.succeeds();
   }
 }
 
@@ -101,7 +74,7 @@ export class Project {
   }
 
   start(...command: readonly string[]): Running {
-    const running = new Running(command, this.directory, this.env);
+    const running = new Running(command, { cwd: this.directory, env: this.env, isInteractive: true, isGroup: true });
     this.#started.push(running);
     return running;
   }

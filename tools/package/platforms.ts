@@ -5,9 +5,9 @@
  * The runtimes come from npm. The Windows check needs Wine (`apt-get install wine`), and is skipped without it. Only the
  * check `native` runs on macOS and Windows themselves.
  */
+
 import assert from 'node:assert/strict';
-import { type ChildProcess, spawn, spawnSync } from 'node:child_process';
-import { once } from 'node:events';
+import { spawnSync } from 'node:child_process';
 import {
   closeSync,
   cpSync,
@@ -24,6 +24,7 @@ import { join, resolve } from 'node:path';
 import { parseArgs } from 'node:util';
 import { buildSync } from 'esbuild';
 import { EXPECTED, RAW } from '../../tests/support/example-outputs.ts';
+import { Process } from '../../tests/support/process.ts';
 import { filesMatching, ROOT, readText } from '../house.ts';
 import { codeBlocks } from '../manual/markdown.ts';
 import { ENTRY_POINTS } from './declarations.ts';
@@ -104,19 +105,9 @@ interface Started extends AsyncDisposable {
 
 /** Starts a process and waits for a line of its output. Disposal sends it `signal`. */
 async function start(program: string, args: readonly string[], line: RegExp, signal: NodeJS.Signals): Promise<Started> {
-  const child: ChildProcess = spawn(program, args, { cwd: project, env: ENV, stdio: ['pipe', 'pipe', 'inherit'] });
-  const exited = once(child, 'exit');
-  const stop = async (): Promise<void> => {
-    child.kill(signal);
-    await exited;
-  };
-  let output = '';
-  for await (const chunk of child.stdout?.iterator({ destroyOnReturn: false }) ?? []) {
-    output += String(chunk);
-    const match = line.exec(output)?.[1];
-    if (match !== undefined) return { match, [Symbol.asyncDispose]: stop };
-  }
-  throw new Error(`${program} ${args.join(' ')} exited early:\n${output}`);
+  const running = new Process([program, ...args], { cwd: project, env: ENV, isInteractive: true });
+  const [, match = ''] = await running.waitFor(line);
+  return { match, [Symbol.asyncDispose]: async () => void (await running.stop(signal)) };
 }
 
 function startPlayground(node: string, ...flags: readonly string[]): Promise<Started> {

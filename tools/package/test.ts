@@ -6,10 +6,12 @@
  * It is separate from `npm test` because it needs the npm registry. If the registry lacks the required Node.js
  * versions, it reports that and exits.
  */
-import { spawn, spawnSync } from 'node:child_process';
+
+import { spawnSync } from 'node:child_process';
 import { cpSync, mkdirSync, mkdtempSync, readdirSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { Process } from '../../tests/support/process.ts';
 import { ROOT } from '../house.ts';
 import { manifestOf } from './declarations.ts';
 
@@ -118,45 +120,23 @@ async function playground(
 ): Promise<void> {
   const [program = '', ...first] = command;
   const args = [...first, 'playground', '--pd-port', '0', '--store-port', '0', '--status-port', '0'];
-  const child = spawn(program, args, { cwd, env, stdio: ['ignore', 'pipe', 'inherit'] });
-  const ended = new Promise<number | null>((resolve) => child.once('exit', resolve));
-  let said = '';
-  for await (const chunk of child.stdout) {
-    said += String(chunk);
-    const pd = /^ready: pd (\S+?),/m.exec(said)?.[1];
-    if (pd === undefined) continue;
-    const ctl = (...words: string[]): string => {
-      const result = spawnSync(program, [...first, 'ctl', '--pd', pd, ...words], { cwd, env, encoding: 'utf8' });
-      if (result.status !== 0) throw new Error(`ctl ${words.join(' ')}: ${result.stderr}`);
-      return result.stdout;
-    };
-    ctl('raw', 'put', 'hello', 'world');
-    if (!ctl('raw', 'get', 'hello').includes('world')) throw new Error('the playground lost a value');
-    child.kill('SIGTERM');
-    break;
-  }
-  const code = await ended;
-  if (code !== 0) throw new Error(`the playground ended with ${code}: ${said}`);
+  await using running = new Process([program, ...args], { cwd, env });
+  const [, pd = ''] = await running.waitFor(/^ready: pd (\S+?),/m);
+  const ctl = (...words: string[]) => new Process([...command, 'ctl', '--pd', pd, ...words], { cwd, env }).succeeds();
+  await ctl('raw', 'put', 'hello', 'world');
+  if (!(await ctl('raw', 'get', 'hello')).includes('world')) throw new Error('the playground lost a value');
+  await running.stop('SIGTERM');
+  await running.succeeds();
 }
 
 /**
  * Runs PD and a store as separate processes. The store uses threads and a low memory limit, which makes it relaunch.
  */
 async function servers(cwd: string, commandOf: (server: string) => string[], env: NodeJS.ProcessEnv): Promise<void> {
-  const start = async (server: string, ...flags: string[]): Promise<{ address: string; stop(): Promise<void> }> => {
-    const [program = '', ...args] = [...commandOf(server), ...flags];
-    const child = spawn(program, args, { cwd, env, stdio: ['ignore', 'pipe', 'ignore'] });
-    const ended = new Promise<number | null>((resolve) => child.once('exit', resolve));
-    const stop = async (): Promise<void> => {
-      child.kill('SIGTERM');
-      const code = await ended;
-      if (code !== 0) throw new Error(`${args.join(' ')} ended with ${code}`);
-    };
-    for await (const chunk of child.stdout.iterator({ destroyOnReturn: false })) {
-      const address = /^ready: \w+ (?:\d+ |http:\/\/)([^\s,]+)/m.exec(String(chunk))?.[1];
-      if (address !== undefined) return { address, stop };
-    }
-    throw new Error(`${args.join(' ')} ended with ${await ended}`);
+  const start = async (server: string, ...flags: string[]): Promise<{ address: string; stop(): Promise<string> }> => {
+    const running = new Process([...commandOf(server), ...flags], { cwd, env });
+    const [, address = ''] = await running.waitFor(/^ready: \w+ (?:\d+ |http:\/\/)([^\s,]+)/m);
+    return { address, stop: () => running.stop('SIGTERM').then(() => running.succeeds()) };
   };
   const pd = await start('pd', '--client-urls', 'http://127.0.0.1:0', '--data-dir', 'pd');
   const config = join(cwd, 'small.toml');

@@ -15,7 +15,7 @@ const VALUE = 'v'.repeat(100);
 const WARM_UP_MS = 1500;
 const WINDOW_MS = 500;
 
-const [side, module = '', directory = '', ...wanted] = process.argv.slice(2);
+const [side = '', module = '', directory = '', ...wanted] = process.argv.slice(2);
 const figures: Record<string, number> = {};
 
 const key = (i: number): string => `user/${String(i).padStart(9, '0')}`;
@@ -126,6 +126,19 @@ async function sqlite(): Promise<Database> {
   };
 }
 
+/** LMDB or LevelDB, which have only keys. Every write is durable when its call returns. */
+function keyValuePeer(name: string): Database {
+  const library = createRequire(join(process.cwd(), 'index.js'))(name);
+  const db =
+    name === 'lmdb' ? library.open({ path: directory, encoding: 'string' }) : new library.ClassicLevel(directory);
+  const put = (i: number): Promise<unknown> =>
+    name === 'lmdb' ? db.put(key(i), VALUE).then(() => db.flushed) : db.put(key(i), VALUE, { sync: true });
+  const get = (i: number): unknown => db.get(key(i));
+  const update = async (i: number): Promise<unknown> => (await get(i)) && (await put(i));
+  const keys: Partial<Database> = { load: (ids) => Promise.all(ids.map(put)), get, update, close: () => db.close() };
+  return keys as Database;
+}
+
 const isWanted = (name: string): boolean => wanted.length === 0 || wanted.includes(name);
 
 async function fill(name: string, write: (ids: number[]) => unknown): Promise<void> {
@@ -170,7 +183,7 @@ async function measureStart(name: string): Promise<void> {
 }
 
 async function measureOperations(): Promise<void> {
-  const db = await (side === 'tessera' ? tessera() : sqlite());
+  const db = await (side === 'tessera' ? tessera() : side === 'sqlite' ? sqlite() : keyValuePeer(side));
   await fill('load', db.load);
   await measure('get-1', db.get, 1, exists);
   await measure('get-64', db.get, 64, exists);

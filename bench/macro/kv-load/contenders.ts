@@ -7,10 +7,10 @@ import { once } from 'node:events';
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { Cluster, type ClusterOptions } from '../../../tests/support/cluster.ts';
+import { Cluster, type ClusterOptions, unusedPort } from '../../../tests/support/cluster.ts';
 import { unpackRelease } from '../../../tests/support/release.ts';
 import { BenchUnavailable, type Figures, type Row, row, summary } from '../../harness/row.ts';
-import { cpuUsOf, freePort, type ServerProcess, startServer } from '../../harness/server-process.ts';
+import { cpuUsOf, type ServerProcess, startServer } from '../../harness/server-process.ts';
 import type { Kind, Load, LoadResult, Target } from './load.ts';
 
 const REPLICATED_MS = 90_000;
@@ -82,7 +82,7 @@ async function startEtcd(directory: string, nodes: number): Promise<Contender> {
   if (version === undefined) throw new BenchUnavailable('etcd is missing: apt-get install etcd-server');
   const members: { readonly name: string; readonly port: number; readonly peerUrl: string }[] = [];
   for (let i = 0; i < nodes; i++) {
-    members.push({ name: `e${i}`, port: await freePort(), peerUrl: `http://127.0.0.1:${await freePort()}` });
+    members.push({ name: `e${i}`, port: await unusedPort(), peerUrl: `http://127.0.0.1:${await unusedPort()}` });
   }
   const initial = members.map(({ name, peerUrl }) => `${name}=${peerUrl}`).join(',');
   const started: Promise<ServerProcess>[] = members.map(async ({ name, port, peerUrl }) => {

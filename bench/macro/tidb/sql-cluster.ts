@@ -1,11 +1,13 @@
 /** TiDB on the servers of Tessera or of TiKV, or else MariaDB. Each server is a process on the loopback interface. */
+
 import { execFileSync } from 'node:child_process';
 import { readFileSync, writeFileSync } from 'node:fs';
 import { userInfo } from 'node:os';
 import { join, resolve } from 'node:path';
 import { createConnection } from 'mysql2/promise';
-import { pause, unusedPort } from '../../../tests/support/cluster.ts';
-import { Server } from '../../../tests/tidb/switch/deployment.ts';
+import { unusedPort } from '../../../tests/support/cluster.ts';
+import { eventually } from '../../../tests/support/eventually.ts';
+import { Server } from '../../../tests/support/process.ts';
 import { BenchUnavailable } from '../../harness/row.ts';
 import { cpuUsOf, residentMib } from '../../harness/server-process.ts';
 import { directoryBytes } from '../../micro/engine/fill-shape.ts';
@@ -98,15 +100,7 @@ export class SqlCluster implements AsyncDisposable {
   }
 
   async #until(succeeds: () => Promise<unknown>): Promise<void> {
-    for (const endMs = performance.now() + START_MS; ; await pause(500)) {
-      const exited = this.#servers.find(({ hasExited }) => hasExited);
-      if (exited !== undefined) throw new Error(`${exited.name} exited: ${exited.log.slice(-1500)}`);
-      try {
-        return void (await succeeds());
-      } catch (error) {
-        if (performance.now() > endMs) throw error;
-      }
-    }
+    await eventually(succeeds, { timeoutMs: START_MS, needs: this.#servers });
   }
 
   /** Runs statements in a new session, and returns the rows of the last one. */

@@ -7,8 +7,8 @@
  * tables are written to it, and something must restart TiKV when a plan crashes it.
  * `--record` saves the requests for them and the responses in the format of the recordings.
  */
+
 import { appendFileSync } from 'node:fs';
-import { setTimeout as sleep } from 'node:timers/promises';
 import { parseArgs } from 'node:util';
 import { must, Prng, silentLogger, utf8 } from '@tessera/base';
 import { encodeBytes } from '@tessera/codec';
@@ -18,6 +18,7 @@ import { GrpcClient } from '@tessera/grpc';
 import { type ContextInit, Op } from '@tessera/proto/kvrpcpb';
 import { PD } from '@tessera/proto/pdpb';
 import { Tikv } from '@tessera/proto/tikvpb';
+import { eventually } from '../../support/eventually.ts';
 import { type EdgeVariation, edgeVariation } from './edge-variations.ts';
 import {
   answerOf,
@@ -95,12 +96,8 @@ async function ask(variation: Variation): Promise<RecordedAnswer | undefined> {
 }
 
 async function untilServing(): Promise<void> {
-  for (let waitedMs = 0; waitedMs < RESTART_MS; waitedMs += 200) {
-    const found = await tikv.unary(Tikv.KvGet, { context, key: utf8('t'), version: READ_TS }).catch(() => undefined);
-    if (found?.notFound === true) return;
-    await sleep(200);
-  }
-  throw new Error('TiKV was not restarted');
+  const isServing = async () => (await tikv.unary(Tikv.KvGet, { context, key: utf8('t'), version: READ_TS })).notFound;
+  await eventually(isServing, { what: 'TiKV has restarted', timeoutMs: RESTART_MS });
 }
 
 const recordedRows = await write(readPairs().map(({ key, value }) => ({ key: bytes(key), value: bytes(value) })));

@@ -29,7 +29,7 @@ export const TIKV_COPROCESSOR: ScenarioSuite = {
       const args = [PROGRAM, port, '--seed', seed, '--count', String(count)];
       // Some plans crash TiKV.
       using _restarts = setInterval(() => {
-        for (const { server } of cluster.stores) if (server.hasCrashed) server.start();
+        for (const { server } of cluster.stores) if (server.hasExited) server.start();
       }, 100);
       const { code, output } = await runCommand(process.execPath, args, { timeoutMs: (1 + minutes) * RUN_TIMEOUT_MS });
       if (code === 0) console.log(output);

@@ -123,7 +123,7 @@ class MigrationTest {
           await this.#tessera('backup', backup, ...this.#dataFlags(kind));
         }
       });
-      await this.#step(`to-${to}/${implementation}-killed`, () => store.server.kill());
+      await this.#step(`to-${to}/${implementation}-killed`, () => store.server.exit('SIGKILL'));
       await this.#step(`to-${to}/${implementation}-restarted`, async () => {
         store.server.start();
         await cluster.lead(store);
@@ -139,7 +139,7 @@ class MigrationTest {
       const running = this.#launch('migrate', 'run');
       await this.#watching(running.logged(/^draining/m));
       const { server } = must(cluster.stores.at(-1), 'a new store');
-      await server.kill();
+      await server.exit('SIGKILL');
       server.start();
       const { code, out, err } = await this.#watching(running.finished);
       assert.equal(code, 0, err);

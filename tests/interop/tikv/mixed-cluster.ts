@@ -1,13 +1,12 @@
 /** A PD and stores of both implementations, each a process on the loopback interface. */
-import { type ChildProcess, spawn } from 'node:child_process';
-import { closeSync, existsSync, openSync, readFileSync, writeFileSync } from 'node:fs';
+
+import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { Implementation } from '@tessera/switchover';
 import { MAIN } from '../../integration/program.ts';
-import { pause, type RegionView } from '../../support/cluster.ts';
-
-/** Generous, because an unoptimized TiKV on a busy machine is slow. */
-const WAIT_MS = 5 * 60_000;
+import type { RegionView } from '../../support/cluster.ts';
+import { eventually } from '../../support/eventually.ts';
+import { Server } from '../../support/process.ts';
 
 const PD_CONFIG = '[schedule]\nmerge-schedule-limit = 7\nmax-merge-region-keys = 1\nmax-merge-region-size = 1\n';
 /** Small regions and logs, so that a few megabytes cause splits and snapshots. */
@@ -52,39 +51,6 @@ export interface MixedClusterOptions {
   readonly settings: string;
 }
 
-class Server {
-  readonly name: string;
-  readonly address: string;
-  readonly logFile: string;
-  readonly #command: readonly string[];
-  #child: ChildProcess | undefined;
-
-  constructor(directory: string, name: string, port: number, command: readonly string[]) {
-    this.name = name;
-    this.address = `127.0.0.1:${port}`;
-    this.logFile = join(directory, `${name}.log`);
-    this.#command = [...command, '--data-dir', join(directory, name)];
-  }
-
-  /** Whether the process has exited although the test has not killed it. */
-  get hasCrashed(): boolean {
-    return this.#child !== undefined && (this.#child.exitCode !== null || this.#child.signalCode !== null);
-  }
-
-  start(): void {
-    const [program = '', ...args] = this.#command;
-    const log = openSync(this.logFile, 'a');
-    this.#child = spawn(program, args, { stdio: ['ignore', log, log] });
-    closeSync(log);
-  }
-
-  async kill(): Promise<void> {
-    const child = this.hasCrashed ? undefined : this.#child;
-    this.#child = undefined;
-    if (child?.kill('SIGKILL') === true) await new Promise((resolve) => child.once('exit', resolve));
-  }
-}
-
 export interface MixedStore {
   readonly id: number;
   readonly implementation: Implementation;
@@ -108,7 +74,13 @@ export class MixedCluster {
     const { directory, pd, firstPort: port } = options;
     const program = pd === undefined ? [process.execPath, MAIN, 'pd'] : [pd];
     const urls = ['--client-urls', `http://127.0.0.1:${port}`, '--peer-urls', `http://127.0.0.1:${port + 1}`];
-    this.pd = new Server(directory, 'pd', port, [...program, ...urls, ...this.#config('pd', PD_CONFIG)]);
+    this.pd = new Server(directory, 'pd', port, [
+      ...program,
+      ...urls,
+      ...this.#config('pd', PD_CONFIG),
+      '--data-dir',
+      join(directory, 'pd'),
+    ]);
     this.#servers.push(this.pd);
     this.pd.start();
   }
@@ -130,6 +102,7 @@ export class MixedCluster {
         ...(isTikv ? [tikv] : [process.execPath, MAIN, 'store']),
         ...['--pd-endpoints', this.pd.address, '--addr', `127.0.0.1:${port}`, '--status-addr', `127.0.0.1:${port + 1}`],
         ...this.#config(name, `${STORE_CONFIG}${settings}${isTikv ? TIKV_CONFIG : ''}`),
+        ...['--data-dir', join(directory, name)],
       ]);
       this.#servers.push(server);
       server.start();
@@ -149,7 +122,7 @@ export class MixedCluster {
   /** Kills the stores that PD has removed. */
   async retireTombstones(): Promise<void> {
     const ids = (await this.#listStores()).map(({ store }) => store.id);
-    for (const { id, server } of this.stores) if (!ids.includes(id)) await server.kill();
+    for (const { id, server } of this.stores) if (!ids.includes(id)) await server.exit('SIGKILL');
     this.stores = this.stores.filter(({ id }) => ids.includes(id));
   }
 
@@ -200,30 +173,16 @@ export class MixedCluster {
 
   /** Polls until `probe` returns something other than false. Fails at once if a server crashes. */
   async until<T>(what: string, probe: () => Promise<T | false>): Promise<T> {
-    let failure = '';
-    for (const endMs = performance.now() + WAIT_MS; performance.now() < endMs; await pause(1000)) {
-      this.checkAlive();
-      try {
-        const result = await probe();
-        if (result !== false) return result;
-      } catch (error) {
-        failure = `: ${String(error)}`;
-      }
-    }
-    throw new Error(`timed out waiting until ${what}${failure}`);
+    this.checkAlive();
+    return await eventually(probe, { what, pauseMs: 1000, needs: this.#servers });
   }
 
   checkAlive(): void {
-    const crashed = this.#servers.find((server) => server.hasCrashed);
-    if (crashed === undefined) return;
-    const lines = existsSync(crashed.logFile) ? readFileSync(crashed.logFile, 'utf8').trimEnd().split('\n') : [];
-    throw new Error(
-      `${crashed.name} exited: ${(lines.findLast((line) => line.includes('FATAL')) ?? lines.at(-1))?.slice(0, 500)}`,
-    );
+    for (const server of this.#servers) server.checkAlive();
   }
 
   async stop(): Promise<void> {
-    await Promise.all(this.#servers.map((server) => server.kill()));
+    await Promise.all(this.#servers.map((server) => server.exit('SIGKILL')));
   }
 }
 

@@ -1,8 +1,8 @@
 /** The servers of a TiDB cluster that moves from TiKV to Tessera, each a process on the loopback interface. */
-import { type ChildProcess, execFile, spawn } from 'node:child_process';
+
+import { execFile } from 'node:child_process';
 import { randomBytes } from 'node:crypto';
-import { once } from 'node:events';
-import { closeSync, mkdirSync, openSync, readFileSync, writeFileSync } from 'node:fs';
+import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { must, silentLogger } from '@tessera/base';
@@ -11,17 +11,11 @@ import { createNodeEnv } from '@tessera/env/node';
 import { requestHttp } from '@tessera/pd-client/http';
 import { MAIN } from '../../integration/program.ts';
 import { TestAuthority } from '../../support/certificates.ts';
-import { pause, unusedPort } from '../../support/cluster.ts';
+import { unusedPort } from '../../support/cluster.ts';
+import { eventually } from '../../support/eventually.ts';
+import { SERVER_ENV, Server } from '../../support/process.ts';
 
 const WAIT_MS = 300_000;
-const env = {
-  ...process.env,
-  TZ: 'UTC',
-  // No program may query a cloud's metadata service for credentials.
-  AWS_EC2_METADATA_DISABLED: 'true',
-  // By default, DDL waits for a minute after its owner was killed.
-  tidb_manager_ttl: '20',
-};
 const { network } = createNodeEnv({ log: silentLogger });
 const TESSERA = process.env['TESSERA_BIN'] ? [process.env['TESSERA_BIN']] : [process.execPath, MAIN];
 
@@ -36,59 +30,6 @@ const TIKV_CONFIG = 'rocksdb.max-open-files = 4096\nraftdb.max-open-files = 1024
 
 function programOf(variable: string): string {
   return must(process.env[variable], `${variable} is the path of a program`);
-}
-
-export class Server {
-  readonly name: string;
-  readonly address: string;
-  readonly logFile: string;
-  command: readonly string[];
-  #child: ChildProcess | undefined;
-
-  constructor(directory: string, name: string, port: number, command: readonly string[]) {
-    this.name = name;
-    this.address = `127.0.0.1:${port}`;
-    this.logFile = join(directory, `${name}.log`);
-    this.command = command;
-  }
-
-  get pid(): number | undefined {
-    return this.#child?.pid;
-  }
-
-  /** Whether the process has exited although the test has not killed or released it. */
-  get hasExited(): boolean {
-    return this.#child !== undefined && (this.#child.exitCode !== null || this.#child.signalCode !== null);
-  }
-
-  get log(): string {
-    return readFileSync(this.logFile, 'utf8');
-  }
-
-  start(): this {
-    const [program = '', ...args] = this.command;
-    const log = openSync(this.logFile, 'a');
-    const child = spawn(program, args, { env, cwd: join(this.logFile, '..'), stdio: ['ignore', log, log] });
-    const kill = (): void => void child.kill('SIGKILL');
-    process.once('exit', kill);
-    child.once('exit', () => process.off('exit', kill));
-    this.#child = child;
-    closeSync(log);
-    return this;
-  }
-
-  /** Resolves when the process has exited, which from now on is expected. */
-  async exit(signal?: NodeJS.Signals): Promise<void> {
-    const child = this.hasExited ? undefined : this.#child;
-    this.#child = undefined;
-    if (signal !== undefined) child?.kill(signal);
-    if (child !== undefined) await once(child, 'exit');
-  }
-
-  async restart(): Promise<void> {
-    await this.exit('SIGKILL');
-    this.start();
-  }
 }
 
 export class Deployment implements AsyncDisposable {
@@ -242,7 +183,12 @@ export class Deployment implements AsyncDisposable {
   }
 
   run(program: string, ...args: readonly string[]) {
-    return promisify(execFile)(program, args, { env, cwd: this.directory, maxBuffer: 1 << 26, timeout: 3 * WAIT_MS });
+    return promisify(execFile)(program, args, {
+      env: SERVER_ENV,
+      cwd: this.directory,
+      maxBuffer: 1 << 26,
+      timeout: 3 * WAIT_MS,
+    });
   }
 
   async ask(address: string, method: string, path: string, body?: unknown): Promise<string> {
@@ -265,17 +211,7 @@ export class Deployment implements AsyncDisposable {
 
   /** Polls until `probe` returns true. Fails at once if a server has exited. */
   async until(what: string, probe: () => Promise<boolean>, everyMs = 500): Promise<void> {
-    let failure = '';
-    for (const endMs = performance.now() + WAIT_MS; performance.now() < endMs; await pause(everyMs)) {
-      const exited = this.#servers.find(({ hasExited }) => hasExited);
-      if (exited !== undefined) throw new Error(`${exited.name} exited: ${exited.log.slice(-1500)}`);
-      try {
-        if (await probe()) return;
-      } catch (error) {
-        failure = `: ${error}`;
-      }
-    }
-    throw new Error(`timed out waiting until ${what}${failure}`);
+    await eventually(probe, { what, pauseMs: everyMs, needs: this.#servers });
   }
 
   async [Symbol.asyncDispose](): Promise<void> {

@@ -2,14 +2,16 @@
  * `npm run test:switch -- [VARIANT...]` moves a TiDB cluster with TiCDC from TiKV and its PD to Tessera, as the migration
  * guide describes it. See ../README.md.
  */
+
 import assert from 'node:assert/strict';
 import { mkdtempSync, readdirSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { must } from '@tessera/base';
 import { until, unusedPort } from '../../support/cluster.ts';
+import type { Server } from '../../support/process.ts';
 import { Bank, checksums, sql } from './bank.ts';
-import { Deployment, type Server } from './deployment.ts';
+import { Deployment } from './deployment.ts';
 
 interface Variant {
   readonly tpcc?: boolean;
