@@ -174,12 +174,15 @@ export class ProductStore extends ProductNode {
       'server.status-addr': '',
       'storage.data-dir': '/store',
       'pd.endpoints': this.#pds,
+      // Half of the stores run every coprocessor request on a reader.
+      'readpool.unified.min-thread-count': 1,
+      'readpool.unified.max-thread-count': 2 * (this.id % 2),
       ...this.#changes,
       ...settings,
     });
     try {
       const nodeEnv = { ...env, disk: this.#place?.seenBy(env.disk, process) ?? env.disk };
-      const product = await createStore(nodeEnv, config, { ...options, processMetrics: false });
+      const product = await createStore(nodeEnv, config, { ...options, processMetrics: false, prefersReaders: true });
       if (!process.alive || this.process !== process) return;
       this.#product = product;
       void product.stopped.then((error) => {

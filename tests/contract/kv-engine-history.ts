@@ -15,6 +15,7 @@ import {
   type KvEngine,
   LsmEngine,
   type LsmOptions,
+  ReaderCache,
   runRead,
   SstBuilder,
   WriteBatch,
@@ -81,6 +82,7 @@ export class History {
   #disk = new TornDisk();
   #options: LsmOptions;
   #engine!: LsmEngine;
+  #reader!: ReaderCache;
   #model = new ModelEngine();
   #live: { snapshot: EngineSnapshot; model: ModelEngine }[] = [];
   #crash: Crash | undefined;
@@ -119,6 +121,8 @@ export class History {
   async #open(): Promise<void> {
     this.#disk.before = (operation, path) => this.#beforeOperation(operation, path);
     this.#engine = await LsmEngine.open(this.#options);
+    this.#reader = new ReaderCache({ disk: async () => this.#options.disk, pause: async () => {} });
+    this.#reader.blocks.resize(1e7);
   }
 
   #beforeOperation(operation: string, path: string): void {
@@ -198,14 +202,27 @@ export class History {
     const seed = this.#random.u32();
     const compare = async (): Promise<void> =>
       await runRead(this.#engine, snapshot, () => compareReads(snapshot, model, seed));
+    if (seed % 3 === 0) await this.#compareInReader(snapshot, model, seed);
     // A read may join a load that the engine started in the background while the disk was still failing.
-    await compare().catch((error) => (error.code === 'KV:Engine:Io' ? compare() : Promise.reject(error)));
+    else await compare().catch((error) => (error.code === 'KV:Engine:Io' ? compare() : Promise.reject(error)));
     if (this.#native !== undefined && model === this.#model) {
       using theirs = this.#native.snapshot();
       compareReads(theirs, model, seed);
     }
     this.#failChance = failChance;
     if (dispose) snapshot[Symbol.dispose]();
+  }
+
+  /** Reads as a reader thread does, sometimes after a further write has changed the memtable that it shares. */
+  async #compareInReader(snapshot: EngineSnapshot, model: ModelEngine, seed: number): Promise<void> {
+    const ranges = COLUMN_FAMILIES.map((cf) => ({ cf, lower: fromLatin1(''), upper: fromLatin1('\xff'.repeat(50)) }));
+    const shared = this.#engine.share(snapshot, ranges);
+    const opened = this.#reader.open(structuredClone(shared.ship()));
+    const expected = new ModelEngine(model.families);
+    if (seed % 4 === 0) this.#write();
+    await runRead(opened, opened.snapshot, () => compareReads(opened.snapshot, expected, seed));
+    shared.learn(opened.findings());
+    await opened.close();
   }
 
   async #ingest(): Promise<void> {

@@ -16,7 +16,7 @@ export const NOT_SERVED: Readonly<Record<string, string>> = {
     tikv_in_memory_engine_transfer_leader_warmup_total tikv_in_memory_engine_write_duration_seconds
     tikv_safe_point_gap_with_in_memory_engine tikv_snapshot_type_count
   `,
-  'A store is a single event loop, without thread pools, workers or queues between them. See `nodejs_eventloop_lag_seconds` for scheduling delay and `tikv_thread_cpu_seconds_total` for CPU usage.': `
+  'Apart from its reader threads, a store serves requests on one event loop, without workers or queues between them. See `nodejs_eventloop_lag_seconds` for scheduling delay and `tikv_thread_cpu_seconds_total` for CPU usage.': `
     pd_core_acquire_regions_lock_wait_duration_seconds pd_core_region_heartbeat_breakdown_handle_duration_seconds
     pd_ratelimit_runner_failed_tasks_total pd_ratelimit_runner_pending_tasks
     pd_ratelimit_runner_task_max_waiting_duration_seconds tikv_backup_softlimit
@@ -33,7 +33,7 @@ export const NOT_SERVED: Readonly<Record<string, string>> = {
     tikv_raftstore_store_write_msg_block_wait_duration_seconds tikv_raftstore_store_write_task_wait_duration_secs
     tikv_raftstore_store_write_trigger_wb_bytes tikv_resolved_ts_channel_pending_cmd_bytes_total
     tikv_thread_nonvoluntary_context_switches tikv_thread_voluntary_context_switches
-    tikv_threads_io_bytes_total tikv_threads_state tikv_unified_read_pool_thread_count
+    tikv_threads_io_bytes_total tikv_threads_state
     tikv_worker_handled_task_total tikv_worker_pending_task_total tikv_yatp_pool_schedule_exec_duration
     tikv_yatp_pool_schedule_wait_duration tikv_yatp_task_exec_duration tikv_yatp_task_execute_times
     tikv_yatp_task_poll_duration

@@ -136,6 +136,14 @@ export class DagRun {
     return [...this.#plan.lookUps.values()].map(({ tableRange }) => tableRange);
   }
 
+  /** See `CoprocessorRun.filledShare`. */
+  filledShare(): number {
+    const limit = this.#request.executors.findLast(({ tp }) => tp === tipb.ExecType.TypeLimit)?.limit?.limit;
+    return (
+      this.#rows / Math.min(this.#options.pagingSize || Number.POSITIVE_INFINITY, limit || Number.POSITIVE_INFINITY)
+    );
+  }
+
   /**
    * Runs one time slice and returns undefined if more work remains. If the reader throws a cache miss, the caller loads
    * the data and calls this again.

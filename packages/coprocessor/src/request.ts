@@ -35,6 +35,8 @@ export interface CoprocessorResult {
 export interface CoprocessorRun {
   /** The row ranges that index lookups may read in addition to the request's ranges. */
   readonly alsoReads: readonly KeyRange[];
+  /** Returns the fraction of its page or limit that a plan has produced, or 0 if it has neither. */
+  filledShare?(): number;
   /**
    * Runs one time slice and returns undefined if more work remains. If the reader throws a cache miss, the caller loads
    * the data and calls this again. Throws {@link QueryError} for corrupt rows and for exceeded limits.
@@ -60,8 +62,8 @@ export function openRequest(type: number, data: Uint8Array, options: DagOptions)
   if (keyspace === undefined) return open(type, data, options);
   const run = open(type, data, insideOf(keyspace, options));
   return {
+    ...run,
     alsoReads: run.alsoReads.map((range) => withKeyspace(keyspace, range)),
-
     step: () => {
       const answer = run.step();
       return answer?.range === undefined ? answer : { ...answer, range: withKeyspace(keyspace, answer.range) };
@@ -116,6 +118,7 @@ function open(type: number, data: Uint8Array, options: DagOptions): CoprocessorR
       const run = new DagRun(data, options);
       return {
         alsoReads: run.alsoReads,
+        filledShare: () => run.filledShare(),
         step: () => {
           const answer = run.step();
           return answer && { data: encodeResponse(answer.response), range: answer.range };

@@ -8,6 +8,7 @@ export { ExternalTableWriter, externalTableBounds, readExternalTable } from './l
 export { checkTable, checkTableFile } from './lsm/ingest.ts';
 export { LsmEngine } from './lsm/lsm-engine.ts';
 export type { BlobSettings, LsmOptions } from './lsm/options.ts';
+export { ReaderCache, type ReaderSnapshot } from './lsm/read/reader-cache.ts';
 export { openSnapshot } from './lsm/read/sequential-snapshot.ts';
 export { type EngineStats, GARBAGE_BOUNDS } from './lsm/statistics.ts';
 export type {

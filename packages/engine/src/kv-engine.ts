@@ -231,6 +231,16 @@ export interface SnapshotInput<I> {
   readonly input: I;
 }
 
+/** The engine's side of a snapshot that another thread reads. */
+export interface SharedSnapshot {
+  /** Returns the plain data that the thread passes to `ReaderCache.open`. */
+  ship(): unknown;
+  /** Records `ReaderSnapshot.findings`, so that later reads skip the same deleted keys. */
+  learn(findings: unknown): void;
+  /** Rejects with an error of the thread as if a local read had failed. Corruption starts a repair. */
+  rethrow(error: unknown): Promise<never>;
+}
+
 /** An SST file that was created outside the engine. */
 export interface ExternalSst {
   readonly cf: ColumnFamily;
@@ -332,8 +342,11 @@ export interface KvEngine {
     ranges: readonly CfRange[],
     input: I,
   ): Promise<O>;
-  /** Whether {@link readInBackground} would flush the memtable for these ranges. */
-  flushesToRead?(ranges: readonly CfRange[]): boolean;
+  /**
+   * Prepares a snapshot for a reader thread, which must stay within `ranges`. The conditions of {@link readInBackground}
+   * apply. Neither method causes a flush.
+   */
+  share?(snapshot: EngineSnapshot, ranges: readonly CfRange[]): SharedSnapshot;
   /** Loads the blocks listed in `miss`. If it rejects with an {@link EngineError}, the read must fail too. */
   load(miss: BlockMiss): Promise<void>;
   /**

@@ -16,8 +16,8 @@ const COMPACT_FROM = 1024;
 
 export class FairQueue<T> {
   weight: number;
-  readonly #priority: number;
-  readonly #parent: FairQueue<T> | undefined;
+  readonly priority: number;
+  readonly parent: FairQueue<T> | undefined;
   #items: (T | undefined)[] = [];
   #head = 0;
   /** The children that have items. A parent does not refer to the others, so they need not be closed. */
@@ -32,14 +32,18 @@ export class FairQueue<T> {
   #sincePick = 0;
 
   constructor(parent?: FairQueue<T>, weight = 1, priority = 0) {
-    this.#parent = parent;
+    this.parent = parent;
     this.weight = weight;
-    this.#priority = priority;
+    this.priority = priority;
   }
 
   /** Whether this queue or one below it has an item, and is not suspended. */
   get isReady(): boolean {
     return this.#isReady;
+  }
+
+  get isSuspended(): boolean {
+    return this.#isSuspended || this.parent?.isSuspended === true;
   }
 
   /** A suspended queue keeps its items, and is not chosen. */
@@ -72,7 +76,7 @@ export class FairQueue<T> {
     const isReady = !this.#isSuspended && this.#items.length + this.#ready.length > 0;
     if (isReady === this.#isReady) return;
     this.#isReady = isReady;
-    const parent = this.#parent;
+    const parent = this.parent;
     if (parent === undefined) return;
     const siblings = parent.#ready;
     if (isReady) {
@@ -88,7 +92,7 @@ export class FairQueue<T> {
   pickChild(): FairQueue<T> {
     let best = this.#ready[0] as FairQueue<T>;
     for (const child of this.#ready) {
-      const lead = child.#priority - best.#priority || best.#virtualMs - child.#virtualMs || child.weight - best.weight;
+      const lead = child.priority - best.priority || best.#virtualMs - child.#virtualMs || child.weight - best.weight;
       if (lead > 0) best = child;
     }
     this.#floorMs = best.#virtualMs;
@@ -101,7 +105,7 @@ export class FairQueue<T> {
   #starvedBy(best: FairQueue<T>): FairQueue<T> | undefined {
     let oldest: FairQueue<T> | undefined;
     for (const child of this.#ready) {
-      const starves = child.#priority < best.#priority || this.#picks - child.#sincePick >= STARVED_PICKS;
+      const starves = child.priority < best.priority || this.#picks - child.#sincePick >= STARVED_PICKS;
       if (starves && (oldest === undefined || child.#sincePick < oldest.#sincePick)) oldest = child;
     }
     return oldest;
@@ -115,12 +119,12 @@ export class FairQueue<T> {
   /** Counts time against this queue and those above it. */
   charge(ms: number): void {
     this.chargeAmongSiblings(ms);
-    this.#parent?.charge(ms);
+    this.parent?.charge(ms);
   }
 
   /** Counts time against this queue alone. Time for which no sibling competes is free. */
   chargeAmongSiblings(ms: number): void {
-    const parent = this.#parent;
+    const parent = this.parent;
     if (parent === undefined || parent.#ready.length === 0) return;
     this.#virtualMs = Math.min(this.#virtualMs + ms / this.weight, parent.#floorMs + DEBT_MS_MAX / this.weight);
   }

@@ -9,6 +9,7 @@
 import { type Logger, TesseraError } from '@tessera/base';
 import type { Network } from './network.ts';
 import type { Clock, Disk, Random, RemoteDisk, Tasks } from './ports.ts';
+import { inlineReader, type ReaderEnv, type ReaderProgram, type ReaderThread } from './reader-thread.ts';
 
 export interface ServiceEnv {
   readonly clock: Clock;
@@ -91,6 +92,8 @@ export interface Helpers {
    * {@link HelperDied} if the thread dies, and with `KV:Helper:Busy` if too many jobs are queued.
    */
   run<I, O>(job: Job<I, O>, input: I, call: JobCall): Promise<O>;
+  /** Resolves when a new reader thread has loaded its program. The caller reserves its memory. Absent if there are none. */
+  startReader?<I, O>(program: ReaderProgram<I, O>, env: ReaderEnv): Promise<ReaderThread<I, O>>;
   /** Makes awaited jobs wait their turn from now on, because the process has no memory for a further thread. */
   stayWithinLimit?(): void;
   /** Asks every thread to collect its garbage, which a busy one does at its next pause. */
@@ -132,5 +135,9 @@ export class InlineHelpers implements Helpers {
       ask: async (question) => await call.answer(question),
     });
     return structuredClone(result);
+  }
+
+  async startReader<I, O>(program: ReaderProgram<I, O>, env: ReaderEnv): Promise<ReaderThread<I, O>> {
+    return inlineReader(program, env, this.#tasks.long);
   }
 }

@@ -20,6 +20,8 @@ export * from './network.ts';
 export * from './ownership.ts';
 export * from './ports.ts';
 export * from './profiler.ts';
+export type { ReaderCall, ReaderContext, ReaderEnv, ReaderProgram, ReaderThread } from './reader-thread.ts';
 export * from './salvage-file.ts';
 export { createTasks, withScheduler } from './scheduler.ts';
 export * from './sleep.ts';
+export { WorkQueue } from './work-queue.ts';

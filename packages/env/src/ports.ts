@@ -131,6 +131,8 @@ export interface Disk {
 
 /** A class of work, which gets a share of the event loop's time from the scheduler (`scheduler.ts`). */
 export interface WorkClass {
+  /** Lets a `WorkQueue` divide the time of another thread by the same weights. */
+  readonly rank: Rank;
   /** Resolves when the caller may continue, which is at once while the time slice lasts. */
   yield(): Promise<void>;
   /** Returns whether the caller may run a step now. If not, it passes the step to {@link WorkClass.enqueue}. */
@@ -183,4 +185,13 @@ export interface Memory {
   collect(generation?: 'young'): void;
   /** Reports a buffer that will soon be garbage. Real sockets report their received bytes automatically. */
   received?(bytes: number): void;
+}
+
+/** The position of a class of work among its siblings. */
+export interface Rank {
+  readonly parent: Rank | undefined;
+  readonly weight: number;
+  readonly priority: number;
+  /** Whether the class or one above it is suspended. */
+  readonly isSuspended: boolean;
 }

@@ -17,7 +17,7 @@
  * The design follows the scheduling groups of Seastar.
  */
 import { FairQueue } from './fair-queue.ts';
-import type { Clock, Tasks, WorkClass } from './ports.ts';
+import type { Clock, Rank, Tasks, WorkClass } from './ports.ts';
 
 interface Policy {
   /** The fraction of the time that the class gets at least. The sum is below 1, which leaves time for the sockets. */
@@ -190,6 +190,10 @@ class ScheduledClass implements WorkClass {
     this.#slice = slice;
     this.#queue = queue;
     this.#steps = new FairQueue(queue);
+  }
+
+  get rank(): Rank {
+    return this.#steps;
   }
 
   yield(): Promise<void> {

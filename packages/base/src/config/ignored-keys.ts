@@ -252,7 +252,7 @@ export const IGNORED_KEYS: readonly IgnoredKeyGroup[] = [
         max-tasks-per-worker-normal normal-concurrency stack-size use-unified-pool
       [readpool.storage] high-concurrency low-concurrency max-tasks-per-worker-high max-tasks-per-worker-low
         max-tasks-per-worker-normal normal-concurrency stack-size use-unified-pool
-      [readpool.unified] auto-adjust-pool-size cpu-threshold max-thread-count min-thread-count stack-size
+      [readpool.unified] auto-adjust-pool-size cpu-threshold stack-size
       [resolved-ts] incremental-scan-concurrency memory-quota-active-check-interval
         memory-quota-exceeded-backoff-duration scan-lock-pool-size
       [resource-control] admission-max-delayed-count baseline-burst-pct bg-compaction-pressure-threshold

@@ -83,7 +83,7 @@ export class LsmEngine implements KvEngine {
   readonly #kept: KeptFiles;
   readonly #loads: Loads;
   readonly readInBackground: BackgroundReads['run'];
-  readonly flushesToRead: BackgroundReads['flushes'];
+  readonly share: BackgroundReads['share'];
   readonly health: Health;
   readonly damage: Damage;
 
@@ -114,7 +114,7 @@ export class LsmEngine implements KvEngine {
     );
     const reads = new BackgroundReads(this, this.#view, this.#loads);
     this.readInBackground = reads.run;
-    this.flushesToRead = reads.flushes;
+    this.share = reads.share;
     const newFileNumber = (): number => this.#versions.newFileNumber();
     this.#context = { options: this.options, newFileNumber, health: this.health };
     this.#runner = new MergeRunner({

@@ -35,6 +35,22 @@ export type FromHelper =
   | { readonly kind: 'done'; readonly result: unknown }
   | { readonly kind: 'failed'; readonly error: SentError };
 
+export type ToReader =
+  | { readonly kind: 'call'; readonly input: unknown; readonly disk: RemoteDisk | undefined }
+  | Extract<ToHelper, { kind: 'collect' | 'profile' }>;
+
+/** The first `done` reports that the program is loaded. */
+export type FromReader =
+  | { readonly kind: 'done'; readonly result: unknown; readonly cpuMs: number }
+  | { readonly kind: 'reserve'; readonly bytes: number }
+  | Extract<FromHelper, { kind: 'failed' | 'profile' }>;
+
+/** The indexes of the shared words through which the event loop reaches a busy reader. */
+export const INTERRUPTED = 0;
+export const RESERVED_BYTES = 1;
+/** The value at {@link RESERVED_BYTES} while the reader waits for the response. */
+export const UNANSWERED: bigint = -(2n ** 63n);
+
 export interface SentError {
   readonly code: string | undefined;
   readonly isAssertion: boolean;

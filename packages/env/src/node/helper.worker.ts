@@ -1,14 +1,12 @@
 /** The thread of the helper pool (helpers.ts): runs the one job it is given, then waits for the next. */
 
-import { readlinkSync } from 'node:fs';
-import { setPriority } from 'node:os';
-import { basename } from 'node:path';
 import { type MessagePort, receiveMessageOnPort, workerData } from 'node:worker_threads';
 import type { LogFields, Logger } from '@tessera/base';
 import { Cancellation, type Job, type JobService, openRemoteDisk } from '../helpers.ts';
 import { type FromHelper, type LogLevel, receiveError, sendError, type ToHelper } from './helper-messages.ts';
 import { collectBuffers, collectGarbage } from './memory.ts';
 import { ThreadProfiler } from './thread-profiler.ts';
+import { lowerThreadPriority } from './thread-start.ts';
 
 const { pool } = workerData as { readonly pool: MessagePort };
 /** The pending `ask` request. A job has at most one in flight. */
@@ -18,13 +16,7 @@ let isIdle = true;
 /** Ends the current job, if it is a service. */
 let stopService = new AbortController();
 
-/** Under CPU contention a helper gets about a third of the event loop's share. Only Linux has per-thread priorities. */
-const NICENESS = 5;
-try {
-  setPriority(Number(basename(readlinkSync('/proc/thread-self'))), NICENESS);
-} catch {
-  // Keep the default priority.
-}
+lowerThreadPriority();
 
 function send(message: FromHelper): void {
   pool.postMessage(message);

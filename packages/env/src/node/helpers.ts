@@ -22,9 +22,11 @@ import {
 } from '../helpers.ts';
 import type { RemoteDisk } from '../ports.ts';
 import type { ThreadProfile } from '../profiler.ts';
+import type { ReaderEnv, ReaderProgram, ReaderThread } from '../reader-thread.ts';
 import { nodeTasks } from './clock.ts';
 import { type FromHelper, type LogLevel, receiveError, sendError, type ToHelper } from './helper-messages.ts';
 import { nodeMachine } from './machine.ts';
+import { NodeReader } from './reader-thread.ts';
 import { realMonotonicMs, realTimers } from './real-timers.ts';
 import type { ProfileOrder } from './thread-profiler.ts';
 import { startOfThread } from './thread-start.ts';
@@ -217,6 +219,7 @@ export class NodeHelpers implements Helpers {
   #lastJobEndMs = -Infinity;
   readonly #inline = new InlineHelpers(nodeTasks);
   readonly #helpers: Helper[] = [];
+  readonly #readers = new Set<Pick<Helper, 'profile' | 'collectGarbage'>>();
   readonly #waiting: Waiting[] = [];
   #failedStartMs = -Infinity;
   #mayExceedLimit = true;
@@ -272,6 +275,14 @@ export class NodeHelpers implements Helpers {
     });
   }
 
+  async startReader<I, O>(program: ReaderProgram<I, O>, env: ReaderEnv): Promise<ReaderThread<I, O>> {
+    if (env.disk.remote === undefined) return await this.#inline.startReader(program, env);
+    const reader: NodeReader<I, O> = new NodeReader(program.module, env.disk, () => this.#readers.delete(reader));
+    await reader.ready;
+    this.#readers.add(reader);
+    return reader;
+  }
+
   #noteFailedStart(cause: unknown): void {
     if (this.#failedStartMs === -Infinity) {
       warnProgram(
@@ -284,7 +295,7 @@ export class NodeHelpers implements Helpers {
 
   /** Sends a profiling command to every live thread. */
   async profile(order: ProfileOrder): Promise<readonly (ThreadProfile | undefined)[]> {
-    const profiles = await Promise.all(this.#helpers.map((helper) => helper.profile(order)));
+    const profiles = await Promise.all([...this.#helpers, ...this.#readers].map((helper) => helper.profile(order)));
     return profiles.map((profile, i) => profile && { ...profile, thread: `${profile.thread}-${i + 1}` });
   }
 
@@ -293,7 +304,7 @@ export class NodeHelpers implements Helpers {
   }
 
   collectGarbage(): void {
-    for (const helper of this.#helpers) helper.collectGarbage();
+    for (const helper of [...this.#helpers, ...this.#readers]) helper.collectGarbage();
   }
 
   #dispatch(): void {

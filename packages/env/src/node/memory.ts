@@ -95,6 +95,12 @@ const BUFFER_GARBAGE_BYTES = 8 * 1024 * 1024;
 const BUFFER_CHECK_MS = 2;
 let checkedMs = 0;
 let lowBufferBytes = Number.POSITIVE_INFINITY;
+let hasLastingBuffers = false;
+
+/** Limits {@link collectBuffers} to the young generation, because the calling thread fills a cache. */
+export function expectLastingBuffers(): void {
+  hasLastingBuffers = true;
+}
 
 /**
  * Collects the garbage of the calling thread if its buffers have grown. V8 would wait for 64 MiB of them, and glibc would
@@ -114,6 +120,6 @@ export function collectBuffers(): void {
   collectGarbage('young');
   collectGarbage('young');
   if (!hasGrown()) return;
-  collectGarbage();
+  if (!hasLastingBuffers) collectGarbage();
   lowBufferBytes = getHeapStatistics().external_memory;
 }

@@ -1,5 +1,8 @@
-/** The options with which all worker threads are started. */
+/** The options and the priority with which worker threads are started. */
+import { readlinkSync } from 'node:fs';
 import nodeModule from 'node:module';
+import { setPriority } from 'node:os';
+import { basename } from 'node:path';
 import type { WorkerOptions } from 'node:worker_threads';
 
 /**
@@ -15,4 +18,15 @@ export function startOfThread(): Pick<WorkerOptions, 'env' | 'execArgv'> {
   const env = { ...variables, ...(directory === undefined ? {} : { NODE_COMPILE_CACHE: directory }) };
   const inherits = 'pnp' in process.versions || process.permission !== undefined;
   return inherits ? { env: { ...env, NODE_OPTIONS: NODE_OPTIONS ?? '' } } : { env, execArgv: [] };
+}
+
+const NICENESS = 5;
+
+/** Under CPU contention, the calling thread gets about a third of the event loop's share. Only Linux supports this. */
+export function lowerThreadPriority(): void {
+  try {
+    setPriority(Number(basename(readlinkSync('/proc/thread-self'))), NICENESS);
+  } catch {
+    // Keep the default priority.
+  }
 }

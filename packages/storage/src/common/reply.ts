@@ -22,6 +22,8 @@ export interface ReadMemory {
 export interface Reply<Response> extends ReadMemory {
   /** The monotonic arrival time of the request, from which its deadline is measured. */
   readonly receivedMs: number;
+  /** Whether the client has cancelled the request. */
+  readonly isAbandoned?: boolean | undefined;
   /** Records the cost of the request before the response is sent. Absent if the response does not report it. */
   readonly work?: RequestWork | undefined;
   /**

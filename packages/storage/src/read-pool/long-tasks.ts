@@ -10,6 +10,7 @@ import { corruptReplica, deadlineExceeded } from '../common/region-errors.ts';
 import { continueRequest, type Reply, type RequestWork, WorkTimes } from '../common/reply.ts';
 import type { DriverOptions, RegionErrorResponse } from './driver.ts';
 import { type PooledRead, ReadPool } from './read-pool.ts';
+import type { Steps } from './steps.ts';
 
 export interface LongTask<Response> {
   /** If absent, only the limits common to all reads apply. */
@@ -18,7 +19,7 @@ export interface LongTask<Response> {
    * Returns true when the task is complete. If it throws BlockMiss it is called again, and must not repeat finished
    * work.
    */
-  step(): boolean;
+  step(steps: Steps): boolean;
   /**
    * Changes whenever the task makes progress. A task needs it if all of its steps may end in a miss, because the blocks
    * that were loaded for it stay pinned until it has made progress.
@@ -26,6 +27,8 @@ export interface LongTask<Response> {
   readonly progress?: number;
   /** A promise to await before the next step, for backpressure from a streaming client. Never rejects. */
   readonly waitsFor?: Promise<void> | undefined;
+  /** Set if `waitsFor` is the task's work on another thread. The step after it needs no permit. */
+  readonly runsElsewhere?: boolean;
   /** Sends the response. Called only after `step` has returned true. */
   answer(reply: Reply<Response>): void;
   /** Called once when the task ends, whatever the outcome. */
@@ -108,7 +111,7 @@ export class LongTasks {
     startCountingReads();
     const { blockReadBytes } = readCounts;
     try {
-      const isDone = task.step();
+      const isDone = task.step(read.steps);
       this.#advanced(task, region, pins);
       if (isDone) {
         noteSteps(reply, read);
@@ -118,7 +121,7 @@ export class LongTasks {
       if (!reserveCursors(reply, pins, readCounts.blockReadBytes - blockReadBytes)) return true;
       const { waitsFor } = task;
       if (waitsFor === undefined) this.pool.again(read);
-      else this.#awaitClient(waitsFor, read, this.#leftMs(task, start));
+      else this.#await(waitsFor, read, this.#leftMs(task, start), task.runsElsewhere === true);
     } catch (thrown) {
       if (!(thrown instanceof BlockMiss)) {
         const regionError = corruptReplica(thrown, region.region.id);
@@ -155,8 +158,8 @@ export class LongTasks {
     region.data.unpin();
   }
 
-  /** A client that stops reading holds the snapshot and the memory of its task only until the deadline. */
-  #awaitClient(drained: Promise<void>, read: PooledRead, leftMs: number): void {
+  /** A task that waits for its client or for another thread holds its snapshot and its memory only until the deadline. */
+  #await(ready: Promise<void>, read: PooledRead, leftMs: number, runsElsewhere: boolean): void {
     this.pool.releasePermit(read);
     let isLate = false;
     const expire = (): void => {
@@ -166,9 +169,11 @@ export class LongTasks {
     const timer = Number.isFinite(leftMs)
       ? this.#options.clock.setTimer(Math.max(1, Math.ceil(leftMs)), expire)
       : undefined;
-    void drained.then(() => {
+    void ready.then(() => {
       timer?.cancel();
-      if (!isLate) this.pool.again(read);
+      if (isLate) return;
+      if (runsElsewhere) this.pool.resume(read);
+      else this.pool.again(read);
     });
   }
 

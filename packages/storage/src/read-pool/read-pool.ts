@@ -1,6 +1,6 @@
 /**
  * The scheduling and limits shared by all long reads of a store: raw, transactional and coprocessor. It corresponds to
- * TiKV's unified read pool, with time slices of one event loop instead of threads.
+ * TiKV's unified read pool, with time slices of one event loop. The store moves long coprocessor requests to reader threads.
  *
  * A rejected read receives the estimated wait time, so that the client can try another replica.
  */

@@ -83,7 +83,11 @@ export class Steps {
   endStep(): void {
     if (!this.#isRunning) return;
     this.#isRunning = false;
-    const tookMs = this.#clock.monotonicMs() - this.#startedMs;
+    this.charge(this.#clock.monotonicMs() - this.#startedMs);
+  }
+
+  /** Records time that the request has used, on any thread. */
+  charge(tookMs: number): void {
     this.#usedMs += tookMs;
     this.#query.usedMs += tookMs;
     this.#owner.took(tookMs);

@@ -55,7 +55,7 @@ export interface TxnLongRead<Request extends TxnRequest, Response extends object
     region: RegionSnapshot,
     dependencies: ReadDependencies,
     work: RequestWork | undefined,
-    memory: ReadMemory,
+    reply: ReadMemory & Pick<Reply<never>, 'isAbandoned'>,
   ): LongTask<Response> | Response | RegionErrorResponse;
   failed(error: kvrpcpb.KeyErrorInit): Response;
   /** The ServerIsBusy reason when the read pool is full. The default is that of KV reads. */

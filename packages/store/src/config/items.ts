@@ -421,6 +421,16 @@ export const ITEMS = {
   }),
   'pd.retry-log-every': integer(10, 'Log every Nth failed attempt to connect to PD.', { min: 1 }),
 
+  'readpool.unified.max-thread-count': integer(
+    -1,
+    'Maximum number of reader threads, which run long coprocessor requests. -1 means 80% of the cores of the store but at least two, and none with fewer than two cores. 0 keeps all requests on the event loop.',
+    { min: -1, ...WAS_IGNORED, ...ONLINE },
+  ),
+  'readpool.unified.min-thread-count': integer(
+    0,
+    'Number of reader threads that start with the first coprocessor request, and do not stop when they are idle. The default in TiKV is 1.',
+    { min: 0, ...WAS_IGNORED, ...ONLINE },
+  ),
   'readpool.unified.max-tasks-per-worker': integer(
     2000,
     'Maximum number of scans and coprocessor requests in progress. Further requests fail with ServerIsBusy.',

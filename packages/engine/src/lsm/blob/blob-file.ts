@@ -4,14 +4,13 @@
  */
 
 import { TransientMap } from '@tessera/base';
-import type { Disk } from '@tessera/env';
 import { EngineError } from '../../engine-error.ts';
 import type { ColumnFamily } from '../../kv-engine.ts';
 import { corruption } from '../common/coding.ts';
 import { BLOB_FOOTER_BYTES, type BlobTotals, blobRecordSize, readBlobRecord } from '../table/blob-format.ts';
 import type { BlockBufferPool } from '../table/block-buffer-pool.ts';
-import { CacheEntry } from '../table/block-cache.ts';
-import { LazyFile } from '../table/lazy-file.ts';
+import { type BlockCache, CacheEntry } from '../table/block-cache.ts';
+import { LazyFile, type TableFiles } from '../table/lazy-file.ts';
 
 const AHEAD_VALUE_BYTES_MAX = 2 * 1024 * 1024;
 
@@ -73,7 +72,7 @@ export class BlobFile implements BlobSummary {
   readonly #file: LazyFile;
   readonly #loading = new TransientMap<string, Promise<BlobValue[]>>();
 
-  constructor(disk: Disk, path: string, summary: BlobSummary) {
+  constructor(disk: TableFiles, path: string, summary: BlobSummary) {
     this.#file = new LazyFile(disk, path);
     this.path = path;
     this.number = summary.number;
@@ -145,6 +144,10 @@ export class BlobFile implements BlobSummary {
     const read = await this.#file.read(bytes, offset);
     if (read !== bytes.length) throw corruption(this.path, offset + read, 'blob file ends early');
     return bytes;
+  }
+
+  evictFrom(cache: BlockCache): void {
+    for (const value of this.values.values()) cache.remove(value);
   }
 
   close(): Promise<void> {

@@ -48,6 +48,15 @@ export class Gaps {
     return this.#gaps[cf] as Gap[];
   }
 
+  /** Returns the parts of gaps that are in `[lower, upper)`. */
+  within(cf: ColumnFamily, lower: string, upper: string): Gap[] {
+    const gaps = this.#gaps[cf] as Gap[];
+    return gaps
+      .slice(firstEndingAfter(gaps, lower), firstEndingAfter(gaps, upper) + 1)
+      .map((gap) => ({ ...gap, first: gap.first < lower ? lower : gap.first, end: gap.end > upper ? upper : gap.end }))
+      .filter(({ first, end }) => first < end);
+  }
+
   /** Returns the gap that contains `key` and applies to a reader at `sequence`. */
   find(cf: ColumnFamily, key: string, sequence: number, at = 0n): Gap | undefined {
     const gaps = this.#gaps[cf] as Gap[];

@@ -31,17 +31,7 @@ export class ObsoleteTables {
     if (this.#waiting.length === 0) return this.#removing;
     const files = this.#waiting;
     this.#waiting = [];
-    for (const file of files) {
-      if (file instanceof BlobFile) {
-        for (const value of file.values.values()) cache.remove(value);
-        continue;
-      }
-      const { table } = file;
-      if (table.meta?.filter !== undefined) cache.remove(table.meta.filter);
-      if (table.meta !== undefined) cache.remove(table.meta);
-      for (const block of table.blocks) if (block !== undefined) cache.remove(block);
-      for (const value of table.detached?.values() ?? []) cache.remove(value);
-    }
+    for (const file of files) (file instanceof BlobFile ? file : file.table).evictFrom(cache);
     for (const file of files) this.#going.add(file);
     this.#removing = this.#removing
       .then(() => removeFiles(options, files))

@@ -46,3 +46,9 @@ export function headerOf(entry: number): number {
 export function keyEndOf(words: Int32Array, keyEntry: number): number {
   return keyEntry + ((words[headerOf(keyEntry)] as number) >>> 4);
 }
+
+// HOT
+export function sequenceOfEntry(words: Int32Array, entry: number): number {
+  const header = headerOf(entry);
+  return (words[header + SEQUENCE_HIGH] as number) * WORD_BASE + ((words[header + SEQUENCE_LOW] as number) >>> 0);
+}

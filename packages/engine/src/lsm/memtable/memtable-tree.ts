@@ -26,6 +26,7 @@
  * a search can start without reading the count.
  */
 import { COLUMN_FAMILIES, type ColumnFamily } from '../../kv-engine.ts';
+import { type FrozenRange, PART_SHIFT } from './frozen-range.ts';
 import { HEAD_WORDS, HEADER_WORDS, headerOf, keyEndOf, VALUE_LENGTH } from './memtable-entries.ts';
 
 /**
@@ -268,6 +269,27 @@ export class MemtableTree {
       node = words[node + NEXT] as number;
       if (node === 0) return;
     }
+  }
+
+  /** Copies the key entries of `[lower, upper)`, which must not be inverted. It reads only nodes, and no entry between the bounds. */
+  copyRange(cf: ColumnFamily, lower: Uint8Array, upper: Uint8Array): Pick<FrozenRange, 'keys' | 'ages'> {
+    const { words } = this;
+    this.locate(cf, upper, 0, upper.length);
+    const { leaf: lastLeaf, index: end } = this;
+    this.locate(cf, lower, 0, lower.length);
+    let { leaf, index } = this;
+    let count = end - index;
+    for (let node = leaf; node !== lastLeaf; node = this.nextNode(node)) count += this.count(node);
+    const keys = new Int32Array(count);
+    const ages = new Int32Array((count >> PART_SHIFT) + 1);
+    for (let at = 0; at < count; leaf = this.nextNode(leaf), index = 0) {
+      const to = Math.min(count, at + this.count(leaf) - index);
+      for (let part = at >> PART_SHIFT; part << PART_SHIFT < to; part++) {
+        ages[part] = Math.max(ages[part] as number, this.newestAge(leaf));
+      }
+      for (let from = leaf + ENTRIES + index; at < to; ) keys[at++] = words[from++] as number;
+    }
+    return { keys, ages };
   }
 
   #entriesOf(cf: ColumnFamily, level: number, keys: number): number {

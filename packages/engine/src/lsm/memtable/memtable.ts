@@ -1,7 +1,7 @@
 /**
  * A memtable holds the recent writes of all column families in one fixed SharedArrayBuffer. It manages the entries and
  * their version chains (`memtable-entries.ts`), and a {@link MemtableTree} orders the keys. There is one writer. Other
- * threads may read the memtable once it is immutable and its buffer has been posted to them.
+ * threads may read the memtable once it is immutable, and before that only a frozen range (`frozen-range.ts`).
  *
  * A version that no snapshot sees is overwritten in place. A deleted key of the transient column family is removed from
  * the tree if its tombstone would hide nothing. Range deletions are rare and are stored outside the arena as
@@ -14,6 +14,7 @@ import { compareRanges, KIND_DELETE, KIND_PUT } from '../common/coding.ts';
 import { NO_FAMILY } from '../common/key-schema.ts';
 import { RangeTombstones } from '../table/range-tombstones.ts';
 import type { Arenas } from './arenas.ts';
+import { type FrozenRange, positionOf, versionOf } from './frozen-range.ts';
 import {
   EXPRESS,
   HEADER_WORDS,
@@ -27,6 +28,7 @@ import {
   OLDER,
   SEQUENCE_HIGH,
   SEQUENCE_LOW,
+  sequenceOfEntry,
   VALUE_LENGTH,
   WORD_BASE,
 } from './memtable-entries.ts';
@@ -81,6 +83,10 @@ export class Memtable {
   #tombstoneBytes = 0;
   /** The offset after the last entry. */
   #used = HEADS_BYTES;
+  /** Another thread may read the entries up to this offset. */
+  #frozenMax = 0;
+  /** In a thread that reads another thread's active memtable, these ranges replace the trees of the column families. */
+  frozen: readonly FrozenRange[] | undefined = undefined;
   /** Bytes of keys and values that were written without allocating an entry. */
   #overwrittenBytes = 0;
   /** A view of the batch that is being applied. */
@@ -122,7 +128,7 @@ export class Memtable {
     if (--this.#references === 0) this.#arenas?.give(this.buffer);
   }
 
-  /** Wraps the arena of another thread's immutable memtable for iteration. State outside the arena is not included. */
+  /** Wraps the arena of another thread's memtable for iteration. State outside the arena is not included. */
   static attach(buffer: SharedArrayBuffer): Memtable {
     return new Memtable(buffer);
   }
@@ -178,8 +184,23 @@ export class Memtable {
 
   /** Returns the newest entry of `key` at or before `sequence`, or 0. */
   get(cf: ColumnFamily, key: Uint8Array, sequence: number): number {
+    if (this.frozen !== undefined) return this.#getFrozen(this.frozen[cf] as FrozenRange, key, sequence);
     if (!this.tree.locate(cf, key, 0, key.length)) return 0;
     return this.versionAt(this.tree.entryAt(this.tree.leaf, this.tree.index), sequence);
+  }
+
+  #getFrozen(range: FrozenRange, key: Uint8Array, sequence: number): number {
+    const { bytes, words } = this;
+    const entry = range.keys[positionOf(range, bytes, words, key)];
+    if (entry === undefined || compareRanges(bytes, entry, keyEndOf(words, entry), key, 0, key.length) !== 0) return 0;
+    const version = versionOf(range, words, entry, sequence);
+    return this.sequence(version) <= sequence ? version : 0;
+  }
+
+  /** Prepares `[lower, upper)` for another thread. The entries that exist now are no longer overwritten in place. */
+  freeze(cf: ColumnFamily, lower: Uint8Array, upper: Uint8Array): FrozenRange {
+    this.#frozenMax = this.#used;
+    return { ...this.tree.copyRange(cf, lower, compareBytes(lower, upper) < 0 ? upper : lower), entryMax: this.#used };
   }
 
   kind(entry: number): number {
@@ -187,9 +208,7 @@ export class Memtable {
   }
 
   sequence(entry: number): number {
-    const { words } = this;
-    const header = headerOf(entry);
-    return (words[header + SEQUENCE_HIGH] as number) * WORD_BASE + ((words[header + SEQUENCE_LOW] as number) >>> 0);
+    return sequenceOfEntry(this.words, entry);
   }
 
   /** Returns the offset of an entry's value. */
@@ -311,7 +330,7 @@ export class Memtable {
     const { words } = this;
     const { keyStart, valueStart, valueEnd } = cursor;
     const entry = words[headerOf(keyEntry) + NEWEST] as number;
-    if (this.sequence(entry) <= seenSequence) return false;
+    if (this.sequence(entry) <= seenSequence || entry <= this.#frozenMax) return false;
     const header = headerOf(entry);
     const valueAt = this.valueAt(entry);
     // Entries are aligned, so the padding can be used too.

@@ -3,9 +3,11 @@ import { it } from 'node:test';
 import { fromLatin1, latin1, Prng } from '@tessera/base';
 import { MemoryDisk, microtasks } from '@tessera/env/memory';
 import { job } from '../../../../../tests/support/read-range-job.ts';
-import { CF, type EngineSnapshot, runRead } from '../../kv-engine.ts';
+import { CF, type EngineSnapshot, type IteratorOptions, runRead } from '../../kv-engine.ts';
+import { readCounts } from '../../read-counts.ts';
 import { WriteBatch } from '../../write-batch.ts';
 import { LsmEngine } from '../lsm-engine.ts';
+import { ReaderCache } from './reader-cache.ts';
 
 const bytes = fromLatin1;
 const keyOf = (i: number): string => `k${String(i).padStart(4, '0')}`;
@@ -118,4 +120,69 @@ it('background read: reports a corrupt SST file and the engine continues', async
   using later = engine.snapshot();
   const again = engine.readInBackground(job, later, ranges, { lower: 'a', upper: 'z', pageRows: 100 });
   await assert.rejects(again, { code: 'KV:Engine:Corruption', message: /are unreadable/ });
+});
+
+/** Reads in batches, and calls `between` after each. */
+function inBatches(
+  snapshot: EngineSnapshot,
+  range: IteratorOptions,
+  isReverse: boolean,
+  between: () => void,
+): string[] {
+  const rows: string[] = [];
+  using iterator = snapshot.iterator(CF.default, range);
+  for (isReverse ? iterator.seekToLast() : iterator.seekToFirst(); iterator.valid; iterator.nextRows()) {
+    const { keyBytes, valueSources, places, begin, end } = iterator.rows(100);
+    for (let i = begin; i < end; i++) {
+      const value = latin1(valueSources[i] as Uint8Array, places[4 * i + 2], places[4 * i + 3]);
+      rows.push(`${latin1(keyBytes, places[4 * i], places[4 * i + 1])}=${value}`);
+    }
+    between();
+  }
+  return isReverse ? rows.reverse() : rows;
+}
+
+it('reader cache: reads the active memtable while it changes, without a flush, and keeps blocks but no files', async () => {
+  const random = new Prng(1);
+  const disk = new MemoryDisk();
+  const engine = await LsmEngine.open({
+    directory: '/db',
+    disk,
+    tasks: microtasks,
+    memtableBytes: 16 << 20,
+    gapKeysMin: 8,
+  });
+  const readerDisk = new MemoryDisk();
+  let openFiles = 0;
+  readerDisk.open = async (path, mode) => {
+    openFiles++;
+    return Object.assign(await disk.open(path, mode), { close: async () => void openFiles-- });
+  };
+  const cache = new ReaderCache({ disk: async () => readerDisk, pause: async () => {} });
+  cache.blocks.resize(1 << 20);
+  writeSome(engine, random, 2000);
+  await engine.flush();
+  for (let round = 0; round < 60; round++) {
+    const [lower, upper] = round === 0 ? ['a', 'z'] : [keyOf(random.int(0, 300)), keyOf(random.int(250, KEYS))];
+    const range = { cf: CF.default, lower: bytes(lower), upper: bytes(upper) };
+    using snapshot = engine.snapshot();
+    writeSome(engine, random, random.pick([1, 20, 300]));
+    const shared = engine.share(snapshot, [range]);
+    const opened = cache.open(structuredClone(shared.ship()));
+    const loads = { blockReads: -readCounts.blockReads, blockReadBytes: 0 };
+    const read = (): string[] =>
+      inBatches(opened.snapshot, range, round % 2 === 1, () => writeSome(engine, random, random.int(0, 2)));
+    const rows = await runRead(opened, opened.snapshot, read, loads);
+    assert.equal(loads.blockReads + readCounts.blockReads > 0, round === 0);
+    assert.deepEqual(rows, await onTheLoop(engine, snapshot, lower, upper), `round ${round}`);
+    shared.learn(opened.findings());
+    await opened.close();
+    assert.equal(openFiles, 0);
+    const batch = new WriteBatch();
+    for (let i = 0, first = random.int(0, KEYS); i < 200 && round % 4 === 0; i++)
+      batch.delete(CF.default, bytes(keyOf(first + i)));
+    engine.write(batch);
+  }
+  assert.equal(engine.stats().flushes, 1);
+  await engine.close();
 });

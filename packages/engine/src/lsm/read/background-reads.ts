@@ -1,9 +1,16 @@
 /**
- * Runs the owner's long read jobs in helper threads, on a shipped snapshot, so that they do not block the event loop.
+ * Runs the owner's long read jobs in other threads, on a shipped snapshot, so that they do not block the event loop.
  */
 import { TesseraError } from '@tessera/base';
 import type { Job } from '@tessera/env';
-import { type CfRange, EngineError, type EngineSnapshot, isCorruption, type SnapshotInput } from '../../kv-engine.ts';
+import {
+  type CfRange,
+  EngineError,
+  type EngineSnapshot,
+  isCorruption,
+  type SharedSnapshot,
+  type SnapshotInput,
+} from '../../kv-engine.ts';
 import type { Health } from '../common/health.ts';
 import type { Memtable } from '../memtable/memtable.ts';
 import type { ResolvedOptions } from '../options.ts';
@@ -12,14 +19,13 @@ import { BorrowedSnapshot } from './borrowed-snapshot.ts';
 import type { LiveView } from './live-view.ts';
 import type { Loads } from './loads.ts';
 import type { LsmSnapshot } from './lsm-snapshot.ts';
-import { isMuch, shipSnapshot } from './shipped-snapshot.ts';
+import { addGaps, type ShippedRange, shipSnapshot } from './shipped-snapshot.ts';
 
 /** The parts of the engine that background reads need. */
 interface ReadEngine {
   readonly options: ResolvedOptions;
   readonly health: Health;
   readonly damage: { report(error: EngineError): Promise<Error> };
-  flush(options: { readonly inBackground: boolean }): Promise<void>;
 }
 
 export class BackgroundReads {
@@ -33,8 +39,27 @@ export class BackgroundReads {
     this.#loads = loads;
   }
 
-  /** Implements `KvEngine.flushesToRead`. */
-  readonly flushes = (ranges: readonly CfRange[]): boolean => isMuch(this.#view.memtables[0] as Memtable, ranges);
+  /** Implements `KvEngine.share`. */
+  readonly share = (given: EngineSnapshot, ranges: readonly CfRange[]): SharedSnapshot => {
+    const snapshot = (given instanceof BorrowedSnapshot ? given.inner : given) as LsmSnapshot;
+    const { health, damage } = this.#engine;
+    return {
+      ship: () => {
+        health.check();
+        return shipSnapshot(snapshot, ranges, this.#view.memtables[0] as Memtable);
+      },
+      learn: (findings) => addGaps(snapshot.view, findings as readonly ShippedRange[]),
+      rethrow: async (thrown) => {
+        // An error loses its class between threads.
+        const isOurs = thrown instanceof TesseraError && thrown.code.startsWith('KV:Engine:');
+        const error = isOurs
+          ? new EngineError(thrown.code, thrown.message, { cause: thrown.cause, details: thrown.details })
+          : thrown;
+        if (isCorruption(error)) throw await damage.report(error);
+        return health.rethrow(error);
+      },
+    };
+  };
 
   /** Implements `KvEngine.readInBackground`. */
   readonly run = async <I, O>(
@@ -43,25 +68,10 @@ export class BackgroundReads {
     ranges: readonly CfRange[],
     input: I,
   ): Promise<O> => {
-    const { options, health } = this.#engine;
-    health.check();
-    const snapshot = (given instanceof BorrowedSnapshot ? given.inner : given) as LsmSnapshot;
-    const newest = snapshot.view.memtables[0] as Memtable;
-    const takesWrites = (): boolean => newest === this.#view.memtables[0];
-    // The flush rotates the memtable synchronously. If it fails afterwards, the next flush retries.
-    // The flusher reports its own failures.
-    if (takesWrites() && isMuch(newest, ranges)) this.#engine.flush({ inBackground: true }).catch(() => {});
-    const shipped = shipSnapshot(snapshot, ranges, takesWrites());
+    const { options } = this.#engine;
+    const { ship, rethrow } = this.share(given, ranges);
     const { disk } = options;
     const call = { disk, cancellation: this.#loads.cancellation, isAwaited: true, answer: () => undefined };
-    const running = runJob(options, job, { snapshot: shipped, input }, call).catch((error) => {
-      const isOurs = error instanceof TesseraError && error.code.startsWith('KV:Engine:');
-      if (!isOurs || error instanceof EngineError) throw error;
-      throw new EngineError(error.code as EngineError['code'], error.message, { cause: error, details: error.details });
-    });
-    return await this.#loads.during(running).catch(async (error) => {
-      if (isCorruption(error)) throw await this.#engine.damage.report(error);
-      return health.rethrow(error);
-    });
+    return await this.#loads.during(runJob(options, job, { snapshot: ship(), input }, call)).catch(rethrow);
   };
 }

@@ -19,6 +19,7 @@ import { corruption, KIND_BLOB, KIND_DELETE, KIND_PUT } from '../common/coding.t
 import type { Gaps } from '../common/gaps.ts';
 import type { Health } from '../common/health.ts';
 import type { MergeInput } from '../common/internal-iterator.ts';
+import { FrozenIterator } from '../memtable/frozen-iterator.ts';
 import { MemtableIterator } from '../memtable/memtable-iterator.ts';
 import { decodeBlobIndex } from '../table/blob-format.ts';
 import type { BlockCache, CacheEntry } from '../table/block-cache.ts';
@@ -202,7 +203,9 @@ export class LsmSnapshot implements EngineSnapshot, BlockSource {
     const children: MergeInput[] = [];
     for (const memtable of this.view.memtables) {
       // A memtable that is empty now can only receive entries that this snapshot does not see.
-      if ((memtable.entries[cf] as number) > 0) children.push(new MemtableIterator(memtable, cf));
+      if (memtable.entries[cf] === 0) continue;
+      const frozen = memtable.frozen?.[cf];
+      children.push(frozen ? new FrozenIterator(memtable, frozen, this.sequence) : new MemtableIterator(memtable, cf));
     }
     const lower = options.lower === undefined ? '' : latin1(options.lower);
     const upper = options.upper === undefined ? undefined : latin1(options.upper);

@@ -9,6 +9,7 @@
 import type { ColumnFamily, NearRow } from '../../kv-engine.ts';
 import { compareRanges, KIND_PUT, SEQUENCE_MAX } from '../common/coding.ts';
 import { VERSION_BYTES } from '../common/key-schema.ts';
+import { type FrozenRange, positionOf, versionOf } from '../memtable/frozen-range.ts';
 import type { Memtable } from '../memtable/memtable.ts';
 import { keyEndOf } from '../memtable/memtable-entries.ts';
 import { BlockCursor } from '../table/block-cursor.ts';
@@ -76,7 +77,9 @@ export class NearRowLookup implements NearRow {
     else this.#take(end, 0, end.length, KIND_PUT, 0);
     this.found = false;
     for (const memtable of source.view.memtables) {
-      if ((memtable.entries[cf] as number) > 0) this.#searchMemtable(memtable, source, cf, key, prefixLength);
+      if (memtable.entries[cf] === 0) continue;
+      if (memtable.frozen === undefined) this.#searchMemtable(memtable, source, cf, key, prefixLength);
+      else this.#searchFrozen(memtable, memtable.frozen[cf] as FrozenRange, source.sequence, key, prefixLength);
     }
     return this.#searchSsts(source, cf, key, prefixLength);
   }
@@ -102,14 +105,30 @@ export class NearRowLookup implements NearRow {
       if (!beginsAs(memtable.bytes, entry, end, key, prefixLength)) return;
       const version = memtable.versionAt(entry, sequence);
       if (version !== 0) {
-        if (this.#isNearer(memtable.bytes, entry, end)) {
-          this.#take(memtable.bytes, entry, end, memtable.kind(version), memtable.sequence(version));
-          this.#value = memtable.value(version);
-        }
+        this.#offer(memtable, entry, end, version);
         return;
       }
       index++;
     }
+  }
+
+  #searchFrozen(memtable: Memtable, range: FrozenRange, sequence: number, key: Uint8Array, prefixLength: number): void {
+    const { bytes, words } = memtable;
+    for (let at = positionOf(range, bytes, words, key); at < range.keys.length; at++) {
+      const entry = range.keys[at] as number;
+      const end = keyEndOf(words, entry);
+      if (!beginsAs(bytes, entry, end, key, prefixLength)) return;
+      const version = versionOf(range, words, entry, sequence);
+      if (memtable.sequence(version) > sequence) continue;
+      this.#offer(memtable, entry, end, version);
+      return;
+    }
+  }
+
+  #offer(memtable: Memtable, keyEntry: number, keyEnd: number, version: number): void {
+    if (!this.#isNearer(memtable.bytes, keyEntry, keyEnd)) return;
+    this.#take(memtable.bytes, keyEntry, keyEnd, memtable.kind(version), memtable.sequence(version));
+    this.#value = memtable.value(version);
   }
 
   #searchSsts(source: NearSource, cf: ColumnFamily, key: Uint8Array, prefixLength: number): boolean {

@@ -7,19 +7,15 @@ import type { JobContext } from '@tessera/env';
 import type { BlockMiss, EngineSnapshot } from '../../kv-engine.ts';
 import { BlobFile } from '../blob/blob-file.ts';
 import { Health } from '../common/health.ts';
-import { Memtable } from '../memtable/memtable.ts';
 import { BlockBufferPool } from '../table/block-buffer-pool.ts';
 import { BlockCache, DETACHED_BYTES_MIN } from '../table/block-cache.ts';
 import { FileCache } from '../table/file-cache.ts';
-import type { RangeTombstones } from '../table/range-tombstones.ts';
 import { type DataBlock, Table } from '../table/table.ts';
-import { type TableFile, Version } from '../version/version.ts';
 import { InlineBlockReader } from './inline-block-reader.ts';
 import { Loads } from './loads.ts';
 import { LsmSnapshot } from './lsm-snapshot.ts';
 import { NearRowLookup } from './near-row.ts';
-import type { ShippedMemtable, ShippedSnapshot, ShippedTable } from './shipped-snapshot.ts';
-import { View } from './view.ts';
+import { receiveView, type ShippedSnapshot } from './shipped-snapshot.ts';
 
 const FILES_MAX = 64;
 /** The cache holds indexes, filters, blob values, and blocks that could not be read synchronously. */
@@ -45,8 +41,11 @@ export function openSnapshot(given: unknown, context: JobContext): OpenedSnapsho
   const shipped = given as ShippedSnapshot;
   const disk = new FileCache(context.disk, FILES_MAX);
   const cache = new BlockCache(CACHE_BYTES);
-  const version = versionOf(shipped, disk);
-  const view = new View(shipped.memtables.map(attach), version);
+  const view = receiveView(
+    shipped,
+    ({ path, sizeBytes, globalSequence }) => new Table(disk, path, sizeBytes, globalSequence),
+    (blob) => new BlobFile(disk, blob.path, blob),
+  );
   // The only snapshot is never disposed, so the pool reuses no buffers.
   const pool = new BlockBufferPool();
   const inlineReader = new InlineBlockReader(cache, pool);
@@ -58,45 +57,9 @@ export function openSnapshot(given: unknown, context: JobContext): OpenedSnapsho
     load: (miss) => loads.run(miss),
     close: async () => {
       await loads.ended();
-      await version.closeFiles();
+      await view.version.closeFiles();
     },
   };
-}
-
-function attach({ buffer, firstSequence, lastSequence, entries, tombstones }: ShippedMemtable): Memtable {
-  const memtable = Memtable.attach(buffer);
-  memtable.firstSequence = firstSequence;
-  memtable.lastSequence = lastSequence;
-  for (const [cf, count] of entries.entries()) memtable.entries[cf] = count;
-  for (const [cf, ofFamily] of tombstones.entries()) {
-    for (const [start, end, sequence] of ofFamily)
-      (memtable.tombstones[cf] as RangeTombstones).add(start, end, sequence);
-  }
-  return memtable;
-}
-
-function versionOf({ levels, blobs, lost }: ShippedSnapshot, disk: FileCache): Version {
-  const fileOf = (table: ShippedTable, cf: number): TableFile => ({
-    ...table,
-    cf: cf as TableFile['cf'],
-    references: 0,
-    entries: 0,
-    deletions: 0,
-    smallestSequence: 0,
-    samples: [],
-    blobs: [],
-    table: new Table(disk, table.path, table.sizeBytes, table.globalSequence),
-  });
-  const files = levels.map((ofFamily, cf) => ofFamily.map((tables) => tables.map((table) => fileOf(table, cf))));
-  const shares = blobs.map(
-    (blob) => [blob.number, { file: new BlobFile(disk, blob.path, blob), liveBytes: 0 }] as const,
-  );
-  return new Version(
-    files,
-    new Map(shares),
-    () => {},
-    lost.map((range) => ({ ...range, sources: [] })),
-  );
 }
 
 interface Read {

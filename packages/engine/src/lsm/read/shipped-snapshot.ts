@@ -1,19 +1,28 @@
 /**
- * Converts a snapshot to plain data, so that a helper thread can scan it (`sequential-snapshot.ts`) without blocking
- * the event loop. Immutable memtables are shared. The requested range of the active memtable is copied; if that range
- * is large, the memtable is rotated first instead. The original snapshot keeps the files alive.
+ * Converts key ranges of a snapshot to plain data, and back into a view in another thread. Memtables are shared, the
+ * active one as frozen ranges, and SST and blob files are passed by name. The original snapshot keeps all of them alive.
  */
-import { fromLatin1, latin1, must } from '@tessera/base';
-import { type CfRange, COLUMN_FAMILIES, type LostRange } from '../../kv-engine.ts';
-import { WriteBatch } from '../../write-batch.ts';
-import type { BlobSummary } from '../blob/blob-file.ts';
-import { KIND_PUT } from '../common/coding.ts';
+import { EMPTY_BYTES, latin1, must } from '@tessera/base';
+import { type CfRange, COLUMN_FAMILIES, type ColumnFamily, type LostRange } from '../../kv-engine.ts';
+import type { BlobFile, BlobSummary } from '../blob/blob-file.ts';
+import { type Gap, Gaps } from '../common/gaps.ts';
+import type { FrozenRange } from '../memtable/frozen-range.ts';
 import { Memtable } from '../memtable/memtable.ts';
-import { MemtableIterator } from '../memtable/memtable-iterator.ts';
 import type { KeyBounds } from '../table/key-bounds.ts';
 import type { RangeTombstones, Tombstone } from '../table/range-tombstones.ts';
-import { overlaps, type TableFile } from '../version/version.ts';
-import { type LsmSnapshot, within } from './lsm-snapshot.ts';
+import type { Table } from '../table/table.ts';
+import { LEVELS, type TableFile, Version } from '../version/version.ts';
+import type { LsmSnapshot } from './lsm-snapshot.ts';
+import { View } from './view.ts';
+
+/** A key range, with the gaps that are known in it. */
+export interface ShippedRange {
+  readonly cf: ColumnFamily;
+  readonly lower: string;
+  readonly upper: string;
+  readonly gaps: readonly Gap[];
+  readonly versionGaps: readonly Gap[];
+}
 
 export interface ShippedMemtable {
   readonly buffer: SharedArrayBuffer;
@@ -22,9 +31,12 @@ export interface ShippedMemtable {
   /** Indexed by column family. */
   readonly entries: readonly number[];
   readonly tombstones: readonly (readonly Tombstone[])[];
+  readonly frozen: readonly FrozenRange[] | undefined;
 }
 
 export interface ShippedTable extends KeyBounds {
+  readonly cf: ColumnFamily;
+  readonly level: number;
   readonly number: number;
   readonly path: string;
   readonly sizeBytes: number;
@@ -41,123 +53,144 @@ export interface ShippedSnapshot {
   readonly sequence: number;
   /** Newest first. */
   readonly memtables: readonly ShippedMemtable[];
-  /** The files that overlap the ranges, indexed by column family, then level. */
-  readonly levels: readonly (readonly (readonly ShippedTable[])[])[];
+  readonly ranges: readonly ShippedRange[];
+  readonly gapKeysMin: number;
+  /** The files that overlap the ranges, in the order of their levels. */
+  readonly tables: readonly ShippedTable[];
   readonly blobs: readonly ShippedBlobFile[];
   readonly lost: readonly LostRange[];
 }
 
-/** Maximum bytes copied from the active memtable, which takes a fraction of a millisecond. */
-const COPY_BYTES_MAX = 128 * 1024;
-
-/** Whether the active memtable must be rotated before the ranges can be shipped. */
-export function isMuch(memtable: Memtable, ranges: readonly CfRange[]): boolean {
-  let bytes = 0;
-  for (const { cf, lower, upper } of ranges) bytes += memtable.stats(cf, lower, upper).sizeBytes;
-  return bytes > COPY_BYTES_MAX;
-}
-
-/** `takesWrites` indicates whether the snapshot's newest memtable is still the active one. */
+/** `active` is the memtable that receives writes. */
 export function shipSnapshot(
   { sequence, view, lost }: LsmSnapshot,
-  ranges: readonly CfRange[],
-  takesWrites: boolean,
+  given: readonly CfRange[],
+  active: Memtable,
 ): ShippedSnapshot {
-  const { memtables, version } = view;
+  const { version } = view;
+  const ranges = given.map(({ cf, lower, upper }) => withGaps(view, cf, latin1(lower), latin1(upper)));
+  const tables: ShippedTable[] = [];
   const used = new Set<number>();
-  const levels = COLUMN_FAMILIES.map((cf) =>
-    (version.levels[cf] as readonly (readonly TableFile[])[]).map((files, level) => {
-      const found = ranges.filter((range) => range.cf === cf).flatMap((range) => tablesIn(files, level, range));
-      for (const { number } of found.flatMap((file) => file.blobs)) used.add(number);
-      return found.map(referenceTo);
-    }),
-  );
+  for (const { cf, lower, upper } of ranges) {
+    for (let level = 0; level < LEVELS; level++) {
+      for (const file of version.overlapping(cf, level, lower, upper)) {
+        tables.push(referenceTo(file, level));
+        for (const { number } of file.blobs) used.add(number);
+      }
+    }
+  }
   const blobs = [...used].map((number) => {
     const { file } = must(version.blobs.get(number), 'a version lists every referenced blob file');
     const { cf, sizeBytes, entries, recordBytes, valueBytes, path } = file;
     return { number, cf, sizeBytes, entries, recordBytes, valueBytes, path };
   });
-  const [newest, ...others] = memtables as readonly [Memtable, ...Memtable[]];
-  const shipped = others.map((memtable) => sharedOf(memtable, memtable.buffer, memtable.entries, sequence, ranges));
-  if (!takesWrites) {
+  const freeze = (cf: ColumnFamily): FrozenRange => {
+    const { lower = EMPTY_BYTES, upper = EMPTY_BYTES } = given.find((range) => range.cf === cf) ?? {};
+    return active.freeze(cf, lower, upper);
+  };
+  const memtables = view.memtables.map((memtable): ShippedMemtable => {
+    const { buffer, firstSequence, lastSequence } = memtable;
+    const frozen = memtable === active ? COLUMN_FAMILIES.map(freeze) : undefined;
+    const entries = frozen?.map(({ keys }) => keys.length) ?? memtable.entries;
     return {
-      sequence,
-      levels,
-      blobs,
-      lost,
-      memtables: [sharedOf(newest, newest.buffer, newest.entries, sequence, ranges), ...shipped],
+      buffer,
+      firstSequence,
+      lastSequence,
+      frozen,
+      entries,
+      tombstones: tombstonesOf(memtable, ranges, sequence),
     };
+  });
+  return { sequence, memtables, ranges, gapKeysMin: view.gaps.keysMin, tables, blobs, lost };
+}
+
+export function withGaps({ gaps, versionGaps }: View, cf: ColumnFamily, lower: string, upper: string): ShippedRange {
+  return { cf, lower, upper, gaps: gaps.within(cf, lower, upper), versionGaps: versionGaps.within(cf, lower, upper) };
+}
+
+export function addGaps(view: View, ranges: readonly ShippedRange[]): void {
+  for (const { cf, gaps, versionGaps } of ranges) {
+    for (const gap of gaps) view.gaps.add(cf, gap);
+    for (const gap of versionGaps) view.versionGaps.add(cf, gap);
   }
-  const copied = copyOf(newest, ranges, sequence);
-  // All other data is older than the copy, so the shipped snapshot can safely use the copy's higher sequence number.
-  return { sequence: copied.lastSequence, levels, blobs, lost, memtables: [copied, ...shipped] };
 }
 
-function tablesIn(files: readonly TableFile[], level: number, range: CfRange): readonly TableFile[] {
-  const [lower, upper] = [latin1(range.lower), latin1(range.upper)];
-  return level === 0 ? files.filter((file) => overlaps(file, lower, upper)) : within(files, lower, upper);
-}
-
-function referenceTo(file: TableFile): ShippedTable {
-  const { number, sizeBytes, globalSequence, rangeDeletions, largestSequence, table } = file;
-  const { smallest, largest, largestExclusive } = file;
-  const bounds = { smallest, largest, largestExclusive };
-  return { ...bounds, number, sizeBytes, globalSequence, rangeDeletions, largestSequence, path: table.path };
-}
-
-function sharedOf(
-  { tombstones, firstSequence, lastSequence }: Pick<Memtable, 'tombstones' | 'firstSequence' | 'lastSequence'>,
-  buffer: SharedArrayBuffer,
-  entries: readonly number[],
-  seen: number,
-  ranges: readonly CfRange[],
-): ShippedMemtable {
+function referenceTo(file: TableFile, level: number): ShippedTable {
+  const {
+    cf,
+    number,
+    sizeBytes,
+    globalSequence,
+    rangeDeletions,
+    largestSequence,
+    smallest,
+    largest,
+    largestExclusive,
+  } = file;
+  const { path } = file.table;
   return {
-    buffer,
-    firstSequence,
-    lastSequence,
-    entries: [...entries],
-    tombstones: tombstones.map((ofFamily, cf) => {
-      const found: Tombstone[] = [];
-      // A job for a small range must not pay for every range deletion in the memtable.
-      for (const { lower, upper } of ranges.filter((range) => range.cf === cf)) {
-        ofFamily.each(latin1(lower), latin1(upper), (start, end, sequences) => {
-          for (const sequence of sequences) if (sequence <= seen) found.push([start, end, sequence]);
-        });
-      }
-      return found;
-    }),
+    cf,
+    level,
+    number,
+    path,
+    sizeBytes,
+    globalSequence,
+    rangeDeletions,
+    largestSequence,
+    smallest,
+    largest,
+    largestExclusive,
   };
 }
 
-/**
- * Copies the newest version of each key in the ranges that is visible at `seen`. A key covered by a range deletion
- * becomes a tombstone.
- */
-function copyOf(memtable: Memtable, ranges: readonly CfRange[], seen: number): ShippedMemtable {
-  const batch = new WriteBatch();
+/** A job for a small range must not pay for every range deletion in the memtable. */
+function tombstonesOf({ tombstones }: Memtable, ranges: readonly ShippedRange[], seen: number): Tombstone[][] {
+  const found = tombstones.map((): Tombstone[] => []);
   for (const { cf, lower, upper } of ranges) {
-    if ((memtable.entries[cf] as number) === 0) continue;
-    const tombstones = memtable.tombstones[cf] as RangeTombstones;
-    const end = latin1(upper);
-    const cursor = new MemtableIterator(memtable, cf);
-    cursor.seek(lower, seen);
-    for (let last = ''; cursor.valid; ) {
-      const key = latin1(cursor.keyBytes, cursor.keyStart, cursor.keyEnd);
-      if (key >= end) break;
-      if (cursor.sequence <= seen && key !== last) {
-        last = key;
-        const bytes = fromLatin1(key);
-        const isPut = cursor.kind === KIND_PUT && tombstones.cover(key, seen) < cursor.sequence;
-        if (isPut) batch.put(cf, bytes, cursor.valueBytes.subarray(cursor.valueStart, cursor.valueEnd));
-        else batch.delete(cf, bytes);
-      }
-      cursor.next();
-    }
+    tombstones[cf]?.each(lower, upper, (start, end, sequences) => {
+      for (const sequence of sequences) if (sequence <= seen) found[cf]?.push([start, end, sequence]);
+    });
   }
-  const copy = Memtable.create(Memtable.bytesFor(batch.sizeBytes, batch.count));
-  copy.apply(batch.encoded(), seen + 1, seen);
-  const { buffer, entries, firstSequence } = copy;
-  const lastSequence = Math.max(seen, copy.lastSequence);
-  return sharedOf({ tombstones: memtable.tombstones, firstSequence, lastSequence }, buffer, entries, seen, ranges);
+  return found;
+}
+
+/** Rebuilds the view in the receiving thread, which decides whether the files are opened again. */
+export function receiveView(
+  shipped: ShippedSnapshot,
+  openTable: (file: ShippedTable) => Table,
+  openBlobFile: (file: ShippedBlobFile) => BlobFile,
+): View {
+  const levels = COLUMN_FAMILIES.map(() => Array.from({ length: LEVELS }, (): TableFile[] => []));
+  for (const file of shipped.tables) {
+    const table = openTable(file);
+    levels[file.cf]?.[file.level]?.push({
+      ...file,
+      table,
+      references: 0,
+      entries: 0,
+      deletions: 0,
+      smallestSequence: 0,
+      samples: [],
+      blobs: [],
+    });
+  }
+  const blobs = new Map(shipped.blobs.map((blob) => [blob.number, { file: openBlobFile(blob), liveBytes: 0 }]));
+  const lost = shipped.lost.map((range) => ({ ...range, sources: [] }));
+  const version = new Version(levels, blobs, () => {}, lost);
+  const view = new View(shipped.memtables.map(attach), version, new Gaps(shipped.gapKeysMin));
+  addGaps(view, shipped.ranges);
+  return view;
+}
+
+function attach({ buffer, firstSequence, lastSequence, entries, tombstones, frozen }: ShippedMemtable): Memtable {
+  const memtable = Memtable.attach(buffer);
+  memtable.frozen = frozen;
+  memtable.firstSequence = firstSequence;
+  memtable.lastSequence = lastSequence;
+  for (const [cf, count] of entries.entries()) memtable.entries[cf] = count;
+  for (const [cf, ofFamily] of tombstones.entries()) {
+    for (const [start, end, sequence] of ofFamily)
+      (memtable.tombstones[cf] as RangeTombstones).add(start, end, sequence);
+  }
+  return memtable;
 }

@@ -482,6 +482,13 @@ export class Table {
     return blocks;
   }
 
+  evictFrom(cache: BlockCache): void {
+    if (this.meta?.filter !== undefined) cache.remove(this.meta.filter);
+    if (this.meta !== undefined) cache.remove(this.meta);
+    for (const block of this.blocks) if (block !== undefined) cache.remove(block);
+    for (const value of this.detached?.values() ?? []) cache.remove(value);
+  }
+
   close(): Promise<void> {
     return this.#file.close();
   }

@@ -29,6 +29,8 @@ export interface StoreOptions {
   readonly embedded?: { readonly onHiddenV1Data: () => void; readonly hasConsole?: boolean };
   /** If the data is beyond repair, moves it aside and gets it again from the other stores. */
   readonly replace?: boolean;
+  /** Moves even short coprocessor requests to reader threads, so that tests with little data reach them. */
+  readonly prefersReaders?: boolean;
   readonly gitHash?: string;
   /** Returns the cumulative CPU time of the store's thread, which is reported to PD. */
   readonly cpuSeconds?: () => number;

@@ -9,8 +9,8 @@ import * as coprocessor from '@tessera/proto/coprocessor';
 import * as kvrpcpb from '@tessera/proto/kvrpcpb';
 import type { Reply, RequestWork } from '@tessera/storage';
 import { continueRequest } from '@tessera/storage';
-import type { CoprocessorContext } from './coprocessor-read.ts';
 import { quotaExceeded, resizeWithinQuota } from './memory-quota.ts';
+import type { CoprocessorContext } from './rows-task.ts';
 import { TaskWork } from './task-details.ts';
 
 type Run = (request: coprocessor.Request, reply: Reply<coprocessor.ResponseInit>) => void;
@@ -83,6 +83,9 @@ export function runWithTasks(
     const part: Reply<coprocessor.ResponseInit> = {
       receivedMs,
       work,
+      get isAbandoned() {
+        return reply.isAbandoned;
+      },
       done,
       doneEncoded: (fields, before = []) => done(coprocessor.Response.decode(concatBytes(...before, fields))),
       fail: (thrown) => {

@@ -5,7 +5,9 @@ import { OnDemand } from '@tessera/base';
 import type * as coprocessor from '@tessera/proto/coprocessor';
 import { continueRequest, type Reply, type TxnStorage } from '@tessera/storage';
 import { runWithTasks } from './batch-tasks.ts';
-import type { CoprocessorContext, StreamSink } from './coprocessor-read.ts';
+import type { StreamSink } from './evaluation.ts';
+import type { ReaderPool } from './reader-pool.ts';
+import type { CoprocessorContext } from './rows-task.ts';
 
 type Loaded = typeof import('./coprocessor-read.ts');
 type Answer = Reply<coprocessor.ResponseInit>;
@@ -22,6 +24,10 @@ export class PushDown {
 
   constructor(dependencies: CoprocessorContext) {
     this.#dependencies = { ...dependencies, runs: (step) => this.steps.set(step, (this.steps.get(step) ?? 0) + 1) };
+  }
+
+  get readers(): ReaderPool {
+    return this.#dependencies.readers;
   }
 
   run(txn: TxnStorage, request: coprocessor.Request, reply: Answer): void {

@@ -22,6 +22,8 @@ export interface StoreMemory {
   readonly coprocessor: MemoryShare;
   /** In-memory pessimistic locks. */
   readonly locks: MemoryShare;
+  /** The reader threads with their block caches. */
+  readonly readers: MemoryShare;
   /** The regions that are being backed up, and the files that are being downloaded or uploaded. */
   readonly jobs: MemoryShare;
   /** What change feeds and the log backup keep for their regions. Unread events are responses. */
@@ -71,6 +73,7 @@ export function openStoreMemory(env: Env, plan: MemoryPlan | undefined, online: 
       isUrgent: true,
     }),
     locks: budget.share('pessimistic locks', { capBytes: () => limitBytes / 8, isLasting: true }),
+    readers: budget.share('reader threads', { capBytes: () => budget.availableBytes / 4, isLasting: true }),
     // A job reserves again for each of thousands of regions, and would wait behind all clients every time.
     jobs: budget.share('backups and imports', { capBytes: () => limitBytes / 3, isLasting: true, isUrgent: true }),
     changes: budget.share('change feeds and log backup', { isLasting: true }),

@@ -134,7 +134,7 @@ class BatchReply extends CommandReply {
     return this.#stream.queue;
   }
 
-  protected override get isAbandoned(): boolean {
+  override get isAbandoned(): boolean {
     return this.#stream.call.closed;
   }
 

@@ -92,7 +92,7 @@ export abstract class CommandReply implements Reply<object>, RequestWork, SlowSo
   /** Whether the client has not read earlier responses. */
   protected abstract get isBacklogged(): boolean;
   /** Whether the client has cancelled the request. */
-  protected abstract get isAbandoned(): boolean;
+  abstract get isAbandoned(): boolean;
   /** Called when the command begins and ceases to wait for memory, during which it cannot release that of its request. */
   protected abstract setBlocked(isBlocked: boolean): void;
   /** Encodes and sends the response. Nothing is sent if encoding throws. */

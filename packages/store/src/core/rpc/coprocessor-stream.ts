@@ -4,7 +4,7 @@ import { Status } from '@tessera/grpc';
 import * as coprocessor from '@tessera/proto/coprocessor';
 import { Tikv } from '@tessera/proto/tikvpb';
 import { continueRequest } from '@tessera/storage';
-import type { StreamSink } from '../coprocessor/coprocessor-read.ts';
+import type { StreamSink } from '../coprocessor/evaluation.ts';
 import { type Command, command } from './command.ts';
 import { CommandReply } from './command-reply.ts';
 import type { ServiceContext } from './service-context.ts';
@@ -67,7 +67,7 @@ class StreamReply extends CommandReply implements StreamSink {
     return !this.#call.writable;
   }
 
-  protected override get isAbandoned(): boolean {
+  override get isAbandoned(): boolean {
     return this.#call.closed;
   }
 

@@ -222,7 +222,7 @@ class DirectReply extends CommandReply {
     return false;
   }
 
-  protected override get isAbandoned(): boolean {
+  override get isAbandoned(): boolean {
     return false;
   }
 

@@ -31,7 +31,7 @@ import type { BackgroundMetrics } from '../metrics/background-metrics.ts';
 import type { Replication } from '../raft/replication.ts';
 import type { StoreMemory } from '../resources/store-memory.ts';
 import type { Storages } from './command.ts';
-import { coprocessorLimits, openReadPool } from './read-limits.ts';
+import { coprocessorLimits, openReaderPool, openReadPool } from './read-limits.ts';
 import { openResourceControl } from './resource-groups.ts';
 
 const PD_TIMEOUT_MS = 5000;
@@ -141,7 +141,20 @@ export function openStorages(
     gc.compactionFilter = changed['gc.enable-compaction-filter'] && engine instanceof LsmEngine;
   });
   const bucketsOf = (regionId: number) => store.replicas.get(regionId)?.buckets;
-  const coprocessor = new PushDown({ ...env, limits: coprocessorLimits(online, memory.coprocessor), bucketsOf });
+  const readers = openReaderPool(
+    { ...env, log: requestLog },
+    online,
+    engine,
+    memory.readers,
+    options.prefersReaders === true,
+  );
+  parts.defer(() => readers.close());
+  const coprocessor = new PushDown({
+    ...env,
+    readers,
+    limits: coprocessorLimits(online, memory.coprocessor),
+    bucketsOf,
+  });
   return { storage, txn, flow: kv, resources, coprocessor, timestamp, requestLog };
 }
 

@@ -45,7 +45,7 @@ class UnaryReply extends CommandReply {
     return this.#call.bufferedBytes > BACKLOG_BYTES;
   }
 
-  protected override get isAbandoned(): boolean {
+  override get isAbandoned(): boolean {
     return this.#call.closed;
   }
 

@@ -237,9 +237,7 @@ class RegionBackup {
     const { versions, raw, lower, upper } = input;
     const families = versions === undefined ? [raw.cf] : [CF.default, CF.write];
     const ranges = families.map((cf) => ({ cf, lower, upper }));
-    // Checksums are requested all the time, and a flush for each of them would fill level 0 with small files.
-    const staysInline = isSmall || (this.#plan.isChecksumOnly && engine.flushesToRead?.(ranges) === true);
-    if (engine.readInBackground !== undefined && !staysInline)
+    if (engine.readInBackground !== undefined && !isSmall)
       return engine.readInBackground(background, data, ranges, input);
     const pause = (): Promise<void> => tasks.background.yield();
     return inline(engine, data, input, { pause, cancelled: false });

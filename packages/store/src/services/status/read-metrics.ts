@@ -1,6 +1,7 @@
-/** Metrics of local reads in regions, under TiKV's names. */
+/** Metrics of local reads in regions and of reader threads, under TiKV's names. */
 import { family } from '@tessera/profiling/metrics';
 import type { ReadCounts } from '@tessera/raftstore';
+import type { ReaderPool } from '../../core/coprocessor/reader-pool.ts';
 
 /** `early` is the number of stale reads whose timestamp was above the region's safe timestamp. */
 export function readMetrics(reads: ReadCounts, early: number): string {
@@ -25,5 +26,19 @@ export function readMetrics(reads: ReadCounts, early: number): string {
         ...Object.entries(refused).map(([reason, count]) => [`reason="${reason}"`, count] as const),
       ],
     ),
+  ].join('');
+}
+
+export function readerMetrics({ threads, totals }: ReaderPool): string {
+  return [
+    family('tikv_unified_read_pool_thread_count', 'gauge', 'Number of reader threads', [
+      ['name="unified-read-pool"', threads],
+    ]),
+    family('tessera_reader_requests_total', 'counter', 'Number of coprocessor requests moved to reader threads', [
+      ['', totals.requests],
+    ]),
+    family('tessera_reader_failures_total', 'counter', 'Number of requests that a reader thread failed to serve', [
+      ['', totals.failures],
+    ]),
   ].join('');
 }

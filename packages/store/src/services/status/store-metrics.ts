@@ -32,7 +32,7 @@ import type { SelfRepair } from '../repair/self-repair.ts';
 import { EncryptionMetrics } from './encryption-metrics.ts';
 import { engineMetrics, flowControlMetrics } from './engine-metrics.ts';
 import { LagMetrics } from './event-loop-lag.ts';
-import { readMetrics } from './read-metrics.ts';
+import { readerMetrics, readMetrics } from './read-metrics.ts';
 import { resolvedTsMetrics } from './resolved-ts-metrics.ts';
 import { resourceMetrics } from './resource-metrics.ts';
 import type { TxnMetrics } from './txn-metrics.ts';
@@ -252,7 +252,7 @@ export class StoreMetrics {
     });
   }
 
-  #registerCpu({ clock, cpuSeconds, env: { machine }, sharesProcess }: StoreMetricsParts): void {
+  #registerCpu({ clock, cpuSeconds, env: { machine }, sharesProcess, pushDown }: StoreMetricsParts): void {
     this.#gauge(
       'tikv_server_cpu_cores_quota',
       'CPU cores that the process may use, given its cgroup limit',
@@ -263,13 +263,16 @@ export class StoreMetrics {
     );
     if (cpuSeconds === undefined) return;
     let othersSeconds = 0;
-    const threads = 'CPU time of the event loop and, if the store has its own process, of all other threads';
+    const threads =
+      'CPU time of the event loop, of the reader threads and, if the store has its own process, of all other threads';
     this.#counter('tikv_thread_cpu_seconds_total', threads, ['name'], (set) => {
       const loopSeconds = cpuSeconds();
       set({ name: 'event-loop' }, loopSeconds);
+      const readerSeconds = pushDown.readers.totals.cpuMs / 1000;
+      if (readerSeconds > 0) set({ name: 'unified_read_po' }, readerSeconds);
       if (machine === undefined || sharesProcess) return;
       // The two clocks are not read at the same instant, and Prometheus would take any decrease for a restart.
-      othersSeconds = Math.max(othersSeconds, machine.processCpuSeconds() - loopSeconds);
+      othersSeconds = Math.max(othersSeconds, machine.processCpuSeconds() - loopSeconds - readerSeconds);
       set({ name: 'background' }, othersSeconds);
     });
     let last = { seconds: cpuSeconds(), atMs: clock.monotonicMs() };
@@ -381,6 +384,7 @@ export class StoreMetrics {
     const parts = [
       `${await this.#registry.metrics()}\n${requests.text(this.#parts.pushDown.steps)}${txn.text(byCommand)}`,
       readMetrics(replication.kv.reads, txn.earlyReads),
+      readerMetrics(this.#parts.pushDown.readers),
       resolvedTsMetrics(replication.store.replicas.all(), safeTs, clock.wallMs()),
       feedMetrics(feed, feed.quotaBytes, clock.wallMs()),
       engineMetrics(replication.engine, { written: replication.store.written, read: heartbeat.read }),

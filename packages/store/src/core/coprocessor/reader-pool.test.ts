@@ -1,0 +1,115 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { setImmediate as nextIteration } from 'node:timers/promises';
+import { silentLogger } from '@tessera/base';
+import { MemoryBudget, type WorkClass } from '@tessera/env';
+import { createMemoryEnv } from '@tessera/env/memory';
+import { program } from './reader.ts';
+import { ReaderPool } from './reader-pool.ts';
+import { isLong } from './request-length.ts';
+import { TaskWork } from './task-details.ts';
+
+const MIB = 1024 * 1024;
+
+async function openPool(threadsMin: number, threadsMax: number, limitMib = 8192) {
+  const env = createMemoryEnv({ log: silentLogger });
+  const budget = new MemoryBudget(env, limitMib * MIB);
+  const memory = budget.share('readers', { capBytes: () => budget.availableBytes / 4 });
+  const config = { threadsMin, threadsMax, concurrency: 4, cacheBytes: 1024 * MIB };
+  const pool = new ReaderPool({ ...env, env, memory, takesAll: false, config: () => config });
+  pool.load(program);
+  await nextIteration();
+  /** The name of the task of each quantum. */
+  const order: string[] = [];
+  const submit = (name: string, work: WorkClass, quanta: number): void => {
+    let left = quanta;
+    pool.submit({
+      work,
+      regionId: 1,
+      get isPending() {
+        return left > 0;
+      },
+      async runQuantum(_, cacheUsedBytes) {
+        left--;
+        order.push(name);
+        assert.ok(memory.usedBytes <= memory.capBytes);
+        return { slices: 100, work: new TaskWork(), usedBytes: 0, cacheUsedBytes, end: undefined };
+      },
+      evict: () => void order.push('evicted'),
+    });
+  };
+  const advance = async (ms: number): Promise<void> => {
+    await nextIteration();
+    env.clock.advance(ms);
+    await nextIteration();
+  };
+  return { pool, memory, config, order, submit, advance, long: env.tasks.long };
+}
+
+test('reader pool: grows with the load within its limit and its memory, and shrinks to nothing', async () => {
+  for (const [threadsMax, limitMib, expected] of [
+    [8, 8192, 8],
+    [3, 8192, 3],
+    [8, 600, 2],
+    [8, 250, 0],
+    [0, 8192, 0],
+  ] as const) {
+    const { pool, memory, submit, advance, long } = await openPool(0, threadsMax, limitMib);
+    for (let i = 0; i < 20; i++) {
+      pool.demand(100);
+      await advance(5000);
+    }
+    assert.equal(pool.threads, 0, 'occasional requests start no thread');
+    pool.demand(1000);
+    await advance(0);
+    for (let i = 0; i < 32 && pool.isReady; i++) submit('report', long, 20);
+    await advance(1000);
+    assert.equal(pool.threads, expected);
+    await advance(130_000);
+    assert.deepEqual([pool.threads, memory.usedBytes], [0, 0]);
+  }
+});
+
+test('reader pool: the minimum stays while it is idle, but not when its memory is needed', async () => {
+  const { pool, memory, advance } = await openPool(2, 8);
+  await advance(130_000);
+  assert.equal(pool.threads, 2);
+  memory.budget.withhold(8000 * MIB);
+  await advance(1000);
+  assert.deepEqual([pool.threads, memory.usedBytes], [0, 0]);
+});
+
+test('reader pool: classes share a reader by priority and weight, whatever their numbers of requests', async () => {
+  const { order, submit, advance, long } = await openPool(1, 1);
+  const [reports, shop, urgent] = [long.subclass(1), long.subclass(3), long.subclass(1, 5)];
+  for (let i = 0; i < 16; i++) submit('report', reports, 20);
+  submit('shop', shop, 90);
+  submit('urgent', urgent, 10);
+  await advance(0);
+  assert.equal(order.lastIndexOf('urgent'), 10);
+  const reported = order.slice(0, order.lastIndexOf('shop')).filter((name) => name === 'report').length;
+  assert.ok(Math.abs(reported - 30) <= 3, `${reported} quanta of reports`);
+  assert.equal(order.length, 420);
+});
+
+test('reader pool: a suspended class gets no time, and waiting requests return to the event loop without readers', async () => {
+  const { pool, config, order, submit, advance, long } = await openPool(1, 1);
+  const limited = long.subclass(1);
+  const job = limited.subclass(1);
+  limited.setSuspended(true);
+  for (let i = 0; i < 5; i++) submit('job', job, 1);
+  await advance(0);
+  assert.equal(order.length, 0);
+  config.threadsMax = 0;
+  limited.setSuspended(false);
+  await advance(1000);
+  assert.deepEqual([order.toSorted(), pool.threads], [['evicted', 'job', 'job', 'job', 'job'], 0]);
+});
+
+test('request length: a request moves if most of its work remains', () => {
+  assert.ok(isLong(1, 0.01, 0));
+  assert.ok(!isLong(1, 0.2, 0), 'the range is short');
+  assert.ok(!isLong(1, 0.001, 0.3), 'the page is nearly full');
+  assert.ok(!isLong(1024, 0.5, 0), 'too much would be repeated');
+  assert.ok(isLong(256, 1, 0), 'the expressions are expensive');
+});

@@ -1,0 +1,308 @@
+/**
+ * The reader threads of a store (docs/internals/adr/0010-reader-threads.md). The event loop makes all decisions:
+ *
+ *   waiting, in order of arrival --> a reader with a free slot for the request's class --> a quantum --> end
+ *                                                       ^--- the reader's queue, by weight <--'
+ *
+ * A reader starts when long requests have lacked one for a while, and stops when it is idle or its memory is needed. No
+ * request waits for a reader to start.
+ */
+import { describeError, type Logger, must } from '@tessera/base';
+import {
+  type Helpers,
+  type MemoryShare,
+  type ReaderEnv,
+  type ReaderProgram,
+  type ReaderThread,
+  Reservation,
+  type Timer,
+  type WorkClass,
+  WorkQueue,
+} from '@tessera/env';
+import type { Quantum, QuantumReport } from './reader.ts';
+
+const MIB = 1024 * 1024;
+/** A thread with its compiled code, its young generation and its spare buffers. */
+const THREAD_BYTES = 64 * MIB;
+const CACHE_BYTES_MIN = 8 * MIB;
+/** A cache may grow by this much in one quantum. */
+const CACHE_STEP_BYTES = 16 * MIB;
+/** The typical duration of a slice, for a clock that stands still. */
+const SLICE_MS = 0.2;
+/** A reader starts after this many slices, or about 0.1 s of work, have lacked one within the window. */
+const DEMAND_SLICES = 512;
+const DEMAND_WINDOW_MS = 10_000;
+/** A new reader needs seconds of CPU time to compile the evaluator and to fill its cache. */
+const IDLE_MS = 120_000;
+const CHECK_MS = 1000;
+/** The time without a start after a reader has failed, or has been stopped for its memory. */
+const BACKOFF_MS = 5000;
+
+export interface ReaderPoolConfig {
+  readonly threadsMin: number;
+  readonly threadsMax: number;
+  /** The number of requests of one class that all readers together interleave. Each reader takes at least one. */
+  readonly concurrency: number;
+  /** The total size of the readers' block caches. */
+  readonly cacheBytes: number;
+}
+
+export interface ReaderPoolOptions {
+  readonly env: ReaderEnv;
+  readonly helpers: Helpers;
+  readonly log: Logger;
+  readonly memory: MemoryShare;
+  /** See `StoreOptions.prefersReaders`. */
+  readonly takesAll: boolean;
+  config(): ReaderPoolConfig;
+}
+
+export type Thread = ReaderThread<Quantum, QuantumReport>;
+
+export interface ReaderTask {
+  readonly work: WorkClass;
+  readonly regionId: number;
+  /** False once the task needs no further quantum. */
+  readonly isPending: boolean;
+  /** Never rejects. Resolves with undefined if the quantum has failed or was not needed. */
+  runQuantum(thread: Thread, cacheBytes: number): Promise<QuantumReport | undefined>;
+  /** Returns the task to the event loop, because no reader will run it. */
+  evict(): void;
+}
+
+interface Reader {
+  readonly thread: Thread;
+  readonly memory: Reservation;
+  readonly tasks: Set<ReaderTask>;
+  readonly queue: WorkQueue<ReaderTask>;
+  running: { readonly work: WorkClass; readonly ended: Promise<void> } | undefined;
+  cacheUsedBytes: number;
+  usedAtMs: number;
+}
+
+export class ReaderPool {
+  readonly options: ReaderPoolOptions;
+  /** The requests that were given to the pool, those that a reader failed to serve, and the CPU time of all readers. */
+  readonly totals = { requests: 0, failures: 0, cpuMs: 0 };
+  /** Set when the coprocessor's code is loaded. */
+  #program: ReaderProgram<Quantum, QuantumReport> | undefined;
+  #readers: Reader[] = [];
+  readonly #waiting = new Set<ReaderTask>();
+  #starting: Promise<void> | undefined;
+  readonly #stopping = new Set<Promise<void>>();
+  #demandSlices = 0;
+  #demandSinceMs = 0;
+  #backoffUntilMs = 0;
+  #timer: Timer | undefined;
+  #isClosed = false;
+
+  constructor(options: ReaderPoolOptions) {
+    this.options = options;
+  }
+
+  get threads(): number {
+    return this.#readers.length;
+  }
+
+  get isEnabled(): boolean {
+    return this.options.config().threadsMax > 0;
+  }
+
+  get isReady(): boolean {
+    return this.#wantedReaders().length > 0;
+  }
+
+  load(program: ReaderProgram<Quantum, QuantumReport>): void {
+    this.#program = program;
+    this.#grow();
+  }
+
+  /** Records work that a further reader could have done. */
+  demand(slices: number): void {
+    const nowMs = this.options.env.clock.monotonicMs();
+    if (nowMs - this.#demandSinceMs > DEMAND_WINDOW_MS) [this.#demandSinceMs, this.#demandSlices] = [nowMs, 0];
+    this.#demandSlices += slices;
+    this.#grow();
+  }
+
+  submit(task: ReaderTask): void {
+    this.totals.requests++;
+    if (!this.#assign(task)) this.#waiting.add(task);
+  }
+
+  /** Returns false if a reader has the task, which then learns of its cancellation in the next quantum. */
+  withdraw(task: ReaderTask): boolean {
+    return this.#waiting.delete(task);
+  }
+
+  /** Resolves when no thread reads the engine any more. */
+  async close(): Promise<void> {
+    this.#isClosed = true;
+    this.#timer?.cancel();
+    await this.#starting;
+    for (const reader of this.#readers) this.#stop(reader);
+    await Promise.all(this.#stopping);
+  }
+
+  /** Chooses the least loaded reader. Among equals, a region prefers the same one, whose cache has its blocks. */
+  #assign(task: ReaderTask): boolean {
+    const readers = this.#wantedReaders();
+    const slots = Math.max(1, Math.floor(this.options.config().concurrency / readers.length));
+    let best: Reader | undefined;
+    for (let i = 0; i < readers.length; i++) {
+      const reader = readers[(task.regionId + i) % readers.length] as Reader;
+      if (best !== undefined && best.tasks.size <= reader.tasks.size) continue;
+      if ([...reader.tasks].filter(({ work }) => work === task.work).length < slots) best = reader;
+    }
+    if (best !== undefined) this.#give(best, task);
+    return best !== undefined;
+  }
+
+  #assignWaiting(): void {
+    const full = new Set<WorkClass>();
+    for (const task of this.#waiting) {
+      if (!this.isReady) {
+        this.#waiting.delete(task);
+        task.evict();
+      } else if (!full.has(task.work) && !this.#assign(task)) full.add(task.work);
+    }
+  }
+
+  /** The other readers finish their requests and then stop, because the limit or the memory has been lowered. */
+  #wantedReaders(): readonly Reader[] {
+    const fitting = Math.floor(this.options.memory.capBytes / (THREAD_BYTES + CACHE_BYTES_MIN));
+    return this.#readers.slice(0, Math.min(fitting, this.options.config().threadsMax));
+  }
+
+  #give(reader: Reader, task: ReaderTask): void {
+    this.#waiting.delete(task);
+    reader.tasks.add(task);
+    if (reader.running !== undefined && reader.running.work !== task.work) reader.thread.interrupt();
+    this.#enqueue(reader, task);
+  }
+
+  #enqueue(reader: Reader, task: ReaderTask): void {
+    const { work } = task;
+    const push = (): void => {
+      reader.queue.push(work, task);
+      this.#runNext(reader);
+    };
+    // Background jobs that have used up their share continue when the scheduler resumes their class.
+    if (work.rank.isSuspended) work.enqueue(push);
+    else push();
+  }
+
+  #runNext(reader: Reader): void {
+    if (reader.running !== undefined || !this.#readers.includes(reader)) return;
+    const task = reader.queue.shift();
+    if (task !== undefined) reader.running = { work: task.work, ended: this.#runQuantum(reader, task) };
+  }
+
+  async #runQuantum(reader: Reader, task: ReaderTask): Promise<void> {
+    const { clock } = this.options.env;
+    const { work } = task;
+    const startMs = clock.monotonicMs();
+    const report = await task.runQuantum(reader.thread, this.#reserveCache(reader));
+    const slices = report?.slices ?? 0;
+    reader.usedAtMs = clock.monotonicMs();
+    reader.cacheUsedBytes = report?.cacheUsedBytes ?? reader.cacheUsedBytes;
+    reader.queue.charge(work, reader.usedAtMs - startMs || slices * SLICE_MS);
+    if (reader.tasks.size + this.#waiting.size > 1) this.demand(slices);
+    if (!reader.thread.isAlive) this.#stop(reader, BACKOFF_MS);
+    if (task.isPending) this.#enqueue(reader, task);
+    else {
+      reader.tasks.delete(task);
+      // Demoted requests can keep all slots of a class occupied, so its oldest waiter inherits this one.
+      const next = [...this.#waiting].find((other) => other.work === work);
+      if (next !== undefined && this.#wantedReaders().includes(reader)) this.#give(reader, next);
+    }
+    this.#assignWaiting();
+    reader.running = undefined;
+    this.#runNext(reader);
+  }
+
+  /** Returns the capacity of a reader's cache for the next quantum. It shrinks while other work lacks memory. */
+  #reserveCache({ memory, cacheUsedBytes }: Reader): number {
+    const { capBytes, budget } = memory.share;
+    const { threadsMax, cacheBytes } = this.options.config();
+    // One more reader must always be able to start.
+    const readers = Math.max(1, Math.min(threadsMax, this.#readers.length + 1));
+    const bytesMax = Math.min(cacheBytes / readers, capBytes / readers - THREAD_BYTES);
+    const wantedBytes = budget.freeBytes < 0 ? cacheUsedBytes / 2 : cacheUsedBytes + CACHE_STEP_BYTES;
+    memory.tryResize(THREAD_BYTES + Math.floor(Math.max(CACHE_BYTES_MIN, Math.min(bytesMax, wantedBytes))));
+    return memory.bytes - THREAD_BYTES;
+  }
+
+  #grow(): void {
+    const { env, memory: share, config } = this.options;
+    const { threadsMin, threadsMax } = config();
+    const isWanted = this.threads < threadsMin || this.#demandSlices >= DEMAND_SLICES;
+    if (!isWanted || this.threads >= threadsMax || this.#starting !== undefined || this.#isClosed) return;
+    const bytes = THREAD_BYTES + CACHE_BYTES_MIN;
+    if (env.clock.monotonicMs() < this.#backoffUntilMs || share.usedBytes + bytes > share.capBytes) return;
+    const memory = new Reservation(share);
+    if (!memory.tryResize(bytes)) return;
+    this.#demandSlices = 0;
+    this.#starting = this.#start(memory).then(() => {
+      this.#starting = undefined;
+      this.#assignWaiting();
+      this.#grow();
+    });
+  }
+
+  async #start(memory: Reservation): Promise<void> {
+    const { env, helpers, log } = this.options;
+    try {
+      const thread = await must(
+        this.#program && helpers.startReader?.(this.#program, env),
+        'an enabled pool can start readers',
+      );
+      const usedAtMs = env.clock.monotonicMs();
+      this.#readers.push({
+        thread,
+        memory,
+        tasks: new Set(),
+        queue: new WorkQueue(),
+        running: undefined,
+        cacheUsedBytes: 0,
+        usedAtMs,
+      });
+      this.#checkLater();
+    } catch (error) {
+      memory.release();
+      this.#backoffUntilMs = env.clock.monotonicMs() + BACKOFF_MS;
+      log.warn?.('cannot start a reader thread', { error: describeError(error) });
+    }
+  }
+
+  #checkLater(): void {
+    const { env, memory, config } = this.options;
+    if (this.#isClosed || this.threads === 0) return;
+    this.#timer ??= env.clock.setTimer(CHECK_MS, () => {
+      this.#timer = undefined;
+      const wanted = this.#wantedReaders();
+      const lacksMemory = memory.budget.freeBytes < 0 || memory.usedBytes > memory.capBytes;
+      for (const reader of this.#readers.filter(({ tasks }) => tasks.size === 0)) {
+        if (lacksMemory || !wanted.includes(reader) || !reader.thread.isAlive) this.#stop(reader, BACKOFF_MS);
+        else if (env.clock.monotonicMs() - reader.usedAtMs >= IDLE_MS && this.threads > config().threadsMin)
+          this.#stop(reader);
+      }
+      this.#checkLater();
+    });
+  }
+
+  #stop(reader: Reader, backoffMs = 0): void {
+    if (!this.#readers.includes(reader)) return;
+    this.#readers = this.#readers.filter((other) => other !== reader);
+    this.#backoffUntilMs = Math.max(this.#backoffUntilMs, this.options.env.clock.monotonicMs() + backoffMs);
+    reader.thread.interrupt();
+    const stopped: Promise<void> = Promise.resolve(reader.running?.ended).then(async () => {
+      await reader.thread.close();
+      reader.memory.release();
+      for (const task of reader.tasks) task.evict();
+      this.#assignWaiting();
+      this.#stopping.delete(stopped);
+    });
+    this.#stopping.add(stopped);
+  }
+}

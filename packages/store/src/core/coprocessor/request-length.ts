@@ -1,0 +1,46 @@
+/**
+ * Decides from the first slices of a request whether it is worth moving to a reader, where it starts again. The size of its
+ * ranges alone would not show that a limit or a page ends it early, and estimating that size would slow down short requests.
+ */
+import { compareBytes } from '@tessera/base';
+import { txnDataKey } from '@tessera/codec';
+import { CF, type CfRange, type DataRange, type KvEngine } from '@tessera/engine';
+import type { KeyRange } from '@tessera/proto/coprocessor';
+import { DATA_FAMILIES } from '@tessera/storage';
+
+/** The first decision follows this many slices, and each further one twice as many. */
+export const FIRST_CHECK_SLICES = 1;
+/** A move costs the event loop as much as two or three slices. */
+const REMAINING_SLICES_MIN = 12;
+/** A request moves only if the work that it repeats is at most this part of the whole. */
+const REPEATED_SHARE_MAX = 1 / 4;
+/** A request that should have read its ranges by now spends its time on expressions. After this many slices it moves anyway. */
+const UNEXPLAINED_SLICES = 256;
+const SAMPLED_RANGES = 4;
+
+/** `readShare` and `filledShare` are the estimated parts of its ranges that the request has read, and of its output that it has produced. */
+export function isLong(slices: number, readShare: number, filledShare: number): boolean {
+  if (readShare >= 1 && slices === UNEXPLAINED_SLICES) return true;
+  const doneShare = Math.max(readShare, filledShare);
+  return doneShare <= REPEATED_SHARE_MAX && slices / doneShare - slices >= REMAINING_SLICES_MIN;
+}
+
+export function estimateVersions(engine: KvEngine, ranges: readonly KeyRange[]): number {
+  const samples = Math.min(ranges.length, SAMPLED_RANGES);
+  let versions = 0;
+  for (let i = 0; i < samples; i++) {
+    const { start, end } = ranges[Math.floor(((i + 0.5) * ranges.length) / samples)] as KeyRange;
+    const { keys } = engine.approximateStats(CF.write, txnDataKey(start), txnDataKey(end));
+    versions += (Math.max(1, keys) * ranges.length) / samples;
+  }
+  return versions;
+}
+
+/** Returns the engine's keys that a request can read. `ranges` must not be empty. */
+export function dataHull(ranges: readonly KeyRange[], region: DataRange): CfRange[] {
+  const min = (a: Uint8Array, b: Uint8Array): Uint8Array => (compareBytes(a, b) <= 0 ? a : b);
+  const max = (a: Uint8Array, b: Uint8Array): Uint8Array => (compareBytes(a, b) <= 0 ? b : a);
+  const lower = max(region.lower, txnDataKey(ranges.map(({ start }) => start).reduce(min)));
+  const upper = min(region.upper, txnDataKey(ranges.map(({ end }) => end).reduce(max)));
+  return DATA_FAMILIES.map((cf) => ({ cf, lower, upper }));
+}
