@@ -185,7 +185,7 @@ before(async () => {
       gapKeysMin: 8,
       versionedFamilies: [CF.write],
       blobs: { mode: 'normal', minBytes: table.drawRow().length },
-      policy: { module: mvccPolicy, settings: () => gc },
+      policy: { module: mvccPolicy, settings: () => ({ ...gc }) },
     });
     engines.push(engine);
     const config = { 'readpool.unified.min-thread-count': threads, 'readpool.unified.max-thread-count': threads };

@@ -5,7 +5,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, test } from 'node:test';
 import { connect } from '@tessera/client';
-import { eventually } from '../support/machines.ts';
+import { until } from '../support/cluster.ts';
 import { killAll, Program } from './program.ts';
 
 after(killAll);
@@ -15,8 +15,8 @@ test('store --threads: two stores in one process serve, stop together, restart w
   const pd = new Program(['pd', '--client-urls', 'http://127.0.0.1:0', '--data-dir', join(directory, 'pd')]);
   const [, address = ''] = await pd.waitFor(/^ready: pd http:\/\/(\S+), /m);
   const args = ['store', '--threads', '2', '--pd', address, '--addr', '127.0.0.1:0', '--status-addr', '127.0.0.1:0'];
-  const start = async (): Promise<{ store: Program; ids: Set<number> }> => {
-    const store = new Program([...args, '--data-dir', join(directory, 'stores')]);
+  const start = async (...more: string[]): Promise<{ store: Program; ids: Set<number> }> => {
+    const store = new Program([...args, '--data-dir', join(directory, 'stores'), ...more]);
     const [, a, b] = await store.waitFor(/^ready: store (\d) .*\n*ready: store (\d) /m);
     return { store, ids: new Set([Number(a), Number(b)]) };
   };
@@ -36,15 +36,11 @@ test('store --threads: two stores in one process serve, stop together, restart w
   assert.equal(code, 1);
   assert.match(err, /store-2\/store-ident\.json is corrupt or is not a store identity file/);
   await writeFile(ident, bytes);
-  const again = await start();
-  assert.deepEqual(again.ids, first.ids);
-  assert.equal(Buffer.from((await client.raw.get('k')) ?? []).toString(), 'v');
-  assert.equal((await again.store.stop('SIGTERM')).code, 0);
 
   // The store that will be removed gets the only replica.
   const directoryOf = (n: number): string => join(directory, 'stores', `store-${n}`);
   const [{ region } = assert.fail()] = await client.pd.scanRegions(new Uint8Array(), new Uint8Array(), 1);
-  if (region.peers[0]?.storeId === [...again.ids][0]) {
+  if (region.peers[0]?.storeId === [...first.ids][0]) {
     for (const [from, to] of [
       [1, 3],
       [2, 1],
@@ -54,15 +50,19 @@ test('store --threads: two stores in one process serve, stop together, restart w
   }
   const copy = join(directory, 'copy');
   await cp(directoryOf(2), copy, { recursive: true, filter: (path) => !path.includes('placeholder') });
-  for (const isResumed of [false, true]) {
-    // A crash can leave the directory of a tombstone.
-    if (isResumed) await rename(copy, directoryOf(2));
-    const shrinking = new Program([...args, '--data-dir', join(directory, 'stores'), '--threads', '1', '--shrink']);
-    await shrinking.waitFor(/^ready: store/m);
-    await eventually(async () => assert.doesNotMatch(String(await readdir(join(directory, 'stores'))), /store-2/));
+  const expectOneStore = async (program: Program): Promise<void> => {
+    const isDeleted = async () => !String(await readdir(join(directory, 'stores'))).includes('store-2');
+    await until('the extra store is deleted', 90_000, isDeleted);
     assert.equal(Buffer.from((await client.raw.get('k')) ?? []).toString(), 'v');
-    assert.equal((await shrinking.stop('SIGTERM')).code, 0);
-  }
+    assert.equal((await program.stop('SIGTERM')).code, 0);
+  };
+  const shrink = ['--threads', '1', '--shrink'];
+  const again = await start(...shrink);
+  assert.deepEqual(again.ids, first.ids);
+  await expectOneStore(again.store);
+  // A crash can leave the directory of a tombstone.
+  await rename(copy, directoryOf(2));
+  await expectOneStore(new Program([...args, '--data-dir', join(directory, 'stores'), ...shrink]));
   await client.close();
   assert.equal((await pd.stop('SIGTERM')).code, 0);
   await rm(directory, { recursive: true });

@@ -27,6 +27,8 @@ import { Workload } from './workload.ts';
 const MAIN = process.env['TESSERA_MAIN'] ?? join(ROOT, 'dist/main.js');
 /** The default of `memory-usage-limit`, as a part of the container. */
 const LIMIT_SHARE = 0.75;
+/** More readers than most of the containers have memory for. */
+const READERS = 'readpool.unified = { min-thread-count = 8, max-thread-count = 8 }';
 const PD_BYTES = 512 * MIB;
 /** An import has this much data at most. */
 const IMPORT_BYTES_MAX = 200 * MIB;
@@ -106,7 +108,7 @@ class Episode {
       stores: load.stores,
       places,
       status: load.threads === 1,
-      storeConfig: `rocksdb.titan.enabled = ${load.hasBlobFiles}\n${load.isEncrypted ? this.#encryptionConfig() : ''}`,
+      storeConfig: `${READERS}\nrocksdb.titan.enabled = ${load.hasBlobFiles}\n${load.isEncrypted ? this.#encryptionConfig() : ''}`,
       pdConfig: 'schedule.max-merge-region-size = 0',
       mainOf: () => MAIN,
       argsOf: (name) => (name !== 'pd' && load.threads > 1 ? ['--threads', String(load.threads)] : []),

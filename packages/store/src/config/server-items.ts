@@ -80,7 +80,7 @@ export const SERVER_ITEMS = {
   ),
   'server.end-point-max-concurrency': integer(
     4,
-    'Maximum number of concurrent coprocessor requests that have run for more than 5 ms. The default in TiKV is the number of cores.',
+    'Maximum number of concurrent coprocessor requests that have run for more than 5 ms. The reader threads take as many again, but at least one each. The default in TiKV is the number of cores.',
     { min: 1, ...ONLINE },
   ),
   'server.end-point-memory-quota': size(

@@ -73,7 +73,10 @@ export function openStoreMemory(env: Env, plan: MemoryPlan | undefined, online: 
       isUrgent: true,
     }),
     locks: budget.share('pessimistic locks', { capBytes: () => limitBytes / 8, isLasting: true }),
-    readers: budget.share('reader threads', { capBytes: () => budget.availableBytes / 4, isLasting: true }),
+    readers: budget.share('reader threads', {
+      capBytes: () => Math.min(limitBytes / 4, budget.availableBytes / 2),
+      isLasting: true,
+    }),
     // A job reserves again for each of thousands of regions, and would wait behind all clients every time.
     jobs: budget.share('backups and imports', { capBytes: () => limitBytes / 3, isLasting: true, isUrgent: true }),
     changes: budget.share('change feeds and log backup', { isLasting: true }),
