@@ -137,11 +137,14 @@ export class DagRun {
   }
 
   /** See `CoprocessorRun.filledShare`. */
-  filledShare(): number {
-    const limit = this.#request.executors.findLast(({ tp }) => tp === tipb.ExecType.TypeLimit)?.limit?.limit;
-    return (
-      this.#rows / Math.min(this.#options.pagingSize || Number.POSITIVE_INFINITY, limit || Number.POSITIVE_INFINITY)
-    );
+  filledShare(): number | undefined {
+    const { executors } = this.#request;
+    const limit = executors.findLast(({ tp }) => tp === tipb.ExecType.TypeLimit)?.limit?.limit;
+    const { pagingSize } = this.#options;
+    const isBlocking = ({ aggregation, topN }: tipb.Executor): boolean =>
+      aggregation?.groupBy.length === 0 || (topN?.partitionBy.length === 0 && (topN.limit ?? 0) <= pagingSize);
+    if (limit === undefined && (pagingSize === 0 || executors.some(isBlocking))) return undefined;
+    return this.#rows / Math.min(pagingSize || Number.POSITIVE_INFINITY, limit || Number.POSITIVE_INFINITY);
   }
 
   /**

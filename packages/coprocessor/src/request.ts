@@ -35,8 +35,8 @@ export interface CoprocessorResult {
 export interface CoprocessorRun {
   /** The row ranges that index lookups may read in addition to the request's ranges. */
   readonly alsoReads: readonly KeyRange[];
-  /** Returns the fraction of its page or limit that a plan has produced, or 0 if it has neither. */
-  filledShare?(): number;
+  /** Returns the fraction of its page or limit that a plan has produced, or undefined if it will read all of its ranges. */
+  filledShare?(): number | undefined;
   /**
    * Runs one time slice and returns undefined if more work remains. If the reader throws a cache miss, the caller loads
    * the data and calls this again. Throws {@link QueryError} for corrupt rows and for exceeded limits.

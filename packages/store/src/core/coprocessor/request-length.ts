@@ -1,6 +1,6 @@
 /**
- * Decides from the first slices of a request whether it is worth moving to a reader, where it starts again. The size of its
- * ranges alone would not show that a limit or a page ends it early, and estimating that size would slow down short requests.
+ * Decides whether a request is worth moving to a reader, where it starts again. The size of its ranges is enough unless a
+ * limit or a page may end it early, or its expressions are expensive. Its first slices show that.
  */
 import { compareBytes } from '@tessera/base';
 import { txnDataKey } from '@tessera/codec';
@@ -8,8 +8,8 @@ import { CF, type CfRange, type DataRange, type KvEngine } from '@tessera/engine
 import type { KeyRange } from '@tessera/proto/coprocessor';
 import { DATA_FAMILIES } from '@tessera/storage';
 
-/** The first decision follows this many slices, and each further one twice as many. */
-export const FIRST_CHECK_SLICES = 1;
+/** A simple scan reads about this many versions in a slice. */
+export const SLICE_VERSIONS = 1024;
 /** A move costs the event loop as much as two or three slices. */
 const REMAINING_SLICES_MIN = 12;
 /** A request moves only if the work that it repeats is at most this part of the whole. */
@@ -23,6 +23,11 @@ export function isLong(slices: number, readShare: number, filledShare: number): 
   if (readShare >= 1 && slices === UNEXPLAINED_SLICES) return true;
   const doneShare = Math.max(readShare, filledShare);
   return doneShare <= REPEATED_SHARE_MAX && slices / doneShare - slices >= REMAINING_SLICES_MIN;
+}
+
+/** Whether a request that will read all of its ranges can move before its first slice. */
+export function isKnownLong(versions: number): boolean {
+  return versions >= REMAINING_SLICES_MIN * SLICE_VERSIONS;
 }
 
 export function estimateVersions(engine: KvEngine, ranges: readonly KeyRange[]): number {

@@ -19,7 +19,7 @@ import {
 import { quotaBytesOf, resizeWithinQuota } from './memory-quota.ts';
 import { type AdmittedRequest, OffloadedRequest } from './offloaded-request.ts';
 import type { ReaderPool } from './reader-pool.ts';
-import { dataHull, estimateVersions, FIRST_CHECK_SLICES, isLong } from './request-length.ts';
+import { dataHull, estimateVersions, isKnownLong, isLong, SLICE_VERSIONS } from './request-length.ts';
 
 export interface CoprocessorContext extends EvaluationPorts {
   readonly tasks: Tasks;
@@ -39,8 +39,6 @@ export interface CoprocessorLimits {
 const LATE = 'Coprocessor task terminated due to exceeding the deadline';
 /** The response that ends a stream successfully. */
 const STREAMED: Response = {};
-/** A scan of cold data ends most slices early with a miss. This many of its versions count as a slice. */
-const SLICE_VERSIONS = 1024;
 
 export class RowsTask implements LongTask<Response> {
   readonly limits: TaskLimits;
@@ -58,6 +56,7 @@ export class RowsTask implements LongTask<Response> {
   #reported: mvcc.MvccStats | undefined;
   #timeMs = 0;
   #slices = 0;
+  /** The request's length is judged after this many slices, and then after twice as many. */
   #nextCheckSlices: number;
   /** Whether the request would have moved if a reader had been running. */
   #lacksReader = false;
@@ -79,11 +78,8 @@ export class RowsTask implements LongTask<Response> {
     if (request.tp === RequestType.dag) this.#cacheLastVersion = region.appliedIndex;
     // A stream cannot start again, because its client has received a part of it.
     const mayMove = sink === undefined && request.ranges.length > 0 && context.readers.isEnabled;
-    this.#nextCheckSlices = !mayMove
-      ? Number.POSITIVE_INFINITY
-      : context.readers.options.takesAll
-        ? 0
-        : FIRST_CHECK_SLICES;
+    // A store that serves only short requests has no readers, and so never estimates a range.
+    this.#nextCheckSlices = !mayMove ? Number.POSITIVE_INFINITY : context.readers.threads > 0 ? 0 : 1;
     this.#runner = this.#evaluate();
   }
 
@@ -158,12 +154,18 @@ export class RowsTask implements LongTask<Response> {
   #shouldMove({ run }: Evaluation): boolean {
     const { totalVersions } = this.#read;
     const slices = this.#nextCheckSlices;
+    // A scan of cold data ends most slices early with a miss, so its versions count too.
     if (Math.max(this.#slices, totalVersions / SLICE_VERSIONS) < slices) return false;
-    this.#nextCheckSlices *= 2;
+    this.#nextCheckSlices = 2 * slices || 1;
     const { request, region } = this.#admitted;
     const { readers } = this.#context;
-    const readShare = Math.max(1, totalVersions) / estimateVersions(region.engine, request.ranges);
-    if (!readers.options.takesAll && !isLong(slices, readShare, run.filledShare?.() ?? 0)) return false;
+    const filledShare = run.filledShare?.();
+    const versions = (): number => estimateVersions(region.engine, request.ranges);
+    const pays =
+      slices === 0
+        ? filledShare === undefined && isKnownLong(versions())
+        : isLong(slices, Math.max(1, totalVersions) / versions(), filledShare ?? 0);
+    if (!pays && !readers.options.takesAll) return false;
     this.#lacksReader = !readers.isReady;
     return !this.#lacksReader;
   }
