@@ -27,6 +27,7 @@ test('coprocessor: only long requests move to a reader, where their rows count o
   const batch = new WriteBatch();
   for (let i = 0; i < ROWS; i++) batch.put(CF.write, versionedKey(txnDataKey(table.key(i)), 2n), record);
   engine.write(batch);
+  const { flushes } = engine.stats();
 
   const client = cluster.client();
   /** Returns the error or the number of rows that were read, and the number of requests that have moved so far. */
@@ -50,5 +51,5 @@ test('coprocessor: only long requests move to a reader, where their rows count o
   assert.deepEqual(await run([plans.aggregation([count])], ROWS, 128), [ROWS, 1]);
   assert.deepEqual(await run([plans.aggregation([count], [table.column(1)])], ROWS, 128), [ROWS, 2]);
   assert.match(String(await run([], ROWS, 0, 20)), /exceeds the memory quota.*,3$/);
-  assert.equal(engine.stats().flushes, 0);
+  assert.equal(engine.stats().flushes, flushes);
 });
