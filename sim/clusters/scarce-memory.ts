@@ -16,8 +16,8 @@ export function leakedMemory(label: string, budget: MemoryBudget | undefined): s
 export function denyMemory(seed: number, probability: number): () => void {
   const { admits } = MemoryShare.prototype;
   const prng = new Prng(seed);
-  MemoryShare.prototype.admits = function (bytes, sinceMs) {
-    return admits.call(this, bytes, sinceMs) && (probability === 0 || !prng.chance(probability));
+  MemoryShare.prototype.admits = function (...request) {
+    return admits.apply(this, request) && (probability === 0 || !prng.chance(probability));
   };
   return () => {
     MemoryShare.prototype.admits = admits;

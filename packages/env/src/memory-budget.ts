@@ -14,6 +14,14 @@
  *   `MemoryShare.maxBytes` is therefore granted eventually.
  * - Memory that already exists, or that cannot wait, is recorded with `add`. It may overdraw the budget, and then delays
  *   all later reservations.
+ *
+ * Within a share, each client connection has an account, so that the first client cannot exclude the others:
+ *
+ * - The waiters of an account are served in order of arrival, and the accounts by fair queueing on their bytes (Golestani,
+ *   "A self-clocked fair queueing scheme", 1994).
+ * - Clients may hold memory for as long as their network takes. An account that holds little therefore waits neither for
+ *   the cap nor for the queue while the budget has free memory. It takes *extra* memory, of which a share has half its cap
+ *   again. The queue does not count extra memory, so it is not starved by it.
  */
 import { assert } from '@tessera/base';
 import type { Clock, Tasks } from './ports.ts';
@@ -41,6 +49,10 @@ export interface ShareOptions {
 
 /** `onGrowth` is called after this many bytes were reserved. A sample of the resident memory takes 10 us. */
 const GROWTH_STEP_BYTES = 1024 * 1024;
+/** The extra memory of a share, as a part of its cap. An account may take half of what the others have left of it. */
+const EXTRA_SHARE = 1 / 2;
+/** The arrival time of work that goes before all other waiters of its share. */
+export const FIRST_MS = -1;
 const NEVER = Number.POSITIVE_INFINITY;
 
 export class MemoryBudget {
@@ -132,7 +144,8 @@ export class MemoryBudget {
 
   /** @internal Whether work that arrived at `sinceMs` may take common memory now. */
   lends(bytes: number, sinceMs: number): boolean {
-    return bytes <= this.freeBytes && (this.#waiters === 0 || sinceMs < this.#blockedSinceMs);
+    if (bytes > this.freeBytes) return false;
+    return this.#waiters === 0 || this.#blockedSinceMs === NEVER || sinceMs < this.#blockedSinceMs;
   }
 
   /** @internal Records that a waiter was added or removed. */
@@ -151,31 +164,53 @@ export class MemoryBudget {
       for (let left = this.#waiters; left > 0; left--) {
         const next = this.#nextToGrant();
         if (next === undefined) return;
-        next.grantFirst();
+        next.account.share.grant(next);
       }
     });
   }
 
-  #nextToGrant(): MemoryShare | undefined {
+  #nextToGrant(): Waiter | undefined {
     this.#blockedSinceMs = NEVER;
-    const waiting = this.shares.filter((share) => share.waiting > 0).sort((a, b) => a.firstSinceMs - b.firstSinceMs);
-    for (const share of waiting) {
-      const bytes = share.firstCommonBytes;
-      if (bytes === undefined) continue;
+    const waiters = this.shares.flatMap((share) => share.nextWaiter() ?? []).sort((a, b) => a.sinceMs - b.sinceMs);
+    for (const waiter of waiters) {
+      const { share } = waiter.account;
+      const bytes = share.neededFor(waiter.bytes);
       const isOldest = this.#blockedSinceMs === NEVER;
-      if (bytes === 0 || ((isOldest || share.isUrgent) && bytes <= this.freeBytes)) return share;
-      if (isOldest && this.shares.every((one) => one.isLasting || !one.holdsCommon)) return share;
-      if (share.awaitedBy?.isBlocked === true && !share.holdsCommon) return share;
-      if (isOldest) this.#blockedSinceMs = share.firstSinceMs;
+      if (bytes === 0 || ((isOldest || share.isUrgent) && bytes <= this.freeBytes)) return waiter;
+      if (isOldest && this.shares.every((one) => one.isLasting || !one.holdsCommon)) return waiter;
+      if (share.awaitedBy?.isBlocked === true && !share.holdsCommon) return waiter;
+      if (isOldest) this.#blockedSinceMs = waiter.sinceMs;
     }
     return undefined;
   }
 }
 
 interface Waiter {
+  readonly account: MemoryAccount;
   readonly bytes: number;
   readonly sinceMs: number;
   granted(): void;
+}
+
+/** The part of a share that one client holds and waits for. Its share maintains the fields. It need not be closed. */
+export class MemoryAccount {
+  readonly share: MemoryShare;
+  usedBytes = 0;
+  /** @internal The part of `usedBytes` that is extra memory. */
+  extraBytes = 0;
+  /** @internal The oldest waiter is first. */
+  readonly waiters: Waiter[] = [];
+  /** @internal The virtual time at which the first waiter is due. */
+  dueBytes = 0;
+
+  constructor(share: MemoryShare) {
+    this.share = share;
+  }
+
+  /** See {@link MemoryShare.add}. */
+  add(bytes: number): void {
+    this.share.add(bytes, this);
+  }
 }
 
 // HOT
@@ -192,8 +227,14 @@ export class MemoryShare {
   readonly #ownBytes: number;
   #usedBytes = 0;
   #blockedBytes = 0;
-  /** The oldest waiter is first. */
-  readonly #waiters: Waiter[] = [];
+  #extraBytes = 0;
+  /** The account of work that belongs to no connection. It gets no extra memory. */
+  readonly account: MemoryAccount = new MemoryAccount(this);
+  /** The accounts that have waiters, in the order in which they are due. */
+  readonly #queue: MemoryAccount[] = [];
+  /** The virtual time of fair queueing. */
+  #servedBytes = 0;
+  #waiting = 0;
   /** The number of reservations that have had to wait. */
   waits = 0;
 
@@ -240,12 +281,16 @@ export class MemoryShare {
 
   /** The number of reservations that are waiting. */
   get waiting(): number {
-    return this.#waiters.length;
+    return this.#waiting;
   }
 
   /** Records memory that cannot wait or, if `bytes` is negative, its release. */
-  add(bytes: number): void {
+  add(bytes: number, account: MemoryAccount = this.account): void {
     if (bytes === 0) return;
+    const extraBytes = this.#extraAfter(bytes, account);
+    this.#extraBytes += extraBytes - account.extraBytes;
+    account.extraBytes = extraBytes;
+    account.usedBytes += bytes;
     const commonBytes = this.#commonBytesFor(bytes);
     this.#usedBytes += bytes;
     assert(this.#usedBytes >= 0, 'a share releases no more memory than it has reserved');
@@ -253,11 +298,12 @@ export class MemoryShare {
   }
 
   /** Whether work that arrived at `sinceMs` may reserve `bytes` now. By default, every waiter is older. */
-  admits(bytes: number, sinceMs = NEVER): boolean {
-    if (this.#waiters.length > 0 && this.firstSinceMs <= sinceMs) return false;
-    if (this.#exceedsCap(bytes)) return false;
-    const commonBytes = this.#neededFor(bytes);
-    return commonBytes === 0 || this.budget.lends(commonBytes, this.isUrgent ? -1 : sinceMs);
+  admits(bytes: number, sinceMs = NEVER, account: MemoryAccount = this.account): boolean {
+    if (hasWaiterBefore(account, sinceMs)) return false;
+    const isBehind = this.#waiting > 0 && hasWaiterBefore(this.#queue[0] as MemoryAccount, sinceMs);
+    if ((isBehind || this.#exceedsCap(bytes, account)) && !this.#fitsExtra(bytes, account)) return false;
+    const commonBytes = this.neededFor(bytes);
+    return commonBytes === 0 || this.budget.lends(commonBytes, this.isUrgent ? FIRST_MS : sinceMs);
   }
 
   /** Resolves when `bytes` are reserved. */
@@ -267,11 +313,26 @@ export class MemoryShare {
     return new Promise((resolve) => reservation.wait(bytes, () => resolve(reservation)));
   }
 
-  #exceedsCap(bytes: number): boolean {
-    return this.#usedBytes > 0 && this.#usedBytes + bytes > this.capBytes;
+  #exceedsCap(bytes: number, account: MemoryAccount): boolean {
+    const countedBytes = this.#usedBytes - this.#extraBytes + account.extraBytes;
+    return countedBytes > 0 && countedBytes + bytes > this.capBytes;
   }
 
-  #neededFor(bytes: number): number {
+  #fitsExtra(bytes: number, account: MemoryAccount): boolean {
+    if (account === this.account) return false;
+    return 2 * (account.usedBytes + bytes) <= this.capBytes * EXTRA_SHARE - this.#extraBytes + account.extraBytes;
+  }
+
+  /** Returns the extra memory of an account after a change. It is released last, or ends when the account grows regularly. */
+  #extraAfter(bytes: number, account: MemoryAccount): number {
+    if (account === this.account) return 0;
+    if (bytes < 0) return Math.min(account.extraBytes, account.usedBytes + bytes);
+    const isExtra = (this.#waiting > 0 || this.#exceedsCap(bytes, account)) && this.#fitsExtra(bytes, account);
+    return isExtra ? account.extraBytes + bytes : 0;
+  }
+
+  /** @internal The common memory that a reservation needs. */
+  neededFor(bytes: number): number {
     return this.isUrgent && this.#usedBytes === 0 ? 0 : this.#commonBytesFor(bytes);
   }
 
@@ -280,50 +341,76 @@ export class MemoryShare {
     return Math.max(0, overBytes + bytes) - Math.max(0, overBytes);
   }
 
-  /** @internal */
-  get firstSinceMs(): number {
-    return (this.#waiters[0] as Waiter).sinceMs;
+  /** @internal Returns the waiter that is granted next, or undefined while the cap holds all of them back. */
+  nextWaiter(): Waiter | undefined {
+    for (const account of this.#queue) {
+      const waiter = account.waiters[0] as Waiter;
+      if (account === this.#queue[0] && !this.#exceedsCap(waiter.bytes, account)) return waiter;
+      // If it lacked common memory, it would make other shares wait for it out of turn.
+      if (this.#fitsExtra(waiter.bytes, account) && this.neededFor(waiter.bytes) <= this.budget.freeBytes)
+        return waiter;
+    }
+    return undefined;
   }
 
-  /** @internal The common memory that the first waiter needs, or undefined while the cap holds it back. */
-  get firstCommonBytes(): number | undefined {
-    const { bytes } = this.#waiters[0] as Waiter;
-    return this.#exceedsCap(bytes) ? undefined : this.#neededFor(bytes);
-  }
-
   /** @internal */
-  grantFirst(): void {
-    const waiter = this.#waiters.shift() as Waiter;
-    this.budget.queued(-1);
+  grant(waiter: Waiter): void {
+    if (waiter.account === this.#queue[0]) this.#servedBytes = Math.max(this.#servedBytes, waiter.account.dueBytes);
+    this.dequeue(waiter);
     waiter.granted();
   }
 
   /** @internal */
   enqueue(waiter: Waiter): void {
+    const { waiters } = waiter.account;
+    const at = waiters.findLastIndex(({ sinceMs }) => sinceMs <= waiter.sinceMs) + 1;
+    waiters.splice(at, 0, waiter);
+    if (at === 0) this.#schedule(waiter.account);
     this.waits++;
-    this.#waiters.splice(this.#waiters.findLastIndex(({ sinceMs }) => sinceMs <= waiter.sinceMs) + 1, 0, waiter);
+    this.#waiting++;
     this.budget.queued(1);
   }
 
   /** @internal */
   dequeue(waiter: Waiter): void {
-    this.#waiters.splice(this.#waiters.indexOf(waiter), 1);
+    const { waiters } = waiter.account;
+    const at = waiters.indexOf(waiter);
+    waiters.splice(at, 1);
+    if (at === 0) this.#schedule(waiter.account);
+    if (--this.#waiting === 0) this.#servedBytes = 0;
     this.budget.queued(-1);
   }
+
+  /** Called when the first waiter of an account has changed. */
+  #schedule(account: MemoryAccount): void {
+    const queue = this.#queue;
+    const at = queue.indexOf(account);
+    if (at >= 0) queue.splice(at, 1);
+    const [first] = account.waiters;
+    if (first === undefined) return;
+    account.dueBytes = first.sinceMs === FIRST_MS ? 0 : this.#servedBytes + first.bytes;
+    queue.splice(queue.findLastIndex(({ dueBytes }) => dueBytes <= account.dueBytes) + 1, 0, account);
+  }
+}
+
+function hasWaiterBefore({ waiters }: MemoryAccount, sinceMs: number): boolean {
+  return waiters.length > 0 && (waiters[0] as Waiter).sinceMs <= sinceMs;
 }
 
 /** The memory that one piece of work holds in a share. */
 // HOT
 export class Reservation implements Disposable {
   readonly share: MemoryShare;
+  readonly #account: MemoryAccount;
   readonly #sinceMs: number | undefined;
   #bytes = 0;
   #blockedBytes = 0;
   #waiter: Waiter | undefined = undefined;
 
   /** `sinceMs` is the monotonic arrival time of the work, which keeps its place in the queue whenever it waits. */
-  constructor(share: MemoryShare, sinceMs?: number) {
-    this.share = share;
+  constructor(from: MemoryShare | MemoryAccount, sinceMs?: number) {
+    this.#account = 'share' in from ? from : from.account;
+    this.share = this.#account.share;
     this.#sinceMs = sinceMs;
   }
 
@@ -333,7 +420,7 @@ export class Reservation implements Disposable {
 
   /** Changes the size. Returns false and changes nothing if growing would have to wait. */
   tryResize(bytes: number): boolean {
-    if (bytes > this.#bytes && !this.share.admits(bytes - this.#bytes, this.#sinceMs)) return false;
+    if (bytes > this.#bytes && !this.share.admits(bytes - this.#bytes, this.#sinceMs, this.#account)) return false;
     this.resize(bytes);
     return true;
   }
@@ -342,7 +429,8 @@ export class Reservation implements Disposable {
   resize(bytes: number): void {
     const changeBytes = bytes - this.#bytes;
     this.#bytes = bytes;
-    this.share.add(changeBytes);
+    this.share.add(changeBytes, this.#account);
+    if (this.#blockedBytes > 0) this.setBlocked(true);
   }
 
   /**
@@ -352,6 +440,7 @@ export class Reservation implements Disposable {
   wait(bytes: number, granted: () => void): void {
     this.release();
     this.#waiter = {
+      account: this.#account,
       bytes,
       sinceMs: this.#sinceMs ?? this.share.budget.clock.monotonicMs(),
       granted: () => {
@@ -374,7 +463,6 @@ export class Reservation implements Disposable {
   release(): void {
     if (this.#waiter !== undefined) this.share.dequeue(this.#waiter);
     this.#waiter = undefined;
-    if (this.#blockedBytes > 0) this.setBlocked(false);
     this.resize(0);
   }
 

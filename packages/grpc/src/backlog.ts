@@ -2,6 +2,7 @@
  * Tracks a connection's streams that are blocked by flow control, and the handlers that wait to become writable.
  * `queuedBytes` is the total over the blocked streams and counts toward the host's buffered bytes.
  */
+import { MemoryAccount } from '@tessera/env';
 import type { BufferedBytes } from './limits.ts';
 
 /** The send side of a stream. */
@@ -27,6 +28,8 @@ export interface Outlet {
 
 export class Backlog {
   queuedBytes = 0;
+  /** The connection's account of unsent bytes, if the host has a memory budget. */
+  readonly account: MemoryAccount | undefined;
   readonly #memory: BufferedBytes;
   /** In round-robin order. */
   readonly #blocked = new Set<QueuedStream>();
@@ -35,19 +38,22 @@ export class Backlog {
 
   constructor(memory: BufferedBytes) {
     this.#memory = memory;
+    this.account = memory.unsent && new MemoryAccount(memory.unsent);
+  }
+
+  #add(count: number): void {
+    this.queuedBytes += count;
+    if (this.account === undefined) this.#memory.usedBytes += count;
+    else this.account.add(count);
   }
 
   enqueued(stream: QueuedStream, count: number): void {
-    this.queuedBytes += count;
-    this.#memory.usedBytes += count;
-    this.#memory.unsent?.add(count);
+    this.#add(count);
     this.#blocked.add(stream);
   }
 
   dequeued(stream: QueuedStream, count: number): void {
-    this.queuedBytes -= count;
-    this.#memory.usedBytes -= count;
-    this.#memory.unsent?.add(-count);
+    this.#add(-count);
     if (stream.queuedBytes === 0) this.#blocked.delete(stream);
   }
 

@@ -8,6 +8,7 @@ export { MethodTable } from './method-table.ts';
 export { PushedStream } from './pushed-stream.ts';
 export { GrpcServer } from './server.ts';
 export {
+  releaseCopies,
   requestBytesMax,
   requestCost,
   type ServerMemory,

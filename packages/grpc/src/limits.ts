@@ -49,7 +49,7 @@ const OVERDRAFT_SHARE = 1 / 8;
 export class BufferedBytes {
   readonly limitBytes: number;
   usedBytes = 0;
-  /** The share of a memory budget that records unsent bytes. */
+  /** The share of a memory budget that records unsent bytes. They are then not part of `usedBytes`. */
   readonly unsent: MemoryShare | undefined;
 
   constructor(limitBytes: number, unsent: MemoryShare | undefined) {
@@ -71,6 +71,8 @@ export class AssemblyMemory {
   readonly #limitBytes: number;
   readonly #all: BufferedBytes;
   #usedBytes = 0;
+  /** The bytes that unfinished messages have received. It shows whether the peer makes progress. */
+  receivedBytes = 0;
 
   constructor(limitBytes: number, all: BufferedBytes) {
     this.#limitBytes = limitBytes;
@@ -83,6 +85,10 @@ export class AssemblyMemory {
     this.#usedBytes += count;
     this.#all.usedBytes += count;
     return true;
+  }
+
+  progressed(count: number): void {
+    this.receivedBytes += count;
   }
 
   release(count: number): void {

@@ -8,7 +8,7 @@
  */
 
 import { assert, describeError, isError, type Logger } from '@tessera/base';
-import { Reservation, type Tasks, type WorkClass } from '@tessera/env';
+import { type MemoryAccount, type MemoryShare, Reservation, type Tasks, type WorkClass } from '@tessera/env';
 import { BudgetError, checkBudget, countElements, DecodeError } from '@tessera/proto';
 import type { Connection } from './connection.ts';
 import { ACCEPTED_ENCODINGS, ENCODING_FIELDS } from './gzip.ts';
@@ -17,17 +17,18 @@ import { ConstantField } from './hpack-encoder.ts';
 import { ErrorCode, Flag, FrameType } from './http2.ts';
 import { SMALL_MESSAGE_BYTES } from './limits.ts';
 import { encodeMessage, encodeMetadata } from './metadata.ts';
+import { type AdmittedStream, RequestAdmission } from './request-admission.ts';
 import {
+  type ConnectionMemory,
   ELEMENT_BYTES,
   ELEMENTS_FACTOR,
   requestBytesMax,
   requestCost,
   type ServerMemory,
-  SMALL_REQUEST_BYTES,
 } from './server-memory.ts';
 import { type MemoryNeeds, Stall } from './stall.ts';
 import { GrpcError, type Metadata, Status } from './status.ts';
-import { type Admitted, BUFFER_OVERHEAD_BYTES, Stream } from './stream.ts';
+import { BUFFER_OVERHEAD_BYTES, Stream } from './stream.ts';
 import type { Admission, AnyMethod, Encoder, MethodEntry, RequestBudget, ServerCall, StreamReceiver } from './types.ts';
 
 const STATUS_200 = new ConstantField(':status', '200');
@@ -93,7 +94,7 @@ const EXPANSION_MAX = 1032;
 /** A window doubles if it needs replenishing twice within this time. */
 const BUSY_WINDOW_MS = 50;
 
-export class ServerStream extends Stream implements ServerCall {
+export class ServerStream extends Stream implements ServerCall, AdmittedStream {
   readonly receivedMs: number;
   readonly #server: CallHost;
   readonly #head: HeaderList;
@@ -111,13 +112,8 @@ export class ServerStream extends Stream implements ServerCall {
   #end: CallEnd | undefined = undefined;
   /** Set for the streams between servers, whose messages never wait for memory. */
   #isUrgent = false;
-  /** The reservation of the message that is arriving, and of the one that the handler has received. */
-  #arriving: Reservation | undefined = undefined;
+  /** The reservation of the message that the handler has received. */
   #delivered: Reservation | undefined = undefined;
-  /** Whether the arriving message waits with a reservation that includes its elements. */
-  #isCounted = false;
-  /** The size of a large message that will be admitted when the call is resumed. */
-  #pausedBytes = 0;
   #window: Reservation | undefined = undefined;
   #replenishedMs = Number.NEGATIVE_INFINITY;
   #stall: Stall | undefined = undefined;
@@ -134,6 +130,10 @@ export class ServerStream extends Stream implements ServerCall {
 
   get path(): string {
     return this.#head.path;
+  }
+
+  get budget(): RequestBudget {
+    return this.#server.budgetOf(this.path);
   }
 
   get metadata(): Metadata {
@@ -153,7 +153,7 @@ export class ServerStream extends Stream implements ServerCall {
   }
 
   /** Starts the call once its stream is on a connection. `admission` is undefined if there is no access control. */
-  start(admission: Admission | undefined): void {
+  start(admission: Admission | undefined, memory: ConnectionMemory | undefined): void {
     const connection = this.connection;
     const timeoutMs = this.#head.timeoutMs;
     if (timeoutMs !== undefined) {
@@ -162,8 +162,9 @@ export class ServerStream extends Stream implements ServerCall {
     }
     try {
       if (admission !== undefined) this.#entry = admission(this, this.#entry);
+      this.#isUrgent = memory !== undefined && this.#entry.kind === 'stream' && this.budget.isUrgent === true;
+      if (memory !== undefined && !this.#isUrgent) this.admission = new RequestAdmission(this, memory);
       if (this.#entry.kind !== 'stream') return;
-      this.#isUrgent = this.#server.shares !== undefined && this.#server.budgetOf(this.path).isUrgent === true;
       this.#receiver = this.#entry.handler(this);
       if (this.#isUrgent && !this.closed)
         this.enlargeWindow(this.#server.windowBytesMax - connection.host.limits.streamWindowBytes);
@@ -180,58 +181,23 @@ export class ServerStream extends Stream implements ServerCall {
     const { shares } = this.#server;
     const fitting = shares === undefined || this.#isUrgent ? length : requestBytesMax(shares);
     return (
-      super.sizeFault(length, this.#server.budgetOf(this.path).messageBytes) ??
+      super.sizeFault(length, this.budget.messageBytes) ??
       (length > fitting
         ? `message of ${length} bytes does not fit into the server's memory limit, which allows ${fitting}: send less at a time`
         : undefined)
     );
   }
 
-  protected override admit(length: number, isCompressed: boolean): Admitted {
-    if (this.#server.shares === undefined || this.#isUrgent) return 'unreserved';
+  expandedBytes(length: number, isCompressed: boolean): number {
     // The reservation shrinks when the message has been decompressed.
-    const expandedBytes = isCompressed ? Math.min(length * EXPANSION_MAX, this.#decompressedBytesMax()) : 0;
-    return this.#reserveMessage(this.#server.shares, Math.max(length, expandedBytes)) ? 'reserved' : 'waits';
-  }
-
-  #reserveMessage(shares: ServerMemory, messageBytes: number): boolean {
-    const isSmall = messageBytes <= SMALL_REQUEST_BYTES;
-    this.#pausedBytes = this.paused && !isSmall ? messageBytes : 0;
-    if (this.#pausedBytes > 0) return false;
-    const share = isSmall ? shares.smallRequests : shares.largeRequests;
-    const bytes = Math.min(requestCost(messageBytes), share.maxBytes);
-    const reservation = new Reservation(share);
-    this.#arriving = reservation;
-    if (reservation.tryResize(bytes)) return true;
-    this.#waitFor(reservation, bytes);
-    return false;
+    return isCompressed ? Math.max(length, Math.min(length * EXPANSION_MAX, this.#decompressedBytesMax())) : length;
   }
 
   /** Ten bytes on the wire can become hundreds in memory, so a message also reserves for its elements. */
-  protected override admitComplete(message: Uint8Array): boolean {
-    const reservation = this.#arriving;
-    if (reservation === undefined || this.#isCounted) {
-      this.#isCounted = false;
-      return true;
-    }
-    const bytes = this.#costOf(message, reservation);
-    if (bytes === undefined) return false;
-    if (bytes <= reservation.bytes) return true;
-    reservation.release();
-    // The message takes memory while it waits, so it goes before those that have not been received.
-    const first = new Reservation(reservation.share, -1);
-    this.#arriving = first;
-    if (first.tryResize(bytes)) return true;
-    this.#isCounted = true;
-    this.#waitFor(first, bytes);
-    return false;
-  }
-
-  /** Returns the memory for a message and its elements. Fails the call and returns undefined if they can never fit. */
-  #costOf(message: Uint8Array, { share, bytes }: Reservation): number | undefined {
+  withElements(message: Uint8Array, share: MemoryShare, bytes: number): number | undefined {
     // Counting takes time, which is saved while even the worst case would fit.
-    if (this.#method === undefined || share.usedBytes * ELEMENTS_FACTOR <= share.capBytes) return bytes;
-    const elements = countElements(this.#method.request, message, this.#server.budgetOf(this.path).elements);
+    if (this.#method === undefined || (share.usedBytes + bytes) * ELEMENTS_FACTOR <= share.capBytes) return bytes;
+    const elements = countElements(this.#method.request, message, this.budget.elements);
     // A quarter of the estimate is for the decoded request, without which nothing can be done.
     const fitting = Math.floor((4 * share.maxBytes) / ELEMENT_BYTES);
     if (elements <= fitting) return Math.min(bytes + elements * ELEMENT_BYTES, share.maxBytes);
@@ -240,12 +206,13 @@ export class ServerStream extends Stream implements ServerCall {
     return undefined;
   }
 
-  #waitFor(reservation: Reservation, bytes: number): void {
-    this.#arriving = reservation;
-    reservation.wait(bytes, () => {
-      this.admitted();
-      this.#server.batchEnd();
-    });
+  granted(): void {
+    this.readOn();
+    this.#server.batchEnd();
+  }
+
+  get responseAccount(): MemoryAccount | undefined {
+    return this.connection.backlog.account;
   }
 
   get memory(): Reservation | undefined {
@@ -273,12 +240,27 @@ export class ServerStream extends Stream implements ServerCall {
     return this.#window.tryResize(this.#window.bytes + bytes) ? bytes : 0;
   }
 
+  /** A client that reads keeps its call, however large its responses are. They were admitted by the memory budget. */
+  protected override isOverfull(): boolean {
+    if (!super.isOverfull()) return false;
+    const responses = this.#server.shares?.responses;
+    return responses === undefined || this.#stall?.isStalled === true || this.queuedBytes > responses.maxBytes;
+  }
+
+  /** Returns a count that changes while the client makes progress. It may serve its other streams first. */
+  #progress(): number {
+    const { assembly, output, socket, sendWindow } = this.connection;
+    if (this.queuedBytes === 0) return assembly.receivedBytes;
+    const waitsForSocket = this.sendWindow > 0 && sendWindow > 0;
+    return waitsForSocket ? output.writtenBytes - socket.bufferedBytes : this.sentBytes;
+  }
+
   /** Fails the call if it has stalled with memory that other calls need. Returns whether it depends on its client. */
   evictIfStalled(needs: MemoryNeeds): boolean {
     const isUnread = this.queuedBytes > 0;
     const holdsMemory = isUnread || this.awaitsReservedBytes;
     this.#stall ??= new Stall();
-    if (!this.#stall.check(holdsMemory, this.movedBytes) || !(isUnread ? needs.responses : needs.requests))
+    if (!this.#stall.check(holdsMemory, this.#progress()) || !(isUnread ? needs.responses : needs.requests))
       return holdsMemory;
     const reason = `the client has stopped ${isUnread ? 'reading' : 'sending'}, and other calls need its memory`;
     this.#server.requestLog.warn?.('call stopped', { path: this.path, peer: this.peerAddress, reason });
@@ -288,31 +270,31 @@ export class ServerStream extends Stream implements ServerCall {
   }
 
   protected onMessage(message: Uint8Array): void {
-    if (this.holdsMessages) this.#hold(message, false);
-    else this.#dispatch(message, this.#takeArriving());
+    this.admitted(message, false, undefined);
+  }
+
+  protected override onCompressedMessage(bytes: Uint8Array): void {
+    this.admitted(bytes, true, undefined);
   }
 
   /** A call is paused while its token is being verified, so nothing is decompressed for an unauthenticated caller. */
-  protected override onCompressedMessage(bytes: Uint8Array): void {
-    if (this.holdsMessages || this.paused || !this.#work.mayRun()) this.#hold(bytes, true);
-    else this.#dispatchCompressed(bytes, this.#takeArriving());
+  admitted(bytes: Uint8Array, isCompressed: boolean, memory: Reservation | undefined): void {
+    if (this.holdsMessages || (isCompressed && (this.paused || !this.#work.mayRun())))
+      this.#hold(bytes, isCompressed, memory);
+    else if (isCompressed) this.#dispatchCompressed(bytes, memory);
+    else this.#dispatch(bytes, memory);
   }
 
-  #takeArriving(): Reservation | undefined {
-    const reservation = this.#arriving;
-    this.#arriving = undefined;
-    return reservation;
-  }
-
-  #hold(bytes: Uint8Array, isCompressed: boolean): void {
+  #hold(bytes: Uint8Array, isCompressed: boolean, memory: Reservation | undefined): void {
     if (!this.connection.assembly.reserve(bytes.length + BUFFER_OVERHEAD_BYTES)) {
+      memory?.release();
       this.onReceiveFault(
         new GrpcError(Status.RESOURCE_EXHAUSTED, 'too many bytes of messages wait for decompression'),
       );
       return;
     }
     this.#held ??= [];
-    this.#held.push({ bytes, isCompressed, memory: this.#takeArriving() });
+    this.#held.push({ bytes, isCompressed, memory });
     if (this.holdsMessages) return;
     this.holdsMessages = true;
     if (!this.paused) this.#deliverLater();
@@ -322,10 +304,10 @@ export class ServerStream extends Stream implements ServerCall {
     const wasPaused = this.paused;
     super.resume();
     if (wasPaused && this.holdsMessages) this.#deliverLater();
-    const share = this.#server.shares?.largeRequests;
-    if (share === undefined || this.#pausedBytes === 0 || this.closed) return;
-    this.#waitFor(new Reservation(share), Math.min(requestCost(this.#pausedBytes), share.maxBytes));
-    this.#pausedBytes = 0;
+    if (!wasPaused || !this.isWaiting) return;
+    this.#server.tasks.defer(() => {
+      if (this.isWaiting) this.granted();
+    });
   }
 
   /** Gzip expands by a factor of up to a thousand, so one socket read can hold seconds of work. */
@@ -372,14 +354,13 @@ export class ServerStream extends Stream implements ServerCall {
   override release(): void {
     super.release();
     while (this.#held !== undefined) this.#takeHeld()?.memory?.release();
-    this.#takeArriving()?.release();
     this.takeMemory()?.release();
     this.#window?.release();
   }
 
   #decompressedBytesMax(): number {
     const { shares } = this.#server;
-    const { messageBytes, decompressedBytes } = this.#server.budgetOf(this.path);
+    const { messageBytes, decompressedBytes } = this.budget;
     const fitting = shares === undefined || this.#isUrgent ? messageBytes : requestBytesMax(shares);
     return Math.min(messageBytes, decompressedBytes, fitting, this.connection.host.limits.receiveMessageBytes);
   }
@@ -392,7 +373,7 @@ export class ServerStream extends Stream implements ServerCall {
     memory?.resize(message === undefined ? 0 : Math.min(memory.bytes, requestCost(message.length)));
     if (message === undefined) return;
     // The decompressed message cannot wait in flow control, so its elements may overdraw the budget.
-    memory?.resize(this.#costOf(message, memory) ?? 0);
+    memory?.resize(this.withElements(message, memory.share, memory.bytes) ?? 0);
     if (!this.closed) this.#dispatch(message, memory);
     else memory?.release();
   }
@@ -400,7 +381,7 @@ export class ServerStream extends Stream implements ServerCall {
   #isWithinBudget(message: Uint8Array): boolean {
     if (this.#method === undefined) return true;
     try {
-      checkBudget(this.#method.request, message, this.#server.budgetOf(this.path).elements);
+      checkBudget(this.#method.request, message, this.budget.elements);
       return true;
     } catch (error) {
       this.#failed(error);
@@ -587,7 +568,7 @@ export class ServerStream extends Stream implements ServerCall {
     else this.#end = { status, message, pairs: trailers === undefined ? NO_PAIRS : encodeMetadata(trailers) };
     this.closed = true;
     this.connection.host.wheel.remove(this);
-    this.#takeArriving()?.release();
+    this.admission?.release();
     this.takeMemory()?.release();
     if (this.queuedBytes > 0) this.ending = true;
     else this.writeEnd();

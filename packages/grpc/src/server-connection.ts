@@ -10,6 +10,7 @@ import type { ConnectionHost } from './host.ts';
 import { ConnectionError, ErrorCode, Flag, MAX_STREAM_ID, PREFACE, Setting } from './http2.ts';
 import { RateLimit } from './limits.ts';
 import { type CallHost, ServerStream, writeTrailers } from './server-call.ts';
+import { ConnectionMemory } from './server-memory.ts';
 import { type MemoryNeeds, Stall } from './stall.ts';
 import { GrpcError, Status } from './status.ts';
 import { TextResponse } from './text-response.ts';
@@ -51,10 +52,12 @@ export class ServerConnection extends Connection {
   #movedMs: number;
   #probedMs = 0;
   readonly #stall = new Stall();
+  readonly #memory: ConnectionMemory | undefined;
 
   constructor(host: ServerHost, socket: Socket, refusal: string | undefined, admission: Admission | undefined) {
     super(host, socket);
     this.server = host;
+    this.#memory = host.shares && new ConnectionMemory(host.shares);
     this.#refusal = refusal;
     this.#admission = admission;
     this.#resets = new RateLimit(host.limits.resetsPerSecond, host.clock);
@@ -162,7 +165,7 @@ export class ServerConnection extends Connection {
     this.addStream(call, streamId);
     if (head.contentLength >= 0) call.bodyLeft = head.contentLength;
     this.server.started();
-    call.start(this.#admission);
+    call.start(this.#admission, this.#memory);
     // A call that was denied is closed by now.
     this.socket.usedBy?.(!call.closed && isClusterStream(entry) ? 'cluster' : 'client');
     if (ended) this.endRemote(call);

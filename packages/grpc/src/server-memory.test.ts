@@ -6,22 +6,22 @@ import { countedTasks, ManualClock } from '@tessera/env/memory';
 import { Flag } from './http2.ts';
 import { serverMemory } from './server-memory.ts';
 import { BYTES, TEST } from './testing/bytes-service.ts';
-import { dataFrame, message, type RawPeer, reset } from './testing/raw-peer.ts';
+import { dataFrame, message, type RawPeer, reset, windowUpdate } from './testing/raw-peer.ts';
 import { ServerFixture } from './testing/server-fixture.ts';
-import type { ServerCall } from './types.ts';
+import type { ServerCall, ServerOptions } from './types.ts';
 
 const KIB = 1024;
 /** The cap of large requests, a third of the budget, admits one of these at a time. */
 const LARGE = message(new Uint8Array(60 * KIB));
 
-function open() {
+function open(options: Partial<ServerOptions> = {}) {
   const due: (() => void)[] = [];
   const budget = new MemoryBudget(
     { clock: new ManualClock(), tasks: countedTasks((task) => void due.push(task)) },
     1 << 20,
   );
   const shares = serverMemory(budget, 1 << 30);
-  const fixture = new ServerFixture({ shares });
+  const fixture = new ServerFixture({ shares, ...options });
   const calls: ServerCall[] = [];
   fixture.server.unary(TEST.unary, (call) => void calls.push(call));
   const run = (ms = 0): void => {
@@ -39,15 +39,44 @@ function begin(peer: RawPeer, id: number, bytes = LARGE): void {
 }
 
 function finish(peer: RawPeer, id: number): void {
-  for (let at = KIB; at < LARGE.length; at += 16 * KIB) peer.send(dataFrame(id, LARGE.subarray(at, at + 16 * KIB)));
+  for (let at = KIB; at < LARGE.length; at += 4 * KIB) peer.send(dataFrame(id, LARGE.subarray(at, at + 4 * KIB)));
   peer.send(dataFrame(id, new Uint8Array(), Flag.END_STREAM));
 }
 
 const windows = (peer: RawPeer): string[] =>
   peer.lines().flatMap((line) => /^WINDOW_UPDATE (\d+)/.exec(line)?.[1] ?? []);
 
-test('server memory: a large request gets its window only with its memory, and small requests pass it', () => {
-  const { budget, fixture, calls, run } = open();
+test('server memory: half-received requests hold only their buffers, and delay no other request', () => {
+  const { shares, fixture, calls, run } = open();
+  const [slow, other] = [fixture.connect(), fixture.connect()];
+  for (let id = 1; id < 20; id += 2) begin(slow, id);
+  run(10_000);
+  assert.deepEqual([shares.largeRequests.usedBytes, shares.buffered.usedBytes], [0, (60 + 9 * 16) * KIB]);
+  begin(other, 1);
+  finish(other, 1);
+  assert.equal(calls.length, 1);
+});
+
+test('server memory: a client that reads slowly keeps a stream that exceeds the buffer limit, until it stops', () => {
+  const { fixture, calls, run } = open({ limits: { connectionBufferBytes: 100 * KIB, totalBufferBytes: 200 * KIB } });
+  const peer = fixture.connect();
+  peer.send(peer.request(1, TEST.unary.path), dataFrame(1, message(new Uint8Array(1)), Flag.END_STREAM));
+  const call = calls[0] as ServerCall;
+  call.sendBytes(new Uint8Array(400 * KIB));
+  for (let i = 0; i < 10; i++) {
+    run(1000);
+    peer.send(windowUpdate(0, KIB), windowUpdate(1, KIB));
+    call.sendBytes(new Uint8Array(1));
+  }
+  assert.equal(call.closed, false);
+  run(5000);
+  call.sendBytes(new Uint8Array(1));
+  assert.equal(call.closed, true);
+});
+
+test('server memory: without memory for buffers, a request gets its window with its working memory', () => {
+  const { budget, shares, fixture, calls, run } = open();
+  shares.buffered.admits = () => false;
   const peer = fixture.connect();
   for (const id of [1, 3, 5]) begin(peer, id);
   peer.send(peer.request(7, TEST.unary.path), dataFrame(7, message(new Uint8Array(10)), Flag.END_STREAM));
@@ -102,7 +131,8 @@ test('server memory: a request that can never fit is rejected at its prefix, wit
 });
 
 test('server memory: a client that stops sending keeps its memory until another request needs it', () => {
-  const { fixture, run } = open();
+  const { shares, fixture, run } = open();
+  shares.buffered.admits = () => false;
   const [stalled, other] = [fixture.connect(), fixture.connect()];
   begin(stalled, 1);
   run(10_000);

@@ -1,15 +1,11 @@
 /**
- * The shares of a memory budget with which a server admits requests.
- *
- * A request reserves its memory when its length prefix arrives. Until it is granted, its stream gets no more flow
- * control window, so the rest of the request waits at the client:
- *
- *     prefix -> reserve, or wait -> WINDOW_UPDATE for the rest -> handler -> release
+ * The shares of a memory budget with which a server admits requests (`request-admission.ts`), and the accounts of a
+ * connection in them.
  *
  * The window that a stream has before any reservation is small, because thousands of streams may wait at once. A busy
  * stream enlarges it from a share of its own.
  */
-import type { MemoryBudget, MemoryShare } from '@tessera/env';
+import { MemoryAccount, type MemoryBudget, type MemoryShare, type Reservation } from '@tessera/env';
 
 const KIB = 1024;
 const MIB = 1024 * KIB;
@@ -36,6 +32,8 @@ const WINDOWS_PER_BUDGET = 8192;
 export interface ServerMemory {
   readonly smallRequests: MemoryShare;
   readonly largeRequests: MemoryShare;
+  /** The buffers of requests that are arriving, or that are complete and have not started. */
+  readonly buffered: MemoryShare;
   /** The bytes that have arrived without a reservation: within an initial window, or from another server. */
   readonly received: MemoryShare;
   /** The windows of busy streams beyond their initial size. */
@@ -60,9 +58,15 @@ export function serverMemory(budget: MemoryBudget, quotaBytes: number): ServerMe
   });
   // The cap leaves memory for the writes that the leaders on other stores replicate to this one.
   const largeRequests = budget.share('large requests', { capBytes: () => Math.min(largeBytes, 2 * quotaBytes) });
+  // Buffering is optional, so it leaves half of the free memory to the work that completes requests.
+  const buffered: MemoryShare = budget.share('buffered requests', {
+    capBytes: () => Math.min(limitBytes / 3, quotaBytes / 4, (budget.freeBytes + buffered.usedBytes) / 2),
+    isLasting: true,
+  });
   return {
     smallRequests,
     largeRequests,
+    buffered,
     received: budget.share('received bytes', { isLasting: true }),
     windows: budget.share('flow control windows', { floorBytes: windowsBytes, capBytes: () => windowsBytes }),
     responses: budget.share('responses', {
@@ -75,9 +79,35 @@ export function serverMemory(budget: MemoryBudget, quotaBytes: number): ServerMe
   };
 }
 
+/** What one connection holds of each share. */
+export class ConnectionMemory {
+  readonly smallRequests: MemoryAccount;
+  /** The small requests that overtake others. They must not queue behind those in `smallRequests`. */
+  readonly overtaking: MemoryAccount;
+  readonly largeRequests: MemoryAccount;
+  readonly buffered: MemoryAccount;
+
+  constructor(shares: ServerMemory) {
+    this.smallRequests = new MemoryAccount(shares.smallRequests);
+    this.overtaking = new MemoryAccount(shares.smallRequests);
+    this.largeRequests = new MemoryAccount(shares.largeRequests);
+    this.buffered = new MemoryAccount(shares.buffered);
+  }
+
+  accountFor(messageBytes: number): MemoryAccount {
+    return messageBytes <= SMALL_REQUEST_BYTES ? this.smallRequests : this.largeRequests;
+  }
+}
+
 /** Returns the memory that a request message takes until it has its response. */
 export function requestCost(messageBytes: number): number {
   return CALL_BYTES + messageBytes + COPIES * Math.min(messageBytes, WORKING_BYTES_MAX);
+}
+
+/** Releases the memory for the copies of a message, when it is known that none will be made. Call it at most once. */
+export function releaseCopies(memory: Reservation | undefined, messageBytes: number): void {
+  if (memory === undefined || memory.bytes <= messageBytes) return;
+  memory.resize(Math.max(messageBytes, memory.bytes - COPIES * Math.min(messageBytes, WORKING_BYTES_MAX)));
 }
 
 /** Returns the size of the largest request that fits into the budget. */

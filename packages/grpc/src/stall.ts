@@ -33,6 +33,10 @@ export class Stall {
   check(holdsMemory: boolean, movedBytes: number): boolean {
     this.#checks = holdsMemory && movedBytes === this.#movedBytes ? this.#checks + 1 : 0;
     this.#movedBytes = movedBytes;
+    return this.isStalled;
+  }
+
+  get isStalled(): boolean {
     return this.#checks >= STALL_CHECKS;
   }
 }

@@ -13,7 +13,9 @@ import type { Connection } from './connection.ts';
 import { compress, decompress } from './gzip.ts';
 import { FRAME_HEADER_BYTES, FrameType, readU32, writeU32 } from './http2.ts';
 import type { OpenStream } from './open-stream.ts';
+import type { RequestAdmission } from './request-admission.ts';
 import { SendQueue } from './send-queue.ts';
+import { SMALL_REQUEST_BYTES } from './server-memory.ts';
 import { GrpcError, Status } from './status.ts';
 import type { Encoder, MessageEncoding } from './types.ts';
 
@@ -29,9 +31,6 @@ const WRITE_BYTES_MAX = 1024 * 1024;
 
 /** Counted for each buffer that waits in addition to its bytes, so that tiny ones count too. */
 export const BUFFER_OVERHEAD_BYTES = 128;
-
-/** Whether the next message may be read. 'reserved' means that its memory is reserved. */
-export type Admitted = 'reserved' | 'unreserved' | 'waits';
 
 const NOT_READING = 'the peer does not read: too many bytes are waiting for it';
 
@@ -62,17 +61,18 @@ export abstract class Stream implements OpenStream<Connection>, WheelEntry {
   #owedBytes = 0;
   /** The part of the window that exceeds the initial size. */
   #addedWindowBytes = 0;
-  /** The bytes after the prefix of a message that waits to be admitted. Undefined if none waits. */
+  /** The bytes that have arrived since a message began to wait for memory. Undefined if none waits. */
   #waiting: Uint8Array[] | undefined = undefined;
-  /** The bytes that were received or sent from the queue. It shows whether the peer makes progress. */
-  protected movedBytes = 0;
+  /** The bytes that were sent from the queue. It shows whether the peer makes progress. */
+  protected sentBytes = 0;
+  /** Set if the buffers of incoming messages are reserved from a memory budget. */
+  protected admission: RequestAdmission | undefined = undefined;
 
   #prefixHave = 0;
   #compressed = 0;
   #length = 0;
   #assembly: Uint8Array | undefined = undefined;
   #assemblyHave = 0;
-  #isReserved = false;
 
   /** Created on demand, because most calls never need a queue. */
   #queue: SendQueue | undefined = undefined;
@@ -98,11 +98,12 @@ export abstract class Stream implements OpenStream<Connection>, WheelEntry {
   receive(bytes: Uint8Array, start: number, end: number): void {
     let at = start;
     while (at < end && !this.closed) {
-      if (this.#assembly !== undefined) {
-        at = this.#assemble(this.#assembly, bytes, at, end);
-      } else if (this.#waiting !== undefined) {
+      if (this.#waiting !== undefined) {
         this.#keepWaiting(this.#waiting, bytes.subarray(at, end));
         return;
+      }
+      if (this.#assembly !== undefined) {
+        at = this.#assemble(this.#assembly, bytes, at, end);
       } else if (this.#prefixHave === 0 && end - at >= PREFIX_BYTES) {
         this.#compressed = bytes[at] as number;
         this.#length = readU32(bytes, at + 1);
@@ -123,16 +124,6 @@ export abstract class Stream implements OpenStream<Connection>, WheelEntry {
     return length > limit ? `message of ${length} bytes is larger than the limit of ${limit}` : undefined;
   }
 
-  /** Decides whether a message may be read now. After 'waits', the stream continues when {@link admitted} is called. */
-  protected admit(_length: number, _isCompressed: boolean): Admitted {
-    return 'unreserved';
-  }
-
-  /** Decides whether a complete message may be delivered now. If not, it waits in the same way. */
-  protected admitComplete(_message: Uint8Array): boolean {
-    return true;
-  }
-
   /** Records a change of the received bytes that have no reservation. */
   protected holdsUnreserved(_changeBytes: number): void {}
 
@@ -141,9 +132,14 @@ export abstract class Stream implements OpenStream<Connection>, WheelEntry {
     return 0;
   }
 
-  /** Whether part of a message has arrived whose memory is reserved. */
+  /** Whether a reserved buffer waits for bytes that the peer is allowed to send. */
   protected get awaitsReservedBytes(): boolean {
-    return this.#assembly !== undefined && this.#isReserved;
+    return this.admission !== undefined && this.#assembly !== undefined && !this.isWaiting && this.receiveWindow > 0;
+  }
+
+  /** Whether reading has stopped until {@link readOn} is called. */
+  protected get isWaiting(): boolean {
+    return this.#waiting !== undefined;
   }
 
   /** Returns the offset in `bytes` at which to continue. */
@@ -153,14 +149,22 @@ export abstract class Stream implements OpenStream<Connection>, WheelEntry {
       this.#refuse(Status.RESOURCE_EXHAUSTED, fault);
       return end;
     }
-    const admitted = this.admit(this.#length, this.#compressed !== 0);
-    if (admitted !== 'waits') return this.#readMessage(bytes, at, end, admitted === 'reserved');
-    this.#waiting = [];
-    return at;
+    const { admission } = this;
+    const length = this.#length;
+    if (admission !== undefined && !admission.mayRead(length, this.#compressed !== 0, this.paused)) {
+      this.#waiting = [];
+      return at;
+    }
+    if (end - at < length) {
+      this.#assembly = EMPTY_BYTES;
+      return this.#assemble(EMPTY_BYTES, bytes, at, end);
+    }
+    this.#deliver(length === 0 ? EMPTY_BYTES : bytes.subarray(at, at + length));
+    return at + length;
   }
 
   #keepWaiting(waiting: Uint8Array[], bytes: Uint8Array): void {
-    if (!this.#reserve(bytes.length + BUFFER_OVERHEAD_BYTES, false)) return;
+    if (!this.#reserve(bytes.length + BUFFER_OVERHEAD_BYTES)) return;
     // A view would keep the rest of its chunk alive.
     waiting.push(bytes.length * 2 < bytes.buffer.byteLength ? copyBytes(bytes) : bytes);
   }
@@ -168,77 +172,83 @@ export abstract class Stream implements OpenStream<Connection>, WheelEntry {
   #takeWaiting(): Uint8Array[] {
     const waiting = this.#waiting ?? [];
     this.#waiting = undefined;
-    for (const { length } of waiting) this.#unreserve(length + BUFFER_OVERHEAD_BYTES, false);
+    for (const { length } of waiting) this.#unreserve(length + BUFFER_OVERHEAD_BYTES);
     return waiting;
   }
 
-  /** Continues with the message that has waited, whose memory is now reserved. */
-  protected admitted(): void {
-    const [first = EMPTY_BYTES, ...rest] = this.#takeWaiting();
-    this.receive(first, this.#readMessage(first, 0, first.length, true), first.length);
-    for (const bytes of rest) this.receive(bytes, 0, bytes.length);
+  /** Continues with the message that has waited, which may have to wait again. */
+  protected readOn(): void {
+    if (this.closed) return;
+    if (this.#waiting !== undefined) {
+      const [first = EMPTY_BYTES, ...rest] = this.#takeWaiting();
+      const assembly = this.#assembly;
+      const at =
+        assembly === undefined
+          ? this.#startMessage(first, 0, first.length)
+          : this.#assemble(assembly, first, 0, first.length);
+      this.receive(first, at, first.length);
+      for (const bytes of rest) this.receive(bytes, 0, bytes.length);
+    }
     if (this.remoteEnded) this.remoteEnd();
     else if (!this.closed) this.consumed(0);
-  }
-
-  #readMessage(bytes: Uint8Array, at: number, end: number, isReserved: boolean): number {
-    const length = this.#length;
-    if (end - at >= length) {
-      this.#deliver(length === 0 ? EMPTY_BYTES : bytes.subarray(at, at + length));
-      return at + length;
-    }
-    const expectedBytes = isReserved ? length : Math.max((end - at) * ASSEMBLY_FACTOR, FIRST_ASSEMBLY_BYTES);
-    const capacity = Math.min(length, expectedBytes);
-    if (!this.#reserve(capacity, isReserved)) return end;
-    this.#isReserved = isReserved;
-    this.#assembly = new Uint8Array(capacity);
-    this.#assembly.set(bytes.subarray(at, end));
-    this.#assemblyHave = end - at;
-    if (isReserved) {
-      this.#advanceWindow(length - this.#assemblyHave - this.receiveWindow);
-      this.connection.host.dependsOnPeer?.();
-    }
-    return end;
   }
 
   #assemble(assembly: Uint8Array, bytes: Uint8Array, at: number, end: number): number {
     const taken = Math.min(this.#length - this.#assemblyHave, end - at);
     const needed = this.#assemblyHave + taken;
     let target = assembly;
-    if (needed > assembly.length) {
-      const capacity = Math.min(this.#length, Math.max(needed, assembly.length * 2));
-      if (!this.#reserve(capacity - assembly.length, false)) return end;
+    if (needed > assembly.length || assembly.length === 0) {
+      const capacity = this.#growAssembly(assembly.length, needed);
+      if (capacity === 0) return this.#waiting === undefined ? end : at;
       target = new Uint8Array(capacity);
       target.set(assembly.subarray(0, this.#assemblyHave));
       this.#assembly = target;
     }
     target.set(bytes.subarray(at, at + taken), this.#assemblyHave);
     this.#assemblyHave = needed;
-    this.movedBytes += taken;
     if (needed === this.#length) {
       this.#dropAssembly();
       this.#deliver(target);
-    }
+    } else this.connection.assembly.progressed(taken);
     return at + taken;
   }
 
-  #reserve(count: number, isReserved: boolean): boolean {
+  /** Reserves a larger buffer and returns its size. Returns 0 if the stream waits or has failed. */
+  #growAssembly(capacity: number, needed: number): number {
+    const { admission } = this;
+    const length = this.#length;
+    if (admission === undefined) {
+      const grown = capacity === 0 ? Math.max(needed * ASSEMBLY_FACTOR, FIRST_ASSEMBLY_BYTES) : capacity * 2;
+      const bytes = Math.min(length, Math.max(needed, grown));
+      return this.#reserve(bytes - capacity) ? bytes : 0;
+    }
+    const wanted = Math.min(length, Math.max(2 * needed, SMALL_REQUEST_BYTES));
+    const bytes = admission.growBuffer(wanted, length, this.#compressed !== 0);
+    if (bytes === 0) this.#waiting = [];
+    else {
+      this.#advanceWindow(bytes - needed - this.receiveWindow);
+      this.connection.host.dependsOnPeer?.();
+    }
+    return bytes;
+  }
+
+  #reserve(count: number): boolean {
     if (!this.connection.assembly.reserve(count)) {
       this.#refuse(Status.RESOURCE_EXHAUSTED, 'too many bytes of unfinished messages');
       return false;
     }
-    if (!isReserved) this.holdsUnreserved(count);
+    this.holdsUnreserved(count);
     return true;
   }
 
-  #unreserve(count: number, isReserved: boolean): void {
+  #unreserve(count: number): void {
     this.connection.assembly.release(count);
-    if (!isReserved) this.holdsUnreserved(-count);
+    this.holdsUnreserved(-count);
   }
 
   #dropAssembly(): void {
     if (this.#assembly === undefined) return;
-    this.#unreserve(this.#assembly.length, this.#isReserved);
+    if (this.admission === undefined) this.#unreserve(this.#assembly.length);
     this.#assembly = undefined;
     this.#assemblyHave = 0;
   }
@@ -248,14 +258,9 @@ export abstract class Stream implements OpenStream<Connection>, WheelEntry {
       this.#refuse(Status.INTERNAL, 'compressed message without an encoding');
       return;
     }
-    if (this.#compressed === 0 && !this.admitComplete(bytes)) {
-      if (this.closed) return;
-      this.#waiting = [];
-      this.#keepWaiting(this.#waiting, bytes);
-      return;
-    }
     this.connection.delivered();
-    if (this.#compressed === 0) this.onMessage(bytes);
+    if (this.admission !== undefined) this.admission.complete(bytes, this.#compressed !== 0);
+    else if (this.#compressed === 0) this.onMessage(bytes);
     else this.onCompressedMessage(bytes);
   }
 
@@ -282,7 +287,7 @@ export abstract class Stream implements OpenStream<Connection>, WheelEntry {
   /** Called when the peer sends END_STREAM. */
   remoteEnd(): void {
     this.remoteEnded = true;
-    if (this.closed || this.#waiting !== undefined) return;
+    if (this.closed || this.#waiting !== undefined || this.admission?.hasQueue === true) return;
     if (this.#assembly !== undefined || this.#prefixHave > 0) {
       this.#refuse(Status.INTERNAL, 'the last message is truncated');
     } else {
@@ -340,6 +345,11 @@ export abstract class Stream implements OpenStream<Connection>, WheelEntry {
     return false;
   }
 
+  /** Whether so much is unsent that another message must fail the call. */
+  protected isOverfull(): boolean {
+    return this.connection.bufferedBytes > this.connection.host.limits.connectionBufferBytes;
+  }
+
   /** Frames one message; `flags` are for its last DATA frame. False when a limit stopped the call. */
   protected sendMessage<I>(
     type: Encoder<I> | undefined,
@@ -349,7 +359,7 @@ export abstract class Stream implements OpenStream<Connection>, WheelEntry {
   ): boolean {
     const connection = this.connection;
     const { output, host } = connection;
-    if (connection.bufferedBytes > host.limits.connectionBufferBytes) {
+    if (this.isOverfull()) {
       this.onSendFault(new GrpcError(Status.RESOURCE_EXHAUSTED, NOT_READING));
       return false;
     }
@@ -412,12 +422,12 @@ export abstract class Stream implements OpenStream<Connection>, WheelEntry {
    * chunks.
    */
   protected sendPieces(pieces: readonly Uint8Array[]): boolean {
-    const { host, bufferedBytes } = this.connection;
+    const { host } = this.connection;
     const size = pieces.reduce((sum, piece) => sum + piece.length, 0);
     if (size >= this.gzipFromBytes || size > host.limits.sendMessageBytes) {
       return this.sendMessage(undefined, concatBytes(...pieces), 0);
     }
-    if (bufferedBytes > host.limits.connectionBufferBytes || host.memory.isExhaustedFor(this.queuedBytes)) {
+    if (this.isOverfull() || host.memory.isExhaustedFor(this.queuedBytes)) {
       this.onSendFault(new GrpcError(Status.RESOURCE_EXHAUSTED, NOT_READING));
       return false;
     }
@@ -463,7 +473,7 @@ export abstract class Stream implements OpenStream<Connection>, WheelEntry {
     this.sendWindow -= count;
     this.connection.sendWindow -= count;
     queue.passed(count);
-    this.movedBytes += count;
+    this.sentBytes += count;
     this.#dequeue(count);
     if (this.queuedBytes === 0 && this.ending) this.writeEnd();
     return true;
@@ -486,6 +496,7 @@ export abstract class Stream implements OpenStream<Connection>, WheelEntry {
   /** Releases the stream's share of the connection's memory and cancels its deadline. */
   release(): void {
     this.closed = true;
+    this.admission?.release();
     this.#dropAssembly();
     if (this.#waiting !== undefined) this.#takeWaiting();
     this.dropQueue();

@@ -147,7 +147,7 @@ export abstract class Transport implements Outlet {
 
   #setSocketBytes(bytes: number): void {
     if (bytes === this.socketBufferedBytes) return;
-    this.host.memory.unsent?.add(bytes - this.socketBufferedBytes);
+    this.backlog.account?.add(bytes - this.socketBufferedBytes);
     this.socketBufferedBytes = bytes;
     if (bytes > 0) this.host.dependsOnPeer?.();
   }

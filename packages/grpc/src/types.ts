@@ -7,7 +7,17 @@
  */
 
 import type { Logger } from '@tessera/base';
-import type { Clock, Compressor, MemoryShare, Network, Reservation, Socket, Tasks, TlsOptions } from '@tessera/env';
+import type {
+  Clock,
+  Compressor,
+  MemoryAccount,
+  MemoryShare,
+  Network,
+  Reservation,
+  Socket,
+  Tasks,
+  TlsOptions,
+} from '@tessera/env';
 import type { MessageType, Method } from '@tessera/proto';
 import type { ServerMemory } from './server-memory.ts';
 import type { GrpcError, Metadata, Status } from './status.ts';
@@ -65,6 +75,7 @@ export interface ServerCall {
   /**
    * The bytes of this call that are blocked by flow control, plus the bytes that the socket has not sent yet. A call
    * that keeps sending while its connection exceeds `limits.connectionBufferBytes` fails with RESOURCE_EXHAUSTED.
+   * If the server has a memory budget, that budget is the limit for a client that is reading.
    * Streaming handlers must therefore stop when `writable` is false and resume in `drained`.
    */
   readonly bufferedBytes: number;
@@ -83,6 +94,8 @@ export interface ServerCall {
   takeMemory(): Reservation | undefined;
   /** That reservation, while the call still has it. */
   readonly memory: Reservation | undefined;
+  /** The connection's account in the share of responses. Undefined if the server has no memory budget. */
+  readonly responseAccount: MemoryAccount | undefined;
 }
 
 /**
@@ -128,6 +141,18 @@ export interface RequestBudget {
   readonly elements: number;
   /** Set for a stream between servers that must never wait for memory, because it carries heartbeats. */
   readonly isUrgent?: boolean;
+  /**
+   * Set for a stream that multiplexes independent requests. It is called for a message that must wait for memory, and
+   * returns undefined if none of its requests may overtake. It must not throw.
+   */
+  readonly split?: (message: Uint8Array) => SplitMessage | undefined;
+}
+
+export interface SplitMessage {
+  /** A message with the small requests that may start before earlier ones. */
+  readonly overtaking: Uint8Array;
+  /** Builds a message with the other requests. Returns undefined if there are none. */
+  rest(): Uint8Array | undefined;
 }
 
 /**

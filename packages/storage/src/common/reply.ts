@@ -36,6 +36,8 @@ export interface Reply<Response> extends ReadMemory {
    * response it is the last chunk, and the reply takes ownership of the earlier chunks in `before`.
    */
   doneEncoded(fields: Uint8Array, before?: readonly Uint8Array[]): void;
+  /** Called when the request begins to wait for another transaction. It writes at most one lock afterwards. */
+  parked?(): void;
   /** Fails the request with an exception that its command threw. It may be called after the response was sent. */
   fail?(thrown: unknown): void;
 }

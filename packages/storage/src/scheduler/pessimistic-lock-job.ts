@@ -109,11 +109,13 @@ export class PessimisticLockJob extends TxnJob implements WaitingRequest {
     const { waits, options } = this.scheduler;
     this.#parkedMs = options.clock.monotonicMs();
     if (this.#keptKey !== undefined) {
+      this.#reply.parked?.();
       waits.parkBehindReservation(this, this.#keptKey);
       return;
     }
     const outcome = this.#outcome as PessimisticLockOutcome;
     if (outcome.kind === 'wait') {
+      this.#reply.parked?.();
       waits.park(this, outcome.key, outcome.lock);
       return;
     }

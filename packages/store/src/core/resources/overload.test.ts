@@ -3,6 +3,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { must, Prng, utf8 } from '@tessera/base';
 import { dataKey, encodeBytes } from '@tessera/codec';
+import { sleep } from '@tessera/env';
 import { Debug, type ScanMvccResponse } from '@tessera/proto/debugpb';
 import { Op } from '@tessera/proto/kvrpcpb';
 import { Tikv } from '@tessera/proto/tikvpb';
@@ -61,7 +62,7 @@ test('overload: the commands of one batch share the budget', async () => {
   const { cluster, client, context, budget, peak } = await open(1, () => 2 * MIB);
   const batch = new TestBatch(client);
   await batch.send(Array.from({ length: 100 }, () => ({ kind: 'rawGet', value: { context, key: keyOf(0) } })));
-  for (let i = 0; i < 2000 && batch.answers.size < 100; i++) await cluster.withTime(new Promise(setImmediate), 1);
+  for (let i = 0; i < 2000 && batch.answers.size < 100; i++) await cluster.withTime(sleep(budget.clock, 1), 1);
   const lengths = [...batch.answers.values()].map((cmd) => cmd?.kind === 'rawGet' && cmd.value.value.length);
   assert.deepEqual(lengths, Array(100).fill(2 * MIB));
   assert.ok(peak.bytes <= budget.limitBytes, `${peak.bytes} of ${budget.limitBytes} bytes were reserved`);
@@ -157,13 +158,13 @@ test('overload: the versions of a key are not read beyond the limit', async () =
 });
 
 test('overload: a client that reads keeps its stream when its own response overdraws the budget', async () => {
-  const { cluster, client, context, share } = await open(1, () => 2 * MIB);
+  const { cluster, client, context, budget, share } = await open(1, () => 2 * MIB);
   const jobs = share('backups and imports');
   jobs.add(30 * MIB);
   const batch = new TestBatch(client);
   const keys = Array(14).fill(keyOf(0));
   await batch.send([{ kind: 'rawBatchGet', value: { context, keys } }]);
-  for (let i = 0; i < 500 && batch.answers.size < 1; i++) await cluster.withTime(new Promise(setImmediate), 1);
+  for (let i = 0; i < 500 && batch.answers.size < 1; i++) await cluster.withTime(sleep(budget.clock, 1), 1);
   const [answer] = batch.answers.values();
   assert.equal(answer?.kind === 'rawBatchGet' && answer.value.pairs.length, 14);
   jobs.add(-30 * MIB);
@@ -180,7 +181,7 @@ test('overload: a read that shares a message with a large write does not wait fo
     { kind: 'rawPut', value: { context, key: keyOf(1), value: new Uint8Array(MIB) } },
     { kind: 'rawGet', value: { context, key: keyOf(0) } },
   ]);
-  for (let i = 0; i < 500 && batch.answers.size < 2; i++) await cluster.withTime(new Promise(setImmediate), 1);
+  for (let i = 0; i < 500 && batch.answers.size < 2; i++) await cluster.withTime(sleep(budget.clock, 1), 1);
   const get = [...batch.answers.values()].find((cmd) => cmd?.kind === 'rawGet');
   assert.equal(get?.value.value.length, 2 * MIB);
   lasting.add(-bytes);
@@ -203,4 +204,79 @@ test('overload: pessimistic locks that do not fit into their share are written, 
   locks.add(-otherBytes);
   await cluster.close();
   assert.equal(budget.usedBytes, 0);
+});
+
+test('overload: small commands overtake the writes that wait on their stream, and raw writes keep their order', async () => {
+  const { cluster, client, context, budget, share } = await open(1, () => 10);
+  const large = share('large requests');
+  const busyBytes = Math.floor(large.capBytes);
+  large.add(busyBytes);
+  const batch = new TestBatch(client);
+  const put = (bytes: number) =>
+    ({ kind: 'rawPut', value: { context, key: keyOf(1), value: new Uint8Array(bytes) } }) as const;
+  const get = { kind: 'rawGet', value: { context, key: keyOf(0) } } as const;
+  const kindsAfter = async (count: number) => {
+    for (let i = 0; i < 500 && batch.answers.size < count; i++) await cluster.withTime(sleep(budget.clock, 1), 1);
+    return [...batch.answers.values()].map((cmd) => cmd?.kind);
+  };
+  const messages = [[put(2 * MIB)], [get], [get, put(2 * MIB), get], [put(7), get]];
+  for (const [i, commands] of messages.entries()) await batch.send(commands, 10 * i);
+  assert.deepEqual(await kindsAfter(4), Array(4).fill('rawGet'));
+  assert.equal(Math.round(share('buffered requests').usedBytes / MIB), 4);
+  large.add(-busyBytes);
+  assert.equal((await kindsAfter(7)).length, 7);
+  assert.equal((await cluster.withTime(client.unary(Tikv.RawGet, { context, key: keyOf(1) }), 10)).value.length, 7);
+  await cluster.close();
+  assert.equal(budget.usedBytes, 0);
+});
+
+test('overload: random messages on several connections all get their responses, whatever memory is withheld', async () => {
+  const prng = new Prng(2);
+  const { cluster, context, budget, share } = await open(1, () => 100 * KIB);
+  const clients = Array.from({ length: 3 }, () => cluster.client());
+  for (const freeBytes of [0, 300 * KIB, 2 * MIB, 8 * MIB]) {
+    budget.withhold(budget.commonBytes - freeBytes);
+    const streams = clients.flatMap((client) =>
+      [0, 1].map(() => ({ batch: new TestBatch(client), kinds: [] as string[] })),
+    );
+    const sent = Array.from({ length: 60 }, () => {
+      const commands = Array.from({ length: prng.int(1, 5) }, () => {
+        const value = new Uint8Array(prng.int(1, prng.pick([100, 20 * KIB, 300 * KIB])));
+        return prng.chance(0.5)
+          ? ({ kind: 'rawPut', value: { context, key: keyOf(1), value } } as const)
+          : ({ kind: 'rawGet', value: { context, key: keyOf(prng.pick([0, 2])) } } as const);
+      });
+      const { batch, kinds } = prng.pick(streams);
+      kinds.push(...commands.map(({ kind }) => kind));
+      return batch.send(commands, kinds.length - commands.length);
+    });
+    await Promise.all(sent);
+    for (const { batch, kinds } of streams) {
+      for (let i = 0; i < 5000 && batch.answers.size < kinds.length; i++)
+        await cluster.withTime(sleep(budget.clock, 1), 1);
+      assert.deepEqual(
+        [...batch.answers].sort(([a], [b]) => a - b).map(([, cmd]) => cmd?.kind),
+        kinds,
+      );
+    }
+  }
+  assert.ok(share('large requests').waits > 20);
+  await cluster.close();
+  assert.equal(budget.usedBytes, 0);
+});
+
+test('overload: a lock waiter holds its message, but not the copies of the writes that came with it', async () => {
+  const { cluster, client, context, budget, share } = await openLocked(1, keyOf, false);
+  const batch = new TestBatch(client);
+  const mutations = [{ op: Op.PessimisticLock, key: keyOf(0) }];
+  await batch.send([
+    {
+      kind: 'pessimisticLock',
+      value: { context, mutations, primaryLock: keyOf(0), startVersion: 20n, forUpdateTs: 20n },
+    },
+    { kind: 'rawPut', value: { context, key: keyOf(1), value: new Uint8Array(MIB) } },
+  ]);
+  for (let i = 0; i < 500 && batch.answers.size < 1; i++) await cluster.withTime(sleep(budget.clock, 1), 1);
+  assert.equal(Math.round(share('large requests').usedBytes / MIB), 1);
+  await cluster.withTime(cluster.close(), 100);
 });

@@ -12,8 +12,8 @@
 
 import type { Guard, Verdict } from '@tessera/access';
 import { assert } from '@tessera/base';
-import type { Reservation, WorkClass } from '@tessera/env';
-import { type ServerCall, Status, type StreamReceiver, WORKING_BYTES_MAX } from '@tessera/grpc';
+import type { MemoryAccount, Reservation, WorkClass } from '@tessera/env';
+import { releaseCopies, type ServerCall, Status, type StreamReceiver, WORKING_BYTES_MAX } from '@tessera/grpc';
 import { type DecodeError, Writer } from '@tessera/proto';
 import * as kvrpcpb from '@tessera/proto/kvrpcpb';
 import * as tikvpb from '@tessera/proto/tikvpb';
@@ -61,6 +61,7 @@ interface ReceivedBatch {
   readonly count: number;
   /** The number of commands that run concurrently. */
   readonly groupSize: number;
+  readonly sizeBytes: number;
   readonly memory: Reservation | undefined;
 }
 
@@ -70,17 +71,27 @@ class CommandGroup {
   #pending = 1;
   /** The commands that wait for the memory of their responses. */
   #blocked = 0;
+  /** The commands that may still copy their requests into the raft log, plus one until all have started. */
+  #writing = 1;
+  readonly #sizeBytes: number;
   readonly #memory: Reservation | undefined;
   readonly #next: (() => void) | undefined;
 
   /** When all commands have their responses, the group calls `next` or, without one, releases the memory. */
-  constructor(memory: Reservation | undefined, next: (() => void) | undefined) {
+  constructor({ memory, sizeBytes }: ReceivedBatch, next: (() => void) | undefined) {
+    this.#sizeBytes = sizeBytes;
     this.#memory = memory;
     this.#next = next;
   }
 
-  add(): void {
+  add(isWriting: boolean): void {
     this.#pending++;
+    if (isWriting) this.#writing++;
+  }
+
+  /** Long reads and lock waits keep the message alive, but need no copies of it. */
+  endWriting(): void {
+    if (--this.#writing === 0 && this.#next === undefined) releaseCopies(this.#memory, this.#sizeBytes);
   }
 
   addBlocked(change: 1 | -1): void {
@@ -88,8 +99,9 @@ class CommandGroup {
     this.#memory?.setBlocked(this.#blocked === this.#pending);
   }
 
-  done(): void {
+  done(wasWriting: boolean): void {
     if (--this.#pending > 0) {
+      if (wasWriting) this.endWriting();
       if (this.#blocked === this.#pending) this.#memory?.setBlocked(true);
       return;
     }
@@ -105,6 +117,7 @@ class BatchReply extends CommandReply {
   readonly #tag: number;
   readonly #id: number;
   readonly #group: CommandGroup;
+  #isWriting: boolean;
 
   constructor(
     stream: BatchStream,
@@ -118,12 +131,22 @@ class BatchReply extends CommandReply {
   ) {
     super(command, request, context);
     this.#group = group;
-    group.add();
+    this.#isWriting = !command.reads;
+    group.add(this.#isWriting);
     this.#kind = kind;
     this.#stream = stream;
     this.#tag = command.tag;
     this.#id = id;
     this.receivedMs = receivedMs;
+  }
+
+  parked(): void {
+    if (this.#isWriting) this.#group.endWriting();
+    this.#isWriting = false;
+  }
+
+  protected override get responseAccount(): MemoryAccount | undefined {
+    return this.#stream.call.responseAccount;
   }
 
   protected override get isBacklogged(): boolean {
@@ -144,7 +167,7 @@ class BatchReply extends CommandReply {
 
   protected override answered(elapsedMs: number): void {
     super.answered(elapsedMs);
-    this.#group.done();
+    this.#group.done(this.#isWriting);
   }
 
   protected override respondFailed(message: string): void {
@@ -238,7 +261,7 @@ export class BatchStream implements StreamReceiver {
     memory?.resize(memory.bytes + count * COMMAND_BYTES);
     // The reservation of a very large message covers the work on only a part of it at a time.
     const groupSize = bytes.length <= WORKING_BYTES_MAX ? count : Math.ceil((count * WORKING_BYTES_MAX) / bytes.length);
-    this.#serveGroup({ batch, count, groupSize, memory }, 0, nowMs);
+    this.#serveGroup({ batch, count, groupSize, sizeBytes: bytes.length, memory }, 0, nowMs);
   }
 
   #serveLater(message: ReceivedBatch, from: number): () => void {
@@ -255,16 +278,16 @@ export class BatchStream implements StreamReceiver {
   }
 
   #serveGroup(message: ReceivedBatch, from: number, nowMs: number): void {
-    const { batch, count, groupSize, memory } = message;
+    const { batch, count, groupSize } = message;
     const { requests, requestIds, errors } = batch;
     const end = Math.min(count, from + groupSize);
-    const group = new CommandGroup(memory, end < count ? this.#serveLater(message, end) : undefined);
+    const group = new CommandGroup(message, end < count ? this.#serveLater(message, end) : undefined);
     this.#receiving = true;
     for (let i = from; i < end && !this.call.closed; i++) {
       const { cmd } = requests[i] as tikvpb.BatchCommandsRequest_Request;
       this.#serve(cmd, requestIds[i] as number, nowMs, group, errors?.get(i));
     }
-    group.done();
+    group.done(true);
     this.#receiving = false;
     this.#flush(nowMs);
     if (!this.call.writable) this.call.pause();

@@ -5,7 +5,7 @@
 
 import { assert, describeError, isError } from '@tessera/base';
 import { unitsOf } from '@tessera/codec';
-import type { WorkClass } from '@tessera/env';
+import type { MemoryAccount, WorkClass } from '@tessera/env';
 import { Writer } from '@tessera/proto';
 import { type Request as CoprocessorRequest, Response as CoprocessorResponse } from '@tessera/proto/coprocessor';
 import { continueRequest, type Lane, type Reply, type RequestWork, serverIsBusy, WorkTimes } from '@tessera/storage';
@@ -100,6 +100,11 @@ export abstract class CommandReply implements Reply<object>, RequestWork, SlowSo
   /** Sends an error for a command other than a coprocessor request. */
   protected abstract respondFailed(message: string): void;
 
+  /** The account of the client's connection, if it has one. */
+  protected get responseAccount(): MemoryAccount | undefined {
+    return undefined;
+  }
+
   get responseBytesMax(): number {
     return this.#context.memory.responses.maxBytes;
   }
@@ -124,7 +129,10 @@ export abstract class CommandReply implements Reply<object>, RequestWork, SlowSo
 
   #openMemory(): ResponseMemory | undefined {
     if (this.#repeatable === undefined || this.#isAnswered) return undefined;
-    this.#memory ??= new ResponseMemory(this.#context.memory.responses, this.receivedMs);
+    this.#memory ??= new ResponseMemory(
+      this.responseAccount ?? this.#context.memory.responses.account,
+      this.receivedMs,
+    );
     return this.#memory;
   }
 

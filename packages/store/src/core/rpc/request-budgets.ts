@@ -4,10 +4,10 @@ import { ImportSST } from '@tessera/proto/import_sstpb';
 import { Tessera } from '@tessera/proto/tesserapb';
 import { Tikv } from '@tessera/proto/tikvpb';
 import { MIB } from '../../config/item-kinds.ts';
+import { splitBatch } from './batch-splitting.ts';
 
 /** Methods whose requests carry values, SST files or raft entries. */
 const DATA_METHODS = [
-  Tikv.BatchCommands,
   Tikv.RawPut,
   Tikv.RawBatchPut,
   Tikv.RawCompareAndSwap,
@@ -39,6 +39,7 @@ export function requestBudgets(entryBytesMax: number): (path: string) => Request
   const budgets = new Map<string, RequestBudget>([
     ...DATA_METHODS.map(({ path }) => [path, dataBudget] as const),
     ...RAFT_METHODS.map(({ path }) => [path, { ...RAFT_BUDGET, isUrgent: true }] as const),
+    [Tikv.BatchCommands.path, { ...dataBudget, split: splitBatch }],
     [Tikv.Snapshot.path, SNAPSHOT_BUDGET],
   ]);
   // The server has its own budget for health checks.

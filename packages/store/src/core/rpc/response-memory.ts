@@ -7,7 +7,7 @@
  * A read that waited with its partial response could deadlock with other reads that do the same. It keeps its place in
  * the queue across its attempts, and together they cost less than twice the last one.
  */
-import { type MemoryShare, Reservation, type Timer } from '@tessera/env';
+import { type MemoryAccount, Reservation, type Timer } from '@tessera/env';
 
 /** After this time without memory, the client gets ServerIsBusy and may try another replica. */
 const WAIT_MS_MAX = 10_000;
@@ -20,8 +20,8 @@ export class ResponseMemory {
   readonly #reservation: Reservation;
   #timer: Timer | undefined;
 
-  constructor(share: MemoryShare, receivedMs: number) {
-    this.#reservation = new Reservation(share, receivedMs);
+  constructor(account: MemoryAccount, receivedMs: number) {
+    this.#reservation = new Reservation(account, receivedMs);
   }
 
   /** Reserves `responseBytes` and `cursorBytes`. */

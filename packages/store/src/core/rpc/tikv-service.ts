@@ -6,7 +6,8 @@
  * here.
  */
 import { EMPTY_BYTES } from '@tessera/base';
-import { type GrpcServerApi, type ServerCall, Status } from '@tessera/grpc';
+import type { MemoryAccount } from '@tessera/env';
+import { type GrpcServerApi, releaseCopies, type ServerCall, Status } from '@tessera/grpc';
 import {
   BroadcastTxnStatusResponse,
   GetHealthFeedbackResponse,
@@ -31,10 +32,22 @@ const HEALTH_FEEDBACK = REQUEST_TYPES.indexOf('get_health_feedback');
 
 class UnaryReply extends CommandReply {
   readonly #call: ServerCall;
+  /** The size of the request while its reservation includes copies of it, and 0 afterwards. */
+  #copiedBytes: number;
 
-  constructor(call: ServerCall, command: Command, request: ContextRequest, context: ServiceContext) {
+  constructor(call: ServerCall, command: Command, request: ContextRequest, context: ServiceContext, sizeBytes: number) {
     super(command, request, context);
     this.#call = call;
+    this.#copiedBytes = sizeBytes;
+  }
+
+  parked(): void {
+    releaseCopies(this.#call.memory, this.#copiedBytes);
+    this.#copiedBytes = 0;
+  }
+
+  protected override get responseAccount(): MemoryAccount | undefined {
+    return this.#call.responseAccount;
   }
 
   override get receivedMs(): number {
@@ -85,7 +98,8 @@ export function registerTikvService(server: GrpcServerApi, context: ServiceConte
       }
       // Reading headers is expensive, so check for forwarding only if the request's context names another store.
       if (request.context?.peer?.storeId !== storeId && forwarder.unary(call, bytes)) return;
-      serve(context, command, request, new UnaryReply(call, command, request, context));
+      serve(context, command, request, new UnaryReply(call, command, request, context, bytes.length));
+      if (command.reads) releaseCopies(call.memory, bytes.length);
     });
   }
   server.unary(Tikv.GetHealthFeedback, (call, bytes) => {

@@ -30,7 +30,7 @@ export async function* scanMvcc(
   for (let next = fromKey, count = 0; limit === 0 || count < limit; count++) {
     const key = await runRead(engine, snapshot, () => nextKey(snapshot, next, toKey));
     if (key === undefined) return;
-    const memory = new ResponseMemory(share, share.budget.clock.monotonicMs());
+    const memory = new ResponseMemory(share.account, share.budget.clock.monotonicMs());
     try {
       yield { key, info: await readWithin(memory, share.maxBytes, engine, snapshot, key) };
     } finally {
