@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { must, utf8 } from '@tessera/base';
+import { fromUtf8, must, utf8 } from '@tessera/base';
 import type { Memory, MemoryShare } from '@tessera/env';
 import { Tikv } from '@tessera/proto/tikvpb';
 import { ConfigError } from '../../config/config.ts';
@@ -62,17 +62,22 @@ test('memory: above the mark, the store collects garbage and still serves large 
 
 test('memory: writes continue above the mark once the entry cache has been evicted', async () => {
   const memory = new FakeMemory();
-  const { cluster } = await open(memory, {
+  const { cluster, store } = await open(memory, {
     'memory-usage-limit': 512 * MIB,
     'raftstore.evict-cache-on-memory-ratio': 0,
   });
-  memory.used = 500 * MIB;
   const client = cluster.client();
-  for (let i = 0; i < 20; i++) {
-    cluster.env.clock.advance(200);
+  for (let i = 0; i < 80; i++) {
+    // Eviction begins a little below the mark.
+    memory.used = (i < 60 ? 440 : 500) * MIB;
     const call = client.unary(Tikv.RawPut, { context: cluster.context(), key: utf8(`k${i}`), value: utf8('v') });
+    // An entry is cached only until it is applied, so each write meets the guard at another stage.
+    for (let step = 0; step < i; step++) await undefined;
+    cluster.env.clock.advance(200);
     assert.equal((await cluster.withTime(call)).regionError, undefined);
   }
+  const { body } = await cluster.withTime(cluster.env.network.request(`http://${store.statusAddress}/metrics`));
+  assert.match(fromUtf8(body), /^tikv_raft_entries_evict_bytes [1-9]/m);
   await cluster.close();
 });
 
