@@ -84,16 +84,19 @@ export async function matchingRegions(pd: PdContext, matches: (region: RegionInf
 }
 
 /**
- * Serializes a long list in parts and without indentation. A million regions would otherwise block PD for longer than an
- * election timeout, and exceed the maximum length of a string.
+ * Serializes a list in parts, and a long one without indentation. A million regions would otherwise block PD for longer
+ * than an election timeout, and exceed the maximum length of a string.
  */
-async function listResponse({ tasks }: PdContext, regions: readonly RegionInfo[]): Promise<unknown> {
-  if (regions.length <= INDENTED_MAX) return regionsJson(regions);
+export async function listResponse({ tasks }: PdContext, regions: readonly RegionInfo[]): Promise<unknown> {
+  if (regions.length <= PART_REGIONS) return regionsJson(regions);
   const work = tasks.long;
-  const parts = [utf8(`{"count":${regions.length},"regions":[`)];
+  const serialize = (list: readonly unknown[]): string =>
+    toJson({ count: regions.length, regions: list }, regions.length <= INDENTED_MAX ? 2 : 0);
+  const [head = '', separator = '', tail = ''] = serialize([null, null]).split('null');
+  const parts = [utf8(head)];
   for (let at = 0; at < regions.length; at += PART_REGIONS) {
-    const text = toJson(regions.slice(at, at + PART_REGIONS).map(regionJson), 0).slice(1, -1);
-    parts.push(utf8(at + PART_REGIONS < regions.length ? `${text},` : `${text}]}\n`));
+    const text = serialize(regions.slice(at, at + PART_REGIONS).map(regionJson)).slice(head.length, -tail.length);
+    parts.push(utf8(text + (at + PART_REGIONS < regions.length ? separator : `${tail}\n`)));
     await work.yield();
   }
   const body = new Uint8Array(parts.reduce((sum, { length }) => sum + length, 0));

@@ -13,8 +13,7 @@ import { HttpError, type Routes } from '../port/router.ts';
 import { Body } from './body.ts';
 import { V1 } from './member-api.ts';
 import { scatter } from './operator-api.ts';
-import { keyFromHex, limitOf, matchingRegions } from './region-api.ts';
-import { regionsJson } from './shapes.ts';
+import { keyFromHex, limitOf, listResponse, matchingRegions } from './region-api.ts';
 
 /** The sort key of each `/regions/{name}` route. Results are in descending order. */
 const TOPS: Readonly<Record<string, (region: RegionInfo) => number>> = {
@@ -49,7 +48,7 @@ function registerQueries(router: Routes, pd: PdContext): void {
     router.on('GET', `${V1}/regions/${name}`, async (request) => {
       const top = new Top<RegionInfo>(limitOf(request), (a, b) => amount(b) - amount(a) || a.meta.id - b.meta.id);
       await scanRegions(tree, pd.tasks, (region) => top.add(region));
-      return regionsJson(top.items);
+      return await listResponse(pd, top.items);
     });
   }
   router.on('GET', `${V1}/regions/replicated`, (request) => {
