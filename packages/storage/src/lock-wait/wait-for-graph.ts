@@ -4,6 +4,7 @@
  * An edge is removed when its wait ends, when its transaction finishes, or when it has not been refreshed for the
  * maximum wait time. The expiry handles lost messages and failed stores.
  */
+import { copyBytes } from '@tessera/base';
 import type * as deadlock from '@tessera/proto/deadlock';
 
 interface Edge {
@@ -21,11 +22,16 @@ export interface Cycle {
   readonly chain: readonly deadlock.WaitForEntryInit[];
 }
 
-/** Above this size, expired edges are swept from the graph, at most once an hour. */
-const SWEEP_EDGES_MIN = 100_000;
-const SWEEP_INTERVAL_MS = 3_600_000;
+/** Above this size, expired edges are swept from the graph, at most once every ten seconds. */
+const SWEEP_EDGES_MIN = 1024;
+const SWEEP_INTERVAL_MS = 10_000;
 /** Enough for every waiter of a very large cluster. Further edges are dropped, so at worst their waiters time out. */
 const EDGES_MAX = 1_000_000;
+
+/** An edge may outlive its request, whose whole message a view would keep alive. */
+function keyOf({ keyHash, key, resourceGroupTag }: deadlock.WaitForEntry): Edge['keys'][number] {
+  return { hash: keyHash, key: copyBytes(key), tag: copyBytes(resourceGroupTag) };
+}
 
 export class WaitForGraph {
   readonly #waits = new Map<bigint, Map<bigint, Edge>>();
@@ -54,11 +60,11 @@ export class WaitForGraph {
   /** Adds the edge unless it would close a cycle, in which case its waiter is the victim. */
   detect(entry: deadlock.WaitForEntry, nowMs: number): Cycle | undefined {
     this.#sweep(nowMs);
-    const { txn, waitForTxn, keyHash: hash, key, resourceGroupTag: tag } = entry;
+    const { txn, waitForTxn, keyHash: hash } = entry;
     const known = this.#waits.get(txn)?.get(waitForTxn);
     if (known !== undefined && nowMs - known.detectedMs < this.#ttlMs) {
       known.detectedMs = nowMs;
-      if (known.keys.every((one) => one.hash !== hash)) known.keys.push({ hash, key, tag });
+      if (known.keys.every((one) => one.hash !== hash)) known.keys.push(keyOf(entry));
       return undefined;
     }
     const cycle = this.#findCycle(entry, nowMs);
@@ -69,7 +75,7 @@ export class WaitForGraph {
       this.#waits.set(txn, edges);
     }
     if (!edges.has(waitForTxn)) this.#edges++;
-    edges.set(waitForTxn, { keys: [{ hash, key, tag }], detectedMs: nowMs });
+    edges.set(waitForTxn, { keys: [keyOf(entry)], detectedMs: nowMs });
     return undefined;
   }
 
