@@ -135,6 +135,20 @@ test('memory guard: memory that no share explains is withheld from the caches an
   assert.ok(fixture.guard.peakBytes > HIGH);
 });
 
+test('memory guard: a usage that stays just below the mark leaves work half of the distance to the limit', () => {
+  const fixture = new Fixture();
+  fixture.used = HIGH + MIB;
+  fixture.later(60_000);
+  assert.equal(fixture.budget.freeBytes, 0);
+  fixture.used = HIGH - 10 * MIB;
+  for (let i = 0; i < 20; i++) {
+    fixture.garbage = 40 * MIB;
+    fixture.used += fixture.garbage;
+    fixture.later(5000);
+  }
+  assert.ok(Math.abs(fixture.budget.freeBytes - (plan.processBytes - fixture.used) / 2) <= MIB);
+});
+
 test('memory guard: a changed capacity takes effect, and a closed guard stops sampling', () => {
   const fixture = new Fixture();
   fixture.guard.manage(fixture.caches, 50 * MIB);

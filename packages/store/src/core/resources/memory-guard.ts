@@ -6,6 +6,8 @@
  * - Released memory stays resident until V8 collects it, so the guard forces collections near the high-water mark.
  * - What is still resident afterwards belongs to no share: fragmentation, the heap, or an embedding application. The
  *   guard withholds that much from the caches and the budget until the usage has fallen.
+ * - It may never fall, because V8 and glibc keep the memory of many small objects for reuse. Below the high-water mark, work
+ *   therefore keeps a part of the budget that fits below the limit.
  * - A collection needs a reason to expect garbage: the usage has grown, or the store has released memory. A guest
  *   (`MemoryPlan.isGuest`) counts only the growth that it has caused, because the application's garbage is V8's concern.
  */
@@ -28,6 +30,8 @@ const REGROWTH_SHARE_MIN = 1 / 64;
 const YOUNG_REGROWTH_BYTES = 2 * MIB;
 /** Each sample below the mark returns this part of the distance from it to the budget. */
 const RETURN_SHARE = 1 / 8;
+/** Below the mark, work keeps this part of the distance to the limit. The rest is for its garbage. */
+const KEPT_SHARE = 1 / 2;
 /** With a smaller block cache, a store spends most of its time on cache misses. */
 const CACHE_BYTES_MIN = 8 * MIB;
 /** The minimum interval between two warnings. */
@@ -129,7 +133,7 @@ export class MemoryGuard {
     this.#check(0);
     if (this.withheldBytes > 0 && this.usedBytes < this.#nearBytes) {
       this.#withhold(this.withheldBytes - Math.max(MIB, (this.#nearBytes - this.usedBytes) * RETURN_SHARE));
-    }
+    } else if (this.withheldBytes > this.#withheldBytesMax()) this.#withhold(this.withheldBytes - MIB);
     this.#timer = clock.setTimer(SAMPLE_MS, () => this.#sample());
   }
 
@@ -175,7 +179,8 @@ export class MemoryGuard {
     const { clock, log, plan, budget } = this.#options;
     this.#relievedMs = clock.monotonicMs();
     if (this.usedBytes < this.#nearBytes) return;
-    this.#withhold(this.withheldBytes + this.usedBytes - this.#nearBytes);
+    const wantedBytes = this.withheldBytes + this.usedBytes - this.#nearBytes;
+    this.#withhold(Math.max(this.withheldBytes, Math.min(wantedBytes, this.#withheldBytesMax())));
     // What the caches have dropped is garbage too.
     if (this.usedBytes >= plan.highWaterBytes && this.#hasReleased()) this.#collect();
     if (this.usedBytes < plan.highWaterBytes || this.#relievedMs - this.#warnedMs < LINE_MS) return;
@@ -185,6 +190,12 @@ export class MemoryGuard {
       limit: formatSize(plan.processBytes),
       reserved: formatSize(budget.usedBytes),
     });
+  }
+
+  #withheldBytesMax(): number {
+    const { plan, budget } = this.#options;
+    if (this.usedBytes >= plan.highWaterBytes) return budget.limitBytes;
+    return budget.commonBytes - Math.min(budget.commonBytes, plan.processBytes - this.usedBytes) * KEPT_SHARE;
   }
 
   #held(): number {
