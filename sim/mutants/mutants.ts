@@ -94,8 +94,9 @@ export const MUTANTS: readonly Mutant[] = [
         reads.addApplied = (read) => queueMicrotask(() => read.grant(undefined));
         const append = storage.append.bind(storage);
         storage.append = (work) => {
-          append(work);
+          const result = append(work);
           if (raft.isLeader) raft.onAppended({ ...work, lastIndex: 0 });
+          return result;
         };
       }),
   },
@@ -107,8 +108,9 @@ export const MUTANTS: readonly Mutant[] = [
       onPeers(({ raft, storage }) => {
         const append = storage.append.bind(storage);
         storage.append = (work) => {
-          append(work);
+          const result = append(work);
           if (raft.isLeader) raft.onAppended(work);
+          return result;
         };
       }),
   },

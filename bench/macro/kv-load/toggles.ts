@@ -105,6 +105,7 @@ async function withProfiles(): Promise<End> {
   if (usual === undefined) throw new Error('nothing to measure');
   const profiler: Profiler = {
     heapBytes: 0,
+    bufferBytes: 0,
     sampleLoop: (perSecond) => usual.sampleLoop(perSecond * PROFILES_TIMES),
     begin: (perSecond, threads) => usual.begin(perSecond * PROFILES_TIMES, threads),
     heap: async () => [],

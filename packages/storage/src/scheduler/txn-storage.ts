@@ -3,10 +3,10 @@
  * leadership is confirmed. The commands are defined in `txn/`, and `txn-reads.ts` and `txn-job.ts` execute them.
  */
 
-import type { MemoryShare } from '@tessera/env';
 import { describeError } from '@tessera/base';
 import { dataKey, earlierTs } from '@tessera/codec';
 import type { DataRange, KvEngine } from '@tessera/engine';
+import type { MemoryShare } from '@tessera/env';
 import type { StorageApi } from '../common/api-check.ts';
 import type { kvrpcpb, metapb } from '../common/messages.ts';
 import { MissingHistory } from '../common/missing-history.ts';

@@ -50,7 +50,7 @@ export const SERVER_ITEMS = {
   ),
   'server.grpc-memory-pool-quota': size(
     1024 * MIB,
-    'Maximum memory for incomplete requests and unread responses on all gRPC connections. Values above the default have the effect of the default.',
+    'Memory for incomplete requests and unread responses on all gRPC connections. Calls wait when buffered requests take a quarter of it, or responses half.',
     { min: MIB, ...WAS_IGNORED },
   ),
   'server.grpc-compression-type': text(

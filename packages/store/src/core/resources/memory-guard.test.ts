@@ -141,6 +141,7 @@ test('memory guard: a usage that stays just below the mark leaves work half of t
   fixture.later(60_000);
   assert.equal(fixture.budget.freeBytes, 0);
   fixture.used = HIGH - 10 * MIB;
+  fixture.later();
   for (let i = 0; i < 20; i++) {
     fixture.garbage = 40 * MIB;
     fixture.used += fixture.garbage;
