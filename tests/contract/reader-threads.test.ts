@@ -52,6 +52,10 @@ let client: Client;
 /** Runs once, after the next call has got its snapshot and before its thread receives it. */
 let beforeCall: ((thread: Pick<ReaderThread<never, unknown>, 'close'>) => Promise<void>) | undefined;
 const calls = { all: 0, failed: 0 };
+/** Added to the CPU time that each call reports. */
+let extraCpuMs = 0;
+/** The requests that have reached a thread. */
+let starts = 0;
 
 const helpers: Helpers = {
   run: (...args) => env.helpers.run(...args),
@@ -63,9 +67,11 @@ const helpers: Helpers = {
       beforeCall = undefined;
       await hook?.(thread);
       calls.all++;
-      const result = call(...args);
-      result.catch(() => calls.failed++);
-      return await result;
+      if (args[1].opensFiles === true) starts++;
+      const pending = call(...args);
+      pending.catch(() => calls.failed++);
+      const { result, cpuMs } = await pending;
+      return { result, cpuMs: cpuMs + extraCpuMs };
     };
     return thread;
   },
@@ -258,6 +264,32 @@ test('readers: a request reports its rows, and ends at its deadline while its re
   assert.ok(heldBytes('coprocessor'));
   blocked.resolve();
   await until('the memory is released', TIMEOUT_MS, async () => heldBytes('coprocessor') === 0);
+});
+
+test('readers: a request that its client has cancelled in the queue never reaches the thread', async () => {
+  const request = { ...CHECKSUM, startTs: await client.pd.getTimestamp(), context: await leader() };
+  const channel = must(channels.get(request.context.peer.storeId), 'a store');
+  beforeCall = async () => {
+    const bytes = heldBytes('coprocessor') as number;
+    const abort = new AbortController();
+    const cancelled = channel.unary(Tikv.Coprocessor, request, { signal: abort.signal });
+    await until('the second request waits', TIMEOUT_MS, async () => (heldBytes('coprocessor') as number) > bytes);
+    abort.abort();
+    await assert.rejects(cancelled);
+    // The store receives this call after the cancellation.
+    await channel.unary(Tikv.KvGet, { context: request.context, key: table.key(0), version: request.startTs });
+  };
+  const started = starts;
+  await channel.unary(Tikv.Coprocessor, request);
+  await until('the memory is released', TIMEOUT_MS, async () => heldBytes('coprocessor') === 0);
+  assert.equal(starts, started + 1);
+});
+
+test('readers: the CPU time of the thread is charged to the request', async () => {
+  extraCpuMs = 5000;
+  const { execDetailsV2 } = await send(CHECKSUM, await client.pd.getTimestamp());
+  extraCpuMs = 0;
+  assert.ok(Number(execDetailsV2?.timeDetailV2?.processWallTimeNs) >= 5e9);
 });
 
 test('readers: corruption fails only its request, and starts the repair', async () => {

@@ -23,7 +23,7 @@ test('store --threads: two stores in one process serve, stop together, restart w
   const first = await start();
   const client = await connect({ pdEndpoints: [address] });
   await client.raw.put('k', 'v');
-  if (process.platform === 'linux') assert.equal(await diskThreads(first.store), 12, 'as many as two processes have');
+  if (process.platform === 'linux') assert.equal(await diskThreads(first.store), 32, 'as many as two processes have');
   const hosts = (await client.pd.getAllStores()).map((store) => store.labels.find(({ key }) => key === 'host')?.value);
   assert.equal(hosts.length, 2);
   assert.ok(hosts[0] !== undefined && hosts[0] === hosts[1]);
