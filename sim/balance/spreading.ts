@@ -18,6 +18,8 @@ const KEYS = 1000;
 const VALUE = new Uint8Array(20);
 const SETTLE_MS = 120_000;
 const QUIET_MS = 40_000;
+/** Merging is over after this long without a merge. */
+const MERGE_GAP_MS = 20_000;
 const DOWN_MS = 10_000;
 const STEP_MS = 250;
 const IMBALANCE_MAX = 1.2;
@@ -146,8 +148,8 @@ export async function runTrial(site: Site, trial: Trial): Promise<Outcome> {
       request(site.client, trial, Math.floor(at * KEYS)).catch((error: unknown) => failures.push(String(error)));
     }
   });
-  const check = async (when: string, stores: readonly number[]): Promise<void> => {
-    await site.pass(SETTLE_MS);
+  const check = async (when: string, stores: readonly number[], settleMs = SETTLE_MS): Promise<void> => {
+    await site.pass(settleMs);
     const [placed, before] = [new Set(await placementOf(site)), stores.map((store) => site.cpuSeconds(store))];
     await site.pass(QUIET_MS);
     const used = stores.map((store, i) => site.cpuSeconds(store) - (before[i] ?? 0));
@@ -165,7 +167,11 @@ export async function runTrial(site: Site, trial: Trial): Promise<Outcome> {
   await check(`after the ${trial.event}`, stores);
   // Merges begin after an hour by default. They must remove the cold regions without undoing the balance.
   await site.http('/config', { 'split-merge-interval': '1s' });
-  await check('after merges', stores);
+  for (let [before, now] = [Number.POSITIVE_INFINITY, Number.MAX_VALUE]; now < before; ) {
+    await site.pass(MERGE_GAP_MS);
+    [before, now] = [now, (await placementOf(site)).length];
+  }
+  await check('after merges', stores, MERGE_GAP_MS);
   rate = 0;
   await site.pass(2000);
   const { shape, access, isRaw, busyRegions } = trial;

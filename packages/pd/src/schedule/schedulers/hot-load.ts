@@ -21,7 +21,7 @@ import { bucketPoints, keysToShed } from './hot-split.ts';
 import { leaderCandidates, type Run, splitAt, transferLeader } from './scheduler.ts';
 import { StoreSweep } from './store-sweep.ts';
 
-/** A round ends after this long without an operator. By then, the reports show the effect of the last one. */
+/** A round ends this long after its last operator for a store above 2t. By then, the reports show the effect. */
 const ROUND_MS = 30_000;
 /** The number of least loaded stores that are targets for the regions of all store groups. */
 const COLDEST_STORES = 4;
@@ -65,7 +65,9 @@ export class LoadBalancer {
     const { view } = run;
     let why: string | undefined;
     const relieve = (source: StoreView): boolean => {
+      const isFarOff = view.loads.of(source.id) > view.loads.limit(this.#level(2));
       const refused = this.#relieve(run, source);
+      if (refused === undefined && isFarOff) this.#roundEndMs = view.nowMs + ROUND_MS;
       why ??= refused;
       return refused === undefined;
     };
@@ -75,7 +77,6 @@ export class LoadBalancer {
       !view.isSpent &&
       this.#sweep.find(run, () => this.#sources(view), relieve)
     ) {
-      this.#roundEndMs = view.nowMs + ROUND_MS;
       isStarted = true;
     }
     if (isStarted) return '';
