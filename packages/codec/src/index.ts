@@ -18,5 +18,5 @@ export * from './request-units.ts';
 export * from './shared-locks.ts';
 export * from './timestamp.ts';
 export * from './versioned-key.ts';
-export * from './write-record.ts';
 export { WORK } from './work.ts';
+export * from './write-record.ts';

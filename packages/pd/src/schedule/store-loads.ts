@@ -10,7 +10,7 @@ import type { Influence } from './influence.ts';
  * A store's own speed counts as much as the cluster's once it uses this much CPU time. Below that, its CPU time is mostly
  * that of timers, wakeups and compilation, which does not follow its regions.
  */
-const TRUSTED_CPU = 100_000;
+const TRUSTED_CPU = 50_000;
 /** A store counts as at most this many times slower or faster than the cluster, whatever its background jobs do. */
 const SPEED_RATIO_MAX = 3;
 /** Differences below this work, which is about 20 point reads per second, are noise. */
