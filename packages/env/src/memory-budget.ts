@@ -176,9 +176,10 @@ export class MemoryBudget {
       const { share } = waiter.account;
       const bytes = share.neededFor(waiter.bytes);
       const isOldest = this.#blockedSinceMs === NEVER;
-      if (bytes === 0 || ((isOldest || share.isUrgent) && bytes <= this.freeBytes)) return waiter;
-      if (isOldest && this.shares.every((one) => one.isLasting || !one.holdsCommon)) return waiter;
-      if (share.awaitedBy?.isBlocked === true && !share.holdsCommon) return waiter;
+      const fits = bytes === 0 || ((isOldest || share.isUrgent) && bytes <= this.freeBytes);
+      const nothingElseWillFinish = isOldest && this.shares.every((one) => one.isLasting || !one.holdsCommon);
+      const breaksCycle = share.awaitedBy?.isBlocked === true && !share.holdsCommon;
+      if (fits || nothingElseWillFinish || breaksCycle) return waiter;
       if (isOldest) this.#blockedSinceMs = waiter.sinceMs;
     }
     return undefined;

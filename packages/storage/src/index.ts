@@ -22,7 +22,7 @@ export { isSchemaRecord } from './raw/raw-command.ts';
 export { RawStorage } from './raw/raw-storage.ts';
 export type { LongTask, TaskLimits } from './read-pool/long-tasks.ts';
 export { defaultReadPoolConfig, ReadPool } from './read-pool/read-pool.ts';
-export type { Steps } from './read-pool/steps.ts';
+export type { Steps } from './resource-control/steps.ts';
 export { SafeTsTable } from './resolved-ts/safe-ts-table.ts';
 export type { GroupSettings, Lane } from './resource-control/lanes.ts';
 export { type Admissible, ResourceControl } from './resource-control/resource-control.ts';

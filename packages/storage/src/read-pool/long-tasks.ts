@@ -10,7 +10,7 @@ import { corruptReplica, deadlineExceeded } from '../common/region-errors.ts';
 import { continueRequest, type Reply, type RequestWork, WorkTimes } from '../common/reply.ts';
 import type { DriverOptions, RegionErrorResponse } from './driver.ts';
 import { type PooledRead, ReadPool } from './read-pool.ts';
-import type { Steps } from './steps.ts';
+import type { Steps } from '../resource-control/steps.ts';
 
 export interface LongTask<Response> {
   /** If absent, only the limits common to all reads apply. */

@@ -11,7 +11,7 @@ import type { RegionError } from '../common/raft-kv.ts';
 import { serverIsBusy } from '../common/region-errors.ts';
 import type { Lane } from '../resource-control/lanes.ts';
 import type { ResourceControl } from '../resource-control/resource-control.ts';
-import { levelsOf, type StepOwner, Steps, type UsedTime } from './steps.ts';
+import { levelsOf, type StepOwner, Steps, type UsedTime } from '../resource-control/steps.ts';
 
 export interface ReadPoolConfig {
   /** Maximum number of concurrent reads. Each holds a snapshot and a partial response. */

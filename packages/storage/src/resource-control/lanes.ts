@@ -6,7 +6,7 @@
  */
 import { UNITS_A_MS, UNITS_A_WRITTEN_BYTE } from '@tessera/codec';
 import type { Tasks, WorkClass } from '@tessera/env';
-import { levelsOf } from '../read-pool/steps.ts';
+import { levelsOf } from './steps.ts';
 
 type ParentClasses = Pick<Tasks, 'short' | 'long' | 'background'>;
 

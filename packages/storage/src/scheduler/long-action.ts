@@ -11,7 +11,7 @@ import type { RegionSnapshot } from '../common/raft-kv.ts';
 import { countReads, startCountingReads } from '../common/read-counting.ts';
 import type { RequestWork } from '../common/reply.ts';
 import type { MvccReader } from '../mvcc/mvcc-reader.ts';
-import type { Steps } from '../read-pool/steps.ts';
+import type { Steps } from '../resource-control/steps.ts';
 import type { KeySteps } from '../txn/key-steps.ts';
 import type { MvccTxn } from '../txn/mvcc-txn.ts';
 import type { TxnScheduler } from './txn-scheduler.ts';

@@ -28,7 +28,7 @@ import { corruptReplica, deadlineExceeded, staleCommand } from '../common/region
 import { noteSnapshot, noteWrite, type RequestWork, WorkTimes } from '../common/reply.ts';
 import type { MvccReader } from '../mvcc/mvcc-reader.ts';
 import { isLate } from '../read-pool/driver.ts';
-import type { Steps } from '../read-pool/steps.ts';
+import type { Steps } from '../resource-control/steps.ts';
 import type { KeySteps } from '../txn/key-steps.ts';
 import { MvccTxn } from '../txn/mvcc-txn.ts';
 import { LONG_KEYS, LongAction } from './long-action.ts';
