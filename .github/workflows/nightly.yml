@@ -17,10 +17,10 @@ jobs:
       fail-fast: false
       matrix:
         include:
-          - { name: simulator, script: sim, options: --scenario all --minutes 60 }
-          - { name: request fuzzer, script: fuzz, options: --minutes 60 }
-          - { name: backups, script: "test:backups", options: --minutes 20 }
-          - { name: storage engine, script: metamorphic, options: --minutes 30 }
+          - { name: simulator, script: "sim --", options: --scenario all --minutes 60 }
+          - { name: request fuzzer, script: "fuzz --", options: --minutes 60 }
+          - { name: backups, script: "suite -- backups", options: --minutes 20 }
+          - { name: storage engine, script: "metamorphic --", options: --minutes 30 }
     steps:
       - uses: actions/checkout@v4
       - uses: actions/setup-node@v4
@@ -29,7 +29,7 @@ jobs:
           cache: npm
       - run: npm ci
       # Each night starts at seeds that no earlier run has used. A failure prints the command that replays it.
-      - run: npm run ${{ matrix.script }} -- "$((GITHUB_RUN_NUMBER * 100000))" ${{ matrix.options }}
+      - run: npm run ${{ matrix.script }} "$((GITHUB_RUN_NUMBER * 100000))" ${{ matrix.options }}
 
   optional-tiers:
     name: ${{ matrix.command }}
@@ -42,12 +42,13 @@ jobs:
           [
             "sim -- --mutants",
             "sim -- --copy $((GITHUB_RUN_NUMBER * 1000)) --seeds 200",
-            "test:package",
-            "test:interop",
-            "test:judges",
-            "test:cloud",
-            "test:tools",
-            "test:sharing -- --minutes 10",
+            "suite -- smoke",
+            "suite -- package",
+            "suite -- interop",
+            "suite -- judges",
+            "suite -- cloud",
+            "suite -- tools",
+            "suite -- sharing --minutes 10",
           ]
     steps:
       - uses: actions/checkout@v4
@@ -74,7 +75,7 @@ jobs:
           environment-name: kubernetes
           create-args: -c conda-forge kubernetes-server kubernetes-client kubernetes-helm etcd
       - run: npm ci
-      - run: PATH="$PATH:$MAMBA_ROOT_PREFIX/envs/kubernetes/bin" npm run test:interop -- helm
+      - run: PATH="$PATH:$MAMBA_ROOT_PREFIX/envs/kubernetes/bin" npm run suite -- interop helm
 
   maintenance:
     runs-on: ubuntu-latest
@@ -89,7 +90,7 @@ jobs:
           cache: npm
       - run: npm ci
       # Network namespaces need root.
-      - run: sudo env "PATH=$PATH" npm run test:maintenance
+      - run: sudo env "PATH=$PATH" npm run suite -- maintenance
 
   platforms:
     runs-on: ubuntu-latest
@@ -102,4 +103,4 @@ jobs:
           cache: npm
       - run: sudo apt-get update && sudo apt-get install --yes --no-install-recommends wine wine64
       - run: npm ci
-      - run: npm run test:platforms
+      - run: npm run suite -- platforms

@@ -46,5 +46,5 @@ jobs:
           node-version: 24
           cache: npm
       - run: npm ci
-      - run: npm run test:platforms -- native
+      - run: npm run suite -- platforms native
         shell: bash

@@ -22,7 +22,7 @@ jobs:
       - name: Check that the tag matches the package version
         run: test "$GITHUB_REF_NAME" = "v$(jq -r .version package.json)"
       - run: .ci/run
-      - run: npm run test:package
+      - run: npm run suite -- package
       - run: npm pack
       - run: npm run build:executable
       - run: npm run build:tiup

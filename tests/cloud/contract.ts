@@ -16,7 +16,7 @@ import { createNodeEnv } from '@tessera/env/node';
 import { type ExternalStorage, secretsOf } from '@tessera/external-storage';
 import { ACCESS_KEY, EMULATORS, SECRET_KEY } from './emulators.ts';
 
-assert.equal(process.env['AWS_EC2_METADATA_DISABLED'], 'true', 'run this file with "npm run test:cloud"');
+assert.equal(process.env['AWS_EC2_METADATA_DISABLED'], 'true', 'run this file with "npm run suite -- cloud"');
 // An SDK that falls back to a default endpoint fails here, before a name is resolved.
 const { connect } = Socket.prototype;
 Socket.prototype.connect = function (this: Socket, ...args: unknown[]) {

@@ -1,4 +1,4 @@
-/** Installs and starts the emulators of `npm run test:cloud`. They listen on loopback and have dummy credentials. */
+/** Installs and starts the emulators of `npm run suite -- cloud`. They listen on loopback and have dummy credentials. */
 
 import { spawnSync } from 'node:child_process';
 import { existsSync, mkdirSync, writeFileSync } from 'node:fs';

@@ -1,5 +1,5 @@
 /**
- * `npm run test:cloud [EMULATOR...]` runs `contract.ts` against emulators of S3, KMS, Azure Blob Storage and GCS. It
+ * `npm run suite -- cloud [EMULATOR...]` runs `contract.ts` against emulators of S3, KMS, Azure Blob Storage and GCS. It
  * installs them and the optional SDKs in the temporary directory, and reports those that it cannot install as skipped.
  */
 import { spawnSync } from 'node:child_process';

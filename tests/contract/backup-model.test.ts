@@ -34,7 +34,7 @@ test('backup model: a restore equals the source, or it fails with the reason', a
   for (const [i, seed] of SEEDS.entries()) {
     if (i >= 3 && missing().length === 0) break;
     await new BackupModel(seed, counts).run().catch((cause: unknown) => {
-      throw new Error(`replay with: npm run test:backups -- ${seed} --trace`, { cause });
+      throw new Error(`replay with: npm run suite -- backups ${seed} --trace`, { cause });
     });
   }
   assert.deepEqual(missing(), [], 'the seeds no longer cover these events');

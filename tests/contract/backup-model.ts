@@ -5,7 +5,7 @@
  * The model alone decides whether a chain is valid. A valid chain must restore the model's contents, and an invalid
  * one must fail with the expected reason and leave the target unchanged.
  *
- *   npm run test:backups -- [SEED] [--minutes N] [--trace]
+ *   npm run suite -- backups [SEED] [--minutes N] [--trace]
  *
  * Without a seed, the run starts from a fresh one. With `--minutes`, it continues with the following seeds.
  */
@@ -366,4 +366,4 @@ function locationsOf({ backups, log }: Locations) {
   return { backups: backups.map(({ location }) => location), log: log?.log.location, to: log?.point.ts };
 }
 
-if (import.meta.main) await runSeeds('test:backups', (seed, counts) => new BackupModel(seed, counts));
+if (import.meta.main) await runSeeds('backups', (seed, counts) => new BackupModel(seed, counts));

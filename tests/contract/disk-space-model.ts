@@ -8,7 +8,7 @@
  * - With encryption, no file of a store or of PD contains a key or a value. If it is enabled later, that holds after a
  *   manual compaction.
  *
- * Run more seeds with `npm run test:disk-space -- [SEED] --minutes N`.
+ * Run more seeds with `npm run suite -- disk-space [SEED] --minutes N`.
  */
 import assert from 'node:assert/strict';
 import { fromUtf8, must, Prng, utf8 } from '@tessera/base';
@@ -440,4 +440,4 @@ function keyOf(index: number): string {
   return `${KEY_MARK}${String(index).padStart(6, '0')}`;
 }
 
-if (import.meta.main) await runSeeds('test:disk-space', (seed, counts) => new DiskSpaceModel(seed, counts));
+if (import.meta.main) await runSeeds('disk-space', (seed, counts) => new DiskSpaceModel(seed, counts));

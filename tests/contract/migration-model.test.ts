@@ -30,7 +30,7 @@ test('migration model: every release leaves the schema and the data of the refer
   for (const [i, seed] of SEEDS.entries()) {
     if (i >= 4 && missing().length === 0) break;
     await new MigrationModel(seed, counts).run().catch((cause: unknown) => {
-      throw new Error(`replay with: npm run test:migrations -- ${seed} --trace`, { cause });
+      throw new Error(`replay with: npm run suite -- migrations ${seed} --trace`, { cause });
     });
   }
   assert.deepEqual(missing(), [], 'the seeds no longer cover these events');

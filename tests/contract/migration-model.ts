@@ -4,7 +4,7 @@
  * After each release, the schema, the rows and the entries must
  * equal a plain reference, and so must those of a new database that runs the same list.
  *
- *   npm run test:migrations -- [SEED] [--minutes N] [--trace]
+ *   npm run suite -- migrations [SEED] [--minutes N] [--trace]
  */
 import assert from 'node:assert/strict';
 import { AsyncLocalStorage } from 'node:async_hooks';
@@ -535,7 +535,7 @@ async function main(): Promise<void> {
     const model = new MigrationModel(seed, counts);
     await model.run().catch((error: unknown) => {
       failures++;
-      console.log(`FAILED: npm run test:migrations -- ${seed} --trace\n  after: ${model.trace.at(-1)}`);
+      console.log(`FAILED: npm run suite -- migrations ${seed} --trace\n  after: ${model.trace.at(-1)}`);
       console.log(values.trace === true ? error : `  ${error}`);
     });
     if (values.trace === true) console.log(model.trace.join('\n'));

@@ -6,6 +6,6 @@ import { VerificationModel } from './verification-model.ts';
 for (const seed of [0, 1, 2, 3, 4, 891_470_544]) {
   test(`verification model: no false alarm, and an unrecorded irregularity is reported (seed ${seed})`, () =>
     new VerificationModel(seed).run().catch((cause: unknown) => {
-      throw new Error(`replay with: npm run test:verification -- ${seed} --trace`, { cause });
+      throw new Error(`replay with: npm run suite -- verification ${seed} --trace`, { cause });
     }));
 }

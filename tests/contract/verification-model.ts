@@ -6,7 +6,7 @@
  * that never pauses. Then something irregular happens while the history records are dropped. Each of the three must
  * afterwards either equal the source, or report a difference that it really has.
  *
- *   npm run test:verification -- [SEED] [--minutes N] [--trace]
+ *   npm run suite -- verification [SEED] [--minutes N] [--trace]
  */
 import assert from 'node:assert/strict';
 import {
@@ -425,4 +425,4 @@ async function contentsOf(cluster: ModelCluster): Promise<Contents> {
   return lines;
 }
 
-if (import.meta.main) await runSeeds('test:verification', (seed, counts) => new VerificationModel(seed, counts));
+if (import.meta.main) await runSeeds('verification', (seed, counts) => new VerificationModel(seed, counts));

@@ -1,5 +1,5 @@
 /**
- * `npm run test:image -- [chart | operator]` runs clusters from an image in buildah's storage: the pods of the Helm chart, and the commands of
+ * `npm run suite -- image [chart | operator]` runs clusters from an image in buildah's storage: the pods of the Helm chart, and the commands of
  * the pods of TiDB Operator 1.x and 2. The parts `kubelet` and `kubelet-operator` use a Kubernetes cluster instead, and run only when they are
  * named. README.md lists what each part needs.
  */

@@ -2,7 +2,7 @@
  * Draws a table, exports it from PostgreSQL, MariaDB and SQLite in their CSV and text formats, imports each file, and
  * compares every value. Without its options, a file must be refused or read correctly.
  *
- *   PSQL='psql -h 127.0.0.1 scratch' MARIADB='mariadb scratch' SQLITE=sqlite3 npm run test:imports -- [SEED] [--seeds N]
+ *   PSQL='psql -h 127.0.0.1 scratch' MARIADB='mariadb scratch' SQLITE=sqlite3 npm run suite -- imports [SEED] [--seeds N]
  *
  * Each variable is the command of a client, and a database without one is skipped. The run uses only temporary tables.
  * MariaDB must be able to write to the temporary directory. `--record` replaces the files that the tests use.

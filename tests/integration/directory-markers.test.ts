@@ -1,6 +1,6 @@
 /**
  * The files that keep TiKV and its PD out of a data directory must not keep earlier releases out. `ALL_RELEASES=1` tests
- * every release instead of the last one. `npm run test:tiup -- repair` starts TiKV's PD on them.
+ * every release instead of the last one. `npm run suite -- tiup repair` starts TiKV's PD on them.
  */
 import assert from 'node:assert/strict';
 import { mkdtempSync, rmSync, statSync, writeFileSync } from 'node:fs';

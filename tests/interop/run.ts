@@ -1,5 +1,5 @@
 /**
- * `npm run test:interop [-- SUITE... --minutes N --kills --seed N]` runs official third-party clients against the real
+ * `npm run suite -- interop [-- SUITE... --minutes N --kills --seed N]` runs official third-party clients against the real
  * program.
  *
  * For each API mode, a playground starts on free ports with an empty directory. Every suite whose toolchain is

@@ -1,5 +1,5 @@
 /**
- * `npm run test:maintenance`: checks the prerequisites, builds the Go application and runs `scenario.ts`.
+ * `npm run suite -- maintenance`: checks the prerequisites, builds the Go application and runs `scenario.ts`.
  *
  * The scenario runs in its own network, mount and PID namespaces. It therefore cannot touch the machine's network, and
  * the kernel removes its processes and devices however it ends.

@@ -1,5 +1,5 @@
 /**
- * `npm run test:alerts -- [CONDITION...]` causes each condition on a cluster in virtual time, and has Prometheus evaluate
+ * `npm run suite -- alerts [CONDITION...]` causes each condition on a cluster in virtual time, and has Prometheus evaluate
  * the official alert rules and ours over its scrapes. An official alert without a condition must be listed in the manual.
  */
 import { spawnSync } from 'node:child_process';

@@ -1,5 +1,5 @@
 /**
- * `npm run test:dashboards -- [--verbose] [FILE...]` runs a cluster of real processes with TiDB under SQL load, lets
+ * `npm run suite -- dashboards [--verbose] [FILE...]` runs a cluster of real processes with TiDB under SQL load, lets
  * Prometheus scrape it, and evaluates every query of the official dashboards. It fails if a panel is empty without a reason.
  */
 

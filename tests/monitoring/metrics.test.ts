@@ -1,4 +1,4 @@
-/** The series on which the official alerts and dashboards rely. `test:alerts` and `test:dashboards` evaluate their queries. */
+/** The series on which the official alerts and dashboards rely. `npm run suite -- alerts` and `npm run suite -- dashboards` evaluate their queries. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { GIB, keyOf, MINUTE, ScrapedCluster, sumOf } from './scraped-cluster.ts';

@@ -1,5 +1,5 @@
 /**
- * `npm run test:overload -- [SEED] [--minutes N] [--trace]` runs drawn loads on the built program, with every server, or
+ * `npm run suite -- overload [SEED] [--minutes N] [--trace]` runs drawn loads on the built program, with every server, or
  * the application of an embedded database, in a memory cgroup. A load passes if no store's resident memory has ever exceeded its `memory-usage-limit`, every
  * operation has completed, and every acknowledged write can be read. It needs Linux, a C compiler, and the right to
  * create cgroups.
@@ -291,4 +291,4 @@ class Episode {
 }
 
 process.on('exit', killAll);
-await runSeeds('test:overload', (seed, counts) => new Episode(seed, counts));
+await runSeeds('overload', (seed, counts) => new Episode(seed, counts));

@@ -1,4 +1,4 @@
-/** `npm run test:real-pd -- [PART...] [--seed N] [--seeds N] [--record]` tests against TiKV's PD. See README.md. */
+/** `npm run suite -- real-pd [PART...] [--seed N] [--seeds N] [--record]` tests against TiKV's PD. See README.md. */
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';

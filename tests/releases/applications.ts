@@ -1,5 +1,5 @@
 /**
- * `npm run test:applications -- [SEED] [--minutes N]` runs drawn applications on the build of this checkout and on that of
+ * `npm run suite -- applications [SEED] [--minutes N]` runs drawn applications on the build of this checkout and on that of
  * the previous release, or of the one in `RELEASE`, each in a memory cgroup. A seed fails if this checkout is killed or has
  * an error that the release does not have, or if it needs much more CPU time or memory. `APPLICATION` has the JSON of
  * fields that replace the drawn ones.
@@ -75,7 +75,7 @@ process.once('exit', () => rmSync(top, { recursive: true, force: true }));
 const released = join(top, release);
 buildRelease(RELEASES[release], released);
 
-await runSeeds('test:applications', (seed, counts) => {
+await runSeeds('applications', (seed, counts) => {
   const application = { ...drawApplication(new Prng(seed)), ...JSON.parse(process.env['APPLICATION'] ?? '{}') };
   const trace = [`seed ${seed}: ${JSON.stringify(application)}`];
   const run = async (): Promise<void> => {

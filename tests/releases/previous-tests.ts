@@ -1,5 +1,5 @@
 /**
- * `npm run test:previous -- [--changed] [PART...]` runs the previous release's tests of the public API and of the commands,
+ * `npm run suite -- previous [--changed] [PART...]` runs the previous release's tests of the public API and of the commands,
  * unchanged, in a copy of this checkout. A test may fail only if `exceptions.ts` lists it, and a listed test must fail.
  *
  * `--changed` omits the files that this checkout still has byte for byte, because `npm run test:all` runs those.

@@ -1,4 +1,4 @@
-/** `npm run test:sharing -- [--minutes N] [--processes N]` runs the soak test of a shared directory (soak.ts). */
+/** `npm run suite -- sharing [--minutes N] [--processes N]` runs the soak test of a shared directory (soak.ts). */
 import { parseArgs } from 'node:util';
 import { soak } from './soak.ts';
 

@@ -7,9 +7,9 @@ interface Model {
   run(): Promise<void>;
 }
 
-/** `script` is the npm script that replays a seed. `counts` has how often each kind of event took place. */
+/** `suite` is the suite that replays a seed. `counts` has how often each kind of event took place. */
 export async function runSeeds(
-  script: string,
+  suite: string,
   modelOf: (seed: number, counts: Map<string, number>) => Model,
 ): Promise<void> {
   const options = { minutes: { type: 'string', default: '0' }, trace: { type: 'boolean' } } as const;
@@ -23,7 +23,7 @@ export async function runSeeds(
     const model = modelOf(seed, counts);
     await model.run().catch((error: unknown) => {
       failures++;
-      console.log(`FAILED: npm run ${script} -- ${seed} --trace\n  after: ${model.trace.at(-1)}`);
+      console.log(`FAILED: npm run suite -- ${suite} ${seed} --trace\n  after: ${model.trace.at(-1)}`);
       console.log(values.trace === true ? error : `  ${error}`);
     });
     if (values.trace === true) console.log(model.trace.join('\n'));

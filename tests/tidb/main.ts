@@ -1,5 +1,5 @@
 /**
- * `npm run test:tidb -- [NAME...] [--suites DIRECTORY] [--stores N] [--jobs N]` runs TiDB and BR on Tessera. See README.md.
+ * `npm run suite -- tidb [NAME...] [--suites DIRECTORY] [--stores N] [--jobs N]` runs TiDB and BR on Tessera. See README.md.
  */
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';

@@ -1,5 +1,5 @@
 /**
- * `npm run test:tiup -- [PART...] [--seed N]` runs the commands of docs/operations/tiup.md with the real TiUP, on machines
+ * `npm run suite -- tiup [PART...] [--seed N]` runs the commands of docs/operations/tiup.md with the real TiUP, on machines
  * that are Linux namespaces, while TiDB serves transfers. README.md lists what it needs.
  */
 import { spawnSync } from 'node:child_process';

@@ -1,5 +1,5 @@
 /**
- * `npm run test:tools -- [TOOL...]` installs the packed build and real development tools from npm, and runs one small
+ * `npm run suite -- tools [TOOL...]` installs the packed build and real development tools from npm, and runs one small
  * application under each. `--tarball FILE` uses an existing tarball, and `--directory DIR` keeps the projects.
  */
 import assert from 'node:assert/strict';

@@ -1,5 +1,5 @@
 /**
- * `npm run test:platforms [CHECK...]` runs the packed build on other platforms and runtimes. Without names, it runs all
+ * `npm run suite -- platforms [CHECK...]` runs the packed build on other platforms and runtimes. Without names, it runs all
  * checks. `--tarball FILE` uses an existing tarball, and `--directory DIR` keeps the downloaded runtimes for another run.
  *
  * The runtimes come from npm. The Windows check needs Wine (`apt-get install wine`), and is skipped without it. Only the

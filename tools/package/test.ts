@@ -1,5 +1,5 @@
 /**
- * `npm run test:package` tests the published package as users get it. It installs the package into empty folders, from
+ * `npm run suite -- package` tests the published package as users get it. It installs the package into empty folders, from
  * a tarball and from a git URL. It then runs the main use case from JavaScript and TypeScript on the oldest and newest
  * supported Node.js. Finally, it runs the single executable without Node.js.
  *

@@ -1,6 +1,6 @@
 /**
  * Facts from UnicodeData.txt of Unicode 15.0, the version that TiDB has through Go's package `unicode`. The scenario
- * `unicode` of `npm run test:tidb` compares them with TiDB for every code point. All numbers are hexadecimal.
+ * `unicode` of `npm run suite -- tidb` compares them with TiDB for every code point. All numbers are hexadecimal.
  */
 
 /** The simple case mappings. `61-7a:41` maps a range to the one that begins at 41, and `/2` takes every other character. */

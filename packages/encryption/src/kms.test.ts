@@ -1,4 +1,4 @@
-/** Tests master keys in KMS against a mock of its two operations. `npm run test:cloud` uses an emulator. */
+/** Tests master keys in KMS against a mock of its two operations. `npm run suite -- cloud` uses an emulator. */
 import assert from 'node:assert/strict';
 import { randomBytes } from 'node:crypto';
 import { once } from 'node:events';

@@ -1,6 +1,6 @@
 /**
  * Azure Blob Storage, through `@azure/storage-blob`. The SDK is an optional peer dependency, so this file declares the
- * part of its interface that it uses. `npm run test:cloud` runs it against the real package.
+ * part of its interface that it uses. `npm run suite -- cloud` runs it against the real package.
  */
 import type { Clock } from '@tessera/env';
 import { type CredentialSource, fetchCredentials } from '@tessera/env/cloud-credentials';

@@ -1,4 +1,4 @@
-/** Tests the requests of the AWS SDK against a mock that injects faults. `npm run test:cloud` uses real emulators. */
+/** Tests the requests of the AWS SDK against a mock that injects faults. `npm run suite -- cloud` uses real emulators. */
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';

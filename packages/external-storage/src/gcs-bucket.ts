@@ -1,6 +1,6 @@
 /**
  * Google Cloud Storage, through `@google-cloud/storage`. The SDK is an optional peer dependency, so this file declares
- * the part of its interface that it uses. `npm run test:cloud` runs it against the real package.
+ * the part of its interface that it uses. `npm run suite -- cloud` runs it against the real package.
  */
 import { type CredentialSource, fetchCredentials } from '@tessera/env/cloud-credentials';
 import { nodeVariables, setDefaultVariable } from '@tessera/env/node';

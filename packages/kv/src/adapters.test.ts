@@ -1,4 +1,4 @@
-/** Tests the adapters. Keyv's conformance suite needs Vitest, so `npm run test:tools -- keyv` runs it. */
+/** Tests the adapters. Keyv's conformance suite needs Vitest, so `npm run suite -- tools keyv` runs it. */
 
 import assert from 'node:assert/strict';
 import { createRequire } from 'node:module';

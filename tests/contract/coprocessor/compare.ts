@@ -1,5 +1,5 @@
 /**
- * Compares Tessera with the recordings: `npm run -s compare:coprocessor -- [--all] [text]`. It prints how many
+ * Compares Tessera with the recordings: `npm run -s suite -- recordings [--all] [text]`. It prints how many
  * responses in each file match. For requests whose name, signature or file contains `text`, it prints the first
  * difference.
  */

@@ -1,5 +1,5 @@
 /**
- * `npm run test:switch -- [VARIANT...]` moves a TiDB cluster with TiCDC from TiKV and its PD to Tessera, as the migration
+ * `npm run suite -- switch [VARIANT...]` moves a TiDB cluster with TiCDC from TiKV and its PD to Tessera, as the migration
  * guide describes it. See ../README.md.
  */
 

@@ -8,9 +8,9 @@ import type { RegionSnapshot } from '../common/raft-kv.ts';
 import { startCountingReads } from '../common/read-counting.ts';
 import { corruptReplica, deadlineExceeded } from '../common/region-errors.ts';
 import { continueRequest, type Reply, type RequestWork, WorkTimes } from '../common/reply.ts';
+import type { Steps } from '../resource-control/steps.ts';
 import type { DriverOptions, RegionErrorResponse } from './driver.ts';
 import { type PooledRead, ReadPool } from './read-pool.ts';
-import type { Steps } from '../resource-control/steps.ts';
 
 export interface LongTask<Response> {
   /** If absent, only the limits common to all reads apply. */
