@@ -136,3 +136,10 @@ test('scheduler: functions that one event wakes do not all pass before the first
   await loop.run(1);
   assert.equal(loop.nowMs, 6);
 });
+
+test('scheduler: requests keep a share while unscheduled work takes half a second in every iteration', async () => {
+  const loop = new Loop();
+  const used = NAMES.map((name) => loop.busy(loop.tasks[name], 1));
+  await loop.run(100, 500);
+  assert.ok((used[1]?.ms ?? 0) > loop.nowMs / 10, JSON.stringify(used));
+});

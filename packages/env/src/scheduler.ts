@@ -35,7 +35,10 @@ const SHORT: Policy = { weight: 0.3, sliceMs: 2, sliceSteps: 256, startsAtOnce: 
 const LONG: Policy = { weight: 0.2, sliceMs: 0.125, sliceSteps: 8, startsAtOnce: true };
 const BACKGROUND: Policy = { weight: 0.1, sliceMs: 0.125, sliceSteps: 1, startsAtOnce: false };
 
-/** If other work makes the iterations long, a slice grows up to this length, so that its class still gets its weight. */
+/**
+ * If other work makes the iterations long, a slice grows up to this length, so that its class still gets its weight. It
+ * grows further only while unscheduled work takes longer in every iteration, as on a starved machine.
+ */
 const SLICE_MS_MAX = 10;
 /**
  * The scheduler cannot time what a function does after its next `await`. It therefore resumes only this many in one
@@ -136,13 +139,15 @@ class Slice extends FairQueue<Step> {
     void RESOLVED.then(() => this.#serve(this.#charge(this)));
   }
 
-  grant(): void {
+  /** Runs queued steps, and returns the length of the slice. */
+  grant(nowMs: number, limitMs: number): number {
     const { weight, sliceMs } = this.#policy;
-    const nowMs = this.#clock.monotonicMs();
     const earnedMs = ((nowMs - this.#waitingSinceMs) * weight) / (1 - weight);
-    this.#begin('granted', nowMs, Math.max(sliceMs, Math.min(earnedMs, SLICE_MS_MAX)));
+    const lengthMs = Math.max(sliceMs, Math.min(earnedMs, limitMs));
+    this.#begin('granted', nowMs, lengthMs);
     this.#chargedUntilMs = nowMs;
     this.#serve(nowMs);
+    return lengthMs;
   }
 
   #serve(startMs: number): void {
@@ -249,10 +254,19 @@ export function createTasks(clock: Stopwatch, defer: Tasks['defer'], sliceMsMin 
   const root = new FairQueue<Step>();
   const slices: Slice[] = [];
   let isDue = false;
+  /** The end of the previous iteration's slice, and the time which that iteration spent outside of it. */
+  let [grantedUntilMs, unscheduledMs] = [Number.POSITIVE_INFINITY, 0];
   const endIteration = (): void => {
     isDue = false;
     for (const slice of slices) slice.end();
-    if (root.isReady) (root.pickChild() as Slice).grant();
+    if (!root.isReady) {
+      grantedUntilMs = Number.POSITIVE_INFINITY;
+      return;
+    }
+    const nowMs = clock.monotonicMs();
+    const limitMs = Math.max(SLICE_MS_MAX, Math.min(unscheduledMs, nowMs - grantedUntilMs));
+    unscheduledMs = nowMs - grantedUntilMs;
+    grantedUntilMs = nowMs + (root.pickChild() as Slice).grant(nowMs, limitMs);
   };
   const wake = (): void => {
     if (isDue) return;

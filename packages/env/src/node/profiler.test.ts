@@ -70,7 +70,7 @@ test('profiler: samples the event loop of a worker thread', async () => {
   const text = `
     import { NodeLoopSampler } from ${JSON.stringify(new URL('./loop-sampler.ts', import.meta.url).href)};
     import { parentPort } from 'node:worker_threads';
-    const sampler = new NodeLoopSampler(200);
+    const sampler = new NodeLoopSampler(200, { deadlineNs: new BigInt64Array(1) });
     function threadWork() { for (const until = performance.now() + 50; performance.now() < until; ); }
     for (let profile; !JSON.stringify(profile ?? '').includes('threadWork'); profile = await sampler.take()) threadWork();
     await sampler.close();

@@ -413,7 +413,7 @@ const pointCursor = new BlockCursor();
 const sought = new LookupKey();
 
 /** The part of a sorted level that may hold keys in the bounds. */
-export function within(files: readonly TableFile[], lower: string, upper: string | undefined): readonly TableFile[] {
+function within(files: readonly TableFile[], lower: string, upper: string | undefined): readonly TableFile[] {
   const from = fileAtOrAfter(files, lower);
   let to = files.length;
   if (upper !== undefined) {

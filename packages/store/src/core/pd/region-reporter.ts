@@ -97,11 +97,19 @@ export class RegionReporter implements Observer {
   #later(): void {
     if (this.#deferred) return;
     this.#deferred = true;
-    this.#options.tasks.defer(() => {
-      this.#deferred = false;
-      for (const id of this.#due) this.#send(id);
-      this.#due.clear();
-    });
+    this.#options.tasks.defer(() => this.#sendDue());
+  }
+
+  #sendDue(): void {
+    const { raft } = this.#options.tasks;
+    for (const id of this.#due) {
+      this.#send(id);
+      this.#due.delete(id);
+      if (this.#due.size === 0 || raft.mayRun()) continue;
+      raft.enqueue(() => this.#sendDue());
+      return;
+    }
+    this.#deferred = false;
   }
 
   #arm(): void {
