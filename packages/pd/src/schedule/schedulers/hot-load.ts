@@ -23,6 +23,8 @@ import { StoreSweep } from './store-sweep.ts';
 
 /** A round ends this long after its last operator for a store above 2t. By then, the reports show the effect. */
 const ROUND_MS = 30_000;
+/** After this long, a new load is no burst, and the reports show the speeds of the stores. */
+const NEW_LOAD_MS = 60_000;
 /** The number of least loaded stores that are targets for the regions of all store groups. */
 const COLDEST_STORES = 4;
 /** This many of a store's regions are tried even if the run has spent its budget. */
@@ -46,6 +48,8 @@ export class LoadBalancer {
   readonly #splitsFrom = new Map<number, number>();
   #storeCount: number | undefined;
   #roundEndMs = 0;
+  /** When the cluster last had no load. It is infinite once the load that followed has had its round. */
+  #idleMs = Number.POSITIVE_INFINITY;
   #coldest: readonly StoreView[] = [];
 
   constructor(settings: HotConfig) {
@@ -92,6 +96,12 @@ export class LoadBalancer {
     const low = loads.mean - 2 * (high - loads.mean);
     let isDue = loads.stores.length !== (this.#storeCount ?? loads.stores.length) && loads.mean > loads.noise;
     this.#storeCount = loads.stores.length;
+    // A new load gets a round in any case. If it stayed just below the highest level, noise would start one much later.
+    if (loads.mean <= loads.noise) this.#idleMs = nowMs;
+    else if (nowMs - this.#idleMs >= NEW_LOAD_MS) {
+      this.#idleMs = Number.POSITIVE_INFINITY;
+      isDue = true;
+    }
     for (const { id } of loads.stores) {
       const { reports } = view.heat.loads.of(id);
       // A split is permanent, so it needs an overload that lasts.
