@@ -121,6 +121,8 @@ export const NEIGHBORS: Readonly<Record<string, (target: Target, prng: Prng) => 
   },
   listings: async (target, prng) => {
     while (target.regions < LISTED_REGIONS) await target.split(500);
+    // The elections of the new regions belong to the row `splits`.
+    await setTimeout(8000);
     const operate = (n: number) => target.request(LISTINGS[n % LISTINGS.length] as string);
     return { callers: prng.pick([1, 8]), size: target.regions, operate };
   },

@@ -8,11 +8,12 @@
 import { copyBytes } from '@tessera/base';
 import { type AnyLock, decodeLock, type LockRecord } from '@tessera/codec';
 import { CF, type DataRange, type EngineSnapshot, type KvEngine, runRead } from '@tessera/engine';
+import type { WorkClass } from '@tessera/env';
 import { MvccReader } from '../mvcc/mvcc-reader.ts';
 import { txnIterator } from '../mvcc/txn-iterator.ts';
 
 /** The number of locks examined per step. */
-const STEP_LOCKS = 4096;
+const STEP_LOCKS = 512;
 
 interface LocksStep {
   /** The oldest start timestamp among the locks that will write data, if any. */
@@ -44,6 +45,7 @@ export async function unlockedUntil(
   snapshot: EngineSnapshot,
   { lower, upper }: DataRange,
   bound: bigint,
+  work: WorkClass,
 ): Promise<bigint> {
   let settled = bound;
   for (let from: Uint8Array | undefined = lower; from !== undefined; ) {
@@ -54,6 +56,7 @@ export async function unlockedUntil(
     });
     if (oldest !== undefined && oldest < settled) settled = oldest;
     from = next;
+    if (from !== undefined) await work.yield();
   }
   return settled;
 }

@@ -166,14 +166,14 @@ export abstract class TxnJob implements LatchJob, WriteListener {
       // A write's processing time is accumulated separately, in `#propose`.
       if (work?.times !== undefined) work.times.startedMs = -1;
       try {
-        this.#runOn(ready);
+        this.#runOn(ready, true);
       } catch (thrown) {
         this.fault(thrown);
       }
     });
   }
 
-  #runOn(region: RegionSnapshot | RegionRejection): void {
+  #runOn(region: RegionSnapshot | RegionRejection, hasWaited = false): void {
     if (region.kind === 'refused') {
       this.#end(region.error);
       return;
@@ -190,6 +190,23 @@ export abstract class TxnJob implements LatchJob, WriteListener {
       return;
     }
     this.#txn = new MvccTxn(this.#startTs, this.#region, this.scheduler.batch);
+    if (hasWaited && this.keys.length >= QUEUED_KEYS) {
+      this.#attemptLater(region);
+      return;
+    }
+    this.#attemptNow(region);
+  }
+
+  /** All commands that have waited for a region get their snapshots at the same time. */
+  #attemptLater(region: RegionSnapshot): void {
+    region.retain();
+    this.#stepsOf(() => {
+      this.#attemptNow(region);
+      region.release();
+    }).enqueue();
+  }
+
+  #attemptNow(region: RegionSnapshot): void {
     try {
       this.#attempt(region, this.scheduler.sharedReaderOf(region));
     } catch (thrown) {
@@ -237,7 +254,7 @@ export abstract class TxnJob implements LatchJob, WriteListener {
       this.#attempt(region, reader);
     };
     // Many commands may wait for the same block.
-    const work = this.keys.length < MANY_KEYS ? undefined : this.#stepsOf(operation).work;
+    const work = this.keys.length < QUEUED_KEYS ? undefined : this.#stepsOf(operation).work;
     const engine = work && { load: (missed: BlockMiss) => region.engine.load(missed).then(() => work.yield()) };
     try {
       await retryRead(engine ?? region.engine, region.data, operation, miss, this.work);

@@ -171,7 +171,13 @@ export class TxnStorage {
   async resolve(region: RegionSnapshot, bound: bigint): Promise<bigint | undefined> {
     region.retain();
     try {
-      return await unlockedUntil(region.engine, region.data, rangeOfRegion(region.region), bound);
+      return await unlockedUntil(
+        region.engine,
+        region.data,
+        rangeOfRegion(region.region),
+        bound,
+        this.#options.tasks.long,
+      );
     } catch (error) {
       this.#options.log.warn?.('failed to scan a region for locks; its resolved timestamp does not advance', {
         region: region.region.id,
@@ -188,7 +194,7 @@ export class TxnStorage {
     this.concurrency.updateMaxTs(ts);
     const bound = earlierTs(ts, this.concurrency.oldestInRange(range.lower, range.upper) ?? ts);
     using snapshot = engine.snapshot();
-    return await unlockedUntil(engine, snapshot, range, bound);
+    return await unlockedUntil(engine, snapshot, range, bound, this.#options.tasks.long);
   }
 
   /** The memory used by in-memory pessimistic locks. */

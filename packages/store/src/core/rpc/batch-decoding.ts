@@ -23,11 +23,15 @@ export function decodeBatch(bytes: Uint8Array): DecodedBatch {
     return BatchCommandsRequest.decode(bytes);
   } catch (error) {
     if (!(error instanceof DecodeError)) throw error;
-    return decodeSeparately(bytes);
+    for (const steps = decodeInSteps(bytes); ; ) {
+      const { done, value } = steps.next();
+      if (done) return value;
+    }
   }
 }
 
-function decodeSeparately(bytes: Uint8Array): DecodedBatch {
+/** Like {@link decodeBatch}, but yields after each command. */
+export function* decodeInSteps(bytes: Uint8Array): Generator<void, DecodedBatch> {
   const requests: BatchCommandsRequest_Request[] = [];
   const errors = new Map<number, DecodeError>();
   const otherFields = new Writer(64);
@@ -48,6 +52,7 @@ function decodeSeparately(bytes: Uint8Array): DecodedBatch {
       errors.set(requests.length, error);
       requests.push(emptyOfSameKind(encoded));
     }
+    yield;
   }
   return { requests, requestIds: BatchCommandsRequest.decode(otherFields.view()).requestIds, errors };
 }

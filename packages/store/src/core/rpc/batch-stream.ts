@@ -11,14 +11,14 @@
  */
 
 import type { Guard, Verdict } from '@tessera/access';
-import { assert } from '@tessera/base';
+import { assert, describeError } from '@tessera/base';
 import type { MemoryAccount, Reservation, WorkClass } from '@tessera/env';
 import { releaseCopies, type ServerCall, Status, type StreamReceiver, WORKING_BYTES_MAX } from '@tessera/grpc';
 import { type DecodeError, Writer } from '@tessera/proto';
 import * as kvrpcpb from '@tessera/proto/kvrpcpb';
 import * as tikvpb from '@tessera/proto/tikvpb';
 import { REQUEST_TYPES } from '../metrics/request-metrics.ts';
-import { decodeBatch } from './batch-decoding.ts';
+import { type DecodedBatch, decodeBatch, decodeInSteps } from './batch-decoding.ts';
 import type { BatchCommand, ContextRequest } from './command.ts';
 import { BACKLOG_BYTES, CommandReply } from './command-reply.ts';
 import { type CommandKind, denial, failure } from './denial.ts';
@@ -56,8 +56,17 @@ const HEALTH_FEEDBACK = REQUEST_TYPES.indexOf('get_health_feedback');
 /** The decoded request and the reply of a command. */
 const COMMAND_BYTES = 512;
 
+/** A message of this size can hold ten thousand keys, so it is decoded in steps. */
+const STEPWISE_BYTES = 256 * 1024;
+
+interface UndecodedMessage {
+  readonly steps: Generator<void, DecodedBatch>;
+  readonly sizeBytes: number;
+  readonly memory: Reservation | undefined;
+}
+
 interface ReceivedBatch {
-  readonly batch: ReturnType<typeof decodeBatch>;
+  readonly batch: DecodedBatch;
   readonly count: number;
   /** The number of commands that run concurrently. */
   readonly groupSize: number;
@@ -217,6 +226,8 @@ export class BatchStream implements StreamReceiver {
   readonly #ids: number[] = [];
   /** The beginning of the frame, if it contains a large response. The writer holds the rest. */
   #large: Uint8Array[] = [];
+  /** A large message that is being decoded, and those that have arrived after it. */
+  readonly #undecoded: UndecodedMessage[] = [];
   #inFlight = 0;
   #receiving = false;
   #flushDeferred = false;
@@ -251,17 +262,50 @@ export class BatchStream implements StreamReceiver {
   }
 
   message(bytes: Uint8Array): void {
-    const { metrics, clock } = this.#context;
-    const nowMs = clock.monotonicMs();
-    metrics.begin(nowMs);
-    const batch = decodeBatch(bytes);
-    metrics.requestBatch(batch.requests.length);
+    const nowMs = this.#context.clock.monotonicMs();
+    if (bytes.length < STEPWISE_BYTES && this.#undecoded.length === 0) {
+      this.#context.metrics.begin(nowMs);
+      this.#serveBatch(decodeBatch(bytes), bytes.length, this.call.takeMemory(), nowMs);
+      return;
+    }
+    // The message keeps a closing stream open.
+    this.#inFlight++;
+    const message = { steps: decodeInSteps(bytes), sizeBytes: bytes.length, memory: this.call.takeMemory() };
+    if (this.#undecoded.push(message) === 1) this.#decodeNext();
+  }
+
+  /** Decodes the first waiting message until the time slice ends, and serves it when it is complete. */
+  #decodeNext(): void {
+    const { steps, sizeBytes, memory } = this.#undecoded[0] as UndecodedMessage;
+    const { metrics, clock, requestLog } = this.#context;
+    try {
+      let step = steps.next();
+      while (!step.done && this.queue.mayRun()) step = steps.next();
+      if (step.done) {
+        const nowMs = clock.monotonicMs();
+        this.#undecoded.shift();
+        this.#inFlight--;
+        metrics.begin(nowMs);
+        this.#serveBatch(step.value, sizeBytes, memory, nowMs);
+        metrics.endEvent();
+      }
+    } catch (thrown) {
+      const error = describeError(thrown);
+      requestLog.warn?.('malformed request', { peer: this.call.peerAddress, error });
+      memory?.release();
+      for (const waiting of this.#undecoded.splice(0)) waiting.memory?.release();
+      this.#end(Status.INTERNAL, `malformed request: ${error}`);
+    }
+    if (this.#undecoded.length > 0) this.queue.enqueue(() => this.#decodeNext());
+  }
+
+  #serveBatch(batch: DecodedBatch, sizeBytes: number, memory: Reservation | undefined, nowMs: number): void {
+    this.#context.metrics.requestBatch(batch.requests.length);
     const count = Math.min(batch.requests.length, batch.requestIds.length);
-    const memory = this.call.takeMemory();
     memory?.resize(memory.bytes + count * COMMAND_BYTES);
     // The reservation of a very large message covers the work on only a part of it at a time.
-    const groupSize = bytes.length <= WORKING_BYTES_MAX ? count : Math.ceil((count * WORKING_BYTES_MAX) / bytes.length);
-    this.#serveGroup({ batch, count, groupSize, sizeBytes: bytes.length, memory }, 0, nowMs);
+    const groupSize = sizeBytes <= WORKING_BYTES_MAX ? count : Math.ceil((count * WORKING_BYTES_MAX) / sizeBytes);
+    this.#serveGroup({ batch, count, groupSize, sizeBytes, memory }, 0, nowMs);
   }
 
   #serveLater(message: ReceivedBatch, from: number): () => void {

@@ -85,3 +85,19 @@ test('resource groups: a keyspace has its own groups in addition to those of the
   assert.equal(groupOf(7, 'report'), 'report');
   control.close();
 });
+
+test('batch stream: a message that is decoded in steps is not overtaken by the next one', async (t) => {
+  const cluster = new TestCluster();
+  t.after(() => cluster.close());
+  await cluster.startPd();
+  await cluster.startStore();
+  const client = cluster.client();
+  const batch = new TestBatch(client);
+  const [context, key] = [cluster.context(), utf8('k')];
+  const put = (id: number) =>
+    ({ cmd: { kind: 'rawPut', value: { context, key, value: utf8(`${id}`.padEnd(300)) } } }) as const;
+  for (const requestIds of [[...Array(2000).keys()], [2000]])
+    batch.stream.send({ requestIds, requests: requestIds.map(put) });
+  while (batch.answers.size <= 2000) await cluster.advance(10);
+  assert.deepEqual((await client.unary(Tikv.RawGet, { context, key })).value, put(2000).cmd.value.value);
+});
