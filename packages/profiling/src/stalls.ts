@@ -42,8 +42,10 @@ export class Stalls {
       minute = { cause, startMs: this.#clock.monotonicMs(), count: 0, longestMs: 0 };
       this.#minutes = [...this.#within(RECENT_MINUTES), minute];
     }
-    const isLogged = ++minute.count <= LINES_PER_MINUTE || durationMs >= 2 * minute.longestMs;
-    minute.longestMs = Math.max(minute.longestMs, durationMs);
+    // On a starved machine, a server is responsible only for the time in which it ran.
+    const lengthMs = cause === 'system' ? durationMs : cpuMs;
+    const isLogged = ++minute.count <= LINES_PER_MINUTE || lengthMs >= 2 * minute.longestMs;
+    minute.longestMs = Math.max(minute.longestMs, lengthMs);
     if (!isLogged) return;
     this.#log.info?.('the event loop stalled', {
       cause,

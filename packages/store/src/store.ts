@@ -353,7 +353,7 @@ function startReporting(storeContext: StoreContext, replication: Replicated, ser
   const descriptorsMax = env.machine?.descriptorsMax?.();
   const loadParts = { clock, descriptorsMax, memory: env.memory, requests: service.context.metrics, space, isEmbedded };
   const expiries = () => expiriesOf(storeContext.certificates?.validity);
-  const stalls = new Stalls(env, log);
+  const stalls = new Stalls(env, log.child({ store: store.storeId }));
   parts.defer(stalls.close);
   background.more.push(() => certificateMetrics(expiries()) + stalls.metrics());
   const heartbeat = new StoreHeartbeat({

@@ -122,8 +122,8 @@ export class PdApi {
     this.#http ??= new PdHttpClient(this.#network, parseEndpoints(this.options.pd), () => this.#httpOptions());
     const target = /^\/(pd|dashboard)\//.test(path) ? path : V1 + path;
     const response = await this.#http.request(method, target, body).catch((error: unknown) => {
-      const isReset = error instanceof NetworkError && error.errno === 'ECONNRESET';
-      if (!isReset || tlsOptions(this.options) !== undefined) throw error;
+      const suggestsTls = error instanceof NetworkError && /ECONNRESET|CERT|VERIFY/.test(error.errno);
+      if (!suggestsTls || this.options.certPath !== undefined) throw error;
       const advice = 'If the cluster uses TLS, pass --profile, or --ca-path, --cert-path and --key-path.';
       throw new TesseraError(error.code, `${error.message}\n${advice}`, { details: error.details });
     });

@@ -8,6 +8,7 @@ import type { WorkClass } from '@tessera/env';
 import { isVoter } from '../cluster/region-peers.ts';
 import { scanRegions } from '../cluster/region-scan.ts';
 import type { PdContext } from '../context.ts';
+import { regionCheckContext } from '../placement/region-checks.ts';
 import { labelOf } from '../placement/rule.ts';
 import { span } from './wording.ts';
 
@@ -63,6 +64,7 @@ export async function surveyRegions(pd: PdContext): Promise<Findings> {
   const view = pd.scheduling.view(true);
   const available = stores.all().filter((store) => ['Up', 'Offline'].includes(stores.reportedState(store)));
   const alive = new Set(available.map(({ meta }) => meta.id));
+  const { replicasOf } = regionCheckContext(pd.settings.current, stores, pd.placementRules.current);
   const found = noFindings();
   /** The end of the previous region, or undefined after the last one. */
   let covered: string | undefined = '';
@@ -70,7 +72,7 @@ export async function surveyRegions(pd: PdContext): Promise<Findings> {
     const voters = region.meta.peers.filter(isVoter);
     if (voters.filter(({ storeId }) => alive.has(storeId)).length * 2 <= voters.length) found.lost++;
     else if (region.leader === undefined) found.leaderless++;
-    if (voters.length < view.maxReplicas) found.thin++;
+    if (voters.length < Math.min(view.maxReplicas, replicasOf(region))) found.thin++;
     if (region.meta.peers.length === 1) found.singleCopy++;
     const host = view.quorumHost(region);
     if (host !== undefined) found.hostQuorums.set(host, (found.hostQuorums.get(host) ?? 0) + 1);
@@ -480,7 +482,7 @@ function barrierProblems(pd: PdContext): Problem[] {
 /** Shorter stalls are only in the log and the metrics. This is a quarter of the shortest election timeout. */
 const NOTABLE_STALL_MS = 250;
 const STALL_TEXTS: Readonly<Record<RecentStalls['cause'], readonly [reason: string, todo: string]>> = {
-  code: ["in Tessera's code", 'Search the log for "stalled", which shows the stack, and report it as a bug.'],
+  code: ["in Tessera's code", 'Search the log for "stalled", which shows the stack. Report it if it recurs.'],
   gc: [
     "in V8's garbage collector",
     'Raise the memory limit if it is nearly reached, or spread the regions over more stores.',
