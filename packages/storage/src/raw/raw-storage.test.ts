@@ -492,7 +492,7 @@ test('a scan or a checksum that waits for the disk in every step does not keep i
     const r = rig('V1', new TestRegion(key(''), key(''), engine));
     for (let i = 0; i < 20; i++) put(r, `k${i}`, 'v');
     send(r, answer as never);
-    while (answer.value === undefined) await new Promise(setImmediate);
+    for (; answer.value === undefined; r.deferred.shift()?.()) await new Promise(setImmediate);
     assert.deepEqual([engine.loads, engine.mostPinned], [20, 1]);
   }
 });
