@@ -27,4 +27,9 @@ export const EXCEPTIONS: readonly Exception[] = [
     ],
     wrongResult: 'rocksdb.max-background-jobs was ignored, and the test expects it among the keys without effect.',
   },
+  {
+    file: 'tests/integration/threads.test.ts',
+    tests: ['store --threads: two stores in one process serve, stop together, and restart with their data'],
+    wrongResult: 'Reads could occupy all six disk threads of a store and delay its raft log, and the test expects six.',
+  },
 ];

@@ -54,7 +54,9 @@ process.env['NODE_COMPILE_CACHE'] = join(copy, '.compile-cache');
 const execArgv = ['--import', pathToFileURL(join(copy, 'tools/test-setup.ts')).href];
 const expected = new Set(EXCEPTIONS.filter(({ file }) => files.includes(file)).flatMap(({ tests }) => tests));
 const counts = { passed: 0, excepted: 0, failed: 0 };
-for await (const { type, data } of run({ cwd: copy, files, execArgv, concurrency: 2, timeout: 600_000 })) {
+// A test that fails as expected may leave a client open.
+const options = { cwd: copy, files, execArgv, concurrency: 2, timeout: 600_000, forceExit: true };
+for await (const { type, data } of run(options)) {
   if (type === 'test:stderr') process.stderr.write(data.message);
   if (type === 'test:pass' && data.skip === undefined) counts.passed++;
   if (type !== 'test:fail' || Reflect.get(data.details.error, 'failureType') === 'subtestsFailed') continue;
