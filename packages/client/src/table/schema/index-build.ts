@@ -197,16 +197,17 @@ async function backfill(
       const failed = pending.filter(({ id }) => id === index.id);
       await changeIndexStates(client, table, failed, 'deleting', failure.message);
     }
-    onRows(keys.length);
     sinceCheckpoint += keys.length;
-    if (sinceCheckpoint < CHECKPOINT_ROWS) continue;
-    sinceCheckpoint = 0;
-    await writeCheckpoints(
-      client,
-      table.id,
-      pending.filter(({ id }) => !failures.has(id)),
-      keys.at(-1),
-    );
+    if (sinceCheckpoint >= CHECKPOINT_ROWS) {
+      sinceCheckpoint = 0;
+      await writeCheckpoints(
+        client,
+        table.id,
+        pending.filter(({ id }) => !failures.has(id)),
+        keys.at(-1),
+      );
+    }
+    onRows(keys.length);
   }
 }
 
