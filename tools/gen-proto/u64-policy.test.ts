@@ -35,6 +35,7 @@ const NOT_A_TIMESTAMP: ReadonlySet<string> = new Set([
   'raft_serverpb.RefreshBuckets.version',
   'logbackup.RegionIdentity.epoch_version',
   'tesserapb.FetchRangeRequest.region_version',
+  'tesseraload.PeerLoad.version',
   'kvrpcpb.Context.buckets_version',
   'coprocessor.StoreBatchTask.buckets_version',
   'coprocessor.Request.cache_if_match_version',
