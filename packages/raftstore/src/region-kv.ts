@@ -6,9 +6,10 @@
  * Reads share one engine snapshot until the next write or the end of the event-loop iteration.
  */
 import { assert, must, SINCE } from '@tessera/base';
+import { TS_MAX } from '@tessera/codec';
 import type { WriteBatch } from '@tessera/engine';
 import type { SSTMeta } from '@tessera/proto/import_sstpb';
-import { type Context, DiskFullOpt } from '@tessera/proto/kvrpcpb';
+import { type Context, DiskFullOpt, IsolationLevel } from '@tessera/proto/kvrpcpb';
 import {
   AdminCmdType,
   AdminRequest,
@@ -89,7 +90,7 @@ export class RegionKv implements RaftKv {
       if (lock !== undefined) return refusedByLock(lock);
     }
     const leased = !context.replicaRead && peer.leaseValid(this.#store.nowMs());
-    if (leased && peer.raft.committed === peer.applied) {
+    if (leased && (peer.raft.committed === peer.applied || mayOvertakeApply(peer, context, readTs))) {
       reads.leased++;
       return this.#view(peer);
     }
@@ -181,7 +182,7 @@ export class RegionKv implements RaftKv {
         peer.proposeConfChange(encodeChange(peer, request, memberRules(this.#store, peer)), listener, nowMs);
         break;
       default:
-        peer.proposeAdmin(data, !FLASHBACK_ADMIN.has(request.cmdType), listener, nowMs);
+        peer.proposeAdmin(data, FLASHBACK_ADMIN.has(request.cmdType) ? 'state' : 'range', listener, nowMs);
     }
     this.#store.activate(peer);
   }
@@ -207,7 +208,7 @@ export class RegionKv implements RaftKv {
       listener.written(error);
       return;
     }
-    peer.proposeAdmin(encodeTables(peer.region, metas), false, listener, this.#store.nowMs());
+    peer.proposeAdmin(encodeTables(peer.region, metas), 'nothing', listener, this.#store.nowMs());
     this.#store.activate(peer);
   }
 
@@ -344,6 +345,14 @@ export class RegionKv implements RaftKv {
     this.#shared?.release();
     this.#shared = undefined;
   }
+}
+
+/**
+ * Whether a lease read may run before the committed entries are applied. A read at a timestamp may, because a lock
+ * covers every key that those entries commit (invariant 7 of DESIGN.md).
+ */
+function mayOvertakeApply(peer: Peer, { isolationLevel }: Context, readTs: bigint | undefined): boolean {
+  return readTs !== undefined && readTs !== TS_MAX && isolationLevel === IsolationLevel.SI && !peer.changingRegion;
 }
 
 function refusal(message: string | undefined): RegionError | undefined {

@@ -159,7 +159,7 @@ export class Merging {
   #rollBack(source: Peer, commit: number): void {
     if (source.isLeader) {
       const request = { cmdType: AdminCmdType.RollbackMerge, rollbackMerge: { commit } };
-      source.proposeAdmin(encodeAdmin(source.region, request), false, NOBODY, this.#store.nowMs());
+      source.proposeAdmin(encodeAdmin(source.region, request), 'state', NOBODY, this.#store.nowMs());
     } else if (source.leader !== undefined) {
       this.#store.outbox.extra(source, source.leader, ExtraMessageType.MsgWantRollbackMerge, source.term, commit);
     }
@@ -191,7 +191,7 @@ export class Merging {
     assert(entries.at(-1)?.index === merge.commit, 'CommitMerge must carry all entries up to PrepareMerge');
     const commitMerge = { source: source.region, commit: merge.commit, entries };
     const request = { cmdType: AdminCmdType.CommitMerge, commitMerge };
-    target.proposeAdmin(encodeAdmin(target.region, request), true, NOBODY, this.#store.nowMs());
+    target.proposeAdmin(encodeAdmin(target.region, request), 'range', NOBODY, this.#store.nowMs());
     this.#proposed.set(source, { target, term: target.term, index: target.raft.lastIndex });
     this.#store.activate(target);
   }

@@ -2,12 +2,14 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { utf8 } from '@tessera/base';
-import { dataKey } from '@tessera/codec';
+import { dataKey, TS_MAX } from '@tessera/codec';
 import { CF, type ExternalSst, ExternalTableWriter } from '@tessera/engine';
 import { SSTMeta } from '@tessera/proto/import_sstpb';
+import { IsolationLevel } from '@tessera/proto/kvrpcpb';
 import { TestStores } from '../testing/test-stores.ts';
 
-test('apply: entries committed during an ingestion are applied after it', async () => {
+/** Commits an ingestion, which is not applied until `open` is called. */
+async function heldIngestion() {
   let open = (): void => {};
   const gate = new Promise<void>((resolve) => {
     open = resolve;
@@ -29,10 +31,33 @@ test('apply: entries committed during an ingestion are applied after it', async 
   const uuid = new Uint8Array(16);
   const { id, regionEpoch } = leader.region;
   const meta = SSTMeta.decode(SSTMeta.encode({ uuid, cfName: 'default', regionId: id, regionEpoch, range }));
+  // An applied write gives the leader its lease.
+  await stores.put(leader, [[utf8('k'), utf8('first')]]);
   const answers: string[] = [];
   const written = (what: string) => ({ written: () => void answers.push(what) });
   kv.ingest(stores.contextOf(leader), [meta], written('tables'));
   await stores.advance(50);
+  return { stores, leader, kv, open, applied, answers };
+}
+
+test('apply: only a read that respects locks overtakes it, and none overtakes a change of the region', async () => {
+  const { stores, leader, kv, open } = await heldIngestion();
+  assert.ok(leader.raft.committed > leader.applied);
+  const read = (readTs?: bigint, isolationLevel: IsolationLevel = IsolationLevel.SI) =>
+    kv.read({ ...stores.contextOf(leader), isolationLevel }, undefined, readTs).kind;
+  assert.equal(read(10n), 'snapshot');
+  assert.deepEqual([read(), read(TS_MAX), read(10n, IsolationLevel.RC)], ['wait', 'wait', 'wait']);
+  kv.setFlashback(stores.contextOf(leader), 5n, { written: () => {} });
+  await stores.advance(50);
+  assert.equal(read(10n), 'wait');
+  open();
+  await stores.until(() => leader.raft.committed === leader.applied);
+  assert.equal(read(10n), 'refused');
+  await stores.close();
+});
+
+test('apply: entries committed during an ingestion are applied after it', async () => {
+  const { stores, leader, open, applied, answers } = await heldIngestion();
   // Write sequentially, so that some writes commit in the iteration in which the ingestion finishes.
   const puts = Array.from({ length: 50 }, async (_, i) => {
     for (let j = 0; j < 10 * i; j++) await undefined;

@@ -68,7 +68,7 @@ export class ConsistencyCheck {
 
   #propose(peer: Peer, request: Parameters<typeof encodeAdmin>[1]): void {
     const data = encodeAdmin(peer.region, request);
-    peer.proposeAdmin(data, false, { written: () => {} }, this.#store.nowMs());
+    peer.proposeAdmin(data, 'nothing', { written: () => {} }, this.#store.nowMs());
     this.#store.activate(peer);
   }
 

@@ -11,7 +11,7 @@ test('flashback: every replica rejects earlier proposals that follow it in the l
   const leader = must(stores.leader(1), 'a leader');
   const admin = (request: AdminRequestInit): Promise<RegionError | undefined> =>
     new Promise((resolve) => {
-      leader.proposeAdmin(encodeAdmin(leader.region, request), false, { written: resolve }, 0);
+      leader.proposeAdmin(encodeAdmin(leader.region, request), 'state', { written: resolve }, 0);
       stores.nodeOf(leader).store.activate(leader);
     });
   const prepared = admin({ cmdType: AdminCmdType.PrepareFlashback, prepareFlashback: { startTs: 77n } });

@@ -301,7 +301,7 @@ export class LogGc {
       return;
     }
     const data = encodeCompactLog(peer.region, index, term);
-    peer.proposeAdmin(data, false, { written }, this.#store.nowMs());
+    peer.proposeAdmin(data, 'nothing', { written }, this.#store.nowMs());
     this.#store.activate(peer);
   }
 

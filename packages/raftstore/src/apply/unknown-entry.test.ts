@@ -139,7 +139,7 @@ test('apply: a partly supported command has no effect, and later writes fail as 
   const written: (RegionError | undefined)[] = [];
   const { engine } = stores.node(1);
   const both = propose(stores, leader, { requests: [put, ...UNKNOWN.requests] });
-  leader.proposeAdmin(RaftCmdRequest.encode({}), false, { written: (error) => written.push(error) }, 0);
+  leader.proposeAdmin(RaftCmdRequest.encode({}), 'nothing', { written: (error) => written.push(error) }, 0);
   await both;
   assert.match(written[0]?.undeterminedResult?.message ?? '', /stopped before entry/);
   using snapshot = engine.snapshot();

@@ -141,6 +141,8 @@ export class Peer implements PeerState, Replica {
   #rangeIndex = 0;
   /** The index of an unapplied PrepareMerge that this peer proposed, or 0. */
   #prepareIndex = 0;
+  /** The index of the last entry that this leader has proposed to change the region's range, members or state, or 0. */
+  #changeIndex = 0;
 
   constructor(
     options: {
@@ -673,6 +675,11 @@ export class Peer implements PeerState, Replica {
     return this.#rangeIndex !== 0;
   }
 
+  /** Whether this leader has proposed a change of the region's range, members or state that is not applied yet. */
+  get changingRegion(): boolean {
+    return this.#changeIndex > this.applied;
+  }
+
   get unproposedBytes(): number {
     return this.#builder.empty ? 0 : this.#builder.sizeBytes;
   }
@@ -747,22 +754,27 @@ export class Peer implements PeerState, Replica {
     this.#track(result, data.length, listeners, nowMs);
   }
 
-  proposeAdmin(data: Uint8Array, changesRange: boolean, listener: WriteListener, nowMs: number): void {
+  /** `changes` names what the command changes in the region's metadata. */
+  proposeAdmin(data: Uint8Array, changes: 'range' | 'state' | 'nothing', listener: WriteListener, nowMs: number): void {
     this.flush(nowMs);
     const result = this.raft.propose(data);
-    if (changesRange && result === 'ok') this.#rangeIndex = this.raft.lastIndex;
+    if (changes === 'range' && result === 'ok') this.#rangeIndex = this.raft.lastIndex;
+    if (changes !== 'nothing') this.#changeIndex = this.raft.lastIndex;
     this.#track(result, data.length, [listener], nowMs);
   }
 
   proposePrepareMerge(data: Uint8Array, listener: WriteListener, nowMs: number): void {
     const result = this.raft.propose(data);
     if (result === 'ok') this.#prepareIndex = this.raft.lastIndex;
+    this.#changeIndex = this.raft.lastIndex;
     this.#track(result, data.length, [listener], nowMs);
   }
 
   proposeConfChange(change: Parameters<Raft['proposeConfChange']>[0], listener: WriteListener, nowMs: number): void {
     this.flush(nowMs);
-    this.#track(this.raft.proposeConfChange(change), 0, [listener], nowMs);
+    const result = this.raft.proposeConfChange(change);
+    this.#changeIndex = this.raft.lastIndex;
+    this.#track(result, 0, [listener], nowMs);
   }
 
   #track(result: ProposeResult, bytes: number, listeners: readonly WriteListener[], atMs: number): void {
@@ -836,6 +848,7 @@ export class Peer implements PeerState, Replica {
     this.#leaseUntilMs = Number.NEGATIVE_INFINITY;
     this.#rangeIndex = 0;
     this.#prepareIndex = 0;
+    this.#changeIndex = 0;
     this.#sentSnapshotIndex = 0;
     if (!this.raft.isLeader) this.reads.fail(notLeader(this.#region.id, this.leader));
   }
