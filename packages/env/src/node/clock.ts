@@ -9,6 +9,11 @@ import { realMonotonicMs, realTimers } from './real-timers.ts';
 
 /** setTimeout turns anything larger into 1 ms. */
 const MAX_TIMEOUT_MS = 2 ** 31 - 1;
+/**
+ * libuv counts whole milliseconds, so a third of all timers fire slightly early and wake the thread twice. From this delay on,
+ * a timer waits one more millisecond instead.
+ */
+const PADDED_DELAY_MS = 50;
 
 /**
  * setTimeout counts from the start of the current event-loop iteration, so it may fire early after a long iteration.
@@ -22,7 +27,7 @@ class NodeTimer implements Timer {
   constructor(delayMs: number, callback: () => void) {
     this.#dueMs = performance.now() + delayMs;
     this.#callback = callback;
-    this.#handle = this.#arm(delayMs);
+    this.#handle = this.#arm(delayMs < PADDED_DELAY_MS ? delayMs : delayMs + 1);
   }
 
   #arm(delayMs: number): NodeJS.Timeout {

@@ -13,6 +13,8 @@ export interface SamplerData {
   readonly intervalMs: number;
   /** See {@link StallWatch}. */
   readonly deadlineNs: BigInt64Array;
+  /** The number of messages that were sent to the thread, which blocks on this word between samples. */
+  readonly sent: Int32Array;
 }
 
 export type ToSampler = 'take' | 'close';
@@ -28,12 +30,18 @@ export class NodeLoopSampler implements LoopSampler {
   readonly #intervalMs: number;
   readonly #requests: PromiseWithResolvers<ThreadProfile | undefined>[] = [];
   readonly #ended = Promise.withResolvers<void>();
+  readonly #sent = new Int32Array(new SharedArrayBuffer(4));
   #fault: unknown;
 
   constructor(samplesPerSecond: number, stalls: StallWatch) {
     this.#intervalMs = 1000 / samplesPerSecond;
     this.#worker = new Worker(new URL('./loop-sampler.worker.ts', import.meta.url), {
-      workerData: { threadId, intervalMs: this.#intervalMs, deadlineNs: stalls.deadlineNs } satisfies SamplerData,
+      workerData: {
+        threadId,
+        intervalMs: this.#intervalMs,
+        deadlineNs: stalls.deadlineNs,
+        sent: this.#sent,
+      } satisfies SamplerData,
       ...startOfThread(),
       resourceLimits: { maxOldGenerationSizeMb: HEAP_MEGABYTES_MAX, maxYoungGenerationSizeMb: YOUNG_MEGABYTES_MAX },
     });
@@ -69,6 +77,8 @@ export class NodeLoopSampler implements LoopSampler {
     // Keep the process alive only while a request to the thread is pending.
     this.#worker.ref();
     this.#worker.postMessage(message);
+    Atomics.add(this.#sent, 0, 1);
+    Atomics.notify(this.#sent, 0);
   }
 
   #end(fault: unknown): void {

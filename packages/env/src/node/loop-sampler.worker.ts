@@ -12,7 +12,7 @@ import { sourceOf } from './source-index.ts';
 
 if (parentPort === null) throw new Error('this module must run as a worker thread');
 const owner = parentPort;
-const { threadId, intervalMs, deadlineNs } = workerData as SamplerData;
+const { threadId, intervalMs, deadlineNs, sent } = workerData as SamplerData;
 
 /**
  * Runs on the sampled thread, so it must restore all state. It drops its own two frames. An idle loop has no others.
@@ -124,7 +124,9 @@ async function throughMain(): Promise<() => Promise<unknown>> {
     });
 }
 
+let received = 0;
 owner.on('message', (message: ToSampler) => {
+  received++;
   if (message === 'take') {
     owner.postMessage(root.node() satisfies FromSampler);
     root = newRoot();
@@ -155,7 +157,9 @@ async function watchFor(delayMs: number): Promise<void> {
     const lateMs = deadline === 0n ? -leftMs : Number(process.hrtime.bigint() - deadline) / 1e6;
     const stack = lateMs < 0 ? [] : (await capture()).slice(0, STALL_FRAMES).map(describe);
     if (stack.length > 0) owner.postMessage({ deadlineNs: deadline, stack } satisfies FromSampler);
-    await sleep(Math.ceil(Math.min(leftMs, lateMs < 0 ? -lateMs : RESAMPLE_MS + lateMs)));
+    const waitMs = Math.ceil(Math.min(leftMs, lateMs < 0 ? -lateMs : RESAMPLE_MS + lateMs));
+    // The thread wakes for every deadline, and blocking is much cheaper than a timer. A message needs its event loop, though.
+    if (Atomics.wait(sent, 0, received, waitMs) !== 'timed-out') await sleep(1);
   }
 }
 

@@ -7,11 +7,11 @@ import { PerformanceObserver, performance } from 'node:perf_hooks';
 import type { Stall, StallCause } from '../profiler.ts';
 import { threadCpuSeconds } from './cpu.ts';
 
-/** The timer's period on a busy and on an idle loop. A stall is underestimated by up to one period. */
-const BUSY_PERIOD_MS = 20;
-const IDLE_PERIOD_MS = 100;
-/** A loop is idle while it uses less than this fraction of a core. */
-const IDLE_SHARE = 0.05;
+/**
+ * The timer's period, by the fraction of a core that the loop uses. A stall is underestimated by up to one period. Waking a
+ * loop costs as much as a request, so only one that is mostly awake gets the shortest period.
+ */
+const periodMsAt = (share: number): number => (share < 0.05 ? 100 : share < 0.5 ? 50 : 20);
 /** A timer that is this late has seen a stall. */
 const STALL_MS = 50;
 /** The stack and V8's records arrive after the stall, within this time. */
@@ -45,7 +45,7 @@ export class StallDetector implements StallWatch {
   watch(listener: (stall: Stall) => void): () => void {
     if (this.#listeners.add(listener).size === 1) {
       this.#observer.observe({ entryTypes: ['gc'] });
-      this.#arm(IDLE_PERIOD_MS, threadCpuSeconds());
+      this.#arm(periodMsAt(0), threadCpuSeconds());
     }
     return () => {
       if (!this.#listeners.delete(listener) || this.#listeners.size > 0) return;
@@ -67,7 +67,7 @@ export class StallDetector implements StallWatch {
     this.#timer = setTimeout(() => {
       const [endMs, cpuSeconds] = [performance.now(), threadCpuSeconds()];
       const usedMs = 1000 * (cpuSeconds - startCpuSeconds);
-      this.#arm(usedMs < IDLE_SHARE * periodMs ? IDLE_PERIOD_MS : BUSY_PERIOD_MS, cpuSeconds);
+      this.#arm(periodMsAt(usedMs / periodMs), cpuSeconds);
       const dueMs = startMs + periodMs;
       if (endMs - dueMs < STALL_MS) return;
       const usedInTimeMs = Math.max(0, periodMs - (performance.nodeTiming.idleTime - startIdleMs));
