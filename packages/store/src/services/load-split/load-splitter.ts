@@ -70,11 +70,12 @@ export class LoadSplitter {
     const storeCpu = loads.reduce((sum, { cpu }) => sum + cpu, 0);
     for (const { replica, work, cpu, readQueries, bytesRead } of loads) {
       if (!replica.isLeader) continue;
-      const usesCpu = cpuMax > 0 && work >= WORK_MIN;
+      // Only another store can take over CPU time.
+      const usesCpu = cpuMax > 0 && work >= WORK_MIN && this.#options.hasOtherStores();
       const isHot =
         readQueries >= config['split.qps-threshold'] ||
         bytesRead >= config['split.byte-threshold'] ||
-        (usesCpu && cpu >= cpuMax && work >= HOT_WORK_MIN && this.#options.hasOtherStores());
+        (usesCpu && cpu >= cpuMax && work >= HOT_WORK_MIN);
       if (!isHot && !(usesCpu && storeCpu >= STORE_CPU_MIN && cpu >= SHARE_MIN * storeCpu)) continue;
       const watched = this.#watched.get(replica.region.id) ?? this.#watch(replica, work, config);
       watched.lullSeconds = 0;
