@@ -5,7 +5,7 @@
 import assert from 'node:assert/strict';
 import { join } from 'node:path';
 import { after, before, test } from 'node:test';
-import { compareBytes, latin1, must, Prng, silentLogger } from '@tessera/base';
+import { compareBytes, latin1, must, Prng, silentLogger, utf8 } from '@tessera/base';
 import { type Client, connect } from '@tessera/client';
 import { encodeBytes } from '@tessera/codec';
 import { MemoryRows, openRequest, RequestType } from '@tessera/coprocessor';
@@ -15,8 +15,11 @@ import type { Helpers, ReaderThread } from '@tessera/env';
 import { createNodeEnv } from '@tessera/env/node';
 import { GrpcClient } from '@tessera/grpc';
 import type * as coprocessor from '@tessera/proto/coprocessor';
+import type { ContextInit } from '@tessera/proto/kvrpcpb';
+import { type GroupTagRecordItem, ResourceMeteringPubSub } from '@tessera/proto/resource_usage_agent';
 import { Tikv } from '@tessera/proto/tikvpb';
 import * as tipb from '@tessera/proto/tipb';
+import { type Report, TraceRecordPubSub } from '@tessera/proto/tracepb';
 import { mvccPolicy } from '@tessera/storage';
 import { until } from '../support/cluster.ts';
 import { encrypted } from '../support/encrypted.ts';
@@ -42,7 +45,12 @@ type Query = Pick<coprocessor.Request, 'tp' | 'data' | 'ranges' | 'pagingSize'>;
 const env = createNodeEnv({ log: silentLogger });
 const cluster = new InProcessCluster({
   pdConfig: { 'replication.max-replicas': 1, 'schedule.region-schedule-limit': 0, 'schedule.merge-schedule-limit': 0 },
-  storeConfig: { 'raftstore.pd-store-heartbeat-tick-interval': '1s', 'storage.reserve-space': '0KiB' },
+  storeConfig: {
+    'raftstore.pd-store-heartbeat-tick-interval': '1s',
+    'storage.reserve-space': '0KiB',
+    'resource-metering.precision': '100ms',
+    'resource-metering.report-receiver-interval': '500ms',
+  },
 });
 const engines: LsmEngine[] = [];
 const channels = new Map<number, GrpcClient>();
@@ -54,8 +62,12 @@ let beforeCall: ((thread: Pick<ReaderThread<never, unknown>, 'close'>) => Promis
 const calls = { all: 0, failed: 0 };
 /** Added to the CPU time that each call reports. */
 let extraCpuMs = 0;
+/** The sums of what the calls have reported. */
+const threadTimes = { cpuMs: 0, diskMs: 0 };
 /** The requests that have reached a thread. */
 let starts = 0;
+/** Whether each call ends as early as possible. */
+let interrupts = false;
 
 const helpers: Helpers = {
   run: (...args) => env.helpers.run(...args),
@@ -69,9 +81,12 @@ const helpers: Helpers = {
       calls.all++;
       if (args[1].opensFiles === true) starts++;
       const pending = call(...args);
+      if (interrupts) thread.interrupt();
       pending.catch(() => calls.failed++);
-      const { result, cpuMs } = await pending;
-      return { result, cpuMs: cpuMs + extraCpuMs };
+      const { result, cpuMs, diskMs } = await pending;
+      threadTimes.cpuMs += cpuMs;
+      threadTimes.diskMs += diskMs;
+      return { result, cpuMs: cpuMs + extraCpuMs, diskMs };
     };
     return thread;
   },
@@ -120,8 +135,8 @@ async function leader() {
   return { regionId: region.id, regionEpoch: region.regionEpoch, peer: must(peer, 'the region has a leader') };
 }
 
-async function send(query: Query, startTs: bigint, maxExecutionDurationMs = 0): Promise<coprocessor.Response> {
-  const context = { ...(await leader()), maxExecutionDurationMs };
+async function send(query: Query, startTs: bigint, options: ContextInit = {}): Promise<coprocessor.Response> {
+  const context = { ...(await leader()), ...options };
   return await must(channels.get(context.peer.storeId), 'a store').unary(Tikv.Coprocessor, {
     ...query,
     startTs,
@@ -260,7 +275,10 @@ test('readers: a request reports its rows, and ends at its deadline while its re
   const blocked = Promise.withResolvers<void>();
   beforeCall = () => blocked.promise;
   while (beforeCall !== undefined)
-    assert.match(String((await send(CHECKSUM, startTs, 200)).regionError?.message), /deadline/i);
+    assert.match(
+      String((await send(CHECKSUM, startTs, { maxExecutionDurationMs: 200 })).regionError?.message),
+      /deadline/i,
+    );
   assert.ok(heldBytes('coprocessor'));
   blocked.resolve();
   await until('the memory is released', TIMEOUT_MS, async () => heldBytes('coprocessor') === 0);
@@ -290,6 +308,68 @@ test('readers: the CPU time of the thread is charged to the request', async () =
   const { execDetailsV2 } = await send(CHECKSUM, await client.pd.getTimestamp());
   extraCpuMs = 0;
   assert.ok(Number(execDetailsV2?.timeDetailV2?.processWallTimeNs) >= 5e9);
+});
+
+test('readers: a trace has the rows, the blocks, the CPU time and the disk reads of the thread', async (t) => {
+  const reports: Report[] = [];
+  const stream = must(channels.get((await leader()).peer.storeId), 'a store').stream(TraceRecordPubSub.Subscribe, {
+    message: ({ recordOneof }) => void (recordOneof?.kind === 'report' && reports.push(recordOneof.value)),
+    end: () => {},
+  });
+  t.after(() => stream.cancel());
+  stream.send({});
+  // The reader has no block of the new files.
+  await write(10);
+  await compact();
+  Object.assign(threadTimes, { cpuMs: 0, diskMs: 0 });
+  await send(CHECKSUM, await client.pd.getTimestamp(), { traceContext: { remoteParentSpans: [{ traceId: 1n }] } });
+  await until('the trace arrives', TIMEOUT_MS, async () => reports.length > 0);
+  const { spans } = reports[0] as Report;
+  const count = (name: string): number => Number(spans[0]?.properties.find(({ key }) => key === name)?.value);
+  const nanos = (name: string): number => spans.find(({ event }) => event === name)?.durationNs ?? 0;
+  assert.ok(count('versions') >= model.size && count('bytes') > model.size && count('read') > 0 && count('blocks') > 0);
+  assert.ok(threadTimes.cpuMs > 0 && nanos('read') >= Math.floor(threadTimes.cpuMs * 1e6));
+  assert.equal(nanos('disk'), Math.round(threadTimes.diskMs * 1e6));
+});
+
+test('readers: Top SQL has the work of the thread, also for a request that misses its deadline', async (t) => {
+  const usage = new Map<string, GroupTagRecordItem | undefined>();
+  const stream = must(channels.get((await leader()).peer.storeId), 'a store').stream(ResourceMeteringPubSub.Subscribe, {
+    message: ({ recordOneof: record }) => {
+      if (record?.kind === 'record') usage.set(latin1(record.value.resourceGroupTag), record.value.items[0]);
+    },
+    end: () => {},
+  });
+  stream.send({});
+  [extraCpuMs, interrupts] = [TIMEOUT_MS, true];
+  t.after(() => {
+    stream.cancel();
+    [extraCpuMs, interrupts] = [0, false];
+  });
+  const startTs = await client.pd.getTimestamp();
+  await send(CHECKSUM, startTs, { resourceGroupTag: utf8('complete') });
+  let lateTag: string | undefined;
+  // The request blocks before its second quantum, unless a busy machine makes it end earlier.
+  for (let limitMs = 200; lateTag === undefined; limitMs *= 2) {
+    const blocked = Promise.withResolvers<void>();
+    const tag = `late ${limitMs}`;
+    const endMs = performance.now() + limitMs;
+    beforeCall = async () => {
+      beforeCall = () => {
+        if (performance.now() < endMs) lateTag = tag;
+        return blocked.promise;
+      };
+    };
+    await send(CHECKSUM, startTs, { resourceGroupTag: utf8(tag), maxExecutionDurationMs: limitMs });
+    beforeCall = undefined;
+    blocked.resolve();
+    await until('the memory is released', TIMEOUT_MS, async () => heldBytes('coprocessor') === 0);
+  }
+  for (const tag of ['complete', lateTag]) {
+    await until('the usage is reported', TIMEOUT_MS, async () => usage.has(tag));
+    assert.ok(Number(usage.get(tag)?.cpuTimeMs) >= extraCpuMs, `the CPU time of "${tag}"`);
+  }
+  assert.equal(usage.get('complete')?.readKeys, model.size);
 });
 
 test('readers: corruption fails only its request, and starts the repair', async () => {

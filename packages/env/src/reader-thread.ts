@@ -32,11 +32,18 @@ export interface ReaderCall {
   reserve?(bytes: number): number;
 }
 
+export interface ReaderResponse<O> {
+  readonly result: O;
+  /** The CPU time of the call, and the time for which it has waited for the disk. */
+  readonly cpuMs: number;
+  readonly diskMs: number;
+}
+
 export interface ReaderThread<I, O> {
   /** False once the thread has exited. */
   readonly isAlive: boolean;
-  /** Rejects with the program's error, or with `HelperDied`. `cpuMs` is the CPU time of the call. */
-  call(input: I, call: ReaderCall): Promise<{ readonly result: O; readonly cpuMs: number }>;
+  /** Rejects with the program's error, or with `HelperDied`. */
+  call(input: I, call: ReaderCall): Promise<ReaderResponse<O>>;
   /** Sets {@link ReaderContext.isInterrupted} until the next call. */
   interrupt(): void;
   /** Resolves when the thread has exited. No call may be in progress. */
@@ -74,7 +81,7 @@ export function inlineReader<I, O>(
       context.isInterrupted = false;
       await new Promise<void>((resolve) => work.enqueue(resolve));
       const startMs = clock.monotonicMs();
-      return { result: structuredClone(await serve(sent)), cpuMs: clock.monotonicMs() - startMs };
+      return { result: structuredClone(await serve(sent)), cpuMs: clock.monotonicMs() - startMs, diskMs: 0 };
     },
     interrupt: () => {
       context.isInterrupted = true;

@@ -28,7 +28,11 @@ import { makeDirectorySync } from './make-directory.ts';
 import { collectBuffers } from './memory.ts';
 import { DIRECTORY_SYNC_FLAGS, OPEN_FLAGS, sortedNames } from './names.ts';
 import { plainBytes } from './plain-bytes.ts';
+import { realMonotonicMs } from './real-timers.ts';
 import { retryWhileInUse } from './sharing-violations.ts';
+
+/** The time that this thread has spent in reads of open files. */
+export const blockingReads = { totalMs: 0 };
 
 function named<T>(operation: string, path: string, work: () => T): T {
   try {
@@ -75,12 +79,14 @@ class BlockingFile implements DiskFile {
   #readAll(target: Uint8Array, position: number): number {
     // A job may read and decode many large blocks between two of its pauses.
     collectBuffers();
+    const startMs = realMonotonicMs();
     let done = 0;
     while (done < target.length) {
       const read = readSync(this.#descriptor, target, done, target.length - done, position + done);
       if (read === 0) break;
       done += read;
     }
+    blockingReads.totalMs += realMonotonicMs() - startMs;
     return done;
   }
 

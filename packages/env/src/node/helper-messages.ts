@@ -41,7 +41,7 @@ export type ToReader =
 
 /** The first `done` reports that the program is loaded. */
 export type FromReader =
-  | { readonly kind: 'done'; readonly result: unknown; readonly cpuMs: number }
+  | { readonly kind: 'done'; readonly result: unknown; readonly cpuMs: number; readonly diskMs: number }
   | { readonly kind: 'reserve'; readonly bytes: number }
   | Extract<FromHelper, { kind: 'failed' | 'profile' }>;
 

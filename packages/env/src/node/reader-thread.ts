@@ -4,7 +4,7 @@ import { assert } from '@tessera/base';
 import { HelperDied } from '../helpers.ts';
 import type { Disk } from '../ports.ts';
 import type { ThreadProfile } from '../profiler.ts';
-import type { ReaderCall, ReaderThread } from '../reader-thread.ts';
+import type { ReaderCall, ReaderResponse, ReaderThread } from '../reader-thread.ts';
 import { type FromReader, INTERRUPTED, RESERVED_BYTES, receiveError, type ToReader } from './helper-messages.ts';
 import type { ProfileOrder } from './thread-profiler.ts';
 import { startOfThread } from './thread-start.ts';
@@ -19,7 +19,7 @@ export class NodeReader<I, O> implements ReaderThread<I, O> {
   readonly #disk: Disk;
   readonly #signals = new BigInt64Array(new SharedArrayBuffer(16));
   readonly #profiles: ((profile: ThreadProfile | undefined) => void)[] = [];
-  #pending: PromiseWithResolvers<{ result: O; cpuMs: number }> | undefined;
+  #pending: PromiseWithResolvers<ReaderResponse<O>> | undefined;
   #call: ReaderCall = {};
   #death: HelperDied | undefined;
 
@@ -50,7 +50,7 @@ export class NodeReader<I, O> implements ReaderThread<I, O> {
     return this.#death === undefined;
   }
 
-  async call(input: I, call: ReaderCall): Promise<{ result: O; cpuMs: number }> {
+  async call(input: I, call: ReaderCall): Promise<ReaderResponse<O>> {
     if (this.#death !== undefined) throw this.#death;
     assert(this.#pending === undefined, 'a reader serves one call at a time');
     Atomics.store(this.#signals, INTERRUPTED, 0n);
@@ -89,7 +89,7 @@ export class NodeReader<I, O> implements ReaderThread<I, O> {
       Atomics.notify(this.#signals, RESERVED_BYTES);
     } else {
       if (message.kind === 'failed') this.#pending?.reject(receiveError(message.error));
-      else this.#pending?.resolve({ result: message.result as O, cpuMs: message.cpuMs });
+      else this.#pending?.resolve(message as ReaderResponse<O>);
       this.#pending = undefined;
       this.#call = {};
     }

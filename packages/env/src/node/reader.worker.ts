@@ -4,6 +4,7 @@ import { must } from '@tessera/base';
 import { openRemoteDisk } from '../helpers.ts';
 import type { Disk, RemoteDisk } from '../ports.ts';
 import type { ReaderProgram } from '../reader-thread.ts';
+import { blockingReads } from './blocking-disk.ts';
 import { nodeClock, nodeRandom } from './clock.ts';
 import { threadCpuSeconds } from './cpu.ts';
 import {
@@ -58,11 +59,15 @@ async function run(input: unknown): Promise<void> {
   profiler.work();
   const startMs = nodeClock.monotonicMs();
   const startSeconds = threadCpuSeconds();
+  const startReadsMs = blockingReads.totalMs;
   try {
     const result = await serve(input);
+    const tookMs = nodeClock.monotonicMs() - startMs;
     // Some releases of Node.js can measure only the whole process.
-    const cpuMs = Math.min(nodeClock.monotonicMs() - startMs, 1000 * (threadCpuSeconds() - startSeconds));
-    send({ kind: 'done', result, cpuMs }, transferred);
+    const cpuMs = Math.min(tookMs, 1000 * (threadCpuSeconds() - startSeconds));
+    // A read from the page cache is CPU time, and must not count twice.
+    const diskMs = Math.min(tookMs - cpuMs, blockingReads.totalMs - startReadsMs);
+    send({ kind: 'done', result, cpuMs, diskMs }, transferred);
   } catch (error) {
     send({ kind: 'failed', error: sendError(error) });
   }
@@ -77,4 +82,4 @@ parent.on('message', (message: ToReader) => {
     void run(message.input);
   }
 });
-send({ kind: 'done', result: undefined, cpuMs: 0 });
+send({ kind: 'done', result: undefined, cpuMs: 0, diskMs: 0 });

@@ -105,6 +105,7 @@ export class LongTasks {
     const { region, reply, fail } = start;
     this.#loading.delete(read);
     if (this.#leftMs(task, start) <= 0) {
+      noteSteps(reply, read);
       reply.done({ regionError: deadlineExceeded(task.limits?.lateText) });
       return true;
     }
@@ -125,6 +126,7 @@ export class LongTasks {
     } catch (thrown) {
       if (!(thrown instanceof BlockMiss)) {
         const regionError = corruptReplica(thrown, region.region.id);
+        noteSteps(reply, read);
         reply.done(regionError === undefined ? fail(thrown) : { regionError });
         return true;
       }

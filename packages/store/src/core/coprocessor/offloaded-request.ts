@@ -7,7 +7,14 @@ import { addLoads, isCorruption, type SharedSnapshot } from '@tessera/engine';
 import { HelperDied, type Reservation, type WorkClass } from '@tessera/env';
 import * as coprocessor from '@tessera/proto/coprocessor';
 import { Region } from '@tessera/proto/metapb';
-import { type mvcc, type RegionSnapshot, type RequestWork, reportReadLoad, type Steps } from '@tessera/storage';
+import {
+  type mvcc,
+  type RegionSnapshot,
+  type RequestWork,
+  reportReadLoad,
+  type Steps,
+  WorkTimes,
+} from '@tessera/storage';
 import type { Outcome } from './evaluation.ts';
 import { quotaBytesOf, resizeWithinQuota } from './memory-quota.ts';
 import type { QuantumReport, RequestEnd, RequestStart } from './reader.ts';
@@ -103,12 +110,12 @@ export class OffloadedRequest implements ReaderTask {
       const start = this.#hasStarted ? undefined : this.#start();
       const quantum = { id: this.#id, start, isCancelled, cacheBytes, reservedBytes: this.#reserve(memory.bytes) };
       const call = { opensFiles: start !== undefined, reserve: (bytes: number) => this.#reserve(bytes) };
-      const { result: report, cpuMs } = await thread.call(quantum, call);
+      const { result: report, cpuMs, diskMs } = await thread.call(quantum, call);
       memory.resize(Math.min(memory.bytes, report.usedBytes));
       this.#steps.charge(cpuMs);
       this.#pool.totals.cpuMs += cpuMs;
       reportReadLoad(region.flow, { timeMs: cpuMs, isOffLoop: true, sample: report.end?.sample });
-      this.#addWork(report.work);
+      this.#addWork(report.work, diskMs);
       if (report.end !== undefined) this.#finish(this.#outcomeOf(report.end));
       else if (isCancelled) this.#finish(CANCELLED);
       return report;
@@ -139,10 +146,12 @@ export class OffloadedRequest implements ReaderTask {
     return memory.bytes;
   }
 
-  #addWork(done: RequestWork): void {
+  #addWork(done: RequestWork, diskMs: number): void {
     const { work } = this.#admitted;
     this.#count(done);
     if (work === undefined) return;
+    work.times ??= new WorkTimes();
+    work.times.blockReadMs += diskMs;
     addLoads(work, done);
     work.blocksUsed += done.blocksUsed;
     work.keysSkipped += done.keysSkipped;

@@ -2,7 +2,7 @@
  * Attributes the cost of requests to their `resource_group_tag`. A recorder exists only while there is a subscriber.
  *
  * TiKV samples the CPU time of its threads. A store has one event loop, so the time for which a request occupies that
- * loop is its CPU time. A request is counted in the window in which it completes.
+ * loop is its CPU time, together with what reader threads report. A request is counted in the window in which it completes.
  */
 
 import { fromLatin1, latin1 } from '@tessera/base';
