@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { Prng, silentLogger } from '@tessera/base';
+import { latin1, Prng, silentLogger } from '@tessera/base';
+import { encodeBytes } from '@tessera/codec';
 import { createMemoryEnv } from '@tessera/env/memory';
 import { QUERY_KINDS, type Replica } from '@tessera/raftstore';
 import { defaultStoreConfig } from '../../config/config.ts';
@@ -27,6 +28,7 @@ function cuts(options: {
   /** The share of a core that the store uses. */
   readonly cpu?: number;
   readonly isAlone?: boolean;
+  readonly hasTransactionalData?: boolean;
   readonly config?: Partial<StoreConfig>;
 }): string[] {
   const { clock } = createMemoryEnv({});
@@ -48,6 +50,7 @@ function cuts(options: {
     commands: { setRowSampler: () => {} },
     config: () => config,
     hasOtherStores: () => options.isAlone !== true,
+    hasTransactionalData: () => options.hasTransactionalData === true,
     split: (_, keys) => found.push(`${Buffer.from(keys[0] as Uint8Array)} after ${second} s`),
   });
   meter.measured.install((loads) => splitter.measured(loads));
@@ -59,7 +62,7 @@ function cuts(options: {
       const samples = splitter.samplesOf(2);
       if (samples === undefined || samples.offer(REQUEST_WORK) === 0) continue;
       const [start, end] = options.read(random);
-      samples.add({ start: Buffer.from(start), end: Buffer.from(end) });
+      samples.add({ start: Buffer.from(start, 'latin1'), end: Buffer.from(end, 'latin1') });
     }
     clock.advance(1000);
   }
@@ -100,6 +103,17 @@ test('load split: CPU time splits a region on a slow machine, unless that is dis
   assert.deepEqual(cuts({ ...slow, isAlone: true }), []);
   assert.deepEqual(cuts({ ...slow, config: { 'split.region-cpu-overload-threshold-ratio': 0 } }), []);
   assert.deepEqual(cuts({ ...slow, perSecond: () => 50, cpu: 1 }), [], 'a background job uses the CPU');
+});
+
+test('load split: beside transactional data, CPU time causes no boundary that its clients cannot decode', () => {
+  const mixed = { seconds: 14, perSecond: () => 500, read: point, cpu: 0.3, hasTransactionalData: true };
+  const encoded = (random: Prng): [string, string] => {
+    const key = latin1(encodeBytes(Buffer.from(point(random)[0])));
+    return [key, key];
+  };
+  assert.deepEqual(cuts(mixed), []);
+  assert.equal(cuts({ ...mixed, read: encoded }).length, 1);
+  assert.equal(cuts({ ...mixed, perSecond: () => 5000 }).length, 1, 'the threshold of reads still applies');
 });
 
 test('load split: neither ascending keys nor a key group are split', () => {

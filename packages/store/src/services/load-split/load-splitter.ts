@@ -5,6 +5,7 @@
  * - Store heartbeats offer the split keys to PD, which uses them if it cannot balance the stores with whole regions.
  */
 import { type Logger, toHex } from '@tessera/base';
+import { findEncodedEnd } from '@tessera/codec';
 import type { Region } from '@tessera/proto/metapb';
 import { fittingSplitKeys, type RaftStoreApi, type Replica, withoutParting } from '@tessera/raftstore';
 import type { StoreConfig } from '../../config/items.ts';
@@ -24,6 +25,8 @@ const WORK_MIN = 250;
 /** Sampling continues through a lull of this many seconds. */
 const LULL_SECONDS = 5;
 
+type SplitCause = 'reads' | 'cpu';
+
 interface Watched {
   readonly replica: Replica;
   readonly version: number | undefined;
@@ -39,6 +42,7 @@ export interface LoadSplitterOptions extends SamplingOptions {
   readonly commands: Pick<RaftStoreApi['commands'], 'setRowSampler'>;
   readonly config: () => StoreConfig;
   hasOtherStores(): boolean;
+  hasTransactionalData(): boolean;
   split(region: Region, keys: readonly Uint8Array[]): void;
 }
 
@@ -59,7 +63,7 @@ export class LoadSplitter {
   offeredPoints(regionId: number): SplitPoint[] {
     const watched = this.#watched.get(regionId);
     const isEnabled = this.#options.config()['split.region-cpu-overload-threshold-ratio'] > 0;
-    return (watched !== undefined && isEnabled ? this.#pointsOf(watched) : undefined) ?? [];
+    return (watched !== undefined && isEnabled ? this.#pointsOf(watched, 'cpu') : undefined) ?? [];
   }
 
   /** Called each second. */
@@ -72,15 +76,13 @@ export class LoadSplitter {
       if (!replica.isLeader) continue;
       // Only another store can take over CPU time.
       const usesCpu = cpuMax > 0 && work >= WORK_MIN && this.#options.hasOtherStores();
-      const isHot =
-        readQueries >= config['split.qps-threshold'] ||
-        bytesRead >= config['split.byte-threshold'] ||
-        (usesCpu && cpu >= cpuMax && work >= HOT_WORK_MIN);
+      const hasManyReads = readQueries >= config['split.qps-threshold'] || bytesRead >= config['split.byte-threshold'];
+      const isHot = hasManyReads || (usesCpu && cpu >= cpuMax && work >= HOT_WORK_MIN);
       if (!isHot && !(usesCpu && storeCpu >= STORE_CPU_MIN && cpu >= SHARE_MIN * storeCpu)) continue;
       const watched = this.#watched.get(replica.region.id) ?? this.#watch(replica, work, config);
       watched.lullSeconds = 0;
       watched.hotSeconds = isHot ? watched.hotSeconds + 1 : 0;
-      if (watched.hotSeconds > config['split.detect-times']) this.#halve(watched);
+      if (watched.hotSeconds > config['split.detect-times']) this.#halve(watched, hasManyReads ? 'reads' : 'cpu');
     }
   }
 
@@ -108,19 +110,23 @@ export class LoadSplitter {
   }
 
   /** Returns undefined while there are too few samples. */
-  #pointsOf({ replica: { region }, load: { samples } }: Watched): SplitPoint[] | undefined {
+  #pointsOf({ replica: { region }, load: { samples } }: Watched, cause: SplitCause): SplitPoint[] | undefined {
     const config = this.#options.config();
     if (samples.length < config['split.sample-threshold']) return undefined;
-    return findSplitPoints(samples, {
+    const points = findSplitPoints(samples, {
       balanceMax: config['split.split-balance-score'],
       containedMax: config['split.split-contained-score'],
       fit: (key) => fittingSplitKeys(region, withoutParting(region, [key]))[0],
     });
+    if (cause === 'reads') return points;
+    // TiKV's transactional clients fail at a boundary that is not memcomparable, such as a raw key of API V1.
+    const encoded = points.filter(({ key }) => findEncodedEnd(key) >= 0);
+    return encoded.length < points.length && this.#options.hasTransactionalData() ? encoded : points;
   }
 
-  #halve(watched: Watched): void {
+  #halve(watched: Watched, cause: SplitCause): void {
     const { log, split, background } = this.#options;
-    const points = this.#pointsOf(watched);
+    const points = this.#pointsOf(watched, cause);
     if (points === undefined) return;
     watched.hotSeconds = 0;
     const [middle] = points.sort((a, b) => Math.abs(a.share - 0.5) - Math.abs(b.share - 0.5));

@@ -2,6 +2,7 @@
 
 import { Prng } from '@tessera/base';
 import { WORK } from '@tessera/codec';
+import { CF } from '@tessera/engine';
 import { requestWork } from '@tessera/raftstore';
 import { apiOf } from '../../config/storage-api.ts';
 import { LoadMeter } from '../../core/pd/load-meter.ts';
@@ -13,7 +14,7 @@ type KeyLists = Partial<Record<'keys' | 'mutations' | 'pairs', readonly unknown[
 
 export function openLoadSplit(host: ServiceHost, cpuSeconds: (() => number) | undefined): LoadMeter {
   const { env, log, online, observers, parts, background, clusterState } = host;
-  const { replicas, commands } = host.replication.store;
+  const { replicas, commands, engine } = host.replication.store;
   const meter = new LoadMeter({ clock: env.clock, cpuSeconds, replicas });
   parts.defer(async () => meter.close());
   const random = new Prng(env.random.u32());
@@ -26,6 +27,7 @@ export function openLoadSplit(host: ServiceHost, cpuSeconds: (() => number) | un
     log: log.child({ name: 'load-split' }),
     config: () => online.current,
     hasOtherStores: () => replicas.hasRemoteMembers || clusterState.facts.stores.length > 0,
+    hasTransactionalData: () => engine.approximateStats(CF.write).keys > 0,
     split: (region, keys) => observers.splitWanted(region, keys),
   });
   meter.measured.install((loads) => splitter.measured(loads));
