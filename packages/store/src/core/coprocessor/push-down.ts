@@ -2,6 +2,7 @@
  * The entry point for coprocessor requests. The coprocessor is loaded on first use, which shortens the store's startup.
  */
 import { OnDemand } from '@tessera/base';
+import { loadParts } from '@tessera/coprocessor/parts';
 import type * as coprocessor from '@tessera/proto/coprocessor';
 import { continueRequest, type Reply, type TxnStorage } from '@tessera/storage';
 import { runWithTasks } from './batch-tasks.ts';
@@ -12,15 +13,30 @@ import type { CoprocessorContext } from './rows-task.ts';
 type Loaded = typeof import('./coprocessor-read.ts');
 type Answer = Reply<coprocessor.ResponseInit>;
 
-/** Loads the coprocessor. A simulation calls this in advance, because loading does not follow its virtual time. */
-export const loadPushDown = (): Promise<Loaded> => import('./coprocessor-read.ts');
+/** All stores of a thread share the code. */
+let loaded: Loaded | undefined;
+
+/**
+ * Loads the coprocessor, and calls `pause` between the steps. A simulation calls this in advance, because loading does not
+ * follow its virtual time.
+ */
+export async function loadPushDown(pause = async (): Promise<void> => {}): Promise<Loaded> {
+  if (loaded === undefined) {
+    await loadParts(pause);
+    loaded = await import('./coprocessor-read.ts');
+    await pause();
+  }
+  return loaded;
+}
 
 export class PushDown {
   /** The number of executors that have run, by name. */
   readonly steps = new Map<string, number>();
   readonly #dependencies: CoprocessorContext;
   #read: ReturnType<Loaded['coprocessorRead']> | undefined;
-  readonly #code = new OnDemand(loadPushDown);
+  readonly #code = new OnDemand(() =>
+    loadPushDown(() => new Promise((resume) => this.#dependencies.tasks.short.enqueue(resume))),
+  );
 
   constructor(dependencies: CoprocessorContext) {
     this.#dependencies = { ...dependencies, runs: (step) => this.steps.set(step, (this.steps.get(step) ?? 0) + 1) };
@@ -43,13 +59,13 @@ export class PushDown {
     this.#withCode(reply, ({ coprocessorRead }) => txn.read(coprocessorRead(this.#dependencies, sink), request, reply));
   }
 
-  #withCode(reply: Answer, use: (loaded: Loaded) => void): void {
+  #withCode(reply: Answer, use: (code: Loaded) => void): void {
     if (this.#code.value !== undefined) {
       use(this.#code.value);
       return;
     }
     this.#code.get().then(
-      (loaded) => continueRequest(reply, () => use(loaded)),
+      (code) => continueRequest(reply, () => use(code)),
       (error) => reply.done({ otherError: `failed to load the coprocessor module: ${(error as Error).message}` }),
     );
   }
