@@ -136,7 +136,7 @@ async function leader() {
 }
 
 async function send(query: Query, startTs: bigint, options: ContextInit = {}): Promise<coprocessor.Response> {
-  const context = { ...(await leader()), ...options };
+  const context = { ...options, ...(await leader()) };
   return await must(channels.get(context.peer.storeId), 'a store').unary(Tikv.Coprocessor, {
     ...query,
     startTs,

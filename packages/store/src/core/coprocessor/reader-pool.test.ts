@@ -70,6 +70,25 @@ test('reader pool: grows with the load within its limit and its memory, and shri
   }
 });
 
+test('reader pool: a steady or recurring load keeps its reader, and a single burst or a trickle does not', async () => {
+  const { pool, submit, advance, long } = await openPool(0, 1);
+  /** Runs a request of `quanta` times 20 ms at each interval, and returns whether the reader has stayed for all. */
+  const stays = async (quanta: number, intervalMs: number): Promise<boolean> => {
+    pool.demand(1000);
+    await advance(0);
+    for (let i = 0; i < 10 && pool.isReady; i++) {
+      submit('query', long, quanta);
+      await advance(intervalMs);
+    }
+    return pool.isReady;
+  };
+  assert.equal(await stays(5, 10_000), true);
+  assert.equal(await stays(1, 10_000), false);
+  await advance(600_000);
+  assert.equal(await stays(100, 60_000), false);
+  assert.equal(await stays(100, 60_000), true);
+});
+
 test('reader pool: the minimum stays while it is idle, but not when its memory is needed', async () => {
   const { pool, memory, advance } = await openPool(2, 8);
   await advance(130_000);

@@ -32,8 +32,15 @@ const SLICE_MS = 0.2;
 /** A reader starts after this many slices, or about 0.1 s of work, have lacked one within the window. */
 const DEMAND_SLICES = 512;
 const DEMAND_WINDOW_MS = 10_000;
-/** A new reader needs seconds of CPU time to compile the evaluator and to fill its cache. */
-const IDLE_MS = 120_000;
+/**
+ * A new reader needs seconds of CPU time to compile the evaluator and to fill its cache. After a single burst, such as an ANALYZE,
+ * it still stops soon. It stays longer if an idle one has stopped within `RECURRENCE_MS` before its start.
+ */
+const IDLE_MS = 30_000;
+const RECURRING_IDLE_MS = 120_000;
+const RECURRENCE_MS = 120_000;
+/** Work keeps a reader for this multiple of its duration. A load below half of that which starts a reader does not keep one. */
+const KEPT_PER_WORK = (2 * DEMAND_WINDOW_MS) / (DEMAND_SLICES * SLICE_MS);
 const CHECK_MS = 1000;
 /** The time without a start after a reader has failed, or has been stopped for its memory. */
 const BACKOFF_MS = 5000;
@@ -77,7 +84,9 @@ interface Reader {
   readonly queue: WorkQueue<ReaderTask>;
   running: { readonly work: WorkClass; readonly ended: Promise<void> } | undefined;
   cacheUsedBytes: number;
-  usedAtMs: number;
+  readonly idleMs: number;
+  /** The reader stops at this time unless it gets more work. */
+  keptUntilMs: number;
 }
 
 export class ReaderPool {
@@ -93,6 +102,7 @@ export class ReaderPool {
   #demandSlices = 0;
   #demandSinceMs = 0;
   #backoffUntilMs = 0;
+  #idleStopMs = Number.NEGATIVE_INFINITY;
   #timer: Timer | undefined;
   #isClosed = false;
 
@@ -204,9 +214,11 @@ export class ReaderPool {
     const startMs = clock.monotonicMs();
     const report = await task.runQuantum(reader.thread, this.#reserveCache(reader));
     const slices = report?.slices ?? 0;
-    reader.usedAtMs = clock.monotonicMs();
+    const nowMs = clock.monotonicMs();
+    const tookMs = nowMs - startMs || slices * SLICE_MS;
+    reader.keptUntilMs = Math.min(nowMs + reader.idleMs, Math.max(nowMs, reader.keptUntilMs) + KEPT_PER_WORK * tookMs);
     reader.cacheUsedBytes = report?.cacheUsedBytes ?? reader.cacheUsedBytes;
-    reader.queue.charge(work, reader.usedAtMs - startMs || slices * SLICE_MS);
+    reader.queue.charge(work, tookMs);
     if (reader.tasks.size + this.#waiting.size > 1) this.demand(slices);
     if (!reader.thread.isAlive) this.#stop(reader, BACKOFF_MS);
     if (task.isPending) this.#enqueue(reader, task);
@@ -257,7 +269,8 @@ export class ReaderPool {
         this.#program && helpers.startReader?.(this.#program, env),
         'an enabled pool can start readers',
       );
-      const usedAtMs = env.clock.monotonicMs();
+      const nowMs = env.clock.monotonicMs();
+      const idleMs = nowMs - this.#idleStopMs < RECURRENCE_MS ? RECURRING_IDLE_MS : IDLE_MS;
       this.#readers.push({
         thread,
         memory,
@@ -265,7 +278,8 @@ export class ReaderPool {
         queue: new WorkQueue(),
         running: undefined,
         cacheUsedBytes: 0,
-        usedAtMs,
+        idleMs,
+        keptUntilMs: nowMs + idleMs,
       });
       this.#checkLater();
     } catch (error) {
@@ -284,8 +298,10 @@ export class ReaderPool {
       const lacksMemory = memory.budget.freeBytes < 0 || memory.usedBytes > memory.capBytes;
       for (const reader of this.#readers.filter(({ tasks }) => tasks.size === 0)) {
         if (lacksMemory || !wanted.includes(reader) || !reader.thread.isAlive) this.#stop(reader, BACKOFF_MS);
-        else if (env.clock.monotonicMs() - reader.usedAtMs >= IDLE_MS && this.threads > config().threadsMin)
+        else if (env.clock.monotonicMs() >= reader.keptUntilMs && this.threads > config().threadsMin) {
+          this.#idleStopMs = env.clock.monotonicMs();
           this.#stop(reader);
+        }
       }
       this.#checkLater();
     });
