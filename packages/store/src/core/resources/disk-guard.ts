@@ -61,6 +61,8 @@ export class DiskGuard {
   /** The whole file system of the data, regardless of `raftstore.capacity`. */
   fileSystem: DiskReport | undefined;
   #fileSystemId: number | undefined;
+  /** The size of the data at the last check. An estimate visits every SST file and samples the memtables, so a check makes only one. */
+  #dataBytes = 0;
   readonly #options: DiskGuardOptions;
   /** The directories of the engine and of the raft log, which may be on different file systems. */
   #paths = { data: '', raft: '' };
@@ -90,7 +92,14 @@ export class DiskGuard {
 
   /** Returns the size of the data in SST files and memtables. */
   usedBytes(): number {
-    return usedBytes(this.#options.engine);
+    let bytes = 0;
+    for (const cf of DATA_FAMILIES) bytes += this.#options.engine.approximateStats(cf).sizeBytes;
+    return bytes;
+  }
+
+  /** Data that is only in memtables already counts as used disk space. */
+  get #unflushedBytes(): number {
+    return Math.min(this.#dataBytes, this.#options.engine.signals().memtableBytes);
   }
 
   /** Resolves after the first check. Checks then continue until `parts` is disposed. */
@@ -143,7 +152,7 @@ export class DiskGuard {
       if (this.#closed || store.stopped) return;
       if (usage !== this.#loggedUsage) this.#logUsage(usage);
       const { engine } = this.#options;
-      store.space.measured(usage, this.availableBytes - unflushedBytes(engine), this.reserveBytes);
+      store.space.measured(usage, this.availableBytes - this.#unflushedBytes, this.reserveBytes);
       if (engine instanceof LsmEngine) {
         engine.options.freeBytesMin = this.#isNear ? this.reserveBytes * COMPACTION_LEAVES : 0;
       }
@@ -156,17 +165,17 @@ export class DiskGuard {
   }
 
   async #measure(): Promise<SpaceUsage> {
-    const { disk, config, engine, store, placeholder } = this.#options;
+    const { disk, config, store, placeholder } = this.#options;
     const { totalBytes, freeBytes } = await disk.space(this.#paths.data);
     const raft = await disk.space(this.#paths.raft);
     if (this.#fileSystemId !== undefined) this.fileSystem = { id: this.#fileSystemId, totalBytes, freeBytes };
-    const usedBytes = this.usedBytes();
+    this.#dataBytes = this.usedBytes();
     const limitBytes = config['raftstore.capacity'];
     this.capacityBytes = limitBytes === 0 ? totalBytes : Math.min(limitBytes, totalBytes);
-    this.availableBytes = Math.max(0, Math.min(freeBytes, this.capacityBytes - usedBytes));
-    const ownBytes = usedBytes + store.raftLog.totalBytes + placeholder.sizeBytes;
+    this.availableBytes = Math.max(0, Math.min(freeBytes, this.capacityBytes - this.#dataBytes));
+    const ownBytes = this.#dataBytes + store.raftLog.totalBytes + placeholder.sizeBytes;
     this.reserveBytes = this.#reserve('storage.reserve-space', this.capacityBytes, this.availableBytes + ownBytes);
-    const ofData = usageOfSpace(this.availableBytes - unflushedBytes(engine), this.reserveBytes);
+    const ofData = usageOfSpace(this.availableBytes - this.#unflushedBytes, this.reserveBytes);
     const raftReserve = this.#reserve('storage.reserve-raft-space', raft.totalBytes, raft.freeBytes + ownBytes);
     return Math.max(ofData, usageOfSpace(raft.freeBytes, raftReserve)) as SpaceUsage;
   }
@@ -183,10 +192,10 @@ export class DiskGuard {
   }
 
   #logUsage(usage: SpaceUsage): void {
-    const { log, engine } = this.#options;
+    const { log } = this.#options;
     const fields = {
       // This part of the available space is already needed for the next flush.
-      unflushed: formatSize(unflushedBytes(engine)),
+      unflushed: formatSize(this.#unflushedBytes),
       available: formatSize(this.availableBytes),
       reserve: formatSize(this.reserveBytes),
       capacity: formatSize(this.capacityBytes),
@@ -201,7 +210,7 @@ export class DiskGuard {
 
   async #adjustPlaceholder(): Promise<void> {
     const { placeholder } = this.#options;
-    const wanted = placeholderBytesFor(this.usedBytes(), this.reserveBytes);
+    const wanted = placeholderBytesFor(this.#dataBytes, this.reserveBytes);
     if (this.availableBytes - (wanted - placeholder.sizeBytes) <= 2 * this.reserveBytes) return;
     await placeholder.settle(wanted);
     this.#keptBytes = placeholder.sizeBytes / 2;
@@ -237,15 +246,4 @@ export class DiskGuard {
       if (!this.#closed) log.warn?.('failed to reclaim disk space', { error: describeError(error) });
     });
   }
-}
-
-function usedBytes(engine: KvEngine): number {
-  let bytes = 0;
-  for (const cf of DATA_FAMILIES) bytes += engine.approximateStats(cf).sizeBytes;
-  return bytes;
-}
-
-/** Data that is only in memtables already counts as used disk space. */
-function unflushedBytes(engine: KvEngine): number {
-  return Math.min(usedBytes(engine), engine.signals().memtableBytes);
 }
