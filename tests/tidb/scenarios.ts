@@ -2,6 +2,7 @@
 import { changefeed, SMALL_QUOTA } from './scenarios/changefeed.ts';
 import { dumpling } from './scenarios/dumpling.ts';
 import { KEYSPACES, keyspaceBackup } from './scenarios/keyspace-backup.ts';
+import { lightning } from './scenarios/lightning.ts';
 import { logBackup } from './scenarios/log-backup.ts';
 import { rollingRestart } from './scenarios/rolling-restart.ts';
 import { METERING, topSql } from './scenarios/top-sql.ts';
@@ -18,6 +19,7 @@ export const SCENARIOS: Readonly<Record<string, Scenario>> = {
   changefeed: { stores: 3, pds: 3, storeConfig: SMALL_QUOTA, needs: 'CDC_BIN', run: changefeed },
   dumpling: { stores: 1, needs: 'DUMPLING_BIN', run: dumpling },
   'keyspace-backup': { stores: 1, ...KEYSPACES, needs: 'BR_BIN', run: keyspaceBackup },
+  lightning: { stores: 3, needs: 'LIGHTNING_BIN', run: lightning },
   'log-backup': {
     stores: 1,
     storeConfig: '[log-backup]\nmax-flush-interval = "2s"\n',
