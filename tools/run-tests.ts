@@ -30,8 +30,8 @@ const CHECK_SKIPS = [
   '--test-reporter-destination=stdout',
 ];
 
-/** The limit for the whole run, several times what a slow machine needs. */
-const LIMIT_MS = 45 * 60_000;
+/** The limit for the whole run, twice what a slow machine needs. */
+const LIMIT_MS = 80 * 60_000;
 
 const given = process.argv.slice(2);
 const options = given

@@ -1,7 +1,6 @@
 /** Moves the running tracker from a directory to a cluster under load, with the commands of the manual. */
+import { Process, SHORT_RUN_FLAGS } from '../../tests/support/process.ts';
 import assert from 'node:assert/strict';
-import { spawn } from 'node:child_process';
-import { once } from 'node:events';
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -21,17 +20,10 @@ const WRITERS = 4;
 const PAUSE_MS = 200;
 
 async function startTracker(location: string, port: number): Promise<AsyncDisposable> {
-  const child = spawn(process.execPath, [join(import.meta.dirname, 'main.ts'), location, `${port}`], {
-    stdio: ['ignore', 'pipe', 'inherit'],
-  });
-  const exited = once(child, 'exit');
-  await Promise.race([once(child.stdout, 'data'), exited.then(() => assert.fail('the tracker did not start'))]);
-  return {
-    async [Symbol.asyncDispose]() {
-      child.kill();
-      await exited;
-    },
-  };
+  const main = join(import.meta.dirname, 'main.ts');
+  const tracker = new Process([process.execPath, ...SHORT_RUN_FLAGS, main, location, `${port}`]);
+  await tracker.waitFor(/./);
+  return { [Symbol.asyncDispose]: async () => void (await tracker.stop('SIGTERM')) };
 }
 
 test('issue tracker: it moves from a directory to a cluster under load and loses no acknowledged write', async () => {

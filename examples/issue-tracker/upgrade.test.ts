@@ -1,7 +1,6 @@
 /** Upgrades three processes of the tracker on one directory, rolls them back and upgrades them again, all under load. */
+import { Process, SHORT_RUN_FLAGS } from '../../tests/support/process.ts';
 import assert from 'node:assert/strict';
-import { type ChildProcess, spawn } from 'node:child_process';
-import { once } from 'node:events';
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -14,7 +13,7 @@ import { pause, unusedPort } from '../../tests/support/cluster.ts';
 class Server {
   readonly port: number;
   readonly #directory: string;
-  #child: ChildProcess | undefined;
+  #process: Process | undefined;
 
   constructor(directory: string, port: number) {
     this.#directory = directory;
@@ -25,13 +24,15 @@ class Server {
   async start(release: 1 | 2): Promise<boolean> {
     await this.kill();
     const args = [join(import.meta.dirname, 'main.ts'), this.#directory, `${this.port}`, `${release}`];
-    const child = spawn(process.execPath, args, { stdio: ['ignore', 'pipe', 'inherit'] });
-    this.#child = child;
-    return await Promise.race([once(child.stdout, 'data').then(() => true), once(child, 'exit').then(() => false)]);
+    this.#process = new Process([process.execPath, ...SHORT_RUN_FLAGS, ...args]);
+    return await this.#process.waitFor(/./).then(
+      () => true,
+      () => false,
+    );
   }
 
   async kill(): Promise<void> {
-    if (this.#child?.kill('SIGKILL') === true) await once(this.#child, 'exit');
+    await this.#process?.stop();
   }
 }
 

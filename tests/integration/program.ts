@@ -1,7 +1,7 @@
 /** Runs the real program as a user does: `node packages/cli/bin/tessera.js ...`. */
 
 import { join } from 'node:path';
-import { type Finished, Process } from '../support/process.ts';
+import { type Finished, Process, SHORT_RUN_FLAGS } from '../support/process.ts';
 
 export { type Finished, killAll } from '../support/process.ts';
 
@@ -16,6 +16,7 @@ export async function run(args: readonly string[]): Promise<Finished> {
 export class Program extends Process {
   /** `within` is a wrapper command such as `ip netns exec NAME`. `main` is the entry point of another release. */
   constructor(args: readonly string[], within: readonly string[] = [], main = MAIN) {
-    super([...within, process.execPath, main, ...args]);
+    // `ctl` sets no V8 flags at run time, so it can use the code that tests have cached, and not that of the servers.
+    super([...within, process.execPath, ...(args[0] === 'ctl' ? [] : SHORT_RUN_FLAGS), main, ...args]);
   }
 }

@@ -14,6 +14,8 @@ after(killAll);
 const REPLICATED_MS = 60_000;
 /** A stopped leader is replaced within 3 s. The rest is a margin for a busy machine. */
 const GAP_MS_MAX = 20_000;
+/** Leaves CPU time for the server that is starting. */
+const PAUSE_MS = 25;
 
 /** Runs transactions sequentially, and reads each one back from some replica. */
 class Load {
@@ -42,6 +44,7 @@ class Load {
       assert.equal(Buffer.from((await reader.get('counter')) ?? []).toString(), value);
       this.count++;
       this.gapMsMax = Math.max(this.gapMsMax, performance.now() - last);
+      await pause(PAUSE_MS);
       last = performance.now();
     }
   }

@@ -8,6 +8,7 @@
  * environment and directories, and restricts the file system as `ProtectSystem=strict`, `PrivateTmp` and
  * `InaccessiblePaths` do.
  */
+import { SHORT_RUN_FLAGS } from './process.ts';
 import { type ChildProcess, execFile, spawn, spawnSync } from 'node:child_process';
 import { once } from 'node:events';
 import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
@@ -38,7 +39,7 @@ while [ $# -gt 1 ]; do [ "$1" = -r ] || cp -r "$1" "$MACHINES/\${target%:}/home/
 mkdir -p /usr/local/lib/node_modules
 ln -sfT /usr/local/source${PACKAGE === undefined ? '' : '/node_modules/tessera-kv'} /usr/local/lib/node_modules/tessera-kv
 main=/usr/local/lib/node_modules/tessera-kv/${PACKAGE === undefined ? 'packages/cli/' : ''}bin/tessera.js
-printf '#!/bin/sh\\nNODE_COMPILE_CACHE=/usr/local/cache exec node %s "$@"\\n' $main >/usr/local/bin/tessera
+printf '#!/bin/sh\\nNODE_COMPILE_CACHE=/usr/local/cache exec node ${SHORT_RUN_FLAGS.join(' ')} %s "$@"\\n' $main >/usr/local/bin/tessera
 chmod 755 /usr/local/bin/tessera`,
   systemctl: `verb=$1; shift
 [ "$verb" != daemon-reload ] || exit 0

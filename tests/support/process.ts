@@ -26,6 +26,13 @@ export interface Finished {
   readonly err: string;
 }
 
+/**
+ * The V8 flags of the servers and commands in a test file. They exit within seconds, so the top-tier compilers would take a
+ * quarter of their CPU time and save little. The flags also select a compile cache that is separate from that of the tests.
+ */
+export const SHORT_RUN_FLAGS: readonly string[] =
+  process.env['NODE_TEST_CONTEXT'] === undefined ? [] : ['--no-opt', '--no-wasm-dynamic-tiering', '--no-wasm-tier-up'];
+
 const running = new Set<Process>();
 
 /** Called at the end of a suite, so that a failed test leaves no servers running. */

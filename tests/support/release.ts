@@ -12,6 +12,7 @@ import {
 } from 'node:fs';
 import { join } from 'node:path';
 import { ROOT } from '../../tools/house.ts';
+import { SHORT_RUN_FLAGS } from './process.ts';
 
 /** The commit of each release. */
 export const RELEASES = {
@@ -57,7 +58,9 @@ function sharedCopy(commit: string, parent: string): string {
   const copy = mkdtempSync(`${link}-`);
   extract(commit, copy, SOURCES);
   // A server that is killed saves nothing to the cache, so this fills it.
-  execFileSync(process.execPath, ['-e', "import('@tessera/store'); import('@tessera/pd')"], { cwd: copy });
+  execFileSync(process.execPath, [...SHORT_RUN_FLAGS, '-e', "import('@tessera/store'); import('@tessera/pd')"], {
+    cwd: copy,
+  });
   symlinkSync(copy, `${copy}.link`);
   renameSync(`${copy}.link`, link);
   return realpathSync(link);
