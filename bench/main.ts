@@ -7,6 +7,7 @@ import { existsSync, readdirSync } from 'node:fs';
 import { cpus, loadavg } from 'node:os';
 import { join } from 'node:path';
 import { BenchUnavailable, type Figures, type Row } from './harness/row.ts';
+import { smoke, UNAVAILABLE } from './smoke.ts';
 
 /** What a bench module exports. */
 interface Bench {
@@ -17,9 +18,10 @@ const FOLDERS = ['micro', 'macro'].map((name) => join(import.meta.dirname, name)
 
 async function main(args: readonly string[]): Promise<number> {
   const [name, ...wanted] = args.filter((arg) => !arg.startsWith('-'));
+  if (name === 'smoke') return await smoke(wanted.length > 0 ? wanted : names());
   const file = name === undefined ? undefined : FOLDERS.map((f) => join(f, `${name}.ts`)).find(existsSync);
   if (name === undefined || file === undefined) {
-    console.error(`usage: npm run bench -- NAME [ROW...] [--json]\nbenches: ${names().join(', ')}`);
+    console.error(`usage: npm run bench -- NAME [ROW...] [--json], or smoke [NAME...]\nbenches: ${names().join(', ')}`);
     return 2;
   }
   const bench: Bench = await import(file);
@@ -31,7 +33,7 @@ async function main(args: readonly string[]): Promise<number> {
   } catch (error) {
     if (!(error instanceof BenchUnavailable)) throw error;
     console.error(`bench ${name} cannot run here: ${error.message}`);
-    return 3;
+    return UNAVAILABLE;
   }
 }
 

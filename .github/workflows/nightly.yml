@@ -43,6 +43,7 @@ jobs:
             "sim -- --mutants",
             "sim -- --copy $((GITHUB_RUN_NUMBER * 1000)) --seeds 200",
             "suite -- smoke",
+            "build && npm run bench -- smoke",
             "suite -- package",
             "suite -- interop",
             "suite -- judges",

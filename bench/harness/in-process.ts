@@ -2,6 +2,7 @@
  * Measures synchronous work in this process. Contenders alternate in short windows, so that other load on the machine
  * affects all of them equally, and the median window of each is reported. CPU time includes garbage collection.
  */
+import { scaled } from './scaled.ts';
 import { type Figures, quantile, summary } from './row.ts';
 
 export interface Contender {
@@ -22,7 +23,7 @@ const DEFAULT_WINDOWS: Windows = { count: 15, ms: 100 };
 export function measureInterleaved(contenders: readonly Contender[], windows: Windows = DEFAULT_WINDOWS): Figures[] {
   for (const contender of contenders) measureWindow(contender, windows.ms * 3);
   const taken: Figures[][] = contenders.map(() => []);
-  for (let round = 0; round < windows.count; round++) {
+  for (let round = 0; round < scaled(windows.count); round++) {
     contenders.forEach((contender, i) => {
       taken[i]?.push(measureWindow(contender, windows.ms));
     });

@@ -2,6 +2,7 @@
  * Three stores and a PD as processes, loaded with the records of `workloads.ts`, and measurements of transactions on them.
  * `BENCH_RECORDS` and `BENCH_REGIONS` change the size. `BENCH_KEEP=DIR` keeps the data for later runs.
  */
+import { scaled } from './scaled.ts';
 import { existsSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -146,7 +147,7 @@ export async function alternate<Side>(
   await window(first, WARM_UP_MS);
   await window(second, WARM_UP_MS);
   const [ofFirst, ofSecond]: [Figures[], Figures[]] = [[], []];
-  for (let i = 0; i < windows; i++) {
+  for (let i = 0; i < scaled(windows); i++) {
     ofFirst.push(await window(first, windowMs));
     ofSecond.push(await window(second, windowMs));
   }

@@ -16,6 +16,23 @@ export function keyOf(region: number): string {
   return `region/${String(region).padStart(6, '0')}`;
 }
 
+/** Posts to PD's HTTP API. Unlike `Cluster.ask`, it waits as long as a saturated machine needs. */
+export async function post(cluster: Cluster, path: string, body: object): Promise<void> {
+  const response = await cluster.fetch(cluster.pd.address, `/pd/api/v1/${path}`, {
+    method: 'POST',
+    body: JSON.stringify(body),
+  });
+  const text = await response.text();
+  if (!response.ok) throw new Error(`${path}: ${response.status} ${text}`);
+}
+
+export function splitAt(cluster: Cluster, keys: readonly (string | Uint8Array)[]): Promise<void> {
+  return post(cluster, 'regions/split', {
+    split_keys: keys.map((key) => Buffer.from(key).toString('hex')),
+    retry_limit: 10,
+  });
+}
+
 /** Resolves when the cluster has this many regions with stable leaders. The stores must have status ports. */
 export async function split(
   cluster: Cluster,
@@ -25,10 +42,10 @@ export async function split(
   await cluster.replicated(cluster.stores.length, REPLICATED_MS);
   for (let from = 1; from < regions; from += SPLIT_AT_ONCE) {
     const count = Math.min(SPLIT_AT_ONCE, regions - from);
-    const split_keys = Array.from({ length: count }, (_, i) => Buffer.from(startOf(from + i)).toString('hex'));
-    const body = JSON.stringify({ split_keys, retry_limit: 10 });
-    const response = await cluster.fetch(cluster.pd.address, '/pd/api/v1/regions/split', { method: 'POST', body });
-    if (!response.ok) throw new Error(`regions cannot be split: ${await response.text()}`);
+    await splitAt(
+      cluster,
+      Array.from({ length: count }, (_, i) => startOf(from + i)),
+    );
   }
   await led(cluster, regions);
   await balanced(cluster);

@@ -40,13 +40,18 @@ const threadsUs = new Map<number, Map<string, number>>();
 
 /** Returns the CPU time of a process's threads in microseconds. `/proc/PID/stat` is too coarse for an idle process. */
 export function cpuUsOf(pid: number): number {
+  return [...cpuUsByThread(pid).values()].reduce((sum, us) => sum + us, 0);
+}
+
+/** Returns the CPU time in microseconds by thread ID. */
+export function cpuUsByThread(pid: number): Map<string, number> {
   const known = threadsUs.get(pid) ?? new Map<string, number>();
   threadsUs.set(pid, known);
   for (const thread of readdirSync(`/proc/${pid}/task`)) {
     const us = Number(schedulerAccount(pid, thread).split(' ')[0]) / 1000;
     known.set(thread, Math.max(us, known.get(thread) ?? 0));
   }
-  return [...known.values()].reduce((sum, us) => sum + us, 0);
+  return new Map(known);
 }
 
 export function residentMib(pid: number): number {

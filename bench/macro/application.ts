@@ -12,6 +12,7 @@
  * operation), and `memory` (MiB resident at the end). The number after a hyphen counts concurrent callers.
  */
 
+import { scaled } from '../harness/scaled.ts';
 import { execFileSync } from 'node:child_process';
 import { existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { stripTypeScriptTypes } from 'node:module';
@@ -21,7 +22,7 @@ import { ROOT } from '../../tools/house.ts';
 import { BenchUnavailable, type Row } from '../harness/row.ts';
 
 const STARTS = ['open', 'reopen', 'open-kv'];
-const PROCESSES_PER_START = 7;
+const PROCESSES_PER_START = scaled(7);
 
 const KEY_ROWS = ['get-1', 'get-64', 'update-1', 'update-64'];
 const { BENCH_BESIDE: PEER = 'sqlite', BENCH_PEERS = ROOT } = process.env;

@@ -10,6 +10,7 @@
  * `npm run bench -- bulk replicas` measures clusters of three store processes: `import-3` with the same data, and
  * `import-3-text` with text records.
  */
+import { scaled } from '../harness/scaled.ts';
 import { fork } from 'node:child_process';
 import { once } from 'node:events';
 import { mkdtempSync, rmSync } from 'node:fs';
@@ -25,8 +26,8 @@ import { threeReplicas } from './bulk/replicas.ts';
 import { collect, env, keysOf, PAIR_BYTES, PAIRS, pairsOf, rangeOf, settle } from './bulk/rounds.ts';
 
 /** Warm-up rounds, in which V8 compiles the code. */
-const WARM_UP = 4;
-const ROUNDS = 7;
+const WARM_UP = scaled(4);
+const ROUNDS = scaled(7);
 /** The length of a window without a backup, about as long as a backup takes. */
 const QUIET_MS = 1500;
 

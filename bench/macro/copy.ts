@@ -8,6 +8,7 @@
  *   cutover   from the last write that the source acknowledged under that load to the first that the target
  *             acknowledged, compared with the goal of 5 s
  */
+import { scaled } from '../harness/scaled.ts';
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -20,8 +21,8 @@ import { type Figures, quantile, type Row } from '../harness/row.ts';
 import { partsOf } from './bulk/rounds.ts';
 
 const RATE = 500;
-const WARM_UP_MS = 15_000;
-const MEASURED_MS = 60_000;
+const WARM_UP_MS = scaled(15_000);
+const MEASURED_MS = scaled(60_000);
 const POLL_MS = 20;
 /** Every tenth transaction is looked up in the target. */
 const SAMPLING = 10;

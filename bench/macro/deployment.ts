@@ -15,6 +15,7 @@
  * cores, the load takes seven minutes and the other rows four. `BENCH_KEEP=DIR` keeps the data for later runs, which then
  * have no `load` row.
  */
+import { scaled } from '../harness/scaled.ts';
 import { setTimeout } from 'node:timers/promises';
 import { hasRelease, RELEASES } from '../../tests/support/release.ts';
 import { typeScriptCallers } from '../harness/callers.ts';
@@ -25,7 +26,7 @@ import { BenchUnavailable, type Row, row } from '../harness/row.ts';
 const SHAPE = shapeOf({ records: 3_000_000, regions: 1000, cacheMiB: 64 });
 const CALLERS = 64;
 /** The time for the compactions that the load leaves behind. */
-const SETTLE_MS = 15_000;
+const SETTLE_MS = scaled(15_000);
 
 export async function run(wanted: readonly string[]): Promise<Row[]> {
   const commit = process.env['BENCH_BESIDE'] ?? RELEASES['0.2.0'];

@@ -6,11 +6,11 @@
  * A store has at most 31 neighbors in a store group of the default maximum size. If the replicas of those 1,600 stores
  * were placed at random, it would have about 1,435.
  */
-import { spawn } from 'node:child_process';
+import { Process } from '../../tests/support/process.ts';
+import { scaled } from '../harness/scaled.ts';
 import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { createInterface } from 'node:readline';
 import { silentLogger } from '@tessera/base';
 import { LsmEngine, WriteBatch } from '@tessera/engine';
 import { createNodeEnv } from '@tessera/env/node';
@@ -25,23 +25,17 @@ import { type Counts, regionsOf } from './idle-store/layout.ts';
 const NEIGHBORS = ['2', '31', '63'];
 const WARM_MS = 1000 * Number(process.env['BENCH_WARM_SECS'] ?? 15);
 /** One round of resolved timestamps, which is the longest periodic task that involves other stores. */
-const WINDOW_MS = 20_000;
+const WINDOW_MS = scaled(20_000);
 
 export async function run(wanted: readonly string[]): Promise<Row[]> {
   for (const neighbors of wanted.length > 0 ? wanted : NEIGHBORS) {
     const directory = mkdtempSync(join(tmpdir(), 'tessera-bench-idle-store-'));
     const cluster = await Cluster.start({ directory, stores: 0, pdConfig: 'schedule.halt-scheduling = true' });
     const script = join(import.meta.dirname, 'idle-store/stand-ins.ts');
-    const standIns = spawn(process.execPath, [script, cluster.pd.address, neighbors], {
-      stdio: ['pipe', 'pipe', 'inherit'],
+    await using standIns = new Process([process.execPath, script, cluster.pd.address, neighbors], {
+      isInteractive: true,
     });
-    const lines = createInterface({ input: standIns.stdout })[Symbol.asyncIterator]();
-    const ask = async (command: string): Promise<Counts> => {
-      standIns.stdin.write(`${command}\n`);
-      const { done, value } = await lines.next();
-      if (done === true) throw new Error('the stand-ins have exited');
-      return JSON.parse(value) as Counts;
-    };
+    const ask = async (command: string): Promise<Counts> => JSON.parse(await standIns.request(command));
     try {
       await ask('count');
       const store = await cluster.newStore();
@@ -54,7 +48,6 @@ export async function run(wanted: readonly string[]): Promise<Row[]> {
       await pause(WARM_MS);
       console.log(`${neighbors} neighbors: ${await measure(store, () => ask('count'))}`);
     } finally {
-      standIns.kill();
       await cluster.stop('SIGKILL');
       killAll();
       rmSync(directory, { recursive: true, force: true });

@@ -14,6 +14,7 @@
  * The peer is release 0.3.0, or `BENCH_BESIDE=COMMIT`, on the same directory. CPU time is that of the store. File
  * reads, memory and space are printed above the table.
  */
+import { scaled } from '../harness/scaled.ts';
 import { execFileSync } from 'node:child_process';
 import { existsSync, mkdtempSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -44,8 +45,8 @@ const REGIONS = Math.ceil(RECORDS / 1_000_000);
 const CALLERS = 64;
 /** The warm-up lets V8 compile the code, and has enough gets to load the index of nearly every file. */
 const WARM_UP_MS = 1000 * Number(process.env['BENCH_WARM_SECS'] ?? 10);
-const WARM_UP_GETS = 25_000;
-const WINDOW_MS = 6000;
+const WARM_UP_GETS = scaled(25_000);
+const WINDOW_MS = scaled(6000);
 /** Enough for a compaction of level 0, and for new files in it. */
 const OVERWRITTEN_SHARE = 0.004;
 const TRANSACTION_KEYS = 250;

@@ -4,6 +4,7 @@
  * changes, the failed calls, and the time from the last new call until a small write is fast again.
  * `TESSERA_BIN` selects an installed `tessera` in place of the sources.
  */
+import { scaled } from '../harness/scaled.ts';
 import { randomBytes, randomInt } from 'node:crypto';
 import { type Client, connect } from '@tessera/client';
 import { Cluster } from '../../tests/support/cluster.ts';
@@ -14,8 +15,8 @@ import { type Figures, type Row, row } from '../harness/row.ts';
 const REGIONS = 32;
 const KEYS_PER_REGION = 16;
 const FACTOR = 10;
-const SEARCH_MS = 5000;
-const OVERLOAD_MS = 20_000;
+const SEARCH_MS = scaled(5000);
+const OVERLOAD_MS = scaled(20_000);
 /** The cluster has recovered when a small write takes less than this. */
 const RECOVERED_MS = 100;
 

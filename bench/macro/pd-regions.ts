@@ -6,11 +6,11 @@
  * virtual time, and prints how long they need to balance the leaders of 100,000 regions after a store has restarted, and
  * when that store has its share of the load, which is on a tenth of the regions.
  */
-import { type ChildProcess, spawn } from 'node:child_process';
+import { Process } from '../../tests/support/process.ts';
+import { scaled } from '../harness/scaled.ts';
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { createInterface } from 'node:readline';
 import { Prng, silentLogger } from '@tessera/base';
 import { createNodeEnv } from '@tessera/env/node';
 import { LargeCluster } from '@tessera/pd/testing';
@@ -21,9 +21,9 @@ import { type Figures, quantile, type Row, row, summary } from '../harness/row.t
 import { cpuUsOf, residentMib } from '../harness/server-process.ts';
 import { large, writeRegionFiles } from './pd-regions/large.ts';
 
-const BURST = 50_000;
+const BURST = scaled(50_000);
 const MILLION = 1_000_000;
-const WINDOWS = 5;
+const WINDOWS = scaled(5);
 const CALM_MS = 1000;
 /** PD persists a region one second after it changes. */
 const STORED_MS = 5000;
@@ -36,18 +36,11 @@ interface Stores {
 
 function startStores(pd: string, count: number): Stores {
   const script = join(import.meta.dirname, 'pd-regions/stores.ts');
-  const child: ChildProcess = spawn(process.execPath, [script, pd, String(count)], {
-    stdio: ['pipe', 'pipe', 'inherit'],
-  });
-  const lines = createInterface({ input: child.stdout as NodeJS.ReadableStream })[Symbol.asyncIterator]();
-  let isKnown = false;
+  const stores = new Process([process.execPath, script, pd, String(count)], { isInteractive: true });
+  let reports = 0;
   return {
-    report: async () => {
-      if (isKnown) child.stdin?.write('\n');
-      isKnown = true;
-      if ((await lines.next()).done === true) throw new Error('the store process has exited');
-    },
-    stop: () => child.kill(),
+    report: async () => void (await (reports++ === 0 ? stores.line() : stores.request(''))),
+    stop: () => void stores.stop(),
   };
 }
 

@@ -7,15 +7,17 @@
  * spread 100 B writes over all regions, 64 in flight, and count the CPU time of all three stores; the peer has one
  * region. CPU share and memory are printed above the table.
  */
+import { scaled } from '../harness/scaled.ts';
 import { mkdtempSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { RaftCluster } from '../harness/raft-cluster.ts';
 import { type Figures, quantile, type Row, round, row, summary } from '../harness/row.ts';
 
 const STORES = 3;
-const IDLE_SECONDS = 8;
-const WINDOWS = 5;
-const WRITES = 4000;
+const FEW = scaled(1000);
+const IDLE_SECONDS = scaled(8);
+const WINDOWS = scaled(5);
+const WRITES = scaled(4000);
 const NONE: Figures = { cpuUsPerOp: Number.NaN, opsPerSec: 0, p50Ms: 0, p99Ms: 0 };
 
 export async function run(): Promise<Row[]> {
@@ -23,8 +25,8 @@ export async function run(): Promise<Row[]> {
   try {
     const one = await RaftCluster.open(join(root, 'one'));
     const rows: Row[] = [];
-    const awake = await awakeIdle(join(root, 'awake'), 1000);
-    for (const count of [1000, 10_000]) {
+    const awake = await awakeIdle(join(root, 'awake'), FEW);
+    for (const count of [FEW, 10 * FEW]) {
       const before = memory();
       const cluster = await RaftCluster.open(join(root, String(count)));
       const regions = await cluster.grow(count);
@@ -36,7 +38,7 @@ export async function run(): Promise<Row[]> {
       console.log(
         `${count} hibernated regions: ${share.toFixed(2)} % of a core and ${perRegion.toFixed(1)} KiB of heap per region, for one store; process of three stores: ${grown.rss.toFixed(0)} MiB`,
       );
-      rows.push(row(`idle-${count}`, idle, 'kept awake', count === 1000 ? awake : NONE));
+      rows.push(row(`idle-${count}`, idle, 'kept awake', count === FEW ? awake : NONE));
       const ours: Figures[] = [];
       const peer: Figures[] = [];
       for (let window = 0; window < WINDOWS; window++) {

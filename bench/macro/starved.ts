@@ -7,7 +7,8 @@
  * Rows `loops` and `after` give the whole cluster's CPU time per request and the latency. The peer is the period before
  * the loops.
  */
-import { type ChildProcess, spawn } from 'node:child_process';
+import { Process } from '../../tests/support/process.ts';
+import { scaled } from '../harness/scaled.ts';
 import { mkdtempSync, rmSync } from 'node:fs';
 import { availableParallelism, loadavg, tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -21,26 +22,26 @@ const STORES = 3;
 const CLIENTS = 32;
 /** A client's pause between a response and its next request, so that the busy loops are what consumes the CPUs. */
 const PAUSE_MS = 20;
-const WINDOW_MS = 15_000;
+const WINDOW_MS = scaled(15_000);
 const WINDOWS = { before: 1, loops: 6, after: 3 };
 
 export async function run(): Promise<Row[]> {
   const directory = mkdtempSync(join(tmpdir(), 'tessera-bench-starved-'));
-  const loops: ChildProcess[] = [];
+  const loops: Process[] = [];
   const cluster = await Cluster.start({ directory, stores: STORES, status: true });
   try {
     await split(cluster);
     await using client = await connect({ pdEndpoints: cluster.pdEndpoints, timeoutMs: 60_000 });
     const load = new Load(client);
     const before = await watch('before', WINDOWS.before, cluster, load);
-    for (let i = 0; i < LOOPS; i++) loops.push(spawn(process.execPath, ['-e', 'for (;;);'], { stdio: 'ignore' }));
+    for (let i = 0; i < LOOPS; i++) loops.push(new Process([process.execPath, '-e', 'for (;;);']));
     const beside = await watch('loops', WINDOWS.loops, cluster, load);
-    for (const loop of loops) loop.kill('SIGKILL');
+    for (const loop of loops) await loop.stop();
     const after = await watch('after', WINDOWS.after, cluster, load);
     await load.end();
     return [row('loops', beside, 'before', before), row('after', after, 'before', before)];
   } finally {
-    for (const loop of loops) loop.kill('SIGKILL');
+    for (const loop of loops) await loop.stop();
     await cluster.stop('SIGKILL');
     rmSync(directory, { recursive: true, force: true });
   }

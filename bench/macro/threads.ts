@@ -15,6 +15,7 @@
  * quartile of the rounds. A shared disk shows in the latency of puts (p50), not in their CPU time.
  */
 
+import { scaled } from '../harness/scaled.ts';
 import { spawnSync } from 'node:child_process';
 import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { availableParallelism, tmpdir } from 'node:os';
@@ -27,7 +28,7 @@ import { threadCpuUsOf } from '../harness/server-process.ts';
 import { Loader } from './kv-load/contenders.ts';
 
 const SHAPE = { connections: 4, inFlight: 16, valueBytes: 100 };
-const ROUNDS = 20;
+const ROUNDS = scaled(20);
 const WINDOW_MS = 500;
 const WARM_UP_WINDOW_MS = 1500;
 /**
@@ -35,8 +36,8 @@ const WARM_UP_WINDOW_MS = 1500;
  * collection stays below it.
  */
 const COMPILING_SHARE_MAX = 0.06;
-const WARM_UP_WINDOWS_MIN = 3;
-const WARM_UP_WINDOWS_MAX = 14;
+const WARM_UP_WINDOWS_MIN = scaled(3);
+const WARM_UP_WINDOWS_MAX = scaled(14);
 const PLACED_MS = 60_000;
 const VERBS = ['get', 'put'] as const;
 const PD = 'placement driver';

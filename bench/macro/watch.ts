@@ -3,6 +3,7 @@
  * covers all of them. CPU time is the extra cost per change in the store and PD, relative to windows without the watch
  * (the peer). Latency runs from the commit timestamp until the application receives the change, in commit order.
  */
+import { scaled } from '../harness/scaled.ts';
 import { fork } from 'node:child_process';
 import { once } from 'node:events';
 import { mkdtempSync, rmSync } from 'node:fs';
@@ -14,13 +15,13 @@ import { type Figures, median, quantile, type Row, row } from '../harness/row.ts
 import { startOurs } from './kv-load/contenders.ts';
 import { regionKey, type Writing } from './watch/writer.ts';
 
-const REGIONS = 1000;
-const KEYS_PER_SECOND = 10_000;
+const REGIONS = scaled(1000);
+const KEYS_PER_SECOND = scaled(10_000);
 /** Flushes and garbage collections hit arbitrary windows, so many windows are needed. */
 const WINDOWS = 13;
 /** V8 compiles the code during these windows. */
 const WARM_UP_WINDOWS = 1;
-const WINDOW_MS = 6000;
+const WINDOW_MS = scaled(6000);
 
 interface Written {
   readonly keys: number;

@@ -9,6 +9,7 @@
  * `unary-64` and `batch-32` (eight messages of 32 in flight; one operation is one sub-request) use one connection.
  * `unary-64-c4` spreads the 64 calls over four connections, as client-go does.
  */
+import { scaled } from '../harness/scaled.ts';
 import { type ChildProcess, fork } from 'node:child_process';
 import { once } from 'node:events';
 import { join } from 'node:path';
@@ -16,9 +17,9 @@ import { type Figures, type Row, row, summary } from '../harness/row.ts';
 import type { Load, LoadResult } from './grpc/load.ts';
 
 const PEER = '@grpc/grpc-js';
-const WINDOWS = 7;
+const WINDOWS = scaled(7);
 const WINDOW_MS = 1000;
-const WARM_UP_MS = 2000;
+const WARM_UP_MS = scaled(2000);
 
 const SHAPES: Readonly<Record<string, Omit<Load, 'port' | 'ms'>>> = {
   'unary-64': { kind: 'unary', connections: 1, inFlight: 64 },

@@ -10,6 +10,7 @@
  * With `BENCH_ENGINE=lsm`, both use the LSM engine and read compacted SST files from the block cache.
  */
 
+import { scaled } from '../harness/scaled.ts';
 import { silentLogger, utf8 } from '@tessera/base';
 import type { KvEngine } from '@tessera/engine';
 import { MemoryEngine } from '@tessera/engine/testing/memory-engine';
@@ -23,7 +24,7 @@ import { openStoreEngine, settle } from '../harness/store-engine.ts';
 const KEYS = 10_000;
 /** The number of rows that a scan returns synchronously. */
 const SCAN_ROWS = 250;
-const WINDOWS = 7;
+const WINDOWS = scaled(7);
 const WINDOW_MS = 250;
 
 class Sink implements Reply<object> {

@@ -5,6 +5,7 @@
  * One operation is one durable batch with entries of four regions, 4, 64 or 1024 KiB in total (rows `append-N`). The
  * Raft log also indexes, checksums, compacts and recycles its segments. Both sides have one batch in flight.
  */
+import { scaled } from '../harness/scaled.ts';
 import { mkdtempSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { silentLogger } from '@tessera/base';
@@ -21,7 +22,7 @@ const SEGMENT_BYTES = 16 << 20;
 const KEPT_ENTRIES = 16;
 /** Enough data that segments are being recycled before the measurement, as in a long-running store. */
 const WARM_UP_BYTES = 8 * SEGMENT_BYTES;
-const WINDOWS = 9;
+const WINDOWS = scaled(9);
 const WINDOW_MS = 300;
 
 export async function run(): Promise<Row[]> {

@@ -5,6 +5,7 @@
  * Rows: in `batch-10000`, each of four clients requests 10,000 timestamps at a time, as busy transactional clients do.
  * `batch-1000` uses smaller batches, and `single` is one client with one request in flight.
  */
+import { scaled } from '../harness/scaled.ts';
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -17,7 +18,7 @@ import { type Figures, quantile, type Row, row, summary } from '../harness/row.t
 import { cpuUsOf } from '../harness/server-process.ts';
 
 const WINDOW_MS = 1000;
-const WINDOWS = 5;
+const WINDOWS = scaled(5);
 const CASES = [
   { name: 'batch-10000', clients: 4, batch: 10_000 },
   { name: 'batch-1000', clients: 4, batch: 1000 },

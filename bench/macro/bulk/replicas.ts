@@ -3,6 +3,7 @@
  * `batchPut`. CPU time covers this client, the stores and PD, including flushes and compactions. Rows: `import-3` has
  * incompressible values, and `import-3-text` has realistic records.
  */
+import { scaled } from '../../harness/scaled.ts';
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -19,8 +20,8 @@ export interface Pair {
 }
 
 /** Warm-up rounds, in which V8 compiles the code. A load of terabytes pays that cost only once. */
-const WARM_UP = 6;
-const ROUNDS = 5;
+const WARM_UP = scaled(6);
+const ROUNDS = scaled(5);
 const BATCH = 2000;
 /** An idle cluster uses less than this much CPU time per polling interval. */
 const QUIET_US = 70_000;

@@ -1,8 +1,9 @@
 /** Generates the data for each single-replica round of `bench -- bulk`, and detects the end of a round. */
+import { scaled } from '../../harness/scaled.ts';
 import { silentLogger, utf8 } from '@tessera/base';
 import { createNodeEnv } from '@tessera/env/node';
 
-export const PAIRS = 120_000;
+export const PAIRS: number = scaled(120_000);
 /**
  * A load round writes this many times `PAIRS`, about 150 MiB. SST ingestion is meant for large data, and a short round
  * would mostly measure the cold caches after a pause.

@@ -29,7 +29,7 @@ interface Neighbor {
 
 const times = <T>(length: number, each: (i: number) => T): T[] => Array.from({ length }, (_, i) => each(i));
 
-async function createTable(client: Client, name: string, rows: number) {
+export async function createTable(client: Client, name: string, rows: number) {
   const table = await client.table({ name, columns: COLUMNS, primaryKey: 'id' });
   await table.upsert(times(rows, (id) => ({ id, a: (id * 7919) % rows, b: id % 100, note: 'x'.repeat(20) })));
   return table;

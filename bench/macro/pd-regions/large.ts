@@ -3,10 +3,10 @@
  * (`large-stores.ts`; `BENCH_PDS`, `BENCH_HOSTS`, `BENCH_REGIONS`). With `BENCH_SCATTERED=1`, the replicas start on random stores,
  * so that PD moves them into store groups throughout.
  */
-import { execFileSync, spawn } from 'node:child_process';
+import { Process } from '../../../tests/support/process.ts';
+import { execFileSync } from 'node:child_process';
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { createInterface } from 'node:readline';
 import { must, silentLogger } from '@tessera/base';
 import { createNodeEnv } from '@tessera/env/node';
 import { PdClient } from '@tessera/pd-client';
@@ -37,17 +37,11 @@ export async function large(cluster: Cluster): Promise<void> {
   const script = join(import.meta.dirname, 'large-stores.ts');
   // The stand-ins represent other machines, so they get only the CPU time that PD and the client do not use.
   const args = ['--idle', '0', process.execPath, script, cluster.pdEndpoints.join()];
-  const stores = spawn('chrt', args, { stdio: ['pipe', 'pipe', 'inherit'] });
-  const lines = createInterface({ input: stores.stdout })[Symbol.asyncIterator]();
-  const ask = async (command?: string): Promise<number> => {
-    if (command !== undefined) stores.stdin.write(`${command}\n`);
-    const { done, value } = await lines.next();
-    if (done === true) throw new Error('the store process has exited');
-    return Number(value);
-  };
+  await using stores = new Process(['chrt', ...args], { isInteractive: true });
+  const ask = async (command: string): Promise<number> => Number(await stores.request(command));
   const client = await PdClient.connect(createNodeEnv({ log: silentLogger }), { endpoints: cluster.pdEndpoints });
   try {
-    await ask();
+    await stores.line();
     await configure({ 'max-store-group-size': 32 });
     const connectedMs = performance.now();
     await ask('connect');
@@ -63,7 +57,6 @@ export async function large(cluster: Cluster): Promise<void> {
     if (cluster.pds.length > 1) await failOver(cluster, client);
   } finally {
     client.close();
-    stores.kill();
   }
 }
 

@@ -1,4 +1,5 @@
 /** The row `pd-kill`: the time from the kill of the leader of three PD members to the first timestamp from another. */
+import { scaled } from '../../harness/scaled.ts';
 import { silentLogger } from '@tessera/base';
 import { createNodeEnv } from '@tessera/env/node';
 import { PdClient } from '@tessera/pd-client';
@@ -6,7 +7,7 @@ import { Cluster, pause } from '../../../tests/support/cluster.ts';
 import { temporaryDirectory } from '../../harness/loaded-cluster.ts';
 import { median, type Row, round } from '../../harness/row.ts';
 
-const KILLS = 10;
+const KILLS = scaled(10);
 const TARGET_MS = 3000;
 /** The idle time before each kill. */
 const SETTLE_MS = 1500;

@@ -1,9 +1,10 @@
 /** The workloads of `bench -- engine`: their sizes, and the db_bench key format that all subjects use. */
+import { scaled } from '../../harness/scaled.ts';
 const KEY_BYTES = 28;
 const MIB = 1024 * 1024;
 /** 300,000 rows of 128 bytes. */
 const FILL_BYTES = 37 * MIB;
-const KEYS_MAX = 300_000;
+const KEYS_MAX = scaled(300_000);
 /** The data size of `large` shapes. With 100-byte values they reach only 1.2 GiB. */
 const LARGE_BYTES = Number(process.env['BENCH_MIB'] ?? 2048) * MIB;
 const LARGE_KEYS_MAX = Number(process.env['BENCH_KEYS'] ?? 10_000_000);
