@@ -24,6 +24,7 @@ const SMALL = {
 
 /** A benchmark without an entry runs its default rows. */
 const ROWS: Readonly<Record<string, readonly string[]>> = {
+  application: ['get-1'],
   clients: ['update'],
   deployment: ['update'],
   'disk-usage': ['large-values'],

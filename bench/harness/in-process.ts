@@ -2,8 +2,9 @@
  * Measures synchronous work in this process. Contenders alternate in short windows, so that other load on the machine
  * affects all of them equally, and the median window of each is reported. CPU time includes garbage collection.
  */
-import { scaled } from './scaled.ts';
+
 import { type Figures, quantile, summary } from './row.ts';
+import { scaled } from './scaled.ts';
 
 export interface Contender {
   readonly name: string;

@@ -2,7 +2,7 @@
  * Three stores and a PD as processes, loaded with the records of `workloads.ts`, and measurements of transactions on them.
  * `BENCH_RECORDS` and `BENCH_REGIONS` change the size. `BENCH_KEEP=DIR` keeps the data for later runs.
  */
-import { scaled } from './scaled.ts';
+
 import { existsSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -13,6 +13,7 @@ import { unpackRelease } from '../../tests/support/release.ts';
 import type { Callers, Job } from './callers.ts';
 import { cpuOf, split } from './many-regions.ts';
 import { type Figures, quantile, summary } from './row.ts';
+import { scaled } from './scaled.ts';
 import { keyOf, load, WORKLOADS } from './workloads.ts';
 
 /** During the warm-up, the client fills its region cache and V8 compiles the code. */

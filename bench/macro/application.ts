@@ -12,7 +12,6 @@
  * operation), and `memory` (MiB resident at the end). The number after a hyphen counts concurrent callers.
  */
 
-import { scaled } from '../harness/scaled.ts';
 import { execFileSync } from 'node:child_process';
 import { existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { stripTypeScriptTypes } from 'node:module';
@@ -20,6 +19,7 @@ import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
 import { ROOT } from '../../tools/house.ts';
 import { BenchUnavailable, type Row } from '../harness/row.ts';
+import { scaled } from '../harness/scaled.ts';
 
 const STARTS = ['open', 'reopen', 'open-kv'];
 const PROCESSES_PER_START = scaled(7);

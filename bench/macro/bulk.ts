@@ -10,7 +10,7 @@
  * `npm run bench -- bulk replicas` measures clusters of three store processes: `import-3` with the same data, and
  * `import-3-text` with text records.
  */
-import { scaled } from '../harness/scaled.ts';
+
 import { fork } from 'node:child_process';
 import { once } from 'node:events';
 import { mkdtempSync, rmSync } from 'node:fs';
@@ -21,6 +21,7 @@ import type { Client } from '@tessera/client';
 import { openEmbedded } from '@tessera/embedded';
 import { openStorage, storageOf } from '@tessera/external-storage';
 import { type Figures, quantile, type Row, row } from '../harness/row.ts';
+import { scaled } from '../harness/scaled.ts';
 import type { LoadedRound } from './bulk/loading.ts';
 import { threeReplicas } from './bulk/replicas.ts';
 import { collect, env, keysOf, PAIR_BYTES, PAIRS, pairsOf, rangeOf, settle } from './bulk/rounds.ts';

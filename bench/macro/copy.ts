@@ -8,7 +8,7 @@
  *   cutover   from the last write that the source acknowledged under that load to the first that the target
  *             acknowledged, compared with the goal of 5 s
  */
-import { scaled } from '../harness/scaled.ts';
+
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -18,6 +18,7 @@ import { openEmbedded } from '@tessera/embedded';
 import { killAll, Program, run as runProgram } from '../../tests/integration/program.ts';
 import { Cluster, pause } from '../../tests/support/cluster.ts';
 import { type Figures, quantile, type Row } from '../harness/row.ts';
+import { scaled } from '../harness/scaled.ts';
 import { partsOf } from './bulk/rounds.ts';
 
 const RATE = 500;

@@ -15,13 +15,14 @@
  * cores, the load takes seven minutes and the other rows four. `BENCH_KEEP=DIR` keeps the data for later runs, which then
  * have no `load` row.
  */
-import { scaled } from '../harness/scaled.ts';
+
 import { setTimeout } from 'node:timers/promises';
 import { hasRelease, RELEASES } from '../../tests/support/release.ts';
 import { typeScriptCallers } from '../harness/callers.ts';
 import { alternate, measure, selectWorkloads, shapeOf, startLoaded } from '../harness/loaded-cluster.ts';
 import { residentMibOf } from '../harness/many-regions.ts';
 import { BenchUnavailable, type Row, row } from '../harness/row.ts';
+import { scaled } from '../harness/scaled.ts';
 
 const SHAPE = shapeOf({ records: 3_000_000, regions: 1000, cacheMiB: 64 });
 const CALLERS = 64;

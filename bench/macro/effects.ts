@@ -18,11 +18,7 @@ const EFFECTS = [...READS, ...SCHEDULING, ...REPLICATION, ...STORAGE];
 function format(figure: Figure): string {
   const numbers = [figure].flat();
   if (!numbers.every(Number.isFinite)) throw new Error(`the row has measured ${numbers.join(', ')}`);
-  return numbers
-    .map((one) =>
-      one.toLocaleString('en-US', one < 100 ? { maximumSignificantDigits: 3 } : { maximumFractionDigits: 0 }),
-    )
-    .join('; ');
+  return numbers.map((one) => (one < 100 ? Number(one.toPrecision(3)) : Math.round(one))).join('; ');
 }
 
 /** Prints and returns the row's two cells, or undefined if it fails. */

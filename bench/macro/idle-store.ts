@@ -6,8 +6,7 @@
  * A store has at most 31 neighbors in a store group of the default maximum size. If the replicas of those 1,600 stores
  * were placed at random, it would have about 1,435.
  */
-import { Process } from '../../tests/support/process.ts';
-import { scaled } from '../harness/scaled.ts';
+
 import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -18,7 +17,9 @@ import { PeerState } from '@tessera/proto/raft_serverpb';
 import { INITIAL_APPLY_STATE, putApplyState, putRegionState } from '@tessera/raftstore/testing';
 import { killAll } from '../../tests/integration/program.ts';
 import { Cluster, type Member, pause } from '../../tests/support/cluster.ts';
+import { Process } from '../../tests/support/process.ts';
 import type { Row } from '../harness/row.ts';
+import { scaled } from '../harness/scaled.ts';
 import { cpuUsOf } from '../harness/server-process.ts';
 import { type Counts, regionsOf } from './idle-store/layout.ts';
 

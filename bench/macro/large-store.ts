@@ -14,7 +14,7 @@
  * The peer is release 0.3.0, or `BENCH_BESIDE=COMMIT`, on the same directory. CPU time is that of the store. File
  * reads, memory and space are printed above the table.
  */
-import { scaled } from '../harness/scaled.ts';
+
 import { execFileSync } from 'node:child_process';
 import { existsSync, mkdtempSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -25,6 +25,7 @@ import { Cluster, type Member } from '../../tests/support/cluster.ts';
 import { hasRelease, RELEASES, unpackRelease } from '../../tests/support/release.ts';
 import { split } from '../harness/many-regions.ts';
 import { BenchUnavailable, type Figures, quantile, type Row, row } from '../harness/row.ts';
+import { scaled } from '../harness/scaled.ts';
 import { cpuUsOf } from '../harness/server-process.ts';
 import {
   below,

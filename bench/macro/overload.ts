@@ -4,13 +4,14 @@
  * changes, the failed calls, and the time from the last new call until a small write is fast again.
  * `TESSERA_BIN` selects an installed `tessera` in place of the sources.
  */
-import { scaled } from '../harness/scaled.ts';
+
 import { randomBytes, randomInt } from 'node:crypto';
 import { type Client, connect } from '@tessera/client';
 import { Cluster } from '../../tests/support/cluster.ts';
 import { figuresOf, temporaryDirectory } from '../harness/loaded-cluster.ts';
 import { cpuOf, leadersBegun, split } from '../harness/many-regions.ts';
 import { type Figures, type Row, row } from '../harness/row.ts';
+import { scaled } from '../harness/scaled.ts';
 
 const REGIONS = 32;
 const KEYS_PER_REGION = 16;

@@ -6,8 +6,7 @@
  * virtual time, and prints how long they need to balance the leaders of 100,000 regions after a store has restarted, and
  * when that store has its share of the load, which is on a tenth of the regions.
  */
-import { Process } from '../../tests/support/process.ts';
-import { scaled } from '../harness/scaled.ts';
+
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -17,7 +16,9 @@ import { LargeCluster } from '@tessera/pd/testing';
 import { PdClient } from '@tessera/pd-client';
 import { killAll } from '../../tests/integration/program.ts';
 import { Cluster } from '../../tests/support/cluster.ts';
+import { Process } from '../../tests/support/process.ts';
 import { type Figures, quantile, type Row, row, summary } from '../harness/row.ts';
+import { scaled } from '../harness/scaled.ts';
 import { cpuUsOf, residentMib } from '../harness/server-process.ts';
 import { large, writeRegionFiles } from './pd-regions/large.ts';
 

@@ -7,11 +7,12 @@
  * spread 100 B writes over all regions, 64 in flight, and count the CPU time of all three stores; the peer has one
  * region. CPU share and memory are printed above the table.
  */
-import { scaled } from '../harness/scaled.ts';
+
 import { mkdtempSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { RaftCluster } from '../harness/raft-cluster.ts';
 import { type Figures, quantile, type Row, round, row, summary } from '../harness/row.ts';
+import { scaled } from '../harness/scaled.ts';
 
 const STORES = 3;
 const FEW = scaled(1000);

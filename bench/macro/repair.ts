@@ -6,7 +6,7 @@
  * scrub that starts with the fault. The baseline is the budget of 60 seconds. A failed request or a wrong value fails
  * the benchmark.
  */
-import { scaled } from '../harness/scaled.ts';
+
 import assert from 'node:assert/strict';
 import { mkdtempSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -16,6 +16,7 @@ import { type Client, connect } from '@tessera/client';
 import { flip, largest } from '../../tests/integration/files.ts';
 import { Cluster, type Member, pause } from '../../tests/support/cluster.ts';
 import { type Row, round } from '../harness/row.ts';
+import { scaled } from '../harness/scaled.ts';
 
 const KEYS = scaled(65_536);
 const VALUE_BYTES = 1024;

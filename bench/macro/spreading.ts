@@ -25,7 +25,11 @@ async function spread(seed: number): Promise<Outcome> {
       pass: pause,
       every: (ms, task) => void parts.use(setInterval(task, ms)),
       http: async <T>(path: string, body?: unknown, method = body === undefined ? 'GET' : 'POST') =>
-        (await cluster.ask(path.slice(1), { method, ...(body !== undefined && { body: JSON.stringify(body) }) })) as T,
+        (await cluster.ask(path.slice(1), {
+          method,
+          signal: AbortSignal.timeout(30_000),
+          ...(body !== undefined && { body: JSON.stringify(body) }),
+        })) as T,
       idOf: (index) => cluster.idOf(member(index)),
       cpuSeconds: (index) => cpuUsOf(member(index).pid) / 1e6,
       stop: (index) => member(index).stop('SIGTERM'),

@@ -7,15 +7,16 @@
  * Rows `loops` and `after` give the whole cluster's CPU time per request and the latency. The peer is the period before
  * the loops.
  */
-import { Process } from '../../tests/support/process.ts';
-import { scaled } from '../harness/scaled.ts';
+
 import { mkdtempSync, rmSync } from 'node:fs';
 import { availableParallelism, loadavg, tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { type Client, connect } from '@tessera/client';
 import { Cluster } from '../../tests/support/cluster.ts';
+import { Process } from '../../tests/support/process.ts';
 import { cpuOf, keyOf, leadersBegun, REGIONS, split } from '../harness/many-regions.ts';
 import { type Figures, quantile, type Row, row, summary } from '../harness/row.ts';
+import { scaled } from '../harness/scaled.ts';
 
 const LOOPS = Number(process.env['BENCH_LOOPS'] ?? 2 * availableParallelism());
 const STORES = 3;

@@ -15,7 +15,6 @@
  * quartile of the rounds. A shared disk shows in the latency of puts (p50), not in their CPU time.
  */
 
-import { scaled } from '../harness/scaled.ts';
 import { spawnSync } from 'node:child_process';
 import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { availableParallelism, tmpdir } from 'node:os';
@@ -24,6 +23,7 @@ import { must } from '@tessera/base';
 import { Program } from '../../tests/integration/program.ts';
 import { unusedPort } from '../../tests/support/cluster.ts';
 import { BenchUnavailable, type Figures, median, quantile, type Row, row, summary } from '../harness/row.ts';
+import { scaled } from '../harness/scaled.ts';
 import { threadCpuUsOf } from '../harness/server-process.ts';
 import { Loader } from './kv-load/contenders.ts';
 

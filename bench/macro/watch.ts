@@ -3,7 +3,7 @@
  * covers all of them. CPU time is the extra cost per change in the store and PD, relative to windows without the watch
  * (the peer). Latency runs from the commit timestamp until the application receives the change, in commit order.
  */
-import { scaled } from '../harness/scaled.ts';
+
 import { fork } from 'node:child_process';
 import { once } from 'node:events';
 import { mkdtempSync, rmSync } from 'node:fs';
@@ -12,6 +12,7 @@ import { join } from 'node:path';
 import { connect } from '@tessera/client';
 import { encodeBytes } from '@tessera/codec';
 import { type Figures, median, quantile, type Row, row } from '../harness/row.ts';
+import { scaled } from '../harness/scaled.ts';
 import { startOurs } from './kv-load/contenders.ts';
 import { regionKey, type Writing } from './watch/writer.ts';
 

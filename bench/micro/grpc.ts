@@ -9,11 +9,12 @@
  * `unary-64` and `batch-32` (eight messages of 32 in flight; one operation is one sub-request) use one connection.
  * `unary-64-c4` spreads the 64 calls over four connections, as client-go does.
  */
-import { scaled } from '../harness/scaled.ts';
+
 import { type ChildProcess, fork } from 'node:child_process';
 import { once } from 'node:events';
 import { join } from 'node:path';
 import { type Figures, type Row, row, summary } from '../harness/row.ts';
+import { scaled } from '../harness/scaled.ts';
 import type { Load, LoadResult } from './grpc/load.ts';
 
 const PEER = '@grpc/grpc-js';

@@ -10,15 +10,15 @@
  * With `BENCH_ENGINE=lsm`, both use the LSM engine and read compacted SST files from the block cache.
  */
 
-import { scaled } from '../harness/scaled.ts';
 import { silentLogger, utf8 } from '@tessera/base';
 import type { KvEngine } from '@tessera/engine';
 import { MemoryEngine } from '@tessera/engine/testing/memory-engine';
-import { countedTasks } from '@tessera/env/memory';
+import { createTasks } from '@tessera/env';
 import * as kvrpcpb from '@tessera/proto/kvrpcpb';
 import { RawStorage, type Reply, TxnStorage } from '@tessera/storage';
 import { OneReplica, TERM } from '../harness/one-replica.ts';
 import { type Figures, type Row, row, summary } from '../harness/row.ts';
+import { scaled } from '../harness/scaled.ts';
 import { openStoreEngine, settle } from '../harness/store-engine.ts';
 
 const KEYS = 10_000;
@@ -69,9 +69,10 @@ async function openEngine(): Promise<KvEngine> {
 
 async function fixture(): Promise<Fixture> {
   const [kv, rawKv] = [new OneReplica(await openEngine()), new OneReplica(await openEngine())];
-  // The clock is frozen, so that no read yields to the event loop.
   const clock = { wallMs: () => Date.now(), monotonicMs: () => 0, setTimer: () => ({ cancel() {} }) };
-  const tasks = countedTasks((task) => queueMicrotask(task));
+  // A time slice never ends, so that no command yields to the event loop.
+  let ticks = 0;
+  const tasks = createTasks({ monotonicMs: () => ticks++ }, queueMicrotask, Number.POSITIVE_INFINITY);
   const options = { clock, tasks, log: silentLogger, api: 'V1', maxKeySizeBytes: 8192 } as const;
   const txn = new TxnStorage({ ...options, kv, timestamp: async () => 1n });
   txn.observer.leaderChanged(kv.region, 1, 1, TERM);

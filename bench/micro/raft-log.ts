@@ -5,13 +5,14 @@
  * One operation is one durable batch with entries of four regions, 4, 64 or 1024 KiB in total (rows `append-N`). The
  * Raft log also indexes, checksums, compacts and recycles its segments. Both sides have one batch in flight.
  */
-import { scaled } from '../harness/scaled.ts';
+
 import { mkdtempSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { silentLogger } from '@tessera/base';
 import { createNodeEnv } from '@tessera/env/node';
 import { RaftLog } from '@tessera/raft-log';
 import { type Figures, quantile, type Row, row, summary } from '../harness/row.ts';
+import { scaled } from '../harness/scaled.ts';
 
 const PEER = 'write + fdatasync, preallocated file';
 const REGIONS = 4;

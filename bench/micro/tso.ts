@@ -5,7 +5,7 @@
  * Rows: in `batch-10000`, each of four clients requests 10,000 timestamps at a time, as busy transactional clients do.
  * `batch-1000` uses smaller batches, and `single` is one client with one request in flight.
  */
-import { scaled } from '../harness/scaled.ts';
+
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -15,6 +15,7 @@ import { PdClient } from '@tessera/pd-client';
 import { killAll } from '../../tests/integration/program.ts';
 import { Cluster } from '../../tests/support/cluster.ts';
 import { type Figures, quantile, type Row, row, summary } from '../harness/row.ts';
+import { scaled } from '../harness/scaled.ts';
 import { cpuUsOf } from '../harness/server-process.ts';
 
 const WINDOW_MS = 1000;

@@ -225,7 +225,7 @@ export class Cluster {
 
   /** Sends a request to PD's HTTP API. */
   async ask(path: string, init: RequestInit = {}): Promise<unknown> {
-    const signal = AbortSignal.timeout(3000);
+    const signal = init.signal ?? AbortSignal.timeout(3000);
     const response = await this.fetch(this.pd.address, `/pd/api/v1/${path}`, { ...init, signal });
     if (!response.ok) throw new Error(`${path}: ${response.status} ${await response.text()}`);
     return response.json();

@@ -8,12 +8,13 @@
  * environment and directories, and restricts the file system as `ProtectSystem=strict`, `PrivateTmp` and
  * `InaccessiblePaths` do.
  */
-import { SHORT_RUN_FLAGS } from './process.ts';
+
 import { type ChildProcess, execFile, spawn, spawnSync } from 'node:child_process';
 import { once } from 'node:events';
 import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { SHORT_RUN_FLAGS } from './process.ts';
 
 /** The directory of an installed `tessera-kv` can replace the checkout, to test a packed build. */
 const PACKAGE = process.env['TESSERA_TEST_PACKAGE'];

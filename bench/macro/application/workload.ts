@@ -3,18 +3,17 @@
  * measure (default: all). It prints the figures as JSON. It runs from a temporary copy, so it imports only types and
  * Node's modules.
  */
-import { scaled } from '../../harness/scaled.ts';
 import { createRequire } from 'node:module';
 import { dirname, join } from 'node:path';
 import type { DatabaseSync } from 'node:sqlite';
 import type * as embedded from '@tessera/embedded';
 import type * as kv from '@tessera/kv';
 
-const ROWS = scaled(100_000);
+const ROWS = 100_000;
 const ROWS_PER_TRANSACTION = 500;
 const VALUE = 'v'.repeat(100);
-const WARM_UP_MS = scaled(1500);
-const WINDOW_MS = scaled(500);
+const WARM_UP_MS = 1500;
+const WINDOW_MS = 500;
 
 const [side = '', module = '', directory = '', ...wanted] = process.argv.slice(2);
 const figures: Record<string, number> = {};

@@ -3,13 +3,14 @@
  * `batchPut`. CPU time covers this client, the stores and PD, including flushes and compactions. Rows: `import-3` has
  * incompressible values, and `import-3-text` has realistic records.
  */
-import { scaled } from '../../harness/scaled.ts';
+
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { PairLoader } from '@tessera/backup';
 import { type Client, connect } from '@tessera/client';
 import { type Figures, type Row, row, summary } from '../../harness/row.ts';
+import { scaled } from '../../harness/scaled.ts';
 import { type Contender, startOurs } from '../kv-load/contenders.ts';
 import { recordsOf } from './records.ts';
 import { collect, partsOf } from './rounds.ts';

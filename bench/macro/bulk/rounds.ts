@@ -1,7 +1,8 @@
 /** Generates the data for each single-replica round of `bench -- bulk`, and detects the end of a round. */
-import { scaled } from '../../harness/scaled.ts';
+
 import { silentLogger, utf8 } from '@tessera/base';
 import { createNodeEnv } from '@tessera/env/node';
+import { scaled } from '../../harness/scaled.ts';
 
 export const PAIRS: number = scaled(120_000);
 /**

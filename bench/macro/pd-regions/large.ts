@@ -3,7 +3,7 @@
  * (`large-stores.ts`; `BENCH_PDS`, `BENCH_HOSTS`, `BENCH_REGIONS`). With `BENCH_SCATTERED=1`, the replicas start on random stores,
  * so that PD moves them into store groups throughout.
  */
-import { Process } from '../../../tests/support/process.ts';
+
 import { execFileSync } from 'node:child_process';
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -11,6 +11,7 @@ import { must, silentLogger } from '@tessera/base';
 import { createNodeEnv } from '@tessera/env/node';
 import { PdClient } from '@tessera/pd-client';
 import { type Cluster, type Member, pause } from '../../../tests/support/cluster.ts';
+import { Process } from '../../../tests/support/process.ts';
 import { quantile } from '../../harness/row.ts';
 import { cpuUsOf } from '../../harness/server-process.ts';
 import { REGIONS } from './large-layout.ts';

@@ -1,11 +1,12 @@
 /** The row `pd-kill`: the time from the kill of the leader of three PD members to the first timestamp from another. */
-import { scaled } from '../../harness/scaled.ts';
+
 import { silentLogger } from '@tessera/base';
 import { createNodeEnv } from '@tessera/env/node';
 import { PdClient } from '@tessera/pd-client';
 import { Cluster, pause } from '../../../tests/support/cluster.ts';
 import { temporaryDirectory } from '../../harness/loaded-cluster.ts';
 import { median, type Row, round } from '../../harness/row.ts';
+import { scaled } from '../../harness/scaled.ts';
 
 const KILLS = scaled(10);
 const TARGET_MS = 3000;

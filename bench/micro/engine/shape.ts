@@ -1,5 +1,6 @@
 /** The workloads of `bench -- engine`: their sizes, and the db_bench key format that all subjects use. */
 import { scaled } from '../../harness/scaled.ts';
+
 const KEY_BYTES = 28;
 const MIB = 1024 * 1024;
 /** 300,000 rows of 128 bytes. */
