@@ -136,7 +136,7 @@ export const ITEMS = {
   'rocksdb.raftcf.dynamic-level-bytes': dynamicLevelBytes('raft'),
   'rocksdb.titan.enabled': flag(
     true,
-    'Store large values in blob files. If false, existing blob files remain readable, but new values stay in SST files.',
+    'Store large values in blob files, unless storage.enable-ttl is set. If false, existing blob files remain readable, but new values stay in SST files.',
   ),
   'rocksdb.titan.disable-gc': flag(
     false,
