@@ -13,6 +13,11 @@ import type { RegionTree } from './region-tree.ts';
 const NEWEST = 0.5;
 /** The weight of the newest report in a store's speed, which changes rarely and is noisier. */
 const NEWEST_SPEED = 0.25;
+/**
+ * Code that V8 has not compiled yet is several times slower, as after a restart. A report whose work is this many times cheaper
+ * than before therefore has a higher weight.
+ */
+const WARMED_UP = { speedup: 1.3, weight: 0.75 } as const;
 /** A peer is forgotten below this work, which is one point read in ten seconds. */
 const WORK_MIN = 1;
 
@@ -133,8 +138,10 @@ export class Loads {
       if (report < ledger.reports) ledger.set(regionId, work * fading, report);
     if (cpu === undefined) return;
     const { measured } = ledger;
-    measured.cpu += (amountOf(cpu) - measured.cpu) * NEWEST_SPEED;
-    measured.work += (allWork - measured.work) * NEWEST_SPEED;
+    const hasWarmedUp = WARMED_UP.speedup * amountOf(cpu) * measured.work < measured.cpu * allWork;
+    const weight = hasWarmedUp ? WARMED_UP.weight : NEWEST_SPEED;
+    measured.cpu += (amountOf(cpu) - measured.cpu) * weight;
+    measured.work += (allWork - measured.work) * weight;
   }
 
   #peerReported(ledger: Ledger, storeId: number, peer: PeerLoadInit, isEstimate: boolean): void {

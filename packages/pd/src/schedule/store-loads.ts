@@ -10,7 +10,7 @@ import type { Influence } from './influence.ts';
  * A store's own speed counts as much as the cluster's once it uses this much CPU time. Below that, its CPU time is mostly
  * that of timers, wakeups and compilation, which does not follow its regions.
  */
-const TRUSTED_CPU = 50_000;
+const TRUSTED_CPU = 35_000;
 /** A store counts as at most this many times slower or faster than the cluster, whatever its background jobs do. */
 const SPEED_RATIO_MAX = 3;
 /** Differences below this work, which is about 20 point reads per second, are noise. */
@@ -42,7 +42,10 @@ export class StoreLoads {
     let [work, capacity] = [0, 0];
     for (const { id, leaderWeight } of stores) {
       const { measured } = loads.of(id);
-      const ratio = (measured.cpu + TRUSTED_CPU) / (measured.work * usual + TRUSTED_CPU);
+      const expectedCpu = measured.work * usual;
+      // The weight of the cluster's speed falls with the load, so that a busy store is judged by the CPU time that it uses.
+      const prior = TRUSTED_CPU * Math.min(2, TRUSTED_CPU / expectedCpu);
+      const ratio = (measured.cpu + prior) / (expectedCpu + prior);
       const cost = (usual * Math.min(SPEED_RATIO_MAX, Math.max(1 / SPEED_RATIO_MAX, ratio))) / leaderWeight;
       this.#costs.set(id, cost);
       work += this.#workOn(id);
