@@ -1,5 +1,5 @@
 /** Moves the running tracker from a directory to a cluster under load, with the commands of the manual. */
-import { Process, SHORT_RUN_FLAGS } from '../../tests/support/process.ts';
+
 import assert from 'node:assert/strict';
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -8,6 +8,7 @@ import { after, test } from 'node:test';
 import { open } from '@tessera/kv';
 import { killAll, Program, run } from '../../tests/integration/program.ts';
 import { Cluster, pause, unusedPort } from '../../tests/support/cluster.ts';
+import { Process, SHORT_RUN_FLAGS } from '../../tests/support/process.ts';
 import { openTracker } from './tracker.ts';
 
 const ROOT = mkdtempSync(join(tmpdir(), 'tessera-move-'));

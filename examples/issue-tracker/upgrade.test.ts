@@ -1,5 +1,5 @@
 /** Upgrades three processes of the tracker on one directory, rolls them back and upgrades them again, all under load. */
-import { Process, SHORT_RUN_FLAGS } from '../../tests/support/process.ts';
+
 import assert from 'node:assert/strict';
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -8,6 +8,7 @@ import { test } from 'node:test';
 import { open } from '@tessera/kv';
 import { run } from '../../tests/integration/program.ts';
 import { pause, unusedPort } from '../../tests/support/cluster.ts';
+import { Process, SHORT_RUN_FLAGS } from '../../tests/support/process.ts';
 
 /** One of the processes, which is replaced on its port. */
 class Server {
