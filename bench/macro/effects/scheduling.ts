@@ -74,7 +74,7 @@ const leaderBalance: Effect = {
   name: 'leader-balance',
   feature: 'Leader balance after a restart',
   measured:
-    'Of 30 busy regions among 90, those that one of three stores leads 20 s after its restart. Heartbeats of 2 s',
+    'The busy regions that one of three stores leads 20 s after its restart, if 30 of 90 are busy. Heartbeats of 2 s',
   baseline: 'Before the restart',
   lane: 'waiting',
   async measure(parts) {
@@ -193,7 +193,7 @@ const placement: Effect = {
   name: 'placement',
   feature: 'Placement rules and scattering',
   measured:
-    'Of a table and a namespace, how many the chosen store serves; the most of 12 new regions on one of three stores. One replica, no balancing',
+    'How many of two placed objects (a table and a namespace) the chosen store serves; the most of 12 new regions on one of three stores. One replica, no balancing',
   baseline: 'Before the commands',
   lane: 'waiting',
   async measure(parts) {

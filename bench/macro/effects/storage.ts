@@ -47,7 +47,7 @@ const logSize: Effect = {
   name: 'log-size',
   feature: 'Raft Engine',
   measured:
-    'The raft log (MiB) after 80 MiB of overwrites while one of three stores is down, with a `purge-threshold` of 16 MiB',
+    'The raft log (MiB) after 80 MiB of overwrites while one of three stores is down, with a `purge-threshold` of 16 MiB and the spare files',
   baseline: 'A threshold that is not reached',
   measure: onAndOff(async (parts, isOn) => {
     const storeConfig = `raft-engine.target-file-size = "2MiB"\nraft-engine.purge-threshold = "${isOn ? 16 : 1024}MiB"`;
