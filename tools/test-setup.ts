@@ -12,8 +12,6 @@ process.env['AWS_EC2_METADATA_DISABLED'] = 'true';
 process.env['METADATA_SERVER_DETECTION'] = 'none';
 
 if (isMainThread && process.env['NODE_TEST_CONTEXT'] !== undefined) {
-  await import(import.meta.resolve('../packages/cli/bin/resolve-sources.js'));
-
   // node:test tracks every promise to find the test that an asynchronous call belongs to. Tests on virtual time await
   // millions of promises, and the tracking makes them several times slower. Without it, an unhandled rejection fails
   // the file instead of one test, and the callback of `describe` must not await before it declares its tests.

@@ -16,7 +16,21 @@ if (process.features.typescript) {
   const { directory } = nodeModule.enableCompileCache();
   // Worker threads do not inherit the compile cache, but they do inherit the environment.
   if (directory !== undefined) process.env['NODE_COMPILE_CACHE'] ??= directory;
-  await import('./resolve-sources.js');
+  // Node's resolver accesses the disk for every import between our hundreds of modules, which takes a quarter of the
+  // startup CPU time. This hook avoids those lookups.
+  const entryPoints = new Map();
+  nodeModule.registerHooks({
+    resolve(specifier, context, next) {
+      if (specifier.startsWith('.') && specifier.endsWith('.ts')) {
+        return { url: new URL(specifier, context.parentURL).href, format: 'module-typescript', shortCircuit: true };
+      }
+      if (!specifier.startsWith('@tessera/')) return next(specifier, context);
+      // A workspace package resolves to the same file from every importer.
+      const found = entryPoints.get(specifier) ?? { ...next(specifier, context), shortCircuit: true };
+      entryPoints.set(specifier, found);
+      return found;
+    },
+  });
   await import('../src/main.ts');
 } else {
   const ours = fileURLToPath(new URL('../../../node_modules/.bin/node', import.meta.url));
