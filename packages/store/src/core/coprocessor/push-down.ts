@@ -2,7 +2,6 @@
  * The entry point for coprocessor requests. The coprocessor is loaded on first use, which shortens the store's startup.
  */
 import { OnDemand } from '@tessera/base';
-import { loadParts } from '@tessera/coprocessor/parts';
 import type * as coprocessor from '@tessera/proto/coprocessor';
 import { continueRequest, type Reply, type TxnStorage } from '@tessera/storage';
 import { runWithTasks } from './batch-tasks.ts';
@@ -22,6 +21,7 @@ let loaded: Loaded | undefined;
  */
 export async function loadPushDown(pause = async (): Promise<void> => {}): Promise<Loaded> {
   if (loaded === undefined) {
+    const { loadParts } = await import('@tessera/coprocessor/parts');
     await loadParts(pause);
     loaded = await import('./coprocessor-read.ts');
     await pause();
