@@ -2,6 +2,16 @@
  * V8 flags for long-running processes. They are set before other modules load, because cached code is valid for only
  * one set of flags.
  */
+
+const NODE_24_FLAGS: readonly string[] = [
+  // V8 takes a moderate load for idleness, and collects garbage every 100 s. By default, that collection also discards the
+  // compiled code of every class without a live instance, which is hundreds of functions.
+  '--no-memory-reducer-favors-memory',
+  // The young generation may be collected while the old one is being marked, as in Node.js 22. Otherwise V8 finishes the
+  // marking in a single pause of 100 ms or more whenever the young generation is due.
+  '--no-separate-gc-phases',
+];
+
 export const SERVER_FLAGS: readonly string[] = [
   // By default, V8 lets a store's 30 MB heap grow by only a few megabytes, and under load marks all of it every 3 s.
   // This flag lets the heap double. Flags that only delay the start of marking are harmful: V8 then marks in a single
@@ -19,7 +29,5 @@ export const SERVER_FLAGS: readonly string[] = [
   '--no-parallel-scavenge',
   // Objects with more than 12 private fields must never become dictionaries (see `keepCompiled`).
   '--fast-properties-soft-limit=128',
-  // V8 takes a moderate load for idleness, and collects garbage every 100 s. By default, that collection also discards the
-  // compiled code of every class without a live instance, which is hundreds of functions. Only Node.js 24 has this flag.
-  ...(Number.parseInt(process.versions.v8, 10) === 13 ? ['--no-memory-reducer-favors-memory'] : []),
+  ...(Number.parseInt(process.versions.v8, 10) === 13 ? NODE_24_FLAGS : []),
 ];
