@@ -41,6 +41,7 @@ import {
 import { changeFlaw, encodeChange, memberRules, transferFlaw } from './admin/admin-check.ts';
 import { beginTransfer } from './admin/leader-transfer.ts';
 import { prepareFlaw, proposePrepareMerge } from './admin/merge-proposal.ts';
+import { proposeSplit } from './admin/split-proposal.ts';
 import { tableFlaw } from './apply/ingestion.ts';
 import { peerHalted, raftstoreIsBusy } from './common/errors.ts';
 import type { Peer } from './peer/peer.ts';
@@ -168,7 +169,6 @@ export class RegionKv implements RaftKv {
       return;
     }
     const nowMs = this.#store.nowMs();
-    const data = encodeAdmin(peer.region, request);
     switch (request.cmdType) {
       case AdminCmdType.TransferLeader:
         beginTransfer(
@@ -181,8 +181,11 @@ export class RegionKv implements RaftKv {
       case AdminCmdType.ChangePeerV2:
         peer.proposeConfChange(encodeChange(peer, request, memberRules(this.#store, peer)), listener, nowMs);
         break;
+      case AdminCmdType.BatchSplit:
+        proposeSplit(this.#store, peer, must(request.splits, 'the splits were checked'), listener);
+        break;
       default:
-        peer.proposeAdmin(data, FLASHBACK_ADMIN.has(request.cmdType) ? 'state' : 'range', listener, nowMs);
+        peer.proposeAdmin(encodeAdmin(peer.region, request), 'state', listener, nowMs);
     }
     this.#store.activate(peer);
   }

@@ -106,7 +106,7 @@ export class ApplyQueue {
 
   #applyBatch(): void {
     const store = this.#store;
-    const { batch } = store.applyContext;
+    const { applyContext } = store;
     const touched = new Set<Queued>();
     do {
       const queued = this.#queued;
@@ -116,11 +116,11 @@ export class ApplyQueue {
         const one = queued[next++] as Queued;
         this.#apply(one);
         touched.add(one);
-      } while (next < queued.length && batch.sizeBytes < store.config.applyBatchBytes);
+      } while (next < queued.length && applyContext.workBytes < store.config.applyBatchBytes);
       if (next < queued.length) this.#queued = queued.slice(next).concat(this.#queued);
       this.#release();
-    } while (this.#queued.length > 0 && batch.sizeBytes < store.config.applyBatchBytes);
-    const sequence = store.applyContext.write();
+    } while (this.#queued.length > 0 && applyContext.workBytes < store.config.applyBatchBytes);
+    const sequence = applyContext.write();
     this.ingestion.onWritten(sequence);
     const nowMs = store.nowMs();
     for (const { peer, apply, done } of touched) {
@@ -129,7 +129,7 @@ export class ApplyQueue {
       if (done === apply.entries.length) peer.raft.onApplied(apply);
       // After a crash, Raft declines to campaign until the committed entries have been replayed.
       if (done === apply.entries.length && peer.raft.isFollower) peer.campaignIfAlone();
-      peer.reads.grant(peer.applied, store.applyContext);
+      peer.reads.grant(peer.applied, applyContext);
       store.gc.onWritten(peer, sequence);
       for (const proposal of peer.proposals.applied(nowMs)) {
         store.batcher.applied(proposal.proposedMs, nowMs);

@@ -101,7 +101,7 @@ export function applyEntries(
 ): number {
   const truncatedBefore = peer.apply.truncatedIndex;
   let at = from;
-  for (; at < entries.length && (at === from || target.context.batch.sizeBytes < batchBytes); at++) {
+  for (; at < entries.length && (at === from || target.context.workBytes < batchBytes); at++) {
     const entry = entries[at] as Entry;
     assert(entry.index === peer.applied + 1, 'entries are applied in the order of the log, each once');
     const error = applyOrHalt(peer, entry, target);
@@ -275,6 +275,7 @@ function applySplit(
   // The new regions need their members on the other stores, so let the followers apply the split promptly.
   peer.raft.announceCommit();
   target.onSplit(peer, result.created);
+  target.context.newRegions += result.created.length;
   return undefined;
 }
 

@@ -106,3 +106,28 @@ test('peer lifecycle: the vote of a peer that a split replaces is not granted be
   await stores.advance(200);
   assert.notEqual(stores.leader(9), undefined);
 });
+
+for (const rightDerive of [true, false]) {
+  test(`peer lifecycle: a split at many keys creates its regions in small batches (rightDerive ${rightDerive})`, async (t) => {
+    const stores = await TestStores.open({ count: 3 });
+    t.after(() => stores.close());
+    const leader = must(stores.leader(1), 'a leader');
+    const { store } = stores.node((stores.nodeOf(leader).store.storeId % 3) + 1);
+    const counts = [1];
+    const write = store.applyContext.write.bind(store.applyContext);
+    t.mock.method(store.applyContext, 'write', () => {
+      counts.push([...store.peers.values()].filter(({ initialized }) => initialized).length);
+      return write();
+    });
+    const keys = Array.from({ length: 100 }, (_, i) => utf8(`k${100 + i}`));
+    const ids = keys.map((_, i) => ({ newRegionId: 1000 + i, newPeerIds: [2000 + i, 3000 + i, 4000 + i] }));
+    assert.equal(await stores.admin(leader, batchSplit(keys, ids, rightDerive)), undefined);
+    assert.deepEqual(rightDerive ? leader.region.startKey : leader.region.endKey, keys.at(rightDerive ? -1 : 0));
+    await stores.until(() => counts.at(-1) === 101 && ids.every(({ newRegionId }) => stores.leader(newRegionId)));
+    assert.deepEqual([...new Set(counts)], [1, 33, 65, 97, 101]);
+    const bounds = ids.map(
+      ({ newRegionId }) => store.peers.get(newRegionId)?.region[rightDerive ? 'endKey' : 'startKey'],
+    );
+    assert.deepEqual(bounds, keys);
+  });
+}
