@@ -14,6 +14,11 @@ const NEWEST = 0.5;
 /** The weight of the newest report in a store's speed, which changes rarely and is noisier. */
 const NEWEST_SPEED = 0.25;
 /**
+ * The weights of `WORK` are rough, so a store's apparent speed changes with its regions and roles. After this share of its work
+ * has moved, the next reports have these weights. The first of them still covers some time before the move.
+ */
+const MOVED = { share: 0.05, weights: [0.5, 0.7, 0.45, 0.33] } as const;
+/**
  * Code that V8 has not compiled yet is several times slower, as after a restart. A report whose work is this many times cheaper
  * than before therefore has a higher weight.
  */
@@ -50,6 +55,9 @@ class Ledger {
   /** The work that is not attributed to a region. */
   otherWork = 0;
   reports = 0;
+  /** The work that has come or gone since the last report, and the last report before which that was much. */
+  movedWork = 0;
+  movedReport = Number.NEGATIVE_INFINITY;
   /** The smoothed CPU time in microseconds per second, and the work that was done in it. Both are 0 for an estimate. */
   readonly measured = { cpu: 0, work: 0 };
   #busiest: PeerLoad[] | undefined;
@@ -62,6 +70,8 @@ class Ledger {
 
   beginReport(otherWork: number): void {
     this.reports++;
+    if (this.movedWork > MOVED.share * this.measured.work) this.movedReport = this.reports;
+    this.movedWork = 0;
     this.otherWork = otherWork;
     this.#busiest = undefined;
   }
@@ -139,7 +149,9 @@ export class Loads {
     if (cpu === undefined) return;
     const { measured } = ledger;
     const hasWarmedUp = WARMED_UP.speedup * amountOf(cpu) * measured.work < measured.cpu * allWork;
-    const weight = hasWarmedUp ? WARMED_UP.weight : NEWEST_SPEED;
+    const weight = hasWarmedUp
+      ? WARMED_UP.weight
+      : (MOVED.weights[ledger.reports - ledger.movedReport] ?? NEWEST_SPEED);
     measured.cpu += (amountOf(cpu) - measured.cpu) * weight;
     measured.work += (allWork - measured.work) * weight;
   }
@@ -176,6 +188,7 @@ export class Loads {
     }
     const set = (storeId: number, work: number): void => {
       const ledger = this.#ledger(storeId);
+      ledger.movedWork += Math.abs(work - this.workOf(storeId, id));
       ledger.set(id, work, ledger.reports + 1);
     };
     for (const { storeId } of peers)

@@ -13,7 +13,7 @@ import { describeStep, type OperatorStep } from './steps.ts';
 const REGION_COST = 1000;
 const SMALL_COST = 200;
 const SMALL_MIB = 20;
-const EMPTY_MIB = 1;
+export const EMPTY_MIB = 1;
 /** A rate at or above this value means unlimited, as in TiKV PD's `store limit all 1000000`. */
 export const UNLIMITED_RATE = 100_000;
 

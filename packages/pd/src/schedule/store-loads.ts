@@ -14,7 +14,7 @@ const TRUSTED_CPU = 35_000;
 /** A store counts as at most this many times slower or faster than the cluster, whatever its background jobs do. */
 const SPEED_RATIO_MAX = 3;
 /** Differences below this work, which is about 20 point reads per second, are noise. */
-const NOISE_WORK = 250;
+export const NOISE_WORK = 250;
 /** A region with this share of its store's work matters for the balance. */
 const NOTABLE_SHARE = 0.01;
 
@@ -74,9 +74,11 @@ export class StoreLoads {
     return this.costOf(storeId, this.#workOn(storeId) + addedWork);
   }
 
-  /** Returns the load above which a store exceeds the mean by `ratio`, and by more than noise. */
+  /** Returns the load above which a store exceeds the mean by `ratio`. Above 1, the excess is more than noise. */
   limit(ratio: number): number {
-    return Math.max(this.mean * ratio, this.mean + this.noise);
+    return ratio < 1 && this.mean > this.noise
+      ? this.mean * ratio
+      : Math.max(this.mean * ratio, this.mean + this.noise);
   }
 
   /** Returns the least work that is worth moving off the store. It is well below that of its average busy region. */

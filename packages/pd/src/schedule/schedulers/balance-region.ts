@@ -16,6 +16,8 @@ import { type OperatorSpec, Priority } from '../operator.ts';
 import { listStores, type View } from '../view.ts';
 import { below, busyRegions, PICKS, pickRegion, type Run, type Scheduler } from './scheduler.ts';
 import { StoreSweep } from './store-sweep.ts';
+import { EMPTY_MIB } from '../store-limits.ts';
+import { NOISE_WORK } from '../store-loads.ts';
 
 export const BALANCE_REGION = 'balance-region-scheduler';
 /**
@@ -183,6 +185,9 @@ function bestTarget(view: View, region: RegionInfo, source: StoreView): StoreVie
 /** The balance of the load goes before that of the data, except on a store that is running out of space. */
 function disturbsLoad(view: View, region: RegionInfo, source: StoreView, target: StoreView): boolean {
   if (view.lowOnSpace(source, view.tree.byStore.loadOf(source.id).regions)) return false;
+  // Such a region exists because of its load. Moving it would gain no space.
+  const isEmpty = region.stats.approximateSizeMib <= EMPTY_MIB;
+  if (isEmpty && view.heat.loads.workOf(source.id, region.meta.id) > NOISE_WORK) return true;
   return view.worsens(BALANCE_REGION, region, source.id, target.id);
 }
 

@@ -8,6 +8,8 @@
  *   3t   a store that stays above this for several reports starts a round of balancing, as does a change of the stores
  *   2t   during a round, a store above this may have replicas moved and regions split
  *    t   during a round, a store above this transfers leaders; no other scheduler takes a store above it
+ *
+ * A move that another scheduler was denied stays denied until it would leave its target below the mean by t.
  */
 import type { SplitPoint } from '../../cluster/loads.ts';
 import type { RegionInfo } from '../../cluster/region-info.ts';
@@ -31,6 +33,7 @@ const COLDEST_STORES = 4;
 const REGIONS_MIN = 8;
 /** The new regions of a split may miss the first report after it. */
 const REPORTS_AFTER_SPLIT = 2;
+const VETOES_MAX = 10_000;
 
 interface Move {
   readonly region: RegionInfo;
@@ -46,6 +49,8 @@ export class LoadBalancer {
   readonly #unbalancedSince = new Map<number, number>();
   /** The number of the report from which a region of each store may be split. */
   readonly #splitsFrom = new Map<number, number>();
+  /** The moves that other schedulers were denied since a round last began. They ask again, until noise lets one pass. */
+  readonly #vetoed = new Set<string>();
   #storeCount: number | undefined;
   #roundEndMs = 0;
   /** When the cluster last had no load. It is infinite once the load that followed has had its round. */
@@ -62,7 +67,12 @@ export class LoadBalancer {
 
   worsens({ meta }: RegionInfo, fromStore: number, toStore: number, view: View): boolean {
     const work = view.heat.loads.shift(meta.id, fromStore, toStore);
-    return work !== 0 && view.loads.overloads(work, fromStore, toStore, this.#level(1));
+    if (work === 0) return false;
+    const move = `${meta.id} ${fromStore} ${toStore}`;
+    if (!view.loads.overloads(work, fromStore, toStore, this.#level(this.#vetoed.has(move) ? -1 : 1))) return false;
+    if (this.#vetoed.size >= VETOES_MAX) this.#vetoed.clear();
+    this.#vetoed.add(move);
+    return true;
   }
 
   run(run: Run): string {
@@ -104,8 +114,10 @@ export class LoadBalancer {
     }
     for (const { id } of loads.stores) {
       const { reports } = view.heat.loads.of(id);
-      // A split is permanent, so it needs an overload that lasts.
+      // A split is permanent, so it needs an overload that lasts. The round waits for that.
       if (loads.of(id) <= loads.limit(this.#level(2))) this.#splitsFrom.set(id, reports + reportsMin);
+      else if (nowMs < this.#roundEndMs && reports < (this.#splitsFrom.get(id) ?? 0))
+        this.#roundEndMs = Math.max(this.#roundEndMs, nowMs + ROUND_MS / 2);
       const since = this.#unbalancedSince.get(id) ?? reports;
       if (loads.of(id) > high || loads.of(id) < low) {
         this.#unbalancedSince.set(id, since);
@@ -113,7 +125,10 @@ export class LoadBalancer {
       } else this.#unbalancedSince.delete(id);
     }
     if (!isDue && nowMs >= this.#roundEndMs) return [];
-    if (isDue) this.#roundEndMs = nowMs + ROUND_MS;
+    if (isDue) {
+      this.#roundEndMs = nowMs + ROUND_MS;
+      this.#vetoed.clear();
+    }
     const ranked = loads.stores.map((store) => ({ store, load: loads.of(store.id) })).sort((a, b) => b.load - a.load);
     this.#coldest = view.groups.length === 1 ? [] : ranked.slice(-COLDEST_STORES).map(({ store }) => store);
     return ranked.filter(({ load }) => load > loads.limit(this.#level(1))).map(({ store }) => store);
