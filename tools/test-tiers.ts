@@ -1,5 +1,5 @@
 /** Which tier each test file belongs to, and which files share a process. */
-import { filesMatching } from './house.ts';
+import { filesMatching, readText } from './house.ts';
 
 /** Tests that start real processes or many stores, run the simulator, or inject crashes. */
 const WHOLE_SYSTEMS = [
@@ -39,6 +39,10 @@ const ALONE = new Set(
     'packages/store/**/{feed-quota,large-input,limits,overload}.test.ts',
   ),
 );
+/** These files share processes nevertheless, unless they have a setup that would also affect other files. */
+const SHARED = filesMatching('tests/{contract,crash}/*.test.ts', 'packages/{cli,kv}/**/*.test.ts');
+const GLOBAL_SETUP = /^(before|beforeEach|afterEach)\(|^(const .* = )?await |registerHooks/m;
+for (const path of SHARED) if (!GLOBAL_SETUP.test(readText(path))) ALONE.delete(path);
 const FILES_PER_PROCESS = 40;
 
 const samples = filesMatching(...SAMPLES);
@@ -57,7 +61,9 @@ export const FAST_TIER: readonly string[] = all.filter((path) => !slow.has(path)
 export function processesOf(paths: readonly string[]): string[][] {
   const processes: string[][] = [];
   for (const group of Map.groupBy(paths, (path) => (ALONE.has(path) ? path : path.split('/', 2).join())).values()) {
-    while (group.length > 0) processes.push(group.splice(0, FILES_PER_PROCESS));
+    // The files in `tests` take several times longer.
+    const size = group[0]?.startsWith('tests/') ? FILES_PER_PROCESS / 4 : FILES_PER_PROCESS;
+    while (group.length > 0) processes.push(group.splice(0, size));
   }
   // Long processes come first, so that the run does not end with one of them.
   const lengthOf = (files: string[]): number => (files[0]?.startsWith('sim/') ? FILES_PER_PROCESS : files.length);
