@@ -5,7 +5,10 @@
 
 /** Each part adds a similar amount of work to those before it. */
 const PARTS: readonly (() => Promise<unknown>)[] = [
+  () => import('@tessera/proto/tipb'),
+  () => import('@tessera/datum/decimal'),
   () => import('./expression/constant.ts'),
+  () => import('@tessera/datum/collation'),
   () => import('./functions/regexp.ts'),
   () => import('./functions/in-list.ts'),
   () => import('./functions/json.ts'),
@@ -15,8 +18,9 @@ const PARTS: readonly (() => Promise<unknown>)[] = [
   () => import('./dag.ts'),
 ];
 
-/** Calls `pause` after each part. */
+/** Calls `pause` before and after each part. */
 export async function loadParts(pause: () => Promise<void>): Promise<void> {
+  await pause();
   for (const load of PARTS) {
     await load();
     await pause();

@@ -36,7 +36,8 @@ export class TimeZone {
 
   /** Returns a zone by its IANA name. `system` is the time zone of this machine. */
   static named(name: string): TimeZone {
-    if (name === 'UTC') return TimeZone.utc;
+    // The first use of ICU takes about 50 ms.
+    if (name === 'UTC' || name === 'Etc/UTC') return TimeZone.utc;
     const key = name.replace(/[A-Z]+/g, (letters) => letters.toLowerCase());
     let zone = NAMED.get(key);
     if (zone === undefined) {

@@ -143,6 +143,8 @@ export interface WorkClass {
   map<T, U>(items: Iterable<T>, each: (item: T) => U): Promise<U[]>;
   /** Counts an expensive step as this many. It matters only on a virtual clock, where steps take no time. */
   countSteps(steps: number): void;
+  /** Ends the current time slice earlier, because a step has caused this much work that will not yield. */
+  shortenSlice(ms: number): void;
   /**
    * Creates a class that shares the time of this one, whose own steps have the weight 1 and the priority 0. A higher
    * priority goes first, and weights divide the time within a priority. No class starves.

@@ -143,3 +143,18 @@ test('scheduler: requests keep a share while unscheduled work takes half a secon
   await loop.run(100, 500);
   assert.ok((used[1]?.ms ?? 0) > loop.nowMs / 10, JSON.stringify(used));
 });
+
+test('scheduler: work that a step causes elsewhere ends its slice', async () => {
+  const loop = new Loop();
+  const { long } = loop.tasks;
+  let steps = 0;
+  for (let i = 0; i < 40; i++) {
+    long.enqueue(() => {
+      steps++;
+      loop.nowMs += 0.01;
+      long.shortenSlice(2);
+    });
+  }
+  await loop.run(10, 2);
+  assert.equal(steps, 10);
+});

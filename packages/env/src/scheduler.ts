@@ -104,6 +104,10 @@ class Slice extends FairQueue<Step> {
     if (this.#clock.monotonicMs() === this.#lastReadMs) this.#stepsLeft -= steps;
   }
 
+  shorten(ms: number): void {
+    this.#endMs -= ms;
+  }
+
   #begin(state: 'taken' | 'granted', nowMs: number, lengthMs: number): void {
     this.#state = state;
     this.#endMs = nowMs + lengthMs;
@@ -229,6 +233,10 @@ class ScheduledClass implements WorkClass {
 
   countSteps(steps: number): void {
     this.#slice.countSteps(steps);
+  }
+
+  shortenSlice(ms: number): void {
+    this.#slice.shorten(ms);
   }
 
   subclass(weight: number, priority = 0): WorkClass {

@@ -114,6 +114,8 @@ export class ServerStream extends Stream implements ServerCall, AdmittedStream {
   #isUrgent = false;
   /** The reservation of the message that the handler has received. */
   #delivered: Reservation | undefined = undefined;
+  /** The large messages that were found to be within the budget when their elements were counted. */
+  #checked: WeakSet<Uint8Array> | undefined = undefined;
   #window: Reservation | undefined = undefined;
   #replenishedMs = Number.NEGATIVE_INFINITY;
   #stall: Stall | undefined = undefined;
@@ -197,7 +199,8 @@ export class ServerStream extends Stream implements ServerCall, AdmittedStream {
   withElements(message: Uint8Array, share: MemoryShare, bytes: number): number | undefined {
     // Counting takes time, which is saved while even the worst case would fit.
     if (this.#method === undefined || (share.usedBytes + bytes) * ELEMENTS_FACTOR <= share.capBytes) return bytes;
-    const elements = countElements(this.#method.request, message, this.budget.elements);
+    const { elements, passes } = countElements(this.#method.request, message, this.budget.elements);
+    if (passes && message.length > SMALL_MESSAGE_BYTES) (this.#checked ??= new WeakSet()).add(message);
     // A quarter of the estimate is for the decoded request, without which nothing can be done.
     const fitting = Math.floor((4 * share.maxBytes) / ELEMENT_BYTES);
     if (elements <= fitting) return Math.min(bytes + elements * ELEMENT_BYTES, share.maxBytes);
@@ -379,7 +382,7 @@ export class ServerStream extends Stream implements ServerCall, AdmittedStream {
   }
 
   #isWithinBudget(message: Uint8Array): boolean {
-    if (this.#method === undefined) return true;
+    if (this.#method === undefined || this.#checked?.has(message) === true) return true;
     try {
       checkBudget(this.#method.request, message, this.budget.elements);
       return true;

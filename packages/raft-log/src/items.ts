@@ -61,6 +61,8 @@ const KEPT_BYTES = 4 << 20;
 /** A growable payload buffer that is reused across batches: `clear` keeps the memory. */
 export class PayloadWriter {
   #buffer: Uint8Array;
+  /** The largest buffer so far that may be kept. Its pages are resident, whereas each page of a new one costs a fault. */
+  #kept: Uint8Array;
   /** Bytes used, headroom included. */
   position: number;
   items = 0;
@@ -71,7 +73,7 @@ export class PayloadWriter {
   constructor(headroom: number, disk: Pick<Disk, 'memory'>) {
     this.#headroom = headroom;
     this.#disk = disk;
-    this.#buffer = this.#allocate(FIRST_BYTES);
+    this.#buffer = this.#kept = this.#allocate(FIRST_BYTES);
     this.position = headroom;
   }
 
@@ -84,7 +86,7 @@ export class PayloadWriter {
   }
 
   clear(): void {
-    if (this.#buffer.length > KEPT_BYTES) this.#buffer = this.#allocate(FIRST_BYTES);
+    this.#buffer = this.#kept;
     this.position = this.#headroom;
     this.items = 0;
   }
@@ -101,6 +103,7 @@ export class PayloadWriter {
     const grown = this.#allocate(Math.max(this.#buffer.length * 2, this.position + count));
     grown.set(this.#buffer.subarray(0, this.position));
     this.#buffer = grown;
+    if (grown.length <= KEPT_BYTES) this.#kept = grown;
   }
 
   #varint(value: number): void {

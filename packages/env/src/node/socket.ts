@@ -10,8 +10,13 @@ import type { ConnectionRole, PeerNames, Socket, SocketEvents } from '../network
 import type { ConnectionSlot } from './connection-limit.ts';
 import { received } from './memory.ts';
 import { plainBytes } from './plain-bytes.ts';
-import { realTimers } from './real-timers.ts';
+import { realMonotonicMs, realTimers } from './real-timers.ts';
 import { descriptorOf, withDirectReads, writeNow } from './socket-handle.ts';
+
+/** A chunk of this size, which is that of a TLS record, is probably followed by more. */
+const BURST_BYTES = 16 * 1024;
+/** A connection is read for this long in one iteration of the event loop. */
+const BURST_MS = 1;
 
 export function joinAddress(host: string, port: number): string {
   return host.includes(':') ? `[${host}]:${port}` : `${host}:${port}`;
@@ -49,6 +54,7 @@ export class NodeSocket implements Socket {
   /** Chunks that were read but not delivered yet. Reading stops while there are any. */
   readonly #held: Uint8Array[] = [];
   #paused = true;
+  #burstEndMs: number | undefined;
 
   /** Takes ownership of `given`, which must be connected and paused. */
   constructor(given: NetSocket, slot?: ConnectionSlot) {
@@ -103,6 +109,21 @@ export class NodeSocket implements Socket {
       return;
     }
     this.#deliver(chunk);
+    if (chunk.length >= BURST_BYTES) this.#limitBurst();
+  }
+
+  /**
+   * libuv reads up to 2 MiB before it turns to the next connection. That takes 100 ms while V8 marks the heap, because each
+   * new buffer then costs a marking step.
+   */
+  #limitBurst(): void {
+    if (this.#burstEndMs === undefined) {
+      this.#burstEndMs = realMonotonicMs() + BURST_MS;
+      realTimers.setImmediate(() => {
+        this.#burstEndMs = undefined;
+        if (!this.#paused && this.#held.length === 0 && !this.#socket.destroyed) this.#socket.resume();
+      });
+    } else if (realMonotonicMs() >= this.#burstEndMs) this.#socket.pause();
   }
 
   #deliver(chunk: Uint8Array): void {

@@ -42,16 +42,20 @@ export function checkBudget(type: Shaped, bytes: Uint8Array, elementsMax: number
   new BudgetScan(type.typeName, bytes, elementsMax).message(type);
 }
 
-/** Returns the number of elements in `bytes`, or an estimate if the message is malformed or has more than `elementsMax`. */
-export function countElements(type: Shaped, bytes: Uint8Array, elementsMax: number): number {
-  if (type.shapeOf === undefined) return 0;
+/** Returns the number of elements in `bytes`, and whether {@link checkBudget} would pass. If not, the number is an estimate. */
+export function countElements(
+  type: Shaped,
+  bytes: Uint8Array,
+  elementsMax: number,
+): { readonly elements: number; readonly passes: boolean } {
+  if (type.shapeOf === undefined) return { elements: 0, passes: true };
   const scan = new BudgetScan(type.typeName, bytes, elementsMax);
   try {
     scan.message(type);
-    return scan.elements;
+    return { elements: scan.elements, passes: true };
   } catch (error) {
     if (!(error instanceof DecodeError)) throw error;
-    return Math.min(elementsMax, Math.max(scan.elements, bytes.length >> 4));
+    return { elements: Math.min(elementsMax, Math.max(scan.elements, bytes.length >> 4)), passes: false };
   }
 }
 

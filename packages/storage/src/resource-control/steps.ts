@@ -53,6 +53,11 @@ export class Steps {
     return usedMs < SINKS_AT_MS[0] ? 0 : usedMs < SINKS_AT_MS[1] ? 1 : 2;
   }
 
+  /** Whether the request's query has used enough time for the last demotion. */
+  get hasRunLong(): boolean {
+    return this.#query.usedMs >= SINKS_AT_MS[1];
+  }
+
   get work(): WorkClass {
     return this.#owner.levels[this.level] as WorkClass;
   }

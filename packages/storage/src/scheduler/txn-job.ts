@@ -40,8 +40,11 @@ import { KIND_INDEX } from './txn-stats.ts';
 
 /** For fewer keys, emptying a list costs more than keeping it. */
 const MANY_KEYS = 16;
-/** A command with this many keys is a long request. */
+/** A command with this many keys, or with values of this size, is a long request. */
 const QUEUED_KEYS = 48;
+const QUEUED_BYTES = 64 * 1024;
+/** The bytes that the raftstore appends and sends in a millisecond. It does so for all proposals of an iteration at once. */
+const APPENDED_BYTES_PER_MS = 128 * 1024;
 
 /** The request that a job belongs to. */
 export interface JobOrigin {
@@ -61,6 +64,8 @@ export abstract class TxnJob implements LatchJob, WriteListener {
   /** Whether flow control applies. */
   mayBeRejected = true;
   endsLocks = false;
+  /** The size of the values in the request. */
+  protected valueBytes = 0;
   readonly #startTs: bigint;
   readonly #borrows: boolean;
   #txn: MvccTxn | undefined;
@@ -117,9 +122,13 @@ export abstract class TxnJob implements LatchJob, WriteListener {
     return undefined;
   }
 
+  get #isLong(): boolean {
+    return this.keys.length >= QUEUED_KEYS || this.valueBytes >= QUEUED_BYTES;
+  }
+
   run(): void {
-    if (this.keys.length < QUEUED_KEYS) this.#start();
-    else this.#startWhenScheduled();
+    if (this.#isLong) this.#startWhenScheduled();
+    else this.#start();
   }
 
   #startWhenScheduled(): void {
@@ -190,7 +199,7 @@ export abstract class TxnJob implements LatchJob, WriteListener {
       return;
     }
     this.#txn = new MvccTxn(this.#startTs, this.#region, this.scheduler.batch);
-    if (hasWaited && this.keys.length >= QUEUED_KEYS) {
+    if (hasWaited && this.#isLong) {
       this.#attemptLater(region);
       return;
     }
@@ -254,7 +263,7 @@ export abstract class TxnJob implements LatchJob, WriteListener {
       this.#attempt(region, reader);
     };
     // Many commands may wait for the same block.
-    const work = this.keys.length < QUEUED_KEYS ? undefined : this.#stepsOf(operation).work;
+    const work = this.#isLong ? this.#stepsOf(operation).work : undefined;
     const engine = work && { load: (missed: BlockMiss) => region.engine.load(missed).then(() => work.yield()) };
     try {
       await retryRead(engine ?? region.engine, region.data, operation, miss, this.work);
@@ -326,6 +335,7 @@ export abstract class TxnJob implements LatchJob, WriteListener {
     this.#writtenBytes = txn.batch.sizeBytes;
     if (work !== undefined) work.writtenBytes += this.#writtenBytes;
     scheduler.writingBytes += this.#writtenBytes;
+    if (this.#isLong) options.tasks.long.shortenSlice(this.#writtenBytes / APPENDED_BYTES_PER_MS);
     const kv = this.mayBeRejected ? options.kv : (options.direct ?? options.kv);
     kv.write(this.context, txn.batch, this, region.term);
     // A large batch frees its buffer.

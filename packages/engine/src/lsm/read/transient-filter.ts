@@ -48,7 +48,9 @@ export class TransientFilters {
   readonly #loads: Readings;
   readonly #health: Health;
   /** The hashes of the live keys in each file that has been read. */
-  readonly #hashes = new WeakMap<Table, readonly number[]>();
+  readonly #hashes = new WeakMap<Table, Uint32Array>();
+  /** Most versions have the same files in this column family as their predecessor. */
+  #last: { readonly parts: readonly Uint32Array[]; readonly filter: Uint8Array } = { parts: [], filter: EMPTY_BYTES };
   #isReading = false;
 
   constructor(cf: ColumnFamily | undefined, current: () => Version, loads: Readings, health: Health) {
@@ -70,8 +72,7 @@ export class TransientFilters {
     if (keys > KEYS_MAX || files.reduce((sum, file) => sum + file.sizeBytes, 0) > TABLE_BYTES_MAX) return;
     const unread = files.find(({ table }) => !this.#hashes.has(table));
     if (unread === undefined) {
-      const hashes = Uint32Array.from(files.flatMap(({ table }) => this.#hashes.get(table) ?? []));
-      version.transientFilter = hashes.length === 0 ? EMPTY_BYTES : buildFilter(hashes, BITS_PER_KEY);
+      version.transientFilter = this.#filterOf(files.map(({ table }) => this.#hashes.get(table) as Uint32Array));
       version.filteredFamily = cf;
     } else if (!this.#isReading) {
       // The next read of the file will hit the same error and report it. The next version retries the filter.
@@ -82,11 +83,24 @@ export class TransientFilters {
     }
   }
 
+  #filterOf(parts: readonly Uint32Array[]): Uint8Array {
+    const last = this.#last;
+    if (parts.length === last.parts.length && parts.every((part, i) => part === last.parts[i])) return last.filter;
+    const hashes = new Uint32Array(parts.reduce((sum, { length }) => sum + length, 0));
+    let offset = 0;
+    for (const part of parts) {
+      hashes.set(part, offset);
+      offset += part.length;
+    }
+    this.#last = { parts, filter: offset === 0 ? EMPTY_BYTES : buildFilter(hashes, BITS_PER_KEY) };
+    return this.#last.filter;
+  }
+
   /** Hashes the keys of a file, and then releases `version`, which keeps the file alive meanwhile. */
   async #read(version: Version, table: Table): Promise<void> {
     this.#isReading = true;
     try {
-      this.#hashes.set(table, await this.#hashesOf(table));
+      this.#hashes.set(table, new Uint32Array(await this.#hashesOf(table)));
     } finally {
       this.#isReading = false;
       version.release();

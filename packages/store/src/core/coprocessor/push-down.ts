@@ -65,7 +65,7 @@ export class PushDown {
       return;
     }
     this.#code.get().then(
-      (code) => continueRequest(reply, () => use(code)),
+      (code) => this.#dependencies.tasks.short.enqueue(() => continueRequest(reply, () => use(code))),
       (error) => reply.done({ otherError: `failed to load the coprocessor module: ${(error as Error).message}` }),
     );
   }

@@ -4,8 +4,8 @@
  *   waiting, in order of arrival --> a reader with a free slot for the request's class --> a quantum --> end
  *                                                       ^--- the reader's queue, by weight <--'
  *
- * A reader starts when long requests have lacked one for a while, and stops when it is idle or its memory is needed. No
- * request waits for a reader to start.
+ * A reader starts when long requests have lacked one for a while, and stops when it is idle or its memory is needed. Only
+ * queries that have already run long wait for a reader to start.
  */
 import { describeError, type Logger, must } from '@tessera/base';
 import {
@@ -28,7 +28,7 @@ const CACHE_BYTES_MIN = 8 * MIB;
 /** A cache may grow by this much in one quantum. */
 const CACHE_STEP_BYTES = 16 * MIB;
 /** The typical duration of a slice, for a clock that stands still. */
-const SLICE_MS = 0.2;
+export const SLICE_MS = 0.2;
 /** A reader starts after this many slices, or about 0.1 s of work, have lacked one within the window. */
 const DEMAND_SLICES = 512;
 const DEMAND_WINDOW_MS = 10_000;
@@ -120,6 +120,11 @@ export class ReaderPool {
 
   get isReady(): boolean {
     return this.#wantedReaders().length > 0;
+  }
+
+  /** Resolves when the reader that is starting, if there is one, is ready or has failed. */
+  get starting(): Promise<void> | undefined {
+    return this.#starting;
   }
 
   load(program: ReaderProgram<Quantum, QuantumReport>): void {

@@ -6,7 +6,9 @@ import { plans } from '@tessera/coprocessor/testing';
 import { CF, LsmEngine, WriteBatch } from '@tessera/engine';
 import { Tikv } from '@tessera/proto/tikvpb';
 import * as tipb from '@tessera/proto/tipb';
+import { Steps } from '@tessera/storage';
 import { TestCluster } from '../../testing/test-cluster.ts';
+import { ReaderPool } from './reader-pool.ts';
 
 const ROWS = 40_000;
 
@@ -52,4 +54,22 @@ test('coprocessor: only long requests move to a reader, where their rows count o
   assert.deepEqual(await run([plans.aggregation([count], [table.column(1)])], ROWS, 128), [ROWS, 2]);
   assert.match(String(await run([], ROWS, 0, 20)), /exceeds the memory quota.*,3$/);
   assert.equal(engine.stats().flushes, flushes);
+
+  // Only a query that has run long waits for a reader to start. If the start fails, it continues on the event loop.
+  for (const [hasRunLong, starts, moved] of [
+    [false, true, 3],
+    [true, false, 3],
+    [true, true, 4],
+  ]) {
+    let isStarting = true;
+    const start = async (): Promise<void> => {
+      await new Promise<void>((resolve) => tasks.defer(resolve));
+      isStarting = false;
+    };
+    t.mock.getter(Steps.prototype, 'hasRunLong', () => hasRunLong);
+    t.mock.getter(ReaderPool.prototype, 'isReady', () => starts && !isStarting);
+    t.mock.getter(ReaderPool.prototype, 'starting', () => (isStarting ? start() : undefined));
+    assert.deepEqual(await run([plans.aggregation([count])], ROWS, 128), [ROWS, moved]);
+    t.mock.reset();
+  }
 });

@@ -18,7 +18,7 @@ import {
 } from './evaluation.ts';
 import { quotaBytesOf, resizeWithinQuota } from './memory-quota.ts';
 import { type AdmittedRequest, OffloadedRequest } from './offloaded-request.ts';
-import type { ReaderPool } from './reader-pool.ts';
+import { type ReaderPool, SLICE_MS } from './reader-pool.ts';
 import { dataHull, estimateVersions, isKnownLong, isLong, SLICE_VERSIONS } from './request-length.ts';
 
 export interface CoprocessorContext extends EvaluationPorts {
@@ -37,6 +37,8 @@ export interface CoprocessorLimits {
 }
 
 const LATE = 'Coprocessor task terminated due to exceeding the deadline';
+/** A slow slice counts as up to this many. A still slower one was probably interrupted by the system. */
+const SLOWDOWN_MAX = 4;
 /** The response that ends a stream successfully. */
 const STREAMED: Response = {};
 
@@ -60,6 +62,7 @@ export class RowsTask implements LongTask<Response> {
   #nextCheckSlices: number;
   /** Whether the request would have moved if a reader had been running. */
   #lacksReader = false;
+  #awaitedReader: Promise<void> | undefined;
 
   /** `report` records and resets read statistics. With a `sink`, the response is streamed to it. */
   constructor(
@@ -97,14 +100,15 @@ export class RowsTask implements LongTask<Response> {
   }
 
   get waitsFor(): Promise<void> | undefined {
-    return this.#runner instanceof Evaluation ? this.#sink?.drained : this.#runner.ended;
+    return this.#runner instanceof Evaluation ? (this.#awaitedReader ?? this.#sink?.drained) : this.#runner.ended;
   }
 
   step(steps: Steps): boolean {
     const runner = this.#runner;
+    this.#awaitedReader = undefined;
     if (runner instanceof OffloadedRequest) this.#takeResult(runner);
-    else if (this.#shouldMove(runner)) this.#move(runner, steps);
-    else this.#runSlice(runner);
+    else if (this.#shouldMove(runner, steps)) this.#move(runner, steps);
+    else if (this.#awaitedReader === undefined) this.#runSlice(runner);
     return this.#outcome !== undefined;
   }
 
@@ -122,12 +126,13 @@ export class RowsTask implements LongTask<Response> {
     const { clock, memory: heap, readers } = this.#context;
     const { blockReadBytes } = readCounts;
     const startMs = clock.monotonicMs();
-    if (this.#lacksReader) readers.demand(1);
     try {
       this.#outcome = evaluation.step();
       this.#slices++;
     } finally {
-      this.#timeMs += clock.monotonicMs() - startMs;
+      const tookMs = clock.monotonicMs() - startMs;
+      this.#timeMs += tookMs;
+      if (this.#lacksReader) readers.demand(Math.max(1, Math.min(SLOWDOWN_MAX, tookMs / SLICE_MS)));
       this.#count(evaluation.rows);
       // Most blocks that a long scan reads are not cached.
       heap?.received?.((readCounts.blockReadBytes - blockReadBytes) / 2);
@@ -151,7 +156,7 @@ export class RowsTask implements LongTask<Response> {
     this.#report(rows);
   }
 
-  #shouldMove({ run }: Evaluation): boolean {
+  #shouldMove({ run }: Evaluation, steps: Steps): boolean {
     const { totalVersions } = this.#read;
     const slices = this.#nextCheckSlices;
     // A scan of cold data ends most slices early with a miss, so its versions count too.
@@ -167,7 +172,11 @@ export class RowsTask implements LongTask<Response> {
         : isLong(slices, Math.max(1, totalVersions) / versions(), filledShare ?? 0);
     if (!pays && !readers.options.takesAll) return false;
     this.#lacksReader = !readers.isReady;
-    return !this.#lacksReader;
+    if (!this.#lacksReader) return true;
+    // Its work on the event loop would be repeated, and the start adds little to a query that has already run long.
+    if (steps.hasRunLong) this.#awaitedReader = readers.starting;
+    if (this.#awaitedReader !== undefined) this.#nextCheckSlices = slices;
+    return false;
   }
 
   #move({ rows, run }: Evaluation, steps: Steps): void {

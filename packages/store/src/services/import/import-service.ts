@@ -145,8 +145,8 @@ export class ImportService {
   }
 
   #registerTables(server: GrpcServerApi): void {
-    const { disk, files, clock, api, validator, buffers } = this.#options;
-    const pairs = { disk, files, validator, api, wallMs: () => clock.wallMs() };
+    const { disk, files, clock, tasks, api, validator, buffers } = this.#options;
+    const pairs = { disk, files, validator, api, work: tasks.background, wallMs: () => clock.wallMs() };
     const upload = { disk, files, validator, buffers };
     server.stream(ImportSST.Upload, (call) => this.#stream(call, new Upload(call, upload)));
     server.stream(ImportSST.Write, (call) => {

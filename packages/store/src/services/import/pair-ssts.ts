@@ -16,8 +16,8 @@ import {
   WRITE_DEFAULTS,
 } from '@tessera/codec';
 import { ExternalTableWriter } from '@tessera/engine';
-import type { Disk } from '@tessera/env';
-import { Pair_OP, type RawWriteBatch, SSTMeta, type WriteBatch } from '@tessera/proto/import_sstpb';
+import type { Disk, WorkClass } from '@tessera/env';
+import { type Pair, Pair_OP, type RawWriteBatch, SSTMeta, type WriteBatch } from '@tessera/proto/import_sstpb';
 import type { StorageApi } from '@tessera/storage';
 import { ImportError } from './import-error.ts';
 import { columnFamilyOf, type ImportFiles, type NewTable } from './import-files.ts';
@@ -27,6 +27,16 @@ import type { SstValidator } from './sst-validation.ts';
 const SHORT_VALUE_BYTES = 255;
 /** Finished blocks are written to disk once they reach this size. */
 const WRITE_BYTES = 1024 * 1024;
+
+/** The pairs that are encoded between two yields, in about half a millisecond. */
+const STEP_PAIRS = 256;
+
+async function inSteps(pairs: readonly Pair[], work: WorkClass, each: (pair: Pair) => void): Promise<void> {
+  for (let first = 0; first < pairs.length; first += STEP_PAIRS) {
+    await work.yield();
+    for (const pair of pairs.slice(first, first + STEP_PAIRS)) each(pair);
+  }
+}
 
 /** The SST file of one column family. */
 class CfSst {
@@ -113,17 +123,20 @@ export interface PairTablesOptions {
   readonly files: ImportFiles;
   readonly validator: SstValidator;
   readonly api: StorageApi;
+  readonly work: WorkClass;
   readonly wallMs: () => number;
 }
 
 export class TxnTables implements PairTables<WriteBatch> {
   readonly #api: StorageApi;
+  readonly #work: WorkClass;
   readonly #long: CfSst;
   readonly #records: CfSst;
   readonly #txnSource: number;
 
   private constructor(options: PairTablesOptions, meta: SSTMeta, txnSource: number) {
     this.#api = options.api;
+    this.#work = options.work;
     this.#txnSource = txnSource;
     this.#long = new CfSst(options, meta, 'default');
     this.#records = new CfSst(options, meta, 'write');
@@ -145,7 +158,7 @@ export class TxnTables implements PairTables<WriteBatch> {
     const removed = encodeWriteRecord({ ...fields, kind: 'delete' }).slice();
     const short = this.#txnSource === 0 ? new ShortPut(commitTs) : undefined;
     const isLong = short?.withoutValue ?? encodeWriteRecord({ ...fields, kind: 'put' }).slice();
-    for (const { key, value, op } of pairs) {
+    await inSteps(pairs, this.#work, ({ key, value, op }) => {
       if (this.#api === 'V2') checkMode(key, ['txn', 'tidb'], 'Txn');
       const version = versionedKey(txnDataKey(key), commitTs);
       if (op === Pair_OP.Delete) this.#records.put(version, removed);
@@ -156,7 +169,7 @@ export class TxnTables implements PairTables<WriteBatch> {
         const record = short?.bytes.subarray(0, short.set(value));
         this.#records.put(version, record ?? encodeWriteRecord({ ...fields, kind: 'put', shortValue: value }));
       }
-    }
+    });
     await this.#long.write();
     await this.#records.write();
   }
@@ -189,17 +202,17 @@ export class RawTables implements PairTables<RawWriteBatch> {
   }
 
   async write({ ttl, ts, pairs }: RawWriteBatch): Promise<void> {
-    const { api, wallMs } = this.#options;
+    const { api, work, wallMs } = this.#options;
     if (ttl > 0 && api === 'V1') throw new ImportError('ttl is not enabled');
     const expirySeconds = ttl === 0 ? 0 : Math.floor(wallMs() / 1000) + ttl;
-    for (const { key, value, op } of pairs) {
+    await inSteps(pairs, work, ({ key, value, op }) => {
       if (api === 'V2') checkMode(key, ['raw'], 'Raw');
       const stored = api === 'V2' ? versionedKey(txnDataKey(key), ts) : dataKey(key);
       if (op !== Pair_OP.Delete) this.#table.put(stored, encodeRawValue(api, value, expirySeconds));
       // In V2 a delete is a new version, because an engine tombstone would leave the older versions visible.
       else if (api === 'V2') this.#table.put(stored, V2_TOMBSTONE);
       else this.#table.delete(stored);
-    }
+    });
     await this.#table.write();
   }
 
