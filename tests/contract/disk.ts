@@ -174,6 +174,17 @@ function files(makeFixture: () => Promise<DiskFixture>): void {
     assert.ok(Buffer.concat(sectors).equals(await disk.readFile(`${root}/a`)));
   });
 
+  test('file: a large durable write is complete, also if the next one overtakes it', async () => {
+    await using fixture = await makeFixture();
+    const file = await fixture.disk.open(`${fixture.root}/a`, 'create');
+    await file.sync();
+    const write = (file.writeDurably ?? file.write).bind(file);
+    const bytes = new Uint8Array(Buffer.alloc((5 << 20) + 512, 'eleven byte'));
+    await Promise.all([write(bytes.subarray(0, -512), 0), write(bytes.subarray(-512), 5 << 20)]);
+    await file.close();
+    assert.equal(Buffer.compare(bytes, await fixture.disk.readFile(`${fixture.root}/a`)), 0);
+  });
+
   test('file: a durable write behaves like a write, also after a rename', async () => {
     await using fixture = await makeFixture();
     const file = await fixture.disk.open(`${fixture.root}/a`, 'create');

@@ -19,6 +19,8 @@ export type NewCipher = (fallback: DataKey) => FileCipher | undefined;
 /** A larger durable write allocates its own buffer. */
 const KEPT_BUFFER_BYTES = 256 * 1024;
 const KEPT_BUFFERS = 16;
+/** Encrypting this much takes a few milliseconds. */
+const STEP_BYTES = 4 * 1024 * 1024;
 
 /** Lends aligned buffers for the ciphertext of durable writes. A log has only a few such writes in flight. */
 export class CiphertextBuffers {
@@ -127,10 +129,17 @@ export class EncryptedFile implements DiskFile {
       return this.write(bytes, position).then(() => this.sync());
     }
     this.#endBytes = Math.max(this.#endBytes, position + bytes.length);
+    if (bytes.length > STEP_BYTES) return this.#writeInSteps(bytes, position);
     return this.#ciphertext.lend(bytes.length, (sealed) => {
       this.#cipher.key.transform(this.#cipher.iv, position, bytes, sealed);
       return writeDurably(sealed, FILE_HEADER_BYTES + position);
     });
+  }
+
+  /** Lets the event loop run between the steps. Each is durable, because one sync could take the error of another write. */
+  async #writeInSteps(bytes: Uint8Array, position: number): Promise<void> {
+    for (let at = 0; at < bytes.length; at += STEP_BYTES)
+      await this.writeDurably(bytes.subarray(at, at + STEP_BYTES), position + at);
   }
 
   #inOrder(work: () => Promise<void>): Promise<void> {
