@@ -13,11 +13,11 @@ import type { Standing } from '../../cluster/store-index.ts';
 import type { StoreView } from '../../cluster/store-view.ts';
 import { describeMoves, movesOf, planMoves, relocateToGroup } from '../move.ts';
 import { type OperatorSpec, Priority } from '../operator.ts';
+import { EMPTY_MIB } from '../store-limits.ts';
+import { NOISE_WORK } from '../store-loads.ts';
 import { listStores, type View } from '../view.ts';
 import { below, busyRegions, PICKS, pickRegion, type Run, type Scheduler } from './scheduler.ts';
 import { StoreSweep } from './store-sweep.ts';
-import { EMPTY_MIB } from '../store-limits.ts';
-import { NOISE_WORK } from '../store-loads.ts';
 
 export const BALANCE_REGION = 'balance-region-scheduler';
 /**

@@ -33,6 +33,8 @@ const COLDEST_STORES = 4;
 const REGIONS_MIN = 8;
 /** The new regions of a split may miss the first report after it. */
 const REPORTS_AFTER_SPLIT = 2;
+/** Copying a replica must shift this many times the work that justifies a leader transfer. */
+const COPY_FACTOR = 4;
 const VETOES_MAX = 10_000;
 
 interface Move {
@@ -112,10 +114,12 @@ export class LoadBalancer {
       this.#idleMs = Number.POSITIVE_INFINITY;
       isDue = true;
     }
+    // During a round, the imbalance is already known to last.
+    const reportsToSplit = reportsMin - Number(nowMs < this.#roundEndMs);
     for (const { id } of loads.stores) {
       const { reports } = view.heat.loads.of(id);
       // A split is permanent, so it needs an overload that lasts. The round waits for that.
-      if (loads.of(id) <= loads.limit(this.#level(2))) this.#splitsFrom.set(id, reports + reportsMin);
+      if (loads.of(id) <= loads.limit(this.#level(2))) this.#splitsFrom.set(id, reports + reportsToSplit);
       else if (nowMs < this.#roundEndMs && reports < (this.#splitsFrom.get(id) ?? 0))
         this.#roundEndMs = Math.max(this.#roundEndMs, nowMs + ROUND_MS / 2);
       const since = this.#unbalancedSince.get(id) ?? reports;
@@ -196,7 +200,8 @@ export class LoadBalancer {
       view.spend(1);
       for (const to of targetsOf(region)) {
         const shift = view.heat.loads.shift(regionId, from.id, to.id);
-        if (shift <= least || shift > this.#spareWork(view, from, to)) continue;
+        const isCopy = peerOn(region, to.id) === undefined;
+        if (shift <= (isCopy ? COPY_FACTOR * least : least) || shift > this.#spareWork(view, from, to)) continue;
         const gain = loads.of(from.id) - Math.max(loads.of(from.id, -shift), loads.of(to.id, shift));
         const isBetter =
           best === undefined || gain > best.gain || (gain === best.gain && loads.of(to.id) < loads.of(best.to.id));
