@@ -30,8 +30,9 @@ export function encodeMappings(sorted: readonly Mapping[]): string {
 
 function decodeMappings(text: string): Int32Array {
   const deltas = JSON.parse(inflateRawSync(Buffer.from(text, 'base64')).toString()) as number[];
-  let value = 0;
-  return Int32Array.from(deltas, (delta) => (value += delta));
+  const values = new Int32Array(deltas);
+  for (let i = 1; i < values.length; i++) values[i] = (values[i] as number) + (values[i - 1] as number);
+  return values;
 }
 
 const indexes = new Map<string, SourceIndex | undefined>();
