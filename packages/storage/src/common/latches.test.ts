@@ -1,14 +1,19 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { utf8 } from '@tessera/base';
+import { createTasks } from '@tessera/env';
 import fc from 'fast-check';
 import { Latches, type LatchJob } from './latches.ts';
+
+function openLatches(limit: number, deferred: (() => void)[] = []): Latches {
+  return new Latches(limit, createTasks({ monotonicMs: () => 0 }, (task) => deferred.push(task)).short);
+}
 
 test('latches: jobs that share a key never overlap, run in order of arrival, and all run', () => {
   const keys = fc.array(fc.constantFrom<string>('a', 'b', 'c', 'd'), { minLength: 1, maxLength: 4 });
   fc.assert(
     fc.property(fc.array(keys, { maxLength: 12 }), fc.array(fc.nat(), { maxLength: 40 }), (jobs, choices) => {
-      const latches = new Latches(100);
+      const latches = openLatches(100);
       const running = new Map<LatchJob, readonly string[]>();
       const order: number[] = [];
       jobs.forEach((wanted, index) => {
@@ -40,8 +45,9 @@ test('latches: jobs that share a key never overlap, run in order of arrival, and
   );
 });
 
-test('latches: a hot key whose jobs complete synchronously does not overflow the stack', () => {
-  const latches = new Latches(100_000);
+test('latches: a hot key whose jobs complete synchronously yields, and does not overflow the stack', () => {
+  const deferred: (() => void)[] = [];
+  const latches = openLatches(100_000, deferred);
   let ran = 0;
   const holder: LatchJob = { latched: undefined, run: () => {} };
   latches.acquire([utf8('k')], holder);
@@ -49,19 +55,23 @@ test('latches: a hot key whose jobs complete synchronously does not overflow the
     const job: LatchJob = {
       latched: undefined,
       run() {
-        ran++;
+        assert.equal(ran++, i);
         latches.release(job);
       },
     };
     latches.acquire([utf8('k')], job);
   }
   latches.release(holder);
+  for (let before = 0; deferred.length > 0; deferred.shift()?.()) {
+    assert.ok(ran - before < 3000);
+    before = ran;
+  }
   assert.equal(ran, 50_000);
 });
 
 test('latches: keys with the same hash are serialized, and one job may latch both', () => {
   const [one, other] = [utf8('costarring'), utf8('liquid')];
-  const latches = new Latches(10);
+  const latches = openLatches(10);
   const ran: number[] = [];
   const jobs = [[one], [one, other], [other]].map((keys, index) => {
     const job: LatchJob = { latched: undefined, run: () => ran.push(index) };

@@ -8,6 +8,10 @@
  * HOT: an uncontended job costs one map entry per key.
  */
 import { assert, TransientMap } from '@tessera/base';
+import type { WorkClass } from '@tessera/env';
+
+/** After this many jobs in a row, the others run only while the time slice lasts. */
+const JOBS_AT_ONCE = 8;
 
 export interface LatchJob {
   /**
@@ -33,12 +37,15 @@ export class Latches {
   /** Maps a hash to its only holder, or to a queue with the holder first. */
   readonly #queues = new TransientMap<number, Latched | Latched[]>();
   readonly #limit: number;
+  readonly #work: WorkClass;
   #size = 0;
   readonly #ready: Latched[] = [];
   #draining = false;
+  #isQueued = false;
 
   /** `limit` is the maximum number of jobs that hold or wait for latches. */
-  constructor(limit: number) {
+  constructor(limit: number, work: WorkClass) {
+    this.#work = work;
     this.#limit = limit;
   }
 
@@ -107,11 +114,22 @@ export class Latches {
   #drain(first: Latched | undefined): void {
     this.#draining = true;
     try {
-      for (let next = first; next !== undefined; next = this.#ready.shift()) runJob(next.job);
+      for (let next = first, count = 1; next !== undefined; next = this.#ready.shift(), count++) {
+        runJob(next.job);
+        if (this.#isQueued || (count >= JOBS_AT_ONCE && !this.#work.mayRun())) break;
+      }
     } finally {
       this.#draining = false;
     }
+    if (this.#isQueued || this.#ready.length === 0) return;
+    this.#isQueued = true;
+    this.#work.enqueue(this.#continue);
   }
+
+  readonly #continue = (): void => {
+    this.#isQueued = false;
+    this.#drain(this.#ready.shift());
+  };
 }
 
 function runJob(job: LatchJob): void {

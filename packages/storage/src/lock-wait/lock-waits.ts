@@ -10,7 +10,7 @@
  */
 import { assert, copyBytes, Hook, latin1, TransientMap } from '@tessera/base';
 import { fingerprint64, txnDataKey, userKeyOfDataKey } from '@tessera/codec';
-import { type Clock, DeadlineWheel } from '@tessera/env';
+import { type Clock, DeadlineWheel, type WorkClass } from '@tessera/env';
 import * as deadlock from '@tessera/proto/deadlock';
 import type { kvrpcpb } from '../common/messages.ts';
 import type { RegionError } from '../common/raft-kv.ts';
@@ -23,6 +23,7 @@ import { LockQueue, sameItems, Waiter, type WaitingRequest } from './lock-queue.
 
 export interface LockWaitOptions {
   readonly clock: Clock;
+  readonly work: WorkClass;
   readonly detector: DeadlockDetector;
   readonly pessimistic: { readonly wakeUpDelayMs: number };
 }
@@ -34,6 +35,8 @@ export interface LockWaitOptions {
 const WAITERS_MAX = 65_536;
 /** Maximum number of transactions that are tracked in order to notify the deadlock detector when they finish. */
 const DETECTED_MAX = 65_536;
+/** This many waiters get their responses in a few milliseconds. */
+const FEW_WAITERS = 32;
 
 export class LockWaits {
   /** Called with the duration of each wait, whatever its outcome. */
@@ -119,7 +122,7 @@ export class LockWaits {
   #add(request: WaitingRequest, queue: LockQueue, dataKey: Uint8Array): Waiter {
     const userKey = userKeyOfDataKey(dataKey);
     const nowMs = this.#options.clock.monotonicMs();
-    const waiter = new Waiter(request, queue, userKey, fingerprint64(userKey), nowMs, (late) => this.#timedOut(late));
+    const waiter = new Waiter(request, queue, userKey, fingerprint64(userKey), nowMs, this.#expired);
     queue.push(waiter);
     addTo(this.#byRegion, request.context.regionId, waiter);
     addTo(this.#byTxn, request.startTs, waiter);
@@ -173,6 +176,19 @@ export class LockWaits {
   #dropIdle(queue: LockQueue): void {
     if (queue.size === 0 && queue.reservedFor.length === 0) this.#queues.delete(queue.id);
   }
+
+  /** One event can end thousands of waits, whose responses must not hold up other requests. */
+  #whenScheduled(step: () => void): void {
+    const { work } = this.#options;
+    if (this.#waiting <= FEW_WAITERS || work.mayRun()) step();
+    else work.enqueue(step);
+  }
+
+  readonly #expired = (waiter: Waiter): void => {
+    this.#whenScheduled(() => {
+      if (!waiter.left) this.#timedOut(waiter);
+    });
+  };
 
   #timedOut(waiter: Waiter): void {
     const { updatedMs, queue } = waiter;
@@ -325,7 +341,7 @@ export class LockWaits {
       const error = check(waiter.request.context);
       if (error === undefined) continue;
       this.#remove(waiter);
-      waiter.request.refuse(error);
+      this.#whenScheduled(() => waiter.request.refuse(error));
     }
   }
 

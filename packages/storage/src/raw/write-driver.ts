@@ -58,13 +58,14 @@ export class WriteDriver {
   readonly env: RawEnv;
   readonly options: DriverOptions;
   readonly versions: RawVersions | undefined;
-  readonly latches = new Latches(LATCH_JOBS_MAX);
+  readonly latches: Latches;
   readonly #batch = new WriteBatch();
 
   constructor(env: RawEnv, options: DriverOptions, versions: RawVersions | undefined) {
     this.env = env;
     this.options = options;
     this.versions = versions;
+    this.latches = new Latches(LATCH_JOBS_MAX, options.tasks.short);
   }
 
   write<Q extends RawRequest>(command: RawWrite<Q>, request: Q, reply: Reply<WriteOutcome>): void {

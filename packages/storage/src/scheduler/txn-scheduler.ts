@@ -54,7 +54,7 @@ export class TxnScheduler {
   readonly regions: RegionTxns;
   readonly waits: LockWaits;
   readonly stats = new TxnStats();
-  readonly latches = new Latches(JOBS_MAX);
+  readonly latches: Latches;
   /** The write batch of the job that is currently between its action and its proposal. */
   readonly batch = new WriteBatch();
   /** Schedules the steps of commands with many keys. */
@@ -68,6 +68,7 @@ export class TxnScheduler {
     this.options = options;
     this.regions = regions;
     this.waits = waits;
+    this.latches = new Latches(JOBS_MAX, options.tasks.short);
     this.pool = options.readPool ?? new ReadPool(options);
     this.#iterationReader = new IterationReader(options.tasks);
   }

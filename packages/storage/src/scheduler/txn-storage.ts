@@ -87,7 +87,7 @@ export class TxnStorage {
     this.#api = options.api;
     this.#options = { ...options, pessimistic };
     this.detector = new DeadlockDetector(clock, pessimistic.waitForLockTimeoutMs);
-    this.waits = new LockWaits({ clock, detector: this.detector, pessimistic });
+    this.waits = new LockWaits({ clock, work: options.tasks.short, detector: this.detector, pessimistic });
     const isKnownCommitted = (startTs: bigint): boolean => this.#scheduler.isKnownCommitted(startTs);
     this.#regions = new RegionTxns({
       ...options,

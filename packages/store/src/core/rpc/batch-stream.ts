@@ -42,6 +42,8 @@ const FRAME_BYTES_MAX = 64 * 1024;
 const KEPT_WRITER_BYTES = 4 * FRAME_BYTES_MAX;
 /** The maximum number of in-flight commands per stream. Clients have at most a few thousand. */
 const IN_FLIGHT_MAX = 65_536;
+/** The point reads of a stream that skip the queue in one iteration. Running one costs little more than queueing it. */
+const OVERTAKING_MAX = 8;
 /** Empty commands with a shorter delay complete immediately, without a timer. */
 const EMPTY_DELAY_MS_MIN = 10;
 const EMPTY_DELAY_MS_MAX = 60_000;
@@ -166,6 +168,10 @@ class BatchReply extends CommandReply {
     return this.#stream.queue;
   }
 
+  override mayOvertake(): boolean {
+    return this.#stream.mayOvertake();
+  }
+
   override get isAbandoned(): boolean {
     return this.#stream.call.closed;
   }
@@ -229,6 +235,7 @@ export class BatchStream implements StreamReceiver {
   /** A large message that is being decoded, and those that have arrived after it. */
   readonly #undecoded: UndecodedMessage[] = [];
   #inFlight = 0;
+  #overtaken = 0;
   #receiving = false;
   #flushDeferred = false;
   #halfClosed = false;
@@ -255,6 +262,11 @@ export class BatchStream implements StreamReceiver {
   abortPending(reason: string): void {
     this.#flush(this.#context.clock.monotonicMs());
     if (this.#inFlight > 0) this.#end(Status.UNAVAILABLE, reason);
+  }
+
+  mayOvertake(): boolean {
+    if (this.#overtaken === 0) this.#context.tasks.defer(() => (this.#overtaken = 0));
+    return this.#overtaken++ < OVERTAKING_MAX;
   }
 
   cancelled(): void {

@@ -88,6 +88,11 @@ export abstract class CommandReply implements Reply<object>, RequestWork, SlowSo
     return undefined;
   }
 
+  /** Whether a point read may run although other requests are queued. */
+  mayOvertake(): boolean {
+    return false;
+  }
+
   abstract get receivedMs(): number;
   /** Whether the client has not read earlier responses. */
   protected abstract get isBacklogged(): boolean;

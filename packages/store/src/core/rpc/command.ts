@@ -51,6 +51,7 @@ export interface Command {
   readonly response: { write(message: object, writer: Writer): void };
   /** Whether the command reads each of its `keys`, and counts as one request per key. */
   readonly readsKeys: boolean;
+  readonly readsOneKey: boolean;
   /** Whether the command belongs to the raw API. */
   readonly isRaw: boolean;
   readonly isRawWrite: boolean;
@@ -231,6 +232,7 @@ export function command<Q extends ContextRequest, QI, R, RI extends object>(
   const parts = {
     fenced: fencedKind && ((reason: string): object => denial(fencedKind, reason)),
     readsKeys: BATCH_GETS.has(type),
+    readsOneKey: kind === 'get' && !BATCH_GETS.has(type),
     isRaw: type.startsWith('raw_'),
     isRawWrite: RAW_WRITES.has(type),
     reads: READS.has(kind),

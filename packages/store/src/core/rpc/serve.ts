@@ -38,8 +38,9 @@ function admitMetered(context: ServiceContext, command: Command, request: Contex
 function admit(context: ServiceContext, command: Command, request: ContextRequest, reply: CommandReply): void {
   const lane = context.resources.laneOf(request.context);
   if (lane === undefined) {
-    // Commands keep their order, so that a rollback does not overtake the lock request that it undoes.
-    if (context.tasks.short.mayRun()) command.run(context, request, reply);
+    // Writes keep their order, so that a rollback does not overtake the lock request that it undoes.
+    if (context.tasks.short.mayRun() || (command.readsOneKey && reply.mayOvertake()))
+      command.run(context, request, reply);
     else context.resources.admit(lane, new WaitingCommand(context, command, request, reply), reply.queue);
     return;
   }
