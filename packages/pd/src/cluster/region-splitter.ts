@@ -1,6 +1,6 @@
 /**
  * Implements SplitRegions: sends split commands to the leaders of the regions that contain the keys, and waits for a
- * bounded number of rounds until the keys are region boundaries.
+ * bounded number of rounds until the keys are region boundaries. A round in which a further key becomes one does not count.
  */
 import { latin1 } from '@tessera/base';
 import { type Clock, sleep } from '@tessera/env';
@@ -26,13 +26,17 @@ export async function splitRegions(
   const { cluster, clock, closing } = context;
   const keys = [...new Set(splitKeys.map((key) => latin1(key)))].filter((key) => key !== '').sort();
   const rounds = Math.min(MAX_ROUNDS, retryLimit > 0 ? retryLimit : DEFAULT_ROUNDS);
-  for (let round = 0; round < rounds && !allDone(cluster, keys); round++) {
+  let awaited = keys.filter((key) => !isBoundary(cluster, key));
+  for (let round = 0; round < rounds && !allDone(cluster, keys); ) {
     let isAsked = false;
     for (let waited = 0; waited < ROUND_MS && !allDone(cluster, keys); waited += POLL_MS) {
       // After a restart of PD or of a store, a leader may not have reported yet.
       if (!isAsked) isAsked = askLeaders(cluster, keys);
       await sleep(clock, POLL_MS, closing);
     }
+    const before = awaited.length;
+    awaited = awaited.filter((key) => !isBoundary(cluster, key));
+    if (awaited.length === before) round++;
   }
   const regionIds: number[] = [];
   for (const key of keys) {
