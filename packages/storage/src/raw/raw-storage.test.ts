@@ -297,6 +297,7 @@ test('raw compare and swap: too many waiters get ServerIsBusy', () => {
   assert.equal(answers.at(-1)?.now.regionError?.serverIsBusy?.reason, 'scheduler is busy');
   assert.equal(answers.at(-2)?.value, undefined);
   while (r.region.heldWrites.length > 0) r.region.heldWrites.shift()?.();
+  while (r.deferred.length > 0) r.deferred.shift()?.();
   assert.equal(answers.filter((a) => a.now.succeed).length, 1);
 });
 

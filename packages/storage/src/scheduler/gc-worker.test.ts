@@ -75,7 +75,8 @@ test('gc: many keys and many versions, step by step', async () => {
   const keys = Array.from({ length: 1500 }, (_, i) => `k${i}`);
   for (let i = 1n; i <= 3n; i++) r.write(i * 10n, i * 10n + 1n, Object.fromEntries(keys.map((key) => [key, `${i}`])));
   for (let i = 10n; i < 3000n; i++) r.write(i * 10n, i * 10n + 1n, { hot: `${i}` });
-  await r.storage.gc?.collect({ safePoint: 100_000n });
+  const iterations = setInterval(() => r.runDeferred(), 1);
+  await r.storage.gc?.collect({ safePoint: 100_000n }).finally(() => clearInterval(iterations));
   assert.equal(rows(r, CF.write), 1501);
   assert.equal(r.read('k1499', 100_000n), '3');
 });

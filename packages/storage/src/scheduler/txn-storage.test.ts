@@ -245,7 +245,10 @@ test('resolve lock: handles a whole region in steps, several transactions, and g
   const resolve = (init: kvrpcpb.ResolveLockRequestInit) =>
     r.send(kvrpcpb.ResolveLockRequest, kvrpcpb.ResolveLockResponse, (s, q, a) => s.resolveLock(q, a), init);
   const whole = resolve({ startVersion: 10n, commitVersion: 20n });
-  await settle();
+  for (let i = 0; i < 10; i++) {
+    await settle();
+    r.runDeferred();
+  }
   assert.equal(whole.now.error, undefined);
   assert.deepEqual(
     r.scanLock(100n).now.locks.map(({ key }) => fromUtf8(key)),
@@ -361,6 +364,7 @@ test('busy: too many commands on one key get ServerIsBusy', async () => {
   const answers = Array.from({ length: 8193 }, (_, i) => r.prewrite(BigInt(i + 10), 'a', { a: '1' }));
   assert.equal(answers.at(-1)?.now.regionError?.serverIsBusy?.reason, 'scheduler is busy');
   while (r.region.heldWrites.length > 0) r.region.heldWrites.shift()?.();
+  r.runDeferred();
   assert.ok(answers.every(({ value }) => value !== undefined));
 });
 
