@@ -48,6 +48,9 @@ import type { LoggedChanges } from './region-log.ts';
 
 /** A part of this size is compressed in a few milliseconds. The store yields between parts. */
 const PART_BYTES = 1024 * 1024;
+/** The store also yields after it has assigned this many bytes to parts. Each event counts with a fixed cost. */
+const STEP_BYTES = 256 * 1024;
+const EVENT_COST_BYTES = 256;
 const IV_BYTES = 16;
 const TABLE_PREFIX = 0x74;
 const META_PREFIX = 0x6d;
@@ -90,6 +93,11 @@ interface Part {
   minStartTs: bigint;
   startKey: Uint8Array;
   endKey: Uint8Array;
+}
+
+/** A complete part, which no longer holds its uncompressed events. */
+interface PackedPart extends Omit<Part, 'events'>, ReturnType<typeof compressLogPart> {
+  readonly eventBytes: number;
 }
 
 interface LogFilesParts extends Omit<LogFilesContext, 'storeId'> {
@@ -144,10 +152,13 @@ export class LogFiles {
     // The names must sort in the order in which they were written.
     const flushTs = flush.flushTs > this.#lastFlushTs ? flush.flushTs : this.#lastFlushTs + 1n;
     this.#lastFlushTs = flushTs;
-    const parts: Part[] = [];
+    const parts: PackedPart[] = [];
     for (const { region, writes, values } of changes) {
       for (const [cf, events] of [['default', values] as const, ['write', writes] as const]) {
-        if (events.length > 0) parts.push(...partsOf(region, cf, events.view()));
+        for (const part of partsOf(region, cf, events.view())) {
+          if (part !== undefined) parts.push(this.#pack(part));
+          await this.#letOthersRun();
+        }
         await this.#letOthersRun();
       }
     }
@@ -157,8 +168,14 @@ export class LogFiles {
     );
   }
 
+  #pack({ events, ...part }: Part): PackedPart {
+    const { cipher, compressionType } = this.#place;
+    const newIv = (): Uint8Array => this.#dependencies.random.fill(new Uint8Array(IV_BYTES));
+    return { ...part, ...compressLogPart(events.view(), compressionType, cipher, newIv), eventBytes: events.length };
+  }
+
   /** Returns the name of the metadata file. */
-  async #writeFiles(parts: readonly Part[], flush: LogFlush): Promise<string> {
+  async #writeFiles(parts: readonly PackedPart[], flush: LogFlush): Promise<string> {
     const { flushTs, resolvedTs, ingestedTs = 0n, deletions = [] } = flush;
     const { storage } = this.#place;
     const { storeId, history } = this.#dependencies;
@@ -191,17 +208,14 @@ export class LogFiles {
     return found.findLast(({ name }) => parseFlushName(name)?.storeId === storeId)?.name ?? '';
   }
 
-  async #writeParts(parts: readonly Part[], resolvedTs: bigint, ingestedTs: bigint): Promise<DataFileGroupInit> {
-    const { storage, cipher, compressionType } = this.#place;
+  async #writeParts(parts: readonly PackedPart[], resolvedTs: bigint, ingestedTs: bigint): Promise<DataFileGroupInit> {
+    const { storage, compressionType } = this.#place;
     const { random, storeId } = this.#dependencies;
     const infos: DataFileInfoInit[] = [];
     const packed: Uint8Array[] = [];
     let length = 0;
     for (const part of parts) {
-      const events = part.events.view();
-      const { bytes, sha256, fileEncryptionInfo } = compressLogPart(events, compressionType, cipher, () =>
-        random.fill(new Uint8Array(IV_BYTES)),
-      );
+      const { bytes, sha256, fileEncryptionInfo } = part;
       infos.push({
         sha256,
         fileEncryptionInfo,
@@ -211,7 +225,7 @@ export class LogFiles {
         isMeta: part.isMeta,
         numberOfEntries: part.sum.pairs,
         crc64xor: part.sum.checksum,
-        length: events.length,
+        length: part.eventBytes,
         minTs: part.minTs,
         maxTs: part.maxTs,
         minBeginTsInDefaultCf: part.minStartTs,
@@ -228,7 +242,6 @@ export class LogFiles {
       });
       packed.push(bytes);
       length += bytes.length;
-      await this.#letOthersRun();
     }
     const minTs = leastTs(parts.map((part) => part.minTs));
     const maxTs = greatestTs([ingestedTs, ...parts.map((part) => part.maxTs)]);
@@ -243,12 +256,20 @@ export class LogFiles {
   }
 }
 
-/** Divides events into parts by TiDB table and size. Rollbacks and entries that are not versions are omitted. */
-function partsOf(region: Region, cf: Part['cf'], events: Uint8Array): Part[] {
-  const done: Part[] = [];
+/**
+ * Divides events into parts by TiDB table and size, and yields undefined at the end of each step. Rollbacks and entries that
+ * are not versions are omitted.
+ */
+function* partsOf(region: Region, cf: Part['cf'], events: Uint8Array): Generator<Part | undefined> {
+  let stepBytes = 0;
   const open = new Map<number, Part>();
   const cursor = new LogEventCursor(events);
   while (cursor.next()) {
+    stepBytes += EVENT_COST_BYTES + cursor.valueEnd - cursor.keyStart;
+    if (stepBytes >= STEP_BYTES) {
+      stepBytes = 0;
+      yield;
+    }
     const key = events.subarray(cursor.keyStart, cursor.keyEnd);
     const event = readEvent(cf, key, events.subarray(cursor.valueStart, cursor.valueEnd));
     if (event === undefined) continue;
@@ -266,10 +287,10 @@ function partsOf(region: Region, cf: Part['cf'], events: Uint8Array): Part[] {
     if (Buffer.compare(key, part.startKey) < 0) part.startKey = key.slice();
     if (Buffer.compare(key, part.endKey) > 0) part.endKey = key.slice();
     if (part.events.length < PART_BYTES) continue;
-    done.push(part);
     open.delete(tableId);
+    yield part;
   }
-  return [...done, ...open.values()];
+  yield* open.values();
 }
 
 function newPart(

@@ -13,7 +13,7 @@ import { RegionLog } from './region-log.ts';
 import { dataRangeOf, scanRegion } from './region-scan.ts';
 
 /** The maximum size of buffered changes. Their compressed copy needs additional memory. */
-const FLUSH_BYTES = 16 * 1024 * 1024;
+const FLUSH_BYTES = 8 * 1024 * 1024;
 
 export interface IngestionContext {
   readonly tasks: Tasks;
