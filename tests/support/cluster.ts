@@ -337,10 +337,15 @@ export function pause(ms: number): Promise<void> {
 
 /** These ports are below the kernel's ephemeral range, so no outgoing connection takes one while its owner is down. */
 const [PORT_MIN = 0, PORT_MAX = 0] = (process.env['TEST_PORTS'] ?? '21000-32000').split('-').map(Number);
+/** The ports that this process has chosen. Their servers may not be listening yet. */
+const recentPorts: number[] = [];
+const RECENT_PORTS_MAX = 1000;
 
 export async function unusedPort(): Promise<number> {
   for (let attempt = 0; attempt < 100; attempt++) {
     const port = PORT_MIN + Math.floor(Math.random() * (PORT_MAX - PORT_MIN));
+    if (recentPorts.includes(port)) continue;
+    if (recentPorts.push(port) > RECENT_PORTS_MAX) recentPorts.shift();
     if (await isFree(port)) return port;
   }
   throw new Error(`no free port between ${PORT_MIN} and ${PORT_MAX}`);
