@@ -339,7 +339,7 @@ export function pause(ms: number): Promise<void> {
 const [PORT_MIN = 0, PORT_MAX = 0] = (process.env['TEST_PORTS'] ?? '21000-32000').split('-').map(Number);
 /** The ports that this process has chosen. Their servers may not be listening yet. */
 const recentPorts: number[] = [];
-const RECENT_PORTS_MAX = 1000;
+const RECENT_PORTS_MAX = (PORT_MAX - PORT_MIN) / 10;
 
 export async function unusedPort(): Promise<number> {
   for (let attempt = 0; attempt < 100; attempt++) {
