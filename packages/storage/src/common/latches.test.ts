@@ -1,12 +1,12 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { utf8 } from '@tessera/base';
-import { createTasks } from '@tessera/env';
+import { countedTasks } from '@tessera/env/memory';
 import fc from 'fast-check';
 import { Latches, type LatchJob } from './latches.ts';
 
 function openLatches(limit: number, deferred: (() => void)[] = []): Latches {
-  return new Latches(limit, createTasks({ monotonicMs: () => 0 }, (task) => deferred.push(task)).short);
+  return new Latches(limit, countedTasks((task) => deferred.push(task)).short);
 }
 
 test('latches: jobs that share a key never overlap, run in order of arrival, and all run', () => {

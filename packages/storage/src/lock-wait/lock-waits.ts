@@ -177,7 +177,7 @@ export class LockWaits {
     if (queue.size === 0 && queue.reservedFor.length === 0) this.#queues.delete(queue.id);
   }
 
-  /** One event can end thousands of waits, whose responses must not hold up other requests. */
+  /** One event can end thousands of waits, whose responses must not delay other requests. */
   #whenScheduled(step: () => void): void {
     const { work } = this.#options;
     if (this.#waiting <= FEW_WAITERS || work.mayRun()) step();

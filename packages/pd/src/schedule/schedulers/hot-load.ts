@@ -51,7 +51,7 @@ export class LoadBalancer {
   readonly #unbalancedSince = new Map<number, number>();
   /** The number of the report from which a region of each store may be split. */
   readonly #splitsFrom = new Map<number, number>();
-  /** The moves that other schedulers were denied since a round last began. They ask again, until noise lets one pass. */
+  /** The moves that other schedulers were denied since a round last began. Noise would otherwise let a retry pass. */
   readonly #vetoed = new Set<string>();
   #storeCount: number | undefined;
   #roundEndMs = 0;
