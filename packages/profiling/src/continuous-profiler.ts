@@ -7,7 +7,7 @@
  *   heap                              ^                         sampled about every half hour, at a random time
  */
 import { describeError, type Logger } from '@tessera/base';
-import type { Clock, CpuRecording, LoopSampler, Profiler, Random, ThreadProfile, Timer } from '@tessera/env';
+import type { CallNode, Clock, CpuRecording, LoopSampler, Profiler, Random, ThreadProfile, Timer } from '@tessera/env';
 import type { HeapProfiles } from './heap-profiles.ts';
 import { encodePprof } from './pprof.ts';
 import type { ProfileArchive, ProfileKind } from './profile-archive.ts';
@@ -24,8 +24,11 @@ const SAMPLES_PER_SECOND = (LOOP_SAMPLES_PER_SECOND * MINUTE_MS) / RECORDING_MS;
 const GC_PAUSE_MS_MAX = 100;
 /**
  * A heap sample also makes V8 discard the compiled code of all classes without a live instance. A store under load then
- * uses up to twice the CPU time for 10 to 15 seconds. Samples are therefore rare, and none is taken at startup.
+ * uses up to twice the CPU time for 10 to 15 seconds. An event loop that has used more than this time in the last minute
+ * is therefore sampled only if its heap has grown by {@link HEAP_GROWTH}, which is when the stacks are needed.
  */
+const IDLE_MS_MAX = 0.02 * MINUTE_MS;
+const HEAP_GROWTH = 1.5;
 const HEAP_PAUSE_MS = 30 * MINUTE_MS;
 const HEAP_FIRST_MS = 5 * MINUTE_MS;
 /** Servers that start together must not pause together, so each interval varies by this much. */
@@ -44,6 +47,10 @@ export interface ContinuousProfilerParts {
   readonly log: Logger;
 }
 
+function samplesOf({ self, children }: CallNode): number {
+  return children.reduce((sum, child) => sum + samplesOf(child), self);
+}
+
 export class ContinuousProfiler {
   readonly #parts: ContinuousProfilerParts;
   readonly #loop: LoopSampler;
@@ -53,6 +60,11 @@ export class ContinuousProfiler {
   /** The pauses of the last two heap samples. The shorter one counts, so that one slow sample changes nothing. */
   #heapMsPerByte: readonly [number, number] = [HEAP_MS_PER_BYTE, HEAP_MS_PER_BYTE];
   #skips = 0;
+  #isLoopIdle = true;
+  /** The smallest heap size since the last heap profile, which approximates the size of the live objects. */
+  #liveBytes = Number.POSITIVE_INFINITY;
+  /** The smallest such size since the last profile with stacks. */
+  #baselineBytes = Number.POSITIVE_INFINITY;
   #timer: Timer;
   #closed = false;
   /** Suppresses repeated warnings until a profile is saved again. */
@@ -80,13 +92,15 @@ export class ContinuousProfiler {
   }
 
   async #end(helpersSinceMs: number): Promise<void> {
-    const { clock } = this.#parts;
+    const { clock, profiler } = this.#parts;
+    this.#liveBytes = Math.min(this.#liveBytes, profiler.heapBytes);
     const [helpers, loopSinceMs] = [this.#helpers, this.#loopSinceMs];
     this.#helpers = undefined;
     this.#loopSinceMs = clock.wallMs();
     // The recording must end even if the sampler thread has died.
     const ofHelpers = (await helpers?.end()) ?? [];
     const loop = await this.#loop.take();
+    this.#isLoopIdle = loop === undefined || samplesOf(loop.root) * loop.sampleMs <= IDLE_MS_MAX;
     if (loop !== undefined) await this.#keep('cpu', [loop], loopSinceMs, MINUTE_MS);
     await this.#keep('cpu', ofHelpers, helpersSinceMs, RECORDING_MS);
   }
@@ -114,6 +128,10 @@ export class ContinuousProfiler {
   async #sampleHeap(): Promise<readonly ThreadProfile[]> {
     const { clock, profiler, heap } = this.#parts;
     const { heapBytes } = profiler;
+    const liveBytes = Math.min(this.#liveBytes, heapBytes);
+    this.#liveBytes = Number.POSITIVE_INFINITY;
+    this.#baselineBytes = Math.min(this.#baselineBytes, liveBytes);
+    if (!this.#isLoopIdle && liveBytes < HEAP_GROWTH * this.#baselineBytes) return heap.withoutStacks();
     const measured = Math.min(...this.#heapMsPerByte);
     const msPerByte = this.#skips < SKIPS_MAX ? measured : Math.min(measured, HEAP_MS_PER_BYTE);
     if (heapBytes * msPerByte > GC_PAUSE_MS_MAX) {
@@ -121,6 +139,7 @@ export class ContinuousProfiler {
       return heap.withoutStacks();
     }
     this.#skips = 0;
+    this.#baselineBytes = liveBytes;
     const startedMs = clock.monotonicMs();
     // The wait for busy helper threads is not a pause.
     const sampled = heap.withStacks();

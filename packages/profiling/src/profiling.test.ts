@@ -19,6 +19,7 @@ function profileOf(thread: string, self: number, sampleMs: number): ThreadProfil
 class CountingProfiler implements Profiler {
   heapBytes = 50e6;
   bufferBytes = 1000;
+  isIdle = false;
   taken = 0;
   begun = 0;
   heaps = 0;
@@ -30,7 +31,7 @@ class CountingProfiler implements Profiler {
   sampleLoop(): LoopSampler {
     this.open++;
     return {
-      take: async () => profileOf('event-loop', ++this.taken, 500),
+      take: async () => (this.isIdle ? undefined : profileOf('event-loop', ++this.taken, 500)),
       close: async () => {
         this.open--;
       },
@@ -98,7 +99,7 @@ test('continuous profiles: one is saved per minute and served by ID in every for
   assert.equal(profiler.open, 0);
 });
 
-test('continuous profiles: slow heap samples make stacks rarer, but never end heap profiles', async () => {
+async function heapProfiles() {
   const { start, minutes, profiler, env } = setUp();
   const { pages, close } = await start();
   const saved = async () => String((await pages.get('/profiles', query()))?.body).split('"kind":"heap"').length;
@@ -116,6 +117,24 @@ test('continuous profiles: slow heap samples make stacks rarer, but never end he
     }
     return paused;
   };
+  return { profiler, minutes, next, close };
+}
+
+test('continuous profiles: a busy server pauses for a heap sample only if its heap has grown', async () => {
+  const { profiler, minutes, next, close } = await heapProfiles();
+  assert.equal(await next(3, 20), '000');
+  await minutes(1);
+  profiler.heapBytes *= 2;
+  // At first, the growth could be garbage.
+  assert.equal(await next(4, 20), '0100');
+  profiler.isIdle = true;
+  assert.equal(await next(2, 20), '11');
+  await close();
+});
+
+test('continuous profiles: slow heap samples make stacks rarer, but never end heap profiles', async () => {
+  const { profiler, minutes, next, close } = await heapProfiles();
+  profiler.isIdle = true;
   await minutes(4);
   assert.equal(profiler.heaps, 0);
   assert.deepEqual([await next(1, 300), await next(2, 30)], ['1', '11']);
@@ -128,6 +147,7 @@ test('continuous profiles: slow heap samples make stacks rarer, but never end he
 test('continuous profiles: servers that start together pause at different times', async () => {
   const { start, minutes, profiler, env } = setUp();
   const timesMs: number[] = [];
+  profiler.isIdle = true;
   profiler.standStill = () => void timesMs.push(env.clock.monotonicMs());
   const servers = [await start(), await start(), await start()];
   await minutes(15);
