@@ -289,6 +289,8 @@ export class RaftStore {
   }
 
   #runIteration(): void {
+    // A backlog is applied only in the time that the scheduler gives it.
+    const mayApply = !this.#hasBacklog;
     const dirty = this.#dirty;
     this.#dirty = [];
     const appends: PendingAppend[] = [];
@@ -314,7 +316,7 @@ export class RaftStore {
         this.onAppended(error, appends);
       });
     }
-    if (this.applies.drain()) this.#continueLater();
+    if (mayApply && this.applies.drain()) this.#continueLater();
     this.batcher.endIteration(nowMs);
     this.outbox.flush();
     this.applyContext.reply();

@@ -1,11 +1,13 @@
 /** Entries that must wait before they are applied, and the entries committed meanwhile. */
+
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { utf8 } from '@tessera/base';
+import { must, utf8 } from '@tessera/base';
 import { dataKey, TS_MAX } from '@tessera/codec';
 import { CF, type ExternalSst, ExternalTableWriter } from '@tessera/engine';
 import { SSTMeta } from '@tessera/proto/import_sstpb';
 import { IsolationLevel } from '@tessera/proto/kvrpcpb';
+import { batchSplit } from '../admin/split-check.ts';
 import { TestStores } from '../testing/test-stores.ts';
 
 /** Commits an ingestion, which is not applied until `open` is called. */
@@ -71,4 +73,34 @@ test('apply: entries committed during an ingestion are applied after it', async 
     applied.toSorted((a, b) => a - b),
   );
   await stores.close();
+});
+
+test("apply: a region's backlog delays the writes of another region by one batch", async (t) => {
+  const stores = await TestStores.open({ count: 1 });
+  t.after(() => stores.close());
+  const busy = must(stores.leader(1), 'a leader');
+  const split = (ids: readonly number[]) => {
+    const regions = ids.map((id) => ({ newRegionId: id, newPeerIds: [1000 + id] }));
+    return stores.admin(
+      busy,
+      batchSplit(
+        ids.map((id) => utf8(`k${id}`)),
+        regions,
+        true,
+      ),
+    );
+  };
+  await split([200]);
+  await stores.advance(500);
+  const other = must(stores.leader(200), 'a leader');
+  const splitting = split(Array.from({ length: 500 }, (_, i) => 300 + i));
+  const { peers, applyContext } = stores.nodeOf(busy).store;
+  const [{ applied }, write] = [other, applyContext.write.bind(applyContext)];
+  let regionsBefore = 0;
+  t.mock.method(applyContext, 'write', () => {
+    if (other.applied === applied) regionsBefore = peers.size;
+    return write();
+  });
+  await Promise.all([splitting, stores.put(other, [[utf8('a'), utf8('v')]])]);
+  assert.deepEqual([regionsBefore, peers.size], [2 + 32, 502]);
 });

@@ -151,15 +151,19 @@ export class ApplyQueue {
     if (one.done < apply.entries.length && !peer.destroyed && peer.halted === undefined) this.#held.set(peer, [one]);
   }
 
-  /** Requeues the entries that can proceed. They go first, because they precede the newly queued ones in the log. */
+  /**
+   * Requeues the entries that can proceed, after those of other regions. A region that has filled a batch thus delays the
+   * others by only that batch.
+   */
   #release(): void {
     if (this.#held.size === 0) return;
-    const released: Queued[] = [];
+    const queued = this.#queued;
+    this.#queued = [];
+    for (const one of queued) (this.#held.get(one.peer) ?? this.#queued).push(one);
     for (const [peer, held] of this.#held) {
       if (!peer.destroyed && !(this.#store.merging.mayGoOn(peer) && this.ingestion.mayGoOn(peer))) continue;
       this.#held.delete(peer);
-      released.push(...held);
+      this.#queued.push(...held);
     }
-    if (released.length > 0) this.#queued = [...released, ...this.#queued];
   }
 }
