@@ -25,7 +25,7 @@ interface OwnRange extends DeadRange {
 /** The iterator saves one in this many keys as a string, so a retry skips fewer than this many keys again. */
 const KEEP_EVERY = 64;
 /** Keys skipped between two yields, which takes a few tenths of a millisecond. */
-export const PAUSE_EVERY = 2048;
+export const PAUSE_EVERY = 1024;
 /** One operation rarely iterates over more ranges than this at once. */
 const RANGES_MAX = 32;
 

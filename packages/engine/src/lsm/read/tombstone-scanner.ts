@@ -10,13 +10,7 @@
  */
 import { fromLatin1, latin1 } from '@tessera/base';
 import type { Tasks } from '@tessera/env';
-import {
-  BlockMiss,
-  COLUMN_FAMILIES,
-  type ColumnFamily,
-  type EngineIterator,
-  type EngineSnapshot,
-} from '../../kv-engine.ts';
+import { BlockMiss, COLUMN_FAMILIES, type ColumnFamily, type EngineIterator } from '../../kv-engine.ts';
 import type { Gaps } from '../common/gaps.ts';
 import type { Memtable } from '../memtable/memtable.ts';
 import { keyEndOf } from '../memtable/memtable-entries.ts';
@@ -40,8 +34,6 @@ const PASSED_MAX = 4;
  * Maximum queued samples, which corresponds to a million deletes. Tombstones between two samples are found from either one.
  */
 const SAMPLES_MAX = 256;
-/** A backlogged scanner yields at only one in this many pause points, which is every two milliseconds. */
-const PAUSES_MAX = 8;
 
 interface Sample {
   readonly cf: ColumnFamily;
@@ -64,7 +56,6 @@ export class TombstoneScanner {
   readonly #snapshots: SnapshotList;
   readonly #every: number;
   #samples: Sample[] = [];
-  #pauses = 0;
   #running = false;
   /** The memtable of the last write, and its delete count per column family at the last sample. */
   #memtable: Memtable | undefined;
@@ -141,7 +132,6 @@ export class TombstoneScanner {
       // An earlier scan has passed this sample, and a later sample will continue from there.
       if (known !== undefined && this.#samples.some(({ cf }) => cf === sample.cf)) continue;
       await this.#read(sample, known === undefined);
-      await this.#yield();
     }
   }
 
@@ -160,11 +150,8 @@ export class TombstoneScanner {
   }
 
   async #read(sample: Sample, isBothWays: boolean): Promise<void> {
-    this.#engine.health.check();
-    const { current } = this.#view;
-    using snapshot = this.#snapshots.take(this.#engine, current, this.#engine.sequence, SequentialSnapshot);
-    if (isBothWays) await this.#look(snapshot, sample, (iterator) => iterator.seekForPrev(sample.key));
-    await this.#look(snapshot, sample, (iterator) => iterator.seek(sample.key));
+    if (isBothWays) await this.#look(sample, (iterator) => iterator.seekForPrev(sample.key));
+    await this.#look(sample, (iterator) => iterator.seek(sample.key));
   }
 
   #yield(): Promise<void> {
@@ -172,11 +159,10 @@ export class TombstoneScanner {
   }
 
   /** Like `runRead`, but resumes after a miss instead of restarting, and gives up after skipping `passes` keys. */
-  async #look(
-    snapshot: EngineSnapshot,
-    { cf, passes }: Sample,
-    begin: (iterator: EngineIterator) => void,
-  ): Promise<void> {
+  async #look({ cf, passes }: Sample, begin: (iterator: EngineIterator) => void): Promise<void> {
+    await this.#yield();
+    this.#engine.health.check();
+    using snapshot = this.#snapshots.take(this.#engine, this.#view.current, this.#engine.sequence, SequentialSnapshot);
     using iterator = snapshot.iterator(cf);
     let move = begin;
     for (let passed = 0; passed <= passes; ) {
@@ -188,11 +174,7 @@ export class TombstoneScanner {
       } catch (thrown) {
         if (!(thrown instanceof BlockMiss)) throw thrown;
         move = resume;
-        if (thrown.blocks.includes(PAUSE)) {
-          passed += PAUSE_EVERY;
-          // Yield less often when there is a backlog, to keep up with continuous writers.
-          if (++this.#pauses % Math.min(PAUSES_MAX, 1 + this.#samples.length) > 0) continue;
-        }
+        if (thrown.blocks.includes(PAUSE)) passed += PAUSE_EVERY;
         await this.#engine.load(thrown);
       }
     }

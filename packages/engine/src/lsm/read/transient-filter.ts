@@ -17,8 +17,8 @@ import { buildFilter, hashKey, mayContain } from '../table/bloom.ts';
 import type { HashedKey, Table } from '../table/table.ts';
 import type { TableFile, Version } from '../version/version.ts';
 
-/** A filter for this many keys takes 128 KiB, and milliseconds to build for each version. */
-const KEYS_MAX = 65_536;
+/** A filter for this many keys takes 32 KiB. Building it blocks the event loop for a few milliseconds. */
+const KEYS_MAX = 16_384;
 /**
  * Maximum total file size, which takes 0.1 s to read. Larger files hold the tombstones of a large transaction, which a
  * compaction is about to drop.
