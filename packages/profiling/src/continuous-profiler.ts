@@ -7,7 +7,17 @@
  *   heap                              ^                         sampled about every half hour, at a random time
  */
 import { describeError, type Logger } from '@tessera/base';
-import type { CallNode, Clock, CpuRecording, LoopSampler, Profiler, Random, ThreadProfile, Timer } from '@tessera/env';
+import type {
+  CallNode,
+  Clock,
+  CpuRecording,
+  LoopSampler,
+  Profiler,
+  Random,
+  Tasks,
+  ThreadProfile,
+  Timer,
+} from '@tessera/env';
 import type { HeapProfiles } from './heap-profiles.ts';
 import { encodePprof } from './pprof.ts';
 import type { ProfileArchive, ProfileKind } from './profile-archive.ts';
@@ -40,6 +50,7 @@ const SKIPS_MAX = 4;
 
 export interface ContinuousProfilerParts {
   readonly clock: Clock;
+  readonly tasks: Tasks;
   readonly profiler: Profiler;
   readonly heap: HeapProfiles;
   readonly random: Random;
@@ -154,8 +165,8 @@ export class ContinuousProfiler {
     durationMs: number,
   ): Promise<void> {
     for (const profile of profiles) {
+      const bytes = await encodePprof([profile], { kind, timeMs, durationMs }, this.#parts.tasks);
       if (this.#closed) return;
-      const bytes = encodePprof([profile], { kind, timeMs, durationMs });
       await this.#parts.archive.add({ kind, time: timeMs, durationMs, thread: profile.thread }, bytes);
     }
   }

@@ -1,4 +1,5 @@
 /** Checks that samples round-trip through pprof files, and that `go tool pprof` reads them if Go is installed. */
+
 import assert from 'node:assert/strict';
 import { spawnSync } from 'node:child_process';
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
@@ -6,6 +7,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import type { CallNode, ThreadProfile } from '@tessera/env';
+import { microtasks } from '@tessera/env/memory';
 import { encodePprof, treeOfPprof } from './pprof.ts';
 
 const call = (name: string, self: number, ...children: CallNode[]): CallNode => ({
@@ -21,8 +23,8 @@ const THREADS: readonly ThreadProfile[] = [
 ];
 const SPAN = { kind: 'cpu', timeMs: 1_766_000_000_000, durationMs: 1000 } as const;
 
-test('pprof files: stacks and samples round-trip', () => {
-  const tree = treeOfPprof(encodePprof(THREADS, SPAN));
+test('pprof files: stacks and samples round-trip', async () => {
+  const tree = treeOfPprof(await encodePprof(THREADS, SPAN, microtasks));
   assert.equal(tree.value, 50);
   const serve = tree.children.find(({ name }) => name === 'serve store/src/serve.ts');
   assert.equal(serve?.value, 40);
@@ -35,14 +37,14 @@ test('pprof files: stacks and samples round-trip', () => {
   );
 });
 
-test('pprof files: a corrupt file is rejected', () => {
-  const file = encodePprof(THREADS, SPAN);
+test('pprof files: a corrupt file is rejected', async () => {
+  const file = await encodePprof(THREADS, SPAN, microtasks);
   assert.throws(() => treeOfPprof(file.subarray(0, file.length >> 1)));
 });
 
 const HAS_GO = spawnSync('go', ['version']).status === 0;
 
-test('pprof files: go tool pprof reads them', { skip: !HAS_GO && 'Go is not installed' }, () => {
+test('pprof files: go tool pprof reads them', { skip: !HAS_GO && 'Go is not installed' }, async () => {
   const directory = mkdtempSync(join(tmpdir(), 'tessera-pprof-'));
   try {
     for (const [kind, flags, first] of [
@@ -50,7 +52,7 @@ test('pprof files: go tool pprof reads them', { skip: !HAS_GO && 'Go is not inst
       ['heap', [], /35B 70\.00% .* read$/m],
     ] as const) {
       const path = join(directory, `${kind}.pb.gz`);
-      writeFileSync(path, encodePprof(THREADS, { ...SPAN, kind }));
+      writeFileSync(path, await encodePprof(THREADS, { ...SPAN, kind }, microtasks));
       const { stdout, stderr } = spawnSync('go', ['tool', 'pprof', '-top', ...flags, path], { encoding: 'utf8' });
       assert.match(stdout, first, stderr);
     }

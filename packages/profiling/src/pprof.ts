@@ -3,7 +3,7 @@
  * Grafana Pyroscope and TiDB Dashboard. Each sample has a stack of locations, its values, and a thread label.
  */
 import { gunzipSync, gzipSync } from 'node:zlib';
-import type { CallNode, ThreadProfile } from '@tessera/env';
+import type { CallNode, Tasks, ThreadProfile } from '@tessera/env';
 import { Location, Function as PprofFunction, Profile, Sample, StringTable, ValueType } from 'pprof-format';
 import { type FrameTree, TreeBuilder } from './frame-tree.ts';
 import type { ProfileKind } from './profile-archive.ts';
@@ -19,9 +19,18 @@ export interface ProfileSpan {
   readonly durationMs: number;
 }
 
-/** Returns the contents of the file. Encoding a one-minute profile takes a few milliseconds. */
-export function encodePprof(threads: readonly ThreadProfile[], span: ProfileSpan): Uint8Array {
-  const { buffer, byteOffset, length } = gzipSync(new PprofWriter(span).write(threads));
+/** Returns the contents of the file. Each step takes milliseconds, because this code runs too rarely to be optimized. */
+export async function encodePprof(
+  threads: readonly ThreadProfile[],
+  span: ProfileSpan,
+  { background }: Tasks,
+): Promise<Uint8Array> {
+  await background.yield();
+  const profile = new PprofWriter(span).write(threads);
+  await background.yield();
+  const encoded = profile.encode();
+  await background.yield();
+  const { buffer, byteOffset, length } = gzipSync(encoded);
   return new Uint8Array(buffer, byteOffset, length);
 }
 
@@ -38,7 +47,7 @@ class PprofWriter {
     this.#span = span;
   }
 
-  write(threads: readonly ThreadProfile[]): Uint8Array {
+  write(threads: readonly ThreadProfile[]): Profile {
     const { kind, timeMs, durationMs } = this.#span;
     for (const thread of threads) for (const child of thread.root.children) this.#walk(child, [], thread);
     const type = (name: string, unit: string): ValueType =>
@@ -55,7 +64,7 @@ class PprofWriter {
       timeNanos: BigInt(Math.round(timeMs)) * BigInt(NANOS_PER_MS),
       durationNanos: Math.round(durationMs * NANOS_PER_MS),
       ...(kind === 'cpu' && { periodType: type('cpu', 'nanoseconds'), period: Math.round(period) }),
-    }).encode();
+    });
   }
 
   /** `callers` holds location IDs, innermost first, as pprof requires. */

@@ -11,7 +11,7 @@
  * like Go's net/http/pprof.
  */
 import { describeError, type Logger } from '@tessera/base';
-import { type Clock, type HttpResponse, type Profiler, sleep, type ThreadProfile } from '@tessera/env';
+import { type Clock, type HttpResponse, type Profiler, sleep, type Tasks, type ThreadProfile } from '@tessera/env';
 import { flameGraph } from './flame-graph.ts';
 import { HeapProfiles, type MemoryHolders } from './heap-profiles.ts';
 import { encodePprof, treeOfPprof } from './pprof.ts';
@@ -24,6 +24,7 @@ const FREQUENCY_MAX = 1000;
 
 export interface ProfilePagesParts {
   readonly clock: Clock;
+  readonly tasks: Tasks;
   /** Undefined if this process has no profiler. */
   readonly profiler: Profiler | undefined;
   /** Undefined if profiles are not archived. */
@@ -73,7 +74,8 @@ export class ProfilePages {
         kind === 'cpu'
           ? await this.#record(profiler, seconds, frequency)
           : await new HeapProfiles(profiler, this.#parts.holders).withStacks();
-      const file = encodePprof(threads, { kind, timeMs, durationMs: kind === 'cpu' ? seconds * 1000 : 0 });
+      const span = { kind, timeMs, durationMs: kind === 'cpu' ? seconds * 1000 : 0 };
+      const file = await encodePprof(threads, span, this.#parts.tasks);
       const isDrawn = kind === 'cpu' ? contentType !== 'application/protobuf' : query.get('jeprof') === 'true';
       const wanted = format || (drawn && isDrawn ? 'svg' : 'pprof');
       return shown(file, kind, wanted, `${kind}_profile`);

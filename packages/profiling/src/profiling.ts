@@ -26,15 +26,15 @@ export interface Profiling {
 
 /** Starts profiling if the environment has a profiler. Rejects with DiskError if the directory is unusable. */
 export async function openProfiling(env: Env, log: Logger, options: ProfilingOptions): Promise<Profiling> {
-  const { clock, disk, profiler, random } = env;
+  const { clock, tasks, disk, profiler, random } = env;
   const { directory, sizeMax, drawn, secondsDefault, holders } = options;
   const archive =
     profiler === undefined || sizeMax === 0 ? undefined : await ProfileArchive.open(disk, directory, sizeMax);
-  const pages = new ProfilePages({ clock, profiler, archive, drawn, secondsDefault, holders, log });
+  const pages = new ProfilePages({ clock, tasks, profiler, archive, drawn, secondsDefault, holders, log });
   const continuous =
     profiler &&
     archive &&
-    new ContinuousProfiler({ clock, random, profiler, heap: new HeapProfiles(profiler, holders), archive, log });
+    new ContinuousProfiler({ clock, tasks, random, profiler, heap: new HeapProfiles(profiler, holders), archive, log });
   return {
     pages,
     async close() {
