@@ -132,6 +132,7 @@ export class OffloadedRequest implements ReaderTask {
       request: new Uint8Array(coprocessor.Request.encode({ ...request, tasks: [] })),
       region: new Uint8Array(Region.encode(region.region)),
       snapshot: this.#shared.ship(),
+      fillsCache: request.context?.notFillCache !== true,
       quotaBytes: quotaBytesOf(memory.share),
       sample: region.flow.sampler?.begin(),
     };

@@ -12,12 +12,15 @@ import { TaskWork } from './task-details.ts';
 const QUANTUM_MS = 25;
 /** Ends a quantum on a clock that stands still while code runs, as in the simulator. */
 const QUANTUM_SLICES_WITHOUT_TIME = 8;
+/** Requests with `not_fill_cache`, such as ANALYZE and checksums, have a separate cache of up to this size. */
+const PASSING_CACHE_BYTES = 8 * 1024 * 1024;
 
 /** Messages are encoded, because cloning a view would copy the whole buffer behind it. */
 export interface RequestStart {
   readonly request: Uint8Array;
   readonly region: Uint8Array;
   readonly snapshot: unknown;
+  readonly fillsCache: boolean;
   readonly quotaBytes: number;
   readonly sample: RowSample | undefined;
 }
@@ -53,18 +56,22 @@ export interface QuantumReport {
 export const program: ReaderProgram<Quantum, QuantumReport> = {
   module: import.meta.url,
   open(context) {
-    const cache = new ReaderCache(context);
+    const [lasting, passing] = [new ReaderCache(context), new ReaderCache(context)];
     const requests = new Map<number, ReaderRequest>();
     return async (quantum) => {
       const { id, start, isCancelled } = quantum;
-      cache.blocks.resize(quantum.cacheBytes);
-      if (start !== undefined) requests.set(id, new ReaderRequest(start, cache.open(start.snapshot), context));
+      passing.blocks.resize(Math.min(PASSING_CACHE_BYTES, quantum.cacheBytes / 2));
+      lasting.blocks.resize(Math.max(0, quantum.cacheBytes - passing.blocks.usedBytes));
+      if (start !== undefined) {
+        const opened = (start.fillsCache ? lasting : passing).open(start.snapshot);
+        requests.set(id, new ReaderRequest(start, opened, context));
+      }
       const request = must(requests.get(id), 'a request continues on the reader that has begun it');
       let continues = false;
       try {
         const report = await request.run(quantum);
         continues = report.end === undefined && !isCancelled;
-        return { ...report, cacheUsedBytes: cache.blocks.usedBytes };
+        return { ...report, cacheUsedBytes: lasting.blocks.usedBytes + passing.blocks.usedBytes };
       } finally {
         if (!continues) {
           requests.delete(id);

@@ -72,4 +72,16 @@ test('coprocessor: only long requests move to a reader, where their rows count o
     assert.deepEqual(await run([plans.aggregation([count])], ROWS, 128), [ROWS, moved]);
     t.mock.reset();
   }
+
+  await engine.flush();
+  const readsBlocks = async (notFillCache: boolean): Promise<boolean> => {
+    const executors = [table.scan, plans.aggregation([count])];
+    const data = tipb.DAGRequest.encode({ executors, outputOffsets: [0] });
+    const ranges = [{ start: table.key(0), end: table.key(ROWS) }];
+    const request = { context: { ...cluster.context(), notFillCache }, tp: 103, startTs: 9n, data, ranges };
+    const details = (await client.unary(Tikv.Coprocessor, request)).execDetailsV2?.scanDetailV2;
+    assert.equal(details?.processedVersions, ROWS);
+    return details.rocksdbBlockReadCount > 0;
+  };
+  assert.deepEqual([await readsBlocks(true), await readsBlocks(false), await readsBlocks(false)], [true, true, false]);
 });
