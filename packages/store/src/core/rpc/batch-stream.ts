@@ -229,7 +229,7 @@ export class BatchStream implements StreamReceiver {
   /** Undefined if authorization is disabled. */
   readonly #guard: Guard | undefined;
   /** The request ids in the order of the responses, which is how clients match them. */
-  readonly #ids: number[] = [];
+  #ids: number[] = [];
   /** The beginning of the frame, if it contains a large response. The writer holds the rest. */
   #large: Uint8Array[] = [];
   /** A large message that is being decoded, and those that have arrived after it. */
@@ -506,7 +506,7 @@ export class BatchStream implements StreamReceiver {
         this.call.sendLarge([...this.#large, writer.finish()]);
         this.#large = [];
       }
-      ids.length = 0;
+      this.#ids = [];
       writer.position = 0;
       if (writer.buffer.length > KEPT_WRITER_BYTES) this.writer = new Writer(256);
     }
