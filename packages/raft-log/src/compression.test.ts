@@ -138,3 +138,25 @@ test('log compression: an old log continues in segments of version 2, and decomp
   );
   await log.close();
 });
+
+test('log compression: a batch does not wait for a busy event loop once for each frame', async () => {
+  for (const [waitMs, handedOver] of [
+    [0, 32],
+    [20, 4],
+  ] as const) {
+    let calls = 0;
+    const compressor: Compressor = (format, bytes) => {
+      calls++;
+      env.clock.advance(waitMs);
+      return inlineCompressor(format, bytes);
+    };
+    const env = { ...createMemoryEnv({ seed: 1 }), compressor };
+    const log = await RaftLog.open(env, OPTIONS);
+    const data = documents(new Prng(1), 31.5 * FRAME_BYTES);
+    log.append(1, [{ index: 1, term: 1, data }]);
+    await log.flushed();
+    assert.deepEqual([calls, (await log.load(1, 1, 2))[0]?.data], [handedOver, data]);
+    await log.close();
+    assert.ok((await usedBytes(env)) < data.length / 2);
+  }
+});

@@ -3,7 +3,7 @@
  * uncompressed batch, and reading it takes only the frames that it overlaps.
  */
 import { zstdDecompressSync } from 'node:zlib';
-import type { Compressor } from '@tessera/env';
+import { type Env, inlineCompressor } from '@tessera/env';
 import { BATCH_HEADER_BYTES } from './format.ts';
 import { FRAME_BYTES, type Frames, type PayloadWriter } from './items.ts';
 
@@ -11,16 +11,20 @@ import { FRAME_BYTES, type Frames, type PayloadWriter } from './items.ts';
 const USEFUL_SHARE = 7 / 8;
 /** After each useless attempt, twice as many large batches are skipped, up to this number. */
 const SKIPPED_MAX = 15;
+/** Other threads compress this many frames in a round, which takes several iterations of the event loop. */
+const ROUND_FRAMES = 4;
+/** After a longer round, the event loop is so busy that it is faster to compress the rest on it, in raft's share of the time. */
+const ROUND_MS_MAX = 10;
 
 export class BatchCompression {
   /** The minimum size of a payload that is compressed. 0 disables compression. */
   thresholdBytes: number;
-  readonly #compressor: Compressor;
+  readonly #env: Env;
   #skipped = 0;
   #skipsLeft = 0;
 
-  constructor(compressor: Compressor, thresholdBytes: number) {
-    this.#compressor = compressor;
+  constructor(env: Env, thresholdBytes: number) {
+    this.#env = env;
     this.thresholdBytes = thresholdBytes;
   }
 
@@ -32,14 +36,28 @@ export class BatchCompression {
   /** Replaces the items of `payload` with one compressed item. Returns undefined if it has left them unchanged. */
   async compress(payload: PayloadWriter): Promise<Frames | undefined> {
     const raw = payload.block(payload.position).subarray(BATCH_HEADER_BYTES);
-    const jobs: Promise<Uint8Array>[] = [];
-    for (let at = 0; at < raw.length; at += FRAME_BYTES)
-      jobs.push(this.#compressor('zstd', raw.subarray(at, at + FRAME_BYTES)));
-    const frames = await Promise.all(jobs);
+    const frames = await this.#framesOf(raw);
     const isUseful = frames.reduce((sum, { length }) => sum + length, BATCH_HEADER_BYTES) <= raw.length * USEFUL_SHARE;
     this.#skipsLeft = isUseful ? 0 : this.#skipped;
     this.#skipped = isUseful ? 0 : Math.min(SKIPPED_MAX, 2 * this.#skipped + 1);
     return isUseful ? payload.replaceWithFrames(frames) : undefined;
+  }
+
+  async #framesOf(raw: Uint8Array): Promise<Uint8Array[]> {
+    const { clock, tasks, compressor = inlineCompressor } = this.#env;
+    const left: Uint8Array[] = [];
+    for (let at = 0; at < raw.length; at += FRAME_BYTES) left.push(raw.subarray(at, at + FRAME_BYTES));
+    const frames: Uint8Array[] = [];
+    for (let roundMs = 0; left.length > 0 && roundMs <= ROUND_MS_MAX; ) {
+      const startMs = clock.monotonicMs();
+      frames.push(...(await Promise.all(left.splice(0, ROUND_FRAMES).map((bytes) => compressor('zstd', bytes)))));
+      roundMs = clock.monotonicMs() - startMs;
+    }
+    for (const bytes of left) {
+      await tasks.raft.yield();
+      frames.push(await inlineCompressor('zstd', bytes));
+    }
+    return frames;
   }
 }
 

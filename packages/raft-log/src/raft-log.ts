@@ -9,15 +9,7 @@
  * - Changes appear in the file in the order in which they were made in memory.
  */
 import { assert, copyBytes, type Logger, must } from '@tessera/base';
-import {
-  type Clock,
-  type Env,
-  inlineCompressor,
-  LOST_AND_FOUND,
-  LostAndFound,
-  makeDurableDirectory,
-  type Timer,
-} from '@tessera/env';
+import { type Clock, type Env, LOST_AND_FOUND, LostAndFound, makeDurableDirectory, type Timer } from '@tessera/env';
 import { BatchCompression } from './compression.ts';
 import { EntryCache } from './entry-cache.ts';
 import { EXTENT_FILE, ExtentWriter } from './extent.ts';
@@ -49,6 +41,8 @@ import { WriteOverlap } from './write-overlap.ts';
 
 const SEGMENT_BYTES = 64 << 20;
 const SLOW_WRITE_MS = 2;
+/** A batch ends with the flush that finds it this large. Growing its buffer and computing its checksum block the event loop. */
+const BATCH_BYTES = 3 << 20;
 /**
  * The maximum fraction of a segment that `shrink` rewrites in order to free it. A full disk has little space for more.
  */
@@ -101,7 +95,10 @@ export class RaftLog {
   #pending: PayloadWriter;
   #pendingLocation: BatchLocation = { segment: 0, offset: 0, sequence: 0 };
   #pendingDone: FlushDone[] = [];
+  /** The batches before the pending one that are full and wait to be written, oldest first. */
+  readonly #full: Batch[] = [];
   readonly #spares: PayloadWriter[] = [];
+  readonly #sparesMax: number;
   readonly #newPayload: () => PayloadWriter;
   /** The batches that are not acknowledged yet, oldest first. */
   readonly #inFlight: Batch[] = [];
@@ -148,11 +145,9 @@ export class RaftLog {
     this.#clock = env.clock;
     this.#newPayload = () => new PayloadWriter(BATCH_HEADER_BYTES, env.disk);
     this.#pending = this.#newPayload();
+    this.#sparesMax = options.concurrentWrites ?? 1;
     this.#overlap = new WriteOverlap(options.concurrentWrites ?? 1, options.slowWriteMs ?? SLOW_WRITE_MS);
-    this.#compression = new BatchCompression(
-      env.compressor ?? inlineCompressor,
-      options.compressionThresholdBytes ?? 0,
-    );
+    this.#compression = new BatchCompression(env, options.compressionThresholdBytes ?? 0);
     this.#files = files;
     this.#regions = regions;
     this.cache = new EntryCache(options.cacheBytes ?? 64 << 20);
@@ -279,12 +274,12 @@ export class RaftLog {
 
   /** Bytes that have not been submitted to the disk yet. The owner uses this for flow control. */
   get pendingBytes(): number {
-    return this.#pending.payloadBytes;
+    return this.#full.reduce((sum, { payload }) => sum + payload.payloadBytes, this.#pending.payloadBytes);
   }
 
   /** Bytes that are not durable yet, which the log holds both as entries and in a batch. */
   get unsyncedBytes(): number {
-    let bytes = this.#pending.payloadBytes;
+    let bytes = this.pendingBytes;
     for (const { payload } of this.#inFlight) bytes += payload.payloadBytes;
     return bytes;
   }
@@ -384,12 +379,14 @@ export class RaftLog {
       return;
     }
     this.#pendingDone.push(done);
+    if (this.#pending.payloadBytes >= Math.min(BATCH_BYTES, this.#segmentBytes / 2))
+      this.#full.push(this.#takePending());
     this.#advance();
   }
 
-  /** Starts to write the pending batch if a flush waits for it and the batches in flight allow it. */
+  /** Starts to write the next batch if a flush waits for it and the batches in flight allow it. */
   #advance(): void {
-    if (this.#pendingDone.length === 0 || this.#isAcknowledging) return;
+    if (this.#full.length + this.#pendingDone.length === 0 || this.#isAcknowledging) return;
     const delayMs = this.#inFlight.length === 0 ? 0 : this.#overlapDelayMs();
     if (delayMs === undefined) return;
     if (delayMs > 0) {
@@ -401,26 +398,31 @@ export class RaftLog {
     }
     this.#overlapTimer?.cancel();
     this.#overlapTimer = undefined;
-    void this.#writePending();
+    void this.#write(this.#full.shift() ?? this.#takePending());
   }
 
-  /** Returns how long the pending batch must wait, or undefined if it must wait for a batch in flight. */
+  /** Returns how long the next batch must wait, or undefined if it must wait for a batch in flight. */
   #overlapDelayMs(): number | undefined {
     const { writeOffset, sizeBytes } = this.#files.active;
-    const fits = writeOffset + alignUp(this.#pending.position + UNSYNCED_ITEM_BYTES) <= sizeBytes;
+    const next = this.#full[0]?.payload ?? this.#pending;
+    const fits = writeOffset + alignUp(next.position + UNSYNCED_ITEM_BYTES) <= sizeBytes;
     // The offset is 0 while that batch waits for a new segment.
     const followsSynced = (this.#inFlight[0] as Batch).place.offset > HEADER_BYTES;
     // Batches take their offsets in order, and the last one has none while it is being compressed.
     const isPlaced = (this.#inFlight.at(-1) as Batch).place.offset > 0;
-    if (!fits || !followsSynced || !isPlaced || this.#startsSmall || this.#pending.items === 0) return undefined;
+    if (!fits || !followsSynced || !isPlaced || this.#startsSmall || next.items === 0) return undefined;
     return this.#overlap.delayMs(this.#inFlight.length, this.#clock.monotonicMs());
   }
 
-  async #writePending(): Promise<void> {
+  #takePending(): Batch {
     const batch = { payload: this.#pending, place: this.#pendingLocation, done: this.#pendingDone, isFinished: false };
     this.#pendingDone = [];
     this.#pending = this.#spares.pop() ?? this.#newPayload();
     this.#pendingLocation = { segment: 0, offset: 0, sequence: 0 };
+    return batch;
+  }
+
+  async #write(batch: Batch): Promise<void> {
     this.#inFlight.push(batch);
     try {
       if (batch.payload.items > 0 && this.#failure === undefined) await this.#writeBatch(batch.payload, batch.place);
@@ -440,7 +442,7 @@ export class RaftLog {
       const { payload, place, done } = this.#inFlight.shift() as Batch;
       if (payload.items > 0 && this.#failure === undefined) this.#onSynced(place.sequence);
       payload.clear();
-      this.#spares.push(payload);
+      if (this.#spares.length < this.#sparesMax) this.#spares.push(payload);
       for (const callback of done) callback(this.#failure);
     }
     this.#isAcknowledging = false;
@@ -491,7 +493,7 @@ export class RaftLog {
     const startedAtMs = this.#clock.monotonicMs();
     this.#overlap.started(startedAtMs);
     const written = writeDurably(segment.file, block, place.offset);
-    if (compresses) this.#advance();
+    if (compresses || this.#full.length > 0) this.#advance();
     await written;
     this.#overlap.finished(startedAtMs, unsynced === 0, this.#clock.monotonicMs());
   }
@@ -790,7 +792,7 @@ export class RaftLog {
   /** Waits for writes in flight and closes the files. Changes that were not flushed are lost. */
   async close(): Promise<void> {
     this.#files.giveUp();
-    if (this.#inFlight.length > 0 || this.#pendingDone.length > 0)
+    if (this.#inFlight.length + this.#full.length + this.#pendingDone.length > 0)
       await new Promise<void>((resolve) => this.#idle.push(resolve));
     this.#failure ??= new RaftLogError('KV:RaftLog:Closed', `${this.#directory}: the raft log is closed`);
     await this.#freeing;

@@ -33,3 +33,24 @@ test('raft log: segments start small and double up to their full size, also afte
   await log.close();
   assert.deepEqual((await sizes()).slice(0, 4), [512, 1024, 2048, 2048]);
 });
+
+test('raft log: a backlog is written in batches of limited size, and acknowledged in order', async () => {
+  const env = createMemoryEnv({ seed: 1 });
+  const log = await RaftLog.open(env, { directory: '/log' });
+  const unsyncedMib: number[] = [];
+  for (let index = 1; index <= 9; index++) {
+    log.append(1, [{ index, term: 1, data: new Uint8Array(1024 * KIB).fill(index) }]);
+    log.flush((error) => {
+      assert.deepEqual([error, unsyncedMib.push(log.unsyncedBytes >> 20)], [undefined, index]);
+    });
+  }
+  await log.flushed();
+  await log.close();
+  assert.deepEqual(unsyncedMib, [8, 5, 5, 5, 2, 2, 2, 0, 0]);
+  const reopened = await RaftLog.open(env, { directory: '/log' });
+  assert.deepEqual(
+    (await reopened.load(1, 1, 10)).map(({ data }) => data.at(-1)),
+    [1, 2, 3, 4, 5, 6, 7, 8, 9],
+  );
+  await reopened.close();
+});

@@ -67,7 +67,8 @@ export class Writer {
   }
 
   #grow(needed: number): void {
-    const grown = plain(Buffer.allocUnsafeSlow(Math.max(needed, this.buffer.length * 2)));
+    // The lengths and fields that follow a large value must not make the buffer grow again.
+    const grown = plain(Buffer.allocUnsafeSlow(Math.max(needed + (needed >>> 8), this.buffer.length * 2)));
     grown.set(this.buffer.subarray(0, this.position));
     this.buffer = grown;
   }
