@@ -3,6 +3,7 @@ import type { Env, Timer } from '@tessera/env';
 import { EventLoopLag } from './common/event-loop-lag.ts';
 
 interface Owner {
+  readonly hibernation: { readonly isTickComplete: boolean; continueTick(): void };
   readonly env: Pick<Env, 'clock' | 'tasks'>;
   readonly config: { readonly tickMs: number };
   readonly storeId: number;
@@ -39,7 +40,21 @@ export class Ticker {
 
   #run(): void {
     this.#owner.guard(() => this.#tick());
-    if (!this.#owner.stopped) this.arm();
+    this.#armWhenComplete();
+  }
+
+  /** The interval begins after the last peer's tick, so that no peer gets two ticks within less time. */
+  #armWhenComplete(): void {
+    const { env, hibernation, stopped } = this.#owner;
+    if (stopped) return;
+    if (hibernation.isTickComplete) {
+      this.arm();
+      return;
+    }
+    env.tasks.raft.enqueue(() => {
+      this.#owner.guard(() => hibernation.continueTick());
+      this.#armWhenComplete();
+    });
   }
 
   #tick(): void {

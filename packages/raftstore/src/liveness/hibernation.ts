@@ -28,6 +28,8 @@ import type { Peer } from '../peer/peer.ts';
 import { Fortification, type SendingStore } from './fortification.ts';
 import { StoreLiveness } from './store-liveness.ts';
 
+/** A tick yields after this many peers. */
+const PEERS_PER_STEP = 256;
 /** The maximum number of queued regions to wake per tick. */
 const WAKES_PER_TICK = 128;
 /** The same for regions that must elect a leader. A third of 10,000 regions then starts within 1.4 s. */
@@ -72,6 +74,7 @@ export class Hibernation {
   readonly incarnation: number;
   /** The position of the round-robin in `#queryHibernatedPeers`. */
   #sleepers: Iterator<Peer>;
+  #unticked: Peer[] = [];
   #asksDue = 0;
   #ticks = 0;
 
@@ -140,14 +143,24 @@ export class Hibernation {
       this.#wakeSome();
       this.#queryHibernatedPeers();
     }
-    for (const peer of this.awake) {
-      if (peer.destroyed) this.end(peer);
-      else if (!peer.installing) this.#tickPeer(peer);
-    }
+    this.#unticked = [...this.awake];
+    this.continueTick();
     // This comes last, so that the liveness heartbeats carry the notices of this tick.
     if (this.#ticks++ % config.heartbeatTicks === 0) {
       for (const storeId of regions.stores.keys()) outbox.sendLivenessHeartbeat(storeId);
       this.#store.schedule();
+    }
+  }
+
+  /** Whether the last tick has reached every awake peer. */
+  get isTickComplete(): boolean {
+    return this.#unticked.length === 0;
+  }
+
+  continueTick(): void {
+    for (const peer of this.#unticked.splice(0, PEERS_PER_STEP)) {
+      if (peer.destroyed) this.end(peer);
+      else if (!peer.installing && this.awake.has(peer)) this.#tickPeer(peer);
     }
   }
 

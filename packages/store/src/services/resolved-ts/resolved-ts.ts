@@ -37,6 +37,8 @@ import type { ServiceHost } from '../../core/service-host.ts';
 const CALL_TIMEOUT_MS = 5000;
 /** A round yields to requests after finding the oldest lock of this many regions, which takes about a millisecond. */
 const REGIONS_PER_SLICE = 16;
+/** Both stores handle a CheckLeader request without yielding, so a round sends one for each group of this many regions. */
+const REGIONS_PER_REQUEST = 256;
 
 export interface ResolvedTsOptions {
   readonly clock: Clock;
@@ -206,21 +208,30 @@ export class ResolvedTs implements Observer, Isolated {
   }
 
   async #advance(): Promise<void> {
-    const { pd, store, tasks } = this.#options;
+    const { pd, store } = this.#options;
     const ts = await pd.getTimestamp();
-    const led = this.#led(store.replicas.regionIds());
+    const ids = [...store.replicas.regionIds()];
+    const groups: Promise<void>[] = [];
+    while (ids.length > 0) groups.push(this.#advanceGroup(ids.splice(0, REGIONS_PER_REQUEST), ts));
+    for (const outcome of await Promise.allSettled(groups)) if (outcome.status === 'rejected') throw outcome.reason;
+    if (!this.#closed) await this.#report();
+  }
+
+  async #advanceGroup(regionIds: readonly number[], ts: bigint): Promise<void> {
+    const { tasks } = this.#options;
+    await tasks.raft.yield();
+    const led = this.#closed ? [] : this.#led(regionIds);
     if (led.length === 0) return;
     const confirmed = await this.#confirm(led, ts, CALL_TIMEOUT_MS);
     const settled: LeaderInfo[] = [];
     for (const [i, info] of confirmed.entries()) {
-      if (i % REGIONS_PER_SLICE === REGIONS_PER_SLICE - 1) await tasks.raft.yield();
+      if (i % REGIONS_PER_SLICE === 0) await tasks.raft.yield();
       if (this.#closed) return;
       const readState = await this.#resolve(info, ts);
       if (readState !== undefined) settled.push({ ...info, readState });
     }
     this.#options.background.notAdvanced += led.length - settled.length;
     await this.#publish(settled, ts);
-    await this.#report();
   }
 
   /** Returns the regions whose leadership a quorum confirms. A joint configuration needs both of its quorums. */
