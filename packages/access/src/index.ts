@@ -6,5 +6,4 @@ export { PD_RULES, storeRules } from './grpc-rules.ts';
 export { HttpGate, type HttpUser, readablePrefixes } from './http-gate.ts';
 export { PD_ROUTES, STORE_ROUTES } from './http-rules.ts';
 export type { Screen, Verdict } from './screen.ts';
-export { hashSecret, newToken, parseToken, tokenText } from './token.ts';
-export { decodeUsers, encodeUsers, grantsJson, grantsOf, type User, UserError, withUser } from './user.ts';
+export * from './users.ts';

@@ -17,7 +17,7 @@ export function registerUserApi(router: Router, { users }: PdContext): void {
   );
   const nameOf = ({ params }: RouteRequest): string => params['name'] ?? '';
   router.on('GET', `${V1}/users`, async () => {
-    const { grantsJson } = await import('@tessera/access');
+    const { grantsJson } = await import('@tessera/access/users');
     return (await users.all()).map(({ name, grants, commonNames, tokens }) => ({
       name,
       grants: grantsJson(grants),
@@ -27,12 +27,12 @@ export function registerUserApi(router: Router, { users }: PdContext): void {
     }));
   });
   changes.on('POST', `${V1}/users`, async (request) => {
-    const { grantsOf } = await import('@tessera/access');
+    const { grantsOf } = await import('@tessera/access/users');
     const { name, grants, common_names: names } = changeOf(request);
     return await users.add(String(name ?? ''), grantsOf(grants), commonNamesOf(names) ?? []);
   });
   changes.on('PUT', `${V1}/users/{name}`, async (request) => {
-    const { grantsOf } = await import('@tessera/access');
+    const { grantsOf } = await import('@tessera/access/users');
     const { grants, common_names: names } = changeOf(request);
     await users.change(nameOf(request), grants === undefined ? undefined : grantsOf(grants), commonNamesOf(names));
     return 'changed';

@@ -16,7 +16,7 @@ export interface NewToken {
   readonly token: string;
 }
 
-type Code = typeof import('@tessera/access');
+type Code = typeof import('@tessera/access/users');
 
 export class UserStore {
   readonly #storage: PdStorage;
@@ -30,7 +30,7 @@ export class UserStore {
   }
 
   async all(): Promise<readonly User[]> {
-    return this.#read(await import('@tessera/access'));
+    return this.#read(await import('@tessera/access/users'));
   }
 
   #read(code: Code): readonly User[] {
@@ -96,7 +96,7 @@ export class UserStore {
   }
 
   async #change<T>(work: (code: Code, users: readonly User[]) => Promise<T>): Promise<T> {
-    const code = await import('@tessera/access');
+    const code = await import('@tessera/access/users');
     return await this.#storage.change(() => work(code, this.#read(code)));
   }
 
