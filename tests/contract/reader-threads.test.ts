@@ -155,7 +155,7 @@ async function snapshot(): Promise<(query: Query) => Promise<void>> {
     while (expected === undefined) expected = run.step();
     let response!: coprocessor.Response;
     await until('the region serves', TIMEOUT_MS, async () => {
-      response = await send(query, startTs);
+      response = await send(query, startTs, { notFillCache: query.data.length % 2 === 0 });
       return response.regionError === undefined;
     });
     assert.equal(response.otherError, '');
