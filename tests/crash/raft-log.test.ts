@@ -212,7 +212,7 @@ async function runOverlapping(disk: SimDisk, seed: number, wrap: Wrap): Promise<
       await setImmediate();
       mostInFlight = Math.max(mostInFlight, syncs.length);
       // During a stall, several full batches come to wait for the disk.
-      const isStalled = seed === 3 && step > 20 && step < 40;
+      const isStalled = seed === 3 && step > 5 && step < 45;
       while (!isStalled && syncs.length > 0 && prng.chance(0.55)) {
         syncs.splice(prng.int(0, syncs.length), 1)[0]?.();
         await setImmediate();
