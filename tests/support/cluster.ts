@@ -3,6 +3,7 @@
  * killed, paused and restarted individually. Ports stay the same across restarts.
  */
 
+import { createSocket, type Socket } from 'node:dgram';
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { createServer } from 'node:net';
 import { join } from 'node:path';
@@ -337,18 +338,29 @@ export function pause(ms: number): Promise<void> {
 
 /** These ports are below the kernel's ephemeral range, so no outgoing connection takes one while its owner is down. */
 const [PORT_MIN = 0, PORT_MAX = 0] = (process.env['TEST_PORTS'] ?? '21000-32000').split('-').map(Number);
-/** The ports that this process has chosen. Their servers may not be listening yet. */
-const recentPorts: number[] = [];
-const RECENT_PORTS_MAX = (PORT_MAX - PORT_MIN) / 10;
+/** The latest reservations of this process. */
+const reservations: Socket[] = [];
+const RESERVATIONS_MAX = Math.min(500, (PORT_MAX - PORT_MIN) / 10);
 
+/** Returns a TCP port that no other test chooses, even while its server has not started yet or is restarting. */
 export async function unusedPort(): Promise<number> {
   for (let attempt = 0; attempt < 100; attempt++) {
     const port = PORT_MIN + Math.floor(Math.random() * (PORT_MAX - PORT_MIN));
-    if (recentPorts.includes(port)) continue;
-    if (recentPorts.push(port) > RECENT_PORTS_MAX) recentPorts.shift();
-    if (await isFree(port)) return port;
+    if ((await reserve(port)) && (await isFree(port))) return port;
   }
   throw new Error(`no free port between ${PORT_MIN} and ${PORT_MAX}`);
+}
+
+/** The UDP port with the same number is a lock among processes, which the kernel releases when its owner exits. */
+function reserve(port: number): Promise<boolean> {
+  return new Promise((resolve) => {
+    const socket = createSocket('udp4').unref();
+    socket.once('error', () => socket.close(() => resolve(false)));
+    socket.bind(port, '127.0.0.1', () => {
+      if (reservations.push(socket) > RESERVATIONS_MAX) reservations.shift()?.close();
+      resolve(true);
+    });
+  });
 }
 
 function isFree(port: number): Promise<boolean> {
