@@ -13,7 +13,8 @@
  * that wait, and the small requests in them overtake.
  */
 import { copyBytes } from '@tessera/base';
-import { FIRST_MS, type MemoryAccount, type MemoryShare, Reservation } from '@tessera/env';
+import { FIRST_MS, type MemoryAccount, type MemoryShare, Reservation, type WorkClass } from '@tessera/env';
+import type { ElementCount } from '@tessera/proto';
 import { type ConnectionMemory, requestCost, SMALL_REQUEST_BYTES } from './server-memory.ts';
 import type { RequestBudget } from './types.ts';
 
@@ -21,14 +22,19 @@ import type { RequestBudget } from './types.ts';
 const QUEUED_BYTES = 256;
 /** While buffers take less than this part of their cap, a message gets all of its buffer at once. That saves copies and round trips. */
 const PLENTY_SHARE = 1 / 4;
+/** The elements of a larger message are counted in steps of this many fields, while the stream is not read. */
+const COUNTED_AT_ONCE_BYTES = 128 * 1024;
+const FIELDS_PER_STEP = 8192;
 
 export interface AdmittedStream {
   readonly closed: boolean;
   readonly budget: RequestBudget;
   /** Returns the largest size that a message can have when it reaches the handler. */
   expandedBytes(length: number, isCompressed: boolean): number;
+  /** Returns undefined if the type of the message is unknown. */
+  startCount(message: Uint8Array): ElementCount | undefined;
   /** Adds the memory for a message's elements to `bytes`. Fails the call and returns undefined if they can never fit. */
-  withElements(message: Uint8Array, share: MemoryShare, bytes: number): number | undefined;
+  withElements(message: Uint8Array, share: MemoryShare, bytes: number, known?: ElementCount): number | undefined;
   /** Passes a message on, with its working memory. */
   admitted(message: Uint8Array, isCompressed: boolean, memory: Reservation): void;
   /** Called after a wait, when the stream may be able to read on. */
@@ -38,6 +44,8 @@ export interface AdmittedStream {
 interface QueuedMessage {
   readonly bytes: Uint8Array;
   readonly isCompressed: boolean;
+  /** It includes the requests that have overtaken. */
+  readonly count: ElementCount | undefined;
   readonly buffer: Reservation;
   readonly memory: Reservation;
 }
@@ -46,23 +54,27 @@ interface QueuedMessage {
 export class RequestAdmission {
   readonly #stream: AdmittedStream;
   readonly #accounts: ConnectionMemory;
+  readonly #work: WorkClass;
+  #isCounting = false;
   /** The buffer of the message that is arriving, and its working memory if that buffer could not grow. */
   #buffer: Reservation | undefined = undefined;
   #whole: Reservation | undefined = undefined;
   /** The complete messages that have not started. The first waits for its working memory. */
   #queue: QueuedMessage[] | undefined = undefined;
 
-  constructor(stream: AdmittedStream, accounts: ConnectionMemory) {
+  constructor(stream: AdmittedStream, accounts: ConnectionMemory, work: WorkClass) {
+    this.#work = work;
     this.#stream = stream;
     this.#accounts = accounts;
   }
 
   get hasQueue(): boolean {
-    return this.#queue !== undefined;
+    return this.#queue !== undefined || this.#isCounting;
   }
 
   /** Whether the stream may begin to read another message. */
   mayRead(length: number, isCompressed: boolean, isPaused: boolean): boolean {
+    if (this.#isCounting) return false;
     if (isPaused && this.#stream.expandedBytes(length, isCompressed) > SMALL_REQUEST_BYTES) return false;
     if (this.#queue === undefined) return true;
     const { buffered } = this.#accounts;
@@ -94,30 +106,51 @@ export class RequestAdmission {
 
   /** Starts a complete message, or queues it. */
   complete(message: Uint8Array, isCompressed: boolean): void {
+    const count =
+      isCompressed || message.length <= COUNTED_AT_ONCE_BYTES ? undefined : this.#stream.startCount(message);
+    if (count === undefined || count.advance(FIELDS_PER_STEP)) this.#startOrQueue(message, isCompressed, count);
+    else this.#countLater(message, count);
+  }
+
+  #countLater(message: Uint8Array, count: ElementCount): void {
+    this.#isCounting = true;
+    this.#work.enqueue(() => {
+      if (this.#stream.closed) return;
+      if (!count.advance(FIELDS_PER_STEP)) {
+        this.#countLater(message, count);
+        return;
+      }
+      this.#isCounting = false;
+      this.#startOrQueue(message, false, count);
+      this.#stream.granted();
+    });
+  }
+
+  #startOrQueue(message: Uint8Array, isCompressed: boolean, count: ElementCount | undefined): void {
     const whole = this.#whole;
     this.#whole = undefined;
     this.#buffer?.release();
     if (this.#queue === undefined) {
       const memory = whole ?? new Reservation(this.#accountOf(message, isCompressed));
-      if (this.#tryStart(message, isCompressed, memory)) return;
+      if (this.#tryStart(message, isCompressed, memory, count)) return;
       memory.release();
     }
     const rest = isCompressed || this.#stream.closed ? message : this.#startOvertaking(message);
     // A message that had no memory for its buffer goes before those that have not been received.
-    if (rest !== undefined && !this.#stream.closed) this.#enqueue(rest, isCompressed, whole && FIRST_MS);
+    if (rest !== undefined && !this.#stream.closed) this.#enqueue(rest, isCompressed, whole && FIRST_MS, count);
   }
 
   #accountOf({ length }: Uint8Array, isCompressed: boolean): MemoryAccount {
     return this.#accounts.accountFor(this.#stream.expandedBytes(length, isCompressed));
   }
 
-  #costOf(message: Uint8Array, isCompressed: boolean, share: MemoryShare): number | undefined {
+  #costOf(message: Uint8Array, isCompressed: boolean, share: MemoryShare, count?: ElementCount): number | undefined {
     const bytes = Math.min(requestCost(this.#stream.expandedBytes(message.length, isCompressed)), share.maxBytes);
-    return isCompressed ? bytes : this.#stream.withElements(message, share, bytes);
+    return isCompressed ? bytes : this.#stream.withElements(message, share, bytes, count);
   }
 
-  #tryStart(message: Uint8Array, isCompressed: boolean, memory: Reservation): boolean {
-    const bytes = this.#costOf(message, isCompressed, memory.share);
+  #tryStart(message: Uint8Array, isCompressed: boolean, memory: Reservation, count?: ElementCount): boolean {
+    const bytes = this.#costOf(message, isCompressed, memory.share, count);
     if (bytes === undefined || !memory.tryResize(bytes)) return false;
     this.#stream.admitted(message, isCompressed, memory);
     return true;
@@ -134,19 +167,19 @@ export class RequestAdmission {
       : message;
   }
 
-  #enqueue(message: Uint8Array, isCompressed: boolean, sinceMs: number | undefined): void {
+  #enqueue(message: Uint8Array, isCompressed: boolean, sinceMs: number | undefined, count?: ElementCount): void {
     // A view would keep the rest of its chunk alive.
     const bytes = message.length * 2 < message.buffer.byteLength ? copyBytes(message) : message;
     const buffer = new Reservation(this.#accounts.buffered);
     buffer.resize(bytes.length + QUEUED_BYTES);
     const memory = new Reservation(this.#accountOf(bytes, isCompressed), sinceMs);
     this.#queue ??= [];
-    if (this.#queue.push({ bytes, isCompressed, buffer, memory }) === 1) this.#startQueued();
+    if (this.#queue.push({ bytes, isCompressed, count, buffer, memory }) === 1) this.#startQueued();
   }
 
   #startQueued(): void {
     for (let first = this.#queue?.[0]; first !== undefined; first = this.#queue?.[0]) {
-      const bytes = this.#costOf(first.bytes, first.isCompressed, first.memory.share);
+      const bytes = this.#costOf(first.bytes, first.isCompressed, first.memory.share, first.count);
       if (bytes === undefined) return;
       if (!first.memory.tryResize(bytes)) {
         first.memory.wait(bytes, () => {

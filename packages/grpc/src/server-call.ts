@@ -9,7 +9,7 @@
 
 import { assert, describeError, isError, type Logger } from '@tessera/base';
 import { type MemoryAccount, type MemoryShare, Reservation, type Tasks, type WorkClass } from '@tessera/env';
-import { BudgetError, checkBudget, countElements, DecodeError } from '@tessera/proto';
+import { BudgetError, checkBudget, DecodeError, ElementCount } from '@tessera/proto';
 import type { Connection } from './connection.ts';
 import { ACCEPTED_ENCODINGS, ENCODING_FIELDS } from './gzip.ts';
 import type { HeaderList } from './header-list.ts';
@@ -165,7 +165,7 @@ export class ServerStream extends Stream implements ServerCall, AdmittedStream {
     try {
       if (admission !== undefined) this.#entry = admission(this, this.#entry);
       this.#isUrgent = memory !== undefined && this.#entry.kind === 'stream' && this.budget.isUrgent === true;
-      if (memory !== undefined && !this.#isUrgent) this.admission = new RequestAdmission(this, memory);
+      if (memory !== undefined && !this.#isUrgent) this.admission = new RequestAdmission(this, memory, this.#work);
       if (this.#entry.kind !== 'stream') return;
       this.#receiver = this.#entry.handler(this);
       if (this.#isUrgent && !this.closed)
@@ -195,12 +195,20 @@ export class ServerStream extends Stream implements ServerCall, AdmittedStream {
     return isCompressed ? Math.max(length, Math.min(length * EXPANSION_MAX, this.#decompressedBytesMax())) : length;
   }
 
+  startCount(message: Uint8Array): ElementCount | undefined {
+    return this.#method && new ElementCount(this.#method.request, message, this.budget.elements);
+  }
+
   /** Ten bytes on the wire can become hundreds in memory, so a message also reserves for its elements. */
-  withElements(message: Uint8Array, share: MemoryShare, bytes: number): number | undefined {
+  withElements(message: Uint8Array, share: MemoryShare, bytes: number, known?: ElementCount): number | undefined {
     // Counting takes time, which is saved while even the worst case would fit.
-    if (this.#method === undefined || (share.usedBytes + bytes) * ELEMENTS_FACTOR <= share.capBytes) return bytes;
-    const { elements, passes } = countElements(this.#method.request, message, this.budget.elements);
-    if (passes && message.length > SMALL_MESSAGE_BYTES) (this.#checked ??= new WeakSet()).add(message);
+    const isPlenty = (share.usedBytes + bytes) * ELEMENTS_FACTOR <= share.capBytes;
+    const count = known ?? (isPlenty ? undefined : this.startCount(message));
+    if (count === undefined) return bytes;
+    count.advance(Number.POSITIVE_INFINITY);
+    const { elements, error } = count;
+    if (error === undefined && message.length > SMALL_MESSAGE_BYTES) (this.#checked ??= new WeakSet()).add(message);
+    if (isPlenty) return bytes;
     // A quarter of the estimate is for the decoded request, without which nothing can be done.
     const fitting = Math.floor((4 * share.maxBytes) / ELEMENT_BYTES);
     if (elements <= fitting) return Math.min(bytes + elements * ELEMENT_BYTES, share.maxBytes);

@@ -14,11 +14,11 @@ const KIB = 1024;
 /** The cap of large requests, a third of the budget, admits one of these at a time. */
 const LARGE = message(new Uint8Array(60 * KIB));
 
-function open(options: Partial<ServerOptions> = {}) {
+function open(options: Partial<ServerOptions> = {}, limitBytes = 1 << 20) {
   const due: (() => void)[] = [];
   const budget = new MemoryBudget(
     { clock: new ManualClock(), tasks: countedTasks((task) => void due.push(task)) },
-    1 << 20,
+    limitBytes,
   );
   const shares = serverMemory(budget, 1 << 30);
   const fixture = new ServerFixture({ shares, ...options });
@@ -120,6 +120,34 @@ test('server memory: a request with many elements waits for their memory, and ke
   run();
   assert.match(peer.lines().join(), /grpc-status=8 .*5000 elements does not fit/);
   assert.equal(budget.usedBytes, 0);
+});
+
+test('server memory: the elements of a large message are counted once and in steps, and its stream keeps its order', () => {
+  for (const end of ['half-close', 'reset', 'malformed']) {
+    const budgetOf = () => ({ messageBytes: 1e6, decompressedBytes: 1e6, elements: 60_000 });
+    const { budget, fixture, run } = open({ budgetOf }, 1 << 30);
+    let counted = 0;
+    const shapeOf = () => {
+      counted++;
+      return 'list' as const;
+    };
+    const method = { ...TEST.both, request: { ...BYTES, shapeOf } };
+    const lengths: number[] = [];
+    fixture.server.stream(method, () => ({
+      message: ({ length }) => void lengths.push(length),
+      halfClosed: () => void lengths.push(-1),
+    }));
+    const large = message(Buffer.alloc(end === 'malformed' ? 149_999 : 150_000, Uint8Array.of(10, 1, 0)));
+    const peer = fixture.connect();
+    peer.send(peer.request(1, method.path));
+    for (let at = 0; at < large.length; at += 8 * KIB) peer.send(dataFrame(1, large.subarray(at, at + 8 * KIB)));
+    peer.send(end === 'reset' ? reset(1, 8) : dataFrame(1, message(new Uint8Array()), Flag.END_STREAM));
+    assert.ok(counted > 0 && counted < 10_000, `${counted}`);
+    run();
+    assert.deepEqual(lengths, end === 'half-close' ? [150_000, 0, -1] : []);
+    if (end === 'half-close') assert.equal(counted, 50_000);
+    else assert.equal(budget.usedBytes, 0);
+  }
 });
 
 test('server memory: a request that can never fit is rejected at its prefix, with the reason', () => {

@@ -1,7 +1,7 @@
 /**
  * Checks an encoded message against a budget before it is decoded. Two bytes on the wire can become an object of
- * hundreds of bytes, so a size limit alone bounds neither the memory nor the time of decoding. The check allocates
- * nothing and stops at the first element over the limit.
+ * hundreds of bytes, so a size limit alone bounds neither the memory nor the time of decoding. The check creates
+ * no elements and stops at the first element over the limit.
  */
 import { DecodeError, Reader } from './reader.ts';
 
@@ -39,59 +39,69 @@ const FIELDS_PER_ELEMENT = 8;
 export function checkBudget(type: Shaped, bytes: Uint8Array, elementsMax: number): void {
   // Every element and every field takes at least one byte, so ordinary requests are never scanned.
   if (bytes.length <= elementsMax || type.shapeOf === undefined) return;
-  new BudgetScan(type.typeName, bytes, elementsMax).message(type);
+  const count = new ElementCount(type, bytes, elementsMax);
+  count.advance(Number.POSITIVE_INFINITY);
+  if (count.error !== undefined) throw count.error;
 }
 
-/** Returns the number of elements in `bytes`, and whether {@link checkBudget} would pass. If not, the number is an estimate. */
-export function countElements(
-  type: Shaped,
-  bytes: Uint8Array,
-  elementsMax: number,
-): { readonly elements: number; readonly passes: boolean } {
-  if (type.shapeOf === undefined) return { elements: 0, passes: true };
-  const scan = new BudgetScan(type.typeName, bytes, elementsMax);
-  try {
-    scan.message(type);
-    return { elements: scan.elements, passes: true };
-  } catch (error) {
-    if (!(error instanceof DecodeError)) throw error;
-    return { elements: Math.min(elementsMax, Math.max(scan.elements, bytes.length >> 4)), passes: false };
-  }
-}
-
-class BudgetScan {
+/** Counts the elements of an encoded message, in as many steps as the caller wants. */
+export class ElementCount {
+  /** After an error, this is an estimate. */
+  elements = 0;
+  /** What {@link checkBudget} would throw. */
+  error: DecodeError | undefined = undefined;
   readonly #name: string;
   readonly #reader: Reader;
   readonly #elementsMax: number;
-  elements = 0;
+  /** The types of the open messages, from the outermost, and the ends of the messages around them. */
+  readonly #types: Shaped[];
+  readonly #outerLimits: number[] = [];
   #fields = 0;
 
-  constructor(name: string, bytes: Uint8Array, elementsMax: number) {
-    this.#name = name;
+  constructor(type: Shaped, bytes: Uint8Array, elementsMax: number) {
+    this.#name = type.typeName;
     this.#reader = new Reader(bytes);
     this.#elementsMax = elementsMax;
+    this.#types = type.shapeOf === undefined ? [] : [type];
   }
 
-  message(type: Shaped): void {
-    const reader = this.#reader;
-    while (reader.position < reader.limit) {
-      const tag = reader.tag();
-      const wireType = tag & 7;
-      const shape = type.shapeOf?.(tag >>> 3);
-      const start = reader.position;
-      if (wireType !== 2 || shape === undefined || shape === 'list') {
-        // A group is skipped field by field, and each of its fields takes at least two bytes.
-        if (wireType === 3) this.#skipGroup(tag);
-        else reader.skip(tag);
-        this.#count(shape === undefined ? 0 : 1, wireType === 3 ? (reader.position - start + 1) >> 1 : 1);
-      } else if (typeof shape === 'string') {
-        this.#packed(shape);
-      } else {
-        this.#count(1, 1);
-        const outer = reader.enter();
-        this.message(shape);
-        reader.leave(outer);
+  /** Scans up to this many further fields. Returns whether the count is complete. */
+  advance(fields: number): boolean {
+    const [reader, types, end] = [this.#reader, this.#types, this.#fields + fields];
+    try {
+      while (types.length > 0 && this.#fields < end) {
+        if (reader.position < reader.limit) this.#field(types[types.length - 1] as Shaped);
+        else {
+          types.pop();
+          if (types.length > 0) reader.leave(this.#outerLimits.pop() as number);
+        }
       }
+    } catch (error) {
+      if (!(error instanceof DecodeError)) throw error;
+      this.error = error;
+      this.elements = Math.min(this.#elementsMax, Math.max(this.elements, reader.buffer.length >> 4));
+      types.length = 0;
+    }
+    return types.length === 0;
+  }
+
+  #field(type: Shaped): void {
+    const reader = this.#reader;
+    const tag = reader.tag();
+    const wireType = tag & 7;
+    const shape = type.shapeOf?.(tag >>> 3);
+    const start = reader.position;
+    if (wireType !== 2 || shape === undefined || shape === 'list') {
+      // A group is skipped field by field, and each of its fields takes at least two bytes.
+      if (wireType === 3) this.#skipGroup(tag);
+      else reader.skip(tag);
+      this.#count(shape === undefined ? 0 : 1, wireType === 3 ? (reader.position - start + 1) >> 1 : 1);
+    } else if (typeof shape === 'string') {
+      this.#packed(shape);
+    } else {
+      this.#count(1, 1);
+      this.#outerLimits.push(reader.enter());
+      this.#types.push(shape);
     }
   }
 
