@@ -251,12 +251,9 @@ function build(parts: MemberParts, storage: PdStorage, clusterId: bigint, scope:
 
 function followHeat({ regions, heat, hotBuckets }: Cluster): void {
   regions.onHeartbeat = (previous, region) => heat.regionReported(previous, region);
-  regions.onRemoved = ({ meta }) => {
-    heat.forget(
-      meta.id,
-      meta.peers.map(({ storeId }) => storeId),
-    );
-    hotBuckets.forget(meta.id);
+  regions.onRemoved = (region) => {
+    heat.forget(region);
+    hotBuckets.forget(region.meta.id);
   };
 }
 

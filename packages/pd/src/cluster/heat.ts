@@ -168,9 +168,10 @@ export class Heat {
   }
 
   /** Removes a region that no longer exists. */
-  forget(regionId: number, storeIds: readonly number[]): void {
-    this.loads.forget(regionId, storeIds);
-    for (const storeId of storeIds) {
+  forget(region: RegionInfo): void {
+    const { id: regionId, peers } = region.meta;
+    this.loads.forget(region);
+    for (const { storeId } of peers) {
       this.#peers.read.get(storeId)?.delete(regionId);
       this.#peers.write.get(storeId)?.delete(regionId);
       this.#led.get(storeId)?.delete(regionId);

@@ -25,6 +25,12 @@ const MOVED = { share: 0.05, weights: [0.5, 0.7, 0.45, 0.33] } as const;
 const WARMED_UP = { speedup: 1.3, weight: 0.75 } as const;
 /** A peer is forgotten below this work, which is one point read in ten seconds. */
 const WORK_MIN = 1;
+/** A region with this share of its store's work matters for the balance. */
+export const NOTABLE_SHARE = 0.01;
+/** Differences below this work, which is about 20 point reads per second, are noise. */
+export const NOISE_WORK = 250;
+/** The new regions of a split may miss the first report after it. */
+export const REPORTS_AFTER_SPLIT = 2;
 
 export interface SplitPoint {
   readonly key: string;
@@ -55,6 +61,8 @@ class Ledger {
   /** The work that is not attributed to a region. */
   otherWork = 0;
   reports = 0;
+  /** The busy regions that were split or merged, each with the report that will show the work of its successors. */
+  replaced: { readonly region: RegionInfo; readonly report: number }[] = [];
   /** The work that has come or gone since the last report, and the last report before which that was much. */
   movedWork = 0;
   movedReport = Number.NEGATIVE_INFINITY;
@@ -70,6 +78,7 @@ class Ledger {
 
   beginReport(otherWork: number): void {
     this.reports++;
+    this.replaced = this.replaced.filter(({ report }) => report > this.reports);
     if (this.movedWork > MOVED.share * this.measured.work) this.movedReport = this.reports;
     this.movedWork = 0;
     this.otherWork = otherWork;
@@ -113,6 +122,15 @@ export class Loads {
 
   workOf(storeId: number, regionId: number): number {
     return this.#stores.get(storeId)?.peers.get(regionId)?.work ?? 0;
+  }
+
+  /** Returns whether the peer comes from a split or merge of a busy region, and its work has not been reported yet. */
+  isUnknown(storeId: number, { meta, startKey, endKey }: RegionInfo): boolean {
+    const ledger = this.#stores.get(storeId);
+    if (ledger === undefined || ledger.peers.has(meta.id)) return false;
+    return ledger.replaced.some(
+      ({ region }) => (endKey === '' || region.startKey < endKey) && (region.endKey === '' || startKey < region.endKey),
+    );
   }
 
   /** Returns the work that a further follower of the region would have. */
@@ -180,10 +198,7 @@ export class Loads {
     if (previous.meta === region.meta && from === to) return;
     const { id, peers } = region.meta;
     if (epochOf(previous.meta).version !== epochOf(region.meta).version) {
-      this.forget(
-        id,
-        previous.meta.peers.map(({ storeId }) => storeId),
-      );
+      this.forget(previous);
       return;
     }
     const set = (storeId: number, work: number): void => {
@@ -203,11 +218,14 @@ export class Loads {
   }
 
   /** Called after a split or a merge. The work stays with the stores until they report the new regions. */
-  forget(regionId: number, storeIds: readonly number[]): void {
-    for (const storeId of storeIds) {
+  forget(region: RegionInfo): void {
+    for (const { storeId } of region.meta.peers) {
       const ledger = this.#ledger(storeId);
-      ledger.otherWork += this.workOf(storeId, regionId);
-      ledger.set(regionId, 0, 0);
+      const work = this.workOf(storeId, region.meta.id);
+      if (work > Math.max(NOISE_WORK, NOTABLE_SHARE * (ledger.peerWork + ledger.otherWork)))
+        ledger.replaced.push({ region, report: ledger.reports + REPORTS_AFTER_SPLIT });
+      ledger.otherWork += work;
+      ledger.set(region.meta.id, 0, 0);
     }
   }
 }

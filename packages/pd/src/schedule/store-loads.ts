@@ -2,7 +2,7 @@
  * The load of the stores as all balancing schedulers see it: CPU time in microseconds per second, as if the running
  * operators had finished. It also defines which moves help or harm, so that no scheduler undoes those of another.
  */
-import type { Loads } from '../cluster/loads.ts';
+import { type Loads, NOISE_WORK, NOTABLE_SHARE } from '../cluster/loads.ts';
 import type { StoreView } from '../cluster/store-view.ts';
 import type { Influence } from './influence.ts';
 
@@ -13,10 +13,6 @@ import type { Influence } from './influence.ts';
 const TRUSTED_CPU = 35_000;
 /** A store counts as at most this many times slower or faster than the cluster, whatever its background jobs do. */
 const SPEED_RATIO_MAX = 3;
-/** Differences below this work, which is about 20 point reads per second, are noise. */
-export const NOISE_WORK = 250;
-/** A region with this share of its store's work matters for the balance. */
-const NOTABLE_SHARE = 0.01;
 
 export class StoreLoads {
   /** The stores that share the load. */

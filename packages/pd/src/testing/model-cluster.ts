@@ -468,10 +468,7 @@ export class ModelCluster {
     const result = this.tree.put(regionFromHeartbeat(request, region.meta));
     if (result.kind === 'stale') return;
     for (const gone of result.removed) {
-      this.heat.forget(
-        gone.meta.id,
-        gone.meta.peers.map(({ storeId }) => storeId),
-      );
+      this.heat.forget(gone);
       this.coordinator.removed(gone, this.tree.byId(region.id));
     }
     const info = this.tree.byId(region.id);

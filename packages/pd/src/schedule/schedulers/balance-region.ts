@@ -6,6 +6,7 @@
  * A single peer moves only within its store group. Groups are balanced by moving all peers of a region at once.
  */
 
+import { NOISE_WORK } from '../../cluster/loads.ts';
 import { plural } from '@tessera/base';
 import type { RegionInfo } from '../../cluster/region-info.ts';
 import { isHealthy } from '../../cluster/region-peers.ts';
@@ -14,7 +15,6 @@ import type { StoreView } from '../../cluster/store-view.ts';
 import { describeMoves, movesOf, planMoves, relocateToGroup } from '../move.ts';
 import { type OperatorSpec, Priority } from '../operator.ts';
 import { EMPTY_MIB } from '../store-limits.ts';
-import { NOISE_WORK } from '../store-loads.ts';
 import { listStores, type View } from '../view.ts';
 import { below, busyRegions, PICKS, pickRegion, type Run, type Scheduler } from './scheduler.ts';
 import { StoreSweep } from './store-sweep.ts';

@@ -11,7 +11,7 @@
  *
  * A move that another scheduler was denied stays denied until it would leave its target below the mean by t.
  */
-import type { SplitPoint } from '../../cluster/loads.ts';
+import { REPORTS_AFTER_SPLIT, type SplitPoint } from '../../cluster/loads.ts';
 import type { RegionInfo } from '../../cluster/region-info.ts';
 import { isHealthy, peerOn } from '../../cluster/region-peers.ts';
 import type { StoreView } from '../../cluster/store-view.ts';
@@ -31,8 +31,6 @@ const NEW_LOAD_MS = 60_000;
 const COLDEST_STORES = 4;
 /** This many of a store's regions are tried even if the run has spent its budget. */
 const REGIONS_MIN = 8;
-/** The new regions of a split may miss the first report after it. */
-const REPORTS_AFTER_SPLIT = 2;
 /** Copying a replica must shift this many times the work that justifies a leader transfer. */
 const COPY_FACTOR = 4;
 const VETOES_MAX = 10_000;
@@ -67,7 +65,9 @@ export class LoadBalancer {
     return 1 + tolerances * (this.#settings['src-tolerance-ratio'] - 1);
   }
 
-  worsens({ meta }: RegionInfo, fromStore: number, toStore: number, view: View): boolean {
+  worsens(region: RegionInfo, fromStore: number, toStore: number, view: View): boolean {
+    if (view.heat.loads.isUnknown(fromStore, region)) return true;
+    const { meta } = region;
     const work = view.heat.loads.shift(meta.id, fromStore, toStore);
     if (work === 0) return false;
     const move = `${meta.id} ${fromStore} ${toStore}`;
