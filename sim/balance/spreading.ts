@@ -22,6 +22,11 @@ const QUIET_MS = 40_000;
 const MERGE_GAP_MS = 20_000;
 const DOWN_MS = 10_000;
 const STEP_MS = 250;
+/**
+ * The load waits beyond this many requests, as an application with a connection pool does. On a machine that cannot keep up,
+ * an unbounded backlog would pass over the regions in waves, and the load would not be steady.
+ */
+const CONCURRENCY = 64;
 const IMBALANCE_MAX = 1.2;
 /** Multiples of the golden ratio cover [0, 1) evenly, so that few requests make a steady load. */
 const GOLDEN = (Math.sqrt(5) - 1) / 2;
@@ -141,12 +146,21 @@ export async function runTrial(site: Site, trial: Trial): Promise<Outcome> {
   await prepare(site, trial);
   const [figures, failures]: [string[], string[]] = [[], []];
   let [position, owed, hotFrom, rate] = [0, 0, 0, RATES[trial.access] * trial.stores * site.intensity];
-  site.every(STEP_MS, () => {
-    for (owed += (rate * STEP_MS) / 1000; owed >= 1; owed--) {
+  const requests = { running: 0, due: 0, sent: 0 };
+  const send = async (): Promise<void> => {
+    for (requests.running++; owed >= 1; requests.sent++) {
+      owed--;
       position = (position + GOLDEN) % 1;
       const at = { uniform: position, skewed: position ** 2, moving: hotFrom + position / 3 }[trial.shape];
-      request(site.client, trial, Math.floor(at * KEYS)).catch((error: unknown) => failures.push(String(error)));
+      await request(site.client, trial, Math.floor(at * KEYS)).catch((error: unknown) => failures.push(String(error)));
     }
+    requests.running--;
+  };
+  site.every(STEP_MS, () => {
+    const due = (rate * STEP_MS) / 1000;
+    requests.due += due;
+    owed = Math.min(owed + due, rate);
+    while (owed >= 1 && requests.running < CONCURRENCY) void send();
   });
   const check = async (when: string, stores: readonly number[], settleMs = SETTLE_MS): Promise<void> => {
     await site.pass(settleMs);
@@ -176,5 +190,6 @@ export async function runTrial(site: Site, trial: Trial): Promise<Outcome> {
   await site.pass(2000);
   const { shape, access, isRaw, busyRegions } = trial;
   const load = `${shape} ${isRaw ? 'raw' : 'transactional'} ${access} in ${busyRegions} of the regions`;
+  figures.push(`${Math.round((100 * requests.sent) / requests.due)} % of the requests were sent`);
   return { summary: `${load}: ${figures.join('; ')}`, failures };
 }
