@@ -65,3 +65,8 @@ export function readPackages(): Package[] {
 export function exists(path: string): boolean {
   return existsSync(join(ROOT, path));
 }
+
+/** Returns the `NODE_OPTIONS` of test files, which the programs that they start inherit. */
+export function testNodeOptions(): string {
+  return `--require ${JSON.stringify(join(ROOT, 'tools/stripped-types.cjs'))} ${process.env['NODE_OPTIONS'] ?? ''}`;
+}

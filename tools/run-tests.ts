@@ -14,7 +14,7 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { availableParallelism, tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
-import { ROOT } from './house.ts';
+import { ROOT, testNodeOptions } from './house.ts';
 import { FAST_TIER as fast, processesOf, SLOW_TIER as slow } from './test-tiers.ts';
 
 const COVERAGE = [
@@ -67,6 +67,7 @@ const env = {
   NODE_COMPILE_CACHE: join(tmpdir(), 'node-compile-cache'),
   TESSERA_RELEASES: entryDirectory,
   ...process.env,
+  NODE_OPTIONS: testNodeOptions(),
 };
 const child = spawn(process.execPath, [...setup, ...runner, ...options, ...entries], {
   cwd: ROOT,

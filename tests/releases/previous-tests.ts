@@ -11,7 +11,7 @@ import { dirname, join, matchesGlob } from 'node:path';
 import { run } from 'node:test';
 import { pathToFileURL } from 'node:url';
 import { parseArgs } from 'node:util';
-import { ROOT } from '../../tools/house.ts';
+import { ROOT, testNodeOptions } from '../../tools/house.ts';
 import { hasRelease, linkLibraries, PREVIOUS_RELEASE, RELEASES } from '../support/release.ts';
 import { EXCEPTIONS } from './exceptions.ts';
 
@@ -51,6 +51,7 @@ for (const path of files) {
 }
 
 process.env['NODE_COMPILE_CACHE'] = join(copy, '.compile-cache');
+process.env['NODE_OPTIONS'] = testNodeOptions();
 const execArgv = ['--import', pathToFileURL(join(copy, 'tools/test-setup.ts')).href];
 const expected = new Set(EXCEPTIONS.filter(({ file }) => files.includes(file)).flatMap(({ tests }) => tests));
 const counts = { passed: 0, excepted: 0, failed: 0 };

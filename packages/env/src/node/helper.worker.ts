@@ -6,7 +6,7 @@ import { Cancellation, type Job, type JobService, openRemoteDisk } from '../help
 import { type FromHelper, type LogLevel, receiveError, sendError, type ToHelper } from './helper-messages.ts';
 import { collectBuffers, collectGarbage } from './memory.ts';
 import { ThreadProfiler } from './thread-profiler.ts';
-import { lowerThreadPriority } from './thread-start.ts';
+import { lowerThreadPriority, saveCompiledCode } from './thread-start.ts';
 
 const { pool } = workerData as { readonly pool: MessagePort };
 /** The pending `ask` request. A job has at most one in flight. */
@@ -60,6 +60,7 @@ async function run(message: ToHelper & { kind: 'run' }): Promise<void> {
     const disk = await openRemoteDisk(message.disk);
     const service = message.logLevels && (await openService(message.logLevels));
     send({ kind: 'started' });
+    saveCompiledCode();
     const result = await job.run(message.input, {
       disk,
       service,

@@ -9,6 +9,7 @@ import { parentPort, workerData } from 'node:worker_threads';
 import type { CallNode } from '../profiler.ts';
 import type { FromSampler, SamplerData, ToSampler } from './loop-sampler.ts';
 import { sourceOf } from './source-index.ts';
+import { saveCompiledCode } from './thread-start.ts';
 
 if (parentPort === null) throw new Error('this module must run as a worker thread');
 const owner = parentPort;
@@ -91,6 +92,7 @@ function add(frames: ReportedFrames, samples: number): void {
   place.self += samples;
 }
 
+saveCompiledCode();
 const session = new Session();
 session.connectToMainThread();
 

@@ -17,7 +17,7 @@ import {
 } from './helper-messages.ts';
 import { collectBuffers, collectGarbage, expectLastingBuffers } from './memory.ts';
 import { ThreadProfiler } from './thread-profiler.ts';
-import { lowerThreadPriority } from './thread-start.ts';
+import { lowerThreadPriority, saveCompiledCode } from './thread-start.ts';
 
 const parent = must(parentPort ?? undefined, 'a reader runs in a worker thread');
 const { module, signals } = workerData as { readonly module: string; readonly signals: BigInt64Array };
@@ -83,3 +83,4 @@ parent.on('message', (message: ToReader) => {
   }
 });
 send({ kind: 'done', result: undefined, cpuMs: 0, diskMs: 0 });
+saveCompiledCode();

@@ -20,6 +20,11 @@ export function startOfThread(): Pick<WorkerOptions, 'env' | 'execArgv'> {
   return inherits ? { env: { ...env, NODE_OPTIONS: NODE_OPTIONS ?? '' } } : { env, execArgv: [] };
 }
 
+/** Called when a thread has loaded its code. Node saves the compile cache only at a clean exit, which a thread rarely has. */
+export function saveCompiledCode(): void {
+  nodeModule.flushCompileCache?.();
+}
+
 const NICENESS = 5;
 
 /** Under CPU contention, the calling thread gets about a third of the event loop's share. Only Linux supports this. */
