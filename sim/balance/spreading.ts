@@ -21,6 +21,7 @@ const QUIET_MS = 40_000;
 /** Merging is over after this long without a merge. */
 const MERGE_GAP_MS = 20_000;
 const DOWN_MS = 10_000;
+const REMOVAL_MS_MAX = 300_000;
 const STEP_MS = 250;
 /**
  * The load waits beyond this many requests, as an application with a connection pool does. On a machine that cannot keep up,
@@ -119,7 +120,11 @@ async function happen(site: Site, { event }: Trial, stores: readonly number[]): 
     const id = await site.idOf(0);
     await site.http(`/store/${id}`, undefined, 'DELETE');
     // The time that copying the replicas takes does not count.
-    while ((await site.http<{ count: number }>(`/regions/store/${id}`)).count > 0) await site.pass(100);
+    for (let ms = 0; (await site.http<{ count: number }>(`/regions/store/${id}`)).count > 0; ms += 100) {
+      if (ms > REMOVAL_MS_MAX)
+        throw new Error(`store ${id} keeps its replicas; a disk that is 80 % full receives none`);
+      await site.pass(100);
+    }
     await site.stop(0);
     return stores.slice(1);
   }
