@@ -26,6 +26,7 @@ class Fixture {
   youngCollections = 0;
   sizes = { blocks: 0, raftEntries: 0, freeMemtables: 0 };
   arenaTrims = 0;
+  readonly unusedArenas: number[] = [];
   helperCollections = 0;
   readonly guard: MemoryGuard;
   readonly caches: Caches = {
@@ -42,7 +43,10 @@ class Fixture {
       this.garbage += Math.max(0, this.blocks - sizes.blocks);
       this.blocks = Math.min(this.blocks, sizes.blocks);
     },
-    trimFreeMemtables: () => this.arenaTrims++,
+    trimFreeMemtables: () => {
+      this.arenaTrims++;
+      return this.unusedArenas.pop() ?? 0;
+    },
   };
 
   constructor(guarded = plan) {
@@ -164,8 +168,10 @@ test('memory guard: a changed capacity takes effect, and a closed guard stops sa
 test('memory guard: unused arenas are trimmed twice a minute, even far below the limit', () => {
   const fixture = new Fixture();
   const before = fixture.arenaTrims;
+  fixture.unusedArenas.push(64 * MIB);
   for (let i = 0; i < 300; i++) fixture.later();
   assert.equal(fixture.arenaTrims - before, 2);
+  assert.deepEqual([fixture.helperCollections, fixture.guard.collections], [1, 0]);
 });
 
 test('memory guard: a collection is repeated only after the usage has grown or the store has released memory', () => {

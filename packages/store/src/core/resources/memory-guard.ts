@@ -37,8 +37,8 @@ const CACHE_BYTES_MIN = 8 * MIB;
 /** The minimum interval between two warnings. */
 const LINE_MS = 60_000;
 /**
- * A pooled memtable arena is dropped after it was unused for one to two of these intervals. Helper threads keep the
- * arenas that they have flushed alive until they collect garbage or exit, so a shorter interval would free nothing.
+ * A pooled memtable arena is dropped after it was unused for one to two of these intervals. It is freed by the next full
+ * collection of the event loop, so dropped arenas would accumulate with a shorter interval.
  */
 const TRIM_MS = 30_000;
 
@@ -50,8 +50,8 @@ export interface Caches {
   /** Returns the number of bytes that were evicted. */
   evictRaftCache(): number;
   resize(sizes: { readonly blocks: number; readonly raftEntries: number; readonly freeMemtables: number }): void;
-  /** Drops the pooled arenas that were not needed since the previous call. */
-  trimFreeMemtables(): void;
+  /** Drops the pooled arenas that were not needed since the previous call, and returns their size. */
+  trimFreeMemtables(): number;
 }
 
 export interface MemoryGuardOptions {
@@ -128,7 +128,8 @@ export class MemoryGuard {
     const { clock } = this.#options;
     if (clock.monotonicMs() - this.#trimmedMs >= TRIM_MS) {
       this.#trimmedMs = clock.monotonicMs();
-      this.#caches?.trimFreeMemtables();
+      // An idle thread collects no garbage, and would keep the arenas that it has flushed or read until it exits.
+      if ((this.#caches?.trimFreeMemtables() ?? 0) > 0) this.#options.collectInHelpers();
     }
     this.#check(0);
     if (this.withheldBytes > 0 && this.usedBytes < this.#nearBytes) {

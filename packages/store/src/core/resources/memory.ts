@@ -80,7 +80,7 @@ export function manageCaches(
       lsm?.options.arenas.shrink(freeMemtables);
       raftLog.resizeCache(raftEntries);
     },
-    trimFreeMemtables: () => lsm?.options.arenas.trim(),
+    trimFreeMemtables: () => lsm?.options.arenas.trim() ?? 0,
   };
   online.subscribe((changed) => {
     const bytes = changed['storage.block-cache.capacity'];
