@@ -8,7 +8,10 @@ import { createMemoryEnv } from '@tessera/env/memory';
 import { openStorage, storageOf } from '@tessera/external-storage';
 import { StreamBackupTaskInfo } from '@tessera/proto/backup';
 import { Region } from '@tessera/proto/metapb';
+import type { Replica } from '@tessera/raftstore';
 import { LogBackup, type LogBackupOptions } from './log-backup.ts';
+import type { LogFiles, LogFlush } from './log-files.ts';
+import { type IngestionContext, logIngestion } from './log-ssts.ts';
 import type { LogTask } from './log-task.ts';
 
 const ignore = (): void => undefined;
@@ -52,7 +55,7 @@ async function openBackup() {
     config: { flushIntervalMs: 60_000, bufferBytes: 1 << 20, scanBytesPerSecond: 1 << 30 },
     metrics: { scanned: ignore, flushed: ignore },
   } as unknown as LogBackupOptions);
-  return { env, engine, region, quorum, backup };
+  return { env, engine, region, quorum, backup, peer, read };
 }
 
 async function settle(): Promise<void> {
@@ -93,5 +96,31 @@ test('log backup: a flush during which the task is replaced writes to the storag
   assert.equal((await env.disk.list('/new/v1/backupmeta')).length, 1);
   assert.equal(backup.checkpointOf(1, 1), 30n);
   backup.close();
+  await engine.close();
+});
+
+test('log backup: an ingestion reserves its buffer, and writes the same changes in smaller parts without free memory', async () => {
+  const { env, engine, peer, read } = await openBackup();
+  const batch = new WriteBatch();
+  const record = encodeWriteRecord({ ...WRITE_DEFAULTS, kind: 'put', startTs: 19n, shortValue: new Uint8Array(200) });
+  for (let i = 0; i < 8000; i++) batch.put(CF.write, versionedKey(txnDataKey(utf8(`key${i}`)), 20n), record);
+  engine.write(batch);
+  const partsWithin = async (limitBytes: number): Promise<Buffer[]> => {
+    const memory = new MemoryBudget(env, limitBytes).share('changes');
+    const parts: Buffer[] = [];
+    const write = async ({ changes }: LogFlush): Promise<void> => {
+      const part = Buffer.concat(changes.map(({ writes }) => writes.view()));
+      assert.ok(memory.usedBytes >= part.length);
+      parts.push(part);
+    };
+    const context = { ...env, memory, pd: { getTimestamp: async () => 40n }, kv: { localSnapshot: read } };
+    const all = { startKey: EMPTY_BYTES, endKey: EMPTY_BYTES };
+    await logIngestion(context as unknown as IngestionContext, { write } as LogFiles, peer as Replica, all, 10n);
+    assert.equal(memory.usedBytes, 0);
+    return parts;
+  };
+  const [ample, scarce] = [await partsWithin(1 << 30), await partsWithin(1 << 20)];
+  assert.ok(ample.length === 1 && scarce.length > 2, `${ample.length} and ${scarce.length}`);
+  assert.ok(Buffer.concat(ample).equals(Buffer.concat(scarce)));
   await engine.close();
 });

@@ -4,7 +4,7 @@
  * ingestion timestamp. The ingestion is acknowledged only after that, and after a crash the next leader repeats it.
  */
 import type { KeyRange } from '@tessera/base';
-import type { Tasks } from '@tessera/env';
+import { type MemoryShare, Reservation, type Tasks } from '@tessera/env';
 import type { PdClient } from '@tessera/pd-client';
 import type { RegionKv, Replica } from '@tessera/raftstore';
 import type { LogFiles } from './log-files.ts';
@@ -14,8 +14,11 @@ import { dataRangeOf, scanRegion } from './region-scan.ts';
 
 /** The maximum size of buffered changes. Their compressed copy needs additional memory. */
 const FLUSH_BYTES = 8 * 1024 * 1024;
+/** The size at which they are written while the store has no free memory. */
+const FLUSH_BYTES_MIN = 512 * 1024;
 
 export interface IngestionContext {
+  readonly memory: MemoryShare;
   readonly tasks: Tasks;
   readonly pd: PdClient;
   readonly kv: RegionKv;
@@ -24,7 +27,7 @@ export interface IngestionContext {
 
 /** Rejects if the log storage cannot be written. The log already holds every change up to `resolvedTs`. */
 export async function logIngestion(
-  { tasks, pd, kv, rawClock }: IngestionContext,
+  { memory, tasks, pd, kv, rawClock }: IngestionContext,
   files: LogFiles,
   peer: Replica,
   ingested: KeyRange,
@@ -34,13 +37,15 @@ export async function logIngestion(
   if (snapshot.kind === 'refused') throw new Error(snapshot.error.message);
   snapshot.retain();
   try {
+    using buffered = new Reservation(memory);
     const ingestedTs = await pd.getTimestamp();
     const log = new RegionLog(peer.region, { hasRawVersions: rawClock !== undefined });
     const write = (): Promise<void> =>
       files.write({ changes: [log.take()], flushTs: ingestedTs, resolvedTs, ingestedTs });
     const range = dataRangeOf(ingested);
     for await (const _ of scanRegion(snapshot, log, { since: 0n, raw: rawClock !== undefined, range })) {
-      if (log.sizeBytes >= FLUSH_BYTES) await write();
+      buffered.resize(2 * log.sizeBytes);
+      if (log.sizeBytes >= (memory.budget.freeBytes > 0 ? FLUSH_BYTES : FLUSH_BYTES_MIN)) await write();
       await tasks.background.yield();
     }
     await write();
