@@ -1,5 +1,7 @@
 /** Applies the region heartbeats and split reports that the PD leader receives from stores to the region cache. */
+
 import { latin1 } from '@tessera/base';
+import type { WorkClass } from '@tessera/env';
 import * as metapb from '@tessera/proto/metapb';
 import type * as pdpb from '@tessera/proto/pdpb';
 import { Failure, unknown } from './failure.ts';
@@ -18,6 +20,8 @@ import type { RegionTree } from './region-tree.ts';
 
 /** Maximum number of regions. Each takes about a kilobyte of PD's memory. */
 const MAX_REGIONS = 2_000_000;
+/** Between two steps, the rest of a split's range is unknown, so an ordinary split is recorded in one. */
+const PARTS_PER_STEP = 64;
 
 export class Regions {
   readonly tree: RegionTree;
@@ -94,16 +98,18 @@ export class Regions {
 
   /**
    * Records the regions of a split before their first heartbeats. Their leaders are assumed to be on the parent
-   * leader's store.
+   * leader's store. `closing` ends with this member's leadership.
    */
-  split(parts: readonly metapb.Region[]): Failure | undefined {
+  async split(parts: readonly metapb.Region[], work: WorkClass, closing: AbortSignal): Promise<Failure | undefined> {
     for (const part of parts) {
       const problem = invalidRegion(part);
       if (problem !== undefined) return unknown(`invalid split report: ${problem}`);
     }
     const first = parts[0];
     const leaderStore = first === undefined ? undefined : this.tree.byKey(latin1(first.startKey))?.leader?.storeId;
-    for (const part of parts) {
+    for (const [i, part] of parts.entries()) {
+      if (i > 0 && i % PARTS_PER_STEP === 0) await work.yield();
+      if (closing.aborted) break;
       const meta = this.#cache.own(part);
       const known = this.tree.byId(meta.id);
       if (known !== undefined && epochOf(known.meta).version >= epochOf(meta).version) continue;

@@ -248,6 +248,19 @@ test('splits: a report registers the new regions immediately, and a late report 
   await f.close();
 });
 
+test('splits: a report of many regions is recorded completely when it is acknowledged', async () => {
+  const { f } = await threeRegions();
+  const keys = ['g', ...Array.from({ length: 300 }, (_, i) => `h${100 + i}`)];
+  const regions = keys.map((key, i) => region(100 + i, key, keys[i + 1] ?? 'p', 400));
+  await f.call(PD.ReportBatchSplit, { regions });
+  const { leaders } = await f.call(PD.ScanRegions, { startKey: fromLatin1('g'), endKey: fromLatin1('p') });
+  assert.deepEqual(
+    leaders.map(({ storeId }) => storeId),
+    keys.map(() => 1),
+  );
+  await f.close();
+});
+
 test('splits: a client request waits for a leader that has not reported yet', async () => {
   const f = await Fixture.bootstrapped();
   const asked = f.call(PD.SplitRegions, { splitKeys: [fromLatin1('c')], retryLimit: 1 });

@@ -37,11 +37,13 @@ export function registerSplitService(rpc: Rpc, pd: PdContext): void {
     if (ids instanceof Failure) return ids;
     return { ids: ids.map(({ regionId, peerIds }) => ({ newRegionId: regionId, newPeerIds: peerIds })) };
   });
+  const record = async (parts: readonly metapb.Region[]) =>
+    cluster.missing ?? (await cluster.regions.split(parts, pd.tasks.raft, pd.closing)) ?? {};
   rpc.pd(PD.ReportSplit, ({ left, right }) => {
     if (left === undefined || right === undefined) return unknown('invalid split report: a side is missing');
-    return cluster.missing ?? cluster.regions.split([left, right]) ?? {};
+    return record([left, right]);
   });
-  rpc.pd(PD.ReportBatchSplit, ({ regions }) => cluster.missing ?? cluster.regions.split(regions) ?? {});
+  rpc.pd(PD.ReportBatchSplit, ({ regions }) => record(regions));
   rpc.pd(PD.SplitRegions, async ({ splitKeys, retryLimit }) => {
     if (cluster.missing !== undefined) return cluster.missing;
     const { regionIds, percentage } = await splitRegions(pd, splitKeys, retryLimit);

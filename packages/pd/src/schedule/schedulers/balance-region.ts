@@ -6,8 +6,8 @@
  * A single peer moves only within its store group. Groups are balanced by moving all peers of a region at once.
  */
 
-import { NOISE_WORK } from '../../cluster/loads.ts';
 import { plural } from '@tessera/base';
+import { NOISE_WORK } from '../../cluster/loads.ts';
 import type { RegionInfo } from '../../cluster/region-info.ts';
 import { isHealthy } from '../../cluster/region-peers.ts';
 import type { Standing } from '../../cluster/store-index.ts';

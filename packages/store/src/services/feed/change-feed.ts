@@ -302,9 +302,10 @@ export class ChangeFeed implements Observer, Isolated {
   }
 
   async #advance(): Promise<void> {
-    const { store, txn, ranges, resolvedTs, timestamp, heldBytes } = this.#options;
+    const { store, tasks, txn, ranges, resolvedTs, timestamp, heldBytes } = this.#options;
     const ts = await timestamp();
     for (const { regionId, term } of await resolvedTs.confirm(ts, this.#feeds.keys(), CONFIRM_TIMEOUT_MS)) {
+      if (!tasks.raft.mayRun()) await tasks.raft.yield();
       const feed = this.#feeds.get(regionId);
       const peer = store.replicas.establishedLeader(regionId);
       if (feed === undefined || peer?.term !== term) continue;

@@ -179,21 +179,34 @@ export class ResolvedTs implements Observer, Isolated {
     regionIds: Iterable<number>,
     timeoutMs = CALL_TIMEOUT_MS,
   ): Promise<readonly { readonly regionId: number; readonly term: number }[]> {
-    const led = this.#led(regionIds);
-    const confirmed = led.length === 0 ? [] : await this.#confirm(led, ts, timeoutMs);
-    return confirmed.map(({ regionId, term = 0 }) => ({ regionId, term }));
+    const confirmed: { readonly regionId: number; readonly term: number }[] = [];
+    await this.#inGroups(regionIds, async (led) => {
+      for (const { regionId, term = 0 } of await this.#confirm(led, ts, timeoutMs)) confirmed.push({ regionId, term });
+    });
+    return confirmed;
   }
 
   /** For each of the regions that this store leads, returns the timestamp up to which all commits have been applied. */
   async settled(regionIds: Iterable<number>): Promise<ReadonlyMap<number, bigint>> {
     const ts = await this.#options.pd.getTimestamp();
-    const led = this.#led(regionIds);
     const settled = new Map<number, bigint>();
-    for (const info of led.length === 0 ? [] : await this.#confirm(led, ts, CALL_TIMEOUT_MS)) {
-      const state = await this.#resolve(info, ts);
-      if (state?.safeTs !== undefined) settled.set(info.regionId, state.safeTs);
-    }
+    await this.#inGroups(regionIds, async (led) => {
+      for (const { regionId, readState } of await this.#settle(led, ts)) settled.set(regionId, readState?.safeTs ?? 0n);
+    });
     return settled;
+  }
+
+  /** Calls `each` for groups of the regions that this store leads. The groups wait for other stores concurrently. */
+  async #inGroups(regionIds: Iterable<number>, each: (led: readonly LeaderInfo[]) => Promise<void>): Promise<void> {
+    const run = async (group: readonly number[]): Promise<void> => {
+      await this.#options.tasks.raft.yield();
+      const led = this.#closed ? [] : this.#led(group);
+      if (led.length > 0) await each(led);
+    };
+    const ids = [...regionIds];
+    const groups: Promise<void>[] = [];
+    while (ids.length > 0) groups.push(run(ids.splice(0, REGIONS_PER_REQUEST)));
+    for (const outcome of await Promise.allSettled(groups)) if (outcome.status === 'rejected') throw outcome.reason;
   }
 
   #led(regionIds: Iterable<number>): LeaderInfo[] {
@@ -210,28 +223,25 @@ export class ResolvedTs implements Observer, Isolated {
   async #advance(): Promise<void> {
     const { pd, store } = this.#options;
     const ts = await pd.getTimestamp();
-    const ids = [...store.replicas.regionIds()];
-    const groups: Promise<void>[] = [];
-    while (ids.length > 0) groups.push(this.#advanceGroup(ids.splice(0, REGIONS_PER_REQUEST), ts));
-    for (const outcome of await Promise.allSettled(groups)) if (outcome.status === 'rejected') throw outcome.reason;
+    await this.#inGroups(store.replicas.regionIds(), async (led) => {
+      const settled = await this.#settle(led, ts);
+      if (this.#closed) return;
+      this.#options.background.notAdvanced += led.length - settled.length;
+      await this.#publish(settled, ts);
+    });
     if (!this.#closed) await this.#report();
   }
 
-  async #advanceGroup(regionIds: readonly number[], ts: bigint): Promise<void> {
-    const { tasks } = this.#options;
-    await tasks.raft.yield();
-    const led = this.#closed ? [] : this.#led(regionIds);
-    if (led.length === 0) return;
-    const confirmed = await this.#confirm(led, ts, CALL_TIMEOUT_MS);
+  /** Returns the regions that could be resolved, with their read states. */
+  async #settle(led: readonly LeaderInfo[], ts: bigint): Promise<LeaderInfo[]> {
     const settled: LeaderInfo[] = [];
-    for (const [i, info] of confirmed.entries()) {
-      if (i % REGIONS_PER_SLICE === 0) await tasks.raft.yield();
-      if (this.#closed) return;
+    for (const [i, info] of (await this.#confirm(led, ts, CALL_TIMEOUT_MS)).entries()) {
+      if (i % REGIONS_PER_SLICE === 0) await this.#options.tasks.raft.yield();
+      if (this.#closed) break;
       const readState = await this.#resolve(info, ts);
       if (readState !== undefined) settled.push({ ...info, readState });
     }
-    this.#options.background.notAdvanced += led.length - settled.length;
-    await this.#publish(settled, ts);
+    return settled;
   }
 
   /** Returns the regions whose leadership a quorum confirms. A joint configuration needs both of its quorums. */
