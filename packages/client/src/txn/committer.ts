@@ -86,9 +86,9 @@ export class Committer {
   #maxCommitTs = 0n;
   /** The prewrite requests that carry a commit limit. They are encoded again for each retry. */
   #limitedRequests: { maxCommitTs?: bigint | undefined }[] | undefined;
-  /** Whether a request may have been sent that commits the transaction without further requests. */
   #isCommitted = false;
-  #mayBeCommitted: boolean;
+  /** Whether a request may have been sent that commits the transaction without further requests. */
+  #mayBeCommitted = false;
 
   constructor(context: TxnContext, plan: CommitPlan, operation: Operation) {
     this.#context = context;
@@ -111,7 +111,6 @@ export class Committer {
       !mutations.some(({ op }) => op === kvrpcpb.Op.SharedLock);
     this.#asyncCommit = plan.asyncCommit && fitsAsync && mayBeShort;
     this.#onePc = plan.onePc && mayBeShort;
-    this.#mayBeCommitted = this.#asyncCommit || this.#onePc;
     // Readers wait for a lock without a minimum instead of pushing it. Each push would force another validation.
     this.#minCommitTs = plan.validate !== undefined ? 0n : laterTs(forUpdateTs, startTs) + 1n;
   }
@@ -267,6 +266,7 @@ export class Committer {
     if (notice !== undefined && items.some(({ key }) => equalBytes(key, notice))) ticket?.withdrawNotice();
     for (;;) {
       const request = this.#prewriteRequest(items);
+      this.#mayBeCommitted ||= this.#asyncCommit || this.#onePc;
       this.#limitedRequests?.push(request);
       const output = await router.run(commands.prewrite, request, place, limits);
       if (!(output instanceof Locked)) return output;

@@ -145,6 +145,30 @@ for (const [mode, kind] of [
   }
 }
 
+test('undetermined: an aborted prewrite is rolled back unless one of its requests could have committed', async () => {
+  for (const [txnSplits, asyncCommit, couldCommit] of [
+    [['b'], false, false],
+    [['b'], true, true],
+    [[], false, true],
+  ] as const) {
+    const cluster = await TestCluster.start({ txnSplits: [...txnSplits] });
+    const client = await cluster.client();
+    const abort = new AbortController();
+    cluster.inject = ({ kind }) => {
+      if (kind !== 'prewrite') return undefined;
+      queueMicrotask(() => abort.abort());
+      return 'unanswered';
+    };
+    const txn = await client.begin({ asyncCommit, onePc: true });
+    for (const key of KEYS) await txn.put(key, 'new');
+    const code = couldCommit ? 'Client:Undetermined' : 'Client:Aborted';
+    await assert.rejects(cluster.until(txn.commit({ signal: abort.signal })), { code });
+    await cluster.until(client.drain());
+    assert.equal(cluster.txn.locks().length > 0, asyncCommit);
+    await cluster.stop();
+  }
+});
+
 test('undetermined: a two-phase prewrite without a response is not a commit', async () => {
   const cluster = await TestCluster.start({ txnSplits: ['b'] });
   const client = await cluster.client();
