@@ -27,6 +27,8 @@ import { StoreSweep } from './store-sweep.ts';
 const ROUND_MS = 30_000;
 /** After this long, a new load is no burst, and the reports show the speeds of the stores. */
 const NEW_LOAD_MS = 60_000;
+/** From this long after the change that has caused a round, a split needs a store above 3t, so that the round comes to an end. */
+const REFINING_MS = 100_000;
 /** The number of least loaded stores that are targets for the regions of all store groups. */
 const COLDEST_STORES = 4;
 /** This many of a store's regions are tried even if the run has spent its budget. */
@@ -53,6 +55,8 @@ export class LoadBalancer {
   readonly #vetoed = new Set<string>();
   #storeCount: number | undefined;
   #roundEndMs = 0;
+  /** When the stores or the load last changed. */
+  #changedMs = 0;
   /** When the cluster last had no load. It is infinite once the load that followed has had its round. */
   #idleMs = Number.POSITIVE_INFINITY;
   #coldest: readonly StoreView[] = [];
@@ -108,18 +112,23 @@ export class LoadBalancer {
     const low = loads.mean - 2 * (high - loads.mean);
     let isDue = loads.stores.length !== (this.#storeCount ?? loads.stores.length) && loads.mean > loads.noise;
     this.#storeCount = loads.stores.length;
+    if (isDue) this.#changedMs = nowMs;
+    // The reports that start a round take about this long.
+    else if (nowMs >= this.#roundEndMs) this.#changedMs = nowMs - ROUND_MS;
     // A new load gets a round in any case. If it stayed just below the highest level, noise would start one much later.
     if (loads.mean <= loads.noise) this.#idleMs = nowMs;
     else if (nowMs - this.#idleMs >= NEW_LOAD_MS) {
+      if (!isDue && nowMs >= this.#roundEndMs) this.#changedMs = this.#idleMs;
       this.#idleMs = Number.POSITIVE_INFINITY;
       isDue = true;
     }
     // During a round, the imbalance is already known to last.
     const reportsToSplit = reportsMin - Number(nowMs < this.#roundEndMs);
+    const splitsAbove = nowMs - this.#changedMs < REFINING_MS ? loads.limit(this.#level(2)) : high;
     for (const { id } of loads.stores) {
       const { reports } = view.heat.loads.of(id);
       // A split is permanent, so it needs an overload that lasts. The round waits for that.
-      if (loads.of(id) <= loads.limit(this.#level(2))) this.#splitsFrom.set(id, reports + reportsToSplit);
+      if (loads.of(id) <= splitsAbove) this.#splitsFrom.set(id, reports + reportsToSplit);
       else if (nowMs < this.#roundEndMs && reports < (this.#splitsFrom.get(id) ?? 0))
         this.#roundEndMs = Math.max(this.#roundEndMs, nowMs + ROUND_MS / 2);
       const since = this.#unbalancedSince.get(id) ?? reports;
