@@ -25,12 +25,16 @@ test('resource groups: a flood in one group does not delay another once PD has t
       const context = cluster.context({ resourceControlContext: { resourceGroupName } });
       return { kind: 'rawGet', value: { context, key: utf8('k') } } as const;
     };
+    // Every request would overtake one large message while its elements are being counted.
+    const sendFlood = (firstId: number): void => {
+      for (const from of [firstId, firstId + 2500]) {
+        const requestIds = Array.from({ length: 2500 }, (_, i) => from + i);
+        flood.stream.send({ requestIds, requests: requestIds.map(() => ({ cmd: get('greedy') })) });
+      }
+    };
     const answeredBefore = async (name: string): Promise<number> => {
       const before = flood.answers.size;
-      flood.stream.send({
-        requests: Array.from({ length: 5000 }, () => ({ cmd: get('greedy') })),
-        requestIds: Array.from({ length: 5000 }, (_, i) => before + i),
-      });
+      sendFlood(before);
       steady.stream.send({ requests: [{ cmd: get(name) }], requestIds: [steady.answers.size] });
       const wanted = steady.answers.size + 1;
       while (steady.answers.size < wanted) await undefined;
@@ -46,10 +50,7 @@ test('resource groups: a flood in one group does not delay another once PD has t
     assert.ok((await answeredBefore('greedy')) >= 4000);
 
     const context = cluster.context({ resourceControlContext: { resourceGroupName: 'greedy' } });
-    flood.stream.send({
-      requests: Array.from({ length: 5000 }, () => ({ cmd: get('greedy') })),
-      requestIds: Array.from({ length: 5000 }, (_, i) => 20_000 + i),
-    });
+    sendFlood(20_000);
     const before = flood.answers.size;
     await client.unary(Tikv.KvCommit, { context, startVersion: 1n, commitVersion: 2n, keys: [] });
     assert.ok(flood.answers.size - before < 5000);
