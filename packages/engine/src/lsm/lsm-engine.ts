@@ -450,7 +450,11 @@ export class LsmEngine implements KvEngine {
       assert(!changesLevels || this.#levelLock.isHeld, 'only a flush changes the levels without their lock');
       return edit;
     };
-    await this.#versions.commit(checked, () => this.#view.drop(flushed, revealing));
+    await this.#versions.commit(
+      checked,
+      () => this.#view.drop(flushed, revealing),
+      (edit) => this.#loads.openOutputs(edit, flushed > 0),
+    );
     void this.damage.versionChanged();
     this.#removeObsolete();
   }
