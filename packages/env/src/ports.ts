@@ -163,6 +163,11 @@ export interface Tasks {
    * order. It is for batching. Long work yields to one of the classes instead.
    */
   defer(task: () => void): void;
+  /**
+   * Like `defer`, for a task that sends collected output. If a deferred task or a time slice is running, `task` runs at its
+   * end, because `defer` would delay it by a whole iteration. It must not schedule itself again.
+   */
+  deferOutput(task: () => void): void;
   /** Replication, applying entries and heartbeats. */
   readonly raft: WorkClass;
   /** Requests that take microseconds, and the start of every other request. */

@@ -158,3 +158,16 @@ test('scheduler: work that a step causes elsewhere ends its slice', async () => 
   await loop.run(10, 2);
   assert.equal(steps, 10);
 });
+
+test('scheduler: output leaves in the iteration that produced it, through any number of layers', async () => {
+  const loop = new Loop();
+  const { tasks } = loop;
+  const sent: string[] = [];
+  const respond = (name: string): void => tasks.deferOutput(() => tasks.deferOutput(() => sent.push(name)));
+  respond('poll');
+  tasks.defer(() => respond('deferred'));
+  tasks.long.enqueue(() => respond('slice'));
+  assert.deepEqual(sent, []);
+  await loop.run(1);
+  assert.deepEqual(sent, ['poll', 'deferred', 'slice']);
+});

@@ -257,8 +257,26 @@ class ScheduledClass implements WorkClass {
   }
 }
 
+/** Makes each deferred task end with the output that it has caused. */
+function withOutput(schedule: Tasks['defer']): Pick<Tasks, 'defer' | 'deferOutput'> {
+  const output: (() => void)[] = [];
+  let isRunning = false;
+  const defer = (task: () => void): void =>
+    schedule(() => {
+      isRunning = true;
+      try {
+        task();
+        for (let next = output.shift(); next !== undefined; next = output.shift()) next();
+      } finally {
+        isRunning = false;
+      }
+    });
+  return { defer, deferOutput: (task) => (isRunning ? void output.push(task) : defer(task)) };
+}
+
 /** Creates the scheduler of an event loop. `sliceMsMin` suits a loop on which latency matters less than CPU time. */
-export function createTasks(clock: Stopwatch, defer: Tasks['defer'], sliceMsMin = 0): Tasks {
+export function createTasks(clock: Stopwatch, schedule: Tasks['defer'], sliceMsMin = 0): Tasks {
+  const { defer, deferOutput } = withOutput(schedule);
   const root = new FairQueue<Step>();
   const slices: Slice[] = [];
   let isDue = false;
@@ -286,7 +304,7 @@ export function createTasks(clock: Stopwatch, defer: Tasks['defer'], sliceMsMin 
     slices.push(slice);
     return new ScheduledClass(slice, slice);
   };
-  return { defer, raft: open(RAFT), short: open(SHORT), long: open(LONG), background: open(BACKGROUND) };
+  return { defer, deferOutput, raft: open(RAFT), short: open(SHORT), long: open(LONG), background: open(BACKGROUND) };
 }
 
 /** Adds the scheduler to an application's own environment, whose `tasks` may have only `defer`. */

@@ -477,7 +477,7 @@ export class BatchStream implements StreamReceiver {
       this.#flush(this.#receiving ? receivedMs : this.#context.clock.monotonicMs());
     } else if (!this.#receiving && !this.#flushDeferred) {
       this.#flushDeferred = true;
-      this.#context.tasks.defer(() => {
+      this.#context.tasks.deferOutput(() => {
         this.#flushDeferred = false;
         this.#flush(this.#context.clock.monotonicMs());
       });
