@@ -2,6 +2,9 @@
  * V8 flags for long-running processes. They are set before other modules load, because cached code is valid for only
  * one set of flags.
  */
+import { getHeapStatistics, setFlagsFromString } from 'node:v8';
+
+const IS_NODE_24 = Number.parseInt(process.versions.v8, 10) === 13;
 
 const NODE_24_FLAGS: readonly string[] = [
   // V8 takes a moderate load for idleness, and collects garbage every 100 s. By default, that collection also discards the
@@ -29,5 +32,22 @@ export const SERVER_FLAGS: readonly string[] = [
   '--no-parallel-scavenge',
   // Objects with more than 12 private fields must never become dictionaries (see `keepCompiled`).
   '--fast-properties-soft-limit=128',
-  ...(Number.parseInt(process.versions.v8, 10) === 13 ? NODE_24_FLAGS : []),
+  ...(IS_NODE_24 ? NODE_24_FLAGS : []),
 ];
+
+/** The heap of a store under an ordinary load stays below this size. */
+const LARGE_HEAP_BYTES = 160 * 1024 * 1024;
+const HEAP_CHECK_MS = 1000;
+
+/**
+ * Only the idle collections that discard compiled code return free pages to the operating system. This allows them again
+ * once the heap of the calling thread has been large.
+ */
+export function favorMemoryOfLargeHeap(): void {
+  if (!IS_NODE_24) return;
+  const timer = setInterval(() => {
+    if (getHeapStatistics().total_heap_size < LARGE_HEAP_BYTES) return;
+    clearInterval(timer);
+    setFlagsFromString('--memory-reducer-favors-memory');
+  }, HEAP_CHECK_MS).unref();
+}
