@@ -132,7 +132,7 @@ export class OffloadedRequest implements ReaderTask {
       request: new Uint8Array(coprocessor.Request.encode({ ...request, tasks: [] })),
       region: new Uint8Array(Region.encode(region.region)),
       snapshot: this.#shared.ship(),
-      fillsCache: request.context?.notFillCache !== true,
+      fillsCache: this.#pool.scanned.admits(this.regionId, request),
       quotaBytes: quotaBytesOf(memory.share),
       sample: region.flow.sampler?.begin(),
     };

@@ -20,6 +20,7 @@ import {
   WorkQueue,
 } from '@tessera/env';
 import type { Quantum, QuantumReport } from './reader.ts';
+import { ScannedRegions } from './scanned-regions.ts';
 
 const MIB = 1024 * 1024;
 /** A thread with its compiled code, its young generation and its spare buffers. */
@@ -93,6 +94,7 @@ export class ReaderPool {
   readonly options: ReaderPoolOptions;
   /** The requests that were given to the pool, those that a reader failed to serve, and the CPU time of all readers. */
   readonly totals = { requests: 0, failures: 0, cpuMs: 0 };
+  readonly scanned: ScannedRegions = new ScannedRegions();
   /** Set when the coprocessor's code is loaded. */
   #program: ReaderProgram<Quantum, QuantumReport> | undefined;
   #readers: Reader[] = [];
@@ -315,6 +317,7 @@ export class ReaderPool {
   #stop(reader: Reader, backoffMs = 0): void {
     if (!this.#readers.includes(reader)) return;
     this.#readers = this.#readers.filter((other) => other !== reader);
+    if (this.threads === 0) this.scanned.clear();
     this.#backoffUntilMs = Math.max(this.#backoffUntilMs, this.options.env.clock.monotonicMs() + backoffMs);
     reader.thread.interrupt();
     const stopped: Promise<void> = Promise.resolve(reader.running?.ended).then(async () => {

@@ -12,8 +12,8 @@ import { TaskWork } from './task-details.ts';
 const QUANTUM_MS = 25;
 /** Ends a quantum on a clock that stands still while code runs, as in the simulator. */
 const QUANTUM_SLICES_WITHOUT_TIME = 8;
-/** Requests with `not_fill_cache`, such as ANALYZE and checksums, have a separate cache of up to this size. */
-const PASSING_CACHE_BYTES = 8 * 1024 * 1024;
+/** ANALYZE, checksums and the first scan of a region have a separate cache of up to this size. */
+const PASSING_CACHE_BYTES = 4 * 1024 * 1024;
 
 /** Messages are encoded, because cloning a view would copy the whole buffer behind it. */
 export interface RequestStart {
