@@ -108,7 +108,8 @@ async function stuckCompaction(cf: ColumnFamily, inputs = ['amz', 'amz']) {
   const [reached, resumed] = [Promise.withResolvers<void>(), Promise.withResolvers<void>()];
   const disk = new (class extends MemoryDisk {
     override async open(path: string, mode: OpenMode): Promise<DiskFile> {
-      if (mode === 'read' && path.startsWith('/db/') && path.endsWith('.sst')) {
+      const readsTable = mode === 'read' && path.startsWith('/db/') && path.endsWith('.sst');
+      if (readsTable && engine.stats().runningCompactions > 0) {
         reached.resolve();
         await resumed.promise;
       }
