@@ -168,7 +168,7 @@ export class DiskHealth {
     if (path.startsWith(this.#options.logDirectory)) this.#syncSinceMs = this.#nowMs();
   }
 
-  /** Discounts the time that the pending syncs have waited so far, because they wait for free space. */
+  /** Discounts the time that the pending syncs have waited so far, because they wait for free space or for the CPU. */
   excuseSyncs(): void {
     this.#syncSinceMs = this.#nowMs();
     if (this.#sampledSinceMs !== undefined) this.#sampledSinceMs = this.#syncSinceMs;

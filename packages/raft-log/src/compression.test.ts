@@ -160,3 +160,29 @@ test('log compression: a batch does not wait for a busy event loop once for each
     assert.ok((await usedBytes(env)) < data.length / 2);
   }
 });
+
+test('log compression: a batch waits for the CPU only while the event loop compresses it', async () => {
+  const compressor: Compressor = (format, bytes) => {
+    assert.equal(log.waitsForCpu, false, 'the other threads may be blocked by the disk');
+    env.clock.advance(20);
+    return inlineCompressor(format, bytes);
+  };
+  const env = { ...createMemoryEnv({ seed: 1 }), compressor };
+  const log = await RaftLog.open(env, OPTIONS);
+  const [yielded, resumed] = [Promise.withResolvers<void>(), Promise.withResolvers<void>()];
+  env.tasks.raft.yield = () => {
+    yielded.resolve();
+    return resumed.promise;
+  };
+  log.append(1, [{ index: 1, term: 1, data: documents(new Prng(1), 6 * FRAME_BYTES) }]);
+  const flushed = log.flushed();
+  await yielded.promise;
+  assert.equal(log.waitsForCpu, true);
+  resumed.resolve();
+  await flushed;
+  log.append(1, [{ index: 2, term: 1, data: new Uint8Array(1) }]);
+  const next = log.flushed();
+  assert.equal(log.waitsForCpu, false);
+  await next;
+  await log.close();
+});

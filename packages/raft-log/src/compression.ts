@@ -22,10 +22,16 @@ export class BatchCompression {
   readonly #env: Env;
   #skipped = 0;
   #skipsLeft = 0;
+  #isOnLoop = false;
 
   constructor(env: Env, thresholdBytes: number) {
     this.#env = env;
     this.thresholdBytes = thresholdBytes;
+  }
+
+  /** Whether a batch is being compressed on the event loop. */
+  get isOnLoop(): boolean {
+    return this.#isOnLoop;
   }
 
   /** Decides whether to try the next batch. */
@@ -53,10 +59,12 @@ export class BatchCompression {
       frames.push(...(await Promise.all(left.splice(0, ROUND_FRAMES).map((bytes) => compressor('zstd', bytes)))));
       roundMs = clock.monotonicMs() - startMs;
     }
+    this.#isOnLoop = true;
     for (const bytes of left) {
       await tasks.raft.yield();
       frames.push(await inlineCompressor('zstd', bytes));
     }
+    this.#isOnLoop = false;
     return frames;
   }
 }

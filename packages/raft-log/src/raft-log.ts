@@ -301,6 +301,11 @@ export class RaftLog {
     return this.#files.waitsForSpace;
   }
 
+  /** True if all flushes wait for a busy event loop to compress a batch, and none waits for the disk. */
+  get waitsForCpu(): boolean {
+    return this.#inFlight.length === 1 && this.#compression.isOnLoop;
+  }
+
   /** Evicts all entries that are on disk, to relieve memory pressure. Returns the evicted bytes. */
   evictCache(): number {
     return this.cache.evict(this.#syncedSequence, 0);

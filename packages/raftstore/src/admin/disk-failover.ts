@@ -47,7 +47,7 @@ export class DiskFailover {
 
   tick(): void {
     const { diskHealth, raftLog, slowness, regions, amnesia, peers } = this.#store;
-    if (raftLog.waitsForSpace) diskHealth.excuseSyncs();
+    if (raftLog.waitsForSpace || raftLog.waitsForCpu) diskHealth.excuseSyncs();
     diskHealth.check();
     const isStalled = diskHealth.condition === 'stalled';
     if (!isStalled) this.#attempted.clear();
