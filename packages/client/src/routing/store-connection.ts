@@ -34,7 +34,7 @@ const MAX_BATCH = 128;
 /** No more calls are added to a frame of this size, so that it fits the message limits of servers and proxies. */
 const MAX_FRAME_BYTES = 1024 * 1024;
 
-export type ConnectionEnv = Pick<Env, 'clock' | 'network' | 'tasks' | 'log'>;
+export type ConnectionEnv = Pick<Env, 'clock' | 'network' | 'tasks' | 'log'> & Partial<Pick<Env, 'memory'>>;
 
 export interface StoreAddress extends Credentials {
   readonly host: string;
@@ -215,6 +215,8 @@ class BatchChannel implements CallHolder {
       bytes += call.sizeBytes;
     }
     if (requests.length > 0) stream.send({ requests, requestIds });
+    // The buffers of uploads would otherwise make V8 mark the application's whole heap several times a second.
+    this.#env.memory?.received?.(bytes);
     return i;
   }
 
