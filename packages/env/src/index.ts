@@ -8,6 +8,7 @@ export { type DiskCondition, DiskHealth, STALL_MS } from './disk-health.ts';
 export { DiskLayer } from './disk-layer.ts';
 export * from './disk-space.ts';
 export { makeDurableDirectory, replaceFile } from './durable-directory.ts';
+export { ElasticPauses } from './elastic-work.ts';
 export * from './env.ts';
 export * from './faults.ts';
 export { isForeignChange, isFromBrowser, unknownHost } from './foreign-page.ts';

@@ -133,6 +133,8 @@ export interface Disk {
 export interface WorkClass {
   /** Lets a `WorkQueue` divide the time of another thread by the same weights. */
   readonly rank: Rank;
+  /** The part of this class that pauses while point reads would otherwise wait for a core (`elastic-work.ts`). */
+  readonly elastic: ElasticWork;
   /** Resolves when the caller may continue, which is at once while the time slice lasts. */
   yield(): Promise<void>;
   /** Returns whether the caller may run a step now. If not, it passes the step to {@link WorkClass.enqueue}. */
@@ -157,6 +159,8 @@ export interface WorkClass {
   charge(ms: number): void;
 }
 
+export type ElasticWork = Pick<WorkClass, 'mayRun' | 'enqueue'>;
+
 export interface Tasks {
   /**
    * Runs `task` after the I/O events of this event-loop iteration, before the loop waits again. Tasks run in FIFO
@@ -168,6 +172,8 @@ export interface Tasks {
    * end, because `defer` would delay it by a whole iteration. It must not schedule itself again.
    */
   deferOutput(task: () => void): void;
+  /** Reports the monotonic arrival time of a point read. Elastic work pauses only while there are any. */
+  notePointRead(receivedMs: number): void;
   /** Replication, applying entries and heartbeats. */
   readonly raft: WorkClass;
   /** Requests that take microseconds, and the start of every other request. */
@@ -190,7 +196,7 @@ export interface Memory {
   usedBytes(): number;
   /** Forces a full garbage collection, which takes tens of milliseconds, or a cheap one of the young generation. */
   collect(generation?: 'young'): void;
-  /** Reports a buffer that will soon be garbage. Real sockets report their received bytes automatically. */
+  /** Reports an allocation that brings the next minor collection closer. Real sockets report their received bytes automatically. */
   received?(bytes: number): void;
 }
 

@@ -16,8 +16,9 @@
  *
  * The design follows the scheduling groups of Seastar.
  */
+import type { ElasticPauses } from './elastic-work.ts';
 import { FairQueue } from './fair-queue.ts';
-import type { Clock, Rank, Tasks, WorkClass } from './ports.ts';
+import type { Clock, ElasticWork, Rank, Tasks, WorkClass } from './ports.ts';
 
 interface Policy {
   /** The fraction of the time that the class gets at least. The sum is below 1, which leaves time for the sockets. */
@@ -194,8 +195,11 @@ class ScheduledClass implements WorkClass {
   readonly #queue: FairQueue<Step>;
   /** The steps of this class itself, which compete with its subclasses. */
   readonly #steps: FairQueue<Step>;
+  readonly #pauses: ElasticPauses | undefined;
+  #elastic: ElasticWork | undefined;
 
-  constructor(slice: Slice, queue: FairQueue<Step>) {
+  constructor(slice: Slice, queue: FairQueue<Step>, pauses: ElasticPauses | undefined) {
+    this.#pauses = pauses;
     this.#slice = slice;
     this.#queue = queue;
     this.#steps = new FairQueue(queue);
@@ -203,6 +207,10 @@ class ScheduledClass implements WorkClass {
 
   get rank(): Rank {
     return this.#steps;
+  }
+
+  get elastic(): ElasticWork {
+    return (this.#elastic ??= this.#pauses?.limit(this.subclass(1)) ?? this);
   }
 
   yield(): Promise<void> {
@@ -240,7 +248,7 @@ class ScheduledClass implements WorkClass {
   }
 
   subclass(weight: number, priority = 0): WorkClass {
-    return new ScheduledClass(this.#slice, new FairQueue(this.#queue, weight, priority));
+    return new ScheduledClass(this.#slice, new FairQueue(this.#queue, weight, priority), this.#pauses);
   }
 
   setWeight(weight: number): void {
@@ -274,8 +282,19 @@ function withOutput(schedule: Tasks['defer']): Pick<Tasks, 'defer' | 'deferOutpu
   return { defer, deferOutput: (task) => (isRunning ? void output.push(task) : defer(task)) };
 }
 
-/** Creates the scheduler of an event loop. `sliceMsMin` suits a loop on which latency matters less than CPU time. */
-export function createTasks(clock: Stopwatch, schedule: Tasks['defer'], sliceMsMin = 0): Tasks {
+interface SchedulerOptions {
+  /** Longer slices suit a loop on which latency matters less than CPU time. */
+  readonly sliceMsMin?: number;
+  /** By default, elastic work never pauses. */
+  readonly pauses?: ElasticPauses | undefined;
+}
+
+/** Creates the scheduler of an event loop. */
+export function createTasks(
+  clock: Stopwatch,
+  schedule: Tasks['defer'],
+  { sliceMsMin = 0, pauses }: SchedulerOptions = {},
+): Tasks {
   const { defer, deferOutput } = withOutput(schedule);
   const root = new FairQueue<Step>();
   const slices: Slice[] = [];
@@ -302,9 +321,17 @@ export function createTasks(clock: Stopwatch, schedule: Tasks['defer'], sliceMsM
   const open = (policy: Policy): WorkClass => {
     const slice = new Slice(root, { ...policy, sliceMs: Math.max(policy.sliceMs, sliceMsMin) }, clock, wake);
     slices.push(slice);
-    return new ScheduledClass(slice, slice);
+    return new ScheduledClass(slice, slice, pauses);
   };
-  return { defer, deferOutput, raft: open(RAFT), short: open(SHORT), long: open(LONG), background: open(BACKGROUND) };
+  return {
+    defer,
+    deferOutput,
+    notePointRead: (receivedMs) => pauses?.notePointRead(receivedMs),
+    raft: open(RAFT),
+    short: open(SHORT),
+    long: open(LONG),
+    background: open(BACKGROUND),
+  };
 }
 
 /** Adds the scheduler to an application's own environment, whose `tasks` may have only `defer`. */

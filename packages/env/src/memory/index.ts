@@ -1,6 +1,7 @@
 /** The ports in memory, for tests: they pass the same contract suites as the real ones (tests/contract). */
 
 import { type Logger, Prng, silentLogger } from '@tessera/base';
+import type { ElasticPauses } from '../elastic-work.ts';
 import type { Env } from '../env.ts';
 import { InlineHelpers } from '../helpers.ts';
 import type { Tasks } from '../ports.ts';
@@ -17,8 +18,8 @@ export { memoryOwnership } from './ownership.ts';
 export { withTime } from './with-time.ts';
 
 /** Creates a scheduler for a test that runs the deferred tasks itself. It counts steps instead of timing them. */
-export function countedTasks(defer: Tasks['defer']): Tasks {
-  return createTasks({ monotonicMs: () => 0 }, defer);
+export function countedTasks(defer: Tasks['defer'], pauses?: ElasticPauses): Tasks {
+  return createTasks({ monotonicMs: () => 0 }, defer, { pauses });
 }
 
 /** Runs deferred work as microtasks, in order of submission and before any real I/O. */
