@@ -25,7 +25,7 @@ export { defaultReadPoolConfig, ReadPool } from './read-pool/read-pool.ts';
 export { SafeTsTable } from './resolved-ts/safe-ts-table.ts';
 export type { GroupSettings, Lane } from './resource-control/lanes.ts';
 export { type Admissible, ResourceControl } from './resource-control/resource-control.ts';
-export { Steps } from './resource-control/steps.ts';
+export { isLongWrite, Steps } from './resource-control/steps.ts';
 export type { GcConfig } from './scheduler/gc-worker.ts';
 export { defaultPessimisticTxnConfig, type PessimisticTxnConfig } from './scheduler/pessimistic-config.ts';
 export type { RegionObserver } from './scheduler/region-txn.ts';

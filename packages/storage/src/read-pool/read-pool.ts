@@ -38,6 +38,8 @@ const QUERIES_MAX = 50_000;
 const RECENT_QUERIES = 251;
 /** A query that loses its slot is forgotten unless it has used this much time. */
 const REMEMBER_FROM_MS = 0.5;
+/** The bytes that the raftstore appends and sends in a millisecond. It does so for all proposals of an iteration at once. */
+const APPENDED_BYTES_PER_MS = 128 * 1024;
 
 interface Query extends UsedTime {
   readonly id: bigint;
@@ -81,6 +83,7 @@ export class ReadPool {
   readonly #clock: Clock;
   readonly #resources: ResourceControl | undefined;
   readonly #short: WorkClass;
+  readonly #long: WorkClass;
   /** Owns the requests that have no resource group. */
   readonly #common: StepOwner;
   readonly #stepTime = new StepTime();
@@ -105,6 +108,7 @@ export class ReadPool {
     this.#clock = options.clock;
     this.#forgotMs = options.clock.monotonicMs();
     this.#short = options.tasks.short;
+    this.#long = options.tasks.long;
     const took = (ms: number): void => this.#stepTime.add(ms, this.#clock);
     this.#common = { levels: levelsOf(options.tasks.long.subclass(1)), took };
   }
@@ -145,6 +149,11 @@ export class ReadPool {
     const owner = lane === undefined ? this.#common : this.#ownerOf(lane, endsLocks);
     const priority = context?.priority ?? kvrpcpb.CommandPri.Normal;
     return new Steps(run, this.#clock, priority, this.#queryOf(context, startTs), owner);
+  }
+
+  /** Counts the proposal of a long write against the current time slice. */
+  wrote(bytes: number): void {
+    this.#long.shortenSlice(bytes / APPENDED_BYTES_PER_MS);
   }
 
   #ownerOf(lane: Lane, endsLocks: boolean): StepOwner {

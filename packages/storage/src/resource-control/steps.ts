@@ -3,12 +3,22 @@
  * and is demoted as its transaction accumulates time, so short requests overtake long ones. `CommandPri` High is never
  * demoted, and Low has a level of its own.
  */
-import type { Clock, WorkClass } from '@tessera/env';
+import type { Clock, ElasticWork, WorkClass } from '@tessera/env';
 import { kvrpcpb } from '../common/messages.ts';
 
 const LEVEL_WEIGHTS = [20, 4, 1, 0.5] as const;
 /** The accumulated time at which a request is demoted to level 1, and to level 2. */
 const SINKS_AT_MS = [5, 100] as const;
+
+/** Clients divide a bulk write into requests of about 16 KiB, and each of those reaches one of these limits. */
+const LONG_WRITE_KEYS = 48;
+const LONG_WRITE_BYTES = 12 * 1024;
+/** Values of this size take too little time to demote their request, but much in raft and in other threads. */
+const BULK_VALUE_BYTES = 64 * 1024;
+
+export function isLongWrite(keys: number, valueBytes: number): boolean {
+  return keys >= LONG_WRITE_KEYS || valueBytes >= LONG_WRITE_BYTES;
+}
 
 /** Divides a class of work into the levels. */
 export function levelsOf(work: WorkClass): readonly WorkClass[] {
@@ -36,6 +46,7 @@ export class Steps {
   #usedMs = 0;
   #startedMs = 0;
   #isRunning = false;
+  #elasticFromLevel = Number.POSITIVE_INFINITY;
 
   /** `step` executes one step, and queues the next if there is more to do. `priority` is a `CommandPri`. */
   constructor(step: () => void, clock: Clock, priority: number, query: UsedTime, owner: StepOwner) {
@@ -67,14 +78,27 @@ export class Steps {
     return { startedMs: this.#startedMs, processMs: this.#usedMs };
   }
 
+  /** Makes the steps of a write elastic if it is bulk work: it has large values, or has been demoted. High is exempt. */
+  markWrite(valueBytes: number): void {
+    if (this.#priority !== kvrpcpb.CommandPri.High) this.#elasticFromLevel = valueBytes >= BULK_VALUE_BYTES ? 0 : 1;
+  }
+
+  get #queue(): ElasticWork {
+    return this.level >= this.#elasticFromLevel ? this.work.elastic : this.work;
+  }
+
   enqueue(position?: 'first'): void {
-    this.work.enqueue(this.run, position);
+    this.#queue.enqueue(this.run, position);
+  }
+
+  runOrEnqueue(position?: 'first'): void {
+    if (this.#queue.mayRun()) this.run();
+    else this.enqueue(position);
   }
 
   /** Continues after a disk load: at once, or ahead of its class, because the loaded blocks are pinned. */
   resume(): void {
-    if (this.work.mayRun()) this.run();
-    else this.enqueue('first');
+    this.runOrEnqueue('first');
   }
 
   readonly run = (): void => {

@@ -28,7 +28,7 @@ import { corruptReplica, deadlineExceeded, staleCommand } from '../common/region
 import { noteSnapshot, noteWrite, type RequestWork, WorkTimes } from '../common/reply.ts';
 import type { MvccReader } from '../mvcc/mvcc-reader.ts';
 import { isLate } from '../read-pool/driver.ts';
-import type { Steps } from '../resource-control/steps.ts';
+import { isLongWrite, type Steps } from '../resource-control/steps.ts';
 import type { KeySteps } from '../txn/key-steps.ts';
 import { MvccTxn } from '../txn/mvcc-txn.ts';
 import { LONG_KEYS, LongAction } from './long-action.ts';
@@ -40,11 +40,6 @@ import { KIND_INDEX } from './txn-stats.ts';
 
 /** For fewer keys, emptying a list costs more than keeping it. */
 const MANY_KEYS = 16;
-/** A command with this many keys, or with values of this size, is a long request. */
-const QUEUED_KEYS = 48;
-const QUEUED_BYTES = 64 * 1024;
-/** The bytes that the raftstore appends and sends in a millisecond. It does so for all proposals of an iteration at once. */
-const APPENDED_BYTES_PER_MS = 128 * 1024;
 
 /** The request that a job belongs to. */
 export interface JobOrigin {
@@ -123,7 +118,7 @@ export abstract class TxnJob implements LatchJob, WriteListener {
   }
 
   get #isLong(): boolean {
-    return this.keys.length >= QUEUED_KEYS || this.valueBytes >= QUEUED_BYTES;
+    return isLongWrite(this.keys.length, this.valueBytes);
   }
 
   run(): void {
@@ -139,12 +134,13 @@ export abstract class TxnJob implements LatchJob, WriteListener {
         this.fault(thrown);
       }
     });
-    if (steps.work.mayRun()) steps.run();
-    else steps.enqueue();
+    steps.runOrEnqueue();
   }
 
   #stepsOf(step: () => void): Steps {
-    return this.scheduler.pool.stepsOf(step, this.context, this.#startTs, this.endsLocks);
+    const steps = this.scheduler.pool.stepsOf(step, this.context, this.#startTs, this.endsLocks);
+    steps.markWrite(this.valueBytes);
+    return steps;
   }
 
   #start(): void {
@@ -335,7 +331,7 @@ export abstract class TxnJob implements LatchJob, WriteListener {
     this.#writtenBytes = txn.batch.sizeBytes;
     if (work !== undefined) work.writtenBytes += this.#writtenBytes;
     scheduler.writingBytes += this.#writtenBytes;
-    if (this.#isLong) options.tasks.long.shortenSlice(this.#writtenBytes / APPENDED_BYTES_PER_MS);
+    if (this.#isLong) scheduler.pool.wrote(this.#writtenBytes);
     const kv = this.mayBeRejected ? options.kv : (options.direct ?? options.kv);
     kv.write(this.context, txn.batch, this, region.term);
     // A large batch frees its buffer.

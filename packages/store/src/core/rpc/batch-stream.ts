@@ -24,6 +24,7 @@ import { BACKLOG_BYTES, CommandReply } from './command-reply.ts';
 import { type CommandKind, denial, failure } from './denial.ts';
 import { notServed } from './not-served.ts';
 import { RAW_BATCH_COMMANDS } from './raw-commands.ts';
+import { RawWriteQueue } from './raw-write-queue.ts';
 import { serve } from './serve.ts';
 import type { ServiceContext } from './service-context.ts';
 import { TXN_BATCH_COMMANDS } from './txn-commands.ts';
@@ -58,8 +59,8 @@ const HEALTH_FEEDBACK = REQUEST_TYPES.indexOf('get_health_feedback');
 /** The decoded request and the reply of a command. */
 const COMMAND_BYTES = 512;
 
-/** A message of this size can hold ten thousand keys, so it is decoded in steps. */
-const STEPWISE_BYTES = 256 * 1024;
+/** A message of this size can hold thousands of keys, so it is decoded in steps. */
+const STEPWISE_BYTES = 128 * 1024;
 
 interface UndecodedMessage {
   readonly steps: Generator<void, DecodedBatch>;
@@ -168,6 +169,10 @@ class BatchReply extends CommandReply {
     return this.#stream.queue;
   }
 
+  override get rawWrites(): RawWriteQueue {
+    return this.#stream.rawWrites;
+  }
+
   override mayOvertake(): boolean {
     return this.#stream.mayOvertake();
   }
@@ -225,6 +230,7 @@ export class BatchStream implements StreamReceiver {
   writer = new Writer(256);
   readonly call: ServerCall;
   readonly queue: WorkClass;
+  readonly rawWrites: RawWriteQueue;
   readonly #context: ServiceContext;
   /** Undefined if authorization is disabled. */
   readonly #guard: Guard | undefined;
@@ -247,6 +253,7 @@ export class BatchStream implements StreamReceiver {
   constructor(call: ServerCall, context: ServiceContext) {
     this.call = call;
     this.queue = context.tasks.short.subclass(1);
+    this.rawWrites = new RawWriteQueue(context.readPool);
     this.#context = context;
     this.#guard = context.gate?.guardOf(call);
     context.streams.add(this);
@@ -282,7 +289,8 @@ export class BatchStream implements StreamReceiver {
     }
     // The message keeps a closing stream open.
     this.#inFlight++;
-    const message = { steps: decodeInSteps(bytes), sizeBytes: bytes.length, memory: this.call.takeMemory() };
+    const steps = decodeInSteps(bytes, this.#context.heap);
+    const message = { steps, sizeBytes: bytes.length, memory: this.call.takeMemory() };
     if (this.#undecoded.push(message) === 1) this.#decodeNext();
   }
 

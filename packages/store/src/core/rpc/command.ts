@@ -7,7 +7,7 @@ import type { Method, Writer } from '@tessera/proto';
 import type * as kvrpcpb from '@tessera/proto/kvrpcpb';
 import { RawChecksumResponse, UnsafeDestroyRangeResponse } from '@tessera/proto/kvrpcpb';
 import { QUERY_KINDS, type QueryKind } from '@tessera/raftstore';
-import type { FlowControlledKv, RawStorage, Reply, ResourceControl, TxnStorage } from '@tessera/storage';
+import type { FlowControlledKv, RawStorage, ReadPool, Reply, ResourceControl, TxnStorage } from '@tessera/storage';
 import type { PushDown } from '../coprocessor/push-down.ts';
 import type { IngestionRecorder } from '../history/ingestion-recorder.ts';
 import type { RangeDeleter } from '../history/range-deleter.ts';
@@ -28,6 +28,7 @@ export interface Storages {
   /** The flow control layer that both storages write through. */
   readonly flow: FlowControlledKv;
   readonly resources: ResourceControl;
+  readonly readPool: ReadPool;
   /** Coprocessor requests run as reads of `txn`. */
   readonly coprocessor: PushDown;
   /** A rate-limited log for failures that requests cause. */

@@ -61,6 +61,7 @@ export function openRpc(storeContext: StoreContext, replication: Replicated): Rp
     health: new Health(ident.storeId, clock),
     fence,
     memory: storeContext.memory.grpc,
+    heap: storeContext.env.memory,
     forwarder,
     gate: users?.grpc,
     clock,

@@ -2,10 +2,10 @@
  * Runs the command of a decoded request, either immediately or, if the store is busy, when its resource group is
  * scheduled.
  */
-import type * as kvrpcpb from '@tessera/proto/kvrpcpb';
 import { type Admissible, continueRequest, schedulerIsBusy } from '@tessera/storage';
 import type { Command, ContextRequest } from './command.ts';
 import type { CommandReply } from './command-reply.ts';
+import { rawBytesOf } from './raw-write-queue.ts';
 import type { ServiceContext } from './service-context.ts';
 
 // HOT
@@ -19,6 +19,7 @@ export function serve(context: ServiceContext, command: Command, request: Contex
       }
       reply.hasPassedFence = true;
     }
+    if (command.readsOneKey || command.readsKeys) context.tasks.notePointRead(reply.receivedMs);
     if (command.query >= 0) context.queried(command, request);
     if (context.metering.current === undefined) admit(context, command, request, reply);
     else admitMetered(context, command, request, reply);
@@ -40,7 +41,7 @@ function admit(context: ServiceContext, command: Command, request: ContextReques
   if (lane === undefined) {
     // Writes keep their order, so that a rollback does not overtake the lock request that it undoes.
     if (context.tasks.short.mayRun() || (command.readsOneKey && reply.mayOvertake()))
-      command.run(context, request, reply);
+      start(context, command, request, reply);
     else context.resources.admit(lane, new WaitingCommand(context, command, request, reply), reply.queue);
     return;
   }
@@ -52,6 +53,21 @@ function admit(context: ServiceContext, command: Command, request: ContextReques
   const waiting = new WaitingCommand(context, command, request, reply);
   if (command.mayWait) context.resources.admit(lane, waiting);
   else context.resources.run(lane, waiting, false);
+}
+
+function start(context: ServiceContext, command: Command, request: ContextRequest, reply: CommandReply): void {
+  const queue = command.isRaw && !command.reads ? reply.rawWrites : undefined;
+  if (queue?.takes(request) === true) queue.add(request, stepOf(context, command, request, reply));
+  else command.run(context, request, reply);
+}
+
+/** A closure in `start` would allocate a context for every request. */
+function stepOf(context: ServiceContext, command: Command, request: ContextRequest, reply: CommandReply): () => void {
+  return () => {
+    // The client may have repeated the write on another connection, and overwritten the key since.
+    if (reply.isAbandoned) reply.done({ regionError: schedulerIsBusy() });
+    else continueRequest(reply, () => command.run(context, request, reply));
+  };
 }
 
 class WaitingCommand implements Admissible {
@@ -69,18 +85,10 @@ class WaitingCommand implements Admissible {
 
   run(waited: boolean): void {
     if (waited) this.#reply.begins(this.#context.clock.monotonicMs());
-    continueRequest(this.#reply, () => this.#command.run(this.#context, this.#request, this.#reply));
+    continueRequest(this.#reply, () => start(this.#context, this.#command, this.#request, this.#reply));
   }
 
   refuse(): void {
     this.#reply.done({ regionError: schedulerIsBusy() });
   }
-}
-
-/** Returns the size of the keys and values in a raw write. Transactional commands report their own written bytes. */
-function rawBytesOf(request: ContextRequest & { readonly value?: unknown; readonly pairs?: unknown }): number {
-  if (request.value instanceof Uint8Array) return request.value.length;
-  let bytes = 0;
-  for (const { key, value } of (request.pairs ?? []) as kvrpcpb.KvPair[]) bytes += key.length + value.length;
-  return bytes;
 }
