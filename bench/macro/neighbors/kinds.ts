@@ -135,4 +135,19 @@ export const NEIGHBORS: Readonly<Record<string, (target: Target, prng: Prng) => 
       },
     ]),
   ),
+  'raw-writes': ({ client }, prng) => {
+    const [keys, valueBytes] = prng.pick([
+      [1, 1024 * 1024],
+      [500, 1000],
+      [10_000, 10],
+    ] as const);
+    const value = randomBytes(valueBytes);
+    const operate = (n: number) => client.raw.batchPut(times(keys, (i) => [`raw/${n % 100}/${i}`, value] as const));
+    return { callers: prng.pick([4, 16]), size: keys, operate };
+  },
+  documents: ({ client }, prng) => {
+    const [size, value] = [prng.pick([1000, 5000]), randomBytes(prng.pick([1000, 4000]))];
+    const pairsOf = (n: number) => times(size, (i) => [`document/${n % 8}/${i}`, value] as const);
+    return { callers: prng.int(1, 4), size, operate: (n) => client.transaction((txn) => txn.batchPut(pairsOf(n))) };
+  },
 };
