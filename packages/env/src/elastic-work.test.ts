@@ -8,11 +8,11 @@ import { createTasks } from './scheduler.ts';
 
 const RUN_MS = 10_000;
 
-/** A loop that waits for a core during the fraction `waiting` of the time. */
-function openLoop(waiting: number) {
+/** A loop that waits for a core during the fraction `waiting` of the time, once in each period. */
+function openLoop(waiting: number, periodMs = 0.25) {
   const clock = new ManualClock(0);
   const deferred: (() => void)[] = [];
-  const pauses = new ElasticPauses(clock, () => waiting * clock.monotonicMs());
+  const pauses = new ElasticPauses(clock, () => waiting * periodMs * Math.floor(clock.monotonicMs() / periodMs));
   const tasks = createTasks(clock, (task) => void deferred.push(task), { pauses });
   /** Keeps three steps queued, and checks their order. */
   const busy = (work: ElasticWork, stepMs: number) => {
@@ -63,12 +63,20 @@ test('elastic work: it pauses only while there are point reads', () => {
   const used = busy(tasks.long.elastic, 1);
   run(RUN_MS / 2);
   assert.ok(Math.abs(used.share - 0.6) < 0.03, `${used.share}`);
+  assert.ok(Math.abs(tasks.elasticPausedMs() / RUN_MS - 0.4) < 0.03);
 });
 
 test('elastic work: an occasional step never waits', () => {
   const { clock, tasks, run } = openLoop(1);
   const results: boolean[] = [];
-  for (const atMs of [100, 200, 900, 910]) clock.setTimer(atMs, () => results.push(tasks.long.elastic.mayRun()));
+  for (const atMs of [100, 200, 900, 920]) clock.setTimer(atMs, () => results.push(tasks.long.elastic.mayRun()));
   run();
   assert.deepEqual(results, [true, true, true, false]);
+});
+
+test('elastic work: an occasional preemption causes no pause', () => {
+  const { tasks, busy, run } = openLoop(0.1, 60);
+  busy(tasks.long.elastic, 1);
+  run();
+  assert.equal(tasks.elasticPausedMs(), 0);
 });

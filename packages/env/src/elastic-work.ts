@@ -13,7 +13,9 @@ import type { Clock, ElasticWork, WorkClass } from './ports.ts';
  */
 const WAITING_SHARE = 1 / 5;
 const PAUSE_MS_MAX = 100;
-/** A sample takes three system calls. */
+/** This much time without contention is remembered, so that an occasional preemption causes no pause. */
+const CREDIT_MS_MAX = 40;
+/** A sample takes several system calls. */
 const SAMPLE_MS = 2;
 /** Without a point read in this time, a pause would benefit no client. */
 const PROTECTED_MS = 200;
@@ -24,6 +26,8 @@ export class ElasticPauses {
   readonly #runQueueMs: () => number;
   #protectedUntilMs = Number.NEGATIVE_INFINITY;
   #sample = NO_SAMPLE;
+  #creditMs = 0;
+  #totalMs = 0;
   #isPaused = false;
   /** The classes that have queued steps. */
   readonly #active = new Set<WorkClass>();
@@ -32,6 +36,10 @@ export class ElasticPauses {
   constructor(clock: Clock, runQueueMs: () => number) {
     this.#clock = clock;
     this.#runQueueMs = runQueueMs;
+  }
+
+  get totalMs(): number {
+    return this.#totalMs;
   }
 
   notePointRead(nowMs: number): void {
@@ -62,12 +70,16 @@ export class ElasticPauses {
     const elapsedMs = nowMs - previous.atMs;
     if (nowMs >= this.#protectedUntilMs || elapsedMs < SAMPLE_MS) return true;
     this.#sample = { atMs: nowMs, runQueueMs: this.#runQueueMs() };
-    const pauseMs = Math.min((this.#sample.runQueueMs - previous.runQueueMs) / WAITING_SHARE, PAUSE_MS_MAX) - elapsedMs;
-    if (pauseMs < SAMPLE_MS) return true;
+    if (previous === NO_SAMPLE) return true;
+    const neededMs = Math.min((this.#sample.runQueueMs - previous.runQueueMs) / WAITING_SHARE, PAUSE_MS_MAX);
+    this.#creditMs = Math.min(this.#creditMs + elapsedMs - neededMs, CREDIT_MS_MAX);
+    if (this.#creditMs > -SAMPLE_MS) return true;
+    this.#clock.setTimer(-this.#creditMs, () => this.#setPaused(false));
+    this.#totalMs -= this.#creditMs;
+    this.#creditMs = 0;
     // The first step after the pause runs, however long it has waited to be scheduled.
     this.#sample = NO_SAMPLE;
     this.#setPaused(true);
-    this.#clock.setTimer(pauseMs, () => this.#setPaused(false));
     return false;
   }
 

@@ -174,6 +174,8 @@ export interface Tasks {
   deferOutput(task: () => void): void;
   /** Reports the monotonic arrival time of a point read. Elastic work pauses only while there are any. */
   notePointRead(receivedMs: number): void;
+  /** Returns the total length of those pauses. */
+  elasticPausedMs(): number;
   /** Replication, applying entries and heartbeats. */
   readonly raft: WorkClass;
   /** Requests that take microseconds, and the start of every other request. */

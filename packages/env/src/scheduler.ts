@@ -327,6 +327,7 @@ export function createTasks(
     defer,
     deferOutput,
     notePointRead: (receivedMs) => pauses?.notePointRead(receivedMs),
+    elasticPausedMs: () => pauses?.totalMs ?? 0,
     raft: open(RAFT),
     short: open(SHORT),
     long: open(LONG),

@@ -10,7 +10,7 @@ const LEVEL_WEIGHTS = [20, 4, 1, 0.5] as const;
 /** The accumulated time at which a request is demoted to level 1, and to level 2. */
 const SINKS_AT_MS = [5, 100] as const;
 
-/** Clients divide a bulk write into requests of about 16 KiB, and each of those reaches one of these limits. */
+/** Clients divide a bulk write into requests of about 16 KiB, which usually reach one of these limits. */
 const LONG_WRITE_KEYS = 48;
 const LONG_WRITE_BYTES = 12 * 1024;
 /** Values of this size take too little time to demote their request, but much in raft and in other threads. */

@@ -76,13 +76,13 @@ test('bulk writes: a waiting raw write of a closed stream does not overwrite a l
 test('bulk writes: drawn raw writes of one stream take effect in their order', async (t) => {
   const { client, context, put, get, pass } = await open(t);
   const prng = new Prng(1);
-  const names = Array.from({ length: 100 }, (_, i) => `k${100 + i}`);
+  const names = Array.from({ length: 210 }, (_, i) => `k${100 + i}`);
   /** The length of each value, which is 0 for a deleted key. */
   const model = new Map<string, number>();
   const draw = () => {
     const kind = prng.pick(['put', 'put', 'batchPut', 'batchDelete', 'deleteRange']);
     const from = prng.int(0, 8);
-    const chosen = names.slice(from, from + (kind === 'put' ? 1 : prng.pick([2, 90])));
+    const chosen = names.slice(from, from + (kind === 'put' ? 1 : prng.pick([2, 200])));
     const value = new Uint8Array(prng.int(1, prng.pick([10, 200_000 >> (chosen.length > 2 ? 7 : 0)])));
     const keys = chosen.map((name) => utf8(name));
     for (const name of chosen) model.set(name, kind === 'put' || kind === 'batchPut' ? value.length : 0);
@@ -95,7 +95,7 @@ test('bulk writes: drawn raw writes of one stream take effect in their order', a
       value: { context, startKey: keys[0], endKey: utf8(`${chosen.at(-1)}!`) },
     } as const;
   };
-  for (let round = 0; round < 20; round++) {
+  for (let round = 0; round < 15; round++) {
     const batch = new TestBatch(client);
     const sent = prng.int(2, 9);
     for (let id = 0; id < sent; id++) {

@@ -13,11 +13,13 @@ interface Waiting {
   readonly bytes: number;
   readonly isLong: boolean;
   readonly run: () => void;
-  next?: Waiting;
+  next: Waiting | undefined;
 }
 
 /** The number of small writes that follow in the step of another write. */
 const FOLLOWERS_MAX = 256;
+/** The weight of a raw key. Unlike a transactional one, it is neither latched nor read. */
+const KEY_COST = 1 / 4;
 
 /** Returns the size of the keys and values in a raw write. Transactional commands report their own written bytes. */
 export function rawBytesOf(request: RawWrite): number {
@@ -30,7 +32,7 @@ export function rawBytesOf(request: RawWrite): number {
 
 function isLong(request: RawWrite): boolean {
   const items = (request.pairs ?? request.keys) as readonly unknown[] | undefined;
-  return isLongWrite(items?.length ?? 1, rawBytesOf(request));
+  return isLongWrite((items?.length ?? 1) * KEY_COST, rawBytesOf(request));
 }
 
 export class RawWriteQueue {
@@ -53,7 +55,7 @@ export class RawWriteQueue {
   add(request: RawWrite, run: () => void): void {
     const previous = this.#last;
     const bytes = rawBytesOf(request);
-    this.#last = { context: request.context, bytes, isLong: isLong(request), run };
+    this.#last = { context: request.context, bytes, isLong: isLong(request), run, next: undefined };
     this.#waitingBytes += bytes;
     if (previous === undefined) this.#stepsOf(this.#last).runOrEnqueue();
     else previous.next = this.#last;
@@ -66,15 +68,20 @@ export class RawWriteQueue {
   }
 
   #runFrom(first: Waiting): void {
-    let next: Waiting | undefined = first;
-    let count = 0;
-    do {
-      next.run();
-      this.#waitingBytes -= next.bytes;
-      this.#pool.wrote(next.bytes);
-      next = next.next;
-    } while (next?.isLong === false && count++ < FOLLOWERS_MAX);
+    let next = this.#run(first);
+    for (let i = 0; i < FOLLOWERS_MAX && next?.isLong === false; i++) next = this.#run(next);
     if (next === undefined) this.#last = undefined;
     else this.#stepsOf(next).enqueue();
+  }
+
+  /** Returns the next write. */
+  #run(write: Waiting): Waiting | undefined {
+    write.run();
+    this.#waitingBytes -= write.bytes;
+    this.#pool.wrote(write.bytes);
+    const { next } = write;
+    // In V8's old generation, this write would otherwise keep all later ones alive.
+    write.next = undefined;
+    return next;
   }
 }
