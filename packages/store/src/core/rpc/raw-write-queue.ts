@@ -30,9 +30,9 @@ export function rawBytesOf(request: RawWrite): number {
   return bytes;
 }
 
-function isLong(request: RawWrite): boolean {
+function isLong(request: RawWrite, bytes: number): boolean {
   const items = (request.pairs ?? request.keys) as readonly unknown[] | undefined;
-  return isLongWrite((items?.length ?? 1) * KEY_COST, rawBytesOf(request));
+  return isLongWrite((items?.length ?? 1) * KEY_COST, bytes);
 }
 
 export class RawWriteQueue {
@@ -48,14 +48,14 @@ export class RawWriteQueue {
   // HOT
   /** Whether the write must be passed to {@link add} instead of running at once. */
   takes(request: RawWrite): boolean {
-    return this.#last !== undefined || isLong(request);
+    return this.#last !== undefined || isLong(request, rawBytesOf(request));
   }
 
   /** `run` must not throw. */
   add(request: RawWrite, run: () => void): void {
     const previous = this.#last;
     const bytes = rawBytesOf(request);
-    this.#last = { context: request.context, bytes, isLong: isLong(request), run, next: undefined };
+    this.#last = { context: request.context, bytes, isLong: isLong(request, bytes), run, next: undefined };
     this.#waitingBytes += bytes;
     if (previous === undefined) this.#stepsOf(this.#last).runOrEnqueue();
     else previous.next = this.#last;
