@@ -23,6 +23,7 @@ export const RELEASES = {
   '0.5.0': 'f083f865',
   '0.6.0': 'b386b52c',
   '0.7.0': '8474134b',
+  '0.8.0': '10cd5cf6',
 } as const;
 export const PREVIOUS_RELEASE = Object.keys(RELEASES).at(-1) as keyof typeof RELEASES;
 
