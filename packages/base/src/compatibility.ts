@@ -129,4 +129,6 @@ export const SINCE = {
   blobRatios: '0.8.0',
   /** Large batches of the raft log are compressed, in segments of version 2. */
   compressedBatches: '0.8.0',
+  /** A store saves its GC threshold, sends it with its data, and rejects locks and incremental scans below it. */
+  gcThreshold: '0.9.0',
 } as const;

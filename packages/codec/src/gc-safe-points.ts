@@ -34,3 +34,32 @@ export function hasAdvanced(known: GcSafePoints, next: GcSafePoints): boolean {
   const ids = [-1, ...(known.keyspaces?.keys() ?? []), ...(next.keyspaces?.keys() ?? [])];
   return ids.some((id) => safePointOf(next, id) > safePointOf(known, id));
 }
+
+/** Returns the later of both safe points for every key. */
+export function laterSafePoints(known: GcSafePoints, next: GcSafePoints): GcSafePoints {
+  // A keyspace that `known` lacks was created since, so the cluster's safe point has never applied to it.
+  const keyspaces = new Map(next.keyspaces);
+  // If `next` lacks a keyspace, it is either older than the keyspace, or from a PD that applies the cluster's safe point.
+  const unlisted = next.safePoint > known.safePoint ? next.safePoint : 0n;
+  for (const [id, ts] of known.keyspaces ?? []) keyspaces.set(id, laterTs(ts, keyspaces.get(id) ?? unlisted));
+  return { safePoint: laterTs(known.safePoint, next.safePoint), keyspaces };
+}
+
+/** Returns the cluster's safe point, followed by `,{id}:{safe point}` for each keyspace. All numbers are decimal. */
+export function formatSafePoints({ safePoint, keyspaces }: GcSafePoints): string {
+  const own = [...(keyspaces ?? [])].sort(([a], [b]) => a - b);
+  return [safePoint, ...own.map(([id, ts]) => `${id}:${ts}`)].join(',');
+}
+
+/** Returns undefined unless the string has the form of {@link formatSafePoints}. */
+export function parseSafePoints(text: string): GcSafePoints | undefined {
+  const [first = '', ...rest] = text.split(',');
+  if (!/^\d{1,20}$/.test(first)) return undefined;
+  const keyspaces = new Map<number, bigint>();
+  for (const entry of rest) {
+    const [, id, ts] = /^(\d{1,8}):(\d{1,20})$/.exec(entry) ?? [];
+    if (ts === undefined) return undefined;
+    keyspaces.set(Number(id), BigInt(ts));
+  }
+  return { safePoint: BigInt(first), keyspaces };
+}

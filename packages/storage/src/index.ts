@@ -4,6 +4,7 @@ export { CausalTs, type CausalTsConfig, type CausalTsRenewal } from './causal-ts
 export type { StorageApi } from './common/api-check.ts';
 export { DATA_FAMILIES } from './common/data-families.ts';
 export { EMPTY_CONTEXT } from './common/empty-context.ts';
+export { GcThreshold } from './common/gc-threshold.ts';
 export { MissingHistory } from './common/missing-history.ts';
 export * from './common/raft-kv.ts';
 export { countReads, startCountingReads } from './common/read-counting.ts';

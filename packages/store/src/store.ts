@@ -4,7 +4,7 @@
  */
 
 import { certificateMetrics, expiriesOf } from '@tessera/access/notices';
-import { describeError, must, redactingLogger } from '@tessera/base';
+import { describeError, ignoreFault, must, redactingLogger } from '@tessera/base';
 import { warnOfUnapplied } from '@tessera/base/config';
 import { RewritableDisk } from '@tessera/encryption';
 import { type Env, endsWithin, withDescriptorRetries } from '@tessera/env';
@@ -195,6 +195,8 @@ async function openStore(
   const ident = { ...(await resolveApiVersion(replication, known, config, options)), engineUsed: true };
   if (!known.engineUsed || isReplacing || known.api !== ident.api)
     await writeIdent(env.disk, config['storage.data-dir'], ident);
+  // An earlier release may have collected garbage without saving a threshold.
+  if (!isPdDown) await replication.thresholds.refresh().catch(ignoreFault);
   const service = openServices(storeContext, replication, imports, rewritable, modules);
   await service.optional.startDataServices();
   const { fence } = service.context;

@@ -327,16 +327,19 @@ export class SnapshotMeta {
 export interface SnapshotChunkInit {
   readonly message?: RaftMessageInit | undefined;
   readonly data?: Uint8Array | undefined;
+  readonly gcThreshold?: string | undefined;
 }
 
 export class SnapshotChunk {
   static readonly typeName = 'raft_serverpb.SnapshotChunk';
   declare message: RaftMessage | undefined;
   declare data: Uint8Array;
+  declare gcThreshold: string;
 
   constructor() {
     this.message = undefined;
     this.data = EMPTY_BYTES;
+    this.gcThreshold = '';
   }
 
   static merge(m: SnapshotChunk, r: Reader): SnapshotChunk {
@@ -345,6 +348,7 @@ export class SnapshotChunk {
       switch (tag >>> 3) {
         case 1: { if (tag !== 10) break; const outer = r.enter(); m.message = RaftMessage.merge(m.message ?? new RaftMessage(), r); r.leave(outer); continue; }
         case 2: { if (tag !== 18) break; m.data = r.bytes(); continue; }
+        case 10001: { if (tag !== 80010) break; m.gcThreshold = r.string(); continue; }
       }
       r.skip(tag);
     }
@@ -354,6 +358,7 @@ export class SnapshotChunk {
   static write(m: SnapshotChunkInit, w: Writer): void {
     { const v = m.message; if (v !== undefined) { w.tag(10); const at = w.begin(); RaftMessage.write(v, w); w.end(at); } }
     { const v = m.data; if (v !== undefined && v.length > 0) { w.tag(18); w.bytes(v); } }
+    { const v = m.gcThreshold; if (v !== undefined && v !== '') { w.tag(80010); w.string(v); } }
   }
 
   static shapeOf(n: number): FieldShape {

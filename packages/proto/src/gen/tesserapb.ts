@@ -548,6 +548,7 @@ export interface FetchRangeResponseInit {
   readonly start?: Uint8Array | undefined;
   readonly end?: Uint8Array | undefined;
   readonly rows?: readonly RangeRowInit[] | undefined;
+  readonly gcThreshold?: string | undefined;
 }
 
 export class FetchRangeResponse {
@@ -558,6 +559,7 @@ export class FetchRangeResponse {
   declare start: Uint8Array;
   declare end: Uint8Array;
   declare rows: readonly RangeRow[];
+  declare gcThreshold: string;
 
   constructor() {
     this.outcome = 0;
@@ -566,6 +568,7 @@ export class FetchRangeResponse {
     this.start = EMPTY_BYTES;
     this.end = EMPTY_BYTES;
     this.rows = EMPTY_LIST;
+    this.gcThreshold = '';
   }
 
   static merge(m: FetchRangeResponse, r: Reader): FetchRangeResponse {
@@ -578,6 +581,7 @@ export class FetchRangeResponse {
         case 4: { if (tag !== 34) break; m.start = r.bytes(); continue; }
         case 5: { if (tag !== 42) break; m.end = r.bytes(); continue; }
         case 6: { if (tag !== 50) break; const outer = r.enter(); if (m.rows === EMPTY_LIST) m.rows = []; (m.rows as RangeRow[]).push(RangeRow.merge(new RangeRow(), r)); r.leave(outer); continue; }
+        case 7: { if (tag !== 58) break; m.gcThreshold = r.string(); continue; }
       }
       r.skip(tag);
     }
@@ -591,6 +595,7 @@ export class FetchRangeResponse {
     { const v = m.start; if (v !== undefined && v.length > 0) { w.tag(34); w.bytes(v); } }
     { const v = m.end; if (v !== undefined && v.length > 0) { w.tag(42); w.bytes(v); } }
     { const v = m.rows; if (v !== undefined) { for (let i = 0; i < v.length; i++) { w.tag(50); const at = w.begin(); RangeRow.write(v[i] as RangeRowInit, w); w.end(at); } } }
+    { const v = m.gcThreshold; if (v !== undefined && v !== '') { w.tag(58); w.string(v); } }
   }
 
   static shapeOf(n: number): FieldShape {

@@ -461,16 +461,19 @@ export class BatchCommandsResponse_Response {
 export interface BatchRaftMessageInit {
   readonly msgs?: readonly raft_serverpb.RaftMessageInit[] | undefined;
   readonly lastObservedTime?: bigint | undefined;
+  readonly gcThreshold?: string | undefined;
 }
 
 export class BatchRaftMessage {
   static readonly typeName = 'tikvpb.BatchRaftMessage';
   declare msgs: readonly raft_serverpb.RaftMessage[];
   declare lastObservedTime: bigint;
+  declare gcThreshold: string;
 
   constructor() {
     this.msgs = EMPTY_LIST;
     this.lastObservedTime = 0n;
+    this.gcThreshold = '';
   }
 
   static merge(m: BatchRaftMessage, r: Reader): BatchRaftMessage {
@@ -479,6 +482,7 @@ export class BatchRaftMessage {
       switch (tag >>> 3) {
         case 1: { if (tag !== 10) break; const outer = r.enter(); if (m.msgs === EMPTY_LIST) m.msgs = []; (m.msgs as raft_serverpb.RaftMessage[]).push(raft_serverpb.RaftMessage.merge(new raft_serverpb.RaftMessage(), r)); r.leave(outer); continue; }
         case 13: { if (tag !== 104) break; m.lastObservedTime = r.uint64Big(); continue; }
+        case 10001: { if (tag !== 80010) break; m.gcThreshold = r.string(); continue; }
       }
       r.skip(tag);
     }
@@ -488,6 +492,7 @@ export class BatchRaftMessage {
   static write(m: BatchRaftMessageInit, w: Writer): void {
     { const v = m.msgs; if (v !== undefined) { for (let i = 0; i < v.length; i++) { w.tag(10); const at = w.begin(); raft_serverpb.RaftMessage.write(v[i] as raft_serverpb.RaftMessageInit, w); w.end(at); } } }
     { const v = m.lastObservedTime; if (v !== undefined && v !== 0n) { w.tag(104); w.big(v); } }
+    { const v = m.gcThreshold; if (v !== undefined && v !== '') { w.tag(80010); w.string(v); } }
   }
 
   static shapeOf(n: number): FieldShape {

@@ -40,6 +40,11 @@ export class CommandJob<Q extends TxnRequest, R extends object> extends TxnJob {
     this.#response = this.#command.run(this.#request, reader, txn);
   }
 
+  protected override repeat(reader: MvccReader): boolean {
+    this.#response = this.#command.repeat?.(this.#request, reader);
+    return this.#response !== undefined;
+  }
+
   protected override get isStepwise(): boolean {
     return this.#command.open !== undefined && this.#command.isStepwise?.(this.#request) !== false;
   }

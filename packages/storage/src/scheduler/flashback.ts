@@ -99,12 +99,14 @@ export function flashback(
     }
     const context = request.context ?? EMPTY_CONTEXT;
     const walk = new RegionScanner(scheduler, 'flashback_to_version', flashbackContext(context), reply.receivedMs);
+    const checkHistory = (): string | undefined => scheduler.options.gcThreshold.rejectionOf(version, request);
     const first = await firstChanged(walk, request);
+    endIf(checkHistory());
     if (first !== undefined) {
       const state = await read(walk, request, (reader) => flashbackState(reader, first, request));
       if (state === 'unprepared') throw new Ended({ regionError: flashbackNotPrepared(context.regionId) });
       if (state === 'locked') {
-        await writeAll(walk, request, first);
+        await writeAll(walk, request, first, checkHistory);
         await write(walk.write([first], startTs, (reader, txn) => commitFlashback(reader, txn, first, commitTs)));
       }
     }
@@ -112,11 +114,16 @@ export function flashback(
   });
 }
 
-/** Rewrites all changed keys except `first`. */
+function endIf(error: string | undefined): void {
+  if (error !== undefined) throw new Ended({ error });
+}
+
+/** Rewrites all changed keys except `first`. Each step takes a new snapshot, so each checks the GC threshold. */
 async function writeAll(
   walk: RegionScanner,
   request: kvrpcpb.FlashbackToVersionRequest,
   first: Uint8Array,
+  checkHistory: () => string | undefined,
 ): Promise<void> {
   const { startTs, commitTs, version } = request;
   for (let from: Uint8Array | undefined = first; from !== undefined; ) {
@@ -129,10 +136,11 @@ async function writeAll(
     if (others.length > 0) {
       await write(
         walk.write(others, startTs, (reader, txn) => {
-          stoppedAt = writeOldVersions(reader, txn, others, request);
+          if (checkHistory() === undefined) stoppedAt = writeOldVersions(reader, txn, others, request);
         }),
       );
     }
+    endIf(checkHistory());
     if (others.length === 0) await walk.pause();
     from = stoppedAt ?? next;
   }

@@ -25,8 +25,8 @@ import type { TxnScheduler } from './txn-scheduler.ts';
 /** The same interval as in TiKV. */
 const POLL_MS = 10_000;
 /**
- * The delay before a new safe point is used. Clients that read old snapshots poll PD for it every 10 s, and would
- * silently miss any version that was collected sooner.
+ * The delay before a new safe point is used. Short transactions hold no safe point and can finish meanwhile, and the
+ * other stores have usually saved it before they receive it from this one.
  */
 const READERS_MS = 15_000;
 /** Maximum number of queued UnsafeDestroyRange requests. */
@@ -47,7 +47,7 @@ export interface GcWorkerOptions {
   readonly clock: Clock;
   readonly tasks: Tasks;
   readonly log: Logger;
-  /** Fetches the GC safe points from PD. Rejects if PD is unreachable. */
+  /** Fetches the GC safe points from PD, and makes them durable. Rejects if either fails. */
   safePoints(): Promise<GcSafePoints>;
   /** Called with each new safe point. */
   learned(safePoints: GcSafePoints): void;
@@ -88,7 +88,6 @@ export class GcWorker {
   readonly #stop = new AbortController();
   #announced: Announced | undefined;
   #learned: GcSafePoints = { safePoint: 0n };
-  #highest = 0n;
   #polled: bigint | undefined;
   #destroying = 0;
   #destroyed: Promise<void> = Promise.resolve();
@@ -113,27 +112,12 @@ export class GcWorker {
     return this.#polled;
   }
 
-  /** Whether any key may have lost versions that a read at `ts` needs. */
-  hasPassed(ts: bigint): boolean {
-    return ts < this.#highest;
-  }
-
-  /**
-   * Returns an error if the safe point of a key is above `ts`. Clients check that themselves, but only if they reach PD,
-   * and some never do. The message begins like TiDB's.
-   */
-  rejectionOf(ts: bigint, key: Uint8Array): kvrpcpb.KeyErrorInit | undefined {
-    const safePoint = safePointOf(this.#learned, keyspaceIdAt(key, 0));
-    if (ts >= safePoint) return undefined;
-    return { abort: `GC life time is shorter than transaction duration: read at ${ts}, GC safe point ${safePoint}` };
-  }
-
   async #run(): Promise<void> {
     const { clock, log, safePoints } = this.#options;
     while (!this.#stop.signal.aborted) {
       try {
         const known = await safePoints();
-        this.#polled = laterTs(this.#highest, highestSafePoint(known));
+        this.#polled = laterTs(highestSafePoint(this.#learned), highestSafePoint(known));
         const nowMs = clock.monotonicMs();
         const heard = this.#announced;
         if (heard !== undefined && nowMs - heard.sinceMs >= READERS_MS) {
@@ -153,7 +137,7 @@ export class GcWorker {
   async #learn(safePoints: GcSafePoints): Promise<void> {
     const { learned, config } = this.#options;
     this.#learned = safePoints;
-    this.#highest = highestSafePoint(safePoints);
+    this.#scheduler.options.gcThreshold.raise(safePoints);
     learned(safePoints);
     if (!config.compactionFilter) return await this.collect(safePoints);
     this.stats.safePoint = safePoints.safePoint;

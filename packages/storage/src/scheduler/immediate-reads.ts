@@ -150,7 +150,7 @@ export class ImmediateReads {
   }
 
   #snapshot(context: kvrpcpb.Context, ts: bigint): RegionSnapshot | undefined {
-    if (this.#options.missingHistory.concerns(ts)) return undefined;
+    if (this.#options.missingHistory.concerns(ts) || this.#options.gcThreshold.hasPassed(ts)) return undefined;
     const grant = this.#options.kv.read(context, undefined, ts);
     if (grant.kind === 'wait') grant.onReady(ignore);
     return grant.kind === 'snapshot' ? grant : undefined;

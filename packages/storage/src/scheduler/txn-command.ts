@@ -46,8 +46,11 @@ const shown = (key: Uint8Array): Uint8Array => encodeBytes(key);
 const check = new ApiCheck(false, shown, 'abort');
 const textCheck = new ApiCheck(false, shown, 'text');
 
-/** The write commands whose keys TiKV checks. For the rest, only the API version is checked. */
-const CHECKS_KEYS: ReadonlySet<TxnCommandKind> = new Set(['prewrite', 'flush', 'acquire_pessimistic_lock']);
+/**
+ * The write commands that create locks. Only their keys are checked against the API version and the size limit, as in
+ * TiKV, and against the GC threshold. The other commands finish transactions, which must always be possible.
+ */
+export const CREATES_LOCKS: ReadonlySet<TxnCommandKind> = new Set(['prewrite', 'flush', 'acquire_pessimistic_lock']);
 
 function asAbort(text: string | undefined): KeyErrorInit | undefined {
   return text === undefined ? undefined : abort(text);
@@ -69,7 +72,7 @@ export function checkWriteApi(
   api: StorageApi,
   keys: readonly Uint8Array[],
 ): KeyErrorInit | undefined {
-  return asAbort(CHECKS_KEYS.has(kind) ? check.keys(kind, context, api, keys) : check.version(kind, context, api));
+  return asAbort(CREATES_LOCKS.has(kind) ? check.keys(kind, context, api, keys) : check.version(kind, context, api));
 }
 
 export function checkReadApi(

@@ -33,7 +33,7 @@ import type { KeySteps } from '../txn/key-steps.ts';
 import { MvccTxn } from '../txn/mvcc-txn.ts';
 import { LONG_KEYS, LongAction } from './long-action.ts';
 import type { RegionTxn } from './region-txn.ts';
-import type { TxnCommandKind } from './txn-command.ts';
+import { CREATES_LOCKS, type TxnCommandKind } from './txn-command.ts';
 import { checkKeysInRegion } from './txn-range.ts';
 import type { TxnScheduler } from './txn-scheduler.ts';
 import { KIND_INDEX } from './txn-stats.ts';
@@ -75,6 +75,8 @@ export abstract class TxnJob implements LatchJob, WriteListener {
   #regionTerm = 0;
   /** The monotonic time at which the write was submitted to its region. */
   #handedMs = 0;
+  /** Set if the command needs history from before the GC threshold. */
+  #tooOld: kvrpcpb.KeyErrorInit | undefined;
   #answered = false;
   #ended = false;
 
@@ -105,6 +107,9 @@ export abstract class TxnJob implements LatchJob, WriteListener {
   protected get isStepwise(): boolean {
     return false;
   }
+
+  /** Replaces the action below the GC threshold. Returns true if the command has taken effect before, and has its response. */
+  protected repeat?(reader: MvccReader): boolean;
 
   /** Called when the action's changes have been written, or if there were none. */
   protected abstract done(): void;
@@ -190,7 +195,9 @@ export abstract class TxnJob implements LatchJob, WriteListener {
     }
     this.#region = this.scheduler.regions.of(region.region.id);
     this.#regionTerm = this.#region.term;
-    if (this.keys.length >= (this.scheduler.options.longKeys ?? LONG_KEYS) && this.isStepwise) {
+    const tooOld = this.scheduler.options.gcThreshold.rejectionOfLocks(this.#startTs, this.keys);
+    if (tooOld !== undefined && CREATES_LOCKS.has(this.kind)) this.#tooOld = tooOld;
+    else if (this.keys.length >= (this.scheduler.options.longKeys ?? LONG_KEYS) && this.isStepwise) {
       this.#actInSteps(region);
       return;
     }
@@ -279,7 +286,11 @@ export abstract class TxnJob implements LatchJob, WriteListener {
       return;
     }
     const startedMs = scheduler.options.clock.monotonicMs();
-    this.act(reader, txn);
+    if (this.#tooOld === undefined) this.act(reader, txn);
+    else if (this.repeat?.(reader) !== true) {
+      this.#fail(this.#tooOld);
+      return;
+    }
     this.#propose(region, reader, startedMs);
   }
 
@@ -387,13 +398,14 @@ export abstract class TxnJob implements LatchJob, WriteListener {
   fault(thrown: unknown): void {
     if (this.#ended) throw thrown;
     const regionError = corruptReplica(thrown, this.context.regionId);
-    if (regionError !== undefined) {
-      this.#end(regionError);
-      return;
-    }
+    if (regionError === undefined) this.#fail(this.scheduler.fault(thrown));
+    else this.#end(regionError);
+  }
+
+  #fail(error: kvrpcpb.KeyErrorInit): void {
     this.#ended = true;
     this.#cleanUp(false);
-    this.failed(this.scheduler.fault(thrown));
+    this.failed(error);
     this.scheduler.latches.release(this);
   }
 

@@ -9,6 +9,7 @@ import { encodeBytes, txnDataKey } from '@tessera/codec';
 import { BlockMiss, retryRead } from '@tessera/engine';
 import type { StorageApi } from '../common/api-check.ts';
 import { EMPTY_CONTEXT } from '../common/empty-context.ts';
+import type { GcThreshold } from '../common/gc-threshold.ts';
 import { kvrpcpb } from '../common/messages.ts';
 import type { MissingHistory } from '../common/missing-history.ts';
 import type { ReadGrant, ReadWait, RegionRejection, RegionSnapshot } from '../common/raft-kv.ts';
@@ -28,7 +29,6 @@ import { type DriverOptions, isLate, type RegionErrorResponse } from '../read-po
 import { type LongTask, LongTasks } from '../read-pool/long-tasks.ts';
 import type { TxnEnv } from '../txn/mvcc-txn.ts';
 import { get, prepareGet } from '../txn/reads.ts';
-import type { GcWorker } from './gc-worker.ts';
 import { IterationReader } from './iteration-reader.ts';
 import { abort, checkGetApi, type TxnCommandKind, type TxnRequest } from './txn-command.ts';
 import { checkKeyInRegion } from './txn-range.ts';
@@ -81,6 +81,7 @@ export interface TxnReadOptions extends DriverOptions {
   leads(regionId: number): boolean;
   readonly undetermined: UndeterminedRequests;
   readonly missingHistory: MissingHistory;
+  readonly gcThreshold: GcThreshold;
 }
 
 export class TxnReads {
@@ -88,10 +89,7 @@ export class TxnReads {
   readonly #longTasks: LongTasks;
   readonly #iterationReader: IterationReader;
 
-  readonly #gc: () => GcWorker | undefined;
-
-  constructor(options: TxnReadOptions, gc: () => GcWorker | undefined) {
-    this.#gc = gc;
+  constructor(options: TxnReadOptions) {
     this.#options = options;
     this.#longTasks = new LongTasks(options);
     this.#iterationReader = new IterationReader(options.tasks);
@@ -106,9 +104,7 @@ export class TxnReads {
     const { context } = request;
     const { api, stats } = this.#options;
     stats.arrived('get', context?.priority ?? 0);
-    const error =
-      checkGetApi(context, api, request.key) ??
-      (this.#isOld(request.version) ? this.#rejectionOf(request.version, request.key) : undefined);
+    const error = checkGetApi(context, api, request.key) ?? this.#rejectionOf(request.version, request.key);
     if (error !== undefined) reply.done({ error });
     else if (this.#exceedsLimit(request.version, context)) this.#getLater(request, reply);
     else this.#get(request, reply);
@@ -116,12 +112,27 @@ export class TxnReads {
 
   /** Whether any key may lack versions that a read at `readTs` needs. A command without a timestamp has 0. */
   #isOld(readTs: bigint): boolean {
-    return (this.#gc()?.hasPassed(readTs) === true || this.#options.missingHistory.concerns(readTs)) && readTs > 0n;
+    return (
+      (this.#options.gcThreshold.hasPassed(readTs) || this.#options.missingHistory.concerns(readTs)) && readTs > 0n
+    );
   }
 
+  /** A read is checked on arrival, and again with its snapshot, for which it may have waited for any time. */
   #rejectionOf(readTs: bigint, key: Uint8Array): kvrpcpb.KeyErrorInit | undefined {
-    const missing = this.#options.missingHistory.rejectionOf(readTs, key);
-    return missing === undefined ? this.#gc()?.rejectionOf(readTs, key) : { abort: missing };
+    if (!this.#isOld(readTs)) return undefined;
+    const { missingHistory, gcThreshold } = this.#options;
+    const text = missingHistory.rejectionOf(readTs, key) ?? gcThreshold.rejectionOf(readTs, key);
+    return text === undefined ? undefined : abort(text);
+  }
+
+  #rejectionOfLong<Q extends TxnRequest>(
+    command: TxnLongRead<Q, object>,
+    request: Q,
+  ): kvrpcpb.KeyErrorInit | undefined {
+    const readTs = command.readTs(request) ?? 0n;
+    if (!this.#isOld(readTs)) return undefined;
+    // The keys of one request belong to one keyspace.
+    return this.#rejectionOf(readTs, command.ranges(request)[0]?.startKey ?? EMPTY_BYTES);
   }
 
   // Closures are kept in separate methods, because capturing a parameter slows down every call of the enclosing method.
@@ -199,6 +210,11 @@ export class TxnReads {
       reply.done({ regionError });
       return;
     }
+    const error = this.#rejectionOf(request.version, request.key);
+    if (error !== undefined) {
+      reply.done({ error });
+      return;
+    }
     const key = txnDataKey(request.key);
     const reader = this.#iterationReader.of(region.data);
     let response: kvrpcpb.GetResponseInit;
@@ -258,12 +274,7 @@ export class TxnReads {
     const { api, undetermined, stats } = this.#options;
     stats.arrived(command.kind, context?.priority ?? 0);
     const readTs = command.readTs(request) ?? 0n;
-    // The keys of one request belong to one keyspace.
-    const error =
-      command.checkApi(request, api) ??
-      (this.#isOld(readTs)
-        ? this.#rejectionOf(readTs, command.ranges(request)[0]?.startKey ?? EMPTY_BYTES)
-        : undefined);
+    const error = command.checkApi(request, api) ?? this.#rejectionOfLong(command, request);
     const raised = command.raises?.(request) ?? readTs;
     if (error !== undefined) reply.done(command.failed(error));
     else if (this.#exceedsLimit(raised, context))
@@ -312,6 +323,11 @@ export class TxnReads {
     region: RegionSnapshot,
     reply: Reply<R | RegionErrorResponse>,
   ): void {
+    const error = this.#rejectionOfLong(command, request);
+    if (error !== undefined) {
+      reply.done(command.failed(error));
+      return;
+    }
     // Check again, because the pool may have filled up while the request waited for its snapshot.
     const regionError = this.#longTasks.pool.refusal(request.context, command.fullText);
     const fail = (thrown: unknown): R => command.failed(this.fault(thrown));

@@ -1,6 +1,8 @@
 /** Schedules transactional write commands: admission, shared resources and the cache of committed transactions. */
+
 import { describeError } from '@tessera/base';
 import { WriteBatch } from '@tessera/engine';
+import type { GcThreshold } from '../common/gc-threshold.ts';
 import { Latches, type LatchJob } from '../common/latches.ts';
 import { kvrpcpb } from '../common/messages.ts';
 import type { RaftKv, RegionError, RegionSnapshot } from '../common/raft-kv.ts';
@@ -32,6 +34,7 @@ export interface TxnSchedulerOptions extends DriverOptions {
   /** `storage.scheduler-pending-write-threshold`. */
   readonly writingBytesMax?: number | undefined;
   readonly pessimistic: PessimisticTxnConfig;
+  readonly gcThreshold: GcThreshold;
   /** `kv` without flow control, for commands that finish transactions. */
   readonly direct?: RaftKv | undefined;
   /** The number of keys from which a command runs in steps. For the default, see `long-action.ts`. */

@@ -8,6 +8,7 @@ import { dataKey, earlierTs } from '@tessera/codec';
 import type { DataRange, KvEngine } from '@tessera/engine';
 import type { MemoryShare } from '@tessera/env';
 import type { StorageApi } from '../common/api-check.ts';
+import { GcThreshold } from '../common/gc-threshold.ts';
 import type { kvrpcpb, metapb } from '../common/messages.ts';
 import { MissingHistory } from '../common/missing-history.ts';
 import type { RaftKv, RegionSnapshot } from '../common/raft-kv.ts';
@@ -30,7 +31,14 @@ import { defaultPessimisticTxnConfig, type PessimisticTxnConfig } from './pessim
 import { PessimisticLockJob } from './pessimistic-lock-job.ts';
 import { resolveRegion, rollBackPessimisticLocks } from './region-commands.ts';
 import { type RegionObserver, RegionTxns } from './region-txn.ts';
-import { checkKeySizes, checkTxnApi, checkWriteApi, type TxnCommandKind, type TxnRequest } from './txn-command.ts';
+import {
+  CREATES_LOCKS,
+  checkKeySizes,
+  checkTxnApi,
+  checkWriteApi,
+  type TxnCommandKind,
+  type TxnRequest,
+} from './txn-command.ts';
 import type { TxnJob } from './txn-job.ts';
 import { rangeOfRegion } from './txn-range.ts';
 import { type TxnLongRead, type TxnReadOptions, TxnReads } from './txn-reads.ts';
@@ -46,6 +54,7 @@ export interface TxnStorageOptions extends DriverOptions {
   readonly timestamp: () => Promise<bigint>;
   /** `kv` without flow control, for commands that finish transactions. */
   readonly direct?: RaftKv;
+  readonly gcThreshold?: GcThreshold;
   /** Changes take effect at runtime. */
   readonly pessimistic?: PessimisticTxnConfig;
   /** The share of in-memory pessimistic locks. Locks that do not fit are written through Raft. */
@@ -58,12 +67,10 @@ export interface TxnStorageOptions extends DriverOptions {
 
 type Answer<R> = Reply<R | RegionErrorResponse>;
 
-/** As in TiKV, the key size limit applies only to commands that introduce new keys. */
-const BRINGS_KEYS: ReadonlySet<TxnCommandKind> = new Set(['prewrite', 'flush', 'acquire_pessimistic_lock']);
-
 export class TxnStorage {
   readonly concurrency = new ConcurrencyManager();
   readonly missingHistory = new MissingHistory();
+  readonly gcThreshold: GcThreshold;
   readonly detector: DeadlockDetector;
   gc: GcWorker | undefined;
   /**
@@ -85,7 +92,8 @@ export class TxnStorage {
     const { concurrency } = this;
     const pessimistic = options.pessimistic ?? defaultPessimisticTxnConfig();
     this.#api = options.api;
-    this.#options = { ...options, pessimistic };
+    this.gcThreshold = options.gcThreshold ?? new GcThreshold();
+    this.#options = { ...options, pessimistic, gcThreshold: this.gcThreshold };
     this.detector = new DeadlockDetector(clock, pessimistic.waitForLockTimeoutMs);
     this.waits = new LockWaits({ clock, work: options.tasks.short, detector: this.detector, pessimistic });
     const isKnownCommitted = (startTs: bigint): boolean => this.#scheduler.isKnownCommitted(startTs);
@@ -118,8 +126,9 @@ export class TxnStorage {
       leads: (regionId) => this.#regions.of(regionId).term !== 0,
       undetermined: this.#undetermined,
       missingHistory: this.missingHistory,
+      gcThreshold: this.gcThreshold,
     };
-    this.#reads = new TxnReads(readOptions, () => this.gc);
+    this.#reads = new TxnReads(readOptions);
     this.immediate = new ImmediateReads(readOptions);
   }
 
@@ -341,7 +350,9 @@ export class TxnStorage {
     request: kvrpcpb.PrepareFlashbackToVersionRequest,
     reply: Reply<kvrpcpb.PrepareFlashbackToVersionResponseInit>,
   ): void {
-    const error = this.missingHistory.rejectionOf(request.version, request);
+    const error =
+      this.missingHistory.rejectionOf(request.version, request) ??
+      this.gcThreshold.rejectionOf(request.version, request);
     if (error === undefined) prepareFlashback(this.#scheduler, this.#api, request, reply);
     else reply.done({ error });
   }
@@ -374,7 +385,7 @@ export class TxnStorage {
     const refused = checkWriteApi(kind, request.context, this.#api, keys);
     // Commands that finish transactions skip the size check. Otherwise the locks of a transaction whose primary key was
     // rejected could never be resolved.
-    return refused ?? (BRINGS_KEYS.has(kind) ? checkKeySizes(keys, this.#options.maxKeySizeBytes) : undefined);
+    return refused ?? (CREATES_LOCKS.has(kind) ? checkKeySizes(keys, this.#options.maxKeySizeBytes) : undefined);
   }
 
   #write<Q extends TxnRequest, R extends object>(

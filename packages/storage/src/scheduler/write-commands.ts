@@ -15,7 +15,7 @@ import { commit, openCommit } from '../txn/commit.ts';
 import { flush, openFlush } from '../txn/flush.ts';
 import type { KeySteps } from '../txn/key-steps.ts';
 import type { MvccTxn } from '../txn/mvcc-txn.ts';
-import { mustNotExist, openPrewrite, prewrite } from '../txn/prewrite.ts';
+import { mustNotExist, openPrewrite, prewrite, repeatPrewrite } from '../txn/prewrite.ts';
 import { openResolveLockLite, resolveLockLite } from '../txn/resolve-lock.ts';
 import type { TxnCommandKind, TxnRequest } from './txn-command.ts';
 
@@ -40,6 +40,8 @@ export interface WriteCommand<Request extends TxnRequest, Response extends objec
   open?(request: Request, reader: MvccReader, txn: MvccTxn): KeySteps<Response> | Response;
   /** Returns false if this request must run in a single step. */
   isStepwise?(request: Request): boolean;
+  /** Returns the earlier response if the data proves that this request has already taken effect. */
+  repeat?(request: Request, reader: MvccReader): Response | undefined;
   failed(error: KeyErrorInit): Response;
 }
 
@@ -61,6 +63,7 @@ export const kvPrewrite: WriteCommand<kvrpcpb.PrewriteRequest, kvrpcpb.PrewriteR
   valueBytes,
   run: prewrite,
   open: openPrewrite,
+  repeat: repeatPrewrite,
   isStepwise: ({ tryOnePc, useAsyncCommit }) => !tryOnePc && !useAsyncCommit,
   failed: failedMany,
 };

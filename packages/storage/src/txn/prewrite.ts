@@ -1,6 +1,6 @@
 /** KvPrewrite: the first phase of two-phase and async commit, and the whole of a one-phase commit. */
 import { compareBytes, equalBytes } from '@tessera/base';
-import { TS_MAX, txnDataKey, versionedKey } from '@tessera/codec';
+import { laterTs, TS_MAX, txnDataKey, versionedKey } from '@tessera/codec';
 import { CF } from '@tessera/engine';
 import * as kvrpcpb from '@tessera/proto/kvrpcpb';
 import { lockInfoBytes } from '../mvcc/lock-info.ts';
@@ -77,6 +77,30 @@ export function openPrewrite(
     generation: 0,
   };
   return new Prewrite(request, props, txn, items);
+}
+
+/**
+ * Returns the response to a prewrite that is already committed, or whose locks all exist. It may have decided its
+ * transaction, so its retry must succeed even below the GC threshold. Nothing is concluded from an absent record.
+ */
+export function repeatPrewrite(
+  { mutations, startVersion, useAsyncCommit, tryOnePc }: kvrpcpb.PrewriteRequest,
+  reader: MvccReader,
+): kvrpcpb.PrewriteResponseInit | undefined {
+  const locking = mutations.filter(({ op }) => op !== kvrpcpb.Op.CheckNotExists);
+  const minCommitTimestamps: bigint[] = [];
+  for (const mutation of locking) {
+    const key = txnDataKey(mutation.key);
+    const commitTs = committedAt(reader, key, startVersion);
+    if (commitTs !== undefined)
+      return { minCommitTs: useAsyncCommit ? commitTs : 0n, onePcCommitTs: tryOnePc ? commitTs : 0n };
+    const found = reader.loadLock(key);
+    const lock = found?.kind === 'shared' ? found.get(startVersion) : found;
+    if (lock?.startTs === startVersion && lock.kind !== 'pessimistic')
+      minCommitTimestamps.push(lock.useAsyncCommit ? lock.minCommitTs : 0n);
+  }
+  if (locking.length === 0 || minCommitTimestamps.length < locking.length) return undefined;
+  return { minCommitTs: minCommitTimestamps.includes(0n) ? 0n : minCommitTimestamps.reduce(laterTs) };
 }
 
 /** One pass over the keys. Falls back from 1PC or async commit if a key does not allow it. */

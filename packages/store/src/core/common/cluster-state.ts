@@ -41,6 +41,8 @@ export interface ClusterFacts {
   readonly pdGeneration?: { readonly clusterId: string; readonly generation: number } | undefined;
   /** A timestamp of PD, in decimal, that was ahead of this store's clock. An outdated PD would issue it again. */
   readonly pdTimestamp?: string | undefined;
+  /** How far this store's data may have been garbage-collected (`threshold-keeper.ts`). */
+  readonly gcThreshold?: string;
   /** Maps key prefixes in hex to the timestamp before which they have no history (`store-history.ts`). */
   readonly historyStarts?: Readonly<Record<string, string>>;
 }
@@ -86,7 +88,8 @@ export class ClusterState {
   /** Resolves with whether the facts are durable. After a failure, the next call tries again. */
   update(changes: Partial<ClusterFacts>): Promise<boolean> {
     this.#facts = { ...this.#facts, ...changes };
-    if (!this.#closed) this.#saving = this.#saving.then(() => this.#save());
+    if (this.#closed) return Promise.resolve(false);
+    this.#saving = this.#saving.then(() => this.#save());
     return this.#saving;
   }
 

@@ -210,7 +210,7 @@ export class RangeDeleter {
     // A lock that is committed in between is found by the second step.
     const unlockedTs = await txn.resolveRange(engine, range, ts);
     using snapshot = engine.snapshot();
-    return await emptyUntil(this.#options, snapshot, range, unlockedTs, (at) => txn.gc?.hasPassed(at) === true);
+    return await emptyUntil(this.#options, snapshot, range, unlockedTs, (at) => txn.gcThreshold.hasPassed(at));
   }
 
   /**

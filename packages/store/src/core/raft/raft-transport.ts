@@ -9,6 +9,7 @@
  *   peer reads too slowly -> appends are dropped until it has caught up
  *   unused for a minute   -> the connection is closed, because the stores no longer share a region
  */
+
 import { describeError, type Logger, reportUnexpected, TesseraError } from '@tessera/base';
 import type { Clock, MemoryShare, Network, Tasks, Timer } from '@tessera/env';
 import {
@@ -22,12 +23,18 @@ import {
 } from '@tessera/grpc';
 import { exponentialBuckets, HistogramFamily } from '@tessera/profiling/metrics';
 import type { Done, RaftMessage } from '@tessera/proto/raft_serverpb';
-import { type FetchRangeRequestInit, type FetchRangeResponse, Repair } from '@tessera/proto/tesserapb';
+import {
+  type FetchRangeRequestInit,
+  type FetchRangeResponse,
+  FetchRangeResponse_Outcome,
+  Repair,
+} from '@tessera/proto/tesserapb';
 import { type BatchRaftMessageInit, Tikv } from '@tessera/proto/tikvpb';
 import type { Transport } from '@tessera/raftstore';
 import { parseAddress } from '../../config/config.ts';
 import { STORE_IS_STOPPING } from '../common/peer-streams.ts';
 import { entryBytesOf, Overtaking } from './overtaking.ts';
+import type { ThresholdKeeper } from './threshold-keeper.ts';
 
 /** The maximum number of messages that wait for an address: those of a few event-loop iterations. */
 const WAITING_MAX = 4096;
@@ -55,6 +62,7 @@ export interface RaftTransportOptions {
   readonly tasks: Tasks;
   readonly log: Logger;
   readonly credentials: Credentials;
+  readonly thresholds?: ThresholdKeeper;
   /** Records the messages that other stores have not taken yet. */
   readonly unsent?: MemoryShare;
   /** Applies to raft messages and snapshots. TiKV and all releases accept both encodings, whatever their own setting. */
@@ -137,7 +145,7 @@ export class RaftTransport implements Transport {
     const upload = new Upload();
     const stream = client.stream(Tikv.Snapshot, upload.receiver, { compression: this.#options.compression });
     try {
-      stream.send({ message: head });
+      stream.send({ message: head, gcThreshold: this.#options.thresholds?.text });
       for await (const data of chunks) {
         if (upload.ended) break;
         link.isUsed = true;
@@ -153,10 +161,15 @@ export class RaftTransport implements Transport {
 
   async fetchRange(storeId: number, request: FetchRangeRequestInit): Promise<FetchRangeResponse | undefined> {
     const client = await this.clientOf(storeId);
-    return await client.unary(Repair.FetchRange, request, { timeoutMs: FETCH_RANGE_MS }).catch((error: unknown) => {
-      if (error instanceof GrpcError && error.status === Status.UNIMPLEMENTED) return undefined;
-      throw error;
-    });
+    const response = await client
+      .unary(Repair.FetchRange, request, { timeoutMs: FETCH_RANGE_MS })
+      .catch((error: unknown) => {
+        if (error instanceof GrpcError && error.status === Status.UNIMPLEMENTED) return undefined;
+        throw error;
+      });
+    if (response?.outcome === FetchRangeResponse_Outcome.Chunk)
+      await this.#options.thresholds?.receive(response.gcThreshold);
+    return response;
   }
 
   /** Returns a client of the store for calls other than raft. Do not keep it. Rejects if the address is unknown. */
@@ -250,6 +263,8 @@ class Link {
   readonly #overtaking: Overtaking;
   #client: GrpcClient | undefined;
   #address = '';
+  /** The GC threshold that was last sent on a stream. */
+  readonly #stated = new WeakMap<object, string | undefined>();
   #stream: ClientStream<BatchRaftMessageInit> | undefined;
   /** It is opened when it is first needed, and ends with the connection. */
   #urgentStream: ClientStream<BatchRaftMessageInit> | undefined;
@@ -312,7 +327,10 @@ class Link {
   }
 
   #sendBatch(stream: ClientStream<BatchRaftMessageInit>, msgs: readonly RaftMessage[]): void {
-    stream.send({ msgs });
+    const gcThreshold = this.#options.thresholds?.text;
+    const isStated = this.#stated.get(stream) === gcThreshold;
+    if (!isStated) this.#stated.set(stream, gcThreshold);
+    stream.send({ msgs, gcThreshold: isStated ? undefined : gcThreshold });
     this.#stats.batches.observe(0, msgs.length);
     this.#stats.sent += msgs.length;
   }

@@ -2,26 +2,32 @@
 
 import { endsWithin, inlineCompressor } from '@tessera/env';
 import type { GrpcClient } from '@tessera/grpc';
+import { gcSafePoints } from '@tessera/pd-client';
 import type { ImportedTables, RaftStoreApi } from '@tessera/raftstore';
 import { messageEncoding } from '../../config/effective-config.ts';
+import { apiOf } from '../../config/storage-api.ts';
 import type { KnownStore } from '../common/cluster-state.ts';
 import { isPdUnreachable } from '../common/pd-errors.ts';
 import { knownStoreOf } from '../common/store-kinds.ts';
 import type { StoreContext } from '../store-context.ts';
 import { RaftTransport, type RaftTransportStats } from './raft-transport.ts';
 import { openReplication, type Replication } from './replication.ts';
+import { ThresholdKeeper } from './threshold-keeper.ts';
 
 export interface Replicated extends Replication {
   /** Returns a client of another store. */
   clientOf(storeId: number): Promise<GrpcClient>;
   /** Statistics of the messages sent to other stores. */
   readonly sent: RaftTransportStats;
+  readonly thresholds: ThresholdKeeper;
 }
 
 /** The timeout for looking up the address of a store in PD. */
 const LOOKUP_MS = 2000;
 /** How long PD may take to confirm a known address before that address is used. */
 const REFRESH_MS = 500;
+/** The timeout for fetching the GC safe points from PD. */
+const SAFE_POINT_MS = 5000;
 
 /** `stores` are the stores that are registered with PD, or were when this store last reached it. */
 export async function replicate(
@@ -49,7 +55,12 @@ export async function replicate(
   };
   const encoding = messageEncoding(storeContext.config);
   const fromBytes = storeContext.config['server.grpc-min-message-size-to-compress'];
+  const thresholds = new ThresholdKeeper(
+    () => gcSafePoints(pd, apiOf(storeContext.online.current) === 'V2', { timeoutMs: SAFE_POINT_MS }),
+    options.embedded === undefined ? storeContext.clusterState : undefined,
+  );
   const transport = new RaftTransport({
+    thresholds,
     network,
     clock,
     tasks,
@@ -68,7 +79,7 @@ export async function replicate(
     parts,
   );
   raftstore = opened.store;
-  return { ...opened, sent: transport.stats, clientOf: (storeId) => transport.clientOf(storeId) };
+  return { ...opened, thresholds, sent: transport.stats, clientOf: (storeId) => transport.clientOf(storeId) };
 }
 
 function ignoreUnreachable(error: unknown): void {

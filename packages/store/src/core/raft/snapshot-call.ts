@@ -1,8 +1,10 @@
 /** Receives one Snapshot call. It writes the chunks to files, and applies backpressure while they wait for the disk. */
+
 import { describeError, type Logger } from '@tessera/base';
 import { type ServerCall, Status, type StreamReceiver } from '@tessera/grpc';
 import { Done, RaftMessage, SnapshotChunk } from '@tessera/proto/raft_serverpb';
 import type { RaftStoreApi, SnapshotReceiver } from '@tessera/raftstore';
+import type { ThresholdKeeper } from './threshold-keeper.ts';
 
 /** The maximum number of bytes waiting for the disk. A few chunks keep both the network and the disk busy. */
 const WAITING_BYTES_MAX = 4 * 1024 * 1024;
@@ -11,6 +13,7 @@ export interface SnapshotCallOptions {
   /** Returns undefined until raftstore is open. */
   store(): RaftStoreApi | undefined;
   readonly log: Logger;
+  readonly thresholds: ThresholdKeeper;
 }
 
 export class SnapshotCall implements StreamReceiver {
@@ -21,6 +24,7 @@ export class SnapshotCall implements StreamReceiver {
   #head: RaftMessage | undefined;
   #receiver: SnapshotReceiver | undefined;
   #waitingBytes = 0;
+  #gcThreshold = '';
 
   /** `onEnd` is called exactly once. */
   constructor(call: ServerCall, options: SnapshotCallOptions, onEnd: () => void) {
@@ -32,12 +36,13 @@ export class SnapshotCall implements StreamReceiver {
   message(bytes: Uint8Array): void {
     if (this.#ended) return;
     const store = this.#options.store();
-    const { message, data } = SnapshotChunk.decode(bytes);
+    const { message, data, gcThreshold } = SnapshotChunk.decode(bytes);
     if (store === undefined) this.#reject(Status.UNAVAILABLE, 'raftstore is not running on this store');
     else if (this.#receiver !== undefined) this.#chunk(this.#receiver, data);
     else if (message === undefined)
       this.#reject(Status.INVALID_ARGUMENT, 'the first chunk of a snapshot must contain its raft message');
     else {
+      this.#gcThreshold = gcThreshold;
       // Copy the message, because it outlives the chunk in which it arrived.
       this.#head = RaftMessage.decode(RaftMessage.encode(message));
       this.#receiver = store.commands.openSnapshot(this.#head);
@@ -63,6 +68,13 @@ export class SnapshotCall implements StreamReceiver {
   }
 
   halfClosed(): void {
+    if (this.#ended) return;
+    const saved = this.#receiver && this.#options.thresholds.receive(this.#gcThreshold);
+    if (saved === undefined) this.#finish();
+    else saved.then(() => this.#finish()).catch((error: unknown) => this.#broken(error));
+  }
+
+  #finish(): void {
     if (this.#ended) return;
     const store = this.#options.store();
     const [head, receiver] = [this.#head, this.#receiver];

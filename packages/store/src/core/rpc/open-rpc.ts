@@ -94,6 +94,7 @@ export function openRpc(storeContext: StoreContext, replication: Replicated): Rp
   parts.defer(async () => deadlockLink.close());
   registerRaftService(server, {
     store: () => store,
+    thresholds: replication.thresholds,
     log: log.child({ name: 'raft-server' }),
     get snapshotsMax(): number {
       return online.current['server.concurrent-recv-snap-limit'];

@@ -4,7 +4,7 @@ import { type Logger, throttledLog } from '@tessera/base';
 import type { GcSafePoints } from '@tessera/codec';
 import { LsmEngine, WriteBatch } from '@tessera/engine';
 import type { Env } from '@tessera/env';
-import { gcSafePoints, type PdClient } from '@tessera/pd-client';
+import type { PdClient } from '@tessera/pd-client';
 import {
   CausalTs,
   type CausalTsConfig,
@@ -28,7 +28,7 @@ import type { Observers } from '../common/observers.ts';
 import type { StoreOptions } from '../common/store-options.ts';
 import { PushDown } from '../coprocessor/push-down.ts';
 import type { BackgroundMetrics } from '../metrics/background-metrics.ts';
-import type { Replication } from '../raft/replication.ts';
+import type { Replicated } from '../raft/replicate.ts';
 import type { StoreMemory } from '../resources/store-memory.ts';
 import type { Storages } from './command.ts';
 import { coprocessorLimits, openReaderPool, openReadPool } from './read-limits.ts';
@@ -56,7 +56,7 @@ export interface StoragesOptions {
 /** Disposing `parts` closes everything that was opened. */
 export function openStorages(
   { env, online, pd, log, observers, background, options, clusterState, memory }: StoragesOptions,
-  { kv: regions, store, engine, gc: engineGc }: Replication,
+  { kv: regions, store, engine, gc: engineGc, thresholds }: Replicated,
   parts: AsyncDisposableStack,
 ): OpenedStorages {
   const { clock, tasks } = env;
@@ -90,6 +90,7 @@ export function openStorages(
     ...driver,
     timestamp,
     pessimistic,
+    gcThreshold: thresholds.threshold,
     lockMemory: memory.locks,
     writingBytesMax: online.current['storage.scheduler-pending-write-threshold'],
     direct: kv.direct,
@@ -119,7 +120,7 @@ export function openStorages(
     engine.write(batch);
     await engine.flush();
   };
-  const safePoints = (): Promise<GcSafePoints> => gcSafePoints(pd, api === 'V2', { timeoutMs: PD_TIMEOUT_MS });
+  const safePoints = (): Promise<GcSafePoints> => thresholds.poll();
   const learned = (safe: GcSafePoints): void => engineGc.advance(safe);
   txn.openGc({ clock, tasks, log: log.child({ name: 'gc' }), safePoints, learned, destroyRange, config: gc }).start();
   observers.add(txn.observer);

@@ -2,7 +2,9 @@
  * Backs up the part of a range that belongs to one region. A snapshot of the region is written to SST files
  * (`range-ssts.ts`), and each file goes to the storage as soon as it is large enough.
  */
+
 import { createHash } from 'node:crypto';
+import type { KeyRange } from '@tessera/base';
 import { type PieceMemory, toHex } from '@tessera/base';
 import { dataEndKey, dataKey, decodeBytes, encodeBytes, keyspaceModeOf } from '@tessera/codec';
 import {
@@ -38,7 +40,7 @@ export interface RegionBackupContext {
   readonly storeId: number;
   readonly kv: RaftKv;
   readonly engine: KvEngine;
-  readonly txn: Pick<TxnStorage, 'checkMemoryLocks' | 'concurrency' | 'missingHistory'>;
+  readonly txn: Pick<TxnStorage, 'checkMemoryLocks' | 'concurrency' | 'missingHistory' | 'gcThreshold'>;
   readonly clock: Clock;
   readonly tasks: Tasks;
   readonly background: BackgroundMetrics;
@@ -106,6 +108,7 @@ export async function backUpRegion(
     );
   }
   try {
+    checkHistory(dependencies, plan, range);
     const lower = dataKey(start);
     const upper = dataEndKey(end);
     if (versions !== undefined) await checkLocks(dependencies, held, lower, upper, versions, context);
@@ -114,6 +117,16 @@ export async function backUpRegion(
   } finally {
     held.release();
   }
+}
+
+function checkHistory({ txn }: RegionBackupContext, { versions, raw }: BackupPlan, range: KeyRange): void {
+  // Raw keys have versions only in API V2.
+  if (versions === undefined && raw.from !== 'V2') return;
+  const { ts, after = 0n } = versions ?? raw;
+  // A start of 0 or 1 requests every key that exists, which needs no earlier history.
+  const oldestTs = after > 1n ? after : ts;
+  const rejection = oldestTs === undefined ? undefined : txn.gcThreshold.rejectionOf(oldestTs, range);
+  if (rejection !== undefined) throw new BackupError(undefined, rejection);
 }
 
 async function checkLocks(

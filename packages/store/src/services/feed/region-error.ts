@@ -14,10 +14,12 @@ export function feedError(regionId: number, { notLeader, epochNotMatch }: Region
   return { regionNotFound: { regionId } };
 }
 
-/**
- * The error for a subscription whose initial scan threw. Malformed or lost data would fail every retry, and
- * `compatibility` is the only error of the protocol that carries a message and that clients do not retry.
- */
+/** `compatibility` is the only error of the protocol that carries a message and that clients do not retry. */
+export function permanentError(message: string): ErrorInit {
+  return { compatibility: { requiredVersion: message } };
+}
+
+/** The error for a subscription whose initial scan threw. Malformed or lost data would fail every retry. */
 export function scanError(regionId: number, error: unknown): ErrorInit {
   const isLost = error instanceof EngineError && error.code === 'KV:Engine:DataLost';
   const isPermanent =
@@ -26,5 +28,5 @@ export function scanError(regionId: number, error: unknown): ErrorInit {
     error instanceof AssertionError ||
     error instanceof mvcc.DefaultNotFoundError;
   if (!isPermanent) return { regionNotFound: { regionId } };
-  return { compatibility: { requiredVersion: `malformed data in region ${regionId}: ${describeError(error)}` } };
+  return permanentError(`malformed data in region ${regionId}: ${describeError(error)}`);
 }

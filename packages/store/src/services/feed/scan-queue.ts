@@ -11,11 +11,11 @@ import type { Clock, Tasks } from '@tessera/env';
 import type { ErrorInit } from '@tessera/proto/cdcpb';
 import { Context } from '@tessera/proto/kvrpcpb';
 import { type RaftStoreApi, RateLimiter, type RegionKv } from '@tessera/raftstore';
-import type { ReadGrant, RegionSnapshot } from '@tessera/storage';
+import type { ReadGrant, RegionSnapshot, TxnStorage } from '@tessera/storage';
 import { type FailureLog, isolate } from '../../core/common/isolation.ts';
 import type { FeedStream } from './feed-stream.ts';
 import { IncrementalScan } from './incremental-scan.ts';
-import { feedError, scanError } from './region-error.ts';
+import { feedError, permanentError, scanError } from './region-error.ts';
 import type { FeedOutput, Subscription } from './subscription.ts';
 
 export interface ScanConfig {
@@ -29,6 +29,7 @@ export interface ScanQueueOptions {
   readonly failures: FailureLog;
   readonly store: RaftStoreApi;
   readonly kv: RegionKv;
+  readonly txn: Pick<TxnStorage, 'gcThreshold'>;
   readonly config: Readonly<ScanConfig>;
   readonly tasks: Tasks;
   /** From this call on, the subscription receives the writes that follow the snapshot. */
@@ -184,9 +185,14 @@ export class ScanQueue {
     if (options.kind !== 'live-raw') {
       const { checkpointTs: since, oldValues } = options;
       const raw = options.kind === 'raw';
+      const range = rangeOf(subscription, region);
+      const keys = { startKey: range.lower.subarray(1), endKey: range.upper.subarray(1) };
+      // A subscriber without a checkpoint has no earlier state from which a deletion could be missing.
+      const rejection = since === 0n ? undefined : this.#options.txn.gcThreshold.rejectionOf(since, keys);
+      if (rejection !== undefined) return this.#options.leave(subscription, permanentError(rejection));
       if (options.supportsGapEvents) await this.#options.loadGaps(subscription);
       if (subscription.ended) return;
-      const scan = new IncrementalScan(region, { ...rangeOf(subscription, region), since, oldValues, raw });
+      const scan = new IncrementalScan(region, { ...range, since, oldValues, raw });
       while (!scan.done) {
         await this.#awaitRoom(stream, subscription);
         if (subscription.ended) return;

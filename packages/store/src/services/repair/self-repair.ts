@@ -21,7 +21,7 @@ export class SelfRepair {
   readonly #keptFiles: () => Promise<FoundFile[]>;
   readonly #damage: EngineDamage | undefined;
 
-  constructor({ env, log, online, parts, server, replication: { store } }: ServiceHost) {
+  constructor({ env, log, online, parts, server, replication: { store, thresholds } }: ServiceHost) {
     const { damage } = store.engine;
     const scrubber = damage && new Scrubber(env.clock, log.child({ name: 'scrub' }), damage);
     this.scrubber = scrubber;
@@ -39,7 +39,7 @@ export class SelfRepair {
       // The request outlives the receive buffer.
       store.repairs
         .serve(FetchRangeRequest.decode(new Uint8Array(bytes)))
-        .then((response) => call.reply(FetchRangeResponse, response))
+        .then((response) => call.reply(FetchRangeResponse, { ...response, gcThreshold: thresholds.text }))
         .catch((error: unknown) => call.finish(Status.UNAVAILABLE, describeError(error)));
     });
   }

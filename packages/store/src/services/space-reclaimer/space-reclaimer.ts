@@ -9,7 +9,6 @@
 
 import type { GcSafePoints } from '@tessera/codec';
 import { CF, LsmEngine } from '@tessera/engine';
-import { gcSafePoints } from '@tessera/pd-client';
 import type { Replication } from '../../core/raft/replication.ts';
 import type { DiskGuard } from '../../core/resources/disk-guard.ts';
 import type { ServiceHost } from '../../core/service-host.ts';
@@ -28,23 +27,14 @@ const BUSY_WRITES = 100_000;
 export interface SpaceReclaimerParts extends Replication {
   readonly engine: LsmEngine;
   readonly space: DiskGuard;
-  /** Fetches the current safe points from PD. */
+  /** Fetches the current safe points from PD, and raises the GC threshold to them. */
   safePoints(): Promise<GcSafePoints>;
 }
 
-export function openSpaceReclaimer(
-  { pd, online, replication }: ServiceHost,
-  space: DiskGuard,
-): SpaceReclaimer | undefined {
+export function openSpaceReclaimer({ replication }: ServiceHost, space: DiskGuard): SpaceReclaimer | undefined {
   const { engine } = replication;
   if (!(engine instanceof LsmEngine)) return undefined;
-  const isApiV2 = online.current['storage.api-version'] === 2;
-  return new SpaceReclaimer({
-    ...replication,
-    engine,
-    space,
-    safePoints: () => gcSafePoints(pd, isApiV2, {}),
-  });
+  return new SpaceReclaimer({ ...replication, engine, space, safePoints: () => replication.thresholds.refresh() });
 }
 
 export class SpaceReclaimer {
