@@ -40,6 +40,12 @@ const SUITES: Readonly<Record<string, Suite>> = {
     what: 'Checks that every restore of a random history equals a model, or fails with the reason.',
     smoke: ['1'],
   },
+  'old-log': {
+    file: 'tests/contract/old-log-suite.ts',
+    what: 'Runs a backup schedule, a restore and a truncation on 30 days of generated metadata of 2,000 regions.',
+    minutes: 5,
+    smoke: ['--small'],
+  },
   verification: {
     file: 'tests/contract/verification-model.ts',
     what: 'Checks that comparing backups and standbys with their source raises no false alarm, and finds unrecorded events.',

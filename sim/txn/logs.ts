@@ -2,11 +2,11 @@
  * Runs a log backup during transactions, region splits, moves and merges, and store crashes. At the end the backup must
  * contain exactly the versions that were committed up to its checkpoint, so that any point in time can be restored.
  */
-import { flushLog, logTasks, pauseLog, readLog, resumeLog, startLog } from '@tessera/backup';
+import { flushLog, logTasks, pauseLog, readEvents, readLog, resumeLog, startLog } from '@tessera/backup';
 import { fromUtf8, type Prng, TesseraError } from '@tessera/base';
 import type { Client } from '@tessera/client';
 import { decodeBytes, decodeWriteRecord, LogEventCursor, TIMESTAMP_BYTES, timestampOfKey } from '@tessera/codec';
-import { type ExternalStorage, openStorage, readLogPart, storageOf } from '@tessera/external-storage';
+import { type ExternalStorage, openStorage, storageOf } from '@tessera/external-storage';
 import { CheckFailure } from '../checks/check-failure.ts';
 import type { SharedPlace } from '../world/shared-place.ts';
 import type { MvccDump } from './mvcc-dump.ts';
@@ -114,8 +114,8 @@ async function readVersions(storage: ExternalStorage): Promise<ReadonlyMap<strin
   const values = new Map<string, string>();
   const writes: { readonly key: string; readonly ts: bigint; readonly record: ReturnType<typeof decodeWriteRecord> }[] =
     [];
-  for (const part of flushes.flatMap(({ parts }) => parts)) {
-    const cursor = new LogEventCursor(await readLogPart(storage, part, undefined));
+  for await (const [part, events] of readEvents(storage, { flushes, has: () => true }, undefined)) {
+    const cursor = new LogEventCursor(events);
     while (cursor.next()) {
       const ts = timestampOfKey(cursor.key);
       const key = fromUtf8(decodeBytes(cursor.key.subarray(0, -TIMESTAMP_BYTES)));

@@ -148,7 +148,7 @@ test('a log that has lost the value of a commit is rejected by verify and by res
     // This is what remains if the flush with the value is removed and a later flush has the commit.
     const flushes = manifest.flushes.map((one) => ({
       ...one,
-      parts: one.parts.filter(({ info }) => info.cf === 'write'),
+      cachedParts: one.cachedParts?.filter(({ info }) => info.cf === 'write'),
     }));
     const [flaw] = await checkLog(log.storage, { ...manifest, flushes }, undefined);
     assert.match(flaw?.flaw ?? '', /the value of key 62 \(hex\), committed at \d+, is missing from the log/);

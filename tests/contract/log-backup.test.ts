@@ -103,7 +103,7 @@ test('log backup: restores any timestamp since the full backup, across splits, a
   const read = await readLog(log.storage);
   assert.deepEqual(await checkLog(log.storage, read, cipher), []);
   assert.ok(
-    new Set(read.flushes.flatMap(({ parts }) => parts.map(({ info }) => info.regionId))).size > 1,
+    new Set(read.flushes.flatMap(({ cachedParts = [] }) => cachedParts.map(({ info }) => info.regionId))).size > 1,
     'regions were split',
   );
 

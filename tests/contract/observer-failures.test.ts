@@ -1,11 +1,11 @@
 /** Change feeds, the log backup and resolved timestamps under raw keys, malformed data and their own exceptions. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { flushLog, logTasks, pauseLog, readLog, resumeLog, startLog } from '@tessera/backup';
+import { flushLog, logTasks, pauseLog, readEvents, readLog, resumeLog, startLog } from '@tessera/backup';
 import { fromUtf8, must, Prng, utf8 } from '@tessera/base';
 import type { Client } from '@tessera/client';
 import { decodeBytes, encodeBytes, LogEventCursor, LogEvents, txnDataKey, versionedKey } from '@tessera/codec';
-import { type ExternalStorage, readLogPart } from '@tessera/external-storage';
+import type { ExternalStorage } from '@tessera/external-storage';
 import { PD } from '@tessera/proto/pdpb';
 import { SafeTsTable } from '@tessera/storage';
 import { LockTable } from '@tessera/store/feed';
@@ -19,9 +19,9 @@ function fail(): never {
 
 async function loggedKeys(storage: ExternalStorage): Promise<string[]> {
   const keys = new Set<string>();
-  for (const part of (await readLog(storage)).flushes.flatMap(({ parts }) => parts)) {
+  for await (const [part, events] of readEvents(storage, { ...(await readLog(storage)), has: () => true }, undefined)) {
     if (part.info.cf !== 'write') continue;
-    const cursor = new LogEventCursor(await readLogPart(storage, part, undefined));
+    const cursor = new LogEventCursor(events);
     while (cursor.next()) keys.add(fromUtf8(decodeBytes(cursor.key)));
   }
   return [...keys].sort();

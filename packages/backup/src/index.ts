@@ -13,6 +13,7 @@ export { cipherOfKey, isLogManifest, LOCK_FILE, META_FILE, RAW_FOLDER, readMeta 
 export { type LoadOptions, type Pair, PairLoader } from './load/load-pairs.ts';
 export { checkLog } from './log/check-log.ts';
 export { isLog, type LogManifest, readLog } from './log/log-manifest.ts';
+export { readEvents } from './log/log-span.ts';
 export {
   backupStatus,
   flushLog,

@@ -8,15 +8,16 @@
  *   v1_stream_trancate_safepoint.txt         the timestamp up to which it was truncated
  *   v1/checked_checkpoint/STORE              the checkpoint with a checksum
  *   v1/heads/STORE                           the name of the store's last metadata file
- *   v1/heads/NAME                            marks the metadata file NAME.meta, which has no data file
+ *   v1/heads/NAME                            marks the metadata file NAME.meta, which has no data file or is late
  *   v1/marks/STORE                           the timeline marker that the store wrote before its last flush
  *   v1/restarts/NAME                         empty; a restart that the checkpoint has passed (`forks.ts` in pd-client)
  *   v1/keyspaces/TS.json                     all keyspaces at a checkpoint
  *   v1/pd-keys/TS-PREVIOUS-HASH.json         the resource groups and label rules at a checkpoint
  *   v1/withdrawn/TS                          why later times must not be restored
+ *   v1/gaps/STORE                            empty; the log has ended, because GC removed changes before it had them
  */
 import { isoTime } from '@tessera/base';
-import { physicalMsOf } from './timestamp.ts';
+import { composeTimestamp, physicalMsOf } from './timestamp.ts';
 
 export const LOG_FOLDERS = {
   all: 'v1/',
@@ -29,13 +30,20 @@ export const LOG_FOLDERS = {
   keyspaces: 'v1/keyspaces/',
   pdKeys: 'v1/pd-keys/',
   withdrawn: 'v1/withdrawn/',
+  gaps: 'v1/gaps/',
 } as const;
 
 /** The spelling is BR's. */
 export const TRUNCATED_FILE = 'v1_stream_trancate_safepoint.txt';
 
+/**
+ * A flush is late if it has changes that are older than this, which is five times the default flush interval. A restore
+ * follows the links between metadata files only this far beyond its target, so a late flush gets a head of its own.
+ */
+export const LATE_FLUSH: bigint = composeTimestamp(15 * 60_000, 0);
+
 const LOG_FILE =
-  /^v1\/(.+\.(log|meta|ts)|checked_checkpoint\/\d+|(heads|marks|restarts|withdrawn)\/[\w-]+|(keyspaces|pd-keys)\/[\w-]+\.json)$|^v1_stream_\w+\.txt$/;
+  /^v1\/(.+\.(log|meta|ts)|(checked_checkpoint|gaps)\/\d+|(heads|marks|restarts|withdrawn)\/[\w-]+|(keyspaces|pd-keys)\/[\w-]+\.json)$|^v1_stream_\w+\.txt$/;
 /** The flag for a flush without changes of TiDB's schema. */
 const NO_META_FILES = 1;
 
@@ -64,6 +72,11 @@ export function flushName(
   return `${LOG_FOLDERS.metadata}${hex(flushTs)}${hex(storeId)}-${tags}.meta`;
 }
 
+/** Returns the folder and the first hex digits of the name of a metadata file that is flushed at `ts`. */
+export function flushNamePrefix(ts: bigint, digits: number): string {
+  return LOG_FOLDERS.metadata + ts.toString(16).toUpperCase().padStart(16, '0').slice(0, digits);
+}
+
 /** Returns undefined for the names of TiKV before 8.5, which have no timestamps. */
 export function parseFlushName(name: string): FlushName | undefined {
   const found = /^v1\/backupmeta\/(.{16})(.{16})-d(.{16})l(.{16})u(.{16})(?:p\w{16})?\.meta$/.exec(name)?.slice(1);
@@ -88,6 +101,11 @@ type DataFile = Pick<FlushName, 'storeId' | 'minTs' | 'maxTs'>;
 
 export function dataFilePrefix({ maxTs, storeId, minTs }: DataFile): string {
   return `${hourFolder(maxTs)}${storeId}/${minTs}-`;
+}
+
+/** Returns the {@link dataFilePrefix} of a data file, and undefined for any other file. */
+export function dataFilePrefixOf(name: string): string | undefined {
+  return /^(v1\/\d+\/\d+\/\d+\/\d+-)[\w-]+\.log$/.exec(name)?.[1];
 }
 
 export function dataFileName(file: DataFile, uuid: string): string {

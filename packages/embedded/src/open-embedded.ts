@@ -103,6 +103,8 @@ export async function openEmbedded(directory: string, options: EmbeddedOptions =
       onClose: () => parts.disposeAsync(),
       ...given({ timeoutMs, maxInFlight, apiVersion, keyspace, signal }),
     });
+    // This runs before the last GC pass, which the log's checkpoint holds back.
+    parts.defer(() => membership.servers?.flushLog());
     setLeaseHolders(client, {
       isOnlyClient: () => membership.isAlone,
       hasOlderClients: () => membership.hasOlderHandles,

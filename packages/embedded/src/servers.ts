@@ -1,8 +1,11 @@
 /** The placement driver and the store that the owner of a directory runs, on an in-memory network of their own. */
+
 import { join, resolve } from 'node:path';
 import { isDeepStrictEqual } from 'node:util';
+import { ignoreFault } from '@tessera/base';
+import { connect } from '@tessera/client';
 import { given } from '@tessera/client/option-check';
-import type { Env } from '@tessera/env';
+import { type Env, endsWithin, sleep } from '@tessera/env';
 import { MemoryNetwork } from '@tessera/env/memory';
 import { threadCpuSeconds, warnProgram } from '@tessera/env/node';
 import { loadManagement, type Pd, type PdConfig, parsePdConfig } from '@tessera/pd/core';
@@ -19,6 +22,10 @@ import { StartupHelpers } from './startup-helpers.ts';
 export const PD_ADDRESS = '127.0.0.1:2379';
 const STORE_ADDRESS = '127.0.0.1:20160';
 const STATUS_ADDRESS = '127.0.0.1:20180';
+/** After this time, closing abandons the flush of a log backup. The next opening catches up. */
+const LOG_FLUSH_MS_MAX = 10_000;
+/** A split delays the checkpoint briefly. The lock of an undecided transaction delays it for too long to wait. */
+const [LOG_RETRIES_MAX, LOG_RETRY_MS] = [3, 50];
 
 /** Where an embedded store differs from a store in a cluster, unless `storeConfig` overrides it. */
 const STORE_DEFAULTS = {
@@ -45,6 +52,8 @@ export interface Servers {
   readonly settings: Settings;
   /** Resolves if the store or PD stops because of a fatal error. */
   readonly failed: Promise<Error>;
+  /** Makes a log backup complete up to now, unless its storage fails or hangs. */
+  flushLog(): Promise<void>;
   close(): Promise<void>;
 }
 
@@ -105,7 +114,23 @@ export async function startServers(outer: Env, directory: string, options: Embed
     helpers.isServing = false;
     return running.disposeAsync();
   };
-  return { network, pd, store, settings, failed, close };
+  const flushLog = async (): Promise<void> => {
+    await endsWithin(
+      env.clock,
+      LOG_FLUSH_MS_MAX,
+      Promise.race([completeLog(env, store, settings).catch(ignoreFault), failed]),
+    );
+  };
+  return { network, pd, store, settings, failed, flushLog, close };
+}
+
+async function completeLog(env: Env, store: Store, { apiVersion }: Settings): Promise<void> {
+  for (let retries = 0; (await store.flushLog()) && retries < LOG_RETRIES_MAX; retries++) {
+    // The application's client may have closed before it had committed its secondary keys.
+    await using client = await connect({ pdEndpoints: [PD_ADDRESS], env, apiVersion });
+    await client.resolveLocks({ allKeyspaces: true });
+    await sleep(env.clock, LOG_RETRY_MS);
+  }
 }
 
 function pdConfigOf(

@@ -11,8 +11,16 @@ export {
 } from './external-storage.ts';
 export { openRemoteStorage } from './local-storage.ts';
 export { readLogCheckpoints, writeLogCheckpoint } from './log-checkpoint.ts';
-export { compressLogPart, type LogPart, readLogPart } from './log-file.ts';
-export { readLogRestarts, readLogTimeline, removeLogRestart, writeLogMarker, writeLogRestart } from './log-timeline.ts';
+export { compressLogPart, fetchLogParts, groupLogParts, type LogPart, readLogParts } from './log-file.ts';
+export {
+  hasLogGap,
+  readLogRestarts,
+  readLogTimeline,
+  removeLogRestart,
+  writeLogGap,
+  writeLogMarker,
+  writeLogRestart,
+} from './log-timeline.ts';
 export { openStorage } from './open-storage.ts';
 export { resolveStorage, type SentCredentials } from './resolve-storage.ts';
 export { storageOf, storageText } from './storage-url.ts';

@@ -166,9 +166,10 @@ export class LocalStorage implements ExternalStorage {
     if ((await this.#stat(directory))?.directory !== true) return;
     for (const entry of await this.#env.disk.list(directory)) {
       const name = `${folder}${entry}`;
+      if (!name.startsWith(prefix)) continue;
       const stat = await this.#stat(`${this.#path}/${name}`);
       if (stat?.directory === true) await this.#walk(`${name}/`, prefix, found);
-      else if (stat !== undefined && name.startsWith(prefix) && !name.endsWith(TEMPORARY)) {
+      else if (stat !== undefined && !name.endsWith(TEMPORARY)) {
         found.push({ name, sizeBytes: stat.sizeBytes, modifiedMs: stat.modifiedMs });
       }
     }

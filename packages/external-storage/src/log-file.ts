@@ -18,6 +18,10 @@ const CIPHERS: Readonly<Record<number, string>> = {
 const IV_BYTES = 16;
 /** No store writes a larger part. */
 const PART_BYTES_MAX = 1024 * 1024 * 1024;
+/** The maximum size of a request for several parts. A cloud service transfers this in about the time of a round trip. */
+const GROUP_BYTES_MAX = 4 * 1024 * 1024;
+/** Unneeded bytes between two parts are fetched too, up to this size, which costs less than another request. */
+const SKIPPED_BYTES_MAX = 4096;
 
 /** The location and the checksums of a part. The field names match `import_sstpb.KVMeta`. */
 export interface LogPart {
@@ -63,20 +67,60 @@ export function compressLogPart(
   return { bytes, sha256, fileEncryptionInfo };
 }
 
-/**
- * Reads and verifies the events of a part. If it is corrupt, rejects with a {@link StorageError} that names the file.
- */
-export async function readLogPart(
-  storage: ExternalStorage,
-  part: LogPart,
-  cipher: CipherInfoInit | undefined,
-): Promise<Uint8Array> {
-  const { name, rangeOffset, rangeLength } = part;
-  const bytes = await (rangeLength === 0 ? storage.read(name) : storage.read(name, rangeOffset, rangeLength));
-  if (rangeLength !== 0 && bytes.length !== rangeLength) {
-    throw corrupt(name, `it ends at byte ${rangeOffset + bytes.length}, not at ${rangeOffset + rangeLength}`);
+/** Divides parts, in their order, into groups of neighbors in a file that one request can fetch. */
+export function* groupLogParts<T extends LogPart>(
+  parts: Iterable<T>,
+  countMax = Number.POSITIVE_INFINITY,
+): Generator<T[]> {
+  let group: T[] = [];
+  for (const part of parts) {
+    const [first = part, last = part] = [group[0], group.at(-1)];
+    const isRanged = part.name === last.name && part.rangeLength > 0 && last.rangeLength > 0;
+    const isNear = part.rangeOffset >= last.rangeOffset && part.rangeOffset - endOf(last) <= SKIPPED_BYTES_MAX;
+    const fits = group.length < countMax && endOf(part) - first.rangeOffset <= GROUP_BYTES_MAX;
+    if (group.length > 0 && !(isRanged && isNear && fits)) {
+      yield group;
+      group = [];
+    }
+    group.push(part);
   }
-  return unpack(bytes, part, cipher);
+  if (group.length > 0) yield group;
+}
+
+function endOf({ rangeOffset, rangeLength }: LogPart): number {
+  return rangeOffset + rangeLength;
+}
+
+/**
+ * Fetches a group from {@link groupLogParts}. The result verifies one of its parts and returns the events. If the part
+ * is corrupt, it throws a {@link StorageError} that names the file.
+ */
+export async function fetchLogParts(
+  storage: ExternalStorage,
+  group: readonly LogPart[],
+  cipher: CipherInfoInit | undefined,
+): Promise<(part: LogPart) => Uint8Array> {
+  const { name, rangeOffset: start, rangeLength } = group[0] as LogPart;
+  const end = group.reduce((last, part) => Math.max(last, endOf(part)), 0);
+  const bytes = await (rangeLength === 0 ? storage.read(name) : storage.read(name, start, end - start));
+  return (part) => {
+    if (rangeLength === 0) return unpack(bytes, part, cipher);
+    if (start + bytes.length < endOf(part))
+      throw corrupt(name, `it ends at byte ${start + bytes.length}, not at ${end}`);
+    return unpack(bytes.subarray(part.rangeOffset - start, endOf(part) - start), part, cipher);
+  };
+}
+
+/** Yields each part with its verified events. */
+export async function* readLogParts<T extends LogPart>(
+  storage: ExternalStorage,
+  parts: Iterable<T>,
+  cipher: CipherInfoInit | undefined,
+): AsyncGenerator<readonly [part: T, events: Uint8Array]> {
+  for (const group of groupLogParts(parts)) {
+    const eventsOf = await fetchLogParts(storage, group, cipher);
+    for (const part of group) yield [part, eventsOf(part)];
+  }
 }
 
 function unpack(

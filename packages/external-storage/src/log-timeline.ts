@@ -1,6 +1,6 @@
 /** Reads and writes the files that tie a log backup to a timeline. `log-fork.ts` in pd-client interprets them. */
 import { EMPTY_BYTES, utf8 } from '@tessera/base';
-import { LOG_FOLDERS, parseFlushName, parseHeadName } from '@tessera/codec/log-layout';
+import { isLogFile, LOG_FOLDERS, parseFlushName, parseHeadName } from '@tessera/codec/log-layout';
 import type { ExternalStorage } from './external-storage.ts';
 
 interface LogMarker {
@@ -14,6 +14,15 @@ export function writeLogMarker(
   { markTs, startId }: LogMarker,
 ): Promise<void> {
   return storage.write(`${LOG_FOLDERS.marks}${storeId}`, utf8(`${markTs}-${startId}`));
+}
+
+/** Records that GC has removed changes after the checkpoint of the log. PD writes as store 0. */
+export function writeLogGap(storage: ExternalStorage, storeId: number): Promise<void> {
+  return storage.write(`${LOG_FOLDERS.gaps}${storeId}`, EMPTY_BYTES);
+}
+
+export async function hasLogGap(storage: ExternalStorage): Promise<boolean> {
+  return (await storage.list(LOG_FOLDERS.gaps)).some(({ name }) => isLogFile(name));
 }
 
 export function writeLogRestart(storage: ExternalStorage, name: string): Promise<void> {

@@ -11,6 +11,9 @@ export const SCHEDULE_TASK = 'schedule';
 /** The error code with which a store reports that the log is on another timeline than the cluster. */
 export const LOG_FORKED = 'KV:LogBackup:Forked';
 
+/** The error code with which a store reports that GC has removed changes which the log did not have yet. */
+export const LOG_GAP = 'KV:LogBackup:Gap';
+
 /** The ID of a task is the revision at which PD created it. Unlike the name, it is never used again. */
 export interface LogTaskIdentity {
   readonly name: string;

@@ -16,16 +16,21 @@ export interface DataServiceParts {
   readonly isRecovering: boolean;
 }
 
+export interface DataServices {
+  readonly feed: ChangeFeed;
+  readonly flushLog: (() => Promise<boolean>) | undefined;
+}
+
 /** These services start together, because the change feed and the log backup must see every ingestion. */
 export function openDataServices(
   host: ServiceHost,
   { resolvedTs, imports, isRecovering }: DataServiceParts,
-): ChangeFeed {
+): DataServices {
   const feed = openChangeFeed(host, resolvedTs);
   if (isRecovering) openRecovery(host);
   openSurvey(host);
-  openLogBackup(host, resolvedTs);
+  const flushLog = openLogBackup(host, resolvedTs);
   openImport(host, imports, feed);
   openBackup(host);
-  return feed;
+  return { feed, flushLog };
 }

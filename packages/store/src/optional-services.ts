@@ -8,9 +8,8 @@ import { PD_KEYS } from '@tessera/codec';
 import type { HttpRequest, HttpResponse } from '@tessera/env';
 import { GrpcError, type GrpcServer, Status } from '@tessera/grpc';
 import type { ServiceHost } from './core/service-host.ts';
-import type { DataServiceParts, openDataServices } from './data-services.ts';
+import type { DataServiceParts, DataServices, openDataServices } from './data-services.ts';
 import type { InspectedParts, openInspection } from './inspection.ts';
-import type { ChangeFeed } from './services/feed/change-feed.ts';
 import type { StatusServer } from './services/status/status-server.ts';
 
 export interface ServiceModules {
@@ -24,7 +23,9 @@ export class OptionalServices {
   readonly #host: ServiceHost;
   readonly #server: GrpcServer;
   readonly #dataParts: DataServiceParts;
-  readonly #data: OnDemand<ChangeFeed>;
+  readonly #data: OnDemand<DataServices>;
+  /** Resolves when the services have started for a log backup. It never rejects. */
+  #logStart: Promise<void> | undefined;
   #inspection: OnDemand<StatusServer> | undefined;
 
   constructor(modules: ServiceModules, host: ServiceHost, server: GrpcServer, dataParts: DataServiceParts) {
@@ -66,9 +67,17 @@ export class OptionalServices {
         if (!stop.signal.aborted) log.error?.('failed to start the log backup', { error: describeError(error) });
       }
     };
-    const take = (pairs: readonly unknown[]): void => checked.resolve(pairs.length > 0 ? start() : undefined);
+    const take = (pairs: readonly unknown[]): void => {
+      if (pairs.length > 0) this.#logStart = start();
+      checked.resolve(this.#logStart);
+    };
     void pd.follow(PD_KEYS.logBackup, take, stop.signal).then(checked.resolve);
     return checked.promise;
+  }
+
+  async flushLog(): Promise<boolean> {
+    await this.#logStart;
+    return (await this.#data.value?.flushLog?.()) === true;
   }
 
   /** Returns the handler of the status port. */
@@ -76,7 +85,7 @@ export class OptionalServices {
     inspected: Omit<InspectedParts, 'feed'>,
   ): Promise<(request: HttpRequest) => Promise<HttpResponse>> {
     const inspection = this.#onDemand(this.#modules.loadInspection, async (open, host) =>
-      open(host, { ...inspected, feed: await this.#data.get() }),
+      open(host, { ...inspected, feed: (await this.#data.get()).feed }),
     );
     this.#inspection = inspection;
     if (this.#modules.isDeferred) this.#server.loadMethods = (path) => this.#startFor(path);

@@ -23,6 +23,8 @@ export interface Store {
   readonly reclaimer: Reclaimer | undefined;
   /** @internal Encrypts the existing files when an embedded database requests it. */
   readonly reencryption: { status(): Promise<{ readonly plaintextBytes: number }>; run(): Promise<void> };
+  /** @internal Flushes the log backup of an embedded database. Resolves with whether a region has held its checkpoint back. */
+  flushLog(): Promise<boolean>;
   /** Resolves with the error if the store stops because of a failed sync, lost metadata or a violated invariant. */
   readonly stopped: Promise<Error>;
   /**

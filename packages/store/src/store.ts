@@ -277,6 +277,7 @@ async function openStore(
     memory: memory.budget,
     reclaimer: openSpaceReclaimer(service.host, space),
     reencryption: service.reencryption,
+    flushLog: () => service.optional.flushLog(),
     stopped,
     evictLeaders: () => {
       replication.store.announceStop();

@@ -14,7 +14,8 @@ import { reject } from '../common/backup-error.ts';
 import { coverageText, rangesText, timestampText } from '../common/describe.ts';
 import { checkSameTimeline, planLogDeletions } from '../common/history-errors.ts';
 import { checkLogParts } from '../log/check-log.ts';
-import { isLog, type LogManifest, type LogSpan, partsWithin, spanWithin } from '../log/log-manifest.ts';
+import { isLog, type LogHeader, type LogManifest, spanWithin } from '../log/log-manifest.ts';
+import { extentsIn, type LogSpan, partsWithin } from '../log/log-span.ts';
 import { checkFiles, type FileFlaw, findMissingFiles, type Progress } from './files.ts';
 import { isLogManifest, type Manifest, positionOf, readMeta } from './manifest.ts';
 
@@ -32,7 +33,7 @@ export interface ChainOptions {
   /** Oldest first. The first one is incremental if its base has been restored earlier. */
   readonly backups: readonly Location[];
   /** The manifest is present if the caller has already read it. */
-  readonly log?: (Location & { readonly manifest?: LogManifest }) | undefined;
+  readonly log?: (Location & { readonly manifest?: LogHeader }) | undefined;
   /** The timestamp up to which the log is applied. The default is the end of the log. */
   readonly to?: bigint | undefined;
   /** Selects one keyspace of a backup of a whole cluster. */
@@ -108,8 +109,8 @@ export function chainOf(backups: readonly ChainBackup[], chainLog: ChainLog | un
   }
   for (const range of last.meta.rawRanges) planLogDeletions(span.deletions, range, endVersion, ts);
   const [only, ...others] = last.meta.rawRanges;
-  const parts = only === undefined || others.length > 0 ? span.parts : partsWithin(span.parts, only);
-  return { backups, first, last, log: { place, storage, cipher, span: { ...span, parts } }, ts };
+  const own = only === undefined || others.length > 0 ? span : partsWithin(span, only);
+  return { backups, first, last, log: { place, storage, cipher, span: own }, ts };
 }
 
 function checkContinues(previous: ChainBackup, { storage: { url }, meta }: ChainBackup): void {
@@ -177,8 +178,8 @@ function hasRegionInKeyspace({ flushes }: LogManifest, { startKey }: KeyRange): 
   const id = startKey.subarray(1, KEYSPACE_PREFIX_BYTES);
   const prefixes = [RAW_KEY_BYTE, TXN_KEY_BYTE].map((mode) => Uint8Array.of(mode, ...id));
   const ranges = prefixes.map((prefix) => ({ startKey: encodeBytes(prefix), endKey: encodeBytes(prefixEnd(prefix)) }));
-  return flushes.some(({ parts }) =>
-    parts.some(({ info }) =>
+  return flushes.some(({ extents }) =>
+    extents.some(({ info }) =>
       ranges.some((range) => overlapOf(range, { startKey: info.regionStartKey, endKey: info.regionEndKey })),
     ),
   );
@@ -207,10 +208,10 @@ export async function checkChainFiles(
   }
   if (log !== undefined) {
     const { storage, cipher, span } = log;
-    const files = [...new Set(span.parts.map(({ name }) => name))].map((name) => ({ name, size: 0 }));
+    const files = [...new Set(extentsIn(span).map(({ name }) => name))].map((name) => ({ name, size: 0 }));
     const scope = { from: last.meta.endVersion, to: ts, ranges: last.meta.rawRanges };
     const flaws = await (checksum
-      ? checkLogParts(storage, span.parts, scope, cipher, report)
+      ? checkLogParts(storage, span, scope, cipher, report)
       : findMissingFiles(storage, files));
     results.push({ storage, files, flaws });
   }

@@ -17,6 +17,8 @@ export interface Progress {
   readonly bytes: number;
 }
 
+export type CheckedFile = Pick<File, 'name' | 'size' | 'sha256'>;
+
 export interface FileFlaw {
   readonly name: string;
   readonly flaw: string;
@@ -100,11 +102,11 @@ export async function checkFiles(
 }
 
 /** A file that cannot be read is not intact. */
-export async function isIntact(storage: ExternalStorage, file: File): Promise<boolean> {
+export async function isIntact(storage: ExternalStorage, file: CheckedFile): Promise<boolean> {
   return (await flawOf(storage, file).catch(describeError)) === undefined;
 }
 
-async function flawOf(storage: ExternalStorage, { name, size, sha256 }: File): Promise<string | undefined> {
+async function flawOf(storage: ExternalStorage, { name, size, sha256 }: CheckedFile): Promise<string | undefined> {
   const hash = createHash('sha256');
   if (size <= CHUNK_BYTES) hash.update(await storage.read(name));
   else for (let at = 0; at < size; at += CHUNK_BYTES) hash.update(await storage.read(name, at, CHUNK_BYTES));

@@ -6,18 +6,30 @@ import { describeError, partitionPoint, rangeContains, toHex } from '@tessera/ba
 import {
   decodeBytes,
   decodeWriteRecord,
+  earlierTs,
   LogEventCursor,
+  laterTs,
   TIMESTAMP_BYTES,
+  TS_MAX,
   timestampOfKey,
   versionedKey,
 } from '@tessera/codec';
-import { type ExternalStorage, readLogPart, StorageError } from '@tessera/external-storage';
+import { LOG_FOLDERS } from '@tessera/codec/log-layout';
+import {
+  type ExternalStorage,
+  fetchLogParts,
+  groupLogParts,
+  readLogParts,
+  StorageError,
+} from '@tessera/external-storage';
 import { type CipherInfoInit, FileType } from '@tessera/proto/backup';
-import { runConcurrently } from '../common/run-concurrently.ts';
+import { mapAhead } from '../common/run-concurrently.ts';
 import type { FileFlaw, Progress } from '../format/files.ts';
-import type { LogFilePart, LogManifest } from './log-manifest.ts';
+import type { LogFilePart, LogFlush } from './flush-file.ts';
+import { describeGap, type LogManifest } from './log-manifest.ts';
+import { countParts, extentsIn, type PartSelection, readParts } from './log-span.ts';
 
-const PARTS_AT_ONCE = 8;
+const REQUESTS_AT_ONCE = 8;
 
 /** The commits that must have their values. An empty list of ranges means all keys. */
 interface CommitScope {
@@ -29,82 +41,156 @@ interface CommitScope {
 /** Checks a whole log, and returns the files that are missing or corrupt. */
 export async function checkLog(
   storage: ExternalStorage,
-  { flushes, flaws, checkpointFlaws, startTs, checkpoint, ranges }: LogManifest,
+  log: LogManifest,
   cipher: CipherInfoInit | undefined,
   progress: (done: Progress) => void = () => {},
 ): Promise<FileFlaw[]> {
-  const parts = flushes.flatMap((flush) => flush.parts);
+  const { flushes, flaws, checkpointFlaws, startTs, checkpoint, ranges } = log;
   // If metadata is lost, values are expected to be missing too. Only the cause is reported.
   const scope = { from: startTs, to: flaws.length === 0 ? checkpoint : 0n, ranges };
   const ofMetadata = [...checkpointFlaws, ...flaws].map(({ name, flaw }) => ({ name, flaw }));
-  return [...ofMetadata, ...(await checkLogParts(storage, parts, scope, cipher, progress))];
+  if (log.hasGap) ofMetadata.push({ name: LOG_FOLDERS.gaps, flaw: describeGap(log) });
+  return [...ofMetadata, ...(await checkLogParts(storage, { flushes, has: () => true }, scope, cipher, progress))];
 }
 
 /** Returns at most one flaw for each file. `progress` may throw to stop the check. */
 export async function checkLogParts(
   storage: ExternalStorage,
-  parts: readonly LogFilePart[],
+  selection: PartSelection,
   scope: CommitScope,
   cipher: CipherInfoInit | undefined,
   progress: (done: Progress) => void,
 ): Promise<FileFlaw[]> {
   const flaws = new Map<string, string>();
   let [done, bytes] = [0, 0];
-  const read = (some: readonly LogFilePart[], inspect: (part: LogFilePart, cursor: LogEventCursor) => void) =>
-    runConcurrently(some, PARTS_AT_ONCE, async (part) => {
-      try {
-        const events = await readLogPart(storage, part, cipher);
-        if (part.info.type === FileType.Put) inspect(part, new LogEventCursor(events));
-      } catch (error) {
-        if (!(error instanceof StorageError)) throw error;
-        if (!flaws.has(part.name)) flaws.set(part.name, describeError(error).split(`${part.name} `).at(-1) ?? '');
-      }
-      done++;
-      bytes += part.length;
-      progress({ done, total: parts.length, bytes });
-    });
-
-  const { writes = [], others = [] } = Object.groupBy(parts, ({ info }) => (info.cf === 'write' ? 'writes' : 'others'));
-  const values = new KeySet();
-  await read(others, (_, cursor) => {
-    while (cursor.next()) values.add(cursor.key);
+  const total = countParts(extentsIn(selection));
+  async function* groups(): AsyncGenerator<readonly [LogFlush, LogFilePart[]]> {
+    for await (const { flush, parts, skipped } of readParts(storage, selection)) {
+      done += skipped;
+      for (const group of groupLogParts(parts)) yield [flush, group];
+    }
+  }
+  const fetched = mapAhead(groups(), REQUESTS_AT_ONCE, async ([flush, group]) => {
+    const [result] = await Promise.allSettled([fetchLogParts(storage, group, cipher)]);
+    return { flush, group, result };
   });
-  values.seal();
-  const hasAllValueFiles = flaws.size === 0;
-  await read(writes, (part, cursor) => {
-    const flaw = hasAllValueFiles ? findCommitWithoutValue(cursor, values, scope) : undefined;
-    if (flaw !== undefined) flaws.set(part.name, flaw);
-  });
+  let commits: CommitCheck | undefined = new CommitCheck(selection, scope);
+  for await (const { flush, group, result } of fetched) {
+    try {
+      if (result.status === 'rejected') throw result.reason;
+      if (commits === undefined) for (const part of group) result.value(part);
+      else commits.add(flush, group, result.value);
+    } catch (error) {
+      if (!(error instanceof StorageError)) throw error;
+      const { name } = group[0] as LogFilePart;
+      if (!flaws.has(name)) flaws.set(name, describeError(error).split(`${name} `).at(-1) ?? '');
+      // Commits are now expected to lack their values. Only the cause is reported.
+      if (group.some(({ info }) => info.cf !== 'write')) commits = undefined;
+    }
+    done += group.length;
+    for (const { length } of group) bytes += length;
+    progress({ done, total, bytes });
+  }
+  for (const { name, key, commitTs } of commits?.unmatched ?? []) {
+    const text = `the value of key ${toHex(key)} (hex), committed at ${commitTs}, is missing from the log`;
+    if (!flaws.has(name)) flaws.set(name, `${text}. Restore to an earlier timestamp, or from a later backup`);
+  }
   return [...flaws].map(([name, flaw]) => ({ name, flaw }));
 }
 
-function findCommitWithoutValue(cursor: LogEventCursor, values: KeySet, scope: CommitScope): string | undefined {
-  while (cursor.next()) {
-    const commitTs = timestampOfKey(cursor.key);
-    if (commitTs <= scope.from || commitTs > scope.to) continue;
-    const { kind, shortValue, startTs } = decodeWriteRecord(cursor.value);
-    if (kind !== 'put' || shortValue !== undefined) continue;
-    if (values.has(versionedKey(cursor.key.subarray(0, -TIMESTAMP_BYTES), startTs))) continue;
-    const key = decodeBytes(cursor.key);
-    if (scope.ranges.length > 0 && !scope.ranges.some((range) => rangeContains(range, key))) continue;
-    const text = `the value of key ${toHex(key)} (hex), committed at ${commitTs}, is missing from the log`;
-    return `${text}. Restore to an earlier timestamp, or from a later backup`;
+/** Whether the parts match their checksums. */
+export async function arePartsIntact(
+  storage: ExternalStorage,
+  parts: readonly LogFilePart[],
+  cipher: CipherInfoInit | undefined,
+): Promise<boolean> {
+  try {
+    for await (const _ of readLogParts(storage, parts, cipher));
+    return true;
+  } catch (error) {
+    if (!(error instanceof StorageError)) throw error;
+    return false;
   }
-  return undefined;
 }
 
-/** A set of keys that stores 48-bit hashes in a sorted array, because a log can have more values than a `Set` holds. */
+interface Commit {
+  /** The data file. */
+  readonly name: string;
+  readonly key: Uint8Array;
+  readonly commitTs: bigint;
+  readonly valueHash: number;
+}
+
+/** Matches commits with their long values in one pass. It forgets the values that no remaining flush can commit. */
+class CommitCheck {
+  readonly #scope: CommitScope;
+  /** The oldest start timestamp that each flush or a later one commits. */
+  readonly #neededFrom = new Map<LogFlush, bigint>();
+  #values: { readonly flush: LogFlush; readonly maxTs: bigint; readonly keys: KeySet }[] = [];
+  #unmatched: Commit[] = [];
+
+  constructor({ flushes, has }: PartSelection, scope: CommitScope) {
+    this.#scope = scope;
+    let ts: bigint = TS_MAX;
+    for (const flush of flushes.toReversed()) {
+      // An ingested commit is in the same flush as its value.
+      for (const { info, ingestedTs } of flush.extents.filter(has))
+        if (info.cf === 'write' && ingestedTs === 0n) ts = earlierTs(ts, info.minBeginTsInDefaultCf);
+      this.#neededFrom.set(flush, ts);
+    }
+  }
+
+  /** The commits whose values have not appeared yet. After a leader change, another store may flush them later. */
+  get unmatched(): readonly Commit[] {
+    return this.#unmatched;
+  }
+
+  /** Calls `eventsOf` once for every part. */
+  add(flush: LogFlush, parts: readonly LogFilePart[], eventsOf: (part: LogFilePart) => Uint8Array): void {
+    const keys = new KeySet();
+    let maxTs = 0n;
+    for (const part of parts.filter(({ info }) => info.cf !== 'write')) {
+      const cursor = new LogEventCursor(eventsOf(part));
+      while (part.info.type === FileType.Put && cursor.next()) keys.add(hashOf(cursor.key));
+      maxTs = laterTs(maxTs, part.info.maxTs);
+    }
+    keys.seal();
+    const neededFrom = this.#neededFrom.get(flush) ?? 0n;
+    this.#values = this.#values.filter((earlier) => earlier.flush === flush || earlier.maxTs >= neededFrom);
+    this.#values.unshift({ flush, maxTs, keys });
+    this.#unmatched = this.#unmatched.filter(({ valueHash }) => !keys.has(valueHash));
+    for (const part of parts.filter(({ info }) => info.cf === 'write')) {
+      const cursor = new LogEventCursor(eventsOf(part));
+      while (part.info.type === FileType.Put && cursor.next()) this.#match(part.name, cursor);
+    }
+  }
+
+  #match(name: string, cursor: LogEventCursor): void {
+    const { from, to, ranges } = this.#scope;
+    const commitTs = timestampOfKey(cursor.key);
+    if (commitTs <= from || commitTs > to) return;
+    const { kind, shortValue, startTs } = decodeWriteRecord(cursor.value);
+    if (kind !== 'put' || shortValue !== undefined) return;
+    const valueHash = hashOf(versionedKey(cursor.key.subarray(0, -TIMESTAMP_BYTES), startTs));
+    if (this.#values.some(({ keys }) => keys.has(valueHash))) return;
+    const key = decodeBytes(cursor.key);
+    if (ranges.length === 0 || ranges.some((range) => rangeContains(range, key)))
+      this.#unmatched.push({ name, key, commitTs, valueHash });
+  }
+}
+
+/** A set of keys that stores 48-bit hashes in a sorted array, which takes a fraction of the memory of a `Set`. */
 class KeySet {
-  #hashes = new Float64Array(1024);
+  #hashes = new Float64Array(8);
   #size = 0;
 
-  add(key: Uint8Array): void {
+  add(keyHash: number): void {
     if (this.#size === this.#hashes.length) {
       const grown = new Float64Array(this.#size * 2);
       grown.set(this.#hashes);
       this.#hashes = grown;
     }
-    this.#hashes[this.#size++] = hashOf(key);
+    this.#hashes[this.#size++] = keyHash;
   }
 
   /** Must be called after the last `add` and before the first `has`. */
@@ -112,8 +198,7 @@ class KeySet {
     this.#hashes = this.#hashes.subarray(0, this.#size).sort();
   }
 
-  has(key: Uint8Array): boolean {
-    const wanted = hashOf(key);
+  has(wanted: number): boolean {
     return this.#hashes[partitionPoint(this.#size, (i) => (this.#hashes[i] as number) < wanted)] === wanted;
   }
 }

@@ -227,7 +227,7 @@ export async function revealsLogSecrets(client: Client, name: string): Promise<b
   return secretsOf(storage?.backend).length > 0 || securityConfig?.encryption !== undefined;
 }
 
-/** The log ends at the returned checkpoint. Unless the task is paused or has forked, that is not before the time of the call. */
+/** The log ends at the returned checkpoint. Unless the task is paused or has ended, that is not before the time of the call. */
 export async function stopLog(client: Client, name?: string): Promise<LogTaskState> {
   const task = await taskNamed(client, name);
   const last = await flushLog(client, task.name);
@@ -247,7 +247,7 @@ export async function flushLog(client: Client, name?: string): Promise<LogTaskSt
   for (let waits = 0; ; waits++) {
     const { id, ...state } = await taskNamed(client, task.name);
     if (id !== task.id) throw replaced(task);
-    if (state.checkpoint >= now || state.paused || state.hasForked) return state;
+    if (state.checkpoint >= now || state.paused || state.hasForked || state.hasGap) return state;
     if (waits >= WAITS_MAX) {
       const why = state.errors.map(({ storeId, message }) => `store ${storeId}: ${message}`).join('; ');
       throw new BackupError(
@@ -283,7 +283,7 @@ export async function pauseLog(client: Client, name?: string): Promise<LogTaskSt
 /** The stores catch up with the changes made during the pause, unless GC has removed them. */
 export async function resumeLog(client: Client, name?: string): Promise<LogTaskState> {
   const task = await taskNamed(client, name);
-  if (task.hasForked || highestSafePoint(await gcSafePoints(client.pd, true)) > task.checkpoint) {
+  if (task.hasForked || task.hasGap || highestSafePoint(await gcSafePoints(client.pd, true)) > task.checkpoint) {
     const cause = task.hasForked
       ? 'the cluster was put back to an earlier state, or a recovery began a new timeline'
       : 'GC has removed versions that it had not logged yet';

@@ -6,13 +6,14 @@
 import { laterTs, TS_MAX } from '@tessera/codec';
 import {
   dataFilePrefix,
+  dataFilePrefixOf,
   type FlushName,
   hourFolder,
   LOG_FOLDERS,
   parseDataFileName,
   parseFlushName,
 } from '@tessera/codec/log-layout';
-import type { ExternalStorage } from '@tessera/external-storage';
+import type { ExternalStorage, StoredFile } from '@tessera/external-storage';
 import type { FileFlaw } from '../format/files.ts';
 
 export const NEVER: bigint = TS_MAX;
@@ -27,25 +28,29 @@ export interface LogFlaw extends FileFlaw {
   readonly files: readonly { readonly path: string; readonly length: number }[];
 }
 
-/** A flush whose metadata could be read. */
-interface IntactFlush {
-  readonly name: string;
-  readonly files: LogFlaw['files'];
+/** The flushes whose metadata could be read, and those of which only the name is known. */
+interface KnownFlushes {
+  readonly flushes: readonly Pick<LogFlaw, 'name' | 'files'>[];
+  readonly unread: readonly FlushName[];
 }
 
-function usedFiles(intact: readonly IntactFlush[]): Set<string> {
-  return new Set(intact.flatMap(({ files }) => files.map(({ path }) => path)));
+/** Lists the files under a prefix to which no known flush refers. */
+async function listUnused(
+  storage: ExternalStorage,
+  prefix: string,
+  { flushes, unread }: KnownFlushes,
+): Promise<StoredFile[]> {
+  const used = new Set(flushes.flatMap(({ files }) => files.map(({ path }) => path)));
+  const rest = (await storage.list(prefix)).filter(({ name }) => name.endsWith('.log') && !used.has(name));
+  if (rest.length === 0) return [];
+  const owned = new Set<string | undefined>(unread.map(dataFilePrefix));
+  return rest.filter(({ name }) => !owned.has(dataFilePrefixOf(name)));
 }
 
 /** Truncation removes the data file together with the metadata, so one that remains shows that the metadata is lost. */
-export async function hasDataFile(
-  storage: ExternalStorage,
-  flush: FlushName,
-  intact: readonly IntactFlush[],
-): Promise<boolean> {
-  const used = usedFiles(intact);
+export async function hasDataFile(storage: ExternalStorage, flush: FlushName, known: KnownFlushes): Promise<boolean> {
   // Ingestions into one range can have the same oldest version, and therefore the same prefix.
-  return (await storage.list(dataFilePrefix(flush))).some(({ name }) => !used.has(name));
+  return (await listUnused(storage, dataFilePrefix(flush), known)).length > 0;
 }
 
 /**
@@ -55,13 +60,12 @@ export async function hasDataFile(
 export async function findLostEnds(
   storage: ExternalStorage,
   storeIds: ReadonlySet<bigint>,
-  intact: readonly IntactFlush[],
+  known: KnownFlushes,
 ): Promise<LogFlaw[]> {
   if (storeIds.size === 0) return [];
-  const used = usedFiles(intact);
-  return (await storage.list(LOG_FOLDERS.all)).flatMap(({ name }) => {
+  return (await listUnused(storage, LOG_FOLDERS.all, known)).flatMap(({ name }) => {
     const file = parseDataFileName(name);
-    if (file === undefined || used.has(name) || !storeIds.has(file.storeId)) return [];
+    if (file === undefined || !storeIds.has(file.storeId)) return [];
     return { name, flaw: 'its metadata is missing', minTs: file.minTs, maxTs: NEVER, minStartTs: 0n, files: [] };
   });
 }
@@ -69,14 +73,14 @@ export async function findLostEnds(
 export async function locateFlaws(
   storage: ExternalStorage,
   flaws: readonly FileFlaw[],
-  intact: readonly IntactFlush[],
+  known: KnownFlushes,
 ): Promise<LogFlaw[]> {
   if (flaws.length === 0) return [];
-  const used = usedFiles(intact);
-  const unused = (await storage.list(LOG_FOLDERS.all)).filter(({ name }) => name.endsWith('.log') && !used.has(name));
+  const unused = await listUnused(storage, LOG_FOLDERS.all, known);
   const prefixes = flaws.flatMap(({ name }) => parseFlushName(name) ?? []).map(dataFilePrefix);
   const orphans = unused.filter(({ name }) => !prefixes.some((prefix) => name.startsWith(prefix)));
-  const others = intact.flatMap(({ name }) => parseFlushName(name) ?? []);
+  const others = [...known.unread, ...known.flushes.flatMap(({ name }) => parseFlushName(name) ?? [])];
+  others.sort((a, b) => Number(a.flushTs - b.flushTs));
   return flaws.map((flaw) => {
     const flush = parseFlushName(flaw.name);
     if (flush === undefined) return { ...flaw, minTs: 0n, maxTs: NEVER, minStartTs: 0n, files: [] };

@@ -8,10 +8,10 @@
  * when every value is there.
  */
 
-import { earlierEnd, isBeforeEnd, type KeyRange, laterStart, SINCE, successor } from '@tessera/base';
+import { clip, earlierEnd, isBeforeEnd, type KeyRange, laterStart, SINCE, successor } from '@tessera/base';
 import type { Client } from '@tessera/client';
 import { keyLayoutOf, timeoutOf } from '@tessera/client/extension';
-import { storageOf } from '@tessera/external-storage';
+import { groupLogParts, storageOf } from '@tessera/external-storage';
 import { Status } from '@tessera/grpc';
 import { type DeletedRange, splitByDeletions } from '@tessera/history';
 import { ImportSST, type KVMetaInit } from '@tessera/proto/import_sstpb';
@@ -20,17 +20,21 @@ import { BackupError } from '../common/backup-error.ts';
 import { BulkCluster, type LedRegion, regionContextOf } from '../common/bulk-cluster.ts';
 import { deleteRanges } from '../common/delete-ranges.ts';
 import { planLogDeletions } from '../common/history-errors.ts';
-import { runConcurrently } from '../common/run-concurrently.ts';
+import { mapAhead } from '../common/run-concurrently.ts';
 import { SafePoint } from '../common/safe-point.ts';
 import type { Location } from '../format/chain.ts';
 import type { Progress } from '../format/files.ts';
 import { awaitClock } from '../restore/await-clock.ts';
 import { importErrorOf } from '../restore/import-error.ts';
 import type { PrefixMove, Slice } from '../restore/prefix-move.ts';
-import { type LogFilePart, type LogSpan, partsWithin, readLog, spanWithin } from './log-manifest.ts';
+import type { LogFilePart } from './flush-file.ts';
+import { readLog, spanWithin } from './log-manifest.ts';
+import { countParts, extentsIn, filterParts, type LogSpan, partsWithin, readParts } from './log-span.ts';
 import { logTasks } from './log-tasks.ts';
 
-const PARTS_AT_ONCE = 8;
+const GROUPS_AT_ONCE = 8;
+/** The regions of a group are written one after another, so larger groups would reduce the concurrency. */
+const GROUP_PARTS_MAX = 128;
 const PROBE_TIMEOUT_MS = 10_000;
 const APPLY_TIMEOUT_MS = 300_000;
 
@@ -87,14 +91,14 @@ export async function holdGcForLog(client: Client, from: bigint): Promise<SafePo
 export async function restoreLog(client: Client, options: RestoreLogOptions): Promise<{ readonly parts: number }> {
   const { storage, from, to, raw = false } = options;
   await checkNoLogRunning(client);
-  const span = options.span ?? spanWithin(storage, await readLog(storage), from, to, raw);
+  const span = options.span ?? spanWithin(storage, await readLog(storage, { kind: 'period', from, to }), from, to, raw);
   await awaitClock(client, to);
   using cluster = new BulkCluster(client);
   await using safePoint = await holdGcForLog(client, from);
   await new RestoreLog(cluster, options, span).run(safePoint === undefined);
   await safePoint?.renew();
   await safePoint?.release();
-  return { parts: span.parts.length };
+  return { parts: countParts(extentsIn(span)) };
 }
 
 /**
@@ -126,8 +130,6 @@ class RestoreLog {
   readonly #end: Uint8Array;
   /** The ranges of the target in which older changes are skipped, encoded like region boundaries. */
   #destroyed: readonly DeletedRange[] = [];
-  #done = 0;
-  #bytes = 0;
 
   constructor(cluster: BulkCluster, options: RestoreLogOptions, span: LogSpan) {
     this.#cluster = cluster;
@@ -143,17 +145,25 @@ class RestoreLog {
   }
 
   async run(isBelowSafePoint: boolean): Promise<void> {
-    const { raw = false, signal, progress } = this.#options;
-    const parts = partsWithin(this.#span.parts, this.#slice);
-    const repeated = isBelowSafePoint ? parts.filter(({ info }) => raw || info.cf === 'write') : [];
-    const applyAll = (some: readonly LogFilePart[], method: ApplyMethod): Promise<void> =>
-      runConcurrently(some, PARTS_AT_ONCE, async (part) => {
-        signal?.throwIfAborted();
-        await this.#apply(part, method);
-        this.#done++;
-        this.#bytes += part.length;
-        progress?.({ done: this.#done, total: parts.length + repeated.length, bytes: this.#bytes });
-      });
+    const { storage, raw = false, progress } = this.#options;
+    const parts = partsWithin(this.#span, this.#slice);
+    const repeated = filterParts(parts, ({ info }) => isBelowSafePoint && (raw || info.cf === 'write'));
+    const total = countParts(extentsIn(parts)) + countParts(extentsIn(repeated));
+    let [done, bytes] = [0, 0];
+    async function* groupsOf(span: LogSpan): AsyncGenerator<LogFilePart[]> {
+      for await (const flush of readParts(storage, span)) {
+        done += flush.skipped;
+        yield* groupLogParts(flush.parts, GROUP_PARTS_MAX);
+      }
+    }
+    const applyAll = async (span: LogSpan, method: ApplyMethod): Promise<void> => {
+      const apply = (group: LogFilePart[]): Promise<LogFilePart[]> => this.#apply(group, method).then(() => group);
+      for await (const group of mapAhead(groupsOf(span), GROUPS_AT_ONCE, apply)) {
+        done += group.length;
+        for (const { length } of group) bytes += length;
+        progress?.({ done, total, bytes });
+      }
+    };
     await this.#applyRangeDeletions();
     await applyAll(parts, ImportSST.Apply);
     await applyAll(repeated, LogRestore.ApplyDeletions);
@@ -173,50 +183,47 @@ class RestoreLog {
     await deleteRanges(cluster, toDelete.map(inTarget), raw, signal);
   }
 
-  async #apply(part: LogFilePart, method: ApplyMethod): Promise<void> {
-    // The first and the last key of the part in the target.
-    const range = this.#move?.range(part.info) ?? part.info;
-    const { endKey } = range;
-    let at: Uint8Array | undefined = laterStart(range.startKey, this.#start);
-    // The part has only keys of another kind or keyspace.
-    if (Buffer.compare(at, endKey) > 0 || !isBeforeEnd(at, this.#end)) return;
-    while (at !== undefined) {
-      const from: Uint8Array = at;
-      at = await this.#cluster.retrying(
-        'failed to apply a part of the log',
-        async () => {
-          const found = await this.#cluster.ledRegionAt(from);
-          const { region } = found;
-          const end = earlierEnd(earlierEnd(region.endKey, this.#end), successor(endKey));
-          for (const piece of splitByDeletions({ startKey: from, endKey: end }, this.#destroyed)) {
-            await this.#send(found, part, piece, method);
-          }
-          const next = region.endKey;
-          const isBeyond = !isBeforeEnd(next, this.#end);
-          return next.length === 0 || isBeyond || Buffer.compare(next, endKey) > 0 ? undefined : next;
-        },
-        this.#options.signal,
-      );
+  /** Sends each region one request with its parts of the group, which the store fetches together. */
+  async #apply(group: readonly LogFilePart[], method: ApplyMethod): Promise<void> {
+    const { signal } = this.#options;
+    // The keys of each part in the target that have not been applied yet.
+    let rest = group.map((part) => {
+      const { startKey, endKey } = this.#move?.range(part.info) ?? part.info;
+      return { part, startKey: laterStart(startKey, this.#start), endKey: earlierEnd(successor(endKey), this.#end) };
+    });
+    for (;;) {
+      signal?.throwIfAborted();
+      rest = rest.filter(({ startKey, endKey }) => isBeforeEnd(startKey, endKey));
+      const [first] = rest.map(({ startKey }) => startKey).sort(Buffer.compare);
+      if (first === undefined) return;
+      const applyToRegion = async (): Promise<Uint8Array> => {
+        const found = await this.#cluster.ledRegionAt(first);
+        const metas = clip(rest, found.region).flatMap(({ part, ...range }) =>
+          splitByDeletions(range, this.#destroyed).flatMap((piece) => this.#metaOf(part, piece) ?? []),
+        );
+        if (metas.length > 0) await this.#send(found, metas, method);
+        return found.region.endKey;
+      };
+      const next = await this.#cluster.retrying('failed to apply a part of the log', applyToRegion, signal);
+      if (next.length === 0) return;
+      rest = rest.map((one) => ({ ...one, startKey: laterStart(one.startKey, next) }));
     }
   }
 
-  async #send(found: LedRegion, part: LogFilePart, piece: DeletedRange, method: ApplyMethod): Promise<void> {
-    const { place, cipher, from, to, raw = false, signal } = this.#options;
-    const move = this.#move;
+  #metaOf(part: LogFilePart, piece: DeletedRange): KVMetaInit | undefined {
+    const { from, to, raw = false } = this.#options;
     const { info, ingestedTs: _, ...file } = part;
     const startTs = firstAppliedTs(part, piece, { ...this.#span, from, isRaw: raw });
-    if (startTs === undefined) return;
-    const meta: KVMetaInit = {
-      ...file,
-      cf: info.cf,
-      restoreTs: to,
-      startKey: piece.startKey,
-      endKey: piece.endKey,
-      startTs,
-    };
+    if (startTs === undefined) return undefined;
+    return { ...file, cf: info.cf, restoreTs: to, startKey: piece.startKey, endKey: piece.endKey, startTs };
+  }
+
+  async #send(found: LedRegion, metas: readonly KVMetaInit[], method: ApplyMethod): Promise<void> {
+    const { place, cipher, signal } = this.#options;
+    const move = this.#move;
     const context = regionContextOf(found);
     const rule = move === undefined ? {} : { oldKeyPrefix: move.from, newKeyPrefix: move.to };
-    const request = { context, metas: [meta], rewriteRules: [rule], storageBackend: place, cipherInfo: cipher };
+    const request = { context, metas, rewriteRules: metas.map(() => rule), storageBackend: place, cipherInfo: cipher };
     const { error } = await this.#cluster.call(found.leader.storeId, (store) =>
       store.unary(method, request, { timeoutMs: timeoutOf(this.#cluster.client, APPLY_TIMEOUT_MS), signal }),
     );

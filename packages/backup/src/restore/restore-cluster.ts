@@ -19,6 +19,7 @@ import { refreshFences } from '../copy/fence.ts';
 import { type ChainOptions, type CheckOptions, checkChainFiles, type Location } from '../format/chain.ts';
 import { summarizeFlaws, type Totals, totalsOf } from '../format/files.ts';
 import type { Manifest } from '../format/manifest.ts';
+import { countParts, extentsIn } from '../log/log-span.ts';
 import { withLease } from '../schedule/restore-lease.ts';
 import type { RestoreOptions } from './restore.ts';
 import { type ChainOutcome, ChainRestore } from './restore-chain.ts';
@@ -35,7 +36,7 @@ export interface RestoreResult extends Totals, ChainOutcome {
   readonly meta: Manifest;
   /** The timestamp of the source that was restored. */
   readonly ts: bigint;
-  /** The number of log parts that were applied. */
+  /** The number of parts that the applied flushes of the log have for the restored data. */
   readonly parts: number;
   /** Sentences that name everything that was not restored. */
   readonly warnings: readonly string[];
@@ -159,7 +160,7 @@ class ClusterRestore {
     return {
       meta: last.meta,
       ts,
-      parts: new Set(parts.flatMap(({ chain }) => chain.log?.span.parts ?? [])).size,
+      parts: countParts(new Set(parts.flatMap(({ chain: { log } }) => (log ? extentsIn(log.span) : [])))),
       resumed: outcomes.some(({ resumed }) => resumed),
       checked: outcomes.every(({ checked }) => checked),
       warnings,

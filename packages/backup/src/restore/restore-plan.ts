@@ -4,7 +4,7 @@
  */
 
 import { clip, gapsOf } from '@tessera/base';
-import { keyspaceIdAt, laterTs } from '@tessera/codec';
+import { earlierTs, keyspaceIdAt, laterTs } from '@tessera/codec';
 import { subfolder } from '@tessera/external-storage';
 import type { KeyspaceInfo } from '@tessera/pd-client';
 import { KeyspaceState } from '@tessera/proto/keyspacepb';
@@ -32,8 +32,16 @@ import {
 } from '../format/chain.ts';
 import type { FileFlaw } from '../format/files.ts';
 import { RAW_FOLDER } from '../format/manifest.ts';
-import { checkMetadata, flawsWithin, partsWithin, readLog, readLogKeyspaces, spanOf } from '../log/log-manifest.ts';
+import {
+  checkMetadata,
+  checkNoGap,
+  flawsWithin,
+  readLog,
+  readLogHeader,
+  readLogKeyspaces,
+} from '../log/log-manifest.ts';
 import { metadataAt } from '../log/log-pd-keys.ts';
+import { extentsIn, partsWithin, spanOf } from '../log/log-span.ts';
 
 export interface PlanPart {
   readonly chain: Chain;
@@ -58,15 +66,8 @@ export interface RestorePlan extends Inventory {
 export async function readPlan(options: ChainOptions, targetKeyspace?: string): Promise<RestorePlan> {
   const backups: ChainBackup[] = [];
   for (const location of options.backups) backups.push(await readBackup(location));
-  let log: ChainLog | undefined;
-  if (options.log !== undefined) {
-    const manifest = options.log.manifest ?? (await readLog(options.log.storage));
-    // The end of the log is not known.
-    if (options.to === undefined) checkMetadata(options.log.storage, manifest.checkpointFlaws);
-    log = { ...options.log, manifest, to: options.to ?? manifest.checkpoint };
-  }
   const partial = backups.find((backup) => !isWhole(backup));
-  if (partial === undefined) return await planCluster(backups, log, options.fromKeyspace, targetKeyspace);
+  if (partial === undefined) return await planCluster(backups, options, targetKeyspace);
   const {
     rawRanges: [range],
     contents,
@@ -78,7 +79,7 @@ export async function readPlan(options: ChainOptions, targetKeyspace?: string): 
   }
   const chain = chainOf(
     backups.map((backup) => (isWhole(backup) && range ? narrowed(backup, range) : backup)),
-    log,
+    await readChainLog(options, backups.slice(-1)),
   );
   const hasMore = backups.some(({ meta }) => meta.contents?.cluster?.raw === 'included');
   return {
@@ -90,18 +91,44 @@ export async function readPlan(options: ChainOptions, targetKeyspace?: string): 
   };
 }
 
+/** Reads the metadata of the period from the backups that the log continues to the target time. */
+async function readChainLog(
+  { log, to: target }: ChainOptions,
+  bases: readonly ChainBackup[],
+): Promise<ChainLog | undefined> {
+  if (log === undefined) return undefined;
+  const header = log.manifest ?? (await readLogHeader(log.storage));
+  if (target === undefined) {
+    // The end of the log is not known, or is not the latest state.
+    checkMetadata(log.storage, header.checkpointFlaws);
+    checkNoGap(log.storage, header);
+  }
+  const to = target ?? header.checkpoint;
+  const period = {
+    kind: 'period',
+    from: bases.reduce((ts, { meta }) => earlierTs(ts, meta.endVersion), header.checkpoint),
+    to: bases.reduce((ts, { meta }) => laterTs(ts, meta.finishedTs), to),
+  } as const;
+  // If a log does not record its keyspace, any of its flushes may be the evidence (`hasRegionInKeyspace`).
+  const needsAll = header.ranges.length === 0 && bases.some(({ meta }) => meta.apiVersion === 2);
+  return { ...log, manifest: await readLog(log.storage, needsAll ? { kind: 'all' } : period, header), to };
+}
+
 function isWhole({ meta }: ChainBackup): boolean {
   return meta.contents?.cluster !== undefined;
 }
 
 async function planCluster(
   backups: readonly ChainBackup[],
-  log: ChainLog | undefined,
-  fromKeyspace: string | undefined,
+  options: ChainOptions,
   targetKeyspace: string | undefined,
 ): Promise<RestorePlan> {
   const { last } = chainOf(backups, undefined);
   const apiVersion = last.meta.apiVersion === 2 ? 2 : 1;
+  const { fromKeyspace } = options;
+  const withRaw = backups.findLast(({ meta }) => meta.contents?.cluster?.raw !== 'omitted');
+  const raw = withRaw && (await readRawBackup(withRaw));
+  const log = await readChainLog(options, raw && apiVersion === 2 ? [last, raw] : [last]);
   const all = apiVersion === 2 ? await keyspacesOf(last, log) : [];
   const named = (name: string | undefined): KeyspaceInfo | undefined => all.find((keyspace) => keyspace.name === name);
   if (fromKeyspace !== undefined && named(fromKeyspace) === undefined) {
@@ -112,8 +139,6 @@ async function planCluster(
     );
   }
   const selected = named(fromKeyspace ?? targetKeyspace) ?? (targetKeyspace === undefined ? undefined : all[0]);
-  const withRaw = backups.findLast(({ meta }) => meta.contents?.cluster?.raw !== 'omitted');
-  const raw = withRaw && (await readRawBackup(withRaw));
   const parts: PlanPart[] = [];
   const unselected: DataSet[] = [];
   const unlogged: DataSet[] = [];
@@ -165,14 +190,17 @@ async function keyspacesOf(last: ChainBackup, log: ChainLog | undefined): Promis
   const byId = new Map(last.meta.contents?.keyspaces.map((keyspace) => [keyspace.id, keyspace]));
   const state = KeyspaceState.ENABLED;
   if (log !== undefined) {
-    const { parts } = spanOf(log.manifest, last.meta.endVersion, log.to, true);
+    const span = spanOf(log.manifest, last.meta.endVersion, log.to, true);
     for (const { ts, ...keyspace } of await readLogKeyspaces(log.storage)) {
       const sets = dataSetsOf({ apiVersion: 2, keyspaces: [keyspace] }).filter((set) => set.keyspace !== undefined);
-      const existed = ts <= log.to || sets.some((set) => partsWithin(parts, set).length > 0);
+      const existed = ts <= log.to || sets.some((set) => extentsIn(partsWithin(span, set)).length > 0);
       if (existed && !byId.has(keyspace.id)) byId.set(keyspace.id, { ...keyspace, state });
     }
     // Stores before `SINCE.backupInventory` did not record the names.
-    for (const id of parts.flatMap(({ info }) => [keyspaceIdAt(info.startKey, 0), keyspaceIdAt(info.endKey, 0)])) {
+    for (const id of extentsIn(span).flatMap(({ info }) => [
+      keyspaceIdAt(info.startKey, 0),
+      keyspaceIdAt(info.endKey, 0),
+    ])) {
       if (id >= 0 && !byId.has(id)) byId.set(id, { id, name: `keyspace-${id}`, state, config: {} });
     }
   }
@@ -186,8 +214,9 @@ function hasChanges(set: DataSet, backups: readonly ChainBackup[], log: ChainLog
   // A raw key that was deleted while the backup ran may still have existed at the target timestamp.
   const span = spanOf(log.manifest, endVersion, set.isRaw ? laterTs(log.to, finishedTs) : log.to, set.isRaw);
   if (flawsWithin(log.manifest, span, log.to).length > 0) return true;
-  const { parts, deletions } = span;
-  return partsWithin(parts, set).length > 0 || clip(deletions, set).some(({ endTs }) => endTs > endVersion);
+  return (
+    extentsIn(partsWithin(span, set)).length > 0 || clip(span.deletions, set).some(({ endTs }) => endTs > endVersion)
+  );
 }
 
 /**

@@ -17,11 +17,10 @@ import {
 } from '@tessera/client/catalog';
 import { keyLayoutOf } from '@tessera/client/extension';
 import { decodeBytes, decodeWriteRecord, LogEventCursor, tablePrefix, timestampOfKey } from '@tessera/codec';
-import { readLogPart } from '@tessera/external-storage';
 import { BackupError } from '../common/backup-error.ts';
 import type { Chain } from '../format/chain.ts';
 import { readSst } from '../format/read-sst.ts';
-import { partsWithin } from '../log/log-manifest.ts';
+import { partsWithin, readEvents } from '../log/log-span.ts';
 import { PrefixMove, type Slice } from './prefix-move.ts';
 
 type TableIds = Readonly<Record<number, number>>;
@@ -149,8 +148,8 @@ async function readDefinitions({ backups, log, ts }: Chain, prefix: Uint8Array):
       await readSst(backup, file, (key, value) => visit(file.cf, key, value));
   }
   if (log !== undefined) {
-    for (const part of partsWithin(log.span.parts, range)) {
-      const cursor = new LogEventCursor(await readLogPart(log.storage, part, log.cipher));
+    for await (const [part, events] of readEvents(log.storage, partsWithin(log.span, range), log.cipher)) {
+      const cursor = new LogEventCursor(events);
       while (cursor.next()) visit(part.info.cf, cursor.key, cursor.value);
     }
   }

@@ -7,33 +7,70 @@ import { startOf } from '@tessera/history';
 import { BackupError } from '../common/backup-error.ts';
 import { timestampText } from '../common/describe.ts';
 import type { ChainOptions, Location } from '../format/chain.ts';
-import type { FileFlaw } from '../format/files.ts';
+import type { CheckedFile, FileFlaw } from '../format/files.ts';
 import { type Manifest, META_FILE } from '../format/manifest.ts';
-import { type LogManifest, readLog } from '../log/log-manifest.ts';
+import { type LogHeader, type LogManifest, readLog, readLogHeader } from '../log/log-manifest.ts';
 import { readPlan } from '../restore/restore-plan.ts';
 import { type Folder, folderTimeMs, listFolders, OWNER_FILE } from './folders.ts';
 
+/**
+ * A survey reads this much of the newest metadata of the last log, and of each earlier one. The former is what 2,000 busy
+ * regions write between two hourly runs. The scrub reads the rest in rotation.
+ */
+const [SURVEY_BYTES, ENDED_SURVEY_BYTES] = [16 * 1024 * 1024, 1024 * 1024];
+
 export interface FullBackup
-  extends Folder,
+  extends Omit<Folder, 'files'>,
     Pick<Manifest, 'endVersion' | 'markTs' | 'startId' | 'finishedTs' | 'apiVersion'> {
   readonly location: Location;
   /** The SST files that a restore reads, named relative to the schedule's storage. */
-  readonly sstFiles: Manifest['files'];
+  readonly sstFiles: readonly CheckedFile[];
 }
 
-export interface ScheduledLog extends Location {
-  readonly name: string;
-  readonly manifest: LogManifest;
+export interface ScheduledLog<M extends LogHeader = LogHeader> extends Location, Pick<Folder, 'name' | 'files'> {
+  readonly manifest: M;
 }
 
 /** Backups and logs are sorted by timeline, and within a timeline from oldest to newest. */
-export interface Catalog {
+export interface Catalog<M extends LogHeader = LogHeader> {
   readonly fulls: readonly FullBackup[];
-  readonly logs: readonly ScheduledLog[];
+  readonly logs: readonly ScheduledLog<M>[];
   /** The folders whose manifest is missing or corrupt. */
   readonly unreadable: readonly FileFlaw[];
 }
 
+export type SurveyedLog = ScheduledLog<LogManifest>;
+/** A catalog with the range deletions of its logs, and with their damage as far as it is known. */
+export type Survey = Catalog<LogManifest>;
+
+/** `suspects` are the files that were damaged before, relative to the storage. */
+export async function surveyLogs(catalog: Catalog, suspects: readonly string[]): Promise<Survey> {
+  const logs: SurveyedLog[] = [];
+  const unreadable = [...catalog.unreadable];
+  for (const log of catalog.logs) {
+    const own = suspects.flatMap((name) => (name.startsWith(`${log.name}/`) ? name.slice(log.name.length + 1) : []));
+    const newestBytes = log === catalog.logs.at(-1) ? SURVEY_BYTES : ENDED_SURVEY_BYTES;
+    const scope = { kind: 'survey', newestBytes, suspects: own, listing: log.files } as const;
+    try {
+      logs.push({ ...log, manifest: await readLog(log.storage, scope, log.manifest) });
+    } catch (error) {
+      unreadable.push({ name: log.name, flaw: await flawOf(log, error) });
+    }
+  }
+  return { ...catalog, logs, unreadable };
+}
+
+/** Throws the error again unless it shows damage. Most failures of a cloud service say nothing about the file. */
+async function flawOf({ storage }: Location, error: unknown): Promise<string> {
+  const isOfFile =
+    error instanceof StorageError && (storage.kind === 'local' || error.code === 'KV:ExternalStorage:NotFound');
+  if (!(error instanceof BackupError || isOfFile)) throw error;
+  // This rejects if the whole folder has become unreachable since it was listed.
+  if (isOfFile) await storage.list(META_FILE);
+  return error.message;
+}
+
+/** Reads the manifests, and no metadata of the logs' flushes. */
 export async function readCatalog(root: Location): Promise<Catalog> {
   const fulls: FullBackup[] = [];
   const logs: ScheduledLog[] = [];
@@ -43,21 +80,18 @@ export async function readCatalog(root: Location): Promise<Catalog> {
     const location = subfolder(root, name);
     if (!isComplete) {
       // An unfinished backup has checkpoints, and a log that has not started has no data files.
-      const hasData = files.some((file) => /\.(sst|log)$/.test(file) || file.endsWith(META_FILE));
-      if (hasData && !isExpired && !files.some((file) => file.startsWith('checkpoint/')))
+      const hasData = files.some(({ name: file }) => /\.(sst|log)$/.test(file) || file.endsWith(META_FILE));
+      if (hasData && !isExpired && !files.some(({ name: file }) => file.startsWith('checkpoint/')))
         unreadable.push({ name, flaw: `${META_FILE} is missing` });
       continue;
     }
     try {
-      if (name.startsWith('log-')) logs.push({ ...location, name, manifest: await readLog(location.storage) });
+      if (name.startsWith('log-'))
+        logs.push({ ...location, name, files, manifest: await readLogHeader(location.storage) });
       else fulls.push(await readFull(root, folder));
     } catch (error) {
-      // Any other failure of a cloud service says nothing about the file.
-      const isOfFile =
-        error instanceof StorageError &&
-        (root.storage.kind === 'local' || error.code === 'KV:ExternalStorage:NotFound');
-      if (!(error instanceof BackupError || isOfFile)) throw error;
-      if (!isExpired) unreadable.push({ name, flaw: error.message });
+      const flaw = await flawOf(location, error);
+      if (!isExpired) unreadable.push({ name, flaw });
     }
   }
   // A release before `SINCE.timelineOrder` named a folder after the clock alone, so a backup of an undone timeline can
@@ -67,19 +101,19 @@ export async function readCatalog(root: Location): Promise<Catalog> {
   return { fulls, logs, unreadable };
 }
 
-async function readFull(root: Location, folder: Folder): Promise<FullBackup> {
+async function readFull(root: Location, { files: _, ...folder }: Folder): Promise<FullBackup> {
   const location = subfolder(root, folder.name);
   const { parts } = await readPlan({ backups: [location] });
   const sstFiles = parts.flatMap(({ chain: { first } }) => {
     const path = `${folder.name}${first.storage.url.slice(location.storage.url.length)}`;
-    return first.meta.files.map((file) => ({ ...file, name: `${path}/${file.name}` }));
+    return first.meta.files.map(({ name, size, sha256 }) => ({ name: `${path}/${name}`, size, sha256 }));
   });
   const { endVersion, markTs, startId, finishedTs, apiVersion } = parts[0].chain.first.meta;
   return { ...folder, location, endVersion, markTs, startId, finishedTs, apiVersion, sstFiles };
 }
 
 /** Returns the log that was running when a full backup began. */
-function logOf(logs: readonly ScheduledLog[], { name, startId }: FullBackup): ScheduledLog | undefined {
+function logOf<L extends ScheduledLog>(logs: readonly L[], { name, startId }: FullBackup): L | undefined {
   const earlier = logs.filter((log) => folderTimeMs(log.name) <= folderTimeMs(name));
   const hasStart = ({ manifest }: ScheduledLog): boolean => manifest.restarts.some((one) => one.startId === startId);
   // A log lists a start of PD only when its checkpoint has passed it.
@@ -88,7 +122,7 @@ function logOf(logs: readonly ScheduledLog[], { name, startId }: FullBackup): Sc
 }
 
 /** Returns the log that was running when a full backup began, if it still has all changes since then. */
-export function logAfter({ logs }: Catalog, full: FullBackup): ScheduledLog | undefined {
+export function logAfter<M extends LogHeader>({ logs }: Catalog<M>, full: FullBackup): ScheduledLog<M> | undefined {
   const log = logOf(logs, full);
   return log !== undefined && log.manifest.startTs <= full.endVersion ? log : undefined;
 }
@@ -131,7 +165,10 @@ export async function resolveSchedule<T extends ChainOptions>(options: T): Promi
   }
   if (first === undefined && ended !== undefined && to !== undefined) {
     const next = catalog.fulls.find(({ finishedTs }) => finishedTs > to);
-    const end = `its log ends at ${timestampText(ended.manifest.checkpoint)}, where the schedule was stopped or the cluster was put back`;
+    const why = ended.manifest.hasGap
+      ? 'GC has left a gap in it'
+      : 'the schedule was stopped or the cluster was put back';
+    const end = `its log ends at ${timestampText(ended.manifest.checkpoint)}, where ${why}`;
     const later = next === undefined ? '' : `. The next restorable time is ${timestampText(next.finishedTs)}`;
     throw new BackupError('Backup:Refused', `${storage.url} cannot restore ${timestampText(to)}: ${end}${later}`);
   }

@@ -11,6 +11,7 @@
 
 import { EMPTY_BYTES, isoTime } from '@tessera/base';
 import { isLogFile } from '@tessera/codec/log-layout';
+import type { StoredFile } from '@tessera/external-storage';
 import type { Location } from '../format/chain.ts';
 import { META_FILE } from '../format/manifest.ts';
 
@@ -51,7 +52,7 @@ const BACKUP_FILE =
 
 export interface Folder {
   readonly name: string;
-  readonly files: readonly string[];
+  readonly files: readonly StoredFile[];
   /** Whether the folder has a manifest. */
   readonly isComplete: boolean;
   readonly isExpired: boolean;
@@ -63,13 +64,16 @@ export function listFolders(root: Location, kind: Kind): Promise<Folder[]> {
 }
 
 async function foldersUnder({ storage }: Location, prefix: string): Promise<Folder[]> {
-  const found = (await storage.list(prefix)).flatMap(({ name }) => {
+  const found = (await storage.list(prefix)).flatMap(({ name, sizeBytes }) => {
     const [, folder, file = ''] = /^(\w+-\d{8}T\d{9}Z)\/(.+)$/.exec(name) ?? [];
-    return folder !== undefined && (BACKUP_FILE.test(file) || isLogFile(file)) ? [{ folder, file }] : [];
+    return folder !== undefined && (BACKUP_FILE.test(file) || isLogFile(file))
+      ? [{ folder, file: { name: file, sizeBytes } }]
+      : [];
   });
   return [...Map.groupBy(found, ({ folder }) => folder)].map(([name, entries]) => {
     const files = entries.map(({ file }) => file);
-    return { name, files, isComplete: files.includes(META_FILE), isExpired: files.includes(EXPIRED_FILE) };
+    const has = (wanted: string): boolean => files.some((file) => file.name === wanted);
+    return { name, files, isComplete: has(META_FILE), isExpired: has(EXPIRED_FILE) };
   });
 }
 
@@ -84,7 +88,7 @@ export async function removeFolder(root: Location, { name }: Folder): Promise<vo
   const [folder] = await foldersUnder(root, `${name}/`);
   if (folder === undefined) return;
   await expireFolder(root, folder);
-  for (const file of new Set([META_FILE, ...folder.files]))
+  for (const file of new Set([META_FILE, ...folder.files.map((one) => one.name)]))
     if (file !== EXPIRED_FILE) await storage.remove(`${name}/${file}`);
   await storage.remove(`${name}/${EXPIRED_FILE}`);
   if (storage.kind === 'local') await storage.remove(name);

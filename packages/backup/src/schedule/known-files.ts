@@ -9,7 +9,7 @@
  * An older file that vanishes is noticed by the next complete listing, or by a job that reads it.
  */
 import { composeTimestamp } from '@tessera/codec';
-import { flushTsOf, LOG_FOLDERS } from '@tessera/codec/log-layout';
+import { flushNamePrefix, flushTsOf, LOG_FOLDERS } from '@tessera/codec/log-layout';
 import type { StoredFile } from '@tessera/external-storage';
 import { META_FILE } from '../format/manifest.ts';
 
@@ -87,9 +87,8 @@ export class KnownFiles {
   /** Returns the prefixes of the newest full backup, and of the manifest and up to 70 minutes of metadata of the log. */
   newestPrefixes(runningLog: string, now: bigint): string[] {
     const full = this.under('full-').findLast(({ name }) => name.endsWith(`Z/${META_FILE}`));
-    const metadata = `${runningLog}/${LOG_FOLDERS.metadata}`;
     const periods = [flushTsOf(this.newestFlush(runningLog) ?? ''), now].map(
-      (ts) => metadata + namePrefixOf(ts, PERIOD_DIGITS + 1),
+      (ts) => `${runningLog}/${flushNamePrefix(ts, PERIOD_DIGITS + 1)}`,
     );
     return [
       ...(full ? [full.name.slice(0, -META_FILE.length)] : []),
@@ -120,12 +119,7 @@ export class KnownFiles {
     if (last <= first || last - first > PERIODS_MAX) return [prefix];
     return Array.from(
       { length: Number(last - first) },
-      (_, i) => prefix + namePrefixOf((first + BigInt(i)) * PERIOD_TS, PERIOD_DIGITS),
+      (_, i) => `${runningLog}/${flushNamePrefix((first + BigInt(i)) * PERIOD_TS, PERIOD_DIGITS)}`,
     );
   }
-}
-
-/** Returns the first characters of the name of a metadata file that is flushed at `ts`. */
-function namePrefixOf(ts: bigint, digits: number): string {
-  return ts.toString(16).toUpperCase().padStart(16, '0').slice(0, digits);
 }

@@ -12,7 +12,7 @@ import { type ExternalStorage, StorageError, type StoredFile } from '@tessera/ex
 import { KnownFiles, PAGE_FILES } from './known-files.ts';
 
 const IMMUTABLE = /^(full-\w+\/(raw\/)?backupmeta|log-\w+\/v1\/(backupmeta|keyspaces)\/[^/]+)$/;
-/** This holds a week of the metadata of several busy stores. Files that do not fit are fetched by every job. */
+/** This holds what a survey reads (`catalog.ts`). Newer log metadata displaces older, which a job then fetches again. */
 const CACHE_BYTES_MAX = 32 * 1024 * 1024;
 
 interface CachedFile {
@@ -58,7 +58,12 @@ export class MetadataCache {
 
   set(name: string, version: string, bytes: Uint8Array): void {
     this.#delete(name);
-    if (this.#sizeBytes + bytes.length > CACHE_BYTES_MAX) return;
+    const fits = (): boolean => this.#sizeBytes + bytes.length <= CACHE_BYTES_MAX;
+    for (const other of this.#files.keys()) {
+      if (fits()) break;
+      if (other.endsWith('.meta') && (other < name || !name.endsWith('.meta'))) this.#delete(other);
+    }
+    if (!fits()) return;
     this.#files.set(name, { version, bytes: Uint8Array.from(bytes) });
     this.#sizeBytes += bytes.length;
   }
@@ -121,7 +126,8 @@ export class MeteredStorage implements ExternalStorage {
   async read(name: string, offset?: number, length?: number): Promise<Uint8Array> {
     const { cache } = this.#context;
     const version = offset === undefined && length === undefined ? this.#versionOf(name) : undefined;
-    this.#lastRead = name;
+    // Log metadata is read ahead of the data.
+    if (!name.endsWith('.meta')) this.#lastRead = name;
     const cached = cache.get(name, version);
     if (cached !== undefined) return cached;
     this.#usage.requests++;

@@ -8,7 +8,7 @@
  * three within that limit even if listings are counted.
  */
 import type { Clock } from '@tessera/env';
-import type { Catalog } from './catalog.ts';
+import type { Survey } from './catalog.ts';
 import type { MeteredStorage } from './metered-storage.ts';
 import type { ScheduleReads } from './status.ts';
 
@@ -56,11 +56,14 @@ export class ReadBudget {
   }
 
   /** Takes the size from the newest full backup and the log after it. */
-  measure({ fulls, logs }: Catalog): void {
+  measure({ fulls, logs }: Survey): void {
     const { sstFiles = [], endVersion = 0n } = fulls.at(-1) ?? {};
-    const logged =
-      logs.at(-1)?.manifest.flushes.flatMap(({ flushTs, files }) => (flushTs > endVersion ? files : [])) ?? [];
-    const sizes = [...sstFiles.map(({ size }) => size), ...logged.map(({ length }) => length)];
+    const { flushes = [], unread = [] } = logs.at(-1)?.manifest ?? {};
+    const sizes = [
+      ...sstFiles.map(({ size }) => size),
+      ...flushes.flatMap(({ flushTs, files }) => (flushTs > endVersion ? files.map(({ length }) => length) : [])),
+      ...unread.flatMap(({ flushTs, dataFile }) => (flushTs > endVersion ? (dataFile?.sizeBytes ?? 0) : [])),
+    ];
     this.#reads = { ...this.settle(), backupBytes: sizes.reduce((sum, size) => sum + size, 0) };
   }
 

@@ -12,9 +12,10 @@ import type { Tasks } from '@tessera/env';
 import { forkOf, uncertainTimes } from '@tessera/history';
 import { allRawKeys } from '../common/inventory.ts';
 import { positionOf } from '../format/manifest.ts';
-import { flawsWithin, partsWithin, spanOf } from '../log/log-manifest.ts';
+import { flawsWithin } from '../log/log-manifest.ts';
+import { extentsIn, partsWithin, spanOf } from '../log/log-span.ts';
 import { NEVER } from '../log/lost-flushes.ts';
-import { type Catalog, type FullBackup, logAfter, type ScheduledLog } from './catalog.ts';
+import { type FullBackup, logAfter, type Survey, type SurveyedLog } from './catalog.ts';
 import type { RestorableInterval } from './status.ts';
 
 /** The timestamps from `from` to `to`, inclusive. */
@@ -42,7 +43,7 @@ export interface Restorable {
  */
 export async function restorableTimes(
   tasks: Tasks,
-  catalog: Catalog,
+  catalog: Survey,
   corrupt: ReadonlySet<string>,
   runningLog: string,
 ): Promise<Restorable> {
@@ -66,7 +67,7 @@ export async function restorableTimes(
   return { intervals: intervals.filter(({ fromMs, toMs = fromMs }) => fromMs <= toMs), gaps };
 }
 
-function gapsAfter(full: FullBackup, log: ScheduledLog): Gap[] {
+function gapsAfter(full: FullBackup, log: SurveyedLog): Gap[] {
   const { flushes, restarts, checkpoint, withdrawal } = log.manifest;
   const deletions = flushes.flatMap((flush) => flush.deletions);
   const fork = forkOf(restarts, positionOf(full), checkpoint);
@@ -82,7 +83,7 @@ function gapsAfter(full: FullBackup, log: ScheduledLog): Gap[] {
 
 async function damageAfter(
   full: FullBackup,
-  log: ScheduledLog,
+  log: SurveyedLog,
   corrupt: ReadonlySet<string>,
   pause: () => Promise<void>,
 ): Promise<Gap[]> {
@@ -94,7 +95,7 @@ async function damageAfter(
   const neededUpTo = (to: bigint): string | undefined => {
     for (const isRaw of full.apiVersion === 2 ? [false, true] : [false]) {
       const span = spanOf(manifest, from, to, isRaw);
-      const parts = isRaw ? partsWithin(span.parts, allRawKeys(2)) : span.parts;
+      const parts = extentsIn(isRaw ? partsWithin(span, allRawKeys(2)) : span);
       const found = flawsWithin(manifest, span, to)[0] ?? parts.find(({ name }) => corrupt.has(`${log.name}/${name}`));
       if (found !== undefined) return `${log.name}/${found.name}`;
     }

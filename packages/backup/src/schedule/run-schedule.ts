@@ -1,7 +1,7 @@
 /**
- * One run of the backup schedule: a new log if the timeline has forked or the log was withdrawn, a scrub, a full backup if one is due or
- * heals a gap, and then retention. The run derives its state from the storage, so a new PD leader continues wherever
- * the previous one stopped.
+ * One run of the backup schedule: a new log if the old one has ended, a full backup if one is due, a scrub, a full backup
+ * if it heals a gap, and then retention. A step that fails does not stop the others. The run derives its state from the
+ * storage, so a new PD leader continues wherever the previous one stopped.
  *
  *   full backups   A        B        C        D
  *   log            -------------------------------->
@@ -21,22 +21,32 @@ import {
   readLogTimeline,
   subfolder,
   writeLogCheckpoint,
+  writeLogGap,
 } from '@tessera/external-storage';
-import { forkOf, HistoryRecords, logForkOf } from '@tessera/history';
+import { forkOf, HistoryRecords, logForkOf, type Restart } from '@tessera/history';
 import { verifiedMsOf } from '@tessera/pd-client/copy-records';
 import { SCHEDULE_TASK } from '@tessera/pd-client/log-task-keys';
 import { MetaStorage } from '@tessera/proto/meta_storagepb';
 import { BackupError } from '../common/backup-error.ts';
 import { SnapshotLostError } from '../common/history-errors.ts';
 import type { Place } from '../format/backup-storage.ts';
+import { findMissingFiles } from '../format/files.ts';
 import { positionOf } from '../format/manifest.ts';
 import { readTruncation } from '../log/log-manifest.ts';
 import { backupStatus, flushLog, pauseLog, readBackupKeys, readLogTask, startLog, stopLog } from '../log/log-tasks.ts';
 import { truncateLog } from '../log/truncate-log.ts';
 import { readWithdrawal, writeWithdrawal } from '../log/withdrawal.ts';
 import { backup } from '../snapshot/backup.ts';
-import { type Catalog, type FullBackup, readCatalog } from './catalog.ts';
-import { DAMAGED_MAX, lacksPublishedFull, lastFlushOf, lostMetadata, unreadableFolders, wasPutBack } from './damage.ts';
+import { type Catalog, type FullBackup, readCatalog, type Survey, surveyLogs } from './catalog.ts';
+import {
+  DAMAGED_MAX,
+  lacksPublishedFull,
+  lastFlushOf,
+  lostMetadata,
+  suspectsOf,
+  unreadableFolders,
+  wasPutBack,
+} from './damage.ts';
 import { expireFolder, folderName, listFolders, nextFolderName, OWNER_FILE, removeFolder } from './folders.ts';
 import { MetadataCache, MeteredStorage } from './metered-storage.ts';
 import { ReadBudget } from './read-budget.ts';
@@ -122,22 +132,16 @@ interface Run extends OpenedSchedule {
 }
 
 async function runOnTimeline(run: Run): Promise<number | 'log ended'> {
-  const { env, client, schedule, report, signal, budget, task, root, logFolder } = run;
+  const { client, task, root, logFolder } = run;
   if (!(await root.storage.exists(OWNER_FILE)) && (await root.storage.list(`${logFolder}/backup`)).length === 0) {
     throw new BackupError(
       'Backup:Failed',
       `PD cannot find ${root.storage.url}/${OWNER_FILE}: every PD member must reach the storage`,
     );
   }
-  const now = async (): Promise<number> => physicalMsOf(await client.pd.getTimestamp());
-  const isContinued = (full: FullBackup): boolean =>
-    full.endVersion >= task.startTs && forkOf(restarts, positionOf(full)) === undefined;
-  const dueMs = (newest: FullBackup | undefined): number =>
-    newest && isContinued(newest) ? physicalMsOf(newest.endVersion) + schedule.everyMs : 0;
-
   const history = new HistoryRecords(client.pd);
   const keys = await readBackupKeys(client);
-  const { progress, log } = backupStatusOf(keys, await now());
+  const { progress, log } = backupStatusOf(keys, physicalMsOf(await client.pd.getTimestamp()));
   const logged = log?.checkpoint ?? task.startTs;
   // A later log is from another timeline, which ran while this one was stopped. New full backups would be paired with it.
   const isOvertaken = (await listFolders(root, 'log')).some(({ name }) => name > logFolder);
@@ -151,81 +155,230 @@ async function runOnTimeline(run: Run): Promise<number | 'log ended'> {
   ) {
     return 'log ended';
   }
-  const restarts = await history.timelineSince(task.startTs);
-  await repairLog(client, subfolder(root, logFolder), logged);
-  let catalog = await readCatalog(root);
-  const running = catalog.logs.find(({ name }) => name === logFolder);
-  if (running !== undefined && wasPutBack(running, progress?.lastFlush)) {
-    const message = `${progress?.lastFlush} has vanished, so the folder of the log was replaced by an older copy`;
-    await report({ difference: { message, atMs: await now() }, verification: undefined });
-    // Nothing shows up to which time that copy is complete.
-    await writeWithdrawal(logStorage, { afterTs: 0n, reason: message });
+  if (log?.hasGap === true) {
+    // The stores may not have reached the storage yet. If PD cannot write to it either, a new log would fail to start.
+    await writeLogGap(logStorage, 0);
     return 'log ended';
   }
-  // A folder that is gone leaves no damage to report, and the next full backup would hide the loss.
-  const isLost =
-    lacksPublishedFull(catalog, { restorable: progress?.restorable }) &&
-    !catalog.unreadable.some(({ name }) => name.startsWith('full-'));
-  if (isLost) await report({ lossMs: await now() });
-  const provedMs = verifiedMsOf(progress?.verification) ?? 0;
-  const checkedMs = env.clock.wallMs();
-  budget.measure(catalog);
-  // While times are uncertain, nothing may delay their publication.
-  const bytesMax = uncertainTimesOf(keys).length > 0 ? 0 : budget.balanceBytes;
-  const { state, missing } = await scrub(root, catalog, progress ?? {}, {
-    ...schedule,
-    clock: env.clock,
-    signal,
-    bytesMax,
-  });
-  const corrupt = new Set([...missing, ...(state.corruptFiles ?? [])]);
-  const publish = async (kept: Catalog): Promise<ScheduleProgress['restorable']> => {
-    const found = await assess(env, kept, corrupt, logFolder);
-    const isProofLost =
-      (isLost || found.corruption !== undefined) && !found.restorable?.some(({ fromMs }) => fromMs <= provedMs);
-    const lastFlush = running && lastFlushOf(running);
-    await report({ ...state, ...found, lastFlush, checkedMs, ...(isProofLost && { verification: undefined }) });
-    return found.restorable;
-  };
-  const newest = (await publish(catalog))?.at(-1);
-  // The catalog was read after these keys, so the published times account for their deletions.
-  for (const { key } of uncertainTimesOf(keys)) await client.pd.call(MetaStorage.Delete, { key: utf8(key) });
-  // A gap that reaches to the present ends with the next full backup, unless the log itself cannot be read.
-  const heals = (newest === undefined || newest.toMs !== undefined) && catalog.logs.at(-1)?.name === logFolder;
-  const last = catalog.fulls.at(-1);
-  if (heals || (await now()) >= dueMs(last) || last?.sstFiles.some(({ name }) => corrupt.has(name))) {
-    await takeFull(client, root, schedule, await now(), signal);
-    catalog = await readCatalog(root);
-    budget.measure(catalog);
-    await publish(catalog);
-  }
-  // The new backup becomes a starting point when the log has passed it.
-  const { checkpoint } = await flushLog(client, SCHEDULE_TASK);
+  const restarts = await history.timelineSince(task.startTs);
+  const uncertainKeys = uncertainTimesOf(keys).map(({ key }) => key);
+  return await new RunSteps({ ...run, restarts, logged, uncertainKeys, progress: progress ?? {} }).run();
+}
 
-  const keepFromMs = Math.min((await now()) - schedule.keepMs, physicalMsOf(checkpoint));
-  const oldest = catalog.fulls.findLast(
-    (full) =>
-      physicalMsOf(full.finishedTs) < keepFromMs &&
-      !full.isExpired &&
-      forkOf(restarts, positionOf(full)) === undefined &&
-      !full.sstFiles.some(({ name }) => corrupt.has(name)),
-  );
-  if (oldest !== undefined) {
-    const isKept = ({ name }: { readonly name: string }): boolean =>
-      name.startsWith('full-') ? name >= oldest.name : name >= logFolder || !isContinued(oldest);
-    const { fulls, logs, unreadable } = catalog;
-    // The range shrinks before the files go, so that it never promises too much.
-    await publish({ fulls: fulls.filter(isKept), logs: logs.filter(isKept), unreadable: unreadable.filter(isKept) });
-    signal.throwIfAborted();
-    const leased = await removeFullsBefore(root, oldest.name, env.clock.wallMs());
-    const base = leased === undefined ? oldest : fulls.find(({ name }) => name === leased);
-    if (base !== undefined && isContinued(base)) {
-      for (const folder of await listFolders(root, 'log'))
-        if (folder.name < logFolder) await removeFolder(root, folder);
-      await truncateLog(subfolder(root, logFolder).storage, base.endVersion);
+/** A run whose log continues, with the state of PD at its beginning. */
+interface ContinuedRun extends Run {
+  readonly restarts: readonly Restart[];
+  /** The checkpoint of the log. */
+  readonly logged: bigint;
+  readonly uncertainKeys: readonly string[];
+  readonly progress: Partial<ScheduleProgress>;
+}
+
+class RunSteps {
+  readonly #run: ContinuedRun;
+  readonly #errors: unknown[] = [];
+  #catalog: Catalog = { fulls: [], logs: [], unreadable: [] };
+  /** Undefined until the logs of `#catalog` have been surveyed. */
+  #survey: Survey | undefined;
+  /** The findings of the last scrub that has finished, which may be that of an earlier run. */
+  #scrubbed: Awaited<ReturnType<typeof scrub>> & { readonly checkedMs: number | undefined };
+  #restorable: ScheduleProgress['restorable'];
+  #hasLostFull = false;
+
+  constructor(run: ContinuedRun) {
+    const { corruptFiles, damaged = [], checkedMs, restorable } = run.progress;
+    this.#run = run;
+    this.#scrubbed = { state: { corruptFiles }, missing: damaged, checkedMs };
+    this.#restorable = restorable;
+  }
+
+  /** Rejects with the first failure, after all steps have been tried. */
+  async run(): Promise<number | 'log ended'> {
+    const { client, root, logFolder, logged, uncertainKeys } = this.#run;
+    await this.#attempt(() => repairLog(client, subfolder(root, logFolder), logged));
+    this.#catalog = await readCatalog(root);
+    await this.#reportLostFull();
+    // The backup needs no log metadata, and must not wait for it. Only the publication of uncertain times is more urgent.
+    const isFullFirst = uncertainKeys.length === 0 && (await this.#nowMs()) >= this.#dueMs();
+    if (isFullFirst) await this.#attempt(() => this.#takeFull());
+    if (await this.#attempt(() => this.#withdrawIfPutBack())) return 'log ended';
+    await this.#attempt(() => this.#scrub());
+    const hasOpenGap = await this.#attempt(() => this.#publishAll());
+    const last = this.#catalog.fulls.at(-1);
+    if (!isFullFirst && (hasOpenGap || (await this.#nowMs()) >= this.#dueMs() || (last && !this.#isIntact(last))))
+      await this.#attempt(() => this.#takeFull().then(() => this.#publishAll()));
+    // The new backup becomes a starting point when the log has passed it.
+    const flushed = await this.#attempt(() => flushLog(client, SCHEDULE_TASK));
+    await this.#attempt(() => this.#applyRetention(flushed?.checkpoint ?? logged));
+    if (this.#errors.length > 0) throw this.#errors[0];
+    return Math.min(this.#dueMs(), (await this.#nowMs()) + VERIFY_MS);
+  }
+
+  async #attempt<T>(step: () => Promise<T>): Promise<T | undefined> {
+    this.#run.signal.throwIfAborted();
+    try {
+      return await step();
+    } catch (error) {
+      this.#errors.push(error);
+      return undefined;
     }
   }
-  return Math.min(dueMs(catalog.fulls.at(-1)), (await now()) + VERIFY_MS);
+
+  async #nowMs(): Promise<number> {
+    return physicalMsOf(await this.#run.client.pd.getTimestamp());
+  }
+
+  #isContinued(full: FullBackup): boolean {
+    return full.endVersion >= this.#run.task.startTs && forkOf(this.#run.restarts, positionOf(full)) === undefined;
+  }
+
+  #dueMs(): number {
+    const newest = this.#catalog.fulls.at(-1);
+    return newest && this.#isContinued(newest) ? physicalMsOf(newest.endVersion) + this.#run.schedule.everyMs : 0;
+  }
+
+  #corruptFiles(): Set<string> {
+    return new Set([...this.#scrubbed.missing, ...(this.#scrubbed.state.corruptFiles ?? [])]);
+  }
+
+  #isIntact({ sstFiles }: FullBackup): boolean {
+    const corrupt = this.#corruptFiles();
+    return !sstFiles.some(({ name }) => corrupt.has(name));
+  }
+
+  async #surveyed(): Promise<Survey> {
+    const { progress, budget } = this.#run;
+    this.#survey ??= await surveyLogs(this.#catalog, [...suspectsOf(progress), ...this.#corruptFiles()]);
+    budget.measure(this.#survey);
+    return this.#survey;
+  }
+
+  /** A folder that is gone leaves no damage to report, and the next full backup would hide the loss. */
+  async #reportLostFull(): Promise<void> {
+    this.#hasLostFull =
+      lacksPublishedFull(this.#catalog, { restorable: this.#restorable }) &&
+      !this.#catalog.unreadable.some(({ name }) => name.startsWith('full-'));
+    if (this.#hasLostFull) await this.#run.report({ lossMs: await this.#nowMs() });
+  }
+
+  async #takeFull(): Promise<void> {
+    const { client, root, schedule, signal } = this.#run;
+    await takeFull(client, root, schedule, await this.#nowMs(), signal);
+    this.#survey = undefined;
+    this.#catalog = await readCatalog(root);
+  }
+
+  async #withdrawIfPutBack(): Promise<boolean> {
+    const { logFolder, progress, report } = this.#run;
+    const running = (await this.#surveyed()).logs.find(({ name }) => name === logFolder);
+    if (running === undefined || !wasPutBack(running, progress.lastFlush)) return false;
+    const message = `${progress.lastFlush} has vanished, so the folder of the log was replaced by an older copy`;
+    await report({ difference: { message, atMs: await this.#nowMs() }, verification: undefined });
+    // Nothing shows up to which time that copy is complete.
+    await writeWithdrawal(running.storage, { afterTs: 0n, reason: message });
+    return true;
+  }
+
+  async #scrub(): Promise<void> {
+    const { env, root, schedule, signal, budget, progress, uncertainKeys } = this.#run;
+    const { clock } = env;
+    const checkedMs = clock.wallMs();
+    const survey = await this.#surveyed();
+    // While times are uncertain, nothing may delay their publication.
+    const bytesMax = uncertainKeys.length > 0 ? 0 : budget.balanceBytes;
+    const before = this.#corruptFiles();
+    this.#scrubbed = { ...(await scrub(root, survey, progress, { ...schedule, clock, signal, bytesMax })), checkedMs };
+    // The next survey reads the metadata around the new damage.
+    if ([...this.#corruptFiles()].some((name) => !before.has(name))) this.#survey = undefined;
+  }
+
+  /** Returns whether a gap reaches to the present. The next full backup ends it, unless the log itself cannot be read. */
+  async #publishAll(): Promise<boolean> {
+    const { client, logFolder, uncertainKeys } = this.#run;
+    const survey = await this.#surveyed();
+    await this.#publish(survey);
+    // The logs were read after these keys, so the published times account for their deletions.
+    for (const key of uncertainKeys) await client.pd.call(MetaStorage.Delete, { key: utf8(key) });
+    const newest = this.#restorable?.at(-1);
+    return (newest === undefined || newest.toMs !== undefined) && survey.logs.at(-1)?.name === logFolder;
+  }
+
+  async #publish(kept: Survey): Promise<void> {
+    const { env, logFolder, progress, report } = this.#run;
+    const { state, checkedMs } = this.#scrubbed;
+    const found = await assess(env, kept, this.#corruptFiles(), logFolder);
+    const provedMs = verifiedMsOf(progress.verification) ?? 0;
+    const isProofLost =
+      (this.#hasLostFull || found.corruption !== undefined) &&
+      !found.restorable?.some(({ fromMs }) => fromMs <= provedMs);
+    const running = kept.logs.find(({ name }) => name === logFolder);
+    // The name is the only evidence of a folder that was put back, until the log has been withdrawn.
+    const lastFlush = running && (wasPutBack(running, progress.lastFlush) ? progress.lastFlush : lastFlushOf(running));
+    // A survey finds damage in old metadata only if it gets the names.
+    const corruptFiles = [...new Set([...(state.corruptFiles ?? []), ...lostMetadata(kept).map(({ name }) => name)])];
+    await report({
+      ...state,
+      ...found,
+      corruptFiles,
+      lastFlush,
+      checkedMs,
+      ...(isProofLost && { verification: undefined }),
+    });
+    this.#restorable = found.restorable;
+  }
+
+  async #applyRetention(checkpoint: bigint): Promise<void> {
+    const { env, root, schedule, restarts, logFolder, signal } = this.#run;
+    const { fulls, logs } = this.#catalog;
+    const keepFromMs = Math.min((await this.#nowMs()) - schedule.keepMs, physicalMsOf(checkpoint));
+    const old = fulls.filter(
+      (full) =>
+        physicalMsOf(full.finishedTs) < keepFromMs &&
+        !full.isExpired &&
+        forkOf(restarts, positionOf(full)) === undefined,
+    );
+    const oldest = old.findLast((full) => this.#isIntact(full));
+    // If the scrub has failed, it has not checked that this backup can replace the older ones.
+    if (
+      oldest === undefined ||
+      (this.#errors.length > 0 && (await findMissingFiles(root.storage, oldest.sstFiles)).length > 0)
+    )
+      return;
+    await this.#publishFrom(oldest);
+    signal.throwIfAborted();
+    /** The oldest expired backup that a restore still reads. */
+    let leased: string | undefined;
+    for (const folder of (await listFolders(root, 'full')).filter(({ name }) => name < oldest.name)) {
+      await expireFolder(root, folder);
+      if (await isLeased(subfolder(root, folder.name).storage, env.clock.wallMs())) leased ??= folder.name;
+      else await this.#attempt(() => removeFolder(root, folder));
+    }
+    const base = leased === undefined ? oldest : fulls.find(({ name }) => name === leased);
+    if (base === undefined || !this.#isContinued(base)) return;
+    for (const folder of await listFolders(root, 'log'))
+      if (folder.name < logFolder) await this.#attempt(() => removeFolder(root, folder));
+    const listing = logs.find(({ name }) => name === logFolder)?.files;
+    await truncateLog(subfolder(root, logFolder).storage, base.endVersion, listing);
+  }
+
+  /** The restorable range shrinks before the files go, so that it never promises too much. */
+  async #publishFrom(oldest: FullBackup): Promise<void> {
+    const { logFolder, report } = this.#run;
+    const isKept = ({ name }: { readonly name: string }): boolean =>
+      name.startsWith('full-') ? name >= oldest.name : name >= logFolder || !this.#isContinued(oldest);
+    if (this.#survey !== undefined) {
+      const { fulls, logs, unreadable } = this.#survey;
+      return await this.#publish({
+        fulls: fulls.filter(isKept),
+        logs: logs.filter(isKept),
+        unreadable: unreadable.filter(isKept),
+      });
+    }
+    const restorable = (this.#restorable ?? [])
+      .map(({ fromMs, toMs }) => ({ fromMs: Math.max(fromMs, physicalMsOf(oldest.finishedTs) + 1), toMs }))
+      .filter(({ fromMs, toMs = fromMs }) => fromMs <= toMs);
+    await report({ restorable, restorableFromMs: restorable.find(({ toMs }) => toMs === undefined)?.fromMs });
+  }
 }
 
 /** Leaves the old log as it is, so that its timeline stays restorable for as long as retention keeps it. */
@@ -239,7 +392,7 @@ async function startNewTimeline(client: Client, root: Place, nowMs: number): Pro
 /** Returns what the status shows of a catalog. A corrupt file that no restore needs is not a failure. */
 async function assess(
   { tasks }: ServiceEnv,
-  catalog: Catalog,
+  catalog: Survey,
   corrupt: ReadonlySet<string>,
   runningLog: string,
 ): Promise<Partial<ScheduleProgress>> {
@@ -262,17 +415,6 @@ async function assess(
     damaged: [...damaged, ...corrupt].slice(0, DAMAGED_MAX),
     corruption: causes.length > 1 ? `${causes[0]} (and ${causes.length - 1} more)` : causes[0],
   };
-}
-
-/** Returns the name of the oldest expired backup that a restore still reads. */
-async function removeFullsBefore(root: Place, oldest: string, nowMs: number): Promise<string | undefined> {
-  let leased: string | undefined;
-  for (const folder of (await listFolders(root, 'full')).filter(({ name }) => name < oldest)) {
-    await expireFolder(root, folder);
-    if (await isLeased(subfolder(root, folder.name).storage, nowMs)) leased ??= folder.name;
-    else await removeFolder(root, folder);
-  }
-  return leased;
 }
 
 /** Rewrites the checkpoint files and the truncation file of a log, if they contradict the `checkpoint` in PD. */

@@ -1,13 +1,16 @@
 /**
- * Finds missing and corrupt files in the storage of a schedule. Each run compares the listed sizes of all files with their
- * manifests, and reads a bounded share of them. The next run continues where it stopped.
+ * Finds missing and corrupt files in the storage of a schedule. Each run compares the listed sizes of the surveyed files with
+ * their manifests, and reads a bounded share of all files. The next run continues where it stopped.
  */
 
+import { LOG_FOLDERS, parseFlushName } from '@tessera/codec/log-layout';
 import { type Clock, sleep } from '@tessera/env';
 import type { Location } from '../format/chain.ts';
 import { type FileFlaw, findMissingFiles, isIntact } from '../format/files.ts';
-import { checkLogParts } from '../log/check-log.ts';
-import { type Catalog, readCatalog } from './catalog.ts';
+import { arePartsIntact } from '../log/check-log.ts';
+import { readFlushFile } from '../log/flush-file.ts';
+import { describeGap } from '../log/log-manifest.ts';
+import { readCatalog, type Survey, type SurveyedLog, surveyLogs } from './catalog.ts';
 import type { ScheduleProgress } from './status.ts';
 
 /** With a run every hour, this verifies at most about 100 GiB a day. */
@@ -20,14 +23,16 @@ const RECHECKS_MAX = 16;
 const FILE_BYTES_MIN = 4096;
 /** The end of a data file's name, with the folder of its store if it has one. */
 const FILE_IN_FOLDER = /(?<=\/)(\d+\/)?[^/]+$/;
-const NO_COMMITS = { from: 0n, to: 0n, ranges: [] };
 
 export type ScrubState = Pick<ScheduleProgress, 'corruptFiles' | 'verifiedUpTo'>;
 
 interface StoredFile {
   readonly name: string;
   readonly size: number;
-  readonly isIntact: () => Promise<boolean>;
+  /** The size of the data file that is read together with a metadata file. */
+  readonly dataBytes?: number | undefined;
+  /** Returns the names of the damaged files. */
+  readonly check: () => Promise<string[]>;
 }
 
 export interface ScrubOptions {
@@ -41,7 +46,7 @@ export interface ScrubOptions {
 /** `missing` has the files that are absent or have the wrong size. Every run finds them again, so they are not state. */
 export async function scrub(
   root: Location,
-  catalog: Catalog,
+  catalog: Survey,
   before: ScrubState,
   { clock, signal, bytesPerSec = 0, bytesMax }: ScrubOptions,
 ): Promise<{ readonly state: ScrubState; readonly missing: readonly string[] }> {
@@ -55,11 +60,11 @@ export async function scrub(
   const wasCorrupt = new Set(before.corruptFiles);
   const known = present.filter(({ name }) => wasCorrupt.has(name));
   const corrupt = new Set(known.map(({ name }) => name));
-  const verify = async ({ name, size, isIntact }: StoredFile): Promise<void> => {
+  const verify = async ({ name, size, dataBytes = 0, check }: StoredFile): Promise<void> => {
     signal.throwIfAborted();
-    if (await isIntact()) corrupt.delete(name);
-    else corrupt.add(name);
-    if (bytesPerSec > 0) await sleep(clock, (1000 * size) / bytesPerSec, signal);
+    corrupt.delete(name);
+    for (const found of await check()) corrupt.add(found);
+    if (bytesPerSec > 0) await sleep(clock, (1000 * (size + dataBytes)) / bytesPerSec, signal);
   };
   const endMs = clock.monotonicMs() + DURATION_MS_MAX;
   for (const file of known.slice(0, RECHECKS_MAX)) if (clock.monotonicMs() < endMs) await verify(file);
@@ -70,40 +75,71 @@ export async function scrub(
     if (bytes >= Math.min(bytesMax, BYTES_MAX) || clock.monotonicMs() >= endMs) break;
     await verify(file);
     verifiedUpTo = file.name;
-    bytes += Math.max(file.size, FILE_BYTES_MIN);
+    bytes += Math.max(file.size + (file.dataBytes ?? 0), FILE_BYTES_MIN);
   }
   return { state: { corruptFiles: [...corrupt], verifiedUpTo }, missing: [...missing] };
 }
 
 /** Reads the whole storage of a schedule, and returns every missing or corrupt file that it keeps for restores. */
 export async function findScheduleFlaws(root: Location): Promise<FileFlaw[]> {
-  const catalog = await readCatalog(root);
-  const flaws = catalog.logs.flatMap(({ name: folder, manifest }) =>
-    [...manifest.checkpointFlaws, ...manifest.flaws].map(({ name, flaw }) => ({ name: `${folder}/${name}`, flaw })),
-  );
-  const files = filesOf(root, catalog);
-  const missing = await findMissingFiles(root.storage, files);
+  let survey = await surveyLogs(await readCatalog(root), []);
+  const damaged: string[] = [];
+  for (const { check } of filesOf(root, survey)) damaged.push(...(await check()));
+  if (damaged.length > 0) survey = await surveyLogs(survey, damaged);
+  const flaws = survey.logs.flatMap(({ name: folder, manifest }) => {
+    const gap = manifest.hasGap ? [{ name: LOG_FOLDERS.gaps, flaw: describeGap(manifest) }] : [];
+    return [...gap, ...manifest.checkpointFlaws, ...manifest.flaws].map(({ name, flaw }) => ({
+      name: `${folder}/${name}`,
+      flaw,
+    }));
+  });
+  const missing = await findMissingFiles(root.storage, filesOf(root, survey));
   const absent = new Set(missing.map(({ name }) => name));
-  for (const { name, isIntact } of files)
-    if (!absent.has(name) && !(await isIntact())) flaws.push({ name, flaw: 'the file is corrupt' });
+  for (const name of new Set(damaged))
+    if (!absent.has(name) && !name.endsWith('.meta')) flaws.push({ name, flaw: 'the file is corrupt' });
   return [...missing, ...flaws];
 }
 
-/** Returns the data files, sorted by name. */
-function filesOf({ storage, cipher }: Location, { fulls, logs }: Catalog): StoredFile[] {
+/** Returns the data files, sorted by name. A flush that the survey has not read is represented by its metadata file. */
+function filesOf({ storage }: Location, { fulls, logs }: Survey): StoredFile[] {
   const files: StoredFile[] = fulls
     .flatMap(({ sstFiles, isExpired }) => (isExpired ? [] : sstFiles))
-    .map((file) => ({ name: file.name, size: file.size, isIntact: () => isIntact(storage, file) }));
+    .map((file) => ({
+      name: file.name,
+      size: file.size,
+      check: async () => ((await isIntact(storage, file)) ? [] : [file.name]),
+    }));
   for (const log of logs) {
-    for (const flush of log.manifest.flushes) {
-      for (const { path, length } of flush.files) {
-        const check = async (): Promise<boolean> => {
-          const parts = flush.parts.filter(({ name }) => name === path);
-          return (await checkLogParts(log.storage, parts, NO_COMMITS, cipher, () => {})).length === 0;
-        };
-        files.push({ name: `${log.name}/${path}`, size: length, isIntact: check });
-      }
+    const { flushes, unread, flaws } = log.manifest;
+    const known = new Set([...flushes, ...unread, ...flaws].map(({ name }) => name));
+    for (const { name, files: own } of flushes) {
+      for (const { path, length } of own)
+        files.push({ name: `${log.name}/${path}`, size: length, check: () => checkFlush(log, name, known, path) });
+    }
+    for (const { name, sizeBytes: size, dataFile } of unread) {
+      files.push({
+        name: `${log.name}/${name}`,
+        size,
+        dataBytes: dataFile?.sizeBytes,
+        check: () => checkFlush(log, name, known),
+      });
     }
   }
   return files.sort((a, b) => (a.name < b.name ? -1 : 1));
+}
+
+/** Checks a metadata file with one of its data files, or with all of them and its link. Returns the damaged files. */
+async function checkFlush(
+  { name: folder, storage, cipher, manifest }: SurveyedLog,
+  name: string,
+  known: ReadonlySet<string>,
+  onlyPath?: string,
+): Promise<string[]> {
+  const flush = await readFlushFile(storage, name);
+  if (typeof flush === 'string') return [`${folder}/${name}`];
+  const isLinkKept = onlyPath === undefined && (parseFlushName(flush.previous)?.maxTs ?? 0n) > manifest.truncatedTs;
+  const damaged = isLinkKept && !known.has(flush.previous) ? [flush.previous] : [];
+  for (const [path, parts] of Map.groupBy(flush.parts, (part) => part.name))
+    if (path === (onlyPath ?? path) && !(await arePartsIntact(storage, parts, cipher))) damaged.push(path);
+  return damaged.map((path) => `${folder}/${path}`);
 }

@@ -11,10 +11,10 @@
  *                                      schedule removes the key when its progress accounts for that
  */
 
-import { fromUtf8 } from '@tessera/base';
+import { fromUtf8, isoTime } from '@tessera/base';
 import { PD_KEYS, physicalMsOf } from '@tessera/codec';
 import { type Verification, verifiedMsOf } from '@tessera/pd-client/copy-records';
-import { checkpointsOf, LOG_FORKED, SCHEDULE_TASK } from '@tessera/pd-client/log-task-keys';
+import { checkpointsOf, LOG_FORKED, LOG_GAP, SCHEDULE_TASK } from '@tessera/pd-client/log-task-keys';
 import { type StorageBackend, StreamBackupError, StreamBackupTaskInfo } from '@tessera/proto/backup';
 
 /** The prefixes of all keys that {@link backupStatusOf} reads. */
@@ -37,6 +37,8 @@ export interface LogTaskState {
   readonly paused: boolean;
   /** Set if the log has stopped, because the cluster was put back to an earlier state. */
   readonly hasForked: boolean;
+  /** Set if the log has stopped at its checkpoint, because GC has removed later changes. */
+  readonly hasGap: boolean;
   /** The last error of each store, even if the log has advanced since. */
   readonly errors: readonly { readonly storeId: number; readonly message: string; readonly atMs: number }[];
 }
@@ -88,7 +90,7 @@ export interface ScheduleProgress {
   readonly lastFullMs?: number | undefined;
   /** Names a missing or corrupt file that a restore of a kept time would need. */
   readonly corruption?: string | undefined;
-  /** The files whose checksum has differed, relative to the storage. */
+  /** The files whose checksum has differed and the lost metadata files, relative to the storage. */
   readonly corruptFiles?: readonly string[] | undefined;
   /** The missing or corrupt files and folders for which `restorable` accounts. */
   readonly damaged?: readonly string[] | undefined;
@@ -139,8 +141,9 @@ export function logTasksOf(keys: BackupKeys): LogTaskState[] {
     const reported = under(`last-error/${name}/`).map(([, bytes]) => StreamBackupError.decode(bytes));
     const errors = reported.map(({ storeId, errorMessage: message, happenAt: atMs }) => ({ storeId, message, atMs }));
     const hasForked = reported.some(({ errorCode }) => errorCode === LOG_FORKED);
+    const hasGap = reported.some(({ errorCode }) => errorCode === LOG_GAP);
     const paused = keys.has(`${PD_KEYS.logBackup}pause/${name}`);
-    return { name, place, startTs, paused, hasForked, errors, checkpoint: storedTs ?? flushedTs };
+    return { name, place, startTs, paused, hasForked, hasGap, errors, checkpoint: storedTs ?? flushedTs };
   });
 }
 
@@ -209,7 +212,7 @@ export function backupStatusOf(keys: BackupKeys, nowMs: number): BackupStatus {
     restorable: intervals.at(-1),
     verifiedMs: verifiedMsOf(progress?.verification),
     reads: progress?.reads && readsOfLastDay(progress.reads, nowMs),
-    needsRun: hasLog && (task.hasForked || uncertain.length > 0),
+    needsRun: hasLog && (task.hasForked || task.hasGap || uncertain.length > 0),
     failures,
   };
 }
@@ -232,10 +235,17 @@ function intervalsOf({
 }
 
 function logFailureOf(
-  { name, checkpoint, errors, paused, hasForked }: LogTaskState,
+  { name, checkpoint, errors, paused, hasForked, hasGap }: LogTaskState,
   nowMs: number,
 ): string | undefined {
   const checkpointMs = physicalMsOf(checkpoint);
+  if (hasGap) {
+    const advice =
+      name === SCHEDULE_TASK
+        ? 'The schedule starts a new log and takes a full backup'
+        : 'Stop it, start a new log, and take a full backup';
+    return `The log backup "${name}" has a gap after ${isoTime(checkpointMs)}, because GC removed later changes before they were logged. ${advice}`;
+  }
   // An error is over once the checkpoint has passed it.
   const error = paused ? undefined : errors.find(({ atMs }) => hasForked || atMs >= checkpointMs);
   if (error !== undefined) return `The log backup "${name}" is failing on store ${error.storeId}: ${error.message}`;

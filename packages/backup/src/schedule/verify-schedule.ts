@@ -12,6 +12,7 @@
  *
  * Damage that a round encounters fails the status at once, and suspends the restorable times until a run has assessed it.
  */
+
 import {
   describeError,
   EMPTY_BYTES,
@@ -39,6 +40,8 @@ import { describeRange, timestampText } from '../common/describe.ts';
 import { type DataSet, dataSetsOf, type Inventory, readInventory } from '../common/inventory.ts';
 import type { Chain } from '../format/chain.ts';
 import type { FileFlaw } from '../format/files.ts';
+import { readLog } from '../log/log-manifest.ts';
+import { countParts, extentsIn } from '../log/log-span.ts';
 import { backupStatus, flushLog } from '../log/log-tasks.ts';
 import { writeWithdrawal } from '../log/withdrawal.ts';
 import { type RestorePlan, readPlan } from '../restore/restore-plan.ts';
@@ -46,8 +49,16 @@ import { type Checksum, NO_KEYS, type RangeChecksum, readChecksum } from '../ver
 import { findDifference, InconclusiveError } from '../verify/difference.ts';
 import { advancePass, nextRange, PASS_REST_MS, restMsAfter } from '../verify/pass.ts';
 import { rebuildChecksum } from '../verify/rebuild-range.ts';
-import { type Catalog, type FullBackup, logAfter, readCatalog, type ScheduledLog } from './catalog.ts';
-import { DAMAGED_MAX, lacksPublishedFull, lastFlushOf, lostMetadata, unreadableFolders, wasPutBack } from './damage.ts';
+import { type FullBackup, logAfter, readCatalog, type ScheduledLog, type Survey, surveyLogs } from './catalog.ts';
+import {
+  DAMAGED_MAX,
+  lacksPublishedFull,
+  lastFlushOf,
+  lostMetadata,
+  suspectsOf,
+  unreadableFolders,
+  wasPutBack,
+} from './damage.ts';
 import type { MeteredStorage } from './metered-storage.ts';
 import { ReadBudget } from './read-budget.ts';
 import { type JobOptions, openSchedule, type Report } from './run-schedule.ts';
@@ -57,6 +68,8 @@ import type { BackupSchedule, ScheduleProgress } from './status.ts';
 const ROUND_MS = 5 * 60_000;
 /** A step covers whole SST files with about this much data, because it reads every log part that overlaps them. */
 const STEP_BYTES = 64 * 1024 * 1024;
+/** A step reads the metadata of the period again, so it grows with the number of log parts, up to a limit. */
+const [STEP_BYTES_PER_PART, STEP_BYTES_MAX] = [512, 8 * STEP_BYTES];
 /** The memory for the logged changes of a step. It holds about 100,000 keys. */
 const CHANGES_BYTES_MAX = 32 * 1024 * 1024;
 /** Raw keys that expire within this time are left out on both sides, because a store may remove them during a round. */
@@ -107,7 +120,7 @@ export async function verifySchedule(
   try {
     options.cache?.expire(REFETCHED_FILES);
     options.cache?.known.expireIfDue();
-    const catalog = await readCatalog(root);
+    const catalog = await surveyLogs(await readCatalog(root), suspectsOf(progress));
     budget.measure(catalog);
     const log = catalog.logs.find(({ name }) => name === logFolder);
     if (await noteDamage(damageIn(catalog, logFolder, progress))) return PASS_REST_MS;
@@ -131,7 +144,7 @@ export async function verifySchedule(
   }
 }
 
-function damageIn(catalog: Catalog, runningLog: string, progress: ScheduleProgress): FileFlaw[] {
+function damageIn(catalog: Survey, runningLog: string, progress: ScheduleProgress): FileFlaw[] {
   const flaws = [...unreadableFolders(catalog, runningLog), ...lostMetadata(catalog)];
   const { lastFlush = '' } = progress;
   if (catalog.logs.some((log) => wasPutBack(log, lastFlush)))
@@ -203,7 +216,7 @@ class Round implements Disposable {
 
   /** Uses the first backup that can restore the checkpoint. Known damage fails the round only if there is none. */
   async run(fulls: readonly FullBackup[]): Promise<number> {
-    const { storage, noteDamage } = this.#context;
+    const { storage, log, noteDamage } = this.#context;
     let damage: unknown;
     for (const full of fulls) {
       try {
@@ -212,7 +225,15 @@ class Round implements Disposable {
         // The schedule knows of other gaps, and closes them with a full backup.
         if (!isDamage(error) && error instanceof BackupError && error.code !== 'Backup:Failed') continue;
         if (!isDamage(error)) throw error;
-        // The catalog has already shown the damage of metadata.
+        if (isOfMetadata(error)) {
+          // The survey has read only the newest metadata.
+          const { flaws } = await readLog(
+            log.storage,
+            { kind: 'period', from: full.endVersion, to: this.#ts },
+            log.manifest,
+          );
+          if (await noteDamage(flaws.map(({ name, flaw }) => ({ name: `${log.name}/${name}`, flaw })))) return 0;
+        }
         const isData = /\.(sst|log)$/.test(storage.lastRead) && !isOfMetadata(error);
         if (isData && (await noteDamage([{ name: storage.lastRead, flaw: describeError(error) }]))) return 0;
         damage = error;
@@ -311,12 +332,16 @@ class Round implements Disposable {
 }
 
 /** Shortens the range to the first SST files of the backup that have enough data for a step. */
-function firstFiles({ first }: Chain, range: KeyRange): KeyRange {
+function firstFiles({ first, log }: Chain, range: KeyRange): KeyRange {
+  const stepBytes = Math.min(
+    STEP_BYTES + STEP_BYTES_PER_PART * countParts(log ? extentsIn(log.span) : []),
+    STEP_BYTES_MAX,
+  );
   const files = first.meta.files.filter((file) => rangesOverlap(file, range));
   let bytes = 0;
   for (const { totalBytes, endKey } of files.sort((a, b) => Buffer.compare(a.startKey, b.startKey))) {
     bytes += totalBytes;
-    if (bytes >= STEP_BYTES && isBeforeEnd(range.startKey, endKey))
+    if (bytes >= stepBytes && isBeforeEnd(range.startKey, endKey))
       return { startKey: range.startKey, endKey: earlierEnd(endKey, range.endKey) };
   }
   return { startKey: range.startKey, endKey: range.endKey };

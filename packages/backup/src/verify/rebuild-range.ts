@@ -32,12 +32,13 @@ import {
   TIMESTAMP_BYTES,
   timestampOfKey,
 } from '@tessera/codec';
-import { readLogPart } from '@tessera/external-storage';
+import { readLogParts } from '@tessera/external-storage';
 import { type DeletedRange, splitByDeletions } from '@tessera/history';
 import { planLogDeletions } from '../common/history-errors.ts';
 import type { Chain } from '../format/chain.ts';
 import { readSst } from '../format/read-sst.ts';
-import { type LogFilePart, partsWithin } from '../log/log-manifest.ts';
+import type { LogFilePart, LoggedRange } from '../log/flush-file.ts';
+import { filterParts, partsWithin, readParts } from '../log/log-span.ts';
 import { firstAppliedTs } from '../log/restore-log.ts';
 import type { RangeChecksum } from './checksums.ts';
 
@@ -45,8 +46,6 @@ import type { RangeChecksum } from './checksums.ts';
 const VERSION_BYTES = 250;
 /** The number of entries between two pauses. They take about half a millisecond. */
 const ENTRIES_AT_ONCE = 256;
-/** The number of log parts whose bounds are inspected between two pauses. */
-const PARTS_AT_ONCE = 2048;
 /** The number of keys from which the middle of the collected ones is estimated. */
 const SAMPLE_KEYS = 512;
 
@@ -220,8 +219,8 @@ class RangeRebuild {
     const { log, first, ts: to } = this.#chain;
     if (log === undefined) return;
     const span = { ...log.span, from: first.meta.endVersion, isRaw: this.#isRaw };
-    for await (const part of this.#partsOf(log.span.parts, cf)) {
-      const cursor = new LogEventCursor(await readLogPart(log.storage, part, log.cipher));
+    for await (const [part, events] of this.#partsOf(log, cf)) {
+      const cursor = new LogEventCursor(events);
       while (cursor.next()) {
         const [key, ts] = [this.#keyOf(cursor.key), timestampOfKey(cursor.key)];
         const piece = key === undefined ? undefined : this.#logged.find(key);
@@ -233,12 +232,14 @@ class RangeRebuild {
     }
   }
 
-  async *#partsOf(parts: readonly LogFilePart[], cf: string): AsyncGenerator<LogFilePart, void, undefined> {
-    for (let at = 0; at < parts.length; at += PARTS_AT_ONCE) {
-      for (const part of partsWithin(parts.slice(at, at + PARTS_AT_ONCE), this.#range)) {
-        const isWanted = (part.info.cf === 'write') === (cf === 'write');
-        if (isWanted && (this.#limit === undefined || latin1(part.info.startKey) < this.#limit)) yield part;
-      }
+  async *#partsOf(
+    { storage, cipher, span }: NonNullable<Chain['log']>,
+    cf: string,
+  ): AsyncGenerator<readonly [LogFilePart, Uint8Array]> {
+    const isWanted = ({ info }: LoggedRange): boolean =>
+      (info.cf === 'write') === (cf === 'write') && (this.#limit === undefined || latin1(info.startKey) < this.#limit);
+    for await (const { parts } of readParts(storage, filterParts(partsWithin(span, this.#range), isWanted))) {
+      yield* readLogParts(storage, parts, cipher);
       await this.#options.pause();
     }
   }

@@ -55,7 +55,11 @@ export function logCommand(): Command {
     .addCommand(statusCommand())
     .addCommand(
       taskCommand('stop', 'flush the remaining changes and stop the log backup', async ({ stopLog }, client, name) => {
-        const { name: task, checkpoint } = await stopLog(client, name);
+        const { name: task, checkpoint, hasGap } = await stopLog(client, name);
+        if (hasGap)
+          printWarnings([
+            'the log ends with a gap, because GC removed later changes before they were logged: start a new log and take a full backup',
+          ]);
         return {
           task,
           checkpoint,
@@ -64,14 +68,18 @@ export function logCommand(): Command {
       }),
     )
     .addCommand(
-      taskCommand('pause', 'pause the log backup for at most 24 hours', async ({ pauseLog }, client, name) => {
-        const { name: task, checkpoint } = await pauseLog(client, name);
-        return {
-          task,
-          checkpoint,
-          text: `${task} is paused: it catches up with the missed changes when it is resumed`,
-        };
-      }),
+      taskCommand(
+        'pause',
+        'pause the log backup; GC waits until it is resumed or stopped',
+        async ({ pauseLog }, client, name) => {
+          const { name: task, checkpoint } = await pauseLog(client, name);
+          return {
+            task,
+            checkpoint,
+            text: `${task} is paused: it catches up with the missed changes when it is resumed`,
+          };
+        },
+      ),
     )
     .addCommand(
       taskCommand('resume', 'resume a paused log backup', async ({ resumeLog }, client, name) => {

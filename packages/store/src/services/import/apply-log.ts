@@ -14,8 +14,8 @@ import {
   timestampOfKey,
 } from '@tessera/codec';
 import { CF, WriteBatch } from '@tessera/engine';
-import type { Clock, Disk } from '@tessera/env';
-import { openStorage, readLogPart } from '@tessera/external-storage';
+import type { Clock, Disk, Tasks } from '@tessera/env';
+import { fetchLogParts, groupLogParts, openStorage } from '@tessera/external-storage';
 import type { ApplyRequest, KVMeta, RangeInit, RewriteRule } from '@tessera/proto/import_sstpb';
 import type { Context } from '@tessera/proto/kvrpcpb';
 import { EMPTY_CONTEXT, type RaftKv, type RegionError } from '@tessera/storage';
@@ -35,6 +35,7 @@ export interface ApplyLogContext {
   /** The disk of `local://` storage, which does not use the store's encryption. */
   readonly outside: Disk;
   readonly clock: Clock;
+  readonly tasks: Tasks;
   readonly kv: RaftKv;
   readonly rules: RecordRules;
   readonly recorder: IngestionRecorder;
@@ -64,17 +65,20 @@ export async function applyLog(
   const { background, clock } = dependencies;
   const asked = background.storageAsked.bind(background);
   const storage = openStorage({ disk: dependencies.outside, clock, asked }, storageBackend);
-  const files = metas.map((one, i) => [one, rewriteRules[i]] as const);
+  const rules = new Map(metas.map((one, i) => [one, rewriteRules[i]]));
   // Older clients send one file a request.
-  if (meta !== undefined) files.push([meta, rewriteRule]);
+  if (meta !== undefined) rules.set(meta, rewriteRule);
   const writer = new LogWriter(dependencies, context ?? EMPTY_CONTEXT, onlyDeletions);
-  for (const [file, rule] of files) {
+  for (const group of groupLogParts(rules.keys())) {
     const beganMs = clock.monotonicMs();
-    await dependencies.throttle(file.rangeLength || file.length);
+    await dependencies.throttle(group.reduce((sum, file) => sum + (file.rangeLength || file.length), 0));
     const readMs = clock.monotonicMs();
-    const events = await readLogPart(storage, file, cipherInfo);
+    const eventsOf = await fetchLogParts(storage, group, cipherInfo);
     background.imports.logRead(readMs - beganMs, clock.monotonicMs() - readMs);
-    await writer.add(events, file, rule);
+    for (const file of group) {
+      await writer.add(eventsOf(file), file, rules.get(file));
+      await dependencies.tasks.background.yield();
+    }
   }
   return await writer.finish();
 }

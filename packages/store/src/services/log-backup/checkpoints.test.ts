@@ -33,6 +33,7 @@ test('log backup: the checkpoint advances although every round has a new region 
       ranges,
       paused: false,
       hasForked: false,
+      hasGap: false,
       checkpoint: 10n,
       storedTs: 10n,
     } satisfies LogTask as LogTask,
@@ -59,6 +60,7 @@ test('log backup: the checkpoint advances although every round has a new region 
     pd: {
       scanRegions: async () =>
         regions.map((region, i) => ({ region, leader: { storeId: i === 0 ? HERE : ELSEWHERE } })),
+      getGcSafePoint: async () => 0n,
       updateServiceGcSafePoint: async () => {},
       callWithoutHeader: async (method: unknown, request: TxnRequestInit) => {
         if (method !== KV.Txn) return { kvs: [], more: false };
@@ -101,8 +103,9 @@ test('log backup: the checkpoint advances although every round has a new region 
   backup.task = { ...backup.task, id: 2, info: elsewhere, checkpoint: 10n, storedTs: 10n };
   assert.equal(await round(0n, 0n), 10n);
   // The result of a round during which the task is replaced does not apply to the new task.
-  parts.pd.updateServiceGcSafePoint = async () => {
+  parts.pd.getGcSafePoint = async () => {
     backup.task = { ...backup.task, id: 3, info };
+    return 0n;
   };
   assert.equal(await round(99n, 99n), 10n);
   joined.close();

@@ -21,7 +21,7 @@ import {
   type Logger,
   utf8,
 } from '@tessera/base';
-import { laterTs } from '@tessera/codec';
+import { lowestSafePoint } from '@tessera/codec';
 import { keyspacesName, pdKeysName } from '@tessera/codec/log-layout';
 import type { Clock, Disk, Timer } from '@tessera/env';
 import {
@@ -42,7 +42,7 @@ import {
   supersededAt,
   uncertainAfter,
 } from '@tessera/history';
-import { holdAllKeyspaces, listKeyspaces, type PdClient } from '@tessera/pd-client';
+import { gcSafePoints, holdAllKeyspaces, listKeyspaces, type PdClient } from '@tessera/pd-client';
 import { readGroupsAndLabels } from '@tessera/pd-client/application-keys';
 import { SCHEDULE_TASK, uncertainTimesRecord } from '@tessera/pd-client/log-task-keys';
 import { LogBackup as Rpc } from '@tessera/proto/logbackup';
@@ -53,11 +53,11 @@ import { FailureLog } from '../../core/common/isolation.ts';
 import { type CheckpointStep, evenSteps, leastStep, risen, stepsOf } from './covered.ts';
 import type { LogBackup } from './log-backup.ts';
 import { inOwnStorage } from './log-marker.ts';
-import { type LogTask, reportLogError, saveCheckpoint } from './log-task.ts';
+import { type LogTask, readTask, reportLogError, saveCheckpoint } from './log-task.ts';
 
 const PAGE = 256;
 const CALL_TIMEOUT_MS = 10_000;
-/** How long a task may stall before GC can remove versions that it needs. TiKV uses this value for a paused task. */
+/** How long the hold on GC lasts while no store renews it. TiKV uses this value for a paused task. */
 const SAFE_POINT_SECONDS = 24 * 3600;
 const SAFE_POINT_MS = 600_000;
 /** The delay after a local flush, during which other stores can finish theirs. */
@@ -93,7 +93,7 @@ export class Checkpoints {
   #closed = false;
   /** When the timer is due. */
   #dueMs = Number.POSITIVE_INFINITY;
-  #running = false;
+  #running: Promise<void> | undefined;
   /** The last safe point that was requested, and when. */
   #held: { readonly task: string; readonly ts: bigint; readonly atMs: number } | undefined;
 
@@ -134,10 +134,23 @@ export class Checkpoints {
     this.#timer = this.#options.clock.setTimer(delayMs, () => void this.#round());
   }
 
-  async #round(): Promise<void> {
-    if (this.#running) return;
-    this.#running = true;
-    const { backup, config, pd, store, clock } = this.#options;
+  /** Runs a round that begins after the call. Never rejects. */
+  async advanceNow(): Promise<void> {
+    await this.#running;
+    if (!this.#closed) await this.#round();
+  }
+
+  #round(): Promise<void> {
+    this.#running ??= this.#tryAdvance().finally(() => {
+      this.#running = undefined;
+      void this.#releaseGarbage();
+      this.#arm(this.#options.config.checkpointIntervalMs);
+    });
+    return this.#running;
+  }
+
+  async #tryAdvance(): Promise<void> {
+    const { backup, pd, store, clock } = this.#options;
     const { task } = backup;
     try {
       if (task !== undefined && this.#isFirst()) await this.#advance(task);
@@ -145,17 +158,13 @@ export class Checkpoints {
     } catch (error) {
       if (!this.#closed) this.#failures.report(0, 'failed to advance the log backup checkpoint', error);
       // Without changes to flush, this is the only write that notices a broken storage.
-      if (error instanceof StorageError && !backup.hasForked) {
+      if (error instanceof StorageError && !backup.hasEnded) {
         await reportLogError(pd, task, {
           storeId: store.storeId,
           errorMessage: describeError(error),
           happenAt: clock.wallMs(),
         });
       }
-    } finally {
-      this.#running = false;
-      void this.#releaseGarbage();
-      this.#arm(config.checkpointIntervalMs);
     }
   }
 
@@ -169,6 +178,10 @@ export class Checkpoints {
   async #advance(task: LogTask): Promise<void> {
     const { pd, history, store, disk, clock, backup } = this.#options;
     const { storedTs = task.checkpoint } = task;
+    // The hold of a log that has ended expires.
+    if (backup.hasEnded) return;
+    // The hold is renewed before anything that can fail. If PD rejects it, the check for a gap decides.
+    await this.#holdGarbage(task.name, storedTs).catch(ignoreFault);
     if (task.storedTs === undefined) await saveCheckpoint(pd, task, store.storeId, storedTs);
     const flushedTs = (task.paused ? undefined : await this.#least(task)) ?? 0n;
     // A lossy recovery is recorded before its loss can reach the log, so the restarts are read after the regions have
@@ -180,12 +193,24 @@ export class Checkpoints {
     if (fork !== undefined) return await backup.stopAtFork(task, fork);
     const least = flushedTs > storedTs ? await this.#copyDeletions(task, storedTs, flushedTs) : 0n;
     assert(least <= flushedTs, 'the checkpoint never passes what all regions have flushed');
-    await this.#holdGarbage(task.name, laterTs(least, task.checkpoint));
+    if (await this.#hasLostRecords(task, storedTs)) return await backup.stopAtGap(task);
     if (least <= storedTs) return;
     const storage = openStorage({ disk, clock }, task.info.storage);
     this.#saved = await inOwnStorage(storage, task.info, () => this.#writeRecords(storage, restarts, storedTs, least));
     await inOwnStorage(storage, task.info, () => writeLogCheckpoint(storage, store.storeId, least));
-    await saveCheckpoint(pd, task, store.storeId, least);
+    // A scan starts at the checkpoint in PD, so the hold must never be ahead of it.
+    if (await saveCheckpoint(pd, task, store.storeId, least)) await this.#holdGarbage(task.name, least);
+  }
+
+  /**
+   * Whether GC has passed the checkpoint in the storage. The records of range deletions and ingestions are pruned up to PD's
+   * safe point, even before a store collects anything. This also finds the gap of a paused task, which scans nothing.
+   */
+  async #hasLostRecords(task: LogTask, storedTs: bigint): Promise<boolean> {
+    const { pd, hasKeyspaces } = this.#options;
+    const prunedTs = lowestSafePoint(await gcSafePoints(pd, hasKeyspaces));
+    const current = prunedTs > storedTs ? await readTask(pd) : undefined;
+    return current?.id === task.id && prunedTs > (current.storedTs ?? current.checkpoint);
   }
 
   /** Writes what a restore of the times after `storedTs` and up to `least` needs in addition to the changes. */
@@ -318,7 +343,13 @@ export class Checkpoints {
   /** Releases the safe point of a task that has stopped. If that fails, it expires. */
   async #releaseGarbage(): Promise<void> {
     const held = this.#held;
-    if (held === undefined || this.#running || this.#closed || held.task === this.#options.backup.task?.name) return;
+    if (
+      held === undefined ||
+      this.#running !== undefined ||
+      this.#closed ||
+      held.task === this.#options.backup.task?.name
+    )
+      return;
     this.#held = undefined;
     await this.#setSafePoint(held.task, 0n, 1n).catch(ignoreFault);
   }

@@ -9,6 +9,7 @@ import { openStorage, storageOf } from '@tessera/external-storage';
 import { StreamBackupTaskInfo } from '@tessera/proto/backup';
 import { Region } from '@tessera/proto/metapb';
 import type { Replica } from '@tessera/raftstore';
+import { GcThreshold } from '@tessera/storage';
 import { LogBackup, type LogBackupOptions } from './log-backup.ts';
 import type { LogFiles, LogFlush } from './log-files.ts';
 import { type IngestionContext, logIngestion } from './log-ssts.ts';
@@ -19,7 +20,17 @@ const ignore = (): void => undefined;
 function taskIn(path: string, id: number): LogTask {
   const info = StreamBackupTaskInfo.decode(StreamBackupTaskInfo.encode({ startTs: 10n, storage: storageOf(path) }));
   const ranges = [{ startKey: EMPTY_BYTES, endKey: EMPTY_BYTES }];
-  return { id, name: 'log', info, ranges, paused: false, hasForked: false, checkpoint: 10n, storedTs: 10n };
+  return {
+    id,
+    name: 'log',
+    info,
+    ranges,
+    paused: false,
+    hasForked: false,
+    hasGap: false,
+    checkpoint: 10n,
+    storedTs: 10n,
+  };
 }
 
 /** A store that leads one region, which has one commit. */
@@ -51,6 +62,7 @@ async function openBackup() {
       commands: { listenTo: ignore, stopListening: ignore },
     },
     kv: { read },
+    gcThreshold: new GcThreshold(),
     resolvedTs: { settled: () => quorum.promise },
     config: { flushIntervalMs: 60_000, bufferBytes: 1 << 20, scanBytesPerSecond: 1 << 30 },
     metrics: { scanned: ignore, flushed: ignore },

@@ -8,20 +8,30 @@
  * The store keeps none of this on disk. Changes that are lost in a crash, a leader change, a split or a failed write
  * are after the task's checkpoint, so the next leader's scan finds them. GC does not pass the checkpoint
  * (checkpoints.ts). Ingested versions can be older, so the scan also logs the ranges that the history records list.
+ * If the hold on GC has expired and the scan would need collected history, the log ends with a gap instead.
  *
  * A store writes nothing until it knows that the log is on the cluster's timeline.
  */
 import { assert, describeError, ignoreFault, type KeyRange, type Logger, overlapOf } from '@tessera/base';
 import { earlierTs, keyAtBoundary } from '@tessera/codec';
 import type { DataRange } from '@tessera/engine';
-import { type Clock, type Disk, type MemoryShare, type Random, sleep, type Tasks, type Timer } from '@tessera/env';
+import {
+  type Clock,
+  type Disk,
+  endsWithin,
+  type MemoryShare,
+  type Random,
+  sleep,
+  type Tasks,
+  type Timer,
+} from '@tessera/env';
 import { forkText, type HistoryRecords, type RangeDeletion, type Restart } from '@tessera/history';
 import type { PdClient } from '@tessera/pd-client';
-import { LOG_FORKED } from '@tessera/pd-client/log-task-keys';
+import { LOG_FORKED, LOG_GAP } from '@tessera/pd-client/log-task-keys';
 import { Context } from '@tessera/proto/kvrpcpb';
 import type { Region } from '@tessera/proto/metapb';
 import { type Observer, type RaftStoreApi, RateLimiter, type RegionKv, type Replica } from '@tessera/raftstore';
-import { flashbackContext } from '@tessera/storage';
+import { flashbackContext, type GcThreshold } from '@tessera/storage';
 import { FailureLog, type Isolated, isolate } from '../../core/common/isolation.ts';
 import type { IngestionLog } from '../../core/history/ingestion-recorder.ts';
 import { type LoggedRange, overlapsRegion } from '../../core/history/range-deleter.ts';
@@ -30,7 +40,14 @@ import type { ResolvedTs } from '../resolved-ts/resolved-ts.ts';
 import type { LogBackupMetrics, LogBackupState } from './log-backup-metrics.ts';
 import { greatestTs, type LogFiles, leastTs, openLogFiles } from './log-files.ts';
 import { logIngestion } from './log-ssts.ts';
-import { isSameTask, isCurrent as isTaskCurrent, isWanted, type LogTask, reportLogError } from './log-task.ts';
+import {
+  isSameTask,
+  isCurrent as isTaskCurrent,
+  isWanted,
+  type LogTask,
+  readTask,
+  reportLogError,
+} from './log-task.ts';
 import { type RawClock, settledWithRaw } from './raw-clock.ts';
 import { type LoggedChanges, RegionLog } from './region-log.ts';
 import { scanRegion } from './region-scan.ts';
@@ -57,6 +74,7 @@ export interface LogBackupOptions {
   readonly history: HistoryRecords;
   readonly store: RaftStoreApi;
   readonly kv: RegionKv;
+  readonly gcThreshold: GcThreshold;
   readonly resolvedTs: ResolvedTs;
   readonly config: Readonly<LogBackupConfig>;
   readonly metrics: LogBackupMetrics;
@@ -82,6 +100,9 @@ const SCAN_POLL_MS = 20;
 const FORKED_TEXT =
   'the log belongs to the earlier timeline. It can still be restored. Stop this log, start one in another location, ' +
   'and take a full backup. A schedule does that automatically';
+const GAP_TEXT =
+  'the log has a gap, because GC removed changes before they were logged. It restores the times up to its checkpoint. ' +
+  'Stop this log, start one in another location, and take a full backup. A schedule does that automatically';
 
 export class LogBackup implements Observer, Isolated, IngestionLog {
   readonly #options: LogBackupOptions;
@@ -94,7 +115,7 @@ export class LogBackup implements Observer, Isolated, IngestionLog {
   #timeline: Promise<boolean> | undefined;
   /** The ingestions in progress, which the checkpoints of their regions must not pass. */
   readonly #holds = new Set<{ readonly regionId: number; readonly ts: bigint }>();
-  #hasForked = false;
+  #hasEnded = false;
   #bytes = 0;
   #timer: Timer | undefined;
   #retry: Timer | undefined;
@@ -111,9 +132,9 @@ export class LogBackup implements Observer, Isolated, IngestionLog {
     this.#limiter = new RateLimiter(options.clock, options.config.scanBytesPerSecond);
   }
 
-  /** Whether the task has stopped because its log is on another timeline. */
-  get hasForked(): boolean {
-    return this.#hasForked;
+  /** Whether the task has stopped permanently, because its log is on another timeline or has a gap. */
+  get hasEnded(): boolean {
+    return this.#hasEnded;
   }
 
   get state(): LogBackupState {
@@ -184,18 +205,57 @@ export class LogBackup implements Observer, Isolated, IngestionLog {
 
   /** Stops writing the log of the task permanently, and resolves when PD has the reason. */
   async stopAtFork(task: LogTask, fork: Restart): Promise<void> {
-    if (task.id !== this.task?.id || this.#hasForked) return;
+    if (this.#end(task)) await this.#reportEnd(task, LOG_FORKED, `${forkText(fork)}, and ${FORKED_TEXT}`);
+  }
+
+  /** Stops writing the log of the task permanently, and records the gap in its storage and in PD. */
+  async stopAtGap(task: LogTask): Promise<void> {
+    if (!this.#end(task)) return;
+    const mark = async (): Promise<boolean> => {
+      await openLogFiles(this.#options, task.info).writeGap(task.storedTs ?? task.checkpoint);
+      return true;
+    };
+    // The task may be stopped as soon as PD has the report, so the storage goes first if it is reachable.
+    await endsWithin(
+      this.#options.clock,
+      RETRY_MS,
+      this.#repeat(task, () => mark().catch(() => false)),
+    );
+    await this.#reportEnd(task, LOG_GAP, GAP_TEXT);
+  }
+
+  /** Returns false if the task has already ended, or has been replaced. */
+  #end(task: LogTask): boolean {
+    if (task.id !== this.task?.id || this.#hasEnded) return false;
     this.#stopWriting();
-    this.#hasForked = true;
+    this.#hasEnded = true;
+    return true;
+  }
+
+  /** Nothing else tells the operator, so this is repeated until PD has it. */
+  async #reportEnd(task: LogTask, errorCode: string, errorMessage: string): Promise<void> {
     const { pd, clock, store } = this.#options;
-    const errorMessage = `${forkText(fork)}, and ${FORKED_TEXT}`;
-    const error = { storeId: store.storeId, errorCode: LOG_FORKED, errorMessage };
-    this.#failures.report(0, 'the log backup is on another timeline', new Error(errorMessage));
-    // Nothing else tells the operator, so this is repeated until PD has it.
-    while (this.task?.id === task.id && !this.#closed) {
-      if (await reportLogError(pd, task, { ...error, happenAt: clock.wallMs() })) break;
-      await sleep(clock, RETRY_MS);
-    }
+    this.#failures.report(
+      0,
+      errorCode === LOG_GAP ? 'the log backup has a gap' : 'the log backup is on another timeline',
+      new Error(errorMessage),
+    );
+    await this.#repeat(task, () =>
+      reportLogError(pd, task, { storeId: store.storeId, errorCode, errorMessage, happenAt: clock.wallMs() }),
+    );
+  }
+
+  async #repeat(task: LogTask, attempt: () => Promise<boolean>): Promise<void> {
+    while (this.task?.id === task.id && !this.#closed && !(await attempt())) await sleep(this.#options.clock, RETRY_MS);
+  }
+
+  /** Waits for the scans of all led regions, and then flushes. Returns whether the flush has succeeded. */
+  async flushAll(): Promise<boolean> {
+    this.#followRest();
+    while (!this.#closed && this.#waiting.size + this.#scans > 0) await sleep(this.#options.clock, SCAN_POLL_MS);
+    // A flush that is already running may have taken its changes too early.
+    await this.#flushing;
+    return !this.#closed && (await this.flush()) === undefined;
   }
 
   /**
@@ -258,6 +318,12 @@ export class LogBackup implements Observer, Isolated, IngestionLog {
   subscribe(task: LogTask | undefined): void {
     const before = this.task;
     this.task = task;
+    if (task?.hasGap === true) {
+      // With new credentials, the store records the gap again.
+      if (!isSameTask(before, task)) this.#stopWriting();
+      void this.stopAtGap(task);
+      return;
+    }
     const isUnchanged = isSameTask(before, task) && before?.paused === task?.paused;
     if (isUnchanged && task?.hasForked === true && before?.hasForked === false && this.#files !== undefined) {
       // Another store has found a fork.
@@ -275,7 +341,7 @@ export class LogBackup implements Observer, Isolated, IngestionLog {
       return;
     }
     this.#options.log.info?.('a log backup begins on this store', { task: task.name, since: task.checkpoint });
-    this.#followAll();
+    this.#followRest();
     this.#arm();
     // A fork is reported now and not at the first flush, which repeats the check if it fails here.
     this.#writableFiles().catch(() => {});
@@ -286,7 +352,7 @@ export class LogBackup implements Observer, Isolated, IngestionLog {
     this.#dropAll();
     this.#files = undefined;
     this.#timeline = undefined;
-    this.#hasForked = false;
+    this.#hasEnded = false;
   }
 
   close(): void {
@@ -299,8 +365,11 @@ export class LogBackup implements Observer, Isolated, IngestionLog {
 
   // ---- regions
 
-  #followAll(): void {
-    for (const { region, isLeader } of this.#options.store.replicas.all()) if (isLeader) this.#follow(region.id);
+  /** Follows the led regions that are not being logged. */
+  #followRest(): void {
+    for (const { region, isLeader } of this.#options.store.replicas.all()) {
+      if (isLeader && !this.#regions.has(region.id)) this.#follow(region.id);
+    }
   }
 
   #follow(regionId: number): void {
@@ -350,7 +419,7 @@ export class LogBackup implements Observer, Isolated, IngestionLog {
   }
 
   async #begin(peer: Replica, task: LogTask): Promise<void> {
-    const { kv, clock, metrics, rawClock } = this.#options;
+    const { kv, pd, clock, metrics, rawClock, gcThreshold } = this.#options;
     const { region } = peer;
     const beganMs = clock.monotonicMs();
     let scannedBytes = 0;
@@ -367,6 +436,8 @@ export class LogBackup implements Observer, Isolated, IngestionLog {
     });
     // The listener is attached together with the snapshot, so that no entry is missed.
     const joined = (): void => {
+      // Another scan of the region may have joined while this one waited for its snapshot.
+      if (this.#regions.has(region.id)) this.#drop(region.id);
       this.#regions.set(region.id, log);
       this.#options.store.commands.listenTo(region.id, log);
     };
@@ -377,8 +448,13 @@ export class LogBackup implements Observer, Isolated, IngestionLog {
       return;
     }
     try {
+      const collectedTs = gcThreshold.ofRange(region.startKey, region.endKey);
+      // GC follows the checkpoint in PD, of which this store may not have been notified yet.
+      const current = task.checkpoint >= collectedTs ? task : await readTask(pd);
+      if (current?.id !== task.id) throw new Error('the log backup task has been replaced');
+      const since = current.checkpoint;
+      if (since < collectedTs) return await this.stopAtGap(current);
       // An ingestion is recorded before it takes effect, so this list has all that the snapshot contains.
-      const since = task.checkpoint;
       const ingestions = await this.#options.history.ingestions.since(since);
       const scan = scanRegion(snapshot, log, { since, raw: rawClock !== undefined, ingestions });
       for await (const _ of scan) {
@@ -430,9 +506,7 @@ export class LogBackup implements Observer, Isolated, IngestionLog {
     if (this.#closed || this.#retry !== undefined) return;
     this.#retry = this.#options.clock.setTimer(RETRY_MS, () => {
       this.#retry = undefined;
-      for (const { region, isLeader } of this.#options.store.replicas.all()) {
-        if (isLeader && !this.#regions.has(region.id)) this.#follow(region.id);
-      }
+      this.#followRest();
     });
   }
 
@@ -513,8 +587,8 @@ export class LogBackup implements Observer, Isolated, IngestionLog {
 
   /** Logs the error once, and stores it in PD for `backup log status`. Region id 0 stands for the whole task. */
   async #reportError(error: unknown, regionId = 0): Promise<void> {
-    // The report of a fork must not be replaced by its consequences.
-    if (this.#hasForked) return;
+    // The report of a fork or a gap must not be replaced by its consequences.
+    if (this.#hasEnded) return;
     const { pd, clock, store, metrics } = this.#options;
     const message = `${regionId === 0 ? '' : `region ${regionId}: `}${describeError(error)}`;
     metrics.failed();

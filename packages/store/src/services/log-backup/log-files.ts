@@ -21,13 +21,21 @@ import {
   TIMESTAMP_BYTES,
   timestampOfKey,
 } from '@tessera/codec';
-import { dataFileName, flushName, headName, LOG_FOLDERS, parseFlushName } from '@tessera/codec/log-layout';
+import {
+  dataFileName,
+  flushName,
+  flushNamePrefix,
+  headName,
+  LATE_FLUSH,
+  parseFlushName,
+} from '@tessera/codec/log-layout';
 import type { Clock, Disk, Random, Tasks } from '@tessera/env';
 import {
   compressLogPart,
   type ExternalStorage,
   openStorage,
   readLogTimeline,
+  writeLogGap,
   writeLogMarker,
 } from '@tessera/external-storage';
 import { type HistoryRecords, logForkOf, type RangeDeletion, type Restart } from '@tessera/history';
@@ -139,6 +147,13 @@ export class LogFiles {
     );
   }
 
+  /** Records that the log ends at its checkpoint, unless another timeline has continued it. */
+  async writeGap(checkpoint: bigint): Promise<void> {
+    const { storage } = this.#place;
+    if ((await this.findFork(checkpoint)) === undefined)
+      await inOwnStorage(storage, this.#place, () => writeLogGap(storage, this.#dependencies.storeId));
+  }
+
   /** The flush is durable when this resolves. Flushes are serialized, because each names its predecessor. */
   write(flush: LogFlush): Promise<void> {
     const written = this.#writing.then(() => this.#write(flush));
@@ -181,7 +196,7 @@ export class LogFiles {
     const { storeId, history } = this.#dependencies;
     await writeLogMarker(storage, storeId, await history.writeMarker());
     const fileGroups = parts.length === 0 ? [] : [await this.#writeParts(parts, resolvedTs, ingestedTs)];
-    const previous = this.#last ?? (await this.#lastWritten());
+    const previous = this.#last ?? (await this.#lastWritten(flushTs));
     const deletedTs = deletions.map(({ ts }) => ts);
     const minTs = leastTs([...fileGroups.map((group) => group.minTs ?? 0n), ...deletedTs]);
     const maxTs = greatestTs([...fileGroups.map((group) => group.maxTs ?? 0n), ...deletions.map(({ endTs }) => endTs)]);
@@ -196,16 +211,23 @@ export class LogFiles {
     const name = flushName({ flushTs, storeId: BigInt(storeId), minStartTs, minTs, maxTs }, isMeta);
     await storage.write(name, concatBytes(metadata, LogChain.encode({ previous, checksum })));
     await storage.write(headName({ kind: 'store', storeId: BigInt(storeId) }), utf8(name));
-    // If this file and its successor were both lost, no data file would show it.
-    if (fileGroups.length === 0) await storage.write(headName({ kind: 'flush', flush: name }), utf8(name));
+    // If this file and its successor were both lost, no data file would show it. A restore that needs a late flush may
+    // not read its successor.
+    const isLate = (ingestedTs || minTs) + LATE_FLUSH < flushTs;
+    if (fileGroups.length === 0 || isLate) await storage.write(headName({ kind: 'flush', flush: name }), utf8(name));
     return name;
   }
 
   /** Finds the last metadata file that an earlier process of this store wrote. Returns '' if there is none. */
-  async #lastWritten(): Promise<string> {
+  async #lastWritten(flushTs: bigint): Promise<string> {
     const storeId = BigInt(this.#dependencies.storeId);
-    const found = await this.#place.storage.list(LOG_FOLDERS.metadata);
-    return found.findLast(({ name }) => parseFlushName(name)?.storeId === storeId)?.name ?? '';
+    // The listing begins with the last 70 minutes at most, and grows by a factor of 16 until it has a file.
+    for (const digits of [6, 5, 4, 0]) {
+      const found = await this.#place.storage.list(flushNamePrefix(flushTs, digits));
+      const last = found.findLast(({ name }) => parseFlushName(name)?.storeId === storeId);
+      if (last !== undefined) return last.name;
+    }
+    return '';
   }
 
   async #writeParts(parts: readonly PackedPart[], resolvedTs: bigint, ingestedTs: bigint): Promise<DataFileGroupInit> {

@@ -10,17 +10,20 @@
  *   /tidb/br-stream/last-error/TASK/STORE            backup.StreamBackupError
  */
 
-import { equalBytes, fromLatin1, ignoreFault, latin1, rangesOverlap } from '@tessera/base';
+import { equalBytes, fromLatin1, ignoreFault, latin1, prefixEnd, rangesOverlap } from '@tessera/base';
 import { PD_KEYS } from '@tessera/codec';
 import type { PdClient } from '@tessera/pd-client';
 import {
   changeLogTask,
   checkpointsOf,
   LOG_FORKED,
+  LOG_GAP,
   type LogTaskIdentity,
+  logKey,
   putLogKey,
 } from '@tessera/pd-client/log-task-keys';
 import { StreamBackupError, StreamBackupTaskInfo } from '@tessera/proto/backup';
+import { KV } from '@tessera/proto/etcdserverpb';
 import type { Region } from '@tessera/proto/metapb';
 
 export interface LogTask extends LogTaskIdentity {
@@ -29,6 +32,8 @@ export interface LogTask extends LogTaskIdentity {
   readonly paused: boolean;
   /** Whether a store has reported that the log is on another timeline. */
   readonly hasForked: boolean;
+  /** Whether a store has reported that GC has removed changes after the checkpoint. */
+  readonly hasGap: boolean;
   /** Every commit up to this timestamp is in the task's storage. */
   readonly checkpoint: bigint;
   /** The checkpoint that a store has last saved in the storage. It lags behind if TiDB advances `checkpoint`. */
@@ -56,21 +61,28 @@ export function tasksOf(pairs: readonly Pair[]): LogTask[] {
       if (key.startsWith(prefix)) ranges.push({ startKey: fromLatin1(key.slice(prefix.length)), endKey });
     }
     const { flushedTs, storedTs } = checkpointsOf(byKey, name, info.startTs);
+    const errorCodes = [...byKey].flatMap(([key, bytes]) =>
+      key.startsWith(`last-error/${name}/`) ? StreamBackupError.decode(bytes).errorCode : [],
+    );
     tasks.push({
       id,
       name,
       info,
       ranges,
       paused: byKey.has(`pause/${name}`),
-      hasForked: [...byKey].some(
-        ([key, bytes]) =>
-          key.startsWith(`last-error/${name}/`) && StreamBackupError.decode(bytes).errorCode === LOG_FORKED,
-      ),
+      hasForked: errorCodes.includes(LOG_FORKED),
+      hasGap: errorCodes.includes(LOG_GAP),
       checkpoint: flushedTs,
       storedTs,
     });
   }
   return tasks.sort((a, b) => (a.name < b.name ? -1 : 1));
+}
+
+/** Reads the current state of the running task from PD. A store's own copy may be late. */
+export async function readTask(pd: PdClient): Promise<LogTask | undefined> {
+  const key = logKey('');
+  return tasksOf((await pd.callWithoutHeader(KV.Range, { key, rangeEnd: prefixEnd(key) })).kvs)[0];
 }
 
 export function saveCheckpoint(pd: PdClient, task: LogTask, storeId: number, ts: bigint): Promise<boolean> {

@@ -8,13 +8,16 @@ import { Checkpoints } from './checkpoints.ts';
 import { LogBackup, type LogBackupConfig } from './log-backup.ts';
 import { LogBackupMetrics } from './log-backup-metrics.ts';
 import { LogBackupService } from './log-backup-service.ts';
-import { tasksOf } from './log-task.ts';
+import { readTask, tasksOf } from './log-task.ts';
 
-/** Does nothing if `log-backup.enable` is off. The log backup is closed with the store's parts. */
-export function openLogBackup(host: ServiceHost, resolvedTs: ResolvedTs): void {
+/**
+ * Does nothing if `log-backup.enable` is off. The log backup is closed with the store's parts. The result flushes the log
+ * and advances its checkpoint. It resolves with whether a region, for example one with a lock, has held the checkpoint back.
+ */
+export function openLogBackup(host: ServiceHost, resolvedTs: ResolvedTs): (() => Promise<boolean>) | undefined {
   const { env, online, log: parent, pd, observers, parts, background, server, peerStreams, storages } = host;
   const { store, kv, clientOf } = host.replication;
-  if (!online.current['log-backup.enable']) return;
+  if (!online.current['log-backup.enable']) return undefined;
   const config: LogBackupConfig = {
     enable: true,
     flushIntervalMs: 0,
@@ -45,6 +48,7 @@ export function openLogBackup(host: ServiceHost, resolvedTs: ResolvedTs): void {
     history,
     store,
     kv,
+    gcThreshold: storages.txn.gcThreshold,
     resolvedTs,
     config,
     metrics,
@@ -73,6 +77,7 @@ export function openLogBackup(host: ServiceHost, resolvedTs: ResolvedTs): void {
   storages.ingestions.logBackup.install(backup);
   storages.ranges.logFlush.install((range) => backup.flushRange(range));
   const stop = new AbortController();
+  const known = Promise.withResolvers<void>();
   void pd.follow(
     PD_KEYS.logBackup,
     (pairs) => {
@@ -80,6 +85,7 @@ export function openLogBackup(host: ServiceHost, resolvedTs: ResolvedTs): void {
       const before = backup.task;
       isolate(backup, () => backup.subscribe(tasksOf(pairs)[0]));
       if (before?.id !== backup.task?.id) checkpoints.taskChanged();
+      known.resolve();
     },
     stop.signal,
   );
@@ -88,4 +94,14 @@ export function openLogBackup(host: ServiceHost, resolvedTs: ResolvedTs): void {
     checkpoints.close();
     backup.close();
   });
+  return async () => {
+    await known.promise;
+    if (backup.task === undefined) return false;
+    // No finished transaction has committed after this timestamp.
+    const ts = await pd.getTimestamp();
+    const isFlushed = await backup.flushAll();
+    // This also renews the hold on GC, which a short-lived process does at no other time.
+    await checkpoints.advanceNow();
+    return isFlushed && ((await readTask(pd))?.checkpoint ?? ts) < ts;
+  };
 }
