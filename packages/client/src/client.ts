@@ -334,7 +334,7 @@ export class Client {
 
   /** The number of calls in flight. */
   get inFlight(): number {
-    return this.#router.inFlight;
+    return this.#router.inFlight + this.raw.waiting;
   }
 
   // Transactions. Transactional and raw keys are stored differently and must not share a key range.
@@ -429,7 +429,15 @@ export class Client {
   /** Destroys all versions of the keys in `[start, end)`, outside any transaction. `end` must not be empty. */
   async deleteRange(start: Bytes, end: Bytes, options: CallOptions = {}): Promise<void> {
     CALL_OPTIONS.check('deleteRange', options);
-    await deleteRange(this.#txn, rangeToDelete(this.#txn.keys, start, end), options);
+    const { keys, core } = this.#txn;
+    const range = rangeToDelete(keys, start, end);
+    const userRange = { start: keys.userKey(range.start), end: keys.userKey(range.end) };
+    await core.order.run(
+      'write',
+      () => [userRange],
+      () => deleteRange(this.#txn, range, options),
+      options,
+    );
   }
 
   /** Resolves old locks and advances the GC safe point, so that the stores can garbage-collect old versions. */
@@ -465,8 +473,14 @@ export class Client {
     if (this.#closing === undefined) {
       this.#txn.background.close();
       for (const router of this.#routers.values()) router.close();
-      if (this.#ownsPd) void this.pd.close();
-      this.#closing = this.#ownsPd ? this.#onClose() : Promise.resolve();
+      const returns = [...this.#routers.values()].flatMap(({ units }) => units?.close() ?? []);
+      const closeRest = async (): Promise<void> => {
+        if (returns.length > 0) await Promise.all(returns);
+        if (!this.#ownsPd) return;
+        this.pd.close();
+        await this.#onClose();
+      };
+      this.#closing = closeRest();
     }
     return this.#closing;
   }

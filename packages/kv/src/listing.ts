@@ -167,7 +167,11 @@ export class Listing<T> implements AsyncIterable<Entry<T>> {
             if (left === 0 || bytes >= BATCH_BYTES) break;
           }
         };
-        await this.#scope.read({ operation: 'list', key: this.#prefix }, read);
+        await this.#scope.read(
+          { operation: 'list', key: this.#prefix },
+          read,
+          first === undefined ? [this.#range] : undefined,
+        );
         yield entries;
         if (scanned < size && bytes < BATCH_BYTES) return;
         // A scan that is left early has fetched a page in vain.

@@ -6,7 +6,7 @@
  */
 
 import { tracingChannel } from 'node:diagnostics_channel';
-import { isError } from '@tessera/base';
+import { isError, type KeySpan } from '@tessera/base';
 import {
   type Client,
   ClosedError,
@@ -74,7 +74,7 @@ interface LocalConsumer {
 export interface Scope {
   readonly context: Context;
   /** The call takes effect after the earlier calls that named one of the same stored `keys`. */
-  read<T>(span: Span, work: (reader: Reader) => Promise<T>, keys?: readonly Uint8Array[]): Promise<T>;
+  read<T>(span: Span, work: (reader: Reader) => Promise<T>, keys?: readonly (Uint8Array | KeySpan)[]): Promise<T>;
   /** Like `read`, but `work` may run several times. */
   write<T>(
     span: Span,
@@ -97,14 +97,14 @@ export class AutoScope implements Scope {
     this.context = context;
   }
 
-  read<T>(span: Span, work: (reader: Reader) => Promise<T>, keys?: readonly Uint8Array[]): Promise<T> {
+  read<T>(span: Span, work: (reader: Reader) => Promise<T>, keys?: readonly (Uint8Array | KeySpan)[]): Promise<T> {
     return this.#run('read', span, keys, async () => await work(await this.reader()));
   }
 
   #run<T>(
     kind: 'read' | 'write',
     span: Span,
-    keys: readonly Uint8Array[] | undefined,
+    keys: readonly (Uint8Array | KeySpan)[] | undefined,
     call: () => Promise<T>,
   ): Promise<T> {
     // A schema that reads the database must not wait for the write that is waiting for the schema.

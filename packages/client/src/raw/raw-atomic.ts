@@ -16,6 +16,7 @@ import { type Bytes, toBytes } from '../routing/key-arguments.ts';
 import type { CachedRegion } from '../routing/region-cache.ts';
 import type { Router } from '../routing/router.ts';
 import { type PutOptions, RAW_ATOMIC_OPTIONS, RAW_PUT_OPTIONS, type RawOptions, ttlOf } from './raw-options.ts';
+import type { RawOrder } from './raw-order.ts';
 
 /** The result of an {@link AtomicBatch}: whether it was applied, and otherwise which comparison failed. */
 export type AtomicResult =
@@ -61,10 +62,13 @@ const COMPARING = commandOf('once');
 export class AtomicBatch {
   readonly #router: Router;
   readonly #keys: KeySpace;
+  readonly #order: RawOrder;
   readonly #comparisons: (tesserapb.RawComparisonInit & { readonly key: Uint8Array })[] = [];
   readonly #writes: (tesserapb.RawWriteInit & { readonly key: Uint8Array })[] = [];
 
-  constructor(router: Router, keys: KeySpace) {
+  /** @internal */
+  constructor(router: Router, keys: KeySpace, order: RawOrder) {
+    this.#order = order;
     this.#router = router;
     this.#keys = keys;
   }
@@ -102,17 +106,24 @@ export class AtomicBatch {
     const all = [...comparisons, ...writes];
     const [first] = all;
     if (first === undefined) return { applied: true };
-    const limits = operationLimits(this.#router.limits(options));
     const command = comparisons.length === 0 ? BLIND : COMPARING;
     const sizeBytes = all.reduce((sum, { key, value }) => sum + key.length + (value?.length ?? 0), 0);
     using _ = reserveArguments(this.#router.directStore, sizeBytes);
-    for (;;) {
-      const pinned = await this.#regionOf(all, limits);
-      const request: Request = { comparisons, writes, cf };
-      const place = { key: this.#keys.regionKey(first.key), sizeBytes, pinned };
-      const response = await this.#router.run(command, request, place, limits).catch(explain);
-      if (response !== MOVED) return this.#resultOf(response);
-    }
+    return await this.#order.run(
+      'write',
+      () => all.map(({ key }) => key),
+      options,
+      async (callLimits) => {
+        const limits = operationLimits(callLimits);
+        for (;;) {
+          const pinned = await this.#regionOf(all, limits);
+          const request: Request = { comparisons, writes, cf };
+          const place = { key: this.#keys.regionKey(first.key), sizeBytes, pinned };
+          const response = await this.#router.run(command, request, place, limits).catch(explain);
+          if (response !== MOVED) return this.#resultOf(response);
+        }
+      },
+    );
   }
 
   async #regionOf(all: readonly { readonly key: Uint8Array }[], limits: OperationLimits): Promise<CachedRegion> {

@@ -10,15 +10,15 @@
  * is never applied twice.
  */
 
-import { SMALL_REQUEST_BYTES } from '@tessera/grpc';
 import type * as kvrpcpb from '@tessera/proto/kvrpcpb';
 import { InvalidArgumentError } from '../common/errors.ts';
 import type { KeySpace } from '../common/key-space.ts';
+import { isLarge } from '../common/large.ts';
 import { checkArgument, checkCall, LIST } from '../common/option-check.ts';
 import { PageEntries } from '../common/page-entries.ts';
 import { ValueSlab } from '../common/value-slab.ts';
 import { reserveArguments } from '../common/write-memory.ts';
-import type { Command, RegionRequest, RegionResponse } from '../routing/call.ts';
+import type { CallLimits, Command, RegionRequest, RegionResponse } from '../routing/call.ts';
 import {
   fanOutGets,
   fanOutRange,
@@ -60,17 +60,19 @@ import {
   ttlOf,
   type WriteOptions,
 } from './raw-options.ts';
+import { type PointRequest, RawOrder } from './raw-order.ts';
 import { scanPages } from './raw-scan.ts';
 
 /** The number of requests that fit in one BatchCommands frame. */
 const SCANS_AT_A_TIME = 128;
 
-/** The raw key-value API. Calls are independent of each other, and the last write to a key wins. */
+/** The raw key-value API. The calls of one client on one key take effect in the order in which they were made. */
 export class RawClient {
   readonly #router: Router;
   readonly #keys: KeySpace;
   readonly #route: Route;
   readonly #commands: RawCommands;
+  readonly #order: RawOrder;
   readonly #watching: WatchContext;
 
   constructor(router: Router, keys: KeySpace, watching: WatchContext) {
@@ -79,6 +81,12 @@ export class RawClient {
     this.#keys = keys;
     this.#route = { router, keys };
     this.#commands = rawCommands(keys, new ValueSlab());
+    this.#order = new RawOrder(watching.env.clock, this.#route, this.#commands);
+  }
+
+  /** @internal The number of calls that wait for earlier ones. */
+  get waiting(): number {
+    return this.#order.waiting;
   }
 
   // Single keys
@@ -149,7 +157,7 @@ export class RawClient {
    *   await raw.atomic().compare('stock', '3').put('stock', '2').put('order/17', 'book').commit();
    */
   atomic(): AtomicBatch {
-    return new AtomicBatch(this.#router, this.#keys);
+    return new AtomicBatch(this.#router, this.#keys, this.#order);
   }
 
   // Batches. They are split by region and by size and sent concurrently, so they are not atomic.
@@ -161,9 +169,14 @@ export class RawClient {
     const storeKeys = Array.from(keys, (key) => this.#storeKey(key));
     const { cf = '' } = options;
     const request = (piece: readonly Uint8Array[]) => ({ keys: piece, cf, pageBytes: PAGE_BYTES });
-    const limits = this.#router.limits(options);
+    const pages = await this.#order.run(
+      'read',
+      () => storeKeys,
+      options,
+      (limits) => fanOutGets(this.#route, this.#commands.batchGet, request, storeKeys, limits),
+    );
     const found = new Map<string, Uint8Array>();
-    for (const { pairs } of await fanOutGets(this.#route, this.#commands.batchGet, request, storeKeys, limits)) {
+    for (const { pairs } of pages) {
       for (const { key, value } of pairs) found.set(this.#keys.regionKey(key), value);
     }
     return storeKeys.map((key) => found.get(this.#keys.regionKey(key)));
@@ -189,11 +202,15 @@ export class RawClient {
     // TiKV before 6.0 reads `ttl`. A `ttls` list with one element applies to all keys.
     const ttls = ttl === 0 ? [] : [ttl];
     const request = (piece: readonly StorePair[]) => ({ pairs: piece, cf, ttl, ttls, forCas });
-    const limits = this.#router.limits(options);
     const items = [...latest.values()];
     const sizeBytes = items.reduce((sum, item) => sum + PAIR.sizeBytes(item), 0);
     using _ = reserveArguments(this.#router.directStore, sizeBytes);
-    await fanOutWrite(this.#route, this.#commands.batchPut, PAIR, request, items, limits);
+    await this.#order.run(
+      'write',
+      () => items.map(PAIR.key),
+      options,
+      (limits) => fanOutWrite(this.#route, this.#commands.batchPut, PAIR, request, items, limits),
+    );
   }
 
   /** Deletes many keys. It is not atomic, so some may be deleted after a failure. */
@@ -204,8 +221,12 @@ export class RawClient {
     const storeKeys = Array.from(keys, (key) => this.#storeKey(key));
     const { cf = '', atomic: forCas = false } = options;
     const request = (piece: readonly Uint8Array[]) => ({ keys: piece, cf, forCas });
-    const limits = this.#router.limits(options);
-    await fanOutWrite(this.#route, this.#commands.batchDelete, KEY, request, storeKeys, limits);
+    await this.#order.run(
+      'write',
+      () => storeKeys,
+      options,
+      (limits) => fanOutWrite(this.#route, this.#commands.batchDelete, KEY, request, storeKeys, limits),
+    );
   }
 
   // Ranges
@@ -217,18 +238,27 @@ export class RawClient {
     const range = rangeToDelete(this.#keys, start, end);
     const { cf = '' } = options;
     const request = (part: StoreRange) => ({ startKey: part.start, endKey: part.end, cf });
-    const limits = this.#router.limits(options);
-    await fanOutRange(this.#route, this.#commands.deleteRange, request, range, limits);
+    await this.#order.run(
+      'write',
+      () => [range],
+      options,
+      (limits) => fanOutRange(this.#route, this.#commands.deleteRange, request, range, limits),
+    );
   }
 
   /** Computes a checksum of the range as it is stored. Each region is read at a different time. */
   async checksum(options: RangeOptions = {}): Promise<Checksum> {
     RAW_RANGE_OPTIONS.check('raw.checksum', options);
     const request = (part: StoreRange) => ({ ranges: [{ startKey: part.start, endKey: part.end }] });
-    const limits = this.#router.limits(options);
     const sum = { checksum: 0n, totalKvs: 0, totalBytes: 0 };
     const range = rangeOf(this.#keys, options);
-    for (const part of await fanOutRange(this.#route, this.#commands.checksum, request, range, limits)) {
+    const parts = await this.#order.run(
+      'read',
+      () => [range],
+      options,
+      (limits) => fanOutRange(this.#route, this.#commands.checksum, request, range, limits),
+    );
+    for (const part of parts) {
       sum.checksum ^= part.checksum;
       sum.totalKvs += part.totalKvs;
       sum.totalBytes += part.totalBytes;
@@ -253,8 +283,34 @@ export class RawClient {
   }
 
   #scanPages(options: ScanOptions): AsyncGenerator<readonly KvPair[], void, undefined> {
+    const range = rangeOf(this.#keys, options);
+    return this.#firstPageInOrder(range, options, this.#pagesOf(range, options));
+  }
+
+  /** Later writes wait only for the first page, because the application may write while it iterates. */
+  async *#firstPageInOrder<Page>(
+    range: StoreRange,
+    options: CallOptions,
+    pages: AsyncGenerator<Page, void, undefined>,
+  ): AsyncGenerator<Page, void, undefined> {
+    try {
+      const first = await this.#order.run(
+        'read',
+        () => [range],
+        options,
+        () => pages.next(),
+      );
+      if (first.done === true) return;
+      yield first.value;
+      yield* pages;
+    } finally {
+      await pages.return();
+    }
+  }
+
+  #pagesOf(range: StoreRange, options: ScanOptions): AsyncGenerator<readonly KvPair[], void, undefined> {
     return scanPages(this.#router, this.#commands, this.#keys, {
-      range: rangeOf(this.#keys, options),
+      range,
       reverse: options.reverse ?? false,
       keyOnly: options.keyOnly ?? false,
       cf: options.cf ?? '',
@@ -274,14 +330,24 @@ export class RawClient {
     const pageSize = options.pageSize ?? Math.max(1, Math.min(Number(eachLimit), MAX_PAGE_SIZE));
     const all = Array.from(ranges, (range) => {
       RAW_SCAN_OPTIONS.check('raw.batchScan', range);
-      return ownRange(range);
+      const scan = { ...options, ...ownRange(range), limit: eachLimit, pageSize };
+      RAW_SCAN_OPTIONS.check('raw.batchScan', scan);
+      return { scan, range: rangeOf(this.#keys, scan) };
     });
-    const shared = { ...options };
+    return await this.#order.run(
+      'read',
+      () => all.map(({ range }) => range),
+      options,
+      () => this.#scanAll(all),
+    );
+  }
+
+  async #scanAll(all: readonly { scan: ScanOptions; range: StoreRange }[]): Promise<KvPair[][]> {
     const found: KvPair[][] = [];
     for (let i = 0; i < all.length; i += SCANS_AT_A_TIME) {
-      const scans = all.slice(i, i + SCANS_AT_A_TIME).map(async (range) => {
+      const scans = all.slice(i, i + SCANS_AT_A_TIME).map(async ({ scan, range }) => {
         const pairs: KvPair[] = [];
-        for await (const page of this.scanPages({ ...shared, ...range, limit: eachLimit, pageSize })) {
+        for await (const page of this.#pagesOf(range, scan)) {
           for (const pair of page) pairs.push(pair);
         }
         return pairs;
@@ -306,29 +372,38 @@ export class RawClient {
     return this.#keys.storeKey(toBytes(key));
   }
 
-  /** HOT: one call object, one promise. */
+  // HOT
   #single<Request extends RegionRequest, Response extends RegionResponse, Output>(
     command: Command<Request, Response, Output>,
-    request: Request,
+    request: Request & PointRequest,
     storeKey: Uint8Array,
     options: CallOptions,
-    sizeBytes = 0,
+    sizeBytes = storeKey.length,
   ): Promise<Output> {
     const place = { key: this.#keys.regionKey(storeKey), sizeBytes };
     // Only pinned calls settle with MOVED.
-    return this.#router.run(command, request, place, this.#router.limits(options)) as Promise<Output>;
+    const send = (limits: CallLimits) => this.#router.run(command, request, place, limits) as Promise<Output>;
+    const { kind, effect } = command;
+    const isPlain = kind === 'rawGet' || kind === 'rawPut' || kind === 'rawDelete';
+    return this.#order.run(
+      effect === 'read' ? 'read' : 'write',
+      storeKey,
+      options,
+      send,
+      isPlain ? request : undefined,
+    );
   }
 
-  /** Like `#single`, for a request with values. HOT: only a large one has a closure. */
+  /** Like `#single`, for a request with values. */
   #write<Request extends RegionRequest, Response extends RegionResponse, Output>(
     command: Command<Request, Response, Output>,
-    request: Request,
+    request: Request & PointRequest,
     storeKey: Uint8Array,
     options: CallOptions,
     valueBytes: number,
   ): Promise<Output> {
     const sizeBytes = storeKey.length + valueBytes;
-    if (sizeBytes <= SMALL_REQUEST_BYTES) return this.#single(command, request, storeKey, options, sizeBytes);
+    if (!isLarge(sizeBytes)) return this.#single(command, request, storeKey, options, sizeBytes);
     const send = async (): Promise<Output> => {
       using _ = reserveArguments(this.#router.directStore, sizeBytes);
       return await this.#single(command, request, storeKey, options, sizeBytes);

@@ -127,6 +127,10 @@ export class RegionCall<Request extends RegionRequest, Output> implements WheelE
   settled = false;
   /** The connection of the current attempt, from `submit` until the attempt gets a response or fails. */
   connection: CallHolder | undefined;
+  /** Whether the store may have received the current attempt, and has not responded yet. */
+  isSent = false;
+  /** Set if a write is settled while `isSent` is true. The connection then keeps waiting for the response. */
+  onAttemptEnded: (() => void) | undefined = undefined;
   /** Whether an attempt may have taken effect although it was not acknowledged. */
   maybeApplied = false;
   region: CachedRegion | undefined;
@@ -177,6 +181,12 @@ export class RegionCall<Request extends RegionRequest, Output> implements WheelE
     const staleRead = reading?.stale === true;
     const replicaRead = !staleRead && peer !== region.leader;
     return { ...region.context, ...this.extra, peer, replicaRead, staleRead, isRetryRequest };
+  }
+
+  /** Called by the connection when the current attempt has got its response or is lost. */
+  endAttempt(): void {
+    this.isSent = false;
+    this.onAttemptEnded?.();
   }
 
   expired(): void {

@@ -35,9 +35,12 @@ class Attempt implements DirectReceiver {
 
   waits(cancel: (() => void) | undefined): void {
     this.#call.cancelWait = cancel;
+    // A request that waits for memory can still be withdrawn.
+    this.#call.isSent = cancel === undefined;
   }
 
   responded(response: object): void {
+    this.#call.endAttempt();
     if (this.#call.settled) return;
     if ((response as RegionResponse).regionError === undefined) {
       this.#sink.answered(this.#call, response as RegionResponse);
@@ -45,6 +48,7 @@ class Attempt implements DirectReceiver {
   }
 
   failed(error: GrpcError): void {
+    this.#call.endAttempt();
     this.#later(() => this.#sink.failed(this.#call, error));
   }
 
@@ -118,7 +122,10 @@ export class DirectConnection implements StoreTransport {
 
   #start(call: AnyCall): void {
     const attempt = new Attempt(call, this.#sink, this.#tasks);
-    if (!this.#store.call(call.command.method, call.request, attempt, call.sizeBytes)) this.#fallback.submit(call);
+    call.isSent = true;
+    if (this.#store.call(call.command.method, call.request, attempt, call.sizeBytes)) return;
+    call.isSent = false;
+    this.#fallback.submit(call);
   }
 
   get #fallback(): StoreTransport {

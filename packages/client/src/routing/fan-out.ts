@@ -9,6 +9,7 @@
 import { compareBytes, type KeySpan } from '@tessera/base';
 import { ClientError, UndeterminedError } from '../common/errors.ts';
 import type { KeySpace } from '../common/key-space.ts';
+import { addUnanswered, unansweredOf } from '../common/unanswered.ts';
 import { RetryBudget } from './budget.ts';
 import {
   type CallLimits,
@@ -83,6 +84,7 @@ export async function runPieces<Item, Output>(
     }),
   );
   await Promise.all(workers);
+  for (const failure of failures.slice(1)) addUnanswered(failures[0], unansweredOf(failure));
   if (failures.length > 0) throw failures[0];
   return outputs;
 }

@@ -5,11 +5,13 @@
  * A quota delays calls and never fails one. A call is sent regardless once half of its timeout has passed, and there is no
  * limit while PD is unreachable or does not know the group.
  */
-import { UNITS_A_MS, unitsOf } from '@tessera/codec';
+import { fromUtf8, utf8 } from '@tessera/base';
+import { CONTROLLER_CONFIG_KEY, DEFAULT_UNIT_PRICES } from '@tessera/codec';
 import type { Env, Timer } from '@tessera/env';
 import type { PdClient } from '@tessera/pd-client';
 import type * as kvrpcpb from '@tessera/proto/kvrpcpb';
-import { ResourceManager } from '@tessera/proto/resource_manager';
+import { MetaStorage } from '@tessera/proto/meta_storagepb';
+import { ResourceManager, type TokenBucketsResponse } from '@tessera/proto/resource_manager';
 import type { AnyCall } from './call.ts';
 
 /** The client requests the units for this period. */
@@ -18,17 +20,21 @@ const REQUESTED_UNITS_MIN = 16;
 /** The interval at which waiting calls receive the units of a gradual grant. */
 const TICK_MS = 10;
 /** These commands release locks or keep them alive, so delaying them would delay other groups. */
-const NEVER_WAITS = /Commit|Rollback|Resolve|Check|HeartBeat/;
+const NEVER_WAITS = /Commit|Rollback|Resolve|CheckTxn|CheckSecondary|HeartBeat/;
+/** The prices are read again with the first request for units after this time. */
+const PRICES_VALID_MS = 5000;
+/** The part of the price of a batch that each request pays (`defaultAvgBatchProportion` in PD's Go client). */
+const BATCH_SHARE = 0.7;
 
 /** The fields from which the cost of any response is known. */
 interface CostlyResponse {
   readonly execDetailsV2?: kvrpcpb.ExecDetailsV2 | undefined;
   readonly value?: Uint8Array;
+  readonly data?: Uint8Array;
+  readonly totalBytes?: number;
   readonly pairs?: readonly kvrpcpb.KvPair[];
   readonly kvs?: readonly kvrpcpb.KvPair[];
 }
-
-const priceOf = ({ command, sizeBytes }: AnyCall): number => unitsOf(command.effect === 'read', 0, sizeBytes);
 
 export class RequestUnits {
   readonly #clock: Env['clock'];
@@ -51,6 +57,9 @@ export class RequestUnits {
   /** Whether the last request to PD brought no grant. */
   #isUnlimited = false;
   #tick: Timer | undefined;
+  readonly #prices = { ...DEFAULT_UNIT_PRICES };
+  #pricedMs = Number.NEGATIVE_INFINITY;
+  #closing: Promise<unknown> | undefined;
 
   constructor(env: Pick<Env, 'clock' | 'random'>, pd: PdClient, group: string, send: (call: AnyCall) => void) {
     this.#clock = env.clock;
@@ -60,10 +69,43 @@ export class RequestUnits {
     this.#send = send;
   }
 
+  /** The units that can be spent without waiting. */
+  get available(): number {
+    return this.#isUnlimited ? Number.POSITIVE_INFINITY : this.#balance;
+  }
+
+  /** Returns the price of a call that is known in advance, for one replica. */
+  priceOf(isWrite: boolean, sizeBytes: number): number {
+    const prices = this.#prices;
+    if (!isWrite) return prices['read-base-cost'] + prices['read-per-batch-base-cost'] * BATCH_SHARE;
+    return (
+      prices['write-base-cost'] +
+      prices['write-per-batch-base-cost'] * BATCH_SHARE +
+      prices['write-cost-per-byte'] * sizeBytes
+    );
+  }
+
+  #priceOf({ command, sizeBytes }: AnyCall): number {
+    return this.priceOf(command.effect !== 'read', sizeBytes);
+  }
+
+  /** Pays for calls that have shared the request of another call. */
+  payForCombined(reads: number, writes: number, writtenBytes: number): void {
+    this.#pay('read', reads * this.priceOf(false, 0));
+    this.#pay('write', writes * this.priceOf(true, 0) + writtenBytes * this.#prices['write-cost-per-byte']);
+  }
+
+  /** Reports the last consumption, and returns this client's share to the group. Never rejects. */
+  close(): Promise<unknown> | undefined {
+    this.#tick?.cancel();
+    if (Number.isFinite(this.#requestedMs)) this.#closing ??= this.#acquire(0);
+    return this.#closing;
+  }
+
   /** Sends the call now, or when the group has units for it. */
   admit(call: AnyCall): void {
     if (NEVER_WAITS.test(call.command.name)) {
-      this.#pay(call, priceOf(call));
+      this.#pay(call.command.effect, this.#priceOf(call));
       this.#send(call);
       return;
     }
@@ -82,19 +124,26 @@ export class RequestUnits {
   /** Pays the part of the cost that was unknown in advance. A write counts once for each replica. */
   answered(call: AnyCall, response: object): void {
     if (call.command.effect !== 'read') {
-      this.#pay(call, priceOf(call) * ((call.region?.peers.length ?? 1) - 1));
+      this.#pay('write', this.#priceOf(call) * ((call.region?.peers.length ?? 1) - 1));
       return;
     }
-    const { execDetailsV2: details, value, kvs, pairs = kvs ?? [] } = response as CostlyResponse;
+    const {
+      execDetailsV2: details,
+      data,
+      value = data,
+      totalBytes = 0,
+      kvs,
+      pairs = kvs ?? [],
+    } = response as CostlyResponse;
     const returnedBytes = pairs.reduce((sum, pair) => sum + pair.key.length + pair.value.length, value?.length ?? 0);
-    const readBytes = Math.max(returnedBytes, Number(details?.scanDetailV2?.processedVersionsSize ?? 0));
+    const readBytes = Math.max(returnedBytes, totalBytes, Number(details?.scanDetailV2?.processedVersionsSize ?? 0));
     const cpuMs = Number(details?.timeDetailV2?.processWallTimeNs ?? 0) / 1e6;
-    this.#pay(call, unitsOf(true, readBytes, 0) - priceOf(call) + cpuMs * UNITS_A_MS);
+    this.#pay('read', readBytes * this.#prices['read-cost-per-byte'] + cpuMs * this.#prices['read-cpu-ms-cost']);
   }
 
-  #pay({ command }: AnyCall, units: number): void {
+  #pay(effect: AnyCall['command']['effect'], units: number): void {
     this.#balance -= units;
-    this.#consumed[command.effect === 'read' ? 'rRU' : 'wRU'] += units;
+    this.#consumed[effect === 'read' ? 'rRU' : 'wRU'] += units;
   }
 
   #release(call: AnyCall): void {
@@ -104,6 +153,7 @@ export class RequestUnits {
     this.#waiting.delete(call);
     call.cancelWait?.();
     call.cancelWait = undefined;
+    this.#pay(call.command.effect, this.#priceOf(call));
     this.#send(call);
   }
 
@@ -116,7 +166,6 @@ export class RequestUnits {
     if (this.#waiting.size === 0) return;
     for (const call of this.#waiting.keys()) {
       if (this.#balance <= 0 && !this.#isUnlimited) break;
-      this.#pay(call, priceOf(call));
       this.#release(call);
     }
     if (nowMs >= trickle.untilMs) {
@@ -133,17 +182,11 @@ export class RequestUnits {
   async #request(nowMs: number): Promise<void> {
     const consumed = this.#consumed;
     let wanted = (2 * (consumed.rRU + consumed.wRU) * PERIOD_MS) / Math.max(PERIOD_MS, nowMs - this.#requestedMs);
-    for (const call of this.#waiting.keys()) wanted += priceOf(call);
+    for (const call of this.#waiting.keys()) wanted += this.#priceOf(call);
     wanted = Math.max(REQUESTED_UNITS_MIN, wanted - Math.min(0, this.#balance));
-    this.#consumed = { rRU: 0, wRU: 0 };
     this.#requestedMs = nowMs;
     this.#isRequesting = true;
-    const request = { kind: 'ruItems', value: { requestRU: [{ value: wanted }] } } as const;
-    const requests = [{ resourceGroupName: this.#group, request, consumptionSinceLastRequest: consumed }];
-    const message = { requests, targetRequestPeriodMs: PERIOD_MS, clientUniqueId: this.#clientId };
-    const response = await this.#pd
-      .callWithoutHeader(ResourceManager.AcquireTokenBuckets, message, { timeoutMs: PERIOD_MS })
-      .catch(() => undefined);
+    const [response] = await Promise.all([this.#acquire(wanted), this.#readPrices(nowMs)]);
     const grant = response?.responses[0]?.grantedRUTokens[0];
     const units = grant?.grantedTokens?.tokens ?? wanted;
     const trickleMs = Number(grant?.trickleTimeMs ?? 0) || (units > 0 ? 0 : PERIOD_MS);
@@ -154,5 +197,30 @@ export class RequestUnits {
     this.#isUnlimited = grant === undefined;
     this.#isRequesting = false;
     this.#serve();
+  }
+
+  /** Also reports the consumption. A request for no units ends the client's share. */
+  #acquire(units: number): Promise<TokenBucketsResponse | undefined> {
+    const request = { kind: 'ruItems', value: { requestRU: [{ value: units }] } } as const;
+    const requests = [{ resourceGroupName: this.#group, request, consumptionSinceLastRequest: this.#consumed }];
+    this.#consumed = { rRU: 0, wRU: 0 };
+    const message = { requests, targetRequestPeriodMs: PERIOD_MS, clientUniqueId: this.#clientId };
+    return this.#pd
+      .callWithoutHeader(ResourceManager.AcquireTokenBuckets, message, { timeoutMs: PERIOD_MS })
+      .catch(() => undefined);
+  }
+
+  /** Keeps the previous prices if PD is unreachable or publishes none. */
+  async #readPrices(nowMs: number): Promise<void> {
+    if (nowMs - this.#pricedMs < PRICES_VALID_MS) return;
+    this.#pricedMs = nowMs;
+    const published: Readonly<Record<string, unknown>> | undefined = await this.#pd
+      .call(MetaStorage.Get, { key: utf8(CONTROLLER_CONFIG_KEY) }, { timeoutMs: PERIOD_MS })
+      .then(({ kvs: [found] }) => found && JSON.parse(fromUtf8(found.value))['request-unit'])
+      .catch(() => undefined);
+    for (const name of Object.keys(this.#prices) as (keyof typeof DEFAULT_UNIT_PRICES)[]) {
+      const price = published?.[name];
+      if (typeof price === 'number' && price >= 0) this.#prices[name] = price;
+    }
   }
 }

@@ -356,7 +356,7 @@ test('router: an aborted signal cancels a call immediately, wherever it is waiti
     cluster.inject = () => answer;
     const abort = new AbortController();
     const read = raw.get('k', { signal: abort.signal });
-    const write = raw.put('k', 'v', { signal: abort.signal });
+    const write = raw.put(`written ${answers.indexOf(answer)}`, 'v', { signal: abort.signal });
     await cluster.settle();
     abort.abort(new Error('enough'));
     await assert.rejects(read, (error) => {
@@ -401,7 +401,7 @@ test('router: closing rejects pending and later calls, and leaves nothing runnin
   await client.raw.get('k');
   cluster.inject = () => 'silent';
   const read = client.raw.get('k');
-  const write = client.raw.put('k', 'v');
+  const write = client.raw.put('other', 'v');
   await cluster.settle();
   void client.close();
   void client.close();

@@ -25,6 +25,7 @@ import {
   OverloadedError,
   RefusedError,
 } from '../common/errors.ts';
+import { addUnanswered, UNANSWERED_MS_MAX } from '../common/unanswered.ts';
 import { RetryBudget } from './budget.ts';
 import {
   type AnyCall,
@@ -83,7 +84,7 @@ export type RouterEnv = Pick<Env, 'clock' | 'random' | 'log' | 'tasks'> & Partia
 export class Router implements CallOwner, CallSink {
   readonly #env: RouterEnv;
   readonly #timeoutMs: number;
-  readonly #maxInFlight: number;
+  readonly maxInFlight: number;
   /** Exposed for watches, which route their own streams. */
   readonly map: ClusterMap;
   /** The open watches, which fail when the client closes. */
@@ -94,18 +95,20 @@ export class Router implements CallOwner, CallSink {
   readonly onePcBytesMax: number;
   readonly #wheel: DeadlineWheel;
   readonly #movedLeaders: MovedLeaders;
-  readonly #units: RequestUnits | undefined;
+  readonly units: RequestUnits | undefined;
+  /** The writes that have been rejected while their requests are in flight. */
+  readonly #unanswered = new Set<AnyCall>();
   #closed = false;
 
   constructor(env: RouterEnv, options: RouterOptions) {
     this.#env = env;
     this.#timeoutMs = options.timeoutMs;
-    this.#maxInFlight = options.maxInFlight ?? DEFAULT_MAX_IN_FLIGHT;
+    this.maxInFlight = options.maxInFlight ?? DEFAULT_MAX_IN_FLIGHT;
     this.directStore = options.directStore;
     this.onePcBytesMax = Math.min(DIRECT_ONE_PC_BYTES, (options.directStore?.entryBytesMax ?? 0) / 4);
     const openStore = (endpoint: Endpoint): StoreTransport => options.openStore(endpoint, this);
     const { resourceGroup } = options;
-    if (resourceGroup) this.#units = new RequestUnits(env, options.pd, resourceGroup, (call) => this.#dispatch(call));
+    if (resourceGroup) this.units = new RequestUnits(env, options.pd, resourceGroup, (call) => this.#dispatch(call));
     this.map = new ClusterMap(options.pd, options.context, env, openStore, options.labels);
     this.#wheel = new DeadlineWheel(env.clock);
     this.#movedLeaders = new MovedLeaders(options.pd, this.map, (call, leader) => this.#followLeader(call, leader));
@@ -139,7 +142,7 @@ export class Router implements CallOwner, CallSink {
 
   /** Whether {@link run} would accept a call with these options. A read that bypasses it must check this. */
   admits({ timeoutMs = this.#timeoutMs, signal }: CallOptions): boolean {
-    return !this.#closed && signal?.aborted !== true && timeoutMs > 0 && this.#wheel.size < this.#maxInFlight;
+    return !this.#closed && signal?.aborted !== true && timeoutMs > 0 && this.#wheel.size < this.maxInFlight;
   }
 
   /** Looks up the region for a location, in order to group keys. Rejects with ClientError only. */
@@ -155,6 +158,7 @@ export class Router implements CallOwner, CallSink {
       const call = entry as AnyCall;
       this.#fail(call, undetermined(call, new ClosedError()));
     }
+    for (const call of this.#unanswered) call.endAttempt();
     for (const watch of this.watches) watch.fail(new ClosedError());
     this.map.stores.close();
   }
@@ -166,13 +170,13 @@ export class Router implements CallOwner, CallSink {
       call.reject(new ClosedError());
     } else if (call.signal?.aborted === true) {
       call.reject(new AbortedError(`${call.command.name} was aborted`, { cause: call.signal.reason }));
-    } else if (this.#wheel.size >= this.#maxInFlight) {
-      call.reject(new OverloadedError(this.#maxInFlight));
+    } else if (this.#wheel.size >= this.maxInFlight) {
+      call.reject(new OverloadedError(this.maxInFlight));
     } else {
       this.#wheel.add(call);
       call.signal?.addEventListener('abort', call);
-      if (this.#units === undefined) this.#dispatch(call);
-      else this.#units.admit(call);
+      if (this.units === undefined) this.#dispatch(call);
+      else this.units.admit(call);
     }
   }
 
@@ -209,7 +213,7 @@ export class Router implements CallOwner, CallSink {
       this.#react(call, response.regionError);
       return;
     }
-    this.#units?.answered(call, response);
+    this.units?.answered(call, response);
     let output: unknown;
     try {
       output = call.command.output(response as never, call);
@@ -300,8 +304,26 @@ export class Router implements CallOwner, CallSink {
   }
 
   #fail(call: AnyCall, error: ClientError): void {
+    if (call.isSent && call.command.effect !== 'read') addUnanswered(error, this.#attemptEnded(call));
     this.#settle(call);
     call.reject(error);
+  }
+
+  #attemptEnded(call: AnyCall): Promise<void> {
+    const { connection } = call;
+    this.#unanswered.add(call);
+    return new Promise((resolve) => {
+      const timer = this.#env.clock.setTimer(UNANSWERED_MS_MAX, () => {
+        call.endAttempt();
+        connection?.forget(call);
+      });
+      call.onAttemptEnded = () => {
+        call.onAttemptEnded = undefined;
+        timer.cancel();
+        this.#unanswered.delete(call);
+        resolve();
+      };
+    });
   }
 
   // Region and store lookup

@@ -6,7 +6,8 @@
  * stream. Unary calls are used if the store does not support BatchCommands, or a particular command in it.
  *
  * A stream delivers its messages in order, and so does TCP. Large calls therefore use a second connection, which is opened
- * when it is first needed, so that small calls overtake them.
+ * when it is first needed, so that small calls overtake them. Calls on one key are ordered above the router
+ * (`common/call-order.ts`).
  *
  * HOT: per call, one map entry and no closure.
  */
@@ -20,10 +21,11 @@ import {
   GrpcError,
   type Metadata,
   Status,
-  TINY_REQUEST_BYTES,
 } from '@tessera/grpc';
 import type { Method } from '@tessera/proto';
 import * as tikvpb from '@tessera/proto/tikvpb';
+import { isLarge } from '../common/large.ts';
+import { UNANSWERED_MS_MAX } from '../common/unanswered.ts';
 import type { AnyCall, CallHolder, RegionResponse } from './call.ts';
 import { listenToTraces, type RequestTrace } from './request-trace.ts';
 import { StallWatch } from './stall-watch.ts';
@@ -34,7 +36,7 @@ const MAX_BATCH = 128;
 /** No more calls are added to a frame of this size, so that it fits the message limits of servers and proxies. */
 const MAX_FRAME_BYTES = 1024 * 1024;
 
-export type ConnectionEnv = Pick<Env, 'clock' | 'network' | 'tasks' | 'log'> & Partial<Pick<Env, 'memory'>>;
+export type ConnectionEnv = Pick<Env, 'clock' | 'network' | 'tasks' | 'log'>;
 
 export interface StoreAddress extends Credentials {
   readonly host: string;
@@ -53,15 +55,16 @@ export class StoreConnection implements StoreTransport {
     sink: CallSink,
     traces?: { readonly traceId: bigint; readonly onTrace: (trace: RequestTrace) => void },
   ) {
-    this.#small = new BatchChannel(env, address, sink, undefined);
-    this.#large = new BatchChannel(env, address, sink, new Map());
+    this.#small = new BatchChannel(env, address, sink);
+    this.#large = new BatchChannel(env, address, sink);
     if (traces === undefined) return;
     listenToTraces(this.#small.channel, `${address.host}:${address.port}`, traces.traceId, traces.onTrace);
   }
 
   /** Sends the call at the end of this event-loop iteration. */
   submit(call: AnyCall): void {
-    (isLarge(call) || this.#large.hasWriteBefore(call) ? this.#large : this.#small).submit(call);
+    // A lock request is never overtaken, because a rollback that arrived before it would leave its locks behind.
+    (isLarge(call.sizeBytes) && call.command.kind !== 'pessimisticLock' ? this.#large : this.#small).submit(call);
   }
 
   call<Q, QI, R, RI>(method: Method<Q, QI, R, RI>, request: QI, timeoutMs: number): Promise<R> {
@@ -87,15 +90,6 @@ export class StoreConnection implements StoreTransport {
   }
 }
 
-/** A lock request is never overtaken, because a rollback that arrived before it would leave its locks behind. */
-function isLarge({ sizeBytes, command }: AnyCall): boolean {
-  return sizeBytes > TINY_REQUEST_BYTES && command.kind !== 'pessimisticLock';
-}
-
-function isRawWrite({ command }: AnyCall): boolean {
-  return command.effect !== 'read' && command.name.startsWith('Raw');
-}
-
 class BatchChannel implements CallHolder {
   readonly #env: ConnectionEnv;
   readonly channel: GrpcClient;
@@ -113,11 +107,8 @@ class BatchChannel implements CallHolder {
   #unaryOnly = false;
   #retired = false;
   #isClosed = false;
-  /** The last pending raw write of each key, if they are tracked. */
-  readonly #rawWrites: Map<string, AnyCall> | undefined;
 
-  constructor(env: ConnectionEnv, address: StoreAddress, sink: CallSink, rawWrites: Map<string, AnyCall> | undefined) {
-    this.#rawWrites = rawWrites;
+  constructor(env: ConnectionEnv, address: StoreAddress, sink: CallSink) {
     this.#env = env;
     this.#sink = sink;
     const isWaiting = (): boolean => this.#pending.size + this.#queue.length > 0;
@@ -132,16 +123,6 @@ class BatchChannel implements CallHolder {
     return this.#pending.size + this.#queue.length + this.#unaryCalls;
   }
 
-  /** Whether `call` is a raw write that would overtake an earlier one of its key on another channel. */
-  hasWriteBefore(call: AnyCall): boolean {
-    const writes = this.#rawWrites;
-    return writes !== undefined && writes.size > 0 && isRawWrite(call) && writes.has(call.key);
-  }
-
-  #untrack(call: AnyCall): void {
-    if (this.#rawWrites?.get(call.key) === call) this.#rawWrites.delete(call.key);
-  }
-
   submit(call: AnyCall): void {
     call.connection = this;
     if (call.command.kind === undefined || this.#unaryOnly) {
@@ -149,7 +130,6 @@ class BatchChannel implements CallHolder {
       return;
     }
     this.#queue.push(call);
-    if (this.#rawWrites !== undefined && isRawWrite(call)) this.#rawWrites.set(call.key, call);
     if (this.#flushDue) return;
     this.#flushDue = true;
     this.#env.tasks.defer(() => {
@@ -158,9 +138,10 @@ class BatchChannel implements CallHolder {
     });
   }
 
-  /** Unregisters a call that was settled without a response. A late response is dropped. */
+  /** Unregisters a call that was settled without a response, unless later calls wait for that response. */
   forget(call: AnyCall): void {
-    this.#untrack(call);
+    if (call.onAttemptEnded !== undefined) return;
+    call.endAttempt();
     if (call.requestId !== 0) this.#pending.delete(call.requestId);
     // A call that is retried elsewhere must not be sent from this queue later.
     else if (!call.settled) this.#queue = this.#queue.filter((queued) => queued !== call);
@@ -209,14 +190,13 @@ class BatchChannel implements CallHolder {
       const call = queue[i] as AnyCall;
       if (call.settled) continue;
       call.requestId = this.#nextId++;
+      call.isSent = true;
       this.#pending.set(call.requestId, call);
       requests.push(call);
       requestIds.push(call.requestId);
       bytes += call.sizeBytes;
     }
     if (requests.length > 0) stream.send({ requests, requestIds });
-    // The buffers of uploads would otherwise make V8 mark the application's whole heap several times a second.
-    this.#env.memory?.received?.(bytes);
     return i;
   }
 
@@ -245,8 +225,9 @@ class BatchChannel implements CallHolder {
       const call = this.#pending.get(id);
       if (call === undefined) continue;
       this.#pending.delete(id);
-      this.#untrack(call);
       call.requestId = 0;
+      call.endAttempt();
+      if (call.settled) continue;
       const cmd = responses[i]?.cmd;
       if (cmd === undefined) {
         // An empty response means that the store does not support this command in BatchCommands.
@@ -281,10 +262,10 @@ class BatchChannel implements CallHolder {
   #giveBack(error: GrpcError): void {
     const calls = this.#batchedCalls();
     this.#pending.clear();
-    this.#rawWrites?.clear();
     this.#queue = [];
     for (const call of calls) {
       call.requestId = 0;
+      call.endAttempt();
       if (call.settled) continue;
       if (this.#unaryOnly) this.#unary(call);
       else this.#sink.failed(call, error);
@@ -293,13 +274,17 @@ class BatchChannel implements CallHolder {
 
   #unary(call: AnyCall): void {
     if (call.settled) return;
-    const timeoutMs = Math.max(1, call.deadlineMs - this.#env.clock.monotonicMs());
+    // Cancelling a write would hide its response, but not prevent its effect. The router enforces the call's deadline.
+    const isRead = call.command.effect === 'read';
+    const timeoutMs = Math.max(1, call.deadlineMs - this.#env.clock.monotonicMs()) + (isRead ? 0 : UNANSWERED_MS_MAX);
+    call.isSent = true;
     this.#unaryCalls++;
     let ended = false;
     const unary = this.channel.call(call.command.method, call.request, { timeoutMs }, (error, response) => {
       ended = true;
       this.#unaryCalls--;
       call.cancelWait = undefined;
+      call.endAttempt();
       if (!call.settled) {
         if (error !== undefined) this.#sink.failed(call, error);
         else this.#sink.answered(call, response as RegionResponse);
@@ -307,6 +292,6 @@ class BatchChannel implements CallHolder {
       this.#closeIfDone();
     });
     // The callback may have run already, in which case the call may now be waiting for something else.
-    if (!ended) call.cancelWait = () => unary.cancel();
+    if (!ended && isRead) call.cancelWait = () => unary.cancel();
   }
 }

@@ -183,7 +183,9 @@ export class Table<C extends Columns, P extends PrimaryKey<C>, O extends ColumnN
     if (this.#txn !== undefined) return call();
     const { live, txn } = this.#context;
     if (kind === 'write') txn.core.noteStandaloneWrite(`a write to the table ${live.name}`);
-    return txn.core.order.run(kind, () => handles().map((handle) => live.cachedLayout.rowKey(handle)), call, signal);
+    return txn.core.order.run(kind, () => handles().map((handle) => live.cachedLayout.rowKey(handle)), call, {
+      signal,
+    });
   }
 
   /** Reserves the memory of copied values, and of the rows that are encoded from them. Throws OverloadedError. */

@@ -271,6 +271,9 @@ export class Committer {
       const output = await router.run(commands.prewrite, request, place, limits);
       if (!(output instanceof Locked)) return output;
       if (await this.#clearNotice(output.locks)) continue;
+      for (const { key, startTs } of output.locks) {
+        if (this.#context.lockHolders.has(startTs)) this.#context.core.order.releaseReads(keys.userKey(key));
+      }
       const [lock] = output.locks as [Lock];
       const waitMs = await resolver.resolve(output.locks, this.#operation);
       const late = (): ClientError => new KeyLockedError('commit', keys.userKey(lock.key), lock.startTs);

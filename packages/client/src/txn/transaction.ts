@@ -9,6 +9,7 @@
  */
 
 import { copyBytes, equalBytes, fromLatin1, latin1, prefixEnd } from '@tessera/base';
+import { type CallKeys, CallOrder } from '../common/call-order.ts';
 import { InvalidArgumentError, UndeterminedError } from '../common/errors.ts';
 import { checkArgument, checkCall, LIST } from '../common/option-check.ts';
 import type { BufferMemory } from '../common/write-memory.ts';
@@ -96,6 +97,8 @@ export class Transaction {
   readonly #underWay = new Set<Promise<unknown>>();
   /** Resolves when the last call of {@link Transaction.enqueue} has settled. */
   #queue: Promise<unknown> | undefined;
+  /** Orders the calls of a pessimistic transaction, whose writes reach the buffer only when they have their locks. */
+  #order: CallOrder | undefined;
   #state: TransactionState = 'active';
   #turn: Turn | undefined;
   #reservation: KeyReservation | undefined;
@@ -159,6 +162,7 @@ export class Transaction {
   takePart(turn: Turn | undefined, reservation: KeyReservation | undefined, mayGiveWay: boolean): void {
     this.#turn = turn;
     this.#reservation = reservation;
+    if (reservation !== undefined) this.#context.lockHolders.add(reservation.lockTs);
     this.#mayGiveWay = mayGiveWay;
   }
 
@@ -206,7 +210,9 @@ export class Transaction {
   async get(key: Bytes, options: ReadOptions = {}): Promise<Uint8Array | undefined> {
     CALL_OPTIONS.check('txn.get', options);
     const storeKey = this.#start(key);
-    const written = this.#buffer.get(storeKey);
+    const written = this.#order?.hasWrites
+      ? await this.#inOrder('read', storeKey, options, async () => this.#buffer.get(storeKey))
+      : this.#buffer.get(storeKey);
     if (written !== undefined) return detached(written.value);
     return await this.#snapshot.getStoreKey(storeKey, this.#limited(options));
   }
@@ -216,7 +222,14 @@ export class Transaction {
     checkArgument('txn.batchGet', 'the keys', keys, LIST);
     CALL_OPTIONS.check('txn.batchGet', options);
     const storeKeys = Array.from(keys, (key) => this.#start(key));
-    const written = this.#ownWrites(storeKeys);
+    const written = this.#order?.hasWrites
+      ? await this.#inOrder(
+          'read',
+          () => storeKeys,
+          options,
+          async () => this.#ownWrites(storeKeys),
+        )
+      : this.#ownWrites(storeKeys);
     const unknown = storeKeys.filter((_, i) => written[i] === undefined);
     const found = await this.#snapshot.getStoreKeys(unknown, this.#operation('batchGet', options));
     return storeKeys.map((key, i) => newest(written[i], found.get(this.#context.keys.regionKey(key))));
@@ -242,10 +255,19 @@ export class Transaction {
     const { keys } = this.#context;
     const { limit = Number.POSITIVE_INFINITY, reverse = false, keyOnly = false } = options;
     const range = rangeOf(keys, options);
+    const checkpoint =
+      shared ??
+      (this.#order?.hasWrites
+        ? await this.#inOrder(
+            'read',
+            () => [range],
+            options,
+            async () => this.#buffer.checkpoint(),
+          )
+        : this.#buffer.checkpoint());
     // Keys deleted in this transaction still count toward the store's limit, so the limit cannot be pushed down.
     const storeLimit = limit > 0 && this.#buffer.touches(range) ? Number.POSITIVE_INFINITY : limit;
     let left = limit;
-    const checkpoint = shared ?? this.#buffer.checkpoint();
     try {
       for await (const { pairs, covered } of this.#snapshot.steps(range, this.#limited(options), storeLimit)) {
         for (const pair of this.#buffer.merge(checkpoint, pairs, covered, reverse, keys.storeKey, keys.userKey)) {
@@ -276,7 +298,7 @@ export class Transaction {
     const storeKey = this.#start(key);
     const bytes = own(value);
     this.reserve(bytes.length);
-    if (this.isPessimistic) await this.#write([storeKey], {}, options, () => this.#buffer.put(storeKey, bytes));
+    if (this.isPessimistic) await this.#write([storeKey], options, () => this.#buffer.put(storeKey, bytes));
     else this.#buffer.put(storeKey, bytes);
   }
 
@@ -314,7 +336,7 @@ export class Transaction {
   #writeAll(writes: readonly PendingWrite[], options: LockOptions): Promise<void> {
     this.reserve(writes.reduce((sum, { value }) => sum + (value?.length ?? 0), 0));
     const storeKeys = writes.map(({ key }) => key);
-    return this.#write(storeKeys, {}, options, () => this.#buffer.writeAll(writes));
+    return this.#write(storeKeys, options, () => this.#buffer.writeAll(writes));
   }
 
   /**
@@ -339,6 +361,10 @@ export class Transaction {
     const storeKey = this.#start(key);
     const bytes = own(value);
     this.reserve(bytes.length);
+    await this.#inOrder('write', storeKey, options, () => this.#insert(storeKey, bytes, options));
+  }
+
+  async #insert(storeKey: Uint8Array, bytes: Uint8Array, options: LockOptions): Promise<void> {
     const isBuffered = this.#buffer.get(storeKey) !== undefined;
     const asks = this.isPessimistic && !isBuffered;
     const insert = (): void => this.#buffer.insert(storeKey, bytes, this.#context.keys.userKey(storeKey), asks);
@@ -348,11 +374,11 @@ export class Transaction {
       return insert();
     }
     try {
-      await this.#write([storeKey], { mustBeNew: true }, options, insert);
+      await this.#lock([storeKey], { mustBeNew: true }, options, insert);
     } catch (error) {
       // The error reveals the newest state without locking it, so a serializable transaction's snapshot must agree.
       const isRead = error instanceof AlreadyExistsError && this.#reads !== undefined;
-      if (!isRead || (await this.get(error.key)) !== undefined) throw error;
+      if (!isRead || (await this.#snapshot.getStoreKey(storeKey, this.#limited({}))) !== undefined) throw error;
       throw new ReadConflictError(error.key, this.startTs, 0n, storeKey);
     }
   }
@@ -362,7 +388,7 @@ export class Transaction {
     checkCall('txn.delete', arguments, 1);
     LOCK_OPTIONS.check('txn.delete', options ?? {});
     const storeKey = this.#start(key);
-    await this.#write([storeKey], {}, options, () => this.#buffer.delete(storeKey));
+    await this.#write([storeKey], options, () => this.#buffer.delete(storeKey));
   }
 
   // Locks
@@ -375,7 +401,12 @@ export class Transaction {
     checkArgument('txn.lockKeys', 'the keys', keys, LIST);
     LOCK_KEYS_OPTIONS.check('txn.lockKeys', options);
     const storeKeys = Array.from(keys, (key) => this.#start(key));
-    await this.#lock(storeKeys, { isShared: options.shared === true }, options);
+    await this.#inOrder(
+      'write',
+      () => storeKeys,
+      options,
+      () => this.#lock(storeKeys, { isShared: options.shared === true }, options),
+    );
   }
 
   /**
@@ -410,11 +441,15 @@ export class Transaction {
     checkArgument('a locking read', 'the keys', keys, LIST);
     LOCK_OPTIONS.check('a locking read', options);
     const storeKeys = Array.from(keys, (key) => this.#start(key));
-    // A pending pessimistic write reaches the buffer only when it has its lock, which this call waits for.
-    const mustWait = this.isPessimistic && this.#underWay.size > 0;
-    const writtenAtCall = mustWait ? undefined : this.#ownWrites(storeKeys);
-    const values = await this.#lock(storeKeys, { returnValues: true, isShared }, options);
-    const written = writtenAtCall ?? this.#ownWrites(storeKeys);
+    const { written, values } = await this.#inOrder(
+      'write',
+      () => storeKeys,
+      options,
+      async () => ({
+        written: this.#ownWrites(storeKeys),
+        values: await this.#lock(storeKeys, { returnValues: true, isShared }, options),
+      }),
+    );
     if (!this.isPessimistic) {
       const name = isShared ? 'batchGetForShare' : 'batchGetForUpdate';
       const found = await this.#snapshot.getStoreKeys(storeKeys, this.#operation(name, options));
@@ -548,6 +583,8 @@ export class Transaction {
 
   #end(state: TransactionState): void {
     this.#state = state;
+    if (this.#order !== undefined) this.#context.lockHolders.delete(this.startTs);
+    if (this.#reservation !== undefined) this.#context.lockHolders.delete(this.#reservation.lockTs);
     this.#heartbeat.stop();
   }
 
@@ -568,14 +605,35 @@ export class Transaction {
   }
 
   /** Runs `write`. A pessimistic transaction locks the keys first. */
-  async #write(
-    storeKeys: readonly Uint8Array[],
-    purpose: LockPurpose,
-    options: LockOptions,
-    write: () => void,
-  ): Promise<void> {
-    if (this.isPessimistic) await this.#lock(storeKeys, purpose, options, write);
+  async #write(storeKeys: readonly Uint8Array[], options: LockOptions, write: () => void): Promise<void> {
+    if (this.isPessimistic)
+      await this.#inOrder(
+        'write',
+        () => storeKeys,
+        options,
+        () => this.#lock(storeKeys, {}, options, write),
+      );
     else write();
+  }
+
+  /** In a pessimistic transaction, runs `work` after the earlier calls on `keys`. The commit waits for it. */
+  #inOrder<T>(kind: 'read' | 'write', keys: CallKeys, options: CallOptions, work: () => Promise<T>): Promise<T> {
+    if (!this.isPessimistic) return work();
+    const { env, router, lockHolders } = this.#context;
+    if (this.#order === undefined) {
+      this.#check();
+      this.#order = new CallOrder(env.clock, router.limits({}).timeoutMs, { isStrict: true });
+      lockHolders.add(this.startTs);
+    }
+    const checked = (): Promise<T> => {
+      this.#check();
+      return work();
+    };
+    const result = this.#order.run(kind, keys, checked, this.#limited(options));
+    const forget = (): void => void this.#underWay.delete(result);
+    this.#underWay.add(result);
+    result.then(forget, forget);
+    return result;
   }
 
   /** Locks keys. A pessimistic transaction runs `then` as part of the call, and returns values by latin1 key. */
@@ -607,17 +665,10 @@ export class Transaction {
       lockWaitMs: options?.lockWaitMs ?? this.#options.lockWaitMs,
     };
     const requests = [...wanted.values()];
-    const work = this.#locks.lock(requests, wish, this.#operation('lock', options ?? {})).then(async (values) => {
-      if (this.#state !== 'active') await this.#giveBack(requests);
-      then();
-      return values;
-    });
-    this.#underWay.add(work);
-    try {
-      return await work;
-    } finally {
-      this.#underWay.delete(work);
-    }
+    const values = await this.#locks.lock(requests, wish, this.#operation('lock', options ?? {}));
+    if (this.#state !== 'active') await this.#giveBack(requests);
+    then();
+    return values;
   }
 
   /** Releases locks that were granted after a rollback, for example because another call in a `Promise.all` failed. */

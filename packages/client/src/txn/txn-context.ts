@@ -39,6 +39,8 @@ export class TxnContext {
   readonly safePoints: SafePoints;
   readonly conflicts: ConflictQueues;
   readonly turns: Turns;
+  /** The lock timestamps of this client's open transactions that hold locks while the application's code runs. */
+  readonly lockHolders: Set<bigint> = new Set();
   /** The keyspace ID in API V2, otherwise undefined. */
   readonly keyspaceId: number | undefined;
   /** If this is the only client, transactions that began before this timestamp are dead. Otherwise it is 0n. */
@@ -65,7 +67,11 @@ export class TxnContext {
     this.route = { router, keys };
     const slab = new ValueSlab();
     this.commands = txnCommands(keys, slab);
-    this.immediate = router.directStore !== undefined ? new ImmediateReads(router, keys, slab) : undefined;
+    // An immediate read would bypass the quota.
+    this.immediate =
+      router.directStore !== undefined && router.units === undefined
+        ? new ImmediateReads(router, keys, slab)
+        : undefined;
     this.background = new Background(env.log);
     this.core = new ClientCore(env, pd, router.limits({}).timeoutMs, this.background.signal, router.directStore);
     this.resolver = new LockResolver(this);

@@ -3,11 +3,10 @@
  * Clients read and watch it under TiKV PD's key, so PD only stores and displays it.
  */
 import { fromUtf8, parseDurationMs } from '@tessera/base';
+import { CONTROLLER_CONFIG_KEY as KEY, DEFAULT_UNIT_PRICES } from '@tessera/codec';
 import { goDuration } from '../config/config.ts';
 import type { PdStorage } from '../state/pd-storage.ts';
 import { ResourceGroupError } from './resource-groups.ts';
-
-const KEY = 'resource_group/controller';
 
 type Json = Readonly<Record<string, unknown>>;
 
@@ -16,15 +15,7 @@ const DEFAULTS = {
   'degraded-mode-wait-duration': '0s',
   'ltb-max-wait-duration': '30s',
   'ltb-token-rpc-max-delay': '1s',
-  'request-unit': {
-    'read-base-cost': 1 / 8,
-    'read-per-batch-base-cost': 1 / 2,
-    'read-cost-per-byte': 1 / 65_536,
-    'write-base-cost': 1,
-    'write-per-batch-base-cost': 1,
-    'write-cost-per-byte': 1 / 1024,
-    'read-cpu-ms-cost': 1 / 3,
-  },
+  'request-unit': DEFAULT_UNIT_PRICES,
   'enable-controller-trace-log': 'false',
 };
 

@@ -15,8 +15,8 @@ export const UNLIMITED_BURST = -1;
  * The group may exceed its rate while there is spare capacity. PD cannot observe that, so it treats it as unlimited.
  */
 const MODERATED_BURST = -2;
-/** A client that has sent no request for this long loses its share. */
-const CLIENT_EXPIRES_MS = 600_000;
+/** A client that has sent no request for this many of its periods is idle or has crashed, and loses its share. */
+const IDLE_PERIODS = 5;
 /** Without an explicit burst limit, the reserve holds this many seconds of tokens. */
 const USUAL_BURST_SECONDS = 10;
 
@@ -33,7 +33,7 @@ interface Client {
   part: number;
   /** The units that have accrued for the client. A negative value is an outstanding loan. */
   credit: number;
-  seenMs: number;
+  expiresMs: number;
 }
 
 export class TokenBucket {
@@ -75,7 +75,7 @@ export class TokenBucket {
     if (this.#burst === UNLIMITED_BURST || this.#burst === MODERATED_BURST) return { tokens: wanted, trickleMs: 0 };
     this.#refill(nowMs);
     const seconds = Math.max(0.001, periodMs / 1000);
-    const client = this.#setDemand(id, wanted / seconds, nowMs);
+    const client = this.#setDemand(id, wanted / seconds, nowMs + IDLE_PERIODS * Math.max(1000, periodMs));
     if (client === undefined) return { tokens: 0, trickleMs: 0 };
     const own = Math.min(wanted, Math.max(0, client.credit));
     const spare = Math.min(wanted - own, this.#kept * client.part);
@@ -90,12 +90,13 @@ export class TokenBucket {
     const came = (this.#ratePerSecond * Math.max(0, nowMs - this.#updatedMs)) / 1000;
     this.#updatedMs = nowMs;
     if (this.#clients.size === 0) this.#keep(came);
-    for (const [id, client] of this.#clients) {
+    for (const client of this.#clients.values()) {
       const credit = client.credit + came * client.part;
       client.credit = Math.min(credit, this.#limit * client.part);
       this.#keep(credit - client.credit);
-      if (nowMs - client.seenMs > CLIENT_EXPIRES_MS) this.#forget(id);
     }
+    for (const [id, { expiresMs, credit }] of this.#clients)
+      if (nowMs > expiresMs && (credit >= 0 || this.#ratePerSecond === 0)) this.#forget(id);
   }
 
   #keep(tokens: number): void {
@@ -109,13 +110,13 @@ export class TokenBucket {
   }
 
   /** Records a client's demand. A client without demand is removed, and the result is then undefined. */
-  #setDemand(id: string, demand: number, nowMs: number): Client | undefined {
+  #setDemand(id: string, demand: number, expiresMs: number): Client | undefined {
     if (demand <= 0) {
       this.#forget(id);
       return undefined;
     }
-    const client = this.#clients.get(id) ?? { demand, part: 0, credit: 0, seenMs: nowMs };
-    Object.assign(client, { demand, seenMs: nowMs });
+    const client = this.#clients.get(id) ?? { demand, part: 0, credit: 0, expiresMs };
+    Object.assign(client, { demand, expiresMs });
     this.#clients.set(id, client);
     this.#share();
     return client;

@@ -15,6 +15,7 @@ import { STEP_ROWS } from '../read/long-query.ts';
 import type { RowSource } from '../read/row-source.ts';
 import { openReader, type RowQuery, readAll } from '../read/table-read.ts';
 import { nameOf } from './aggregate.ts';
+import { inCallOrder } from './query-order.ts';
 
 export interface QueryParts {
   readonly context: TableContext;
@@ -48,11 +49,11 @@ export class QueryRun {
   readonly #related: readonly QueryRun[];
   readonly #selected: readonly Column[] | undefined;
 
-  /** Captures the state of the tables. In a transaction, it includes the writes of the calls that were made before. */
+  /** Captures the state of the tables. It includes the writes of the calls that were made before. */
   static open(parts: QueryParts, options: CallOptions): Promise<QueryRun> {
     const { txn } = parts;
     return txn === undefined
-      ? QueryRun.#capture(parts, txn, options)
+      ? inCallOrder('read', parts, options, () => QueryRun.#capture(parts, txn, options))
       : txn.enqueue(() => QueryRun.#capture(parts, txn, options));
   }
 

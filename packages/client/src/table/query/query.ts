@@ -32,6 +32,7 @@ import {
   type Result,
   type Results,
 } from './aggregate.ts';
+import { inCallOrder } from './query-order.ts';
 import { type QueryParts, QueryRun } from './query-run.ts';
 import { changedRows, writeSelected } from './query-write.ts';
 import { isUniqueLookup, lookUpUnique } from './unique-lookup.ts';
@@ -379,9 +380,10 @@ export class Selection<C extends Columns, R = Row<C>> extends Query<C, R> {
     const options = optionsOf<TableWriteOptions<unknown>>(method, given, WRITE_RULES, USE_WHERE);
     const names = returnedNames(context.live.cachedLayout, options.returning);
     if (txn === undefined) context.txn.core.noteStandaloneWrite(`a write to the table ${context.live.name}`);
-    const result = await limited(context.txn.env.clock, method, options, (limits) =>
-      runWrite(context, txn, limits, (own) => writeSelected(own, this.#parts, assignments, limits)),
-    );
+    const result = await limited(context.txn.env.clock, method, options, (limits) => {
+      const write = () => runWrite(context, txn, limits, (own) => writeSelected(own, this.#parts, assignments, limits));
+      return txn === undefined ? inCallOrder('write', this.#parts, limits, write) : write();
+    });
     return names === false
       ? result.outcomes.filter(({ before }) => before !== undefined).length
       : changedRows(result, names);
