@@ -23,7 +23,7 @@ export interface Parser<T> {
 
 export interface TextFileOptions {
   /** A copy to read in place of the file. */
-  readonly copy?: string | undefined;
+  readonly copy?: AsyncIterable<Uint8Array> | undefined;
   readonly encoding?: string | undefined;
   /** The maximum length of a record, in UTF-16 code units. */
   readonly recordLengthMax?: number | undefined;
@@ -42,11 +42,11 @@ export class TextFile {
   constructor(path: string, { copy, encoding, recordLengthMax = RECORD_LENGTH_MAX }: TextFileOptions = {}) {
     this.name = path === '-' ? 'standard input' : basename(path);
     this.#recordLengthMax = recordLengthMax;
-    this.#chunks = decoded(decompressed(this.#read(copy ?? path), this.name), this.name, encoding);
+    this.#chunks = decoded(decompressed(this.#read(path, copy), this.name), this.name, encoding);
   }
 
-  async *#read(path: string): AsyncGenerator<Uint8Array> {
-    const stream = path === '-' ? process.stdin : createReadStream(path, { highWaterMark: 256 * 1024 });
+  async *#read(path: string, copy: TextFileOptions['copy']): AsyncGenerator<Uint8Array> {
+    const stream = copy ?? (path === '-' ? process.stdin : createReadStream(path, { highWaterMark: 256 * 1024 }));
     try {
       for await (const chunk of stream as AsyncIterable<Uint8Array>) {
         this.readBytes += chunk.length;

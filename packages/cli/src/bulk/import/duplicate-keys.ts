@@ -1,15 +1,13 @@
 /**
  * Finds the keys that occur more than once in an import, exactly and in bounded memory.
  *
- * Keys are kept in a map until it reaches its budget. From then on they are appended to temporary files, partitioned by
- * hash, so that all occurrences of a key are in one file and in their original order. At the end each partition is
+ * Keys are kept in a map until it reaches its budget. From then on they are appended to a scratch file, partitioned by
+ * hash, so that all occurrences of a key are in one partition and in their original order. At the end each partition is
  * checked in the same way, with another hash function.
  */
-import { appendFileSync, createReadStream, mkdtempSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
-import { createInterface } from 'node:readline';
+import { setImmediate } from 'node:timers/promises';
 import { UsageError } from '../../common/failure.ts';
+import { ScratchFile } from './scratch-file.ts';
 
 const MEMORY_BYTES = 64 * 1024 * 1024;
 /** The approximate memory of a map entry, apart from the characters of its key. */
@@ -25,6 +23,12 @@ export interface Occurrence {
   readonly sizeBytes: number;
 }
 
+interface Partition {
+  /** The parts of the scratch file that have its lines. */
+  readonly extents: { readonly position: number; readonly length: number }[];
+  unwritten: string;
+}
+
 type DuplicateListener = (key: Buffer, earlier: Occurrence, later: Occurrence) => void;
 
 export class DuplicateKeys implements Disposable {
@@ -34,8 +38,8 @@ export class DuplicateKeys implements Disposable {
   /** The latest occurrence of each key, by the key in base64. */
   readonly #seen = new Map<string, Occurrence>();
   #seenBytes = 0;
-  /** Set once the keys have been moved to disk. `unwritten` has the buffered lines of each partition. */
-  #spill: { readonly directory: string; readonly unwritten: string[] } | undefined;
+  /** Set once the keys have been moved to disk. */
+  #spill: { readonly file: ScratchFile; readonly partitions: readonly Partition[] } | undefined;
 
   /** `onDuplicate` is called from {@link add} while the keys fit in memory, and otherwise from {@link finish}. */
   constructor(onDuplicate: DuplicateListener, memoryBytes = MEMORY_BYTES, seed = 0) {
@@ -50,10 +54,10 @@ export class DuplicateKeys implements Disposable {
 
   #add(key: string, occurrence: Occurrence): void {
     if (this.#spill !== undefined) {
-      const partition = hash(key, this.#seed) % PARTITIONS;
-      const { unwritten } = this.#spill;
-      unwritten[partition] += `${key} ${occurrence.file} ${occurrence.line} ${occurrence.sizeBytes}\n`;
-      if ((unwritten[partition] as string).length >= WRITE_LENGTH) this.#write(partition);
+      const { file, partitions } = this.#spill;
+      const partition = partitions[hash(key, this.#seed) % PARTITIONS] as Partition;
+      partition.unwritten += `${key} ${occurrence.file} ${occurrence.line} ${occurrence.sizeBytes}\n`;
+      if (partition.unwritten.length >= WRITE_LENGTH) flush(partition, file);
       return;
     }
     const earlier = this.#seen.get(key);
@@ -61,40 +65,42 @@ export class DuplicateKeys implements Disposable {
     if (earlier === undefined) this.#seenBytes += key.length + ENTRY_BYTES;
     else this.#onDuplicate(Buffer.from(key, 'base64'), earlier, occurrence);
     if (this.#seenBytes <= this.#memoryBytes || this.#seen.size === 1) return;
-    const directory = withTemporaryFiles(() => mkdtempSync(join(tmpdir(), 'tessera-import-')));
-    this.#spill = { directory, unwritten: Array(PARTITIONS).fill('') };
+    const file = withTemporaryFiles(() => new ScratchFile());
+    this.#spill = { file, partitions: Array.from({ length: PARTITIONS }, () => ({ extents: [], unwritten: '' })) };
     for (const [seen, latest] of this.#seen) this.#add(seen, latest);
     this.#seen.clear();
-  }
-
-  /** Writes the buffered lines of a partition and returns the path of its file. */
-  #write(partition: number): string {
-    const { directory = '', unwritten = [] } = this.#spill ?? {};
-    const path = join(directory, String(partition));
-    withTemporaryFiles(() => appendFileSync(path, unwritten[partition] ?? ''));
-    unwritten[partition] = '';
-    return path;
   }
 
   /** Reports the duplicates among the keys that were moved to disk. */
   async finish(signal?: AbortSignal): Promise<void> {
     if (this.#spill === undefined) return;
-    for (let partition = 0; partition < PARTITIONS; partition++) {
+    const { file: scratch, partitions } = this.#spill;
+    for (const partition of partitions) {
       signal?.throwIfAborted();
-      const path = this.#write(partition);
+      flush(partition, scratch);
       using keys = new DuplicateKeys(this.#onDuplicate, this.#memoryBytes, this.#seed + 1);
-      for await (const entry of createInterface({ input: createReadStream(path) })) {
-        const [key = '', file, line, sizeBytes] = entry.split(' ');
-        keys.#add(key, { file: Number(file), line: Number(line), sizeBytes: Number(sizeBytes) });
+      for (const { position, length } of partition.extents) {
+        await setImmediate();
+        for (const entry of scratch.read(position, length).toString().split('\n').slice(0, -1)) {
+          const [key = '', file, line, sizeBytes] = entry.split(' ');
+          keys.#add(key, { file: Number(file), line: Number(line), sizeBytes: Number(sizeBytes) });
+        }
       }
-      rmSync(path);
       await keys.finish(signal);
     }
   }
 
   [Symbol.dispose](): void {
-    if (this.#spill !== undefined) rmSync(this.#spill.directory, { recursive: true, force: true });
+    this.#spill?.file.close();
+    this.#spill = undefined;
   }
+}
+
+function flush(partition: Partition, file: ScratchFile): void {
+  const bytes = Buffer.from(partition.unwritten);
+  partition.extents.push({ position: file.sizeBytes, length: bytes.length });
+  partition.unwritten = '';
+  withTemporaryFiles(() => file.append(bytes));
 }
 
 function withTemporaryFiles<T>(work: () => T): T {

@@ -12,6 +12,8 @@ import type { Pair } from '@tessera/backup';
 import { describeError, Heap } from '@tessera/base';
 import { ScratchFile } from './scratch-file.ts';
 
+/** The rest of the free space is left to other programs, including stores on the same disk. */
+const FREE_SPACE_SHARE = 1 / 3;
 const HEADER_BYTES = 8;
 const RUN_BYTES = 32 * 1024 * 1024;
 /** The approximate heap size of an entry, which bounds a run of tiny pairs. */
@@ -73,7 +75,7 @@ export class PairSorter implements Disposable {
   #spill(): boolean {
     const records = this.#takeSorted();
     try {
-      this.#scratch ??= this.#options.openScratch?.() ?? new ScratchFile();
+      this.#scratch ??= this.#options.openScratch?.() ?? new ScratchFile(FREE_SPACE_SHARE);
       const scratch = this.#scratch;
       const start = scratch.sizeBytes;
       scratch.append(records);

@@ -1,12 +1,12 @@
-/** A temporary file on disk. It has no name, so the system frees it however the process exits. */
+/** The only kind of temporary file of an import. It has no name, so the system frees it however the process exits. */
 import { randomUUID } from 'node:crypto';
-import { appendFileSync, closeSync, openSync, readSync, statfsSync, unlinkSync } from 'node:fs';
+import { accessSync, appendFileSync, closeSync, constants, openSync, readSync, statfsSync, unlinkSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { setImmediate } from 'node:timers/promises';
 import { formatSize } from '@tessera/base';
 
-/** The rest of the free space is left to other programs, including stores on the same disk. */
-const FREE_SPACE_SHARE = 1 / 3;
+const CHUNK_BYTES = 256 * 1024;
 /** The type of Linux's tmpfs, whose files would count against the memory limit of a container. */
 const TMPFS = 0x01021994;
 
@@ -16,12 +16,14 @@ export class ScratchFile {
   readonly #limitBytes: number;
   readonly #fd: number;
 
-  constructor() {
-    this.#directory = tmpdir() === '/tmp' && statfsSync('/tmp').type === TMPFS ? '/var/tmp' : tmpdir();
+  /** The file may take `freeSpaceShare` of the free space. */
+  constructor(freeSpaceShare = 1) {
+    this.#directory =
+      tmpdir() === '/tmp' && statfsSync('/tmp').type === TMPFS && isWritable('/var/tmp') ? '/var/tmp' : tmpdir();
     const { type, bavail, bsize } = statfsSync(this.#directory);
     const freeBytes = Math.min(bavail * bsize, type === TMPFS ? process.availableMemory() / 2 : Infinity);
-    this.#limitBytes = Math.floor(freeBytes * FREE_SPACE_SHARE);
-    const path = join(this.#directory, `tessera-sort-${randomUUID()}`);
+    this.#limitBytes = Math.floor(freeBytes * freeSpaceShare);
+    const path = join(this.#directory, `tessera-import-${randomUUID()}`);
     this.#fd = openSync(path, 'wx+', 0o600);
     unlinkSync(path);
   }
@@ -45,7 +47,24 @@ export class ScratchFile {
     return bytes;
   }
 
+  /** Yields the whole content. Signals are handled between the chunks. */
+  async *chunks(): AsyncGenerator<Buffer> {
+    for (let at = 0; at < this.sizeBytes; at += CHUNK_BYTES) {
+      await setImmediate();
+      yield this.read(at, Math.min(CHUNK_BYTES, this.sizeBytes - at));
+    }
+  }
+
   close(): void {
     closeSync(this.#fd);
+  }
+}
+
+function isWritable(directory: string): boolean {
+  try {
+    accessSync(directory, constants.W_OK);
+    return true;
+  } catch {
+    return false;
   }
 }

@@ -1,8 +1,7 @@
 /** `tessera import --table` upserts the records of data files as rows, in transactions that maintain the indexes. */
-import { createReadStream, createWriteStream, existsSync, mkdtempSync, readFileSync, rmSync, statSync } from 'node:fs';
-import { tmpdir } from 'node:os';
-import { basename, join } from 'node:path';
-import { pipeline } from 'node:stream/promises';
+import { createReadStream, existsSync, readFileSync, statSync } from 'node:fs';
+import { basename } from 'node:path';
+import { addAbortSignal } from 'node:stream';
 import { describeError, plural } from '@tessera/base';
 import {
   type AnyDefinition,
@@ -28,6 +27,7 @@ import { FileNotation, type NotationOptions, notationFlagIn } from '../notation/
 import { progressBar } from '../progress.ts';
 import { DuplicateKeys } from './duplicate-keys.ts';
 import { checkOptions, type SourceOptions, sizeOf } from './import-source.ts';
+import { ScratchFile } from './scratch-file.ts';
 
 const BATCH_ROWS = 500;
 const PARTIAL = 'some of the rows were imported; run the command again to import all of them';
@@ -182,8 +182,7 @@ class RowSource {
   /** For each CSV file, by its position among the paths. */
   readonly #notations = new Map<number, FileNotation>();
   /** The temporary copies of the pipes among the paths, which can be read only once. */
-  readonly #copies = new Map<number, string>();
-  #directory: string | undefined;
+  readonly #copies = new Map<number, ScratchFile>();
 
   constructor(definition: AnyDefinition, paths: readonly string[], options: TableImportOptions) {
     const { columns, primaryKey, generated = {}, defaults = {} } = definition;
@@ -199,7 +198,7 @@ class RowSource {
   }
 
   [Symbol.dispose](): void {
-    if (this.#directory !== undefined) rmSync(this.#directory, { recursive: true, force: true });
+    for (const copy of this.#copies.values()) copy.close();
   }
 
   /** Reads the CSV files once to decide how their values are written. Throws one UsageError with all problems. */
@@ -248,17 +247,15 @@ class RowSource {
   }
 
   async #copy(index: number, path: string, signal: AbortSignal | undefined): Promise<void> {
-    this.#directory ??= mkdtempSync(join(tmpdir(), 'tessera-import-'));
-    const copy = join(this.#directory, String(index));
-    await pipeline(path === '-' ? process.stdin : createReadStream(path), createWriteStream(copy), {
-      ...(signal && { signal }),
-    });
+    const copy = new ScratchFile();
     this.#copies.set(index, copy);
+    const input = path === '-' ? process.stdin : createReadStream(path);
+    for await (const chunk of signal ? addAbortSignal(signal, input) : input) copy.append(chunk);
   }
 
   #open(index: number, path: string): TextFile {
     const { encoding, maxRecordSize } = this.#options;
-    return new TextFile(path, { copy: this.#copies.get(index), encoding, recordLengthMax: maxRecordSize });
+    return new TextFile(path, { copy: this.#copies.get(index)?.chunks(), encoding, recordLengthMax: maxRecordSize });
   }
 
   async print(): Promise<void> {
