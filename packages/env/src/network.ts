@@ -117,6 +117,8 @@ export interface ListenOptions {
   readonly onHttpRequest?: HttpHandler;
   /** Maximum size of an HTTP/1.1 request body. A larger one gets status 413. Default 16 MiB. */
   readonly maxHttpBodyBytes?: number;
+  /** Lowers the limit of accepted connections, which all ports share. At the limit, idle connections are closed. */
+  readonly connectionsMax?: number | undefined;
 }
 
 export interface Listener {

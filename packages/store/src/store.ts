@@ -210,7 +210,9 @@ async function openStore(
   const restoresKnown = service.storages.history.followRestores(following.signal);
   if (!isPdDown) await Promise.all([fence.poll(), endsWithin(env.clock, RESTORES_WAIT_MS, restoresKnown)]);
 
-  const listener = await listenGrpc(env, config, certificates, (socket) => service.server.onSocket(socket));
+  const listener = await listenGrpc(env, config, certificates, plan?.limitBytes, (socket) =>
+    service.server.onSocket(socket),
+  );
   const serving = { clock: env.clock, ...service };
   parts.defer(() => drain(serving, listener, stopTime.callsMs()));
   if (isPdDown) await awaitOtherStores(storeContext, replication.store);

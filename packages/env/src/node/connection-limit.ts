@@ -1,5 +1,5 @@
 /**
- * Limits the accepted connections of all ports of a thread, so that storage always has file descriptors.
+ * Limits the accepted connections of all ports of a thread, so that storage always has file descriptors and memory.
  *
  * At the limit, an old connection is closed for each new one. Rejecting the new one would let leaked connections lock out
  * other stores, PD members and operators. The victim is, in this order of preference:
@@ -82,7 +82,7 @@ interface LimitedSocket {
 }
 
 export class ConnectionLimit {
-  readonly #max: number;
+  #max: number;
   readonly #clock: Clock;
   readonly #log: Logger;
   readonly #queues: Queues = { new: new Set(), client: new Set(), cluster: new Set() };
@@ -93,6 +93,10 @@ export class ConnectionLimit {
     this.#max = max;
     this.#clock = clock;
     this.#log = log;
+  }
+
+  lowerTo(max: number): void {
+    this.#max = Math.min(this.#max, max);
   }
 
   admit(socket: LimitedSocket): ConnectionSlot {
@@ -112,10 +116,13 @@ export class ConnectionLimit {
     this.#evictions++;
     if (nowMs < this.#nextWarningMs) return;
     this.#nextWarningMs = nowMs + WARNING_INTERVAL_MS;
-    this.#log.warn?.('too many connections: closing idle ones; find the client that leaks them, or raise ulimit -n', {
-      limit: this.#max,
-      closed: this.#evictions,
-    });
+    this.#log.warn?.(
+      'too many connections: closing idle ones; find the client that leaks them, or raise ulimit -n and the memory limit',
+      {
+        limit: this.#max,
+        closed: this.#evictions,
+      },
+    );
   }
 }
 

@@ -291,6 +291,16 @@ describe('TLS', () => {
     for (const { socket } of later) socket.destroy();
   });
 
+  test('a listener can lower the connection limit', async () => {
+    const port = await serve({ connectionsMax: 1 }, createNodeNetwork(silentLogger));
+    const first = await connectTo(port);
+    first.socket.write(utf8(HELLO));
+    await first.untilText(HELLO);
+    const second = await connectTo(port);
+    await first.untilClosed();
+    second.socket.destroy();
+  });
+
   test('HTTP: a certificate that was not asked for has no name', async () => {
     const names: (string | undefined)[] = [];
     const listener = await serve({

@@ -40,6 +40,7 @@ export function createNodeNetwork(log: Logger, options: NodeNetworkOptions = {},
     listen: (listenOptions) => {
       const max = options.connectionsMax ?? connectionsMaxFor(descriptorsMax() ?? ASSUMED_DESCRIPTORS, loops);
       limit ??= new ConnectionLimit(max, nodeClock, log);
+      limit.lowerTo(listenOptions.connectionsMax ?? max);
       return listen(listenOptions, silenceTimeoutMs, log, limit);
     },
     connect: (target) => connect(target, options.unref === true),

@@ -4,20 +4,28 @@
  */
 
 import type { ServerTls } from '@tessera/access/tls';
-import type { Env, HttpHandler, Listener, Socket, TlsOptions } from '@tessera/env';
+import type { Env, HttpHandler, Listener, ListenOptions, Socket, TlsOptions } from '@tessera/env';
 import { parseAddress } from '../../config/config.ts';
 import type { StoreConfig } from '../../config/items.ts';
 import { StoreError } from '../common/store-ident.ts';
+
+/** The resident memory of an idle connection with one stream. */
+const CONNECTION_BYTES = { plain: 24 * 1024, tls: 96 * 1024 } as const;
+/** Connections may take this part of the memory limit. The memory guard withholds what they use from the caches. */
+const CONNECTIONS_SHARE = 1 / 3;
 
 /** With TLS, clients must present a certificate (mutual TLS). */
 export function listenGrpc(
   env: Env,
   config: StoreConfig,
   certificates: ServerTls | undefined,
+  memoryLimitBytes: number | undefined,
   onSocket: (socket: Socket) => void,
 ): Promise<Listener> {
   const tls = certificates && { material: certificates.material, requireClientCertificate: true, alpn: ['h2'] };
-  return listen(env, 'server.addr', config['server.addr'], tls, { onSocket });
+  const connectionBytes = tls === undefined ? CONNECTION_BYTES.plain : CONNECTION_BYTES.tls;
+  const connectionsMax = memoryLimitBytes && Math.ceil((memoryLimitBytes * CONNECTIONS_SHARE) / connectionBytes);
+  return listen(env, 'server.addr', config['server.addr'], tls, { onSocket, connectionsMax });
 }
 
 /**
@@ -44,7 +52,7 @@ async function listen(
   key: string,
   text: string,
   tls: TlsOptions | undefined,
-  handlers: { readonly onSocket: (socket: Socket) => void } | { readonly onHttpRequest: HttpHandler },
+  handlers: Pick<ListenOptions, 'onSocket' | 'onHttpRequest' | 'connectionsMax'>,
 ): Promise<Listener> {
   const address = parseAddress(text);
   if (address === undefined) throw new StoreError('KV:Config:Invalid', `${key}: must be host:port, got "${text}"`);
