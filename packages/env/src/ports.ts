@@ -198,6 +198,10 @@ export interface Memory {
   usedBytes(): number;
   /** Forces a full garbage collection, which takes tens of milliseconds, or a cheap one of the young generation. */
   collect(generation?: 'young'): void;
+  /** False in an application whose user has limited neither its container, its heap nor its database. Do not call `collect` there. */
+  readonly isLimited?: boolean;
+  /** Enables routine collections of buffers, also in helper threads. Only a store that guards the whole process calls it. */
+  allowCollections?(): Disposable;
   /** Reports an allocation that brings the next minor collection closer. Real sockets report their received bytes automatically. */
   received?(bytes: number): void;
 }

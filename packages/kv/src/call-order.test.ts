@@ -48,7 +48,11 @@ function bytesApi(on: RawClient | Transaction): Api {
     ],
     deletes: [(keys, _, options) => Promise.all(keys.map((key) => on.delete(key, options)))],
     get: async (keys) => (keys.length === 1 ? [await on.get(keys[0] as string)] : await on.batchGet(keys)).map(textOf),
-    scan: async (keys) => valuesOf(keys, await Array.fromAsync(on.scan(rangeOf(keys)))),
+    scan: async (keys) => {
+      const pairs: KvPair[] = [];
+      for await (const pair of on.scan(rangeOf(keys))) pairs.push(pair);
+      return valuesOf(keys, pairs);
+    },
   };
 }
 

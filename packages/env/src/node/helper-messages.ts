@@ -13,6 +13,7 @@ export type LogLevel = Exclude<keyof Logger, 'child'>;
 export type ToHelper =
   | {
       readonly kind: 'run';
+      readonly mayCollect: boolean;
       readonly module: string;
       readonly disk: RemoteDisk;
       readonly input: unknown;

@@ -4,7 +4,7 @@ import { type MessagePort, receiveMessageOnPort, workerData } from 'node:worker_
 import type { LogFields, Logger } from '@tessera/base';
 import { Cancellation, type Job, type JobService, openRemoteDisk } from '../helpers.ts';
 import { type FromHelper, type LogLevel, receiveError, sendError, type ToHelper } from './helper-messages.ts';
-import { collectBuffers, collectGarbage } from './memory.ts';
+import { allowCollections, collectBuffers, collectGarbage } from './memory.ts';
 import { ThreadProfiler } from './thread-profiler.ts';
 import { lowerThreadPriority, saveCompiledCode } from './thread-start.ts';
 
@@ -51,6 +51,7 @@ async function openService(logLevels: readonly LogLevel[]): Promise<JobService> 
 }
 
 async function run(message: ToHelper & { kind: 'run' }): Promise<void> {
+  using _ = message.mayCollect ? allowCollections() : undefined;
   isIdle = false;
   stopService = new AbortController();
   profiler.work();

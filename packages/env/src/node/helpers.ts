@@ -26,6 +26,7 @@ import type { ReaderEnv, ReaderProgram, ReaderThread } from '../reader-thread.ts
 import { nodeTasks } from './clock.ts';
 import { type FromHelper, type LogLevel, receiveError, sendError, type ToHelper } from './helper-messages.ts';
 import { nodeMachine } from './machine.ts';
+import { mayCollect } from './memory.ts';
 import { NodeReader } from './reader-thread.ts';
 import { realMonotonicMs, realTimers } from './real-timers.ts';
 import type { ProfileOrder } from './thread-profiler.ts';
@@ -118,7 +119,7 @@ class Helper {
     const logLevels = service && LOG_LEVELS.filter((level) => service.env.log[level] !== undefined);
     const buffer = cancellation.flag.buffer as SharedArrayBuffer;
     try {
-      this.#send({ kind: 'run', module, disk, input, cancellation: buffer, logLevels });
+      this.#send({ kind: 'run', mayCollect: mayCollect(), module, disk, input, cancellation: buffer, logLevels });
       if (service?.signal.aborted === true) this.#abort();
       else service?.signal.addEventListener('abort', this.#abort);
     } catch (error) {

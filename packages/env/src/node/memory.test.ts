@@ -3,7 +3,7 @@ import { totalmem } from 'node:os';
 import { test } from 'node:test';
 import { setTimeout as pause } from 'node:timers/promises';
 import { runInNewContext } from 'node:vm';
-import { nodeMemory, received } from './memory.ts';
+import { allowCollections, nodeMemory, received } from './memory.ts';
 
 test('memory: reports the limit and usage, divides them among stores, and collects garbage', () => {
   const whole = nodeMemory(1);
@@ -22,6 +22,7 @@ test('memory: reports the limit and usage, divides them among stores, and collec
 });
 
 test('memory: received buffers are collected after enough bytes have arrived', async () => {
+  using _ = allowCollections();
   const before = process.memoryUsage().arrayBuffers;
   const receive = (): void => {
     for (let i = 0; i < 40; i++) received(new Uint8Array(2 ** 20).length);

@@ -27,6 +27,10 @@ export function nodeMemory(loops: number): Memory {
     usedBytes,
     collect: collectGarbage,
     received,
+    allowCollections,
+    get isLimited(): boolean {
+      return mayCollect() || total < totalmem() || /--max-(old-space|heap)-size/.test(nodeFlags());
+    },
   };
 }
 
@@ -37,11 +41,30 @@ const YOUNG_SHARE_MAX = 3 / 35;
 
 /** V8 reports only the sum of the limits of both generations, although the old one alone decides when the heap is full. */
 function oldGenerationBytes(): number {
-  const flags = `${process.env['NODE_OPTIONS']} ${process.execArgv.join(' ')}`.replaceAll('_', '-');
+  const flags = nodeFlags();
   const mibOf = (space: string): number => Number(new RegExp(`.*--max-${space}-space-size=(\\d+)`).exec(flags)?.[1]);
   const limitMib = getHeapStatistics().heap_size_limit / 2 ** 20;
   const youngMib = 3 * mibOf('semi') || limitMib * YOUNG_SHARE_MAX;
   return Math.min(limitMib, mibOf('old') || resourceLimits.maxOldGenerationSizeMb || limitMib - youngMib) * 2 ** 20;
+}
+
+function nodeFlags(): string {
+  return `${process.env['NODE_OPTIONS']} ${process.execArgv.join(' ')}`.replaceAll('_', '-');
+}
+
+let permissions = 0;
+
+/**
+ * Enables the routine collections of this thread, {@link received} and {@link collectBuffers}. They are off in an application,
+ * because a forced minor collection finishes a concurrent marking of its whole heap in one pause.
+ */
+export function allowCollections(): Disposable {
+  permissions++;
+  return { [Symbol.dispose]: () => void permissions-- };
+}
+
+export function mayCollect(): boolean {
+  return permissions > 0;
 }
 
 type Collect = (options?: { readonly type: 'minor' }) => void;
@@ -83,6 +106,7 @@ let receivedBytes = 0;
  * a minor GC frees them in a millisecond.
  */
 export function received(bytes: number): void {
+  if (!mayCollect()) return;
   receivedBytes += bytes;
   if (receivedBytes < RECEIVED_BYTES) return;
   receivedBytes = 0;
@@ -107,6 +131,7 @@ export function expectLastingBuffers(): void {
  * keep that much for the thread afterwards. The heap must be small, as that of a helper thread is.
  */
 export function collectBuffers(): void {
+  if (!mayCollect()) return;
   const nowMs = realMonotonicMs();
   if (nowMs - checkedMs < BUFFER_CHECK_MS) return;
   checkedMs = nowMs;

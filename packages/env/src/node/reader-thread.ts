@@ -6,6 +6,7 @@ import type { Disk } from '../ports.ts';
 import type { ThreadProfile } from '../profiler.ts';
 import type { ReaderCall, ReaderResponse, ReaderThread } from '../reader-thread.ts';
 import { type FromReader, INTERRUPTED, RESERVED_BYTES, receiveError, type ToReader } from './helper-messages.ts';
+import { mayCollect } from './memory.ts';
 import type { ProfileOrder } from './thread-profiler.ts';
 import { startOfThread } from './thread-start.ts';
 
@@ -28,7 +29,7 @@ export class NodeReader<I, O> implements ReaderThread<I, O> {
     this.#pending = Promise.withResolvers();
     this.ready = this.#pending.promise;
     this.#worker = new Worker(new URL('./reader.worker.ts', import.meta.url), {
-      workerData: { module, signals: this.#signals },
+      workerData: { module, mayCollect: mayCollect(), signals: this.#signals },
       resourceLimits: { maxYoungGenerationSizeMb: YOUNG_MEGABYTES_MAX },
       ...startOfThread(),
     });

@@ -15,7 +15,7 @@ import {
   type ToReader,
   UNANSWERED,
 } from './helper-messages.ts';
-import { collectBuffers, collectGarbage, expectLastingBuffers } from './memory.ts';
+import { allowCollections, collectBuffers, collectGarbage, expectLastingBuffers } from './memory.ts';
 import { ThreadProfiler } from './thread-profiler.ts';
 import { lowerThreadPriority, saveCompiledCode } from './thread-start.ts';
 
@@ -32,6 +32,7 @@ function send(message: FromReader, buffers?: ArrayBuffer[]): void {
 
 lowerThreadPriority();
 expectLastingBuffers();
+if ((workerData as { readonly mayCollect: boolean }).mayCollect) allowCollections();
 const { program } = (await import(module)) as { program: ReaderProgram<unknown, unknown> };
 const serve = program.open({
   clock: nodeClock,

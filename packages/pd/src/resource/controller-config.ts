@@ -3,7 +3,7 @@
  * Clients read and watch it under TiKV PD's key, so PD only stores and displays it.
  */
 import { fromUtf8, parseDurationMs } from '@tessera/base';
-import { CONTROLLER_CONFIG_KEY as KEY, DEFAULT_UNIT_PRICES } from '@tessera/codec';
+import { DEFAULT_UNIT_PRICES, CONTROLLER_CONFIG_KEY as KEY } from '@tessera/codec';
 import { goDuration } from '../config/config.ts';
 import type { PdStorage } from '../state/pd-storage.ts';
 import { ResourceGroupError } from './resource-groups.ts';

@@ -39,3 +39,9 @@ test('token bucket: an unlimited group grants every request, and a client withou
   bucket.request('1', 0, PERIOD_MS, 0);
   assert.equal(bucket.request('2', 400, PERIOD_MS, 0).tokens, 400);
 });
+
+test('token bucket: clients that have stopped requesting lose their shares', () => {
+  const bucket = new TokenBucket(100, 1, 0);
+  for (let i = 0; i < 9; i++) bucket.request(`crashed ${i}`, 16, 1000, 0);
+  assert.ok(bucket.request('last', 1000, 1000, 6000).tokens >= 100);
+});

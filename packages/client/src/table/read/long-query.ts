@@ -17,8 +17,10 @@ const MERGE_FACTOR = 8;
 const ROW_BYTES = 160;
 const VALUE_BYTES = 48;
 const OBJECT_BYTES = 256;
-/** The heap is measured once the estimated size of a query exceeds this part of it. */
-const UNMEASURED_SHARE = 1 / 2;
+/** The heap is measured in each step once the estimated size of a query exceeds this part of it. */
+const UNMEASURED_SHARE = 1 / 256;
+/** The limit of a query in an environment that cannot measure its heap. */
+const ESTIMATED_SHARE_MAX = 1 / 2;
 /** A measurement may need a full collection, so a query continues only if it can grow by this part before the next one. */
 const GROWTH_SHARE_MIN = 1 / 32;
 /** The arrays of a sort take this much for each row, and the results of groups this part of their estimated size. */
@@ -33,13 +35,10 @@ export interface LongQueryEnv {
 export class LongQuery {
   readonly #env: LongQueryEnv;
   readonly #signal: AbortSignal | undefined;
-  /** The estimated size at which the heap is measured next. */
-  #allowedBytes: number;
 
   constructor(env: LongQueryEnv, signal: AbortSignal | undefined) {
     this.#env = env;
     this.#signal = signal;
-    this.#allowedBytes = Math.floor((env.memory?.heapLimitBytes ?? Number.POSITIVE_INFINITY) * UNMEASURED_SHARE);
   }
 
   /** Ends a step. */
@@ -51,13 +50,20 @@ export class LongQuery {
   /** Throws QueryTooLargeError if the process cannot hold more than `count` groups or rows, estimated at `bytes` in total. */
   checkSize(kind: 'groups' | 'rows', count: number, bytes: number): void {
     const { memory } = this.#env;
-    if (bytes <= this.#allowedBytes || memory === undefined) return;
+    const limitBytes = memory?.heapLimitBytes ?? Number.POSITIVE_INFINITY;
+    if (bytes <= limitBytes * UNMEASURED_SHARE || memory === undefined) return;
+    if (memory.heapFreeBytes === undefined) {
+      const allowedBytes = limitBytes * ESTIMATED_SHARE_MAX;
+      if (bytes > allowedBytes) throw new QueryTooLargeError(kind, count, allowedBytes);
+      return;
+    }
     const comingBytes = count * SORT_BYTES + (kind === 'groups' ? bytes * GROUP_RESULT_SHARE : 0);
     const spareBytes = (): number => (memory.heapFreeBytes?.() ?? 0) - comingBytes;
-    const stepBytes = (memory.heapLimitBytes ?? 0) * GROWTH_SHARE_MIN;
-    if (spareBytes() < stepBytes) memory.collect();
-    if (spareBytes() < stepBytes) throw new QueryTooLargeError(kind, count, this.#allowedBytes);
-    this.#allowedBytes = Math.floor(bytes + spareBytes() / 2);
+    const stepBytes = Math.min(bytes, limitBytes * GROWTH_SHARE_MIN);
+    if (spareBytes() >= stepBytes / 2) return;
+    // V8 collects more often as the heap fills, so most of a full heap is live even without this collection.
+    if (memory.isLimited !== false) memory.collect();
+    if (spareBytes() < stepBytes) throw new QueryTooLargeError(kind, count, bytes);
   }
 
   /** Yields `items` in slices of one step each. */

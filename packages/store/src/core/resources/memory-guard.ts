@@ -10,6 +10,7 @@
  *   therefore keeps a part of the budget that fits below the limit.
  * - A collection needs a reason to expect garbage: the usage has grown, or the store has released memory. A guest
  *   (`MemoryPlan.isGuest`) counts only the growth that it has caused, because the application's garbage is V8's concern.
+ *   It forces no collection at all unless the user has limited the memory of the process.
  */
 import { formatSize, type Logger } from '@tessera/base';
 import type { Clock, Memory, MemoryBudget, Timer } from '@tessera/env';
@@ -75,6 +76,7 @@ export class MemoryGuard {
   readonly #nearBytes: number;
   #caches: Caches | undefined;
   #timer: Timer | undefined;
+  #routineCollections: Disposable | undefined;
   #relievedMs = Number.NEGATIVE_INFINITY;
   #trimmedMs = Number.NEGATIVE_INFINITY;
   #warnedMs = Number.NEGATIVE_INFINITY;
@@ -104,6 +106,7 @@ export class MemoryGuard {
   }
 
   start(): void {
+    if (!this.plan.isGuest) this.#routineCollections = this.#options.memory.allowCollections?.();
     this.#options.budget.onGrowth = (bytes) => {
       this.#allocatedBytes += Math.max(MIB, bytes);
       this.#check(bytes);
@@ -112,6 +115,8 @@ export class MemoryGuard {
   }
 
   close(): void {
+    this.#routineCollections?.[Symbol.dispose]();
+    this.#routineCollections = undefined;
     this.#options.budget.onGrowth = undefined;
     this.#timer?.cancel();
     this.#timer = undefined;
@@ -129,7 +134,7 @@ export class MemoryGuard {
     if (clock.monotonicMs() - this.#trimmedMs >= TRIM_MS) {
       this.#trimmedMs = clock.monotonicMs();
       // An idle thread collects no garbage, and would keep the arenas that it has flushed or read until it exits.
-      if ((this.#caches?.trimFreeMemtables() ?? 0) > 0) this.#options.collectInHelpers();
+      if ((this.#caches?.trimFreeMemtables() ?? 0) > 0 && !this.plan.isGuest) this.#options.collectInHelpers();
     }
     this.#check(0);
     if (this.withheldBytes > 0 && this.usedBytes < this.#nearBytes) {
@@ -152,7 +157,7 @@ export class MemoryGuard {
       this.evictedBytes += caches.evictRaftCache();
     }
     if (this.usedBytes >= this.#youngLowBytes + YOUNG_REGROWTH_BYTES && (comingBytes > 0 || !plan.isGuest)) {
-      memory.collect('young');
+      if (memory.isLimited !== false) memory.collect('young');
       this.#youngLowBytes = this.#measure();
     }
     if (this.usedBytes + comingBytes < plan.highWaterBytes) return;
@@ -166,6 +171,7 @@ export class MemoryGuard {
   }
 
   #collect(): void {
+    if (this.#options.memory.isLimited === false) return;
     this.collections++;
     this.#options.collectInHelpers();
     this.#options.memory.collect();
