@@ -1,6 +1,7 @@
 /** Runs the workload through Tessera's client, as an application would. */
 import { fromUtf8 } from '@tessera/base';
-import { type Client, ClientError, UndeterminedError } from '@tessera/client';
+import { type Client, ClientError, type RawClient, UndeterminedError } from '@tessera/client';
+import { independentRaw } from '@tessera/client/testing/internals';
 import { RegionCall } from '@tessera/client/testing/region-call';
 import { type Answer, REFUSED, type SimKv, UNKNOWN, type WriteMode } from './kv.ts';
 
@@ -25,14 +26,19 @@ export class ClientKv implements SimKv {
     this.#client = client;
   }
 
+  /** Each call stands for another client, so that calls on one key overlap in the stores. */
+  get #raw(): RawClient {
+    return independentRaw(this.#client);
+  }
+
   get(key: string): Promise<Answer<string | undefined>> {
-    return answerOf(this.#client.raw.get(key).then((bytes) => (bytes === undefined ? undefined : fromUtf8(bytes))));
+    return answerOf(this.#raw.get(key).then((bytes) => (bytes === undefined ? undefined : fromUtf8(bytes))));
   }
 
   scan(start: string, end: string): Promise<Answer<ReadonlyMap<string, string>>> {
     const rows = async (): Promise<ReadonlyMap<string, string>> => {
       const found = new Map<string, string>();
-      for await (const { key, value } of this.#client.raw.scan({ start, end })) {
+      for await (const { key, value } of this.#raw.scan({ start, end })) {
         found.set(fromUtf8(key), fromUtf8(value));
       }
       return found;
@@ -41,18 +47,18 @@ export class ClientKv implements SimKv {
   }
 
   put(key: string, value: string | undefined, mode: WriteMode): Promise<Answer<void>> {
-    const { raw } = this.#client;
+    const raw = this.#raw;
     const options = { atomic: mode.atomic ?? false, signal: signalOf(mode) };
     return answerOf(value === undefined ? raw.delete(key, options) : raw.put(key, value, options));
   }
 
   putAll(pairs: ReadonlyMap<string, string>, mode: WriteMode): Promise<Answer<void>> {
-    return answerOf(this.#client.raw.batchPut(pairs, { signal: signalOf(mode) }));
+    return answerOf(this.#raw.batchPut(pairs, { signal: signalOf(mode) }));
   }
 
   swap(key: string, expected: string | undefined, value: string): Promise<Answer<string | undefined>> {
     return answerOf(
-      this.#client.raw
+      this.#raw
         .compareAndSwap(key, expected, value)
         .then(({ previous }) => (previous === undefined ? undefined : fromUtf8(previous))),
     );

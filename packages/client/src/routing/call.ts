@@ -12,6 +12,7 @@ import type * as kvrpcpb from '@tessera/proto/kvrpcpb';
 import type * as metapb from '@tessera/proto/metapb';
 import type { BatchCommandsRequest_RequestInit } from '@tessera/proto/tikvpb';
 import type { ClientError } from '../common/errors.ts';
+import { isLarge } from '../common/large.ts';
 import type { RetryBudget } from './budget.ts';
 import type { CachedRegion } from './region-cache.ts';
 
@@ -84,6 +85,8 @@ export interface CallTarget {
   readonly key: string;
   /** The size of the keys and values, if it is significant. It is used to limit the size of frames. */
   readonly sizeBytes?: number;
+  /** Whether this is a full part of a batch that was too large for one request. */
+  readonly isFull?: boolean | undefined;
   readonly before?: boolean;
   readonly pinned?: CachedRegion;
   readonly extra?: ContextExtra | undefined;
@@ -111,6 +114,7 @@ export class RegionCall<Request extends RegionRequest, Output> implements WheelE
   /** The region by which the keys were grouped. If it changes, the call settles with {@link MOVED}. */
   readonly pinned: CachedRegion | undefined;
   readonly sizeBytes: number;
+  readonly isLarge: boolean;
   readonly deadlineMs: number;
   readonly timeoutMs: number;
   readonly signal: AbortSignal | undefined;
@@ -159,6 +163,7 @@ export class RegionCall<Request extends RegionRequest, Output> implements WheelE
     this.before = place.before ?? false;
     this.pinned = place.pinned;
     this.sizeBytes = place.sizeBytes ?? 0;
+    this.isLarge = place.isFull === true || isLarge(this.sizeBytes);
     this.deadlineMs = limits.deadlineMs;
     this.timeoutMs = limits.timeoutMs;
     this.signal = limits.signal;

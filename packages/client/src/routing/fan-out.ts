@@ -41,6 +41,8 @@ export type OperationLimits = CallLimits & { readonly budget: RetryBudget };
 export interface Piece<Item> {
   readonly region: CachedRegion;
   readonly items: readonly Item[];
+  /** Whether further items of the region did not fit. */
+  isFull?: boolean;
 }
 
 export function operationLimits(limits: CallLimits): OperationLimits {
@@ -149,7 +151,7 @@ async function cutKeys<Item>(
       if (moved) {
         const place = { key, ahead: '' };
         region = router.map.region(place) ?? (await router.locate(place, what, limits, limits.budget));
-      }
+      } else (pieces.at(-1) as Piece<Item>).isFull = true;
       batch = [];
       bytes = 0;
       pieces.push({ region: region as CachedRegion, items: batch });
@@ -207,10 +209,10 @@ export function keyedFanOut<Item, Output>(
 ): FanOut<Item, Output> {
   return {
     cut: (rest, within) => cutKeys(router, keys, what, rest, measure, within),
-    send: ({ items, region }, within) => {
+    send: ({ items, region, isFull }, within) => {
       const key = keys.regionKey(measure.key(items[0] as Item));
       const sizeBytes = items.reduce((sum, item) => sum + measure.sizeBytes(item), 0);
-      return send(items, { key, pinned: region, sizeBytes, extra, reading }, within);
+      return send(items, { key, pinned: region, sizeBytes, isFull, extra, reading }, within);
     },
   };
 }

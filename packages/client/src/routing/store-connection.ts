@@ -24,7 +24,6 @@ import {
 } from '@tessera/grpc';
 import type { Method } from '@tessera/proto';
 import * as tikvpb from '@tessera/proto/tikvpb';
-import { isLarge } from '../common/large.ts';
 import { UNANSWERED_MS_MAX } from '../common/unanswered.ts';
 import type { AnyCall, CallHolder, RegionResponse } from './call.ts';
 import { listenToTraces, type RequestTrace } from './request-trace.ts';
@@ -64,7 +63,7 @@ export class StoreConnection implements StoreTransport {
   /** Sends the call at the end of this event-loop iteration. */
   submit(call: AnyCall): void {
     // A lock request is never overtaken, because a rollback that arrived before it would leave its locks behind.
-    (isLarge(call.sizeBytes) && call.command.kind !== 'pessimisticLock' ? this.#large : this.#small).submit(call);
+    (call.isLarge && call.command.kind !== 'pessimisticLock' ? this.#large : this.#small).submit(call);
   }
 
   call<Q, QI, R, RI>(method: Method<Q, QI, R, RI>, request: QI, timeoutMs: number): Promise<R> {
