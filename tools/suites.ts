@@ -67,6 +67,12 @@ const SUITES: Readonly<Record<string, Suite>> = {
     minutes: 1,
     smoke: [],
   },
+  aging: {
+    file: 'tests/aging/main.ts',
+    what: 'Runs a cluster from init with a backup schedule and an application for a month of shortened periods. Its memory and files must level off, and its restores must match.',
+    needs: 'Linux',
+    minutes: 65,
+  },
   overload: {
     file: 'tests/overload/main.ts',
     what: 'Runs random loads and faults in memory cgroups, and checks that no limit is exceeded and nothing is lost.',

@@ -35,7 +35,7 @@ export interface Rule {
   readonly need: Need;
   /** True if the request names its keys, so that a role for those keys is sufficient. */
   readonly isKeyed?: boolean;
-  /** Whether every user may read this whole range of PD's keys, even though the method needs a role. */
+  /** Whether every user may use this whole range of PD's keys, or this ID, even though the method needs a role. */
   readonly isOpen?: ((range: KeyOrRange) => boolean) | undefined;
 }
 

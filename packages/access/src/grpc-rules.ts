@@ -4,7 +4,7 @@
  */
 
 import { latin1, utf8 } from '@tessera/base';
-import { PD_KEYS } from '@tessera/codec';
+import { CLIENT_HOLD_PREFIX, PD_KEYS } from '@tessera/codec';
 import type { AnyMethod } from '@tessera/grpc';
 import type { MessageType, Method } from '@tessera/proto';
 import { Backup } from '@tessera/proto/backup';
@@ -201,10 +201,21 @@ function isResourceGroups(range: KeyOrRange): boolean {
   return covers(RESOURCE_GROUP_PREFIX, range);
 }
 
+const ofBarrier = ({ barrierId }: { readonly barrierId: string }): KeyOrRange[] => [
+  { start: utf8(barrierId), end: undefined },
+];
+
+/** Every user may hold GC back for its work in progress. PD limits the age, the TTL and the number of these barriers. */
+function isClientHold(id: KeyOrRange): boolean {
+  return covers(utf8(CLIENT_HOLD_PREFIX), id);
+}
+
 const ADMINISTRATION: readonly Row[] = [
   ...rows('admin', PD.UpdateGCSafePoint, PD.UpdateGCSafePointV2, PD.AdvanceGCSafePoint, PD.AdvanceTxnSafePoint),
   ...rows('admin', PD.UpdateServiceGCSafePoint, PD.UpdateServiceSafePointV2, PD.SetExternalTimestamp),
-  ...rows('admin', PD.SetGCBarrier, PD.DeleteGCBarrier, PD.SetGlobalGCBarrier, PD.DeleteGlobalGCBarrier),
+  keyed('admin', PD.SetGCBarrier, ofBarrier, isClientHold),
+  keyed('admin', PD.DeleteGCBarrier, ofBarrier, isClientHold),
+  ...rows('admin', PD.SetGlobalGCBarrier, PD.DeleteGlobalGCBarrier),
   ...rows('admin', PD.ScatterRegion, PD.SplitRegions, PD.SplitAndScatterRegions, PD.GetOperator, PD.PutClusterConfig),
   ...rows('admin', PD.StoreGlobalConfig, PD.LoadGlobalConfig, PD.WatchGlobalConfig, Keyspace.UpdateKeyspaceState),
   ...rows('admin', ResourceManager.AddResourceGroup, ResourceManager.ModifyResourceGroup),

@@ -41,6 +41,7 @@ import {
   type ResolveLocksOptions,
   resolveLocks,
 } from './txn/gc.ts';
+import { GcHolds } from './txn/gc-holds.ts';
 import { type RunOptions, runTransaction } from './txn/run-transaction.ts';
 import { Snapshot } from './txn/snapshot.ts';
 import { Transaction } from './txn/transaction.ts';
@@ -82,11 +83,16 @@ export interface ConnectOptions {
   /** The maximum number of concurrent calls. Further calls reject with {@link OverloadedError}. Default: 100,000. */
   readonly maxInFlight?: number;
   /**
+   * The maximum time for which a transaction, listing or query holds garbage collection back. Default: PD's
+   * `gc.max-wait-time`, which also limits this option, or 24 hours under TiKV's PD.
+   */
+  readonly maxGcHoldMs?: number;
+  /**
    * The location of the client in terms of the stores' labels, such as `{ zone: 'eu-1' }`. Reads with
    * `replicaRead: 'closest'` prefer the stores that have all of these labels.
    */
   readonly labels?: Readonly<Record<string, string>>;
-  /** The client name in the statistics of the stores and PD. Default: 'tessera'. */
+  /** The client name in the statistics of the stores and PD, and in its GC hold. Default: 'tessera'. */
   readonly name?: string;
   /**
    * The resource group that requests are accounted to.
@@ -134,7 +140,8 @@ export interface ConnectOptions {
 }
 
 /** The system interfaces that the client uses. */
-export type ClientEnv = Pick<Env, 'clock' | 'random' | 'network' | 'tasks' | 'log'> & Partial<Pick<Env, 'memory'>>;
+export type ClientEnv = Pick<Env, 'clock' | 'random' | 'network' | 'tasks' | 'log'> &
+  Partial<Pick<Env, 'memory' | 'describeProcess'>>;
 
 /** The retry budget that client-go uses for one raw operation. */
 const DEFAULT_TIMEOUT_MS = 20_000;
@@ -150,6 +157,7 @@ const CONNECT_OPTIONS = new OptionCheck<ConnectOptions>({
   keyspace: true,
   timeoutMs: true,
   maxInFlight: true,
+  maxGcHoldMs: (value) => (typeof value === 'number' && value > 0 ? undefined : 'a positive number of milliseconds'),
   labels: (value) =>
     typeof value === 'object' &&
     value !== null &&
@@ -251,6 +259,8 @@ export class Client {
   readonly #onClose: () => Promise<void>;
   /** The routers by API version, which this client shares with the clients of its other keyspaces. */
   readonly #routers: Map<number, Router>;
+  /** The GC holds by keyspace ID, which this client shares with all clients that are derived from it. */
+  readonly #holds: Map<number | undefined, GcHolds>;
 
   readonly #ownsPd: boolean;
   #closing: Promise<void> | undefined;
@@ -264,12 +274,15 @@ export class Client {
       readonly name: string;
       readonly labels?: ConnectOptions['labels'];
       readonly aloneSince: bigint;
+      readonly maxGcHoldMs?: number;
       /** @internal */
       readonly directStore?: DirectStore | undefined;
       /** @internal */
       readonly storeMetadata?: Metadata;
       /** @internal */
       readonly routers?: Map<number, Router>;
+      /** @internal */
+      readonly holds?: Map<number | undefined, GcHolds>;
     },
   ) {
     const { clusterId } = pd;
@@ -302,14 +315,22 @@ export class Client {
         },
       });
     this.#routers.set(raw.apiVersion, this.#router);
-    this.#txn = new TxnContext(env, pd, this.#router, txn, keyspaceId, options.aloneSince);
+    this.#holds = options.holds ?? new Map();
+    const holds = this.#holds.get(keyspaceId) ?? new GcHolds(env, pd, keyspaceId, options);
+    this.#holds.set(keyspaceId, holds);
+    this.#txn = new TxnContext(env, pd, this.#router, txn, keyspaceId, options.aloneSince, holds);
 
     this.#watching = { env, router: this.#router, txn: this.#txn };
     this[PARTS] = {
       context: new ClientContext(env, credentials, keyspaceId, options),
       watching: this.#watching,
       derive: (id, changes) =>
-        new Client(env, pd, keySpacesOf(id), { ...options, ...changes, routers: changes ? new Map() : this.#routers }),
+        new Client(env, pd, keySpacesOf(id), {
+          ...options,
+          ...changes,
+          holds: this.#holds,
+          routers: changes ? new Map() : this.#routers,
+        }),
     };
     this.raw = new RawClient(this.#router, raw, this.#watching);
     // Readers and writers would resolve leftover locks on demand, but watches only wait for them.
@@ -473,16 +494,19 @@ export class Client {
     if (this.#closing === undefined) {
       this.#txn.background.close();
       for (const router of this.#routers.values()) router.close();
-      const returns = [...this.#routers.values()].flatMap(({ units }) => units?.close() ?? []);
-      const closeRest = async (): Promise<void> => {
-        if (returns.length > 0) await Promise.all(returns);
-        if (!this.#ownsPd) return;
-        this.pd.close();
-        await this.#onClose();
-      };
-      this.#closing = closeRest();
+      this.#closing = this.#closePd();
     }
     return this.#closing;
+  }
+
+  /** Returns the request units and the GC holds to PD first, if the client has any. */
+  async #closePd(): Promise<void> {
+    const returns: Promise<unknown>[] = [...this.#routers.values()].flatMap(({ units }) => units?.close() ?? []);
+    if (this.#ownsPd) returns.push(...[...this.#holds.values()].flatMap((holds) => holds.close() ?? []));
+    if (returns.length > 0) await Promise.all(returns);
+    if (!this.#ownsPd) return;
+    this.pd.close();
+    await this.#onClose();
   }
 
   [Symbol.dispose](): void {

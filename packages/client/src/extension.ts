@@ -104,6 +104,11 @@ export function revokeLeases(client: Client): Promise<void> {
   return txnOf(client).core.schemaLeases.revoke();
 }
 
+/** Holds GC back at `ts` until the result is disposed. Work that reads one snapshot in several calls needs this. */
+export function holdHistory(client: Client, ts: bigint): Disposable {
+  return txnOf(client).holds.hold(ts);
+}
+
 /** Makes the next read of an old snapshot fetch the GC safe point from PD. */
 export function forgetSafePoint(client: Client): void {
   txnOf(client).safePoints.expire();

@@ -63,3 +63,8 @@ export function parseSafePoints(text: string): GcSafePoints | undefined {
   }
   return { safePoint: BigInt(first), keyspaces };
 }
+
+/** The IDs of the GC barriers and service safe points with which clients protect their work in progress begin with this. */
+export const CLIENT_HOLD_PREFIX = 'tessera-client-';
+/** The hold of a client that has crashed expires after this time. It outlasts a restart of PD. */
+export const CLIENT_HOLD_TTL_SECONDS = 600n;

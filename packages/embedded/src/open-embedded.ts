@@ -27,6 +27,7 @@ import { absolutePath, PD_ADDRESS, type Servers } from './servers.ts';
 const OPTIONS = new OptionCheck<EmbeddedOptions>({
   timeoutMs: true,
   maxInFlight: true,
+  maxGcHoldMs: true,
   keyspace: true,
   signal: true,
   apiVersion: true,
@@ -101,7 +102,7 @@ export async function openEmbedded(directory: string, options: EmbeddedOptions =
       isAlone: isFirst,
       ...(transport !== 'grpc' && { direct: directPath(fixed, membership, entryBytesMax) }),
       onClose: () => parts.disposeAsync(),
-      ...given({ timeoutMs, maxInFlight, apiVersion, keyspace, signal }),
+      ...given({ timeoutMs, maxInFlight, maxGcHoldMs: options.maxGcHoldMs, apiVersion, keyspace, signal }),
     });
     // This runs before the last GC pass, which the log's checkpoint holds back.
     parts.defer(() => membership.servers?.flushLog());

@@ -5,7 +5,8 @@ import type { Env } from '@tessera/env';
 import type { ConsoleOptions } from './console-server.ts';
 
 /** Options of {@link openEmbedded}. With API V2, `keyspace` is created when it is first opened. */
-export interface EmbeddedOptions extends Pick<ConnectOptions, 'timeoutMs' | 'maxInFlight' | 'keyspace' | 'signal'> {
+export interface EmbeddedOptions
+  extends Pick<ConnectOptions, 'timeoutMs' | 'maxInFlight' | 'maxGcHoldMs' | 'keyspace' | 'signal'> {
   /**
    * With false, any number of handles and processes on this machine can open the directory at once. The first one runs
    * the database, and another one takes over when it closes or dies. Default: true.

@@ -22,6 +22,7 @@ import { StartupHelpers } from './startup-helpers.ts';
 export const PD_ADDRESS = '127.0.0.1:2379';
 const STORE_ADDRESS = '127.0.0.1:20160';
 const STATUS_ADDRESS = '127.0.0.1:20180';
+const DAY_MS = 86_400_000;
 /** After this time, closing abandons the flush of a log backup. The next opening catches up. */
 const LOG_FLUSH_MS_MAX = 10_000;
 /** A split delays the checkpoint briefly. The lock of an undecided transaction delays it for too long to wait. */
@@ -135,7 +136,7 @@ async function completeLog(env: Env, store: Store, { apiVersion }: Settings): Pr
 
 function pdConfigOf(
   directory: string,
-  { apiVersion, keyspace, keepVersionsMs }: EmbeddedOptions,
+  { apiVersion, keyspace, keepVersionsMs, maxGcHoldMs = 0 }: EmbeddedOptions,
   encryption: Record<string, unknown> = {},
 ): PdConfig {
   return parsePdConfig('', {
@@ -144,6 +145,8 @@ function pdConfigOf(
     'client-urls': `http://${PD_ADDRESS}`,
     // PD validates and displays the time, but its own collector stays off (see collector.ts).
     ...(keepVersionsMs !== Infinity && given({ 'gc.life-time': keepVersionsMs })),
+    // The client enforces its own limit, which PD's default must not shorten.
+    ...(maxGcHoldMs > DAY_MS && { 'gc.max-wait-time': Math.ceil(Math.min(maxGcHoldMs, 36_500 * DAY_MS)) }),
     // There is no operator who could create the keyspace.
     ...(apiVersion === 2 && keyspace !== undefined ? { 'keyspace.pre-alloc': [keyspace] } : {}),
   });

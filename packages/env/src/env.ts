@@ -27,5 +27,7 @@ export interface Env {
   readonly profiler?: Profiler | undefined;
   /** Throws if the material is malformed or the key does not match the certificate. If absent, neither is checked. */
   readonly inspectTls?: ((material: TlsMaterial) => CertificateValidity) | undefined;
+  /** Returns a name by which an operator can find this process. */
+  readonly describeProcess?: () => string;
   readonly log: Logger;
 }

@@ -3,7 +3,7 @@
 
 import { compareBytes, type KeySpan, laterStart, successor } from '@tessera/base';
 import { InvalidArgumentError } from '@tessera/client';
-import { frozenView } from '@tessera/client/extension';
+import { frozenView, holdHistory } from '@tessera/client/extension';
 import {
   cursorOf,
   decodeValue,
@@ -142,6 +142,7 @@ export class Listing<T> implements AsyncIterable<Entry<T>> {
     const reverse = this.#reverse;
     let { start, end } = this.#range;
     let first: Reader | undefined;
+    let hold: Disposable | undefined;
     let frozen: ReturnType<typeof frozenView> | undefined;
     const sizeMax = this.#scope.context.services.batchSize(BATCH);
     try {
@@ -152,6 +153,7 @@ export class Listing<T> implements AsyncIterable<Entry<T>> {
           if (reader instanceof Attempt) frozen ??= frozenView(reader.source);
           if (first === undefined) {
             first = reader;
+            hold = holdHistory(this.#scope.context.client, readTsOf(reader));
             onBegin?.(readTsOf(reader));
             if (this.#cursor !== '') await this.#scope.context.stamp.checkNotRestored(this.#cursor);
           }
@@ -179,6 +181,7 @@ export class Listing<T> implements AsyncIterable<Entry<T>> {
       }
     } finally {
       frozen?.release();
+      hold?.[Symbol.dispose]();
     }
   }
 }

@@ -38,6 +38,11 @@ export interface OpenOptions {
    * `Infinity` keeps all versions. In a shared directory, the longest time of all open handles applies.
    */
   readonly keepVersionsMs?: number | undefined;
+  /**
+   * The maximum time for which a transaction, listing or query holds garbage collection back. Default: 24 hours, or the
+   * cluster's `gc.max-wait-time`, which also limits this option.
+   */
+  readonly maxGcHoldMs?: number | undefined;
   /** Rejects every other attempt to open the directory, instead of sharing the database with it. Default: false. */
   readonly exclusive?: boolean | undefined;
   /**
@@ -78,6 +83,7 @@ const OPEN: Rules<OpenOptions> = {
   keyspace: NAME,
   staysWithV1: FLAG,
   timeoutMs: DURATION,
+  maxGcHoldMs: DURATION,
   keepVersionsMs: (value) =>
     typeof value === 'number' && value >= KEEP_MS ? undefined : `at least ${KEEP_MS} (10 minutes)`,
   exclusive: FLAG,
@@ -167,9 +173,15 @@ function setting(name: 'keyspace' | 'namespace', target: Location, options: Open
 }
 
 function commonOptions(target: Location, options: OpenOptions) {
-  const { timeoutMs, signal } = options;
+  const { timeoutMs, maxGcHoldMs, signal } = options;
   const keyspace = setting('keyspace', target, options);
-  return given({ timeoutMs, signal, keyspace, apiVersion: keyspace === undefined ? undefined : (2 as const) });
+  return given({
+    timeoutMs,
+    maxGcHoldMs,
+    signal,
+    keyspace,
+    apiVersion: keyspace === undefined ? undefined : (2 as const),
+  });
 }
 
 async function openCluster(

@@ -1,6 +1,7 @@
 /** The public interface of a durable queue with at-least-once delivery. `JobStore` describes the mechanism. */
 
 import { InvalidArgumentError } from '@tessera/client';
+import { holdHistory } from '@tessera/client/extension';
 
 import {
   JOB_STATES,
@@ -284,7 +285,10 @@ export class Queue<Value = unknown, Input = Value> {
     const core = this.#scope.context.services;
     return this.#scope.read(
       { operation: `queue.${method}`, key: [name] },
-      (reader) => read(new QueueReader(records, reader, core), readTsOf(reader)),
+      async (reader) => {
+        using _ = holdHistory(this.#scope.context.client, readTsOf(reader));
+        return await read(new QueueReader(records, reader, core), readTsOf(reader));
+      },
       keys,
     );
   }

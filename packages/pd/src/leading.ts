@@ -3,7 +3,7 @@
  * commands to stores. They are built from the applied state when leadership begins, and are stopped together.
  */
 
-import { describeError, must, OnDemand } from '@tessera/base';
+import { describeError, ignoreFault, must, OnDemand } from '@tessera/base';
 import { composeTimestamp } from '@tessera/codec/timestamp';
 import type { Env, HttpResponse } from '@tessera/env';
 import { GrpcError, MethodTable, Status } from '@tessera/grpc';
@@ -12,7 +12,7 @@ import type { ProfilePages } from '@tessera/profiling';
 import type { DiagnosticsParts } from '@tessera/profiling/diagnostics';
 import * as pdpb from '@tessera/proto/pdpb';
 import { Cluster, type ClusterOptions } from './cluster/cluster.ts';
-import { Gc } from './cluster/gc.ts';
+import { GC_TICK_MS, Gc } from './cluster/gc.ts';
 import { HotHistory } from './cluster/hot-history.ts';
 import { IdAllocator } from './cluster/id-allocator.ts';
 import { loadClusterId } from './cluster/identity.ts';
@@ -126,6 +126,9 @@ export async function startLeading(parts: MemberParts, term: number, scope: Scop
     await storage.write(writes.map(([key, value]) => ({ key, value })));
   }
   const pd = build(parts, storage, clusterId, scope);
+  // The stores request timestamps every few seconds, so the saved window ends when the previous leader stopped.
+  await pd.gc.resume(savedWindowEndMs(storage, pd.keys));
+  pd.every(GC_TICK_MS, () => void pd.gc.tick().catch(ignoreFault));
   pd.every(HISTORY_MS, () => void pd.hotHistory.tick());
   await pd.keyspaces.ensure(config['keyspace.pre-alloc']);
   await pd.users.seed(env.disk, config['security.initial-users-path']);
@@ -225,7 +228,7 @@ function build(parts: MemberParts, storage: PdStorage, clusterId: bigint, scope:
     ids,
     tso,
     witnesses: parts.isEmbedded ? undefined : new Witnesses(witnessed, parts.channels, parts.verdicts, scope),
-    gc: new Gc(storage, keys, clock),
+    gc: new Gc(storage, keys, clock, () => settings.current['gc.max-wait-time']),
     keyspaces,
     placementRules,
     hotBuckets: cluster.hotBuckets,
@@ -301,6 +304,10 @@ function storeRules(settings: Settings): ReturnType<ClusterOptions['rules']> {
   };
 }
 
+function savedWindowEndMs(storage: PdStorage, keys: Keys): number {
+  return Number((readU64(storage.get(keys.timestamp)) ?? 0n) / 1_000_000n);
+}
+
 /**
  * The upper bound of the timestamp window is stored in nanoseconds, as in TiKV PD. The first window of a leader is saved
  * together with the record of its start.
@@ -308,7 +315,7 @@ function storeRules(settings: Settings): ReturnType<ClusterOptions['rules']> {
 function createTso({ env, config, group, metrics, log }: MemberParts, storage: PdStorage, keys: Keys): Tso {
   const loggedMs = new Map<string, number>();
   const savedCatchUpMs = (): number => Number(readU64(storage.get(keys.timestampCatchUp)) ?? 0n);
-  const savedLimitMs = Number((readU64(storage.get(keys.timestamp)) ?? 0n) / 1_000_000n);
+  const savedLimitMs = savedWindowEndMs(storage, keys);
   const tso: Tso = new Tso(
     {
       clock: env.clock,

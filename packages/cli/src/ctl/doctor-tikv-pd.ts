@@ -1,5 +1,7 @@
 /** The problems that `ctl doctor` can find through the HTTP API of TiKV's PD, which has no console to ask. */
+
 import { parseSize } from '@tessera/base';
+import { CLIENT_HOLD_PREFIX } from '@tessera/codec';
 import { physicalMsOf } from '@tessera/codec/timestamp';
 import type { Problem } from '@tessera/dashboard/api';
 import type { PdApi, StoreMeta } from './pd-api.ts';
@@ -22,6 +24,8 @@ type Schedule = Readonly<Record<string, unknown>>;
 /** The slow score from which PD stops moving leaders to a store. */
 const SLOW_SCORE = 80;
 const OLD_SAFE_POINT_MS = 86_400_000;
+/** The default of TiDB and of `client.gc`. A younger hold delays nothing. */
+const GC_LIFE_TIME_MS = 600_000;
 
 export async function problemsUnderTikvPd(api: Api, nowMs: number): Promise<Problem[]> {
   const members = await api.get<readonly { readonly name: string; readonly health: boolean }[]>('/health');
@@ -122,10 +126,16 @@ async function safePointProblems(api: Api, nowMs: number): Promise<Problem[]> {
   const numberOf = (value: unknown): number => Number(JSON.stringify(value));
   return (all ?? [])
     .filter(({ service_id, expired_at }) => service_id !== 'gc_worker' && numberOf(expired_at) * 1000 > nowMs)
-    .filter(({ safe_point }) => nowMs - physicalMsOf(BigInt(JSON.stringify(safe_point))) > OLD_SAFE_POINT_MS)
-    .map(({ service_id }) => ({
-      level: 'warn',
-      what: `The service ${service_id} has held garbage collection back for more than a day.`,
-      todo: 'Check the changefeed or backup that it belongs to.',
-    }));
+    .flatMap(({ service_id: id, safe_point }): Problem[] => {
+      const ageMs = nowMs - physicalMsOf(BigInt(JSON.stringify(safe_point)));
+      if (id.startsWith(CLIENT_HOLD_PREFIX) && ageMs > GC_LIFE_TIME_MS) {
+        const what = `The client ${id} holds garbage collection back for work that began ${Math.round(ageMs / 60_000)} minutes ago.`;
+        const todo =
+          'Let it finish, or look for a transaction or an iterator that was left open. Its maxGcHoldMs limits the hold.';
+        return [{ level: 'info', what, todo }];
+      }
+      if (ageMs <= OLD_SAFE_POINT_MS) return [];
+      const what = `The service ${id} has held garbage collection back for more than a day.`;
+      return [{ level: 'warn', what, todo: 'Check the changefeed or backup that it belongs to.' }];
+    });
 }

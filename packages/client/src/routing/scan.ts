@@ -23,6 +23,8 @@ export interface WalkPlan {
   /** The maximum number of entries, or Infinity. */
   readonly limit: number;
   readonly pageSize: number;
+  /** The snapshot of a transactional scan, whose history is held until the scan ends. */
+  readonly snapshot?: { hold(): Disposable };
 }
 
 /** A page, together with the part of the range that it covers. */
@@ -47,6 +49,7 @@ export async function* walk(
 ): AsyncGenerator<Step, void, undefined> {
   let { range, limit: left } = plan;
   if (isEmpty(range) || left <= 0) return;
+  using _ = plan.snapshot?.hold();
   let stop: AbortController | undefined;
   let next: Promise<Page> | undefined = fetchPage(range, Math.min(plan.pageSize, left), undefined);
   try {

@@ -399,6 +399,7 @@ export class Committer {
     try {
       const { commitTs } = await this.#context.resolver.conclude(startTs, primary, this.#operation);
       if (commitTs > 0n) await this.#finish(commitTs);
+      else await this.#checkHistory();
       return commitTs;
     } catch (failure) {
       reportUnexpected(this.#context.env.log, failure, TesseraError);
@@ -406,6 +407,13 @@ export class Committer {
       // The message of `error` may recommend a retry, which is unsafe here.
       throw new UndeterminedError(`commit: outcome unknown (${describeError(failure)})`, { cause: error });
     }
+  }
+
+  /** Rejects if GC may have removed the commit record, whose absence then proves nothing. The store checks every read. */
+  async #checkHistory(): Promise<void> {
+    const { router, commands, keys } = this.#context;
+    const { startTs: version, primary: key } = this.#plan;
+    await router.run(commands.get, { key, version }, { key: keys.regionKey(key) }, this.#operation.limits);
   }
 }
 

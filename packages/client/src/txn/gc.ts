@@ -2,7 +2,8 @@
  * The client's part of MVCC garbage collection, for clusters in which TiDB does not run it. The client chooses a safe
  * point, resolves all older locks and reports the safe point to PD. The stores then collect old versions automatically.
  *
- * The safe point never passes a service safe point or GC barrier in PD, or a live transaction.
+ * The safe point never passes a service safe point or GC barrier in PD, which includes the holds of clients
+ * (`gc-holds.ts`), or a transaction with live locks.
  */
 import { equalBytes, fromUtf8, isBeforeEnd, prefixEnd, successor, utf8 } from '@tessera/base';
 import { composeTimestamp, physicalMsOf, TS_MAX } from '@tessera/codec';
@@ -75,6 +76,7 @@ export async function collectGarbage(
     const { oldestAlive, resolvedLocks } = await resolveLocks(collected, collected.keys, wanted, operation);
     // Reads below the announced safe point are rejected, even those of a live transaction.
     const target = oldestAlive <= wanted ? oldestAlive - 1n : wanted;
+    await context.holds.protect(target);
     const allowed = await pd.announce(target);
     const safePoint = await pd.advance(allowed < target ? allowed : target);
     if (await pd.appliesTo(context.keyspaceId)) context.safePoints.learn(safePoint);

@@ -83,9 +83,8 @@ export function keyFailure(name: string, keys: KeySpace, error: kvrpcpb.KeyError
   if (error.conflict !== undefined) return new WriteConflictError(toConflict(keys, error.conflict));
   if (error.alreadyExist !== undefined) return new AlreadyExistsError(userKey(keys, error.alreadyExist.key));
   if (error.deadlock !== undefined) return toDeadlock(keys, error.deadlock);
-  const [, readTs, safePoint] = /^GC life time .* read at (\d+), GC safe point (\d+)$/.exec(error.abort) ?? [];
-  if (readTs !== undefined && safePoint !== undefined)
-    return new SnapshotTooOldError(BigInt(readTs), BigInt(safePoint));
+  const tooOld = parseTooOld(error.abort);
+  if (tooOld !== undefined) return tooOld;
   const [, oldTs, historyTs] = /earlier history: read at (\d+), history begins at (\d+)$/.exec(error.abort) ?? [];
   if (oldTs !== undefined && historyTs !== undefined)
     return new SnapshotTooOldError(BigInt(oldTs), BigInt(historyTs), error.abort);
@@ -97,6 +96,14 @@ export function keyFailure(name: string, keys: KeySpace, error: kvrpcpb.KeyError
     return new TransactionAbortedError(`${name}: ${text}`, true);
   }
   return error.abort === '' ? new TransactionAbortedError(`${name}: ${text}`, false) : refused(name, text);
+}
+
+/** Recognizes the message with which a store rejects a request below its GC threshold. */
+export function parseTooOld(message: string): SnapshotTooOldError | undefined {
+  const [, ts, safePoint] = /GC life time .* at (\d+), GC safe point (\d+)$/.exec(message) ?? [];
+  return ts === undefined || safePoint === undefined
+    ? undefined
+    : new SnapshotTooOldError(BigInt(ts), BigInt(safePoint));
 }
 
 function reasonOf(error: kvrpcpb.KeyError): string {

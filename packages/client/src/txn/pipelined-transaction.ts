@@ -38,6 +38,7 @@ export class PipelinedTransaction {
   readonly #startTs: bigint;
   readonly #signal: AbortSignal;
   readonly #heartbeat: Heartbeat;
+  readonly #hold: Disposable;
   readonly #buffer = new Map<string, Mutation>();
   readonly #bufferBytesMax: number;
   #bufferBytes = 0;
@@ -52,6 +53,7 @@ export class PipelinedTransaction {
     this.readTs = readTs;
     this.#startTs = startTs;
     this.#signal = signal;
+    this.#hold = context.holds.hold(readTs);
     this.#heartbeat = new Heartbeat(context, startTs, Number.POSITIVE_INFINITY);
   }
 
@@ -122,6 +124,7 @@ export class PipelinedTransaction {
 
   /** Resolves when the transaction is committed and has no locks left. */
   async commit(): Promise<void> {
+    using _ = this.#hold;
     const keys = this.#generation === 0 ? Array.from(this.#buffer.values(), ({ key }) => key) : undefined;
     await this.flush();
     const locked = this.#locked;
@@ -158,6 +161,7 @@ export class PipelinedTransaction {
 
   /** Lets the locks expire. */
   abandon(): void {
+    this.#hold[Symbol.dispose]();
     this.#heartbeat.stop();
   }
 

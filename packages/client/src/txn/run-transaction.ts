@@ -15,7 +15,7 @@ import type { Footprint, KeyReservation } from './reservation.ts';
 import type { Transaction } from './transaction.ts';
 import type { Line, Turn } from './turns.ts';
 import type { TxnContext } from './txn-context.ts';
-import { ReadConflictError, TransactionError, WriteConflictError } from './txn-errors.ts';
+import { ReadConflictError, SnapshotTooOldError, TransactionError, WriteConflictError } from './txn-errors.ts';
 import type { BeginOptions } from './txn-options.ts';
 
 /** Options of `client.transaction`. */
@@ -86,7 +86,7 @@ export async function runTransaction<T>(
           attempt--;
           continue;
         }
-        const isRetryable = error instanceof TransactionError && error.retryable;
+        const isRetryable = error instanceof TransactionError && (error.retryable || hasOutlivedHistory(txn, error));
         if (!isRetryable || attempt >= maxAttempts) throw error;
         obstacle = { kind: 'error', error };
       }
@@ -98,6 +98,13 @@ export async function runTransaction<T>(
     contender.end();
     memory?.release();
   }
+}
+
+/** The error can also be that of an older snapshot which the callback reads, and which a retry would read again. */
+function hasOutlivedHistory({ startTs, state }: Transaction, error: TransactionError): boolean {
+  return (
+    error instanceof SnapshotTooOldError && state === 'rolled back' && startTs < (error.details['safePoint'] as bigint)
+  );
 }
 
 async function waitForMemory({ env, router, core }: TxnContext, memory: BufferMemory, options: RunOptions) {

@@ -44,7 +44,8 @@ interface SnapshotHooks {
 
 /**
  * A consistent, read-only view of the database at one timestamp. Reads are repeatable until garbage collection passes
- * that timestamp. Create one with `client.snapshot`. It does not need to be closed.
+ * that timestamp. Create one with `client.snapshot`. It does not need to be closed, so it holds garbage collection back
+ * only during a scan. Use a transaction for other reads that take minutes.
  */
 export class Snapshot implements ReadMarks {
   /** The snapshot sees all commits up to and including this timestamp. */
@@ -69,6 +70,11 @@ export class Snapshot implements ReadMarks {
     this.#base = extra;
     this.#extra = extra;
     this.#reading = reading;
+  }
+
+  /** @internal Holds GC back at this snapshot until the result is disposed. */
+  hold(): Disposable {
+    return this.#context.holds.hold(this.ts);
   }
 
   /** Returns the value of `key`, or undefined if it does not exist. */
@@ -207,17 +213,21 @@ export class Snapshot implements ReadMarks {
     const { reverse = false, keyOnly = false } = options;
     reportRead(this.#context.keys, range.start, range.end);
     const pageSize = Math.min(this.#context.core.batchSize(pagingOf(options).pageSize), limit);
-    const steps = walk(this.#context.keys, { range, reverse, limit, pageSize }, async (part, most, stop) => {
-      let page = reverse ? undefined : this.#immediate()?.page(part, most, keyOnly, this.ts, options);
-      const pause = page === undefined && !reverse ? this.#immediate()?.nextIteration() : undefined;
-      if (pause !== undefined) {
-        await pause;
-        page = this.#immediate()?.page(part, most, keyOnly, this.ts, options);
-      }
-      if (page !== undefined) return page;
-      const operation = this.#context.operation('scan', options);
-      return await this.#page(part, most, reverse, keyOnly, operation.with(withStop(operation.limits, stop)));
-    });
+    const steps = walk(
+      this.#context.keys,
+      { range, reverse, limit, pageSize, snapshot: this },
+      async (part, most, stop) => {
+        let page = reverse ? undefined : this.#immediate()?.page(part, most, keyOnly, this.ts, options);
+        const pause = page === undefined && !reverse ? this.#immediate()?.nextIteration() : undefined;
+        if (pause !== undefined) {
+          await pause;
+          page = this.#immediate()?.page(part, most, keyOnly, this.ts, options);
+        }
+        if (page !== undefined) return page;
+        const operation = this.#context.operation('scan', options);
+        return await this.#page(part, most, reverse, keyOnly, operation.with(withStop(operation.limits, stop)));
+      },
+    );
     return this.#hooks?.reads === undefined ? steps : recorded(steps, this.#hooks.reads, keyOnly);
   }
 

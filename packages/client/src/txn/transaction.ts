@@ -87,6 +87,7 @@ export class Transaction {
   readonly #limits: CallOptions | undefined;
   readonly #extra: ContextExtra | undefined;
   readonly #snapshot: Snapshot;
+  readonly #hold: Disposable;
   /** Present if the transaction is serializable. */
   readonly #reads: ReadSet | undefined;
   readonly #buffer: WriteBuffer;
@@ -122,6 +123,7 @@ export class Transaction {
     this.#buffer = new WriteBuffer(maxBytes);
     this.#heartbeat = new Heartbeat(context, startTs);
     this.#locks = new PessimisticLocks(context, startTs, this.#extra, this.#heartbeat, options.lockTtlMs);
+    this.#hold = this.#snapshot.hold();
   }
 
   /** The current state. Unless it is 'active', reads, writes and `commit` reject with {@link TransactionEndedError}. */
@@ -583,6 +585,7 @@ export class Transaction {
 
   #end(state: TransactionState): void {
     this.#state = state;
+    this.#hold[Symbol.dispose]();
     if (this.#order !== undefined) this.#context.lockHolders.delete(this.startTs);
     if (this.#reservation !== undefined) this.#context.lockHolders.delete(this.#reservation.lockTs);
     this.#heartbeat.stop();

@@ -16,7 +16,16 @@ import type { BatchPage, StoreRange } from '../routing/fan-out.ts';
 import type { KvPair } from '../routing/kv-pair.ts';
 import type { CachedRegion } from '../routing/region-cache.ts';
 import { BEYOND_KEYS } from '../routing/scan.ts';
-import { CommitTsTooSmall, keyErrors, keyFailure, type Lock, Locked, toLock, toLocks } from './key-errors.ts';
+import {
+  CommitTsTooSmall,
+  keyErrors,
+  keyFailure,
+  type Lock,
+  Locked,
+  parseTooOld,
+  toLock,
+  toLocks,
+} from './key-errors.ts';
 import { cutRanges } from './plan-ranges.ts';
 
 /** The result of a batch read: the entries found, with store keys, and the locks that blocked other keys. */
@@ -169,7 +178,7 @@ function readCommands(keys: KeySpace, slab: ValueSlab) {
     },
     output: ({ data, locked, otherError, range }, call) => {
       if (locked !== undefined) return new Locked([toLock(locked)]);
-      if (otherError !== '') return new RefusedError(`Coprocessor: ${otherError}`);
+      if (otherError !== '') return parseTooOld(otherError) ?? new RefusedError(`Coprocessor: ${otherError}`);
       const covered = range && { start: copyBytes(range.start), end: copyBytes(range.end) };
       return { data: copyBytes(data), region: call.region as CachedRegion, covered };
     },

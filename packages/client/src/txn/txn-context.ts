@@ -13,6 +13,7 @@ import { fatalPdError } from '../routing/locate.ts';
 import type { CallOptions, Router } from '../routing/router.ts';
 import { Background } from './background.ts';
 import { ConflictQueues } from './conflict-queues.ts';
+import type { GcHolds } from './gc-holds.ts';
 import { ImmediateReads } from './immediate-reads.ts';
 import { LockResolver } from './lock-resolver.ts';
 import { Operation } from './operation.ts';
@@ -37,6 +38,7 @@ export class TxnContext {
   readonly resolver: LockResolver;
   readonly stamp: DatabaseStamp;
   readonly safePoints: SafePoints;
+  readonly holds: GcHolds;
   readonly conflicts: ConflictQueues;
   readonly turns: Turns;
   /** The lock timestamps of this client's open transactions that hold locks while the application's code runs. */
@@ -53,7 +55,9 @@ export class TxnContext {
     keys: KeySpace,
     keyspaceId: number | undefined,
     aloneSince: bigint,
+    holds: GcHolds,
   ) {
+    this.holds = holds;
     this.aloneSince = aloneSince;
     this.env = env;
     this.keyspaceId = keyspaceId;

@@ -144,11 +144,19 @@ export class TransactionAbortedError extends TransactionError {
 /** The timestamp is before the GC safe point, so the versions that it needs may have been garbage-collected. */
 export class SnapshotTooOldError extends TransactionError {
   override name = 'SnapshotTooOldError';
-  constructor(ts: bigint, safePoint: bigint, message = `timestamp ${ts} is before the GC safe point ${safePoint}`) {
+  constructor(ts: bigint, safePoint: bigint, message = describeTooOld(ts, safePoint)) {
     super('Client:SnapshotTooOld', message, false, {
       details: { ts, safePoint },
     });
   }
+}
+
+function describeTooOld(ts: bigint, safePoint: bigint): string {
+  return (
+    `timestamp ${ts} is before the GC safe point ${safePoint}, so its versions may have been removed. ` +
+    'Start again at a newer timestamp. To keep history for longer, read in a transaction, which holds it for up to ' +
+    'gc.max-wait-time (maxGcHoldMs), or raise gc.life-time (keepVersionsMs in an embedded database)'
+  );
 }
 
 /** The transaction has already been committed or rolled back. */

@@ -35,6 +35,7 @@ import { type BackoffClass, reactTo } from '../routing/reaction.ts';
 import type { CachedRegion } from '../routing/region-cache.ts';
 import type { Router } from '../routing/router.ts';
 import type { StoreTransport } from '../routing/store-transport.ts';
+import { parseTooOld } from '../txn/key-errors.ts';
 import { CHANGE_BYTES, type Found } from './change.ts';
 import { ChangeQueue } from './change-queue.ts';
 import { FeedCall, type FeedCallOwner, LIVE_RAW, MULTIPLEXING } from './feed-call.ts';
@@ -284,7 +285,7 @@ export class Watcher implements FeedCallOwner, SpanHost {
       const reason = /^\d/.test(text)
         ? `the store does not support this kind of watch (requires version ${text})`
         : text;
-      this.fail(new RefusedError(`watch: ${reason}`));
+      this.fail(parseTooOld(text) ?? new RefusedError(`watch: ${reason}`));
     } else if (error.clusterIdMismatch !== undefined)
       this.fail(new RefusedError('watch: the store belongs to another cluster'));
     else if (error.congested !== undefined) this.#later(span, 'regionScheduling', 'Congested');

@@ -9,6 +9,7 @@ import { nodeHelpers, serverHelpers } from './helpers.ts';
 import { nodeMachine } from './machine.ts';
 import { nodeMemory } from './memory.ts';
 import { createNodeNetwork, type NodeNetworkOptions } from './network.ts';
+import { describeProcess } from './process-name.ts';
 import { NodeProfiler } from './profiler.ts';
 import { sharePoolAmong } from './thread-pool.ts';
 import { inspectTls } from './tls-material.ts';
@@ -40,6 +41,7 @@ export function createNodeEnv({ log, network, loops = 1, profiles = false }: Nod
   const helpers = profiles || loops > 1 ? serverHelpers(loops) : nodeHelpers;
   return {
     clock: nodeClock,
+    describeProcess,
     random: nodeRandom,
     disk: nodeDisk,
     network: createNodeNetwork(log.child({ name: 'network' }), network, loops),

@@ -2,7 +2,9 @@
  * The stored records of {@link Gc}: barriers in the format of TiKV PD's service safe points, and the transaction
  * timestamps that TiDB servers report.
  */
+
 import { fromUtf8, latin1 } from '@tessera/base';
+import { CLIENT_HOLD_PREFIX } from '@tessera/codec';
 
 export interface Barrier {
   readonly id: string;
@@ -15,6 +17,11 @@ export interface Barrier {
 export const GC_WORKER = 'gc_worker';
 /** The protocol's value for "never expires". */
 export const FOREVER = 2n ** 63n - 1n;
+
+/** Whether a barrier protects the work in progress of a client. Every user may set such a barrier, so PD limits it. */
+export function isClientHold(id: string): boolean {
+  return id.startsWith(CLIENT_HOLD_PREFIX);
+}
 
 /** Formats a barrier as TiKV PD's JSON. It is built manually because JSON.stringify cannot write 64-bit integers. */
 export function formatBarrier(id: string, ts: bigint, expiresAt: number | undefined): string {

@@ -10,11 +10,14 @@
  * itself. TiDB servers that predate the new API write the start timestamp of their oldest transaction to etcd, and that
  * value acts as a barrier too.
  *
+ * No service can renew its barrier while PD is stopped or suspended, so that time does not count against a TTL.
+ *
  * The state is small, so it is read from the key-value store on every call and cannot become stale.
  */
 
 import { assert, latin1 } from '@tessera/base';
-import { laterTs } from '@tessera/codec/timestamp';
+import { CLIENT_HOLD_TTL_SECONDS } from '@tessera/codec';
+import { composeTimestamp, laterTs } from '@tessera/codec/timestamp';
 import type { Clock } from '@tessera/env';
 import { type Keys, tidbKeys } from '../state/keys.ts';
 import { type PdStorage, readHex, type Write } from '../state/pd-storage.ts';
@@ -25,6 +28,7 @@ import {
   formatBarrier,
   formatGcSafePoint,
   GC_WORKER,
+  isClientHold,
   parseBarrier,
   readDecimal,
 } from './gc-records.ts';
@@ -45,19 +49,80 @@ export interface ServiceSafePoint {
   readonly safePoint: bigint;
 }
 
-/** This limit keeps a client that generates IDs from filling PD's storage. */
+/** This limit keeps a client that generates IDs from filling PD's storage. The holds of clients count separately. */
 const MAX_BARRIERS = 10_000;
 const MAX_ID_BYTES = 512;
+const WRITES_MAX = 128;
+/** The interval at which the leader must call {@link Gc.tick}. */
+export const GC_TICK_MS = 20_000;
+/** A longer time between two ticks means that PD was not running. */
+const PAUSE_SECONDS = 60;
+/** Clients that were suspended together with PD renew their holds within seconds. */
+const CLIENT_GRACE_SECONDS = 10;
 
 export class Gc {
   readonly #storage: PdStorage;
   readonly #keys: Keys;
   readonly #clock: Clock;
+  readonly #maxWaitMs: () => number;
+  /** The Unix time at which PD was last known to run. */
+  #runningSeconds: number;
 
-  constructor(storage: PdStorage, keys: Keys, clock: Clock) {
+  /** `maxWaitMs` returns `gc.max-wait-time`. */
+  constructor(storage: PdStorage, keys: Keys, clock: Clock, maxWaitMs: () => number) {
+    this.#maxWaitMs = maxWaitMs;
     this.#storage = storage;
     this.#keys = keys;
     this.#clock = clock;
+    this.#runningSeconds = this.#nowSeconds();
+  }
+
+  /** Call this before the leader serves. `stoppedMs` is the Unix time until which the previous leader has run. */
+  resume(stoppedMs: number): Promise<void> {
+    if (stoppedMs > 0) this.#runningSeconds = Math.floor(stoppedMs / 1000);
+    return this.#storage.change(() => this.#age(0));
+  }
+
+  tick(): Promise<void> {
+    // Waiting behind other changes is not a pause.
+    if (!this.#hasPaused) this.#runningSeconds = this.#nowSeconds();
+    return this.#storage.change(() => this.#age(CLIENT_GRACE_SECONDS));
+  }
+
+  get #hasPaused(): boolean {
+    return this.#nowSeconds() - this.#runningSeconds > PAUSE_SECONDS;
+  }
+
+  #change<T>(body: () => Promise<T>): Promise<T> {
+    return this.#storage.change(async () => {
+      if (this.#hasPaused) await this.#age(CLIENT_GRACE_SECONDS);
+      return await body();
+    });
+  }
+
+  /** Deletes expired barriers, and extends the others by a pause. Clients have often exited during a pause. */
+  async #age(clientGraceSeconds: number): Promise<void> {
+    const nowSeconds = this.#nowSeconds();
+    const passedSeconds = nowSeconds - this.#runningSeconds;
+    const prefixes = [undefined, ...this.keyspacesWithOwnGc()].map((scope) => this.#barrierPrefix(scope));
+    const writes: Write[] = [];
+    for (const { key, value } of [...prefixes, this.#keys.globalBarrierPrefix].flatMap((at) =>
+      this.#storage.list(at),
+    )) {
+      const barrier = parseBarrier(value);
+      if (barrier?.expiresAt === undefined) continue;
+      let { expiresAt } = barrier;
+      if (passedSeconds > PAUSE_SECONDS && expiresAt > this.#runningSeconds)
+        expiresAt = isClientHold(barrier.id)
+          ? Math.max(expiresAt, nowSeconds + clientGraceSeconds)
+          : expiresAt + passedSeconds;
+      if (expiresAt <= nowSeconds) writes.push({ key, value: undefined });
+      else if (expiresAt !== barrier.expiresAt)
+        writes.push({ key, value: formatBarrier(barrier.id, barrier.ts, expiresAt) });
+    }
+    // Earlier releases have never deleted a barrier that expired, so there can be any number of them.
+    for (let at = 0; at < writes.length; at += WRITES_MAX) await this.#storage.write(writes.slice(at, at + WRITES_MAX));
+    this.#runningSeconds = nowSeconds;
   }
 
   /** Returns the current state, without expired barriers. */
@@ -84,9 +149,12 @@ export class Gc {
   #barriers(prefix: string): Barrier[] {
     const nowSeconds = this.#nowSeconds();
     const barriers: Barrier[] = [];
+    const oldestHoldTs = composeTimestamp(Math.max(0, Math.floor(this.#runningSeconds * 1000 - this.#maxWaitMs())), 0);
     for (const { value } of this.#storage.list(prefix)) {
       const barrier = parseBarrier(value);
-      if (barrier !== undefined && (barrier.expiresAt ?? Number.POSITIVE_INFINITY) > nowSeconds) barriers.push(barrier);
+      if (barrier === undefined || (barrier.expiresAt ?? Number.POSITIVE_INFINITY) <= nowSeconds) continue;
+      // A hold that is too old still protects the newer work of its client.
+      barriers.push(isClientHold(barrier.id) ? { ...barrier, ts: laterTs(barrier.ts, oldestHoldTs) } : barrier);
     }
     return barriers;
   }
@@ -96,7 +164,7 @@ export class Gc {
     scope: GcScope,
     target: bigint,
   ): Promise<Failure | { readonly before: bigint; readonly after: bigint; readonly blocker: string }> {
-    return this.#storage.change(async () => {
+    return this.#change(async () => {
       const state = this.state(scope);
       const before = state.txnSafePoint;
       if (target < before) {
@@ -158,7 +226,7 @@ export class Gc {
 
   /** Advances the GC safe point to exactly `target`. */
   advanceGc(scope: GcScope, target: bigint): Promise<Failure | { readonly before: bigint; readonly after: bigint }> {
-    return this.#storage.change(async () => {
+    return this.#change(async () => {
       const state = this.state(scope);
       const before = state.gcSafePoint;
       if (target < before) {
@@ -179,7 +247,7 @@ export class Gc {
    * Returns the resulting value.
    */
   updateGcSafePoint(safePoint: bigint, scope?: GcScope): Promise<Failure | bigint> {
-    return this.#storage.change(async () => {
+    return this.#change(async () => {
       const state = this.state(scope);
       const blocker = this.#blocker(state, scope, safePoint);
       if (blocker instanceof Failure) return blocker;
@@ -192,10 +260,12 @@ export class Gc {
 
   /** Holds the txn safe point at or below `ts` for `ttlSeconds`. A TTL of {@link FOREVER} never expires. */
   setBarrier(scope: GcScope | 'global', id: string, ts: bigint, ttlSeconds: bigint): Promise<Failure | Barrier> {
-    return this.#storage.change(async () => {
+    return this.#change(async () => {
       const invalid = this.#invalidBarrier(scope, id, ts, ttlSeconds);
       if (invalid !== undefined) return invalid;
-      const expiresAt = this.#expiry(ttlSeconds);
+      const expiresAt = this.#expiry(
+        isClientHold(id) && ttlSeconds > CLIENT_HOLD_TTL_SECONDS ? CLIENT_HOLD_TTL_SECONDS : ttlSeconds,
+      );
       await this.#storage.write([{ key: this.#barrierKey(scope, id), value: formatBarrier(id, ts, expiresAt) }]);
       return { id, ts, expiresAt };
     });
@@ -212,7 +282,7 @@ export class Gc {
       );
     }
     const known = scope === 'global' ? this.globalBarriers() : this.state(scope).barriers;
-    return known.length >= MAX_BARRIERS ? unknown(`more than ${MAX_BARRIERS} GC barriers`) : undefined;
+    return isFull(known, id) ? unknown(`more than ${MAX_BARRIERS} GC barriers`) : undefined;
   }
 
   #highestTxnSafePoint(): bigint {
@@ -224,7 +294,7 @@ export class Gc {
 
   /** Deletes a barrier and returns it, or returns undefined if it did not exist. */
   deleteBarrier(scope: GcScope | 'global', id: string): Promise<Barrier | undefined> {
-    return this.#storage.change(async () => {
+    return this.#change(async () => {
       const key = this.#barrierKey(scope, id);
       const bytes = this.#storage.get(key);
       if (bytes === undefined) return undefined;
@@ -249,7 +319,7 @@ export class Gc {
     safePoint: bigint,
     scope?: GcScope,
   ): Promise<Failure | ServiceSafePoint> {
-    return this.#storage.change(async () => {
+    return this.#change(async () => {
       if (serviceId === '' || serviceId.length > MAX_ID_BYTES) {
         return unknown(`service id must have 1 to ${MAX_ID_BYTES} characters`);
       }
@@ -260,7 +330,7 @@ export class Gc {
         return this.minService(scope);
       }
       const known = this.state(scope).barriers;
-      if (known.length >= MAX_BARRIERS) return unknown(`more than ${MAX_BARRIERS} service safe points`);
+      if (isFull(known, serviceId)) return unknown(`more than ${MAX_BARRIERS} service safe points`);
       if (safePoint >= this.minService(scope).safePoint) {
         const value = formatBarrier(serviceId, safePoint, this.#expiry(ttlSeconds));
         await this.#storage.write([{ key, value }]);
@@ -323,6 +393,10 @@ interface Blocker {
   readonly ts: bigint;
   /** A description of what blocks garbage collection. */
   readonly what: string;
+}
+
+function isFull(known: readonly Barrier[], newId: string): boolean {
+  return known.filter(({ id }) => id !== newId && isClientHold(id) === isClientHold(newId)).length >= MAX_BARRIERS;
 }
 
 function lowest<T extends { readonly ts: bigint }>(all: readonly T[]): T | undefined {

@@ -18,6 +18,12 @@ export const GC_ITEMS = {
     min: 10 * MINUTE,
     ...ONLINE,
   }),
+  'gc.max-wait-time': duration(24 * 60 * MINUTE, {
+    about:
+      "Maximum age up to which an open transaction, listing or query of Tessera's client holds garbage collection back.",
+    min: 10 * MINUTE,
+    ...ONLINE,
+  }),
   'gc.run-interval': duration(10 * MINUTE, {
     about: 'Interval between garbage collection runs.',
     min: MINUTE,

@@ -5,6 +5,7 @@ import { decodeStoreReport, type Notices, type RecentStalls, type StoreReport } 
 import { physicalMsOf } from '@tessera/codec/timestamp';
 import { type Problem, REGIONS_NOT_CHECKED, type StoreRow } from '@tessera/dashboard/api';
 import type { WorkClass } from '@tessera/env';
+import { isClientHold } from '../cluster/gc-records.ts';
 import { isVoter } from '../cluster/region-peers.ts';
 import { scanRegions } from '../cluster/region-scan.ts';
 import type { PdContext } from '../context.ts';
@@ -32,6 +33,8 @@ const LEVELS = ['bad', 'warn', 'info'] as const;
 const SLOW_SCORE = 80;
 /** A GC barrier that is older than a day is rarely intended. */
 const OLD_BARRIER_MS = 86_400_000;
+/** Few transactions or listings are meant to last for hours. */
+const OLD_HOLD_MS = 6 * 3_600_000;
 /** A heartbeat that is delayed looks like a clock that is behind, so smaller differences are not reported. */
 const CLOCK_SKEW_MS_MAX = 5000;
 /** The usual limits of a login shell, 1,024 and 4,096, allow only a few hundred to a thousand connections. */
@@ -466,8 +469,19 @@ function quotaProblems({ storage, settings }: PdContext): Problem[] {
 /** Reports GC barriers that have blocked garbage collection for a long time. */
 function barrierProblems(pd: PdContext): Problem[] {
   const nowMs = pd.clock.wallMs();
-  return pd.gc.state(undefined).barriers.flatMap(({ id, ts }): Problem[] => {
+  const { gc, settings } = pd;
+  const barriers = [undefined, ...gc.keyspacesWithOwnGc()].flatMap((scope) => gc.state(scope).barriers);
+  return barriers.flatMap(({ id, ts }): Problem[] => {
     const ageMs = nowMs - physicalMsOf(ts);
+    if (isClientHold(id) && ageMs > settings.current['gc.life-time']) {
+      return [
+        {
+          level: ageMs < OLD_HOLD_MS ? 'info' : 'warn',
+          what: `The client “${id}” holds MVCC garbage collection back for work that began ${span(ageMs)} ago.`,
+          todo: 'Let it finish, or look for a transaction or an iterator that was left open. gc.max-wait-time limits the hold.',
+        },
+      ];
+    }
     if (ageMs < OLD_BARRIER_MS) return [];
     return [
       {

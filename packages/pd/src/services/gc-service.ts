@@ -3,7 +3,7 @@ import { fromUtf8, utf8 } from '@tessera/base';
 import * as pdpb from '@tessera/proto/pdpb';
 import { Failure, unknown } from '../cluster/failure.ts';
 import { type Gc, type GcScope, NULL_KEYSPACE } from '../cluster/gc.ts';
-import type { Barrier } from '../cluster/gc-records.ts';
+import { type Barrier, isClientHold } from '../cluster/gc-records.ts';
 import { keyspaceIdOf, notFound } from '../cluster/keyspaces.ts';
 import type { LeaderContext } from '../context.ts';
 import type { Rpc } from './rpc.ts';
@@ -105,7 +105,9 @@ function registerBarriers(rpc: Rpc, pd: LeaderContext): void {
   rpc.pd(PD.SetGCBarrier, async ({ keyspaceScope, barrierId, barrierTs, ttlSeconds }) => {
     const scope = resolve(pd, keyspaceScope, true);
     const barrier = scope instanceof Failure ? scope : await gc.setBarrier(scope, barrierId, barrierTs, ttlSeconds);
-    return barrier instanceof Failure ? barrier : { newBarrierInfo: barrierOf(gc, barrier) };
+    if (barrier instanceof Failure) return barrier;
+    const limitSeconds = Math.min(Math.ceil(pd.settings.current['gc.max-wait-time'] / 1000), 0xffff_ffff);
+    return { newBarrierInfo: barrierOf(gc, barrier), maxWaitSeconds: isClientHold(barrierId) ? limitSeconds : 0 };
   });
   rpc.pd(PD.DeleteGCBarrier, async ({ keyspaceScope, barrierId }) => {
     const scope = resolve(pd, keyspaceScope, true);

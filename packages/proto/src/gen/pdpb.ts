@@ -6943,16 +6943,19 @@ export class GCBarrierInfo {
 export interface SetGCBarrierResponseInit {
   readonly header?: ResponseHeaderInit | undefined;
   readonly newBarrierInfo?: GCBarrierInfoInit | undefined;
+  readonly maxWaitSeconds?: number | undefined;
 }
 
 export class SetGCBarrierResponse {
   static readonly typeName = 'pdpb.SetGCBarrierResponse';
   declare header: ResponseHeader | undefined;
   declare newBarrierInfo: GCBarrierInfo | undefined;
+  declare maxWaitSeconds: number;
 
   constructor() {
     this.header = undefined;
     this.newBarrierInfo = undefined;
+    this.maxWaitSeconds = 0;
   }
 
   static merge(m: SetGCBarrierResponse, r: Reader): SetGCBarrierResponse {
@@ -6961,6 +6964,7 @@ export class SetGCBarrierResponse {
       switch (tag >>> 3) {
         case 1: { if (tag !== 10) break; const outer = r.enter(); m.header = ResponseHeader.merge(m.header ?? new ResponseHeader(), r); r.leave(outer); continue; }
         case 2: { if (tag !== 18) break; const outer = r.enter(); m.newBarrierInfo = GCBarrierInfo.merge(m.newBarrierInfo ?? new GCBarrierInfo(), r); r.leave(outer); continue; }
+        case 10001: { if (tag !== 80008) break; m.maxWaitSeconds = r.uint32(); continue; }
       }
       r.skip(tag);
     }
@@ -6970,6 +6974,7 @@ export class SetGCBarrierResponse {
   static write(m: SetGCBarrierResponseInit, w: Writer): void {
     { const v = m.header; if (v !== undefined) { w.tag(10); const at = w.begin(); ResponseHeader.write(v, w); w.end(at); } }
     { const v = m.newBarrierInfo; if (v !== undefined) { w.tag(18); const at = w.begin(); GCBarrierInfo.write(v, w); w.end(at); } }
+    { const v = m.maxWaitSeconds; if (v !== undefined && v !== 0) { w.tag(80008); w.unsigned(v); } }
   }
 
   static shapeOf(n: number): FieldShape {

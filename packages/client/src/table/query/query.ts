@@ -178,6 +178,7 @@ export class Query<C extends Columns, R = Row<C>> {
   async *pages(options?: CallOptions): AsyncGenerator<R[], void, undefined> {
     checkCall('pages', arguments, 0, USE_WHERE);
     const run = await QueryRun.open(this.#parts, { ...optionsOf('pages', options, CALL_RULES, USE_WHERE) });
+    using _ = run.source.snapshot.hold();
     const reader = openReader(run.source, run.query);
     try {
       while (!reader.isDone) {
@@ -206,7 +207,8 @@ export class Query<C extends Columns, R = Row<C>> {
     const found = isUniqueLookup(parts) ? await lookUpUnique(parts, options) : undefined;
     if (found !== undefined) return found as R[];
     const run = await QueryRun.open(parts, options);
-    return run.output(await readAll(openReader(run.source, run.query))) as R[];
+    using _ = run.source.snapshot.hold();
+    return (await run.output(await readAll(openReader(run.source, run.query)))) as R[];
   }
 
   /**
@@ -226,6 +228,7 @@ export class Query<C extends Columns, R = Row<C>> {
     }
     return await this.#call('page', options, PAGE_RULES, async (limits) => {
       const run = await QueryRun.open(this.#parts, limits);
+      using _ = run.source.snapshot.hold();
       const { layout } = run.source;
       const ordering = totalOrder(layout, run.query.ordering);
       const { stamp } = this.#parts.context.txn;
@@ -334,6 +337,7 @@ export class Query<C extends Columns, R = Row<C>> {
     const grouping = { groups, aggregates: copyArgument(aggregates) as Grouping['aggregates'] };
     return this.#call(method, options, CALL_RULES, async (limits) => {
       const { source, query } = await QueryRun.open(this.#parts, limits);
+      using _ = source.snapshot.hold();
       return await aggregate(source, query.terms, grouping);
     });
   }

@@ -29,6 +29,7 @@ export async function deleteExpired(
   const layout = await live.refresh(options);
   if (layout.ttl === undefined) return 0;
   const snapshot = await client.snapshot(undefined, options);
+  using _ = snapshot.hold();
   // A test that sets a fake date in the future must not lose the rows of its directory to the background sweep.
   const nowMs = Math.min(txn.core.clock.calendarMs(snapshot.ts), isRequested ? Infinity : physicalMsOf(snapshot.ts));
   const indexes = await live.completeIndexes(layout, snapshot, options);
