@@ -72,7 +72,7 @@ async function fixture(): Promise<Fixture> {
   const clock = { wallMs: () => Date.now(), monotonicMs: () => 0, setTimer: () => ({ cancel() {} }) };
   // A time slice never ends, so that no command yields to the event loop.
   let ticks = 0;
-  const tasks = createTasks({ monotonicMs: () => ticks++ }, queueMicrotask, { sliceMsMin: Number.POSITIVE_INFINITY });
+  const tasks = createTasks({ monotonicMs: () => ticks++ }, queueMicrotask, Number.POSITIVE_INFINITY);
   const options = { clock, tasks, log: silentLogger, api: 'V1', maxKeySizeBytes: 8192 } as const;
   const txn = new TxnStorage({ ...options, kv, timestamp: async () => 1n });
   txn.observer.leaderChanged(kv.region, 1, 1, TERM);

@@ -4,7 +4,7 @@
  */
 
 import { type Prng, silentLogger } from '@tessera/base';
-import { ElasticPauses, type Env, InlineHelpers, type Network } from '@tessera/env';
+import { type Env, InlineHelpers, type Network } from '@tessera/env';
 import { countedTasks } from '@tessera/env/memory';
 import type { Scheduler } from './scheduler.ts';
 import { type MachineClock, SimClock } from './sim-clock.ts';
@@ -74,12 +74,9 @@ export abstract class SimMachine {
   protected boot(network: (process: SimProcess) => Network): { readonly process: SimProcess; readonly env: Env } {
     const process = new SimProcess(this.#scheduler);
     this.process = process;
-    const clock = new SimClock(this.clock, process);
-    // The process reports that it waits for a core half of the time.
-    const pauses = new ElasticPauses(clock, () => clock.monotonicMs() / 2);
-    const tasks = countedTasks((task) => process.after(0, 'task', task), pauses);
+    const tasks = countedTasks((task) => process.after(0, 'task', task));
     const env: Env = {
-      clock,
+      clock: new SimClock(this.clock, process),
       tasks,
       helpers: new InlineHelpers(tasks),
       random: this.prng,

@@ -2,8 +2,8 @@
  * `npm run suite -- interop [-- SUITE... --minutes N --kills --seed N]` runs official third-party clients against the real
  * program.
  *
- * Every suite whose toolchain is installed runs against a new playground in each of its API
- * modes, and the rest report in one line what is missing. Scenarios then start their own clusters
+ * For each API mode, a playground starts on free ports with an empty directory. Every suite whose toolchain is
+ * installed runs against it, and the rest report in one line what is missing. Scenarios then start their own clusters
  * and inject faults, briefly or for `--minutes`. With `--kills`, the suites run against three stores that are killed
  * and restarted continuously, and each suite repeats until it has survived a few kills. The last line is `N passed, N
  * failed, N skipped`. A run in which nothing has passed fails.
@@ -59,9 +59,8 @@ async function main(wanted: readonly string[], { minutes, seed }: Wish): Promise
   const ready = await prepare(SUITES.filter(isWanted));
   for (const mode of ['v1', 'v1ttl', 'v2'] as const) {
     const suites = ready.filter((suite) => suite.modes.includes(mode));
-    // Before API V2, a raw suite may leave a region boundary that transactional clients cannot decode.
-    const groups = mode === 'v2' ? [suites] : suites.map((suite) => [suite]);
-    for (const group of groups) if (group.length > 0) await runMode(mode, group, seed);
+    // Raw suites run first, and must leave no region boundary that transactional clients cannot decode.
+    if (suites.length > 0) await runMode(mode, suites, seed);
   }
   // Scenarios inject their own faults.
   const scenarios = SCENARIOS.filter((one) => isWanted(one) && (seed === undefined || wanted.length > 0));

@@ -22,6 +22,7 @@ export * from './range-lists.ts';
 export * from './realms.ts';
 export { redactingLogger } from './redacting-log.ts';
 export * from './request-json.ts';
+export * from './request-size.ts';
 export * from './search.ts';
 export * from './spare-chunks.ts';
 export * from './text-file.ts';

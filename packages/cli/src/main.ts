@@ -7,18 +7,17 @@ import { enableCompileCache } from 'node:module';
 import { setFlagsFromString } from 'node:v8';
 import { commandArguments } from './common/server-names.ts';
 import { memoryLaunch, missingSettings, relaunch, threadFlags } from './server/memory-launch.ts';
-import { favorMemoryOfLargeHeap, SERVER_FLAGS } from './server/v8-flags.ts';
+import { missingV8Flags } from './server/v8-flags.ts';
 
 const args = commandArguments(process.argv);
 const launch = memoryLaunch(args);
-relaunch(launch && missingSettings(launch, process.env, process.execArgv));
-if (launch !== undefined) for (const flag of threadFlags(process.env, process.execArgv)) setFlagsFromString(flag);
+if (launch !== undefined) {
+  relaunch(missingSettings(launch, process.env, process.execArgv));
+  for (const flag of threadFlags(process.env, process.execArgv)) setFlagsFromString(flag);
+}
 
 // `ctl` exits before these flags would have any effect.
-if (args[0] !== 'ctl') {
-  for (const flag of SERVER_FLAGS) setFlagsFromString(flag);
-  favorMemoryOfLargeHeap();
-}
+if (args[0] !== 'ctl') for (const flag of missingV8Flags(process.execArgv)) setFlagsFromString(flag);
 
 // For users who start this file instead of `bin/tessera.js`.
 enableCompileCache();

@@ -133,8 +133,6 @@ export interface Disk {
 export interface WorkClass {
   /** Lets a `WorkQueue` divide the time of another thread by the same weights. */
   readonly rank: Rank;
-  /** The part of this class that pauses while point reads would otherwise wait for a core (`elastic-work.ts`). */
-  readonly elastic: ElasticWork;
   /** Resolves when the caller may continue, which is at once while the time slice lasts. */
   yield(): Promise<void>;
   /** Returns whether the caller may run a step now. If not, it passes the step to {@link WorkClass.enqueue}. */
@@ -145,8 +143,6 @@ export interface WorkClass {
   map<T, U>(items: Iterable<T>, each: (item: T) => U): Promise<U[]>;
   /** Counts an expensive step as this many. It matters only on a virtual clock, where steps take no time. */
   countSteps(steps: number): void;
-  /** Ends the current time slice earlier, because a step has caused this much work that will not yield. */
-  shortenSlice(ms: number): void;
   /**
    * Creates a class that shares the time of this one, whose own steps have the weight 1 and the priority 0. A higher
    * priority goes first, and weights divide the time within a priority. No class starves.
@@ -159,23 +155,12 @@ export interface WorkClass {
   charge(ms: number): void;
 }
 
-export type ElasticWork = Pick<WorkClass, 'mayRun' | 'enqueue'>;
-
 export interface Tasks {
   /**
    * Runs `task` after the I/O events of this event-loop iteration, before the loop waits again. Tasks run in FIFO
    * order. It is for batching. Long work yields to one of the classes instead.
    */
   defer(task: () => void): void;
-  /**
-   * Like `defer`, for a task that sends collected output. If a deferred task or a time slice is running, `task` runs at its
-   * end, because `defer` would delay it by a whole iteration. It must not schedule itself again.
-   */
-  deferOutput(task: () => void): void;
-  /** Reports the monotonic arrival time of a point read. Elastic work pauses only while there are any. */
-  notePointRead(receivedMs: number): void;
-  /** Returns the total length of those pauses. */
-  elasticPausedMs(): number;
   /** Replication, applying entries and heartbeats. */
   readonly raft: WorkClass;
   /** Requests that take microseconds, and the start of every other request. */

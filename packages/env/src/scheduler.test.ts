@@ -143,31 +143,3 @@ test('scheduler: requests keep a share while unscheduled work takes half a secon
   await loop.run(100, 500);
   assert.ok((used[1]?.ms ?? 0) > loop.nowMs / 10, JSON.stringify(used));
 });
-
-test('scheduler: work that a step causes elsewhere ends its slice', async () => {
-  const loop = new Loop();
-  const { long } = loop.tasks;
-  let steps = 0;
-  for (let i = 0; i < 40; i++) {
-    long.enqueue(() => {
-      steps++;
-      loop.nowMs += 0.01;
-      long.shortenSlice(2);
-    });
-  }
-  await loop.run(10, 2);
-  assert.equal(steps, 10);
-});
-
-test('scheduler: output leaves in the iteration that produced it, through any number of layers', async () => {
-  const loop = new Loop();
-  const { tasks } = loop;
-  const sent: string[] = [];
-  const respond = (name: string): void => tasks.deferOutput(() => tasks.deferOutput(() => sent.push(name)));
-  respond('poll');
-  tasks.defer(() => respond('deferred'));
-  tasks.long.enqueue(() => respond('slice'));
-  assert.deepEqual(sent, []);
-  await loop.run(1);
-  assert.deepEqual(sent, ['poll', 'deferred', 'slice']);
-});

@@ -16,9 +16,8 @@
  *
  * The design follows the scheduling groups of Seastar.
  */
-import type { ElasticPauses } from './elastic-work.ts';
 import { FairQueue } from './fair-queue.ts';
-import type { Clock, ElasticWork, Rank, Tasks, WorkClass } from './ports.ts';
+import type { Clock, Rank, Tasks, WorkClass } from './ports.ts';
 
 interface Policy {
   /** The fraction of the time that the class gets at least. The sum is below 1, which leaves time for the sockets. */
@@ -103,10 +102,6 @@ class Slice extends FairQueue<Step> {
 
   countSteps(steps: number): void {
     if (this.#clock.monotonicMs() === this.#lastReadMs) this.#stepsLeft -= steps;
-  }
-
-  shorten(ms: number): void {
-    this.#endMs -= ms;
   }
 
   #begin(state: 'taken' | 'granted', nowMs: number, lengthMs: number): void {
@@ -195,11 +190,8 @@ class ScheduledClass implements WorkClass {
   readonly #queue: FairQueue<Step>;
   /** The steps of this class itself, which compete with its subclasses. */
   readonly #steps: FairQueue<Step>;
-  readonly #pauses: ElasticPauses | undefined;
-  #elastic: ElasticWork | undefined;
 
-  constructor(slice: Slice, queue: FairQueue<Step>, pauses: ElasticPauses | undefined) {
-    this.#pauses = pauses;
+  constructor(slice: Slice, queue: FairQueue<Step>) {
     this.#slice = slice;
     this.#queue = queue;
     this.#steps = new FairQueue(queue);
@@ -207,10 +199,6 @@ class ScheduledClass implements WorkClass {
 
   get rank(): Rank {
     return this.#steps;
-  }
-
-  get elastic(): ElasticWork {
-    return (this.#elastic ??= this.#pauses?.limit(this.subclass(1)) ?? this);
   }
 
   yield(): Promise<void> {
@@ -243,12 +231,8 @@ class ScheduledClass implements WorkClass {
     this.#slice.countSteps(steps);
   }
 
-  shortenSlice(ms: number): void {
-    this.#slice.shorten(ms);
-  }
-
   subclass(weight: number, priority = 0): WorkClass {
-    return new ScheduledClass(this.#slice, new FairQueue(this.#queue, weight, priority), this.#pauses);
+    return new ScheduledClass(this.#slice, new FairQueue(this.#queue, weight, priority));
   }
 
   setWeight(weight: number): void {
@@ -265,37 +249,8 @@ class ScheduledClass implements WorkClass {
   }
 }
 
-/** Makes each deferred task end with the output that it has caused. */
-function withOutput(schedule: Tasks['defer']): Pick<Tasks, 'defer' | 'deferOutput'> {
-  const output: (() => void)[] = [];
-  let isRunning = false;
-  const defer = (task: () => void): void =>
-    schedule(() => {
-      isRunning = true;
-      try {
-        task();
-        for (let next = output.shift(); next !== undefined; next = output.shift()) next();
-      } finally {
-        isRunning = false;
-      }
-    });
-  return { defer, deferOutput: (task) => (isRunning ? void output.push(task) : defer(task)) };
-}
-
-interface SchedulerOptions {
-  /** Longer slices suit a loop on which latency matters less than CPU time. */
-  readonly sliceMsMin?: number;
-  /** By default, elastic work never pauses. */
-  readonly pauses?: ElasticPauses | undefined;
-}
-
-/** Creates the scheduler of an event loop. */
-export function createTasks(
-  clock: Stopwatch,
-  schedule: Tasks['defer'],
-  { sliceMsMin = 0, pauses }: SchedulerOptions = {},
-): Tasks {
-  const { defer, deferOutput } = withOutput(schedule);
+/** Creates the scheduler of an event loop. `sliceMsMin` suits a loop on which latency matters less than CPU time. */
+export function createTasks(clock: Stopwatch, defer: Tasks['defer'], sliceMsMin = 0): Tasks {
   const root = new FairQueue<Step>();
   const slices: Slice[] = [];
   let isDue = false;
@@ -321,18 +276,9 @@ export function createTasks(
   const open = (policy: Policy): WorkClass => {
     const slice = new Slice(root, { ...policy, sliceMs: Math.max(policy.sliceMs, sliceMsMin) }, clock, wake);
     slices.push(slice);
-    return new ScheduledClass(slice, slice, pauses);
+    return new ScheduledClass(slice, slice);
   };
-  return {
-    defer,
-    deferOutput,
-    notePointRead: (receivedMs) => pauses?.notePointRead(receivedMs),
-    elasticPausedMs: () => pauses?.totalMs ?? 0,
-    raft: open(RAFT),
-    short: open(SHORT),
-    long: open(LONG),
-    background: open(BACKGROUND),
-  };
+  return { defer, raft: open(RAFT), short: open(SHORT), long: open(LONG), background: open(BACKGROUND) };
 }
 
 /** Adds the scheduler to an application's own environment, whose `tasks` may have only `defer`. */

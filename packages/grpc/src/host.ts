@@ -12,7 +12,6 @@ export interface DeferredWork {
 /** The state that the connections of one server or client share. */
 export interface ConnectionHost {
   readonly clock: Clock;
-  readonly tasks: Tasks;
   readonly log: Logger;
   readonly limits: Limits;
   readonly memory: BufferedBytes;
@@ -37,7 +36,7 @@ export class Host implements ConnectionHost {
   readonly limits: Limits;
   readonly memory: BufferedBytes;
   readonly wheel: DeadlineWheel;
-  readonly tasks: Tasks;
+  readonly #tasks: Tasks;
   #due: DeferredWork[] = [];
   readonly #runDue = (): void => {
     const due = this.#due;
@@ -48,13 +47,13 @@ export class Host implements ConnectionHost {
   constructor(options: HostOptions) {
     this.clock = options.clock;
     this.log = options.log;
-    this.tasks = options.tasks;
+    this.#tasks = options.tasks;
     this.limits = { ...DEFAULT_LIMITS, ...options.limits };
     this.memory = new BufferedBytes(this.limits.totalBufferBytes, options.unsent);
     this.wheel = new DeadlineWheel(options.clock);
   }
 
   runLater(connection: DeferredWork): void {
-    if (this.#due.push(connection) === 1) this.tasks.defer(this.#runDue);
+    if (this.#due.push(connection) === 1) this.#tasks.defer(this.#runDue);
   }
 }

@@ -1,4 +1,6 @@
 /** gRPC over HTTP/2 on the socket port of env: server and client. */
+
+export { SMALL_REQUEST_BYTES } from '@tessera/base';
 export { GrpcClient } from './client.ts';
 export { forgetTimeouts } from './client-call.ts';
 export type { DirectReceiver, DirectScan, DirectStore, ScannedRows, WriteMemory } from './direct.ts';
@@ -12,11 +14,10 @@ export {
   requestBytesMax,
   requestCost,
   type ServerMemory,
-  SMALL_REQUEST_BYTES,
   serverMemory,
-  TINY_REQUEST_BYTES,
   WORKING_BYTES_MAX,
 } from './server-memory.ts';
 export * from './status.ts';
 export * from './token.ts';
 export type * from './types.ts';
+export const TINY_REQUEST_BYTES = 4096;

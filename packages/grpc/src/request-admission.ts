@@ -12,18 +12,17 @@
  * Messages start in order. If a method multiplexes requests (`RequestBudget.split`), its stream is read beyond the messages
  * that wait, and the small requests in them overtake.
  */
-import { copyBytes } from '@tessera/base';
+import { copyBytes, isLargeRequest } from '@tessera/base';
 import { FIRST_MS, type MemoryAccount, type MemoryShare, Reservation, type WorkClass } from '@tessera/env';
 import type { ElementCount } from '@tessera/proto';
-import { type ConnectionMemory, requestCost, SMALL_REQUEST_BYTES } from './server-memory.ts';
+import { type ConnectionMemory, requestCost } from './server-memory.ts';
 import type { RequestBudget } from './types.ts';
 
 /** The view, the reservation and the entry of a message in the queue. */
 const QUEUED_BYTES = 256;
 /** While buffers take less than this part of their cap, a message gets all of its buffer at once. That saves copies and round trips. */
 const PLENTY_SHARE = 1 / 4;
-/** The elements of a larger message are counted in steps of this many fields, while the stream is not read. */
-const COUNTED_AT_ONCE_BYTES = 128 * 1024;
+/** The elements of a large message are counted in steps of this many fields, while the stream is not read. */
 const FIELDS_PER_STEP = 8192;
 
 export interface AdmittedStream {
@@ -75,7 +74,7 @@ export class RequestAdmission {
   /** Whether the stream may begin to read another message. */
   mayRead(length: number, isCompressed: boolean, isPaused: boolean): boolean {
     if (this.#isCounting) return false;
-    if (isPaused && this.#stream.expandedBytes(length, isCompressed) > SMALL_REQUEST_BYTES) return false;
+    if (isPaused && isLargeRequest(this.#stream.expandedBytes(length, isCompressed))) return false;
     if (this.#queue === undefined) return true;
     const { buffered } = this.#accounts;
     return this.#stream.budget.split !== undefined && buffered.share.admits(length + QUEUED_BYTES, undefined, buffered);
@@ -106,8 +105,7 @@ export class RequestAdmission {
 
   /** Starts a complete message, or queues it. */
   complete(message: Uint8Array, isCompressed: boolean): void {
-    const count =
-      isCompressed || message.length <= COUNTED_AT_ONCE_BYTES ? undefined : this.#stream.startCount(message);
+    const count = isCompressed || !isLargeRequest(message.length) ? undefined : this.#stream.startCount(message);
     if (count === undefined || count.advance(FIELDS_PER_STEP)) this.#startOrQueue(message, isCompressed, count);
     else this.#countLater(message, count);
   }
@@ -160,7 +158,7 @@ export class RequestAdmission {
   #startOvertaking(message: Uint8Array): Uint8Array | undefined {
     const { overtaking } = this.#accounts;
     // The rest is a copy.
-    if (message.length > Math.max(SMALL_REQUEST_BYTES, overtaking.share.budget.freeBytes)) return message;
+    if (isLargeRequest(message.length) && message.length > overtaking.share.budget.freeBytes) return message;
     const parts = this.#stream.budget.split?.(message);
     return parts !== undefined && this.#tryStart(parts.overtaking, false, new Reservation(overtaking))
       ? parts.rest()

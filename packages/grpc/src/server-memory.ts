@@ -5,15 +5,12 @@
  * The window that a stream has before any reservation is small, because thousands of streams may wait at once. A busy
  * stream enlarges it from a share of its own.
  */
+import { isLargeRequest, SMALL_REQUEST_BYTES } from '@tessera/base';
 import { MemoryAccount, type MemoryBudget, type MemoryShare, type Reservation } from '@tessera/env';
 
 const KIB = 1024;
 const MIB = 1024 * KIB;
 
-/** Requests up to this size have their own share, so that commits and point reads do not queue behind large writes. */
-export const SMALL_REQUEST_BYTES: number = 16 * KIB;
-/** Requests up to this size, such as point reads, overtake the larger requests of their own client. */
-export const TINY_REQUEST_BYTES: number = 4 * KIB;
 /** The call and the decoded request. */
 const CALL_BYTES = KIB;
 /** A nested message or an entry of a repeated field: its decoded objects, what a handler keeps for each key, and as much garbage. */
@@ -30,6 +27,7 @@ const LARGE_REQUESTS_BYTES_MAX = 192 * MIB;
 const WINDOWS_PER_BUDGET = 8192;
 
 export interface ServerMemory {
+  /** Small requests have their own share, so that commits and point reads do not queue behind large writes. */
   readonly smallRequests: MemoryShare;
   readonly largeRequests: MemoryShare;
   /** The buffers of requests that are arriving, or that are complete and have not started. */
@@ -95,7 +93,7 @@ export class ConnectionMemory {
   }
 
   accountFor(messageBytes: number): MemoryAccount {
-    return messageBytes <= SMALL_REQUEST_BYTES ? this.smallRequests : this.largeRequests;
+    return isLargeRequest(messageBytes) ? this.largeRequests : this.smallRequests;
   }
 }
 

@@ -3,7 +3,7 @@
  */
 
 import { type Logger, throttledLog } from '@tessera/base';
-import type { Socket, Timer } from '@tessera/env';
+import type { Socket, Tasks, Timer } from '@tessera/env';
 import { Host } from './host.ts';
 import { DEFAULT_BUDGET, DEFAULT_LIMITS, HEALTH_BUDGET } from './limits.ts';
 import { MethodTable } from './method-table.ts';
@@ -32,6 +32,7 @@ export class GrpcServer extends Host implements GrpcServerApi, ServerHost {
   readonly gzipFromBytes: number;
   readonly encoding: MessageEncoding | undefined;
   readonly requestLog: Logger;
+  readonly tasks: Tasks;
   readonly shares: ServerMemory | undefined;
   readonly windowBytesMax: number;
   readonly #budgetOf: ServerOptions['budgetOf'];
@@ -61,6 +62,7 @@ export class GrpcServer extends Host implements GrpcServerApi, ServerHost {
     this.encoding = options.gzipFromBytes === undefined ? undefined : (options.encoding ?? 'gzip');
     this.gzipFromBytes = options.gzipFromBytes ?? Number.POSITIVE_INFINITY;
     this.requestLog = throttledLog(options.log, options.clock);
+    this.tasks = options.tasks;
     this.#budgetOf = options.budgetOf;
     this.#authorize = options.authorize;
     this.#admit = options.admit;

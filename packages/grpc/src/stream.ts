@@ -7,7 +7,7 @@
  * HOT: no allocation per message except its view.
  */
 
-import { concatBytes, copyBytes, EMPTY_BYTES } from '@tessera/base';
+import { concatBytes, copyBytes, EMPTY_BYTES, SMALL_REQUEST_BYTES } from '@tessera/base';
 import type { WheelEntry } from '@tessera/env';
 import type { Connection } from './connection.ts';
 import { compress, decompress } from './gzip.ts';
@@ -15,7 +15,6 @@ import { FRAME_HEADER_BYTES, FrameType, readU32, writeU32 } from './http2.ts';
 import type { OpenStream } from './open-stream.ts';
 import type { RequestAdmission } from './request-admission.ts';
 import { SendQueue } from './send-queue.ts';
-import { SMALL_REQUEST_BYTES } from './server-memory.ts';
 import { GrpcError, Status } from './status.ts';
 import type { Encoder, MessageEncoding } from './types.ts';
 

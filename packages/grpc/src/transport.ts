@@ -35,7 +35,6 @@ export abstract class Transport implements Outlet {
   #socketPaused = false;
   #reading = false;
   #runQueued = false;
-  #isFlushDue = false;
   #delivered = false;
   /** The output offset, counted from the start of the connection, up to which queues may currently write. */
   #pumpTo = 0;
@@ -113,20 +112,8 @@ export abstract class Transport implements Outlet {
    * adds to either must call this, because the peer may never cause another read event.
    */
   scheduleFlush(): void {
-    if (this.#reading) return;
-    if (this.backlog.queuedBytes > 0) this.#later();
-    else if (!this.#isFlushDue) {
-      this.#isFlushDue = true;
-      this.host.tasks.deferOutput(this.#flushDue);
-    }
+    if (!this.#reading) this.#later();
   }
-
-  readonly #flushDue = (): void => {
-    this.#isFlushDue = false;
-    if (this.dead) return;
-    this.flush();
-    this.afterFlush();
-  };
 
   #later(): void {
     if (this.#runQueued || this.dead) return;

@@ -343,8 +343,6 @@ export interface ClientCall {
 export interface ClientStream<RequestInit> extends ClientCall {
   /** True once either side has finished the call. `send` then does nothing. */
   readonly closed: boolean;
-  /** The part of `bufferedBytes` that flow control blocks. It includes no bytes of other calls. */
-  readonly queuedBytes: number;
   /** See {@link ServerCall}. */
   readonly bufferedBytes: number;
   readonly writable: boolean;

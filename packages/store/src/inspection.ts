@@ -45,7 +45,7 @@ export async function openInspection(host: ServiceHost, inspected: InspectedPart
     pd,
     pushDown: context.coprocessor,
     requests: context.metrics,
-    txn: new TxnMetrics(context.txn, context.tasks),
+    txn: new TxnMetrics(context.txn),
     env,
     raft,
     cpuSeconds: options.cpuSeconds,

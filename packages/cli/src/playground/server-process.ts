@@ -6,11 +6,12 @@ import { isSea } from 'node:sea';
 import { TesseraError } from '@tessera/base';
 import { STOP_MESSAGE } from '../common/signals.ts';
 import { memoryLaunch, missingSettings } from '../server/memory-launch.ts';
+import { missingV8Flags } from '../server/v8-flags.ts';
 
 /** The root of the package, which is closer to the built files than to this source file. */
 const ROOT = import.meta.url.endsWith('.ts') ? '../..' : '..';
-/** The script argument for Node. The single executable needs none. */
-const SCRIPT = isSea() ? [] : [join(import.meta.dirname, ROOT, 'bin/tessera.js')];
+/** The V8 flags and the script for Node. The single executable takes neither. */
+const SCRIPT = isSea() ? [] : [...missingV8Flags([]), join(import.meta.dirname, ROOT, 'bin/tessera.js')];
 /** The maximum amount of startup output on stderr that is kept for an error message. */
 const OUTPUT_CHARS_MAX = 4000;
 

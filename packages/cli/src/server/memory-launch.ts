@@ -4,6 +4,7 @@
  */
 import { availableParallelism } from 'node:os';
 import { isSea } from 'node:sea';
+import { missingV8Flags } from './v8-flags.ts';
 
 /**
  * V8 lets a semi-space grow to 64 MiB, and the young generation has two. A busy store allocates this much in a
@@ -68,23 +69,26 @@ export function missingSettings(
   return flags.length + variables.length === 0 ? undefined : { flags, env: Object.fromEntries(variables) };
 }
 
-/** Re-executes the process with additional settings. Returns if there are none, or if that is not possible. */
+/** Re-executes a server with additional settings and its V8 flags. Returns if none is missing, or if that is not possible. */
 export function relaunch(missing: MemoryLaunch | undefined): void {
   // On Windows, `process.execve` exists but throws.
   if (process.platform === 'win32') return;
   // Bun and Deno have other flags, and the permission model may forbid `execve`.
   if ('bun' in process.versions || 'deno' in process.versions || process.permission?.has('child') === false) return;
+  // `NODE_OPTIONS`, which the single executable needs, does not accept these flags.
+  const flags = [...(missing?.flags ?? []), ...(isSea() ? [] : missingV8Flags(process.execArgv))];
+  if (missing === undefined && flags.length === 0) return;
   // An IPC channel would not survive `execve`.
-  if (missing === undefined || process.channel != null) return;
+  if (process.channel != null) return;
   // Neither might an inherited file descriptor, as in `--config <(command)`.
   if (process.argv.some((word) => /\/(dev|proc\/self)\/fd\//.test(word))) return;
-  const env = { ...process.env, ...missing.env };
+  const env = { ...process.env, ...missing?.env };
   if (isSea()) {
     // The single executable passes all arguments to the application, so V8 flags go into `NODE_OPTIONS`.
-    const options = [env['NODE_OPTIONS'] ?? '', ...missing.flags].join(' ').trim();
+    const options = [env['NODE_OPTIONS'] ?? '', ...flags].join(' ').trim();
     process.execve?.(process.execPath, process.argv.slice(1), { ...env, NODE_OPTIONS: options });
   } else {
-    const args = [process.execPath, ...missing.flags, ...process.execArgv, ...process.argv.slice(1)];
+    const args = [process.execPath, ...flags, ...process.execArgv, ...process.argv.slice(1)];
     process.execve?.(process.execPath, args, env);
   }
 }

@@ -169,10 +169,10 @@ async function runStore(flags: StoreFlags): Promise<void> {
   if (flags.pd?.length === 0) throw new UsageError('--pd is empty: specify the endpoints of PD, or omit the option');
   // The launch could not know that `--threads auto` means a single store here.
   const single = layout.count === 1 ? memoryLaunch(['store']) : undefined;
-  relaunch(
+  const missing =
     lowLimitLaunch(machine.memoryBytes, process.env) ??
-      (single && missingSettings(single, process.env, process.execArgv)),
-  );
+    (single && missingSettings(single, process.env, process.execArgv));
+  if (missing !== undefined) relaunch(missing);
   widenDiskPool(layout.count);
   const options = {
     replace: flags.replace === true,

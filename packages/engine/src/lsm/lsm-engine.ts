@@ -37,7 +37,7 @@ import type { BlobSettings } from './options.ts';
 import { type LsmOptions, type ResolvedOptions, resolveOptions } from './options.ts';
 import { BackgroundReads } from './read/background-reads.ts';
 import { BorrowedSnapshot } from './read/borrowed-snapshot.ts';
-import { propertiesOf, rangeStatsOf, signalsOf, splitKeysOf } from './read/estimates.ts';
+import { fromIndexes, propertiesOf, rangeStatsOf, signalsOf, splitKeysOf } from './read/estimates.ts';
 import { InlineBlockReader } from './read/inline-block-reader.ts';
 import { LiveView } from './read/live-view.ts';
 import { Loads } from './read/loads.ts';
@@ -267,7 +267,7 @@ export class LsmEngine implements KvEngine {
 
   approximateStats(cf: ColumnFamily, start?: Uint8Array, end?: Uint8Array): RangeStats {
     this.health.check();
-    return rangeStatsOf(this.#view.current, cf, start, end);
+    return rangeStatsOf(this.#view.current, cf, start, end, fromIndexes);
   }
 
   async measureRange(cf: ColumnFamily, start: Uint8Array, end: Uint8Array): Promise<RangeStats> {
@@ -450,11 +450,7 @@ export class LsmEngine implements KvEngine {
       assert(!changesLevels || this.#levelLock.isHeld, 'only a flush changes the levels without their lock');
       return edit;
     };
-    await this.#versions.commit(
-      checked,
-      () => this.#view.drop(flushed, revealing),
-      (edit) => this.#loads.openOutputs(edit, flushed > 0),
-    );
+    await this.#versions.commit(checked, () => this.#view.drop(flushed, revealing));
     void this.damage.versionChanged();
     this.#removeObsolete();
   }

@@ -1,7 +1,6 @@
 /** The ports in memory, for tests: they pass the same contract suites as the real ones (tests/contract). */
 
 import { type Logger, Prng, silentLogger } from '@tessera/base';
-import type { ElasticPauses } from '../elastic-work.ts';
 import type { Env } from '../env.ts';
 import { InlineHelpers } from '../helpers.ts';
 import type { Tasks } from '../ports.ts';
@@ -18,8 +17,8 @@ export { memoryOwnership } from './ownership.ts';
 export { withTime } from './with-time.ts';
 
 /** Creates a scheduler for a test that runs the deferred tasks itself. It counts steps instead of timing them. */
-export function countedTasks(defer: Tasks['defer'], pauses?: ElasticPauses): Tasks {
-  return createTasks({ monotonicMs: () => 0 }, defer, { pauses });
+export function countedTasks(defer: Tasks['defer']): Tasks {
+  return createTasks({ monotonicMs: () => 0 }, defer);
 }
 
 /** Runs deferred work as microtasks, in order of submission and before any real I/O. */

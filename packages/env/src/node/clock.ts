@@ -3,10 +3,8 @@
 import { randomFillSync } from 'node:crypto';
 // The global `performance` is a getter, which would run on every clock read.
 import { performance } from 'node:perf_hooks';
-import { ElasticPauses } from '../elastic-work.ts';
 import type { Clock, Random, Tasks, Timer } from '../ports.ts';
 import { createTasks } from '../scheduler.ts';
-import { runQueueMs } from './cpu.ts';
 import { realMonotonicMs, realTimers } from './real-timers.ts';
 
 /** setTimeout turns anything larger into 1 ms. */
@@ -77,6 +75,6 @@ const realTime = { monotonicMs: realMonotonicMs };
 const defer = (task: () => void): void => void realTimers.setImmediate(task);
 
 /** The scheduler of a server's thread. */
-export const nodeTasks: Tasks = createTasks(realTime, defer, { pauses: new ElasticPauses(nodeClock, runQueueMs) });
+export const nodeTasks: Tasks = createTasks(realTime, defer);
 /** The scheduler of an application's thread, which its clients and embedded databases share. */
-export const applicationTasks: Tasks = createTasks(realTime, defer, { sliceMsMin: APPLICATION_SLICE_MS });
+export const applicationTasks: Tasks = createTasks(realTime, defer, APPLICATION_SLICE_MS);

@@ -1,5 +1,4 @@
 /** The CPU time of the calling thread, of the process and of the machine. */
-import { readFileSync } from 'node:fs';
 import { readKernelFile } from './cgroups.ts';
 import { statistic } from './statistic.ts';
 
@@ -22,10 +21,3 @@ export function idleCpuSeconds(): number | undefined {
   const times = /^cpu +\d+ \d+ \d+ (\d+) (\d+)/.exec(readKernelFile('/proc/stat'));
   return times === null ? undefined : (Number(times[1]) + Number(times[2])) / 100;
 }
-
-/** Returns the total time for which the calling thread has waited for a core. Only Linux reports it. */
-export const runQueueMs: () => number = statistic(() => {
-  if (process.platform !== 'linux') return 0;
-  const [, waitedNs = 0] = readFileSync('/proc/thread-self/schedstat', 'utf8').split(' ');
-  return Number(waitedNs) / 1_000_000;
-}, 0);

@@ -200,7 +200,7 @@ test('merge: is rejected while a snapshot in flight could leave a member without
   const lone = [1, 2, 3].find((id) => id !== stores.nodeOf(source).store.storeId) ?? 0;
   stores.cut.add(lone);
   await stores.put(source, [[utf8('000000'), utf8('x')]]);
-  source.onSnapshotSent(source.applied);
+  source.onSnapshotSent({ id: 0, storeId: 0 }, source.applied);
   assert.match((await merge(stores, source))?.message ?? '', /lags behind by 1 entries/);
   stores.cut.clear();
   await stores.until(() => stores.node(lone).store.peers.get(1)?.applied === source.applied);

@@ -104,3 +104,12 @@ test("apply: a region's backlog delays the writes of another region by one batch
   await Promise.all([splitting, stores.put(other, [[utf8('a'), utf8('v')]])]);
   assert.deepEqual([regionsBefore, peers.size], [2 + 32, 502]);
 });
+
+test('apply: the writes of one iteration share entries of at most 128 KiB', async (t) => {
+  const stores = await TestStores.open({ count: 1 });
+  t.after(() => stores.close());
+  const leader = must(stores.leader(1), 'a leader');
+  const { lastIndex } = leader.raft;
+  await Promise.all([...'abcdefghi'].map((key) => stores.put(leader, [[utf8(key), new Uint8Array(40_000)]])));
+  assert.equal(leader.raft.lastIndex - lastIndex, 3);
+});

@@ -275,20 +275,38 @@ test('log limit: a follower that cannot apply stops appending, and catches up la
   await stores.close();
 });
 
-test('log limit: the entries after a snapshot in flight are kept, up to an eighth of the limit', async () => {
-  const stores = await openLimited();
-  stores.cut.add(followerStore(stores));
-  await overwrite(stores, 1, 1, 1);
-  const leader = must(stores.leader(1), 'a leader');
-  leader.onSnapshotSent(leader.applied);
-  for (const isKept of [true, false]) {
-    await overwrite(stores, 1, LIMIT / 12, 1);
-    const { applied, sentSnapshotIndex } = leader;
-    stores.nodeOf(leader).store.gc.truncateUpTo(leader, applied);
-    await stores.advance(100);
-    assert.equal(leader.apply.truncatedIndex, isKept ? sentSnapshotIndex : applied);
+/** Returns when a store has come back, and its snapshot has begun. That takes as long as writing twice the limit. */
+async function openReturned(config: Partial<RaftstoreConfig>): Promise<{ stores: TestStores; id: number }> {
+  const stores = await openLimited({ configOf: () => config });
+  const id = followerStore(stores);
+  stores.cut.add(id);
+  await overwrite(stores, 1, 1.5 * LIMIT, 1);
+  stores.snapshotMs = (100 * 2 * LIMIT) / LARGE.length;
+  stores.cut.clear();
+  await stores.until(() => stores.snapshots === 1);
+  return { stores, id };
+}
+
+test('log limit: a returning store needs one snapshot under steady writes, and the limit holds again afterwards', async () => {
+  for (const config of [{}, { logGcCountLimit: 20, logGcThreshold: 2 }]) {
+    const { stores, id } = await openReturned(config);
+    await overwrite(stores, 1, 3 * LIMIT, 1);
+    assert.equal(stores.snapshots, 1);
+    assert.ok(must(stores.leader(1), 'a leader').applied - (stores.node(id).store.peers.get(1)?.applied ?? 0) < 5);
+    for (const { raftLog } of stores.nodes.values()) assert.ok(raftLog.totalBytes <= LIMIT);
+    await stores.close();
   }
-  await stores.close();
+});
+
+test('log limit: the entries after a snapshot are not kept beyond their own limit, or for a store that has failed again', async () => {
+  for (const fails of [false, true]) {
+    const { stores, id } = await openReturned(fails ? {} : { catchUpBytesMax: LIMIT / 8 });
+    const leader = must(stores.leader(1), 'a leader');
+    if (fails) stores.cut.add(id);
+    assert.ok((await overwrite(stores, 1, 1.5 * LIMIT, stores.nodeOf(leader).store.storeId)) <= LIMIT);
+    assert.ok(leader.apply.truncatedIndex > leader.sentSnapshotIndex);
+    await stores.close();
+  }
 });
 
 test('log limit: a region in flashback can be forced to truncate, and a paused store cannot', async () => {

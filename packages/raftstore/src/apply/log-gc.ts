@@ -33,8 +33,6 @@ const PEERS_PER_TICK_MIN = 32;
 const PURGE_FROM_SHARE = 7 / 8;
 /** A purge keeps the newest segments up to this fraction. Without the active one, they hold half of the limit. */
 const PURGE_KEEP_SHARE = 5 / 8;
-/** Leaders keep old entries up to this fraction in all for the members that are receiving snapshots. */
-const SNAPSHOT_SHARE = 1 / 8;
 /** A purge spreads its truncations over at most this many ticks, and then waits at most as long for them. */
 const PURGE_TICKS = 10;
 
@@ -55,6 +53,7 @@ interface Forcing {
 interface StoreWithSpace extends StoreCore {
   readonly outbox: Outbox;
   readonly applies: { isWaiting(peer: Peer): boolean };
+  readonly hibernation: { isAlive(storeId: number): boolean };
   readonly space: { readonly isTight: boolean };
   readonly pause: { readonly active: boolean };
 }
@@ -64,12 +63,6 @@ function neededByNobody({ applied, region, peerId, raft }: Peer): number {
   let index = applied;
   for (const { id } of region.peers) if (id !== peerId) index = Math.min(index, raft.matchOf(id));
   return index;
-}
-
-/** Whether a member lacks the leader's last snapshot, and the log still continues that snapshot. */
-function awaitsSnapshot(peer: Peer): boolean {
-  const { destroyed, sentSnapshotIndex, apply } = peer;
-  return !destroyed && sentSnapshotIndex >= apply.truncatedIndex && neededByNobody(peer) < sentSnapshotIndex;
 }
 
 export class LogGc {
@@ -124,6 +117,8 @@ export class LogGc {
 
   /** Evicts the entries that no member is expected to need. A merge still needs the last entries of its source. */
   #release(peer: Peer): void {
+    // A member that has caught up is not spared when it lags again.
+    peer.catchingUpTo(peer.applied);
     if (!peer.merging) this.#store.raftLog.release(peer.region.id, peer.isLeader ? neededByNobody(peer) : peer.applied);
   }
 
@@ -144,7 +139,9 @@ export class LogGc {
     this.#checks++;
     const liveBytesMax = config.logTrimBytes * TRIM_LIVE_SHARE;
     this.#stuckAtBytes = 0;
-    for (const peer of this.#keptForSnapshots.keys()) if (!awaitsSnapshot(peer)) this.#keptForSnapshots.delete(peer);
+    for (const peer of this.#keptForSnapshots.keys()) {
+      if (peer.destroyed || peer.catchingUpTo(peer.applied).length === 0) this.#keptForSnapshots.delete(peer);
+    }
     if (this.#isIndexFull) void this.#trim(() => this.#flushTruncated());
     else if (this.#store.space.isTight) void this.#trim(() => raftLog.shrink());
     else if (this.#checks % RECYCLED_CHECKS === 0) void this.#trim(() => raftLog.dropUnusedFiles());
@@ -195,7 +192,7 @@ export class LogGc {
   /** If `peer` leads, proposes to truncate its log at least up to `index`, even if a member then needs a snapshot. */
   truncateUpTo(peer: Peer, index: number): void {
     if (!peer.isLeader || !this.#mayTruncate(peer) || this.#forced.has(peer)) return;
-    const wanted = this.#spareSnapshot(peer, Math.min(index, peer.applied));
+    const wanted = this.#spareCatchUp(peer, Math.min(index, peer.applied));
     if (wanted <= peer.apply.truncatedIndex) return;
     const replicated = neededByNobody(peer);
     if (wanted > replicated) this.#store.observer.truncationForced?.(peer.region.id, wanted);
@@ -209,17 +206,21 @@ export class LogGc {
     });
   }
 
-  /** Lowers a truncation index to that of a snapshot in flight, whose receiver would otherwise need another one. */
-  #spareSnapshot(peer: Peer, index: number): number {
-    const { raftLog, config } = this.#store;
-    const { sentSnapshotIndex } = peer;
-    if (index <= sentSnapshotIndex || !awaitsSnapshot(peer)) return index;
-    const bytes = raftLog.loadBytes(peer.region.id, sentSnapshotIndex + 1, index + 1, Number.POSITIVE_INFINITY);
+  /**
+   * Lowers a truncation index for the members that are catching up from a snapshot. They would otherwise need another one,
+   * during which the same would happen.
+   */
+  #spareCatchUp(peer: Peer, index: number): number {
+    const { raftLog, config, hibernation, space } = this.#store;
+    const live = peer.catchingUpTo(index).filter(({ storeId }) => hibernation.isAlive(storeId));
+    const needed = Math.min(index, ...live.map((member) => member.index));
     this.#keptForSnapshots.delete(peer);
+    if (needed === index || space.isTight) return index;
+    const bytes = raftLog.loadBytes(peer.region.id, needed + 1, index + 1, Number.POSITIVE_INFINITY);
     const keptBytes = [...this.#keptForSnapshots.values()].reduce((sum, one) => sum + one, bytes);
-    if (keptBytes > config.logBytesMax * SNAPSHOT_SHARE) return index;
+    if (keptBytes > config.catchUpBytesMax) return index;
     this.#keptForSnapshots.set(peer, bytes);
-    return sentSnapshotIndex;
+    return needed;
   }
 
   /** Whether a follower must reject entries, because the log is over its limit and unapplied entries cannot be truncated. */
@@ -271,7 +272,7 @@ export class LogGc {
     const { truncatedIndex, applied } = peer.apply;
     // A member that lags too far behind will need a snapshot.
     if (applied - truncatedIndex > config.logGcCountLimit) {
-      index = Math.max(index, applied - Math.floor(config.logGcCountLimit / 2));
+      index = Math.max(index, this.#spareCatchUp(peer, applied - Math.floor(config.logGcCountLimit / 2)));
     }
     if (this.#isIndexFull && applied - truncatedIndex > 2 * config.logGcThreshold) {
       index = Math.max(index, Math.floor((applied + truncatedIndex) / 2));

@@ -52,6 +52,8 @@ export interface RaftstoreConfig {
   readonly logGcCountLimit: number;
   /** The size limit of the raft log's segments. Near it, regions are forced to truncate and the engine is flushed. */
   readonly logBytesMax: number;
+  /** The size of the entries that leaders keep beyond the log's limits, for members that are catching up from snapshots. */
+  readonly catchUpBytesMax: number;
   /** When the raft log's files exceed this size (two segments), the oldest is purged if it has little live data. */
   readonly logTrimBytes: number;
   /** `concurrent-send-snap-limit`. */
@@ -146,6 +148,7 @@ export const DEFAULT_RAFTSTORE_CONFIG: RaftstoreConfig = {
   logGcThreshold: 50,
   logGcCountLimit: 196_608,
   logBytesMax: 1024 * MIB,
+  catchUpBytesMax: 1024 * MIB,
   logTrimBytes: 128 * MIB,
   snapshotsMax: 32,
   snapshotBytesPerSecond: 100 * MIB,

@@ -106,7 +106,7 @@ export class Outbox {
       peer.raft.reportSnapshot(to.id, false);
       return;
     }
-    peer.onSnapshotSent(head.message?.snapshot?.metadata?.index ?? 0);
+    peer.onSnapshotSent(to, head.message?.snapshot?.metadata?.index ?? 0);
     this.#store.snapshots.send(to.storeId, head, (delivered) => {
       if (peer.destroyed || this.#store.stopped) return;
       peer.raft.reportSnapshot(to.id, delivered);

@@ -46,6 +46,14 @@ import { StoreLease } from './store-lease.ts';
 /** Writes share an entry up to this size, because an entry is applied without yielding. */
 const COMBINED_BYTES_MAX = 128 * 1024;
 
+/** A member that was sent a snapshot. It needs the entries after `index`. */
+interface SnapshotRecipient {
+  readonly id: number;
+  readonly storeId: number;
+  readonly index: number;
+}
+const NO_RECIPIENTS: readonly SnapshotRecipient[] = [];
+
 type Lifecycle =
   | { readonly kind: 'running' }
   /** Created by a split that is not durable yet. */
@@ -122,6 +130,8 @@ export class Peer implements PeerState, Replica {
   #dirty = false;
   #appendsInFlight = 0;
   #sentSnapshotIndex = 0;
+  /** The members that were sent a snapshot in this term and have not caught up since. */
+  #recipients: readonly SnapshotRecipient[] = NO_RECIPIENTS;
   #idleTicks = 0;
   #silentTicks = 0;
 
@@ -566,8 +576,26 @@ export class Peer implements PeerState, Replica {
     return this.#sentSnapshotIndex;
   }
 
-  onSnapshotSent(index: number): void {
+  onSnapshotSent({ id, storeId }: Omit<SnapshotRecipient, 'index'>, index: number): void {
     this.#sentSnapshotIndex = Math.max(this.#sentSnapshotIndex, index);
+    this.#recipients = [...this.#recipients.filter((other) => other.id !== id), { id, storeId, index }];
+  }
+
+  /**
+   * Returns the members that are catching up from a snapshot, and whose logs end before `index`. It forgets the others, and
+   * those whose logs can no longer be continued.
+   */
+  catchingUpTo(index: number): readonly SnapshotRecipient[] {
+    if (this.#recipients.length > 0) this.#updateRecipients(index);
+    return this.#recipients;
+  }
+
+  #updateRecipients(goal: number): void {
+    this.#recipients = this.#recipients.flatMap((recipient) => {
+      const match = this.raft.peer(recipient.id)?.match ?? Number.POSITIVE_INFINITY;
+      const index = Math.max(match, recipient.index);
+      return match >= Math.max(goal, index) || index < this.apply.truncatedIndex ? [] : [{ ...recipient, index }];
+    });
   }
 
   // ---- applied state
@@ -850,6 +878,7 @@ export class Peer implements PeerState, Replica {
     this.#prepareIndex = 0;
     this.#changeIndex = 0;
     this.#sentSnapshotIndex = 0;
+    this.#recipients = NO_RECIPIENTS;
     if (!this.raft.isLeader) this.reads.fail(notLeader(this.#region.id, this.leader));
   }
 

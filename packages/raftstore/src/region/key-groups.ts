@@ -27,6 +27,18 @@ export function withoutParting(region: Region, keys: readonly Uint8Array[]): Uin
   });
 }
 
+/**
+ * Returns a boundary near `key` that is a valid encoded key, because TiKV's transactional clients decode every boundary. The
+ * ninth byte of an encoding is a marker, so it separates raw keys of API V1 only by their first eight bytes.
+ */
+export function encodedBoundaryNear(key: Uint8Array): Uint8Array {
+  const end = findEncodedEnd(key);
+  if (end >= 0) return key.subarray(0, end);
+  const head = key.subarray(0, 8);
+  // With a complete tag, the padding would put the boundary inside a group of raw keys.
+  return encodeBytes(head[0] === OPEN && head.includes(CLOSE) ? head.subarray(0, head.indexOf(CLOSE)) : head);
+}
+
 /** Returns the group that contains a region boundary. Boundaries are encoded, except for RawKV in API V1. */
 function groupOf(border: Uint8Array): { readonly start: Uint8Array; readonly end: Uint8Array } | undefined {
   const isEncoded = isEncodedKey(border);

@@ -4,9 +4,11 @@
  * The lost ranges are the only durable state. Each tick derives the quarantined peers from them, so splits, merges and
  * restarts need no handling. Safety does not depend on the tick, because the engine fails every read of a lost range.
  */
+
 import { describeError, fromLatin1, type KeySpan, reportUnexpected, TesseraError, toHex } from '@tessera/base';
 import { DATA_PREFIX } from '@tessera/codec';
 import { CF_NAMES, EngineError, type LostRange, spansWithin, spansWithout } from '@tessera/engine';
+import { RateLimiter } from '@tessera/env';
 import { ConfChangeType } from '@tessera/proto/eraftpb';
 import { type Peer as MetaPeer, PeerRole } from '@tessera/proto/metapb';
 import type { AdminRequest } from '@tessera/proto/raft_cmdpb';
@@ -19,7 +21,6 @@ import type { Hibernation } from '../liveness/hibernation.ts';
 import type { Peer } from '../peer/peer.ts';
 import { newEpoch, newRegion } from '../region/region.ts';
 import type { RegionPause } from '../region/region-pause.ts';
-import { RateLimiter } from '../snapshot/rate-limiter.ts';
 import type { Snapshots } from '../snapshot/snapshots.ts';
 import { ChunkRepair, type ChunkResult } from './chunk-repair.ts';
 import { damagedSpans, LOCKS, spanOf, VALUES } from './damaged-ranges.ts';

@@ -10,7 +10,6 @@ import { RaftMessage, RaftSnapshotData } from '@tessera/proto/raft_serverpb';
 import { Message, Snapshot, SnapshotMetadata } from '@tessera/raft';
 import { DEFAULT_RAFTSTORE_CONFIG } from '../common/config.ts';
 import { newEpoch, newPeer, newRegion } from '../region/region.ts';
-import { RateLimiter } from './rate-limiter.ts';
 import {
   encodeSnapshotData,
   parseSnapshotName,
@@ -288,16 +287,6 @@ test('snapshot: shutdown waits for a chunk on a slow disk, closes its file and o
     // The next startup removes the file, because another store may be using the directory by now.
     assert.equal((await made.env.disk.list('/snap')).filter((name) => name.startsWith('rev')).length, 1);
   }
-});
-
-test('snapshot: closing a rate limiter releases all waiters and leaves no timer', async () => {
-  const { clock } = createMemoryEnv({ seed: 1 });
-  const limiter = new RateLimiter(clock, 1);
-  const waiting = limiter.take(1000);
-  limiter.close();
-  await waiting;
-  await limiter.take(1000);
-  assert.equal(clock.advanceToNextTimer(), false);
 });
 
 test('snapshot: an invalid header is rejected', async () => {

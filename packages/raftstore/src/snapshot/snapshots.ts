@@ -10,7 +10,7 @@
 import { describeError, must, TesseraError } from '@tessera/base';
 import { dataEndKey, dataKey } from '@tessera/codec';
 import { CF, type EngineSnapshot, type KvEngine } from '@tessera/engine';
-import { type Env, type MemoryShare, makeDurableDirectory, Reservation } from '@tessera/env';
+import { type Env, type MemoryShare, makeDurableDirectory, RateLimiter, Reservation } from '@tessera/env';
 import type { Region } from '@tessera/proto/metapb';
 import type { RaftMessage, RaftSnapshotData } from '@tessera/proto/raft_serverpb';
 import { Snapshot, SnapshotMetadata } from '@tessera/raft';
@@ -19,7 +19,6 @@ import type { Transport } from '../common/ports.ts';
 import type { Peer } from '../peer/peer.ts';
 import { confStateOf } from '../region/region.ts';
 import { BackgroundWork } from './background-work.ts';
-import { RateLimiter } from './rate-limiter.ts';
 import {
   encodeSnapshotData,
   parseSnapshotName,

@@ -6,7 +6,7 @@ import { must, utf8 } from '@tessera/base';
 import { dataKey } from '@tessera/codec';
 import { CF, type ColumnFamily, type KvEngine, WriteBatch } from '@tessera/engine';
 import { MemoryEngine } from '@tessera/engine/testing/memory-engine';
-import { type Disk, type Env, MemoryBudget } from '@tessera/env';
+import { type Disk, type Env, MemoryBudget, sleep } from '@tessera/env';
 import { createMemoryEnv, ManualClock } from '@tessera/env/memory';
 import { Context } from '@tessera/proto/kvrpcpb';
 import type { Region } from '@tessera/proto/metapb';
@@ -82,6 +82,8 @@ export class TestStores {
   messages = 0;
   /** The number of snapshots started. */
   snapshots = 0;
+  /** The time that a snapshot takes to arrive. */
+  snapshotMs = 0;
 
   private constructor(options: TestStoresOptions) {
     this.#options = options;
@@ -159,6 +161,7 @@ export class TestStores {
       sendSnapshot: (to, head, chunks, done) => {
         this.snapshots++;
         const send = async (): Promise<boolean> => {
+          if (this.snapshotMs > 0) await sleep(this.clock, this.snapshotMs);
           const store = reaches(to);
           const receiver = store === undefined ? undefined : openSnapshot(store, head);
           if (store === undefined || receiver === undefined) return false;

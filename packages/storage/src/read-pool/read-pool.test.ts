@@ -3,6 +3,7 @@ import { test } from 'node:test';
 import { createTasks } from '@tessera/env';
 import { ManualClock } from '@tessera/env/memory';
 import { kvrpcpb } from '../common/messages.ts';
+import { ResourceControl } from '../resource-control/resource-control.ts';
 import { type PooledRead, ReadPool, type ReadPoolConfig } from './read-pool.ts';
 
 class Rig {
@@ -100,4 +101,18 @@ test('read pool: a query of high priority waits for no permit of the reports, wh
   rig.read('h', 200, { isLimited: true, priority: kvrpcpb.CommandPri.High });
   const others = rig.drain().lastIndexOf('h') - 240;
   assert.ok(others >= 2 && others < 10, `${others} steps of reports ran meanwhile`);
+});
+
+test('read pool: queries on readers are charged to their group, but leave background work its share', () => {
+  for (const isOffLoop of [false, true]) {
+    const clock = new ManualClock(0);
+    const env = { clock, tasks: createTasks(clock, queueMicrotask) };
+    const resources = new ResourceControl(env);
+    const { group } = resources.groups.laneOf(undefined);
+    resources.configure([{ ...group.settings, backgroundJobs: ['br'] }]);
+    new ReadPool(env, undefined, resources).stepsOf(() => {}, undefined, 0n).charge(3000, isOffLoop);
+    clock.advance(1000);
+    resources.background.waitMs();
+    assert.deepEqual([resources.background.share, Math.round(group.units)], [isOffLoop ? 1 : 0.1, 1000]);
+  }
 });

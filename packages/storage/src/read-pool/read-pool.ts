@@ -12,14 +12,12 @@ import { serverIsBusy } from '../common/region-errors.ts';
 import type { Lane } from '../resource-control/lanes.ts';
 import type { ResourceControl } from '../resource-control/resource-control.ts';
 import { levelsOf, type StepOwner, Steps, type UsedTime } from '../resource-control/steps.ts';
+import { Permits } from './permits.ts';
 
 export interface ReadPoolConfig {
   /** Maximum number of concurrent reads. Each holds a snapshot and a partial response. */
   tasksMax: number;
-  /**
-   * Maximum number of concurrent coprocessor tasks that have used more than {@link LIGHT_MS}. A class that has none of
-   * them may run one more, so that an urgent query does not wait for the end of a report.
-   */
+  /** The limit of the {@link Permits} for coprocessor tasks that have used more than {@link LIGHT_MS}. */
   heavyMax: number;
 }
 
@@ -38,8 +36,6 @@ const QUERIES_MAX = 50_000;
 const RECENT_QUERIES = 251;
 /** A query that loses its slot is forgotten unless it has used this much time. */
 const REMEMBER_FROM_MS = 0.5;
-/** The bytes that the raftstore appends and sends in a millisecond. It does so for all proposals of an iteration at once. */
-const APPENDED_BYTES_PER_MS = 128 * 1024;
 
 interface Query extends UsedTime {
   readonly id: bigint;
@@ -74,8 +70,6 @@ export interface PooledRead {
   readonly steps: Steps;
   /** The read needs a permit if it turns out to be heavy. */
   readonly isLimited: boolean;
-  /** The class for which the read holds a permit. */
-  permit: WorkClass | undefined;
 }
 
 export class ReadPool {
@@ -83,15 +77,11 @@ export class ReadPool {
   readonly #clock: Clock;
   readonly #resources: ResourceControl | undefined;
   readonly #short: WorkClass;
-  readonly #long: WorkClass;
   /** Owns the requests that have no resource group. */
   readonly #common: StepOwner;
   readonly #stepTime = new StepTime();
   #running = 0;
-  /** The heavy reads that have a permit. */
-  readonly #permitted: PooledRead[] = [];
-  /** The heavy reads without a permit, by class. */
-  readonly #waiting = new Map<WorkClass, PooledRead[]>();
+  readonly #permits = new Permits<PooledRead>(() => this.config.heavyMax);
   readonly #recent = new Array<Query | undefined>(RECENT_QUERIES).fill(undefined);
   /** The queries that have left `#recent`. The older generation is dropped every {@link FORGET_MS}. */
   #queries = new Map<bigint, Query>();
@@ -108,7 +98,6 @@ export class ReadPool {
     this.#clock = options.clock;
     this.#forgotMs = options.clock.monotonicMs();
     this.#short = options.tasks.short;
-    this.#long = options.tasks.long;
     const took = (ms: number): void => this.#stepTime.add(ms, this.#clock);
     this.#common = { levels: levelsOf(options.tasks.long.subclass(1)), took };
   }
@@ -137,7 +126,7 @@ export class ReadPool {
    */
   begin(run: () => void, context: kvrpcpb.Context | undefined, startTs: bigint, isLimited: boolean): PooledRead {
     this.#running++;
-    return { steps: this.stepsOf(run, context, startTs), isLimited, permit: undefined };
+    return { steps: this.stepsOf(run, context, startTs), isLimited };
   }
 
   /**
@@ -151,15 +140,11 @@ export class ReadPool {
     return new Steps(run, this.#clock, priority, this.#queryOf(context, startTs), owner);
   }
 
-  /** Counts the proposal of a long write against the current time slice. */
-  wrote(bytes: number): void {
-    this.#long.shortenSlice(bytes / APPENDED_BYTES_PER_MS);
-  }
-
   #ownerOf(lane: Lane, endsLocks: boolean): StepOwner {
-    const took = (ms: number): void => {
-      this.#common.took(ms);
-      this.#resources?.charge(lane, ms);
+    const took = (ms: number, isOffLoop: boolean): void => {
+      this.#common.took(ms, isOffLoop);
+      if (isOffLoop) this.#resources?.chargeReader(lane, ms);
+      else this.#resources?.charge(lane, ms);
     };
     return { levels: (endsLocks ? this.#common : lane).levels, took };
   }
@@ -172,32 +157,10 @@ export class ReadPool {
 
   /** Queues the read's next step. */
   again(read: PooledRead): void {
-    read.steps.endStep();
-    const { work } = read.steps;
-    if (!read.isLimited || read.permit === work || read.steps.times.processMs < LIGHT_MS) {
-      read.steps.enqueue();
-      return;
-    }
-    // A read that was demoted needs a permit for its new class.
-    const waiting = this.#waiting.get(work) ?? [];
-    this.#waiting.set(work, waiting);
-    waiting.push(read);
-    if (read.permit === undefined) this.#grantPermits();
-    else this.releasePermit(read);
-  }
-
-  #grantPermits(): void {
-    const permitted = this.#permitted;
-    for (const [work, waiting] of this.#waiting) {
-      while (permitted.length < this.config.heavyMax || permitted.every(({ permit }) => permit !== work)) {
-        const next = waiting.shift();
-        if (next === undefined) break;
-        next.permit = work;
-        permitted.push(next);
-        next.steps.enqueue();
-      }
-      if (waiting.length === 0) this.#waiting.delete(work);
-    }
+    const { steps } = read;
+    steps.endStep();
+    if (!read.isLimited || steps.times.processMs < LIGHT_MS) steps.enqueue();
+    else this.#permits.request(read, steps.work, () => steps.enqueue());
   }
 
   /** Queues a read ahead of the others, because its blocks have been loaded from disk. */
@@ -212,10 +175,7 @@ export class ReadPool {
 
   /** A read that waits for its client does not keep other heavy reads waiting. {@link again} takes a new permit. */
   releasePermit(read: PooledRead): void {
-    if (read.permit === undefined) return;
-    read.permit = undefined;
-    this.#permitted.splice(this.#permitted.indexOf(read), 1);
-    this.#grantPermits();
+    this.#permits.release(read);
   }
 
   /**

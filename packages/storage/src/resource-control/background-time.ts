@@ -1,6 +1,6 @@
 /**
- * Limits the share of a store's time that background work gets. It gets what foreground requests leave of each second,
- * but at least a tenth, and never more than the resource groups' `utilization_limit`.
+ * Limits the share of a store's time that background work gets. It gets what foreground requests leave of the event
+ * loop in each second, but at least a tenth, and never more than the resource groups' `utilization_limit`.
  *
  * One step of a backup can use the budget of many seconds. The backup pauses until that debt is paid, but background
  * requests, such as those of DDL, continue on half of the share, and so prolong its next pause.

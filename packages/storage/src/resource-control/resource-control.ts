@@ -107,6 +107,12 @@ export class ResourceControl {
     if (lane.isBackground && this.#timer === undefined && !this.#isClosed) this.#limitBackground();
   }
 
+  /** Records the time of a reader thread. That of a foreground query leaves the event loop to background work. */
+  chargeReader(lane: Lane, tookMs: number): void {
+    if (lane.isBackground) this.charge(lane, tookMs);
+    else lane.group.units += tookMs * UNITS_A_MS;
+  }
+
   #limitBackground(): void {
     const waitMs = this.background.waitMs();
     this.#limited.setSuspended(waitMs > 0);

@@ -3,22 +3,12 @@
  * and is demoted as its transaction accumulates time, so short requests overtake long ones. `CommandPri` High is never
  * demoted, and Low has a level of its own.
  */
-import type { Clock, ElasticWork, WorkClass } from '@tessera/env';
+import type { Clock, WorkClass } from '@tessera/env';
 import { kvrpcpb } from '../common/messages.ts';
 
 const LEVEL_WEIGHTS = [20, 4, 1, 0.5] as const;
 /** The accumulated time at which a request is demoted to level 1, and to level 2. */
 const SINKS_AT_MS = [5, 100] as const;
-
-/** Clients divide a bulk write into requests of about 16 KiB, which usually reach one of these limits. */
-const LONG_WRITE_KEYS = 48;
-const LONG_WRITE_BYTES = 12 * 1024;
-/** Values of this size take too little time to demote their request, but much in raft and in other threads. */
-const BULK_VALUE_BYTES = 64 * 1024;
-
-export function isLongWrite(keys: number, valueBytes: number): boolean {
-  return keys >= LONG_WRITE_KEYS || valueBytes >= LONG_WRITE_BYTES;
-}
 
 /** Divides a class of work into the levels. */
 export function levelsOf(work: WorkClass): readonly WorkClass[] {
@@ -33,8 +23,8 @@ export interface UsedTime {
 /** The requests that share levels: those of one resource group and priority, or all if there are no groups. */
 export interface StepOwner {
   readonly levels: readonly WorkClass[];
-  /** Called after each step. */
-  took(ms: number): void;
+  /** Called after each step. `isOffLoop` is set if it ran on another thread. */
+  took(ms: number, isOffLoop: boolean): void;
 }
 
 export class Steps {
@@ -46,7 +36,6 @@ export class Steps {
   #usedMs = 0;
   #startedMs = 0;
   #isRunning = false;
-  #elasticFromLevel = Number.POSITIVE_INFINITY;
 
   /** `step` executes one step, and queues the next if there is more to do. `priority` is a `CommandPri`. */
   constructor(step: () => void, clock: Clock, priority: number, query: UsedTime, owner: StepOwner) {
@@ -78,21 +67,12 @@ export class Steps {
     return { startedMs: this.#startedMs, processMs: this.#usedMs };
   }
 
-  /** Makes the steps of a write elastic if it is bulk work: it has large values, or has been demoted. High is exempt. */
-  markWrite(valueBytes: number): void {
-    if (this.#priority !== kvrpcpb.CommandPri.High) this.#elasticFromLevel = valueBytes >= BULK_VALUE_BYTES ? 0 : 1;
-  }
-
-  get #queue(): ElasticWork {
-    return this.level >= this.#elasticFromLevel ? this.work.elastic : this.work;
-  }
-
   enqueue(position?: 'first'): void {
-    this.#queue.enqueue(this.run, position);
+    this.work.enqueue(this.run, position);
   }
 
   runOrEnqueue(position?: 'first'): void {
-    if (this.#queue.mayRun()) this.run();
+    if (this.work.mayRun()) this.run();
     else this.enqueue(position);
   }
 
@@ -116,9 +96,9 @@ export class Steps {
   }
 
   /** Records time that the request has used, on any thread. */
-  charge(tookMs: number): void {
+  charge(tookMs: number, isOffLoop = false): void {
     this.#usedMs += tookMs;
     this.#query.usedMs += tookMs;
-    this.#owner.took(tookMs);
+    this.#owner.took(tookMs, isOffLoop);
   }
 }

@@ -29,7 +29,7 @@ export class CommandJob<Q extends TxnRequest, R extends object> extends TxnJob {
     this.#command = command;
     this.#request = request;
     this.#reply = reply;
-    this.valueBytes = command.valueBytes?.(request) ?? 0;
+    this.sizeBytes = command.sizeBytes?.(request) ?? 0;
   }
 
   protected override get work(): RequestWork | undefined {

@@ -67,3 +67,20 @@ test('resolve lock of a region: skips thousands of unrelated locks over several 
   assert.ok(runDeferred >= 2, `${runDeferred} runDeferred`);
   assert.equal(r.read('z', 20n), '1');
 });
+
+test('large writes: they wait for the slices of long requests, and a small write overtakes them', async () => {
+  for (const [count, valueBytes] of [
+    [48, 1],
+    [1, 17_000],
+  ] as const) {
+    const r = await new TxnRig(new TestRegion(utf8(''), utf8(''))).lead();
+    r.runDeferred();
+    const large = Array.from({ length: 20 }, (_, i) => {
+      const own = keys.slice(i * count, (i + 1) * count);
+      return r.prewrite(10n, keys[0] as string, Object.fromEntries(own.map((key) => [key, 'v'.repeat(valueBytes)])));
+    });
+    assert.deepEqual([r.prewrite(11n, 'small', { small: 'v' }).now.errors, large.at(-1)?.value], [[], undefined]);
+    r.runDeferred();
+    assert.deepEqual(large.at(-1)?.now.errors, []);
+  }
+});

@@ -16,10 +16,8 @@ import type { KeySteps } from '../txn/key-steps.ts';
 import type { MvccTxn } from '../txn/mvcc-txn.ts';
 import type { TxnScheduler } from './txn-scheduler.ts';
 
-/** The number of keys from which a command runs in steps: up to a millisecond of work. */
-export const LONG_KEYS = 128;
-/** Keys per step: a third of a millisecond for a prewrite. */
-const STEP_KEYS = 64;
+/** Keys per step: a third of a millisecond for a prewrite. A command that does not fill two steps runs in one. */
+export const STEP_KEYS = 64;
 /**
  * Up to this many keys, a command stays ahead of its class. If the commands of a large transaction alternated, all of them
  * would hold their memory until the end, and then reach raft at once.

@@ -10,7 +10,7 @@
  * HOT: allocates no promise and no closure while the data is in memory and leadership is confirmed.
  */
 
-import { assert } from '@tessera/base';
+import { assert, isLargeRequest } from '@tessera/base';
 import { BlockMiss, retryRead, WriteBatch } from '@tessera/engine';
 import { EMPTY_CONTEXT } from '../common/empty-context.ts';
 import type { Latched, LatchJob } from '../common/latches.ts';
@@ -28,10 +28,10 @@ import { corruptReplica, deadlineExceeded, staleCommand } from '../common/region
 import { noteSnapshot, noteWrite, type RequestWork, WorkTimes } from '../common/reply.ts';
 import type { MvccReader } from '../mvcc/mvcc-reader.ts';
 import { isLate } from '../read-pool/driver.ts';
-import { isLongWrite, type Steps } from '../resource-control/steps.ts';
+import type { Steps } from '../resource-control/steps.ts';
 import type { KeySteps } from '../txn/key-steps.ts';
 import { MvccTxn } from '../txn/mvcc-txn.ts';
-import { LONG_KEYS, LongAction } from './long-action.ts';
+import { LongAction, STEP_KEYS } from './long-action.ts';
 import type { RegionTxn } from './region-txn.ts';
 import { CREATES_LOCKS, type TxnCommandKind } from './txn-command.ts';
 import { checkKeysInRegion } from './txn-range.ts';
@@ -59,8 +59,8 @@ export abstract class TxnJob implements LatchJob, WriteListener {
   /** Whether flow control applies. */
   mayBeRejected = true;
   endsLocks = false;
-  /** The size of the values in the request. */
-  protected valueBytes = 0;
+  /** The size of the mutations in the request. */
+  protected sizeBytes = 0;
   readonly #startTs: bigint;
   readonly #borrows: boolean;
   #txn: MvccTxn | undefined;
@@ -123,7 +123,7 @@ export abstract class TxnJob implements LatchJob, WriteListener {
   }
 
   get #isLong(): boolean {
-    return isLongWrite(this.keys.length, this.valueBytes);
+    return isLargeRequest(this.sizeBytes, this.keys.length);
   }
 
   run(): void {
@@ -143,9 +143,7 @@ export abstract class TxnJob implements LatchJob, WriteListener {
   }
 
   #stepsOf(step: () => void): Steps {
-    const steps = this.scheduler.pool.stepsOf(step, this.context, this.#startTs, this.endsLocks);
-    steps.markWrite(this.valueBytes);
-    return steps;
+    return this.scheduler.pool.stepsOf(step, this.context, this.#startTs, this.endsLocks);
   }
 
   #start(): void {
@@ -197,7 +195,7 @@ export abstract class TxnJob implements LatchJob, WriteListener {
     this.#regionTerm = this.#region.term;
     const tooOld = this.scheduler.options.gcThreshold.rejectionOfLocks(this.#startTs, this.keys);
     if (tooOld !== undefined && CREATES_LOCKS.has(this.kind)) this.#tooOld = tooOld;
-    else if (this.keys.length >= (this.scheduler.options.longKeys ?? LONG_KEYS) && this.isStepwise) {
+    else if (this.keys.length >= (this.scheduler.options.longKeys ?? 2 * STEP_KEYS) && this.isStepwise) {
       this.#actInSteps(region);
       return;
     }
@@ -342,7 +340,6 @@ export abstract class TxnJob implements LatchJob, WriteListener {
     this.#writtenBytes = txn.batch.sizeBytes;
     if (work !== undefined) work.writtenBytes += this.#writtenBytes;
     scheduler.writingBytes += this.#writtenBytes;
-    if (this.#isLong) scheduler.pool.wrote(this.#writtenBytes);
     const kv = this.mayBeRejected ? options.kv : (options.direct ?? options.kv);
     kv.write(this.context, txn.batch, this, region.term);
     // A large batch frees its buffer.

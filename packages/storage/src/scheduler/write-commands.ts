@@ -27,7 +27,7 @@ export interface WriteCommand<Request extends TxnRequest, Response extends objec
   /** User keys to latch. */
   keys(request: Request): readonly Uint8Array[];
   /** Absent if the request has no values. */
-  valueBytes?(request: Request): number;
+  sizeBytes?(request: Request): number;
   /**
    * Whether the command is rejected under write pressure. Commands that finish transactions are not, since they relieve
    * it.
@@ -50,8 +50,8 @@ const failedMany = (error: KeyErrorInit): { errors: KeyErrorInit[] } => ({ error
 const raisedByInserts = (mutations: readonly kvrpcpb.Mutation[], startTs: bigint): bigint =>
   mutations.some(mustNotExist) ? startTs : 0n;
 const keyOf = ({ key }: kvrpcpb.Mutation): Uint8Array => key;
-const valueBytes = ({ mutations }: { readonly mutations: readonly kvrpcpb.Mutation[] }): number =>
-  mutations.reduce((sum, { value }) => sum + value.length, 0);
+const sizeBytes = ({ mutations }: { readonly mutations: readonly kvrpcpb.Mutation[] }): number =>
+  mutations.reduce((sum, { key, value }) => sum + key.length + value.length, 0);
 
 export const kvPrewrite: WriteCommand<kvrpcpb.PrewriteRequest, kvrpcpb.PrewriteResponseInit> = {
   kind: 'prewrite',
@@ -60,7 +60,7 @@ export const kvPrewrite: WriteCommand<kvrpcpb.PrewriteRequest, kvrpcpb.PrewriteR
   keys: (request) => request.mutations.map(keyOf),
   mayBeRejected: true,
   borrows: false,
-  valueBytes,
+  sizeBytes,
   run: prewrite,
   open: openPrewrite,
   repeat: repeatPrewrite,
@@ -174,7 +174,7 @@ export const kvFlush: WriteCommand<kvrpcpb.FlushRequest, kvrpcpb.FlushResponseIn
   keys: (request) => request.mutations.map(keyOf),
   mayBeRejected: true,
   borrows: false,
-  valueBytes,
+  sizeBytes,
   run: flush,
   open: openFlush,
   failed: failedMany,

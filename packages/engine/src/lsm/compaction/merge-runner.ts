@@ -4,7 +4,7 @@
  * from.
  */
 import { TesseraError } from '@tessera/base';
-import { Cancellation, DiskError } from '@tessera/env';
+import { Cancellation, DiskError, RateLimiter } from '@tessera/env';
 import { EngineError } from '../../kv-engine.ts';
 import { WriteBatch } from '../../write-batch.ts';
 import { BlobFile } from '../blob/blob-file.ts';
@@ -20,7 +20,11 @@ import { blobRuleFor } from './blob-settings.ts';
 import { hullOf } from './compaction-picker.ts';
 import { job, type MergeOutcome, type MergeTask, type Question, type TableReference } from './merge-task.ts';
 import { removeOutputs } from './table-writer.ts';
-import { WriteRate } from './write-rate.ts';
+
+/** A merge gets the quota of this time at once, because a round trip from its thread takes as long as merging 100 KiB. */
+const PORTION_MS = 1;
+/** Maximum quota that a merge can still hold after the rate has been lowered. */
+const PORTION_BYTES_MAX = 8 * 1024 * 1024;
 
 /** The result of a merge. No version references its files yet. */
 export interface Merged extends Omit<MergeOutcome, 'tables' | 'blobs'> {
@@ -40,12 +44,12 @@ export interface MergeOwner {
 export class MergeRunner {
   readonly #owner: MergeOwner;
   readonly #cancellation = new Cancellation();
-  readonly rate: WriteRate;
+  readonly rate: RateLimiter;
   readonly statistics = new Statistics();
 
   constructor(owner: MergeOwner) {
     this.#owner = owner;
-    this.rate = new WriteRate(owner.options.clock, owner.options.rateBytesPerSec);
+    this.rate = new RateLimiter(owner.options.clock, owner.options.rateBytesPerSec);
   }
 
   /** Runs the tasks and syncs their outputs, but not the directory. After a failure, all outputs are removed. */
@@ -164,8 +168,9 @@ export class MergeRunner {
   async #allow(asked: number, urgent: boolean): Promise<number> {
     const isTight = !urgent && this.#owner.options.freeBytesMin > 0;
     if (isTight) await this.#checkFreeSpace(asked);
-    const bytes = isTight ? asked : Math.max(asked, this.rate.portionBytes);
-    await this.rate.take(bytes, urgent);
+    const portionBytes = Math.min(PORTION_BYTES_MAX, Math.floor((this.rate.bytesPerSecond * PORTION_MS) / 1000));
+    const bytes = isTight ? asked : Math.max(asked, portionBytes);
+    await this.rate.borrow(bytes, urgent);
     return bytes;
   }
 

@@ -1,6 +1,6 @@
 /**
  * Estimates range sizes, split keys and flow control signals. The estimates use memtable counters and the manifest's
- * bounds, counts and size samples, so they read no file.
+ * bounds, counts and size samples, and indexes that are in memory, so they read no file.
  */
 
 import { fromLatin1, latin1, partitionPoint } from '@tessera/base';
@@ -10,6 +10,7 @@ import { SEQUENCE_MAX } from '../common/coding.ts';
 import type { Memtable } from '../memtable/memtable.ts';
 import type { ResolvedOptions } from '../options.ts';
 import { RangeTombstones } from '../table/range-tombstones.ts';
+import type { TableMeta } from '../table/table.ts';
 import { endsBefore, LEVELS, overlaps, type TableFile, type Version } from '../version/version.ts';
 import type { View } from './view.ts';
 
@@ -23,6 +24,10 @@ export const fromSamples: Measure = (source, cf, start, end) =>
   'table' in source
     ? partOf(source, start, end)
     : source.stats(cf, fromLatin1(start), end === undefined ? end : fromLatin1(end));
+
+/** Like {@link fromSamples}, but resolves single blocks in the files whose indexes are in memory. */
+export const fromIndexes: Measure = (source, cf, start, end) =>
+  'table' in source ? partOf(source, start, end, source.table.meta) : fromSamples(source, cf, start, end);
 
 export function signalsOf(view: View, options: ResolvedOptions): EngineSignals {
   const { memtables, version } = view;
@@ -187,20 +192,30 @@ export function splitKeysOf(
 }
 
 /** Estimates the part of the file that is in `[start, end)`. */
-function partOf(file: TableFile, start: string, end: string | undefined): Part {
-  const from = before(file, start);
-  const to = end === undefined ? whole(file) : before(file, end);
+function partOf(file: TableFile, start: string, end: string | undefined, index?: TableMeta): Part {
+  const from = before(file, start, index);
+  const to = end === undefined ? whole(file) : before(file, end, index);
   return { sizeBytes: Math.max(0, to.sizeBytes - from.sizeBytes), keys: Math.max(0, to.entries - from.entries) };
 }
 
 /** Estimates the part of the file that is before `key`. */
-function before(file: TableFile, key: string): { sizeBytes: number; entries: number } {
+function before(file: TableFile, key: string, index: TableMeta | undefined): { sizeBytes: number; entries: number } {
   if (key <= file.smallest) return { sizeBytes: 0, entries: 0 };
   if (endsBefore(file, key)) return whole(file);
   const next = partitionPoint(file.samples.length, (i) => (file.samples[i] as SizeSample).key < key);
   const left = file.samples[next - 1] ?? { sizeBytes: 0, entries: 0 };
   const right = file.samples[next] ?? whole(file);
-  return { sizeBytes: (left.sizeBytes + right.sizeBytes) / 2, entries: (left.entries + right.entries) / 2 };
+  const share = index === undefined ? 0.5 : shareBefore(index, file.samples[next - 1]?.key, key, right.key);
+  return {
+    sizeBytes: left.sizeBytes + share * (right.sizeBytes - left.sizeBytes),
+    entries: left.entries + share * (right.entries - left.entries),
+  };
+}
+
+/** Estimates the share of the keys in `(left, right]` that is before `key`, which counts as the middle of its block. */
+function shareBefore(index: TableMeta, left: string | undefined, key: string, right: string): number {
+  const first = left === undefined ? 0 : index.find(fromLatin1(left));
+  return (index.find(fromLatin1(key)) - first + 0.5) / (index.find(fromLatin1(right)) - first + 1);
 }
 
 /** Returns a sample that covers the whole file. If the file has none, its stored size is all that is known. */

@@ -8,9 +8,8 @@ import type { MissingBlob } from '../blob/blob-file.ts';
 import type { BlockBufferPool } from '../table/block-buffer-pool.ts';
 import type { BlockCache, CacheEntry } from '../table/block-cache.ts';
 import { detachValues } from '../table/detached-values.ts';
-import type { MissingBlocks, Table, TableMeta } from '../table/table.ts';
+import type { MissingBlocks, Table } from '../table/table.ts';
 import { lossError } from '../version/lost-ranges.ts';
-import type { TableFile, VersionEdit } from '../version/version.ts';
 import { type LsmSnapshot, type Missing, type MissingRange, missingBytes, PAUSE } from './lsm-snapshot.ts';
 
 /**
@@ -22,10 +21,6 @@ const LOAD_BYTES_MAX = 1024 * 1024;
 const LOAD_COPIES = 2;
 /** The parts of a miss are loaded at the same time up to this size. A seek may miss a large block in every sorted run. */
 const GROUP_BYTES_MAX = 4 * 1024 * 1024;
-const OPENED_AT_ONCE = 4;
-
-type Pins = Pick<LsmSnapshot, 'pin'>;
-const NO_PINS: Pins = { pin: () => {} };
 
 export class Loads {
   readonly #cache: BlockCache;
@@ -64,25 +59,6 @@ export class Loads {
     );
     const failed = (await this.during(Promise.allSettled(parts))).find((part) => part.status === 'rejected');
     if (failed !== undefined) throw failed.reason;
-  }
-
-  /**
-   * Loads the indexes and filters of new files whose data reads have found in memory so far. Opening a file takes several
-   * iterations of the event loop, and all reads in its range would wait for them. Errors are left to the first such read.
-   */
-  async openOutputs({ added, removed }: VersionEdit, isFlush: boolean): Promise<void> {
-    const wereRead = removed.filter(({ file }) => file.table.meta?.touched === true);
-    const isWanted = ({ smallest, largest }: TableFile): boolean =>
-      isFlush || wereRead.some(({ file }) => file.smallest <= largest && smallest <= file.largest);
-    const outputs = added.values();
-    const openNext = async (): Promise<void> => {
-      for (const { file } of outputs) {
-        if (this.cancellation.cancelled || file.table.meta !== undefined || !isWanted(file)) continue;
-        const meta = await loadMeta(this.#cache, file.table, NO_PINS, { blockReads: 0, blockReadBytes: 0 });
-        meta.touched = !isFlush;
-      }
-    };
-    await Promise.allSettled(Array.from({ length: OPENED_AT_ONCE }, openNext));
   }
 
   /** Tracks another file read that `close` must wait for. */
@@ -149,17 +125,16 @@ async function loadMissing(
   }
 }
 
-async function loadMeta(cache: BlockCache, table: Table, snapshot: Pins, loaded: BlockLoads): Promise<TableMeta> {
+async function loadMeta(cache: BlockCache, table: Table, snapshot: LsmSnapshot, loaded: BlockLoads): Promise<void> {
   const read = await table.loadMeta(cache.hasSpaceForFilters);
   const meta = (table.meta ??= read);
   keep(meta, cache, snapshot, loaded);
   if (meta.wantsFilter) meta.setFilter(await table.loadFilter());
   if (meta.filter !== undefined) keep(meta.filter, cache, snapshot, loaded);
-  return meta;
 }
 
 /** Pins an entry that a concurrent load may have cached already. */
-function keep(entry: CacheEntry, cache: BlockCache, snapshot: Pins, loaded: BlockLoads): void {
+function keep(entry: CacheEntry, cache: BlockCache, snapshot: LsmSnapshot, loaded: BlockLoads): void {
   if (entry.slot === -1) add(entry, cache, snapshot, loaded);
   else snapshot.pin(entry);
 }
@@ -183,7 +158,7 @@ async function loadBlobs(
   }
 }
 
-function add(entry: CacheEntry, cache: BlockCache, snapshot: Pins, loaded: BlockLoads): void {
+function add(entry: CacheEntry, cache: BlockCache, snapshot: LsmSnapshot, loaded: BlockLoads): void {
   loaded.blockReads++;
   loaded.blockReadBytes += entry.sizeBytes;
   snapshot.pin(entry);

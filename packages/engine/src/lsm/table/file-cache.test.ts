@@ -163,7 +163,6 @@ it('too many open files: reads and flushes fail if none can be closed, and recov
   };
   put('a');
   await engine.flush();
-  await engine.version.closeFiles();
   disk.limit = 0;
   await assert.rejects(get('a'), { code: 'KV:Engine:Io', message: /cannot open \/db\/0+\d+\.sst/ });
   put('b');

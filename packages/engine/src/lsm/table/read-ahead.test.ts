@@ -61,38 +61,9 @@ async function withRows(disk: WatchedDisk, rows: number): Promise<LsmEngine> {
   for (let i = 0; i < rows; i++) batch.put(CF.default, fromLatin1(`k${100_000 + i}`), new Uint8Array(100));
   engine.write(batch);
   await engine.flush();
-  await engine.close();
-  const reopened = await LsmEngine.open({ directory: '/db', disk, tasks: microtasks });
   disk.reads = 0;
-  return reopened;
+  return engine;
 }
-
-it('read-ahead: a flush opens its files before reads see them, and so does a compaction of files that were read', async () => {
-  const disk = new WatchedDisk(new MemoryDisk());
-  const engine = await LsmEngine.open({ directory: '/db', disk, tasks: microtasks });
-  const key = fromLatin1('k');
-  const flush = async (): Promise<void> => {
-    const batch = new WriteBatch();
-    batch.put(CF.default, key, key);
-    engine.write(batch);
-    await engine.flush();
-  };
-  const readsOfGet = async (): Promise<number> => {
-    using snapshot = engine.snapshot();
-    disk.reads = 0;
-    assert.ok(await runRead(engine, snapshot, () => snapshot.get(CF.default, key)));
-    return disk.reads;
-  };
-  await flush();
-  await flush();
-  await engine.compactRange(CF.default);
-  assert.equal(engine.cache.usedBytes, 0);
-  await flush();
-  assert.equal(await readsOfGet(), 1);
-  await engine.compactRange(CF.default);
-  assert.equal(await readsOfGet(), 1);
-  await engine.close();
-});
 
 it('read-ahead: the first read of an SST file loads its tail, index, filter and one block', async () => {
   const disk = new WatchedDisk(new MemoryDisk());

@@ -33,10 +33,6 @@ import { type OnObsolete, Version, type VersionEdit } from './version.ts';
  */
 const MANIFEST_ROTATE_BYTES = 1024 * 1024;
 
-type MakeEdit = (current: Version) => VersionEdit | undefined;
-/** Runs when an edit is durable, before its version is used. It must not reject. */
-type Prepare = (edit: VersionEdit) => Promise<void>;
-
 export class VersionSet {
   readonly #disk: Disk;
   readonly #directory: string;
@@ -94,13 +90,13 @@ export class VersionSet {
    * Makes an edit durable and installs its version. Calls are queued. `makeEdit` receives the version that it will
    * change, and returns undefined if there is nothing left to do.
    */
-  commit(makeEdit: MakeEdit, installed: () => void, prepare?: Prepare): Promise<void> {
-    const run = this.#queue.then(() => this.#commit(makeEdit, installed, prepare));
+  commit(makeEdit: (current: Version) => VersionEdit | undefined, installed: () => void): Promise<void> {
+    const run = this.#queue.then(() => this.#commit(makeEdit, installed));
     this.#queue = run.catch(() => {});
     return run;
   }
 
-  async #commit(makeEdit: MakeEdit, installed: () => void, prepare: Prepare | undefined): Promise<void> {
+  async #commit(makeEdit: (current: Version) => VersionEdit | undefined, installed: () => void): Promise<void> {
     const previous = this.#current;
     const edit = makeEdit(previous);
     if (edit === undefined) return;
@@ -130,7 +126,6 @@ export class VersionSet {
       if (cause instanceof EngineError || !(cause instanceof TesseraError)) throw cause;
       throw new EngineError('KV:Engine:Io', `cannot write the manifest in ${this.#directory}`, { cause });
     }
-    await prepare?.(edit);
     this.flushedSequence = flushedSequence;
     this.logNumber = logNumber;
     this.lastSequence = lastSequence;

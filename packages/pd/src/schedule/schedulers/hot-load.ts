@@ -11,6 +11,8 @@
  *
  * A move that another scheduler was denied stays denied until it would leave its target below the mean by t.
  */
+import { fromLatin1 } from '@tessera/base';
+import { findEncodedEnd } from '@tessera/codec';
 import { REPORTS_AFTER_SPLIT, type SplitPoint } from '../../cluster/loads.ts';
 import type { RegionInfo } from '../../cluster/region-info.ts';
 import { isHealthy, peerOn } from '../../cluster/region-peers.ts';
@@ -252,7 +254,7 @@ export class LoadBalancer {
       const isLarge = loads.costOf(from.id, work) > this.#settings['split-thresholds'] * loads.of(from.id);
       const points: readonly SplitPoint[] =
         splitPoints.length === 0 && isLarge
-          ? bucketPoints(region, view.hotBucketsOf(region), kindOf(view, region), 'key')
+          ? bucketPoints(region, view.hotBucketsOf(region), kindOf(view, region), 'key').filter(isEncoded)
           : splitPoints;
       if (points.length === 0) continue;
       const targets = [...followersOf(view, region, from), ...this.#newStoresOf(view, region, from)];
@@ -269,6 +271,11 @@ export class LoadBalancer {
     }
     return undefined;
   }
+}
+
+/** TiKV's transactional clients fail at a boundary that they cannot decode, such as a bucket's raw key in API V1. */
+function isEncoded({ key }: SplitPoint): boolean {
+  return findEncodedEnd(fromLatin1(key)) >= 0;
 }
 
 function isMovable(run: Run, region: RegionInfo): boolean {

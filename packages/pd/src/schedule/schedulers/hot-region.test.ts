@@ -1,5 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { latin1, utf8 } from '@tessera/base';
+import { encodeBytes } from '@tessera/codec';
 import { ModelCluster } from '../../testing/model-cluster.ts';
 import { HotRegion } from './hot-region.ts';
 
@@ -62,7 +64,7 @@ test('hot regions: settings and their validation match TiKV PD', () => {
 
 test('hot regions: a region that overloads any store is split by its buckets until the load is balanced', () => {
   const cluster = hotCluster(3, 4, () => 0);
-  const borders = Array.from({ length: 16 }, (_, i) => `00000001${i.toString(16)}`);
+  const borders = Array.from({ length: 16 }, (_, i) => latin1(encodeBytes(utf8(`00000001${i.toString(16)}`))));
   const inside = ({ start, end }: { start: string; end: string }): number =>
     borders.filter((key) => key >= start && (end === '' || key < end)).length;
   cluster.reads = (region) => inside(region) * 400;
@@ -72,6 +74,9 @@ test('hot regions: a region that overloads any store is split by its buckets unt
     [6400, 0],
     'nobody knows where in the region',
   );
+  cluster.borders = borders.map((key) => key.slice(0, 10));
+  cluster.run(300_000);
+  assert.equal(cluster.regions.size, 4, 'transactional clients cannot decode raw keys');
   cluster.borders = borders;
   cluster.run(900_000);
   const reads = cluster.readsByStore();

@@ -82,6 +82,10 @@ export class OffloadedRequest implements ReaderTask {
     return this.#result === undefined;
   }
 
+  get isCancelled(): boolean {
+    return this.#isCancelled || this.#admitted.reply.isAbandoned === true;
+  }
+
   get work(): WorkClass {
     return this.#steps.work;
   }
@@ -101,8 +105,8 @@ export class OffloadedRequest implements ReaderTask {
   }
 
   async runQuantum(thread: Thread, cacheBytes: number): Promise<QuantumReport | undefined> {
-    const { memory, reply, region } = this.#admitted;
-    const isCancelled = this.#isCancelled || reply.isAbandoned === true;
+    const { memory, region } = this.#admitted;
+    const { isCancelled } = this;
     if (!thread.isAlive) this.evict();
     else if (isCancelled && !this.#hasStarted) this.#finish(CANCELLED);
     if (!this.isPending) return undefined;
@@ -112,7 +116,7 @@ export class OffloadedRequest implements ReaderTask {
       const call = { opensFiles: start !== undefined, reserve: (bytes: number) => this.#reserve(bytes) };
       const { result: report, cpuMs, diskMs } = await thread.call(quantum, call);
       memory.resize(Math.min(memory.bytes, report.usedBytes));
-      this.#steps.charge(cpuMs);
+      this.#steps.charge(cpuMs, true);
       this.#pool.totals.cpuMs += cpuMs;
       reportReadLoad(region.flow, { timeMs: cpuMs, isOffLoop: true, sample: report.end?.sample });
       this.#addWork(report.work, diskMs);

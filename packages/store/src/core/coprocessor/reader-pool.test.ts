@@ -1,11 +1,11 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { setImmediate as nextIteration } from 'node:timers/promises';
-import { silentLogger } from '@tessera/base';
+import { Prng, silentLogger } from '@tessera/base';
 import { MemoryBudget, type WorkClass } from '@tessera/env';
 import { createMemoryEnv } from '@tessera/env/memory';
 import { program } from './reader.ts';
-import { ReaderPool } from './reader-pool.ts';
+import { ReaderPool, type ReaderTask } from './reader-pool.ts';
 import { isLong } from './request-length.ts';
 import { TaskWork } from './task-details.ts';
 
@@ -26,6 +26,7 @@ async function openPool(threadsMin: number, threadsMax: number, limitMib = 8192)
     pool.submit({
       work,
       regionId: 1,
+      isCancelled: false,
       get isPending() {
         return left > 0;
       },
@@ -125,10 +126,51 @@ test('reader pool: a suspended class gets no time, and waiting requests return t
   assert.deepEqual([order.toSorted(), pool.threads], [['evicted', 'job', 'job', 'job', 'job'], 0]);
 });
 
+test('reader pool: demoted queries obey the concurrency limit, and cancelled ones leave without a permit', async () => {
+  for (let seed = 1; seed <= 20; seed++) {
+    const prng = new Prng(seed);
+    const threads = prng.int(1, 3);
+    const { pool, config, advance, long } = await openPool(threads, threads);
+    config.concurrency = prng.int(1, 6);
+    const [fresh, demoted] = [long.subclass(20), long.subclass(1)];
+    const interleaved = new Set<object>();
+    let [most, ended] = [0, 0];
+    const tasks = Array.from({ length: 24 }, (_, regionId) => {
+      let left = prng.int(5, 30);
+      const task = {
+        regionId,
+        work: prng.pick([fresh, fresh, demoted]),
+        isPending: true,
+        isCancelled: false,
+        evict: (): void => assert.fail('the readers stay'),
+        async runQuantum(): Promise<undefined> {
+          if (task.work === demoted && !task.isCancelled) most = Math.max(most, interleaved.add(task).size);
+          task.work = demoted;
+          task.isPending = --left > 0 && !task.isCancelled;
+          if (!task.isPending) ended++;
+          if (!task.isPending) interleaved.delete(task);
+          await undefined;
+          if (prng.int(0, 80) === 0) cancel(prng.pick(tasks));
+        },
+      };
+      return task;
+    });
+    const cancel = (task: ReaderTask & { isCancelled: boolean }): void => {
+      task.isCancelled = true;
+      if (pool.withdraw(task)) ended++;
+    };
+    for (const task of tasks) pool.submit(task);
+    await advance(0);
+    assert.equal(ended, tasks.length, `seed ${seed}`);
+    assert.ok(most >= threads && most <= Math.max(threads, config.concurrency), `seed ${seed}: ${most} at once`);
+  }
+});
+
 test('request length: a request moves if most of its work remains', () => {
   assert.ok(isLong(1, 0.01, 0));
   assert.ok(!isLong(1, 0.2, 0), 'the range is short');
   assert.ok(!isLong(1, 0.001, 0.3), 'the page is nearly full');
   assert.ok(!isLong(1024, 0.5, 0), 'too much would be repeated');
-  assert.ok(isLong(256, 1, 0), 'the expressions are expensive');
+  assert.ok(isLong(32, 1, 0), 'the expressions are expensive');
+  assert.ok(!isLong(256, 8000, 0), 'a wrong estimate causes no late move');
 });

@@ -1,8 +1,8 @@
 /**
  * The reader threads of a store (docs/internals/adr/0010-reader-threads.md). The event loop makes all decisions:
  *
- *   waiting, in order of arrival --> a reader with a free slot for the request's class --> a quantum --> end
- *                                                       ^--- the reader's queue, by weight <--'
+ *   waiting --> the first reader that grants a permit --> that reader's queue, by weight --> a quantum --> end
+ *                                                               ^--- a new permit, if demoted <--'
  *
  * A reader starts when long requests have lacked one for a while, and stops when it is idle or its memory is needed. Only
  * queries that have already run long wait for a reader to start.
@@ -19,6 +19,7 @@ import {
   type WorkClass,
   WorkQueue,
 } from '@tessera/env';
+import { Permits } from '@tessera/storage';
 import type { Quantum, QuantumReport } from './reader.ts';
 import { ScannedRegions } from './scanned-regions.ts';
 
@@ -49,7 +50,7 @@ const BACKOFF_MS = 5000;
 export interface ReaderPoolConfig {
   readonly threadsMin: number;
   readonly threadsMax: number;
-  /** The number of requests of one class that all readers together interleave. Each reader takes at least one. */
+  /** The number of {@link Permits} of all readers together. Each reader has at least one. */
   readonly concurrency: number;
   /** The total size of the readers' block caches. */
   readonly cacheBytes: number;
@@ -72,6 +73,8 @@ export interface ReaderTask {
   readonly regionId: number;
   /** False once the task needs no further quantum. */
   readonly isPending: boolean;
+  /** A cancelled task needs no permit for its last quantum, in which the reader only forgets it. */
+  readonly isCancelled: boolean;
   /** Never rejects. Resolves with undefined if the quantum has failed or was not needed. */
   runQuantum(thread: Thread, cacheBytes: number): Promise<QuantumReport | undefined>;
   /** Returns the task to the event loop, because no reader will run it. */
@@ -82,6 +85,7 @@ interface Reader {
   readonly thread: Thread;
   readonly memory: Reservation;
   readonly tasks: Set<ReaderTask>;
+  readonly permits: Permits<ReaderTask>;
   readonly queue: WorkQueue<ReaderTask>;
   running: { readonly work: WorkClass; readonly ended: Promise<void> } | undefined;
   cacheUsedBytes: number;
@@ -98,6 +102,7 @@ export class ReaderPool {
   /** Set when the coprocessor's code is loaded. */
   #program: ReaderProgram<Quantum, QuantumReport> | undefined;
   #readers: Reader[] = [];
+  /** The tasks that no reader has begun. Each has requested a permit from every reader. */
   readonly #waiting = new Set<ReaderTask>();
   #starting: Promise<void> | undefined;
   readonly #stopping = new Set<Promise<void>>();
@@ -144,12 +149,17 @@ export class ReaderPool {
 
   submit(task: ReaderTask): void {
     this.totals.requests++;
-    if (!this.#assign(task)) this.#waiting.add(task);
+    this.#waiting.add(task);
+    // The least loaded reader is tried first. Among equals, a region prefers the same one, whose cache has its blocks.
+    const readers = this.#readers.map((_, i, all) => all[(task.regionId + i) % all.length] as Reader);
+    for (const reader of readers.sort((a, b) => a.tasks.size - b.tasks.size)) this.#offer(reader, task);
   }
 
   /** Returns false if a reader has the task, which then learns of its cancellation in the next quantum. */
   withdraw(task: ReaderTask): boolean {
-    return this.#waiting.delete(task);
+    if (this.#stopWaiting(task)) return true;
+    for (const reader of this.#readers) if (reader.permits.withdraw(task)) this.#enqueue(reader, task);
+    return false;
   }
 
   /** Resolves when no thread reads the engine any more. */
@@ -161,41 +171,31 @@ export class ReaderPool {
     await Promise.all(this.#stopping);
   }
 
-  /** Chooses the least loaded reader. Among equals, a region prefers the same one, whose cache has its blocks. */
-  #assign(task: ReaderTask): boolean {
-    const readers = this.#wantedReaders();
-    const slots = Math.max(1, Math.floor(this.options.config().concurrency / readers.length));
-    let best: Reader | undefined;
-    for (let i = 0; i < readers.length; i++) {
-      const reader = readers[(task.regionId + i) % readers.length] as Reader;
-      if (best !== undefined && best.tasks.size <= reader.tasks.size) continue;
-      if ([...reader.tasks].filter(({ work }) => work === task.work).length < slots) best = reader;
-    }
-    if (best !== undefined) this.#give(best, task);
-    return best !== undefined;
+  #offer(reader: Reader, task: ReaderTask): void {
+    if (!this.#waiting.has(task) || !this.#wantedReaders().includes(reader)) return;
+    reader.permits.request(task, task.work, () => {
+      this.#stopWaiting(task);
+      reader.tasks.add(task);
+      if (reader.running !== undefined && reader.running.work !== task.work) reader.thread.interrupt();
+      this.#enqueue(reader, task);
+    });
   }
 
-  #assignWaiting(): void {
-    const full = new Set<WorkClass>();
-    for (const task of this.#waiting) {
-      if (!this.isReady) {
-        this.#waiting.delete(task);
-        task.evict();
-      } else if (!full.has(task.work) && !this.#assign(task)) full.add(task.work);
-    }
+  #stopWaiting(task: ReaderTask): boolean {
+    if (!this.#waiting.delete(task)) return false;
+    for (const { permits } of this.#readers) permits.withdraw(task);
+    return true;
+  }
+
+  #evictWaiting(): void {
+    if (this.isReady) return;
+    for (const task of this.#waiting) if (this.#stopWaiting(task)) task.evict();
   }
 
   /** The other readers finish their requests and then stop, because the limit or the memory has been lowered. */
   #wantedReaders(): readonly Reader[] {
     const fitting = Math.floor(this.options.memory.capBytes / (THREAD_BYTES + CACHE_BYTES_MIN));
     return this.#readers.slice(0, Math.min(fitting, this.options.config().threadsMax));
-  }
-
-  #give(reader: Reader, task: ReaderTask): void {
-    this.#waiting.delete(task);
-    reader.tasks.add(task);
-    if (reader.running !== undefined && reader.running.work !== task.work) reader.thread.interrupt();
-    this.#enqueue(reader, task);
   }
 
   #enqueue(reader: Reader, task: ReaderTask): void {
@@ -228,14 +228,12 @@ export class ReaderPool {
     reader.queue.charge(work, tookMs);
     if (reader.tasks.size + this.#waiting.size > 1) this.demand(slices);
     if (!reader.thread.isAlive) this.#stop(reader, BACKOFF_MS);
-    if (task.isPending) this.#enqueue(reader, task);
-    else {
+    this.#evictWaiting();
+    if (!task.isPending) {
       reader.tasks.delete(task);
-      // Demoted requests can keep all slots of a class occupied, so its oldest waiter inherits this one.
-      const next = [...this.#waiting].find((other) => other.work === work);
-      if (next !== undefined && this.#wantedReaders().includes(reader)) this.#give(reader, next);
-    }
-    this.#assignWaiting();
+      reader.permits.release(task);
+    } else if (task.isCancelled) this.#enqueue(reader, task);
+    else reader.permits.request(task, task.work, () => this.#enqueue(reader, task));
     reader.running = undefined;
     this.#runNext(reader);
   }
@@ -264,13 +262,12 @@ export class ReaderPool {
     this.#demandSlices = 0;
     this.#starting = this.#start(memory).then(() => {
       this.#starting = undefined;
-      this.#assignWaiting();
       this.#grow();
     });
   }
 
   async #start(memory: Reservation): Promise<void> {
-    const { env, helpers, log } = this.options;
+    const { env, helpers, log, config } = this.options;
     try {
       const thread = await must(
         this.#program && helpers.startReader?.(this.#program, env),
@@ -278,16 +275,19 @@ export class ReaderPool {
       );
       const nowMs = env.clock.monotonicMs();
       const idleMs = nowMs - this.#idleStopMs < RECURRENCE_MS ? RECURRING_IDLE_MS : IDLE_MS;
-      this.#readers.push({
+      const reader: Reader = {
         thread,
         memory,
         tasks: new Set(),
+        permits: new Permits(() => Math.floor(config().concurrency / Math.max(1, this.threads))),
         queue: new WorkQueue(),
         running: undefined,
         cacheUsedBytes: 0,
         idleMs,
         keptUntilMs: nowMs + idleMs,
-      });
+      };
+      this.#readers.push(reader);
+      for (const task of this.#waiting) this.#offer(reader, task);
       this.#checkLater();
     } catch (error) {
       memory.release();
@@ -317,6 +317,11 @@ export class ReaderPool {
   #stop(reader: Reader, backoffMs = 0): void {
     if (!this.#readers.includes(reader)) return;
     this.#readers = this.#readers.filter((other) => other !== reader);
+    for (const task of this.#waiting) {
+      reader.permits.withdraw(task);
+      // A reader that was not wanted may take the place of this one. A repeated request keeps its position.
+      for (const other of this.#readers) this.#offer(other, task);
+    }
     if (this.threads === 0) this.scanned.clear();
     this.#backoffUntilMs = Math.max(this.#backoffUntilMs, this.options.env.clock.monotonicMs() + backoffMs);
     reader.thread.interrupt();
@@ -324,7 +329,7 @@ export class ReaderPool {
       await reader.thread.close();
       reader.memory.release();
       for (const task of reader.tasks) task.evict();
-      this.#assignWaiting();
+      this.#evictWaiting();
       this.#stopping.delete(stopped);
     });
     this.#stopping.add(stopped);

@@ -14,13 +14,16 @@ export const SLICE_VERSIONS = 1024;
 const REMAINING_SLICES_MIN = 12;
 /** A request moves only if the work that it repeats is at most this part of the whole. */
 const REPEATED_SHARE_MAX = 1 / 4;
-/** A request that should have read its ranges by now spends its time on expressions. After this many slices it moves anyway. */
-const UNEXPLAINED_SLICES = 256;
+/**
+ * A request that should have read its ranges by now has expensive expressions, or more rows than the estimate. It moves
+ * after this many slices or never, so that it repeats little.
+ */
+const UNEXPLAINED_SLICES = 32;
 const SAMPLED_RANGES = 4;
 
 /** `readShare` and `filledShare` are the estimated parts of its ranges that the request has read, and of its output that it has produced. */
 export function isLong(slices: number, readShare: number, filledShare: number): boolean {
-  if (readShare >= 1 && slices === UNEXPLAINED_SLICES) return true;
+  if (readShare >= 1 && slices === UNEXPLAINED_SLICES) return filledShare <= REPEATED_SHARE_MAX;
   const doneShare = Math.max(readShare, filledShare);
   return doneShare <= REPEATED_SHARE_MAX && slices / doneShare - slices >= REMAINING_SLICES_MIN;
 }

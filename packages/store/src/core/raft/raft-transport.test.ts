@@ -76,62 +76,6 @@ test('raft transport: heartbeats overtake a backlog of appends, which stay in or
   await listener.close();
 });
 
-test('raft transport: small appends overtake the backlog of other regions, and each region keeps its order', async () => {
-  for (let seed = 1; seed <= 5; seed++) {
-    const env = createMemoryEnv({ clock: new ManualClock(), seed });
-    const prng = new Prng(seed);
-    const server = new GrpcServer(env);
-    const received: RaftMessage[] = [];
-    let [tenth, later] = [-1, -1];
-    server.stream(Tikv.BatchRaft, () => ({
-      message(bytes) {
-        received.push(...BatchRaftMessage.decode(bytes).msgs);
-        if (received.at(-1)?.message?.index === tenth) later = append(3, 100);
-      },
-      halfClosed: () => {},
-    }));
-    const listener = await env.network.listen({ host: '127.0.0.1', port: 0, onSocket: (one) => server.onSocket(one) });
-    const addressOf = async () => `127.0.0.1:${listener.port}`;
-    const transport = new RaftTransport({ ...env, credentials: {}, addressOf });
-    let sent = 0;
-    const append = (regionId: number, bytes: number): number => {
-      const fields = { msgType: MessageType.MsgAppend, index: sent, entries: [{ data: new Uint8Array(bytes) }] };
-      const message = Message.decode(Message.encode(fields));
-      transport.send(2, [Object.assign(new RaftMessage(), { regionId, message })]);
-      return sent++;
-    };
-    /** Returns the number of appends of the first region that have arrived before the given one. */
-    const receive = async (index: number): Promise<number> => {
-      const find = () => received.findIndex(({ message }) => message?.index === index);
-      for (let i = 0; i < 10_000 && find() < 0; i++) await new Promise(setImmediate);
-      assert.ok(find() >= 0, `append ${index} is lost`);
-      return received.slice(0, find()).filter(({ regionId }) => regionId === 1).length;
-    };
-    await receive(append(2, 1));
-    append(3, 500_000);
-    for (let i = 1; i <= 40; i++) {
-      if (i === 10) tenth = sent;
-      append(1, 1024 * 1024);
-      if (i > 3) append(prng.int(4, 12), prng.pick([0, 100, 10_000, 100_000]));
-    }
-    const last = append(1, 0);
-    assert.ok((await receive(append(2, prng.int(0, 16_000)))) < 10);
-    await receive(tenth);
-    assert.ok((await receive(later)) < 20, 'a region overtakes again when its large append has left');
-    assert.equal(await receive(last), 40);
-    assert.equal(received.length, sent);
-    for (const messages of Map.groupBy(received, ({ regionId }) => regionId).values()) {
-      const indexes = messages.map(({ message }) => message?.index ?? 0);
-      assert.deepEqual(
-        indexes,
-        indexes.toSorted((a, b) => a - b),
-      );
-    }
-    transport.close();
-    await listener.close();
-  }
-});
-
 for (const encoding of ['gzip', 'deflate'] as const) {
   test(`raft transport: ${encoding} compresses drawn messages and snapshot chunks, which stay in order`, async () => {
     const env = createMemoryEnv({ clock: new ManualClock(), seed: 1 });

@@ -5,7 +5,7 @@
  *
  *   address unknown       -> look it up in PD; messages wait in a bounded queue
  *   stream closed         -> the next message looks up the address again, because the store may have moved
- *   appends queue up      -> other messages overtake them on a second stream (`overtaking.ts`)
+ *   appends queue up      -> heartbeats, votes and responses overtake them on a second stream
  *   peer reads too slowly -> appends are dropped until it has caught up
  *   unused for a minute   -> the connection is closed, because the stores no longer share a region
  */
@@ -22,6 +22,7 @@ import {
   type StreamCompression,
 } from '@tessera/grpc';
 import { exponentialBuckets, HistogramFamily } from '@tessera/profiling/metrics';
+import { MessageType } from '@tessera/proto/eraftpb';
 import type { Done, RaftMessage } from '@tessera/proto/raft_serverpb';
 import {
   type FetchRangeRequestInit,
@@ -33,7 +34,6 @@ import { type BatchRaftMessageInit, Tikv } from '@tessera/proto/tikvpb';
 import type { Transport } from '@tessera/raftstore';
 import { parseAddress } from '../../config/config.ts';
 import { STORE_IS_STOPPING } from '../common/peer-streams.ts';
-import { entryBytesOf, Overtaking } from './overtaking.ts';
 import type { ThresholdKeeper } from './threshold-keeper.ts';
 
 /** The maximum number of messages that wait for an address: those of a few event-loop iterations. */
@@ -47,6 +47,20 @@ const BUFFER_BYTES_MAX = 64 * 1024 * 1024;
 const BUFFER_SHARE = 1 / 8;
 /** The space beyond that limit for messages without entries, so that a leader's heartbeats still arrive. */
 const HEARTBEAT_BYTES = 16 * 1024 * 1024;
+/** Behind more unsent bytes than this, a heartbeat may arrive too late to renew a lease or to prevent an election. */
+const BACKLOG_BYTES = 1024 * 1024;
+/** The messages that do not depend on the appends before them. Raft tolerates any order, but it would send entries again. */
+const MAY_OVERTAKE: ReadonlySet<MessageType | undefined> = new Set([
+  MessageType.MsgHeartbeat,
+  MessageType.MsgHeartbeatResponse,
+  MessageType.MsgAppendResponse,
+  MessageType.MsgRequestPreVote,
+  MessageType.MsgRequestPreVoteResponse,
+  MessageType.MsgRequestVote,
+  MessageType.MsgRequestVoteResponse,
+  MessageType.MsgReadIndex,
+  MessageType.MsgReadIndexResp,
+]);
 /** A batch ends at this size, so that neither store needs a large buffer for it. */
 const BATCH_BYTES = 1024 * 1024;
 /** After a failure, there is no address lookup or connection attempt for this long. */
@@ -210,6 +224,17 @@ export class RaftTransport implements Transport {
   }
 }
 
+function entryBytesOf({ message }: RaftMessage): number {
+  let bytes = 0;
+  if (message !== undefined) for (const { data } of message.entries) bytes += data.length;
+  return bytes;
+}
+
+/** The liveness heartbeats of a store have the region id 0. */
+function mayOvertake({ regionId, message }: RaftMessage): boolean {
+  return regionId === 0 || MAY_OVERTAKE.has(message?.msgType);
+}
+
 /** A graceful shutdown of the other store is not a failure. */
 function isShutdown(error: unknown): boolean {
   return error instanceof GrpcError && error.message === STORE_IS_STOPPING;
@@ -260,7 +285,6 @@ class Link {
   readonly #options: RaftTransportOptions;
   readonly #stats: RaftTransportStats;
   readonly #bufferBytesMax: number;
-  readonly #overtaking: Overtaking;
   #client: GrpcClient | undefined;
   #address = '';
   /** The GC threshold that was last sent on a stream. */
@@ -278,7 +302,6 @@ class Link {
     this.#storeId = storeId;
     this.#options = options;
     this.#stats = stats;
-    this.#overtaking = new Overtaking(options.compression !== undefined);
     this.#bufferBytesMax = Math.min(
       BUFFER_BYTES_MAX,
       (options.unsent?.budget.limitBytes ?? Number.POSITIVE_INFINITY) * BUFFER_SHARE,
@@ -299,15 +322,8 @@ class Link {
     let batch: RaftMessage[] = [];
     let batchBytes = 0;
     let { bufferedBytes } = stream;
-    let urgent: RaftMessage[] | undefined;
-    let urgentBytes = this.#urgentStream?.queuedBytes ?? 0;
     for (const message of messages) {
       const bytes = entryBytesOf(message);
-      if (this.#overtaking.admits(message, bufferedBytes, urgentBytes)) {
-        (urgent ??= []).push(message);
-        urgentBytes += bytes;
-        continue;
-      }
       if (bufferedBytes > this.#bufferBytesMax + (bytes === 0 ? HEARTBEAT_BYTES : 0)) {
         this.#stats.dropped++;
         continue;
@@ -317,13 +333,11 @@ class Link {
         batch = [];
         batchBytes = 0;
       }
-      this.#overtaking.queued(message, bufferedBytes);
       batch.push(message);
       batchBytes += bytes;
       bufferedBytes += bytes;
     }
     if (batch.length > 0) this.#sendBatch(stream, batch);
-    if (urgent !== undefined) this.#sendUrgent(stream, urgent);
   }
 
   #sendBatch(stream: ClientStream<BatchRaftMessageInit>, msgs: readonly RaftMessage[]): void {
@@ -335,21 +349,21 @@ class Link {
     this.#stats.sent += msgs.length;
   }
 
-  /** Uses the first stream only if a second one cannot be opened. */
-  #sendUrgent(first: ClientStream<BatchRaftMessageInit>, messages: readonly RaftMessage[]): void {
-    if (this.#urgentStream?.closed !== false) {
-      const { compression } = this.#options;
-      this.#urgentStream = this.#client?.stream(Tikv.BatchRaft, { message: () => {}, end: () => {} }, { compression });
-    }
-    const stream = this.#urgentStream?.closed === false ? this.#urgentStream : first;
-    if (stream.bufferedBytes > this.#bufferBytesMax + HEARTBEAT_BYTES) this.#stats.dropped += messages.length;
-    else this.#sendBatch(stream, messages);
+  /** Sends the messages that may overtake the backlog, and returns the others. */
+  #sendUrgent(messages: readonly RaftMessage[]): readonly RaftMessage[] {
+    const urgent = messages.filter(mayOvertake);
+    if (urgent.length === 0 || this.#client === undefined) return messages;
+    if (this.#urgentStream?.closed !== false)
+      this.#urgentStream = this.#client.stream(Tikv.BatchRaft, { message: () => {}, end: () => {} });
+    if (this.#urgentStream.closed) return messages;
+    this.#sendBatches(this.#urgentStream, urgent);
+    return messages.filter((message) => !mayOvertake(message));
   }
 
   send(messages: readonly RaftMessage[]): void {
     const stream = this.#stream;
     if (stream !== undefined && !stream.closed) {
-      this.#sendBatches(stream, messages);
+      this.#sendBatches(stream, stream.bufferedBytes > BACKLOG_BYTES ? this.#sendUrgent(messages) : messages);
       return;
     }
     const mayWait = this.#options.clock.monotonicMs() >= this.#retryAtMs || this.#connecting !== undefined;

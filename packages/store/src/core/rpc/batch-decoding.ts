@@ -2,18 +2,13 @@
  * Decodes a BatchCommands message. One malformed command must not fail the unrelated commands that share its stream, so
  * a message that does not decode as a whole is decoded again, command by command.
  */
-import type { Memory } from '@tessera/env';
+import { isLargeRequest } from '@tessera/base';
 import { DecodeError, Reader, Writer } from '@tessera/proto';
 import { BatchCommandsRequest, BatchCommandsRequest_Request } from '@tessera/proto/tikvpb';
 
 const REQUEST_TAG = (1 << 3) | 2;
 /** An exception costs microseconds. A message with more malformed commands than this fails its stream. */
 const MALFORMED_MAX = 256;
-/**
- * The heap memory of a decoded key and its value, which V8 copies twice while their command waits. Reporting it makes minor
- * collections more frequent, and each of them shorter.
- */
-const DECODED_KEY_BYTES = 2 * 320;
 
 export interface DecodedBatch {
   /** A malformed command is an empty request of its kind. */
@@ -36,12 +31,13 @@ export function decodeBatch(bytes: Uint8Array): DecodedBatch {
   }
 }
 
-/** Like {@link decodeBatch}, but yields after each command. */
-export function* decodeInSteps(bytes: Uint8Array, heap?: Memory): Generator<void, DecodedBatch> {
+/** Like {@link decodeBatch}, but yields whenever it has decoded as much as a large request. */
+export function* decodeInSteps(bytes: Uint8Array): Generator<void, DecodedBatch> {
   const requests: BatchCommandsRequest_Request[] = [];
   const errors = new Map<number, DecodeError>();
   const otherFields = new Writer(64);
   const reader = new Reader(bytes);
+  let stepStart = 0;
   while (reader.position < reader.limit) {
     const start = reader.position;
     const tag = reader.tag();
@@ -52,22 +48,17 @@ export function* decodeInSteps(bytes: Uint8Array, heap?: Memory): Generator<void
     }
     const encoded = reader.bytes();
     try {
-      const request = BatchCommandsRequest_Request.decode(encoded);
-      requests.push(request);
-      heap?.received?.(keysOf(request) * DECODED_KEY_BYTES);
+      requests.push(BatchCommandsRequest_Request.decode(encoded));
     } catch (error) {
       if (!(error instanceof DecodeError) || errors.size >= MALFORMED_MAX) throw error;
       errors.set(requests.length, error);
       requests.push(emptyOfSameKind(encoded));
     }
+    if (!isLargeRequest(reader.position - stepStart)) continue;
+    stepStart = reader.position;
     yield;
   }
   return { requests, requestIds: BatchCommandsRequest.decode(otherFields.view()).requestIds, errors };
-}
-
-function keysOf({ cmd }: BatchCommandsRequest_Request): number {
-  const { mutations, pairs, keys } = (cmd?.value ?? {}) as Readonly<Record<string, readonly unknown[] | undefined>>;
-  return (mutations ?? pairs ?? keys)?.length ?? 0;
 }
 
 /** The first tag of a command selects its kind. */

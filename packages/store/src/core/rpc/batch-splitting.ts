@@ -3,7 +3,8 @@
  * client-go sends point reads and large writes on the same stream, and even in the same message. The commands are not
  * decoded, because that takes the memory for which the message waits.
  */
-import { type SplitMessage, TINY_REQUEST_BYTES } from '@tessera/grpc';
+import { isLargeRequest } from '@tessera/base';
+import type { SplitMessage } from '@tessera/grpc';
 import { DecodeError, Reader, Writer } from '@tessera/proto';
 import { BatchCommandsRequest } from '@tessera/proto/tikvpb';
 import { RAW_BATCH_COMMANDS } from './raw-commands.ts';
@@ -83,7 +84,7 @@ function split(message: Uint8Array): SplitMessage | undefined {
   const [small, rest] = [new Commands(), new Commands()];
   for (const [i, encoded] of commands.entries()) {
     const isSmall =
-      encoded.length > 0 && encoded.length <= TINY_REQUEST_BYTES && small.sizeBytes < OVERTAKING_BYTES_MAX;
+      encoded.length > 0 && !isLargeRequest(encoded.length) && small.sizeBytes + encoded.length <= OVERTAKING_BYTES_MAX;
     (isSmall && !ORDERED_TAGS.has(new Reader(encoded).tag()) ? small : rest).add(encoded, requestIds[i] as number);
   }
   if (small.sizeBytes === 0) return undefined;

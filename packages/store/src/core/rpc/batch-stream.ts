@@ -11,7 +11,7 @@
  */
 
 import type { Guard, Verdict } from '@tessera/access';
-import { assert, describeError } from '@tessera/base';
+import { assert, describeError, isLargeRequest } from '@tessera/base';
 import type { MemoryAccount, Reservation, WorkClass } from '@tessera/env';
 import { releaseCopies, type ServerCall, Status, type StreamReceiver, WORKING_BYTES_MAX } from '@tessera/grpc';
 import { type DecodeError, Writer } from '@tessera/proto';
@@ -24,7 +24,6 @@ import { BACKLOG_BYTES, CommandReply } from './command-reply.ts';
 import { type CommandKind, denial, failure } from './denial.ts';
 import { notServed } from './not-served.ts';
 import { RAW_BATCH_COMMANDS } from './raw-commands.ts';
-import { RawWriteQueue } from './raw-write-queue.ts';
 import { serve } from './serve.ts';
 import type { ServiceContext } from './service-context.ts';
 import { TXN_BATCH_COMMANDS } from './txn-commands.ts';
@@ -43,8 +42,6 @@ const FRAME_BYTES_MAX = 64 * 1024;
 const KEPT_WRITER_BYTES = 4 * FRAME_BYTES_MAX;
 /** The maximum number of in-flight commands per stream. Clients have at most a few thousand. */
 const IN_FLIGHT_MAX = 65_536;
-/** The point reads of a stream that skip the queue in one iteration. Running one costs little more than queueing it. */
-const OVERTAKING_MAX = 8;
 /** Empty commands with a shorter delay complete immediately, without a timer. */
 const EMPTY_DELAY_MS_MIN = 10;
 const EMPTY_DELAY_MS_MAX = 60_000;
@@ -59,9 +56,6 @@ const HEALTH_FEEDBACK = REQUEST_TYPES.indexOf('get_health_feedback');
 /** The decoded request and the reply of a command. */
 const COMMAND_BYTES = 512;
 
-/** A message of this size can hold thousands of keys, so it is decoded in steps. */
-const STEPWISE_BYTES = 128 * 1024;
-
 interface UndecodedMessage {
   readonly steps: Generator<void, DecodedBatch>;
   readonly sizeBytes: number;
@@ -75,6 +69,10 @@ interface ReceivedBatch {
   readonly groupSize: number;
   readonly sizeBytes: number;
   readonly memory: Reservation | undefined;
+}
+
+function changesRawKeys({ cmd }: tikvpb.BatchCommandsRequest_Request): boolean {
+  return cmd !== undefined && RAW_BATCH_COMMANDS[cmd.kind]?.reads === false;
 }
 
 /** Commands that arrived in one message, and share its reservation. */
@@ -169,14 +167,6 @@ class BatchReply extends CommandReply {
     return this.#stream.queue;
   }
 
-  override get rawWrites(): RawWriteQueue {
-    return this.#stream.rawWrites;
-  }
-
-  override mayOvertake(): boolean {
-    return this.#stream.mayOvertake();
-  }
-
   override get isAbandoned(): boolean {
     return this.#stream.call.closed;
   }
@@ -230,7 +220,6 @@ export class BatchStream implements StreamReceiver {
   writer = new Writer(256);
   readonly call: ServerCall;
   readonly queue: WorkClass;
-  readonly rawWrites: RawWriteQueue;
   readonly #context: ServiceContext;
   /** Undefined if authorization is disabled. */
   readonly #guard: Guard | undefined;
@@ -240,8 +229,9 @@ export class BatchStream implements StreamReceiver {
   #large: Uint8Array[] = [];
   /** A large message that is being decoded, and those that have arrived after it. */
   readonly #undecoded: UndecodedMessage[] = [];
+  /** A message with raw writes that is served in groups, and the messages with raw writes that must not overtake it. */
+  readonly #ordered: ReceivedBatch[] = [];
   #inFlight = 0;
-  #overtaken = 0;
   #receiving = false;
   #flushDeferred = false;
   #halfClosed = false;
@@ -253,7 +243,6 @@ export class BatchStream implements StreamReceiver {
   constructor(call: ServerCall, context: ServiceContext) {
     this.call = call;
     this.queue = context.tasks.short.subclass(1);
-    this.rawWrites = new RawWriteQueue(context.readPool);
     this.#context = context;
     this.#guard = context.gate?.guardOf(call);
     context.streams.add(this);
@@ -271,25 +260,20 @@ export class BatchStream implements StreamReceiver {
     if (this.#inFlight > 0) this.#end(Status.UNAVAILABLE, reason);
   }
 
-  mayOvertake(): boolean {
-    if (this.#overtaken === 0) this.#context.tasks.defer(() => (this.#overtaken = 0));
-    return this.#overtaken++ < OVERTAKING_MAX;
-  }
-
   cancelled(): void {
     this.#context.streams.delete(this);
   }
 
   message(bytes: Uint8Array): void {
     const nowMs = this.#context.clock.monotonicMs();
-    if (bytes.length < STEPWISE_BYTES && this.#undecoded.length === 0) {
+    if (!isLargeRequest(bytes.length) && this.#undecoded.length === 0) {
       this.#context.metrics.begin(nowMs);
       this.#serveBatch(decodeBatch(bytes), bytes.length, this.call.takeMemory(), nowMs);
       return;
     }
     // The message keeps a closing stream open.
     this.#inFlight++;
-    const steps = decodeInSteps(bytes, this.#context.heap);
+    const steps = decodeInSteps(bytes);
     const message = { steps, sizeBytes: bytes.length, memory: this.call.takeMemory() };
     if (this.#undecoded.push(message) === 1) this.#decodeNext();
   }
@@ -325,7 +309,9 @@ export class BatchStream implements StreamReceiver {
     memory?.resize(memory.bytes + count * COMMAND_BYTES);
     // The reservation of a very large message covers the work on only a part of it at a time.
     const groupSize = sizeBytes <= WORKING_BYTES_MAX ? count : Math.ceil((count * WORKING_BYTES_MAX) / sizeBytes);
-    this.#serveGroup({ batch, count, groupSize, sizeBytes, memory }, 0, nowMs);
+    const message = { batch, count, groupSize, sizeBytes, memory };
+    const isOrdered = (groupSize < count || this.#ordered.length > 0) && batch.requests.some(changesRawKeys);
+    if (!isOrdered || this.#ordered.push(message) === 1) this.#serveGroup(message, 0, nowMs);
   }
 
   #serveLater(message: ReceivedBatch, from: number): () => void {
@@ -352,6 +338,10 @@ export class BatchStream implements StreamReceiver {
       this.#serve(cmd, requestIds[i] as number, nowMs, group, errors?.get(i));
     }
     group.done(true);
+    if (end === count && this.#ordered.length > 0 && this.#ordered[0] === message) {
+      this.#ordered.shift();
+      if (this.#ordered[0] !== undefined) this.#serveLater(this.#ordered[0], 0)();
+    }
     this.#receiving = false;
     this.#flush(nowMs);
     if (!this.call.writable) this.call.pause();
@@ -485,7 +475,7 @@ export class BatchStream implements StreamReceiver {
       this.#flush(this.#receiving ? receivedMs : this.#context.clock.monotonicMs());
     } else if (!this.#receiving && !this.#flushDeferred) {
       this.#flushDeferred = true;
-      this.#context.tasks.deferOutput(() => {
+      this.#context.tasks.defer(() => {
         this.#flushDeferred = false;
         this.#flush(this.#context.clock.monotonicMs());
       });

@@ -13,7 +13,6 @@ import { COPROCESSOR, type RequestMetrics } from '../metrics/request-metrics.ts'
 import type { SlowSource } from '../metrics/slow-log.ts';
 import type { Command, ContextRequest } from './command.ts';
 import { writeExecDetails } from './exec-details.ts';
-import type { RawWriteQueue } from './raw-write-queue.ts';
 import { ResponseMemory } from './response-memory.ts';
 import type { RequestMeter, ServiceContext } from './service-context.ts';
 
@@ -87,16 +86,6 @@ export abstract class CommandReply implements Reply<object>, RequestWork, SlowSo
   /** The class in which the requests of the same stream wait, so that a flood delays only its own client. */
   get queue(): WorkClass | undefined {
     return undefined;
-  }
-
-  /** The queue for the raw writes of the same stream. Without one, they run at once. */
-  get rawWrites(): RawWriteQueue | undefined {
-    return undefined;
-  }
-
-  /** Whether a point read may run although other requests are queued. */
-  mayOvertake(): boolean {
-    return false;
   }
 
   abstract get receivedMs(): number;

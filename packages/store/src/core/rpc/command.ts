@@ -7,7 +7,7 @@ import type { Method, Writer } from '@tessera/proto';
 import type * as kvrpcpb from '@tessera/proto/kvrpcpb';
 import { RawChecksumResponse, UnsafeDestroyRangeResponse } from '@tessera/proto/kvrpcpb';
 import { QUERY_KINDS, type QueryKind } from '@tessera/raftstore';
-import type { FlowControlledKv, RawStorage, ReadPool, Reply, ResourceControl, TxnStorage } from '@tessera/storage';
+import type { FlowControlledKv, RawStorage, Reply, ResourceControl, TxnStorage } from '@tessera/storage';
 import type { PushDown } from '../coprocessor/push-down.ts';
 import type { IngestionRecorder } from '../history/ingestion-recorder.ts';
 import type { RangeDeleter } from '../history/range-deleter.ts';
@@ -21,6 +21,31 @@ export interface ContextRequest {
   readonly context: kvrpcpb.Context | undefined;
 }
 
+/** The fields in which requests have their keys and values. */
+interface Payload {
+  readonly value?: Uint8Array;
+  readonly keys?: readonly Uint8Array[];
+  readonly pairs?: readonly kvrpcpb.KvPair[];
+  readonly mutations?: readonly unknown[];
+  readonly writes?: readonly unknown[];
+}
+
+/** Returns the number of keys that a request lists, and at least 1. */
+export function keyCountOf(request: object): number {
+  const { keys, mutations, pairs, writes } = request as Payload;
+  return (keys ?? mutations ?? pairs ?? writes)?.length || 1;
+}
+
+/** Returns the size of the keys and values in a raw write. Transactional commands report their own written bytes. */
+export function rawBytesOf(request: object): number {
+  const payload = request as Payload;
+  if (payload.value !== undefined) return payload.value.length;
+  let bytes = 0;
+  for (const key of payload.keys ?? []) bytes += key.length;
+  for (const { key, value } of payload.pairs ?? []) bytes += key.length + value.length;
+  return bytes;
+}
+
 /** The components that execute commands. */
 export interface Storages {
   readonly storage: RawStorage;
@@ -28,7 +53,6 @@ export interface Storages {
   /** The flow control layer that both storages write through. */
   readonly flow: FlowControlledKv;
   readonly resources: ResourceControl;
-  readonly readPool: ReadPool;
   /** Coprocessor requests run as reads of `txn`. */
   readonly coprocessor: PushDown;
   /** A rate-limited log for failures that requests cause. */
@@ -52,7 +76,6 @@ export interface Command {
   readonly response: { write(message: object, writer: Writer): void };
   /** Whether the command reads each of its `keys`, and counts as one request per key. */
   readonly readsKeys: boolean;
-  readonly readsOneKey: boolean;
   /** Whether the command belongs to the raw API. */
   readonly isRaw: boolean;
   readonly isRawWrite: boolean;
@@ -233,7 +256,6 @@ export function command<Q extends ContextRequest, QI, R, RI extends object>(
   const parts = {
     fenced: fencedKind && ((reason: string): object => denial(fencedKind, reason)),
     readsKeys: BATCH_GETS.has(type),
-    readsOneKey: kind === 'get' && !BATCH_GETS.has(type),
     isRaw: type.startsWith('raw_'),
     isRawWrite: RAW_WRITES.has(type),
     reads: READS.has(kind),

@@ -6,7 +6,7 @@
  * HOT: one reply object and one converted message in each direction per call.
  */
 
-import { concatBytes } from '@tessera/base';
+import { concatBytes, isLargeRequest } from '@tessera/base';
 import { TS_MAX } from '@tessera/codec';
 import { Reservation } from '@tessera/env';
 import {
@@ -16,7 +16,6 @@ import {
   GrpcError,
   requestBytesMax,
   requestCost,
-  SMALL_REQUEST_BYTES,
   Status,
   type WriteMemory,
 } from '@tessera/grpc';
@@ -64,7 +63,7 @@ class Calls {
   }
 
   deliver(bytes: number): void {
-    if (bytes <= SMALL_REQUEST_BYTES) return;
+    if (!isLargeRequest(bytes)) return;
     if (this.#delivered.bytes === 0) this.#context.tasks.defer(this.#endIteration);
     this.#delivered.resize(this.#delivered.bytes + bytes);
   }
@@ -119,7 +118,7 @@ export class DirectService implements DirectStore {
     const type = command.method.request as unknown as MessageClass;
     const request = converter.convert(type, init) as ContextRequest | undefined;
     if (request?.context?.clusterId !== context.clusterId) return false;
-    if (sizeBytes <= SMALL_REQUEST_BYTES) {
+    if (!isLargeRequest(sizeBytes)) {
       this.#serve(route, request, receiver, undefined);
       return true;
     }

@@ -9,7 +9,7 @@ import { RequestMetrics } from '../metrics/request-metrics.ts';
 import { registerRaftService } from '../raft/raft-service.ts';
 import type { Replicated } from '../raft/replicate.ts';
 import type { StoreContext } from '../store-context.ts';
-import type { CommandTargets } from './command.ts';
+import { type CommandTargets, keyCountOf } from './command.ts';
 import { Forwarder } from './forwarder.ts';
 import { newGrpcServer } from './grpc-server.ts';
 import { Health } from './health.ts';
@@ -61,7 +61,6 @@ export function openRpc(storeContext: StoreContext, replication: Replicated): Rp
     health: new Health(ident.storeId, clock),
     fence,
     memory: storeContext.memory.grpc,
-    heap: storeContext.env.memory,
     forwarder,
     gate: users?.grpc,
     clock,
@@ -73,7 +72,7 @@ export function openRpc(storeContext: StoreContext, replication: Replicated): Rp
     safeTsOfRange: new Hook(),
     queried: (command, request) => {
       const regionId = request.context?.regionId ?? 0;
-      const count = command.readsKeys ? (request as unknown as { keys: readonly Uint8Array[] }).keys.length : 1;
+      const count = command.readsKeys ? keyCountOf(request) : 1;
       store.commands.countQuery(regionId, command.query, count);
       for (const listener of context.listeners) listener(command, request, regionId);
     },

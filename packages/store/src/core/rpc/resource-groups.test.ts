@@ -27,8 +27,8 @@ test('resource groups: a flood in one group does not delay another once PD has t
     };
     // Every request would overtake one large message while its elements are being counted.
     const sendFlood = (firstId: number): void => {
-      for (const from of [firstId, firstId + 2500]) {
-        const requestIds = Array.from({ length: 2500 }, (_, i) => from + i);
+      for (let from = firstId; from < firstId + 5000; from += 250) {
+        const requestIds = Array.from({ length: 250 }, (_, i) => from + i);
         flood.stream.send({ requestIds, requests: requestIds.map(() => ({ cmd: get('greedy') })) });
       }
     };

@@ -1,11 +1,10 @@
 /**
  * Runs the command of a decoded request, either immediately or, if the store is busy, when its resource group is
- * scheduled.
+ * scheduled. The commands of one stream, group and priority start in their order of arrival.
  */
 import { type Admissible, continueRequest, schedulerIsBusy } from '@tessera/storage';
-import type { Command, ContextRequest } from './command.ts';
+import { type Command, type ContextRequest, rawBytesOf } from './command.ts';
 import type { CommandReply } from './command-reply.ts';
-import { rawBytesOf } from './raw-write-queue.ts';
 import type { ServiceContext } from './service-context.ts';
 
 // HOT
@@ -19,7 +18,6 @@ export function serve(context: ServiceContext, command: Command, request: Contex
       }
       reply.hasPassedFence = true;
     }
-    if (command.readsOneKey || command.readsKeys) context.tasks.notePointRead(reply.receivedMs);
     if (command.query >= 0) context.queried(command, request);
     if (context.metering.current === undefined) admit(context, command, request, reply);
     else admitMetered(context, command, request, reply);
@@ -39,9 +37,7 @@ function admitMetered(context: ServiceContext, command: Command, request: Contex
 function admit(context: ServiceContext, command: Command, request: ContextRequest, reply: CommandReply): void {
   const lane = context.resources.laneOf(request.context);
   if (lane === undefined) {
-    // Writes keep their order, so that a rollback does not overtake the lock request that it undoes.
-    if (context.tasks.short.mayRun() || (command.readsOneKey && reply.mayOvertake()))
-      start(context, command, request, reply);
+    if (context.tasks.short.mayRun()) command.run(context, request, reply);
     else context.resources.admit(lane, new WaitingCommand(context, command, request, reply), reply.queue);
     return;
   }
@@ -53,21 +49,6 @@ function admit(context: ServiceContext, command: Command, request: ContextReques
   const waiting = new WaitingCommand(context, command, request, reply);
   if (command.mayWait) context.resources.admit(lane, waiting);
   else context.resources.run(lane, waiting, false);
-}
-
-function start(context: ServiceContext, command: Command, request: ContextRequest, reply: CommandReply): void {
-  const queue = command.isRaw && !command.reads ? reply.rawWrites : undefined;
-  if (queue?.takes(request) === true) queue.add(request, stepOf(context, command, request, reply));
-  else command.run(context, request, reply);
-}
-
-/** A closure in `start` would allocate a context for every request. */
-function stepOf(context: ServiceContext, command: Command, request: ContextRequest, reply: CommandReply): () => void {
-  return () => {
-    // The client may have repeated the write on another connection, and overwritten the key since.
-    if (reply.isAbandoned) reply.done({ regionError: schedulerIsBusy() });
-    else continueRequest(reply, () => command.run(context, request, reply));
-  };
 }
 
 class WaitingCommand implements Admissible {
@@ -85,7 +66,9 @@ class WaitingCommand implements Admissible {
 
   run(waited: boolean): void {
     if (waited) this.#reply.begins(this.#context.clock.monotonicMs());
-    continueRequest(this.#reply, () => start(this.#context, this.#command, this.#request, this.#reply));
+    // The client may have repeated the write on another connection, and overwritten the key since.
+    if (waited && this.#command.isRaw && this.#reply.isAbandoned) this.refuse();
+    else continueRequest(this.#reply, () => this.#command.run(this.#context, this.#request, this.#reply));
   }
 
   refuse(): void {

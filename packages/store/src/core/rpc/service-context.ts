@@ -2,7 +2,7 @@
 
 import type { GrpcGate } from '@tessera/access';
 import type { Hook } from '@tessera/base';
-import type { Clock, Memory, Tasks } from '@tessera/env';
+import type { Clock, Tasks } from '@tessera/env';
 import type { ServerMemory } from '@tessera/grpc';
 import type { RequestWork } from '@tessera/storage';
 import type { WriteFence } from '../common/write-fence.ts';
@@ -43,7 +43,6 @@ export interface ServiceContext extends CommandTargets, RequestHooks {
   readonly storeId: number;
   readonly health: Health;
   readonly memory: ServerMemory;
-  readonly heap: Memory | undefined;
   readonly forwarder: Forwarder;
   /** Undefined if authorization is disabled. */
   readonly gate: GrpcGate | undefined;

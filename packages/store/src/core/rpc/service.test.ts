@@ -207,8 +207,7 @@ test('batch: a frame has at most 128 responses', async () => {
   await batch.send(Array.from({ length: 300 }, () => rawGet('k')));
   assert.deepEqual(
     batch.frames.map((frame) => frame.requestIds.length),
-    // The time slice ends after 256 reads. Eight more skip the queue, and the rest follow in the next iteration.
-    [128, 128, 8, 36],
+    [128, 128, 44],
   );
   assert.equal(batch.answers.size, 300);
 });

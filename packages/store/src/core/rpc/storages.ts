@@ -156,7 +156,7 @@ export function openStorages(
     limits: coprocessorLimits(online, memory.coprocessor),
     bucketsOf,
   });
-  return { storage, txn, flow: kv, resources, readPool, coprocessor, timestamp, requestLog };
+  return { storage, txn, flow: kv, resources, coprocessor, timestamp, requestLog };
 }
 
 function maxTsOf(config: StoreConfig): MaxTsConfig {

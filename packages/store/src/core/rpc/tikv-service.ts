@@ -16,14 +16,12 @@ import {
   StoreSafeTSResponse,
 } from '@tessera/proto/kvrpcpb';
 import { Tikv } from '@tessera/proto/tikvpb';
-import type { ReadPool } from '@tessera/storage';
 import { REQUEST_TYPES } from '../metrics/request-metrics.ts';
 import { BatchStream } from './batch-stream.ts';
 import type { Command, ContextRequest } from './command.ts';
 import { BACKLOG_BYTES, CommandReply } from './command-reply.ts';
 import { CoprocessorStream } from './coprocessor-stream.ts';
 import { RAW_COMMANDS } from './raw-commands.ts';
-import { RawWriteQueue } from './raw-write-queue.ts';
 import { serve } from './serve.ts';
 import type { ServiceContext } from './service-context.ts';
 import { TXN_COMMANDS } from './txn-commands.ts';
@@ -36,17 +34,11 @@ class UnaryReply extends CommandReply {
   readonly #call: ServerCall;
   /** The size of the request while its reservation includes copies of it, and 0 afterwards. */
   #copiedBytes: number;
-  readonly #pool: ReadPool;
 
   constructor(call: ServerCall, command: Command, request: ContextRequest, context: ServiceContext, sizeBytes: number) {
     super(command, request, context);
     this.#call = call;
     this.#copiedBytes = sizeBytes;
-    this.#pool = context.readPool;
-  }
-
-  override get rawWrites(): RawWriteQueue {
-    return new RawWriteQueue(this.#pool);
   }
 
   parked(): void {

@@ -17,12 +17,11 @@ import {
 } from '@tessera/base';
 import { keyAtBoundary } from '@tessera/codec';
 import { columnFamilyByName } from '@tessera/engine';
-import type { Clock, Disk, MemoryShare, Random } from '@tessera/env';
+import { type Clock, type Disk, type MemoryShare, type Random, RateLimiter } from '@tessera/env';
 import { openStorage } from '@tessera/external-storage';
 import { type GrpcServerApi, PushedStream, type ServerCall } from '@tessera/grpc';
 import { Backup, BackupRequest, BackupResponse, CompressionType } from '@tessera/proto/backup';
 import type { Peer, Region } from '@tessera/proto/metapb';
-import { RateLimiter } from '@tessera/raftstore';
 import type { ResourceControl, StorageApi } from '@tessera/storage';
 import { BackupError, backupErrorOf } from './backup-error.ts';
 import { cipherOf, PIECE_BYTES_MAX } from './backup-sst.ts';
@@ -109,8 +108,8 @@ export class BackupService {
         `cluster ID mismatch: this cluster is ${clusterId}, but the request is for ${request.clusterId}`,
       );
     }
-    const limiter = request.rateLimit === 0 ? undefined : new RateLimiter(clock, request.rateLimit);
-    const plan = this.#planOf(call, request, async (bytes) => limiter?.take(bytes));
+    const limiter = new RateLimiter(clock, request.rateLimit);
+    const plan = this.#planOf(call, request, (bytes) => limiter.take(bytes));
     if (request.isRawKv) await this.#options.flushCausalTs();
     const refusal = request.isRawKv ? undefined : await this.#options.txn.concurrency.refusalOf(request.endVersion);
     if (refusal !== undefined) throw new BackupError(undefined, refusal.message);

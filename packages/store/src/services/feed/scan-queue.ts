@@ -7,10 +7,10 @@
  */
 import { earlierEnd, laterStart, must } from '@tessera/base';
 import { dataEndKey, dataKey, RAW_KEY_BYTE } from '@tessera/codec';
-import type { Clock, Tasks } from '@tessera/env';
+import { type Clock, RateLimiter, type Tasks } from '@tessera/env';
 import type { ErrorInit } from '@tessera/proto/cdcpb';
 import { Context } from '@tessera/proto/kvrpcpb';
-import { type RaftStoreApi, RateLimiter, type RegionKv } from '@tessera/raftstore';
+import type { RaftStoreApi, RegionKv } from '@tessera/raftstore';
 import type { ReadGrant, RegionSnapshot, TxnStorage } from '@tessera/storage';
 import { type FailureLog, isolate } from '../../core/common/isolation.ts';
 import type { FeedStream } from './feed-stream.ts';
@@ -58,16 +58,14 @@ export class ScanQueue {
   readonly #options: ScanQueueOptions;
   /** In the order of their turns. */
   readonly #lanes = new Map<FeedOutput, Lane>();
-  #limiter: RateLimiter;
-  #limiterRate: number;
+  readonly #limiter: RateLimiter;
   #closed = false;
   /** The number of scans that have started and are not blocked. */
   running = 0;
 
   constructor(options: ScanQueueOptions) {
     this.#options = options;
-    this.#limiterRate = options.config.scanBytesPerSecond;
-    this.#limiter = new RateLimiter(options.clock, this.#limiterRate);
+    this.#limiter = new RateLimiter(options.clock, options.config.scanBytesPerSecond);
   }
 
   get waiting(): number {
@@ -209,12 +207,7 @@ export class ScanQueue {
    * changes.
    */
   async #pace(bytes: number): Promise<void> {
-    const { scanBytesPerSecond } = this.#options.config;
-    if (scanBytesPerSecond !== this.#limiterRate) {
-      this.#limiter.close();
-      this.#limiterRate = scanBytesPerSecond;
-      this.#limiter = new RateLimiter(this.#options.clock, scanBytesPerSecond);
-    }
+    this.#limiter.set(this.#options.config.scanBytesPerSecond);
     if (bytes > 0) await this.#limiter.take(bytes);
     await this.#options.tasks.background.yield();
   }

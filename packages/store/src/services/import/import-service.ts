@@ -4,11 +4,10 @@
  */
 import { describeError, type Logger } from '@tessera/base';
 import { LsmEngine, runRead } from '@tessera/engine';
-import type { Clock, Tasks } from '@tessera/env';
+import { type Clock, RateLimiter, type Tasks } from '@tessera/env';
 import { type GrpcServerApi, PushedStream, type ServerCall, Status } from '@tessera/grpc';
 import * as sst from '@tessera/proto/import_sstpb';
 import type { Context } from '@tessera/proto/kvrpcpb';
-import { RateLimiter } from '@tessera/raftstore';
 import { EMPTY_CONTEXT } from '@tessera/storage';
 import { holdRegion } from '../../core/raft/region-read.ts';
 import { ClientStream, type StreamWork } from './client-stream.ts';
@@ -46,14 +45,13 @@ export class ImportService {
   readonly speedLimits: SpeedLimits;
   readonly #options: ImportServiceOptions;
   readonly #ingests: Ingests;
-  #limited: { readonly bytesPerSec: number; readonly limiter: RateLimiter | undefined } = {
-    bytesPerSec: 0,
-    limiter: undefined,
-  };
+  /** All downloads share it. */
+  readonly #limiter: RateLimiter;
 
   constructor(options: ImportServiceOptions) {
     const { clock, modeTimeoutMs, modeChanged } = options;
     this.#options = options;
+    this.#limiter = new RateLimiter(options.clock, 0);
     this.mode = new ImportMode(clock, modeTimeoutMs, modeChanged);
     this.suspension = new Suspension(clock);
     this.speedLimits = new SpeedLimits(clock);
@@ -95,17 +93,8 @@ export class ImportService {
   }
 
   #throttle(): (bytes: number) => Promise<void> {
-    const limiter = this.#limiter(this.speedLimits.bytesPerSec);
-    return async (size) => limiter?.take(size);
-  }
-
-  /** All downloads share one limiter until the limit changes. */
-  #limiter(bytesPerSec: number): RateLimiter | undefined {
-    if (bytesPerSec !== this.#limited.bytesPerSec) {
-      const limiter = bytesPerSec === 0 ? undefined : new RateLimiter(this.#options.clock, bytesPerSec);
-      this.#limited = { bytesPerSec, limiter };
-    }
-    return this.#limited.limiter;
+    this.#limiter.set(this.speedLimits.bytesPerSec);
+    return (size) => this.#limiter.take(size);
   }
 
   #registerSwitches(server: GrpcServerApi): void {

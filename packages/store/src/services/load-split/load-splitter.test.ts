@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { latin1, Prng, silentLogger } from '@tessera/base';
-import { encodeBytes } from '@tessera/codec';
+import { fromLatin1, latin1, Prng, silentLogger } from '@tessera/base';
+import { encodeBytes, findEncodedEnd } from '@tessera/codec';
 import { createMemoryEnv } from '@tessera/env/memory';
 import { QUERY_KINDS, type Replica } from '@tessera/raftstore';
 import { defaultStoreConfig } from '../../config/config.ts';
@@ -28,7 +28,7 @@ function cuts(options: {
   /** The share of a core that the store uses. */
   readonly cpu?: number;
   readonly isAlone?: boolean;
-  readonly hasTransactionalData?: boolean;
+  readonly servesTransactions?: boolean;
   readonly config?: Partial<StoreConfig>;
 }): string[] {
   const { clock } = createMemoryEnv({});
@@ -50,8 +50,8 @@ function cuts(options: {
     commands: { setRowSampler: () => {} },
     config: () => config,
     hasOtherStores: () => options.isAlone !== true,
-    hasTransactionalData: () => options.hasTransactionalData === true,
-    split: (_, keys) => found.push(`${Buffer.from(keys[0] as Uint8Array)} after ${second} s`),
+    servesTransactions: options.servesTransactions === true,
+    split: (_, keys) => found.push(`${latin1(keys[0] as Uint8Array)} after ${second} s`),
   });
   meter.measured.install((loads) => splitter.measured(loads));
   for (second = 1; second <= options.seconds; second++) {
@@ -105,15 +105,29 @@ test('load split: CPU time splits a region on a slow machine, unless that is dis
   assert.deepEqual(cuts({ ...slow, perSecond: () => 50, cpu: 1 }), [], 'a background job uses the CPU');
 });
 
-test('load split: beside transactional data, CPU time causes no boundary that its clients cannot decode', () => {
-  const mixed = { seconds: 14, perSecond: () => 500, read: point, cpu: 0.3, hasTransactionalData: true };
-  const encoded = (random: Prng): [string, string] => {
-    const key = latin1(encodeBytes(Buffer.from(point(random)[0])));
-    return [key, key];
-  };
-  assert.deepEqual(cuts(mixed), []);
-  assert.equal(cuts({ ...mixed, read: encoded }).length, 1);
-  assert.equal(cuts({ ...mixed, perSecond: () => 5000 }).length, 1, 'the threshold of reads still applies');
+test('load split: CPU time causes no boundary that transactional clients cannot decode', () => {
+  const load = { seconds: 14, perSecond: () => 500, cpu: 0.3, servesTransactions: true };
+  const reading =
+    (keyOf: (n: number) => string) =>
+    (random: Prng): [string, string] => {
+      const key = keyOf(random.int(100, 999));
+      return [key, key];
+    };
+  for (const keyOf of [
+    (n: number) => `k${n}`,
+    (n: number) => `user/${n}/profile`,
+    (n: number) => `{${n}}/line`,
+    (n: number) => `{${n}-long-tag}`,
+    (n: number) => latin1(encodeBytes(fromLatin1(`a long common prefix/${n}`))),
+  ]) {
+    const [key = ''] = cuts({ ...load, read: reading(keyOf) }).map((cut) => cut.split(' after ')[0]);
+    assert.equal(findEncodedEnd(fromLatin1(key)), key.length, keyOf(0));
+    assert.ok(key > keyOf(400) && key < keyOf(700) && !key.includes('}'), key);
+  }
+  const inseparable = { ...load, read: reading((n) => `a long common prefix/${n}`) };
+  assert.deepEqual(cuts(inseparable), []);
+  assert.equal(cuts({ ...inseparable, servesTransactions: false }).length, 1);
+  assert.equal(cuts({ ...inseparable, perSecond: () => 5000 }).length, 1, 'the threshold of reads still applies');
 });
 
 test('load split: neither ascending keys nor a key group are split', () => {

@@ -5,9 +5,14 @@
  * - Store heartbeats offer the split keys to PD, which uses them if it cannot balance the stores with whole regions.
  */
 import { type Logger, toHex } from '@tessera/base';
-import { findEncodedEnd } from '@tessera/codec';
 import type { Region } from '@tessera/proto/metapb';
-import { fittingSplitKeys, type RaftStoreApi, type Replica, withoutParting } from '@tessera/raftstore';
+import {
+  encodedBoundaryNear,
+  fittingSplitKeys,
+  type RaftStoreApi,
+  type Replica,
+  withoutParting,
+} from '@tessera/raftstore';
 import type { StoreConfig } from '../../config/items.ts';
 import type { BackgroundMetrics } from '../../core/metrics/background-metrics.ts';
 import type { ReplicaLoad } from '../../core/pd/load-meter.ts';
@@ -41,8 +46,9 @@ export interface LoadSplitterOptions extends SamplingOptions {
   readonly background: BackgroundMetrics;
   readonly commands: Pick<RaftStoreApi['commands'], 'setRowSampler'>;
   readonly config: () => StoreConfig;
+  /** False in API V1ttl, whose boundaries no client decodes. */
+  readonly servesTransactions: boolean;
   hasOtherStores(): boolean;
-  hasTransactionalData(): boolean;
   split(region: Region, keys: readonly Uint8Array[]): void;
 }
 
@@ -113,15 +119,16 @@ export class LoadSplitter {
   #pointsOf({ replica: { region }, load: { samples } }: Watched, cause: SplitCause): SplitPoint[] | undefined {
     const config = this.#options.config();
     if (samples.length < config['split.sample-threshold']) return undefined;
-    const points = findSplitPoints(samples, {
-      balanceMax: config['split.split-balance-score'],
-      containedMax: config['split.split-contained-score'],
-      fit: (key) => fittingSplitKeys(region, withoutParting(region, [key]))[0],
-    });
-    if (cause === 'reads') return points;
-    // TiKV's transactional clients fail at a boundary that is not memcomparable, such as a raw key of API V1.
-    const encoded = points.filter(({ key }) => findEncodedEnd(key) >= 0);
-    return encoded.length < points.length && this.#options.hasTransactionalData() ? encoded : points;
+    const find = (boundaryOf: (key: Uint8Array) => Uint8Array): SplitPoint[] =>
+      findSplitPoints(samples, {
+        balanceMax: config['split.split-balance-score'],
+        containedMax: config['split.split-contained-score'],
+        fit: (key) => fittingSplitKeys(region, withoutParting(region, [boundaryOf(key)]))[0],
+      });
+    if (!this.#options.servesTransactions) return find((key) => key);
+    const encoded = find(encodedBoundaryNear);
+    // As in TiKV, the thresholds of reads may also split at a raw key.
+    return cause === 'cpu' || encoded.length > 0 ? encoded : find((key) => key);
   }
 
   #halve(watched: Watched, cause: SplitCause): void {

@@ -2,19 +2,17 @@
 
 import { Prng } from '@tessera/base';
 import { WORK } from '@tessera/codec';
-import { CF } from '@tessera/engine';
 import { requestWork } from '@tessera/raftstore';
 import { apiOf } from '../../config/storage-api.ts';
 import { LoadMeter } from '../../core/pd/load-meter.ts';
+import { keyCountOf } from '../../core/rpc/command.ts';
 import type { ServiceHost } from '../../core/service-host.ts';
 import { LoadSplitter } from './load-splitter.ts';
 import { readRangeOf } from './read-range.ts';
 
-type KeyLists = Partial<Record<'keys' | 'mutations' | 'pairs', readonly unknown[]>>;
-
 export function openLoadSplit(host: ServiceHost, cpuSeconds: (() => number) | undefined): LoadMeter {
   const { env, log, online, observers, parts, background, clusterState } = host;
-  const { replicas, commands, engine } = host.replication.store;
+  const { replicas, commands } = host.replication.store;
   const meter = new LoadMeter({ clock: env.clock, cpuSeconds, replicas });
   parts.defer(async () => meter.close());
   const random = new Prng(env.random.u32());
@@ -27,7 +25,7 @@ export function openLoadSplit(host: ServiceHost, cpuSeconds: (() => number) | un
     log: log.child({ name: 'load-split' }),
     config: () => online.current,
     hasOtherStores: () => replicas.hasRemoteMembers || clusterState.facts.stores.length > 0,
-    hasTransactionalData: () => engine.approximateStats(CF.write).keys > 0,
+    servesTransactions: apiOf(online.current) !== 'V1ttl',
     split: (region, keys) => observers.splitWanted(region, keys),
   });
   meter.measured.install((loads) => splitter.measured(loads));
@@ -36,8 +34,7 @@ export function openLoadSplit(host: ServiceHost, cpuSeconds: (() => number) | un
   host.requests.listeners.push((command, request, regionId) => {
     const samples = splitter.samplesOf(regionId);
     if (samples === undefined) return;
-    const { keys, mutations, pairs } = request as KeyLists;
-    const count = (keys ?? mutations ?? pairs)?.length ?? 1;
+    const count = keyCountOf(request);
     const work = requestWork(command.query, count) + (command.reads ? 0 : count * WORK.keyWritten);
     for (let due = samples.offer(work); due > 0; due--) samples.add(readRangeOf(command, request, rawEncoded, pick));
   });

@@ -21,6 +21,7 @@ import {
   endsWithin,
   type MemoryShare,
   type Random,
+  RateLimiter,
   sleep,
   type Tasks,
   type Timer,
@@ -30,7 +31,7 @@ import type { PdClient } from '@tessera/pd-client';
 import { LOG_FORKED, LOG_GAP } from '@tessera/pd-client/log-task-keys';
 import { Context } from '@tessera/proto/kvrpcpb';
 import type { Region } from '@tessera/proto/metapb';
-import { type Observer, type RaftStoreApi, RateLimiter, type RegionKv, type Replica } from '@tessera/raftstore';
+import type { Observer, RaftStoreApi, RegionKv, Replica } from '@tessera/raftstore';
 import { flashbackContext, type GcThreshold } from '@tessera/storage';
 import { FailureLog, type Isolated, isolate } from '../../core/common/isolation.ts';
 import type { IngestionLog } from '../../core/history/ingestion-recorder.ts';

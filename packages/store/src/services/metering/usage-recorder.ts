@@ -10,20 +10,12 @@ import type { Clock } from '@tessera/env';
 import type { ResponseInit as CoprocessorResponse } from '@tessera/proto/coprocessor';
 import type { ResourceUsageRecordInit } from '@tessera/proto/resource_usage_agent';
 import type { RequestWork } from '@tessera/storage';
-import type { Command, ContextRequest } from '../../core/rpc/command.ts';
+import { type Command, type ContextRequest, keyCountOf } from '../../core/rpc/command.ts';
 import type { RequestMeter } from '../../core/rpc/service-context.ts';
 import { Usage, UsageTable } from './usage-table.ts';
 
 /** TiDB's tags hold two digests and a keyspace name, about 100 bytes. Longer tags count as others. */
 const TAG_BYTES_MAX = 512;
-
-/** The fields that hold the keys of a write. */
-interface WriteFields {
-  readonly mutations?: readonly unknown[];
-  readonly keys?: readonly unknown[];
-  readonly pairs?: readonly unknown[];
-  readonly writes?: readonly unknown[];
-}
 
 export class UsageRecorder {
   readonly clock: Clock;
@@ -93,11 +85,10 @@ class UsageMeter implements RequestMeter {
     request: ContextRequest,
     record: (usage: Usage) => void,
   ) {
-    const { mutations, keys, pairs, writes } = request as WriteFields;
     this.#clock = clock;
     this.#record = record;
     this.#countsBytes = countsBytes;
-    this.#keys = (mutations ?? keys ?? pairs ?? writes)?.length || 1;
+    this.#keys = keyCountOf(request);
     this.#isRawWrite = command.isRawWrite;
     if (countsBytes) this.#usage.networkInBytes = command.method.request.encode(request as never).length;
     this.#beganMs = clock.monotonicMs();

@@ -7,8 +7,7 @@
  */
 import { describeError, type Logger } from '@tessera/base';
 import type { EngineDamage, EngineFile } from '@tessera/engine';
-import type { Clock, Timer } from '@tessera/env';
-import { RateLimiter } from '@tessera/raftstore';
+import { type Clock, RateLimiter, type Timer } from '@tessera/env';
 
 /** With the default interval of a week, a slot lasts ten minutes, which is longer than a usual restart. */
 const SLOTS = 1024;
@@ -34,8 +33,7 @@ export class Scrubber {
   readonly #clock: Clock;
   readonly #log: Logger;
   readonly #damage: EngineDamage;
-  #limiter: RateLimiter;
-  #bytesPerSecond = 0;
+  readonly #limiter: RateLimiter;
   #intervalMs = 0;
   #timer: Timer | undefined;
   /** The last slot that the background scrub has started. */
@@ -47,16 +45,12 @@ export class Scrubber {
     this.#clock = clock;
     this.#log = log;
     this.#damage = damage;
-    this.#limiter = new RateLimiter(clock, Number.POSITIVE_INFINITY);
+    this.#limiter = new RateLimiter(clock, 0);
   }
 
   /** An interval of 0 disables the background scrub. */
   configure(intervalMs: number, bytesPerSecond: number): void {
-    if (bytesPerSecond !== this.#bytesPerSecond) {
-      this.#bytesPerSecond = bytesPerSecond;
-      this.#limiter.close();
-      this.#limiter = new RateLimiter(this.#clock, bytesPerSecond);
-    }
+    this.#limiter.set(bytesPerSecond);
     if (intervalMs === this.#intervalMs || this.#closed) return;
     this.#intervalMs = intervalMs;
     this.#timer?.cancel();

@@ -2,7 +2,6 @@
  * Metrics of transactional commands, locks, deadlock detection and GC, under TiKV's names. They are collected at scrape
  * time.
  */
-import type { Tasks } from '@tessera/env';
 import { exponentialBuckets, family, GrowingHistogram, HistogramFamily, type Sample } from '@tessera/profiling/metrics';
 import { TXN_COMMANDS, type TxnStorage, type WorkDone } from '@tessera/storage';
 
@@ -19,7 +18,6 @@ const ofKind = (name: string, help: string, bounds: readonly number[]): Histogra
 
 export class TxnMetrics {
   readonly #txn: TxnStorage;
-  readonly #tasks: Tasks;
   readonly #durations = new HistogramFamily(
     'tikv_scheduler_command_duration_seconds',
     'Bucketed histogram of command execution',
@@ -77,8 +75,7 @@ export class TxnMetrics {
     SECONDS,
   );
 
-  constructor(txn: TxnStorage, tasks: Tasks) {
-    this.#tasks = tasks;
+  constructor(txn: TxnStorage) {
     this.#txn = txn;
     txn.waits.onEnd.install((waitedMs) => this.#lockWaits.observe(0, waitedMs / 1000));
     txn.waits.onQueued.install((length) => this.#queues.observe(0, length));
@@ -169,12 +166,6 @@ export class TxnMetrics {
       family('tikv_coprocessor_pending_request', 'gauge', 'Number of coprocessor requests and scans in progress', [
         ['', running.reads],
       ]),
-      family(
-        'tessera_bulk_write_pause_seconds_total',
-        'counter',
-        'Time for which bulk writes have paused because the store lacked CPU time',
-        [['', this.#tasks.elasticPausedMs() / 1000]],
-      ),
       this.#maxTs(),
     ].join('');
   }

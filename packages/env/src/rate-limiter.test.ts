@@ -1,16 +1,16 @@
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
-import { ManualClock } from '@tessera/env/memory';
-import { WriteRate } from './write-rate.ts';
+import { ManualClock } from './memory/index.ts';
+import { RateLimiter } from './rate-limiter.ts';
 
 const nextIteration = (): Promise<void> => new Promise((resolve) => setImmediate(resolve));
 
-it('write rate: enforces the limit, prefers flushes, and applies a new limit immediately', async () => {
+it('rate limiter: enforces the limit, prefers flushes, and applies a new limit immediately', async () => {
   const clock = new ManualClock();
-  const rate = new WriteRate(clock, 1_000_000);
+  const rate = new RateLimiter(clock, 1_000_000);
   const order: string[] = [];
   const take = (name: string, bytes: number, urgent = false): void => {
-    void rate.take(bytes, urgent)?.then(() => order.push(`${name} ${clock.monotonicMs() - start}`));
+    void rate.borrow(bytes, urgent)?.then(() => order.push(`${name} ${clock.monotonicMs() - start}`));
   };
   clock.advance(1000);
   const start = clock.monotonicMs();
@@ -35,15 +35,15 @@ it('write rate: enforces the limit, prefers flushes, and applies a new limit imm
     order.map((line) => line.split(' ')[0]),
     ['big', 'd'],
   );
-  assert.equal(rate.take(1e12, false), undefined);
+  assert.equal(rate.borrow(1e12, false), undefined);
 });
 
-it('write rate: a flush that requests wait for is not limited, but concurrent compactions are', async () => {
+it('rate limiter: a flush that requests wait for is not limited, but concurrent compactions are', async () => {
   const clock = new ManualClock();
-  const rate = new WriteRate(clock, 1000);
+  const rate = new RateLimiter(clock, 1000);
   const order: string[] = [];
   const take = (name: string, urgent: boolean): void => {
-    void Promise.resolve(rate.take(100_000, urgent)).then(() => order.push(name));
+    void Promise.resolve(rate.borrow(100_000, urgent)).then(() => order.push(name));
   };
   for (const urgent of [true, true, false]) take(urgent ? 'flush' : 'compaction', urgent);
   await nextIteration();
@@ -61,4 +61,20 @@ it('write rate: a flush that requests wait for is not limited, but concurrent co
   rate.close();
   await nextIteration();
   assert.equal(order.length, 5);
+});
+
+it('rate limiter: a caller that takes bytes waits for its own, and closing leaves no timer', async () => {
+  const clock = new ManualClock(0);
+  const limiter = new RateLimiter(clock, () => 1000);
+  const startMs = clock.monotonicMs();
+  const waits = [50, 550, 9000].map((bytes) => limiter.take(bytes).then(() => clock.monotonicMs() - startMs));
+  await nextIteration();
+  clock.advanceToNextTimer();
+  await nextIteration();
+  clock.advance(1);
+  limiter.close();
+  assert.deepEqual(await Promise.all(waits), [0, 500, 501]);
+  limiter.set(1);
+  await limiter.take(1000);
+  assert.equal(clock.advanceToNextTimer(), false);
 });

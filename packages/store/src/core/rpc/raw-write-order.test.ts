@@ -1,18 +1,16 @@
 import assert from 'node:assert/strict';
 import { type TestContext, test } from 'node:test';
 import { Prng, utf8 } from '@tessera/base';
-import { ElasticPauses } from '@tessera/env';
-import { countedTasks, ManualClock } from '@tessera/env/memory';
-import { CommandPri } from '@tessera/proto/kvrpcpb';
+import { createTasks } from '@tessera/env';
+import { ManualClock } from '@tessera/env/memory';
 import { Tikv } from '@tessera/proto/tikvpb';
 import { settle, TestBatch, TestCluster } from '../../testing/test-cluster.ts';
 
-const LARGE = new Uint8Array(70_000);
-
-/** Starts a store whose event loop reports long waits for a core. */
 async function open(t: TestContext) {
   const clock = new ManualClock();
-  const tasks = countedTasks(queueMicrotask, new ElasticPauses(clock, () => 10 * clock.monotonicMs()));
+  // Each reading of the scheduler's clock takes this long. Requests are queued when their slice has ended.
+  const cost = { nowMs: 0, stepMs: 0 };
+  const tasks = createTasks({ monotonicMs: () => (cost.nowMs += cost.stepMs) }, queueMicrotask);
   const cluster = new TestCluster({ clock, tasks });
   t.after(() => cluster.close());
   await cluster.startPd();
@@ -27,54 +25,41 @@ async function open(t: TestContext) {
       await settle();
     }
   };
-  /** The next bulk write waits for 90 ms. */
-  const provokePause = async (): Promise<void> => {
-    await get('any');
-    await new TestBatch(client).send([put('first', LARGE)]);
-    await pass(10);
-  };
-  return { client, context, put, get, pass, provokePause };
+  return { client, context, put, get, pass, cost, tasks };
 }
 
-test('bulk writes: they pause for point reads, unlike ordinary and urgent writes', async (t) => {
-  const { client, context, put, pass, provokePause } = await open(t);
-  const prewrite = (name: string, length: number, value: Uint8Array, priority: CommandPri = CommandPri.Normal) => {
-    const mutations = Array.from({ length }, (_, i) => ({ key: utf8(`${name}${i}`), value }));
-    const request = { context: { ...context, priority }, mutations, primaryLock: utf8(`${name}0`), startVersion: 5n };
-    return { kind: 'prewrite', value: request } as const;
-  };
-  const commands = {
-    raw: put('a', LARGE),
-    upload: prewrite('b', 1, LARGE),
-    low: prewrite('c', 100, utf8('v'), CommandPri.Low),
-    smallRaw: put('d', new Uint8Array(20_000)),
-    ordinary: prewrite('e', 100, utf8('v')),
-    high: prewrite('f', 1, LARGE, CommandPri.High),
-  };
-  await provokePause();
-  const calls = Object.entries(commands).map(([name, command]) => ({ name, command, batch: new TestBatch(client) }));
-  for (const { batch, command } of calls) await batch.send([command]);
-  const waiting = () => calls.filter(({ batch }) => batch.answers.size === 0).map(({ name }) => name);
-  await pass(50);
-  assert.deepEqual(waiting(), ['raw', 'upload', 'low']);
-  await pass(100);
-  assert.deepEqual(waiting(), []);
-});
-
-test('bulk writes: a waiting raw write of a closed stream does not overwrite a later one', async (t) => {
-  const { client, put, get, pass, provokePause } = await open(t);
-  await provokePause();
+test('raw write order: a waiting write of a closed stream does not overwrite a later one', async (t) => {
+  const { client, put, get, pass, tasks } = await open(t);
+  const queue = tasks.short.subclass(1);
+  queue.setSuspended(true);
+  t.mock.method(tasks.short, 'subclass', () => queue);
+  for (const work of [tasks.short, queue]) t.mock.method(work, 'mayRun', () => false);
   const closed = new TestBatch(client);
-  await closed.send([put('k', LARGE)]);
+  await closed.send([put('k', utf8('earlier'))]);
   await pass(5);
+  t.mock.reset();
+  assert.equal(closed.answers.size, 0);
   closed.stream.cancel();
   await new TestBatch(client).send([put('k', utf8('later'))]);
-  await pass(200);
+  await pass(5);
+  queue.setSuspended(false);
+  await pass(5);
   assert.equal((await get('k')).value.length, 5);
 });
 
-test('bulk writes: drawn raw writes of one stream take effect in their order', async (t) => {
-  const { client, context, put, get, pass } = await open(t);
+test('raw write order: later messages do not overtake one that is served in parts', async (t) => {
+  const { client, put, get, pass } = await open(t);
+  const batch = new TestBatch(client);
+  const value = new Uint8Array(1 << 20);
+  void batch.send([...'abcdefghijkl'].map((key) => put(key, value)));
+  for (const length of [1, 2]) void batch.send([put('l', new Uint8Array(length))], 20 + length);
+  batch.stream.halfClose();
+  for (let i = 0; i < 2000 && !batch.ended; i++) await pass(1);
+  assert.deepEqual([batch.answers.size, (await get('l')).value.length], [14, 2]);
+});
+
+test('raw write order: drawn writes of one stream take effect in their order', async (t) => {
+  const { client, context, put, get, pass, cost } = await open(t);
   const prng = new Prng(1);
   const names = Array.from({ length: 210 }, (_, i) => `k${100 + i}`);
   /** The length of each value, which is 0 for a deleted key. */
@@ -99,8 +84,9 @@ test('bulk writes: drawn raw writes of one stream take effect in their order', a
     const batch = new TestBatch(client);
     const sent = prng.int(2, 9);
     for (let id = 0; id < sent; id++) {
-      await batch.send([draw()], id);
-      await pass(prng.int(0, 4));
+      cost.stepMs = prng.pick([0, 0.5, 3]);
+      void batch.send([draw()], id);
+      if (prng.int(0, 2) === 0) await pass(prng.int(0, 4));
     }
     for (let i = 0; i < 2000 && batch.answers.size < sent; i++) await pass(1);
     assert.equal(batch.answers.size, sent);
