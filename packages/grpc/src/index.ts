@@ -1,6 +1,5 @@
 /** gRPC over HTTP/2 on the socket port of env: server and client. */
 
-export { SMALL_REQUEST_BYTES } from '@tessera/base';
 export { GrpcClient } from './client.ts';
 export { forgetTimeouts } from './client-call.ts';
 export type { DirectReceiver, DirectScan, DirectStore, ScannedRows, WriteMemory } from './direct.ts';
@@ -20,4 +19,3 @@ export {
 export * from './status.ts';
 export * from './token.ts';
 export type * from './types.ts';
-export const TINY_REQUEST_BYTES = 4096;

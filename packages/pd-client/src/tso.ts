@@ -10,8 +10,7 @@
  */
 import { assert } from '@tessera/base';
 import { composeTimestamp } from '@tessera/codec/timestamp';
-import type { Timer } from '@tessera/env';
-import { backoffMs } from '@tessera/env';
+import { backoffMs, IterationQuota, type Timer } from '@tessera/env';
 import { type ClientReceiver, type ClientStream, GrpcError, Status } from '@tessera/grpc';
 import * as pdpb from '@tessera/proto/pdpb';
 import { type Caller, RETRY, toPdError } from './caller.ts';
@@ -79,14 +78,11 @@ export class TsoClient {
   #requests = 0;
   #timestamps = 0;
   readonly #direct: DirectTso | undefined;
-  /** The number of synchronous grants in this event-loop iteration. */
-  #directGrants = 0;
-  readonly #endIteration = (): void => {
-    this.#directGrants = 0;
-  };
+  readonly #directGrants: IterationQuota;
 
   constructor(env: PdEnv, members: Members, caller: Caller, attemptTimeoutMs: number, direct?: DirectTso) {
     this.#direct = direct;
+    this.#directGrants = new IterationQuota(env.tasks, DIRECT_PER_ITERATION);
     this.#env = env;
     this.#members = members;
     this.#caller = caller;
@@ -109,9 +105,7 @@ export class TsoClient {
   /** Like {@link next}, but returns undefined unless a PD in this process grants the timestamps immediately. */
   tryNext(count: number): bigint | undefined {
     if (this.#direct === undefined || this.#waiters.length > 0 || this.#caller.closed) return undefined;
-    if (this.#directGrants >= DIRECT_PER_ITERATION) return undefined;
-    if (this.#directGrants++ === 0) this.#env.tasks.defer(this.#endIteration);
-    return this.#takeDirect(count);
+    return this.#directGrants.take(1) ? this.#takeDirect(count) : undefined;
   }
 
   #takeDirect(count: number): bigint | undefined {

@@ -9,10 +9,10 @@
  *
  * Work that is alone in its share is never rejected, and records at most the cap of the share.
  */
+import { isLargeRequest } from '@tessera/base';
 import { type Clock, endsWithin, type MemoryShare, orAborted, Reservation } from '@tessera/env';
 import type { DirectStore } from '@tessera/grpc';
 import { AbortedError, OverloadedError } from './errors.ts';
-import { isLarge } from './large.ts';
 
 /** A transaction reserves ahead, because determining the cap can cost a system call. */
 const GROWTH_STEP_BYTES = 8 * 1024;
@@ -22,7 +22,7 @@ const GROWTH_STEP_BYTES = 8 * 1024;
  * before it, or the copies of all rejected calls would exist at once.
  */
 export function reserveArguments(store: DirectStore | undefined, bytes: number): Disposable | undefined {
-  const share = isLarge(bytes) ? store?.writeMemory?.arguments : undefined;
+  const share = isLargeRequest(bytes) ? store?.writeMemory?.arguments : undefined;
   if (share === undefined) return undefined;
   const { usedBytes, capBytes } = share;
   if (usedBytes > 0 && usedBytes + bytes > capBytes) {
@@ -59,7 +59,7 @@ export class BufferMemory {
 
   /** Throws OverloadedError if the buffer cannot grow to `bytes` now. */
   fit(bytes: number): void {
-    const share = isLarge(bytes) ? this.#store.writeMemory?.transactions : undefined;
+    const share = isLargeRequest(bytes) ? this.#store.writeMemory?.transactions : undefined;
     if (share === undefined) return;
     // The store of a shared directory is replaced when its owner changes.
     if (this.#reservation?.share !== share) {

@@ -10,10 +10,10 @@
  * is never applied twice.
  */
 
+import { isLargeRequest } from '@tessera/base';
 import type * as kvrpcpb from '@tessera/proto/kvrpcpb';
 import { InvalidArgumentError } from '../common/errors.ts';
 import type { KeySpace } from '../common/key-space.ts';
-import { isLarge } from '../common/large.ts';
 import { checkArgument, checkCall, LIST } from '../common/option-check.ts';
 import { PageEntries } from '../common/page-entries.ts';
 import { ValueSlab } from '../common/value-slab.ts';
@@ -403,7 +403,7 @@ export class RawClient {
     valueBytes: number,
   ): Promise<Output> {
     const sizeBytes = storeKey.length + valueBytes;
-    if (!isLarge(sizeBytes)) return this.#single(command, request, storeKey, options, sizeBytes);
+    if (!isLargeRequest(sizeBytes)) return this.#single(command, request, storeKey, options, sizeBytes);
     const send = async (): Promise<Output> => {
       using _ = reserveArguments(this.#router.directStore, sizeBytes);
       return await this.#single(command, request, storeKey, options, sizeBytes);

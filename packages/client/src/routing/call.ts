@@ -5,6 +5,7 @@
  * BatchCommands frame. The common case (cached region, open stream, successful response) therefore allocates only this
  * object, the request and a promise. A call is settled only through `Router.settle`, which unlinks it from all three.
  */
+import { isLargeRequest } from '@tessera/base';
 import type { WheelEntry } from '@tessera/env';
 import type { AnyMethod } from '@tessera/grpc';
 import type * as errorpb from '@tessera/proto/errorpb';
@@ -12,7 +13,6 @@ import type * as kvrpcpb from '@tessera/proto/kvrpcpb';
 import type * as metapb from '@tessera/proto/metapb';
 import type { BatchCommandsRequest_RequestInit } from '@tessera/proto/tikvpb';
 import type { ClientError } from '../common/errors.ts';
-import { isLarge } from '../common/large.ts';
 import type { RetryBudget } from './budget.ts';
 import type { CachedRegion } from './region-cache.ts';
 
@@ -163,7 +163,7 @@ export class RegionCall<Request extends RegionRequest, Output> implements WheelE
     this.before = place.before ?? false;
     this.pinned = place.pinned;
     this.sizeBytes = place.sizeBytes ?? 0;
-    this.isLarge = place.isFull === true || isLarge(this.sizeBytes);
+    this.isLarge = place.isFull === true || isLargeRequest(this.sizeBytes);
     this.deadlineMs = limits.deadlineMs;
     this.timeoutMs = limits.timeoutMs;
     this.signal = limits.signal;

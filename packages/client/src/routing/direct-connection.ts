@@ -13,7 +13,7 @@
  *
  * HOT: one object per call.
  */
-import type { Tasks } from '@tessera/env';
+import { IterationQuota, type Tasks } from '@tessera/env';
 import type { ClientReceiver, ClientStream, DirectReceiver, DirectStore, GrpcError, Metadata } from '@tessera/grpc';
 import type { Method } from '@tessera/proto';
 import type { AnyCall, RegionResponse } from './call.ts';
@@ -71,43 +71,35 @@ export class DirectConnection implements StoreTransport {
   #grpc: StoreTransport | undefined;
   /** Calls that have not started yet, in order. `maxInFlight` bounds the length. */
   #queue: AnyCall[] = [];
-  /** The number of calls submitted in this event-loop iteration. */
-  #submitted = 0;
+  readonly #quota: IterationQuota;
   #nextIteration: PromiseWithResolvers<void> | undefined;
 
   constructor(tasks: Tasks, store: DirectStore, sink: CallSink, openGrpc: () => StoreTransport) {
     this.#tasks = tasks;
     this.#store = store;
+    this.#quota = new IterationQuota(tasks, CALLS_PER_ITERATION, this.#endIteration);
     this.#sink = sink;
     this.#openGrpc = openGrpc;
   }
 
   submit(call: AnyCall): void {
     call.connection = this;
-    if (!this.#charge(1)) this.#queue.push(call);
+    if (!this.#quota.take(1)) this.#queue.push(call);
     else if (call.command.effect === 'read') this.#start(call);
     else if (this.#queue.push(call) === 1) void Promise.resolve().then(this.#startQueued);
   }
 
   immediate(cost: number): DirectStore | undefined {
-    return this.#charge(cost) ? this.#store : undefined;
+    return this.#quota.take(cost) ? this.#store : undefined;
   }
 
   nextIteration(): Promise<void> | undefined {
-    if (this.#submitted <= CALLS_PER_ITERATION) return undefined;
+    if (!this.#quota.isExceeded) return undefined;
     this.#nextIteration ??= Promise.withResolvers();
     return this.#nextIteration.promise;
   }
 
-  /** Counts `cost` calls, and returns whether this event-loop iteration still allows them. */
-  #charge(cost: number): boolean {
-    if (this.#submitted === 0) this.#tasks.defer(this.#endIteration);
-    this.#submitted += cost;
-    return this.#submitted <= CALLS_PER_ITERATION;
-  }
-
   readonly #endIteration = (): void => {
-    this.#submitted = 0;
     this.#nextIteration?.resolve();
     this.#nextIteration = undefined;
     this.#startQueued();
