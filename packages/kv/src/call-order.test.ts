@@ -196,11 +196,6 @@ const APIS: readonly (readonly [string, 'V1' | 'V2', (db: Database) => Api | Pro
   ['raw calls', 'V2', (db) => rawApi(db.client.raw, true)],
   ['entries', 'V1', entriesApi],
   ['rows', 'V2', tableApi],
-  [
-    'the calls of a pessimistic transaction',
-    'V1',
-    async (db) => bytesApi(await db.client.begin({ pessimistic: true })),
-  ],
 ];
 
 for (const [seed, [name, version, apiOf]] of APIS.entries()) {
@@ -212,6 +207,17 @@ for (const [seed, [name, version, apiOf]] of APIS.entries()) {
     await cluster.run(checkOrder(api, cluster.env.clock, random, 12));
   });
 }
+
+test('call order: the calls of a pessimistic transaction keep it while they wait for their locks', async () => {
+  const random = new Prng(1);
+  await using cluster = await VirtualCluster.start();
+  const { client } = await cluster.run(cluster.open({ env: withSlowLinks(cluster.env, random) }));
+  for (let round = 0; round < 12; round++) {
+    const txn = await cluster.run(client.begin({ pessimistic: true }));
+    await cluster.run(checkOrder(bytesApi(txn), cluster.env.clock, random, 1));
+    await cluster.run(txn.rollback());
+  }
+});
 
 test('call order: the raw calls on a hot key share requests, and a rejected one fails alone', async () => {
   await using cluster = await VirtualCluster.start();
@@ -262,4 +268,16 @@ test('call order: calls in a callback do not wait for a write that waits for the
   await cluster.run(client.transaction(work, { pessimistic: true }));
   await cluster.run(blocked);
   assert.equal((await cluster.run(table.get(1)))?.n, 2);
+});
+
+test('call order: writes of different keys do not run one at a time because scans alternate with them', async () => {
+  const cluster = await TestCluster.start();
+  const { raw } = await cluster.client();
+  const rounds = Array.from({ length: 50 }, async (_, i) => {
+    const [, [pairs = []]] = await Promise.all([raw.put(`k${i}`, 'v'), raw.batchScan([{ prefix: 'k' }], 100)]);
+    assert.ok(pairs.length > i);
+  });
+  await Promise.all(rounds);
+  assert.ok(cluster.store(1).frames.length < 20);
+  await cluster.stop();
 });
