@@ -6,6 +6,7 @@ import { parseArgs } from 'node:util';
 import { must } from '@tessera/base';
 import { runCommands } from './commands.ts';
 import { compareCalls } from './differential.ts';
+import { runGcHolds } from './gc-holds.ts';
 import { runMembers } from './members.ts';
 import { compareSettings } from './settings.ts';
 
@@ -21,6 +22,7 @@ const seeds = Array.from({ length: Number(values.seeds) }, (_, i) => Number(valu
 const PARTS: Readonly<Record<string, (directory: string) => Promise<boolean>>> = {
   calls: (directory) => compareCalls(directory, seeds, values.record),
   commands: runCommands,
+  holds: runGcHolds,
   members: runMembers,
   settings: (directory) => compareSettings(directory, seeds),
 };

@@ -1,6 +1,7 @@
 /** Tessera's own scenarios for TiDB and its tools. Each gets a new cluster. */
 import { changefeed, SMALL_QUOTA } from './scenarios/changefeed.ts';
 import { dumpling } from './scenarios/dumpling.ts';
+import { gc } from './scenarios/gc.ts';
 import { KEYSPACES, keyspaceBackup } from './scenarios/keyspace-backup.ts';
 import { lightning } from './scenarios/lightning.ts';
 import { logBackup } from './scenarios/log-backup.ts';
@@ -18,6 +19,7 @@ interface Scenario extends Omit<TidbOptions, 'directory'> {
 export const SCENARIOS: Readonly<Record<string, Scenario>> = {
   changefeed: { stores: 3, pds: 3, storeConfig: SMALL_QUOTA, needs: 'CDC_BIN', run: changefeed },
   dumpling: { stores: 1, needs: 'DUMPLING_BIN', run: dumpling },
+  gc: { stores: 1, storeConfig: '[gc]\nenable-compaction-filter = false\n', needs: 'BR_BIN', run: gc },
   'keyspace-backup': { stores: 1, ...KEYSPACES, needs: 'BR_BIN', run: keyspaceBackup },
   lightning: { stores: 3, needs: 'LIGHTNING_BIN', run: lightning },
   'log-backup': {
