@@ -8,13 +8,4 @@ interface Exception {
   readonly wrongResult: string;
 }
 
-export const EXCEPTIONS: readonly Exception[] = [
-  {
-    file: 'packages/client/src/routing/router.test.ts',
-    tests: [
-      'router: an aborted signal cancels a call immediately, wherever it is waiting',
-      'router: closing rejects pending and later calls, and leaves nothing running',
-    ],
-    wrongResult: 'A put was sent while an earlier get of its key was pending, so the get could return the later value.',
-  },
-];
+export const EXCEPTIONS: readonly Exception[] = [];

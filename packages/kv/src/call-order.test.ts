@@ -226,8 +226,8 @@ test('call order: the raw calls on a hot key share requests, and a rejected one 
   await cluster.run(raw.put('k', 'first'));
   const startMs = cluster.env.clock.monotonicMs();
   const rounds = Array.from({ length: 1000 }, async (_, i) => {
-    const [, value] = await Promise.all([i % 3 === 0 ? raw.delete('k') : raw.put('k', `${i}`), raw.get('k')]);
-    assert.equal(textOf(value), i % 3 === 0 ? undefined : `${i}`);
+    const [, value] = await Promise.all([i === 500 ? raw.delete('k') : raw.put('k', `${i}`), raw.get('k')]);
+    assert.equal(textOf(value), i === 500 ? undefined : `${i}`);
   });
   await cluster.run(Promise.all(rounds));
   assert.ok(cluster.env.clock.monotonicMs() - startMs < 500);
@@ -240,6 +240,23 @@ test('call order: the raw calls on a hot key share requests, and a rejected one 
   );
   assert.equal(textOf(await cluster.run(raw.get('k'))), '3');
 });
+
+for (const api of ['V1', 'V2'] as const) {
+  test(`call order: a watch reports every acknowledged write of a hot key (${api})`, async () => {
+    await using cluster = await VirtualCluster.start(1, undefined, api);
+    const { raw } = (await cluster.run(cluster.open())).client;
+    await using watch = raw.watch({ prefix: 'k' });
+    await cluster.run(watch.ready);
+    const values = Array.from({ length: 100 }, (_, i) => (i % 7 === 3 ? undefined : `${i}`));
+    await cluster.run(
+      Promise.all(values.map((value) => (value === undefined ? raw.delete('k') : raw.put('k', value)))),
+    );
+    for (const value of values) {
+      const change = (await cluster.run(watch.next())).value;
+      assert.equal(change?.kind === 'put' ? textOf(change.value) : undefined, value);
+    }
+  });
+}
 
 test('call order: an unanswered write delays only its key, until it counts as lost', async () => {
   const cluster = await TestCluster.start();

@@ -3,7 +3,7 @@
  *
  * Combined calls take effect at one instant, so a get among them returns the value of the write before it. In API V1, one
  * RawBatchPut carries all values in order, and a watch reports each. That is impossible for deletes, and in API V2, where the
- * values would share one version. There, only a long queue is combined, by sending its last write.
+ * values would share one version. There, each write is combined only with the gets behind it.
  */
 import { copyBytes } from '@tessera/base';
 import type { Clock } from '@tessera/env';
@@ -18,8 +18,6 @@ import type { RawCommands } from './raw-commands.ts';
 /** The limits of one combined request. The size is an eighth of the default `raft-entry-max-size`. */
 const COMBINED_CALLS_MAX = 1024;
 const COMBINED_BYTES_MAX = 1024 * 1024;
-/** From this length of a queue on, its latency matters more than that a watch reports the overwritten values. */
-const SKIPPING_CALLS_MIN = 32;
 
 /** The request of a get, a put or a delete. Only writes have `forCas`, and only puts have a value. */
 export interface PointRequest {
@@ -70,35 +68,31 @@ export class RawOrder implements Combiner<PointRequest> {
     const { units } = this.#route.router;
     let unitsLeft = units?.available ?? 0;
     let bytes = 0;
+    let isBatch = this.#route.keys.apiVersion !== kvrpcpb.APIVersion.V2;
     for (const request of queue) {
+      if (isWrite(request)) {
+        isBatch &&= request.value !== undefined;
+        if (!isBatch && requests.length > 0) break;
+      }
       bytes += sizeOf(request);
       unitsLeft -= units?.priceOf(isWrite(request), sizeOf(request)) ?? 0;
       if (unitsLeft < 0 || bytes > COMBINED_BYTES_MAX || request.cf !== (requests[0] ?? request).cf) break;
       if (requests.push(request) === COMBINED_CALLS_MAX) break;
     }
-    // A store may reject a TTL, so a write with one is skipped only in favor of another.
-    const skipping = requests.findLastIndex(({ ttl = 0 }) => ttl !== 0) + 1 || requests.length;
-    return Math.max(this.#countWithoutSkipping(requests), skipping >= SKIPPING_CALLS_MIN ? skipping : 0);
-  }
-
-  #countWithoutSkipping(requests: readonly PointRequest[]): number {
-    const isBatch = this.#route.keys.apiVersion !== kvrpcpb.APIVersion.V2 && requests[0]?.value !== undefined;
-    const end = requests.findIndex((one, i) => i > 0 && isWrite(one) && !(isBatch && one.value !== undefined));
-    return end < 0 ? requests.length : end;
+    return requests.length;
   }
 
   async send(requests: readonly PointRequest[], limits: CallLimits): Promise<unknown[] | undefined> {
     const { router, keys } = this.#route;
     const writes = requests.filter(isWrite);
-    const sent = this.#countWithoutSkipping(requests) === requests.length ? writes : writes.slice(-1);
-    const { key, cf, value, ttl = 0 } = sent.at(-1) as PointRequest;
+    const { key, cf, value, ttl = 0 } = writes.at(-1) as PointRequest;
     const forCas = writes.some((write) => write.forCas);
-    const target = { key: keys.regionKey(key), sizeBytes: sent.reduce((sum, write) => sum + sizeOf(write), 0) };
+    const target = { key: keys.regionKey(key), sizeBytes: writes.reduce((sum, write) => sum + sizeOf(write), 0) };
     try {
       if (value === undefined) await router.run(this.#commands.delete, { key, cf, forCas }, target, limits);
       else {
-        const pairs = sent.map((write) => ({ key, value: write.value }));
-        const ttls = sent.map((write) => write.ttl ?? 0);
+        const pairs = writes.map((write) => ({ key, value: write.value }));
+        const ttls = writes.map((write) => write.ttl ?? 0);
         await router.run(this.#commands.batchPut, { pairs, cf, forCas, ttl, ttls }, target, limits);
       }
     } catch (error) {
@@ -106,13 +100,8 @@ export class RawOrder implements Combiner<PointRequest> {
       if (error instanceof RefusedError) return undefined;
       throw error;
     }
-    const skippedBytes = writes.reduce((sum, write) => sum + sizeOf(write), 0) - target.sizeBytes;
     const replicas = router.map.region(target)?.peers.length ?? 1;
-    router.units?.payForCombined(
-      requests.length - writes.length,
-      (writes.length - 1) * replicas,
-      skippedBytes * replicas,
-    );
+    router.units?.payForCombined(requests.length - writes.length, (writes.length - 1) * replicas);
     let current: Uint8Array | undefined;
     return requests.map((request) => {
       if (!isWrite(request)) return current && copyBytes(current);

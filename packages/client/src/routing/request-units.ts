@@ -90,9 +90,9 @@ export class RequestUnits {
   }
 
   /** Pays for calls that have shared the request of another call. */
-  payForCombined(reads: number, writes: number, writtenBytes: number): void {
+  payForCombined(reads: number, writes: number): void {
     this.#pay('read', reads * this.priceOf(false, 0));
-    this.#pay('write', writes * this.priceOf(true, 0) + writtenBytes * this.#prices['write-cost-per-byte']);
+    this.#pay('write', writes * this.priceOf(true, 0));
   }
 
   /** Reports the last consumption, and returns this client's share to the group. Never rejects. */
