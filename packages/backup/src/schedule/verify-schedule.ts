@@ -25,7 +25,7 @@ import {
   utf8,
 } from '@tessera/base';
 import type { Client } from '@tessera/client';
-import { inKeyspace } from '@tessera/client/extension';
+import { holdHistory, inKeyspace } from '@tessera/client/extension';
 import { DEFAULT_KEYSPACE_ID, PD_KEYS, physicalMsOf } from '@tessera/codec';
 import { isCorruption } from '@tessera/engine';
 import { type ServiceEnv, sleep } from '@tessera/env';
@@ -133,6 +133,7 @@ export async function verifySchedule(
     const restMs = restMsAfter(env.clock.monotonicMs() - beganMs, 0, schedule.verifyBytesPerSec);
     const isRepeated = env.clock.wallMs() - (progress.difference?.atMs ?? 0) < 2 * REPEATED_REST_MS;
     const context = { env, client, schedule, report, log, inventory, isRepeated, budgetMs, noteDamage };
+    using _ = holdHistory(client, log.manifest.checkpoint);
     using round = new Round({ ...options, ...context, storage: root.storage }, verification);
     const usable = catalog.fulls.filter(
       (full) => !full.isExpired && logAfter(catalog, full) === log && full.finishedTs <= log.manifest.checkpoint,
