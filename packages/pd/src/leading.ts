@@ -277,6 +277,7 @@ function runPeriodicTasks(
     () => saveMs() || 1000,
     () => saveMs() > 0 && minResolvedTs.save(),
   );
+  compactor.start();
   if (compactor.intervalMs !== undefined) scope.every(compactor.intervalMs, () => compactor.tick());
 }
 

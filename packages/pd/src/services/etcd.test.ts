@@ -4,6 +4,7 @@ import { fromLatin1, fromUtf8, utf8 } from '@tessera/base';
 import { Status } from '@tessera/grpc';
 import * as etcd from '@tessera/proto/etcdserverpb';
 import * as meta from '@tessera/proto/meta_storagepb';
+import { PD } from '@tessera/proto/pdpb';
 import { Fixture, rejectsWith } from '../testing/fixture.ts';
 
 const { KV, Lease, Watch } = etcd;
@@ -273,6 +274,25 @@ test('etcd: old revisions are compacted automatically', async () => {
     /compacted/,
   );
   assert.equal(await get(f, 'a'), '3');
+  await f.close();
+});
+
+test('etcd: old revisions are compacted although no leader runs for the retention period', async () => {
+  const f = await Fixture.start({ 'auto-compaction-retention-v2': '10m' });
+  const revisions: number[] = [];
+  for (let run = 0; run < 4; run++) {
+    // A start is recorded with its first timestamp.
+    await f.stream(PD.Tso).ask({ header: f.header, count: 1 });
+    revisions.push((await put(f, 'a', `${run}`)).header?.revision ?? 0);
+    for (let i = 0; i < 70; i++) await put(f, 'b', `${i}`);
+    await f.close();
+    f.env.clock.advance(6 * 60_000);
+    await f.open();
+  }
+  await put(f, 'a', 'last');
+  const read = (run: number) => f.raw(KV.Range, { key: utf8('a'), revision: revisions[run] ?? 0 });
+  await rejectsWith(read(1), Status.OUT_OF_RANGE, /compacted/);
+  assert.equal((await read(3)).count, 1);
   await f.close();
 });
 

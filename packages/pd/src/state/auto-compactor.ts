@@ -2,7 +2,10 @@
  * Compacts old revisions automatically, so that the history of frequently changed keys (such as the timestamp window)
  * does not grow without bound. It retains either a period of time or a number of revisions, as far as the quota allows.
  */
+import { fromLatin1, latin1, prefixEnd } from '@tessera/base';
+import { PD_KEYS, physicalMsOf } from '@tessera/codec';
 import type { Clock } from '@tessera/env';
+import { restartsOfNames } from '@tessera/history';
 import type { LeaderLog } from './leader-log.ts';
 
 export type Retention = { readonly kind: 'periodic' | 'revision'; readonly amount: number };
@@ -18,6 +21,8 @@ const STEPS = 10;
 const HISTORY_SHARE = 1 / 4;
 /** A small quota is not divided, because this much history is cheap. */
 const HISTORY_BYTES_MIN = 16 << 20;
+/** A start compacts only this many revisions or more, so that most openings of an embedded database write nothing for it. */
+const START_REVISIONS_MIN = 128;
 
 export class AutoCompactor {
   readonly #log: LeaderLog;
@@ -39,9 +44,28 @@ export class AutoCompactor {
     return this.#retention.kind === 'revision' ? REVISION_INTERVAL_MS : this.#retention.amount / STEPS;
   }
 
-  tick(): void {
+  /**
+   * Takes over the history of earlier leaders, whose starts are recorded with their times. Otherwise nothing would be
+   * compacted if every leader ran for less than the retention period, as in a command with an embedded database.
+   */
+  start(): void {
+    if (this.intervalMs === undefined) return;
+    const starts = this.#log.state.kv.range({
+      from: PD_KEYS.restarts,
+      to: latin1(prefixEnd(fromLatin1(PD_KEYS.restarts))),
+    });
+    for (const { key, modRevision } of typeof starts === 'string' ? [] : starts.kvs) {
+      for (const { gapEndTs } of restartsOfNames([key])) {
+        const ageMs = Math.max(0, this.#clock.wallMs() - physicalMsOf(gapEndTs));
+        this.#samples.push({ atMs: this.#clock.monotonicMs() - ageMs, revision: modRevision });
+      }
+    }
+    this.tick(START_REVISIONS_MIN);
+  }
+
+  tick(revisionsMin = 1): void {
     const revision = this.#due();
-    if (revision <= this.#log.state.kv.compactRevision) return;
+    if (revision - this.#log.state.kv.compactRevision < revisionsMin) return;
     // The proposal fails only if PD is stopping or a client has compacted further. Neither case needs handling.
     this.#log.propose({ kind: 'compact', revision }, () => undefined);
   }
