@@ -26,4 +26,5 @@ export type { ReaderCall, ReaderContext, ReaderEnv, ReaderProgram, ReaderThread 
 export * from './salvage-file.ts';
 export { createTasks, withScheduler } from './scheduler.ts';
 export * from './sleep.ts';
+export { SuspensionDetector } from './suspension-detector.ts';
 export { WorkQueue } from './work-queue.ts';

@@ -16,7 +16,7 @@
 
 import { assert } from '@tessera/base';
 import type { FlushOptions, KvEngine } from '@tessera/engine';
-import { DiskHealth, type Env, MemoryBudget } from '@tessera/env';
+import { DiskHealth, type Env, MemoryBudget, SuspensionDetector } from '@tessera/env';
 import type { Region } from '@tessera/proto/metapb';
 import type { StorageAppend } from '@tessera/raft';
 import type { RaftLog } from '@tessera/raft-log';
@@ -120,8 +120,12 @@ export class RaftStore {
     this.#isIterationDue = false;
     this.guard(() => this.#runIteration());
   };
+  readonly #suspensions: SuspensionDetector;
+  /** The monotonic time at which the last suspension of the machine was noticed. */
+  #resumedMs = Number.NEGATIVE_INFINITY;
 
   private constructor(env: Env, options: RaftStoreOptions) {
+    this.#suspensions = new SuspensionDetector(env.clock);
     this.env = env;
     this.storeId = options.storeId;
     this.engine = options.engine;
@@ -254,6 +258,15 @@ export class RaftStore {
 
   nowMs(): number {
     return this.env.clock.monotonicMs();
+  }
+
+  /** HOT: after a suspension, leases count only when all those from before it have expired. A sole replica has no rival. */
+  hasLease(peer: Peer): boolean {
+    const nowMs = this.nowMs();
+    if (!peer.leaseValid(nowMs)) return false;
+    if (peer.region.peers.length === 1) return true;
+    if (this.#suspensions.hasResumed(nowMs)) this.#resumedMs = nowMs;
+    return nowMs >= this.#resumedMs + this.config.leaseMs;
   }
 
   // ---- the ready loop

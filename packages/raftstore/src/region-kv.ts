@@ -90,7 +90,7 @@ export class RegionKv implements RaftKv {
       const lock = this.#store.observer.readIndex?.(peer.region.id, request);
       if (lock !== undefined) return refusedByLock(lock);
     }
-    const leased = !context.replicaRead && peer.leaseValid(this.#store.nowMs());
+    const leased = !context.replicaRead && this.#store.hasLease(peer);
     if (leased && (peer.raft.committed === peer.applied || mayOvertakeApply(peer, context, readTs))) {
       reads.leased++;
       return this.#view(peer);

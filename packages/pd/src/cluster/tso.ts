@@ -27,8 +27,8 @@ const MAX_WAITING = 65_536;
 
 /** The leader lease, during which no other member can become the leader. */
 export interface TsoLease {
-  /** The expiry time on the monotonic clock. */
-  readonly untilMs: number;
+  /** `nowMs` is the current monotonic time. */
+  isValidAt(nowMs: number): boolean;
   /** Renews the lease and calls `done` with whether this member is still the leader. */
   confirm(done: (leads: boolean) => void): void;
 }
@@ -176,7 +176,7 @@ export class Tso {
   /** Returns false if the request must wait. The code that removes the obstacle then calls `#serve`. */
   #grant(count: number, consumer: TsoConsumer | undefined): boolean {
     const nowMs = this.#clock.monotonicMs();
-    if (this.#options.lease !== undefined && nowMs >= this.#options.lease.untilMs) {
+    if (this.#options.lease !== undefined && !this.#options.lease.isValidAt(nowMs)) {
       this.#confirmLease(this.#options.lease);
       return false;
     }

@@ -7,19 +7,20 @@
  * Raft cannot exclude the leader of a later generation, which a recovery has made without this member. The lease is
  * therefore also limited to the time for which the stores vouch (`members/witnesses.ts`).
  */
-import type { Clock } from '@tessera/env';
+import { type Clock, SuspensionDetector } from '@tessera/env';
 
 /** The maximum assumed clock drift between two machines, as a fraction. */
 const DRIFT = 0.05;
 
 export class LeaderLease {
   /** The monotonic expiry time, which is the earlier of the next two. It is 0 if there is no lease. */
-  untilMs = 0;
+  #untilMs = 0;
   /** It is infinite for the only voter. */
   #electedUntilMs = 0;
   #vouchedUntilMs = Number.POSITIVE_INFINITY;
   #isForbidden = false;
   readonly #clock: Clock;
+  readonly #suspensions: SuspensionDetector;
   readonly #lengthMs: number;
   /** The start times of the rounds in flight, oldest first. */
   #rounds: { readonly id: number; readonly startedMs: number }[] = [];
@@ -29,11 +30,18 @@ export class LeaderLease {
   /** `promiseMs` is the minimum time for which a member grants no vote after a message from its leader. */
   constructor(clock: Clock, promiseMs: number) {
     this.#clock = clock;
+    this.#suspensions = new SuspensionDetector(clock);
     this.#lengthMs = promiseMs * (1 - DRIFT);
   }
 
   get isValid(): boolean {
-    return this.untilMs === Number.POSITIVE_INFINITY || this.#clock.monotonicMs() < this.untilMs;
+    return this.#untilMs === Number.POSITIVE_INFINITY || this.isValidAt(this.#clock.monotonicMs());
+  }
+
+  /** HOT: like {@link isValid}, for a caller that has just read the monotonic clock. */
+  isValidAt(nowMs: number): boolean {
+    if (!this.isHeldForever && this.#suspensions.hasResumed(nowMs)) this.revoke();
+    return nowMs < this.#untilMs;
   }
 
   /** Whether the lease is due for renewal. This leaves time for a second attempt if the first is lost. */
@@ -88,7 +96,7 @@ export class LeaderLease {
 
   #holdUntil(untilMs: number): void {
     this.#electedUntilMs = untilMs;
-    this.untilMs = Math.min(untilMs, this.#vouchedUntilMs);
+    this.#untilMs = Math.min(untilMs, this.#vouchedUntilMs);
     if (!this.isValid) return;
     for (const done of this.#waiting.splice(0)) done(true);
   }
@@ -98,7 +106,7 @@ export class LeaderLease {
    * leader.
    */
   revoke(): void {
-    this.untilMs = 0;
+    this.#untilMs = 0;
     this.#electedUntilMs = 0;
     this.#rounds = [];
   }

@@ -36,6 +36,7 @@ export interface ReceivingStore extends TransferringStore {
   readonly merging: Merging;
   readonly pressure: MemoryPressure;
   readonly snapshots: Snapshots;
+  hasLease(peer: Peer): boolean;
   createPeer(peerId: number, region: Region, apply: ApplyState): Peer;
 }
 
@@ -164,7 +165,7 @@ function step(store: ReceivingStore, peer: Peer, envelope: RaftMessage): void {
 function serveReadIndex(store: ReceivingStore, peer: Peer, message: Message): void {
   const [entry] = message.entries;
   if (entry === undefined || message.entries.length > 1 || !checkLocks(store, peer, entry)) return;
-  if (peer.leaseValid(store.nowMs()) && !peer.merging && !peer.forced) {
+  if (store.hasLease(peer) && !peer.merging && !peer.forced) {
     peer.raft.confirmReadUnderLease(message.from, entry.data);
     return;
   }

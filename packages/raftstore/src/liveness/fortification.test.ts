@@ -87,6 +87,16 @@ test('store leases: a read of a hibernated region sends no message, and a write 
   assert.equal(cluster.regionMessages, 4);
 });
 
+test('store leases: after its machine was suspended, a leader confirms reads with a quorum for the length of a lease', async () => {
+  await using cluster = await Cluster.open();
+  const { stores, leader } = cluster;
+  const read = (): string => stores.nodeOf(leader).kv.read(stores.contextOf(leader)).kind;
+  stores.clock.setWallMs(stores.clock.wallMs() + 60_000);
+  assert.deepEqual([read(), read()], ['wait', 'wait']);
+  await stores.advance(1000, 50);
+  assert.equal(read(), 'snapshot');
+});
+
 test('store leases: a region with a member that lacks them keeps its own lease', async () => {
   await using cluster = await Cluster.open({ configOf: (id) => ({ storeLeases: id !== 2 }) });
   assert.ok(!cluster.hasLease(cluster.leader));
