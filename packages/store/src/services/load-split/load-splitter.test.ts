@@ -126,6 +126,7 @@ test('load split: CPU time causes no boundary that transactional clients cannot 
   }
   const inseparable = { ...load, read: reading((n) => `a long common prefix/${n}`) };
   assert.deepEqual(cuts(inseparable), []);
+  assert.deepEqual(cuts({ ...inseparable, perSecond: (second) => (second < 8 ? 500 : 5000) }), [], 'a burst of reads');
   assert.equal(cuts({ ...inseparable, servesTransactions: false }).length, 1);
   assert.equal(cuts({ ...inseparable, perSecond: () => 5000 }).length, 1, 'the threshold of reads still applies');
 });

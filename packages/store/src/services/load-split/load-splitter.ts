@@ -38,6 +38,8 @@ interface Watched {
   readonly load: LoadSamples;
   /** The consecutive seconds above a threshold. */
   hotSeconds: number;
+  /** The consecutive seconds above a threshold of reads. */
+  readSeconds: number;
   lullSeconds: number;
 }
 
@@ -88,7 +90,9 @@ export class LoadSplitter {
       const watched = this.#watched.get(replica.region.id) ?? this.#watch(replica, work, config);
       watched.lullSeconds = 0;
       watched.hotSeconds = isHot ? watched.hotSeconds + 1 : 0;
-      if (watched.hotSeconds > config['split.detect-times']) this.#halve(watched, hasManyReads ? 'reads' : 'cpu');
+      watched.readSeconds = hasManyReads ? watched.readSeconds + 1 : 0;
+      const seconds = config['split.detect-times'];
+      if (watched.hotSeconds > seconds) this.#halve(watched, watched.readSeconds > seconds ? 'reads' : 'cpu');
     }
   }
 
@@ -98,7 +102,7 @@ export class LoadSplitter {
     for (const [regionId, watched] of this.#watched) {
       const { replica, version, load } = watched;
       load.endSecond(perSecond, kept);
-      if (watched.lullSeconds++ > 0) watched.hotSeconds = 0;
+      if (watched.lullSeconds++ > 0) [watched.hotSeconds, watched.readSeconds] = [0, 0];
       const isSame = replica.isLeader && !replica.destroyed && replica.region.regionEpoch?.version === version;
       if (isSame && watched.lullSeconds <= LULL_SECONDS) continue;
       this.#watched.delete(regionId);
@@ -109,7 +113,7 @@ export class LoadSplitter {
   #watch(replica: Replica, work: number, config: StoreConfig): Watched {
     const { id, regionEpoch } = replica.region;
     const load = new LoadSamples(this.#options, work, config['split.sample-num']);
-    const watched = { replica, version: regionEpoch?.version, load, hotSeconds: 0, lullSeconds: 0 };
+    const watched = { replica, version: regionEpoch?.version, load, hotSeconds: 0, readSeconds: 0, lullSeconds: 0 };
     this.#watched.set(id, watched);
     this.#options.commands.setRowSampler(id, load);
     return watched;
