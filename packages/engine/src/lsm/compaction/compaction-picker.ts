@@ -167,6 +167,39 @@ export function pickIdleCompaction(version: Version, options: ResolvedOptions): 
   return undefined;
 }
 
+/** A file is small below this fraction of the target size, so even the longest run fits into one file. */
+const SMALL_FILE_SHARE = 1 / 64;
+const [SMALL_RUN_MIN, SMALL_RUN_MAX] = [8, 32];
+
+/** Versions share the lists of unchanged levels, so a level is searched once. */
+const levelsWithoutSmallRuns = new WeakSet<readonly TableFile[]>();
+
+/**
+ * Chooses a run of small neighbors to merge within their level. Small flushes of ascending keys move down without a
+ * rewrite, and nothing would ever overlap them. `unmergeable` has the files that such a merge has left separate.
+ */
+export function pickSmallFiles(
+  version: Version,
+  { tableBytes }: ResolvedOptions,
+  unmergeable: WeakSet<TableFile>,
+): Compaction | undefined {
+  for (const cf of COLUMN_FAMILIES) {
+    for (let level = 1; level < LEVELS; level++) {
+      const files = version.level(cf, level);
+      if (files.length < SMALL_RUN_MIN || levelsWithoutSmallRuns.has(files)) continue;
+      const run: TableFile[] = [];
+      for (const file of files) {
+        if (bytesWithBlobs([file]) < SMALL_FILE_SHARE * tableBytes && !unmergeable.has(file)) run.push(file);
+        else if (run.length >= SMALL_RUN_MIN) break;
+        else run.length = 0;
+      }
+      if (run.length >= SMALL_RUN_MIN) return compactionOf(version, cf, level, level, run.slice(0, SMALL_RUN_MAX));
+      levelsWithoutSmallRuns.add(files);
+    }
+  }
+  return undefined;
+}
+
 /** Returns the size of the files together with the blob values that they reference. */
 export function bytesWithBlobs(files: readonly TableFile[]): number {
   return files.reduce((total, file) => file.blobs.reduce((sum, use) => sum + use.bytes, total + file.sizeBytes), 0);

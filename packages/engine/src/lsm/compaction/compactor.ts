@@ -22,6 +22,7 @@ import {
   levelBelow,
   pickCompactions,
   pickIdleCompaction,
+  pickSmallFiles,
 } from './compaction-picker.ts';
 import { coveredTables, hasRangeDeletions } from './covered-ssts.ts';
 import { DeadEntries } from './dead-entries.ts';
@@ -70,6 +71,8 @@ export class Compactor {
   /** Set if two garbage checks saw the same flushed sequence number. The engine counts as idle until the next flush. */
   #idleSequence: number | undefined;
   readonly #outOfSpace = new OutOfSpaceCompactions();
+  /** The outputs of merges within a level that have produced several files. Merging them again would never end. */
+  readonly #unmergeable = new WeakSet<TableFile>();
   readonly #deadEntries: DeadEntries;
   readonly reclaimer: GarbageReclaimer;
 
@@ -260,6 +263,8 @@ export class Compactor {
       isDue = true;
       if (this.#outOfSpace.rulesOut(compaction) || !(await this.#fits(compaction))) continue;
       const outputs = await this.#compactDue(compaction, reason);
+      if (outputs.length > 1 && compaction.level === compaction.outputLevel)
+        for (const file of outputs) this.#unmergeable.add(file);
       if (reason === 'garbage') {
         this.#deadEntries.compacted(compaction, outputs);
         await this.#countDeadEntries(outputs);
@@ -287,7 +292,7 @@ export class Compactor {
 
   /**
    * Yields due compactions by priority: oversized levels, SST files with dead entries, blob garbage collection, which
-   * rewrites SST files within their level, and the upper levels of an idle engine.
+   * rewrites SST files within their level, runs of small files, and the upper levels of an idle engine.
    */
   *#due(): Generator<{ readonly compaction: Compaction; readonly reason: CompactionReason }, void> {
     const version = this.#owner.current();
@@ -303,6 +308,8 @@ export class Compactor {
     const blobs = pickBlobGc(version, options);
     const forBlobs = blobs && compactionOf(version, blobs.cf, blobs.level, blobs.level, blobs.inputs);
     if (forBlobs !== undefined && isFree(forBlobs, taken)) yield { compaction: forBlobs, reason: 'blobs' };
+    const small = pickSmallFiles(version, options, this.#unmergeable);
+    if (small !== undefined && isFree(small, taken)) yield { compaction: small, reason: 'size' };
     const whileIdle = isIdle && taken.length === 0 && pickIdleCompaction(version, options);
     if (whileIdle) yield { compaction: whileIdle, reason: 'size' };
   }

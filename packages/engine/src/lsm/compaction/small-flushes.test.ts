@@ -135,3 +135,25 @@ it('small flushes: their tombstones rewrite the base level if they are many, or 
   await loaded.check();
   await loaded.engine.close();
 });
+
+it('small flushes: the number of files does not grow with the number of flushes, in any order of keys', async () => {
+  const prng = new Prng(1);
+  for (const keyAt of [(i: number) => i, (i: number) => 999 - i, () => prng.int(0, 1000)]) {
+    const engine = await LsmEngine.open({ directory: '/db', disk: new MemoryDisk(), tasks: microtasks });
+    const keys = Array.from({ length: 60 }, (_, i) => fromLatin1(keyOf(keyAt(i))));
+    for (const key of keys) {
+      const batch = new WriteBatch();
+      batch.put(CF.default, key, key);
+      engine.write(batch);
+      await engine.flush();
+      await engine.settle();
+      assert.ok([...engine.version.files()].length < 12);
+    }
+    for (const key of keys) {
+      using snapshot = engine.snapshot();
+      const value = await runRead(engine, snapshot, () => snapshot.get(CF.default, key));
+      assert.equal(value && latin1(value), latin1(key));
+    }
+    await engine.close();
+  }
+});
