@@ -1,4 +1,5 @@
 /** Work in progress keeps its history, and work that has lost it is rejected. The clusters run on virtual time. */
+
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { setImmediate } from 'node:timers/promises';
@@ -16,8 +17,7 @@ import { ChangeData } from '@tessera/proto/cdcpb';
 import { MetaStorage } from '@tessera/proto/meta_storagepb';
 import { PD } from '@tessera/proto/pdpb';
 import { Tikv } from '@tessera/proto/tikvpb';
-import { ClusterState } from '../../packages/store/src/core/common/cluster-state.ts';
-import { ThresholdKeeper } from '../../packages/store/src/core/raft/threshold-keeper.ts';
+import { createStore, parseStoreConfig } from '@tessera/store';
 import { type ClusterOptions, InProcessCluster } from '../support/in-process-cluster.ts';
 
 const [MINUTE, HOUR] = [60_000, 3_600_000];
@@ -348,9 +348,27 @@ scenario(
     await admin.transaction((txn) => txn.put('a', '1'));
     await site.wait(5000);
     assert.match(await read(), TOO_OLD);
-    // No other store could send the threshold again.
+    // No other store could send the threshold again. This one serves while it is waiting for them.
     await cluster.close();
-    const state = await ClusterState.open(env.disk, cluster.storeDirectory(2), env.log);
-    assert.ok(new ThresholdKeeper(() => assert.fail('PD is down'), state).threshold.hasPassed(version));
+    const stop = new AbortController();
+    const settings = {
+      'server.addr': '127.0.0.1:20162',
+      'server.status-addr': '',
+      'storage.data-dir': cluster.storeDirectory(2),
+    };
+    const starting = createStore(env, parseStoreConfig('', settings), { processMetrics: false, signal: stop.signal });
+    await site.wait(15_000);
+    assert.match(await read(), TOO_OLD);
+    stop.abort();
+    await starting.then(
+      (store) => store.close(),
+      () => {},
+    );
   },
 );
+
+scenario('gc: a collector succeeds if another one passes its safe point meanwhile', {}, async ({ admin }) => {
+  const now = await admin.pd.getTimestamp();
+  for (const { safePoint } of await Promise.all([0n, 1n, 2n].map((lag) => admin.gc({ safePoint: now - lag }))))
+    assert.ok(safePoint >= now - 2n);
+});

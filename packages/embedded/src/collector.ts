@@ -4,7 +4,7 @@
  * when it closes or exits, or at the next opening if it was killed.
  */
 
-import { type Client, connect } from '@tessera/client';
+import { type Client, ClosedError, connect } from '@tessera/client';
 import { forgetSafePoint } from '@tessera/client/extension';
 import { type Env, endsWithin, sleep } from '@tessera/env';
 import { beforeExit } from '@tessera/env/application';
@@ -54,7 +54,8 @@ export class Collector {
         if (keepMs < Infinity) await client.gc({ keepMs });
         if (pauseMs > 0) await this.#enqueue(async () => servers?.store.reclaimer?.run(false));
       } catch (error) {
-        if (!signal.aborted) this.#report(error);
+        // The client closes first, and a log backup is flushed before this collector closes.
+        if (!signal.aborted && !(error instanceof ClosedError)) this.#report(error);
       }
     }
   }

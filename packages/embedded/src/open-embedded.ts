@@ -15,6 +15,7 @@ import { EmbeddedError } from '@tessera/client/embedded-error';
 import { forgetSafePoint, revokeLeases, setLeaseHolders } from '@tessera/client/extension';
 import { given, OptionCheck } from '@tessera/client/option-check';
 import { makeDurableDirectory, type Network, withScheduler } from '@tessera/env';
+import { beforeExit } from '@tessera/env/application';
 import { createNodeEnv, nodeVariables, warnProgram } from '@tessera/env/node';
 import { PdHttpClient } from '@tessera/pd-client/http';
 import { Collector } from './collector.ts';
@@ -105,7 +106,10 @@ export async function openEmbedded(directory: string, options: EmbeddedOptions =
       ...given({ timeoutMs, maxInFlight, maxGcHoldMs: options.maxGcHoldMs, apiVersion, keyspace, signal }),
     });
     // This runs before the last GC pass, which the log's checkpoint holds back.
-    parts.defer(() => membership.servers?.flushLog());
+    const flushLog = async (): Promise<void> => await membership.servers?.flushLog();
+    parts.defer(flushLog);
+    const closing = parts.adopt(new AbortController(), (controller) => controller.abort());
+    if (env.disk.remote !== undefined) beforeExit(flushLog, closing.signal);
     setLeaseHolders(client, {
       isOnlyClient: () => membership.isAlone,
       hasOlderClients: () => membership.hasOlderHandles,

@@ -83,7 +83,7 @@ const OPEN: Rules<OpenOptions> = {
   keyspace: NAME,
   staysWithV1: FLAG,
   timeoutMs: DURATION,
-  maxGcHoldMs: DURATION,
+  maxGcHoldMs: (value) => (value === Infinity ? undefined : DURATION(value)),
   keepVersionsMs: (value) =>
     typeof value === 'number' && value >= KEEP_MS ? undefined : `at least ${KEEP_MS} (10 minutes)`,
   exclusive: FLAG,

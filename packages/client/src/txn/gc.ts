@@ -61,7 +61,9 @@ export async function collectGarbage(
   options: GcOptions,
 ): Promise<GcResult> {
   const { keepMs = DEFAULT_KEEP_MS, keyspaceId } = options;
-  if (!(keepMs >= 0)) throw new InvalidArgumentError(`keepMs must not be negative, not ${keepMs}`);
+  if (Number.isNaN(Number(keepMs)))
+    throw new InvalidArgumentError(`keepMs must be a number of milliseconds, not ${keepMs}`);
+  if (keepMs < 0) throw new InvalidArgumentError(`keepMs must not be negative, not ${keepMs}`);
   const operation = context.operation('gc', { timeoutMs: DEFAULT_TIMEOUT_MS, ...options });
   const now = await context.timestamp(operation);
   const wanted = options.safePoint ?? composeTimestamp(Math.max(0, physicalMsOf(now) - Math.ceil(keepMs)), 0);
@@ -213,13 +215,8 @@ class GcPd {
 
   /** Announces that no new read may start below `target`. Returns the highest safe point that other services allow. */
   async announce(target: bigint): Promise<bigint> {
-    const { pd } = this.#context;
     try {
-      // Safe points only increase, and PD rejects a lower one.
-      const { txnSafePoint } = await pd.getGcState(this.#keyspaceId, this.#limits);
-      if (target <= txnSafePoint) return txnSafePoint;
-      const request = { keyspaceScope: this.#scope, target };
-      return (await pd.call(pdpb.PD.AdvanceTxnSafePoint, request, this.#limits)).newTxnSafePoint;
+      return await this.#raise('txnSafePoint', target);
     } catch (error) {
       // The older methods can only advance the safe point of the whole cluster.
       if (this.#keyspaceId !== undefined) throw error;
@@ -250,10 +247,25 @@ class GcPd {
   async advance(target: bigint): Promise<bigint> {
     const { pd } = this.#context;
     if (this.#isOld) return await pd.updateGcSafePoint(target, this.#limits);
-    const { gcSafePoint } = await pd.getGcState(this.#keyspaceId, this.#limits);
-    if (target <= gcSafePoint) return gcSafePoint;
+    return await this.#raise('gcSafePoint', target);
+  }
+
+  /** Safe points only increase, and PD rejects a lower one. A concurrent collector may pass `target` at any time. */
+  async #raise(name: 'txnSafePoint' | 'gcSafePoint', target: bigint): Promise<bigint> {
+    const { pd } = this.#context;
+    const read = async (): Promise<bigint> => (await pd.getGcState(this.#keyspaceId, this.#limits))[name];
+    const before = await read();
+    if (target <= before) return before;
     const request = { keyspaceScope: this.#scope, target };
-    return (await pd.call(pdpb.PD.AdvanceGCSafePoint, request, this.#limits)).newGcSafePoint;
+    try {
+      return name === 'txnSafePoint'
+        ? (await pd.call(pdpb.PD.AdvanceTxnSafePoint, request, this.#limits)).newTxnSafePoint
+        : (await pd.call(pdpb.PD.AdvanceGCSafePoint, request, this.#limits)).newGcSafePoint;
+    } catch (error) {
+      const after = error instanceof PdError && error.kind === 'refused' ? await read() : before;
+      if (target <= after) return after;
+      throw error;
+    }
   }
 
   get #scope(): pdpb.KeyspaceScopeInit {

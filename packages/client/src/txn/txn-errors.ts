@@ -154,8 +154,8 @@ export class SnapshotTooOldError extends TransactionError {
 function describeTooOld(ts: bigint, safePoint: bigint): string {
   return (
     `timestamp ${ts} is before the GC safe point ${safePoint}, so its versions may have been removed. ` +
-    'Start again at a newer timestamp. To keep history for longer, read in a transaction, which holds it for up to ' +
-    'gc.max-wait-time (maxGcHoldMs), or raise gc.life-time (keepVersionsMs in an embedded database)'
+    'Start again at a newer timestamp, or raise gc.life-time (keepVersionsMs in an embedded database). Transactions ' +
+    'and loops keep their history for up to gc.max-wait-time (maxGcHoldMs), unless their process stalls for ten minutes'
   );
 }
 

@@ -1,11 +1,11 @@
 /** Names this process for an operator. */
 import { hostname } from 'node:os';
 
-/** Returns `pid@host`. A sandbox can deny access to the host name, which is then omitted. */
+/** Returns a name such as `pid1234@host`. A sandbox can deny access to the host name, which is then omitted. */
 export function describeProcess(): string {
   try {
-    return `${process.pid}@${hostname()}`;
+    return `pid${process.pid}@${hostname()}`;
   } catch {
-    return `${process.pid}`;
+    return `pid${process.pid}`;
   }
 }

@@ -478,7 +478,7 @@ function barrierProblems(pd: PdContext): Problem[] {
         {
           level: ageMs < OLD_HOLD_MS ? 'info' : 'warn',
           what: `The client “${id}” holds MVCC garbage collection back for work that began ${span(ageMs)} ago.`,
-          todo: 'Let it finish, or look for a transaction or an iterator that was left open. gc.max-wait-time limits the hold.',
+          todo: 'Let it finish, or look for a transaction or an iterator that was left open. gc.max-wait-time and the option maxGcHoldMs limit the hold.',
         },
       ];
     }
