@@ -4,12 +4,13 @@
  */
 import assert from 'node:assert/strict';
 import { join } from 'node:path';
+import { utf8 } from '@tessera/base';
 import { connect as connectClient } from '@tessera/client';
 import { pause } from '../../support/cluster.ts';
 import { eventually } from '../../support/eventually.ts';
 import { startTicdc } from '../ticdc.ts';
 import { startTidb, type Tidb } from '../tidb.ts';
-import { checksumOf, fill, now } from './common.ts';
+import { checksumOf, fill, holdsOf, now } from './common.ts';
 
 /** TiDB reports its oldest transaction every 30 s. */
 const KEEP_MS = 60_000;
@@ -36,6 +37,9 @@ export async function gc(tidb: Tidb): Promise<void> {
   await sql('delete from shop.t where id > 500');
   const collectBeyond = async (ts: bigint): Promise<void> => {
     await pause(KEEP_MS);
+    // TiCDC leaves these holds of a changefeed's start to expire, which takes up to an hour.
+    for (const { service_id: id } of await holdsOf(cluster))
+      if (/-(creating|initializing)-/.test(id)) await client.pd.updateServiceGcSafePoint(utf8(id), 0n, 0n);
     await eventually(async () => (await client.gc({ keepMs: KEEP_MS })).safePoint > ts);
     await pause(LEARNED_MS);
   };
