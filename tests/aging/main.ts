@@ -33,7 +33,7 @@ const { values } = parseArgs({ options: { minutes: { type: 'string', default: '6
 const daySeconds = Math.round((Number(values.minutes) * 60) / DAYS);
 assert.ok(daySeconds >= 10, `--minutes must be at least 5, not ${values.minutes}`);
 const days = (count: number): string => `${count * daySeconds}s`;
-const COMMON = { 'security.encryption.data-key-rotation-period': days(7), 'profiling.size-limit': '64KiB' };
+const COMMON = { 'security.encryption.data-key-rotation-period': days(7), 'profiling.size-limit': '16KiB' };
 const SETTINGS = {
   pd: { ...COMMON, 'auto-compaction-retention': '1m', 'schedule.hot-regions-write-interval': '10s' },
   store: {
