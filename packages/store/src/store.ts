@@ -7,7 +7,7 @@ import { certificateMetrics, expiriesOf } from '@tessera/access/notices';
 import { describeError, ignoreFault, must, redactingLogger } from '@tessera/base';
 import { warnOfUnapplied } from '@tessera/base/config';
 import { RewritableDisk } from '@tessera/encryption';
-import { type Env, endsWithin, withDescriptorRetries } from '@tessera/env';
+import { type Env, endsWithin, orAborted, withDescriptorRetries } from '@tessera/env';
 import { Stalls } from '@tessera/profiling/stalls';
 import { configFileEditor } from './config/config-file.ts';
 import type { StoreConfig } from './config/items.ts';
@@ -196,7 +196,7 @@ async function openStore(
   if (!known.engineUsed || isReplacing || known.api !== ident.api)
     await writeIdent(env.disk, config['storage.data-dir'], ident);
   // An earlier release may have collected garbage without saving a threshold.
-  if (!isPdDown) await replication.thresholds.refresh().catch(ignoreFault);
+  if (!isPdDown) await orAborted(replication.thresholds.refresh().catch(ignoreFault), bootOptions.signal);
   const service = openServices(storeContext, replication, imports, rewritable, modules);
   await service.optional.startDataServices();
   const { fence } = service.context;
