@@ -2,6 +2,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { fromUtf8, must } from '@tessera/base';
+import { independentRaw } from '@tessera/client/testing/internals';
 import type { CalmCluster } from '../clusters/calm-cluster.ts';
 import { PD_ID, PD_PORT, StoreRegistry } from '../clusters/product-nodes.ts';
 import {
@@ -126,7 +127,8 @@ test('slow leader: reads do not wait for its syncs, and a power loss takes back 
   write();
   const reads = new SteadyCalls(cluster, async () => {
     const least = Math.max(seen, acknowledged);
-    const value = Number(fromUtf8(must(await raw.get('counter'), 'the counter')));
+    // A read of the writing client would wait for its own put.
+    const value = Number(fromUtf8(must(await independentRaw(cluster.client).get('counter'), 'the counter')));
     assert.ok(value >= least, `read ${value} after ${least}`);
     seen = Math.max(seen, value);
   });

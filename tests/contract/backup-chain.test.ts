@@ -92,7 +92,11 @@ test('an incremental backup holds the GC safe point at its start, and fails if G
     await client.gc({ safePoint: since });
     await during(async () => assert.equal(await collect(), since));
     const expire = async (): Promise<void> => {
-      simulation.clock.setWallMs(simulation.clock.wallMs() + 2 * 3_600_000);
+      // PD takes one large step of its clock for a suspension, which does not count against a TTL.
+      for (let passedMs = 0; passedMs < 3_700_000; passedMs += 50_000) {
+        simulation.clock.setWallMs(simulation.clock.wallMs() + 50_000);
+        await client.pd.updateGcSafePoint(0n);
+      }
       assert.ok((await collect()) > since);
     };
     await assert.rejects(during(expire), /the start of the incremental backup, .* is too old: the GC safe point/);

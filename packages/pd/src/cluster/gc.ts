@@ -96,6 +96,7 @@ export class Gc {
   #change<T>(body: () => Promise<T>): Promise<T> {
     return this.#storage.change(async () => {
       if (this.#hasPaused) await this.#age(CLIENT_GRACE_SECONDS);
+      else this.#runningSeconds = this.#nowSeconds();
       return await body();
     });
   }
