@@ -4,11 +4,12 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { setImmediate } from 'node:timers/promises';
 import { inspect } from 'node:util';
-import { fromUtf8, must, Prng, utf8 } from '@tessera/base';
+import { fromUtf8, must, Prng, silentLogger, utf8 } from '@tessera/base';
 import { type ConnectOptions, connect, SnapshotTooOldError, UndeterminedError } from '@tessera/client';
 import { coreOf } from '@tessera/client/testing/internals';
 import { type Clock, type Network, replaceFile, type Socket, sleep } from '@tessera/env';
 import { createMemoryEnv } from '@tessera/env/memory';
+import { createNodeEnv } from '@tessera/env/node';
 import { storageOf } from '@tessera/external-storage';
 import { GrpcClient } from '@tessera/grpc';
 import { type Database, open } from '@tessera/kv';
@@ -18,6 +19,7 @@ import { MetaStorage } from '@tessera/proto/meta_storagepb';
 import { PD } from '@tessera/proto/pdpb';
 import { Tikv } from '@tessera/proto/tikvpb';
 import { createStore, parseStoreConfig } from '@tessera/store';
+import { eventually } from '../support/eventually.ts';
 import { type ClusterOptions, InProcessCluster } from '../support/in-process-cluster.ts';
 
 const [MINUTE, HOUR] = [60_000, 3_600_000];
@@ -30,12 +32,11 @@ const TOO_OLD = /GC life time is shorter/;
 const EAGER = { 'gc.enable-compaction-filter': false };
 
 async function start(env: ReturnType<typeof createMemoryEnv>, options: ClusterOptions, parts: AsyncDisposableStack) {
-  await replaceFile(env.disk, '/token', utf8(CLUSTER_TOKEN));
   const cluster = parts.use(await InProcessCluster.start({ env, storeConfig: EAGER, ...options }));
   const apiVersion = options.api === 'V2' ? 2 : 1;
   const client = async (more: Partial<ConnectOptions> = {}) =>
     parts.adopt(await connect({ pdEndpoints: [cluster.pdUrl], env, apiVersion, ...more }), (one) => one.close());
-  const admin = await client({ token: CLUSTER_TOKEN });
+  const admin = await client();
   const wait = (ms: number) => sleep(env.clock, ms);
   return {
     env,
@@ -201,26 +202,28 @@ scenario(
   },
 );
 
-scenario(
-  'gc hold: a restricted user can set a limited hold, but no other barrier',
-  { pdConfig: SECURE, storeConfig: SECURE },
-  async (site) => {
-    const { body } = await site.env.network.request(`${site.cluster.pdUrl}/pd/api/v1/users`, {
-      method: 'POST',
-      headers: { authorization: `Bearer ${CLUSTER_TOKEN}` },
-      body: JSON.stringify({ name: 'ann', grants: [{ role: 'read', prefix: '61' }] }),
-    });
-    const ann = await site.client({ token: JSON.parse(fromUtf8(body)).token });
-    const txn = await ann.begin();
-    await site.wait(8000);
-    assert.equal(await site.collect(), txn.startTs - 1n);
-    const set = (barrierId: string) =>
-      ann.pd.call(PD.SetGCBarrier, { barrierId, barrierTs: txn.startTs, ttlSeconds: 10n ** 9n });
-    assert.ok(must((await set('tessera-client-x')).newBarrierInfo, 'it was set').ttlSeconds <= 600n);
-    await assert.rejects(set('backup'), /permission denied/);
-    await assert.rejects(ann.pd.call(PD.DeleteGCBarrier, { barrierId: 'backup' }), /permission denied/);
-  },
-);
+// Tokens are hashed on another thread, so this test runs on real time.
+test('gc hold: a restricted user can set a limited hold, but no other barrier', async () => {
+  const env = { ...createMemoryEnv(), clock: createNodeEnv({ log: silentLogger }).clock };
+  await replaceFile(env.disk, '/token', utf8(CLUSTER_TOKEN));
+  await using cluster = await InProcessCluster.start({ env, stores: 0, pdConfig: SECURE });
+  const { body } = await env.network.request(`${cluster.pdUrl}/pd/api/v1/users`, {
+    method: 'POST',
+    headers: { authorization: `Bearer ${CLUSTER_TOKEN}` },
+    body: JSON.stringify({ name: 'ann', grants: [{ role: 'read', prefix: '61' }] }),
+  });
+  await using ann = await connect({ pdEndpoints: [cluster.pdUrl], env, token: JSON.parse(fromUtf8(body)).token });
+  const txn = await ann.begin();
+  await eventually(async () => {
+    const { gcState } = await ann.pd.call(PD.GetGCState, {});
+    assert.equal(gcState?.gcBarriers[0]?.barrierTs, txn.startTs - 1n);
+  });
+  const set = (barrierId: string) =>
+    ann.pd.call(PD.SetGCBarrier, { barrierId, barrierTs: txn.startTs, ttlSeconds: 10n ** 9n });
+  assert.ok(must((await set('tessera-client-x')).newBarrierInfo, 'it was set').ttlSeconds <= 600n);
+  await assert.rejects(set('backup'), /permission denied/);
+  await assert.rejects(ann.pd.call(PD.DeleteGCBarrier, { barrierId: 'backup' }), /permission denied/);
+});
 
 scenario('gc hold: a stopped worker loses its hold, and its transactions run again', {}, async (site) => {
   const clock = stoppable(site.env.clock);
