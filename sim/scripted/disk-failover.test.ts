@@ -143,7 +143,8 @@ test('slow leader: reads do not wait for its syncs, and a power loss takes back 
     leader.crash();
     leader.diskSpeed.fault = { ...HANG, delayMs: 30 };
     await cluster.wait(leader.start(new StoreRegistry()));
-    await cluster.pass(6000);
+    // A power loss may leave the connection half open, and a raw write is repeated only after keepalive has closed it.
+    await cluster.pass(16_000);
   }
   assert.deepEqual(reads.errors, []);
   await close(cluster);
