@@ -61,7 +61,7 @@ for (const [version, commit] of Object.entries(RELEASES)) {
   test(title, { skip }, () => upgradeFrom(commit));
 }
 
-/** A crash leaves the raft log compressed. The old release must reject it, and open it after a clean stop of the new one. */
+/** A crash leaves the raft log compressed. Release 0.7.0 must reject it, and open it after a clean stop of the new one. */
 async function decompressAfterCrash(store: Member, old: string): Promise<void> {
   await store.stop('SIGKILL');
   store.main = old;
@@ -76,8 +76,8 @@ async function upgradeFrom(commit: string): Promise<void> {
     const old = unpackRelease(commit, join(directory, 'release'));
     // The third store runs the new release from the start, so it receives snapshots from an old leader.
     const mainOf = (name: string): string | undefined => (name === 'store3' ? undefined : old);
-    // With the previous release, PD members of both releases also form one Raft group, and raft messages are compressed.
-    const pds = Object.values<string>(RELEASES).at(-1) === commit ? 3 : 1;
+    // With the last two releases, PD members of both releases also form one Raft group, and raft messages are compressed.
+    const pds = Object.values<string>(RELEASES).slice(-2).includes(commit) ? 3 : 1;
     const storeConfig = pds === 3 ? 'server.grpc-compression-type = "gzip"\n' : '';
     const cluster = await Cluster.start({ directory, stores: 3, pds, storeConfig, mainOf });
     const [first, second, third] = cluster.stores as [Member, Member, Member];
@@ -109,7 +109,7 @@ async function upgradeFrom(commit: string): Promise<void> {
     const canDowngrade = Object.values<string>(RELEASES).slice(-3).includes(commit);
     for (const { member, main } of canDowngrade ? [...upgrades, ...downgrades] : upgrades) {
       const before = load.count;
-      if (pds === 3 && member === third) await decompressAfterCrash(member, old);
+      if (commit === RELEASES['0.7.0'] && member === third) await decompressAfterCrash(member, old);
       member.main = main;
       await member.stop('SIGTERM');
       await member.start();
