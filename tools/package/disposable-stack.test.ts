@@ -4,7 +4,7 @@ import { test } from 'node:test';
 import fc from 'fast-check';
 import { FallbackStack } from './disposable-stack.ts';
 
-const ACTIONS = ['defer', 'fail', 'use', 'use sync', 'use nothing', 'move', 'dispose'] as const;
+const ACTIONS = ['defer', 'adopt', 'fail', 'use', 'use sync', 'use nothing', 'move', 'dispose'] as const;
 
 function describe(error: unknown): unknown {
   if (!(error instanceof Error)) return error;
@@ -23,6 +23,7 @@ async function traceOf(first: AsyncDisposableStack, actions: readonly (typeof AC
     };
     try {
       if (action === 'defer') stack.defer(step);
+      else if (action === 'adopt') trace.push(stack.adopt(i, (value) => void trace.push(-value)));
       else if (action === 'fail') stack.defer(() => Promise.reject(i));
       else if (action === 'use') stack.use({ [Symbol.asyncDispose]: step });
       else if (action === 'use sync') stack.use({ [Symbol.dispose]: () => void trace.push(i) });
@@ -45,4 +46,9 @@ test('the fallback of AsyncDisposableStack behaves as the standard class', async
     }),
     { seed: 1, numRuns: 300 },
   );
+});
+
+test('the fallback of AsyncDisposableStack has every member of the standard class', () => {
+  const membersOf = (prototype: object) => Object.getOwnPropertyNames(prototype).sort();
+  assert.deepEqual(membersOf(FallbackStack.prototype), membersOf(AsyncDisposableStack.prototype));
 });

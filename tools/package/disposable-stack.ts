@@ -1,5 +1,5 @@
 /**
- * The part of `AsyncDisposableStack` that Tessera uses, for Node.js 22, which lacks the class. esbuild injects it wherever
+ * An implementation of `AsyncDisposableStack` for Node.js 22, which lacks the class. esbuild injects it wherever
  * it is used. The polyfill of core-js would add 100 KB to the code that every process parses at its start.
  */
 export class FallbackStack {
@@ -23,6 +23,11 @@ export class FallbackStack {
     const dispose = resource?.[Symbol.asyncDispose] ?? resource?.[Symbol.dispose];
     this.defer(() => dispose?.call(resource));
     return resource;
+  }
+
+  adopt<T>(value: T, dispose: (value: T) => unknown): T {
+    this.defer(() => dispose(value));
+    return value;
   }
 
   move(): FallbackStack {
