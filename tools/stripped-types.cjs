@@ -11,6 +11,8 @@ const { threadId } = require('node:worker_threads');
 
 const DIRECTORY = join(__dirname, '../node_modules/.cache/stripped-types', process.version);
 const STARTED_MS = 5000;
+/** The workspace modules by the importing package and the specifier. */
+const resolved = new Map();
 
 /** @type {(source: Buffer) => string} */
 function strip(source) {
@@ -42,6 +44,18 @@ if (process.features.typescript) {
   // Tests kill most of their servers.
   setTimeout(flushCompileCache, STARTED_MS).unref();
   registerHooks({
+    // Node's resolver consults the file system for each import statement, which takes as long as loading the modules.
+    resolve(specifier, context, next) {
+      const { parentURL = '', conditions } = context;
+      const owner = /^file:.*\/packages\/[\w-]+\/src\/(?=.*\.ts$)/.exec(parentURL)?.[0];
+      if (owner === undefined || ![...conditions].includes('import')) return next(specifier, context);
+      if (/^\..*\.ts$/.test(specifier))
+        return { url: new URL(specifier, parentURL).href, format: 'module-typescript', shortCircuit: true };
+      if (!specifier.startsWith('@tessera/')) return next(specifier, context);
+      const found = resolved.get(owner + specifier) ?? { ...next(specifier, context), shortCircuit: true };
+      resolved.set(owner + specifier, found);
+      return found;
+    },
     load(url, context, next) {
       if (context.format !== 'module-typescript') return next(url, context);
       try {
