@@ -131,4 +131,6 @@ export const SINCE = {
   compressedBatches: '0.8.0',
   /** A store saves its GC threshold, sends it with its data, and rejects locks and incremental scans below it. */
   gcThreshold: '0.9.0',
+  /** The handles of an embedded database stop their periodic work together. */
+  idleMode: '0.9.0',
 } as const;

@@ -1,36 +1,62 @@
 /** An attached handle's session with one owner, and its way to that owner's in-memory network. */
 import { assert } from '@tessera/base';
-import { type Clock, endsWithin, type Network, NetworkError, type Owner, type Socket, type Timer } from '@tessera/env';
+import {
+  type Clock,
+  endsWithin,
+  type IdleMode,
+  type Network,
+  NetworkError,
+  type Owner,
+  type Socket,
+  setTick,
+  type Timer,
+} from '@tessera/env';
 import { LeaseRevocations } from './lease-revocations.ts';
-import { HEARTBEAT_MS, type HttpReply, MessageSocket, type Revocation, type Status, send } from './protocol.ts';
+import {
+  type DeadlineRequest,
+  HEARTBEAT_MS,
+  type HttpReply,
+  MessageSocket,
+  type Revocation,
+  type Status,
+  send,
+} from './protocol.ts';
 
 const HTTP_TIMEOUT_MS = 30_000;
 
 export class Attachment {
   readonly #clock: Clock;
+  readonly #idle: IdleMode;
   readonly #owner: Owner;
   readonly #session: Socket;
   readonly #revocations: LeaseRevocations;
   #changed = Promise.withResolvers<void>();
   #status: Status | undefined;
   #silentTicks = 0;
+  /** The changes that this handle and the owner had counted at the last report of a deadline. */
+  #reported: { readonly own: number; readonly owner: number } | undefined;
   #timer: Timer | undefined;
 
   /** `revokeLeases` revokes those of this handle. */
   constructor(
-    clock: Clock,
+    idle: IdleMode,
     owner: Owner,
     socket: Socket,
     keepVersionsMs: number | undefined,
     revokeLeases: () => Promise<void>,
   ) {
-    this.#clock = clock;
+    this.#clock = idle.clock;
+    this.#idle = idle;
     this.#owner = owner;
-    const onMessage = (message: Status | Revocation): void => {
+    const onMessage = (message: Status | Revocation | DeadlineRequest): void => {
       if ('kind' in message) {
-        this.#revocations.receive(message);
+        if (message.kind === 'deadline') void this.#reportDeadline(message);
+        else this.#revocations.receive(message);
         return;
       }
+      // A consumer that has started since the report keeps polling, which wakes the owner.
+      if (message.isIdle !== true) idle.wake();
+      else if (this.#reported?.own === idle.changes) idle.enter();
       this.#status = message;
       this.#silentTicks = 0;
       this.#notify();
@@ -42,8 +68,16 @@ export class Attachment {
       keepVersionsMs: keepVersionsMs?.toString(),
       knowsTerms: true,
       revokesLeases: true,
+      followsIdle: true,
     });
     this.#tick();
+  }
+
+  async #reportDeadline({ changes }: DeadlineRequest): Promise<void> {
+    if (changes !== this.#reported?.owner) this.#idle.changed();
+    this.#reported = { own: this.#idle.changes, owner: changes };
+    const inMs = String(await this.#idle.untilDueMs());
+    if (!this.isClosed) send(this.#session, { kind: 'due', inMs });
   }
 
   /** Reports the keys of `storeConfig` that this handle has set, so that no handover changes them. */
@@ -86,7 +120,7 @@ export class Attachment {
   }
 
   #tick(): void {
-    this.#timer = this.#clock.setTimer(HEARTBEAT_MS, () => {
+    this.#timer = setTick(this.#clock, HEARTBEAT_MS, () => {
       this.#silentTicks++;
       this.#tick();
       this.#notify();
@@ -126,6 +160,7 @@ export class Attachment {
   close(): void {
     this.#timer?.cancel();
     this.#timer = undefined;
+    this.#idle.changed();
     this.#revocations.close();
     this.#session.destroy();
     this.#notify();

@@ -1,6 +1,6 @@
 /** The owner's side of sharing: it connects the sockets of attached handles to its in-memory network. */
 import { VERSION } from '@tessera/base/version';
-import type { Clock, Socket, Timer } from '@tessera/env';
+import { type IdleMode, type Socket, setTick, type Timer } from '@tessera/env';
 import { LeaseRevocations } from './lease-revocations.ts';
 import type { EmbeddedOptions } from './options.ts';
 import {
@@ -21,10 +21,13 @@ interface Session {
   configuredKeys: readonly string[] | 'all';
   /** It is undefined if the handle cannot revoke its leases. */
   readonly revocations: LeaseRevocations | undefined;
+  readonly followsIdle: boolean;
+  /** Receives the response to the latest request for the handle's deadline. */
+  onDue?: (inMs: number) => void;
 }
 
 export class Bridge {
-  readonly #clock: Clock;
+  readonly #idle: IdleMode;
   readonly #options: EmbeddedOptions;
   readonly #isExclusive: boolean;
   readonly #configuredKeys: readonly string[];
@@ -35,11 +38,13 @@ export class Bridge {
   #isHandingOver = false;
   #servers: Servers | undefined;
   #heartbeat: Timer | undefined;
+  /** The registrations with idle mode, which last while the servers run. */
+  #idling: Disposable[] = [];
 
   /** `options` are those that the application has passed, without inherited settings. */
-  constructor(clock: Clock, options: EmbeddedOptions, revokeOwnLeases: () => Promise<void>) {
+  constructor(idle: IdleMode, options: EmbeddedOptions, revokeOwnLeases: () => Promise<void>) {
     this.#revokeOwnLeases = revokeOwnLeases;
-    this.#clock = clock;
+    this.#idle = idle;
     this.#options = options;
     this.#isExclusive = options.exclusive ?? true;
     this.#configuredKeys = Object.keys(options.storeConfig ?? {});
@@ -58,7 +63,27 @@ export class Bridge {
   /** Starts to admit handles, or stops if `servers` is undefined. Existing connections are not affected. */
   serve(servers: Servers | undefined): void {
     this.#servers = this.#isExclusive ? undefined : servers;
+    const idle = this.#idle;
+    for (const registration of this.#idling.splice(0)) registration[Symbol.dispose]();
+    if (servers !== undefined)
+      this.#idling = [
+        idle.subscribe(() => this.#broadcast()),
+        idle.addDeadline(() => this.#untilDueMs()),
+        idle.control(),
+      ];
     this.#broadcast();
+  }
+
+  /** A paused handle does not respond, which keeps the database awake. */
+  async #untilDueMs(): Promise<number> {
+    const responses = Array.from(this.#sessions, ([socket, session]) => {
+      if (!session.followsIdle) return 0;
+      send(socket, { kind: 'deadline', changes: this.#idle.changes });
+      return new Promise<number>((resolve) => {
+        session.onDue = resolve;
+      });
+    });
+    return Math.min(...(await Promise.all(responses)));
   }
 
   /** Whether an attached handle cannot revoke its leases. */
@@ -76,7 +101,9 @@ export class Bridge {
     const forget = (): void => {
       this.#sockets.delete(socket);
       this.#sessions.get(socket)?.revocations?.close();
-      this.#sessions.delete(socket);
+      this.#sessions.get(socket)?.onDue?.(0);
+      // The handle may have required a longer retention.
+      if (this.#sessions.delete(socket)) this.#idle.changed();
     };
     const socket: Socket = new MessageSocket<Request>(accepted, (request) => this.#handle(socket, request), forget);
     this.#sockets.add(socket);
@@ -93,8 +120,12 @@ export class Bridge {
         keepVersionsMs: typeof keepVersionsMs === 'string' ? Number(keepVersionsMs) : undefined,
         configuredKeys: knowsTerms === true ? [] : 'all',
         revocations: revokesLeases === true ? new LeaseRevocations(socket, relay) : undefined,
+        followsIdle: request.followsIdle === true,
       });
+      this.#idle.changed();
       this.#broadcast();
+    } else if (request.kind === 'due' && session !== undefined) {
+      session.onDue?.(Number(request.inMs) || 0);
     } else if (request.kind === 'member' && session !== undefined && Array.isArray(request.configuredKeys)) {
       session.configuredKeys = request.configuredKeys;
     } else if (request.kind === 'handover' && session !== undefined && !this.#isExclusive) {
@@ -115,13 +146,14 @@ export class Bridge {
       protocol: PROTOCOL_VERSION,
       version: VERSION,
       isExclusive: this.#isExclusive,
+      isIdle: this.#idle.isIdle,
       settings,
       terms: this.#terms(),
       ...(!this.hasOlderHandles && { revokesLeases: true }),
     };
     // A paused handle must not make messages accumulate.
     for (const socket of this.#sessions.keys()) if (socket.bufferedBytes === 0) send(socket, status);
-    this.#heartbeat = this.#clock.setTimer(HEARTBEAT_MS, () => this.#broadcast());
+    this.#heartbeat = setTick(this.#idle.clock, HEARTBEAT_MS, () => this.#broadcast());
   }
 
   #terms(): Terms {

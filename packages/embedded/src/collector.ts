@@ -6,7 +6,8 @@
 
 import { type Client, ClosedError, connect } from '@tessera/client';
 import { forgetSafePoint } from '@tessera/client/extension';
-import { type Env, endsWithin, sleep } from '@tessera/env';
+import { physicalMsOf } from '@tessera/codec';
+import { type Env, endsWithin, nextTick } from '@tessera/env';
 import { beforeExit } from '@tessera/env/application';
 import type { Membership } from './membership.ts';
 import { PD_ADDRESS, type Servers } from './servers.ts';
@@ -17,12 +18,24 @@ const OPEN_MS_MAX = 2000;
 /** After this time, closing abandons the pass. It is enough for the largest full compaction. */
 const CLOSE_MS_MAX = 30_000;
 
+/** The garbage collection of everything that was written before the database became idle. */
+interface LastWrite {
+  readonly servers: Servers;
+  readonly writtenBytes: number;
+  /** A timestamp after the write. */
+  readonly ts: bigint;
+  /** The earliest time for another pass, on the scale of the timestamps. */
+  nextPassMs: number;
+  isCollected: boolean;
+}
+
 export class Collector {
   readonly #env: Env;
   readonly #membership: Membership;
   readonly #onError: (error: unknown) => void;
   readonly #closing = new AbortController();
   #client: Client | undefined;
+  #lastWrite: LastWrite | undefined;
   /** Stops the periodic passes. */
   #running: AbortController | undefined;
   /** The tail of the queue of passes. It never rejects. */
@@ -32,6 +45,11 @@ export class Collector {
     this.#env = env;
     this.#membership = membership;
     this.#onError = onError;
+  }
+
+  /** Whether the garbage consists of raw keys, which expire at unknown times. A pass that finds none writes nothing. */
+  get #hasOnlyRawTtl(): boolean {
+    return this.#membership.keepVersionsMs === Infinity && this.#membership.servers?.settings.enableTtl === true;
   }
 
   /** Catches up on the pass that the previous owner has missed. */
@@ -49,20 +67,48 @@ export class Collector {
     if (this.#env.disk.remote !== undefined) beforeExit(() => this.#whileIdle(CLOSE_MS_MAX), signal);
     for (let pauseMs = delayMs; !signal.aborted; pauseMs = INTERVAL_MS) {
       try {
-        if (pauseMs > 0) await sleep(this.#env.clock, pauseMs, signal);
+        if (pauseMs > 0) await nextTick(this.#env.clock, pauseMs, signal, () => this.#hasOnlyRawTtl);
         const { keepVersionsMs: keepMs, servers } = this.#membership;
         if (keepMs < Infinity) await client.gc({ keepMs });
         if (pauseMs > 0) await this.#enqueue(async () => servers?.store.reclaimer?.run(false));
       } catch (error) {
-        // The client closes first, and a log backup is flushed before this collector closes.
-        if (!signal.aborted && !(error instanceof ClosedError)) this.#report(error);
+        if (!signal.aborted) this.#report(error);
       }
     }
   }
 
+  /**
+   * The deadline for idle mode, in which no periodic pass runs. One pass follows a burst of writes, and another one
+   * follows when the versions that the last write has replaced have expired. A small directory needs neither.
+   */
+  async untilDueMs(): Promise<number> {
+    const { servers, keepVersionsMs: keepMs } = this.#membership;
+    const [reclaimer, client] = [servers?.store.reclaimer, this.#client];
+    if (servers === undefined || client === undefined || reclaimer?.mayHaveWork !== true) return Infinity;
+    const { writtenBytes, hasBurst } = reclaimer;
+    const { ts } = await client.snapshot();
+    if (this.#lastWrite?.servers !== servers || this.#lastWrite.writtenBytes !== writtenBytes)
+      this.#lastWrite = { servers, writtenBytes, ts, nextPassMs: 0, isCollected: false };
+    const last = this.#lastWrite;
+    const nowMs = physicalMsOf(ts);
+    const leftMs = (): number =>
+      last.isCollected ? Infinity : Math.max(physicalMsOf(last.ts) + keepMs + 1, last.nextPassMs) - nowMs;
+    // Without a retention, the application advances the safe point itself.
+    const manualTs = keepMs === Infinity ? await client.pd.getGcSafePoint() : 0n;
+    if (!hasBurst && leftMs() > 0 && manualTs <= reclaimer.safePoint) return leftMs();
+    await this.#enqueue(async () => {
+      await this.#idlePass(servers, client);
+      last.isCollected = reclaimer.safePoint >= last.ts;
+    });
+    // A hold may block the safe point for a day, and with attached handles the store applies it after a delay.
+    last.nextPassMs = nowMs + Math.max(INTERVAL_MS, (nowMs - physicalMsOf(last.ts) - keepMs) / 2);
+    return manualTs > reclaimer.safePoint ? INTERVAL_MS : leftMs();
+  }
+
   #report(error: unknown): void {
-    // A handover stops the store in the middle of a pass.
-    if (!this.#closing.signal.aborted && this.#membership.servers !== undefined) this.#onError(error);
+    // A handover stops the store in the middle of a pass, and the client closes before this collector does.
+    if (!this.#closing.signal.aborted && this.#membership.servers !== undefined && !(error instanceof ClosedError))
+      this.#onError(error);
   }
 
   #enqueue(pass: () => Promise<void>): Promise<void> {
@@ -81,9 +127,11 @@ export class Collector {
     );
   }
 
-  async #idlePass({ network, settings, store }: Servers): Promise<void> {
+  async #idlePass({ network, settings, store }: Servers, openClient?: Client): Promise<void> {
     const keepMs = this.#membership.keepVersionsMs;
-    if (keepMs < Infinity) {
+    // Only the application's client knows of its transactions that have no barrier yet.
+    if (keepMs < Infinity && openClient !== undefined) await openClient.gc({ keepMs });
+    else if (keepMs < Infinity) {
       // The application's client is not open yet, or not any more.
       const env = { ...this.#env, network };
       await using client = await connect({ pdEndpoints: [PD_ADDRESS], env, apiVersion: settings.apiVersion });

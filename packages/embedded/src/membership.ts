@@ -19,7 +19,16 @@ import { join } from 'node:path';
 import { assert, describeError, SINCE } from '@tessera/base';
 import { VERSION } from '@tessera/base/version';
 import { EmbeddedError } from '@tessera/client/embedded-error';
-import { type Claim, type Env, type Network, NetworkError, type Ownership, orAborted, sleep } from '@tessera/env';
+import {
+  type Claim,
+  type Env,
+  type IdleMode,
+  type Network,
+  NetworkError,
+  type Ownership,
+  orAborted,
+  sleep,
+} from '@tessera/env';
 import { memoryOwnership } from '@tessera/env/memory';
 import { nodeOwnership } from '@tessera/env/ownership';
 import { readIdent } from '@tessera/store/ident';
@@ -60,6 +69,7 @@ export interface MembershipEvents {
 
 export class Membership {
   readonly #env: Env;
+  readonly #idle: IdleMode;
   readonly #directory: string;
   readonly #options: EmbeddedOptions;
   readonly #events: MembershipEvents;
@@ -72,8 +82,9 @@ export class Membership {
   #settings: Settings | undefined;
   #hasRequestedHandover = false;
 
-  constructor(env: Env, directory: string, options: EmbeddedOptions, events: MembershipEvents) {
+  constructor(env: Env, idle: IdleMode, directory: string, options: EmbeddedOptions, events: MembershipEvents) {
     this.#env = env;
+    this.#idle = idle;
     this.#directory = directory;
     // The working directory may change before this handle becomes the owner.
     this.#options = { ...options, storeConfig: withAbsolutePaths(env, options.storeConfig) };
@@ -172,7 +183,7 @@ export class Membership {
 
   /** Resolves with undefined if the directory has another owner. */
   async #claim(signal: AbortSignal | undefined): Promise<Settings | undefined> {
-    const bridge = new Bridge(this.#env.clock, this.#options, this.#events.revokeLeases);
+    const bridge = new Bridge(this.#idle, this.#options, this.#events.revokeLeases);
     const onLost = ({ message }: Error): void => this.#fail(new EmbeddedError('Embedded:Lost', message, undefined));
     let claim: Claim | undefined;
     try {
@@ -214,7 +225,7 @@ export class Membership {
     const owner = await this.#ownership.find(this.#directory);
     const socket = await owner?.connect();
     if (owner === undefined || socket === undefined) return undefined;
-    const attachment = new Attachment(this.#env.clock, owner, socket, keepVersionsMs, this.#events.revokeLeases);
+    const attachment = new Attachment(this.#idle, owner, socket, keepVersionsMs, this.#events.revokeLeases);
     let isWaitingForHandover = false;
     try {
       for (; !attachment.isClosed; await orAborted(attachment.changed(), signal)) {

@@ -9,13 +9,14 @@
  * servers may run in another handle or process instead (membership.ts).
  */
 
+import { once } from 'node:events';
 import { describeError, silentLogger, TesseraError } from '@tessera/base';
 import { type Client, type ConnectOptions, connect, InvalidArgumentError } from '@tessera/client';
 import { EmbeddedError } from '@tessera/client/embedded-error';
 import { forgetSafePoint, revokeLeases, setLeaseHolders } from '@tessera/client/extension';
 import { given, OptionCheck } from '@tessera/client/option-check';
-import { makeDurableDirectory, type Network, withScheduler } from '@tessera/env';
-import { beforeExit } from '@tessera/env/application';
+import { IdleMode, makeDurableDirectory, type Network, withScheduler } from '@tessera/env';
+import { beforeExit, holdProcess } from '@tessera/env/application';
 import { createNodeEnv, nodeVariables, warnProgram } from '@tessera/env/node';
 import { PdHttpClient } from '@tessera/pd-client/http';
 import { Collector } from './collector.ts';
@@ -59,7 +60,9 @@ export async function openEmbedded(directory: string, options: EmbeddedOptions =
   const consoleOptions = consoleOptionsOf(options.console);
   checkSharing(options);
   const isShared = options.exclusive === false;
-  const env = withScheduler(options.env ?? createNodeEnv({ log: options.log ?? silentLogger }));
+  const ports = withScheduler(options.env ?? createNodeEnv({ log: options.log ?? silentLogger }));
+  const idle = new IdleMode(ports.clock);
+  const env = { ...ports, clock: idle.clock };
   const { timeoutMs, maxInFlight, keyspace, signal, transport = nodeVariables['TESSERA_TEST_TRANSPORT'] } = options;
   const { onError = (error) => env.log.warn?.('background work failed', { error: describeError(error) }) } = options;
   const parts = new AsyncDisposableStack();
@@ -71,7 +74,7 @@ export async function openEmbedded(directory: string, options: EmbeddedOptions =
     signal?.throwIfAborted();
     await makeDurableDirectory(env.disk, directory);
     await checkNotForeign(env.disk, directory);
-    const membership = new Membership(env, absolutePath(env, directory), options, {
+    const membership = new Membership(env, idle, absolutePath(env, directory), options, {
       onFailure: failed.resolve,
       onTakeover: () => void connected.promise.then(({ client, collector }) => collector.run(client, REATTACH_MS)),
       onOwnerGone: () => {
@@ -93,15 +96,18 @@ export async function openEmbedded(directory: string, options: EmbeddedOptions =
         servers === undefined && consoleAddress !== undefined && consoleAddress === consoleAddressOf(consoleOptions);
       const listener = await (isServed ? standByForConsole : serveConsole)(env, network, PD_URL, consoleOptions);
       parts.defer(() => listener.close());
+      // The console's charts need continuous samples.
+      parts.use(idle.addDeadline(() => 0));
     }
     const collector = new Collector(env, membership, onError);
     parts.defer(() => collector.close());
+    parts.use(idle.addDeadline(() => collector.untilDueMs()));
     if (isFirst) await collector.recover();
     const client = await connect({
       pdEndpoints: [PD_ADDRESS],
       env: { ...env, network },
       isAlone: isFirst,
-      ...(transport !== 'grpc' && { direct: directPath(fixed, membership, entryBytesMax) }),
+      ...(transport !== 'grpc' && { direct: directPath(fixed, membership, idle, entryBytesMax) }),
       onClose: () => parts.disposeAsync(),
       ...given({ timeoutMs, maxInFlight, maxGcHoldMs: options.maxGcHoldMs, apiVersion, keyspace, signal }),
     });
@@ -115,6 +121,8 @@ export async function openEmbedded(directory: string, options: EmbeddedOptions =
       hasOlderClients: () => membership.hasOlderHandles,
       revokeOthers: () => membership.revokeOtherLeases(),
     });
+    // Node's own timers keep the process alive until `close`, which parked ticks would not.
+    if (ports.clock.isRealTime === true) void holdProcess(once(closing.signal, 'abort'));
     opened = client;
     if (servers !== undefined) void collector.run(client, isFirst ? 0 : REATTACH_MS);
     connected.resolve({ client, collector });
@@ -141,12 +149,18 @@ function checkSharing(options: EmbeddedOptions): void {
 function directPath(
   servers: Servers | undefined,
   membership: Membership,
+  idle: IdleMode,
   entryBytesMax: number,
 ): NonNullable<ConnectOptions['direct']> {
   if (servers !== undefined)
     return { store: servers.store.direct, tso: servers.pd.tryTimestamps, tsoTime: servers.pd.tsoTime };
+  // An attached handle does not wait for the owner to wake it, because it must notice if the owner is unresponsive.
+  const serversForRequest = (): Servers | undefined => {
+    idle.wake();
+    return membership.servers;
+  };
   return {
-    tso: (count) => membership.servers?.pd.tryTimestamps(count),
+    tso: (count) => serversForRequest()?.pd.tryTimestamps(count),
     tsoTime: () => membership.servers?.pd.tsoTime(),
     store: {
       entryBytesMax,
@@ -154,7 +168,7 @@ function directPath(
         return membership.servers?.store.direct.writeMemory;
       },
       call: (method, request, receiver, sizeBytes) =>
-        membership.servers?.store.direct.call(method, request, receiver, sizeBytes) ?? false,
+        serversForRequest()?.store.direct.call(method, request, receiver, sizeBytes) ?? false,
       get: (context, key, ts) =>
         membership.servers === undefined ? 'declined' : membership.servers.store.direct.get(context, key, ts),
       getAll: (context, keys, ts, take) => membership.servers?.store.direct.getAll(context, keys, ts, take) ?? false,

@@ -12,6 +12,11 @@
  *   handover  the handle wants to be the owner; the owner stops its servers, and lets that handle claim the directory
  *
  * If both ends have `revokesLeases`, a session also carries the messages of `lease-revocations.ts` in both directions.
+ *
+ * A handle with `followsIdle` enters and leaves idle mode with the owner, which sends no periodic status meanwhile:
+ *
+ *   deadline  the owner is about to become idle, and requests the time until the handle has work
+ *   due       the handle's response
  */
 import { fromUtf8, utf8 } from '@tessera/base';
 import type { Socket, SocketEvents } from '@tessera/env';
@@ -29,6 +34,12 @@ export type Revocation =
   | { readonly kind: 'revoke'; readonly id: number }
   | { readonly kind: 'revoked'; readonly id: number; readonly isComplete: boolean };
 
+/** `changes` is the owner's count, by which the handle knows whether its cached deadlines are valid. */
+export interface DeadlineRequest {
+  readonly kind: 'deadline';
+  readonly changes: number;
+}
+
 export type Request =
   | {
       readonly kind: 'session';
@@ -37,7 +48,10 @@ export type Request =
       readonly knowsTerms?: true;
       /** Absent if the handle is of a release before `SINCE.leaseRevocations`. */
       readonly revokesLeases?: true;
+      /** Absent if the handle is of a release before `SINCE.idleMode`, and needs a periodic status. */
+      readonly followsIdle?: true;
     }
+  | { readonly kind: 'due'; readonly inMs: string }
   | Revocation
   | { readonly kind: 'member'; readonly configuredKeys: readonly string[] }
   | { readonly kind: 'handover' }
@@ -83,6 +97,7 @@ export interface Status {
   readonly protocol: number;
   readonly version: string;
   readonly isExclusive: boolean;
+  readonly isIdle?: boolean;
   /** Absent while the owner is starting or closing. */
   readonly settings: Settings | undefined;
   /** Absent if the owner is of a version that cannot hand the directory over. */
@@ -91,7 +106,7 @@ export interface Status {
   readonly revokesLeases?: true;
 }
 
-export function send(socket: Socket, message: Request | Status | HttpReply): void {
+export function send(socket: Socket, message: Request | DeadlineRequest | Status | HttpReply): void {
   const json = JSON.stringify(message, (_, value: unknown) => (typeof value === 'bigint' ? String(value) : value));
   socket.write(utf8(`${json}\n`));
 }

@@ -12,6 +12,7 @@ export * from './env.ts';
 export * from './faults.ts';
 export { isForeignChange, isFromBrowser, unknownHost } from './foreign-page.ts';
 export * from './helpers.ts';
+export { IdleMode, nextTick, setTick, stopwatch } from './idle-mode.ts';
 export { IterationQuota } from './iteration-quota.ts';
 export * from './lost-and-found.ts';
 export * from './machine.ts';

@@ -23,6 +23,28 @@ export interface Clock {
   monotonicMs(): number;
   /** Runs `callback` once, not before `delayMs`. Timers are too expensive to set one per request. */
   setTimer(delayMs: number, callback: () => void): Timer;
+  /** Only the clock of an embedded database has this. */
+  readonly idle?: Idle;
+}
+
+/** The mode in which an embedded database runs no periodic work (`idle-mode.ts`). */
+export interface Idle {
+  readonly isIdle: boolean;
+  /** The number of changes so far. A deadline stays valid while this is constant. */
+  readonly changes: number;
+  /** HOT: reports a request. */
+  wake(): void;
+  /** HOT: reports a write, or anything else that can create work. */
+  changed(): void;
+  /**
+   * `deadline` is called before the database becomes idle. It returns the milliseconds until there is work if the data
+   * does not change, which is 0 for work in progress and Infinity for none.
+   */
+  addDeadline(deadline: () => number | Promise<number>): Disposable;
+  /** Calls `listener` whenever `isIdle` has changed. */
+  subscribe(listener: () => void): Disposable;
+  /** Implements the function `setTick`. */
+  setTick(delayMs: number, tick: (wasParked: boolean) => void, isNeeded?: () => boolean): Timer;
 }
 
 export interface Random {

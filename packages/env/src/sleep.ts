@@ -2,7 +2,7 @@
 import type { Clock } from './ports.ts';
 
 /** Resolves after `delayMs` on `clock`; rejects with the signal's reason as soon as `signal` aborts. */
-export function sleep(clock: Clock, delayMs: number, signal?: AbortSignal): Promise<void> {
+export function sleep(clock: Pick<Clock, 'setTimer'>, delayMs: number, signal?: AbortSignal): Promise<void> {
   return new Promise((resolve, reject) => {
     if (signal?.aborted) {
       reject(signal.reason);

@@ -1,5 +1,5 @@
 /** The client side of a connection. It opens streams within the server's limit and handles keepalive and GOAWAY. */
-import type { Socket, Timer } from '@tessera/env';
+import { type Socket, setTick, type Timer } from '@tessera/env';
 import type { ClientCallStream } from './client-call.ts';
 import { Connection } from './connection.ts';
 import { HeaderList } from './header-list.ts';
@@ -168,7 +168,7 @@ export class ClientConnection extends Connection {
   protected onPingAck(): void {}
 
   #watch(delayMs: number): void {
-    this.#keepalive = this.host.clock.setTimer(delayMs, () => {
+    this.#keepalive = setTick(this.host.clock, delayMs, () => {
       this.#keepalive = undefined;
       this.#checkAlive(this.host.clock.monotonicMs());
     });

@@ -133,6 +133,7 @@ export class ServerConnection extends Connection {
   /** Returns the method of a well-formed request, or the error with which to reject it. */
   #find(head: HeaderList): MethodEntry | GrpcError {
     if (this.#refusal !== undefined) return new GrpcError(Status.UNAUTHENTICATED, this.#refusal);
+    this.server.clock.idle?.wake();
     const entry = this.server.find(head.path) ?? this.#findAfterLoading(head.path);
     if (entry === undefined) return new GrpcError(Status.UNIMPLEMENTED, unknownMethod(head.path));
     if (!isAcceptedEncoding(head.encoding)) {

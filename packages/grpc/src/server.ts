@@ -3,7 +3,7 @@
  */
 
 import { type Logger, throttledLog } from '@tessera/base';
-import type { Socket, Tasks, Timer } from '@tessera/env';
+import { type Socket, setTick, type Tasks, type Timer } from '@tessera/env';
 import { Host } from './host.ts';
 import { DEFAULT_BUDGET, DEFAULT_LIMITS, HEALTH_BUDGET } from './limits.ts';
 import { MethodTable } from './method-table.ts';
@@ -117,7 +117,7 @@ export class GrpcServer extends Host implements GrpcServerApi, ServerHost {
 
   #sweepLater(): void {
     if (this.#sweeper !== undefined) return;
-    this.#sweeper = this.clock.setTimer(this.limits.stallMs / SWEEPS_PER_STALL, () => {
+    this.#sweeper = setTick(this.clock, this.limits.stallMs / SWEEPS_PER_STALL, () => {
       this.#sweeper = undefined;
       const nowMs = this.clock.monotonicMs();
       for (const connection of [...this.#connections]) connection.sweep(nowMs);

@@ -107,6 +107,11 @@ export class Layout {
     return concatBytes(this.#expiry.key([expiresMs]), storedKey.subarray(this.#namespace.length));
   }
 
+  /** The time in a key of the expiry index. */
+  expiryTime(expiryKey: Uint8Array): number {
+    return this.#expiry.parts(expiryKey.subarray(0, this.#expiryHeadBytes))[0] as number;
+  }
+
   /** The stored key that a key of the expiry index refers to. */
   expiringKey(expiryKey: Uint8Array): Uint8Array {
     return concatBytes(this.#namespace, expiryKey.subarray(this.#expiryHeadBytes));

@@ -104,6 +104,14 @@ export class QueueRecords {
     return (await source.get(this.key('paused'))) !== undefined;
   }
 
+  /** Returns the time until a job can be claimed, if nothing is written. */
+  async untilDueMs(reader: Reader): Promise<number> {
+    if (await this.isPaused(reader)) return Infinity;
+    for await (const { key } of reader.source.scan({ ...this.range('due'), limit: 1, keyOnly: true }))
+      return (this.parts(key)[1] as number) - reader.nowMs;
+    return Infinity;
+  }
+
   /** Reads records that must exist. */
   async getAll<K extends keyof Records>({ source }: Reader, kind: K, ids: readonly string[]): Promise<Records[K][]> {
     const keys = ids.map((id) => this.key(kind, id));

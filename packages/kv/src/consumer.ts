@@ -11,7 +11,7 @@ import { AsyncResource } from 'node:async_hooks';
 import { AbortedError, WriteConflictError } from '@tessera/client';
 
 import { warnOnce } from '@tessera/client/option-check';
-import { type Clock, endsWithin } from '@tessera/env';
+import { type Clock, endsWithin, setTick } from '@tessera/env';
 import { holdProcess } from '@tessera/env/application';
 import type { JobStore } from '@tessera/kv-format';
 import { JobCancelledError, JobTimeoutError } from './errors.ts';
@@ -137,6 +137,7 @@ export class Consumer<T> implements AsyncDisposable {
 
   async #run({ concurrency = 1, pollMs = 250, timeoutMs }: ConsumeOptions): Promise<void> {
     const { services, clock, consumers, report } = this.#scope.context;
+    using _ = clock.idle?.addDeadline(async () => await this.#store.records.untilDueMs(await this.#scope.reader()));
     let fromMs = 0;
     let fullScanMs = clock.monotonicMs();
     while (!this.#isStopping) {
@@ -171,7 +172,7 @@ export class Consumer<T> implements AsyncDisposable {
 
   #pause(pollMs: number): Promise<void> {
     return new Promise((resolve) => {
-      const timer = this.#scope.context.clock.setTimer(pollMs, resolve);
+      const timer = setTick(this.#scope.context.clock, pollMs, () => resolve());
       this.#wake = () => {
         timer.cancel();
         resolve();

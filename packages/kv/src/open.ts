@@ -4,7 +4,7 @@ import { setMaxListeners } from 'node:events';
 import { describeError } from '@tessera/base';
 import { type Client, type ConnectOptions, connect, InvalidArgumentError } from '@tessera/client';
 import { chooseKeys } from '@tessera/client/api-version';
-import { cursorStampOf, keyLayoutOf, sharedServicesOf } from '@tessera/client/extension';
+import { cursorStampOf, keyLayoutOf, portsOf, sharedServicesOf } from '@tessera/client/extension';
 import type { ConsoleOptions } from '@tessera/embedded';
 import { type Env, InlineHelpers, withScheduler } from '@tessera/env';
 import { beforeExit, createApplicationEnv, holdProcess } from '@tessera/env/application';
@@ -15,7 +15,7 @@ import { type Location, parseLocation, profileLocation } from './location.ts';
 import { LockLines } from './lock-lines.ts';
 import { ANY, checkOptions, DURATION, FLAG, FUNCTION, given, NAME, type Rules, rule, SIGNAL } from './options.ts';
 import { AutoScope, type Context, type FailedJob } from './scope.ts';
-import { sweep } from './sweeper.ts';
+import { sweep, untilExpiryMs } from './sweeper.ts';
 
 /** Options of {@link open}. Those that apply only to a cluster or only to an embedded database are otherwise unused. */
 export interface OpenOptions {
@@ -137,7 +137,7 @@ export async function open(...args: readonly unknown[]): Promise<Database> {
   const closing = new AbortController();
   // Each held lock and job listens to the signal.
   setMaxListeners(0, closing.signal);
-  const { clock } = env;
+  const { clock } = portsOf(client);
   const scope = new AutoScope({
     client,
     services: sharedServicesOf(client),
@@ -151,7 +151,7 @@ export async function open(...args: readonly unknown[]): Promise<Database> {
   });
   const { sweeper } = scope.context.services;
   sweeper.reportTo(report);
-  if (hasEntries) sweeper.schedule('entries', { run: () => sweep(scope) });
+  if (hasEntries) sweeper.schedule('entries', { run: () => sweep(scope), untilDueMs: () => untilExpiryMs(scope) });
   await holdProcess(sweeper.finishFirstRun('entries'));
   if (options.env === undefined) beforeExit(() => sweeper.finishAll(SWEEP_MS_MAX), closing.signal);
   const { keepVersionsMs: keepMs = Infinity } = options;

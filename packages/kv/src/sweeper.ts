@@ -31,6 +31,15 @@ export async function sweep(scope: AutoScope): Promise<number> {
   return removed;
 }
 
+/** Returns the time until the first record expires. */
+export async function untilExpiryMs(scope: AutoScope): Promise<number> {
+  const { layout } = scope.context;
+  const { source, nowMs } = await scope.reader();
+  for await (const { key } of source.scan({ ...layout.expiredRange(Number.MAX_VALUE), limit: 1, keyOnly: true }))
+    return layout.expiryTime(key) - nowMs;
+  return Infinity;
+}
+
 async function removeBatch({ source, nowMs, context }: Attempt, indexKeys: readonly Uint8Array[]): Promise<number> {
   const keys = indexKeys.map((key) => context.layout.expiringKey(key));
   const records = await source.batchGet(keys);

@@ -8,7 +8,7 @@
  * - A channel is closed when its address is neither a member nor a configured endpoint.
  */
 import { must } from '@tessera/base';
-import type { Timer } from '@tessera/env';
+import { setTick, type Timer } from '@tessera/env';
 import { GrpcClient, GrpcError, Status } from '@tessera/grpc';
 import * as pdpb from '@tessera/proto/pdpb';
 import { type Endpoint, parseEndpoint } from './endpoint.ts';
@@ -215,7 +215,7 @@ export class Members {
   }
 
   #refreshLater(): void {
-    this.#timer = this.#env.clock.setTimer(MEMBERS_REFRESH_MS, () => {
+    this.#timer = setTick(this.#env.clock, MEMBERS_REFRESH_MS, () => {
       this.#refreshLater();
       // The next call that needs PD reports the failure.
       this.refresh().catch(() => undefined);

@@ -63,7 +63,7 @@ export interface MemberContext {
   /** Aborted when the member stops or, for a {@link LeaderContext}, when it loses leadership. */
   readonly closing: AbortSignal;
   /** Runs `task` periodically until `closing` is aborted. The first run is after one interval. */
-  every(intervalMs: number, task: () => void): void;
+  every(intervalMs: number, task: () => void, isNeeded?: () => boolean): void;
 }
 
 /** The core of the leader, which allocates timestamps, routes clients and keeps safe points. */

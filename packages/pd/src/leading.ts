@@ -126,9 +126,14 @@ export async function startLeading(parts: MemberParts, term: number, scope: Scop
     await storage.write(writes.map(([key, value]) => ({ key, value })));
   }
   const pd = build(parts, storage, clusterId, scope);
-  // The stores request timestamps every few seconds, so the saved window ends when the previous leader stopped.
+  // The stores request timestamps every few seconds, so the saved window ends when the previous leader stopped. If an
+  // embedded database was idle, it ends earlier, which only makes barriers last longer.
   await pd.gc.resume(savedWindowEndMs(storage, pd.keys));
-  pd.every(GC_TICK_MS, () => void pd.gc.tick().catch(ignoreFault));
+  scope.every(
+    GC_TICK_MS,
+    () => void pd.gc.tick().catch(ignoreFault),
+    () => pd.gc.hasBarriers,
+  );
   pd.every(HISTORY_MS, () => void pd.hotHistory.tick());
   await pd.keyspaces.ensure(config['keyspace.pre-alloc']);
   await pd.users.seed(env.disk, config['security.initial-users-path']);
@@ -248,7 +253,7 @@ function build(parts: MemberParts, storage: PdStorage, clusterId: bigint, scope:
     users: new UserStore(storage, clock, random),
     startedMs: parts.startedMs,
     closing: scope.ending,
-    every: (intervalMs, task) => scope.every(intervalMs, task),
+    every: (intervalMs, task, isNeeded) => scope.every(intervalMs, task, isNeeded),
   };
 }
 

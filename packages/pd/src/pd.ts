@@ -99,7 +99,10 @@ async function openPd(
     ...trust,
     log,
     route: (path) => (held !== undefined ? undefined : leadership === undefined ? STARTING : leadership.route(path)),
-    http: (request) => leadership?.http(request) ?? { status: 503, body: 'starting' },
+    http: (request) => {
+      env.clock.idle?.changed();
+      return leadership?.http(request) ?? { status: 503, body: 'starting' };
+    },
   };
   let takenPort: ClientPort | undefined;
   components.defer(() => takenPort?.close());
@@ -330,7 +333,7 @@ function memberContext(parts: MemberParts, clusterId: bigint, lifetime: Lifetime
     diagnostics: diagnosticsOf(parts),
     startedMs,
     closing: lifetime.ending,
-    every: (intervalMs, task) => lifetime.every(intervalMs, task),
+    every: (intervalMs, task, isNeeded) => lifetime.every(intervalMs, task, isNeeded),
   };
 }
 

@@ -321,6 +321,7 @@ export class RaftStore {
     this.hibernation.fortification.flush();
     this.outbox.flush();
     if (appends.length > 0) {
+      this.env.clock.idle?.changed();
       this.slowness.began(nowMs);
       const isSampled = this.diskHealth.beginSync();
       this.raftLog.flush((error) => {
@@ -392,6 +393,8 @@ export class RaftStore {
       this.fail(error);
       return;
     }
+    // A slow sync can outlast the time for which its start has kept the database awake.
+    this.env.clock.idle?.changed();
     for (const { peer, append } of appends) {
       peer.finishAppend();
       if (!peer.destroyed) this.#finishAppend(peer, append);

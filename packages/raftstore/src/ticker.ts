@@ -1,5 +1,5 @@
 /** Drives the store's ticks and measures their delay (`event-loop-lag.ts`). */
-import type { Env, Timer } from '@tessera/env';
+import { type Env, setTick, type Timer } from '@tessera/env';
 import { EventLoopLag } from './common/event-loop-lag.ts';
 
 interface Owner {
@@ -16,7 +16,7 @@ interface Owner {
 export class Ticker {
   readonly #owner: Owner;
   readonly #parts: readonly { tick(): void }[];
-  readonly #lag = new EventLoopLag();
+  #lag = new EventLoopLag();
   #timer: Timer | undefined;
 
   /** `parts` are ticked in this order. */
@@ -31,7 +31,8 @@ export class Ticker {
    */
   arm(): void {
     const { env, config } = this.#owner;
-    this.#timer = env.clock.setTimer(config.tickMs, () => {
+    this.#timer = setTick(env.clock, config.tickMs, (wasParked) => {
+      if (wasParked === true) this.#lag = new EventLoopLag();
       // After a stall, the event loop runs timers before it reads sockets. Process the queued messages first.
       if (this.#lag.isLate(env.clock.monotonicMs(), config.tickMs)) env.tasks.defer(() => this.#run());
       else this.#run();

@@ -6,6 +6,9 @@ import type { DirectStore } from '@tessera/grpc';
 interface Reclaimer {
   readonly hasLargeLog: boolean;
   readonly mayHaveWork: boolean;
+  readonly hasBurst: boolean;
+  readonly writtenBytes: number;
+  readonly safePoint: bigint;
   run(isIdle: boolean): Promise<void>;
 }
 

@@ -424,6 +424,9 @@ function startReporting(storeContext: StoreContext, replication: Replicated, ser
   background.more.push(() => logLossMetrics(store.amnesia));
   background.more.push(() => diskHealthMetrics(store.diskHealth));
   store.diskHealth.onChange(() => heartbeat.expedite());
+  // PD has received no heartbeat while the database was idle, and would report the store as down.
+  parts.use(clock.idle?.subscribe(() => clock.idle?.isIdle || heartbeat.expedite()));
+  parts.use(clock.idle?.addDeadline(() => (store.busy || store.space.isTight ? 0 : Infinity)));
   storeContext.observers.add({ writesLost: async () => heartbeat.expedite() });
   followLogLevel(online, env.log, options.setLogLevel);
   online.subscribe((changed) => {

@@ -1,8 +1,15 @@
 /** Validates the options of a watch and starts its watcher. */
 
-import { isBeforeEnd, prefixEnd } from '@tessera/base';
-import { composeTimestamp, physicalMsOf, RAW_KEY_BYTE } from '@tessera/codec';
-import type { Env } from '@tessera/env';
+import { ignoreFault, isBeforeEnd, prefixEnd } from '@tessera/base';
+import {
+  CLIENT_HOLD_PREFIX,
+  CLIENT_HOLD_TTL_SECONDS,
+  composeTimestamp,
+  physicalMsOf,
+  RAW_KEY_BYTE,
+} from '@tessera/codec';
+import { type Env, sleep } from '@tessera/env';
+import { PD } from '@tessera/proto/pdpb';
 import { AbortedError, InvalidArgumentError } from '../common/errors.ts';
 import type { KeySpace } from '../common/key-space.ts';
 import { BOUNDS, RANGE } from '../common/known-options.ts';
@@ -13,7 +20,7 @@ import { resolveLocks } from '../txn/gc.ts';
 import type { TxnContext } from '../txn/txn-context.ts';
 import type { Change, RawChange } from './change.ts';
 import { ChangeReader } from './change-reader.ts';
-import { type Place, placeOf } from './token.ts';
+import { type Place, placeOf, tokenOf } from './token.ts';
 import { Watch, type WatchOptions, type WatchRange } from './watch.ts';
 import { Watcher, type WatcherOptions } from './watcher.ts';
 
@@ -32,6 +39,11 @@ const DEFAULT_BUFFER_BYTES = 256 * 1024 * 1024;
  */
 const RAW_LOOKBACK_MS = 3000;
 
+/** An older token has lost a noticeable part of the ten minutes for which it can be resumed. */
+const STALE_TOKEN_MS = 30_000;
+/** The resolved timestamp advances within this time by default, unless a lock holds it back. */
+const ROUND_MS = 1300;
+
 /** The parts of a client that watches use. */
 export interface WatchContext {
   readonly env: Pick<Env, 'clock' | 'random' | 'tasks' | 'log'>;
@@ -39,9 +51,32 @@ export interface WatchContext {
   readonly txn: TxnContext;
 }
 
+/**
+ * The position of a watch does not advance while an embedded database is idle, so the next GC could pass a token that the
+ * application has only just read. Such a token gets a barrier, which expires like the hold of a client that has exited.
+ */
+function tokensOf({ env, txn }: WatchContext): (place: Place) => string {
+  let heldTs = 0n;
+  return (place) => {
+    const { ts } = place;
+    const isStale =
+      env.clock.idle !== undefined && place.key === undefined && txn.core.clock.ageMs(ts) > STALE_TOKEN_MS;
+    if (isStale && ts !== heldTs && !txn.core.closed.aborted) {
+      heldTs = ts;
+      const barrier = {
+        barrierId: `${CLIENT_HOLD_PREFIX}watch-token-${ts}`,
+        barrierTs: ts,
+        ttlSeconds: CLIENT_HOLD_TTL_SECONDS,
+      };
+      void txn.background.run('protect a watch token', () => txn.pd.call(PD.SetGCBarrier, barrier).catch(ignoreFault));
+    }
+    return txn.stamp.add(tokenOf(place));
+  };
+}
+
 /** Watches transactional keys. */
 export function watchTxn(context: WatchContext, options: WatchOptions): Watch<Change> {
-  return new Watch(open(context, context.txn.keys, 'txn', options), (token) => context.txn.stamp.add(token));
+  return new Watch(open(context, context.txn.keys, 'txn', options), tokensOf(context));
 }
 
 /** Watches raw keys. */
@@ -50,7 +85,7 @@ export function watchRaw(context: WatchContext, keys: KeySpace, options: WatchOp
   if (kind === 'live-raw' && options.from !== undefined) {
     throw new InvalidArgumentError('raw keys of API V1 have no history: omit "from" to watch from now on');
   }
-  return new Watch(open(context, keys, kind, options), (token) => context.txn.stamp.add(token));
+  return new Watch(open(context, keys, kind, options), tokensOf(context));
 }
 
 /** Watches all transactional keys, or all raw keys of API V2, for a client with unprefixed keys. */
@@ -68,7 +103,7 @@ export function readChanges(
       kind,
       kind === 'raw' ? { ...options, prefix: Uint8Array.of(RAW_KEY_BYTE) } : options,
       // A copy must not overwrite its target on suspicion. It compares the data instead.
-      { skipsUnprovenGaps: true },
+      { skipsUnprovenGaps: true, needsProgress: true },
     ),
     from,
   );
@@ -80,7 +115,7 @@ function open(
   keys: KeySpace,
   kind: WatcherOptions['kind'],
   options: WatchOptions,
-  { skipsUnprovenGaps = false } = {},
+  { skipsUnprovenGaps = false, needsProgress = false } = {},
 ): Promise<Watcher> {
   WATCH_OPTIONS.check('watch', options);
   const { from, order = 'commit', previous = false, maxBufferBytes = DEFAULT_BUFFER_BYTES, signal } = options;
@@ -91,6 +126,15 @@ function open(
     const place = given ?? (await now(txn, kind));
     if (given !== undefined) await checkPast(txn, given.ts);
     const abort = (): void => watcher.fail(new AbortedError('watch was aborted', { cause: signal?.reason }));
+    const ended = new AbortController();
+    // An embedded database stays awake until all of its changes have reached the watch.
+    const deadline = env.clock.idle?.addDeadline(async () => {
+      if (needsProgress) return 0;
+      if (kind === 'live-raw') return Infinity;
+      const ts = await txn.timestamp(txn.operation('watch', {}));
+      await sleep(env.clock, ROUND_MS, ended.signal);
+      return watcher.reportedTs >= ts ? Infinity : 0;
+    });
     const watcher: Watcher = new Watcher(
       {
         env,
@@ -114,8 +158,12 @@ function open(
               resolveLocks(txn, range, ts, txn.operation('watch', {})).finally(ended),
             );
           }),
-        // A signal may be shared by many watches, and outlive them.
-        ended: () => signal?.removeEventListener('abort', abort),
+        ended: () => {
+          ended.abort();
+          deadline?.[Symbol.dispose]();
+          // A signal may be shared by many watches, and outlive them.
+          signal?.removeEventListener('abort', abort);
+        },
       },
       place,
     );

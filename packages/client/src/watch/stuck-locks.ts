@@ -1,5 +1,5 @@
 /** Resolves the locks of spans that have stalled. The locks of a crashed client hold the resolved timestamp back. */
-import type { Clock, Timer } from '@tessera/env';
+import { type Clock, setTick, type Timer } from '@tessera/env';
 import type { Span } from './span.ts';
 
 /** A live transaction finishes sooner or renews its locks. It is then checked again after the same interval. */
@@ -35,7 +35,7 @@ export class StuckLocks {
   }
 
   #next(): Timer {
-    return this.#clock.setTimer(STUCK_MS / 2, () => {
+    return setTick(this.#clock, STUCK_MS / 2, () => {
       this.#look();
       this.#timer = this.#next();
     });

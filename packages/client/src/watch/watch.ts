@@ -1,7 +1,7 @@
 // biome-ignore-all lint/style/noRestrictedGlobals: a Date is a value of the user here, not the clock
 /** The public interface of a watch: an iterator of changes that continues until it is closed or fails. */
 import type { RawChange } from './change.ts';
-import { tokenOf } from './token.ts';
+import type { Place } from './token.ts';
 import type { Watcher } from './watcher.ts';
 
 /** The keys to watch. The default is all keys. */
@@ -49,11 +49,11 @@ export class Watch<C extends RawChange> implements AsyncIterableIterator<C, unde
   /** Resolves when the watch has started. Every later commit is reported, so read the current state after this. */
   readonly ready: Promise<void>;
   readonly #watcher: Promise<Watcher>;
-  readonly #addStamp: (token: string) => string;
+  readonly #tokenOf: (place: Place) => string;
   #open: Watcher | undefined;
 
-  constructor(watcher: Promise<Watcher>, addStamp: (token: string) => string) {
-    this.#addStamp = addStamp;
+  constructor(watcher: Promise<Watcher>, tokenOf: (place: Place) => string) {
+    this.#tokenOf = tokenOf;
     this.#watcher = watcher;
     this.startTs = watcher.then(async (open) => {
       this.#open = open;
@@ -73,7 +73,7 @@ export class Watch<C extends RawChange> implements AsyncIterableIterator<C, unde
    */
   get token(): string | undefined {
     const place = this.#open?.queue.place;
-    return place === undefined || place.ts === 0n ? undefined : this.#addStamp(tokenOf(place));
+    return place === undefined || place.ts === 0n ? undefined : this.#tokenOf(place);
   }
 
   /** Waits for the next change. If the watch cannot continue, this rejects with a ClientError and the watch ends. */

@@ -98,7 +98,6 @@ export class Watcher implements FeedCallOwner, SpanHost {
   readonly #calls = new Set<FeedCall>();
   /** The stores that support only `EventFeed`. */
   readonly #oldStores = new Set<number>();
-  /** Every change up to this timestamp has been queued. */
   #reportedTs: bigint;
   #from: Place;
   #releaseDue = false;
@@ -128,6 +127,11 @@ export class Watcher implements FeedCallOwner, SpanHost {
       this.#stuckLocks = new StuckLocks(options.env.clock, () => this.#spans, options.resolveLocks);
     }
     options.router.watches.add(this);
+  }
+
+  /** Every change up to this timestamp has been queued. */
+  get reportedTs(): bigint {
+    return this.#reportedTs;
   }
 
   close(): void {

@@ -28,6 +28,8 @@ import { NodeSocket } from './socket.ts';
 
 /** Shorter than the start of a process that opens a database. */
 const RENEW_MS = 100;
+/** The interval once nothing has been written for as long. It is shorter than another handle waits for a missing socket. */
+const IDLE_RENEW_MS = 2500;
 /**
  * A commit relies on a renewal for this long, because renewing takes system calls. An old version needs longer to get
  * from the lock to the Raft log: it first starts PD, which syncs its journal several times.
@@ -111,13 +113,18 @@ class NodeClaim implements Claim {
   readonly #inode: number;
   readonly #lock: DirectoryLock;
   /** The locks of PD, the store and the engine. Unlike the outer lock, a mere candidate never takes them. */
-  readonly #innerLocks = new Set<DirectoryLock>();
+  readonly #innerLocks = new Map<DirectoryLock, string>();
   #server: Server | undefined;
   #publishing: Promise<void> | undefined;
   #timer: NodeJS.Timeout | undefined;
   #renewedMs = realMonotonicMs();
   #republishMs = this.#renewedMs + REPUBLISH_MS;
   #loss: Error | undefined;
+  /** The number of files that are being opened, one of which may be a new manifest of this process. */
+  #opening = 0;
+  #writtenMs = this.#renewedMs;
+  /** While renewals are rare, the result of `#newestManifest` when they became so. */
+  #idleManifest: string | undefined;
 
   constructor(directory: string, events: ClaimEvents) {
     this.#directory = directory;
@@ -141,8 +148,31 @@ class NodeClaim implements Claim {
     const others = entriesOf(this.#directory).filter((name) => name !== this.#name);
     if ((await findAmong(this.#directory, others)) !== undefined) return false;
     for (const name of others) removeEntry(join(this.#directory, name));
-    this.#timer = realTimers.setInterval(() => this.#tick(), RENEW_MS).unref();
+    this.#tickEvery(RENEW_MS);
     return true;
+  }
+
+  #tickEvery(intervalMs: number): void {
+    realTimers.clearInterval(this.#timer);
+    this.#timer = realTimers.setInterval(() => this.#tick(), intervalMs).unref();
+  }
+
+  /**
+   * An old release can come and go between two rare renewals, but it replaces the engine's manifest whenever it opens the
+   * directory. Returns undefined if the directories cannot be listed.
+   */
+  #newestManifest(): string | undefined {
+    try {
+      const names = [...this.#innerLocks.values()].flatMap((directory) => fs.readdirSync(directory));
+      return (
+        names
+          .filter((name) => name.startsWith('MANIFEST-'))
+          .sort()
+          .at(-1) ?? ''
+      );
+    } catch {
+      return undefined;
+    }
   }
 
   async #publish(): Promise<void> {
@@ -161,6 +191,10 @@ class NodeClaim implements Claim {
     // A renewal releases the outer lock for an instant, in which the inner ones must hold.
     if (!this.#renewInner()) this.#lose(INTRUDED);
     else if (!fs.existsSync(this.#path)) this.#publishing = this.#publish();
+    if (this.#idleManifest !== undefined || this.#opening > 0 || this.#renewedMs - this.#writtenMs < IDLE_RENEW_MS)
+      return;
+    this.#idleManifest = this.#newestManifest();
+    if (this.#idleManifest !== undefined) this.#tickEvery(IDLE_RENEW_MS);
   }
 
   #renew(): void {
@@ -170,7 +204,7 @@ class NodeClaim implements Claim {
 
   /** Tries every lock, because each one that is regained keeps the other process out until our jobs have ended. */
   #renewInner(): boolean {
-    return !Array.from(this.#innerLocks, (lock) => lock.renew()).includes(false);
+    return !Array.from(this.#innerLocks.keys(), (lock) => lock.renew()).includes(false);
   }
 
   #checkInode(): void {
@@ -191,7 +225,14 @@ class NodeClaim implements Claim {
 
   /** Returns a rejection if open files must no longer be changed. It relies on a renewal for `trustMs`. */
   denyWrite(path: string, trustMs = 0): Promise<never> | undefined {
-    if (realMonotonicMs() - this.#renewedMs >= trustMs) this.#renew();
+    this.#writtenMs = realMonotonicMs();
+    if (this.#writtenMs - this.#renewedMs >= trustMs) this.#renew();
+    if (this.#idleManifest !== undefined) {
+      this.#checkInode();
+      if ((this.#newestManifest() ?? '') > this.#idleManifest) this.#lose(INTRUDED);
+      this.#idleManifest = undefined;
+      this.#tickEvery(RENEW_MS);
+    }
     return this.#loss && Promise.reject(new DiskError('write', path, 'ESTALE', this.#loss));
   }
 
@@ -201,20 +242,26 @@ class NodeClaim implements Claim {
     return this.denyWrite(path);
   }
 
+  opening(file: Promise<DiskFile>): Promise<DiskFile> {
+    this.#opening++;
+    return file.finally(() => this.#opening--);
+  }
+
   lockInner(path: string): DirectoryLock {
     const lock = lockDirectory(path);
-    this.#innerLocks.add(lock);
+    this.#innerLocks.set(lock, path);
     return lock;
   }
 
   async release(): Promise<void> {
     realTimers.clearInterval(this.#timer);
+    this.#idleManifest = undefined;
     await this.#publishing;
     this.#server?.close();
     removeEntry(this.#path);
     published.delete(this.#path);
     if (published.size === 0) process.off('exit', removePublished);
-    for (const lock of [...this.#innerLocks, this.#lock]) await lock.release();
+    for (const lock of [...this.#innerLocks.keys(), this.#lock]) await lock.release();
   }
 }
 
@@ -235,7 +282,7 @@ class OwnedDisk extends GuardedDisk {
 
   override async open(path: string, mode: OpenMode): Promise<DiskFile> {
     const claim = this.#claim;
-    const file = await super.open(path, mode);
+    const file = await claim.opening(super.open(path, mode));
     if (mode === 'read') return file;
     const { write, writeDurably, truncate } = file;
     file.write = (bytes, position) => claim.denyWrite(path) ?? write.call(file, bytes, position);

@@ -27,7 +27,7 @@ export function backupScheduler(host: PdServiceHost): void {
   let rest = { setMs: 0, untilMs: 0 };
   let cache: Work['cache'] = { setMs: 0 };
   host.closing.addEventListener('abort', () => running?.stop.abort());
-  host.every(TICK_MS, () => {
+  const tick = (): void => {
     const { schedule, progress, needsRun } = backupStatus(host);
     if (running !== undefined && running.setMs !== schedule?.setMs) running.stop.abort();
     if (schedule === undefined) return;
@@ -51,7 +51,8 @@ export function backupScheduler(host: PdServiceHost): void {
       .finally(() => {
         running = undefined;
       });
-  });
+  };
+  host.every(TICK_MS, tick, () => running !== undefined || backupStatus(host).schedule !== undefined);
 }
 
 interface Work {

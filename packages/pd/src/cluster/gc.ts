@@ -89,6 +89,16 @@ export class Gc {
     return this.#storage.change(() => this.#age(CLIENT_GRACE_SECONDS));
   }
 
+  /** Without barriers, it does not matter whether the time between two ticks counts as a pause. */
+  get hasBarriers(): boolean {
+    return this.#storedBarriers().length > 0;
+  }
+
+  #storedBarriers(): ReturnType<PdStorage['list']> {
+    const prefixes = [undefined, ...this.keyspacesWithOwnGc()].map((scope) => this.#barrierPrefix(scope));
+    return [...prefixes, this.#keys.globalBarrierPrefix].flatMap((prefix) => this.#storage.list(prefix));
+  }
+
   get #hasPaused(): boolean {
     return this.#nowSeconds() - this.#runningSeconds > PAUSE_SECONDS;
   }
@@ -105,11 +115,8 @@ export class Gc {
   async #age(clientGraceSeconds: number): Promise<void> {
     const nowSeconds = this.#nowSeconds();
     const passedSeconds = nowSeconds - this.#runningSeconds;
-    const prefixes = [undefined, ...this.keyspacesWithOwnGc()].map((scope) => this.#barrierPrefix(scope));
     const writes: Write[] = [];
-    for (const { key, value } of [...prefixes, this.#keys.globalBarrierPrefix].flatMap((at) =>
-      this.#storage.list(at),
-    )) {
+    for (const { key, value } of this.#storedBarriers()) {
       const barrier = parseBarrier(value);
       if (barrier?.expiresAt === undefined) continue;
       let { expiresAt } = barrier;

@@ -175,6 +175,7 @@ export class Tso {
 
   /** Returns false if the request must wait. The code that removes the obstacle then calls `#serve`. */
   #grant(count: number, consumer: TsoConsumer | undefined): boolean {
+    this.#clock.idle?.wake();
     const nowMs = this.#clock.monotonicMs();
     if (this.#options.lease !== undefined && !this.#options.lease.isValidAt(nowMs)) {
       this.#confirmLease(this.#options.lease);

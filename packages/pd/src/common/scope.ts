@@ -1,5 +1,5 @@
 /** A bounded lifetime that owns periodic tasks and cleanup callbacks. */
-import type { Clock, Timer } from '@tessera/env';
+import { type Clock, setTick, type Timer } from '@tessera/env';
 
 export class Scope {
   readonly #clock: Clock;
@@ -17,17 +17,23 @@ export class Scope {
 
   /**
    * Runs `task` periodically. The first run is after one interval. Later runs are aligned to multiples of the interval,
-   * so that an idle process wakes up once for all due tasks. Pass a function if the interval can change.
+   * so that an idle process wakes up once for all due tasks. Pass a function if the interval can change. In an idle
+   * embedded database, the task runs only while `isNeeded` returns true.
    */
-  every(intervalMs: number | (() => number), task: () => void): void {
+  every(intervalMs: number | (() => number), task: () => void, isNeeded?: () => boolean): void {
     const interval = typeof intervalMs === 'number' ? () => intervalMs : intervalMs;
     const arm = (delayMs: number): void => {
-      const timer = this.#clock.setTimer(delayMs, () => {
-        this.#timers.delete(timer);
-        if (this.ending.aborted) return;
-        task();
-        arm(this.#untilNext(interval()));
-      });
+      const timer = setTick(
+        this.#clock,
+        delayMs,
+        () => {
+          this.#timers.delete(timer);
+          if (this.ending.aborted) return;
+          task();
+          arm(this.#untilNext(interval()));
+        },
+        isNeeded,
+      );
       this.#timers.add(timer);
     };
     if (!this.ending.aborted) arm(interval());

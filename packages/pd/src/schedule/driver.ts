@@ -1,5 +1,5 @@
 /** Drives the coordinator from PD's clock with a single timer, set to the delay that the last tick returned. */
-import type { Clock, Timer } from '@tessera/env';
+import { type Clock, setTick, type Timer } from '@tessera/env';
 
 /** The delay between a wake-up and the tick, which lets one tick handle several changes. */
 const WAKE_MS = 10;
@@ -31,7 +31,7 @@ export class ScheduleDriver {
     if (this.#stopped || dueMs >= this.#dueMs) return;
     this.#timer?.cancel();
     this.#dueMs = dueMs;
-    this.#timer = this.#clock.setTimer(delayMs, () => this.#run());
+    this.#timer = setTick(this.#clock, delayMs, () => this.#run());
   }
 
   #run(): void {

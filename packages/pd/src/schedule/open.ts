@@ -143,5 +143,10 @@ export function openScheduling(parts: ScheduleParts): Scheduling {
   };
   const schedulers = new SchedulerStore(storage, keys, coordinator.schedulers, log, () => driver.wake());
   driver.wake();
-  return { coordinator, schedulers, stop: () => driver.stop() };
+  const deadline = clock.idle?.addDeadline(() => (coordinator.operators.size > 0 ? 0 : Infinity));
+  const stop = (): void => {
+    deadline?.[Symbol.dispose]();
+    driver.stop();
+  };
+  return { coordinator, schedulers, stop };
 }

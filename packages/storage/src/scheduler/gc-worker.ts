@@ -15,7 +15,7 @@ import {
   safePointOf,
   txnDataKey,
 } from '@tessera/codec';
-import { type Clock, sleep, type Tasks } from '@tessera/env';
+import { type Clock, nextTick, sleep, type Tasks } from '@tessera/env';
 import { kvrpcpb, type metapb } from '../common/messages.ts';
 import { gcCandidates, gcKey } from '../txn/gc.ts';
 import { RegionScanner } from './region-scanner.ts';
@@ -130,7 +130,7 @@ export class GcWorker {
           log.warn?.('failed to update the GC safe point', { error: describeError(error) });
       }
       // `sleep` rejects only when it is aborted.
-      await sleep(clock, POLL_MS, this.#stop.signal).catch(() => {});
+      await nextTick(clock, POLL_MS, this.#stop.signal).catch(() => {});
     }
   }
 

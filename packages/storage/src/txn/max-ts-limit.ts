@@ -10,7 +10,7 @@
 
 import { describeError, type Logger } from '@tessera/base';
 import { composeTimestamp, TS_MAX } from '@tessera/codec';
-import { type Clock, sleep } from '@tessera/env';
+import { type Clock, nextTick } from '@tessera/env';
 import type { RegionError } from '../common/raft-kv.ts';
 
 export interface MaxTsConfig {
@@ -98,7 +98,7 @@ export class MaxTsLimit {
     while (!this.#stop.signal.aborted) {
       await (this.#asking ??= this.#ask());
       // `sleep` rejects only when it is aborted.
-      await sleep(clock, config.syncIntervalMs, this.#stop.signal).catch(() => {});
+      await nextTick(clock, config.syncIntervalMs, this.#stop.signal).catch(() => {});
     }
   }
 

@@ -4,13 +4,15 @@
  */
 
 import { physicalMsOf } from '@tessera/codec';
+import type { Time } from '@tessera/datum';
 import { RequestRejectedError } from '../../common/errors.ts';
 import type { CallOptions } from '../../routing/router.ts';
 import type { TableContext } from '../catalog/table-context.ts';
 import type { Term } from '../definition/condition.ts';
+import { dateOfTime } from '../definition/dates.ts';
 import { TableChangedError } from '../definition/table-errors.ts';
 import { RowSource } from '../read/row-source.ts';
-import { openReader } from '../read/table-read.ts';
+import { openReader, readAll } from '../read/table-read.ts';
 import { deleteIfExpired } from './row-writer.ts';
 
 const BATCH_ROWS = 256;
@@ -61,6 +63,22 @@ export async function deleteExpired(
   return deleted;
 }
 
+/** Returns the time until the first row expires. */
+async function untilExpiryMs({ client, live, txn }: TableContext): Promise<number> {
+  const layout = await live.refresh({});
+  if (layout.ttl === undefined) return Infinity;
+  const { column, seconds } = layout.ttl;
+  const snapshot = await client.snapshot();
+  using _ = snapshot.hold();
+  const indexes = await live.completeIndexes(layout, snapshot, {});
+  const source = new RowSource(txn, layout, indexes, { snapshot, writes: [], options: {} }, undefined);
+  const expires: Term = { kind: 'test', column, operator: '<=', values: [layout.expiryCutoff(Infinity)] };
+  const ordering = [{ column, isDescending: false }];
+  const [first] = await readAll(openReader(source, { terms: [expires], ordering, limit: 1, columns: [column] }));
+  if (first === undefined) return Infinity;
+  return dateOfTime(first[column.place] as Time).getTime() + 1000 * seconds - txn.core.clock.calendarMs(snapshot.ts);
+}
+
 /** Sweeps a table periodically until the client closes, the table is dropped, or it no longer has a TTL. */
 export function startSweeper(context: TableContext): Promise<void> {
   const run = async (): Promise<boolean> => {
@@ -76,6 +94,7 @@ export function startSweeper(context: TableContext): Promise<void> {
   const name = `table ${context.live.cachedLayout.id}`;
   context.txn.core.sweeper.schedule(name, {
     run,
+    untilDueMs: () => untilExpiryMs(context),
     intervalMs: SWEEP_INTERVAL_MS,
     pauseFactor: PAUSE_FACTOR,
   });

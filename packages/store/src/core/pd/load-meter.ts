@@ -5,7 +5,7 @@
  * heartbeat reports the means since the previous one.
  */
 import { Hook } from '@tessera/base';
-import type { Clock, Timer } from '@tessera/env';
+import { type Clock, setTick, type Timer } from '@tessera/env';
 import type { SplitPointInit, StoreLoadInit } from '@tessera/proto/tesseraload';
 import { type Replica, readQueriesOf } from '@tessera/raftstore';
 
@@ -75,7 +75,7 @@ export class LoadMeter {
   }
 
   #arm(): void {
-    this.#timer = this.#options.clock.setTimer(TICK_MS, () => {
+    this.#timer = setTick(this.#options.clock, TICK_MS, () => {
       this.#tick();
       this.#arm();
     });

@@ -10,7 +10,7 @@
  * moves.
  */
 import { type Logger, reportUnexpected } from '@tessera/base';
-import { sleep } from '@tessera/env';
+import { nextTick } from '@tessera/env';
 import { type PdClient, PdError } from '@tessera/pd-client';
 import { type EvictionOptions, transferLeaders } from './leader-eviction.ts';
 
@@ -55,7 +55,7 @@ async function probeUntilAborted(options: PdIsolationOptions, signal: AbortSigna
           succeeded = result;
         });
     }
-    await sleep(clock, PROBE_MS, signal);
+    await nextTick(clock, PROBE_MS, signal);
     if (!store.replicas.hasRemoteMembers) continue;
     successes = succeeded ? successes + 1 : 0;
     failures = succeeded ? 0 : failures + 1;

@@ -6,7 +6,7 @@
  * - every second while replicas lag, are down, or are not yet in both data centers, because PD waits for their
  *   progress.
  */
-import type { Clock, Tasks, Timer } from '@tessera/env';
+import { type Clock, setTick, type Tasks, type Timer } from '@tessera/env';
 import type { PdClient, RegionHeartbeats } from '@tessera/pd-client';
 import type * as pdpb from '@tessera/proto/pdpb';
 import type { Observer, RaftStoreApi } from '@tessera/raftstore';
@@ -113,7 +113,7 @@ export class RegionReporter implements Observer {
   }
 
   #arm(): void {
-    this.#timer = this.#options.clock.setTimer(TICK_MS, () => {
+    this.#timer = setTick(this.#options.clock, TICK_MS, () => {
       this.#tick();
       this.#arm();
     });

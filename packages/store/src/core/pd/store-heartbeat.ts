@@ -5,7 +5,7 @@
 
 import { describeError, type Logger } from '@tessera/base';
 import { encodeStoreReport, type Notices } from '@tessera/codec/store-report';
-import type { Clock, DiskHealth, Timer } from '@tessera/env';
+import { type Clock, type DiskHealth, setTick, type Timer } from '@tessera/env';
 import { type PdClient, PdError } from '@tessera/pd-client';
 import * as pdpb from '@tessera/proto/pdpb';
 import type { StoreLoadInit } from '@tessera/proto/tesseraload';
@@ -175,7 +175,7 @@ export class StoreHeartbeat {
     const { clock, replication } = this.#options;
     const isAwaited = clock.monotonicMs() - this.#plannedMs < RECOVERY_MS || replication.isAwaited;
     const delayMs = isAwaited ? Math.min(URGENT_INTERVAL_MS, this.#intervalMs) : this.#intervalMs;
-    this.#timer = clock.setTimer(this.#isOutdated ? 0 : delayMs, () => void this.start());
+    this.#timer = setTick(clock, this.#isOutdated ? 0 : delayMs, () => void this.start());
   }
 
   async #executePlan(borrowed: pdpb.RecoveryPlan): Promise<void> {

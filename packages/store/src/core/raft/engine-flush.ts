@@ -5,7 +5,7 @@
  */
 import { describeError, type Logger } from '@tessera/base';
 import type { KvEngine } from '@tessera/engine';
-import type { Clock, Timer } from '@tessera/env';
+import { type Clock, setTick, type Timer } from '@tessera/env';
 
 export class EngineFlush {
   readonly #clock: Clock;
@@ -38,7 +38,7 @@ export class EngineFlush {
 
   /** Checks twice per interval, so that no write stays unflushed for longer than one interval. */
   #arm(): void {
-    this.#timer = this.#clock.setTimer(this.#intervalMs / 2, () => {
+    this.#timer = setTick(this.#clock, this.#intervalMs / 2, () => {
       this.#check();
       this.#arm();
     });

@@ -6,7 +6,7 @@
 import { describeError, type Logger } from '@tessera/base';
 import { type GcSafePoints, hasAdvanced } from '@tessera/codec';
 import type { LsmEngine, LsmOptions } from '@tessera/engine';
-import type { Clock, Timer } from '@tessera/env';
+import { type Clock, setTick, type Timer } from '@tessera/env';
 import { type MvccPolicySettings, mvccPolicy } from '@tessera/storage';
 import { ITEMS, type StoreConfig } from '../../config/items.ts';
 import { apiOf } from '../../config/storage-api.ts';
@@ -128,11 +128,18 @@ export class EngineGc {
   }
 
   #arm(): void {
-    this.#timer = this.#clock.setTimer(this.#config[INTERVAL] || ITEMS[INTERVAL].default, () => {
-      if (this.#config['gc.ratio-threshold'] >= 0) this.#resume();
-      if (this.#config[INTERVAL] > 0) this.#check();
-      if (this.#engine !== undefined) this.#arm();
-    });
+    // Raw keys expire without any write, and only this check finds them.
+    const hasRawTtl = (): boolean => this.#config['storage.enable-ttl'];
+    this.#timer = setTick(
+      this.#clock,
+      this.#config[INTERVAL] || ITEMS[INTERVAL].default,
+      () => {
+        if (this.#config['gc.ratio-threshold'] >= 0) this.#resume();
+        if (this.#config[INTERVAL] > 0) this.#check();
+        if (this.#engine !== undefined) this.#arm();
+      },
+      hasRawTtl,
+    );
   }
 
   #checkSoon(): void {

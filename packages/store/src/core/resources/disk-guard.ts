@@ -16,6 +16,7 @@ import {
   reserveOf,
   type SpacePlaceholder,
   type SpaceUsage,
+  setTick,
   type Timer,
   usageOfSpace,
 } from '@tessera/env';
@@ -138,9 +139,14 @@ export class DiskGuard {
 
   #arm(): void {
     if (this.#closed) return;
-    this.#timer = this.#options.clock.setTimer(this.#isNear ? CHECK_NEAR_MS : CHECK_MS, () => {
-      this.#running = this.#check().then(() => this.#arm());
-    });
+    this.#timer = setTick(
+      this.#options.clock,
+      this.#isNear ? CHECK_NEAR_MS : CHECK_MS,
+      () => {
+        this.#running = this.#check().then(() => this.#arm());
+      },
+      () => this.#isNear,
+    );
   }
 
   /** Never rejects. If the check fails, the previous state remains in effect. */

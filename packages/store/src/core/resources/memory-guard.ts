@@ -13,7 +13,7 @@
  *   It forces no collection at all unless the user has limited the memory of the process.
  */
 import { formatSize, type Logger } from '@tessera/base';
-import type { Clock, Memory, MemoryBudget, Timer } from '@tessera/env';
+import { type Clock, type Memory, type MemoryBudget, setTick, type Timer } from '@tessera/env';
 import { type MemoryPlan, PENDING_GROWTH } from './memory-plan.ts';
 
 const MIB = 1024 * 1024;
@@ -140,7 +140,12 @@ export class MemoryGuard {
     if (this.withheldBytes > 0 && this.usedBytes < this.#nearBytes) {
       this.#withhold(this.withheldBytes - Math.max(MIB, (this.#nearBytes - this.usedBytes) * RETURN_SHARE));
     } else if (this.withheldBytes > this.#withheldBytesMax()) this.#withhold(this.withheldBytes - MIB);
-    this.#timer = clock.setTimer(SAMPLE_MS, () => this.#sample());
+    this.#timer = setTick(
+      clock,
+      SAMPLE_MS,
+      () => this.#sample(),
+      () => this.withheldBytes > 0,
+    );
   }
 
   /** `reservedBytes` are about to be allocated. */

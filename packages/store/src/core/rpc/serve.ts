@@ -9,6 +9,7 @@ import type { ServiceContext } from './service-context.ts';
 
 // HOT
 export function serve(context: ServiceContext, command: Command, request: ContextRequest, reply: CommandReply): void {
+  context.clock.idle?.wake();
   try {
     if (command.fenced !== undefined) {
       const reason = context.fence.admit(request.context?.requestSource);

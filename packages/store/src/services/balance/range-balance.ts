@@ -6,7 +6,7 @@
 
 import { describeError, fromUtf8, type Logger, rangeCovers } from '@tessera/base';
 import { type BalanceGrant, PD_KEYS, parseBalanceGrant } from '@tessera/codec';
-import type { Clock } from '@tessera/env';
+import { type Clock, setTick } from '@tessera/env';
 import type { PdClient } from '@tessera/pd-client';
 import { PeerRole } from '@tessera/proto/metapb';
 import * as pdpb from '@tessera/proto/pdpb';
@@ -63,7 +63,7 @@ export function openRangeBalance(options: RangeBalanceOptions, parts: AsyncDispo
     }
   };
   const arm = (): void => {
-    const timer = clock.setTimer(TICK_MS, () => {
+    const timer = setTick(clock, TICK_MS, () => {
       closing.signal.removeEventListener('abort', cancel);
       tick();
       arm();

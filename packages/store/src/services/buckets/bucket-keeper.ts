@@ -11,7 +11,7 @@
  */
 import { type Logger, toHex } from '@tessera/base';
 import { BatchCursor } from '@tessera/engine';
-import type { Clock, Timer } from '@tessera/env';
+import { type Clock, setTick, type Timer } from '@tessera/env';
 import type { SSTMeta } from '@tessera/proto/import_sstpb';
 import type { BucketsInit, Region, RegionEpoch } from '@tessera/proto/metapb';
 import type { ChangeListener, Observer, RaftStoreApi, Replica } from '@tessera/raftstore';
@@ -92,7 +92,7 @@ export class BucketKeeper implements Observer {
   #arm(): void {
     const key = 'raftstore.report-region-buckets-tick-interval';
     // The timer also runs while reports are disabled, because they can be enabled online.
-    this.#timer = this.#options.clock.setTimer(this.#options.config()[key] || ITEMS[key].default, () => {
+    this.#timer = setTick(this.#options.clock, this.#options.config()[key] || ITEMS[key].default, () => {
       if (this.#options.config()[key] > 0) this.tick();
       this.#arm();
     });

@@ -3,7 +3,7 @@
  * `cdc.min-ts-interval`, and sooner while there are changes, because subscribers can use changes only once they are
  * resolved.
  */
-import type { Clock, Timer } from '@tessera/env';
+import { type Clock, setTick, type Timer } from '@tessera/env';
 
 /** The minimum pause between rounds that take longer than their interval. */
 const PAUSE_MIN_MS = 10;
@@ -58,7 +58,7 @@ export class ResolveRounds {
     if (this.#timer !== undefined || this.#isSettling || this.#closed || regions === 0) return;
     const busyMs = Math.max(BUSY_INTERVAL_MS, regions * REGION_INTERVAL_MS);
     const untilMs = this.#beganMs + (this.#hasNews ? Math.min(busyMs, intervalMs()) : intervalMs());
-    this.#timer = clock.setTimer(Math.max(PAUSE_MIN_MS, untilMs - clock.monotonicMs()), () => void this.#round());
+    this.#timer = setTick(clock, Math.max(PAUSE_MIN_MS, untilMs - clock.monotonicMs()), () => void this.#round());
   }
 
   async #round(): Promise<void> {

@@ -7,7 +7,7 @@
  */
 
 import { describeError, type Logger } from '@tessera/base';
-import { type Clock, sleep, type Timer } from '@tessera/env';
+import { type Clock, setTick, sleep, type Timer } from '@tessera/env';
 import type { SSTMeta } from '@tessera/proto/import_sstpb';
 import type { Replica } from '@tessera/raftstore';
 import type { ImportFiles, KeptTable } from './import-files.ts';
@@ -46,7 +46,7 @@ export class CleanUp {
 
   #arm(): void {
     if (this.#closed || this.#intervalMs === 0) return;
-    this.#timer = this.#options.clock.setTimer(this.#intervalMs, () => {
+    this.#timer = setTick(this.#options.clock, this.#intervalMs, () => {
       this.#running = this.#run()
         .catch((error) =>
           this.#options.log.warn?.('failed to clean up imported SST files', { error: describeError(error) }),

@@ -103,14 +103,18 @@ export class Checkpoints {
   #copied = new Set<string>();
   #saved = NO_RECORDS;
   readonly #failures: FailureLog;
+  readonly #deadline: Disposable | undefined;
 
   constructor(options: CheckpointsOptions) {
     this.#options = options;
     this.#failures = new FailureLog(options.log);
+    // The checkpoint of a log must advance even if nothing is written.
+    this.#deadline = options.clock.idle?.addDeadline(() => (options.backup.task === undefined ? Infinity : 0));
   }
 
   close(): void {
     this.#closed = true;
+    this.#deadline?.[Symbol.dispose]();
     this.#timer?.cancel();
   }
 

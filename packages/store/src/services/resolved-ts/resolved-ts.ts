@@ -21,7 +21,7 @@ import {
   reportUnexpected,
   TesseraError,
 } from '@tessera/base';
-import type { Clock, Tasks, Timer } from '@tessera/env';
+import { type Clock, setTick, type Tasks, type Timer } from '@tessera/env';
 import type { GrpcClient, GrpcServerApi } from '@tessera/grpc';
 import type { PdClient } from '@tessera/pd-client';
 import * as kvrpcpb from '@tessera/proto/kvrpcpb';
@@ -78,7 +78,7 @@ export class ResolvedTs implements Observer, Isolated {
   }
 
   start(): void {
-    this.#timer = this.#options.clock.setTimer(this.#options.config.intervalMs, () => void this.#round());
+    this.#timer = setTick(this.#options.clock, this.#options.config.intervalMs, () => void this.#round());
   }
 
   /** Reschedules the next round after the interval has changed. */

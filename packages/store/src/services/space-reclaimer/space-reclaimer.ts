@@ -42,10 +42,28 @@ export class SpaceReclaimer {
   #sequence: number;
   /** The size after the last full compaction that freed little, as happens while a snapshot is open. */
   #fruitlessBytes = 0;
+  /** The value of {@link writtenBytes} at the last pass that was not cut short by the load. */
+  #passedBytes = 0;
+  #safePoint = 0n;
 
   constructor(parts: SpaceReclaimerParts) {
     this.#parts = parts;
     this.#sequence = parts.engine.sequence;
+  }
+
+  /** The size of the application's writes since the store started. */
+  get writtenBytes(): number {
+    return this.#parts.store.written.bytes;
+  }
+
+  /** Whether enough was written since the last pass to make another one worthwhile. */
+  get hasBurst(): boolean {
+    return this.writtenBytes - this.#passedBytes > SLACK_BYTES;
+  }
+
+  /** The safe point that the last pass has applied. */
+  get safePoint(): bigint {
+    return this.#safePoint;
   }
 
   get hasLargeLog(): boolean {
@@ -74,6 +92,8 @@ export class SpaceReclaimer {
     const isBusy = !isIdle && engine.sequence - this.#sequence > BUSY_WRITES;
     this.#sequence = engine.sequence;
     if (isIdle) gc.advance(await this.#parts.safePoints());
+    this.#safePoint = gc.safePoint;
+    if (!isBusy) this.#passedBytes = this.writtenBytes;
     if (this.hasLargeLog && !isBusy) await store.gc.emptyLog();
     const sizeBytes = engine.storedBytes;
     if (sizeBytes > SLACK_BYTES && sizeBytes !== this.#fruitlessBytes && (await this.#isWorthCompacting(isIdle))) {

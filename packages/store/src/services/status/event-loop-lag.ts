@@ -3,7 +3,7 @@
  * timer samples, so an idle loop shows the whole interval as lag, and the values are meaningless if no sample falls
  * between two scrapes.
  */
-import type { Clock, Timer } from '@tessera/env';
+import { type Clock, setTick, type Timer } from '@tessera/env';
 import { Gauge, type Registry } from 'prom-client';
 
 /** Ten samples per second cost an idle store a few hundredths of a percent of a core. A shorter stall may be missed. */
@@ -36,8 +36,8 @@ export class LagMetrics {
 
   #sample(): Timer {
     const dueMs = this.#clock.monotonicMs() + SAMPLE_MS;
-    return this.#clock.setTimer(SAMPLE_MS, () => {
-      this.#latest = Math.max(0, this.#clock.monotonicMs() - dueMs) / 1000;
+    return setTick(this.#clock, SAMPLE_MS, (wasParked) => {
+      this.#latest = wasParked === true ? 0 : Math.max(0, this.#clock.monotonicMs() - dueMs) / 1000;
       this.#samples.push(this.#latest);
       if (this.#samples.length > SAMPLES_MAX) this.#samples.shift();
       this.#timer = this.#sample();
