@@ -16,6 +16,7 @@ import type { PlainRow } from './table/definition/layout.ts';
 import type { TableInfo } from './table/definition/table-info.ts';
 import type { MigrationScope } from './table/migration/migration-run.ts';
 import type { MigrateOptions, Migration, MigrationInfo } from './table/migration/migration-types.ts';
+import type { CallQueue, Forecast, ReadKeys } from './txn/call-queue.ts';
 import type { Transaction } from './txn/transaction.ts';
 import type { TxnContext } from './txn/txn-context.ts';
 
@@ -117,6 +118,13 @@ export function forgetSafePoint(client: Client): void {
 /** Names what a transaction contends for, if its rivals lose on other keys each time. */
 export function contendFor(txn: Transaction, topic: Uint8Array): void {
   txn.contendFor(topic);
+}
+
+export type { CallQueue, Forecast, ReadKeys };
+
+/** Returns a queue that runs the overlapping calls of a transaction in order. */
+export function newCallQueue(txn: Transaction): CallQueue {
+  return txn.newCallQueue();
 }
 
 /** Returns a view of a transaction whose scans all ignore the writes that are made from now on. */

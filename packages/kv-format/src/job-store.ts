@@ -25,7 +25,7 @@ import { isDeepStrictEqual } from 'node:util';
 import { assert, compareBytes, successor } from '@tessera/base';
 import type { Transaction } from '@tessera/client';
 import { InvalidArgumentError } from '@tessera/client/errors';
-import { contendFor } from '@tessera/client/extension';
+import { contendFor, type ReadKeys } from '@tessera/client/extension';
 import { show } from '@tessera/client/option-check';
 import { physicalMsOf } from '@tessera/codec';
 import { backoffMs } from '@tessera/env';
@@ -392,10 +392,20 @@ export class JobStore {
     return id;
   }
 
-  async #holderOfDedupeKey(txn: JobTransaction, { dedupeKey }: JobIdentity): Promise<string | undefined> {
-    const holder = dedupeKey === undefined ? undefined : await this.records.get(txn, 'unique', dedupeKey);
+  #holderOfDedupeKey({ source }: JobTransaction, { dedupeKey }: JobIdentity): Promise<string | undefined> {
+    return this.holderOf((keys) => Promise.all(keys.map((key) => source.get(key))), dedupeKey);
+  }
+
+  /** Returns the ID of the pending job that has this deduplication key. */
+  async holderOf(read: ReadKeys, dedupeKey: string | undefined): Promise<string | undefined> {
+    if (dedupeKey === undefined) return undefined;
+    const key = this.records.key('unique', dedupeKey);
+    const [record] = await read([key]);
+    if (record === undefined) return undefined;
+    const holder = decodeValue<string>(key, record);
     // An older consumer may end a job without releasing its key.
-    return holder !== undefined && (await this.records.get(txn, 'job', holder)) !== undefined ? holder : undefined;
+    const [state] = await read([this.records.key('job', holder)]);
+    return state && holder;
   }
 
   async #holdDedupeKey(txn: JobTransaction, id: string, { dedupeKey }: JobIdentity): Promise<void> {

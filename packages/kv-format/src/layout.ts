@@ -16,6 +16,8 @@ import { UnreadableEntryError } from './unreadable-entry.ts';
 const MAGIC = Uint8Array.of(0xf5, 0x6b, 0x76);
 /** A store allows keys of 8 KiB by default, which leaves space for the namespace and the expiry index. */
 const KEY_BYTES_MAX = 4096;
+/** One scan finds several names that have few keys, and wastes little on a name that has many. */
+const NAME_PAGE_KEYS = 32;
 
 /** Returns the prefix of all stored keys of a namespace. */
 export function namespacePrefix(namespace: string): Uint8Array {
@@ -37,13 +39,17 @@ export function namespaces(source: Pick<Snapshot, 'scan'>): AsyncGenerator<strin
 async function* namesAfter(source: Pick<Snapshot, 'scan'>, prefix: Uint8Array): AsyncGenerator<string, void> {
   const end = concatBytes(prefix, Uint8Array.of(0xff));
   for (let start = prefix; ; ) {
-    let key: Uint8Array | undefined;
-    for await (const pair of source.scan({ start, end, limit: 1, keyOnly: true })) key = pair.key;
-    if (key === undefined) return;
-    const name = decodeKey(key, prefix.length, 1)?.[0];
-    if (typeof name !== 'string') throw new UnreadableEntryError(key);
-    yield name;
-    start = concatBytes(encodeKey(prefix, [name]), Uint8Array.of(0xff));
+    let last: string | undefined;
+    let scanned = 0;
+    for await (const { key } of source.scan({ start, end, limit: NAME_PAGE_KEYS, keyOnly: true })) {
+      const name = decodeKey(key, prefix.length, 1)?.[0];
+      if (typeof name !== 'string') throw new UnreadableEntryError(key);
+      if (name !== last) yield name;
+      last = name;
+      scanned++;
+    }
+    if (last === undefined || scanned < NAME_PAGE_KEYS) return;
+    start = concatBytes(encodeKey(prefix, [last]), Uint8Array.of(0xff));
   }
 }
 

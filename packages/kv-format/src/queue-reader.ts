@@ -6,6 +6,8 @@ import type { SharedServices } from '@tessera/client/extension';
 import { show } from '@tessera/client/option-check';
 import { cursorOf, parseCursor } from './key-codec.ts';
 import type { DeadRecord, JobRecord, QueueRecords, Reader, RepeatRecord } from './queue-records.ts';
+import { UnreadableEntryError } from './unreadable-entry.ts';
+import { decodeValue } from './value-codec.ts';
 
 /**
  * A job is `waiting` if it can be delivered now, which includes a job whose lease has expired. It is `delayed` until a
@@ -95,19 +97,23 @@ export class QueueReader {
 
   async counts(): Promise<JobCounts> {
     const counts = { waiting: 0, delayed: 0, active: 0, dead: 0 };
-    for (const state of ['waiting', 'dead'] as const) {
-      for await (const keys of this.#batches(this.#rangeOf(state))) counts[state] += keys.length;
-    }
-    for await (const keys of this.#batches(this.#rangeOf('delayed'))) {
-      for (const { state } of await this.#summaries(keys)) counts[state]++;
-    }
+    const count = async (range: JobState): Promise<void> => {
+      for await (const keys of this.#batches(this.#rangeOf(range))) {
+        if (range !== 'delayed') counts[range] += keys.length;
+        else for (const { state } of await this.#summaries(keys)) counts[state]++;
+      }
+    };
+    await Promise.all([count('waiting'), count('dead'), count('delayed')]);
     return counts;
   }
 
   async get<T>(id: string): Promise<JobInfo<T> | undefined> {
-    const [records, reader] = [this.#records, this.#reader];
-    const record = (await records.get(reader, 'job', id)) ?? (await records.get(reader, 'dead', id));
-    return record && (await this.#withValues<T>([this.#summaryOf(id, record)]))[0];
+    const [jobKey, deadKey, bodyKey] = this.#records.keysOfJob(id);
+    const [job, dead, body] = await this.#reader.source.batchGet([jobKey, deadKey, bodyKey]);
+    const record = job ? decodeValue<JobRecord>(jobKey, job) : dead && decodeValue<DeadRecord>(deadKey, dead);
+    if (record === undefined) return undefined;
+    if (body === undefined) throw new UnreadableEntryError(bodyKey);
+    return { ...this.#summaryOf(id, record), value: decodeValue<T>(bodyKey, body) };
   }
 
   /** Lists the dead jobs by age, and then the others by their due time. */
@@ -137,8 +143,7 @@ export class QueueReader {
     const found: RepeatInfo<T>[] = [];
     for await (const keys of this.#batches(records.range('repeat'))) {
       const names = keys.map((key) => records.idOf(key));
-      const repeats = await records.getAll(reader, 'repeat', names);
-      const values = await records.getAll(reader, 'template', names);
+      const [repeats, values] = await Promise.all([records.getAll(reader, 'repeat', names), records.getAll(reader, 'template', names)]);
       for (const [i, name] of names.entries()) {
         const { recurrence, at, priority = 0 } = repeats[i] as RepeatRecord;
         found.push({

@@ -80,6 +80,11 @@ export class QueueRecords {
     return this.#section.key([this.name, kind, ...parts]);
   }
 
+  /** Returns the keys of the state record, the dead record and the body of a job. */
+  keysOfJob(id: string): [Uint8Array, Uint8Array, Uint8Array] {
+    return [this.key('job', id), this.key('dead', id), this.key('body', id)];
+  }
+
   range(kind: keyof Records, ...parts: KeyPart[]): KeySpan {
     return this.#section.range([this.name, kind, ...parts]);
   }

@@ -122,15 +122,16 @@ export class Entries<Value = unknown, Input = Value> {
     const record = encodeValid(this.#options.schema, value, () => show(parts));
     using _ = reserveRecord(this.#scope, record);
     const ttlMs = options.ttlMs ?? this.#options.ttlMs;
+    // A plain write reads nothing. If it replaces an expiring entry, the sweeper removes the old index key later.
+    const isPlain = operation === 'set' && ttlMs === undefined;
     await this.#scope.write(
       { operation, key: parts },
       async (attempt) => {
-        // A plain write reads nothing. If it replaces an expiring entry, the sweeper removes the old index key later.
-        const old = operation === 'set' && ttlMs === undefined ? undefined : await attempt.source.get(storedKey);
+        const old = isPlain ? undefined : await attempt.source.get(storedKey);
         if (operation === 'insert' && isLive(old, attempt.nowMs)) throw new KeyExistsError(parts);
         await attempt.put(storedKey, await record, expiry(attempt, ttlMs), old);
       },
-      [storedKey],
+      [storedKey], undefined, isPlain ? readNothing : undefined,
     );
   }
 
@@ -185,6 +186,8 @@ export class Entries<Value = unknown, Input = Value> {
     return { parts, storedKey: this.#scope.context.layout.data.key(parts) };
   }
 }
+
+async function readNothing(): Promise<void> {}
 
 function expiry({ nowMs }: Attempt, ttlMs: number | undefined): number | undefined {
   return ttlMs === undefined ? undefined : nowMs + Math.ceil(ttlMs);

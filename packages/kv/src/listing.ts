@@ -169,11 +169,7 @@ export class Listing<T> implements AsyncIterable<Entry<T>> {
             if (left === 0 || bytes >= BATCH_BYTES) break;
           }
         };
-        await this.#scope.read(
-          { operation: 'list', key: this.#prefix },
-          read,
-          first === undefined ? [this.#range] : undefined,
-        );
+        await this.#scope.scan({ operation: 'list', key: this.#prefix }, read, this.#range, first);
         yield entries;
         if (scanned < size && bytes < BATCH_BYTES) return;
         // A scan that is left early has fetched a page in vain.

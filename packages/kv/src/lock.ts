@@ -178,7 +178,7 @@ export class LockRequest {
         }
         return { kind: 'blocked', position };
       },
-      [key],
+      [key], undefined, (read) => read([key, this.#waitersKey]),
     );
   }
 

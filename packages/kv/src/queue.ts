@@ -126,6 +126,7 @@ export class Queue<Value = unknown, Input = Value> {
       { operation: 'queue.enqueue', key: [name] },
       async (attempt) => this.#store.enqueue(attempt, await record, delayMs, given({ dedupeKey, priority })),
       dedupeKey === undefined ? undefined : [records.key('unique', dedupeKey)],
+undefined, (read) => this.#store.holderOf(read, dedupeKey),
     );
   }
 
@@ -234,7 +235,7 @@ export class Queue<Value = unknown, Input = Value> {
   async get(id: string): Promise<JobInfo<Value> | undefined> {
     checkArity('get', arguments, 1);
     checkArgument('get', 'the job ID', id, NAME);
-    return await this.#read('get', (reader) => reader.get(id), [this.#store.records.key('job', id)]);
+    return await this.#read('get', (reader) => reader.get(id), this.#store.records.keysOfJob(id));
   }
 
   /**
@@ -306,7 +307,7 @@ export class Queue<Value = unknown, Input = Value> {
         if (isFound && action === 'cancel') attempt.afterCommit.push(notify);
         return isFound;
       },
-      [store.records.key('job', id)],
+      [store.records.key('job', id)], undefined, (read) => read([store.records.key(action === 'cancel' ? 'job' : 'dead', id)]),
     );
   }
 }

@@ -16,7 +16,7 @@ import {
   type Transaction,
   TransactionEndedError,
 } from '@tessera/client';
-import type { CursorStamp, SharedServices } from '@tessera/client/extension';
+import { type CallQueue, type CursorStamp, type Forecast, newCallQueue, type SharedServices } from '@tessera/client/extension';
 import type { Clock } from '@tessera/env';
 import { holdProcess } from '@tessera/env/application';
 import { expiryOf, type JobTransaction, type KeyPart, type Layout, type Reader, withExpiry } from '@tessera/kv-format';
@@ -74,13 +74,19 @@ interface LocalConsumer {
 export interface Scope {
   readonly context: Context;
   /** The call takes effect after the earlier calls that named one of the same stored `keys`. */
-  read<T>(span: Span, work: (reader: Reader) => Promise<T>, keys?: readonly (Uint8Array | KeySpan)[]): Promise<T>;
-  /** Like `read`, but `work` may run several times. */
+  read<T>(span: Span, work: (reader: Reader) => Promise<T>, keys?: readonly Uint8Array[]): Promise<T>;
+  /**
+   * Reads a batch of a range. Later calls do not wait for `work`, so it must capture its view before it awaits anything.
+   * `first` is the reader of the first batch, if this is a later one.
+   */
+  scan(span: Span, work: (reader: Reader) => Promise<void>, range: KeySpan, first: Reader | undefined): Promise<void>;
+  /** Like `read`, but `work` may run several times. `readAhead` makes its reads, if those are not exactly `keys`. */
   write<T>(
     span: Span,
     work: (attempt: Attempt) => Promise<T>,
     keys?: readonly Uint8Array[],
     options?: Pick<RunOptions, 'expectedKey'>,
+    readAhead?: Forecast['readAhead'],
   ): Promise<T>;
 }
 
@@ -97,19 +103,29 @@ export class AutoScope implements Scope {
     this.context = context;
   }
 
-  read<T>(span: Span, work: (reader: Reader) => Promise<T>, keys?: readonly (Uint8Array | KeySpan)[]): Promise<T> {
+  read<T>(span: Span, work: (reader: Reader) => Promise<T>, keys?: readonly Uint8Array[]): Promise<T> {
     return this.#run('read', span, keys, async () => await work(await this.reader()));
+  }
+
+  scan(span: Span, work: (reader: Reader) => Promise<void>, range: KeySpan, first: Reader | undefined): Promise<void> {
+    return this.#run('read', span, undefined, async () => {
+      if (first !== undefined) this.context.services.closed.throwIfAborted();
+      await work(first ?? (await this.#inOrder('read', [range], () => this.reader())));
+    });
   }
 
   #run<T>(
     kind: 'read' | 'write',
     span: Span,
-    keys: readonly (Uint8Array | KeySpan)[] | undefined,
+    keys: readonly Uint8Array[] | undefined,
     call: () => Promise<T>,
   ): Promise<T> {
+    return holdProcess(traced(span, keys === undefined ? call : () => this.#inOrder(kind, keys, call)));
+  }
+
+  #inOrder<T>(kind: 'read' | 'write', keys: readonly (Uint8Array | KeySpan)[], call: () => Promise<T>): Promise<T> {
     // A schema that reads the database must not wait for the write that is waiting for the schema.
-    if (keys === undefined || isValidating()) return holdProcess(traced(span, call));
-    return holdProcess(traced(span, () => this.context.services.order.run(kind, () => keys, call)));
+    return isValidating() ? call() : this.context.services.order.run(kind, () => keys, call);
   }
 
   async reader(): Promise<Reader> {
@@ -152,13 +168,15 @@ export class AutoScope implements Scope {
 
 const NO_VALUE = Uint8Array.of(0);
 
-/** One attempt of a transaction. Its steps run in the order of the calls, even if the calls overlap. */
+/** One attempt of a transaction. Overlapping steps run in the order of the calls, and share their round trips. */
 export class Attempt implements Scope, JobTransaction {
   readonly context: Context;
   readonly source: Transaction;
   readonly nowMs: number;
   readonly afterCommit: (() => void)[] = [];
-  #last: Promise<unknown> | undefined;
+  #queue: CallQueue | undefined;
+  /** The number of scans in flight. */
+  #scans = 0;
   readonly #pending = new Set<Promise<unknown>>();
   #isFinished = false;
 
@@ -168,24 +186,41 @@ export class Attempt implements Scope, JobTransaction {
     this.nowMs = context.services.clock.steadyMs(txn.startTs);
   }
 
-  read<T>(span: Span, work: (reader: Reader) => Promise<T>): Promise<T> {
-    return this.write(span, work);
+  read<T>(span: Span, work: (reader: Reader) => Promise<T>, keys?: readonly Uint8Array[]): Promise<T> {
+    return this.#step(span, (queue) => queue.run(() => work(this), keys && { readAhead: (read) => read(keys) }));
   }
 
-  write<T>(span: Span, work: (attempt: Attempt) => Promise<T>): Promise<T> {
+  scan(span: Span, work: (reader: Reader) => Promise<void>): Promise<void> {
+    return this.#step(span, async (queue) => {
+      const { scanned } = await queue.run(async () => {
+        const scanned = work(this).finally(() => this.#scans--);
+        if (++this.#scans > queue.width) await scanned;
+        return { scanned };
+      });
+      await scanned;
+    });
+  }
+
+  write<T>(
+    span: Span,
+    work: (attempt: Attempt) => Promise<T>,
+    keys?: readonly Uint8Array[],
+    _options?: unknown,
+    readAhead: Forecast['readAhead'] = keys && ((read) => read(keys)),
+  ): Promise<T> {
+    return this.#step(span, (queue) => queue.run(() => work(this), keys && { writes: () => keys, readAhead }));
+  }
+
+  #step<T>(span: Span, run: (queue: CallQueue) => Promise<T>): Promise<T> {
     if (this.#isFinished) {
       return Promise.reject(
         new TransactionEndedError(this.source.startTs, 'finished; await every call in its callback'),
       );
     }
-    const previous = this.#last;
-    const result = traced(span, async () => {
-      if (previous !== undefined) await previous;
-      return await work(this);
-    });
+    const result = traced(span, () => run((this.#queue ??= newCallQueue(this.source))));
     const forget = (): void => void this.#pending.delete(result);
     this.#pending.add(result);
-    this.#last = result.then(forget, forget);
+    result.then(forget, forget);
     return result;
   }
 

@@ -26,6 +26,7 @@ export async function sweep(scope: AutoScope): Promise<number> {
     const last = indexKeys.at(-1);
     if (last === undefined) break;
     removed += await scope.write({ operation: 'removeExpired' }, (attempt) => removeBatch(attempt, indexKeys));
+    if (indexKeys.length < limit) break;
     start = successor(last);
   }
   return removed;

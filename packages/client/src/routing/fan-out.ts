@@ -25,8 +25,8 @@ import {
 import type { CachedRegion } from './region-cache.ts';
 import type { Router } from './router.ts';
 
-/** The maximum number of sub-requests in flight per operation. They share frames and need no extra connections. */
-const CONCURRENCY = 16;
+/** The default number of sub-requests in flight per operation. They share frames and need no extra connections. */
+export const CONCURRENCY = 16;
 
 /** Describes how an operation is split and sent. `Item` is a key, a key-value pair or a range. */
 export interface FanOut<Item, Output> {
@@ -64,6 +64,7 @@ export async function runPieces<Item, Output>(
   operation: FanOut<Item, Output>,
   pieces: Piece<Item>[],
   limits: OperationLimits,
+  concurrency: number = CONCURRENCY,
 ): Promise<Output[]> {
   while (pieces.length === 1) {
     const piece = pieces.pop() as Piece<Item>;
@@ -80,7 +81,7 @@ export async function runPieces<Item, Output>(
       else outputs.push(output);
     }
   };
-  const workers = Array.from({ length: Math.min(CONCURRENCY, pieces.length) }, () =>
+  const workers = Array.from({ length: Math.min(concurrency, pieces.length) }, () =>
     work().catch((error: unknown) => {
       failures.push(error);
     }),

@@ -60,7 +60,7 @@ import { checkTable, type TableCheck, type TableCheckOptions } from './schema/ta
 import { TableWatch, type TableWatchOptions } from './table-watch.ts';
 import { deleteExpired, startSweeper } from './write/expiry.ts';
 import { NewRows } from './write/row-insert.ts';
-import { writeRows } from './write/row-writer.ts';
+import { readRowsAhead, writeRows } from './write/row-writer.ts';
 
 const NO_OPTIONS: CallOptions = {};
 const USE_WITHIN = 'use within(txn) for a transaction';
@@ -314,6 +314,10 @@ export class Table<C extends Columns, P extends PrimaryKey<C>, O extends ColumnN
         () =>
           runWrite(context, this.#txn, limits, (txn) =>
             writeRows(txn, context.live, changes, timeOf(context, txn), limits),
+(txn) => ({
+ writes: () => [context.live.cachedLayout.rowKey(handle)],
+ readAhead: (read) => readRowsAhead(txn, context.live.cachedLayout, changes, timeOf(context, txn), limits, read),
+}),
           ),
       ),
     );

@@ -18,6 +18,7 @@ import { type CallTarget, type ContextExtra, MOVED, type Moved } from '../routin
 import {
   BATCH_BYTES,
   BATCH_KEYS,
+  CONCURRENCY,
   type FanOut,
   fanOutKeys,
   KEY,
@@ -28,6 +29,7 @@ import {
   runFirst,
   runPieces,
 } from '../routing/fan-out.ts';
+import { spareRequests } from './call-queue.ts';
 import type { Heartbeat } from './heartbeat.ts';
 import { type CommitTsTooSmall, type Lock, Locked, turnTaken } from './key-errors.ts';
 import {
@@ -49,6 +51,8 @@ import { KeyLockedError, TransactionAbortedError } from './txn-errors.ts';
 /** client-go's limits. Above them, resolving an async commit costs more than the second round trip that it saves. */
 const ASYNC_COMMIT_KEYS = 256;
 const ASYNC_COMMIT_BYTES = 4096;
+/** The maximum number of prewrite requests of one commit in flight. They carry 2 MiB in each round trip. */
+const PREWRITES_MAX = 128;
 /** An upper bound for the timestamps and flags of a lock. */
 const LOCK_OVERHEAD_BYTES = 64;
 
@@ -142,7 +146,7 @@ export class Committer {
   }
 
   async #commit(): Promise<bigint> {
-    const { startTs, causalConsistency, commitLimit } = this.#plan;
+    const { startTs, commitLimit } = this.#plan;
     if (commitLimit !== undefined) {
       const { schemaLeases } = this.#context.core;
       const { generation } = schemaLeases;
@@ -150,11 +154,6 @@ export class Committer {
       schemaLeases.begin(this);
       this.#maxCommitTs = await commitLimit();
       if (generation !== schemaLeases.generation) this.revokeLimit();
-    }
-    if ((this.#asyncCommit || this.#onePc) && !causalConsistency) {
-      const now =
-        this.#context.tryTimestamp(this.#operation.limits) ?? (await this.#context.timestamp(this.#operation));
-      if (now >= this.#minCommitTs) this.#minCommitTs = now + 1n;
     }
     const answers = await this.#prewrite();
     const onePcTs = answers.find(({ onePcCommitTs }) => onePcCommitTs > 0n)?.onePcCommitTs;
@@ -209,6 +208,7 @@ export class Committer {
     const { limits } = this.#operation;
     const whole = this.#singleRequestTarget();
     if (whole !== undefined) {
+      await this.#raiseMinCommitTs();
       if (!this.#onePc) this.#keepAlive();
       const output = await this.#prewritePiece(mutations, whole, limits);
       if (output !== MOVED) return [output];
@@ -226,8 +226,17 @@ export class Committer {
       },
     };
     const pieces = await counted.cut(mutations, limits);
+    if (whole === undefined) await this.#raiseMinCommitTs();
     this.#keepAlive();
-    return await runPieces(counted, pieces, limits);
+    const concurrency = Math.min(PREWRITES_MAX, spareRequests(this.#context.router));
+    return await runPieces(counted, pieces, limits, Math.max(CONCURRENCY, concurrency));
+  }
+
+  /** If the stores choose the commit timestamp, it must follow every timestamp that PD has granted so far. */
+  async #raiseMinCommitTs(): Promise<void> {
+    if (!(this.#asyncCommit || this.#onePc) || this.#plan.causalConsistency) return;
+    const now = this.#context.tryTimestamp(this.#operation.limits) ?? (await this.#context.timestamp(this.#operation));
+    if (now >= this.#minCommitTs) this.#minCommitTs = now + 1n;
   }
 
   /** On an overloaded store, even a small commit outlasts its TTL, and readers would roll back every attempt. */

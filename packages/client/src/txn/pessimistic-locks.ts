@@ -61,6 +61,8 @@ export class PessimisticLocks {
   forUpdateTs = 0n;
   /** The last for-update timestamp obtained from the timestamp oracle (TSO). */
   #requestedTs = 0n;
+  /** Whether the next lock request uses the start timestamp instead of a new one. */
+  #usesStartTs = false;
   /** For keys that were locked despite a newer commit by another transaction, the timestamp of that commit. */
   readonly #conflicts = new Map<string, bigint>();
   /** The pending call that locks the primary key. */
@@ -80,6 +82,10 @@ export class PessimisticLocks {
     this.#startTs = startTs;
     this.#extra = extra;
     this.#heartbeat = heartbeat;
+  }
+
+  useStartTs(): void {
+    this.#usesStartTs = true;
   }
 
   isHeld(storeKey: Uint8Array): boolean {
@@ -174,7 +180,8 @@ export class PessimisticLocks {
 
   async #lockNewest(requests: readonly LockRequest[], wish: LockWish, operation: Operation): Promise<Values> {
     for (;;) {
-      const forUpdateTs = await this.#context.timestamp(operation);
+      const forUpdateTs = this.#usesStartTs ? this.#startTs : await this.#context.timestamp(operation);
+      this.#usesStartTs = false;
       this.#requestedTs = laterTs(this.#requestedTs, forUpdateTs);
       try {
         const values = await this.#attempt(requests, forUpdateTs, wish, operation);

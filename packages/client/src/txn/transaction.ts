@@ -18,6 +18,7 @@ import type { StoreRange } from '../routing/fan-out.ts';
 import { type Bytes, isByteArray, ownRange, rangeOf, toBytes } from '../routing/key-arguments.ts';
 import type { KvPair } from '../routing/kv-pair.ts';
 import type { CallOptions } from '../routing/router.ts';
+import { CallQueue, type Forecast } from './call-queue.ts';
 import { type CommitPlan, Committer } from './committer.ts';
 import { Heartbeat } from './heartbeat.ts';
 import { type HeldLock, leavesLock, type Mutation, mutationsOf } from './mutations.ts';
@@ -96,8 +97,10 @@ export class Transaction {
   #commitLimits: Map<object, () => Promise<bigint>> | undefined;
   /** Calls that the commit waits for: those that take locks and then write, and queued ones. */
   readonly #underWay = new Set<Promise<unknown>>();
-  /** Resolves when the last call of {@link Transaction.enqueue} has settled. */
-  #queue: Promise<unknown> | undefined;
+  /** The calls of {@link Transaction.enqueue}. */
+  #queue: CallQueue | undefined;
+  /** All queues whose calls read ahead. */
+  #readingQueues: CallQueue[] | undefined;
   /** Orders the calls of a pessimistic transaction, whose writes reach the buffer only when they have their locks. */
   #order: CallOrder | undefined;
   #state: TransactionState = 'active';
@@ -214,7 +217,7 @@ export class Transaction {
     const storeKey = this.#start(key);
     const written = this.#order?.hasWrites
       ? await this.#inOrder('read', storeKey, options, async () => this.#buffer.get(storeKey))
-      : this.#buffer.get(storeKey);
+      : this.#known(storeKey);
     if (written !== undefined) return detached(written.value);
     return await this.#snapshot.getStoreKey(storeKey, this.#limited(options));
   }
@@ -231,7 +234,7 @@ export class Transaction {
           options,
           async () => this.#ownWrites(storeKeys),
         )
-      : this.#ownWrites(storeKeys);
+      : storeKeys.map((key) => this.#known(key));
     const unknown = storeKeys.filter((_, i) => written[i] === undefined);
     const found = await this.#snapshot.getStoreKeys(unknown, this.#operation('batchGet', options));
     return storeKeys.map((key, i) => newest(written[i], found.get(this.#context.keys.regionKey(key))));
@@ -345,13 +348,22 @@ export class Transaction {
    * @internal Runs `work` after all work that was enqueued before it has settled, so that operations of several steps
    * do not interleave. The commit waits for it. `work` must not wait for other enqueued work.
    */
-  enqueue<T>(work: () => Promise<T>): Promise<T> {
-    const result = this.#queue === undefined ? work() : this.#queue.then(work);
+  enqueue<T>(work: () => Promise<T>, forecast?: Forecast): Promise<T> {
+    const result = (this.#queue ??= this.newCallQueue()).run(work, forecast);
     const forget = (): void => void this.#underWay.delete(settled);
     const settled: Promise<void> = result.then(forget, forget);
-    this.#queue = settled;
     this.#underWay.add(settled);
     return result;
+  }
+
+  /** @internal Returns a queue for calls of several steps. The commit does not wait for them. */
+  newCallQueue(): CallQueue {
+    const { router } = this.#context;
+    // A locking read has an effect, and a store in this process needs no round trip.
+    if (this.isPessimistic || router.directStore !== undefined) return new CallQueue(router, undefined);
+    const queue = new CallQueue(router, (keys, options) => this.batchGet(keys, options));
+    (this.#readingQueues ??= []).push(queue);
+    return queue;
   }
 
   /**
@@ -394,6 +406,11 @@ export class Transaction {
   }
 
   // Locks
+
+  /** @internal Makes the first lock request use the start timestamp, which saves a round trip if it follows at once. */
+  lockAtStart(): void {
+    this.#locks.useStartTs();
+  }
 
   /**
    * Ensures that no other transaction changes these keys before this one finishes. A pessimistic transaction locks them
@@ -443,18 +460,21 @@ export class Transaction {
     checkArgument('a locking read', 'the keys', keys, LIST);
     LOCK_OPTIONS.check('a locking read', options);
     const storeKeys = Array.from(keys, (key) => this.#start(key));
-    const { written, values } = await this.#inOrder(
+    const { written, unknown, values } = await this.#inOrder(
       'write',
       () => storeKeys,
       options,
-      async () => ({
-        written: this.#ownWrites(storeKeys),
-        values: await this.#lock(storeKeys, { returnValues: true, isShared }, options),
-      }),
+      async () => {
+        const written = this.#ownWrites(storeKeys);
+        const unknown = storeKeys.filter((_, i) => written[i] === undefined);
+        // A pessimistic transaction has locked the keys that it has written.
+        const keys = this.isPessimistic ? unknown : storeKeys;
+        return { written, unknown, values: await this.#lock(keys, { returnValues: true, isShared }, options) };
+      },
     );
     if (!this.isPessimistic) {
       const name = isShared ? 'batchGetForShare' : 'batchGetForUpdate';
-      const found = await this.#snapshot.getStoreKeys(storeKeys, this.#operation(name, options));
+      const found = await this.#snapshot.getStoreKeys(unknown, this.#operation(name, options));
       return storeKeys.map((key, i) => newest(written[i], found.get(this.#context.keys.regionKey(key))));
     }
     return storeKeys.map((key, i) => newest(written[i], values.get(latin1(key))));
@@ -600,6 +620,18 @@ export class Transaction {
     this.#check();
     if (key?.length === 0) throw new InvalidArgumentError('a key must not be empty');
     return this.#context.keys.storeKey(own(key));
+  }
+
+  /** Returns the transaction's own write of a key, or else the value that a call has read ahead. */
+  #known(key: Uint8Array): PendingWrite | undefined {
+    const written = this.#buffer.get(key);
+    if (written !== undefined || this.#readingQueues === undefined) return written;
+    for (const { values } of this.#readingQueues) {
+      if (values === undefined) continue;
+      const name = latin1(this.#context.keys.userKey(key));
+      if (values.has(name)) return { key, value: values.get(name) };
+    }
+    return undefined;
   }
 
   /** A read takes these before it waits for the store, so that its result excludes later writes. */

@@ -7,9 +7,11 @@ import { fromUtf8 } from '@tessera/base';
 import { orAborted } from '@tessera/env';
 import { AbortedError } from '../../common/errors.ts';
 import type { CallOptions } from '../../routing/router.ts';
+import type { Transaction } from '../../txn/transaction.ts';
 import type { TxnEnv } from '../../txn/txn-context.ts';
 import type { Layout } from '../definition/layout.ts';
 import { metadataKey, rangeOfPrefix, readOrderedInt } from '../definition/table-keys.ts';
+import type { LiveTable } from './live-table.ts';
 import { LOCKING, type TableClient } from './table-client.ts';
 
 const BLOCK_MAX = 4096;
@@ -24,27 +26,35 @@ export class IdGenerator {
   #end = 1n;
   #blockSize = 1;
   #reservedMs = Number.NEGATIVE_INFINITY;
-  #reserving: Promise<void> | undefined;
+  /** The first id of the current block. */
+  #start = 1n;
+  /** The number of ids for which calls are waiting. One block serves them all. */
+  #wanted = 0;
+  /** Resolves when all calls so far have their ids, or have failed. */
+  #tail: Promise<unknown> = Promise.resolve();
 
   constructor(client: TableClient, env: TxnEnv) {
     this.#client = client;
     this.#env = env;
   }
 
-  /** Returns the first of `count` consecutive ids. */
-  async take(layout: Layout, count: number, options: CallOptions): Promise<bigint> {
-    while (this.#end - this.#next < count) {
+  /** Returns the first of `count` consecutive ids. They ascend in the order of the calls. */
+  async take(table: LiveTable, count: number, options: CallOptions): Promise<bigint> {
+    const earlier = this.#tail;
+    const done = Promise.withResolvers<void>();
+    this.#tail = earlier.then(() => done.promise);
+    this.#wanted += count;
+    try {
       // The failure of another call, such as its timeout, is not this call's failure.
-      if (this.#reserving !== undefined) await awaitOther(this.#reserving, options);
-      else {
-        const reserving = this.#reserve(layout, count, options).finally(() => (this.#reserving = undefined));
-        this.#reserving = reserving.catch(() => {});
-        await reserving;
-      }
+      await awaitOther(earlier, options);
+      while (this.#end - this.#next < count) await this.#reserve(table, options);
+      const first = this.#next;
+      this.#next += BigInt(count);
+      return first;
+    } finally {
+      this.#wanted -= count;
+      done.resolve();
     }
-    const first = this.#next;
-    this.#next += BigInt(count);
-    return first;
   }
 
   /** Skips the ids up to one that the application has chosen itself. */
@@ -52,43 +62,57 @@ export class IdGenerator {
     if (id >= this.#next) this.#next = id + 1n;
   }
 
-  /** Abandons the current block, because another client has inserted a row with one of its ids. */
-  discard(): void {
-    this.#end = this.#next;
+  /** Abandons the block of `id`, because another client has inserted a row with one of its ids. */
+  discard(id: bigint): void {
+    if (id >= this.#start) this.#end = this.#next;
   }
 
-  async #reserve(layout: Layout, count: number, options: CallOptions): Promise<void> {
+  /** Takes three round trips: a timestamp, all reads, and the commit. */
+  async #reserve(table: LiveTable, options: CallOptions): Promise<void> {
     const isBusy = this.#env.clock.monotonicMs() - this.#reservedMs < BUSY_MS;
     this.#blockSize = isBusy ? Math.min(2 * this.#blockSize, BLOCK_MAX) : 1;
-    const size = BigInt(Math.max(count, this.#blockSize));
-    const key = metadataKey(layout.id, 'sequence');
-    // Locking queues the clients, which would otherwise exhaust their attempts on this one key.
-    const first = await this.#client.transaction(
+    const cached = table.cachedLayout;
+    const current = Promise.resolve(table.layout(options));
+    current.catch(() => {});
+    const { start, end } = await this.#client.transaction(
       async (txn) => {
-        const reserved = await txn.getForUpdate(key);
-        let next = reserved === undefined ? 1n : BigInt(fromUtf8(reserved)) + 1n;
-        // Rows that were imported, or inserted with an explicit id, advance the sequence.
-        for await (const row of txn.scan({
-          ...rangeOfPrefix(layout.rowPrefix),
-          reverse: true,
-          limit: 1,
-          keyOnly: true,
-        })) {
-          this.observe(readOrderedInt(row.key, layout.rowPrefix.length));
-        }
-        if (next < this.#next) next = this.#next;
-        await txn.put(key, String(next + size - 1n));
-        return next;
+        txn.lockAtStart();
+        let start = await this.#firstFree(txn, cached);
+        const layout = await current;
+        // The table was dropped and created again.
+        if (layout.id !== cached.id) start = await this.#firstFree(txn, layout);
+        if (start < this.#next) start = this.#next;
+        const end = start + BigInt(Math.max(this.#wanted, this.#blockSize));
+        await txn.put(metadataKey(layout.id, 'sequence'), String(end - 1n));
+        return { start, end };
       },
-      { ...options, ...LOCKING },
+      // Locking queues the clients, which would otherwise exhaust their attempts on this one key. It also orders their commits.
+      { ...options, ...LOCKING, causalConsistency: true },
     );
-    this.observe(first - 1n);
-    this.#end = first + size;
+    // A block that continues the previous one keeps the ids that were left in it.
+    if (start !== this.#end) {
+      this.observe(start - 1n);
+      this.#start = start;
+    }
+    this.#end = end;
     this.#reservedMs = this.#env.clock.monotonicMs();
+  }
+
+  /** Locks the sequence. Rows that were imported, or inserted with an explicit id, advance it too. */
+  async #firstFree(txn: Transaction, { id, rowPrefix }: Layout): Promise<bigint> {
+    const [reserved, lastUsed] = await Promise.all([txn.getForUpdate(metadataKey(id, 'sequence')), largestId(txn, rowPrefix)]);
+    const lastReserved = reserved === undefined ? 0n : BigInt(fromUtf8(reserved));
+    return (lastUsed > lastReserved ? lastUsed : lastReserved) + 1n;
   }
 }
 
-async function awaitOther(reserving: Promise<void>, { signal }: CallOptions): Promise<void> {
+async function largestId(txn: Transaction, rowPrefix: Uint8Array): Promise<bigint> {
+  for await (const { key } of txn.scan({ ...rangeOfPrefix(rowPrefix), reverse: true, limit: 1, keyOnly: true }))
+    return readOrderedInt(key, rowPrefix.length);
+  return 0n;
+}
+
+async function awaitOther(reserving: Promise<unknown>, { signal }: CallOptions): Promise<void> {
   try {
     await orAborted(reserving, signal);
   } catch (cause) {

@@ -1,5 +1,6 @@
 /** The state that all handles and queries of one open table share. */
 import type { CallOptions } from '../../routing/router.ts';
+import type { Forecast } from '../../txn/call-queue.ts';
 import type { ReadView, Transaction } from '../../txn/transaction.ts';
 import type { TxnContext } from '../../txn/txn-context.ts';
 import type { Layout } from '../definition/layout.ts';
@@ -63,6 +64,7 @@ export function runWrite<T>(
   txn: Transaction | undefined,
   options: CallOptions,
   write: (txn: Transaction) => Promise<T>,
+  forecast?: (txn: Transaction) => Forecast,
 ): Promise<T> {
-  return txn === undefined ? context.client.transaction(write, options) : txn.enqueue(() => write(txn));
+  return txn === undefined ? context.client.transaction(write, options) : txn.enqueue(() => write(txn), forecast?.(txn));
 }

@@ -3,6 +3,7 @@ import { concatBytes, fromLatin1 } from '@tessera/base';
 import { InvalidArgumentError } from '../../common/errors.ts';
 import { show } from '../../common/option-check.ts';
 import type { CallOptions } from '../../routing/router.ts';
+import type { Forecast, ReadKeys } from '../../txn/call-queue.ts';
 import type { Transaction } from '../../txn/transaction.ts';
 import { AlreadyExistsError } from '../../txn/txn-errors.ts';
 import { runWrite, type TableContext, timeOf } from '../catalog/table-context.ts';
@@ -10,7 +11,7 @@ import type { Column } from '../definition/column.ts';
 import type { Index } from '../definition/index-entry.ts';
 import { type Assignments, type Layout, type PlainRow, sizeBytesOf } from '../definition/layout.ts';
 import { findNamed } from '../definition/stored-table.ts';
-import { duplicate, REVISIT, type RowChange, type WriteResult, writeRows } from './row-writer.ts';
+import { duplicate, REVISIT, type RowChange, readRowsAhead, type WriteResult, writeRows } from './row-writer.ts';
 import { findOwners, uniqueKeyOf } from './unique-scan.ts';
 
 /** Thrown inside a write if a row with a generated id exists, because another client chose that id explicitly. */
@@ -27,7 +28,9 @@ export class NewRows {
   readonly #target: Index | undefined;
   /** With a target, the generated columns that each row has omitted. A row that is replaced keeps their values. */
   readonly #omitted: Map<Assignments, readonly Column[]> | undefined;
-  #hasIds = false;
+  /** Resolves when the numbered rows have their ids. */
+  #numbering: Promise<void> | undefined;
+  #firstId = 0n;
 
   /** Throws InvalidArgumentError. */
   constructor(context: TableContext, rows: readonly PlainRow[], mustBeNew: boolean, onConflict?: unknown) {
@@ -70,6 +73,8 @@ export class NewRows {
   /** Writes the rows in `txn`, or else in a transaction of their own. */
   async write(txn: Transaction | undefined, options: CallOptions): Promise<WriteResult> {
     const context = this.#context;
+    // The ids are reserved while the transaction begins, or while the call waits for earlier ones.
+    if (this.#numbered.size > 0) (this.#numbering = this.#number(options)).catch(() => {});
     if (txn === undefined && this.#mustBeNew) {
       try {
         return await context.client.transaction((own) => this.#writeUnread(own, options), options);
@@ -79,13 +84,31 @@ export class NewRows {
         if (!(error instanceof AlreadyExistsError)) throw error;
       }
     }
-    return await runWrite(context, txn, options, (own) => this.#readAndWrite(own, options));
+    return await runWrite(context, txn, options, (own) => this.#readAndWrite(own, options), (own) => this.#forecast(own, options));
+  }
+
+  #forecast(txn: Transaction, options: CallOptions): Forecast {
+    const { live } = this.#context;
+    return {
+      writes: () => this.knownHandles().map((handle) => live.cachedLayout.rowKey(handle)),
+      readAhead: async (read) => {
+        await this.#numbering;
+        const changes = await this.#changes(txn, options, read);
+        await readRowsAhead(txn, live.cachedLayout, changes, timeOf(this.#context, txn), options, read);
+      },
+    };
+  }
+
+  #changes(txn: Transaction, options: CallOptions, ahead?: ReadKeys): RowChange[] | Promise<RowChange[]> {
+    return this.#target === undefined
+      ? this.#rows.map((row) => this.#changeOf(row, this.#mustBeNew))
+      : this.#changesByIndex(txn, this.#target, options, ahead);
   }
 
   /** Inserts the rows without reading anything. The stores check in the commit that their unique keys are new. */
   async #writeUnread(txn: Transaction, options: CallOptions): Promise<WriteResult> {
     const { live } = this.#context;
-    if (this.#numbered.size > 0 && !this.#hasIds) await this.#number(options);
+    if (this.#numbering !== undefined) await this.#numbering;
     const layout = await live.layout(options);
     if (layout.unbuiltConstraints.length > 0) return await this.#readAndWrite(txn, options);
     const indexes = layout.indexes.filter(({ state }) => state !== 'deleting');
@@ -107,42 +130,39 @@ export class NewRows {
   async #readAndWrite(txn: Transaction, options: CallOptions): Promise<WriteResult> {
     const context = this.#context;
     for (;;) {
-      if (this.#numbered.size > 0 && !this.#hasIds) await this.#number(options);
+      if (this.#numbering !== undefined) await this.#numbering;
       try {
-        const changes =
-          this.#target === undefined
-            ? this.#rows.map((row) => this.#changeOf(row, this.#mustBeNew))
-            : await this.#changesByIndex(txn, this.#target, options);
+        const changes = await this.#changes(txn, options);
         return await writeRows(txn, context.live, changes, timeOf(context, txn), options);
       } catch (error) {
         if (error !== ID_TAKEN) throw error;
-        this.#hasIds = false;
-        context.ids.discard();
+        context.ids.discard(this.#firstId);
+        this.#numbering = this.#number(options);
       }
     }
   }
 
   async #number(options: CallOptions): Promise<void> {
     const { ids, live } = this.#context;
-    let id = await ids.take(await live.layout(options), this.#numbered.size, options);
+    let id = await ids.take(live, this.#numbered.size, options);
+    this.#firstId = id;
     for (const { layout, values } of this.#numbered) {
       const column = layout.primary[0] as Column;
       // The conversion rejects an id that is too large for the column.
       values[column.place] = column.toStored(column.spelled === 'int' ? Number(id++) : id++);
     }
-    this.#hasIds = true;
   }
 
   /** Replaces the rows that have the same values in the target index, and inserts the others. */
-  async #changesByIndex(txn: Transaction, target: Index, options: CallOptions): Promise<RowChange[]> {
+  async #changesByIndex(txn: Transaction, target: Index, options: CallOptions, ahead?: ReadKeys): Promise<RowChange[]> {
     const { live } = this.#context;
-    const layout = await live.layout(options);
+    const layout = ahead === undefined ? await live.layout(options) : live.cachedLayout;
     const index = layout.indexes.find(({ id }) => id === target.id);
     if (index === undefined || (index.state !== 'public' && !layout.unbuiltConstraints.includes(index))) {
       throw new InvalidArgumentError(`upsert: the index ${target.name} was dropped, or is still being built`);
     }
     const fresh = this.#rows.map((row) => layout.assign(undefined, row));
-    const owners = await findOwners(txn, live, layout, index, fresh, timeOf(this.#context, txn), options);
+    const owners = await findOwners(txn, live, layout, index, fresh, timeOf(this.#context, txn), options, ahead);
     return this.#rows.map((row, i) => {
       const key = uniqueKeyOf(layout, index, fresh[i] ?? []);
       const handle = key === undefined ? undefined : owners.get(key);
@@ -159,8 +179,12 @@ export class NewRows {
 
   #changeOf(row: Assignments, mustBeNew: boolean): RowChange {
     const fresh = row.layout.assign(undefined, row);
+    const handle = row.layout.handleOf(fresh);
+    const savesRoundTrip = mustBeNew && this.#context.txn.immediate === undefined;
+    const indexes = savesRoundTrip ? row.layout.publicIndexes.filter(({ isUnique }) => isUnique) : undefined;
     return {
-      handle: row.layout.handleOf(fresh),
+      handle,
+      uniqueKeys: indexes?.map((index) => row.layout.entryOf(index, handle, fresh).key),
       after: (layout, before) => {
         if (before === undefined) return layout === row.layout ? fresh : layout.assign(undefined, row);
         if (this.#numbered.has(row)) throw ID_TAKEN;

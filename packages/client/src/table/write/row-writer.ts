@@ -4,6 +4,7 @@
  */
 import { concatBytes, equalBytes, fromLatin1, latin1 } from '@tessera/base';
 import type { CallOptions } from '../../routing/router.ts';
+import type { ReadKeys } from '../../txn/call-queue.ts';
 import type { Transaction } from '../../txn/transaction.ts';
 import type { LiveTable } from '../catalog/live-table.ts';
 import type { Column } from '../definition/column.ts';
@@ -14,6 +15,8 @@ import { findCandidates, readForWrite, uniqueKeyOf } from './unique-scan.ts';
 
 export interface RowChange {
   readonly handle: Uint8Array;
+  /** The keys of the unique entries that the change is known to need, which are read together with the row. */
+  readonly uniqueKeys?: readonly Uint8Array[] | undefined;
   /**
    * Returns the new row, undefined to delete it, or `SKIP` to leave it as it is. Throws to reject the whole write.
    * `before` is undefined if the row does not exist or has expired.
@@ -66,7 +69,7 @@ export async function writeRows(
     const state = new PendingState(txn, options);
     const all = evictions.length === 0 ? changes : [...evictions, ...changes];
     const keys = all.map(({ handle }) => layout.rowKey(handle));
-    const rows = await state.load(keys);
+    const rows = await loadRows(state, all, keys);
     // Another client has added a column and already written to it. Rewriting the row with this layout would erase it.
     if (rows.some((row) => row !== undefined && layout.lacksColumnsOf(row))) {
       const stale = layout;
@@ -75,8 +78,7 @@ export async function writeRows(
     }
     const entries: EntryChange[] = [];
     const outcomes = stageRows(state, layout, all, keys, entries, nowMs);
-    const unique = entries.flatMap(({ index, removed, added }) => (index.isUnique ? [removed, added] : []));
-    await state.load(unique.flatMap((entry) => (entry === undefined ? [] : [entry.key])));
+    await loadUnique(state, entries);
     if (layout.ttl !== undefined && evictions.length === 0) {
       evictions = (await expiredOwners(state, layout, entries, nowMs)).map(evictionOf);
       if (evictions.length > 0) continue;
@@ -91,6 +93,35 @@ export async function writeRows(
     txn.limitCommit(layout, () => table.commitLimit(layout));
     return { layout, outcomes: evictions.length === 0 ? outcomes : outcomes.slice(evictions.length) };
   }
+}
+
+/** Makes the reads that {@link writeRows} will usually make for these changes, and writes nothing. */
+export async function readRowsAhead(
+  txn: Transaction,
+  layout: Layout,
+  changes: readonly RowChange[],
+  nowMs: number,
+  options: CallOptions,
+  read: ReadKeys,
+): Promise<void> {
+  const state = new PendingState(txn, options, read);
+  const keys = changes.map(({ handle }) => layout.rowKey(handle));
+  const entries: EntryChange[] = [];
+  await loadRows(state, changes, keys);
+  stageRows(state, layout, changes, keys, entries, nowMs);
+  await loadUnique(state, entries);
+  if (layout.ttl !== undefined) await expiredOwners(state, layout, entries, nowMs);
+}
+
+/** A pessimistic transaction locks rows before their entries, as all other writers do, to avoid deadlocks. */
+async function loadRows(state: PendingState, changes: readonly RowChange[], keys: readonly Uint8Array[]): Promise<(Uint8Array | undefined)[]> {
+  const entryKeys = state.isPessimistic ? [] : changes.flatMap(({ uniqueKeys = [] }) => uniqueKeys);
+  return (await state.load(keys.concat(entryKeys))).slice(0, keys.length);
+}
+
+function loadUnique(state: PendingState, entries: readonly EntryChange[]): Promise<unknown> {
+  const unique = entries.flatMap(({ index, removed, added }) => (index.isUnique ? [removed, added] : []));
+  return state.load(unique.flatMap((entry) => (entry === undefined || state.isLoaded(entry.key) ? [] : [entry.key])));
 }
 
 /**
@@ -234,8 +265,10 @@ class PendingState {
   readonly #written = new Map<string, Uint8Array | undefined>();
 
   readonly #options: CallOptions;
+  readonly #ahead: ReadKeys | undefined;
 
-  constructor(txn: Transaction, options: CallOptions) {
+  constructor(txn: Transaction, options: CallOptions, ahead?: ReadKeys) {
+    this.#ahead = ahead;
     this.#txn = txn;
     this.#options = options;
   }
@@ -247,9 +280,13 @@ class PendingState {
   /** A pessimistic transaction locks the keys. An optimistic one detects conflicts on them when it commits. */
   async load(keys: readonly Uint8Array[]): Promise<(Uint8Array | undefined)[]> {
     if (keys.length === 0) return [];
-    const values = await readForWrite(this.#txn, keys, this.#options);
+    const values = await readForWrite(this.#txn, keys, this.#options, this.#ahead);
     for (const [i, key] of keys.entries()) this.#stored.set(latin1(key), values[i]);
     return values;
+  }
+
+  isLoaded(key: Uint8Array): boolean {
+    return this.#stored.has(latin1(key));
   }
 
   get(key: Uint8Array): Uint8Array | undefined {

@@ -2,6 +2,7 @@
 import { fromLatin1, latin1 } from '@tessera/base';
 import type { Value } from '@tessera/datum';
 import type { CallOptions } from '../../routing/router.ts';
+import type { ReadKeys } from '../../txn/call-queue.ts';
 import type { Transaction } from '../../txn/transaction.ts';
 import type { LiveTable } from '../catalog/live-table.ts';
 import type { Term } from '../definition/condition.ts';
@@ -18,13 +19,15 @@ export function uniqueKeyOf(layout: Layout, index: Index, row: Values): string |
   return values.includes(null) ? undefined : latin1(index.entry(values, NO_HANDLE, []).key);
 }
 
-/** Reads keys as a write does: the newest versions under locks, or else the snapshot. */
+/** Reads keys as a write does: the newest versions under locks, or else the snapshot. A waiting call passes `ahead`. */
 export function readForWrite(
   txn: Transaction,
   keys: readonly Uint8Array[],
   options: CallOptions,
+  ahead?: ReadKeys,
 ): Promise<(Uint8Array | undefined)[]> {
   if (keys.length === 0) return Promise.resolve([]);
+  if (ahead !== undefined) return ahead(keys, options);
   return txn.isPessimistic ? txn.batchGetForUpdate(keys, options) : txn.batchGet(keys, options);
 }
 
@@ -60,6 +63,7 @@ export async function findOwners(
   rows: readonly Values[],
   nowMs: number,
   options: CallOptions,
+  ahead?: ReadKeys,
 ): Promise<Map<string, Uint8Array>> {
   const wanted = new Map<string, Values>();
   for (const row of rows) {
@@ -69,15 +73,15 @@ export async function findOwners(
   const owners = new Map<string, Uint8Array>();
   if (wanted.size === 0) return owners;
   const entryKeys = Array.from(wanted.keys(), fromLatin1);
-  const entries = await readForWrite(txn, entryKeys, options);
+  const entries = await readForWrite(txn, entryKeys, options, ahead);
   const { snapshot } = txn.readView(rangeOfPrefix(index.prefix));
-  const isComplete = (await live.completeIndexes(layout, snapshot, options)).includes(index);
+  const isComplete = ahead !== undefined || (await live.completeIndexes(layout, snapshot, options)).includes(index);
   const rowKeys = isComplete
     ? entries.flatMap((value, i) =>
         value ? [layout.rowKey(index.handleOf({ key: entryKeys[i] as Uint8Array, value }))] : [],
       )
     : await findCandidates(txn, live, layout, index, [...wanted.values()], options);
-  for (const [i, value] of (await readForWrite(txn, rowKeys, options)).entries()) {
+  for (const [i, value] of (await readForWrite(txn, rowKeys, options, ahead)).entries()) {
     const row = value && layout.readRow(rowKeys[i] as Uint8Array, value);
     if (row === undefined || layout.isExpired(row, nowMs)) continue;
     const key = uniqueKeyOf(layout, index, row);
