@@ -115,9 +115,9 @@ export function forgetSafePoint(client: Client): void {
   txnOf(client).safePoints.expire();
 }
 
-/** Names what a transaction contends for, if its rivals lose on other keys each time. */
-export function contendFor(txn: Transaction, topic: Uint8Array): void {
-  txn.contendFor(topic);
+/** Names what a transaction contends for, if its rivals lose on other keys each time. The result is present in a shared turn. */
+export function contendFor(txn: Transaction, topic: Uint8Array): ReturnType<Transaction['contendFor']> {
+  return txn.contendFor(topic);
 }
 
 export type { CallQueue, Forecast, ReadKeys };

@@ -85,6 +85,8 @@ const BACKOFF_MS_MAX = 3_600_000;
 const ERROR_LENGTH_MAX = 2000;
 const STACK_LENGTH_MAX = 8000;
 const PAGE_KEYS_MAX = 256;
+/** A claim overtakes at most this many jobs, whose keys it must scan. */
+const SKIPPED_JOBS_MAX = 1024;
 /** Up to this many scans that find only delayed jobs, the ranking is cheaper than the records of the due jobs. */
 const EMPTY_PAGES_MAX = 3;
 
@@ -120,13 +122,18 @@ export class JobStore {
   /**
    * Leases up to `limit` due jobs: first those with a priority, and then those that became due at or after `fromMs`. It
    * returns none only if the queue is paused, or no job that became due at or after `fromMs` can run.
+   *
+   * While another consumer has its turn and takes the oldest jobs, this one begins further back among those of the same
+   * priority.
    */
   async claim(txn: JobTransaction, limit: number, fromMs: number): Promise<Claims> {
     const { source } = txn;
     const { records } = this;
-    contendFor(source, this.topic);
+    const share = contendFor(source, this.topic);
     const pageSize = Math.min(limit, PAGE_KEYS_MAX);
-    const [ranked, scheduled] = [this.#ranked(txn, pageSize), this.#scheduled(txn, pageSize, fromMs)];
+    let slot = share?.draw(Math.floor(SKIPPED_JOBS_MAX / pageSize)) ?? 0;
+    const firstSize = (slot + 1) * pageSize;
+    const [ranked, scheduled] = [this.#ranked(txn, firstSize), this.#scheduled(txn, firstSize, fromMs)];
     const [isPaused, ...firstPages] = await Promise.all([records.isPaused(txn), ranked.next(), scheduled.next()]);
     const claimed: Claimed[] = [];
     // The schedule has every job (invariant 2), so an idle queue is not searched for jobs with a priority. Due keys at
@@ -136,10 +143,16 @@ export class JobStore {
     let hasSkipped = false;
     for (const [i, pages] of [ranked, scheduled].entries()) {
       for (let page = firstPages[i]?.value; page !== undefined; page = (await pages.next()).value) {
-        const keys = page.flatMap(({ id }) => [records.key('job', id), records.key('body', id)]);
-        const found = await source.batchGet(keys);
-        for (const [j, candidate] of page.entries()) {
-          const outcome = await this.#tryClaim(txn, candidate, found[2 * j], found[2 * j + 1]);
+        const [head] = page;
+        if (share !== undefined && slot > 0 && head !== undefined) {
+          const equals = page.filter(({ priority }) => priority === head.priority).length;
+          const skipped = share.fit(slot, Math.floor(equals / pageSize)) * pageSize;
+          page = [...page.slice(skipped, equals), ...page.slice(0, skipped), ...page.slice(equals)];
+          slot = 0;
+          if (head.priority === 0) [resumeMs, hasSkipped] = [head.dueMs, true];
+        }
+        for await (const { candidate, state, body } of this.#withRecords(txn, page, pageSize)) {
+          const outcome = await this.#tryClaim(txn, candidate, state, body);
           if (candidate.priority === 0 && !hasSkipped) resumeMs = candidate.dueMs;
           if (outcome === 'blocked') hasSkipped ||= candidate.priority === 0;
           else if (outcome !== 'gone' && claimed.push(outcome) === limit) return { claimed, resumeMs };
@@ -149,13 +162,27 @@ export class JobStore {
     return { claimed, resumeMs };
   }
 
+  /** Reads the records of candidates in growing batches, because usually the first `size` of them can be claimed. */
+  async *#withRecords(
+    { source }: JobTransaction,
+    candidates: readonly Candidate[],
+    size: number,
+  ): AsyncGenerator<{ candidate: Candidate; state: Uint8Array | undefined; body: Uint8Array | undefined }> {
+    const { records } = this;
+    for (let start = 0; start < candidates.length; start += size, size = Math.min(8 * size, PAGE_KEYS_MAX)) {
+      const batch = candidates.slice(start, start + size);
+      const found = await source.batchGet(batch.flatMap(({ id }) => [records.key('job', id), records.key('body', id)]));
+      for (const [i, candidate] of batch.entries()) yield { candidate, state: found[2 * i], body: found[2 * i + 1] };
+    }
+  }
+
   /** Yields the due keys of the schedule in pages. */
   async *#scheduled(txn: JobTransaction, limit: number, fromMs: number): AsyncGenerator<Candidate[], undefined> {
     const { records } = this;
     const { end } = records.range('due', txn.nowMs);
     for (let start = records.key('due', Math.min(fromMs, txn.nowMs)); ; limit = Math.min(2 * limit, PAGE_KEYS_MAX)) {
       const page: Candidate[] = [];
-      for await (const { key } of txn.source.scan({ start, end, limit, keyOnly: true })) {
+      for await (const { key } of txn.source.scan({ start, end, limit, pageSize: limit, keyOnly: true })) {
         const [, dueMs, id] = records.parts(key) as [string, number, string];
         page.push({ key, id, dueMs, priority: 0 });
         start = successor(key);
@@ -175,7 +202,7 @@ export class JobStore {
     for (let limit = firstLimit, emptyPages = 0; ; limit = Math.min(2 * limit, PAGE_KEYS_MAX)) {
       const page: Candidate[] = [];
       let scanned = 0;
-      for await (const { key } of txn.source.scan({ start, end, limit, keyOnly: true })) {
+      for await (const { key } of txn.source.scan({ start, end, limit, pageSize: limit, keyOnly: true })) {
         const [, rank, dueMs, id] = records.parts(key) as [string, number, number, string];
         if (dueMs <= txn.nowMs) page.push({ key, id, dueMs, priority: -rank });
         start = dueMs <= txn.nowMs ? successor(key) : records.range('rank', rank).end;

@@ -176,5 +176,5 @@ export function takeJobs<T>(
     });
     return { jobs, resumeMs };
   };
-  return scope.write({ operation: 'queue.take', key: [store.name] }, take, undefined, { expectedKey: store.topic });
+  return scope.write({ operation: 'queue.take', key: [store.name] }, take, undefined, { expectedKey: store.topic, sharesTurns: true });
 }

@@ -85,7 +85,7 @@ export interface Scope {
     span: Span,
     work: (attempt: Attempt) => Promise<T>,
     keys?: readonly Uint8Array[],
-    options?: Pick<RunOptions, 'expectedKey'>,
+    options?: Pick<RunOptions, 'expectedKey' | 'sharesTurns'>,
     readAhead?: Forecast['readAhead'],
   ): Promise<T>;
 }

@@ -24,6 +24,8 @@ export interface RunOptions extends BeginOptions {
   readonly maxAttempts?: number;
   /** @internal A key or topic that the transaction will involve. If it is contended, even the first attempt waits. */
   readonly expectedKey?: Uint8Array | undefined;
+  /** @internal Whether the transaction can avoid its rivals, and may thus run during their turns (`turn-share.ts`). */
+  readonly sharesTurns?: boolean;
 }
 
 const DEFAULT_ATTEMPTS = 10;
@@ -31,6 +33,8 @@ const DEFAULT_ATTEMPTS = 10;
 const PAUSE = { baseMs: 2, capMs: 500, jitter: 'equal' } as const;
 /** A transaction that lost in its turn holds the next one for this long, so that the winner's sampling finds it. */
 const PAUSE_IN_TURN = { baseMs: 4, capMs: 64, jitter: 'equal' } as const;
+/** A transaction that has lost this many shared turns waits for one of its own. */
+const LOST_SHARES_MAX = 5;
 /** Bounds the search for the key on which a large transaction keeps losing. */
 const CANDIDATES_MAX = 256;
 /** A transaction reserves its keys after it has lost on this many of them. Attempts of a large one are more expensive. */
@@ -72,7 +76,7 @@ export async function runTransaction<T>(
         if (obstacle === undefined) {
           conflicts.noteCommit(reservation?.lockTs ?? txn.startTs);
           if (txn.state === 'active') await txn.commit();
-          if (turn === undefined && txn.hasTopics) turns.sample(txn);
+          if (turn === undefined && txn.hasTopics) turns.sample(txn, env.clock.monotonicMs() - beganMs);
           return result;
         }
         await txn.rollback();
@@ -155,9 +159,13 @@ class Retries {
     this.#options = options;
   }
 
+  get #mayShare(): boolean {
+    return this.#options.sharesTurns === true && this.#lostTurns < LOST_SHARES_MAX;
+  }
+
   async waitIfContended(storeKey: Uint8Array): Promise<void> {
     const line = this.#context.turns.find((key) => equalBytes(key, storeKey));
-    this.turn = await line?.waitForTurn(0, this.#options).catch(aborted);
+    this.turn = await line?.waitForTurn(0, this.#options, this.#mayShare).catch(aborted);
   }
 
   async waitAfter(txn: Transaction, obstacle: Obstacle, attempt: number, attemptMs: number): Promise<void> {
@@ -203,6 +211,7 @@ class Retries {
     if (obstacle.kind === 'queue') return this.#waitInQueue(txn, obstacle.claim, this.#contender.slices);
     const { error } = obstacle;
     if (!(error instanceof WriteConflictError)) return this.#waitInQueue(txn, undefined, attempt);
+    lostTurn?.share?.noteConflict();
     const { conflicts, turns, keys } = this.#context;
     const lostKey = keys.storeKey(error.conflict.key);
     if (error.contendedKey !== undefined) {
@@ -240,7 +249,7 @@ class Retries {
     const { clock, random } = this.#context.env;
     // The line orders the transactions of this client too.
     this.#contender.end();
-    this.turn = await line.waitForTurn(this.#attemptMs, this.#options);
+    this.turn = await line.waitForTurn(this.#attemptMs, this.#options, this.#mayShare);
     if (notice === undefined || this.#footprint !== undefined) return;
     await this.turn.ticket?.postNotice(notice);
     if (this.#lostTurns === 0) return;

@@ -27,6 +27,7 @@ import { type LockWish, PessimisticLocks } from './pessimistic-locks.ts';
 import { ReadSet } from './read-set.ts';
 import type { Footprint, KeyReservation } from './reservation.ts';
 import { Snapshot } from './snapshot.ts';
+import type { TurnShare } from './turn-share.ts';
 import type { Turn } from './turns.ts';
 import type { TxnContext } from './txn-context.ts';
 import { AlreadyExistsError, ReadConflictError, TransactionEndedError } from './txn-errors.ts';
@@ -172,8 +173,9 @@ export class Transaction {
   }
 
   /** @internal Names what this transaction contends for, if its rivals lose on other keys each time. */
-  contendFor(topic: Uint8Array): void {
+  contendFor(topic: Uint8Array): TurnShare | undefined {
     this.#topic ??= this.#context.keys.storeKey(topic);
+    return this.#turn?.share;
   }
 
   /** @internal The store key that was passed to {@link contendFor}. */

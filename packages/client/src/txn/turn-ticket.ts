@@ -27,7 +27,7 @@ const QUICK_MS = 10;
 
 /** The parts of the client that turns need. */
 export interface TurnContext {
-  readonly env: Pick<Env, 'clock' | 'log'>;
+  readonly env: Pick<Env, 'clock' | 'log' | 'random'>;
   readonly router: Router;
   readonly keys: KeySpace;
   readonly commands: TxnCommands;
@@ -46,14 +46,15 @@ export function contendedKeyOf({ isPessimistic, primary }: Lock): Uint8Array | u
   return isTicket ? primary.subarray(0, -SUFFIX.length) : undefined;
 }
 
-/** Returns whether a ticket holds the turnstile of `key`. The request checks that a key is absent, and writes nothing. */
-export async function isTurnstileHeld(context: TurnContext, key: Uint8Array, startTs: bigint): Promise<boolean> {
+/** Returns the lock on the turnstile of `key`, if any. The request checks that a key is absent, and writes nothing. */
+export async function turnstileHolder(context: TurnContext, key: Uint8Array, startTs: bigint): Promise<Lock | undefined> {
   const { router, commands, keys } = context;
   const turnstile = turnstileOf(key);
   const mutations = [{ op: kvrpcpb.Op.CheckNotExists, key: turnstile }];
   const request = { mutations, primaryLock: turnstile, startVersion: startTs };
   const { limits } = context.operation('turn', {});
-  return (await router.run(commands.prewrite, request, { key: keys.regionKey(turnstile) }, limits)) instanceof Locked;
+  const output = await router.run(commands.prewrite, request, { key: keys.regionKey(turnstile) }, limits);
+  return output instanceof Locked ? output.locks[0] : undefined;
 }
 
 /** Removes the lock of a ticket, or cancels its wait. The request is sent before this returns. */
@@ -81,6 +82,7 @@ export class Ticket {
   #startTs = 0n;
   #notice: Uint8Array | undefined;
   #isReleased = false;
+  #isGranted = false;
 
   /** Joins the queue of the store key `key`. */
   constructor(context: TurnContext, key: Uint8Array, times: TicketTimes) {
@@ -92,6 +94,10 @@ export class Ticket {
       this.release();
       return undefined;
     });
+  }
+
+  get isGranted(): boolean {
+    return this.#isGranted;
   }
 
   get startTs(): bigint {
@@ -122,6 +128,7 @@ export class Ticket {
     while (!this.#isReleased) {
       const requestedMs = clock.monotonicMs();
       const output = await this.#lock(this.turnstile, operation);
+      this.#isGranted = !(output instanceof Locked);
       if (!(output instanceof Locked)) return output.waiters;
       const [lock] = output.locks as [Lock];
       if (this.#isReleased || contendedKeyOf(lock) === undefined) break;

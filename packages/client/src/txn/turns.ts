@@ -12,11 +12,16 @@
  *
  * Claims of jobs and serializable scans conflict on a different key each time, so a notice cannot stop their winner.
  * They name a *topic*, which serves as the contended key. The winner learns of the others by sampling its turnstile.
+ *
+ * Claims need not conflict, because they can take different jobs (`turn-share.ts`). A client therefore *shares* the turn of
+ * another one whose attempts take about as long as its own: it runs at once, without a ticket. Such *peers* get equal
+ * shares anyway. The TTL of the holder's lock reveals the duration of its attempts.
  */
-import { equalBytes, latin1 } from '@tessera/base';
+import { equalBytes, latin1, reportUnexpected, TesseraError } from '@tessera/base';
 import { orAborted, sleep, type Timer } from '@tessera/env';
 import type { CallOptions } from '../routing/router.ts';
-import { isTurnstileHeld, Ticket, type TurnContext } from './turn-ticket.ts';
+import { TurnShare } from './turn-share.ts';
+import { Ticket, type TurnContext, turnstileHolder } from './turn-ticket.ts';
 
 /** A turn may last this many times as long as an attempt is expected to, within these limits. */
 const TURN_FACTOR = 4;
@@ -38,6 +43,8 @@ const ALONE_TURNS = 8;
 const UNUSED_MS = 2000;
 /** Sampling at this interval costs a lone client less than 1%. */
 const SAMPLE_INTERVAL_MS = 10;
+/** The attempts of peers differ by at most this factor, so the slower one still gets half as many turns. */
+const PEER_FACTOR = 2;
 /** Each commit is compared with all lines. Beyond these limits, conflicts are handled by backing off. */
 const LINES_MAX = 64;
 const KEYS_PER_LINE_MAX = 16;
@@ -47,6 +54,8 @@ export interface Turn {
   readonly line: Line;
   /** It is undefined if the line only orders the transactions of this client. */
   readonly ticket: Ticket | undefined;
+  /** It is present if the turn belongs to a peer. */
+  readonly share: TurnShare | undefined;
   /** Passes the turn on. It is idempotent, and happens automatically if the attempt takes too long. */
   end(): void;
 }
@@ -65,6 +74,11 @@ export class Line {
   #next: Ticket | undefined;
   /** Aborted when a transaction arrives for the ticket that is being held. */
   #holding: AbortController | undefined;
+  readonly #share: TurnShare;
+  /** Whether a peer held the turnstile at the last check. */
+  #isHeldByPeer = false;
+  /** The ticket of this client's latest turn, whose release may still be in flight. */
+  #lastTicket: Ticket | undefined;
   #usesTickets = true;
   #misses = 0;
   #turnsAlone = 0;
@@ -77,6 +91,7 @@ export class Line {
     this.#context = context;
     this.key = key;
     this.keys = [key];
+    this.#share = new TurnShare(context.env.random);
     this.#contendedAtMs = this.#endedAtMs = context.env.clock.monotonicMs();
   }
 
@@ -93,15 +108,20 @@ export class Line {
     this.#usesTickets = true;
   }
 
+  /** Records the duration of an attempt that ran without a turn. */
+  noteAttempt(attemptMs: number): void {
+    this.#attemptMs = Math.max(this.#attemptMs, attemptMs);
+  }
+
   /**
    * Waits for a turn for an attempt of about `attemptMs`. If no ticket is granted within the timeout, the turn has none.
    * Rejects only with the reason of the signal.
    */
-  async waitForTurn(attemptMs: number, options: CallOptions): Promise<Turn> {
+  async waitForTurn(attemptMs: number, options: CallOptions, mayShare = false): Promise<Turn> {
     const { clock } = this.#context.env;
     if (this.#length++ === 0) {
       this.#holding?.abort();
-      this.#misses = clock.monotonicMs() - this.#endedAtMs > this.#idleMs ? this.#misses + 1 : 0;
+      this.#misses = clock.monotonicMs() - this.#endedAtMs > idleMsOf(this.#attemptMs) ? this.#misses + 1 : 0;
     }
     const previous = this.#tail;
     const ended = Promise.withResolvers<void>();
@@ -113,11 +133,49 @@ export class Line {
     };
     try {
       await orAborted(previous, options.signal);
-      this.#attemptMs = Math.max(this.#attemptMs, attemptMs);
-      return this.#beginTurn(this.#usesTickets ? await this.#waitForTicket(options) : undefined, leave);
+      this.noteAttempt(attemptMs);
+      if (!this.#usesTickets) return this.#beginTurn(undefined, leave);
+      if (mayShare && this.#share.admit() && (await orAborted(this.#joinPeer(options), options.signal)))
+        return this.#beginTurn(undefined, leave, this.#share);
+      this.#isHeldByPeer = false;
+      this.#lastTicket = await this.#waitForTicket(options);
+      return this.#beginTurn(this.#lastTicket, leave);
     } catch (error) {
       leave();
       throw error;
+    }
+  }
+
+  /** Returns whether a peer holds the turnstile. Otherwise the client has requested a ticket. */
+  async #joinPeer(options: CallOptions): Promise<boolean> {
+    if (this.#isHeldByPeer) {
+      // The result is for the next attempt.
+      void this.#context.background.run('sample a turnstile', () => this.#checkHolder({}));
+      return true;
+    }
+    this.#next ??= this.#requestTicket();
+    if (!this.#next.isGranted) await this.#checkHolder(options);
+    if (!this.#isHeldByPeer) return false;
+    this.#next?.release();
+    this.#next = undefined;
+    return true;
+  }
+
+  async #checkHolder(options: CallOptions): Promise<void> {
+    const context = this.#context;
+    try {
+      const ts = await context.timestamp(context.operation('turn', options));
+      const lock = await turnstileHolder(context, this.key, ts);
+      this.#isHeldByPeer =
+        lock !== undefined &&
+        lock.startTs !== this.#next?.startTs &&
+        lock.startTs !== this.#lastTicket?.startTs &&
+        lock.ttlMs >= holdMsOf(this.#attemptMs / PEER_FACTOR) &&
+        lock.ttlMs <= Math.ceil(holdMsOf(this.#attemptMs * PEER_FACTOR));
+      if (this.#isHeldByPeer) this.noteContention();
+    } catch (error) {
+      reportUnexpected(context.env.log, error, TesseraError);
+      this.#isHeldByPeer = false;
     }
   }
 
@@ -136,10 +194,10 @@ export class Line {
 
   #requestTicket(): Ticket {
     const waitMs = Math.max(WAIT_MS_MIN, WAIT_FACTOR * this.#attemptMs);
-    return new Ticket(this.#context, this.key, { holdMs: this.#idleMs + this.#turnMs, waitMs });
+    return new Ticket(this.#context, this.key, { holdMs: holdMsOf(this.#attemptMs), waitMs });
   }
 
-  #beginTurn(ticket: Ticket | undefined, leave: () => void): Turn {
+  #beginTurn(ticket: Ticket | undefined, leave: () => void, share?: TurnShare): Turn {
     const { clock } = this.#context.env;
     const beganMs = clock.monotonicMs();
     const passOn = (): void => {
@@ -147,7 +205,7 @@ export class Line {
       ticket?.release();
       leave();
     };
-    let limit: Timer | undefined = clock.setTimer(this.#turnMs, passOn);
+    let limit: Timer | undefined = clock.setTimer(turnMsOf(this.#attemptMs), passOn);
     const end = (): void => {
       if (limit === undefined) return;
       limit.cancel();
@@ -155,7 +213,7 @@ export class Line {
       this.#attemptMs = Math.max(tookMs, 0.75 * this.#attemptMs + 0.25 * tookMs);
       passOn();
     };
-    return { line: this, ticket, end };
+    return { line: this, ticket, share, end };
   }
 
   /** It is background work, so that a client which drains before it exits leaves no ticket behind. */
@@ -165,20 +223,25 @@ export class Line {
     const holding = new AbortController();
     this.#holding = holding;
     void background.run('hold a turn', async () => {
-      await sleep(env.clock, this.#idleMs, holding.signal).catch(() => {});
+      await sleep(env.clock, idleMsOf(this.#attemptMs), holding.signal).catch(() => {});
       if (holding.signal.aborted) return;
       this.#next?.release();
       this.#next = undefined;
     });
   }
+}
 
-  get #turnMs(): number {
-    return Math.min(Math.max(TURN_MS_MIN, TURN_FACTOR * this.#attemptMs), TURN_MS_MAX);
-  }
+function turnMsOf(attemptMs: number): number {
+  return Math.min(Math.max(TURN_MS_MIN, TURN_FACTOR * attemptMs), TURN_MS_MAX);
+}
 
-  get #idleMs(): number {
-    return Math.min(IDLE_MS_MIN + IDLE_FACTOR * this.#attemptMs, IDLE_MS_MAX);
-  }
+function idleMsOf(attemptMs: number): number {
+  return Math.min(IDLE_MS_MIN + IDLE_FACTOR * attemptMs, IDLE_MS_MAX);
+}
+
+/** The TTL of a ticket. Clients of all releases must compute it alike, because they recognize their peers by it. */
+function holdMsOf(attemptMs: number): number {
+  return idleMsOf(attemptMs) + turnMsOf(attemptMs);
 }
 
 export class Turns {
@@ -227,7 +290,7 @@ export class Turns {
   }
 
   /** Checks from time to time, in the background, whether other clients take turns on a topic of `txn`. */
-  sample(txn: { readonly startTs: bigint; topics(): readonly Uint8Array[] }): void {
+  sample(txn: { readonly startTs: bigint; topics(): readonly Uint8Array[] }, attemptMs: number): void {
     const context = this.#context;
     const nowMs = context.env.clock.monotonicMs();
     if (nowMs < this.#nextSampleMs) return;
@@ -236,7 +299,7 @@ export class Turns {
     if (topic === undefined) return;
     this.#nextSampleMs = nowMs + SAMPLE_INTERVAL_MS;
     void context.background.run('sample a turnstile', async () => {
-      if (await isTurnstileHeld(context, topic, txn.startTs)) this.open(topic);
+      if (await turnstileHolder(context, topic, txn.startTs)) this.open(topic)?.noteAttempt(attemptMs);
     });
   }
 }
