@@ -12,9 +12,12 @@ import {
   UndeterminedError,
 } from '@tessera/client';
 import { TestCluster } from '@tessera/client/testing/cluster';
+// `open` imports this on demand, which would take real time while the virtual clock runs.
+import '@tessera/embedded';
 import { type Clock, type Network, sleep } from '@tessera/env';
-import type { MemoryEnv } from '@tessera/env/memory';
+import { createMemoryEnv, type MemoryEnv, withTime } from '@tessera/env/memory';
 import type { Database } from './database.ts';
+import { open } from './open.ts';
 import { VirtualCluster } from './testing/virtual-cluster.ts';
 
 const KEYS = [...'abcd'];
@@ -158,11 +161,10 @@ async function checkOrder(api: Api, clock: Clock, random: Prng, bursts: number):
   for (let burst = 0; burst < bursts; burst++) {
     const isHot = burst % 8 === 7;
     const checks: Promise<() => void>[] = [];
-    const scanAt = random.int(0, 12);
     for (let i = 0; i < (isHot ? 50 : 10); i++) {
       const first = random.pick([0, 1, 2, 3]);
       const keys = isHot ? ['a'] : KEYS.slice(first, first + random.pick([1, 1, 1, 2, 4]));
-      const kind = i === scanAt ? 'scan' : random.pick(['get', 'put', 'put', 'delete'] as const);
+      const kind = random.float() < (isHot ? 0.04 : 0.25) ? 'scan' : random.pick(['get', 'put', 'put', 'delete'] as const);
       if (kind === 'get' || kind === 'scan') checks.push(read(keys, api[kind]));
       else checks.push(write(keys, kind === 'put' ? `${burst}.${i}` : undefined, !isHot));
       if (!isHot && random.float() < 0.2) await checks.at(-1);
@@ -207,6 +209,22 @@ for (const [seed, [name, version, apiOf]] of APIS.entries()) {
     await cluster.run(checkOrder(api, cluster.env.clock, random, 12));
   });
 }
+
+test('call order: the owner of an embedded database and an attached handle keep it', async () => {
+  const env = createMemoryEnv();
+  const random = new Prng(1);
+  const check = async (): Promise<void> => {
+    await using owner = await open('/data', { env, keyspace: 'DEFAULT' });
+    await using attached = await open('/data', { env });
+    for (const db of [owner, attached]) {
+      for (const api of [rawApi(db.client.raw, true), entriesApi(db), await tableApi(db)]) {
+        await api.deletes[0]?.(KEYS, '', {});
+        await checkOrder(api, env.clock, random, 6);
+      }
+    }
+  };
+  await withTime(env.clock, check(), 5);
+});
 
 test('call order: the calls of a pessimistic transaction keep it while they wait for their locks', async () => {
   const random = new Prng(1);
@@ -287,14 +305,13 @@ test('call order: calls in a callback do not wait for a write that waits for the
   assert.equal((await cluster.run(table.get(1)))?.n, 2);
 });
 
-test('call order: writes of different keys do not run one at a time because scans alternate with them', async () => {
+test('call order: scans that alternate with writes each see exactly the earlier ones', async () => {
   const cluster = await TestCluster.start();
   const { raw } = await cluster.client();
   const rounds = Array.from({ length: 50 }, async (_, i) => {
     const [, [pairs = []]] = await Promise.all([raw.put(`k${i}`, 'v'), raw.batchScan([{ prefix: 'k' }], 100)]);
-    assert.ok(pairs.length > i);
+    assert.equal(pairs.length, i + 1);
   });
   await Promise.all(rounds);
-  assert.ok(cluster.store(1).frames.length < 20);
   await cluster.stop();
 });

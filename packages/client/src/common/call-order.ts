@@ -42,8 +42,6 @@ interface Deadline {
 
 interface OrderOptions<Item> {
   readonly combiner?: Combiner<Item>;
-  /** Whether writes also wait for a range read that is queued behind another one. */
-  readonly isStrict?: boolean;
 }
 
 /** `creditMs` is the time that the call has waited, unless that counts against its timeout. */
@@ -148,7 +146,6 @@ class Call<Item> {
 export class CallOrder<Item = never> {
   readonly #clock: Clock;
   readonly #timeoutMs: number;
-  readonly #isStrict: boolean;
   readonly #combiner: Combiner<Item> | undefined;
   /** The last pending write of each key, and the pending reads that were called after it. */
   readonly #lastWrites = new TransientMap<string, Call<Item>>();
@@ -162,8 +159,7 @@ export class CallOrder<Item = never> {
   #writes = 0;
   #waiting = 0;
 
-  constructor(clock: Clock, timeoutMs: number, { combiner, isStrict = false }: OrderOptions<Item> = {}) {
-    this.#isStrict = isStrict;
+  constructor(clock: Clock, timeoutMs: number, { combiner }: OrderOptions<Item> = {}) {
     this.#clock = clock;
     this.#timeoutMs = timeoutMs;
     this.#combiner = combiner;
@@ -226,11 +222,7 @@ export class CallOrder<Item = never> {
     if (this.#last !== undefined) this.#last.next = call;
     this.#last = call;
     if (call.isWrite) this.#writes++;
-    const blocker = call.blockers === 0 ? this.#rangeConflict(call) : undefined;
-    call.follow(blocker);
-    if (blocker === undefined || call.isWrite || this.#isStrict) return;
-    // Range reads and writes that keep alternating would all run one at a time, although the writes have different keys.
-    if (call.ranges.length > 0 && this.#waitsForRangeRead(blocker)) this.#ranged.delete(call);
+    if (call.blockers === 0) call.follow(this.#rangeConflict(call));
   }
 
   #list(call: Call<Item>): void {
@@ -261,10 +253,6 @@ export class CallOrder<Item = never> {
       if (other.hasRangeOver(call)) found = other;
     }
     return found;
-  }
-
-  #waitsForRangeRead(write: Call<Item>): boolean {
-    return [...this.#ranged].some((other) => !other.isWrite && other.id < write.id && other.hasRangeOver(write));
   }
 
   // Waiting
