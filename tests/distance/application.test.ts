@@ -4,7 +4,7 @@ import { must } from '@tessera/base';
 import { connect } from '@tessera/client';
 import { type Database, type KvTransaction, open, PermanentJobError, type Queue } from '@tessera/kv';
 import { InProcessCluster } from '../support/in-process-cluster.ts';
-import { checkCounts } from './count-table.ts';
+import { checkCounts, checkManual } from './count-table.ts';
 import { type Counts, Sites } from './sites.ts';
 
 /** Calls end before periodic work begins, such as the renewal of a table's definition. */
@@ -28,7 +28,7 @@ interface Fixture {
 
 type Calls<T> = Record<string, (fixture: Fixture & T) => Promise<unknown>>;
 
-/** `sizes` has the N of the rows for which it is not 3. */
+/** `sizes` has the N of the rows for which it is not 2. */
 function section<T>(
   name: string,
   prepare: (fixture: Fixture) => Promise<T>,
@@ -45,7 +45,7 @@ function section<T>(
       let runs = 100;
       const rows = Object.entries(calls).map(([call, run]) => ({
         call,
-        size: sizes[call] ?? 3,
+        size: sizes[call] ?? 2,
         async measure(n: number) {
           await using handles = new AsyncDisposableStack();
           const namespace = `n${runs++}`;
@@ -122,12 +122,21 @@ section(
     'Transaction with N concurrent listings': (f) => together(f, (tx, start) => tx.list({ start, limit: 1 }).toArray()),
     'Transaction that writes N values of 10 KB': (f) => together(f, (tx, id) => tx.set(id, new Uint8Array(10_000))),
   },
-  { '`db.list` of N entries': 100, 'Transaction that writes N values of 10 KB': 50 },
+  {
+    '`db.list` of N entries': 100,
+    'Transaction with N concurrent gets': 3,
+    'Transaction that writes N values of 10 KB': 50,
+  },
 );
 
 section('Locks', async ({ db }) => ({ lock: await db.lock('held') }), {
   '`db.lock`': ({ db }) => db.lock('free'),
   '`db.tryLock` of a held lock': ({ db }) => db.tryLock('held'),
+  '`lock.release`, until a waiting handle has the lock': async ({ sites, lock, another, only }) => {
+    const waiting = (await another()).lock('held');
+    await sites.sleep(5 * RTT_MS);
+    await only(() => Promise.all([lock.release(), waiting]));
+  },
   '`lock.check`': ({ lock }) => lock.check(),
   '`lock.renew`': ({ lock }) => lock.renew(),
   '`lock.release`': ({ lock }) => lock.release(),
@@ -144,7 +153,7 @@ section(
   'Queues',
   async (f) => {
     const queue = f.db.queue('jobs');
-    await together(f, (tx, id) => queue.within(tx).enqueue(id));
+    await together({ ...f, ids: [0, 0, ...f.ids] }, (tx, id) => queue.within(tx).enqueue(id));
     await queue.repeat('hourly', 0, { everyMs: 3_600_000 });
     return { queue, deadId: await bury(queue), job: must(await queue.take(), 'a job is due') };
   },
@@ -156,7 +165,6 @@ section(
     '`queue.take`': ({ queue }) => queue.take(),
     '`queue.take` from an empty queue': ({ db }) => db.queue('empty').take(),
     '`queue.consume` of N jobs, one at a time': async ({ queue, n, only }) => {
-      await Promise.all([queue.enqueue(0), queue.enqueue(0)]);
       await only(async () => {
         const { promise, resolve } = Promise.withResolvers<void>();
         await using _consumer = queue.consume(() => --n === 0 && resolve());
@@ -235,7 +243,7 @@ section(
     '`query.all` of N rows by an index': ({ users }) => users.where({ age: { '>': 0 } }).all(),
     '`query.all` of N rows with `include`': ({ users }) => users.include('same', users, { id: 'id' }).all(),
     '`query.first` by a unique index': ({ users }) => users.where({ email: user(1).email }).first(),
-    '`query.page`': ({ users }) => users.page({ limit: 2 }),
+    '`query.page`': ({ users }) => users.page({ limit: 1 }),
     '`query.pages` of N rows': ({ users }) => drain(users.pages()),
     '`query.count`': ({ users }) => users.count(),
     '`query.aggregate`, `query.sum`, `query.avg`, `query.min` and `query.max` together': ({ users }) =>
@@ -335,6 +343,8 @@ section(
     return { ...given, txn: await client.begin(), locking: await client.begin({ pessimistic: true }) };
   },
   {
+    '`client.resolveLocks`': ({ client }) => client.resolveLocks(),
+    '`client.gc`': ({ client }) => client.gc(),
     '`client.begin`': ({ client }) => client.begin(),
     '`client.snapshot`': ({ client }) => client.snapshot(),
     '`client.transaction` that writes N keys': ({ client, pairs }) => client.transaction((txn) => txn.batchPut(pairs)),
@@ -358,3 +368,5 @@ section(
     'N concurrent pessimistic puts': ({ locking, keys }) => Promise.all(keys.map((key) => locking.put(key, 'other'))),
   },
 );
+
+test('round trips: the manual has the counts of the table', checkManual);

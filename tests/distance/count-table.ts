@@ -4,6 +4,7 @@ import { readFileSync, writeFileSync } from 'node:fs';
 import type { Counts } from './sites.ts';
 
 const TABLE = new URL('round-trips.md', import.meta.url);
+const MANUAL = new URL('../../docs/guides/latency.md', import.meta.url);
 const HEADER = [
   '| Call | N | Round trips | at 10 N | Bucket requests | at 10 N | KiB | at 10 N |',
   '|---|--:|--:|--:|--:|--:|--:|--:|',
@@ -65,4 +66,16 @@ export async function checkCounts(section: string, rows: readonly Row[]): Promis
   const at = sections.findIndex(isOwn);
   sections[at < 0 ? sections.length : at] = [`## ${section}`, '', ...HEADER, ...lines].join('\n');
   writeFileSync(TABLE, `${sections.join('\n\n')}\n`);
+}
+
+/** Fails unless the calls that the manual lists have the round trips of the table at its larger size. */
+export function checkManual(): void {
+  const committed = parseRows(readSections().join('\n'));
+  const page = readFileSync(MANUAL, 'utf8');
+  const expected = page.replaceAll(/^\| ([^|]+) \|[ \d]+\| \d+ \|$/gm, (_, call: string) => {
+    const [size = 0, , roundTrips] = committed.get(call) ?? assert.fail(`the table has no row "${call}"`);
+    return `| ${call} |${/\bN\b/.test(call) ? ` ${10 * size}` : ''} | ${roundTrips} |`;
+  });
+  if (IS_REWRITING) writeFileSync(MANUAL, expected);
+  else assert.equal(page, expected);
 }

@@ -143,7 +143,10 @@ export class QueueReader {
     const found: RepeatInfo<T>[] = [];
     for await (const keys of this.#batches(records.range('repeat'))) {
       const names = keys.map((key) => records.idOf(key));
-      const [repeats, values] = await Promise.all([records.getAll(reader, 'repeat', names), records.getAll(reader, 'template', names)]);
+      const [repeats, values] = await Promise.all([
+        records.getAll(reader, 'repeat', names),
+        records.getAll(reader, 'template', names),
+      ]);
       for (const [i, name] of names.entries()) {
         const { recurrence, at, priority = 0 } = repeats[i] as RepeatRecord;
         found.push({

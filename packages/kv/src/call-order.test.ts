@@ -164,7 +164,8 @@ async function checkOrder(api: Api, clock: Clock, random: Prng, bursts: number):
     for (let i = 0; i < (isHot ? 50 : 10); i++) {
       const first = random.pick([0, 1, 2, 3]);
       const keys = isHot ? ['a'] : KEYS.slice(first, first + random.pick([1, 1, 1, 2, 4]));
-      const kind = random.float() < (isHot ? 0.04 : 0.25) ? 'scan' : random.pick(['get', 'put', 'put', 'delete'] as const);
+      const kind =
+        random.float() < (isHot ? 0.04 : 0.25) ? 'scan' : random.pick(['get', 'put', 'put', 'delete'] as const);
       if (kind === 'get' || kind === 'scan') checks.push(read(keys, api[kind]));
       else checks.push(write(keys, kind === 'put' ? `${burst}.${i}` : undefined, !isHot));
       if (!isHot && random.float() < 0.2) await checks.at(-1);

@@ -131,7 +131,9 @@ export class Entries<Value = unknown, Input = Value> {
         if (operation === 'insert' && isLive(old, attempt.nowMs)) throw new KeyExistsError(parts);
         await attempt.put(storedKey, await record, expiry(attempt, ttlMs), old);
       },
-      [storedKey], undefined, isPlain ? readNothing : undefined,
+      [storedKey],
+      undefined,
+      isPlain ? readNothing : undefined,
     );
   }
 

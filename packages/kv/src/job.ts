@@ -176,5 +176,8 @@ export function takeJobs<T>(
     });
     return { jobs, resumeMs };
   };
-  return scope.write({ operation: 'queue.take', key: [store.name] }, take, undefined, { expectedKey: store.topic, sharesTurns: true });
+  return scope.write({ operation: 'queue.take', key: [store.name] }, take, undefined, {
+    expectedKey: store.topic,
+    sharesTurns: true,
+  });
 }

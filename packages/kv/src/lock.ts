@@ -178,7 +178,9 @@ export class LockRequest {
         }
         return { kind: 'blocked', position };
       },
-      [key], undefined, (read) => read([key, this.#waitersKey]),
+      [key],
+      undefined,
+      (read) => read([key, this.#waitersKey]),
     );
   }
 

@@ -18,7 +18,10 @@ const USERS = {
 } as const;
 const range = (count: number): number[] => Array.from({ length: count }, (_, i) => i);
 
-function scenario(title: string, work: (sites: Sites, openAs: (namespace: string) => Promise<Database>) => Promise<void>): void {
+function scenario(
+  title: string,
+  work: (sites: Sites, openAs: (namespace: string) => Promise<Database>) => Promise<void>,
+): void {
   test(`overlapping calls: ${title}`, () =>
     Sites.run(async (sites) => {
       await using parts = new AsyncDisposableStack();
@@ -36,7 +39,6 @@ async function drawCalls(db: Database, random: Prng): Promise<(tx: KvTransaction
   const key = (): number => random.int(0, 5);
   const id = (): number => random.int(0, 12) - 6;
   const email = (): string | null => random.pick([...'abcdefgh', null]);
-  // biome-ignore lint/style/noRestrictedGlobals: a Date is a value of the user here, not the clock
   const row = () => ({ email: email(), n: key(), until: random.pick([null, null, null, new Date(1000)]) });
   // A positive explicit ID advances the sequence as soon as its call is made.
   const keyedRow = () => ({ ...row(), id: -key() });
@@ -93,18 +95,23 @@ scenario('drawn transactions have the results of their serial execution', async 
     assert.deepEqual(await run(seed, true), await run(seed, false), `seed ${seed}`);
 });
 
-scenario('a key that was read ahead is validated, and is not read if an earlier call writes it', async (sites, openAs) => {
-  const [db, rival] = [await openAs('n'), await openAs('n')];
-  let attempts = 0;
-  const work = async (tx: KvTransaction): Promise<void> => {
-    await Promise.all([tx.get('a'), tx.get('b'), tx.set('c', 1)]);
-    if (++attempts === 1) await rival.set('b', 'large'.repeat(10_000));
-  };
-  await db.transaction(work, { isolation: 'serializable' });
-  assert.equal(attempts, 2);
-  const { bytes } = await sites.measure(() => db.transaction((tx) => Promise.all([tx.set('b', 1), tx.increment('b')])));
-  assert.ok(bytes < 5000, `${bytes} bytes`);
-});
+scenario(
+  'a key that was read ahead is validated, and is not read if an earlier call writes it',
+  async (sites, openAs) => {
+    const [db, rival] = [await openAs('n'), await openAs('n')];
+    let attempts = 0;
+    const work = async (tx: KvTransaction): Promise<void> => {
+      await Promise.all([tx.get('a'), tx.get('b'), tx.set('c', 1)]);
+      if (++attempts === 1) await rival.set('b', 'large'.repeat(10_000));
+    };
+    await db.transaction(work, { isolation: 'serializable' });
+    assert.equal(attempts, 2);
+    const { bytes } = await sites.measure(() =>
+      db.transaction((tx) => Promise.all([tx.set('b', 1), tx.increment('b')])),
+    );
+    assert.ok(bytes < 5000, `${bytes} bytes`);
+  },
+);
 
 scenario('generated IDs are unique across clients, ascend in each, and keep within maxInFlight', async (sites) => {
   const insert = async (site: string, maxInFlight: number): Promise<number[]> => {
@@ -117,10 +124,29 @@ scenario('generated IDs are unique across clients, ascend in each, and keep with
       );
       ids.push(...rows.map(({ id }) => id));
     }
-    assert.deepEqual(ids, ids.toSorted((a, b) => a - b));
+    assert.deepEqual(
+      ids,
+      ids.toSorted((a, b) => a - b),
+    );
     return ids;
   };
   sites.rttMs = 2;
   const ids = await Promise.all([insert('a', 4), insert('b', 400), insert('c', 100_000)]);
   assert.equal(new Set(ids.flat()).size, 75);
+});
+
+scenario('a write that is aborted after it has read ahead has no effect', async (sites, openAs) => {
+  const db = await openAs('n');
+  const table = await db.table(USERS);
+  await table.insert([1, 2].map((id) => ({ id, n: 0 })));
+  sites.rttMs = 10;
+  await db.transaction(async (tx) => {
+    const abort = new AbortController();
+    await Promise.all([
+      table.within(tx).update(1, { email: 'takes two round trips' }),
+      assert.rejects(table.within(tx).update(2, { n: 1 }, { signal: abort.signal }), { name: 'AbortedError' }),
+      sites.sleep(15).then(() => abort.abort()),
+    ]);
+  });
+  assert.equal((await table.get(2))?.n, 0);
 });

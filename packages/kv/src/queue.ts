@@ -126,7 +126,8 @@ export class Queue<Value = unknown, Input = Value> {
       { operation: 'queue.enqueue', key: [name] },
       async (attempt) => this.#store.enqueue(attempt, await record, delayMs, given({ dedupeKey, priority })),
       dedupeKey === undefined ? undefined : [records.key('unique', dedupeKey)],
-undefined, (read) => this.#store.holderOf(read, dedupeKey),
+      undefined,
+      (read) => this.#store.holderOf(read, dedupeKey),
     );
   }
 
@@ -307,7 +308,9 @@ undefined, (read) => this.#store.holderOf(read, dedupeKey),
         if (isFound && action === 'cancel') attempt.afterCommit.push(notify);
         return isFound;
       },
-      [store.records.key('job', id)], undefined, (read) => read([store.records.key(action === 'cancel' ? 'job' : 'dead', id)]),
+      [store.records.key('job', id)],
+      undefined,
+      (read) => read([store.records.key(action === 'cancel' ? 'job' : 'dead', id)]),
     );
   }
 }

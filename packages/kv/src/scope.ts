@@ -16,7 +16,13 @@ import {
   type Transaction,
   TransactionEndedError,
 } from '@tessera/client';
-import { type CallQueue, type CursorStamp, type Forecast, newCallQueue, type SharedServices } from '@tessera/client/extension';
+import {
+  type CallQueue,
+  type CursorStamp,
+  type Forecast,
+  newCallQueue,
+  type SharedServices,
+} from '@tessera/client/extension';
 import type { Clock } from '@tessera/env';
 import { holdProcess } from '@tessera/env/application';
 import { expiryOf, type JobTransaction, type KeyPart, type Layout, type Reader, withExpiry } from '@tessera/kv-format';

@@ -11,30 +11,36 @@ const JOBS_PER_ROUND_TRIP = CONCURRENCY / 9;
 
 /** Runs `count` of the jobs that have these priorities, and returns their deliveries in order. */
 function work(workers: number, priorities: readonly number[], count: number) {
-  return Sites.run(async (sites) => {
-    await using parts = new AsyncDisposableStack();
-    parts.use(await InProcessCluster.start({ env: sites.envAt('cluster') }));
-    const env = sites.envAt('application');
-    const errors: unknown[] = [];
-    const start = async () => parts.use(await open('tessera://127.0.0.1:2379', { env, onError: (error) => errors.push(error) }));
-    const db = await start();
-    await db.transaction((tx) => Promise.all(priorities.map((priority, i) => db.queue('q').within(tx).enqueue(i, { priority }))));
-    const handles = await Promise.all(Array.from({ length: workers }, start));
-    const deliveries: { job: number; worker: number; roundTrip: number }[] = [];
-    sites.rttMs = 20;
-    await new Promise<void>((resolve) => {
-      for (const [worker, handle] of handles.entries()) {
-        const handler = ({ value: job }: { value: number }): void => {
-          if (deliveries.push({ job, worker, roundTrip: env.clock.monotonicMs() / sites.rttMs }) === count) resolve();
-        };
-        handle.queue<number>('q').consume(handler, { concurrency: CONCURRENCY });
-      }
-    });
-    await Promise.all(handles.map((handle) => handle.close()));
-    assert.deepEqual(errors, []);
-    assert.equal(new Set(deliveries.map(({ job }) => job)).size, deliveries.length, 'each job is delivered once');
-    return deliveries;
-  }, Number(process.env['KV_SEED'] ?? 1));
+  return Sites.run(
+    async (sites) => {
+      await using parts = new AsyncDisposableStack();
+      parts.use(await InProcessCluster.start({ env: sites.envAt('cluster') }));
+      const env = sites.envAt('application');
+      const errors: unknown[] = [];
+      const start = async () =>
+        parts.use(await open('tessera://127.0.0.1:2379', { env, onError: (error) => errors.push(error) }));
+      const db = await start();
+      await db.transaction((tx) =>
+        Promise.all(priorities.map((priority, i) => db.queue('q').within(tx).enqueue(i, { priority }))),
+      );
+      const handles = await Promise.all(Array.from({ length: workers }, start));
+      const deliveries: { job: number; worker: number; roundTrip: number }[] = [];
+      sites.rttMs = 20;
+      await new Promise<void>((resolve) => {
+        for (const [worker, handle] of handles.entries()) {
+          const handler = ({ value: job }: { value: number }): void => {
+            if (deliveries.push({ job, worker, roundTrip: env.clock.monotonicMs() / sites.rttMs }) === count) resolve();
+          };
+          handle.queue<number>('q').consume(handler, { concurrency: CONCURRENCY });
+        }
+      });
+      await Promise.all(handles.map((handle) => handle.close()));
+      assert.deepEqual(errors, []);
+      assert.equal(new Set(deliveries.map(({ job }) => job)).size, deliveries.length, 'each job is delivered once');
+      return deliveries;
+    },
+    Number(process.env['KV_SEED'] ?? 1),
+  );
 }
 
 test('workers: eight run five times as many jobs as one, in fair shares, and the oldest jobs progress', async (t) => {

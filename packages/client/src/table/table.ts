@@ -312,12 +312,16 @@ export class Table<C extends Columns, P extends PrimaryKey<C>, O extends ColumnN
         () => [handle],
         limits,
         () =>
-          runWrite(context, this.#txn, limits, (txn) =>
-            writeRows(txn, context.live, changes, timeOf(context, txn), limits),
-(txn) => ({
- writes: () => [context.live.cachedLayout.rowKey(handle)],
- readAhead: (read) => readRowsAhead(txn, context.live.cachedLayout, changes, timeOf(context, txn), limits, read),
-}),
+          runWrite(
+            context,
+            this.#txn,
+            limits,
+            (txn) => writeRows(txn, context.live, changes, timeOf(context, txn), limits),
+            (txn) => ({
+              writes: () => [context.live.cachedLayout.rowKey(handle)],
+              readAhead: (read) =>
+                readRowsAhead(txn, context.live.cachedLayout, changes, timeOf(context, txn), limits, read),
+            }),
           ),
       ),
     );

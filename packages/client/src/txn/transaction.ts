@@ -219,7 +219,7 @@ export class Transaction {
     const storeKey = this.#start(key);
     const written = this.#order?.hasWrites
       ? await this.#inOrder('read', storeKey, options, async () => this.#buffer.get(storeKey))
-      : this.#known(storeKey);
+      : this.#known(storeKey, options);
     if (written !== undefined) return detached(written.value);
     return await this.#snapshot.getStoreKey(storeKey, this.#limited(options));
   }
@@ -236,7 +236,7 @@ export class Transaction {
           options,
           async () => this.#ownWrites(storeKeys),
         )
-      : storeKeys.map((key) => this.#known(key));
+      : storeKeys.map((key) => this.#known(key, options));
     const unknown = storeKeys.filter((_, i) => written[i] === undefined);
     const found = await this.#snapshot.getStoreKeys(unknown, this.#operation('batchGet', options));
     return storeKeys.map((key, i) => newest(written[i], found.get(this.#context.keys.regionKey(key))));
@@ -462,19 +462,17 @@ export class Transaction {
     checkArgument('a locking read', 'the keys', keys, LIST);
     LOCK_OPTIONS.check('a locking read', options);
     const storeKeys = Array.from(keys, (key) => this.#start(key));
-    const { written, unknown, values } = await this.#inOrder(
+    const { written, values } = await this.#inOrder(
       'write',
       () => storeKeys,
       options,
-      async () => {
-        const written = this.#ownWrites(storeKeys);
-        const unknown = storeKeys.filter((_, i) => written[i] === undefined);
-        // A pessimistic transaction has locked the keys that it has written.
-        const keys = this.isPessimistic ? unknown : storeKeys;
-        return { written, unknown, values: await this.#lock(keys, { returnValues: true, isShared }, options) };
-      },
+      async () => ({
+        written: this.#ownWrites(storeKeys),
+        values: await this.#lock(storeKeys, { returnValues: true, isShared }, options),
+      }),
     );
     if (!this.isPessimistic) {
+      const unknown = storeKeys.filter((_, i) => written[i] === undefined);
       const name = isShared ? 'batchGetForShare' : 'batchGetForUpdate';
       const found = await this.#snapshot.getStoreKeys(unknown, this.#operation(name, options));
       return storeKeys.map((key, i) => newest(written[i], found.get(this.#context.keys.regionKey(key))));
@@ -625,11 +623,12 @@ export class Transaction {
   }
 
   /** Returns the transaction's own write of a key, or else the value that a call has read ahead. */
-  #known(key: Uint8Array): PendingWrite | undefined {
+  #known(key: Uint8Array, options: ReadOptions): PendingWrite | undefined {
     const written = this.#buffer.get(key);
     if (written !== undefined || this.#readingQueues === undefined) return written;
     for (const { values } of this.#readingQueues) {
-      if (values === undefined) continue;
+      // A call that was aborted while it waited must fail, as its request would.
+      if (values === undefined || this.#limited(options).signal?.aborted === true) continue;
       const name = latin1(this.#context.keys.userKey(key));
       if (values.has(name)) return { key, value: values.get(name) };
     }

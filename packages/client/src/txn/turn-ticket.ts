@@ -47,7 +47,11 @@ export function contendedKeyOf({ isPessimistic, primary }: Lock): Uint8Array | u
 }
 
 /** Returns the lock on the turnstile of `key`, if any. The request checks that a key is absent, and writes nothing. */
-export async function turnstileHolder(context: TurnContext, key: Uint8Array, startTs: bigint): Promise<Lock | undefined> {
+export async function turnstileHolder(
+  context: TurnContext,
+  key: Uint8Array,
+  startTs: bigint,
+): Promise<Lock | undefined> {
   const { router, commands, keys } = context;
   const turnstile = turnstileOf(key);
   const mutations = [{ op: kvrpcpb.Op.CheckNotExists, key: turnstile }];

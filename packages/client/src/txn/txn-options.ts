@@ -146,7 +146,12 @@ export const TXN_PUT_OPTIONS = new OptionCheck<LockOptions>(LOCK, {
 export const SNAPSHOT_OPTIONS = new OptionCheck<SnapshotOptions & CallOptions>({ ...CALL_RULES, ...READ });
 export const BEGIN_OPTIONS = new OptionCheck<
   BeginOptions &
-    Omit<SnapshotOptions, 'isolation'> & { maxAttempts?: number; expectedKey?: Uint8Array; sharesTurns?: boolean; serializable?: never }
+    Omit<SnapshotOptions, 'isolation'> & {
+      maxAttempts?: number;
+      expectedKey?: Uint8Array;
+      sharesTurns?: boolean;
+      serializable?: never;
+    }
 >({
   ...LOCK,
   ...READ,

@@ -100,7 +100,10 @@ export class IdGenerator {
 
   /** Locks the sequence. Rows that were imported, or inserted with an explicit id, advance it too. */
   async #firstFree(txn: Transaction, { id, rowPrefix }: Layout): Promise<bigint> {
-    const [reserved, lastUsed] = await Promise.all([txn.getForUpdate(metadataKey(id, 'sequence')), largestId(txn, rowPrefix)]);
+    const [reserved, lastUsed] = await Promise.all([
+      txn.getForUpdate(metadataKey(id, 'sequence')),
+      largestId(txn, rowPrefix),
+    ]);
     const lastReserved = reserved === undefined ? 0n : BigInt(fromUtf8(reserved));
     return (lastUsed > lastReserved ? lastUsed : lastReserved) + 1n;
   }

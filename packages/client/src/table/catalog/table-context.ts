@@ -66,5 +66,7 @@ export function runWrite<T>(
   write: (txn: Transaction) => Promise<T>,
   forecast?: (txn: Transaction) => Forecast,
 ): Promise<T> {
-  return txn === undefined ? context.client.transaction(write, options) : txn.enqueue(() => write(txn), forecast?.(txn));
+  return txn === undefined
+    ? context.client.transaction(write, options)
+    : txn.enqueue(() => write(txn), forecast?.(txn));
 }

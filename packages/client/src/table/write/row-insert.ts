@@ -84,7 +84,13 @@ export class NewRows {
         if (!(error instanceof AlreadyExistsError)) throw error;
       }
     }
-    return await runWrite(context, txn, options, (own) => this.#readAndWrite(own, options), (own) => this.#forecast(own, options));
+    return await runWrite(
+      context,
+      txn,
+      options,
+      (own) => this.#readAndWrite(own, options),
+      (own) => this.#forecast(own, options),
+    );
   }
 
   #forecast(txn: Transaction, options: CallOptions): Forecast {

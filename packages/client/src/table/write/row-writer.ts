@@ -114,7 +114,11 @@ export async function readRowsAhead(
 }
 
 /** A pessimistic transaction locks rows before their entries, as all other writers do, to avoid deadlocks. */
-async function loadRows(state: PendingState, changes: readonly RowChange[], keys: readonly Uint8Array[]): Promise<(Uint8Array | undefined)[]> {
+async function loadRows(
+  state: PendingState,
+  changes: readonly RowChange[],
+  keys: readonly Uint8Array[],
+): Promise<(Uint8Array | undefined)[]> {
   const entryKeys = state.isPessimistic ? [] : changes.flatMap(({ uniqueKeys = [] }) => uniqueKeys);
   return (await state.load(keys.concat(entryKeys))).slice(0, keys.length);
 }
