@@ -4,13 +4,17 @@ import { test } from 'node:test';
 import { Sites } from '../../../tests/distance/sites.ts';
 import { InProcessCluster } from '../../../tests/support/in-process-cluster.ts';
 import { open } from './index.ts';
+import { isClosed } from './scope.ts';
 
 const CONCURRENCY = 2;
 /** One worker needs five round trips for a claim, and four for its acknowledgments. */
 const JOBS_PER_ROUND_TRIP = CONCURRENCY / 9;
 
-/** Runs `count` of the jobs that have these priorities, and returns their deliveries in order. */
-function work(workers: number, priorities: readonly number[], count: number) {
+/**
+ * Runs `count` of the jobs that have these priorities, and returns their deliveries in order. The worker that
+ * next takes the oldest job after `crashAt` deliveries is cut off. It is the one that holds the turn.
+ */
+function work(workers: number, priorities: readonly number[], count: number, crashAt = Infinity) {
   return Sites.run(
     async (sites) => {
       await using parts = new AsyncDisposableStack();
@@ -29,13 +33,17 @@ function work(workers: number, priorities: readonly number[], count: number) {
       await new Promise<void>((resolve) => {
         for (const [worker, handle] of handles.entries()) {
           const handler = ({ value: job }: { value: number }): void => {
-            if (deliveries.push({ job, worker, roundTrip: env.clock.monotonicMs() / sites.rttMs }) === count) resolve();
+            if (deliveries.length >= crashAt && deliveries.filter((one) => one.job < job).length === job) {
+            crashAt = Infinity;
+            void handle.client.close();
+          }
+          if (deliveries.push({ job, worker, roundTrip: env.clock.monotonicMs() / sites.rttMs }) === count) resolve();
           };
           handle.queue<number>('q').consume(handler, { concurrency: CONCURRENCY });
         }
       });
       await Promise.all(handles.map((handle) => handle.close()));
-      assert.deepEqual(errors, []);
+      for (const error of errors) assert.ok(isClosed(error), String(error));
       assert.equal(new Set(deliveries.map(({ job }) => job)).size, deliveries.length, 'each job is delivered once');
       return deliveries;
     },
@@ -58,4 +66,10 @@ test('workers: they keep to the priorities, and leave no job behind', async () =
   const priorities = Array.from({ length: 75 }, (_, i) => i % 3);
   const delivered = (await work(4, priorities, priorities.length)).map(({ job }) => priorities[job]);
   assert.deepEqual(delivered, priorities.toSorted().reverse());
+});
+
+test('workers: the oldest jobs progress after the holder of the turn has crashed', async () => {
+  const jobs = (await work(4, Array(200).fill(0), 110, 20)).map(({ job }) => job);
+  const oldest = jobs.findIndex((_, job) => !jobs.slice(0, 40).includes(job));
+  assert.ok(jobs.includes(oldest), `job ${oldest} is still waiting`);
 });
