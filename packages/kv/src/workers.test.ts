@@ -34,10 +34,10 @@ function work(workers: number, priorities: readonly number[], count: number, cra
         for (const [worker, handle] of handles.entries()) {
           const handler = ({ value: job }: { value: number }): void => {
             if (deliveries.length >= crashAt && deliveries.filter((one) => one.job < job).length === job) {
-            crashAt = Infinity;
-            void handle.client.close();
-          }
-          if (deliveries.push({ job, worker, roundTrip: env.clock.monotonicMs() / sites.rttMs }) === count) resolve();
+              crashAt = Infinity;
+              void handle.client.close();
+            }
+            if (deliveries.push({ job, worker, roundTrip: env.clock.monotonicMs() / sites.rttMs }) === count) resolve();
           };
           handle.queue<number>('q').consume(handler, { concurrency: CONCURRENCY });
         }
