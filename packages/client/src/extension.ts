@@ -58,7 +58,13 @@ export function portsOf(client: Client): ClientEnv {
 export interface SharedServices
   extends Pick<
     ClientCore,
-    'closed' | 'newUuid' | 'batchSize' | 'reserveArguments' | 'onStandaloneWrite' | 'noteStandaloneWrite'
+    | 'closed'
+    | 'newUuid'
+    | 'batchSize'
+    | 'newBatchSizer'
+    | 'reserveArguments'
+    | 'onStandaloneWrite'
+    | 'noteStandaloneWrite'
   > {
   /** Converts timestamps to the times by which keys expire. */
   readonly clock: Pick<ClientCore['clock'], 'steadyMs' | 'estimateSteadyMs' | 'calendarMs' | 'toCalendarMs'>;

@@ -4,6 +4,7 @@ import { setMaxListeners } from 'node:events';
 import type { Env } from '@tessera/env';
 import type { DirectStore } from '@tessera/grpc';
 import type { PdClient } from '@tessera/pd-client';
+import { BatchSizer } from './batch-sizer.ts';
 import { CallOrder } from './call-order.ts';
 import { DatabaseClock } from './database-clock.ts';
 import { SchemaLeases } from './schema-leases.ts';
@@ -48,6 +49,14 @@ export class ClientCore {
   /** Returns the size to use for a page or batch. No result may depend on it. */
   batchSize(preferred: number): number {
     return this.#batchSizeMax === undefined ? preferred : Math.min(preferred, this.#batchSizeMax);
+  }
+
+  /**
+   * Large values may follow small ones at any time. An embedded database therefore always reads few at once, which would
+   * cost a cluster too many round trips.
+   */
+  newBatchSizer(): BatchSizer {
+    return new BatchSizer(this.batchSize(this.#store === undefined ? 256 : 16));
   }
 
   /** Makes all pages and batches small, so that tests cross their boundaries with little data. */

@@ -43,9 +43,14 @@ export async function visitBatch<Tx>(
   const end = keyOf(last);
   const limit = Math.ceil(core.batchSize(BATCH_ROWS) / 2 ** attempt);
   const pairs: KvPair[] = [];
-  for await (const pair of txn.scan({ start: keyOf(first), end, limit })) pairs.push(pair);
+  let sizeBytes = 0;
+  for await (const pair of txn.scan({ start: keyOf(first), end, limit })) {
+    pairs.push(pair);
+    sizeBytes += pair.value.length;
+    if (sizeBytes > BATCH_BYTES) break;
+  }
   const endMs = env.clock.monotonicMs() + BATCH_MS;
-  let [count, sizeBytes, next] = [0, 0, end];
+  let [count, next] = [0, end];
   for (const pair of pairs) {
     next = successor(pair.key);
     try {
@@ -60,11 +65,13 @@ export async function visitBatch<Tx>(
       throw failureOf(walk.describe(pair.key), cause);
     }
     count++;
-    sizeBytes += pair.value.length;
-    if (sizeBytes > BATCH_BYTES || env.clock.monotonicMs() >= endMs) break;
+    if (env.clock.monotonicMs() >= endMs) break;
   }
   // A callback that only copies an entry must not miss a concurrent change of it.
   await txn.lockKeys(pairs.slice(0, count).map(({ key }) => key));
-  const start = count === pairs.length && count < limit ? last : toHex(next.subarray(walk.prefix.length));
+  const start =
+    count === pairs.length && count < limit && sizeBytes <= BATCH_BYTES
+      ? last
+      : toHex(next.subarray(walk.prefix.length));
   return { ...progress, rows: progress.rows + count, ...(start !== last && { range: [start, last] }) };
 }

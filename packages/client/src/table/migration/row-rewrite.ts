@@ -20,6 +20,7 @@
  */
 import { assert, concatBytes, describeError, fromHex, must, successor, toHex } from '@tessera/base';
 import { endsWithin } from '@tessera/env';
+import type { BatchSizer } from '../../common/batch-sizer.ts';
 import { InvalidArgumentError } from '../../common/errors.ts';
 import { show } from '../../common/option-check.ts';
 import type { Transaction } from '../../txn/transaction.ts';
@@ -87,6 +88,7 @@ export class RowRewrite {
   #convertedRows = 0;
   /** The start of the latest batch, and the number of times that it has given up its locks there. */
   #stalledAt = '';
+  #sizer: BatchSizer | undefined;
   #stalls = 0;
 
   constructor(client: TableClient, txn: TxnContext) {
@@ -178,7 +180,16 @@ export class RowRewrite {
     const convert = converterOf(table, layout, plan);
     const changes: RowChange[] = [];
     const handles: Uint8Array[] = [];
-    const stored = await readForWrite(txn, rowKeys, {});
+    const stored: (Uint8Array | undefined)[] = [];
+    this.#sizer ??= this.#txn.core.newBatchSizer();
+    let readBytes = 0;
+    // A pessimistic attempt locks only as many rows as the optimistic one has read.
+    for (const keys of txn.isPessimistic ? [rowKeys] : this.#sizer.split(rowKeys)) {
+      const values = await readForWrite(txn, keys, {});
+      stored.push(...values);
+      readBytes += this.#sizer.record(values);
+      if (readBytes > BATCH_BYTES) break;
+    }
     const { clock } = this.#txn.env;
     const startMs = clock.monotonicMs();
     let sizeBytes = 0;

@@ -7,6 +7,7 @@
 import { EMPTY_BYTES, equalBytes, latin1, successor } from '@tessera/base';
 import { type FieldType, readRows, type Value } from '@tessera/datum';
 import * as tipb from '@tessera/proto/tipb';
+import type { BatchSizer } from '../../common/batch-sizer.ts';
 import { RefusedError } from '../../common/errors.ts';
 import type { StoreRange } from '../../routing/fan-out.ts';
 import { sortedDistinct } from '../../routing/key-arguments.ts';
@@ -36,6 +37,8 @@ export interface RowQuery {
   readonly columns?: readonly Column[] | undefined;
   /** Restricts the result to the rows that follow this one. `ordering` must then be a total order. */
   readonly after?: Values | undefined;
+  /** Bounds the lookups of rows by bytes, at the cost of more round trips. */
+  readonly sizer?: BatchSizer;
 }
 
 /** Returns rows in batches, which may be empty. Call `close` if the last batch is not reached. */
@@ -62,6 +65,7 @@ export function openReader(source: RowSource, query: RowQuery): RowReader {
           path,
           ranges,
           path.order === 'sort' && limit > 0 ? Number.POSITIVE_INFINITY : limit,
+          query.sizer,
         ),
   );
   return path.order === 'scan'
@@ -107,11 +111,20 @@ class LookupReader implements RowReader {
   readonly #entries: IndexScan | undefined;
   /** Without an index, the row keys that remain. */
   readonly #keys: Uint8Array[] = [];
+  readonly #sizer: BatchSizer | undefined;
   #left: number;
   /** The first batch is as large as the limit. Later ones grow, because the filter has rejected rows. */
   #batchRows: number;
 
-  constructor(source: RowSource, filter: readonly Term[], path: Path, ranges: readonly StoreRange[], limit: number) {
+  constructor(
+    source: RowSource,
+    filter: readonly Term[],
+    path: Path,
+    ranges: readonly StoreRange[],
+    limit: number,
+    sizer: BatchSizer | undefined,
+  ) {
+    this.#sizer = sizer;
     this.#source = source;
     this.#filter = filter;
     this.#index = path.index;
@@ -128,6 +141,7 @@ class LookupReader implements RowReader {
   async next(): Promise<Values[]> {
     const source = this.#source;
     const { layout } = source;
+    this.#batchRows = this.#sizer?.size ?? this.#batchRows;
     const entries = this.#entries && (await this.#entries.next(this.#batchRows));
     const keys = entries?.map(({ rowKey }) => rowKey) ?? this.#keys.splice(0, this.#batchRows);
     this.#batchRows = Math.min(4 * this.#batchRows, source.batchSize(LOOKUP_ROWS));
@@ -136,6 +150,7 @@ class LookupReader implements RowReader {
     const isPlanned = keys.length > UNPLANNED_ROWS_MAX || !this.#filter.every(isSimple);
     const planned = isPlanned ? await fetchByPlan(source, this.#filter, keys) : undefined;
     const stored = isPlanned ? undefined : await source.get(keys);
+    this.#sizer?.record(stored ?? planned ?? []);
     for (let i = 0; i < keys.length && rows.length < this.#left; i++) {
       const value = stored?.[i];
       const row = planned === undefined ? value && layout.readRow(keys[i] as Uint8Array, value) : planned[i];

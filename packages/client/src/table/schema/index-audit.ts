@@ -17,6 +17,7 @@ import { TableChangedError } from '../definition/table-errors.ts';
 /** Batches start small, so that a small table is never locked as a whole, and double up to the maximum. */
 const FIRST_BATCH_KEYS = 4;
 const BATCH_KEYS_MAX = 256;
+const BATCH_BYTES = 4 * 1024 * 1024;
 /** A batch loses to the writers of its rows only through a deadlock or a lost lock. */
 const ATTEMPTS = 20;
 
@@ -48,9 +49,14 @@ export async function* batchesOf(client: TableClient, { start, end }: StoreRange
   for (let limit = FIRST_BATCH_KEYS; ; limit = Math.min(2 * limit, BATCH_KEYS_MAX)) {
     const snapshot = await client.snapshot();
     const pairs: KvPair[] = [];
-    for await (const pair of snapshot.scan({ start, end, limit })) pairs.push(pair);
+    let sizeBytes = 0;
+    for await (const pair of snapshot.scan({ start, end, limit })) {
+      pairs.push(pair);
+      sizeBytes += pair.value.length;
+      if (sizeBytes > BATCH_BYTES) break;
+    }
     if (pairs.length > 0) yield { snapshot, pairs };
-    if (pairs.length < limit) return;
+    if (pairs.length < limit && sizeBytes <= BATCH_BYTES) return;
     start = successor((pairs.at(-1) as KvPair).key);
   }
 }

@@ -228,6 +228,7 @@ async function fillBatch(
     if (expired.length === 0) return duplicates;
     const handles = expired.map((row) => layout.handleOf(row));
     // Nothing is deleted if a row was renewed in the meantime. It is then a real duplicate.
-    if ((await client.transaction((own) => deleteIfExpired(own, live, handles, nowMs))) === 0) return duplicates;
+    const sizer = txn.core.newBatchSizer();
+    if ((await client.transaction((own) => deleteIfExpired(own, live, handles, nowMs, sizer))) === 0) return duplicates;
   }
 }

@@ -16,6 +16,7 @@ import { openReader, readAll } from '../read/table-read.ts';
 import { deleteIfExpired } from './row-writer.ts';
 
 const BATCH_ROWS = 256;
+const BATCHES_PER_COMMIT = 16;
 const SWEEP_INTERVAL_MS = 30_000;
 /**
  * The pause is at least this multiple of the last sweep's duration, which limits the load of scanning a large table.
@@ -42,19 +43,24 @@ export async function deleteExpired(
     operator: '<=',
     values: [layout.expiryCutoff(nowMs)],
   };
+  const sizer = txn.core.newBatchSizer();
   const reader = openReader(source, {
+    sizer,
     terms: [isExpired],
     ordering: [],
     limit: Number.POSITIVE_INFINITY,
     columns: layout.primary,
   });
   let deleted = 0;
+  const handles: Uint8Array[] = [];
+  // A transaction reads a few batches, so that a short-lived process makes progress even if the rows are large.
+  const commitRows = (): number => Math.min(txn.core.batchSize(BATCH_ROWS), BATCHES_PER_COMMIT * sizer.size);
   try {
     while (!reader.isDone) {
-      const handles = (await reader.next()).map((row) => layout.handleOf(row));
-      while (handles.length > 0) {
-        const batch = handles.splice(0, txn.core.batchSize(BATCH_ROWS));
-        deleted += await client.transaction((own) => deleteIfExpired(own, live, batch, nowMs), options);
+      for (const row of await reader.next()) handles.push(layout.handleOf(row));
+      while (handles.length >= (reader.isDone ? 1 : commitRows())) {
+        const batch = handles.splice(0, commitRows());
+        deleted += await client.transaction((own) => deleteIfExpired(own, live, batch, nowMs, sizer), options);
       }
     }
   } finally {

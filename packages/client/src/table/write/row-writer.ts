@@ -3,6 +3,7 @@
  * reads before it changes anything, so two writes of one transaction must not overlap (`Transaction.enqueue`).
  */
 import { concatBytes, equalBytes, fromLatin1, latin1 } from '@tessera/base';
+import type { BatchSizer } from '../../common/batch-sizer.ts';
 import type { CallOptions } from '../../routing/router.ts';
 import type { ReadKeys } from '../../txn/call-queue.ts';
 import type { Transaction } from '../../txn/transaction.ts';
@@ -54,14 +55,17 @@ interface EntryChange {
   readonly added: IndexEntry | undefined;
 }
 
-/** Applies the changes in order, and writes nothing if one of them fails. Rows expire as of `nowMs`. */
+/**
+ * Applies the changes in order, and writes nothing if one of them fails. Rows expire as of `nowMs`. The result's `stored`
+ * has the encoded rows that were read.
+ */
 export async function writeRows(
   txn: Transaction,
   table: LiveTable,
   changes: readonly RowChange[],
   nowMs: number,
   options: CallOptions,
-): Promise<WriteResult> {
+): Promise<WriteResult & { readonly stored: readonly (Uint8Array | undefined)[] }> {
   let layout = await table.layout(options);
   /** The deletions of expired rows that hold unique values which the changes need. */
   let evictions: RowChange[] = [];
@@ -91,7 +95,7 @@ export async function writeRows(
     }
     await state.write();
     txn.limitCommit(layout, () => table.commitLimit(layout));
-    return { layout, outcomes: evictions.length === 0 ? outcomes : outcomes.slice(evictions.length) };
+    return { layout, stored: rows, outcomes: evictions.length === 0 ? outcomes : outcomes.slice(evictions.length) };
   }
 }
 
@@ -172,9 +176,15 @@ export async function deleteIfExpired(
   table: LiveTable,
   handles: readonly Uint8Array[],
   nowMs: number,
+  sizer: BatchSizer,
 ): Promise<number> {
-  const { outcomes } = await writeRows(txn, table, handles.map(evictionOf), nowMs, {});
-  return outcomes.filter(({ wasExpired }) => wasExpired).length;
+  let deleted = 0;
+  for (const batch of sizer.split(handles)) {
+    const { outcomes, stored } = await writeRows(txn, table, batch.map(evictionOf), nowMs, {});
+    sizer.record(stored);
+    deleted += outcomes.filter(({ wasExpired }) => wasExpired).length;
+  }
+  return deleted;
 }
 
 function evictionOf(handle: Uint8Array): RowChange {
