@@ -35,6 +35,12 @@ for (const [name, wrap] of [
   });
 }
 
+diskContract('memory, volatile', async () => {
+  const disk = new MemoryDisk({ isVolatile: true });
+  await disk.makeDirectory('/data');
+  return { disk, root: '/data', [Symbol.asyncDispose]: async () => {} };
+});
+
 test('encrypted disk: a durable write takes one write below, once the header is synced', async () => {
   const calls: string[] = [];
   const spy = new (class extends DiskLayer {

@@ -8,6 +8,9 @@ import { crc32 as nodeCrc32 } from 'node:zlib';
 type Crc32 = (bytes: Uint8Array, seed?: number) => number;
 
 let native: Crc32 | undefined;
+/** Loading the addon and building the tables cost a short-lived process more than its few checksums do. */
+let coldCallsLeft = 2000;
+const COLD_BYTES_MAX = 64 * 1024;
 
 function findNative(): Crc32 {
   try {
@@ -20,6 +23,10 @@ function findNative(): Crc32 {
 
 /** An unsigned 32-bit number; `seed` continues an earlier checksum. */
 export function crc32(bytes: Uint8Array, seed = 0): number {
+  if (coldCallsLeft > 0 && bytes.length <= COLD_BYTES_MAX) {
+    coldCallsLeft--;
+    return bytes.length === 0 ? seed : nodeCrc32(bytes, seed);
+  }
   native ??= findNative();
   return native(bytes, seed);
 }
@@ -42,7 +49,7 @@ function buildTables(): Int32Array {
 /** Returns the checksum of `bytes[start, end)`. It allocates nothing for a short range. */
 // HOT
 export function crc32OfRange(bytes: Uint8Array, start: number, end: number): number {
-  if (end - start > SHORT_BYTES_MAX) return crc32(bytes.subarray(start, end));
+  if (end - start > SHORT_BYTES_MAX || coldCallsLeft > 0) return crc32(bytes.subarray(start, end));
   const table = (tables ??= buildTables());
   let crc = -1;
   let at = start;

@@ -13,6 +13,10 @@ import type { Membership } from './membership.ts';
 import { PD_ADDRESS, type Servers } from './servers.ts';
 
 const INTERVAL_MS = 60_000;
+/** The first GC of a small directory waits this long, so that a program with a single call does not pay for it. */
+const SMALL_DELAY_MS = 75;
+/** Fewer writes leave too little memory behind to justify a garbage collection of the application's heap. */
+const COLLECTED_BYTES_MIN = 16 * 1024 * 1024;
 /** After this time, opening continues and the pass finishes in the background. */
 const OPEN_MS_MAX = 2000;
 /** After this time, closing abandons the pass. It is enough for the largest full compaction. */
@@ -35,6 +39,8 @@ export class Collector {
   readonly #onError: (error: unknown) => void;
   readonly #closing = new AbortController();
   #client: Client | undefined;
+  /** The written bytes whose memory and old versions have both been released. */
+  #collectedBytes = 0;
   #lastWrite: LastWrite | undefined;
   /** Stops the periodic passes. */
   #running: AbortController | undefined;
@@ -54,7 +60,11 @@ export class Collector {
 
   /** Catches up on the pass that the previous owner has missed. */
   async recover(): Promise<void> {
-    if (this.#membership.servers?.store.reclaimer?.hasLargeLog === true) await this.#whileIdle(OPEN_MS_MAX);
+    const reclaimer = this.#membership.servers?.store.reclaimer;
+    if (reclaimer?.hasMissedPass !== true) return;
+    await this.#whileIdle(OPEN_MS_MAX);
+    // If every run is shorter than the compaction, only waiting for it ever frees the space.
+    if (reclaimer.isRepeatingCompaction) await endsWithin(this.#env.clock, CLOSE_MS_MAX, this.#passes);
   }
 
   /** Collects after `delayMs` and then periodically, until `close` or `run` is called. Never rejects. */
@@ -65,7 +75,8 @@ export class Collector {
     if (this.#closing.signal.aborted) return;
     this.#client = client;
     if (this.#env.disk.remote !== undefined) beforeExit(() => this.#whileIdle(CLOSE_MS_MAX), signal);
-    for (let pauseMs = delayMs; !signal.aborted; pauseMs = INTERVAL_MS) {
+    const isSmall = this.#membership.servers?.store.reclaimer?.mayHaveWork === false;
+    for (let pauseMs = Math.max(delayMs, isSmall ? SMALL_DELAY_MS : 0); !signal.aborted; pauseMs = INTERVAL_MS) {
       try {
         if (pauseMs > 0) await nextTick(this.#env.clock, pauseMs, signal, () => this.#hasOnlyRawTtl);
         const { keepVersionsMs: keepMs, servers } = this.#membership;
@@ -84,7 +95,8 @@ export class Collector {
   async untilDueMs(): Promise<number> {
     const { servers, keepVersionsMs: keepMs } = this.#membership;
     const [reclaimer, client] = [servers?.store.reclaimer, this.#client];
-    if (servers === undefined || client === undefined || reclaimer?.mayHaveWork !== true) return Infinity;
+    if (servers === undefined || client === undefined || reclaimer === undefined) return Infinity;
+    if (!reclaimer.mayHaveWork && !reclaimer.hasBurst) return Infinity;
     const { writtenBytes, hasBurst } = reclaimer;
     const { ts } = await client.snapshot();
     if (this.#lastWrite?.servers !== servers || this.#lastWrite.writtenBytes !== writtenBytes)
@@ -97,8 +109,11 @@ export class Collector {
     const manualTs = keepMs === Infinity ? await client.pd.getGcSafePoint() : 0n;
     if (!hasBurst && leftMs() > 0 && manualTs <= reclaimer.safePoint) return leftMs();
     await this.#enqueue(async () => {
-      await this.#idlePass(servers, client);
+      await reclaimer.releasingMemory(() => this.#idlePass(servers, client));
+      // An idle process allocates nothing, so V8 would keep the buffers of the burst and of this pass.
+      if (writtenBytes - this.#collectedBytes > COLLECTED_BYTES_MIN) this.#env.memory?.requestCollection?.();
       last.isCollected = reclaimer.safePoint >= last.ts;
+      if (last.isCollected || keepMs === Infinity) this.#collectedBytes = writtenBytes;
     });
     // A hold may block the safe point for a day, and with attached handles the store applies it after a delay.
     last.nextPassMs = nowMs + Math.max(INTERVAL_MS, (nowMs - physicalMsOf(last.ts) - keepMs) / 2);

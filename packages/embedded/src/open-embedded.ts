@@ -15,7 +15,7 @@ import { type Client, type ConnectOptions, connect, InvalidArgumentError } from 
 import { EmbeddedError } from '@tessera/client/embedded-error';
 import { forgetSafePoint, revokeLeases, setLeaseHolders } from '@tessera/client/extension';
 import { given, OptionCheck } from '@tessera/client/option-check';
-import { IdleMode, makeDurableDirectory, type Network, withScheduler } from '@tessera/env';
+import { DiskError, IdleMode, makeDurableDirectory, type Network, withScheduler } from '@tessera/env';
 import { beforeExit, holdProcess } from '@tessera/env/application';
 import { createNodeEnv, nodeVariables, warnProgram } from '@tessera/env/node';
 import { PdHttpClient } from '@tessera/pd-client/http';
@@ -47,6 +47,9 @@ const OPTIONS = new OptionCheck<EmbeddedOptions>({
   transport: true,
 });
 
+const PERMISSION_HINT =
+  "; Node's permission model denies this operation. It disables fsync for all paths, and no write is durable without " +
+  "fsync. Run without --permission, or open ':memory:'";
 const PD_URL = `http://${PD_ADDRESS}`;
 /** After a takeover, garbage collection waits until the other handles have attached and stated what they need. */
 const REATTACH_MS = 5000;
@@ -131,7 +134,8 @@ export async function openEmbedded(directory: string, options: EmbeddedOptions =
   } catch (error) {
     await parts.disposeAsync().catch(onError);
     if (error instanceof EmbeddedError || isConfigError(error)) throw error;
-    throw new EmbeddedError('Embedded:Open', `cannot open ${directory}: ${(error as Error).message}`, error);
+    const hint = error instanceof DiskError && error.errno === 'ERR_ACCESS_DENIED' ? PERMISSION_HINT : '';
+    throw new EmbeddedError('Embedded:Open', `cannot open ${directory}: ${(error as Error).message}${hint}`, error);
   }
 }
 

@@ -80,7 +80,11 @@ export async function startServers(outer: Env, directory: string, options: Embed
   );
   parts.defer(() => pd.close());
   options.signal?.throwIfAborted();
-  const start = (): Promise<StartedStore> => startStore(env, directory, storeOptions());
+  // The store would wait forever for a PD that has failed.
+  const starting = new AbortController();
+  void pd.stopped.then((error) => error && starting.abort(error));
+  const signal = options.signal === undefined ? starting.signal : AbortSignal.any([options.signal, starting.signal]);
+  const start = (): Promise<StartedStore> => startStore(env, directory, { ...storeOptions(), signal });
   let { store, config, hasHiddenV1Data } = await start();
   // A release before `SINCE.apiVersionCheck` switched this directory to API V2. An application that does not request V2
   // expects its V1 data.

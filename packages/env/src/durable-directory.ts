@@ -21,6 +21,15 @@ export async function makeDurableDirectory(disk: Disk, path: string): Promise<vo
   }
 }
 
+/**
+ * Like {@link makeDurableDirectory}, for a directory in which only Tessera creates entries, and only after this call. Any
+ * entry then proves that an earlier start has synced the directory's name.
+ */
+export async function makeOwnDirectory(disk: Disk, path: string): Promise<void> {
+  const isUsed = (await disk.stat(path))?.directory === true && (await disk.list(path)).length > 0;
+  if (!isUsed) await makeDurableDirectory(disk, path);
+}
+
 /** Syncs the entry of an existing directory, because an earlier process may have crashed before syncing it. */
 async function syncName(disk: Disk, directory: string): Promise<void> {
   try {

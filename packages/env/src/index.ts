@@ -7,7 +7,7 @@ export { withDescriptorRetries } from './descriptor-retries.ts';
 export { type DiskCondition, DiskHealth, STALL_MS } from './disk-health.ts';
 export { DiskLayer } from './disk-layer.ts';
 export * from './disk-space.ts';
-export { makeDurableDirectory, replaceFile } from './durable-directory.ts';
+export { makeDurableDirectory, makeOwnDirectory, replaceFile } from './durable-directory.ts';
 export * from './env.ts';
 export * from './faults.ts';
 export { isForeignChange, isFromBrowser, unknownHost } from './foreign-page.ts';

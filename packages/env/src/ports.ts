@@ -205,6 +205,8 @@ export interface Memory {
   usedBytes(): number;
   /** Forces a full garbage collection, which takes tens of milliseconds, or a cheap one of the young generation. */
   collect(generation?: 'young'): void;
+  /** Requests a garbage collection in the background, which sets no V8 flag and causes no long pause. */
+  requestCollection?(): void;
   /** False in an application whose user has limited neither its container, its heap nor its database. Do not call `collect` there. */
   readonly isLimited?: boolean;
   /** Enables routine collections of buffers, also in helper threads. Only a store that guards the whole process calls it. */

@@ -232,7 +232,11 @@ async function openLocal(
     return await openEmbedded(target.path, { ...embedded, env, exclusive, preferAttached });
   const { MemoryDisk } = await import('@tessera/env/memory');
   // Worker threads cannot reach an in-memory disk.
-  const inMemory = { ...env, disk: new MemoryDisk({ clock: env.clock }), helpers: new InlineHelpers(env.tasks) };
+  const inMemory = {
+    ...env,
+    disk: new MemoryDisk({ clock: env.clock, isVolatile: true }),
+    helpers: new InlineHelpers(env.tasks),
+  };
   return await openEmbedded('/memory', { ...embedded, env: inMemory });
 }
 

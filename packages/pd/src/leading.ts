@@ -3,7 +3,7 @@
  * commands to stores. They are built from the applied state when leadership begins, and are stopped together.
  */
 
-import { describeError, ignoreFault, must, OnDemand } from '@tessera/base';
+import { describeError, EMPTY_BYTES, equalBytes, ignoreFault, must, OnDemand } from '@tessera/base';
 import { composeTimestamp } from '@tessera/codec/timestamp';
 import type { Env, HttpResponse } from '@tessera/env';
 import { GrpcError, MethodTable, Status } from '@tessera/grpc';
@@ -154,7 +154,9 @@ export async function startLeading(parts: MemberParts, term: number, scope: Scop
     });
   } else await management.get();
   // There is no need to wait for this write, because the log orders later writes after it.
-  storage.writeThen([{ key: pd.keys.leader, value: pdpb.Member.encode(group.self) }], () => undefined);
+  const self = pdpb.Member.encode(group.self);
+  if (!parts.isEmbedded || !equalBytes(storage.get(pd.keys.leader) ?? EMPTY_BYTES, self))
+    storage.writeThen([{ key: pd.keys.leader, value: self }], () => undefined);
   const stopIfRetired = (): void => {
     if (storage.log.state.isRetired) pd.tso.stop();
   };

@@ -6,7 +6,14 @@
 
 import { describeError, isError, must, redactingLogger } from '@tessera/base';
 import { warnOfUnapplied } from '@tessera/base/config';
-import { type Env, endsWithin, makeDurableDirectory, orAborted, withDescriptorRetries } from '@tessera/env';
+import {
+  type Env,
+  endsWithin,
+  makeDurableDirectory,
+  makeOwnDirectory,
+  orAborted,
+  withDescriptorRetries,
+} from '@tessera/env';
 import { type MethodEntry, Status } from '@tessera/grpc';
 import { openProfiling, type ProfilePages } from '@tessera/profiling';
 import { Stalls } from '@tessera/profiling/stalls';
@@ -72,7 +79,7 @@ async function openPd(
   validatePdConfig(config);
   const { signal, observer, isEmbedded = false } = options;
   const directory = dataDirectoryOf(config);
-  await makeDurableDirectory(env.disk, directory);
+  await (isEmbedded ? makeOwnDirectory : makeDurableDirectory)(env.disk, directory);
   await using components = new AsyncDisposableStack();
   const lock = await env.disk.lock(directory);
   components.defer(() => lock.release());

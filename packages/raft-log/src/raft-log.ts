@@ -9,7 +9,7 @@
  * - Changes appear in the file in the order in which they were made in memory.
  */
 import { assert, copyBytes, type Logger, must } from '@tessera/base';
-import { type Clock, type Env, LOST_AND_FOUND, LostAndFound, makeDurableDirectory, type Timer } from '@tessera/env';
+import { type Clock, type Env, LOST_AND_FOUND, LostAndFound, makeOwnDirectory, type Timer } from '@tessera/env';
 import { BatchCompression } from './compression.ts';
 import { EntryCache } from './entry-cache.ts';
 import { EXTENT_FILE, ExtentWriter } from './extent.ts';
@@ -163,7 +163,7 @@ export class RaftLog {
    */
   static async open(env: Env, options: RaftLogOptions): Promise<RaftLog> {
     const { directory } = options;
-    await makeDurableDirectory(env.disk, directory);
+    await makeOwnDirectory(env.disk, directory);
     const ids: number[] = [];
     const recycled: string[] = [];
     for (const name of await env.disk.list(directory)) {
@@ -207,10 +207,10 @@ export class RaftLog {
     };
     const skipped = last === undefined ? 0 : SKIPPED_IDS;
     const nextId = 1 + (damage.length === 0 ? (last?.id ?? 0) : (ids.at(-1) ?? 0) + skipped);
-    const files = await SegmentFiles.open(segmentOptions, segments, recycled, nextId);
+    const files = await SegmentFiles.open(segmentOptions, segments, recycled, nextId, recovered.isSynced);
     const log = new RaftLog(env, options, files, recovered, damage);
     // The old extent may be the only evidence of a loss, so it remains until the owner has written something.
-    if (damage.length === 0) await log.#extent.write();
+    if (damage.length === 0 && !recovered.isSynced) await log.#extent.write();
     return log;
   }
 

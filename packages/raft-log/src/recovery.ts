@@ -52,6 +52,8 @@ export interface Recovered {
   /** The location of the torn batch that was dropped at the end of the log, if any. */
   readonly torn: Place | undefined;
   readonly hasBadSectors: boolean;
+  /** Whether `EXTENT` describes exactly this log, whose last batch is in its last segment. All of it is then durable. */
+  readonly isSynced: boolean;
 }
 
 export interface Place {
@@ -158,7 +160,9 @@ export async function recover(
   if (torn !== undefined) log.warn?.('raft log: dropped a torn batch at the end', torn);
   // Sequence numbers are not reused, and the gap keeps the loss visible until the owner has dealt with it.
   const next = isLost ? Math.max(nextSequence, synced) + 1 : nextSequence;
-  return { ...replay.regions(directory), segments, unused, nextSequence: next, torn, hasBadSectors };
+  const isRecorded = synced === next - 1 && extent?.firstSegment === ids[0] && torn === undefined && !isLost;
+  const isSynced = isRecorded && unused.length === 0 && (segments.at(-1)?.writeOffset ?? 0) > HEADER_BYTES;
+  return { ...replay.regions(directory), isSynced, segments, unused, nextSequence: next, torn, hasBadSectors };
 }
 
 /**
@@ -418,6 +422,7 @@ class Replay {
 
 /** Returns the offset of the first readable batch after the unreadable one at `offset`. */
 function nextBatch(bytes: Uint8Array, offset: number, nonce: bigint): number | undefined {
+  if (isZero(bytes.subarray(offset))) return undefined;
   for (let at = offset + ALIGNMENT; at + BATCH_HEADER_BYTES <= bytes.length; at += ALIGNMENT) {
     if (decodeBatchHeader(bytes, at, nonce) !== undefined) return at;
   }

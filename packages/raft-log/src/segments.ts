@@ -97,6 +97,7 @@ export class SegmentFiles {
     found: readonly RecoveredSegment[],
     recycled: string[],
     nextId: number,
+    isSynced: boolean,
   ): Promise<SegmentFiles> {
     const files = new SegmentFiles(options, recycled, nextId);
     for (const segment of found) {
@@ -107,6 +108,7 @@ export class SegmentFiles {
       files.segments.push(await files.#prepare());
       return files;
     }
+    if (isSynced) return files;
     // If the previous process was killed, the last batch, a preallocated segment after it and their directory entries
     // may exist only in the page cache. Sync them, because the recovered entries are treated as durable from now on.
     const last = files.segments.findLastIndex(({ writeOffset }) => writeOffset > HEADER_BYTES);

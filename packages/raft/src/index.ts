@@ -7,3 +7,4 @@ export { Raft } from './raft.ts';
 export type { PeerStatus } from './status.ts';
 export type { RaftStorage, Unavailable } from './storage.ts';
 export * from './types.ts';
+export { isPrivateState } from './types.ts';

@@ -254,3 +254,8 @@ export function snapshotTerm(snapshot: Snapshot): number {
 export function isInConfState(id: number, confState: ConfState): boolean {
   return confState.voters.includes(id) || confState.learners.includes(id) || confState.votersOutgoing.includes(id);
 }
+
+/** Whether `append` has nothing but a hard state, and no node other than `id` waits for it. */
+export function isPrivateState({ entries, snapshot, responses }: StorageAppend, id: number): boolean {
+  return entries.length === 0 && snapshot === undefined && responses.every(({ to }) => to === id);
+}

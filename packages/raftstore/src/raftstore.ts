@@ -18,7 +18,7 @@ import { assert } from '@tessera/base';
 import type { FlushOptions, KvEngine } from '@tessera/engine';
 import { DiskHealth, type Env, MemoryBudget, SuspensionDetector } from '@tessera/env';
 import type { Region } from '@tessera/proto/metapb';
-import type { StorageAppend } from '@tessera/raft';
+import { isPrivateState, type StorageAppend } from '@tessera/raft';
 import type { RaftLog } from '@tessera/raft-log';
 import { storeIsClosing } from '@tessera/storage';
 import { DiskFailover } from './admin/disk-failover.ts';
@@ -381,7 +381,9 @@ export class RaftStore {
   #append(peer: Peer, append: StorageAppend, appends: PendingAppend[]): void {
     assert(!peer.installing && !peer.destroyed, 'a peer writes to the raft log only while its region is durable');
     peer.storage.append(append);
-    if (append.mustSync || peer.appending) {
+    // The vote of the only replica promises nothing to any other, so it is synced with the first entry of its term.
+    const isOwnVote = peer.region.peers.length === 1 && isPrivateState(append, peer.peerId);
+    if ((append.mustSync && !isOwnVote) || peer.appending) {
       peer.beginAppend();
       appends.push({ peer, append });
     } else this.#finishAppend(peer, append);

@@ -4,11 +4,13 @@ import type { DirectStore } from '@tessera/grpc';
 
 /** @internal Repeats the interface of `SpaceReclaimer`, so that the published declarations need none of its imports. */
 interface Reclaimer {
-  readonly hasLargeLog: boolean;
+  readonly hasMissedPass: boolean;
+  readonly isRepeatingCompaction: boolean;
   readonly mayHaveWork: boolean;
   readonly hasBurst: boolean;
   readonly writtenBytes: number;
   readonly safePoint: bigint;
+  releasingMemory(pass: () => Promise<void>): Promise<void>;
   run(isIdle: boolean): Promise<void>;
 }
 

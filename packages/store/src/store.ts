@@ -105,7 +105,13 @@ async function openStore(
   const bootOptions: BootOptions = { env, config, log, signal: options.signal ?? new AbortController().signal };
   warnOfUnapplied(log, config.ignoredKeys, config.unkeptPromises);
   const { diskHealth, dataDisk } = monitorDisk(env, config, log, options.embedded !== undefined);
-  const { encryption, placeholder } = await takeDirectory({ ...env, disk: dataDisk }, config, log, parts);
+  const { encryption, placeholder } = await takeDirectory(
+    { ...env, disk: dataDisk },
+    config,
+    log,
+    parts,
+    options.embedded !== undefined,
+  );
   const background = new BackgroundMetrics();
   const rewritable = new RewritableDisk(encryption.disk);
   const clusterState = await ClusterState.open(env.disk, config['storage.data-dir'], log, rewritable);
@@ -192,7 +198,7 @@ async function openStore(
     const groups = new Map(facts.replication.groups);
     replication.store.replicationMode.switchTo({ ...facts.replication, groups, availableStores: new Set() });
   }
-  const ident = { ...(await resolveApiVersion(replication, known, config, options)), engineUsed: true };
+  const ident = { ...(await resolveApiVersion(replication, known, config, options, env.clock)), engineUsed: true };
   if (!known.engineUsed || isReplacing || known.api !== ident.api)
     await writeIdent(env.disk, config['storage.data-dir'], ident);
   // An earlier release may have collected garbage without saving a threshold.

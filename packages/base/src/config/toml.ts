@@ -1,5 +1,5 @@
 /** Parses TOML, reports syntax errors with a line number and a hint, and finds the line that sets a key. */
-import { parse, TomlError } from 'smol-toml';
+import { createRequire } from 'node:module';
 import { isTable, saturated } from './value.ts';
 
 export type TomlTable = Readonly<Record<string, unknown>>;
@@ -39,7 +39,14 @@ function isTooDeep(value: unknown, depth = 0): boolean {
   return depth > DEPTH_MAX || Object.values(value).some((child) => isTooDeep(child, depth + 1));
 }
 
+/** The parser is loaded on first use, because an embedded database has no configuration file. */
+function parser(): typeof import('smol-toml') {
+  return createRequire(import.meta.url)('smol-toml');
+}
+
 function parseToml(text: string): TomlTable {
+  if (text === '') return {};
+  const { parse, TomlError } = parser();
   try {
     return parse(text, OPTIONS);
   } catch (error) {
@@ -97,7 +104,7 @@ export function lineWhere(text: string, holds: (document: TomlTable) => boolean)
       const beginning = lines.slice(0, end).join('\n');
       budget -= beginning.length;
       try {
-        return holds(parse(beginning, OPTIONS));
+        return holds(parser().parse(beginning, OPTIONS));
       } catch {}
     }
     return false;

@@ -11,7 +11,7 @@
  * disk failure the state is unchanged: writes stay in memory, and the next trigger retries.
  */
 import { assert, ignoreFault, latin1 } from '@tessera/base';
-import { makeDurableDirectory } from '@tessera/env';
+import { makeOwnDirectory } from '@tessera/env';
 import {
   type BlockMiss,
   type ColumnFamily,
@@ -174,7 +174,7 @@ export class LsmEngine implements KvEngine {
     const options = resolveOptions(given);
     if (options.policy !== undefined) rememberPolicy(options.policy.module);
     const { disk, directory } = options;
-    await makeDurableDirectory(disk, directory);
+    await makeOwnDirectory(disk, directory);
     const lock = await disk.lock(directory);
     let opened: VersionSet | undefined;
     try {
@@ -212,6 +212,11 @@ export class LsmEngine implements KvEngine {
 
   get persistedSequence(): number {
     return this.#versions.flushedSequence;
+  }
+
+  /** Whether the previous process has stopped in the middle of a flush or a compaction. */
+  get wasInterrupted(): boolean {
+    return this.#kept.hadLeftovers;
   }
 
   /** The current set of SST files, for inspection and tests. */

@@ -80,6 +80,8 @@ export interface LsmOptions extends Partial<KeySchema> {
    * flushes looks intact, and only the owner's log can show that it is outdated.
    */
   readonly defersCleanup?: boolean;
+  /** Keeps an intact manifest until the first edit, instead of replacing it at the start, which takes five syncs. */
+  readonly defersManifest?: boolean;
   /**
    * Arena size of one memtable, shared by all column families. The default of 64 MiB flushes in half a second and
    * equals 8 typical SST files.
@@ -204,6 +206,7 @@ export function resolveOptions(options: LsmOptions): ResolvedOptions {
     detachedBytesMin: DETACHED_BYTES_MIN,
 
     defersCleanup: false,
+    defersManifest: false,
     rateBytesPerSec: 0,
     garbage: GARBAGE_DEFAULTS,
     ...options,

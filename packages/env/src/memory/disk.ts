@@ -13,6 +13,8 @@ class Inode {
   bytes = new Uint8Array(0);
   sizeBytes = 0;
   modifiedMs = 0;
+  /** The number of directory entries and open files. */
+  references = 0;
   /** The contents at the last sync: `#durableBytes` bytes, followed by zeros. */
   #durable = new Uint8Array(0);
   #durableBytes = 0;
@@ -32,11 +34,19 @@ class Inode {
 
   resize(sizeBytes: number): void {
     this.badSectors.repair(sizeBytes);
-    this.bytes = withCapacity(this.bytes, this.sizeBytes, sizeBytes);
+    this.reserve(sizeBytes);
     // A truncated range must read as zeros if the file grows again.
     if (sizeBytes < this.sizeBytes) this.bytes.fill(0, sizeBytes, this.sizeBytes);
     this.touch(Math.min(sizeBytes, this.sizeBytes), Math.max(sizeBytes, this.sizeBytes));
     this.sizeBytes = sizeBytes;
+  }
+
+  protected reserve(sizeBytes: number): void {
+    this.bytes = withCapacity(this.bytes, this.sizeBytes, sizeBytes);
+  }
+
+  release(): void {
+    this.references--;
   }
 
   sync(): void {
@@ -59,6 +69,34 @@ class Inode {
     copy.badSectors.copyFrom(this.badSectors);
     return copy;
   }
+}
+
+/** A file can grow by this factor before it is copied. The reserve takes only address space. */
+const VOLATILE_RESERVE = 16;
+
+/**
+ * A file without a durable copy. Shrinking a resizable buffer returns its pages to the system at once, whereas an ordinary
+ * one waits for a garbage collection, which an idle process may never have.
+ */
+class VolatileInode extends Inode {
+  protected override reserve(sizeBytes: number): void {
+    const old = this.bytes;
+    if (sizeBytes <= old.length) return;
+    if (sizeBytes <= old.buffer.maxByteLength) old.buffer.resize(sizeBytes);
+    else {
+      const maxByteLength = Math.min(VOLATILE_RESERVE * sizeBytes, sizeBytes + 2 ** 28);
+      this.bytes = new Uint8Array(new ArrayBuffer(sizeBytes, { maxByteLength }));
+      this.bytes.set(old);
+      if (old.length > 0) old.buffer.resize(0);
+    }
+  }
+
+  override release(): void {
+    super.release();
+    if (this.references === 0 && this.bytes.length > 0) this.bytes.buffer.resize(0);
+  }
+
+  override sync(): void {}
 }
 
 /** Returns `bytes` if it is large enough, and otherwise a larger array with a copy of the first `used` bytes. */
@@ -84,6 +122,8 @@ export interface MemoryDiskOptions {
   readonly quota?: DiskQuota;
   /** Accepts Windows paths, and enforces {@link WindowsRules}. */
   readonly windows?: boolean;
+  /** Keeps each file only once and frees it when it is removed. Nothing survives `afterCrash`. */
+  readonly isVolatile?: boolean;
 }
 
 /** Shared by a disk and its `afterCrash` copies. It may change at any time, even to less than the space in use. */
@@ -228,7 +268,8 @@ export class MemoryDisk implements Disk {
     if (existing !== undefined && mode === 'create') throw new DiskError('open', path, 'EEXIST');
     if (existing === undefined && (mode === 'create' || mode === 'open-or-create')) {
       needSpace('open', 1);
-      const inode = new Inode();
+      const inode = this.#options.isVolatile === true ? new VolatileInode() : new Inode();
+      inode.references++;
       inode.modifiedMs = this.#options.clock?.wallMs() ?? 0;
       this.#parent('open', path).entries.set(this.#newName('open', path), inode);
       return opened(inode);
@@ -285,6 +326,7 @@ export class MemoryDisk implements Disk {
     if (found instanceof Directory && found.entries.size > 0) throw new DiskError('remove', path, 'ENOTEMPTY');
     this.#windows?.checkClosed('remove', path, this.#key(path));
     this.#parent('remove', path).entries.delete(this.#baseName(path));
+    if (found instanceof Inode) found.release();
   }
 
   async rename(from: string, to: string): Promise<void> {
@@ -301,6 +343,7 @@ export class MemoryDisk implements Disk {
     this.#windows?.rename(from, this.#key(from), this.#key(to));
     this.#parent('rename', from).entries.delete(this.#baseName(from));
     parent.entries.set(name, found);
+    if (target instanceof Inode) target.release();
   }
 
   async link(existing: string, path: string): Promise<void> {
@@ -308,12 +351,13 @@ export class MemoryDisk implements Disk {
     const inode = this.#file('link', existing);
     if (this.#find(path) !== undefined) throw new DiskError('link', existing, 'EEXIST');
     this.#parent('link', path).entries.set(this.#newName('link', path), inode);
+    inode.references++;
   }
 
   async syncDirectory(path: string): Promise<void> {
     this.#begin('sync directory', path);
     const directory = this.#directory('sync directory', path);
-    directory.durable = new Map(directory.entries);
+    if (this.#options.isVolatile !== true) directory.durable = new Map(directory.entries);
   }
 
   async lock(path: string): Promise<{ release(): Promise<void> }> {
@@ -356,6 +400,7 @@ class MemoryFile implements DiskFile {
   constructor(path: string, inode: Inode, writable: boolean, options: FileOptions) {
     this.path = path;
     this.#inode = inode;
+    inode.references++;
     this.#writable = writable;
     this.#options = options;
   }
@@ -407,6 +452,7 @@ class MemoryFile implements DiskFile {
   async close(): Promise<void> {
     this.#begin('close');
     this.#open = false;
+    this.#inode.release();
     this.#options.onClose?.();
   }
 }

@@ -7,13 +7,13 @@
  */
 import type { Server as HttpServer } from 'node:http';
 import { type AddressInfo, createServer, type Server as NetServer, type Socket as NetSocket } from 'node:net';
-import { createServer as createTlsServer, TLSSocket } from 'node:tls';
 import { AssertionError, assert, type Logger } from '@tessera/base';
 import { errnoOf, NetworkError } from '../faults.ts';
 import type { Listener, ListenOptions, TlsOptions } from '../network.ts';
 import type { ConnectionLimit, ConnectionSlot } from './connection-limit.ts';
 import { awaitFirstBytes, type Protocol } from './first-bytes.ts';
 import { createHttpServer } from './http-server.ts';
+import { isTlsSocket, nodeTls } from './lazy-tls.ts';
 import { joinAddress, NodeSocket } from './socket.ts';
 import { contextOptions, MaterialReloader } from './tls-material.ts';
 
@@ -69,7 +69,7 @@ class NodeListener implements Listener {
 
   #createTlsServer(tls: TlsOptions, accepted: (socket: NetSocket) => void): NetServer {
     const initial = tls.material();
-    const server = createTlsServer({
+    const server = nodeTls().createServer({
       ...TCP_OPTIONS,
       ...contextOptions(initial),
       requestCert: tls.requireClientCertificate === true || tls.requestClientCertificate === true,
@@ -103,7 +103,7 @@ class NodeListener implements Listener {
   }
 
   #hand(socket: NetSocket, spoken: Protocol): void {
-    const protocol = socket instanceof TLSSocket && socket.alpnProtocol === 'h2' ? 'other' : spoken;
+    const protocol = isTlsSocket(socket) && socket.alpnProtocol === 'h2' ? 'other' : spoken;
     const { onSocket } = this.#options;
     if (this.#http !== undefined && (protocol === 'http1' || onSocket === undefined)) {
       this.#http.emit('connection', socket);

@@ -14,6 +14,7 @@ import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { DiskError } from '../faults.ts';
 import { inheritOwner } from './inherit-owner.ts';
+import { withoutWarnings } from './warning.ts';
 
 const SQLITE_BUSY = 5;
 const SQLITE_READONLY = 8;
@@ -33,16 +34,10 @@ function openDatabase(path: string): Database {
 
 /**
  * Loads node:sqlite on first use, because a client never locks a directory. Node 22 has the required features, but it
- * warns that the module is experimental. The warning is suppressed because users cannot act on it.
+ * warns that the module is experimental.
  */
 function sqlite(): typeof import('node:sqlite') {
-  const { emitWarning } = process;
-  process.emitWarning = () => undefined;
-  try {
-    return process.getBuiltinModule('node:sqlite');
-  } finally {
-    process.emitWarning = emitWarning;
-  }
+  return withoutWarnings(() => process.getBuiltinModule('node:sqlite'));
 }
 
 /** Keeps holders reachable: a collected database would close itself and drop its lock. */

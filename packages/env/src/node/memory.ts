@@ -2,12 +2,13 @@
 
 import { totalmem } from 'node:os';
 import { getHeapStatistics, setFlagsFromString } from 'node:v8';
-import { runInNewContext } from 'node:vm';
+import { measureMemory, runInNewContext } from 'node:vm';
 import { resourceLimits } from 'node:worker_threads';
 import type { Memory } from '../ports.ts';
 import { cgroupMemoryBytes } from './cgroups.ts';
 import { realMonotonicMs } from './real-timers.ts';
 import { statistic } from './statistic.ts';
+import { withoutWarnings } from './warning.ts';
 
 /**
  * Returns an equal share for each of `loops` store threads, because resident pages cannot be attributed to a thread.
@@ -26,6 +27,7 @@ export function nodeMemory(loops: number): Memory {
       Math.min(oldGenerationBytes() * FULL - getHeapStatistics().used_heap_size, (total / loops) * FULL - usedBytes()),
     usedBytes,
     collect: collectGarbage,
+    requestCollection,
     received,
     allowCollections,
     get isLimited(): boolean {
@@ -77,6 +79,19 @@ export function collectGarbage(generation?: 'young'): void {
   if (generation === undefined) collect();
   // Another thread frees the buffers that a collection has found. The next collection waits for it.
   collect({ type: 'minor' });
+}
+
+/** A heap of this size is marked in one pause of tens of milliseconds. */
+const SMALL_HEAP_BYTES = 96 * 1024 * 1024;
+
+/** V8 measures memory by collecting it. By default, it starts a concurrent collection within about twenty seconds. */
+function requestCollection(): void {
+  try {
+    const execution = getHeapStatistics().used_heap_size <= SMALL_HEAP_BYTES ? 'eager' : 'default';
+    withoutWarnings(() => measureMemory({ execution })).catch(() => {});
+  } catch {
+    // Bun and Deno do not implement the measurement.
+  }
 }
 
 /** Leaves V8's flags as it found them. Returns a function that does nothing on a runtime without them, such as Bun. */

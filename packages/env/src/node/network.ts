@@ -4,7 +4,6 @@
  */
 import type { IncomingMessage } from 'node:http';
 import { connect as connectTcp, type Socket as NetSocket } from 'node:net';
-import { connect as connectTls } from 'node:tls';
 import type { Logger } from '@tessera/base';
 import { errnoOf, NetworkError } from '../faults.ts';
 import type { ConnectOptions, HttpClientRequest, HttpResponse, Network, Socket } from '../network.ts';
@@ -12,6 +11,7 @@ import { nodeClock } from './clock.ts';
 import { ConnectionLimit, connectionsMaxFor } from './connection-limit.ts';
 import { descriptorsMax } from './descriptors.ts';
 import { nodeHttp, nodeHttps } from './http.ts';
+import { nodeTls } from './lazy-tls.ts';
 import { listen, TCP_OPTIONS } from './listener.ts';
 import { plainBytes } from './plain-bytes.ts';
 import { joinAddress, NodeSocket } from './socket.ts';
@@ -77,7 +77,7 @@ function connect(options: ConnectOptions, unref: boolean): Promise<Socket> {
       socket =
         tls === undefined
           ? connectTcp({ host, port, ...TCP_OPTIONS }, connected)
-          : connectTls({ host, port, ...TCP_OPTIONS, ...clientTlsOptions(tls, host) }, connected);
+          : nodeTls().connect({ host, port, ...TCP_OPTIONS, ...clientTlsOptions(tls, host) }, connected);
       socket.on('error', fail);
     } catch (error) {
       fail(error as Error); // unusable TLS material

@@ -8,7 +8,7 @@
  */
 import { writeSync } from 'node:fs';
 import { Socket as NetSocket, type SocketConstructorOpts } from 'node:net';
-import { TLSSocket } from 'node:tls';
+import { isTlsSocket } from './lazy-tls.ts';
 import { plainBytes } from './plain-bytes.ts';
 
 /** The same read size as Node's. */
@@ -21,7 +21,7 @@ interface WithHandle {
 
 /** Returns undefined for TLS, and on Windows, where sockets are not file descriptors. */
 export function descriptorOf(socket: NetSocket): number | undefined {
-  const fd = IS_NODE && !(socket instanceof TLSSocket) ? (socket as WithHandle)._handle?.fd : undefined;
+  const fd = IS_NODE && !isTlsSocket(socket) ? (socket as WithHandle)._handle?.fd : undefined;
   return fd !== undefined && fd >= 0 ? fd : undefined;
 }
 

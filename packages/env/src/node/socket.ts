@@ -3,11 +3,12 @@
  * `write`. The stream is opened half-closable: without a handler for `ended`, our direction is closed with the peer's.
  */
 import { isIPv6, type Socket as NetSocket, SocketAddress } from 'node:net';
-import { TLSSocket } from 'node:tls';
+import type { TLSSocket } from 'node:tls';
 import { assert } from '@tessera/base';
 import { errnoOf, NetworkError } from '../faults.ts';
 import type { ConnectionRole, PeerNames, Socket, SocketEvents } from '../network.ts';
 import type { ConnectionSlot } from './connection-limit.ts';
+import { isTlsSocket } from './lazy-tls.ts';
 import { received } from './memory.ts';
 import { plainBytes } from './plain-bytes.ts';
 import { realMonotonicMs, realTimers } from './real-timers.ts';
@@ -24,7 +25,7 @@ export function joinAddress(host: string, port: number): string {
 
 /** Returns the names in the peer's verified certificate. The socket must not be destroyed yet. */
 export function peerNames(socket: NetSocket): PeerNames {
-  if (!(socket instanceof TLSSocket) || !socket.authorized) return { peerCommonName: undefined };
+  if (!isTlsSocket(socket) || !socket.authorized) return { peerCommonName: undefined };
   // The result is null on a closed socket, despite the declared type.
   const certificate = socket.getPeerCertificate() as ReturnType<TLSSocket['getPeerCertificate']> | null;
   const name: string | string[] | undefined = certificate?.subject?.CN;
@@ -59,7 +60,7 @@ export class NodeSocket implements Socket {
   /** Takes ownership of `given`, which must be connected and paused. */
   constructor(given: NetSocket, slot?: ConnectionSlot) {
     this.peerAddress = joinAddress(given.remoteAddress ?? '', given.remotePort ?? 0);
-    this.alpnProtocol = (given instanceof TLSSocket && given.alpnProtocol) || undefined;
+    this.alpnProtocol = (isTlsSocket(given) && given.alpnProtocol) || undefined;
     const names = peerNames(given);
     this.peerCommonName = names.peerCommonName;
     this.peerAltNames = names.peerAltNames;

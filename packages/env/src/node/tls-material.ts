@@ -1,14 +1,10 @@
 /** Certificates for node:tls: options from PEM, and a server context that follows replaced files. */
 import { createPrivateKey, X509Certificate } from 'node:crypto';
 import { isIP } from 'node:net';
-import {
-  type ConnectionOptions,
-  createSecureContext,
-  type SecureContextOptions,
-  type Server as TlsServer,
-} from 'node:tls';
+import type { ConnectionOptions, SecureContextOptions, Server as TlsServer } from 'node:tls';
 import { equalBytes, fromUtf8, isBytes, type Logger } from '@tessera/base';
 import type { CertificateValidity, TlsMaterial, TlsOptions, TlsTexts } from '../network.ts';
+import { nodeTls } from './lazy-tls.ts';
 
 type Pem = TlsTexts[keyof TlsTexts];
 
@@ -26,7 +22,7 @@ export function inspectTls(material: TlsMaterial): CertificateValidity {
   if (chain[0]?.checkPrivateKey(createPrivateKey(Buffer.from(material.key ?? []))) !== true) {
     throw new Error('the private key does not belong to the certificate');
   }
-  createSecureContext(contextOptions(material));
+  nodeTls().createSecureContext(contextOptions(material));
   const issuers = authorities.filter((ca) => chain.some((one) => one.checkIssued(ca) && one.verify(ca.publicKey)));
   const expiryOf = ({ validTo }: X509Certificate): number => Date.parse(validTo);
   return {
@@ -85,7 +81,7 @@ export class MaterialReloader {
     this.#current = next;
     try {
       const options = contextOptions(next);
-      createSecureContext(options); // setSecureContext would change half of its fields before failing
+      nodeTls().createSecureContext(options); // setSecureContext would change half of its fields before failing
       server.setSecureContext(options);
       this.#log.info?.('TLS material reloaded');
     } catch (error) {

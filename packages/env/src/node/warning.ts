@@ -2,3 +2,14 @@
 export function warnProgram(text: string): void {
   process.emitWarning(text, 'TesseraWarning');
 }
+
+/** Suppresses Node's warning about an experimental feature that `use` calls, because users cannot act on it. */
+export function withoutWarnings<T>(use: () => T): T {
+  const { emitWarning } = process;
+  process.emitWarning = () => undefined;
+  try {
+    return use();
+  } finally {
+    process.emitWarning = emitWarning;
+  }
+}

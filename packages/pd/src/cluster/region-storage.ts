@@ -7,7 +7,7 @@
  * restore whatever a crash loses. A disk error is logged and retried, and blocks nothing else.
  */
 import { crc32c, describeError, type Logger, reportUnexpected, TesseraError } from '@tessera/base';
-import { type Clock, type Disk, type DiskFile, makeDurableDirectory, type Timer, unlessUnreadable } from '@tessera/env';
+import { type Clock, type Disk, type DiskFile, makeOwnDirectory, type Timer, unlessUnreadable } from '@tessera/env';
 import { Reader, Writer } from '@tessera/proto';
 import * as metapb from '@tessera/proto/metapb';
 import { FRAME_HEADER_BYTES, Frames, MAGIC } from './region-frames.ts';
@@ -98,7 +98,7 @@ export class RegionStorage {
 
   async #load(sink: RegionSink): Promise<number | undefined> {
     const { disk, directory, log } = this.#options;
-    await makeDurableDirectory(disk, directory);
+    await makeOwnDirectory(disk, directory);
     if ((await disk.stat(this.#path)) === undefined) return undefined;
     const file = await disk.open(this.#path, 'read-write').catch(unlessUnreadable);
     // With an unreadable encryption header, the file counts as absent.

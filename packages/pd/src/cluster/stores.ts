@@ -2,7 +2,7 @@
  * The stores of the cluster: their durable metadata and their heartbeat state. The latter is only in memory, so a new
  * leader schedules nothing on a store until it reports.
  */
-import { PROCESS_LABEL } from '@tessera/base';
+import { equalBytes, PROCESS_LABEL } from '@tessera/base';
 import type { Clock } from '@tessera/env';
 import * as metapb from '@tessera/proto/metapb';
 import type * as pdpb from '@tessera/proto/pdpb';
@@ -260,7 +260,9 @@ export class Stores {
   /** Must be called inside a storage change. */
   async save(meta: metapb.StoreInit): Promise<void> {
     const value = metapb.Store.encode(meta);
-    await this.#storage.write([{ key: this.#keys.store(meta.id ?? 0), value }]);
+    const key = this.#keys.store(meta.id ?? 0);
+    const stored = this.#storage.get(key);
+    if (stored === undefined || !equalBytes(stored, value)) await this.#storage.write([{ key, value }]);
     this.#remember(metapb.Store.decode(value));
   }
 

@@ -161,6 +161,7 @@ export async function openReplica(options: ReplicaOptions): Promise<Replica> {
       log,
       directory: `${directory}/journal`,
       founding,
+      isEmbedded: options.isEmbedded,
       snapshotAfterBytes: options.isEmbedded ? EMBEDDED_JOURNAL_BYTES : undefined,
       verify: async (start) => {
         // A member that is recovering from a damaged journal has taken its turn before.

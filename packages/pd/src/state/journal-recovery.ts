@@ -41,6 +41,8 @@ export interface TornTail {
 
 export interface Position {
   readonly torn?: TornTail;
+  /** The number of frames in `file`. */
+  readonly frames?: number;
   /** The name of the log file to append to, if there is one. */
   readonly file: string | undefined;
   readonly fileSizeBytes: number;
@@ -72,7 +74,7 @@ export async function recover(
     if (base > tail.lastIndex) {
       throw new JournalCorruptError(path, 8, `entries ${tail.lastIndex + 1} to ${base} are missing`);
     }
-    const { header, endOffset } = readLogFile(path, file, { base, last: i === bases.length - 1, tail });
+    const { header, endOffset, frames } = readLogFile(path, file, { base, last: i === bases.length - 1, tail });
     if (endOffset < file.length) {
       position = {
         ...position,
@@ -85,7 +87,7 @@ export async function recover(
       });
     }
     const isOpen = header?.memberId !== undefined;
-    position = { ...position, file: isOpen ? fileName(base, 'log') : undefined, fileSizeBytes: endOffset };
+    position = { ...position, file: isOpen ? fileName(base, 'log') : undefined, fileSizeBytes: endOffset, frames };
   }
   isV1 ||= tail.isV1;
   position = { ...position, lastIndex: tail.lastIndex, memberId };
@@ -155,22 +157,24 @@ function readLogFile(
   path: string,
   file: Uint8Array,
   options: { readonly base: number; readonly last: boolean; readonly tail: Tail },
-): { header: LogHeader | undefined; endOffset: number } {
+): { header: LogHeader | undefined; endOffset: number; frames: number } {
   const { base, last, tail } = options;
   const header = decodeLogHeader(file);
   if (header === undefined) {
     // Frames are written only after the header is durable, or together with it.
-    if (last && findFrame(file, 0) === undefined) return { header, endOffset: 0 };
+    if (last && findFrame(file, 0) === undefined) return { header, endOffset: 0, frames: 0 };
     throw new JournalCorruptError(path, 0, 'no journal header');
   }
   if (header.base !== base) throw new JournalCorruptError(path, 8, 'base index differs from the file name');
   let offset = header.sizeBytes;
+  let frames = 0;
   const order = new FrameOrder();
   for (let frame = decodeFrame(file, offset); frame !== undefined; frame = decodeFrame(file, offset)) {
     if (!order.admits(frame) || !tail.add(frame.first, frame.entries, frame.hardState)) {
       throw new JournalCorruptError(path, offset, `frame starts at entry ${frame.first}`);
     }
     offset = frame.end;
+    frames++;
   }
   if (offset < file.length) {
     const next = findFrame(file, offset + 1);
@@ -178,5 +182,5 @@ function readLogFile(
     if (!last) throw new JournalCorruptError(path, offset, 'bad frame in a file that has a successor');
   }
   assert(offset <= file.length, 'frames end inside the file');
-  return { header, endOffset: offset };
+  return { header, endOffset: offset, frames };
 }

@@ -13,7 +13,7 @@
 
 import { dirname } from 'node:path';
 import { type Logger, must, TesseraError } from '@tessera/base';
-import { type Disk, type DiskFile, isNoSpace, LostAndFound, makeDurableDirectory } from '@tessera/env';
+import { type Disk, type DiskFile, isNoSpace, LostAndFound, makeOwnDirectory } from '@tessera/env';
 import type { Entry, HardState } from '@tessera/proto/eraftpb';
 import {
   encodeFrame,
@@ -62,15 +62,21 @@ export class Journal {
    * Recovers the journal in `directory`, which is created if necessary. If `recovered.isOpen` is false, call `begin`
    * before appending.
    */
-  static async open(disk: Disk, directory: string, log: Logger): Promise<{ journal: Journal; recovered: Recovered }> {
-    await makeDurableDirectory(disk, directory);
+  static async open(
+    disk: Disk,
+    directory: string,
+    log: Logger,
+    isEmbedded = false,
+  ): Promise<{ journal: Journal; recovered: Recovered }> {
+    await makeOwnDirectory(disk, directory);
     const { position, recovered } = await recover(disk, directory, log);
     if (position.file === undefined) return { journal: new Journal(disk, directory, log, { position }), recovered };
     const file = await disk.open(join(directory, position.file), 'read-write');
     // After a process crash, the last frame and the directory entry may be only in the page cache. Sync them before
-    // this member acknowledges them.
+    // this member acknowledges them. An embedded database, which starts often, relies on a second frame being appended
+    // only after the entry is durable. The files that a later snapshot supersedes are removed only after another sync.
     await file.sync();
-    await disk.syncDirectory(directory);
+    if (!isEmbedded || (position.frames ?? 0) < 2) await disk.syncDirectory(directory);
     return { journal: new Journal(disk, directory, log, { position, file }), recovered };
   }
 

@@ -12,6 +12,8 @@ export interface Transport {
 }
 
 export interface LogOptions extends LogWriterOptions {
+  /** Lets the start skip a sync that the journal shows to be unnecessary. */
+  readonly isEmbedded?: boolean;
   readonly tasks: Tasks;
   readonly random: Random;
   readonly founding: Founding;

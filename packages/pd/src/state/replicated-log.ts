@@ -15,6 +15,7 @@ import {
   decodeConfChange,
   type Entry,
   EntryType,
+  isPrivateState,
   type Message,
   MessageType,
   type Raft,
@@ -107,7 +108,7 @@ export class ReplicatedLog implements LogWriterOwner {
    */
   static async open(options: LogOptions): Promise<ReplicatedLog> {
     const { disk, directory, log, founding } = options;
-    const { journal, recovered } = await Journal.open(disk, directory, log);
+    const { journal, recovered } = await Journal.open(disk, directory, log, options.isEmbedded);
     let start: LogStart;
     try {
       start = await startLog(journal, recovered, founding);
@@ -316,9 +317,14 @@ export class ReplicatedLog implements LogWriterOwner {
       if (ready.messages.length > 0) this.#options.transport?.send(ready.messages);
       for (const read of ready.readStates) if (raft.isLeader && !raft.leaseBroken) this.lease.endRound(read.context);
       if (ready.apply !== undefined) this.#apply(ready.apply);
-      if (ready.append !== undefined) this.#writer.push(ready.append);
+      if (ready.append !== undefined) this.#writer.push(this.#withoutOwnVoteSync(ready.append));
       if (ready.softState !== undefined || ready.apply !== undefined) this.#observe();
     }
+  }
+
+  /** The vote of the only member promises nothing to any other, so it is written with the first entry of its term. */
+  #withoutOwnVoteSync(append: StorageAppend): StorageAppend {
+    return this.#isAlone && isPrivateState(append, this.raft.id) ? { ...append, mustSync: false } : append;
   }
 
   /** A sole voter campaigns immediately instead of waiting for an election timeout. */

@@ -115,9 +115,11 @@ export class Amnesia {
   /** Called when the stored peers exist. `corruption` describes what `repairLog` has found. */
   onRestored(corruption: string | undefined): void {
     this.#isRestoring = false;
+    const peers = [...this.#store.peers.values()];
     if (corruption !== undefined) this.onLoss('corrupt-log', corruption);
-    // The batch advances the position, so a copy that was taken before this start is recognized.
-    else this.sync();
+    // A batch advances the position, so a copy that was taken before this start is recognized. Replicas that are alone
+    // elect themselves at once, which writes one anyway.
+    else if (peers.length === 0 || peers.some(({ region }) => region.peers.length > 1)) this.sync();
   }
 
   /** Whether a new peer with this id may have existed before a loss. */

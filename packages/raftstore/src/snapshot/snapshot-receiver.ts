@@ -5,7 +5,7 @@
 import { assert, compareBytes, crc32, crc32c, ignoreFault } from '@tessera/base';
 import { dataEndKey, dataKey } from '@tessera/codec';
 import { CF, EngineError, externalTableBounds, readExternalTable, WriteBatch } from '@tessera/engine';
-import { type Disk, DiskError, type DiskFile } from '@tessera/env';
+import { type Disk, DiskError, type DiskFile, makeDurableDirectory } from '@tessera/env';
 import type { Region } from '@tessera/proto/metapb';
 import { plainRowsToTable } from './plain-rows.ts';
 import {
@@ -197,6 +197,7 @@ export class SnapshotReceiver {
       await meta.close();
     }
     await disk.syncDirectory(directory);
+    await makeDurableDirectory(disk, directory);
   }
 
   get metaPath(): string {

@@ -10,7 +10,7 @@
 import { describeError, must, TesseraError } from '@tessera/base';
 import { dataEndKey, dataKey } from '@tessera/codec';
 import { CF, type EngineSnapshot, type KvEngine } from '@tessera/engine';
-import { type Env, type MemoryShare, makeDurableDirectory, RateLimiter, Reservation } from '@tessera/env';
+import { type Env, type MemoryShare, RateLimiter, Reservation } from '@tessera/env';
 import type { Region } from '@tessera/proto/metapb';
 import type { RaftMessage, RaftSnapshotData } from '@tessera/proto/raft_serverpb';
 import { Snapshot, SnapshotMetadata } from '@tessera/raft';
@@ -131,7 +131,8 @@ export class Snapshots {
   async recover(applying: readonly SnapshotKey[]): Promise<ReadonlyMap<number, FoundSnapshot>> {
     const { env, directory } = this.#options;
     const { disk } = env;
-    await makeDurableDirectory(disk, directory);
+    // A receiver makes the directory durable, together with its snapshot.
+    await disk.makeDirectory(directory);
     const found = new Map<number, FoundSnapshot>();
     const names = await disk.list(directory);
     for (const file of names) {

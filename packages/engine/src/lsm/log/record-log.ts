@@ -121,6 +121,11 @@ export function readLog(bytes: Uint8Array, file: string, number: number): LogCon
   return { records, tornBytes: bytes.length - at };
 }
 
+/** Whether the file ends with a seal, so that all its records are durable. */
+export function endsWithSeal(bytes: Uint8Array): boolean {
+  return bytes.length >= HEADER_BYTES + SEAL_BYTES && isSeal(bytes, bytes.length - SEAL_BYTES);
+}
+
 /** Returns true if the header is torn. Throws if it is intact but belongs to another file. */
 function checkHeader(bytes: Uint8Array, file: string, number: number): boolean {
   if (bytes.length < HEADER_BYTES) return true;

@@ -19,6 +19,7 @@ export class Arenas {
   /** The size of the arenas that are in use, including those of flushed memtables that snapshots still read. */
   #takenBytes = 0;
   #isClosed = false;
+  #isSuspended = false;
 
   /**
    * The pool keeps up to `freeMax` arenas. Use the maximum memtable count, because a write burst needs all of them
@@ -56,6 +57,7 @@ export class Arenas {
   /** Returns an arena that no thread reads any more. An oversized arena, created for one large batch, is not kept. */
   give(arena: SharedArrayBuffer): void {
     this.#record(-arena.byteLength);
+    if (this.#isSuspended) return;
     if (arena.byteLength === this.#sizeBytes && this.#free.length < this.#freeMax) this.#free.push(arena);
   }
 
@@ -63,6 +65,17 @@ export class Arenas {
   shrink(bytes: number): void {
     this.#free.splice(0, Math.max(0, this.#free.length - Math.floor(bytes / this.#sizeBytes)));
     this.#unused = Math.min(this.#unused, this.#free.length);
+  }
+
+  /** Keeps the pool empty until the result is disposed, so that a new memtable has no resident pages. */
+  suspend(): Disposable {
+    this.shrink(0);
+    this.#isSuspended = true;
+    return {
+      [Symbol.dispose]: () => {
+        this.#isSuspended = false;
+      },
+    };
   }
 
   /** Returns the memory of all arenas to the budget. */

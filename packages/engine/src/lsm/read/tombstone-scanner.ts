@@ -57,8 +57,9 @@ export class TombstoneScanner {
   readonly #every: number;
   #samples: Sample[] = [];
   #running = false;
-  /** The memtable of the last write, and its delete count per column family at the last sample. */
-  #memtable: Memtable | undefined;
+  /** Identifies the memtable of the last write. A reference would keep its arena in memory after the flush. */
+  #firstSequence = -1;
+  /** That memtable's delete count per column family at the last sample. */
   #seen: number[] = [];
   /** The last sample of each column family. Sequential deletes continue from there. */
   readonly #last: (Uint8Array | undefined)[] = [];
@@ -73,8 +74,8 @@ export class TombstoneScanner {
 
   /** Called after a batch has been applied to `memtable`. */
   written(memtable: Memtable): void {
-    if (memtable !== this.#memtable) {
-      this.#memtable = memtable;
+    if (memtable.firstSequence !== this.#firstSequence) {
+      this.#firstSequence = memtable.firstSequence;
       this.#seen = COLUMN_FAMILIES.map(() => 0);
     }
     const { deletions } = memtable;

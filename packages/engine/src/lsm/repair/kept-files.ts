@@ -22,6 +22,8 @@ export class KeptFiles {
   /** The paths that the kept sources had in the engine. */
   readonly #sources = new Set<string>();
   #leftovers: string[] = [];
+  /** Whether the previous process has stopped in the middle of a flush or a compaction. */
+  hadLeftovers = false;
   #queue: Promise<unknown> = Promise.resolve();
 
   constructor(options: ResolvedOptions) {
@@ -49,7 +51,7 @@ export class KeptFiles {
     }
   }
 
-  /** Replaces the recovered manifest with a new one, and handles the files that it does not list. */
+  /** Replaces the recovered manifest with a new one if necessary, and handles the files that it does not list. */
   async restart(versions: VersionSet): Promise<void> {
     const { disk, directory, log, defersCleanup } = this.#options;
     const { current: version, manifestNumber } = versions;
@@ -62,7 +64,8 @@ export class KeptFiles {
           await this.lostAndFound.keep(path, 'recovery replaces it');
       }
     }
-    await versions.restart();
+    const isIntact = damage === undefined && version.lost.length === 0 && versions.wasDurable;
+    if (!isIntact || !this.#options.defersManifest) await versions.restart();
     for (const path of sourcesOf(version.lost).flatMap(pathsOf)) this.#sources.add(path);
     const listed = [...filesOf(version).map(({ path }) => path), ...manifestPaths(directory, versions.manifestNumber)];
     const live = new Set(listed.map(originalName));
@@ -70,6 +73,7 @@ export class KeptFiles {
       const name = path.slice(directory.length + 1).replace(/\.(copy|corrupt)$/, '');
       return !live.has(name) && (numberOfName(name)?.kind ?? 'log') !== 'log';
     });
+    this.hadLeftovers = this.hasLeftovers;
     const isDamaged = damage !== undefined || version.lost.length > 0;
     if (isDamaged || !defersCleanup) await this.clearLeftovers(isDamaged);
   }

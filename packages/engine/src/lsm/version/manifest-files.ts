@@ -7,7 +7,7 @@ import type { Disk, DiskFile } from '@tessera/env';
 import { EngineError, isCorruption } from '../../kv-engine.ts';
 import { corruption } from '../common/coding.ts';
 import { manifestCopyName, manifestName, readWholeFile } from '../common/files.ts';
-import { type LogFile, readLog } from '../log/record-log.ts';
+import { endsWithSeal, type LogFile, readLog } from '../log/record-log.ts';
 
 export function manifestPaths(directory: string, number: number): readonly [string, string] {
   return [`${directory}/${manifestName(number)}`, `${directory}/${manifestCopyName(number)}`];
@@ -38,6 +38,8 @@ interface ManifestCopy {
   readonly path: string;
   readonly records: readonly { readonly bytes: Uint8Array; readonly offset: number }[];
   readonly damage: EngineError | undefined;
+  /** Whether all records are known to be durable. For a whole manifest, that must hold in both of its files. */
+  readonly isSealed: boolean;
 }
 
 /** Returns the records of the more complete file, and any corruption of the other. Throws if neither is intact. */
@@ -52,7 +54,8 @@ export async function readManifest(disk: Disk, directory: string, number: number
     if (!equalBytes(bytes, other?.records[i]?.bytes ?? bytes))
       throw corruption(path, offset, `differs from ${copyPath}`);
   }
-  return { ...best, damage: other?.damage };
+  const isSealed = best.isSealed && other?.isSealed === true && other.records.length === best.records.length;
+  return { ...best, damage: other?.damage, isSealed };
 }
 
 async function readCopy(disk: Disk, path: string, number: number): Promise<ManifestCopy> {
@@ -66,9 +69,9 @@ async function readCopy(disk: Disk, path: string, number: number): Promise<Manif
       offset: bytes.byteOffset - file.byteOffset,
     }));
     if (records.length === 0) throw corruption(path, 0, 'manifest has no complete record');
-    return { path, records, damage: undefined };
+    return { path, records, damage: undefined, isSealed: endsWithSeal(file) };
   } catch (error) {
     if (!isCorruption(error)) throw error;
-    return { path, records: [], damage: error };
+    return { path, records: [], damage: error, isSealed: false };
   }
 }

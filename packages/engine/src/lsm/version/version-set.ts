@@ -44,6 +44,11 @@ export class VersionSet {
   logNumber = 0;
   /** A corruption that recovery has worked around. */
   damage: EngineError | undefined;
+  /**
+   * Whether the recovered manifest would survive a power loss. Its records are sealed, and CURRENT is durable, because the
+   * previous manifest is removed and the first SST file is added only afterwards.
+   */
+  wasDurable = false;
   #manifestNumber = 0;
   #writer: RecordLogWriter | undefined;
   /** The size of the manifest's first record. */
@@ -135,7 +140,7 @@ export class VersionSet {
     previous.release();
   }
 
-  /** Starts a new manifest with only the current version. This is the first write after opening. */
+  /** Starts a new manifest with only the current version. Otherwise the first edit after opening does so. */
   restart(installed = (): void => {}): Promise<void> {
     this.#queue = this.#queue.then(() => this.#dropWriter());
     return this.commit(() => ({ added: [], removed: [] }), installed);
@@ -208,7 +213,7 @@ export class VersionSet {
     const present = names.map(numberOfName).flatMap((found) => (found?.kind === 'manifest' ? [found.number] : []));
     // CURRENT may be an older copy. A later manifest includes all edits of the one that it has replaced.
     this.#manifestNumber = present.includes(named) ? named : Math.max(named, ...present);
-    const { path, records, damage } = await readManifest(this.#disk, this.#directory, this.#manifestNumber);
+    const { path, records, damage, isSealed } = await readManifest(this.#disk, this.#directory, this.#manifestNumber);
     this.damage = this.#manifestNumber === named ? damage : corruption(currentPath, 0, `${match[1]} is missing`);
     let version = this.#current;
     for (const [i, { bytes: record, offset }] of records.entries()) {
@@ -227,6 +232,7 @@ export class VersionSet {
       version = next;
     }
     this.#current = version;
+    this.wasDurable = isSealed && this.flushedSequence > 0 && present.every((number) => number === named);
   }
 
   /**

@@ -20,6 +20,7 @@ import {
   tablePrefix,
 } from '@tessera/codec';
 import { CF, CF_NAMES, type KvEngine, runRead, WriteBatch } from '@tessera/engine';
+import { type Clock, sleep } from '@tessera/env';
 import { StoreIdent as EngineIdent } from '@tessera/proto/raft_serverpb';
 import { DATA_FAMILIES, type StorageApi } from '@tessera/storage';
 import type { StoreConfig } from '../../config/items.ts';
@@ -67,11 +68,13 @@ export async function resolveApiVersion(
   ident: StoreIdent,
   config: StoreConfig,
   { embedded }: Pick<StoreOptions, 'embedded'>,
+  clock: Clock,
 ): Promise<StoreIdent> {
   const api = apiOf(config);
   const { engine } = replication;
   const v1Only = embedded === undefined ? CLIENT_TABLES : TIDB;
   const from = ident.api ?? (api === 'V2' ? 'V1' : api);
+  if (from !== api && embedded !== undefined) await untilReplayed(replication, clock);
   const obstacle = from === api ? undefined : await findObstacle(replication, from, api, v1Only);
   if (obstacle !== undefined) throw refusal(from, api, obstacle);
   // This is only a warning, so a corrupt block must not prevent the start that accepts its loss.
@@ -80,6 +83,15 @@ export async function resolveApiVersion(
   if (ident.api === api) return ident;
   await rememberInEngine(engine, api);
   return { ...ident, api };
+}
+
+const [REPLAY_POLLS_MAX, REPLAY_POLL_MS] = [1000, 10];
+
+/** An embedded database may leave its last writes in the raft log when it closes. It needs no other store to apply them. */
+async function untilReplayed({ store }: Replication, clock: Clock): Promise<void> {
+  const isLagging = (): boolean => [...store.replicas.regionIds()].some((id) => store.replicas.hasUnappliedWrites(id));
+  for (let polls = 0; polls < REPLAY_POLLS_MAX && !store.stopped && isLagging(); polls++)
+    await sleep(clock, REPLAY_POLL_MS);
 }
 
 /** The reason why the store cannot switch, if there is one. `v1Only`: keys like TiDB's that V2 clients cannot see. */

@@ -1,7 +1,7 @@
 /** Locks the data directory and sets up encryption at rest according to `security.encryption.*`. */
 import { formatSize, type Logger } from '@tessera/base';
 import { Encryption, type EncryptionConfig, masterKeyConfigOf } from '@tessera/encryption';
-import { type Env, makeDurableDirectory, SpacePlaceholder } from '@tessera/env';
+import { type Env, makeDurableDirectory, makeOwnDirectory, SpacePlaceholder } from '@tessera/env';
 import type { StoreConfig } from '../../config/items.ts';
 import { PLACEHOLDER_GIVEN } from '../resources/disk-guard.ts';
 
@@ -15,10 +15,11 @@ export async function takeDirectory(
   config: StoreConfig,
   log: Logger,
   parts: AsyncDisposableStack,
+  isEmbedded = false,
 ): Promise<{ readonly encryption: Encryption; readonly placeholder: SpacePlaceholder }> {
   const dataDir = config['storage.data-dir'];
   // The directory entry must survive a power loss too. Without its directory, the store would restart as a new store.
-  await makeDurableDirectory(env.disk, dataDir);
+  await (isEmbedded ? makeOwnDirectory : makeDurableDirectory)(env.disk, dataDir);
   const lock = await env.disk.lock(dataDir);
   parts.defer(() => lock.release());
   const { placeholder, gaveBytes } = await SpacePlaceholder.open(env, dataDir);

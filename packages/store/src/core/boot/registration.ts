@@ -88,6 +88,8 @@ export async function register(
   const registered = Number(stores.find(({ id }) => id === ident.storeId)?.startTimestamp ?? 0);
   // Each start has a later time than the last one, so that PD's record identifies it.
   let startSeconds = Math.max(Math.floor(env.clock.wallMs() / 1000), previous + 1, registered + 1);
+  // An embedded store is never compared with PD's record, so a registration that is unchanged needs no write.
+  if (options.embedded !== undefined && previous > 0) startSeconds = previous;
   const others = stores.filter(({ id }) => id !== ident.storeId).map(knownStoreOf);
   const isSaved = await clusterState.update({ startSeconds, stores: others.sort((a, b) => a.id - b.id) });
   if (!isSaved && previous > 0) startSeconds = previous;

@@ -40,6 +40,8 @@ export interface Replication extends OpenedRaftStore {
   readonly raftLog: RaftLog;
   /** Inactive if the caller supplied the engine. */
   readonly gc: EngineGc;
+  /** Whether the previous process has left entries in the raft log that the engine had not flushed. */
+  readonly hasReplayed: boolean;
 }
 
 export interface ReplicationOptions {
@@ -62,6 +64,12 @@ export interface ReplicationOptions {
   readonly memory: StoreMemory;
 }
 
+/**
+ * An embedded database leaves this much in the raft log when it closes, as a killed process would. Replaying it takes a
+ * few milliseconds, whereas a flush takes twelve syncs and leaves three files.
+ */
+const [REPLAYED_ENTRIES_MAX, REPLAYED_BYTES_MAX] = [32, 8192];
+
 /** Opens the existing data or creates it. Disposing `parts` closes everything that was opened. */
 export async function openReplication(options: ReplicationOptions, parts: AsyncDisposableStack): Promise<Replication> {
   const { env, config, online, ident, log, transport, observers, isRecovering = false } = options;
@@ -71,6 +79,7 @@ export async function openReplication(options: ReplicationOptions, parts: AsyncD
   if (options.engine === undefined) parts.defer(() => engine.close());
   if (options.engine === undefined && engine instanceof LsmEngine) gc.start(engine);
   parts.defer(async () => gc.close());
+  const flushedAtStart = engine.persistedSequence;
   await checkEngineIdent(engine, ident, config['storage.data-dir']);
   const raftLog = await RaftLog.open(
     { ...env, log: log.child({ name: 'raft-log' }) },
@@ -93,6 +102,15 @@ export async function openReplication(options: ReplicationOptions, parts: AsyncD
       snapshotDirectory: `${config['storage.data-dir']}/snap`,
     },
   );
+  const appliedEntries = (): number => [...store.replicas.all()].reduce((sum, { applied }) => sum + applied, 0);
+  const appliedAtStart = appliedEntries();
+  const hasReplayed = [...store.replicas.all()].some(
+    ({ region, applied }) => (raftLog.lastIndex(region.id) ?? 0) > applied,
+  );
+  const isReplayCheap = (): boolean =>
+    engine.persistedSequence === flushedAtStart &&
+    store.written.bytes <= REPLAYED_BYTES_MAX &&
+    appliedEntries() - appliedAtStart <= REPLAYED_ENTRIES_MAX;
   // A background job or a client's read may hit a fatal engine error. Raftstore must stop too, so that leaders move to
   // other stores.
   void engineStop.promise.then((error) => store.fail(error));
@@ -107,11 +125,11 @@ export async function openReplication(options: ReplicationOptions, parts: AsyncD
     const hasFailed = store.stopped;
     flush.close();
     store.close();
-    await flushAtEnd(engine, options);
+    if (!options.isEmbedded || !isReplayCheap()) await flushAtEnd(engine, options);
     await store.finished();
     if (raftLog.isCompressed && !hasFailed) await decompressAtEnd(store, options);
   });
-  return { engine, raftLog, store, gc, kv, recovery };
+  return { engine, raftLog, store, gc, kv, recovery, hasReplayed };
 }
 
 /** Flushes the memtables at shutdown, so that the next startup does not have to replay them from the raft log. */
@@ -187,6 +205,7 @@ async function openEngine(
     versionedFamilies: [CF.write],
     mirroredFamily: CF.raft,
     defersCleanup: true,
+    defersManifest: isEmbedded,
   });
   env.descriptorCaches?.add(engine.options.disk);
   online.subscribe((changed) => {

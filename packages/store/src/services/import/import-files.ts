@@ -10,7 +10,7 @@
  */
 import { assert, type Logger, reportUnexpected, TesseraError, toHex } from '@tessera/base';
 import { type ColumnFamily, columnFamilyByName, type ExternalSst } from '@tessera/engine';
-import { type Disk, makeDurableDirectory } from '@tessera/env';
+import { type Disk, makeOwnDirectory } from '@tessera/env';
 import { SSTMeta } from '@tessera/proto/import_sstpb';
 import type { ImportedTables } from '@tessera/raftstore';
 import { ImportError } from './import-error.ts';
@@ -87,7 +87,9 @@ export class ImportFiles implements ImportedTables {
 
   static async open(disk: Disk, directory: string, log: Logger): Promise<ImportFiles> {
     const temporary = `${directory}/${TEMPORARY}`;
-    await makeDurableDirectory(disk, temporary);
+    await makeOwnDirectory(disk, directory);
+    // Every start empties this directory, so it need not be durable.
+    await disk.makeDirectory(temporary);
     for (const name of await disk.list(temporary)) await disk.remove(`${temporary}/${name}`);
     return new ImportFiles(disk, directory, log);
   }

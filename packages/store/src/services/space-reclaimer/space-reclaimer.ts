@@ -19,8 +19,8 @@ const LOG_SHARE = 1 / 16;
 const GARBAGE_SHARE = 0.5;
 /** With more live data, a full compaction would delay others for too long, and the usual triggers are effective. */
 const LIVE_BYTES_MAX = 256 * 1024 * 1024;
-/** Twice the compaction trigger. Files pile up like this if each run closes before its compaction has finished. */
-const LEVEL0_FILES_MAX = 8;
+/** The default compaction trigger. From here on, every short run would start a compaction and abandon it. */
+const LEVEL0_FILES_MAX = 4;
 /** After this many engine writes since the last pass, the log keeps its large segments, which it would need again. */
 const BUSY_WRITES = 100_000;
 
@@ -42,9 +42,10 @@ export class SpaceReclaimer {
   #sequence: number;
   /** The size after the last full compaction that freed little, as happens while a snapshot is open. */
   #fruitlessBytes = 0;
-  /** The value of {@link writtenBytes} at the last pass that was not cut short by the load. */
-  #passedBytes = 0;
+  /** The value of {@link writtenBytes} when memory was last released. */
+  #releasedBytes = 0;
   #safePoint = 0n;
+  #isCompacting = false;
 
   constructor(parts: SpaceReclaimerParts) {
     this.#parts = parts;
@@ -56,9 +57,9 @@ export class SpaceReclaimer {
     return this.#parts.store.written.bytes;
   }
 
-  /** Whether enough was written since the last pass to make another one worthwhile. */
+  /** Whether enough was written since memory was last released to make that worthwhile again. */
   get hasBurst(): boolean {
-    return this.writtenBytes - this.#passedBytes > SLACK_BYTES;
+    return this.writtenBytes - this.#releasedBytes > SLACK_BYTES;
   }
 
   /** The safe point that the last pass has applied. */
@@ -69,6 +70,16 @@ export class SpaceReclaimer {
   get hasLargeLog(): boolean {
     const { raftLog, engine } = this.#parts;
     return raftLog.totalBytes > SLACK_BYTES + LOG_SHARE * engine.storedBytes;
+  }
+
+  /** Whether the previous process may have exited without its last pass. */
+  get hasMissedPass(): boolean {
+    return this.hasLargeLog || this.#parts.hasReplayed;
+  }
+
+  /** Whether a pass is compacting garbage, and the previous process has exited during a compaction too. */
+  get isRepeatingCompaction(): boolean {
+    return this.#isCompacting && this.#parts.engine.wasInterrupted;
   }
 
   /** False if the directory is so small that a pass would do nothing. */
@@ -93,12 +104,13 @@ export class SpaceReclaimer {
     this.#sequence = engine.sequence;
     if (isIdle) gc.advance(await this.#parts.safePoints());
     this.#safePoint = gc.safePoint;
-    if (!isBusy) this.#passedBytes = this.writtenBytes;
     if (this.hasLargeLog && !isBusy) await store.gc.emptyLog();
     const sizeBytes = engine.storedBytes;
     if (sizeBytes > SLACK_BYTES && sizeBytes !== this.#fruitlessBytes && (await this.#isWorthCompacting(isIdle))) {
+      this.#isCompacting = true;
       // Collecting versions in the write CF deletes their values in the default CF.
       for (const cf of [CF.write, CF.default, CF.lock]) await engine.compactRange(cf);
+      this.#isCompacting = false;
       if (sizeBytes - engine.storedBytes < SLACK_BYTES / 2) this.#fruitlessBytes = engine.storedBytes;
       if (this.hasLargeLog && !isBusy) await store.gc.emptyLog();
     }
@@ -106,6 +118,19 @@ export class SpaceReclaimer {
     await engine.collectGarbage();
     await engine.settle();
     await space.checkNow();
+  }
+
+  /** Runs `pass`, and leaves the memtables and raft entries of earlier writes to the next garbage collection. */
+  async releasingMemory(pass: () => Promise<void>): Promise<void> {
+    const { engine, raftLog, store } = this.#parts;
+    this.#releasedBytes = this.writtenBytes;
+    // The load has ended, however high it was.
+    this.#sequence = engine.sequence;
+    using _ = engine.options.arenas.suspend();
+    await pass();
+    if (store.stopped || store.space.isTight) return;
+    await engine.flush();
+    raftLog.evictCache();
   }
 
   async #isWorthCompacting(isIdle: boolean): Promise<boolean> {
