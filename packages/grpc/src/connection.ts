@@ -27,6 +27,7 @@ import {
   windowOverflow,
 } from './http2.ts';
 import { AssemblyMemory, RateLimit } from './limits.ts';
+import { LinkEstimate, ROUND_TRIP_PING } from './link-estimate.ts';
 import { debugText } from './metadata.ts';
 import type { OpenStream } from './open-stream.ts';
 import { PingAcks } from './ping-acks.ts';
@@ -50,6 +51,7 @@ export abstract class Connection extends Transport implements FrameHandler, Bloc
   protected peerMaxStreams = Number.POSITIVE_INFINITY;
   readonly #receiveWindows: ReceiveWindows;
   readonly assembly: AssemblyMemory;
+  readonly link = new LinkEstimate();
   readonly #pingAcks = new PingAcks(this.output);
   #settingsSeen = false;
 
@@ -71,6 +73,7 @@ export abstract class Connection extends Transport implements FrameHandler, Bloc
   protected start(preface: Uint8Array | undefined, settings: readonly (readonly [id: number, value: number])[]): void {
     if (preface !== undefined) this.output.writer.raw(preface);
     this.output.settings(settings);
+    this.link.probed(this.lastReadMs);
     this.writeWindowUpdate(0, this.host.limits.connectionWindowBytes - DEFAULT_WINDOW_BYTES);
     this.attach();
   }
@@ -113,6 +116,11 @@ export abstract class Connection extends Transport implements FrameHandler, Bloc
   protected writePing(payload: number): void {
     this.output.ping(payload);
     this.wrote();
+  }
+
+  measureRoundTrip(): void {
+    this.link.probed(this.lastReadMs);
+    this.writePing(ROUND_TRIP_PING);
   }
 
   protected writeGoAway(lastStreamId: number, code: number, debug: string): void {
@@ -334,6 +342,7 @@ export abstract class Connection extends Transport implements FrameHandler, Bloc
 
   /** After the acknowledgement, the peer must respect our stream window even if it is smaller than the default. */
   #onSettingsAck(): void {
+    this.link.acknowledged(this.lastReadMs);
     const difference = this.#receiveWindows.acknowledged();
     for (const stream of this.streams.all()) stream.receiveWindow += difference;
   }

@@ -2,6 +2,13 @@
 import { DEFAULT_WINDOW_BYTES } from './http2.ts';
 import type { Limits } from './types.ts';
 
+const GRANT_BYTES_MAX = 2 * 1024 * 1024;
+
+/** Returns how much of a window is used before it is replenished. Only the rest is sure to be in flight. */
+export function grantThreshold(windowBytes: number): number {
+  return Math.min(windowBytes >> 1, GRANT_BYTES_MAX);
+}
+
 export class ReceiveWindows {
   readonly #limits: Limits;
   #connection: number;
@@ -23,10 +30,10 @@ export class ReceiveWindows {
     return this.#connection >= 0;
   }
 
-  /** Returns the increment for a WINDOW_UPDATE, or 0 until half of the window is used. */
+  /** Returns the increment for a WINDOW_UPDATE, or 0 until enough of the window is used. */
   grant(): number {
     const owedBytes = this.#owedBytes;
-    if (owedBytes <= this.#limits.connectionWindowBytes >> 1) return 0;
+    if (owedBytes <= grantThreshold(this.#limits.connectionWindowBytes)) return 0;
     this.#connection += owedBytes;
     this.#owedBytes = 0;
     return owedBytes;

@@ -91,8 +91,14 @@ interface HeldMessage {
 
 /** The most by which deflate can expand its input. */
 const EXPANSION_MAX = 1032;
-/** A window doubles if it needs replenishing twice within this time. */
-const BUSY_WINDOW_MS = 50;
+/** A window grows to this many times the bytes that arrive in a round trip, which are the bandwidth-delay product. */
+const WINDOW_GAIN = 4;
+/** On a short link, the pauses of both event loops matter more than the round-trip time. */
+const SAMPLE_MS_MIN = 25;
+/** An upload may exceed the largest window of other streams, as far as this rate needs it. */
+const UPLOAD_BYTES_PER_MS = 512 * 1024;
+/** Such uploads leave the rest of the memory for windows to other streams. */
+const UPLOAD_WINDOWS_SHARE = 3 / 4;
 
 export class ServerStream extends Stream implements ServerCall, AdmittedStream {
   readonly receivedMs: number;
@@ -117,7 +123,12 @@ export class ServerStream extends Stream implements ServerCall, AdmittedStream {
   /** The large messages that were found to be within the budget when their elements were counted. */
   #checked: WeakSet<Uint8Array> | undefined = undefined;
   #window: Reservation | undefined = undefined;
-  #replenishedMs = Number.NEGATIVE_INFINITY;
+  /** The bytes that have arrived since `#sampleMs`, and the most that have arrived in any round trip. */
+  #sampleMs = 0;
+  #sampleBytes = 0;
+  #peakBytes = 0;
+  /** Set while the call counts as an upload of its connection (see `link-estimate.ts`). */
+  #isUpload = false;
   #stall: Stall | undefined = undefined;
 
   constructor(server: CallHost, entry: MethodEntry, head: HeaderList, receivedMs: number) {
@@ -167,6 +178,12 @@ export class ServerStream extends Stream implements ServerCall, AdmittedStream {
       this.#isUrgent = memory !== undefined && this.#entry.kind === 'stream' && this.budget.isUrgent === true;
       if (memory !== undefined && !this.#isUrgent) this.admission = new RequestAdmission(this, memory, this.#work);
       if (this.#entry.kind !== 'stream') return;
+      this.#isUpload =
+        this.admission !== undefined &&
+        !this.closed &&
+        this.#method?.clientStreaming === true &&
+        !this.#method.serverStreaming;
+      if (this.#isUpload && connection.link.uploadBegan()) connection.measureRoundTrip();
       this.#receiver = this.#entry.handler(this);
       if (this.#isUrgent && !this.closed)
         this.enlargeWindow(this.#server.windowBytesMax - connection.host.limits.streamWindowBytes);
@@ -240,13 +257,34 @@ export class ServerStream extends Stream implements ServerCall, AdmittedStream {
     this.#server.shares?.received.add(changeBytes);
   }
 
+  override consumed(count: number): void {
+    if (this.#entry.kind === 'stream') {
+      const { lastReadMs, link } = this.connection;
+      if (lastReadMs - this.#sampleMs >= Math.max(SAMPLE_MS_MIN, link.roundTripMs)) {
+        this.#sampleMs = lastReadMs;
+        this.#sampleBytes = 0;
+      }
+      this.#sampleBytes += count;
+      this.#peakBytes = Math.max(this.#peakBytes, this.#sampleBytes);
+    }
+    super.consumed(count);
+  }
+
   protected override windowGrowth(windowBytes: number): number {
     const { shares, windowBytesMax } = this.#server;
-    const { lastReadMs } = this.connection;
-    const isBusy = lastReadMs - this.#replenishedMs <= BUSY_WINDOW_MS;
-    this.#replenishedMs = lastReadMs;
-    const bytes = Math.min(windowBytes, windowBytesMax - windowBytes);
-    if (shares === undefined || !isBusy || bytes <= 0) return 0;
+    const { link, host } = this.connection;
+    const wantedBytes = Math.max(WINDOW_GAIN * this.#sampleBytes, this.#isUpload ? link.uploadWindowBytes : 0);
+    // Smaller steps would not be worth their WINDOW_UPDATE frames.
+    if (shares === undefined || this.closed || wantedBytes < 1.25 * windowBytes) return 0;
+    const { capBytes, usedBytes } = shares.windows;
+    const uploadBytes = Math.min(
+      host.limits.connectionWindowBytes,
+      link.roundTripMs * UPLOAD_BYTES_PER_MS,
+      windowBytes + capBytes * UPLOAD_WINDOWS_SHARE - usedBytes,
+    );
+    const bytes =
+      Math.floor(Math.min(wantedBytes, Math.max(windowBytesMax, this.#isUpload ? uploadBytes : 0))) - windowBytes;
+    if (bytes <= 0) return 0;
     this.#window ??= new Reservation(shares.windows);
     return this.#window.tryResize(this.#window.bytes + bytes) ? bytes : 0;
   }
@@ -367,6 +405,8 @@ export class ServerStream extends Stream implements ServerCall, AdmittedStream {
     while (this.#held !== undefined) this.#takeHeld()?.memory?.release();
     this.takeMemory()?.release();
     this.#window?.release();
+    if (this.#isUpload) this.connection.link.uploadEnded(WINDOW_GAIN * this.#peakBytes);
+    this.#isUpload = false;
   }
 
   #decompressedBytesMax(): number {

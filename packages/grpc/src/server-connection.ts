@@ -9,6 +9,7 @@ import { HeldCall } from './held-call.ts';
 import type { ConnectionHost } from './host.ts';
 import { ConnectionError, ErrorCode, Flag, MAX_STREAM_ID, PREFACE, Setting } from './http2.ts';
 import { RateLimit } from './limits.ts';
+import { ROUND_TRIP_PING } from './link-estimate.ts';
 import { type CallHost, ServerStream, writeTrailers } from './server-call.ts';
 import { ConnectionMemory } from './server-memory.ts';
 import { type MemoryNeeds, Stall } from './stall.ts';
@@ -227,6 +228,7 @@ export class ServerConnection extends Connection {
 
   protected onPingAck(payload: number): void {
     if (payload === DRAIN_PING) this.finishDrain();
+    else if (payload === ROUND_TRIP_PING) this.link.acknowledged(this.lastReadMs);
   }
 
   protected onGoAway(): void {

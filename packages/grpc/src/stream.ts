@@ -13,6 +13,7 @@ import type { Connection } from './connection.ts';
 import { compress, decompress } from './gzip.ts';
 import { FRAME_HEADER_BYTES, FrameType, readU32, writeU32 } from './http2.ts';
 import type { OpenStream } from './open-stream.ts';
+import { grantThreshold } from './receive-windows.ts';
 import type { RequestAdmission } from './request-admission.ts';
 import { SendQueue } from './send-queue.ts';
 import { GrpcError, Status } from './status.ts';
@@ -126,9 +127,12 @@ export abstract class Stream implements OpenStream<Connection>, WheelEntry {
   /** Records a change of the received bytes that have no reservation. */
   protected holdsUnreserved(_changeBytes: number): void {}
 
-  /** Returns the number of bytes by which to enlarge a window that is about to be replenished. */
-  protected windowGrowth(_windowBytes: number): number {
-    return 0;
+  /** Returns the number of bytes by which to enlarge the window now. `messageBytes` is the size of the arriving message. */
+  protected windowGrowth(windowBytes: number, messageBytes: number): number {
+    // A message is buffered as a whole anyway, so a smaller window would only cost round trips.
+    return messageBytes > windowBytes
+      ? Math.max(0, Math.min(2 * messageBytes, this.connection.host.limits.connectionWindowBytes) - windowBytes)
+      : 0;
   }
 
   /** Whether a reserved buffer waits for bytes that the peer is allowed to send. */
@@ -294,7 +298,7 @@ export abstract class Stream implements OpenStream<Connection>, WheelEntry {
     }
   }
 
-  /** Accounts for received DATA bytes, and replenishes the window once half of it is used. */
+  /** Accounts for received DATA bytes, and replenishes the window once enough of it is used. */
   consumed(count: number): void {
     this.#owedBytes += count;
     if (!this.paused && !this.holdsMessages) this.#grant();
@@ -302,8 +306,9 @@ export abstract class Stream implements OpenStream<Connection>, WheelEntry {
 
   #grant(): void {
     const windowBytes = this.connection.host.limits.streamWindowBytes + this.#addedWindowBytes;
-    if (this.remoteEnded || this.#owedBytes <= windowBytes >> 1 || this.#waiting !== undefined) return;
-    this.enlargeWindow(this.windowGrowth(windowBytes));
+    if (this.remoteEnded || this.#waiting !== undefined) return;
+    const growth = this.windowGrowth(windowBytes, this.#assembly === undefined ? 0 : this.#length);
+    if (growth > 0 || this.#owedBytes > grantThreshold(windowBytes)) this.enlargeWindow(growth);
   }
 
   /** Enlarges the window permanently, and replenishes it. */
