@@ -9,9 +9,11 @@ import type { KeyLayout } from './client-context.ts';
 import { PARTS } from './client-parts.ts';
 import type { ClientCore } from './common/client-core.ts';
 import type { DatabaseStamp } from './common/database-stamp.ts';
+import { V1_KEYS } from './common/key-space.ts';
 import type { SchemaLeases } from './common/schema-leases.ts';
 import type { Inspector } from './inspector.ts';
 import type { Replication } from './replication.ts';
+import { operationLimits, type StoreRange, visitRange } from './routing/fan-out.ts';
 import type { PlainRow } from './table/definition/layout.ts';
 import type { TableInfo } from './table/definition/table-info.ts';
 import type { MigrationScope } from './table/migration/migration-run.ts';
@@ -21,6 +23,7 @@ import type { Transaction } from './txn/transaction.ts';
 import type { TxnContext } from './txn/txn-context.ts';
 
 export { isInCallbackOf, runCallback } from './common/callback-context.ts';
+export { visitRegions } from './routing/visit-regions.ts';
 export type { EntryWalk } from './table/migration/entry-batches.ts';
 export type { KeyLayout };
 
@@ -104,6 +107,16 @@ export function inKeyspace(client: Client, keyspaceId: number | undefined): Clie
 /** Returns a client with another `request_source` and its own connections. Closing it leaves `client` open. */
 export function withRequestSource(client: Client, name: string, timeoutMs: number): Client {
   return client[PARTS].derive(keyLayoutOf(client).keyspaceId, { name, timeoutMs });
+}
+
+/** Calls `visit` with the raw keys of each region, on all stores at once. The client must use API V1. */
+export async function visitRawRanges(
+  client: Client,
+  signal: AbortSignal | undefined,
+  visit: (range: StoreRange) => Promise<void>,
+): Promise<void> {
+  const { router } = txnOf(client);
+  await visitRange({ router, keys: V1_KEYS }, 'RawScan', V1_KEYS, operationLimits(router.limits({ signal })), visit);
 }
 
 /** Makes the client read the definitions of its tables again. Resolves when its commits in flight have ended. */

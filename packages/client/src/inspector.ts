@@ -73,7 +73,7 @@ export class Inspector {
       },
     };
     const plan = { range: rangeOf(keys, range), reverse: false, limit, pageSize: limit };
-    const steps = walk(keys, plan, ({ start, end }, pageLimit) => {
+    const steps = walk(this.#context.route, plan, ({ start, end }, pageLimit) => {
       const request = { startKey: start, endKey: end, lower: start, upper: end, limit: pageLimit, version };
       return this.#runUnblocked(command, request, start, operation);
     });

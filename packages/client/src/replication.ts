@@ -1,13 +1,18 @@
 /** The operations with which `tessera copy` reads one database and writes another. Applications do not load this file. */
 import { fromUtf8 } from '@tessera/base';
-import { TS_MAX } from '@tessera/codec';
+import { earlierTs, laterTs, TS_MAX } from '@tessera/codec';
 import { sleep } from '@tessera/env';
+import { RequestRejectedError } from './common/errors.ts';
+import { rangeOf } from './routing/key-arguments.ts';
+import type { KvPair } from './routing/kv-pair.ts';
+import { type FetchPage, PAGE_BYTES, walk, withStop } from './routing/scan.ts';
 import { storedTables } from './table/catalog/catalog.ts';
 import type { TableClient } from './table/catalog/table-client.ts';
 import { metadataKey } from './table/definition/table-keys.ts';
 import { resolveLocks } from './txn/gc.ts';
 import type { Lock } from './txn/key-errors.ts';
 import { PipelinedTransaction } from './txn/pipelined-transaction.ts';
+import type { Snapshot } from './txn/snapshot.ts';
 import type { ChangeReader } from './watch/change-reader.ts';
 import { readChanges, type WatchContext } from './watch/open-watch.ts';
 
@@ -17,6 +22,13 @@ export type { ChangeReader, PipelinedTransaction };
 const LOCK_POLL_MS = 20;
 /** The locks of one large transaction can take this long to resolve. */
 const RESOLVE_TIMEOUT_MS = 3600_000;
+/** Writes are paused while the locks are scanned, so the stores have little else to do. */
+const LOCK_SCANS_PER_STORE = 1024;
+/** TiKV limits a page only by its number of keys, which therefore adapts to the size of the values. */
+const PAGE_KEYS_FIRST = 32;
+const PAGE_KEYS_MAX = 65_536;
+/** Pages grow while they arrive within this time, so that they do not time out on a slow link. */
+const PAGE_MS = 2000;
 
 export class Replication {
   readonly #client: TableClient;
@@ -32,10 +44,50 @@ export class Replication {
     return readChanges(this.#context, kind, fromTs, signal);
   }
 
+  /** Reads a range in pages of up to `bytesMax`. A region yields one page for each round trip, so they should be large. */
+  async *pages(
+    snapshot: Snapshot,
+    bounds: Parameters<typeof rangeOf>[1],
+    bytesMax: number,
+    signal: AbortSignal,
+  ): AsyncGenerator<readonly KvPair[], void, undefined> {
+    const { txn, env } = this.#context;
+    const bytesMin = Math.min(PAGE_BYTES, bytesMax);
+    let [keys, bytes, pairBytes] = [PAGE_KEYS_FIRST, bytesMin, 1];
+    const fetchPage: FetchPage = async (range, _, stop, pageBytes) => {
+      const operation = txn.operation('scan', { signal });
+      const limit = Math.min(keys, Math.ceil(pageBytes / pairBytes));
+      const beganMs = env.clock.monotonicMs();
+      try {
+        const shape = { limit, pageBytes, reverse: false, keyOnly: false };
+        const page = await snapshot.page(range, shape, operation.with(withStop(operation.limits, stop)));
+        const { pairs } = page;
+        if (pairs.length === 0) return page;
+        pairBytes = pairs.reduce((sum, { key, value }) => sum + key.length + value.length, 1) / pairs.length;
+        keys = Math.min(PAGE_KEYS_MAX, Math.max(keys, 16 * pairs.length));
+        const isFast = env.clock.monotonicMs() - beganMs < PAGE_MS;
+        bytes = isFast
+          ? Math.min(bytesMax, bytes + Math.floor(pairBytes * pairs.length))
+          : Math.max(bytesMin, bytes >> 1);
+        return page;
+      } catch (error) {
+        // A store rejects a response that is too large, which happens where large values follow small ones.
+        if (!(error instanceof RequestRejectedError) || limit === 1) throw error;
+        keys = Math.ceil(limit / 16);
+        return await fetchPage(range, keys, stop, pageBytes);
+      }
+    };
+    const range = rangeOf(txn.keys, bounds);
+    const limit = Number.POSITIVE_INFINITY;
+    const plan = { range, reverse: false, limit, pageSize: PAGE_KEYS_MAX, pageBytes: () => bytes, snapshot };
+    for await (const { pairs } of walk(txn.route, plan, fetchPage)) yield pairs;
+  }
+
   async begin(bufferBytes: number, signal: AbortSignal): Promise<PipelinedTransaction> {
     const { txn } = this.#context;
     const operation = txn.operation('begin', { signal });
-    const [readTs, startTs] = [await txn.timestamp(operation), await txn.timestamp(operation)];
+    const both = await Promise.all([txn.timestamp(operation), txn.timestamp(operation)]);
+    const [readTs, startTs] = [earlierTs(...both), laterTs(...both)];
     return new PipelinedTransaction(txn, { readTs, startTs, bufferBytes, signal });
   }
 
@@ -48,7 +100,14 @@ export class Replication {
     const hasData = ({ isPessimistic }: Lock): boolean => !isPessimistic;
     for (;;) {
       const operation = txn.operation('resolve locks', { signal, timeoutMs: RESOLVE_TIMEOUT_MS });
-      const { oldestAlive } = await resolveLocks(txn, txn.keys, await txn.timestamp(operation), operation, hasData);
+      const { oldestAlive } = await resolveLocks(
+        txn,
+        txn.keys,
+        await txn.timestamp(operation),
+        operation,
+        hasData,
+        LOCK_SCANS_PER_STORE,
+      );
       if (oldestAlive === TS_MAX) return;
       await sleep(env.clock, LOCK_POLL_MS, signal);
     }

@@ -3,15 +3,7 @@ import type { KeySpace } from '../common/key-space.ts';
 import type { CallLimits } from '../routing/call.ts';
 import type { KvPair, Page } from '../routing/kv-pair.ts';
 import type { Router } from '../routing/router.ts';
-import {
-  BEYOND_KEYS,
-  type FetchPage,
-  PAGE_BYTES,
-  scanPosition,
-  type WalkPlan,
-  walk,
-  withStop,
-} from '../routing/scan.ts';
+import { BEYOND_KEYS, type FetchPage, scanPosition, type WalkPlan, walk, withStop } from '../routing/scan.ts';
 import type { RawCommands } from './raw-commands.ts';
 
 export interface RawScanPlan extends WalkPlan {
@@ -29,12 +21,12 @@ export async function* scanPages(
   plan: RawScanPlan,
 ): AsyncGenerator<readonly KvPair[], void, undefined> {
   const { keyOnly, reverse, cf } = plan;
-  const fetchPage: FetchPage = (range, limit, stop) => {
+  const fetchPage: FetchPage = (range, limit, stop, pageBytes) => {
     const { start, end } = range;
     const bounds = reverse
       ? { startKey: end.length === 0 ? BEYOND_KEYS : end, endKey: start }
       : { startKey: start, endKey: end };
-    const request = { ...bounds, limit, keyOnly, reverse, cf, pageBytes: PAGE_BYTES };
+    const request = { ...bounds, limit, keyOnly, reverse, cf, pageBytes };
     // Only pinned calls settle with MOVED.
     return router.run(
       commands.scan,
@@ -43,5 +35,5 @@ export async function* scanPages(
       withStop(plan.limits(), stop),
     ) as Promise<Page>;
   };
-  for await (const { pairs } of walk(keys, plan, fetchPage)) if (pairs.length > 0) yield pairs;
+  for await (const { pairs } of walk({ router, keys }, plan, fetchPage)) if (pairs.length > 0) yield pairs;
 }

@@ -24,6 +24,7 @@ import {
 } from './call.ts';
 import type { CachedRegion } from './region-cache.ts';
 import type { Router } from './router.ts';
+import { visitRegions } from './visit-regions.ts';
 
 /** The default number of sub-requests in flight per operation. They share frames and need no extra connections. */
 export const CONCURRENCY = 16;
@@ -50,7 +51,7 @@ export function operationLimits(limits: CallLimits): OperationLimits {
 }
 
 /** Splits and runs an operation. The outputs are in no particular order. */
-export async function fanOut<Item, Output>(
+async function fanOut<Item, Output>(
   operation: FanOut<Item, Output>,
   items: readonly Item[],
   callLimits: CallLimits,
@@ -87,9 +88,13 @@ export async function runPieces<Item, Output>(
     }),
   );
   await Promise.all(workers);
+  throwFirst(failures);
+  return outputs;
+}
+
+function throwFirst(failures: readonly unknown[]): void {
   for (const failure of failures.slice(1)) addUnanswered(failures[0], unansweredOf(failure));
   if (failures.length > 0) throw failures[0];
-  return outputs;
 }
 
 /** Runs only the sub-request that contains the item for which `isFirst` is true. The rest remains in `pieces`. */
@@ -286,6 +291,38 @@ export async function fanOutWrite<Item, Request extends RegionRequest, Response 
   }
 }
 
+/** A store time-slices these requests, so more of them would only wait there. */
+const REGIONS_PER_STORE = 64;
+/** One thread handles all responses, so more stores than this share the requests in flight. */
+const FULL_STORES_MAX = 4;
+/** An operation on a range leaves most of the client's `maxInFlight` to other calls. */
+const IN_FLIGHT_SHARE = 1 / 32;
+
+/** Calls `send` for the part of the range in each region, on all stores at once. The outputs are in no particular order. */
+export async function visitRange<Output>(
+  { router, keys }: Route,
+  what: string,
+  range: StoreRange,
+  limits: OperationLimits,
+  send: (part: StoreRange, region: CachedRegion) => Promise<Output | Moved>,
+  perStore: number = REGIONS_PER_STORE,
+): Promise<Output[]> {
+  const outputs: Output[] = [];
+  const failures = await visitRegions(await cutAtRegions(router, keys, what, [range], limits), {
+    storeOf: ({ region }) => region.leader.storeId,
+    perStore,
+    total: Math.max(CONCURRENCY, Math.min(FULL_STORES_MAX * perStore, router.maxInFlight * IN_FLIGHT_SHARE)),
+    visit: async ([{ region, items }]) => {
+      const output = await send(items[0] as StoreRange, region);
+      if (output === MOVED) return await cutAtRegions(router, keys, what, items, limits);
+      outputs.push(output);
+      return [];
+    },
+  });
+  throwFirst(failures);
+  return outputs;
+}
+
 /** Runs a command on a range, split at region boundaries. */
 export function fanOutRange<Request extends RegionRequest, Response extends RegionResponse, Output>(
   { router, keys, extra }: Route,
@@ -294,13 +331,8 @@ export function fanOutRange<Request extends RegionRequest, Response extends Regi
   range: StoreRange,
   limits: CallLimits,
 ): Promise<Output[]> {
-  const operation: FanOut<StoreRange, Output> = {
-    cut: (rest, within) => cutAtRegions(router, keys, command.name, rest, within),
-    send: (piece, within) => {
-      const part = piece.items[0] as StoreRange;
-      const place = { key: keys.regionKey(part.start), pinned: piece.region, extra };
-      return router.run(command, request(part), place, within);
-    },
-  };
-  return fanOut(operation, [range], limits);
+  const within = operationLimits(limits);
+  return visitRange<Output>({ router, keys }, command.name, range, within, (part, pinned) =>
+    router.run(command, request(part), { key: keys.regionKey(part.start), pinned, extra }, within),
+  );
 }

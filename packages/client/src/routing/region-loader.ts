@@ -2,7 +2,7 @@
  * Loads uncached regions from PD. Concurrent cache misses share responses: each response serves every waiter that it
  * covers, so a cold start with a thousand keys in one region costs only a few PD requests.
  */
-import { fromLatin1 } from '@tessera/base';
+import { fromLatin1, latin1 } from '@tessera/base';
 import type { PdCallOptions, PdClient, PdRegion } from '@tessera/pd-client';
 import type { CachedRegion, RegionCache } from './region-cache.ts';
 
@@ -12,6 +12,8 @@ const MAX_LOADS = 4;
 const MAX_RELOADS = 64;
 /** The number of regions prefetched for callers that iterate over a range. The response is a few KiB. */
 const AHEAD = 64;
+/** The number of regions prefetched for a caller that has reached the end of the previous batch. */
+const AHEAD_MAX = 1024;
 /** Sorts after every key that a store accepts (`storage.max-key-size` is 8 KiB), so it locates the last region. */
 const BEYOND_KEYS = '\xff'.repeat(8192);
 
@@ -45,6 +47,8 @@ export class RegionLoader {
   readonly #failed: LookupFailed;
   #waiters: Waiter[] = [];
   #loading = 0;
+  /** The region key at which the last batch of prefetched regions ended. */
+  #batchEnd: string | undefined;
   /** The ids of the regions that are being reloaded. */
   readonly #reloading = new Set<number>();
 
@@ -127,7 +131,11 @@ export class RegionLoader {
     const key = fromLatin1(place.key);
     if (place.before === true) return list(await this.#askBefore(place.key, options));
     if (place.ahead === undefined) return list(await this.#pd.getRegion(key, options));
-    return await this.#pd.scanRegions(key, fromLatin1(place.ahead), AHEAD, options);
+    const limit = place.key === this.#batchEnd ? AHEAD_MAX : AHEAD;
+    const found = await this.#pd.scanRegions(key, fromLatin1(place.ahead), limit, options);
+    const last = found[limit - 1];
+    this.#batchEnd = last && latin1(last.region.endKey);
+    return found;
   }
 
   /** If `key` is a region boundary, PD returns the region that starts there, so the previous region is requested. */

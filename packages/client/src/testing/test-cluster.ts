@@ -3,7 +3,7 @@
  * one map of data, because replication is invisible to the client. They validate requests in TiKV's order and return
  * its errors. Tests can split and move regions, stop stores and inject any response.
  */
-import { fromLatin1, latin1, utf8 } from '@tessera/base';
+import { fromLatin1, latin1, type Prng, utf8 } from '@tessera/base';
 import { encodeBytes } from '@tessera/codec';
 import { createMemoryEnv, type MemoryEnv } from '@tessera/env/memory';
 import { TestPd } from '@tessera/pd-client/testing';
@@ -116,6 +116,21 @@ export class TestCluster {
     right.version++;
     this.regions.splice(this.regions.indexOf(right), 0, left);
     this.txn.lead();
+  }
+
+  /** Splits the region of `key` there, merges it with its left neighbor, or moves its leader. PD learns of it. */
+  disturb(random: Prng, key: string): void {
+    const region = this.regionOf(key);
+    const at = this.regions.indexOf(region);
+    const change = random.pick(['split', 'merge', 'move']);
+    if (change === 'split' && region.start !== key) this.split(key);
+    else if (change === 'merge' && at > 0) {
+      const [left] = this.regions.splice(at - 1, 1) as [ClusterRegion];
+      region.start = left.start;
+      region.version = Math.max(region.version, left.version) + 1;
+    } else region.leaderStore = random.pick(region.peers).storeId ?? region.leaderStore;
+    this.txn.lead();
+    this.reportToPd();
   }
 
   reportToPd(): void {

@@ -12,7 +12,7 @@ import { MetaStorage } from '@tessera/proto/meta_storagepb';
 import * as pdpb from '@tessera/proto/pdpb';
 import { AbortedError, InvalidArgumentError, RefusedError } from '../common/errors.ts';
 import { advise, CALL_RULES, OptionCheck } from '../common/option-check.ts';
-import { cutAtRegions, type FanOut, fanOut, fanOutRange, type StoreRange } from '../routing/fan-out.ts';
+import { fanOutRange, type StoreRange, visitRange } from '../routing/fan-out.ts';
 import { fatalPdError } from '../routing/locate.ts';
 import type { CallOptions } from '../routing/router.ts';
 import { type Lock, Locked } from './key-errors.ts';
@@ -107,13 +107,10 @@ export async function resolveLocks(
   upTo: bigint,
   operation: Operation,
   isRelevant: (lock: Lock) => boolean = () => true,
+  regionsPerStore?: number,
 ): Promise<Resolved> {
-  const { router, keys } = context;
-  const byRegion: FanOut<StoreRange, Resolved> = {
-    cut: (ranges, limits) => cutAtRegions(router, keys, 'KvScanLock', ranges, limits),
-    send: ({ items }) => resolveRange(context, items[0] as StoreRange, upTo, operation, isRelevant),
-  };
-  const parts = await fanOut(byRegion, [range], operation.limits);
+  const resolve = (part: StoreRange): Promise<Resolved> => resolveRange(context, part, upTo, operation, isRelevant);
+  const parts = await visitRange(context.route, 'KvScanLock', range, operation.limits, resolve, regionsPerStore);
   let [oldestAlive, resolvedLocks] = [TS_MAX, 0];
   for (const part of parts) {
     resolvedLocks += part.resolvedLocks;

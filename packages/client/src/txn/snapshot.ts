@@ -214,9 +214,9 @@ export class Snapshot implements ReadMarks {
     reportRead(this.#context.keys, range.start, range.end);
     const pageSize = Math.min(this.#context.core.batchSize(pagingOf(options).pageSize), limit);
     const steps = walk(
-      this.#context.keys,
+      this.#context.route,
       { range, reverse, limit, pageSize, snapshot: this },
-      async (part, most, stop) => {
+      async (part, most, stop, pageBytes) => {
         let page = reverse ? undefined : this.#immediate()?.page(part, most, keyOnly, this.ts, options);
         const pause = page === undefined && !reverse ? this.#immediate()?.nextIteration() : undefined;
         if (pause !== undefined) {
@@ -225,17 +225,20 @@ export class Snapshot implements ReadMarks {
         }
         if (page !== undefined) return page;
         const operation = this.#context.operation('scan', options);
-        return await this.#page(part, most, reverse, keyOnly, operation.with(withStop(operation.limits, stop)));
+        return await this.page(
+          part,
+          { limit: most, pageBytes, reverse, keyOnly },
+          operation.with(withStop(operation.limits, stop)),
+        );
       },
     );
     return this.#hooks?.reads === undefined ? steps : recorded(steps, this.#hooks.reads, keyOnly);
   }
 
-  async #page(
+  /** @internal Reads one page from the first region of `range`, or in reverse from the last. */
+  async page(
     range: StoreRange,
-    limit: number,
-    reverse: boolean,
-    keyOnly: boolean,
+    { limit, pageBytes, reverse, keyOnly }: { limit: number; pageBytes: number; reverse: boolean; keyOnly: boolean },
     operation: Operation,
   ): Promise<Page> {
     const { router, keys, commands, safePoints } = this.#context;
@@ -252,7 +255,7 @@ export class Snapshot implements ReadMarks {
         version,
         keyOnly,
         reverse,
-        pageBytes: PAGE_BYTES,
+        pageBytes,
       };
       const place = this.#replica(scanPosition(keys, reverse, range));
       const page = await router.run(commands.scan, request, place, operation.limits);
