@@ -117,9 +117,9 @@ export class HistoryRecords {
   }
 
   /** Writes a timeline marker. A timeline that has the marker has all that was committed before it. */
-  async writeMarker(): Promise<TimelineMarker> {
-    for (;;) {
-      const startId = await this.startId();
+  async writeMarker(knownStartId?: number): Promise<TimelineMarker> {
+    // An ID that the caller has read earlier saves a round trip, and is checked below like any other.
+    for (let startId = knownStartId ?? (await this.startId()); ; startId = await this.startId()) {
       const markTs = await this.#pd.getTimestamp(this.#options);
       await this.#keys.put(MARKERS + digits(markTs), EMPTY_BYTES);
       // A PD that has just started may not have counted the marker. It records its start before it issues a timestamp.

@@ -9,7 +9,7 @@
  * The same call resumes an interrupted flashback. Until then, the prepared regions reject reads and writes.
  */
 
-import { earlierEnd, endsNoLater, type KeyRange, laterStart, overlapOf } from '@tessera/base';
+import { earlierEnd, type KeyRange, laterStart, overlapOf } from '@tessera/base';
 import type { Client } from '@tessera/client';
 import { keyLayoutOf } from '@tessera/client/extension';
 import { HistoryRecords, isLossyRecovery } from '@tessera/history';
@@ -19,11 +19,11 @@ import { BulkCluster, type LedRegion, Retry, regionContextOf } from '../common/b
 import { checkPastState, SnapshotLostError, warnOfDowntime } from '../common/history-errors.ts';
 import { type DataSet, readInventory } from '../common/inventory.ts';
 import { findOmittedKeys, warnOfOmitted } from '../common/omitted-keys.ts';
-import { runConcurrently } from '../common/run-concurrently.ts';
 import { SafePoint } from '../common/safe-point.ts';
 import type { Progress } from '../snapshot/backup.ts';
 
-const REGIONS_AT_ONCE = 8;
+/** The range is unavailable until the last region has finished. */
+const REGIONS_PER_STORE = 32;
 /** A region of 100 MiB in which every value has changed takes several seconds. */
 const CALL_TIMEOUT_MS = 600_000;
 
@@ -89,7 +89,8 @@ class Flashback {
   readonly #options: FlashbackOptions;
   readonly #range: KeyRange;
   #done = 0;
-  #total = 0;
+  /** The number of regions when the flashback began. */
+  #regions = 0;
 
   constructor(cluster: BulkCluster, options: FlashbackOptions) {
     this.#cluster = cluster;
@@ -117,18 +118,16 @@ class Flashback {
       await safePoint.release();
       throw error;
     });
-    const ranges = await this.#cluster.partsOf(this.#range, false);
-    this.#total = ranges.length * 2;
-    await this.#all(ranges, (found, range) => this.#prepare(found, range, startTs));
+    await this.#all((found, range) => this.#prepare(found, range, startTs));
     // Reads are rejected from now on, so this timestamp is above all of them.
     const commitTs = await pd.getTimestamp();
-    await this.#all(ranges, (found, range) => this.#finish(found, range, startTs, commitTs));
+    await this.#all((found, range) => this.#finish(found, range, startTs, commitTs));
     // A deletion or an ingestion may have reached a region between the first check and the region's preparation.
     await checkPastState(this.#cluster.client, this.#range, version, {
       what: 'the flashback has finished, but could not return all keys to',
       advice: 'Restore this range from a backup.',
     }).finally(() => safePoint.release());
-    return { regions: ranges.length, commitTs };
+    return { regions: this.#regions, commitTs };
   }
 
   async #isInterruptedByRecovery(): Promise<boolean> {
@@ -140,41 +139,34 @@ class Flashback {
     return regions.some(({ isInFlashback }) => isInFlashback);
   }
 
-  async #all(ranges: readonly KeyRange[], step: RegionRequest): Promise<void> {
-    const once = oncePerRegion(step);
-    await runConcurrently(ranges, REGIONS_AT_ONCE, async (range) => {
-      this.#options.signal?.throwIfAborted();
-      await this.#one(range, once);
-      this.#done++;
-      this.#options.progress?.({ done: this.#done, total: this.#total, bytes: 0 });
-    });
-  }
-
   /**
-   * Runs the step on every region that now overlaps the range. Each call covers the region's whole share of the
-   * flashback, because the region resumes serving as soon as one call has finished.
+   * Runs the step on every region. Each call covers the region's whole share of the flashback, because the region resumes
+   * serving as soon as one call has finished.
    */
-  async #one({ startKey, endKey }: KeyRange, step: RegionRequest): Promise<void> {
-    const { client } = this.#cluster;
-    let at: Uint8Array | undefined = startKey;
-    while (at !== undefined) {
-      const from: Uint8Array = at;
-      at = await this.#cluster.retrying(
-        'failed to flash back a region',
-        async () => {
-          const found = await this.#cluster.regionOf(from, false);
-          const keyOf = (border: Uint8Array): Uint8Array => keyLayoutOf(client).keyOfBoundary(border, false);
-          const end = earlierEnd(keyOf(found.region.endKey), this.#range.endKey);
-          const start = laterStart(keyOf(found.region.startKey), this.#range.startKey);
-          const { regionError, error } = await step(found, { startKey: start, endKey: end });
-          if (regionError !== undefined) throw new Retry(regionError.message);
-          if (error !== '') throw new BackupError('Backup:Failed', `region ${found.region.id}: ${error}`);
-          const isLast = endsNoLater(endKey, end);
-          return isLast ? undefined : end;
-        },
-        this.#options.signal,
-      );
-    }
+  async #all(step: RegionRequest): Promise<void> {
+    const { signal, progress } = this.#options;
+    const once = oncePerRegion(step);
+    const keyOf = (border: Uint8Array): Uint8Array => keyLayoutOf(this.#cluster.client).keyOfBoundary(border, false);
+    const planned = ({ length }: readonly KeyRange[]): void => {
+      this.#regions ||= length;
+    };
+    const options = {
+      what: 'failed to flash back a region',
+      form: 'txn',
+      perStore: REGIONS_PER_STORE,
+      signal,
+      planned,
+    } as const;
+    await this.#cluster.visit([this.#range], options, async ([found]) => {
+      const startKey = laterStart(keyOf(found.region.startKey), this.#range.startKey);
+      const endKey = earlierEnd(keyOf(found.region.endKey), this.#range.endKey);
+      const { regionError, error } = await once(found, { startKey, endKey });
+      if (regionError !== undefined) throw new Retry(regionError.message);
+      if (error !== '') throw new BackupError('Backup:Failed', `region ${found.region.id}: ${error}`);
+      this.#done++;
+      progress?.({ done: this.#done, total: Math.max(this.#done, 2 * this.#regions), bytes: 0 });
+      return [];
+    });
   }
 
   #prepare(found: LedRegion, range: KeyRange, startTs: bigint): Promise<Outcome> {

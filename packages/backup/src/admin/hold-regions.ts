@@ -4,7 +4,7 @@
  *
  *   take and renew a lease on every store -> wait until every leader has applied its log -> take the common timestamp
  */
-import { EMPTY_BYTES, equalBytes } from '@tessera/base';
+import { ALL_KEYS, compareBytes, EMPTY_BYTES, equalBytes } from '@tessera/base';
 import type { Client } from '@tessera/client';
 import { type Clock, sleep } from '@tessera/env';
 import type { ClientStream, GrpcClient } from '@tessera/grpc';
@@ -19,7 +19,7 @@ const { UpdateLeaseResult } = pb.PrepareSnapshotBackupEventType;
 const LEASE_SECONDS = 60;
 const RENEWAL_MS = 15_000;
 const END_MS = 3000;
-const REGIONS_AT_ONCE = 16;
+const REGIONS_PER_STORE = 256;
 
 export interface HeldRegions {
   readonly regions: number;
@@ -59,20 +59,20 @@ export async function holdRegions(client: Client, waitLimitMs?: number): Promise
  * Resolves with the number of regions when all have applied their logs. Right after a split PD may not know one yet.
  */
 async function applyAll(cluster: BulkCluster, holds: ReadonlyMap<number, StoreHold>): Promise<number> {
-  const regions = await cluster.regions(EMPTY_BYTES, EMPTY_BYTES);
-  const queue = regions.entries();
-  const work = async (): Promise<void> => {
-    for (const [i, { id }] of queue) {
-      regions[i] = await cluster.retrying('a region has not applied its log', async () => {
-        const found = await cluster.client.pd.getRegionById(id);
-        const hold = holds.get(found?.leader?.storeId ?? 0);
-        if (found === undefined || hold === undefined) throw new Retry('PD reports no leader for the region');
-        await hold.apply(found.region);
-        return found.region;
-      });
-    }
-  };
-  await Promise.all(Array.from({ length: REGIONS_AT_ONCE }, work));
+  const applied = new Map<number, Region>();
+  const options = { what: 'a region has not applied its log', form: 'boundary', perStore: REGIONS_PER_STORE } as const;
+  // A region that PD still listed as two is visited twice, and a stream has one request for each region.
+  const applying = new Set<number>();
+  await cluster.visit([ALL_KEYS], options, async ([{ region, leader }]) => {
+    const hold = holds.get(leader.storeId);
+    if (hold === undefined) throw new Retry('PD reports no leader for the region');
+    if (applying.has(region.id)) throw new Retry('the region has another request in flight');
+    applying.add(region.id);
+    await hold.apply(region).finally(() => applying.delete(region.id));
+    applied.set(region.id, region);
+    return [];
+  });
+  const regions = [...applied.values()].sort((a, b) => compareBytes(a.startKey, b.startKey));
   const isJoined = regions.every(({ startKey }, i) => equalBytes(startKey, regions[i - 1]?.endKey ?? EMPTY_BYTES));
   if (!isJoined || regions.at(-1)?.endKey.length !== 0) throw new Retry('PD knows no region for some keys');
   return regions.length;

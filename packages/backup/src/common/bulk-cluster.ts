@@ -1,40 +1,80 @@
 /**
- * Access to regions and stores for work that proceeds region by region. Regions are never cached: each lookup goes to
- * PD.
+ * Access to regions and stores for bulk operations. Regions are never cached: `visit` looks them up in batches when it
+ * begins, and again for whatever a request has left.
  */
 
 import {
   ALL_KEYS,
   compareBytes,
   describeError,
+  earlierEnd,
+  endsNoLater,
   ignoreFault,
   isBeforeEnd,
   type KeyRange,
+  partitionPoint,
   TesseraError,
 } from '@tessera/base';
 import type { Client } from '@tessera/client';
 import { openChannel } from '@tessera/client/channels';
-import { clockOf, keyLayoutOf, timeoutOf } from '@tessera/client/extension';
+import { clockOf, keyLayoutOf, timeoutOf, visitRegions } from '@tessera/client/extension';
 import { encodeBytes, findEncodedEnd } from '@tessera/codec';
 import { backoffMs, type Clock, sleep } from '@tessera/env';
 import { type GrpcClient, GrpcError, Status } from '@tessera/grpc';
-import { parseEndpoint } from '@tessera/pd-client';
+import { type PdRegion, parseEndpoint } from '@tessera/pd-client';
 import type { ContextInit } from '@tessera/proto/kvrpcpb';
 import type { Peer, Region } from '@tessera/proto/metapb';
 import { BackupError } from './backup-error.ts';
 import { hasCommitRecords } from './inventory.ts';
 
 /** The number of regions in one request to PD. */
-const PAGE = 256;
+const PAGE = 1024;
+/** The maximum number of concurrent requests of one visit, however many stores there are. */
+const VISITS_MAX = 1024;
 const RETRY = { baseMs: 100, capMs: 3000 };
 /** Leader changes, store restarts and splits finish within this time. Anything longer needs an operator. */
 const WAIT_LIMIT_MS = 180_000;
 /** The time in which the default keepalive detects a frozen server. */
 const KEEPALIVE_MS = 13_000;
+const NO_LEADER = 'PD reports no leader for the region';
+
+/** A round trip of up to this time may be spent on CPUs rather than on a network. */
+export const NEARBY_MS = 10;
 
 export interface LedRegion {
   readonly region: Region;
   readonly leader: Peer;
+}
+
+/** A region with the parts of the visited ranges that it contains, in key order. */
+export interface RegionPart extends LedRegion {
+  readonly ranges: readonly KeyRange[];
+}
+
+export interface VisitOptions {
+  /** The beginning of an error message. */
+  readonly what: string;
+  /** Whether the ranges have raw keys, transactional keys, or keys in the form of region boundaries. */
+  readonly form: 'raw' | 'txn' | 'boundary';
+  /** The maximum number of concurrent calls for the regions that one store leads. */
+  readonly perStore: number;
+  /** The maximum number of regions in one call. Default: 1. */
+  readonly batchSize?: number;
+  readonly signal?: AbortSignal | undefined;
+  /** Called before the first request, with the ranges divided at region boundaries and the number of leading stores. */
+  readonly planned?: (ranges: readonly KeyRange[], stores: number) => void;
+}
+
+interface Failures {
+  readonly sinceMs: number;
+  readonly count: number;
+}
+
+interface LocatedPart {
+  /** Undefined while PD knows no region or no leader for the ranges. */
+  readonly found: LedRegion | undefined;
+  readonly ranges: KeyRange[];
+  readonly failures?: Failures;
 }
 
 export function regionContextOf({ region, leader }: LedRegion): ContextInit {
@@ -56,6 +96,17 @@ export class BulkCluster implements Disposable {
   /** Converts a key to the form of a region boundary. Boundaries are encoded keys, except for raw keys in API V1. */
   border(key: Uint8Array, isRaw: boolean): Uint8Array {
     return key.length === 0 || (isRaw && keyLayoutOf(this.client).apiVersion !== 2) ? key : encodeBytes(key);
+  }
+
+  /** Returns the shortest time of a few requests to PD. */
+  async roundTripMs(): Promise<number> {
+    let leastMs = Number.POSITIVE_INFINITY;
+    for (let i = 0; i < 3; i++) {
+      const beganMs = this.clock.monotonicMs();
+      await this.client.pd.getTimestamp();
+      leastMs = Math.min(leastMs, this.clock.monotonicMs() - beganMs);
+    }
+    return Math.round(leastMs);
   }
 
   store(storeId: number): Promise<GrpcClient> {
@@ -109,7 +160,7 @@ export class BulkCluster implements Disposable {
   /** Like `regionAt`, but throws {@link Retry} if there is no leader. */
   async ledRegionAt(border: Uint8Array): Promise<LedRegion> {
     const found = await this.regionAt(border);
-    if (found === undefined) throw new Retry('PD reports no leader for the region');
+    if (found === undefined) throw new Retry(NO_LEADER);
     return found;
   }
 
@@ -142,44 +193,107 @@ export class BulkCluster implements Disposable {
     return hasRawBoundary && !(await hasCommitRecords(this.client));
   }
 
-  /** Divides `range` at the current region boundaries. The parts cover it even if PD has not learned of a split yet. */
-  async partsOf(range: KeyRange, isRaw: boolean): Promise<KeyRange[]> {
-    const parts: KeyRange[] = [];
-    let { startKey } = range;
-    for (const region of await this.regions(this.border(startKey, isRaw), this.border(range.endKey, isRaw))) {
-      const endKey = keyLayoutOf(this.client).keyOfBoundary(region.endKey, isRaw);
-      if (!isBeforeEnd(endKey, range.endKey)) break;
-      // This is the last region, or a region of raw keys that has no room for a transactional key.
-      if (compareBytes(endKey, startKey) <= 0) continue;
-      parts.push({ startKey, endKey });
-      startKey = endKey;
+  /** Divides disjoint ranges of transactional keys at the current region boundaries. */
+  async partsOf(ranges: readonly KeyRange[]): Promise<KeyRange[]> {
+    return (await this.#locate(ranges, 'txn')).flatMap((part) => part.ranges);
+  }
+
+  /** Divides disjoint ranges at region boundaries. The parts cover exactly the ranges, whatever PD reports. */
+  async #locate(ranges: readonly KeyRange[], form: VisitOptions['form']): Promise<LocatedPart[]> {
+    const layout = keyLayoutOf(this.client);
+    const keyOf = (border: Uint8Array) => (form === 'boundary' ? border : layout.keyOfBoundary(border, form === 'raw'));
+    const borderOf = (key: Uint8Array) => (form === 'boundary' ? key : this.border(key, form === 'raw'));
+    const sorted = ranges
+      .filter(({ startKey, endKey }) => isBeforeEnd(startKey, endKey))
+      .sort((a, b) => compareBytes(a.startKey, b.startKey));
+    const end = borderOf((sorted.at(-1) ?? ALL_KEYS).endKey);
+    const parts: LocatedPart[] = [];
+    let page: readonly PdRegion[] = [];
+    for (const range of sorted) {
+      for (let { startKey } = range; ; ) {
+        // The empty transactional key is encoded too, because regions of raw keys may precede it.
+        const border = form === 'txn' ? encodeBytes(startKey) : borderOf(startKey);
+        const search = (): PdRegion | undefined =>
+          page[partitionPoint(page.length, (i) => !isBeforeEnd(border, (page[i] as PdRegion).region.endKey))];
+        if (search() === undefined) page = await this.client.pd.scanRegions(border, end, PAGE);
+        const { region, leader } = search() ?? {};
+        const isKnown = region !== undefined && compareBytes(region.startKey, border) <= 0;
+        const next = region === undefined ? range.endKey : keyOf(isKnown ? region.endKey : region.startKey);
+        const endKey = isBeforeEnd(startKey, next) ? earlierEnd(next, range.endKey) : range.endKey;
+        const found = isKnown && leader !== undefined ? { region, leader } : undefined;
+        if (found === undefined || parts.at(-1)?.found?.region !== region) parts.push({ found, ranges: [] });
+        parts.at(-1)?.ranges.push({ startKey, endKey });
+        if (endsNoLater(range.endKey, endKey)) break;
+        startKey = endKey;
+      }
     }
-    return [...parts, { startKey, endKey: range.endKey }];
+    return parts;
+  }
+
+  /**
+   * Calls `work` for the regions of disjoint ranges, on all stores at once. The regions of one call have their leaders on
+   * one store. A call that has made progress returns the ranges that remain. One that has not throws {@link Retry}.
+   */
+  async visit(
+    ranges: readonly KeyRange[],
+    options: VisitOptions,
+    work: (parts: readonly [RegionPart, ...RegionPart[]]) => Promise<readonly KeyRange[]>,
+  ): Promise<void> {
+    const { what, form, signal, perStore, batchSize } = options;
+    const storeOf = ({ found }: LocatedPart): number => found?.leader.storeId ?? 0;
+    const visit = async (parts: readonly [LocatedPart, ...LocatedPart[]]): Promise<LocatedPart[]> => {
+      signal?.throwIfAborted();
+      const { sinceMs, count } = parts[0].failures ?? { sinceMs: this.clock.monotonicMs(), count: 0 };
+      try {
+        const [first, ...others] = parts.flatMap(({ found, ranges }) => (found ? { ...found, ranges } : []));
+        if (first === undefined) throw new Retry(NO_LEADER);
+        return await this.#locate(await work([first, ...others]), form);
+      } catch (error) {
+        await this.#backOff(what, error, { sinceMs, count }, signal);
+        const again = await this.#locate(
+          parts.flatMap((part) => part.ranges),
+          form,
+        );
+        return again.map((part) => ({ ...part, failures: { sinceMs, count: count + 1 } }));
+      }
+    };
+    const all = await this.#locate(ranges, form);
+    options.planned?.(
+      all.flatMap((part) => part.ranges),
+      new Set(all.map(storeOf)).size,
+    );
+    const failures = await visitRegions(all, { storeOf, perStore, total: VISITS_MAX, batchSize, visit });
+    if (failures.length > 0) throw failures[0];
   }
 
   /** Repeats `work` with exponential backoff for as long as it throws {@link Retry}. */
   async retrying<T>(what: string, work: () => Promise<T>, signal?: AbortSignal): Promise<T> {
     const sinceMs = this.clock.monotonicMs();
-    for (let attempt = 0; ; attempt++) {
+    for (let count = 0; ; count++) {
       signal?.throwIfAborted();
       try {
         return await work();
       } catch (error) {
-        if (!(error instanceof Retry)) throw error;
-        signal?.throwIfAborted();
-        // Callers wrap whatever a request has thrown, but only a fault of the environment can pass with time.
-        if (typeof error.why !== 'string' && !(error.why instanceof TesseraError)) throw error.why;
-        if (isRefusal(error.why)) throw new BackupError('Backup:Refused', `${what}: ${error.message}`, error);
-        if (error.why instanceof GrpcError && error.why.status === Status.UNIMPLEMENTED) {
-          const text = `${what}: a store runs a release that does not support this request, so upgrade it first (${error.message})`;
-          throw new BackupError('Backup:Refused', text, error);
-        }
-        if (this.clock.monotonicMs() - sinceMs > this.#waitLimitMs) {
-          throw new BackupError('Backup:Failed', `${what}: ${error.message}`, error);
-        }
+        await this.#backOff(what, error, { sinceMs, count }, signal);
       }
-      await sleep(this.clock, backoffMs(RETRY, attempt), signal);
     }
+  }
+
+  /** Waits before the next attempt, or throws if there must be none. */
+  async #backOff(what: string, error: unknown, { sinceMs, count }: Failures, signal?: AbortSignal): Promise<void> {
+    if (!(error instanceof Retry)) throw error;
+    signal?.throwIfAborted();
+    // Callers wrap whatever a request has thrown, but only a fault of the environment can pass with time.
+    if (typeof error.why !== 'string' && !(error.why instanceof TesseraError)) throw error.why;
+    if (isRefusal(error.why)) throw new BackupError('Backup:Refused', `${what}: ${error.message}`, error);
+    if (error.why instanceof GrpcError && error.why.status === Status.UNIMPLEMENTED) {
+      const text = `${what}: a store runs a release that does not support this request, so upgrade it first (${error.message})`;
+      throw new BackupError('Backup:Refused', text, error);
+    }
+    if (this.clock.monotonicMs() - sinceMs > this.#waitLimitMs) {
+      throw new BackupError('Backup:Failed', `${what}: ${error.message}`, error);
+    }
+    await sleep(this.clock, backoffMs(RETRY, count), signal);
   }
 
   [Symbol.dispose](): void {

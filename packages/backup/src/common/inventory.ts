@@ -14,7 +14,7 @@ import { ALL_KEYS, concatBytes, equalBytes, fromUtf8, type KeyRange, prefixEnd, 
 import { type Client, RequestRejectedError } from '@tessera/client';
 import { detectApiVersion } from '@tessera/client/api-version';
 import { requestPd } from '@tessera/client/channels';
-import { inKeyspace } from '@tessera/client/extension';
+import { inKeyspace, visitRawRanges } from '@tessera/client/extension';
 import { findEncodedEnd, keyspacePrefix, RAW_KEY_BYTE, TIDB_KEY_BYTES, TIMESTAMP_BYTES } from '@tessera/codec';
 import { type KeyspaceInfo, listKeyspaces } from '@tessera/pd-client';
 import {
@@ -24,6 +24,7 @@ import {
   scanPrefix,
 } from '@tessera/pd-client/application-keys';
 import { OTHER_KEYS_BYTES_MAX, readOtherKeys } from './other-keys.ts';
+import { settleAll } from './run-concurrently.ts';
 
 /** The keys that one kind of client reaches. `client.inKeyspace(keyspace?.id)` is such a client. */
 export interface DataSet extends KeyRange {
@@ -58,6 +59,8 @@ export interface PlacementGroup {
 
 export const TOO_MANY_KEYS: string = `etcd keys of applications (more than ${OTHER_KEYS_BYTES_MAX >> 20} MiB)`;
 const PAGE_KEYS = 4096;
+/** Hundreds of these pages can be in flight. */
+const CONCURRENT_PAGE_KEYS = 1024;
 /** One client reads this many keys in a fraction of a second, whereas all commit records of a cluster could take hours. */
 const INSPECTED_KEYS_MAX = 16 * PAGE_KEYS;
 /** PD responds to the creation of a keyspace only after its regions have been split. */
@@ -101,15 +104,28 @@ export async function hasKeys(anyClient: Client, set: DataSet, signal?: AbortSig
   const isV1Cluster = set.startKey.length === 0;
   const first = { limit: 1, keyOnly: true, signal };
   if (set.isRaw) {
-    for await (const page of client.raw.scanPages({ keyOnly: true, pageSize: isV1Cluster ? PAGE_KEYS : 1, signal })) {
-      if (page.some(({ key }) => !isV1Cluster || !isVersionedKey(key))) return true;
-    }
+    if (isV1Cluster) return await hasUnversionedKeys(client, signal);
+    for await (const _ of client.raw.scan(first)) return true;
     return false;
   }
   if (isV1Cluster && !(await hasCommitRecords(client))) return false;
   const bounds = set.keyspace === undefined && !isV1Cluster && { start: set.startKey, end: scanEndOf(set) };
   for await (const _ of (await client.snapshot()).scan({ ...first, ...bounds })) return true;
   return false;
+}
+
+/** In API V1, the raw keys are among those of all long values, so the regions are searched concurrently. */
+async function hasUnversionedKeys(client: Client, outer: AbortSignal | undefined): Promise<boolean> {
+  const found = new AbortController();
+  await visitRawRanges(client, outer, async ({ start, end }) => {
+    const signal = AbortSignal.any(outer === undefined ? [found.signal] : [found.signal, outer]);
+    const options = { start, ...(end.length > 0 && { end }), keyOnly: true, pageSize: CONCURRENT_PAGE_KEYS, signal };
+    for await (const page of client.raw.scanPages(options))
+      if (page.some(({ key }) => !isVersionedKey(key))) found.abort();
+  }).catch((error: unknown) => {
+    if (!found.signal.aborted) throw error;
+  });
+  return found.signal.aborted;
 }
 
 /** A store of API V2 rejects a scan from "m" to "n", because both ends must have the same first byte. */
@@ -151,8 +167,11 @@ export async function otherRawColumnFamilies(anyClient: Client, signal?: AbortSi
     return false;
   };
   try {
-    const inLock = await hasRawKeys('lock', (key) => findEncodedEnd(key) === key.length);
-    return [...(inLock ? ['lock'] : []), ...((await hasRawKeys('write', isVersionedKey)) ? ['write'] : [])];
+    const found = await settleAll([
+      hasRawKeys('lock', (key) => findEncodedEnd(key) === key.length),
+      hasRawKeys('write', isVersionedKey),
+    ]);
+    return ['lock', 'write'].filter((_, i) => found[i]);
   } catch (error) {
     // Stores with TTL have no other column families.
     if (error instanceof RequestRejectedError && /cf/i.test(error.message)) return [];
@@ -174,19 +193,24 @@ export async function readClusterMetadata(client: Client): Promise<ClusterMetada
     if (status !== 200) throw new RequestRejectedError(`PD responded to GET ${path} with HTTP ${status}: ${text}`);
     return JSON.parse(text) ?? [];
   };
-  const users = await list<ClusterMetadata['users'][number]>('/pd/api/v1/users');
-  const groups = (await list<PlacementGroup>('/pd/api/v1/config/placement-rule')).map((group) => ({
+  const { pd, clusterId } = client;
+  const [users, allGroups, others, affinityRule, hasFeeds, groupsAndLabels] = await settleAll([
+    list<ClusterMetadata['users'][number]>('/pd/api/v1/users'),
+    list<PlacementGroup>('/pd/api/v1/config/placement-rule'),
+    readOtherKeys(pd),
+    scanPrefix(pd, `/pd/${clusterId}/${AFFINITY_RULES}`).next(),
+    hasChangefeeds(pd),
+    readGroupsAndLabels(pd, clusterId),
+  ]);
+  const groups = allGroups.map((group) => ({
     ...group,
     rules: (group.rules ?? []).filter(({ id }) => group.group_id !== 'pd' || id !== 'default'),
   }));
-  const { pd, clusterId } = client;
-  const others = await readOtherKeys(pd);
   const omitted = others === undefined ? [TOO_MANY_KEYS] : [];
-  if ((await scanPrefix(pd, `/pd/${clusterId}/${AFFINITY_RULES}`).next()).done !== true)
-    omitted.push('affinity groups');
-  if (await hasChangefeeds(pd)) omitted.push('TiCDC changefeeds');
+  if (affinityRule.done !== true) omitted.push('affinity groups');
+  if (hasFeeds) omitted.push('TiCDC changefeeds');
   return {
-    keys: { ...(await readGroupsAndLabels(pd, clusterId)), ...others },
+    keys: { ...groupsAndLabels, ...others },
     omitted,
     users: users.map(({ name, grants, common_names }) => ({ name, grants, common_names })),
     placementGroups: groups.filter(({ rules }) => rules.length > 0),

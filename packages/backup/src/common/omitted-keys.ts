@@ -13,11 +13,13 @@ import {
   otherRawColumnFamilies,
 } from './inventory.ts';
 import { isOtherKey } from './other-keys.ts';
+import { runConcurrently } from './run-concurrently.ts';
 
 export type KeyKind = 'raw' | 'transactional';
 
 /** A message names this many data sets, and counts the others. */
 const NAMED_MAX = 10;
+const SETS_AT_ONCE = 16;
 
 /** Returns the data sets that have keys and that are not covered. */
 export async function findOmittedKeys(
@@ -32,11 +34,12 @@ export async function findOmittedKeys(
     if (error instanceof ClientError) return true;
     throw error;
   };
-  const omitted: DataSet[] = [];
-  for (const set of dataSetsOf(inventory)) {
-    if (!isCovered(set) && (await hasKeys(client, set, signal).catch(assumeKeys))) omitted.push(set);
-  }
-  return omitted;
+  const sets = dataSetsOf(inventory).filter((set) => !isCovered(set));
+  const omitted = new Set<DataSet>();
+  await runConcurrently(sets, SETS_AT_ONCE, async (set) => {
+    if (await hasKeys(client, set, signal).catch(assumeKeys)) omitted.add(set);
+  });
+  return sets.filter((set) => omitted.has(set));
 }
 
 /** Lists data sets and metadata for a message. The result is empty if there are none. */

@@ -3,6 +3,7 @@ import { fromLatin1, prefixEnd } from '@tessera/base';
 import { RESERVED_PREFIXES } from '@tessera/codec';
 import type { PdClient } from '@tessera/pd-client';
 import { type ApplicationKeys, LABEL_RULES, RESOURCE_GROUPS, scanRange } from '@tessera/pd-client/application-keys';
+import { settleAll } from './run-concurrently.ts';
 
 /** The state of running servers: that of PD, of Tessera's commands, and the elections and notifications of TiDB. */
 const NOT_CARRIED = [
@@ -23,19 +24,21 @@ export const OTHER_KEYS_BYTES_MAX: number = 4 * 1024 * 1024;
 
 /** Returns the keys that clients have stored, or undefined if they exceed {@link OTHER_KEYS_BYTES_MAX}. */
 export async function readOtherKeys(pd: PdClient): Promise<ApplicationKeys | undefined> {
-  const found: [string, string][] = [];
   let bytes = 0;
   // For etcd, a zero byte is the first key as a start, and no bound as an end.
   const unbounded = Uint8Array.of(0);
   const prefixes = NOT_CARRIED.toSorted().map(fromLatin1);
-  for (const [i, start] of [unbounded, ...prefixes.map((prefix) => prefixEnd(prefix))].entries()) {
+  const readGap = async (start: Uint8Array, i: number): Promise<[string, string][]> => {
+    const found: [string, string][] = [];
     for await (const { key, value } of scanRange(pd, start, prefixes[i] ?? unbounded)) {
       bytes += key.length + value.length;
-      if (bytes > OTHER_KEYS_BYTES_MAX) return undefined;
+      if (bytes > OTHER_KEYS_BYTES_MAX) break;
       found.push([key, value.toString('base64')]);
     }
-  }
-  return Object.fromEntries(found);
+    return found;
+  };
+  const gaps = await settleAll([unbounded, ...prefixes.map((prefix) => prefixEnd(prefix))].map(readGap));
+  return bytes > OTHER_KEYS_BYTES_MAX ? undefined : Object.fromEntries(gaps.flat());
 }
 
 /** Whether {@link readOtherKeys} would return this key. */

@@ -1,26 +1,61 @@
+/** Bounded concurrency for work on files and records. Work on regions uses `BulkCluster.visit`. */
+
+/** The maximum number of concurrent calls. A function returns how many calls with items like this one may run together. */
+type Concurrency<T> = number | ((item: T) => number);
+
+/** Shares are integers, so that their sums are exact. */
+const WHOLE = 2 ** 30;
+const STORAGE_BYTES = 32 * 1024 * 1024;
+/** At 50 ms for each, this is a quarter of the request rate that S3 allows for one prefix. */
+export const STORAGE_REQUESTS_MAX = 64;
+
+/** Returns the concurrency for requests to a backup's storage that each hold `sizeBytes` in memory. */
+export function requestsOfSize(sizeBytes: number): number {
+  return Math.max(4, Math.min(STORAGE_REQUESTS_MAX, STORAGE_BYTES / sizeBytes));
+}
+
+function shareOf<T>(concurrency: Concurrency<T>, item: T): number {
+  return Math.ceil(WHOLE / (typeof concurrency === 'number' ? concurrency : concurrency(item)));
+}
+
+/** Like `Promise.all`, but it rejects only when all have settled, so that no work continues after a failure. */
+export async function settleAll<T extends readonly unknown[] | []>(
+  work: T,
+): Promise<{ -readonly [K in keyof T]: Awaited<T[K]> }> {
+  await Promise.allSettled(work);
+  return await Promise.all(work);
+}
+
 /**
  * Calls `work` for each item, with at most `concurrency` calls in flight. After a failure no further call starts, and
  * the first error is thrown once the running calls have settled.
  */
 export async function runConcurrently<T>(
   items: readonly T[],
-  concurrency: number,
+  concurrency: Concurrency<T>,
   work: (item: T) => Promise<void>,
 ): Promise<void> {
-  const queue = items.values();
-  let failure: { readonly error: unknown } | undefined;
-  const worker = async (): Promise<void> => {
+  const failures: unknown[] = [];
+  let used = 0;
+  let wake = (): void => {};
+  const nextEnd = (): Promise<void> => new Promise((resolve) => (wake = resolve));
+  const run = async (item: T, share: number): Promise<void> => {
+    used += share;
     try {
-      for (const item of queue) {
-        if (failure !== undefined) return;
-        await work(item);
-      }
+      await work(item);
     } catch (error) {
-      failure ??= { error };
+      failures.push(error);
     }
+    used -= share;
+    wake();
   };
-  await Promise.all(Array.from({ length: concurrency }, worker));
-  if (failure !== undefined) throw failure.error;
+  for (const item of items) {
+    while (used >= WHOLE) await nextEnd();
+    if (failures.length > 0) break;
+    void run(item, shareOf(concurrency, item));
+  }
+  while (used > 0) await nextEnd();
+  if (failures.length > 0) throw failures[0];
 }
 
 /**
@@ -29,17 +64,22 @@ export async function runConcurrently<T>(
  */
 export async function* mapAhead<T, R>(
   items: Iterable<T> | AsyncIterable<T>,
-  concurrency: number,
+  concurrency: Concurrency<T>,
   work: (item: T) => Promise<R>,
 ): AsyncGenerator<R> {
   const running: Promise<R>[] = [];
+  const shares: number[] = [];
   try {
     for await (const item of items) {
       const result = work(item);
       // The error is thrown when its result is due.
       result.catch(() => {});
       running.push(result);
-      if (running.length >= concurrency) yield await (running.shift() as Promise<R>);
+      shares.push(shareOf(concurrency, item));
+      while (shares.reduce((sum, share) => sum + share, 0) >= WHOLE) {
+        shares.shift();
+        yield await (running.shift() as Promise<R>);
+      }
     }
     while (running.length > 0) yield await (running.shift() as Promise<R>);
   } finally {

@@ -66,9 +66,8 @@ export class SafePoint implements AsyncDisposable {
     let announced = await update(ts - 1n);
     // PD ignores a service safe point below the current minimum. If that is exactly `ts`, hold it there.
     if (announced === ts) announced = await update(ts);
-    const collected = await pd.getGcSafePoint();
+    const [collected, states] = await Promise.all([pd.getGcSafePoint(), keyspaceGcStates(pd)]);
     const keys = keyLayoutOf(this.#client);
-    const states = await keyspaceGcStates(pd);
     let safePoint = states.has(keys.keyspaceId ?? -1) ? 0n : laterTs(announced, collected);
     for (const [id, { txnSafePoint }] of states) {
       const startKey = keyspacePrefix('txn', id);

@@ -3,7 +3,7 @@ import { type KeyRange, must, overlapOf } from '@tessera/base';
 import type { Client } from '@tessera/client';
 import { keyLayoutOf } from '@tessera/client/extension';
 import type { DataSet } from '../common/inventory.ts';
-import { runConcurrently } from '../common/run-concurrently.ts';
+import { settleAll } from '../common/run-concurrently.ts';
 import { SafePoint } from '../common/safe-point.ts';
 import { scanBoundsOf } from '../restore/check-empty.ts';
 import {
@@ -11,10 +11,10 @@ import {
   type ChecksumRead,
   isSameChecksum,
   readChecksum,
+  readChecksumOfEach,
   readFirstChecksum,
 } from '../verify/checksums.ts';
 import { checkNotCollected, findDifference } from '../verify/difference.ts';
-import { RANGES_AT_ONCE } from '../verify/state-checksums.ts';
 import type { CopyContext } from './copy-context.ts';
 import { differences, scanPages } from './scan-pages.ts';
 
@@ -47,9 +47,7 @@ export interface PartComparison {
 
 /** Divides the transactional keys at the source's region boundaries, so that a mismatch concerns a small range. */
 export async function comparedRanges({ scope, source }: CopyContext): Promise<KeyRange[]> {
-  const ranges: KeyRange[][] = [];
-  for (const set of scope.transactional) ranges.push(await source.partsOf(set, false));
-  return ranges.flat();
+  return await source.partsOf(scope.transactional);
 }
 
 /** Compares at full speed. The caller holds the source's GC. */
@@ -62,11 +60,15 @@ export async function compareChecksums(
   const result = { mismatches: [] as KeyRange[], pairs: 0, bytes: 0 };
   const hold = await SafePoint.hold(lease.cluster.client, snapshots.targetTs, { id: 'copy-target' });
   try {
-    await runConcurrently(ranges, RANGES_AT_ONCE, async (range) => {
-      const [wanted, found] = await readBoth(context, [range], snapshots);
+    const [ofSource, ofTarget] = await settleAll([
+      readChecksumOfEach(context.source, ranges, readAt(context, snapshots.sourceTs)),
+      readChecksumOfEach(lease.cluster, ranges, readAt(context, snapshots.targetTs)),
+    ]);
+    for (const [i, range] of ranges.entries()) {
+      const [wanted, found] = [ofSource[i] as Checksum, ofTarget[i] as Checksum];
       if (!isSameChecksum(wanted, found)) result.mismatches.push(range);
       else [result.pairs, result.bytes] = [result.pairs + found.pairs, result.bytes + found.bytes];
-    });
+    }
   } finally {
     if (lease.signal.aborted) hold.stopRenewing();
     else await hold.release();

@@ -55,8 +55,13 @@ const MAINTENANCE_MS = 30_000;
 const VERIFY_PASSES_MAX = 10;
 /** Work that took longer before a cutover is not repeated while writes are paused. */
 const REPEATED_MS_MAX = 1500;
-/** Writes are paused only once the lag is below this. */
+/** Nor is it repeated from this round-trip time on, where its requests alone would extend the pause by a second. */
+const DISTANT_MS = 100;
+/** Writes are paused only once the lag is below this time plus the round trips of two batches. */
 const CUTOVER_LAG_MS = 2000;
+const BATCH_ROUND_TRIPS = 12;
+/** A cutover fails if the lag has not reached a new minimum for this long, and warns of a batch that takes longer. */
+const CATCH_UP_MS = 60_000;
 /** The source is reopened after this time. It exceeds the 20 s for which the locks of a crashed client can last. */
 const PAUSE_MS_MAX = 30_000;
 /** The target's timestamps may trail the source's by this much, so that small differences cause no adjustments. */
@@ -90,7 +95,7 @@ export interface AttemptResult {
   readonly pausedMs?: number;
 }
 
-/** A cutover failed after it had paused writes. It is not retried, so that the source stays available. */
+/** A cutover has failed. It is not retried, so that it does not pause writes again or at an unexpected time. */
 export class CutoverError extends BackupError {
   constructor(message: string, cause?: unknown) {
     super('Backup:Failed', message, cause);
@@ -231,12 +236,11 @@ export class CopyAttempt implements AsyncDisposable {
     }
   }
 
-  async #applyBatch(minTs = 0n): Promise<void> {
+  async #applyBatch(): Promise<void> {
     const { source, lease } = this.#context;
     assert(this.#hold !== undefined, "changes are read only while the source's GC is held");
     assert(lease.record.nextKey === undefined, 'changes are applied only to a complete snapshot');
-    const ts = await this.#resumedFollower.applyBatch(minTs);
-    assert(ts >= minTs, 'a batch reaches its minimum timestamp');
+    const ts = await this.#resumedFollower.applyBatch(0n);
     assert(this.#appliedTs === ts, 'the record has the timestamp of the batch');
     const now = await source.client.pd.getTimestamp();
     lease.setAge(physicalMsOf(now) - physicalMsOf(ts));
@@ -370,14 +374,17 @@ export class CopyAttempt implements AsyncDisposable {
     const { clock } = source;
     // A store that cannot confirm is found before any write is rejected.
     await requireFences(source, 'source');
-    await this.#applyBatch();
+    const rttMs = (await source.roundTripMs()) + (await lease.cluster.roundTripMs());
+    await this.#applyBatchOrWarn();
     const beganMs = clock.monotonicMs();
     await scope.checkFollowable(lease.signal);
     const checkMs = clock.monotonicMs() - beganMs;
     let { tookMs, ...totals } = await this.#verify();
-    const isQuick = checkMs + tookMs < REPEATED_MS_MAX;
-    do await this.#applyBatch();
-    while (lease.lagMs > CUTOVER_LAG_MS);
+    const isQuick = checkMs + tookMs < REPEATED_MS_MAX && rttMs < DISTANT_MS;
+    await this.#raw.passPrefetchedTimestamps();
+    await this.#catchUp(rttMs);
+    const pauseMsMax = PAUSE_MS_MAX + 2 * BATCH_ROUND_TRIPS * rttMs;
+    let targetTs = 0n;
 
     const outgoing = outgoingRecord(source);
     await outgoing.load();
@@ -387,13 +394,18 @@ export class CopyAttempt implements AsyncDisposable {
     const drain = async (): Promise<void> => {
       await requireFences(source, 'source');
       totals = (await this.#drain(isQuick)) ?? totals;
+      // At this timestamp, the target has the final state of the source.
+      targetTs = await lease.advanceTimestamps(await source.client.pd.getTimestamp());
       // The command `reopen` lifts the fence without taking the lease.
       await outgoing.checkUnchanged();
     };
     try {
       await outgoing.save({ targetId: `${lease.cluster.client.clusterId}`, target: this.#options.targetName });
-      if (!(await endsWithin(clock, PAUSE_MS_MAX, orAborted(drain(), lease.signal))))
-        throw new BackupError('Backup:Failed', `the last changes did not arrive within ${PAUSE_MS_MAX / 1000} s`);
+      if (!(await endsWithin(clock, pauseMsMax, orAborted(drain(), lease.signal))))
+        throw new BackupError(
+          'Backup:Failed',
+          `the last changes did not arrive within ${Math.floor(pauseMsMax / 1000)} s`,
+        );
     } catch (error) {
       // If another command has changed the record, that command decides about the source.
       const isOpen = await outgoing.save(undefined).then(
@@ -406,11 +418,39 @@ export class CopyAttempt implements AsyncDisposable {
         : 'The source may still reject writes: run the command again';
       throw new CutoverError(`the cutover was cancelled: ${describeError(error)}. ${state}`, error);
     }
-    const targetTs = await this.#openTarget();
+    await this.#openTarget();
     const pausedMs = Math.round(clock.monotonicMs() - pausedAtMs);
     if (!isQuick) totals = await this.#verifyAfterCutover(targetTs);
     this.#isFinished = true;
     return { ...totals, pausedMs };
+  }
+
+  /** A batch has no time limit, because it can be of any size. */
+  async #applyBatchOrWarn(): Promise<void> {
+    const applying = this.#applyBatch();
+    if (await endsWithin(this.#context.source.clock, CATCH_UP_MS, applying)) return;
+    this.#warn(
+      `the cutover has waited ${CATCH_UP_MS / 1000} s for one batch of changes, and the source still accepts writes. ` +
+        'The backlog is large, or a long transaction or an unavailable region holds the change feed back',
+    );
+    await applying;
+  }
+
+  /** Applies batches until the lag is as short as the distance allows. */
+  async #catchUp(rttMs: number): Promise<void> {
+    const { source, lease } = this.#context;
+    const lagMsMax = CUTOVER_LAG_MS + 2 * BATCH_ROUND_TRIPS * rttMs;
+    for (let leastMs = Number.POSITIVE_INFINITY, improvedMs = 0; ; ) {
+      await this.#applyBatchOrWarn();
+      const [{ lagMs }, nowMs] = [lease, source.clock.monotonicMs()];
+      if (lagMs <= lagMsMax) return;
+      if (lagMs < 0.9 * leastMs) [leastMs, improvedMs] = [lagMs, nowMs];
+      if (nowMs - improvedMs < CATCH_UP_MS) continue;
+      throw new CutoverError(
+        `the cutover did not start: the target is ${lagMs} ms behind and is not catching up, but must be within ${lagMsMax} ms ` +
+          `at a round-trip time of ${rttMs} ms. The source still accepts writes. Reduce its write load or end its long transactions, and run the command again`,
+      );
+    }
   }
 
   /** Applies the last changes of the fenced source. With `verifies`, it repeats the checks and returns their totals. */
@@ -419,29 +459,32 @@ export class CopyAttempt implements AsyncDisposable {
     await (await replicationOf(source.client)).awaitLocks(lease.signal);
     // An async commit may have used the next timestamp, so this is the one after it.
     const finalTs = (await source.client.pd.getTimestamps(2)) + 1n;
-    await this.#applyBatch(finalTs);
-    await this.#raw.apply(finalTs);
-    if (verifies) await scope.checkFollowable(lease.signal);
-    await this.#copyMetadata();
-    if (scope.api === 'V2') await this.#raw.synchronize();
+    const copyRest = async (): Promise<void> => {
+      await Promise.all([this.#raw.apply(finalTs), this.#copyMetadata()]);
+      if (scope.api === 'V2') await this.#raw.synchronize();
+    };
+    const [ts] = await Promise.all([
+      this.#resumedFollower.applyBatch(finalTs),
+      copyRest(),
+      verifies && scope.checkFollowable(lease.signal),
+    ]);
+    assert(ts >= finalTs, 'the last batch reaches the final timestamp');
+    lease.setAge(0);
+    this.#options.report({ kind: 'applied', ts, lagMs: 0, isComplete: true });
     const comparison = verifies ? await this.#compare(await comparedRanges(this.#context)) : undefined;
     if (comparison !== undefined && comparison.mismatches.length > 0)
       throw new BackupError(
         'Backup:Failed',
         `the checksums of ${rangesText(comparison.mismatches.slice(0, 3))} differ`,
       );
-    await lease.advanceTimestamps(await source.client.pd.getTimestamp());
     return comparison && { pairs: comparison.pairs, bytes: comparison.bytes };
   }
 
-  /** Returns a timestamp at which the target has the final state of the source. */
-  async #openTarget(): Promise<bigint> {
+  async #openTarget(): Promise<void> {
     const { lease } = this.#context;
     assert(lease.phase === 'following', 'only a verified target is opened');
     try {
-      const ts = await lease.cluster.client.pd.getTimestamp();
       await lease.release({ outcome: 'cutover' });
-      return ts;
     } catch (error) {
       const state =
         'The source rejects writes, and the target may be open. Run the command again to complete the cutover';

@@ -25,6 +25,7 @@ export class CopyScope {
   readonly #writer: string;
   readonly #hasTransactions: boolean;
   #inventory: Inventory;
+  #copyingKeyspaces: Promise<unknown> = Promise.resolve();
 
   private constructor(
     source: BulkCluster,
@@ -67,7 +68,14 @@ export class CopyScope {
   }
 
   /** Lists the keyspaces of the source again, and creates those that the target lacks. */
-  async copyKeyspaces(): Promise<void> {
+  copyKeyspaces(): Promise<void> {
+    // Concurrent calls would create the same keyspace twice.
+    const copying = this.#copyingKeyspaces.then(() => this.#copyKeyspaces());
+    this.#copyingKeyspaces = Promise.allSettled([copying]);
+    return copying;
+  }
+
+  async #copyKeyspaces(): Promise<void> {
     if (this.api !== 'V2') return;
     const inventory = await readInventory(this.#source.client);
     for (const keyspace of missingKeyspaces(inventory, await readInventory(this.#target))) {

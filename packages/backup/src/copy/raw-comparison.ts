@@ -9,7 +9,14 @@ import { keyLayoutOf } from '@tessera/client/extension';
 import { BulkCluster } from '../common/bulk-cluster.ts';
 import type { DataSet } from '../common/inventory.ts';
 import { scanBoundsOf } from '../restore/check-empty.ts';
-import { isSameChecksum, readChecksum, readFirstChecksum } from '../verify/checksums.ts';
+import {
+  type Checksum,
+  isSameChecksum,
+  readChecksum,
+  readChecksumOfEach,
+  readChecksums,
+  readFirstChecksum,
+} from '../verify/checksums.ts';
 import { unstableRanges } from '../verify/difference.ts';
 import type { Difference, PartComparison } from './compare-checksums.ts';
 import type { CopyContext } from './copy-context.ts';
@@ -65,7 +72,7 @@ export class RawComparison {
 
   /** Compares all raw keys at full speed. It applies raw changes, so nothing else may do that meanwhile. */
   async compareAll(): Promise<Difference | undefined> {
-    for (const set of this.#context.scope.raw) {
+    for await (const set of this.#mismatches()) {
       for (let rest: DataSet | undefined = set; rest !== undefined; ) {
         const { endKey, suspects }: RawStep = await this.compareFirstPart(rest);
         const difference = await this.confirm({ ...rest, endKey }, suspects);
@@ -74,6 +81,20 @@ export class RawComparison {
       }
     }
     return undefined;
+  }
+
+  /** Yields the parts of the data sets whose checksums differ. */
+  async *#mismatches(): AsyncGenerator<DataSet> {
+    const read = { raw: true, ts: 0n, signal: this.#context.lease.signal };
+    for (const set of this.#context.scope.raw) {
+      const [source, target] = this.#clientsOf(set);
+      using from = new BulkCluster(source);
+      using to = new BulkCluster(target);
+      const wanted = await readChecksums(from, [set], read);
+      const found = await readChecksumOfEach(to, wanted, read);
+      for (const [i, part] of wanted.entries())
+        if (!isSameChecksum(part, found[i] as Checksum)) yield { ...set, startKey: part.startKey, endKey: part.endKey };
+    }
   }
 
   /** Applies raw changes, so nothing else may do that meanwhile. */

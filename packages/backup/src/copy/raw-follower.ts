@@ -8,14 +8,18 @@ import type { Client, KvPair } from '@tessera/client';
 import { keyLayoutOf, replicationOf } from '@tessera/client/extension';
 import type { ChangeReader } from '@tessera/client/replication';
 import { keyspaceIdAt } from '@tessera/codec';
-import { isVersionedKey } from '../common/inventory.ts';
-import { runConcurrently } from '../common/run-concurrently.ts';
+import { hasKeys, isVersionedKey } from '../common/inventory.ts';
+import { runConcurrently, settleAll } from '../common/run-concurrently.ts';
 import { scanBoundsOf } from '../restore/check-empty.ts';
 import type { CopyContext } from './copy-context.ts';
 import { differences, scanPages, type Write } from './scan-pages.ts';
 
 /** A TTL takes one request for each key, and so may a put. */
 const REQUESTS_AT_ONCE = 128;
+/** Each data set that is being compared holds a page of both sides. */
+const SETS_AT_ONCE = 8;
+/** Reading this many long values between two raw keys costs less than another request. */
+const RUN_GAP_KEYS = 32;
 
 export class RawFollower implements Disposable {
   readonly #context: CopyContext;
@@ -30,11 +34,11 @@ export class RawFollower implements Disposable {
   async synchronize(range: KeyRange = ALL_KEYS): Promise<number> {
     const { lease, scope } = this.#context;
     const { signal } = lease;
-    if (scope.api === 'V2' && !this.#hasPassedPrefetched) await this.#passPrefetchedTimestamps();
+    await this.passPrefetchedTimestamps();
     let count = 0;
-    for (const set of scope.raw) {
+    await runConcurrently(scope.raw, SETS_AT_ONCE, async (set) => {
       const part = overlapOf(set, range);
-      if (part === undefined) continue;
+      if (part === undefined) return;
       const id = set.keyspace?.id;
       const [source, target] = [this.#context.sourceClientOf(id), lease.clientOf(id)];
       const bounds = scanBoundsOf(source, part, true);
@@ -42,22 +46,33 @@ export class RawFollower implements Disposable {
         const [wanted, found] = await Promise.all(
           [source, target].map(({ raw }) => raw.checksum({ ...bounds, signal })),
         );
-        if (wanted?.checksum === found?.checksum && wanted?.totalKvs === found?.totalKvs) continue;
+        if (wanted?.checksum === found?.checksum && wanted?.totalKvs === found?.totalKvs) return;
+      } else if (this.#isMixed) {
+        // A source that is followed must have no raw keys, which `checkFollowable` and `SourceWatch` check.
+        const sides = lease.record.follows ? [target] : [source, target];
+        if (!(await settleAll(sides.map((one) => hasKeys(one, set, signal)))).includes(true)) return;
       }
       for await (const writes of differences(this.#pages(source, bounds), this.#pages(target, bounds))) {
         await this.#write(id, writes);
         count += writes.length;
       }
-    }
+    });
     return count;
+  }
+
+  /** Whether a raw scan also returns the long values of transactions. */
+  get #isMixed(): boolean {
+    const { scope } = this.#context;
+    return scope.api === 'V1' && scope.transactional.length > 0;
   }
 
   /**
    * Stores give raw writes prefetched timestamps, so a write after the start of the feed can have an earlier timestamp,
    * which the feed skips. A resolved timestamp shows that no such write is still to come, and a scan then finds them all.
    */
-  async #passPrefetchedTimestamps(): Promise<void> {
-    const { source, lease } = this.#context;
+  async passPrefetchedTimestamps(): Promise<void> {
+    const { source, lease, scope } = this.#context;
+    if (scope.api !== 'V2' || this.#hasPassedPrefetched) return;
     const now = await source.client.pd.getTimestamp();
     const feed = (await replicationOf(source.client)).changes('raw', now, lease.signal);
     try {
@@ -69,11 +84,17 @@ export class RawFollower implements Disposable {
   }
 
   async *#pages({ raw }: Client, bounds: Parameters<typeof scanPages>[1]): AsyncGenerator<KvPair[], void, undefined> {
-    const { scope, lease } = this.#context;
-    const isMixed = scope.api === 'V1' && scope.transactional.length > 0;
-    for await (const all of scanPages((options) => raw.scan(options), bounds, lease.signal)) {
-      const page = isMixed ? all.filter(({ key }) => !isVersionedKey(key)) : all;
-      if (page.length > 0) yield page;
+    const scan = (range: typeof bounds, keyOnly: boolean) =>
+      scanPages((options) => raw.scan({ ...options, keyOnly }), range, this.#context.lease.signal);
+    if (!this.#isMixed) return yield* scan(bounds, false);
+    // The keys are listed first, so that the values of transactions are not transferred again.
+    for await (const listed of scan(bounds, true)) {
+      for (const run of runsOfRawKeys(listed)) {
+        for await (const all of scan(run, false)) {
+          const page = all.filter(({ key }) => !isVersionedKey(key));
+          if (page.length > 0) yield page;
+        }
+      }
     }
   }
 
@@ -132,4 +153,18 @@ export class RawFollower implements Disposable {
   [Symbol.dispose](): void {
     this.#feed?.close();
   }
+}
+
+/** Returns ranges that contain all raw keys of a page, and few others. */
+function runsOfRawKeys(page: readonly KvPair[]): { readonly start: Uint8Array; end: Uint8Array }[] {
+  const runs: ReturnType<typeof runsOfRawKeys> = [];
+  let previous = 0;
+  for (const [i, { key }] of page.entries()) {
+    if (isVersionedKey(key)) continue;
+    const run = runs.at(-1);
+    if (run !== undefined && i - previous <= RUN_GAP_KEYS) run.end = successor(key);
+    else runs.push({ start: key, end: successor(key) });
+    previous = i;
+  }
+  return runs;
 }

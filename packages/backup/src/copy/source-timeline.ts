@@ -53,7 +53,9 @@ export class SourceTimeline {
    */
   async confirm(hasChanges: boolean): Promise<TimelineMarker> {
     const last = must(this.#marker, 'a batch is applied only after the attempt has resumed');
-    const marker = hasChanges ? await this.history.writeMarker() : { ...last, startId: await this.history.startId() };
+    const marker = hasChanges
+      ? await this.history.writeMarker(last.startId)
+      : { ...last, startId: await this.history.startId() };
     if (marker.startId !== last.startId)
       throw new BackupError('Backup:Failed', 'the PD of the source has restarted or changed its leader');
     this.#marker = marker;

@@ -7,6 +7,7 @@
  */
 import { describeError, must, TesseraError } from '@tessera/base';
 import { sleep } from '@tessera/env';
+import { NEARBY_MS } from '../common/bulk-cluster.ts';
 import type { DataSet } from '../common/inventory.ts';
 import { advancePass, nextRange, PASS_REST_MS, restMsAfter } from '../verify/pass.ts';
 import { compareFirstPart, type Difference, type PartComparison, type Snapshots } from './compare-checksums.ts';
@@ -15,6 +16,8 @@ import type { RawComparison } from './raw-comparison.ts';
 
 /** A failure is reported only after this many in a row, because a failover or GC can fail a step. */
 const FAILURES_MAX = 6;
+/** A step sends each side a region lookup and a checksum request. */
+const STEP_ROUND_TRIPS = 2;
 
 export interface VerifierOptions {
   readonly raw: RawComparison;
@@ -28,6 +31,8 @@ export class StandbyVerifier {
   readonly #context: CopyContext;
   readonly #options: VerifierOptions;
   #snapshots: Snapshots | undefined;
+  /** The part of a step's duration that is due to distance. It is measured once for each pass. */
+  #travelMs: number | undefined;
   /** The work for which the current step is waiting. */
   #waiting: (() => Promise<void>) | undefined;
 
@@ -81,11 +86,15 @@ export class StandbyVerifier {
     const sets: DataSet[] = [...scope.transactional, ...(scope.api === 'V2' ? scope.raw : [])];
     const progress = lease.record.verification ?? {};
     const set = nextRange(sets, progress) ?? must(nextRange(sets, {}), 'a followed source has a data set');
+    if (this.#travelMs === undefined || progress.nextKey === undefined) {
+      const rttMs = (await source.roundTripMs()) + (await lease.cluster.roundTripMs());
+      this.#travelMs = STEP_ROUND_TRIPS * Math.max(0, rttMs - NEARBY_MS);
+    }
     const beganMs = source.clock.monotonicMs();
     const step: PartComparison & { readonly suspects?: readonly Uint8Array[] } = set.isRaw
       ? await raw.compareFirstPart(set)
       : await compareFirstPart(this.#context, set, snapshots);
-    const restMs = restMsAfter(source.clock.monotonicMs() - beganMs, step.bytes, bytesPerSec);
+    const restMs = restMsAfter(source.clock.monotonicMs() - beganMs, step.bytes, bytesPerSec, this.#travelMs);
     const { suspects = [] } = step;
     let { difference } = step;
     if (difference !== undefined || suspects.length > 0) {

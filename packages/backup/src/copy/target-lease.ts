@@ -124,13 +124,15 @@ export class TargetLease implements Disposable {
     this.#currentAtMs = this.cluster.clock.monotonicMs() - ageMs;
   }
 
-  /** Makes all later timestamps of the target greater than `ts`. */
-  async advanceTimestamps(ts: bigint): Promise<void> {
+  /** Makes all later timestamps of the target greater than `ts`, and returns one of them. */
+  async advanceTimestamps(ts: bigint): Promise<bigint> {
     const { client } = this.cluster;
-    if ((await client.pd.getTimestamp()) > ts) return;
+    const before = await client.pd.getTimestamp();
+    if (before > ts) return before;
     const body = { tso: `${ts + 1n}`, 'force-use-larger': true };
     const { status, text } = await requestPd(client, 'POST', '/pd/api/v1/admin/reset-ts', body);
-    if (status === 200 && (await client.pd.getTimestamp()) > ts) return;
+    const after = await client.pd.getTimestamp();
+    if (status === 200 && after > ts) return after;
     throw new BackupError('Backup:Failed', `the target did not advance its timestamps (HTTP ${status}: ${text})`);
   }
 

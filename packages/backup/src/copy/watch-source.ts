@@ -8,6 +8,8 @@ import { copyStatus } from './promote.ts';
 
 /** Raw keys share their column family with long values, so each check reads only this many keys of it. */
 const KEYS_PER_CHECK = 4096;
+/** After a complete search, one check is skipped for this many keys of its last step, so that a small source is not read over and over. */
+const KEYS_PER_SKIP = 256;
 
 export type SourceProblems = Pick<IncomingCopy, 'sourceFailure' | 'hasRawKeys'>;
 
@@ -17,6 +19,7 @@ export class SourceWatch {
   #apiVersion: 1 | 2 | undefined;
   /** The key at which the search for raw keys continues. */
   #nextKey: Uint8Array = new Uint8Array(0);
+  #skips = 0;
 
   constructor(source: Client, target: Client) {
     this.#source = source;
@@ -34,6 +37,7 @@ export class SourceWatch {
   }
 
   async #searchRawKeys(signal: AbortSignal): Promise<SourceProblems> {
+    if (this.#skips-- > 0) return {};
     let seen = 0;
     for await (const { key } of this.#source.raw.scan({
       start: this.#nextKey,
@@ -47,6 +51,7 @@ export class SourceWatch {
     }
     if (seen === KEYS_PER_CHECK) return {};
     this.#nextKey = new Uint8Array(0);
+    this.#skips = Math.floor(seen / KEYS_PER_SKIP);
     return { hasRawKeys: undefined };
   }
 }

@@ -4,9 +4,8 @@ import { createHash } from 'node:crypto';
 import { describeError, equalBytes, plural } from '@tessera/base';
 import { type ExternalStorage, ifDenied } from '@tessera/external-storage';
 import type { BackupMeta, File } from '@tessera/proto/backup';
-import { runConcurrently } from '../common/run-concurrently.ts';
+import { requestsOfSize, runConcurrently, STORAGE_REQUESTS_MAX } from '../common/run-concurrently.ts';
 
-const FILES_AT_ONCE = 4;
 /** Files are read in chunks, because one can have more than 100 MiB. */
 const CHUNK_BYTES = 8 * 1024 * 1024;
 
@@ -70,7 +69,7 @@ async function findUnreadableFiles(
   files: readonly Pick<File, 'name' | 'size'>[],
 ): Promise<FileFlaw[]> {
   const flaws: FileFlaw[] = [];
-  await runConcurrently(files, FILES_AT_ONCE, async ({ name, size }) => {
+  await runConcurrently(files, STORAGE_REQUESTS_MAX, async ({ name, size }) => {
     const flaw = await storage
       .read(name, Math.max(0, size - 1), 2)
       .then(
@@ -91,7 +90,8 @@ export async function checkFiles(
   const flaws = await findMissingFiles(storage, files);
   const missing = new Set(flaws.map(({ name }) => name));
   let [done, bytes] = [0, 0];
-  await runConcurrently(files, FILES_AT_ONCE, async (file) => {
+  const concurrency = ({ size }: File): number => requestsOfSize(size || CHUNK_BYTES);
+  await runConcurrently(files, concurrency, async (file) => {
     const flaw = missing.has(file.name) ? undefined : await flawOf(storage, file).catch(describeError);
     if (flaw !== undefined) flaws.push({ name: file.name, flaw });
     done++;

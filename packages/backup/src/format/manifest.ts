@@ -21,6 +21,7 @@ import { EncryptionMethod } from '@tessera/proto/encryptionpb';
 import { ManifestChecksum, ManifestExtras } from '@tessera/proto/tesserapb';
 import { BackupError } from '../common/backup-error.ts';
 import type { ClusterMetadata } from '../common/inventory.ts';
+import { runConcurrently, STORAGE_REQUESTS_MAX } from '../common/run-concurrently.ts';
 
 export const META_FILE = 'backupmeta';
 /** BR does not write to a destination that has this file. */
@@ -201,7 +202,7 @@ async function listCheckpoints(storage: ExternalStorage): Promise<StoredFile[]> 
 /** The checkpoints of a complete backup are never read, so a role that may not delete objects leaves them behind. */
 export async function removeCheckpoints(storage: ExternalStorage): Promise<void> {
   try {
-    for (const { name } of await listCheckpoints(storage)) await storage.remove(name);
+    await runConcurrently(await listCheckpoints(storage), STORAGE_REQUESTS_MAX, ({ name }) => storage.remove(name));
   } catch (error) {
     if (!(error instanceof StorageError)) throw error;
   }

@@ -14,6 +14,7 @@ import type { Region } from '@tessera/proto/metapb';
 import { BackupError } from '../common/backup-error.ts';
 import { BulkCluster, Retry } from '../common/bulk-cluster.ts';
 import { readRawApi } from '../common/raw-api.ts';
+import { runConcurrently } from '../common/run-concurrently.ts';
 import { type FinishedTable, type Pair, type PairForm, PIECE_BYTES_MAX, tablesOf } from './pair-ssts.ts';
 import { metaOf, SstLoader } from './sst-loader.ts';
 
@@ -21,6 +22,8 @@ export type { Pair };
 
 /** A message of this size fits in one HTTP/2 frame with its header. The store would have to reassemble a longer one. */
 const MESSAGE_BYTES = 16 * 1024 - 64;
+/** A store validates this many files in memory. */
+const UPLOADS_AT_ONCE = 4;
 const API_VERSIONS: Readonly<Record<RawApi, number>> = { V1: 0, V1ttl: 1, V2: 2 };
 
 export interface LoadOptions {
@@ -39,7 +42,6 @@ export class PairLoader {
   readonly #options: LoadOptions;
   readonly #loader: SstLoader;
   readonly #memory = new PieceMemory(PIECE_BYTES_MAX);
-  #pieces: Uint8Array[] = [];
   #api: RawApi | undefined;
 
   constructor(client: Client, options: LoadOptions = {}) {
@@ -48,7 +50,7 @@ export class PairLoader {
     this.#loader = new SstLoader(this.#cluster, options.raw === true);
   }
 
-  /** Loads pairs in any order. The last pair of a key wins. Calls must not overlap. */
+  /** Loads pairs in any order. The last pair of a key wins. Concurrent calls must have different keys. */
   async load(pairs: readonly Pair[]): Promise<void> {
     const { client } = this.#cluster;
     const isRaw = this.#options.raw === true;
@@ -61,19 +63,19 @@ export class PairLoader {
     if (first === undefined || last === undefined) return;
     const range = { startKey: first.key, endKey: successor(last.key) };
     const bring = async (store: GrpcClient, built: readonly BuiltTable[]): Promise<readonly SSTMetaInit[]> => {
-      // The store validates one file while it receives the next.
-      let last: Promise<void> = Promise.resolve();
-      for (const table of built) {
-        const { ended } = await upload(store, table);
-        await last;
-        last = ended;
-      }
-      await last;
+      await runConcurrently(built, UPLOADS_AT_ONCE, (table) => upload(store, table));
       return built.map(({ meta }) => meta);
     };
     const form = await this.#form();
     const prepare = (region: Region, uuid: Uint8Array) => this.#build(region, uuid, sorted, form);
-    await this.#loader.load(range, { prepare, bring }, this.#options.signal);
+    const release = (built: readonly BuiltTable[]): void => this.#memory.free(built.flatMap(({ pieces }) => pieces));
+    await this.#loader.load(range, { prepare, bring, release }, this.#options.signal);
+  }
+
+  /** Makes a region start at `key`. */
+  async split(key: Uint8Array): Promise<void> {
+    const { raw = false, signal } = this.#options;
+    await this.#loader.split([keyLayoutOf(this.#cluster.client).withPrefix(key, raw)], signal);
   }
 
   async #form(): Promise<PairForm> {
@@ -102,9 +104,7 @@ export class PairLoader {
     const bound = (at: number): Uint8Array => this.#cluster.border((sorted[at] as Pair).key, isRaw);
     const range = { start: bound(from), end: bound(to - 1) };
     const apiVersion = isRaw ? API_VERSIONS[form.api] : keys.apiVersion;
-    this.#memory.free(this.#pieces);
     const tables = await tablesOf(sorted, from, to, form, this.#memory, portsOf(this.#cluster.client).tasks);
-    this.#pieces = tables.flatMap(({ pieces }) => pieces);
     return tables.map(({ pieces, cfName, crc32, sizeBytes, pairs, pairBytes }, i) => {
       const own = i === 0 ? uuid : randomBytes(this.#cluster.client, uuid.length);
       const sums = { cfName, crc32, length: sizeBytes, totalKvs: pairs, totalBytes: pairBytes };
@@ -121,12 +121,10 @@ interface BuiltTable extends Pick<FinishedTable, 'pieces'> {
   readonly meta: SSTMetaInit;
 }
 
-/**
- * Uploads one file, with backpressure. Resolves when it has been sent; `ended` resolves when the store has synced it.
- */
-async function upload(store: GrpcClient, { meta, pieces }: BuiltTable): Promise<{ readonly ended: Promise<void> }> {
+/** Uploads one file, with backpressure. Resolves when the store has synced it. */
+async function upload(store: GrpcClient, { meta, pieces }: BuiltTable): Promise<void> {
   const { promise: ended, resolve, reject } = Promise.withResolvers<void>();
-  // The upload may fail before the caller awaits `ended`.
+  // The upload may fail before `ended` is awaited.
   ended.catch(() => {});
   let wake = (): void => {};
   const stream: ClientStream<object> = store.stream(ImportSST.Upload, {
@@ -150,7 +148,7 @@ async function upload(store: GrpcClient, { meta, pieces }: BuiltTable): Promise<
     }
   }
   stream.halfClose();
-  return { ended };
+  await ended;
 }
 
 /** Sorts the pairs by key, and keeps only the last pair of each key. */

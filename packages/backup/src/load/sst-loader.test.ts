@@ -43,6 +43,9 @@ function clusterOf(leads: readonly number[], versions: readonly number[]) {
       };
       return { unary, storeId } as unknown as GrpcClient;
     },
+    async visit(...[ranges, , work]: Parameters<BulkCluster['visit']>): Promise<void> {
+      assert.deepEqual(await work([{ ...(await this.ledRegionAt()), ranges }]), []);
+    },
     call: BulkCluster.prototype.call,
     async retrying<T>(_what: string, work: () => Promise<T>): Promise<T> {
       for (;;) {

@@ -3,16 +3,18 @@
  * procedure, and differ only in where the files come from.
  */
 
-import { endsNoLater, ignoreFault, type KeyRange } from '@tessera/base';
+import { equalBytes, ignoreFault, type KeyRange, overlapOf, successor, without } from '@tessera/base';
 import { randomBytes, requestSourceOf, timeoutOf } from '@tessera/client/extension';
-
+import { sleep } from '@tessera/env';
 import type { GrpcClient } from '@tessera/grpc';
 import { FENCED_TEXT } from '@tessera/pd-client/copy-records';
 import { ImportSST, type SSTMetaInit, SwitchMode } from '@tessera/proto/import_sstpb';
 import type { Region } from '@tessera/proto/metapb';
+import { OperatorStatus, PD } from '@tessera/proto/pdpb';
 import { Tikv } from '@tessera/proto/tikvpb';
 import { BackupError } from '../common/backup-error.ts';
-import { type BulkCluster, type LedRegion, Retry, regionContextOf } from '../common/bulk-cluster.ts';
+import { type BulkCluster, type LedRegion, Retry, regionContextOf, type VisitOptions } from '../common/bulk-cluster.ts';
+import { runConcurrently } from '../common/run-concurrently.ts';
 
 const UUID_BYTES = 16;
 /** Import mode is renewed at this interval, because it expires after ten minutes. */
@@ -21,6 +23,12 @@ const SPLIT_TIMEOUT_MS = 30_000;
 const MODE_TIMEOUT_MS = 10_000;
 /** A large ingestion on a busy store takes seconds, and a region without a quorum never responds. */
 const INGEST_TIMEOUT_MS = 180_000;
+const REGIONS_PER_STORE = 16;
+/** The number of regions that one request creates or scatters. */
+const BATCH_REGIONS = 128;
+/** Empty regions move within seconds. A region that still moves after this time may receive its files twice. */
+const SCATTER_WAIT_MS = 30_000;
+const SCATTER_POLL_MS = 200;
 
 const NOT_INGESTED = 'failed to ingest SST files';
 const FILE_EXISTS = /exists, cannot create|FileExists/;
@@ -33,10 +41,12 @@ interface Delivery<T> {
 }
 
 export interface TableSource<T> {
-  /** Prepares the files that every replica of the region needs. `uuid` names them. */
+  /** Prepares the files that every replica of the region needs, whose range is narrowed to the keys to load. `uuid` names them. */
   prepare(region: Region, uuid: Uint8Array): Promise<T>;
   /** Delivers the files to one store. Returns those that can be ingested, or none if no key belongs to the region. */
   bring(store: GrpcClient, prepared: T): Promise<readonly SSTMetaInit[]>;
+  /** Called when the prepared files are no longer needed, unless the load fails. */
+  release?(prepared: T): void;
 }
 
 export class SstLoader {
@@ -49,19 +59,52 @@ export class SstLoader {
   }
 
   /** Splits regions at `keys` in advance, so that they need not be split during the load. */
-  async split(keys: readonly Uint8Array[]): Promise<void> {
-    for (const key of keys) {
-      const border = this.#cluster.border(key, this.#isRaw);
-      await this.#cluster.retrying('failed to split a region', async () => {
-        const found = await this.#cluster.ledRegionAt(border);
-        if (Buffer.compare(found.region.startKey, border) === 0) return;
-        const request = { context: regionContextOf(found), splitKeys: [key], isRawKv: this.#isRaw };
-        const answer = await this.#call(found.leader.storeId, (store) =>
-          store.unary(Tikv.SplitRegion, request, { timeoutMs: timeoutOf(this.#cluster.client, SPLIT_TIMEOUT_MS) }),
-        );
-        if (answer.regionError !== undefined) throw new Retry(answer.regionError.message);
-      });
-    }
+  async split(keys: readonly Uint8Array[], signal?: AbortSignal): Promise<void> {
+    const cluster = this.#cluster;
+    await cluster.visit(keys.map(rangeOfKey), this.#visiting('failed to split a region', signal), async ([found]) => {
+      const inner = found.ranges.filter(
+        ({ startKey }) => !equalBytes(cluster.border(startKey, this.#isRaw), found.region.startKey),
+      );
+      if (inner.length === 0) return [];
+      const splitKeys = inner.slice(0, BATCH_REGIONS).map(({ startKey }) => startKey);
+      const request = { context: regionContextOf(found), splitKeys, isRawKv: this.#isRaw };
+      const { regionError } = await this.#call(found.leader.storeId, (store) =>
+        store.unary(Tikv.SplitRegion, request, { timeoutMs: timeoutOf(cluster.client, SPLIT_TIMEOUT_MS) }),
+      );
+      if (regionError !== undefined) throw new Retry(regionError.message);
+      return inner.slice(BATCH_REGIONS);
+    });
+  }
+
+  /** Has PD spread the empty regions that start at `keys` over the stores. This is best effort, because PD balances them later. */
+  async scatter(keys: readonly Uint8Array[], signal?: AbortSignal): Promise<void> {
+    const cluster = this.#cluster;
+    const { clock, client } = cluster;
+    const untilMs = clock.monotonicMs() + SCATTER_WAIT_MS;
+    const mayWait = (): boolean => clock.monotonicMs() < untilMs;
+    const scattered: number[] = [];
+    const options = { ...this.#visiting('failed to scatter a region', signal), batchSize: BATCH_REGIONS };
+    await cluster.visit(keys.map(rangeOfKey), options, async (parts) => {
+      const isSplit = parts.every(({ region, ranges }) =>
+        ranges.every(({ startKey }) => equalBytes(cluster.border(startKey, this.#isRaw), region.startKey)),
+      );
+      if (!isSplit && mayWait()) throw new Retry('PD has not learned of a split yet');
+      const regionsId = parts.map(({ region }) => region.id);
+      await client.pd.call(PD.ScatterRegion, { regionsId, group: 'restore', skipStoreLimit: true }).catch(ignoreFault);
+      scattered.push(...regionsId);
+      return [];
+    });
+    await runConcurrently(scattered, BATCH_REGIONS, async (regionId) => {
+      while (mayWait()) {
+        const operator = await client.pd.call(PD.GetOperator, { regionId }).catch(ignoreFault);
+        if (operator?.status !== OperatorStatus.RUNNING) return;
+        await sleep(clock, SCATTER_POLL_MS, signal);
+      }
+    });
+  }
+
+  #visiting(what: string, signal: AbortSignal | undefined): VisitOptions {
+    return { what, form: this.#isRaw ? 'raw' : 'txn', perStore: REGIONS_PER_STORE, signal };
   }
 
   #call<R>(storeId: number, call: (store: GrpcClient) => Promise<R>): Promise<R> {
@@ -73,28 +116,43 @@ export class SstLoader {
     );
   }
 
-  /** Loads every region of the range in turn, and retries when a region changes. */
+  /** Loads every region of the range, and retries when a region changes. */
   async load<T>(range: KeyRange, source: TableSource<T>, signal?: AbortSignal): Promise<void> {
-    const end = this.#cluster.border(range.endKey, this.#isRaw);
-    let at: Uint8Array | undefined = this.#cluster.border(range.startKey, this.#isRaw);
-    while (at !== undefined) {
-      const region: Region = await this.#loadRegion(at, source, signal);
-      const isLast = endsNoLater(end, region.endKey);
-      at = isLast ? undefined : region.endKey;
-    }
+    const [startKey, endKey] = [
+      this.#cluster.border(range.startKey, this.#isRaw),
+      this.#cluster.border(range.endKey, this.#isRaw),
+    ];
+    const options = { ...this.#visiting(NOT_INGESTED, signal), form: 'boundary' } as const;
+    await this.#cluster.visit([{ startKey, endKey }], options, async ([found]) => {
+      const [part] = found.ranges as [KeyRange];
+      return without(found.ranges, [await this.#loadRegion(part, found, source, signal)]);
+    });
   }
 
-  /** Loads the region that contains `border`, and returns it. */
-  async #loadRegion<T>(border: Uint8Array, source: TableSource<T>, signal?: AbortSignal): Promise<Region> {
+  /** Loads the region that contains the start of `part`, which was `first` when it was looked up, and returns it. */
+  async #loadRegion<T>(
+    part: KeyRange,
+    first: LedRegion,
+    source: TableSource<T>,
+    signal?: AbortSignal,
+  ): Promise<Region> {
+    const border = part.startKey;
     // While a replica is down, retries keep what the other replicas have received instead of sending it again.
     let delivery: Delivery<T> | undefined;
+    const discard = (): void => {
+      if (delivery !== undefined) source.release?.(delivery.prepared);
+      delivery = undefined;
+    };
+    let attempts = 0;
     const attempt = async (): Promise<Region> => {
-      const found = await this.#cluster.ledRegionAt(border);
+      const found = attempts++ === 0 ? first : await this.#cluster.ledRegionAt(border);
       const { region, leader } = found;
       if (delivery === undefined || !isSameRegion(delivery.region, region)) {
-        delivery = undefined;
+        discard();
         const uuid = randomBytes(this.#cluster.client, UUID_BYTES);
-        delivery = { region, prepared: await source.prepare(region, uuid), received: new Map() };
+        // After a merge, concurrent calls load the other parts of this region.
+        const own = { ...region, ...overlapOf(region, part) };
+        delivery = { region, prepared: await source.prepare(own, uuid), received: new Map() };
       }
       const { prepared, received } = delivery;
       // Every transfer must end before a retry, because preparing again reuses the memory of the files.
@@ -107,7 +165,7 @@ export class SstLoader {
       );
       const errors = outcomes.flatMap((outcome) => (outcome.status === 'rejected' ? [outcome.reason] : []));
       // A store that has received only some of the files rejects their names, so the next attempt needs new ones.
-      if (errors.length === 0 || errors.some((error) => FILE_EXISTS.test(String(error)))) delivery = undefined;
+      if (errors.length === 0 || errors.some((error) => FILE_EXISTS.test(String(error)))) discard();
       if (errors.length > 0) throw errors.find((error) => !(error instanceof Retry)) ?? errors[0];
       const metas = received.get(leader.storeId) ?? [];
       if (metas.length > 0) await this.#ingest(border, found, metas, signal);
@@ -154,11 +212,9 @@ export class SstLoader {
   async importing<T>(work: () => Promise<T>): Promise<T> {
     const { clock, client } = this.#cluster;
     const switchTo = async (mode: number): Promise<void> => {
-      for (const { id } of await client.pd.getAllStores({ excludeTombstoneStores: true })) {
-        await this.#call(id, (store) =>
-          store.unary(ImportSST.SwitchMode, { mode }, { timeoutMs: MODE_TIMEOUT_MS }),
-        ).catch(ignoreFault);
-      }
+      const send = (store: GrpcClient) => store.unary(ImportSST.SwitchMode, { mode }, { timeoutMs: MODE_TIMEOUT_MS });
+      const stores = await client.pd.getAllStores({ excludeTombstoneStores: true });
+      await Promise.all(stores.map(({ id }) => this.#call(id, send).catch(ignoreFault)));
     };
     await switchTo(SwitchMode.Import);
     const again = () =>
@@ -174,6 +230,10 @@ export class SstLoader {
       await switchTo(SwitchMode.Normal).catch(ignoreFault);
     }
   }
+}
+
+function rangeOfKey(key: Uint8Array): KeyRange {
+  return { startKey: key, endKey: successor(key) };
 }
 
 /** Retrying does not free any space, so this error is final. */

@@ -27,9 +27,7 @@ import { mapAhead } from '../common/run-concurrently.ts';
 import type { FileFlaw, Progress } from '../format/files.ts';
 import type { LogFilePart, LogFlush } from './flush-file.ts';
 import { describeGap, type LogManifest } from './log-manifest.ts';
-import { countParts, extentsIn, type PartSelection, readParts } from './log-span.ts';
-
-const REQUESTS_AT_ONCE = 8;
+import { countParts, extentsIn, type PartSelection, readParts, requestsFor } from './log-span.ts';
 
 /** The commits that must have their values. An empty list of ranges means all keys. */
 interface CommitScope {
@@ -70,10 +68,14 @@ export async function checkLogParts(
       for (const group of groupLogParts(parts)) yield [flush, group];
     }
   }
-  const fetched = mapAhead(groups(), REQUESTS_AT_ONCE, async ([flush, group]) => {
-    const [result] = await Promise.allSettled([fetchLogParts(storage, group, cipher)]);
-    return { flush, group, result };
-  });
+  const fetched = mapAhead(
+    groups(),
+    ([, group]) => requestsFor(group),
+    async ([flush, group]) => {
+      const [result] = await Promise.allSettled([fetchLogParts(storage, group, cipher)]);
+      return { flush, group, result };
+    },
+  );
   let commits: CommitCheck | undefined = new CommitCheck(selection, scope);
   for await (const { flush, group, result } of fetched) {
     try {

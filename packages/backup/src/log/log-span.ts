@@ -5,10 +5,11 @@ import { type ExternalStorage, readLogParts } from '@tessera/external-storage';
 import type { RangeDeletion } from '@tessera/history';
 import { type CipherInfoInit, FileType } from '@tessera/proto/backup';
 import { BackupError } from '../common/backup-error.ts';
-import { mapAhead } from '../common/run-concurrently.ts';
+import { mapAhead, requestsOfSize } from '../common/run-concurrently.ts';
 import { type LogExtent, type LogFilePart, type LogFlush, type LoggedRange, readFlushFile } from './flush-file.ts';
 
-const FILES_AT_ONCE = 4;
+/** The memory that the decoded metadata of one part takes. */
+const PART_BYTES = 2048;
 
 /**
  * A store discards its prefetched timestamps before it backs up raw keys, so a later write is after the backup, however
@@ -66,6 +67,11 @@ export function countParts(extents: Iterable<LogExtent>): number {
   return [...extents].reduce((sum, { partCount }) => sum + partCount, 0);
 }
 
+/** Returns the concurrency for requests that each fetch a group of parts like this one. */
+export function requestsFor(group: readonly LogFilePart[]): number {
+  return requestsOfSize(group.reduce((sum, { length }) => sum + length + PART_BYTES, 0));
+}
+
 export interface FlushParts {
   readonly flush: LogFlush;
   readonly parts: readonly LogFilePart[];
@@ -81,7 +87,8 @@ export function readParts(storage: ExternalStorage, { flushes, has }: PartSelect
     throw new BackupError('Backup:Damaged', `the log backup is incomplete: ${storage.url}/${name} is ${file}`);
   };
   const selected = flushes.filter(({ extents }) => extents.some(has));
-  return mapAhead(selected, FILES_AT_ONCE, async (flush) => {
+  const concurrency = ({ extents }: LogFlush): number => requestsOfSize(PART_BYTES * countParts(extents));
+  return mapAhead(selected, concurrency, async (flush) => {
     const parts = (flush.cachedParts ?? (await read(flush))).filter(has);
     return { flush, parts, skipped: countParts(flush.extents.filter(has)) - parts.length };
   });

@@ -25,13 +25,14 @@ import {
   parseHeadName,
 } from '@tessera/codec/log-layout';
 import type { ExternalStorage, StoredFile } from '@tessera/external-storage';
-import { runConcurrently } from '../common/run-concurrently.ts';
+import { requestsOfSize, runConcurrently } from '../common/run-concurrently.ts';
 import type { FileFlaw } from '../format/files.ts';
 import { extentsOf, type LogFlush, readFlushFile } from './flush-file.ts';
 import { spanOf } from './log-span.ts';
 import { findLostEnds, hasDataFile, isMisspelled, type LogFlaw, locateFlaws, NEVER } from './lost-flushes.ts';
 
-const FILES_AT_ONCE = 8;
+/** Decoded metadata takes about this many times the size of its file. */
+const DECODED_FACTOR = 8;
 /** A decoded part takes about 1 KiB. */
 const CACHED_PARTS_MAX = 32_768;
 /** Beyond these numbers of extents in a flush and in total, keyspaces share their extents. Each takes about 1 KiB. */
@@ -147,9 +148,10 @@ class FlushReader {
     return this.#listed.filter(({ name }) => !this.#read.has(name));
   }
 
-  async #fetch(files: readonly { readonly name: string }[]): Promise<void> {
-    const names = new Set(files.map(({ name }) => name).filter((name) => !this.#read.has(name)));
-    await runConcurrently([...names], FILES_AT_ONCE, async (name) => {
+  async #fetch(files: readonly StoredFile[]): Promise<void> {
+    const sizes = new Map(files.filter(({ name }) => !this.#read.has(name)).map((one) => [one.name, one.sizeBytes]));
+    const concurrency = ([, sizeBytes]: [string, number]): number => requestsOfSize(DECODED_FACTOR * sizeBytes);
+    await runConcurrently([...sizes], concurrency, async ([name]) => {
       const file = await readFlushFile(this.#storage, name);
       // A concurrent truncation may have removed the file. Otherwise the link to it shows that it is missing.
       if (file === 'missing') this.#names.delete(name);

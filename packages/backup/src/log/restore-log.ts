@@ -8,7 +8,7 @@
  * when every value is there.
  */
 
-import { clip, earlierEnd, isBeforeEnd, type KeyRange, laterStart, SINCE, successor } from '@tessera/base';
+import { clip, earlierEnd, isBeforeEnd, type KeyRange, laterStart, SINCE, successor, unionOf } from '@tessera/base';
 import type { Client } from '@tessera/client';
 import { keyLayoutOf, timeoutOf } from '@tessera/client/extension';
 import { groupLogParts, storageOf } from '@tessera/external-storage';
@@ -29,12 +29,13 @@ import { importErrorOf } from '../restore/import-error.ts';
 import type { PrefixMove, Slice } from '../restore/prefix-move.ts';
 import type { LogFilePart } from './flush-file.ts';
 import { readLog, spanWithin } from './log-manifest.ts';
-import { countParts, extentsIn, filterParts, type LogSpan, partsWithin, readParts } from './log-span.ts';
+import { countParts, extentsIn, filterParts, type LogSpan, partsWithin, readParts, requestsFor } from './log-span.ts';
 import { logTasks } from './log-tasks.ts';
 
-const GROUPS_AT_ONCE = 8;
-/** The regions of a group are written one after another, so larger groups would reduce the concurrency. */
+/** A store writes the parts of one request in sequence, so larger groups would reduce the concurrency. */
 const GROUP_PARTS_MAX = 128;
+/** The number of regions on one store that receive the parts of one group at a time. */
+const REGIONS_PER_STORE = 8;
 const PROBE_TIMEOUT_MS = 10_000;
 const APPLY_TIMEOUT_MS = 300_000;
 
@@ -158,7 +159,7 @@ class RestoreLog {
     }
     const applyAll = async (span: LogSpan, method: ApplyMethod): Promise<void> => {
       const apply = (group: LogFilePart[]): Promise<LogFilePart[]> => this.#apply(group, method).then(() => group);
-      for await (const group of mapAhead(groupsOf(span), GROUPS_AT_ONCE, apply)) {
+      for await (const group of mapAhead(groupsOf(span), requestsFor, apply)) {
         done += group.length;
         for (const { length } of group) bytes += length;
         progress?.({ done, total, bytes });
@@ -186,28 +187,25 @@ class RestoreLog {
   /** Sends each region one request with its parts of the group, which the store fetches together. */
   async #apply(group: readonly LogFilePart[], method: ApplyMethod): Promise<void> {
     const { signal } = this.#options;
-    // The keys of each part in the target that have not been applied yet.
-    let rest = group.map((part) => {
-      const { startKey, endKey } = this.#move?.range(part.info) ?? part.info;
-      return { part, startKey: laterStart(startKey, this.#start), endKey: earlierEnd(successor(endKey), this.#end) };
+    const inTarget = group
+      .map((part) => {
+        const { startKey, endKey } = this.#move?.range(part.info) ?? part.info;
+        return { part, startKey: laterStart(startKey, this.#start), endKey: earlierEnd(successor(endKey), this.#end) };
+      })
+      .filter(({ startKey, endKey }) => isBeforeEnd(startKey, endKey));
+    const options = {
+      what: 'failed to apply a part of the log',
+      form: 'boundary',
+      perStore: REGIONS_PER_STORE,
+      signal,
+    } as const;
+    await this.#cluster.visit(unionOf(inTarget), options, async ([found]) => {
+      const metas = clip(inTarget, found.region).flatMap(({ part, ...range }) =>
+        splitByDeletions(range, this.#destroyed).flatMap((piece) => this.#metaOf(part, piece) ?? []),
+      );
+      if (metas.length > 0) await this.#send(found, metas, method);
+      return [];
     });
-    for (;;) {
-      signal?.throwIfAborted();
-      rest = rest.filter(({ startKey, endKey }) => isBeforeEnd(startKey, endKey));
-      const [first] = rest.map(({ startKey }) => startKey).sort(Buffer.compare);
-      if (first === undefined) return;
-      const applyToRegion = async (): Promise<Uint8Array> => {
-        const found = await this.#cluster.ledRegionAt(first);
-        const metas = clip(rest, found.region).flatMap(({ part, ...range }) =>
-          splitByDeletions(range, this.#destroyed).flatMap((piece) => this.#metaOf(part, piece) ?? []),
-        );
-        if (metas.length > 0) await this.#send(found, metas, method);
-        return found.region.endKey;
-      };
-      const next = await this.#cluster.retrying('failed to apply a part of the log', applyToRegion, signal);
-      if (next.length === 0) return;
-      rest = rest.map((one) => ({ ...one, startKey: laterStart(one.startKey, next) }));
-    }
   }
 
   #metaOf(part: LogFilePart, piece: DeletedRange): KVMetaInit | undefined {

@@ -15,13 +15,11 @@ import { type ExternalStorage, removeLogRestart, type StoredFile } from '@tesser
 import { OUTCOME_WINDOW, restartName } from '@tessera/history';
 import { BackupError } from '../common/backup-error.ts';
 import { timestampText } from '../common/describe.ts';
-import { runConcurrently } from '../common/run-concurrently.ts';
+import { runConcurrently, STORAGE_REQUESTS_MAX } from '../common/run-concurrently.ts';
 import type { LogExtent, LogFlush } from './flush-file.ts';
 import { checkMetadata, mayHaveKeyspaces, readLog, readLogHeader } from './log-manifest.ts';
 import { spanOf } from './log-span.ts';
 import { NEVER } from './lost-flushes.ts';
-
-const FLUSHES_AT_ONCE = 8;
 
 /**
  * Afterwards, backups from before `until` can no longer be combined with this log. `listing` has the files of the log, if
@@ -81,7 +79,7 @@ export async function truncateLog(
   );
   const heads = new Set((await storage.list(LOG_FOLDERS.heads)).map(({ name }) => name));
   const days = new Set<string>();
-  await runConcurrently([...old, ...unneeded, ...expiredFlaws], FLUSHES_AT_ONCE, async (flush) => {
+  await runConcurrently([...old, ...unneeded, ...expiredFlaws], STORAGE_REQUESTS_MAX, async (flush) => {
     const head = headName({ kind: 'flush', flush: flush.name });
     if (heads.has(head)) await storage.remove(head);
     // The metadata goes first: a crash then leaves an unused file behind instead of a reference to a missing one.

@@ -25,7 +25,7 @@ import { DownloadRequestType, ImportSST, type SSTMetaInit } from '@tessera/proto
 import type { Region } from '@tessera/proto/metapb';
 import { BulkCluster } from '../common/bulk-cluster.ts';
 import { deleteRanges } from '../common/delete-ranges.ts';
-import { runConcurrently } from '../common/run-concurrently.ts';
+import { runConcurrently, settleAll } from '../common/run-concurrently.ts';
 import { type ChainBackup, type CheckOptions, narrowed } from '../format/chain.ts';
 import { totalsOf } from '../format/files.ts';
 import { metaOf, SstLoader } from '../load/sst-loader.ts';
@@ -33,7 +33,10 @@ import { importErrorOf } from './import-error.ts';
 import { PrefixMove, type Slice } from './prefix-move.ts';
 import { checkRestored } from './restore-checksum.ts';
 
-const GROUPS_AT_ONCE = 4;
+/** The size of the files in flight for each store, within these limits on the number of their groups. */
+const BYTES_PER_STORE = 32 * 1024 * 1024;
+const GROUPS_PER_STORE_MIN = 2;
+const GROUPS_PER_STORE_MAX = 16;
 /** The amount of data for one region. It is below the size at which stores split regions. */
 const REGION_BYTES = 64 * 1024 * 1024;
 /** The time that a rate limit needs is added to this. */
@@ -69,6 +72,8 @@ export class BackupRestore {
   /** The name of the first file of each group that has been ingested. */
   readonly #done = new Set<string>();
   #bytes = 0;
+  /** The size of the groups that are in flight. */
+  #loadingBytes = 0;
 
   constructor(client: Client, whole: ChainBackup, options: RestoreOptions, slice?: Slice) {
     const backup = slice === undefined ? whole : narrowed(whole, slice);
@@ -171,10 +176,21 @@ export class BackupRestore {
     const report = (): void => progress?.({ done: this.#done.size, total: this.#groups.length, bytes: this.#bytes });
     const remaining = this.#groups.filter(({ files }) => !this.#done.has(files[0]?.name ?? ''));
     report();
-    await this.#loader.split(splitKeys(remaining));
+    const stores = await this.#cluster.client.pd.getAllStores({ excludeTombstoneStores: true });
+    const keys = splitKeys(remaining);
+    await this.#loader.split(keys, signal);
+    const isEmpty =
+      this.#backup.meta.startVersion === 0n && this.#options.allowNonEmpty !== true && this.#done.size === 0;
+    if (isEmpty && stores.length > 1) await this.#loader.scatter(keys, signal);
+    // A single store has no other replicas to wait for, and takes the share of two.
+    const concurrency = ({ files }: Group): number =>
+      Math.max(2, stores.length) *
+      Math.max(GROUPS_PER_STORE_MIN, Math.min(GROUPS_PER_STORE_MAX, BYTES_PER_STORE / totalsOf(files).bytes));
     let savedMs = clock.monotonicMs();
     const loadGroup = async (group: Group): Promise<void> => {
       signal?.throwIfAborted();
+      const { bytes } = totalsOf(group.files);
+      this.#loadingBytes += bytes;
       await this.#loader.load(
         group,
         {
@@ -184,14 +200,15 @@ export class BackupRestore {
         signal,
       );
       this.#done.add(group.files[0]?.name ?? '');
-      this.#bytes += totalsOf(group.files).bytes;
+      this.#loadingBytes -= bytes;
+      this.#bytes += bytes;
       report();
       if (clock.monotonicMs() - savedMs < CHECKPOINT_MS) return;
       savedMs = clock.monotonicMs();
       await this.#writeCheckpoint();
     };
     try {
-      await runConcurrently(remaining, GROUPS_AT_ONCE, loadGroup);
+      await runConcurrently(remaining, concurrency, loadGroup);
     } catch (error) {
       await this.#writeCheckpoint();
       throw error;
@@ -208,7 +225,6 @@ export class BackupRestore {
     };
     const part = overlapOf(region, bounds);
     if (part === undefined) return [];
-    const metas: SSTMetaInit[] = [];
     // When it rewrites the keyspace prefix, the store expects the bounds as plain keys instead of encoded ones.
     const range =
       this.#move === undefined
@@ -218,7 +234,7 @@ export class BackupRestore {
       requestType: DownloadRequestType.Keyspace,
       rewriteRule: { oldKeyPrefix: this.#move.from, newKeyPrefix: this.#move.to },
     };
-    for (const { name, cf, size, cipherIv, totalKvs, totalBytes } of group.files) {
+    const download = async ({ name, cf, size, cipherIv, totalKvs, totalBytes }: File): Promise<SSTMetaInit[]> => {
       const changes = {
         cfName: cf,
         length: size,
@@ -231,18 +247,18 @@ export class BackupRestore {
       };
       const sst = metaOf(region, uuid, changes);
       const request = { sst, name, storageBackend: place, isRawKv, cipherInfo: cipher, ...moved };
-      const options = { timeoutMs: this.#downloadMs(size), signal: this.#options.signal };
+      const options = { timeoutMs: this.#downloadMs(), signal: this.#options.signal };
       const response = await store.unary(ImportSST.Download, request, options);
       if (response.error !== undefined) throw importErrorOf(response.error, region.id);
-      if (!response.isEmpty && response.range !== undefined) metas.push({ ...sst, range: response.range });
-    }
-    return metas;
+      return response.isEmpty || response.range === undefined ? [] : [{ ...sst, range: response.range }];
+    };
+    return (await settleAll(group.files.map(download))).flat();
   }
 
   /** A store shares its rate limit among all groups that are in flight. */
-  #downloadMs(sizeBytes: number): number {
+  #downloadMs(): number {
     const { bytesPerSec = 0 } = this.#options;
-    const throttledMs = bytesPerSec === 0 ? 0 : Math.ceil((GROUPS_AT_ONCE * sizeBytes * 2000) / bytesPerSec);
+    const throttledMs = bytesPerSec === 0 ? 0 : Math.ceil((this.#loadingBytes * 2000) / bytesPerSec);
     return timeoutOf(this.#cluster.client, DOWNLOAD_TIMEOUT_MS) + throttledMs;
   }
 

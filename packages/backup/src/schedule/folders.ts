@@ -12,6 +12,7 @@
 import { EMPTY_BYTES, isoTime } from '@tessera/base';
 import { isLogFile } from '@tessera/codec/log-layout';
 import type { StoredFile } from '@tessera/external-storage';
+import { runConcurrently, STORAGE_REQUESTS_MAX } from '../common/run-concurrently.ts';
 import type { Location } from '../format/chain.ts';
 import { META_FILE } from '../format/manifest.ts';
 
@@ -88,8 +89,9 @@ export async function removeFolder(root: Location, { name }: Folder): Promise<vo
   const [folder] = await foldersUnder(root, `${name}/`);
   if (folder === undefined) return;
   await expireFolder(root, folder);
-  for (const file of new Set([META_FILE, ...folder.files.map((one) => one.name)]))
-    if (file !== EXPIRED_FILE) await storage.remove(`${name}/${file}`);
+  await storage.remove(`${name}/${META_FILE}`);
+  const files = folder.files.filter((file) => file.name !== META_FILE && file.name !== EXPIRED_FILE);
+  await runConcurrently(files, STORAGE_REQUESTS_MAX, (file) => storage.remove(`${name}/${file.name}`));
   await storage.remove(`${name}/${EXPIRED_FILE}`);
   if (storage.kind === 'local') await storage.remove(name);
 }

@@ -5,6 +5,7 @@
 
 import { LOG_FOLDERS, parseFlushName } from '@tessera/codec/log-layout';
 import { type Clock, sleep } from '@tessera/env';
+import { mapAhead, requestsOfSize } from '../common/run-concurrently.ts';
 import type { Location } from '../format/chain.ts';
 import { type FileFlaw, findMissingFiles, isIntact } from '../format/files.ts';
 import { arePartsIntact } from '../log/check-log.ts';
@@ -84,7 +85,9 @@ export async function scrub(
 export async function findScheduleFlaws(root: Location): Promise<FileFlaw[]> {
   let survey = await surveyLogs(await readCatalog(root), []);
   const damaged: string[] = [];
-  for (const { check } of filesOf(root, survey)) damaged.push(...(await check()));
+  const concurrency = ({ size, dataBytes = 0 }: StoredFile): number => requestsOfSize(size + dataBytes);
+  for await (const names of mapAhead(filesOf(root, survey), concurrency, ({ check }) => check()))
+    damaged.push(...names);
   if (damaged.length > 0) survey = await surveyLogs(survey, damaged);
   const flaws = survey.logs.flatMap(({ name: folder, manifest }) => {
     const gap = manifest.hasGap ? [{ name: LOG_FOLDERS.gaps, flaw: describeGap(manifest) }] : [];

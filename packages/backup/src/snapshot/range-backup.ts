@@ -4,7 +4,18 @@
  * again from the end of its last file.
  */
 
-import { describeError, earlierEnd, equalBytes, ignoreFault, type KeyRange, overlapping, splitAt } from '@tessera/base';
+import {
+  describeError,
+  earlierEnd,
+  endsNoLater,
+  equalBytes,
+  ignoreFault,
+  isBeforeEnd,
+  type KeyRange,
+  latin1,
+  overlapping,
+  splitAt,
+} from '@tessera/base';
 import type { Client } from '@tessera/client';
 import { inKeyspace, keyLayoutOf, timeoutOf } from '@tessera/client/extension';
 import { keyspaceIdAt } from '@tessera/codec';
@@ -20,12 +31,12 @@ import {
 import type { LockInfo } from '@tessera/proto/kvrpcpb';
 import { BackupError } from '../common/backup-error.ts';
 import { BulkCluster, Retry } from '../common/bulk-cluster.ts';
-import { runConcurrently } from '../common/run-concurrently.ts';
+import { settleAll } from '../common/run-concurrently.ts';
 import type { Part } from './checkpoints.ts';
 
-/** The number of regions that one store backs up concurrently. */
-const REGIONS_PER_STORE = 2;
-/** A checksum writes nothing, so only a frozen store needs this long for a region. */
+/** The number of regions in one request. A store has one request at a time, and decides how many regions it reads at once. */
+const BATCH_REGIONS = 256;
+/** Only a frozen store completes no checksum in this time. The rest of a request that times out is sent again. */
 const CHECKSUM_TIMEOUT_MS = 120_000;
 const STORAGE_UNREACHABLE = /ECONNREFUSED|ENOTFOUND|EAI_AGAIN|EHOSTUNREACH|ENETUNREACH/;
 
@@ -71,6 +82,11 @@ export class RangeBackup {
   readonly #cluster: BulkCluster;
   readonly #request: RangeRequest;
   readonly #listener: RangeListener;
+  /** The end keys of the planned parts that are not complete, and the number of all those parts. */
+  readonly #openEnds = new Set<string>();
+  #total = 0;
+  /** The number of stores that share the rate limit. */
+  #stores = 1;
 
   constructor(cluster: BulkCluster, request: RangeRequest, listener: RangeListener) {
     this.#cluster = cluster;
@@ -78,119 +94,140 @@ export class RangeBackup {
     this.#listener = listener;
   }
 
+  /** The ranges must be disjoint. No part spans two of them. */
   async run(ranges: readonly KeyRange[]): Promise<void> {
-    const tasks: KeyRange[] = [];
-    const { fullRanges = [] } = this.#request;
-    for (const range of ranges.flatMap((whole) => splitAt(whole, overlapping(fullRanges, whole)))) {
-      for (const task of await this.#cluster.partsOf(range, this.#request.raw)) tasks.push(task);
-    }
-    let done = 0;
-    this.#listener.regions?.(done, tasks.length);
-    const stores = await this.#cluster.client.pd.getAllStores({ excludeTombstoneStores: true });
-    const concurrency = Math.max(1, Math.min(tasks.length, stores.length * REGIONS_PER_STORE));
-    await runConcurrently(tasks, concurrency, async (task) => {
-      await this.#backUpTask(task, concurrency);
-      done++;
-      this.#listener.regions?.(done, tasks.length);
-    });
+    const { fullRanges = [], raw, since, signal } = this.#request;
+    const planned = (parts: readonly KeyRange[], stores: number): void => {
+      for (const { endKey } of parts) this.#openEnds.add(latin1(endKey));
+      [this.#total, this.#stores] = [parts.length, stores];
+      this.#listener.regions?.(0, parts.length);
+    };
+    const what = `failed to ${this.#action} a region`;
+    await this.#cluster.visit(
+      ranges.flatMap((whole) => splitAt(whole, overlapping(fullRanges, whole))),
+      { what, form: raw ? 'raw' : 'txn', perStore: 1, batchSize: BATCH_REGIONS, signal, planned },
+      async (parts) => {
+        const { storeId } = parts[0].leader;
+        // A request has one start timestamp.
+        const { full, changes = [] } = Object.groupBy(
+          parts.flatMap((part) => part.ranges),
+          (range) => (overlapping(fullRanges, range).length > 0 ? 'full' : 'changes'),
+        );
+        return full === undefined
+          ? await this.#backUp(storeId, changes, since)
+          : [...(await this.#backUp(storeId, full, 1n)), ...changes];
+      },
+    );
   }
 
-  /** Backs up as much of the start of the range as one request to one store covers. */
-  async runFirstPart(range: KeyRange): Promise<void> {
-    await this.#backUpPart(range.startKey, range, 1);
+  /** Backs up as much of the start of the range as one request for one region covers. */
+  async runFirstPart({ startKey, endKey }: KeyRange): Promise<void> {
+    const { raw, since, signal } = this.#request;
+    const attempt = async (): Promise<void> => {
+      const { region, leader } = await this.#cluster.regionOf(startKey, raw);
+      const regionEnd = keyLayoutOf(this.#cluster.client).keyOfBoundary(region.endKey, raw);
+      await this.#backUp(leader.storeId, [{ startKey, endKey: earlierEnd(regionEnd, endKey) }], since);
+    };
+    await this.#cluster.retrying(`failed to ${this.#action} a region`, attempt, signal);
   }
 
   get #action(): string {
     return this.#request.isChecksumOnly === true ? 'compute the checksum of' : 'back up';
   }
 
-  /** A task was one region when the backup started. It may span several regions by now. */
-  async #backUpTask(task: KeyRange, concurrency: number): Promise<void> {
-    for (let from: Uint8Array | undefined = task.startKey; from !== undefined; )
-      from = await this.#backUpPart(from, task, concurrency);
-  }
-
-  /** Returns the key at which the rest of `task` starts, or undefined if the task is complete. */
-  #backUpPart(from: Uint8Array, task: KeyRange, concurrency: number): Promise<Uint8Array | undefined> {
-    const { raw, signal } = this.#request;
-    const attempt = async (): Promise<Uint8Array | undefined> => {
-      const found = await this.#cluster.regionOf(from, raw);
-      const regionEnd = keyLayoutOf(this.#cluster.client).keyOfBoundary(found.region.endKey, raw);
-      const range = { startKey: from, endKey: earlierEnd(regionEnd, task.endKey) };
-      return await this.#accept(await this.#send(found.leader.storeId, range, concurrency), range, task);
+  /** Returns what remains of the ranges. It throws {@link Retry} only if it has accepted nothing, so no part is repeated. */
+  async #backUp(storeId: number, ranges: readonly KeyRange[], since: bigint): Promise<KeyRange[]> {
+    const rest = new Map(ranges.map((range) => [latin1(range.startKey), range]));
+    const locks: LockInfo[] = [];
+    let hasProgress = false;
+    const accept = ({ startKey, endKey, files, error, apiVersion }: BackupResponse): void => {
+      if (error !== undefined) {
+        locks.push(...this.#locksOf(error));
+        return;
+      }
+      const range = rest.get(latin1(startKey));
+      // The store may have continued after a part that failed.
+      if (range === undefined || !isBeforeEnd(startKey, endKey) || !endsNoLater(endKey, range.endKey)) return;
+      rest.delete(latin1(startKey));
+      if (!equalBytes(endKey, range.endKey)) rest.set(latin1(endKey), { startKey: endKey, endKey: range.endKey });
+      hasProgress = true;
+      this.#listener.part({ startKey, endKey, files }, apiVersion);
+      if (this.#openEnds.delete(latin1(endKey)))
+        this.#listener.regions?.(this.#total - this.#openEnds.size, this.#total);
     };
-    return this.#cluster.retrying(`failed to ${this.#action} a region`, attempt, signal);
+    try {
+      await this.#send(storeId, ranges, since, accept);
+      await settleAll(locks.map((lock) => this.#resolveLock(lock)));
+    } catch (error) {
+      if (!hasProgress || !(error instanceof Retry)) throw error;
+    }
+    if (!hasProgress) throw new Retry('the leader did not back up its part of the range');
+    return [...rest.values()];
   }
 
-  async #send(storeId: number, range: KeyRange, concurrency: number): Promise<BackupResponse[]> {
-    const { place, raw, ts, since, cipher, compress = true, bytesPerSec = 0, apiVersion, signal } = this.#request;
-    const { fullRanges = [], isChecksumOnly = false, rawSnapshot } = this.#request;
+  /** If `accept` throws, the request is cancelled. */
+  async #send(
+    storeId: number,
+    ranges: readonly KeyRange[],
+    since: bigint,
+    accept: (response: BackupResponse) => void,
+  ): Promise<void> {
+    const { place, raw, ts, cipher, compress = true, bytesPerSec = 0, apiVersion, signal } = this.#request;
+    const { isChecksumOnly = false, rawSnapshot } = this.#request;
     const { client } = this.#cluster;
-    const responses: BackupResponse[] = [];
     const store = await this.#cluster.store(storeId).catch((error) => {
       throw new Retry(error);
     });
-    await new Promise<void>((resolve, reject) => {
-      const receiver = {
-        message: (response: BackupResponse) => void responses.push(response),
-        end: (error: unknown) => {
-          if (error === undefined) resolve();
-          else reject(new Retry(error));
-        },
-      };
-      const stream = store.stream(Backup.backup, receiver, {
-        signal,
-        ...(isChecksumOnly && { timeoutMs: timeoutOf(client, CHECKSUM_TIMEOUT_MS) }),
-      });
-      stream.send({
-        ...range,
-        clusterId: client.clusterId,
-        storageBackend: place,
-        isRawKv: raw,
-        cf: 'default',
-        startVersion: overlapping(fullRanges, range).length > 0 ? 1n : since,
-        endVersion: raw ? 0n : ts,
-        cipherInfo: cipher,
-        compressionType: compress ? CompressionType.ZSTD : CompressionType.UNKNOWN,
-        rateLimit: bytesPerSec === 0 ? 0 : Math.max(1, Math.floor(bytesPerSec / concurrency)),
-        dstApiVersion: apiVersion ?? keyLayoutOf(client).apiVersion,
-        checksumOnly: isChecksumOnly,
-        rawTs: rawSnapshot?.ts,
-        rawExpirySeconds: rawSnapshot?.expirySeconds,
-      });
-      stream.halfClose();
-    }).catch((error) => {
-      this.#cluster.suspect(storeId);
-      if (responses.length === 0 || !(error instanceof Retry)) throw error;
+    const { promise, resolve, reject } = Promise.withResolvers<void>();
+    let isCancelled = false;
+    const receiver = {
+      message: (response: BackupResponse): void => {
+        try {
+          if (!isCancelled) accept(response);
+        } catch (error) {
+          isCancelled = true;
+          reject(error);
+          stream.cancel();
+        }
+      },
+      end: (error: unknown): void => {
+        if (error === undefined || isCancelled) resolve();
+        else {
+          this.#cluster.suspect(storeId);
+          reject(new Retry(error));
+        }
+      },
+    };
+    const stream = store.stream(Backup.backup, receiver, {
+      signal,
+      ...(isChecksumOnly && { timeoutMs: timeoutOf(client, CHECKSUM_TIMEOUT_MS) }),
     });
-    return responses;
+    stream.send({
+      // A store that does not know `sub_ranges` backs up only the first range.
+      ...ranges[0],
+      subRanges: ranges.length > 1 ? ranges : [],
+      clusterId: client.clusterId,
+      storageBackend: place,
+      isRawKv: raw,
+      cf: 'default',
+      startVersion: since,
+      endVersion: raw ? 0n : ts,
+      cipherInfo: cipher,
+      compressionType: compress ? CompressionType.ZSTD : CompressionType.UNKNOWN,
+      rateLimit: bytesPerSec === 0 ? 0 : Math.max(1, Math.floor(bytesPerSec / this.#stores)),
+      dstApiVersion: apiVersion ?? keyLayoutOf(client).apiVersion,
+      checksumOnly: isChecksumOnly,
+      rawTs: rawSnapshot?.ts,
+      rawExpirySeconds: rawSnapshot?.expirySeconds,
+    });
+    stream.halfClose();
+    await promise;
   }
 
-  /** Returns the key at which the rest of `task` starts, or undefined if the task is complete. */
-  async #accept(responses: BackupResponse[], range: KeyRange, task: KeyRange): Promise<Uint8Array | undefined> {
-    let at = range.startKey;
-    for (const { startKey, endKey, files, error, apiVersion } of responses) {
-      if (error !== undefined) {
-        await this.#handle(error, this.#request.apiVersion ?? keyLayoutOf(this.#cluster.client).apiVersion);
-        break;
-      }
-      // The store may have continued after a part that failed.
-      if (!equalBytes(startKey, at)) break;
-      this.#listener.part({ startKey, endKey, files }, apiVersion);
-      if (endKey.length === 0 || equalBytes(endKey, task.endKey)) return undefined;
-      at = endKey;
-    }
-    if (equalBytes(at, range.startKey)) throw new Retry('the leader did not back up its part of the range');
-    return at;
-  }
-
-  /** Returns if the part can be requested again, and throws otherwise. */
-  async #handle({ detail, msg }: NonNullable<BackupResponse['error']>, apiVersion: number): Promise<void> {
-    if (detail?.kind === 'regionError') return;
-    if (detail?.kind === 'kvError' && detail.value.locked !== undefined) {
-      await this.#resolveLock(detail.value.locked, apiVersion);
-      return;
-    }
+  /** Returns the locks to resolve before the part is requested again. Throws if the error concerns the whole request. */
+  #locksOf({ detail, msg }: NonNullable<BackupResponse['error']>): LockInfo[] {
+    if (detail?.kind === 'regionError') return [];
+    if (detail?.kind === 'kvError' && detail.value.locked !== undefined) return [detail.value.locked];
     const text = msg !== '' ? msg : (detail?.kind ?? 'unknown error');
     // This process has reached the storage, so it may be having an outage.
     if (STORAGE_UNREACHABLE.test(text)) throw new Retry(text);
@@ -198,7 +235,8 @@ export class RangeBackup {
   }
 
   /** Reading the key resolves the lock of a finished transaction, or waits for a running one. */
-  async #resolveLock({ key }: LockInfo, apiVersion: number): Promise<void> {
+  async #resolveLock({ key }: LockInfo): Promise<void> {
+    const apiVersion = this.#request.apiVersion ?? keyLayoutOf(this.#cluster.client).apiVersion;
     const keyspaceId = apiVersion === 2 ? keyspaceIdAt(key, 0) : -1;
     const client = inKeyspace(this.#cluster.client, keyspaceId < 0 ? undefined : keyspaceId);
     const snapshot = await client.snapshot(this.#request.ts);

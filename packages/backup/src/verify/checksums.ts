@@ -1,5 +1,5 @@
 /** Has the stores compute the checksums of key ranges, and compares such checksums. */
-import { compareBytes, type KeyRange, must } from '@tessera/base';
+import { compareBytes, type KeyRange, must, overlapping } from '@tessera/base';
 import { addFingerprints } from '@tessera/codec';
 import { storageOf } from '@tessera/external-storage';
 import type { BulkCluster } from '../common/bulk-cluster.ts';
@@ -45,6 +45,16 @@ export async function readChecksums(
   const parts: RangeChecksum[] = [];
   await readerOf(cluster, read, parts, regions).run(ranges);
   return parts.sort((a, b) => compareBytes(a.startKey, b.startKey));
+}
+
+/** Returns one checksum for each of the disjoint ranges. */
+export async function readChecksumOfEach(
+  cluster: BulkCluster,
+  ranges: readonly KeyRange[],
+  read: ChecksumRead,
+): Promise<Checksum[]> {
+  const parts = await readChecksums(cluster, ranges, read);
+  return ranges.map((range) => overlapping(parts, range).reduce<Checksum>(addChecksums, NO_KEYS));
 }
 
 export async function readChecksum(

@@ -13,9 +13,11 @@ const REST_FACTOR = 24;
 /** The minimum time between two passes, which also follows a failed step. It keeps a small database nearly idle. */
 export const PASS_REST_MS = 10_000;
 
-/** Returns how long to rest after a step. Without `bytesPerSec`, the default limit on CPU time applies. */
-export function restMsAfter(tookMs: number, bytes: number, bytesPerSec = 0): number {
-  return bytesPerSec === 0 ? tookMs * REST_FACTOR : Math.max(0, (1000 * bytes) / bytesPerSec - tookMs);
+/** Returns how long to rest after a step. Without `bytesPerSec`, the default limit on CPU time applies, which excludes `travelMs`. */
+export function restMsAfter(tookMs: number, bytes: number, bytesPerSec = 0, travelMs = 0): number {
+  return bytesPerSec === 0
+    ? Math.max(0, tookMs - travelMs) * REST_FACTOR
+    : Math.max(0, (1000 * bytes) / bytesPerSec - tookMs);
 }
 
 /** Returns the rest of the data set at which the pass continues. `sets` are disjoint. */

@@ -9,16 +9,16 @@ import { sleep } from '@tessera/env';
 import { BackupError } from '../common/backup-error.ts';
 import { BulkCluster } from '../common/bulk-cluster.ts';
 import { describeRange } from '../common/describe.ts';
-import { runConcurrently } from '../common/run-concurrently.ts';
 import type { ChainBackup } from '../format/chain.ts';
 import type { PrefixMove } from '../restore/prefix-move.ts';
 import { withRestoredSnapshot } from '../restore/restore-checksum.ts';
 import type { RangeListener } from '../snapshot/range-backup.ts';
 import {
+  type Checksum,
   type ChecksumRead,
   isSameChecksum,
   type RangeChecksum,
-  readChecksum,
+  readChecksumOfEach,
   readChecksums,
   readFirstChecksum,
 } from './checksums.ts';
@@ -27,8 +27,6 @@ import { restMsAfter } from './pass.ts';
 
 /** After this many attempts, a part that imports or deletions keep changing gets no checksum. */
 const ATTEMPTS_MAX = 3;
-/** The number of regions that a backup of three stores reads at a time. */
-export const RANGES_AT_ONCE = 6;
 
 /**
  * Must be called after the files of the backup were written. It leaves out the ranges whose snapshot may have changed
@@ -96,19 +94,20 @@ export async function checkRestoredState(
   if (parts.length === 0) return false;
   const inTarget = (range: KeyRange): KeyRange => move?.range(range) ?? range;
   using cluster = new BulkCluster(client);
-  await withRestoredSnapshot(client, meta.endVersion, ranges.map(inTarget), (ts) =>
-    runConcurrently(parts, RANGES_AT_ONCE, async (part) => {
-      const found = await readChecksum(cluster, [inTarget(part)], { raw: false, ts, signal });
-      if (isSameChecksum(part, found, move !== undefined)) return;
-      const counts =
-        found.pairs === part.pairs ? 'other contents' : `${plural(found.pairs, 'key')} instead of ${part.pairs}`;
-      throw new BackupError(
-        'Backup:Failed',
-        `checksum mismatch after the restore: the range ${describeRange(part)} differs from what the source had when ` +
-          `${storage.url} was taken, and has ${counts}. The chain lacks a change of the source, or a client has written ` +
-          'to the target. Restore a full backup into an empty cluster, or pass --no-checksum to accept this state',
-      );
-    }),
+  const checksums = await withRestoredSnapshot(client, meta.endVersion, ranges.map(inTarget), (ts) =>
+    readChecksumOfEach(cluster, parts.map(inTarget), { raw: false, ts, signal }),
   );
+  for (const [i, part] of parts.entries()) {
+    const found = checksums[i] as Checksum;
+    if (isSameChecksum(part, found, move !== undefined)) continue;
+    const counts =
+      found.pairs === part.pairs ? 'other contents' : `${plural(found.pairs, 'key')} instead of ${part.pairs}`;
+    throw new BackupError(
+      'Backup:Failed',
+      `checksum mismatch after the restore: the range ${describeRange(part)} differs from what the source had when ` +
+        `${storage.url} was taken, and has ${counts}. The chain lacks a change of the source, or a client has written ` +
+        'to the target. Restore a full backup into an empty cluster, or pass --no-checksum to accept this state',
+    );
+  }
   return true;
 }

@@ -6,7 +6,7 @@
  * those that confirm. A fenced store polls, which lifts the fence and renews the lease of the copy's writer.
  */
 
-import { assert, describeError, type Logger, latin1, prefixEnd, utf8 } from '@tessera/base';
+import { assert, describeError, Hook, type Logger, latin1, prefixEnd, utf8 } from '@tessera/base';
 import { PD_KEYS } from '@tessera/codec';
 import type { Clock, Timer } from '@tessera/env';
 import { type GrpcServerApi, Status } from '@tessera/grpc';
@@ -34,6 +34,8 @@ export interface WriteFenceOptions {
 }
 
 export class WriteFence {
+  /** Called when a cutover has paused the writes, which then waits for the change feed. */
+  readonly paused = new Hook<() => void>();
   readonly #options: WriteFenceOptions;
   #state: WriteFenceState | undefined;
   #writerLeaseEndMs = 0;
@@ -111,6 +113,7 @@ export class WriteFence {
     const response = await pd.call(MetaStorage.Get, request, { timeoutMs: PD_TIMEOUT_MS }).catch(ifUnimplemented);
     const state = writeFenceOf((name) => response?.kvs.find((pair) => latin1(pair.key) === name)?.value);
     if (state?.reason !== this.#state?.reason) log.info?.(state?.reason ?? 'the database accepts writes again');
+    if (this.#state === undefined && state !== undefined) this.paused.current?.();
     this.#state = state;
     this.#writerLeaseEndMs = beganMs + WRITER_LEASE_MS;
     if (state === undefined) this.#draining = [];

@@ -32,6 +32,8 @@ import { type BackupPlan, backUpRegion, type RegionBackupContext } from './regio
 const REGIONS_AT_ONCE = 2;
 /** The helper thread of one region's backup, and its iterators, pages and blocks with values of the largest size. */
 const REGION_BYTES = 48 * 1024 * 1024;
+/** The next region is read while files are uploaded to a bucket, as long as those take at most this much memory. */
+const UPLOADS_BYTES_MAX = 16 * 1024 * 1024;
 const APIS: readonly (StorageApi | undefined)[] = ['V1', 'V1ttl', 'V2'];
 
 /** A replica on this store. */
@@ -125,17 +127,36 @@ export class BackupService {
     if (!plan.isChecksumOnly)
       log.info?.('backup started', { regions: parts.length, storage: plan.storage.url, ts: request.endVersion });
     const next = parts[Symbol.iterator]();
+    const running: Promise<void>[] = [];
+    let uploadsBytes = 0;
     const work = async (): Promise<void> => {
       for (const part of next) {
         await background.yield();
         if (!(await stream.ready())) return;
         // A helper thread writes the files of a directory as it builds them. Other files are built in memory.
         const isBuffered = !plan.isChecksumOnly && plan.storage.remote === undefined;
-        using _ = await this.#options.memory.reserve(REGION_BYTES + (isBuffered ? plan.fileBytes : 0));
-        await this.#backUpPart(call, plan, part);
+        const memory = await this.#options.memory.reserve(REGION_BYTES + (isBuffered ? plan.fileBytes : 0));
+        const read = Promise.withResolvers<void>();
+        let ownBytes = 0;
+        const uploading = (bytes: number): void => {
+          if (!isBuffered || uploadsBytes + bytes > UPLOADS_BYTES_MAX) return;
+          ownBytes = bytes;
+          uploadsBytes += bytes;
+          // The storage joins the chunks of a file, which takes as much memory again.
+          memory.resize(2 * bytes);
+          read.resolve();
+        };
+        const ended = (): void => {
+          uploadsBytes -= ownBytes;
+          memory.release();
+          read.resolve();
+        };
+        running.push(this.#backUpPart(call, { ...plan, uploading }, part).finally(ended));
+        await read.promise;
       }
     };
     await Promise.all(Array.from({ length: REGIONS_AT_ONCE }, work));
+    await Promise.all(running);
   }
 
   #planOf(call: ServerCall, request: BackupRequest, throttle: (bytes: number) => Promise<void>): BackupPlan {

@@ -25,7 +25,7 @@ import { mvcc, type RaftKv, type RegionSnapshot, type TxnStorage } from '@tesser
 import type { BackgroundMetrics } from '../../core/metrics/background-metrics.ts';
 import { holdRegion } from '../../core/raft/region-read.ts';
 import { BackupError } from './backup-error.ts';
-import { type FinishedTable, IV_BYTES } from './backup-sst.ts';
+import { type FinishedTable, IV_BYTES, PIECE_BYTES_MAX } from './backup-sst.ts';
 import { findLock, type Versions } from './committed-rows.ts';
 import { job as checksumJob, rangeChecksum } from './range-checksum.ts';
 import { fileName, job, type RangeInput, type RangeRows, type RangeTables, rangeTables } from './range-ssts.ts';
@@ -66,6 +66,8 @@ export interface BackupPlan {
   readonly isChecksumOnly: boolean;
   readonly replicaRead: boolean;
   readonly cancelled: () => boolean;
+  /** Called when a region has been read, with the memory of the files that still have to be written to the storage. */
+  readonly uploading?: (bytes: number) => void;
   /** Reports the time that the last files took to resource control, and resolves when reading may continue. */
   readonly pace: (tookMs: number) => Promise<void>;
 }
@@ -172,7 +174,7 @@ class RegionBackup {
 
   async run(lower: Uint8Array, upper: Uint8Array): Promise<void> {
     const { clock, background } = this.#dependencies;
-    const { memory, cancelled, pace } = this.#plan;
+    const { memory, cancelled, pace, throttle, uploading } = this.#plan;
     const isSmall = await this.#hasFewRows(lower, upper);
     let { startKey } = this.#range;
     for (let from: Uint8Array | undefined = lower; from !== undefined && !cancelled(); ) {
@@ -184,6 +186,8 @@ class RegionBackup {
       if (cancelled()) return;
       await pace(clock.monotonicMs() - startedMs);
       const endKey = next === undefined ? this.#range.endKey : this.#userKeyOf(next);
+      for (const { size } of tables) await throttle(size);
+      if (next === undefined) uploading?.(PIECE_BYTES_MAX * tables.flatMap(({ pieces }) => pieces).length);
       await this.#save(startKey, endKey, name, tables);
       startKey = endKey;
       from = next;
@@ -263,7 +267,7 @@ class RegionBackup {
   }
 
   async #save(startKey: Uint8Array, endKey: Uint8Array, name: string, tables: readonly FinishedTable[]): Promise<void> {
-    const { versions, raw, storage, throttle, memory } = this.#plan;
+    const { versions, raw, storage, memory } = this.#plan;
     const [start, end] =
       versions === undefined ? [boundaryFor(startKey, false, raw), boundaryFor(endKey, true, raw)] : [startKey, endKey];
     const stamps = {
@@ -272,15 +276,15 @@ class RegionBackup {
       startKey: start,
       endKey: end,
     };
-    const files: FileInit[] = [];
-    for (const { cf, pieces, ...sums } of tables) {
+    const writes = tables.map(async ({ cf, pieces, ...sums }): Promise<FileInit> => {
       const file = fileName(name, cf);
-      await throttle(sums.size);
       if (pieces.length > 0) await storage.write(file, pieces);
       memory.free(pieces);
-      files.push({ name: file, cf: CF_NAMES[cf], ...sums, ...stamps });
-    }
-    this.#done({ startKey, endKey, files });
+      return { name: file, cf: CF_NAMES[cf], ...sums, ...stamps };
+    });
+    // The memory stays reserved until both writes have ended.
+    await Promise.allSettled(writes);
+    this.#done({ startKey, endKey, files: await Promise.all(writes) });
   }
 
   /** The name has TiKV's format: STORE/REGION_VERSION_HASH-OF-START-KEY_TIME. */

@@ -132,6 +132,11 @@ export class ChangeFeed implements Observer, Isolated {
     };
   }
 
+  /** Advances the resolved timestamps as often as possible for a while. */
+  hurry(): void {
+    this.#rounds.hurry();
+  }
+
   register(server: GrpcServerApi): void {
     const open = (call: ServerCall, features: ReadonlySet<string>): StreamReceiver => {
       const stream = new FeedStream(call, this.#requests, features);

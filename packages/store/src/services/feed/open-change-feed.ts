@@ -43,6 +43,7 @@ export function openChangeFeed(host: ServiceHost, resolvedTs: ResolvedTs): Chang
     tasks: env.tasks,
   });
   feed.register(server);
+  host.requests.fence.paused.install(() => feed.hurry());
   observers.addIsolated(feed);
   parts.defer(async () => feed.close());
   return feed;

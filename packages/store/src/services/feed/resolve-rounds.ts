@@ -14,6 +14,9 @@ const BUSY_INTERVAL_MS = 200;
  * The measured duration of a round would be misleading on a busy machine.
  */
 const REGION_INTERVAL_MS = 0.05;
+/** How long rounds follow each other at the minimum interval after `hurry`. A distant cutover needs a few seconds. */
+const HURRY_MS = 5000;
+const HURRIED_INTERVAL_MS = 50;
 
 export interface ResolveRoundsOptions {
   readonly clock: Clock;
@@ -33,6 +36,7 @@ export class ResolveRounds {
   #beganMs = 0;
   /** Whether a subscriber has received changes since the last round started. */
   #hasNews = false;
+  #hurriedUntilMs = Number.NEGATIVE_INFINITY;
 
   constructor(options: ResolveRoundsOptions) {
     this.#options = options;
@@ -47,17 +51,27 @@ export class ResolveRounds {
   readonly changesDelivered = (): void => {
     if (this.#hasNews) return;
     this.#hasNews = true;
+    this.#rearm();
+  };
+
+  hurry(): void {
+    this.#hurriedUntilMs = this.#options.clock.monotonicMs() + HURRY_MS;
+    this.#rearm();
+  }
+
+  #rearm(): void {
     this.#timer?.cancel();
     this.#timer = undefined;
     this.arm();
-  };
+  }
 
   arm(): void {
     const { clock, intervalMs } = this.#options;
     const regions = this.#options.regions();
     if (this.#timer !== undefined || this.#isSettling || this.#closed || regions === 0) return;
-    const busyMs = Math.max(BUSY_INTERVAL_MS, regions * REGION_INTERVAL_MS);
-    const untilMs = this.#beganMs + (this.#hasNews ? Math.min(busyMs, intervalMs()) : intervalMs());
+    const isHurried = this.#beganMs < this.#hurriedUntilMs;
+    const busyMs = Math.max(isHurried ? HURRIED_INTERVAL_MS : BUSY_INTERVAL_MS, regions * REGION_INTERVAL_MS);
+    const untilMs = this.#beganMs + (this.#hasNews || isHurried ? Math.min(busyMs, intervalMs()) : intervalMs());
     this.#timer = setTick(clock, Math.max(PAUSE_MIN_MS, untilMs - clock.monotonicMs()), () => void this.#round());
   }
 
