@@ -237,7 +237,9 @@ async function openLocal(
     disk: new MemoryDisk({ clock: env.clock, isVolatile: true }),
     helpers: new InlineHelpers(env.tasks),
   };
-  return await openEmbedded('/memory', { ...embedded, env: inMemory });
+  // The reserve for a full disk is a file, which would only take memory.
+  const withoutReserve = { 'storage.reserve-space': '0KiB', ...storeConfig };
+  return await openEmbedded('/memory', { ...embedded, storeConfig: withoutReserve, env: inMemory });
 }
 
 /** Background loops call the result, so it never throws. */

@@ -81,7 +81,7 @@ const VOLATILE_RESERVE = 16;
 class VolatileInode extends Inode {
   protected override reserve(sizeBytes: number): void {
     const old = this.bytes;
-    if (sizeBytes <= old.length) return;
+    if (sizeBytes === old.length) return;
     if (sizeBytes <= old.buffer.maxByteLength) old.buffer.resize(sizeBytes);
     else {
       const maxByteLength = Math.min(VOLATILE_RESERVE * sizeBytes, sizeBytes + 2 ** 28);

@@ -43,6 +43,10 @@ export class BlobValue extends CacheEntry {
     return true;
   }
 
+  override get valueId(): string {
+    return `${this.file.number}:${this.offset}`;
+  }
+
   drop(): void {
     if (this.file.values.get(this.offset) === this) this.file.values.delete(this.offset);
     if (this.buffer !== undefined) this.pool?.leave(this.buffer);

@@ -69,3 +69,16 @@ it('block cache: a value that is large for the cache evicts nothing, and leaves 
   assert.deepEqual([cache.usedBytes, ...values.map(({ drops }) => drops)], [90, 1, 1]);
   assert.ok(blocks.every(({ drops }) => drops === 0));
 });
+
+it('block cache: large values stay only if they are loaded a second time', () => {
+  const cache = new BlockCache(128 << 20);
+  const loadAll = (): number => {
+    for (let id = 0; id < 100; id++)
+      cache.insert(
+        Object.defineProperties(new Entry(1 << 20), { isValue: { value: true }, valueId: { value: `${id}` } }),
+      );
+    return cache.usedBytes >> 20;
+  };
+  assert.equal(loadAll(), 17);
+  assert.ok(loadAll() >= 100);
+});

@@ -34,6 +34,11 @@ export abstract class CacheEntry {
     return false;
   }
 
+  /** Identifies a value across evictions. */
+  get valueId(): string {
+    return '';
+  }
+
   /** Removes the entry from the structure in which readers look it up. */
   abstract drop(): void;
 }
@@ -49,6 +54,12 @@ const FILTERS_SHARE = 1 / 2;
 const VALUE_SHARE_MAX = 1 / 4;
 const OVERSIZED = -2;
 
+/**
+ * Large values are admitted as in the 2Q algorithm, so that one pass over them, such as their expiry, does not fill the
+ * cache. They first go through a small FIFO queue, and stay only if they are loaded again after they have left it.
+ */
+const PROBATION = { valueBytesMin: 32 * 1024, bytesMax: 16 * 1024 * 1024, rememberedMax: 32_768 };
+
 /** Smaller values stay in their blocks. A reader may hold one block of each of 40 sorted runs. */
 export const DETACHED_BYTES_MIN: number = 128 * 1024;
 
@@ -59,6 +70,10 @@ export class BlockCache {
   readonly #ring: CacheEntry[] = [];
   readonly #oversized = new Set<CacheEntry>();
   #oversizedBytes = 0;
+  readonly #probation = new Set<CacheEntry>();
+  #probationBytes = 0;
+  /** The IDs of the values that have left the probation queue, oldest first. */
+  readonly #remembered = new Set<string>();
   #hand = 0;
   #usedBytes = 0;
   #filterBytes = 0;
@@ -102,8 +117,23 @@ export class BlockCache {
       this.#ring.push(entry);
       this.#usedBytes += entry.sizeBytes;
       if (entry.isFilter) this.#filterBytes += entry.sizeBytes;
+      if (entry.sizeBytes >= PROBATION.valueBytesMin && entry.isValue) this.#admit(entry);
     }
     this.shrink();
+  }
+
+  #admit(value: CacheEntry): void {
+    const remembered = this.#remembered;
+    if (remembered.delete(value.valueId)) return;
+    for (const old of this.#probation) {
+      if (this.#probationBytes <= PROBATION.bytesMax) break;
+      if (old.pins > 0) continue;
+      remembered.add(old.valueId);
+      if (remembered.size > PROBATION.rememberedMax) remembered.delete(remembered.values().next().value as string);
+      this.remove(old);
+    }
+    this.#probation.add(value);
+    this.#probationBytes += value.sizeBytes;
   }
 
   /** Evicts down to the budget as far as pins allow. */
@@ -139,6 +169,7 @@ export class BlockCache {
       }
       this.#usedBytes -= entry.sizeBytes;
       if (entry.isFilter) this.#filterBytes -= entry.sizeBytes;
+      if (this.#probationBytes > 0 && this.#probation.delete(entry)) this.#probationBytes -= entry.sizeBytes;
     }
     entry.slot = -1;
     entry.drop();

@@ -48,6 +48,10 @@ class DetachedValue extends CacheEntry implements CachedValue {
     return true;
   }
 
+  override get valueId(): string {
+    return `${this.table.path}:${this.id}`;
+  }
+
   drop(): void {
     this.table.detached?.delete(this.id);
     this.lent?.pool.leave(this.lent.buffer);

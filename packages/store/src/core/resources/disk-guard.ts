@@ -139,14 +139,9 @@ export class DiskGuard {
 
   #arm(): void {
     if (this.#closed) return;
-    this.#timer = setTick(
-      this.#options.clock,
-      this.#isNear ? CHECK_NEAR_MS : CHECK_MS,
-      () => {
-        this.#running = this.#check().then(() => this.#arm());
-      },
-      () => this.#isNear,
-    );
+    this.#timer = setTick(this.#options.clock, this.#isNear ? CHECK_NEAR_MS : CHECK_MS, () => {
+      this.#running = this.#check().then(() => this.#arm());
+    });
   }
 
   /** Never rejects. If the check fails, the previous state remains in effect. */
