@@ -102,6 +102,8 @@ const OPEN: Rules<OpenOptions> = {
   env: ANY,
 };
 const KEEP_MS = 10 * 60_000;
+/** With less memory, the store's own plan sizes the memtables of `:memory:`. */
+const SMALL_MACHINE_BYTES = 2 * 1024 ** 3;
 
 /**
  * Opens a database. `location` is a directory, which is created if necessary, `:memory:` for a database that is lost
@@ -237,9 +239,16 @@ async function openLocal(
     disk: new MemoryDisk({ clock: env.clock, isVolatile: true }),
     helpers: new InlineHelpers(env.tasks),
   };
-  // The reserve for a full disk is a file, which would only take memory.
-  const withoutReserve = { 'storage.reserve-space': '0KiB', ...storeConfig };
-  return await openEmbedded('/memory', { ...embedded, storeConfig: withoutReserve, env: inMemory });
+  const isSized = Object.keys(storeConfig ?? {}).some((key) => /memory|write-buffer/.test(key));
+  const memoryConfig = {
+    // The reserve for a full disk is a file, which would only take memory.
+    'storage.reserve-space': '0KiB',
+    // The allocator keeps much of what a flush on this thread has used.
+    ...(!isSized &&
+      (env.memory?.totalBytes ?? 0) >= SMALL_MACHINE_BYTES && { 'rocksdb.defaultcf.write-buffer-size': '16MiB' }),
+    ...storeConfig,
+  };
+  return await openEmbedded('/memory', { ...embedded, storeConfig: memoryConfig, env: inMemory });
 }
 
 /** Background loops call the result, so it never throws. */
