@@ -17,6 +17,7 @@ export { OnDemand } from './on-demand.ts';
 export { PieceMemory } from './pieces.ts';
 export { plural } from './plural.ts';
 export * from './prng.ts';
+export * from './probe.ts';
 export { quoteKey } from './quote-key.ts';
 export * from './range-lists.ts';
 export * from './realms.ts';

@@ -4,9 +4,9 @@
  */
 
 /** client-go divides a bulk write into requests of just above this size. */
-export const SMALL_REQUEST_BYTES: number = 16 * 1024;
+export const SMALL_REQUEST_BYTES: number = 16 * 1024; // DRAWN: 256, 2048
 /** Latching, reading and writing this many keys takes about a quarter of a millisecond. */
-const LARGE_REQUEST_KEYS = 48;
+const LARGE_REQUEST_KEYS = 48; // DRAWN: 2, 5
 
 /** A layer that has not decoded the request omits `keys`. */
 export function isLargeRequest(sizeBytes: number, keys = 0): boolean {
