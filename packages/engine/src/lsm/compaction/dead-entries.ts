@@ -23,7 +23,7 @@ import { bytesWithBlobs, type Compaction, compactionFrom, compactionOf, isWastef
  */
 const FRUITFUL_SHARE = 0.1;
 /** The number of files that are examined without yielding. */
-const STEP_FILES = 512;
+const STEP_FILES = 512; // DRAWN: 1, 3
 
 export class DeadEntries {
   readonly #options: ResolvedOptions;
@@ -86,16 +86,15 @@ export class DeadEntries {
     }
   }
 
-  /** Returns a limited number of suspects, and moves them to the end so that the next call continues with the rest. */
+  /** Returns a limited number of suspects. */
   #nextSuspects(version: Version): PlacedFile[] {
     const found: PlacedFile[] = [];
     for (const file of this.#suspects) {
       if (found.length === STEP_FILES) break;
-      this.#suspects.delete(file);
       const level = version.levelOf(file);
       if (level >= 0 && !this.#fruitless.has(file)) found.push({ file, level });
+      else this.#suspects.delete(file);
     }
-    for (const { file } of found) this.#suspects.add(file);
     return found;
   }
 
@@ -107,7 +106,8 @@ export class DeadEntries {
     let best = 0;
     let found: PlacedFile | undefined;
     this.#examineChanges(version);
-    for (const placed of this.#nextSuspects(version)) {
+    const suspects = this.#nextSuspects(version);
+    for (const placed of suspects) {
       if (oldestSnapshot !== undefined && oldestSnapshot < placed.file.largestSequence) continue;
       const byEntries = this.#shareOf(version, placed.file, oldestSnapshot);
       const waits = byEntries > 0 && mayWait && placed.level === 0 && this.#isTooEarly(version, placed.file.cf);
@@ -116,7 +116,11 @@ export class DeadEntries {
       best = share;
       found = placed;
     }
-    if (found === undefined) return undefined;
+    if (found === undefined) {
+      // Only now does the next call continue with the rest, because the compactor must be able to repeat a pick.
+      for (const { file } of suspects) if (this.#suspects.delete(file)) this.#suspects.add(file);
+      return undefined;
+    }
     const { file, level } = found;
     const { cf } = file;
     if (level === 0) return compactionFrom(version, this.#options, cf, 0);
