@@ -13,6 +13,7 @@ import { createNodeEnv } from '@tessera/env/node';
 import { storageOf } from '@tessera/external-storage';
 import { GrpcClient } from '@tessera/grpc';
 import { type Database, open } from '@tessera/kv';
+import { TesseraLevel } from '@tessera/kv/level';
 import { Backup } from '@tessera/proto/backup';
 import { ChangeData } from '@tessera/proto/cdcpb';
 import { MetaStorage } from '@tessera/proto/meta_storagepb';
@@ -141,6 +142,7 @@ const LOOPS: Record<string, (db: Database) => Promise<AsyncIterable<unknown>>> =
   listing: async (db) => db.list({ prefix: ['entry'] }),
   query: async (db) => (await db.table(USERS)).where({}),
   'index query': async (db) => (await db.table(USERS)).where({ team: 1 }),
+  level: async (db) => new TesseraLevel(db).iterator(),
   scan: async (db) => (await db.client.snapshot()).scan({ prefix: 'plain/' }),
   transaction: async (db) =>
     (async function* () {
@@ -158,6 +160,7 @@ for (const api of ['V1', 'V2'] as const) {
     for (const [name, loop] of Object.entries(LOOPS)) {
       await users.insert(IDS.map((id) => ({ id, team: 1, note: name })));
       for (const id of IDS) await db.set(['entry', id], id);
+      if (name === 'level') for (const id of IDS) await new TesseraLevel(db).put(`${id}`, name);
       await db.client.transaction((txn) => txn.batchPut(IDS.map((id) => [`plain/${id}`, name])));
       assert.deepEqual(await site.holders(), [], 'short work sets no barrier');
       let seen = 0;

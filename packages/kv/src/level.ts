@@ -4,12 +4,13 @@
  */
 
 import { compareBytes, type KeySpan, successor } from '@tessera/base';
+import { holdHistory } from '@tessera/client/extension';
 import { holdProcess } from '@tessera/env/application';
 import { decodeValue, type Reader, type Section } from '@tessera/kv-format';
 import { type AbstractDatabaseOptions, AbstractIterator, AbstractLevel } from 'abstract-level';
 import { type Collection, type Database, scopeOf, writeBatch } from './database.ts';
 import { BATCH_BYTES, entriesPerBatch } from './listing.ts';
-import type { AutoScope } from './scope.ts';
+import { type AutoScope, readTsOf } from './scope.ts';
 
 // The peer dependency accepts every version, so that it never blocks an installation. `hasMany` is new in version 3.
 if (typeof AbstractLevel.prototype.hasMany !== 'function') {
@@ -33,9 +34,10 @@ interface RangeOptions {
 }
 
 type Operation = { readonly key: Uint8Array } & ({ type: 'put'; value: Uint8Array } | { type: 'del' });
+type HeldReader = Reader & { readonly hold: Disposable };
 type Pair = [key: Uint8Array, value: Uint8Array];
 
-const BATCH = 256;
+const BATCH = 256; // DRAWN: 1, 3
 const MANIFEST = {
   encodings: { view: true },
   permanence: true,
@@ -46,11 +48,11 @@ const MANIFEST = {
   errorIfExists: false,
 };
 
-/** Reads the ranges of one Level database from a snapshot. */
-class RangeReader {
+/** Reads the ranges of one Level database from a snapshot, and holds GC back until it is disposed. */
+class RangeReader implements Disposable {
   readonly #data: Section;
   readonly #prefix: readonly string[];
-  readonly #snapshot: Promise<Reader>;
+  readonly #snapshot: Promise<HeldReader>;
   readonly #reverse: boolean;
   #batchSize = BATCH;
   readonly #whole: KeySpan;
@@ -60,14 +62,19 @@ class RangeReader {
     this.#data = scope.context.layout.data;
     this.#prefix = prefix;
     this.#reverse = reverse;
-    // A write that starts later needs a later timestamp from the same client, so it is not in this snapshot.
-    this.#snapshot = scope.reader();
-    this.#snapshot.catch(() => {});
     const all = this.#data.range(prefix);
     const start = gte ? this.#key(gte) : gt ? successor(this.#key(gt)) : all.start;
     const end = lte ? successor(this.#key(lte)) : lt ? this.#key(lt) : all.end;
     this.#whole = { start, end };
     this.#rest = this.#whole;
+    this.#snapshot = scope
+      .readerOf(this.#whole)
+      .then((reader) => ({ ...reader, hold: holdHistory(scope.context.client, readTsOf(reader)) }));
+    this.#snapshot.catch(() => {});
+  }
+
+  [Symbol.dispose](): void {
+    this.#snapshot.then(({ hold }) => hold[Symbol.dispose]()).catch(() => {});
   }
 
   #key(key: Uint8Array): Uint8Array {
@@ -122,6 +129,10 @@ class LevelIterator<K, V> extends AbstractIterator<TesseraLevel<K, V>, K, V> {
     this.#ahead = [];
     this.#reader.seek(target);
   }
+
+  async _close(): Promise<void> {
+    this.#reader[Symbol.dispose]();
+  }
 }
 
 /** An `abstract-level` database: `new TesseraLevel(db)`. Closing it does not close the Tessera database. */
@@ -172,7 +183,7 @@ export class TesseraLevel<K = string, V = string> extends AbstractLevel<Uint8Arr
   }
 
   protected async _clear(options: RangeOptions): Promise<void> {
-    const reader = new RangeReader(scopeOf(this.#db), this.#prefix, options);
+    using reader = new RangeReader(scopeOf(this.#db), this.#prefix, options);
     for (let left = options.limit < 0 ? Infinity : options.limit; left > 0; ) {
       const pairs = await holdProcess(reader.read(Math.min(left, BATCH)));
       if (pairs.length === 0) return;

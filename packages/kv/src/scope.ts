@@ -116,8 +116,13 @@ export class AutoScope implements Scope {
   scan(span: Span, work: (reader: Reader) => Promise<void>, range: KeySpan, first: Reader | undefined): Promise<void> {
     return this.#run('read', span, undefined, async () => {
       if (first !== undefined) this.context.services.closed.throwIfAborted();
-      await work(first ?? (await this.#inOrder('read', [range], () => this.reader())));
+      await work(first ?? (await this.readerOf(range)));
     });
+  }
+
+  /** Returns a snapshot that has the writes of `range` that were called earlier, and no later ones. */
+  readerOf(range: KeySpan): Promise<Reader> {
+    return this.#inOrder('read', [range], () => this.reader());
   }
 
   #run<T>(
