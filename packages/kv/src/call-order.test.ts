@@ -316,3 +316,20 @@ test('call order: scans that alternate with writes each see exactly the earlier 
   await Promise.all(rounds);
   await cluster.stop();
 });
+
+test('call order: independent callers that write and scan one range do not run one at a time', async () => {
+  const cluster = await TestCluster.start();
+  const { raw } = await cluster.client();
+  const handle = async (i: number) => {
+    const [, [pairs = []]] = await Promise.all([raw.put(`k${i}`, 'v'), raw.batchScan([{ prefix: 'k' }], 100)]);
+    assert.ok(pairs.length > i);
+  };
+  const handlers: Promise<void>[] = [];
+  for (let i = 0; i < 50; i++) {
+    handlers.push(handle(i));
+    await Promise.resolve();
+  }
+  await Promise.all(handlers);
+  assert.ok(cluster.store(1).frames.length < 40, `${cluster.store(1).frames.length} frames`);
+  await cluster.stop();
+});

@@ -13,7 +13,7 @@
  *
  * HOT: without a conflict, a call costs one object and one promise.
  */
-import { isBytes, type KeySpan, latin1, TransientMap } from '@tessera/base';
+import { isBytes, type KeySpan, latin1, probe, TransientMap } from '@tessera/base';
 import type { Clock, Timer } from '@tessera/env';
 import { AbortedError, type ClientError, DeadlineExceededError, UndeterminedError } from './errors.ts';
 import { unansweredOf } from './unanswered.ts';
@@ -42,6 +42,8 @@ interface Deadline {
 
 interface OrderOptions<Item> {
   readonly combiner?: Combiner<Item>;
+  /** Whether writes wait for every earlier range read, even in a backlog. */
+  readonly isStrict?: boolean;
 }
 
 /** `creditMs` is the time that the call has waited, unless that counts against its timeout. */
@@ -69,8 +71,12 @@ const NONE: readonly never[] = [];
 const UNBOUNDED = '\u0100';
 /** The interval at which the calls behind an unanswered request are checked for their timeout. */
 const UNANSWERED_CHECK_MS = 100;
+/** Up to this many pending range calls, no write passes a read. */
+const STRICT_RANGES_MAX = 4;
 
 class Call<Item> {
+  /** Writes from this ID on do not wait for this range read. */
+  firstPassingId = Number.POSITIVE_INFINITY;
   readonly id: number;
   readonly isWrite: boolean;
   readonly keys: CallKeys;
@@ -146,6 +152,7 @@ class Call<Item> {
 export class CallOrder<Item = never> {
   readonly #clock: Clock;
   readonly #timeoutMs: number;
+  readonly #isStrict: boolean;
   readonly #combiner: Combiner<Item> | undefined;
   /** The last pending write of each key, and the pending reads that were called after it. */
   readonly #lastWrites = new TransientMap<string, Call<Item>>();
@@ -159,7 +166,8 @@ export class CallOrder<Item = never> {
   #writes = 0;
   #waiting = 0;
 
-  constructor(clock: Clock, timeoutMs: number, { combiner }: OrderOptions<Item> = {}) {
+  constructor(clock: Clock, timeoutMs: number, { combiner, isStrict = false }: OrderOptions<Item> = {}) {
+    this.#isStrict = isStrict;
     this.#clock = clock;
     this.#timeoutMs = timeoutMs;
     this.#combiner = combiner;
@@ -222,7 +230,22 @@ export class CallOrder<Item = never> {
     if (this.#last !== undefined) this.#last.next = call;
     this.#last = call;
     if (call.isWrite) this.#writes++;
-    if (call.blockers === 0) call.follow(this.#rangeConflict(call));
+    const blocker = call.blockers === 0 ? this.#rangeConflict(call) : undefined;
+    call.follow(blocker);
+    if (blocker === undefined || call.isWrite || call.ranges.length === 0 || !this.#isInBacklog(blocker)) return;
+    // The handlers of a server that write and list one range would all run one at a time. This read therefore holds back
+    // only the writes that its caller makes before it awaits anything.
+    void Promise.resolve().then(() => (call.firstPassingId = this.#nextId));
+  }
+
+  /** Whether many range calls are pending, and `write` waits for one that reads. */
+  #isInBacklog(write: Call<Item>): boolean {
+    if (this.#isStrict || this.#ranged.size <= STRICT_RANGES_MAX) return false;
+    for (const other of this.#ranged) {
+      if (other.id >= write.id) break;
+      if (!other.isWrite && write.id < other.firstPassingId && other.hasRangeOver(write)) return true;
+    }
+    return false;
   }
 
   #list(call: Call<Item>): void {
@@ -250,7 +273,7 @@ export class CallOrder<Item = never> {
     if (found !== undefined || call.names.length === 0 || this.#ranged.size === 0) return found;
     for (const other of this.#ranged) {
       if (other.id >= call.id) break;
-      if (other.hasRangeOver(call)) found = other;
+      if (call.id < other.firstPassingId && other.hasRangeOver(call)) found = other;
     }
     return found;
   }
@@ -355,6 +378,7 @@ export class CallOrder<Item = never> {
     };
     check();
     void answered.then(() => {
+      probe('a call waited for the response to an abandoned write', call.followers !== undefined);
       timer?.cancel();
       this.#finish(call, true);
     });

@@ -658,7 +658,7 @@ export class Transaction {
     const { env, router, lockHolders } = this.#context;
     if (this.#order === undefined) {
       this.#check();
-      this.#order = new CallOrder(env.clock, router.limits({}).timeoutMs);
+      this.#order = new CallOrder(env.clock, router.limits({}).timeoutMs, { isStrict: true });
       lockHolders.add(this.startTs);
     }
     const checked = (): Promise<T> => {
