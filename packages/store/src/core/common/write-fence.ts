@@ -8,7 +8,7 @@
 
 import { assert, describeError, Hook, type Logger, latin1, prefixEnd, utf8 } from '@tessera/base';
 import { PD_KEYS } from '@tessera/codec';
-import type { Clock, Timer } from '@tessera/env';
+import { type Clock, stopwatch, type Timer } from '@tessera/env';
 import { type GrpcServerApi, Status } from '@tessera/grpc';
 import { ifUnimplemented, type PdClient } from '@tessera/pd-client';
 import {
@@ -38,7 +38,8 @@ export class WriteFence {
   readonly paused = new Hook<() => void>();
   readonly #options: WriteFenceOptions;
   #state: WriteFenceState | undefined;
-  #writerLeaseEndMs = 0;
+  /** The time since the last poll began, including suspensions of the machine. */
+  #leaseAgeMs = (): number => Number.POSITIVE_INFINITY;
   #writesInFlight = 0;
   /** The confirmations that wait for the writes in flight. */
   #draining: (() => void)[] = [];
@@ -59,7 +60,7 @@ export class WriteFence {
     if (state === undefined) {
       if (requestSource.startsWith(COPY_WRITER_PREFIX)) return WRITER_REPLACED;
     } else if (requestSource !== state.writer) return state.reason;
-    else if (this.#options.clock.monotonicMs() > this.#writerLeaseEndMs) return WRITER_REPLACED;
+    else if (this.#leaseAgeMs() > WRITER_LEASE_MS) return WRITER_REPLACED;
     this.#writesInFlight++;
     return undefined;
   }
@@ -108,14 +109,14 @@ export class WriteFence {
 
   async #read(): Promise<void> {
     const { clock, log, pd, clusterState } = this.#options;
-    const [key, beganMs] = [utf8(PD_KEYS.copy), clock.monotonicMs()];
+    const [key, ageMs] = [utf8(PD_KEYS.copy), stopwatch(clock)];
     const request = { key, rangeEnd: prefixEnd(key) };
     const response = await pd.call(MetaStorage.Get, request, { timeoutMs: PD_TIMEOUT_MS }).catch(ifUnimplemented);
     const state = writeFenceOf((name) => response?.kvs.find((pair) => latin1(pair.key) === name)?.value);
     if (state?.reason !== this.#state?.reason) log.info?.(state?.reason ?? 'the database accepts writes again');
     if (this.#state === undefined && state !== undefined) this.paused.current?.();
     this.#state = state;
-    this.#writerLeaseEndMs = beganMs + WRITER_LEASE_MS;
+    this.#leaseAgeMs = ageMs;
     if (state === undefined) this.#draining = [];
     if (state === undefined && clusterState.facts.readOnly === undefined) return;
     if (!(await clusterState.update({ readOnly: state?.reason }))) throw new Error('failed to save the write fence');
