@@ -14,7 +14,7 @@ import { silentLogger } from '@tessera/base';
 import { LsmEngine, WriteBatch } from '@tessera/engine';
 import { createNodeEnv } from '@tessera/env/node';
 import { PeerState } from '@tessera/proto/raft_serverpb';
-import { INITIAL_APPLY_STATE, putApplyState, putRegionState } from '@tessera/raftstore/testing';
+import { initialApplyState, putApplyState, putRegionState } from '@tessera/raftstore/testing';
 import { killAll } from '../../tests/integration/program.ts';
 import { Cluster, type Member, pause } from '../../tests/support/cluster.ts';
 import { Process } from '../../tests/support/process.ts';
@@ -64,7 +64,7 @@ async function addRegions({ dataDir }: Member, storeId: number, neighbors: numbe
   const batch = new WriteBatch();
   for (const region of regionsOf(storeId, neighbors)) {
     putRegionState(batch, region, PeerState.Normal, region.regionEpoch);
-    putApplyState(batch, region.id, INITIAL_APPLY_STATE);
+    putApplyState(batch, region.id, initialApplyState());
   }
   engine.write(batch);
   await engine.flush();

@@ -10,8 +10,9 @@ import { Operators } from '../faults/operators.ts';
 import { DirectKv } from '../raw/direct-kv.ts';
 import { SPLIT_KEYS, Workload } from '../raw/workload.ts';
 import type { Order } from '../runner/plan.ts';
-import { drawSettings, type Settings } from '../runner/settings.ts';
-import { type RunOptions, Simulation } from '../runner/simulation.ts';
+import type { DrawnRun } from '../runner/planned-run.ts';
+import { drawSettings } from '../runner/settings.ts';
+import { Simulation } from '../runner/simulation.ts';
 import type { SimMachine } from '../world/sim-machine.ts';
 import { SimNet } from '../world/sim-net.ts';
 import { SimStore } from './sim-store.ts';
@@ -36,18 +37,17 @@ export class Cluster extends Simulation<SimStore> {
   protected override readonly workload: Workload;
   readonly #operators = new Operators(this.stores, SPLIT_KEYS);
   readonly #net: SimNet;
-  readonly #settings: Settings;
+  readonly #settings = drawSettings(this.draws, this.scenario);
   #first: readonly Region[] = [];
   #isMended = false;
 
-  constructor(options: RunOptions) {
+  constructor(options: DrawnRun) {
     super(options, []);
     const { setup, scenario } = this;
     const { lateBreaks = 0 } = scenario;
     const faults = { loss: setup.pick(scenario.loss), duplication: setup.pick(scenario.duplication), lateBreaks };
     this.#net = new SimNet(this.scheduler, new Prng(setup.u32()), this.stores, this.links, faults);
     this.workload = new Workload(new DirectKv(new Prng(setup.u32()), this.stores), scenario);
-    this.#settings = drawSettings(setup, scenario);
     const count = setup.int(scenario.stores[0], scenario.stores[1] + 1);
     for (let id = 1; id <= count; id++) this.#addStore();
   }
@@ -59,8 +59,7 @@ export class Cluster extends Simulation<SimStore> {
     const store = new SimStore({
       ...this.machineOptions(id),
       config: { ...this.#settings.raftstore, ...paces[id % paces.length], ...mutant?.config },
-      memtableBytes: this.#settings.memtableBytes,
-      segmentBytes: this.#settings.segmentBytes,
+      sizes: this.#settings,
       budgetBytes: budgetKib && 1024 * this.setup.pick(budgetKib),
       ...(guests && { otherStores: kindsFor(id, STORES_MAX) }),
       transport: (from) => {

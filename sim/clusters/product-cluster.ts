@@ -3,16 +3,20 @@
  * leader transfers and splits. The plan only requests them.
  */
 
-import { concatBytes, must, Prng, silentLogger, utf8 } from '@tessera/base';
+import { concatBytes, must, Prng, quoteKey, silentLogger, utf8 } from '@tessera/base';
 import type { ClientEnv } from '@tessera/client';
 import { type Client, connect } from '@tessera/client';
 import { encodeBytes, keyspacePrefix } from '@tessera/codec';
 import { CF } from '@tessera/engine';
 import { countedTasks } from '@tessera/env/memory';
 import * as pdpb from '@tessera/proto/pdpb';
-import type { StoreConfig } from '@tessera/store';
+import { Tikv } from '@tessera/proto/tikvpb';
+import { Application } from '../app/application.ts';
+import { ClusterSite } from '../app/cluster-site.ts';
+import { checkAging } from '../checks/aging.ts';
 import { CheckFailure } from '../checks/check-failure.ts';
 import { checkCover, type StoreView } from '../checks/checkers.ts';
+import { reportsHealth } from '../checks/health.ts';
 import { isJoint } from '../faults/operators.ts';
 import { LeaderChecks } from '../pd/leader-checks.ts';
 import { MemberClients } from '../pd/member-clients.ts';
@@ -20,15 +24,16 @@ import { PdLoad } from '../pd/pd-load.ts';
 import { Caches } from '../raw/caches.ts';
 import { ClientKv } from '../raw/client-kv.ts';
 import { SPLIT_KEYS, Workload } from '../raw/workload.ts';
-import type { Load } from '../runner/load.ts';
+import { type Load, together } from '../runner/load.ts';
 import type { Order } from '../runner/plan.ts';
-import { drawSettings, type Settings } from '../runner/settings.ts';
-import { CLIENTS, type RunOptions, Simulation } from '../runner/simulation.ts';
+import { CLIENTS, type DrawnRun } from '../runner/planned-run.ts';
+import { drawSettings } from '../runner/settings.ts';
+import { Simulation } from '../runner/simulation.ts';
 import type { LoadName, Scenario } from '../scenarios/scenario.ts';
-import { SCENARIOS } from '../scenarios/scenarios.ts';
 import { Fleet, machineOfClient } from '../txn/fleet.ts';
 import { createLoad } from '../txn/loads.ts';
 import { dumpLeaders } from '../txn/mvcc-dump.ts';
+import { RegionCalls } from '../txn/region-calls.ts';
 import type { TxnLoad } from '../txn/txn-load.ts';
 import { SharedPlace } from '../world/shared-place.ts';
 import { MachineClock, SimClock } from '../world/sim-clock.ts';
@@ -36,6 +41,7 @@ import { SimInternet } from '../world/sim-internet.ts';
 import type { SimMachine } from '../world/sim-machine.ts';
 import { SimProcess } from '../world/sim-process.ts';
 import { hostOf } from '../world/sim-socket.ts';
+import { drawStoreConfig, Features, hashInline, writeSecrets } from './features.ts';
 import {
   memberConfig,
   type NodeOptions,
@@ -47,7 +53,7 @@ import {
   StoreRegistry,
 } from './product-nodes.ts';
 import { denyMemory } from './scarce-memory.ts';
-import { slownessOf, useWires, windowConfig, wiresOf } from './wires.ts';
+import { drawWires, slownessOf, useWires, windowConfig } from './wires.ts';
 
 const CLIENT_ID = 200;
 const WITHOUT_TXNS: ReadonlySet<LoadName> = new Set(['raw', 'pd', 'caches']);
@@ -58,33 +64,37 @@ const SETTLE_SECONDS = 90;
 const CALL_MS = 3000;
 
 export class ProductCluster extends Simulation<ProductStore> {
-  protected override readonly slowness = slownessOf(wiresOf(this.options.seed, this.scenario));
+  readonly #wires = drawWires(this.draws, this.scenario);
+  readonly #features = new Features(this.draws, this.scenario.isDrawn === true);
+  protected override readonly slowness = slownessOf(this.#wires);
   protected override readonly pds: readonly ProductPd[];
   readonly #internet: SimInternet;
   readonly #registry = new StoreRegistry();
   readonly #place: SharedPlace | undefined;
-  readonly #settings: Settings;
+  readonly #settings = drawSettings(this.draws, this.scenario);
   readonly #clientEnv: ClientEnv;
   readonly #clientProcess: SimProcess;
   #client: Client | undefined;
+  #calls: RegionCalls | undefined;
+  #splits: Promise<unknown> | undefined;
   #fleet: Fleet | undefined;
   #txns: TxnLoad | undefined;
   #members: PdLoad | undefined;
   #caches: Caches | undefined;
+  #application: Application | undefined;
   #workload: Load | undefined;
-  readonly #storeChanges: Partial<StoreConfig>;
+  readonly #storeChanges = drawStoreConfig(this.draws);
   readonly #counts = { orders: 0, done: 0 };
 
-  constructor(options: RunOptions) {
+  constructor(options: DrawnRun) {
     super(options, othersOf(options));
     const { setup, scenario, scheduler } = this;
-    this.#storeChanges = WITHOUT_TXNS.has(scenario.load) ? {} : drawTxnConfig(setup);
-    // Each store runs its compaction filter independently.
     this.#place = scenario.load === 'logs' ? new SharedPlace() : undefined;
-    const collects = scenario.load === 'collector' && this.#storeChanges['gc.enable-compaction-filter'] === true;
-    if (collects) this.checkers.families = [CF.lock];
+    const collects = scenario.load === 'collector' || scenario.parts?.includes('gc') === true;
+    // Each store runs its compaction filter independently. Raw versions are collected only in that way.
+    if (collects && (this.#storeChanges['gc.enable-compaction-filter'] === true || scenario.apiVersion === 2))
+      this.checkers.families = [CF.lock];
     this.#internet = new SimInternet(scheduler, this.links, new Prng(setup.u32()));
-    this.#settings = drawSettings(setup, scenario);
     const leaders = new LeaderChecks(this.trace, (failure) => this.fail(failure));
     this.pds = pdMachines(scenario.pds).map((id) => {
       const changes = {
@@ -94,6 +104,7 @@ export class ProductCluster extends Simulation<ProductStore> {
         ...(scenario.merges ? { 'schedule.merge-schedule-limit': 8, 'schedule.split-merge-interval': 1000 } : {}),
         ...(scenario.storeGroupSize && { 'schedule.max-store-group-size': scenario.storeGroupSize }),
         ...memberConfig(id, scenario.pds),
+        ...this.#features.config,
       };
       return new ProductPd(this.#nodeOptions(id), changes, leaders.observer(id));
     });
@@ -118,25 +129,25 @@ export class ProductCluster extends Simulation<ProductStore> {
   #addStore(id: number): void {
     const { setup, scenario } = this;
     const changes = {
-      ...windowConfig(wiresOf(this.options.seed, scenario)),
+      ...windowConfig(this.#wires),
       ...(scenario.apiVersion === 2 ? { 'storage.api-version': 2, 'storage.enable-ttl': true } : {}),
       'raftstore.pd-heartbeat-tick-interval': setup.pick([500, 2000]),
       'raftstore.pd-store-heartbeat-tick-interval': setup.pick([500, 2000]),
       'server.graceful-shutdown-timeout': 2000,
       ...(scenario.merges ? { 'raftstore.merge-check-tick-interval': 200 } : {}),
       ...this.#storeChanges,
+      ...this.#features.config,
     };
     const { mutant } = this.options;
-    // Garbage collection writes up to 32 KiB at once, far below any entry size limit that a real config allows.
-    const entries = this.scenario.load === 'collector' ? { entryBytesMax: 64 * 1024 } : {};
-    const sizes = { ...this.#settings, raftstore: { ...this.#settings.raftstore, ...entries, ...mutant?.config } };
+    const sizes = { ...this.#settings, raftstore: { ...this.#settings.raftstore, ...mutant?.config } };
     const options = { ...this.#nodeOptions(id), pds: pdEndpoints(this.scenario.pds), place: this.#place };
     this.stores.set(id, new ProductStore(options, changes, sizes, this.checkers.observer(id)));
   }
 
   override async run(): Promise<string> {
+    using _ = hashInline();
     const stop = this.#registry.watch();
-    const restoreWires = useWires(wiresOf(this.options.seed, this.scenario));
+    const restoreWires = useWires(this.#wires);
     const restoreMemory = denyMemory(this.options.seed, this.scenario.memoryDenials ?? 0);
     try {
       return await super.run();
@@ -149,15 +160,24 @@ export class ProductCluster extends Simulation<ProductStore> {
 
   protected override async bringUp(): Promise<void> {
     this.checkers.stores = () => this.stores.values();
+    for (const { disk } of [...this.pds, ...this.stores.values()]) await writeSecrets(disk);
     for (const pd of this.pds) this.start(pd);
     for (const store of this.stores.values()) this.start(store);
     const { apiVersion, load, pds } = this.scenario;
     const endpoints = { pdEndpoints: pdEndpoints(pds) };
-    this.#client = await this.wait(connect({ ...endpoints, env: this.#clientEnv, timeoutMs: CALL_MS, apiVersion }));
+    this.#client = await this.wait(
+      connect({ ...endpoints, ...this.#features.ofOperator, env: this.#clientEnv, timeoutMs: CALL_MS, apiVersion }),
+    );
+    this.#calls = new RegionCalls(this.#clientEnv, this.#client, this.#features.ofOperator.token);
+    await this.wait(this.#features.create(this.#client));
     if (load === 'raw') this.#workload = new Workload(new ClientKv(this.#client), this.scenario);
     else if (load === 'pd') this.#workload = this.#askMembers();
     else if (load === 'caches') this.#workload = this.#caches = new Caches(this.#client);
-    else this.#workload = this.#bringTransactions(endpoints);
+    else if (load !== 'application') this.#workload = this.#bringTransactions(endpoints);
+    if (this.scenario.parts?.length) {
+      this.#application = new Application(this, new ClusterSite(this.#internet, this.scenario, this.#features));
+      this.#workload = this.#workload === undefined ? this.#application : together(this.#workload, this.#application);
+    }
     await this.rest('the cluster does not begin');
   }
 
@@ -174,7 +194,15 @@ export class ProductCluster extends Simulation<ProductStore> {
     const calm = Object.keys(scenario.faults).length === 0;
     const eager = !calm && setup.chance(0.3);
     const prng = new Prng(setup.u32());
-    const fleet = new Fleet({ scheduler, internet: this.#internet, prng, ...endpoints, calm, eager });
+    const fleet = new Fleet({
+      scheduler,
+      internet: this.#internet,
+      prng,
+      ...endpoints,
+      calm,
+      eager,
+      features: this.#features,
+    });
     this.#fleet = fleet;
     this.#txns = createLoad(scenario.load, {
       fleet,
@@ -188,6 +216,17 @@ export class ProductCluster extends Simulation<ProductStore> {
 
   /** Waits until only the committed versions of transactions remain. */
   protected override async inspect(): Promise<void> {
+    const { token } = this.#features.ofOperator;
+    const checks = Array.from(
+      this.stores.values(),
+      (store) => () => reportsHealth(this.#clientEnv, store, token, !this.#wires.unary).catch(() => false),
+    );
+    await this.serveLastCalls({ lastCalls: () => checks, checkHistory: () => {} });
+    if (this.scenario.ages === true)
+      await checkAging(this, must(this.#application, 'an application ages'), () => [
+        ...this.pds,
+        ...this.stores.values(),
+      ]);
     const load = this.#txns;
     if (load === undefined) return;
     for (let second = 0; ; second++) {
@@ -212,10 +251,19 @@ export class ProductCluster extends Simulation<ProductStore> {
   protected override order(order: Order, prng: Prng): string | undefined {
     switch (order) {
       case 'split': {
-        const key = prng.pick(this.#txns?.keys ?? SPLIT_KEYS);
-        const splitKey = this.#regionKey(utf8(key));
+        const own = { key: utf8(prng.pick(this.#txns?.keys ?? SPLIT_KEYS)), isRaw: this.#txns === undefined };
+        const isOwn = this.scenario.load !== 'application' && prng.chance(0.7);
+        const { key, isRaw } = isOwn ? own : (this.#application?.splitKey(prng) ?? own);
+        const splitKey = this.#regionKey(key, isRaw);
+        if (!isRaw && this.scenario.apiVersion === 1 && prng.chance(0.3)) {
+          this.#splits = Promise.allSettled([
+            this.#splits,
+            this.#calls?.call(Tikv.SplitRegion, key, { splitKeys: [key] }),
+          ]);
+          return `ask the leader for a split at ${quoteKey(key)}`;
+        }
         void this.#ask(pdpb.PD.SplitRegions, { splitKeys: [splitKey], retryLimit: 1 }).catch(() => {});
-        return `ask PD for a split at ${key}`;
+        return `ask PD for a split at ${quoteKey(key)}`;
       }
       case 'scatter': {
         const leader = this.#leader(prng);
@@ -233,7 +281,9 @@ export class ProductCluster extends Simulation<ProductStore> {
       case 'resign': {
         const host = hostOf(prng.pick(this.pds).id);
         const url = `http://${host}:${PD_PORT}/pd/api/v1/leader/resign`;
-        this.#clientEnv.network.request(url, { method: 'POST', timeoutMs: CALL_MS }).catch(() => {});
+        const { token } = this.#features.ofOperator;
+        const headers = token === undefined ? {} : { authorization: `Bearer ${token}` };
+        this.#clientEnv.network.request(url, { method: 'POST', headers, timeoutMs: CALL_MS }).catch(() => {});
         return `the leading member of PD is to resign, says ${host}`;
       }
       default:
@@ -261,8 +311,7 @@ export class ProductCluster extends Simulation<ProductStore> {
   }
 
   /** Converts a workload key to the encoding of region boundaries. */
-  #regionKey(key: Uint8Array): Uint8Array {
-    const isRaw = this.#txns === undefined;
+  #regionKey(key: Uint8Array, isRaw: boolean): Uint8Array {
     if (this.scenario.apiVersion === 2) {
       return encodeBytes(concatBytes(keyspacePrefix(isRaw ? 'raw' : 'txn', 0), key));
     }
@@ -313,14 +362,17 @@ export class ProductCluster extends Simulation<ProductStore> {
   }
 
   protected override async closeAll(): Promise<readonly (string | undefined)[]> {
+    const application = await this.#application?.close();
     const fleet = await this.#fleet?.close();
     this.#members?.close();
+    await this.#splits;
+    this.#calls?.close();
     await this.#caches?.close();
     await this.#client?.close();
     const stores = await Promise.all([...this.stores.values()].map((store) => store.close()));
     const client =
       this.#clientProcess.timers === 0 ? undefined : `the client left ${this.#clientProcess.timers} timers`;
-    return [fleet, client, ...stores, ...(await Promise.all(this.pds.map((pd) => pd.close())))];
+    return [application, fleet, client, ...stores, ...(await Promise.all(this.pds.map((pd) => pd.close())))];
   }
 
   protected override describeMore(): object {
@@ -333,20 +385,9 @@ function replicasOf({ stores }: Scenario): number {
 }
 
 /** Returns the machines other than stores that can be partitioned. */
-function othersOf({ scenario }: RunOptions): readonly number[] {
-  const { load, pds }: Scenario = SCENARIOS[scenario];
-  const clients = WITHOUT_TXNS.has(load) ? [] : Array.from({ length: CLIENTS }, (_, at) => machineOfClient(at));
+function othersOf({ scenario }: DrawnRun): readonly number[] {
+  const { load, pds, parts = [] } = scenario;
+  const clients =
+    WITHOUT_TXNS.has(load) && parts.length === 0 ? [] : Array.from({ length: CLIENTS }, (_, at) => machineOfClient(at));
   return [...pdMachines(pds), CLIENT_ID, ...clients];
-}
-
-function drawTxnConfig(setup: Prng): Partial<StoreConfig> {
-  return {
-    'pessimistic-txn.pipelined': setup.chance(0.7),
-    'pessimistic-txn.in-memory': setup.chance(0.7),
-    'gc.enable-compaction-filter': setup.chance(0.5),
-    'resolved-ts.advance-ts-interval': setup.pick([500, 2000]),
-    'cdc.min-ts-interval': 200,
-    'log-backup.max-flush-interval': 1000,
-    'log-backup.min-ts-interval': 500,
-  };
 }

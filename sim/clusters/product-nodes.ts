@@ -5,7 +5,7 @@ import type { Clock, Tasks } from '@tessera/env';
 import { defaultPdConfig, type Pd, type PdConfig, type PdObserver } from '@tessera/pd';
 import { createPd } from '@tessera/pd-services';
 import { RaftLog } from '@tessera/raft-log';
-import { type Observer, RaftStore, type RaftstoreConfig } from '@tessera/raftstore';
+import { type Observer, RaftStore } from '@tessera/raftstore';
 import { createStore, defaultStoreConfig, type Store, type StoreConfig, type StoreOptions } from '@tessera/store';
 import type { SharedPlace } from '../world/shared-place.ts';
 import type { SimInternet } from '../world/sim-internet.ts';
@@ -13,7 +13,7 @@ import { type MachineOptions, SimMachine } from '../world/sim-machine.ts';
 import type { SimProcess } from '../world/sim-process.ts';
 import { hostOf } from '../world/sim-socket.ts';
 import { leakedMemory } from './scarce-memory.ts';
-import { smallLog, smallLsm } from './small-engines.ts';
+import { type SmallSizes, smallLog, smallLsm } from './small-engines.ts';
 
 export const PD_ID = 100;
 export const PD_PORT = 2379;
@@ -129,13 +129,6 @@ export class ProductPd extends ProductNode {
   }
 }
 
-/** Sizes below the minimums that the configuration allows. */
-export interface SmallSizes {
-  readonly memtableBytes: number;
-  readonly segmentBytes: number;
-  readonly raftstore: Partial<RaftstoreConfig>;
-}
-
 export class ProductStore extends ProductNode {
   readonly sizes: SmallSizes;
   readonly observer: Observer;
@@ -216,11 +209,16 @@ export class ProductStore extends ProductNode {
   }
 }
 
+/** With these, a store would replace the drawn options of its engine. */
+const ONLINE_SETTERS = ['setBlobs', 'setCompaction'] as const;
+
+type StoreHost = Pick<ProductStore, 'sizes' | 'observer' | 'process' | 'store'>;
+
 /** Maps ports to their stores, in order to find and shrink the components that `createStore` opens internally. */
 export class StoreRegistry {
-  readonly #stores = new Map<Clock | Tasks, ProductStore>();
+  readonly #stores = new Map<Clock | Tasks, StoreHost>();
 
-  set(clock: Clock, tasks: Tasks, store: ProductStore): void {
+  set(clock: Clock, tasks: Tasks, store: StoreHost): void {
     this.#stores.set(clock, store);
     this.#stores.set(tasks, store);
   }
@@ -230,19 +228,22 @@ export class StoreRegistry {
     const openLsm = LsmEngine.open;
     const openLog = RaftLog.open;
     const openStore = RaftStore.open;
-    LsmEngine.open = (options) => {
-      const store = this.#stores.get(options.tasks);
-      return openLsm.call(
-        LsmEngine,
-        store === undefined ? options : { ...options, ...smallLsm(store.sizes.memtableBytes) },
-      );
+    LsmEngine.open = async (options) => {
+      const sizes = this.#stores.get(options.tasks)?.sizes;
+      const engine = await openLsm.call(LsmEngine, {
+        ...options,
+        ...(sizes && smallLsm(sizes.memtableBytes)),
+        ...sizes?.lsm,
+      });
+      for (const setter of sizes?.lsm === undefined ? [] : ONLINE_SETTERS) engine[setter] = () => {};
+      return engine;
     };
     RaftLog.open = (env, options) => {
       const store = this.#stores.get(env.clock);
       return openLog.call(
         RaftLog,
         env,
-        store === undefined ? options : { ...options, ...smallLog(store.sizes.segmentBytes) },
+        store === undefined ? options : { ...options, ...smallLog(store.sizes.segmentBytes), ...store.sizes.log },
       );
     };
     RaftStore.open = async (env, options) => {
@@ -252,6 +253,9 @@ export class StoreRegistry {
       const observer = both(options.observer ?? {}, node.observer);
       const config = { ...options.config, ...node.sizes.raftstore };
       const store = await openStore.call(RaftStore, env, { ...options, observer, config });
+      // The store applies its online configuration at once, which would replace these settings.
+      for (const [name, value] of Object.entries(node.sizes.raftstore))
+        Object.defineProperty(store.config, name, { get: () => value, set: () => {} });
       if (node.process === process) node.store = store;
       return store;
     };

@@ -18,13 +18,12 @@ import { RawStorage } from '@tessera/storage';
 import type { ServedCall, WireAnswer } from '../raw/raw-calls.ts';
 import { type MachineOptions, SimMachine } from '../world/sim-machine.ts';
 import { leakedMemory } from './scarce-memory.ts';
-import { countSnapshots, smallLog, smallLsm } from './small-engines.ts';
+import { countSnapshots, type SmallSizes, smallLog, smallLsm } from './small-engines.ts';
 
 export interface SimStoreOptions extends MachineOptions {
   readonly config: Partial<RaftstoreConfig>;
   readonly otherStores?: ReadonlyMap<number, StoreKind>;
-  readonly memtableBytes: number;
-  readonly segmentBytes: number;
+  readonly sizes: SmallSizes;
   readonly budgetBytes?: number | undefined;
   readonly transport: (id: number) => Transport;
   readonly observer: (store: SimStore) => Observer;
@@ -71,7 +70,7 @@ export class SimStore extends SimMachine {
   }
 
   async #open(env: Env, bootstrap: readonly Region[]): Promise<void> {
-    const { config, memtableBytes, segmentBytes, wrapEngine, otherStores } = this.#options;
+    const { config, sizes, wrapEngine, otherStores } = this.#options;
     const { id, process } = this;
     const { disk, tasks, clock, log } = env;
     const lsm = await LsmEngine.open({
@@ -80,11 +79,17 @@ export class SimStore extends SimMachine {
       tasks,
       mirroredFamily: CF.raft,
       defersCleanup: true,
-      ...smallLsm(memtableBytes),
+      ...smallLsm(sizes.memtableBytes),
+      ...sizes.lsm,
     });
     const heldSnapshots = countSnapshots(lsm);
     const engine = wrapEngine?.(lsm) ?? lsm;
-    const raftLog = await RaftLog.open(env, { directory: '/raft', salvage: true, ...smallLog(segmentBytes) });
+    const raftLog = await RaftLog.open(env, {
+      directory: '/raft',
+      salvage: true,
+      ...smallLog(sizes.segmentBytes),
+      ...sizes.log,
+    });
     const transport = this.#options.transport(id);
     const observer = this.#options.observer(this);
     const store = await RaftStore.open(env, {

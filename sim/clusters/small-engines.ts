@@ -4,6 +4,17 @@
  */
 import type { LsmEngine, LsmOptions } from '@tessera/engine';
 import type { RaftLogOptions } from '@tessera/raft-log';
+import type { RaftstoreConfig } from '@tessera/raftstore';
+
+/** Sizes below the minimums that the configuration allows. */
+export interface SmallSizes {
+  readonly memtableBytes: number;
+  readonly segmentBytes: number;
+  readonly raftstore: Partial<RaftstoreConfig>;
+  /** Options that replace those of {@link smallLsm} and {@link smallLog}. */
+  readonly lsm?: Partial<LsmOptions>;
+  readonly log?: Partial<RaftLogOptions>;
+}
 
 export function smallLsm(memtableBytes: number): Partial<LsmOptions> {
   return {
@@ -18,11 +29,7 @@ export function smallLsm(memtableBytes: number): Partial<LsmOptions> {
 }
 
 export function smallLog(segmentBytes: number): Partial<RaftLogOptions> {
-  // In two thirds of the runs with faults, writes overlap on a disk of any speed.
-  const overlap = [32, 128].includes(segmentBytes / 1024) ? { concurrentWrites: 3, slowWriteMs: 0 } : {};
-  // In another two thirds, all but the smallest batches are compressed.
-  const compressionThresholdBytes = [16, 32].includes(segmentBytes / 1024) ? 300 : 0;
-  return { segmentBytes, compressionThresholdBytes, cacheBytes: 16 * 1024, ...overlap };
+  return { segmentBytes, compressionThresholdBytes: 0, cacheBytes: 16 * 1024 };
 }
 
 /** Returns a function that reports the number of open engine snapshots. */

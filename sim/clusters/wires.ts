@@ -2,33 +2,28 @@
  * Variations of a run's gRPC connections. Flow control windows can be smaller than responses and Raft messages, which
  * then need window updates. Stores can lack BatchCommands, so that each client call uses its own stream.
  */
+
 import { DEFAULT_LIMITS, GrpcServer } from '@tessera/grpc';
 import { Tikv } from '@tessera/proto/tikvpb';
 import type { StoreConfig } from '@tessera/store';
+import type { Draws } from '../runner/draws.ts';
 import type { Scenario } from '../scenarios/scenario.ts';
 
 export interface Wires {
   /** The stream window. If absent, the default applies. */
-  readonly windowBytes?: number;
+  readonly windowBytes: number | undefined;
   readonly unary: boolean;
 }
-
-const WIRES: readonly Wires[] = [
-  { unary: false },
-  { unary: false },
-  // A link carries one window per round trip. The heartbeats between idle stores need about 1 kB/s, so a smaller window
-  // leaves nothing for raft, and its queue grows without bound.
-  { windowBytes: 160, unary: true },
-  { windowBytes: 1000, unary: false },
-];
 
 /** Each window costs a round trip. Above this latency, small windows would make startup take minutes. */
 const FAR_MS = 20;
 
-/** Derived from the seed without using the generator, so that existing seeds do not change. */
-export function wiresOf(seed: number, { delayMs }: Pick<Scenario, 'delayMs'>): Wires {
-  const wires = WIRES[seed % WIRES.length] as Wires;
-  return Math.min(...delayMs) >= FAR_MS ? { unary: wires.unary } : wires;
+export function drawWires(draws: Draws, { delayMs, parts = [] }: Scenario): Wires {
+  // A link carries one window per round trip. The heartbeats between idle stores need about 1 kB/s, so a smaller window
+  // leaves nothing for raft, and its queue grows without bound. Applications write larger values.
+  const sizes = parts.length > 0 ? [2000, 8000] : [160, 1000];
+  const windowBytes = draws.maybe('gRPC window', Math.min(...delayMs) >= FAR_MS ? 0 : 0.4, sizes);
+  return { windowBytes, unary: draws.chance('unary calls', 0.2) };
 }
 
 /** These windows are smaller than a configuration file allows. */

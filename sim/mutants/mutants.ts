@@ -7,6 +7,7 @@
 import { must } from '@tessera/base';
 import { Reservation } from '@tessera/env';
 import { RegionKv } from '@tessera/raftstore';
+import { APP_MUTANTS } from '../app/app-mutants.ts';
 import { Checkers } from '../checks/checkers.ts';
 import { TABLE_MUTANTS } from '../tables/table-mutants.ts';
 import { TXN_MUTANTS } from '../txn/txn-mutants.ts';
@@ -304,6 +305,7 @@ export const MUTANTS: readonly Mutant[] = [
         };
       }),
   },
+  ...APP_MUTANTS,
   ...FILE_MUTANTS,
   ...TXN_MUTANTS,
   ...LEASE_MUTANTS,

@@ -1,18 +1,22 @@
 /** Mutation testing of the simulator. Every mutant must be detected within a few seeds. */
 import { describeError } from '@tessera/base';
-import { failureKind, runOnce } from '../runner/run.ts';
+import { failureKind, replayLine, runOnce } from '../runner/run.ts';
 import type { Mutant } from './mutant.ts';
 import { MUTANTS } from './mutants.ts';
 
 /** Returns the number of seeds until the mutant was detected, or undefined if it survived. */
-export async function seedsUntilCaught(
+async function seedsUntilCaught(
   mutant: Mutant,
   seedsMax: number,
   seconds: number,
 ): Promise<{ readonly seeds: number; readonly failure: unknown } | undefined> {
   for (let seed = 1; seed <= seedsMax; seed++) {
     const { failure } = await runOnce({ seed, scenario: mutant.scenario, seconds, mutant });
-    if (failure !== undefined) return { seeds: seed, failure };
+    if (failure === undefined) continue;
+    const control = { seed, scenario: mutant.scenario, seconds };
+    const { failure: cause } = await runOnce(control);
+    if (cause !== undefined) throw new Error(`this fails without the mutant: ${replayLine(control)}`, { cause });
+    return { seeds: seed, failure };
   }
   return undefined;
 }

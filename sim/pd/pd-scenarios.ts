@@ -13,8 +13,4 @@ export const PD_SCENARIOS = {
     about: 'three PD members in locations that are up to 40 ms apart',
     delayMs: [20, 40],
   },
-  'pd-cluster': {
-    ...PDS,
-    about: 'the whole product with three PD members, which crash, are partitioned, and have wrong clocks',
-  },
 } as const satisfies Record<string, Scenario>;

@@ -12,6 +12,8 @@ import { SPLIT_KEYS } from './workload.ts';
 /** Keys on both sides of every region boundary. */
 const KEYS = SPLIT_KEYS.flatMap((key) => [`${key}.`, `${key}~`]).sort();
 
+/** The number of consecutive comparisons that must succeed at the end. */
+const MATCHES_MIN = 10;
 const isWithin = (key: string, start: string, end: string): boolean => key >= start && (end === '' || key < end);
 
 class Copy {
@@ -118,12 +120,18 @@ export class Caches implements Load {
     }
   }
 
-  /** Writes have stopped, so a cache that missed a change stays wrong. */
+  /** After the last write, a cache that missed a change stays wrong. One that still replays changes may match by chance. */
   lastCalls(): (() => Promise<boolean>)[] {
-    return this.#copies.map((copy) => async () => {
-      const real = await readAll(this.#client, '', '').catch(() => undefined);
-      return real !== undefined && differenceOf(copy.pairs, real) === undefined;
-    });
+    let matches = 0;
+    const compare = async (): Promise<boolean> => {
+      const { calls, ok, refused, unknown } = this.counts;
+      const real =
+        calls > ok + refused + unknown ? undefined : await readAll(this.#client, '', '').catch(() => undefined);
+      const isEqual = real !== undefined && this.#copies.every(({ pairs }) => differenceOf(pairs, real) === undefined);
+      matches = isEqual ? matches + 1 : 0;
+      return matches === MATCHES_MIN;
+    };
+    return [compare];
   }
 
   checkHistory(): void {

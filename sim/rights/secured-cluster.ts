@@ -1,7 +1,6 @@
 /** PD and three stores with `security.users` enabled, on virtual time and without faults. */
 
-import { scryptSync } from 'node:crypto';
-import { encodeUsers, type Grant } from '@tessera/access';
+import type { Grant } from '@tessera/access';
 import { USER_HEADER } from '@tessera/access/cluster';
 import { must, Prng, silentLogger, utf8 } from '@tessera/base';
 import { type Client, type ClientEnv, connect } from '@tessera/client';
@@ -13,6 +12,7 @@ import type * as kvrpcpb from '@tessera/proto/kvrpcpb';
 import { PD } from '@tessera/proto/pdpb';
 // Stores import this module on demand. Loading a file takes real time, which would let virtual time run ahead.
 import '@tessera/store/txn-screen';
+import { CLUSTER_TOKEN, putUsers, SECURITY, tokenOf, writeSecrets } from '../clusters/features.ts';
 import {
   type NodeOptions,
   PD_ID,
@@ -30,9 +30,6 @@ import { SimProcess } from '../world/sim-process.ts';
 import { hostOf } from '../world/sim-socket.ts';
 
 const CLIENT_ID = 200;
-const CLUSTER_TOKEN = 'c'.repeat(40);
-const SECURITY = { 'security.users': true, 'security.cluster-token-path': 'token' };
-const SECRET = 's'.repeat(32);
 const WAIT_MS = 120_000;
 
 export class SecuredCluster {
@@ -77,20 +74,9 @@ export class SecuredCluster {
 
   /** Starts the servers, creates the users, and splits the regions at `boundaries`. */
   async start(users: Readonly<Record<string, readonly Grant[]>>, boundaries: readonly string[]): Promise<void> {
-    for (const { disk } of [this.#pd, ...this.#stores]) {
-      const file = await disk.open('token', 'create');
-      await file.write(utf8(CLUSTER_TOKEN), 0);
-      await file.close();
-    }
+    for (const { disk } of [this.#pd, ...this.#stores]) await writeSecrets(disk);
     await this.#pd.start();
-    // The user API hashes tokens on another thread, in real time, so the list is written directly.
-    const salt = Buffer.from('salt');
-    const hash = `scrypt$16$${salt.toString('base64url')}$${scryptSync(SECRET, salt, 32, { N: 16 }).toString('base64url')}`;
-    const tokens = [{ id: 'id', hash, createdMs: 0 }];
-    const value = encodeUsers(
-      Object.entries(users).map(([name, grants]) => ({ name, grants, commonNames: [], tokens })),
-    );
-    await this.pdChannel().unary(KV.Put, { key: utf8('/tessera/users'), value });
+    await this.pdChannel().unary(KV.Put, putUsers(users));
     const registry = new StoreRegistry();
     for (const store of this.#stores) await store.start(registry);
     this.#client = await connect({ pdEndpoints: pdEndpoints(), env: this.env, token: CLUSTER_TOKEN });
@@ -121,7 +107,7 @@ export class SecuredCluster {
 
   /** Servers verify the token on another thread, so the order of events is not reproducible from here on. */
   connectAs(user: string): Promise<Client> {
-    const token = `${user}.id.${SECRET}`;
+    const token = tokenOf(user);
     return connect({ pdEndpoints: pdEndpoints(), env: this.env, token, timeoutMs: WAIT_MS / 4 });
   }
 

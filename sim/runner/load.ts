@@ -1,5 +1,5 @@
 /** A workload: the calls that clients make in a run, and the results that they observed. */
-import type { Prng } from '@tessera/base';
+import { Prng } from '@tessera/base';
 
 export interface Load {
   readonly counts: Readonly<Record<'calls' | 'ok' | 'refused' | 'unknown' | 'undecided', number>>;
@@ -9,4 +9,20 @@ export interface Load {
   lastCalls(prng: Prng): readonly (() => Promise<boolean>)[];
   /** Throws if the observed results violate a guarantee. */
   checkHistory(): void;
+}
+
+/** Runs `second` next to `first`, with a third as many calls. */
+export function together(first: Load, second: Load): Load {
+  return {
+    counts: first.counts,
+    act(prng, client) {
+      if (prng.chance(1 / 3)) second.act(new Prng(prng.u32()), client);
+      first.act(prng, client);
+    },
+    lastCalls: (prng) => [...first.lastCalls(prng), ...second.lastCalls(prng)],
+    checkHistory() {
+      first.checkHistory();
+      second.checkHistory();
+    },
+  };
 }

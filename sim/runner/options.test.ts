@@ -15,6 +15,8 @@ test('options: omitted options have their defaults', () => {
     keep: undefined,
     twice: false,
     trace: false,
+    drawn: false,
+    probes: false,
     shrink: true,
   });
 });

@@ -21,6 +21,9 @@ export const HELP = `usage: npm run sim -- [SEED] [options]         runs seeds f
   --twice                         runs each seed again in a process of its own: the traces must be equal
   --keep IDS                      only these items of the plan happen, as in 3-7,12
   --trace                         prints what happened
+  --drawn                         prints the thresholds, settings and features that the seed has drawn
+  --probes                        counts the runs that reach each probe, and fails if none does
+  --coverage                      reports the lines of the core packages that the runs execute
   --no-shrink                     does not look for a smaller plan that fails too
   --help                          this text
 
@@ -29,6 +32,7 @@ A failure prints the line that replays it. Exit code: 0 all passed, 1 something 
 
 export type Command =
   | { readonly kind: 'help' | 'list' }
+  | { readonly kind: 'coverage'; readonly args: readonly string[] }
   | { readonly kind: 'schedulers'; readonly load: LoadName | undefined; readonly seeds: number }
   | { readonly kind: 'settling' | 'spreading'; readonly from: number; readonly seeds: number }
   | {
@@ -56,6 +60,8 @@ export type Command =
       readonly keep: ReadonlySet<number> | undefined;
       readonly twice: boolean;
       readonly trace: boolean;
+      readonly drawn: boolean;
+      readonly probes: boolean;
       readonly shrink: boolean;
     };
 
@@ -70,6 +76,11 @@ export function parseCommand(args: readonly string[]): Command {
   const { values, positionals } = parse(args);
   if (values.help) return { kind: 'help' };
   if (values.list) return { kind: 'list' };
+  if (values.coverage) {
+    const rest = args.filter((arg) => arg !== '--coverage');
+    parseCommand(rest);
+    return { kind: 'coverage', args: rest };
+  }
   const [first, ...more] = positionals;
   if (more.length > 0) throw new UsageError(`one argument beside the options, not also "${more.join(' ')}"`);
   const seconds = numberOf('--seconds', values.seconds) ?? 20;
@@ -112,6 +123,8 @@ export function parseCommand(args: readonly string[]): Command {
     keep,
     twice: values.twice,
     trace: values.trace,
+    drawn: values.drawn,
+    probes: values.probes,
     shrink: !values['no-shrink'],
   };
 }
@@ -129,6 +142,9 @@ function parse(args: readonly string[]) {
         twice: { type: 'boolean', default: false },
         keep: { type: 'string' },
         trace: { type: 'boolean', default: false },
+        drawn: { type: 'boolean', default: false },
+        probes: { type: 'boolean', default: false },
+        coverage: { type: 'boolean', default: false },
         'no-shrink': { type: 'boolean', default: false },
         list: { type: 'boolean', default: false },
         mutants: { type: 'boolean', default: false },

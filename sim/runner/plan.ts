@@ -22,6 +22,8 @@ export type Fault =
   | 'clock-rate'
   | 'clock-stall'
   | 'wall-jump'
+  /** Hours or months pass between two events. */
+  | 'time-jump'
   | 'slow-disk'
   /** Disk operations of stores or PD members hang or take up to seconds (`stall-faults.ts`). */
   | 'disk-hang'

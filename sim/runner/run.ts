@@ -1,16 +1,20 @@
 /** Executes one run and returns its result. An unhandled rejection or a failed assertion fails the run. */
 // biome-ignore lint/style/noRestrictedImports: promises that nobody waits for are told of here only
 import process from 'node:process';
-import { AssertionError } from '@tessera/base';
+import { AssertionError, listenToProbes } from '@tessera/base';
 import { forgetTimeouts } from '@tessera/grpc';
+import { EmbeddedRun } from '../app/embedded-run.ts';
 import { CheckFailure } from '../checks/check-failure.ts';
 import { Cluster } from '../clusters/cluster.ts';
 import { ProductCluster } from '../clusters/product-cluster.ts';
+import { drawScenario } from '../scenarios/draw-scenario.ts';
 import { SCENARIOS } from '../scenarios/scenarios.ts';
+import { Draws } from './draws.ts';
 import { formatIds, type PlanItem } from './plan.ts';
-import type { RunOptions } from './simulation.ts';
+import type { RunOptions } from './planned-run.ts';
+import { useThresholds } from './thresholds.ts';
 
-export type { RunOptions } from './simulation.ts';
+export type { RunOptions } from './planned-run.ts';
 
 export interface RunResult {
   readonly failure: unknown;
@@ -19,28 +23,41 @@ export interface RunResult {
   readonly trace: readonly string[];
   readonly plan: readonly PlanItem[];
   readonly virtualMs: number;
+  /** The thresholds, settings and features that the seed has drawn. */
+  readonly drawn: ReadonlyMap<string, unknown>;
+  readonly probes: ReadonlySet<string>;
 }
 
 export async function runOnce(options: RunOptions): Promise<RunResult> {
   // A run must not depend on those before it in this process.
   forgetTimeouts();
-  const { product } = SCENARIOS[options.scenario];
-  const cluster = product ? new ProductCluster(options) : new Cluster(options);
+  const draws = new Draws(options.scenario, options.seed);
+  const scenario = drawScenario(SCENARIOS[options.scenario], draws);
+  const share = draws.pick('share of drawn thresholds', scenario.thresholdShares);
+  using _ = useThresholds(({ name, values }) => draws.maybe(name, share, values));
+  const run = { ...options, scenario, draws };
+  const Kind = scenario.isEmbedded === true ? EmbeddedRun : scenario.product ? ProductCluster : Cluster;
+  const cluster = new Kind(run);
+  const probes = new Set<string>();
+  listenToProbes((name) => probes.add(name));
   const onStray = (error: unknown): void => cluster.fail(error);
   process.on('unhandledRejection', onStray);
   const stopWatching = watchAssertions(onStray);
   let failure: unknown;
   let summary = '';
+  const undo = options.mutant?.apply?.();
   try {
     summary = await cluster.run();
   } catch (error) {
     failure = error;
   } finally {
+    undo?.();
     stopWatching();
+    listenToProbes(undefined);
     process.off('unhandledRejection', onStray);
   }
   const { trace, plan, scheduler } = cluster;
-  return { failure, summary, trace: trace.lines, plan, virtualMs: scheduler.nowMs };
+  return { failure, summary, trace: trace.lines, plan, virtualMs: scheduler.nowMs, drawn: draws.made, probes };
 }
 
 /**

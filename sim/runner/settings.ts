@@ -1,55 +1,98 @@
-/** The store limits and sizes that a seed determines. They are small enough for a run to reach them. */
-import type { Prng } from '@tessera/base';
+/** The options of a store's components that a seed determines. They are small enough for a run to reach their limits. */
+import type { LsmOptions } from '@tessera/engine';
+import type { RaftLogOptions } from '@tessera/raft-log';
 import type { RaftstoreConfig } from '@tessera/raftstore';
+import type { SmallSizes } from '../clusters/small-engines.ts';
 import type { Scenario } from '../scenarios/scenario.ts';
+import type { Draws } from './draws.ts';
 
-export interface Settings {
-  readonly raftstore: Partial<RaftstoreConfig>;
-  readonly memtableBytes: number;
-  readonly segmentBytes: number;
-}
+const KIB = 1024;
+const SMALL_REGIONS = [
+  { regionMaxBytes: 12 * KIB, regionSplitBytes: 8 * KIB },
+  { regionMaxKeys: 60, regionSplitKeys: 40 },
+].map((limits) => ({ ...limits, splitCheckTicks: 5, splitCheckDiffBytes: 2 * KIB }));
 
-export function drawSettings(prng: Prng, { memtableKib, product }: Scenario): Settings {
-  const memtableBytes = prng.pick(memtableKib) * 1024;
-  const segmentBytes = prng.pick([16, 32, 128]) * 1024;
-  const heartbeatTicks = prng.int(1, 4);
+export function drawSettings(draws: Draws, { memtableKib, product, isDrawn }: Scenario): SmallSizes {
+  const segmentBytes = draws.pick('segment KiB', [16, 32, 128]) * KIB;
   return {
-    memtableBytes,
+    memtableBytes: draws.pick('memtable KiB', memtableKib) * KIB,
     segmentBytes,
+    lsm: drawEngine(draws),
+    log: draws.each<RaftLogOptions>('raft log', {
+      cacheBytes: [KIB, 16 * KIB, 1024 * KIB],
+      compressionThresholdBytes: [0, 100, 1000],
+      concurrentWrites: [1, 3, 3],
+      slowWriteMs: [0, 0, 2],
+    }),
     raftstore: {
-      heartbeatTicks,
-      // In half of the runs, two writers suffice for batching. This is derived, not drawn, so that existing seeds do
-      // not change.
-      batchWritersMin: heartbeatTicks > 2 ? 2 : 16,
-      // In half of the runs, appends to spare replicas are deferred at any load.
-      spareCommitsMin: heartbeatTicks % 2 === 0 ? 0 : 4,
-      // In a third of the runs, regions hibernate as soon as they can.
-      awakePeersMax: segmentBytes === 16 * 1024 ? 0 : 128,
-      // In a sixth of the runs, each region has only its own lease.
-      storeLeases: segmentBytes !== 32 * 1024 || heartbeatTicks % 2 === 0,
-      entryBytesMax: prng.pick([2048, 64 * 1024]),
-      messageBytesMax: prng.pick([256, 4096, 1024 * 1024]),
-      inflightMax: prng.pick([2, 16, 256]),
-      logGcTicks: prng.pick([3, 10]),
-      // A threshold of one would never settle, because log compaction is itself an entry.
-      logGcThreshold: prng.pick([2, 5, 30]),
-      logGcCountLimit: prng.pick([10, 60, 1000]),
-      logBytesMax: prng.pick([64, 256]) * 1024,
       logTrimBytes: 2 * segmentBytes,
-      snapshotChunkBytes: prng.pick([100, 2000]),
-      snapshotTableBytes: prng.pick([1000, 20_000]),
-      // Installed in one batch, or in steps.
-      snapshotIngestBytesMin: prng.pick([0, 0, 4000]),
-      repairChunkBytes: segmentBytes / 32,
-      snapshotsMax: prng.pick([1, 4]),
       snapshotIdleTicks: 50,
-      // Replicas may differ if compactions drop garbage, which happens only in whole-product runs.
-      consistencyCheckTicks: product ? 0 : prng.pick([0, 5, 20]),
       staleCheckTicks: 30,
-      mergeCheckTicks: 2 * heartbeatTicks,
-      // In half of the runs, each entry is a batch, so a backlog takes several iterations.
-      applyBatchBytes: heartbeatTicks % 2 === 0 ? 64 * 1024 : 1,
-      memtablesMax: prng.pick([1, 8]),
+      ...drawRaftstore(draws, product),
+      ...(product && isDrawn === true && draws.maybe('splits by size', 0.4, SMALL_REGIONS)),
     },
   };
+}
+
+function drawEngine(draws: Draws): Partial<LsmOptions> {
+  const blobs = draws.each<NonNullable<LsmOptions['blobs']>>('blobs', {
+    mode: ['normal', 'read-only'],
+    minBytes: [32, 300, 2000],
+    discardableRatio: [0.1, 0.5],
+    compression: ['none', 'zstd'],
+    fileBytes: [4 * KIB, 64 * KIB],
+  });
+  return draws.each<LsmOptions>('engine', {
+    blobs: [blobs],
+    blockCacheBytes: [4 * KIB, 4 * KIB, 32 * KIB, 1024 * KIB],
+    blockBytes: [128, 512, 4 * KIB],
+    restartInterval: [1, 4, 16],
+    bloomBitsPerKey: [0, 2, 10, 10],
+    compression: [['none'], ['none'], ['none', 'zstd'], ['zstd']],
+    level0CompactionTrigger: [2, 4],
+    tableBytes: [2 * KIB, 16 * KIB],
+    levelBaseBytes: [4 * KIB, 64 * KIB],
+    levelSizeFactor: [2, 10],
+    staticLevelFamilies: [[], [0, 1, 2]],
+    compactionsMax: [1, 4, 4],
+    openFilesMax: [8, 1000],
+    gapKeysMin: [2, 8, 256],
+    detachedBytesMin: [200, 128 * KIB],
+    garbage: [2, 1000].map((min) => ({
+      tombstonesMin: min,
+      tombstonesPercent: 30,
+      redundantMin: min,
+      redundantPercent: 20,
+    })),
+  });
+}
+
+function drawRaftstore(draws: Draws, isProduct: boolean): Partial<RaftstoreConfig> {
+  return draws.each<RaftstoreConfig>('raftstore', {
+    heartbeatTicks: [1, 2, 3],
+    batchWritersMin: [2, 16],
+    spareCommitsMin: [0, 4],
+    awakePeersMax: [0, 128, 128],
+    storeLeases: [true, true, true, true, false],
+    // Clients and GC assume the smallest limit that a configuration allows.
+    entryBytesMax: isProduct ? [1024 * KIB] : [2 * KIB, 64 * KIB],
+    messageBytesMax: [256, 4 * KIB, 1024 * KIB],
+    inflightMax: [2, 16, 256],
+    logGcTicks: [3, 10],
+    // A threshold of one would never settle, because log compaction is itself an entry.
+    logGcThreshold: [2, 5, 30],
+    logGcCountLimit: [10, 60, 1000],
+    logBytesMax: [64 * KIB, 256 * KIB],
+    catchUpBytesMax: [16 * KIB, 1024 * KIB],
+    snapshotChunkBytes: [100, 2000],
+    snapshotTableBytes: [1000, 20_000],
+    snapshotIngestBytesMin: [0, 0, 4000],
+    repairChunkBytes: [512, KIB, 4 * KIB],
+    snapshotsMax: [1, 4],
+    // Replicas may differ if compactions drop garbage, which happens only in whole-product runs.
+    consistencyCheckTicks: isProduct ? [0] : [0, 5, 20],
+    mergeCheckTicks: [2, 4, 6],
+    applyBatchBytes: [1, 64 * KIB],
+    memtablesMax: [1, 8],
+  });
 }

@@ -1,5 +1,5 @@
 /**
- * The base class of a run. In the safety phase it injects the faults of the plan. In the liveness phase the faults
+ * The base class of a run on a cluster. In the safety phase it injects the faults of the plan. In the liveness phase the faults
  * stop, and within bounded virtual time the cluster must recover, serve requests, converge and shut down without leaks.
  */
 import { describeError, Prng } from '@tessera/base';
@@ -9,42 +9,19 @@ import { Checkers, type StoreView } from '../checks/checkers.ts';
 import { findUnrest } from '../checks/rest.ts';
 import { FileFaults } from '../faults/file-faults.ts';
 import { Nemesis } from '../faults/nemesis.ts';
-import type { Mutant } from '../mutants/mutant.ts';
-import type { Scenario } from '../scenarios/scenario.ts';
-import { SCENARIOS, type ScenarioName } from '../scenarios/scenarios.ts';
 import { Links } from '../world/links.ts';
-import { Scheduler } from '../world/scheduler.ts';
 import { MachineClock } from '../world/sim-clock.ts';
 import type { MachineOptions, SimMachine } from '../world/sim-machine.ts';
 import type { Load } from './load.ts';
-import { drawPlan, type Order, type PlanItem } from './plan.ts';
-import { Trace } from './trace.ts';
+import type { Order, PlanItem } from './plan.ts';
+import { CLIENTS, type DrawnRun, LIVENESS_MS, PlannedRun } from './planned-run.ts';
 
-export interface RunOptions {
-  readonly seed: number;
-  readonly scenario: ScenarioName;
-  /** Virtual length of the safety phase. */
-  readonly seconds: number;
-  /** The plan items to execute. By default, all are executed. */
-  readonly keep?: ReadonlySet<number> | undefined;
-  readonly mutant?: Mutant | undefined;
-}
+const REST_CHECK_MS = 5;
 
-export const CLIENTS = 4;
-/** Virtual time a healed cluster has to serve, converge and clean up. */
-const LIVENESS_MS = 120_000;
-
-export abstract class Simulation<Store extends SimMachine & StoreView> {
-  readonly scheduler = new Scheduler();
-  readonly trace = new Trace(this.scheduler);
+export abstract class Simulation<Store extends SimMachine & StoreView> extends PlannedRun {
   readonly stores = new Map<number, Store>();
   readonly checkers = new Checkers(this.trace, (failure) => this.fail(failure));
-  readonly plan: readonly PlanItem[];
   readonly links: Links;
-  protected readonly options: RunOptions;
-  protected readonly scenario: Scenario;
-  /** The generator for random choices during the run. */
-  protected readonly prng: Prng;
   /** The generator for random choices during setup. */
   protected readonly setup: Prng;
   readonly #nemesis: Nemesis;
@@ -52,19 +29,15 @@ export abstract class Simulation<Store extends SimMachine & StoreView> {
   readonly #restartMs = new Map<SimMachine, number>();
   /** Stores that have permanently lost their disk. */
   protected readonly lost = new Set<number>();
-  #failure: unknown;
   #calm = false;
   #comparing = false;
   readonly #counts = { crashes: 0, kills: 0, diskStops: 0 };
 
-  constructor(options: RunOptions, others: readonly number[]) {
-    this.options = options;
-    this.scenario = SCENARIOS[options.scenario];
+  constructor(options: DrawnRun, others: readonly number[]) {
+    super(options);
     this.checkers.calm = Object.keys(this.scenario.faults).length === 0;
     this.checkers.mayLoseLog = (id) => this.stores.get(id)?.hasLostLog === true;
-    this.setup = new Prng(options.seed);
-    this.prng = new Prng(this.setup.u32());
-    this.plan = drawPlan(this.scenario, new Prng(this.setup.u32()), options.seconds);
+    this.setup = this.draws.prng('setup');
     this.links = new Links(this.scheduler, new Prng(this.setup.u32()), this.setup.pick(this.scenario.delayMs), 0.02);
     const self = this;
     this.#nemesis = new Nemesis({
@@ -109,37 +82,17 @@ export abstract class Simulation<Store extends SimMachine & StoreView> {
     this.#nemesis.began(machine);
   }
 
-  /** Marks the run as failed. It stops before the next event. */
-  fail(error: unknown): void {
-    this.#failure ??= error;
-  }
-
-  protected async pass(forMs: number, done: () => boolean = () => false): Promise<void> {
-    await this.scheduler.run(this.scheduler.nowMs + forMs, () => this.#failure !== undefined || done());
-    if (this.#failure !== undefined) throw this.#failure;
-  }
-
-  /** Throws if the run fails. Resolves with a summary that is identical for two runs of the same seed. */
-  async run(): Promise<string> {
-    const undo = this.options.mutant?.apply?.();
-    try {
-      await this.bringUp();
-      const { keep } = this.options;
-      for (const item of this.plan) {
-        if (keep === undefined || keep.has(item.id)) this.scheduler.after(item.atMs, () => this.#act(item));
-      }
-      this.#watch();
-      await this.pass(this.options.seconds * 1000);
-      await this.#heal();
-      await this.wait(this.#fileFaults.checkIntact());
-      await this.inspect();
-      this.workload.checkHistory();
-      const leak = (await this.wait(this.closeAll())).find((text) => text !== undefined);
-      if (leak !== undefined) throw new CheckFailure('leak', leak);
-      return this.#describe();
-    } finally {
-      undo?.();
-    }
+  override async run(): Promise<string> {
+    await this.bringUp();
+    this.#watch();
+    await this.followPlan((item) => this.#act(item));
+    await this.#heal();
+    await this.wait(this.#fileFaults.checkIntact());
+    await this.inspect();
+    this.workload.checkHistory();
+    const leak = (await this.wait(this.closeAll())).find((text) => text !== undefined);
+    if (leak !== undefined) throw new CheckFailure('leak', leak);
+    return this.#describe();
   }
 
   #describe(): string {
@@ -158,12 +111,13 @@ export abstract class Simulation<Store extends SimMachine & StoreView> {
   protected machineOptions(id: number): MachineOptions {
     const { prng, scheduler } = this;
     const { mutant } = this.options;
+    const uptimeMs = this.draws.maybe(`uptime of machine ${id}`, 0.3, [2 ** 31 - 10_000, 2 ** 32 - 10_000]);
     return {
       id,
       scheduler,
       prng: new Prng(prng.u32()),
       diskSpeed: { latencyMs: prng.pick([0.1, 1, 5]), hiccup: prng.pick([0, 0.01, 0.03]) },
-      clock: new MachineClock(scheduler, 1 + (prng.float() - 0.5) * 0.04, prng.int(0, 1_000_000)),
+      clock: new MachineClock(scheduler, 1 + (prng.float() - 0.5) * 0.04, prng.int(0, 1_000_000), uptimeMs),
       ...(mutant?.diskLies === undefined ? {} : { diskLies: mutant.diskLies }),
     };
   }
@@ -179,6 +133,10 @@ export abstract class Simulation<Store extends SimMachine & StoreView> {
     }
     if (act === 'corrupt-store' || act === 'corrupt-file' || act === 'corrupt-files') {
       this.#fileFaults.act(act, prng, (text) => this.trace.note(`#${id} ${text}`));
+      return;
+    }
+    if (act === 'time-jump') {
+      this.trace.note(`#${id} ${this.jump(prng)}`);
       return;
     }
     const isOrder = ORDERS.has(act);
@@ -250,7 +208,8 @@ export abstract class Simulation<Store extends SimMachine & StoreView> {
     this.#restartDue();
     if (this.#calm) this.tidy();
     for (const { store } of this.stores.values()) if (store !== undefined) this.checkers.checkStore(store);
-    if (!this.#comparing) void this.#compare();
+    // An application's data is large, and would make the comparisons most of a run.
+    if (!this.#comparing && (!this.scenario.parts?.length || this.prng.chance(0.2))) void this.#compare();
     this.scheduler.after(this.#calm ? 1000 : 250, () => this.#watch());
   }
 
@@ -284,19 +243,7 @@ export abstract class Simulation<Store extends SimMachine & StoreView> {
     const before = this.checkers.counts.elections;
     await this.rest('the cluster does not heal');
     this.#checkReturn(this.scheduler.nowMs - sinceMs, this.checkers.counts.elections - before);
-    const calls = this.workload.lastCalls(this.prng);
-    let left = calls.length;
-    const again = (attempt: () => Promise<boolean>): void => {
-      void attempt().then((ok) => {
-        if (ok) left--;
-        else this.scheduler.after(100, () => again(attempt));
-      });
-    };
-    for (const call of calls) again(call);
-    await this.pass(LIVENESS_MS, () => left === 0);
-    // The history may show the cause, such as a lock that was lost or could not be released.
-    if (left > 0) this.workload.checkHistory();
-    if (left > 0) throw new CheckFailure('liveness', `${left} of the last calls were not served`);
+    await this.serveLastCalls(this.workload);
     await this.rest('replicas do not converge');
     await this.pass(LIVENESS_MS, () => !this.#comparing);
     await this.wait(this.#compare());
@@ -320,20 +267,10 @@ export abstract class Simulation<Store extends SimMachine & StoreView> {
     const unrest = (): string | undefined =>
       findUnrest(this.stores, this.lost) ?? this.#fileFaults.unrest() ?? this.moreUnrest();
     const limitMs = this.slowness * LIVENESS_MS;
-    await this.pass(limitMs, () => unrest() === undefined);
+    const endMs = this.scheduler.nowMs + limitMs;
+    while (unrest() !== undefined && this.scheduler.nowMs < endMs) await this.pass(REST_CHECK_MS);
     const left = unrest();
     if (left !== undefined) throw new CheckFailure('liveness', `${what} in ${limitMs} ms: ${left}`);
-  }
-
-  protected async wait<T>(promise: Promise<T>): Promise<T> {
-    let settled = false;
-    const done = (): void => {
-      settled = true;
-    };
-    promise.then(done, done);
-    await this.pass(LIVENESS_MS, () => settled);
-    if (!settled) throw new CheckFailure('liveness', 'a step of the final phase never finishes');
-    return await promise;
   }
 }
 

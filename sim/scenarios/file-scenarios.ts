@@ -1,5 +1,5 @@
 /** Scenarios in which SST and blob files become corrupt, and the cluster has to repair them. */
-import { BASE, type Scenario, TXN } from './scenario.ts';
+import { BASE, type Scenario } from './scenario.ts';
 
 const OTHER_FAULTS = { crash: 1, 'crash-at': 1, kill: 1, pause: 1, isolate: 1, 'one-way': 1, 'slow-link': 1 } as const;
 
@@ -29,13 +29,5 @@ export const FILE_SCENARIOS = {
     about: 'corrupt files that only raft snapshots can repair, as next to stores of TiKV or release 0.2.0',
     withoutFetchRange: true,
     faults: { ...OTHER_FAULTS, 'corrupt-store': 60 },
-  },
-  'corruption-bank': {
-    ...TXN,
-    about: 'transfers between accounts while files become corrupt',
-    load: 'bank',
-    faultEveryMs: 300,
-    faults: { ...OTHER_FAULTS, 'corrupt-file': 60 },
-    memtableKib: [4, 16],
   },
 } as const satisfies Record<string, Scenario>;

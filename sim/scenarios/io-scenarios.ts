@@ -2,12 +2,6 @@
 import { BASE, PDS, type Scenario } from './scenario.ts';
 
 export const IO_SCENARIOS = {
-  descriptors: {
-    ...PDS,
-    about: 'stores and PD members run out of file descriptors, while they run and while they start',
-    faults: { 'no-descriptors': 10, kill: 2, 'pd-down': 2, isolate: 1 },
-    memtableKib: [4, 16],
-  },
   manifests: {
     ...BASE,
     about: 'stores restart with a truncated manifest or a bad sector in it',

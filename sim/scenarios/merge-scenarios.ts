@@ -4,13 +4,6 @@
  */
 import { BASE, type Scenario, TXN } from './scenario.ts';
 
-const TXN_MERGING = {
-  ...TXN,
-  merges: true,
-  orderEveryMs: 250,
-  orders: { split: 12, transfer: 4, scatter: 1 },
-} as const;
-
 export const MERGE_SCENARIOS = {
   merges: {
     ...BASE,
@@ -47,100 +40,14 @@ export const MERGE_SCENARIOS = {
     loss: [0],
     delayMs: [2],
   },
-  'merges-calm': {
-    ...BASE,
-    about: 'regions are split and merged all the time, and nothing fails',
-    stores: [3, 4],
-    faults: {},
-    orderEveryMs: 80,
-    orders: { split: 10, merge: 24, transfer: 4, members: 2 },
-    callEveryMs: 8,
-    loss: [0],
-  },
-  'merge-cluster': {
-    ...BASE,
-    product: true,
-    merges: true,
-    about: 'the whole product under all faults, while PD merges split regions',
-    stores: [3, 4],
-    faultEveryMs: 2500,
-    faults: { crash: 4, kill: 6, pause: 5, isolate: 5, 'one-way': 3, partial: 4, 'pd-down': 2, 'pd-stall': 1 },
-    orderEveryMs: 250,
-    orders: { split: 12, transfer: 4, scatter: 1 },
-    mix: { swap: 30, get: 40, append: 15, list: 10, scan: 5 },
-    delayMs: [1, 5, 20],
-  },
-  'merge-bank': { ...TXN_MERGING, load: 'bank', about: 'transactions while PD merges split regions' },
-  'merge-ledger': {
-    ...TXN_MERGING,
-    load: 'ledger',
-    about: 'stores count and sum the rows of a table while PD merges split regions',
-  },
-  'merge-lists': {
-    ...TXN,
-    load: 'lists',
-    merges: true,
-    about: 'transactions checked for snapshot isolation while PD merges split regions',
-    orderEveryMs: 250,
-    orders: { split: 12, transfer: 4 },
-  },
   'merge-handover': {
     ...TXN,
     load: 'counters',
     merges: true,
+    isDrawn: false,
     about: 'pessimistic locks while regions are split and merged, and nothing fails',
     faults: {},
     orderEveryMs: 150,
     orders: { split: 12, transfer: 4 },
-  },
-  'merge-coordinators': {
-    ...TXN_MERGING,
-    load: 'coordinators',
-    about: 'transactions whose clients crash during their commits, while PD merges split regions',
-  },
-  'merge-deadlocks': {
-    ...TXN_MERGING,
-    load: 'deadlocks',
-    about: 'pessimistic transactions that lock in any order, while PD merges split regions',
-  },
-  'merge-collector': {
-    ...TXN_MERGING,
-    load: 'collector',
-    about: 'garbage collection while PD merges split regions',
-    memtableKib: [2, 8],
-  },
-  'merge-feeds': {
-    ...TXN_MERGING,
-    load: 'feeds',
-    about: 'transactions and their change feeds while PD merges split regions',
-  },
-  'merge-logs': {
-    ...TXN_MERGING,
-    load: 'logs',
-    about: 'a log backup of transactions while PD merges split regions',
-  },
-  'merge-caches': {
-    ...TXN_MERGING,
-    load: 'caches',
-    about: 'watches keep copies of raw data up to date while PD merges split regions',
-    callEveryMs: 10,
-  },
-  'merge-modes': {
-    ...TXN_MERGING,
-    load: 'modes',
-    about: 'one transaction history in every commit mode, while PD merges split regions',
-  },
-  'merge-versions': {
-    ...BASE,
-    product: true,
-    apiVersion: 2,
-    merges: true,
-    about: 'API V2: the timestamps of raw versions must not decrease while regions merge',
-    faultEveryMs: 2500,
-    faults: { crash: 2, kill: 5, pause: 6, isolate: 4, 'one-way': 3, partial: 3, 'wall-jump': 2, 'pd-down': 3 },
-    orderEveryMs: 250,
-    orders: { split: 12, transfer: 6, scatter: 1 },
-    mix: { swap: 35, get: 40, append: 15, list: 5, scan: 5 },
-    delayMs: [1, 5, 20],
   },
 } as const satisfies Record<string, Scenario>;

@@ -17,10 +17,16 @@ export type LoadName =
   | 'logs'
   | 'serializable'
   | 'tables'
+  /** The key-value API and the client's bulk calls (`app/`). */
+  | 'application'
   /** Caches of raw keys that watches keep up to date, without transactions. */
   | 'caches'
   /** Direct requests to each PD member, without transactions. */
   | 'pd';
+
+/** The parts of the workload `application`. */
+export const APP_PARTS = ['ordered', 'bulk', 'slots', 'counters', 'locks', 'queues'] as const;
+export type AppPart = (typeof APP_PARTS)[number] | 'raw' | 'gc' | 'migrations' | 'flashbacks';
 
 export interface Scenario extends Rates {
   readonly about: string;
@@ -67,6 +73,16 @@ export interface Scenario extends Rates {
   readonly budgetKib?: readonly number[];
   /** The probability that a reservation of memory is denied at first. Whole-product runs. Default 0. */
   readonly memoryDenials?: number;
+  /** The possible shares of the product's thresholds that get a drawn value (`runner/thresholds.ts`). */
+  readonly thresholdShares: readonly number[];
+  /** Lets the seed also draw the faults, operators, topology and further workloads (`draw-scenario.ts`). */
+  readonly isDrawn?: boolean;
+  /** Runs the application on an embedded database, which its processes share. */
+  readonly isEmbedded?: boolean;
+  /** Adds bursts of work that are hours to months apart, over which resources must level off. */
+  readonly ages?: boolean;
+  /** The parts of the application that run, next to any other `load` and on other keys. Whole-product runs only. */
+  readonly parts?: readonly AppPart[];
 }
 
 export const BASE: Omit<Scenario, 'about' | 'faults'> = {
@@ -74,6 +90,7 @@ export const BASE: Omit<Scenario, 'about' | 'faults'> = {
   load: 'raw',
   apiVersion: 1,
   merges: false,
+  thresholdShares: [0.1, 0.3, 0.5, 0.7],
   stores: [3, 5],
   mix: USUAL_MIX,
   chains: 3,
@@ -123,24 +140,14 @@ export const LAGGING = {
   loss: [0, 0.01],
 } as const;
 
-/** Transactions under all faults. The seed determines how stores keep locks and collect garbage. */
+/** The whole product under drawn faults and operators. */
 export const TXN = {
   ...BASE,
   product: true,
   faultEveryMs: 3000,
-  faults: {
-    crash: 3,
-    kill: 6,
-    pause: 6,
-    isolate: 4,
-    'one-way': 3,
-    partial: 4,
-    'slow-link': 2,
-    'pd-down': 2,
-    'pd-stall': 2,
-  },
+  isDrawn: true,
+  faults: {},
   orderEveryMs: 1000,
-  orders: { split: 3, transfer: 8, scatter: 2 },
   delayMs: [1, 5],
 } as const;
 

@@ -1,5 +1,6 @@
 /** The named scenarios. Each defines the faults, operators and calls of a run, and the ranges of its settings. */
 
+import { APP_SCENARIOS } from '../app/app-scenarios.ts';
 import { PD_SCENARIOS } from '../pd/pd-scenarios.ts';
 import { TABLE_SCENARIOS } from '../tables/table-scenarios.ts';
 import { FILE_SCENARIOS } from './file-scenarios.ts';
@@ -9,57 +10,15 @@ import { MERGE_SCENARIOS } from './merge-scenarios.ts';
 import { BASE, LAGGING, type Scenario, STALLS, SWAPPING, TXN } from './scenario.ts';
 import { STALL_SCENARIOS } from './stall-scenarios.ts';
 
-const CLUSTER = {
-  ...BASE,
-  product: true,
-  about: 'the whole product under all faults: PD, stores and the Tessera client over gRPC',
-  faultEveryMs: 3000,
-  faults: {
-    crash: 4,
-    'crash-at': 3,
-    kill: 6,
-    storm: 1,
-    pause: 5,
-    isolate: 4,
-    'one-way': 3,
-    partial: 4,
-    'slow-link': 2,
-    'clock-rate': 1,
-    'wall-jump': 1,
-    'slow-disk': 1,
-    'sync-error': 1,
-    'pd-down': 3,
-    'pd-stall': 2,
-  },
-  orderEveryMs: 1500,
-  orders: { split: 3, transfer: 4, scatter: 2 },
-  // A put may be sent twice by the client, so registers are written by swaps only.
-  mix: { swap: 30, get: 40, append: 15, list: 10, scan: 5 },
-  delayMs: [1, 5, 20],
-} as const satisfies Scenario;
-
 export const SCENARIOS = {
   mix: {
     ...BASE,
-    about: 'everything, moderately',
-    faults: {
-      crash: 4,
-      'crash-at': 5,
-      kill: 4,
-      storm: 1,
-      pause: 6,
-      isolate: 5,
-      'one-way': 4,
-      partial: 4,
-      'slow-link': 2,
-      'clock-rate': 2,
-      'clock-stall': 2,
-      'wall-jump': 1,
-      'slow-disk': 2,
-      'disk-full': 1,
-      'sync-error': 1,
-      'bit-rot': 1,
-    },
+    isDrawn: true,
+    about: 'raw calls on stores alone',
+    faults: {},
+    loss: [0, 0, 0.01, 0.05, 0.2],
+    duplication: [0, 0.02, 0.1, 0.4],
+    delayMs: [2, 2, 10, 40, 150],
   },
   leases: {
     ...BASE,
@@ -148,21 +107,6 @@ export const SCENARIOS = {
     faultEveryMs: 1800,
     faults: { crash: 4, 'crash-at': 8, kill: 6, storm: 4, 'slow-disk': 1 },
   },
-  disks: {
-    ...BASE,
-    about: 'full, slow, failing and rotting disks, with crashes',
-    faultEveryMs: 1800,
-    faults: { 'disk-full': 4, 'sync-error': 4, 'bit-rot': 6, 'slow-disk': 4, 'crash-at': 3, kill: 2, crash: 1 },
-  },
-  network: {
-    ...BASE,
-    about: 'partitions of all kinds, loss, duplication, reordering, slow links',
-    faultEveryMs: 2500,
-    faults: { isolate: 5, 'one-way': 5, partial: 6, 'slow-link': 4 },
-    loss: [0, 0.05, 0.2],
-    duplication: [0, 0.1, 0.4],
-    delayMs: [2, 40, 150],
-  },
   members: {
     ...BASE,
     about: 'peers, leaders and ranges change continuously; stores join, drain and are permanently lost',
@@ -184,23 +128,6 @@ export const SCENARIOS = {
     delayMs: [2, 40, 150],
     // A swap must read from disk while leadership moves.
     memtableKib: [2, 8],
-  },
-  swaps: {
-    ...SWAPPING,
-    about: 'swaps read from slow disks while leadership is lost and regained',
-    stores: [3, 4],
-    faultEveryMs: 700,
-    faults: { 'slow-disk': 10, pause: 1 },
-    orderEveryMs: 30,
-    orders: { transfer: 1 },
-    mix: { put: 30, swap: 70 },
-  },
-  snapshots: {
-    ...LAGGING,
-    about: 'members that lag, come by snapshot, and lose their power soon after',
-    faults: { isolate: 4, pause: 2, crash: 6, 'crash-at': 8, storm: 1 },
-    orderEveryMs: 300,
-    orders: { members: 20, split: 3, transfer: 3 },
   },
   begins: {
     ...LAGGING,
@@ -231,26 +158,14 @@ export const SCENARIOS = {
     loss: [0],
     delayMs: [2, 10, 40],
   },
-  'full-disks': {
-    ...BASE,
-    product: true,
-    about: 'the whole product on disks that fill up, are freed, and fill again, while processes crash',
-    faultEveryMs: 1200,
-    faults: { 'disk-fills': 12, kill: 2, crash: 1, isolate: 1 },
-    orderEveryMs: 1500,
-    orders: { split: 2, transfer: 3 },
-    callEveryMs: 20,
-    mix: { put: 35, get: 30, swap: 10, append: 15, list: 10 },
-    delayMs: [1, 5],
+  cluster: {
+    ...TXN,
+    about: 'raw calls on the whole product: PD, stores and the Tessera client over gRPC',
+    // A put may be sent twice by the client, so registers are written by swaps only.
+    mix: { swap: 30, get: 40, append: 15, list: 10, scan: 5 },
+    delayMs: [1, 5, 20],
   },
-  cluster: CLUSTER,
-  'store-groups': {
-    ...CLUSTER,
-    about: 'as `cluster`, with two store groups between which whole regions move',
-    stores: [6, 8],
-    storeGroupSize: 4,
-    orders: { split: 4, transfer: 2, scatter: 6 },
-  },
+  ...APP_SCENARIOS,
   bank: { ...TXN, load: 'bank', about: 'transactions: transfers between bank accounts' },
   ledger: { ...TXN, load: 'ledger', about: 'transactions: stores count and sum the rows of a table' },
   lists: { ...TXN, load: 'lists', about: 'transactions: lists that grow, judged as snapshots', orderEveryMs: 400 },
@@ -264,6 +179,7 @@ export const SCENARIOS = {
   handover: {
     ...TXN,
     load: 'counters',
+    isDrawn: false,
     about: 'pessimistic locks while leadership is handed over, and nothing fails',
     faults: {},
     orderEveryMs: 150,
@@ -297,55 +213,12 @@ export const SCENARIOS = {
   },
   ...TABLE_SCENARIOS,
   modes: { ...TXN, load: 'modes', about: 'one transaction history in every commit mode' },
-  versions: {
-    ...BASE,
-    product: true,
-    apiVersion: 2,
-    about: 'API V2: the timestamps of raw versions must not decrease during leader transfers and PD restarts',
-    faultEveryMs: 2500,
-    faults: {
-      crash: 2,
-      kill: 5,
-      pause: 6,
-      isolate: 4,
-      'one-way': 3,
-      partial: 3,
-      'clock-rate': 1,
-      'wall-jump': 2,
-      'pd-down': 3,
-      'pd-stall': 3,
-    },
-    orderEveryMs: 500,
-    orders: { split: 2, transfer: 10, scatter: 2 },
-    mix: { swap: 35, get: 40, append: 15, list: 5, scan: 5 },
-    delayMs: [1, 5, 20],
-  },
-  'cluster-calm': {
-    ...BASE,
-    product: true,
-    about: 'the whole product without faults',
-    faults: {},
-    orders: { split: 3, transfer: 4, scatter: 2 },
-    mix: { swap: 30, get: 40, append: 15, list: 10, scan: 5 },
-    delayMs: [1, 5, 20],
-  },
   'low-memory': {
     ...LAGGING,
     about: 'replicas catch up, restart and receive snapshots within a memory budget of a few entries',
     faults: { crash: 3, kill: 5, pause: 4, isolate: 5, 'slow-disk': 3, 'slow-link': 2 },
     faultEveryMs: 1500,
     budgetKib: [8, 32, 256],
-  },
-  'low-memory-cluster': {
-    ...CLUSTER,
-    about: 'the whole product while work has to wait for memory',
-    memoryDenials: 0.2,
-  },
-  'low-memory-ledger': {
-    ...TXN,
-    load: 'ledger',
-    about: 'transactions and coprocessor requests that have to wait for memory',
-    memoryDenials: 0.1,
   },
   ...PD_SCENARIOS,
   ...STALL_SCENARIOS,

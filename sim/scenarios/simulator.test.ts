@@ -1,26 +1,31 @@
+// Runs fixed seeds. The nightly workflow runs fresh ones.
 import assert from 'node:assert/strict';
+import { spawnSync } from 'node:child_process';
 import { test } from 'node:test';
-import { MUTANTS } from '../mutants/mutants.ts';
-import { seedsUntilCaught } from '../mutants/mutation.ts';
-import { replayLine, runOnce } from '../runner/run.ts';
 
-test('simulator: two runs of one seed are identical', async () => {
-  const options = { scenario: 'mix', seed: 7, seconds: 10 } as const;
-  const [first, second] = [await runOnce(options), await runOnce(options)];
-  assert.ifError(first.failure);
-  assert.deepEqual(first.trace, second.trace, replayLine(options));
-  assert.equal(first.summary, second.summary);
+/** Ends a run whose product is in an endless loop. */
+const HANG_MS = 20 * 60_000;
+
+/** The simulator needs its own process, in which it loads the product with variable thresholds. */
+function simulate(args: string): string {
+  const argv = [`${import.meta.dirname}/../main.ts`, '--no-shrink', ...args.split(' ')];
+  const { status, stdout, stderr } = spawnSync(process.execPath, argv, { encoding: 'utf8', timeout: HANG_MS });
+  assert.equal(status, 0, `npm run sim -- ${args}\n${stdout}${stderr}`);
+  return stdout;
+}
+
+test('simulator: every scenario passes, and every probe is reached', () => {
+  simulate('1 --scenario all --seconds 4 --probes');
 });
 
-test('simulator: detects a lease that is too long, and writes that are acknowledged too early', async () => {
-  for (const name of ['lease-5s', 'ack-before-commit']) {
-    const mutant = MUTANTS.find((one) => one.name === name) ?? assert.fail(name);
-    assert.ok(await seedsUntilCaught(mutant, 20, 20), name);
-  }
+test('simulator: two runs of one seed are identical', () => {
+  simulate('7 --scenario mix,embedded --seconds 4 --twice');
 });
 
-test('simulator: reaches forced truncations of the Raft log', async () => {
-  const { failure, summary } = await runOnce({ scenario: 'log-limit', seed: 3, seconds: 5 });
-  assert.ifError(failure);
-  assert.match(summary, /"forcedTruncations":[1-9]/);
+test('simulator: detects a lease that is too long, and writes that are acknowledged too early', () => {
+  for (const name of ['lease-5s', 'ack-before-commit']) simulate(`--mutants ${name} --seeds 20`);
+});
+
+test('simulator: a history has a dependency cycle without the serializable option', () => {
+  assert.match(simulate('--mutants not-serializable --seeds 10 --seconds 4'), /dependency cycle/);
 });

@@ -1,16 +1,7 @@
 /** Scenarios in which disks hang or are slow (`stall-faults.ts`). */
-import { BASE, PDS, type Scenario, TXN } from './scenario.ts';
-
-const FAULTS = { 'disk-hang': 8, 'disk-lag': 4, crash: 3, kill: 2, isolate: 2, pause: 1 } as const;
+import { BASE, PDS, type Scenario } from './scenario.ts';
 
 export const STALL_SCENARIOS = {
-  'disk-stalls': {
-    ...BASE,
-    about: 'disks hang or are slow, while stores crash and regions split, merge and move',
-    faultEveryMs: 1800,
-    faults: FAULTS,
-    orders: { split: 3, merge: 2, transfer: 4, members: 6 },
-  },
   'slow-leaders': {
     ...BASE,
     about: 'leaders sync their logs later than their followers, and lose power meanwhile',
@@ -18,13 +9,6 @@ export const STALL_SCENARIOS = {
     memtableKib: [8],
     faults: { 'unsynced-crash': 1 },
     orders: { split: 3, transfer: 1 },
-  },
-  'disk-stalls-bank': {
-    ...TXN,
-    load: 'bank',
-    pds: 3,
-    about: 'bank transfers while the disks of stores and of three PD members hang or are slow',
-    faults: { ...FAULTS, 'pd-down': 2 },
   },
   'disk-stalls-pd': {
     ...PDS,

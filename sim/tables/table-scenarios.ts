@@ -16,6 +16,7 @@ export const TABLE_SCENARIOS = {
     ...TABLES,
     about: 'tables on one store: overlapping calls, schema changes, repairs and crashes, compared with SQLite',
     stores: [1, 1],
+    isDrawn: false,
     faults: { crash: 1, kill: 1, pause: 1 },
     orders: { split: 1 },
     loss: [0],

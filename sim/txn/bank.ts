@@ -4,7 +4,7 @@
  * snapshot again returns the same values.
  */
 import type { Prng } from '@tessera/base';
-import { CLIENTS } from '../runner/simulation.ts';
+import { CLIENTS } from '../runner/planned-run.ts';
 import { ClientDied } from './fleet.ts';
 import { TxnUnknown } from './region-calls.ts';
 import { drawStyle } from './styles.ts';

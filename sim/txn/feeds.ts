@@ -5,7 +5,7 @@
 import { fromUtf8, type Prng } from '@tessera/base';
 import { type Change, ClientError, type GapChange, type WatchOptions } from '@tessera/client';
 import { CheckFailure } from '../checks/check-failure.ts';
-import { CLIENTS } from '../runner/simulation.ts';
+import { CLIENTS } from '../runner/planned-run.ts';
 import { type MvccDump, versionsOf } from './mvcc-dump.ts';
 import { TxnAborted } from './region-calls.ts';
 import { drawStyle } from './styles.ts';

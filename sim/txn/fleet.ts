@@ -6,11 +6,12 @@
 import { Prng, silentLogger } from '@tessera/base';
 import { type Client, type ClientEnv, ClientError, connect } from '@tessera/client';
 import { countedTasks } from '@tessera/env/memory';
+import type { Credentials, Features } from '../clusters/features.ts';
 import type { Scheduler } from '../world/scheduler.ts';
 import { MachineClock, SimClock } from '../world/sim-clock.ts';
 import type { SimInternet } from '../world/sim-internet.ts';
 import { SimProcess, type Source } from '../world/sim-process.ts';
-import { TxnAborted } from './region-calls.ts';
+import { RegionCalls, TxnAborted } from './region-calls.ts';
 import { TxnClient } from './txn-client.ts';
 
 /** The machine id of client 0. The other clients have consecutive ids. */
@@ -73,6 +74,7 @@ export interface FleetOptions {
   readonly pdEndpoints: readonly string[];
   /** If true, coordinators never crash or pause on their own, and lock TTLs exceed the duration of any transaction. */
   readonly calm: boolean;
+  readonly features: Features;
   /** If true, a client that encounters a lock without a primary rolls that transaction back immediately. */
   readonly eager: boolean;
 }
@@ -116,7 +118,7 @@ export class Fleet {
     const tasks = countedTasks((task) => process.after(0, 'task', task));
     const network = internet.networkOf(machineOfClient(client), process);
     const env = { clock, tasks, network, random: new Prng(prng.u32()), log: silentLogger };
-    const life: Life = { process, died, session: this.#connect(env) };
+    const life: Life = { process, died, session: this.#connect(env, this.#options.features.ofClient(client)) };
     // Discard a client that fails to connect.
     life.session.catch(() => {
       if (this.#lives.get(client) === life) this.#lives.delete(client);
@@ -125,11 +127,11 @@ export class Fleet {
     return life;
   }
 
-  async #connect(env: ClientEnv): Promise<Session> {
+  async #connect(env: ClientEnv, credentials: Credentials): Promise<Session> {
     const { pdEndpoints, eager, calm } = this.#options;
     try {
-      const client = await connect({ pdEndpoints, env, timeoutMs: CONNECT_MS });
-      return { env, client, protocol: new TxnClient(env, client, { eager, calm }) };
+      const client = await connect({ pdEndpoints, env, timeoutMs: CONNECT_MS, ...credentials });
+      return { env, client, protocol: new TxnClient(new RegionCalls(env, client, credentials.token), { eager, calm }) };
     } catch (error) {
       if (error instanceof ClientError) throw new TxnAborted(`no connection: ${error.message}`);
       throw error;

@@ -2,13 +2,17 @@
  * Pushed-down aggregation. Transactions transfer money between the rows of a table, and insert and delete rows. Each
  * COUNT and SUM over the table's regions must match the commits at its timestamp.
  */
-import { fromLatin1, type Prng, utf8 } from '@tessera/base';
+
+import { earlierEnd, fromLatin1, type Prng, utf8 } from '@tessera/base';
+import type { Snapshot } from '@tessera/client';
 import { decodeBytes } from '@tessera/codec';
 import { ColumnType, FieldType, readRows } from '@tessera/datum';
+import { Tikv } from '@tessera/proto/tikvpb';
 import * as tipb from '@tessera/proto/tipb';
 import { loadPushDown } from '@tessera/store';
 import { CheckFailure } from '../checks/check-failure.ts';
 import { type MvccDump, versionsOf } from './mvcc-dump.ts';
+import type { RegionCalls } from './region-calls.ts';
 import { drawStyle, ended } from './styles.ts';
 import { AUDITOR, TxnLoad } from './txn-load.ts';
 
@@ -56,6 +60,31 @@ interface Total {
   readonly sum: number;
 }
 
+/** The result of the plan in the region of a key. `end` is the end of that region. */
+type RegionResult = Pick<tipb.SelectResponse, 'chunks' | 'error'> & { readonly end: Uint8Array };
+
+const DAG_REQUEST = 103;
+
+async function runPlan(snapshot: Snapshot, start: Uint8Array): Promise<RegionResult> {
+  const part = { ranges: [{ start, end: RANGE.end }], reverse: false, pagingSize: 0 };
+  const { data, region } = await ended(
+    snapshot.runPlan(PLAN, part, { timeoutMs: CALL_MS }, new AbortController().signal),
+  );
+  const { chunks, error } = tipb.SelectResponse.decode(data);
+  return { chunks, error, end: region.end === '' ? RANGE.end : decodeBytes(fromLatin1(region.end)) };
+}
+
+/** Returns undefined after a lock or a region error, which the client handles. */
+async function streamPlan(calls: RegionCalls, startTs: bigint, start: Uint8Array): Promise<RegionResult | undefined> {
+  const { responses, end } = await calls.stream(Tikv.CoprocessorStream, start, (regionEnd) => {
+    return { tp: DAG_REQUEST, data: PLAN, startTs, ranges: [{ start, end: earlierEnd(regionEnd, RANGE.end) }] };
+  });
+  if (responses.some(({ regionError, locked, otherError }) => regionError || locked || otherError)) return undefined;
+  const parts = responses.map(({ data }) => tipb.StreamResponse.decode(data));
+  const chunks = parts.map(({ data = new Uint8Array() }) => tipb.Chunk.decode(data));
+  return { chunks, error: parts.find(({ error }) => error)?.error, end };
+}
+
 export class Ledger extends TxnLoad {
   override readonly keys = ROWS;
   readonly #totals: Total[] = [];
@@ -82,15 +111,13 @@ export class Ledger extends TxnLoad {
       this.#totals.length > 0 && prng.chance(0.3) ? prng.pick(this.#totals.slice(-TIMES_MAX)).ts : undefined;
     const floor = again === undefined ? this.history.acknowledgedTs : 0n;
     const replicaRead = prng.pick(['leader', 'any', 'follower'] as const);
-    const total = await this.fleet.as(client, async ({ client: own }) => {
+    const total = await this.fleet.as(client, async ({ client: own, protocol }) => {
       const snapshot = await ended(own.snapshot(again, { replicaRead, timeoutMs: CALL_MS }));
       this.history.begin(client, { startTs: snapshot.ts }, false, floor);
-      const stop = new AbortController();
       let [count, sum] = [0, 0];
-      for (let { start } = RANGE; Buffer.compare(start, RANGE.end) < 0; ) {
-        const part = { ranges: [{ start, end: RANGE.end }], reverse: false, pagingSize: 0 };
-        const { data, region } = await ended(snapshot.runPlan(PLAN, part, { timeoutMs: CALL_MS }, stop.signal));
-        const { chunks, error } = tipb.SelectResponse.decode(data);
+      for (let { start } = RANGE; start.length > 0 && Buffer.compare(start, RANGE.end) < 0; ) {
+        const streamed = prng.chance(0.3) ? await streamPlan(protocol.calls, snapshot.ts, start) : undefined;
+        const { chunks, error, end } = streamed ?? (await runPlan(snapshot, start));
         if (error !== undefined) this.flaw(`a plan fails: ${error.msg}`);
         for (const { rowsData = new Uint8Array() } of chunks) {
           for (const [rows, money] of readRows(rowsData, TYPES)) {
@@ -98,7 +125,7 @@ export class Ledger extends TxnLoad {
             sum += Number(money);
           }
         }
-        start = region.end === '' ? RANGE.end : decodeBytes(fromLatin1(region.end));
+        start = end;
       }
       return { ts: snapshot.ts, count, sum };
     });

@@ -1,4 +1,5 @@
 /** Decodes all transactional data on the leaders of a converged cluster. */
+
 import { fromUtf8 } from '@tessera/base';
 import {
   dataEndKey,
@@ -13,6 +14,7 @@ import {
 } from '@tessera/codec';
 import { CF, type EngineSnapshot, type KvEngine, runRead } from '@tessera/engine';
 import type { Region } from '@tessera/proto/metapb';
+import { isApplicationKey } from '../app/part.ts';
 import { coverFlaw, type StoreView } from '../checks/checkers.ts';
 import type { Version, Versions } from './txn-history.ts';
 
@@ -53,7 +55,8 @@ export async function dumpLeaders(stores: Iterable<StoreView>): Promise<MvccDump
   }
   if (coverFlaw(parts.map(({ region }) => region)) !== undefined) return undefined;
   const dump = new Map<string, KeyDump>();
-  for (const part of parts) for (const [key, found] of await dumpRegion(part)) dump.set(key, found);
+  for (const part of parts)
+    for (const [key, found] of await dumpRegion(part)) if (!isApplicationKey(key)) dump.set(key, found);
   return dump;
 }
 

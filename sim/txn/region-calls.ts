@@ -2,11 +2,13 @@
 
 import { equalBytes } from '@tessera/base';
 import type { Client, ClientEnv, DeadlockError } from '@tessera/client';
-import { encodeBytes } from '@tessera/codec';
+import { decodeBytes, encodeBytes } from '@tessera/codec';
 import { sleep } from '@tessera/env';
-import { GrpcClient } from '@tessera/grpc';
+import { type CallOptions, GrpcClient } from '@tessera/grpc';
 import type { Method } from '@tessera/proto';
 import type * as errorpb from '@tessera/proto/errorpb';
+import type { GetRequestInit, GetResponse } from '@tessera/proto/kvrpcpb';
+import { Tikv } from '@tessera/proto/tikvpb';
 
 /** The operation certainly had no effect. */
 export class TxnAborted extends Error {
@@ -48,9 +50,12 @@ interface Sent<R> {
 export class RegionCalls {
   readonly env: ClientEnv;
   readonly #client: Client;
+  readonly #token: string | undefined;
+  readonly #addresses = new Map<GrpcClient, string>();
   readonly #stores = new Map<number, GrpcClient>();
 
-  constructor(env: ClientEnv, client: Client) {
+  constructor(env: ClientEnv, client: Client, token: string | undefined) {
+    this.#token = token;
     this.env = env;
     this.#client = client;
   }
@@ -93,7 +98,10 @@ export class RegionCalls {
       const context = { ...route.context, isRetryRequest: again };
       const init = { ...request, context } as unknown as QI;
       try {
-        const response = await route.store.unary(method, init, { timeoutMs: ATTEMPT_MS });
+        const { store, options } = this.#path(route.store);
+        const response = await (method === (Tikv.KvGet as unknown) && this.#chance(0.3)
+          ? (getInBatch(store, init, options) as Promise<unknown> as Promise<R>)
+          : store.unary(method, init, options));
         if (response.regionError === undefined) return { response, again };
         const { keyNotInRegion } = response.regionError;
         const isApart = keyNotInRegion !== undefined && !equalBytes(keyNotInRegion.key, encodeBytes(key));
@@ -108,6 +116,30 @@ export class RegionCalls {
     throw again ? new TxnUnknown(`${method.path} has no answer`) : new TxnAborted(`${method.path} was not sent`);
   }
 
+  /** Sends a request with a streamed response once. Also returns where the region ends. */
+  async stream<Q, QI extends object, RI, R>(
+    method: Method<Q, QI, R, RI>,
+    key: Uint8Array,
+    request: (end: Uint8Array) => WithoutContext<QI>,
+  ): Promise<{ readonly responses: R[]; readonly end: Uint8Array }> {
+    const route = await this.#route(key).catch(() => undefined);
+    if (route === undefined) throw new TxnAborted('the region has no leader');
+    const end = route.endKey.length === 0 ? route.endKey : decodeBytes(route.endKey);
+    const init = { ...request(end), context: route.context } as unknown as QI;
+    return { responses: await exchange(route.store, method, init, { timeoutMs: ATTEMPT_MS }), end };
+  }
+
+  #chance(probability: number): boolean {
+    return this.env.random.u32() < probability * 2 ** 32;
+  }
+
+  /** Sometimes has another store forward the call, as client-go does when it cannot reach the leader. */
+  #path(target: GrpcClient): { readonly store: GrpcClient; readonly options: CallOptions } {
+    const proxy = [...this.#stores.values()].find((store) => store !== target && this.#chance(0.15));
+    const metadata = proxy && new Map([['tikv-forwarded-host', this.#addresses.get(target) ?? '']]);
+    return { store: proxy ?? target, options: { timeoutMs: ATTEMPT_MS, metadata } };
+  }
+
   async #route(key: Uint8Array) {
     const { pd } = this.#client;
     const found = await pd.getRegion(encodeBytes(key), { timeoutMs: ATTEMPT_MS });
@@ -118,16 +150,45 @@ export class RegionCalls {
       const { address } = (await pd.getStore(leader.storeId, { timeoutMs: ATTEMPT_MS })).store;
       const [host = '', port] = address.split(':');
       const { network, clock, tasks, log } = this.env;
-      store = new GrpcClient({ network, clock, tasks, log, host, port: Number(port) });
+      store = new GrpcClient({ network, clock, tasks, log, host, port: Number(port), token: this.#token });
       this.#stores.set(leader.storeId, store);
+      this.#addresses.set(store, address);
     }
-    return { store, context: { regionId: region.id, regionEpoch: region.regionEpoch, peer: leader } };
+    return {
+      store,
+      endKey: region.endKey,
+      context: { regionId: region.id, regionEpoch: region.regionEpoch, peer: leader },
+    };
   }
 
   async inOneRegion(keys: readonly Uint8Array[]): Promise<boolean> {
     const routes = await Promise.all(keys.map((key) => this.#route(key).catch(() => undefined)));
     return routes.every((route) => route !== undefined && route.context.regionId === routes[0]?.context.regionId);
   }
+}
+
+/** Sends one message on a new stream, and collects the responses. */
+export function exchange<Q, QI, RI, R>(
+  store: GrpcClient,
+  method: Method<Q, QI, R, RI>,
+  request: QI,
+  options: CallOptions,
+): Promise<R[]> {
+  return new Promise((resolve, reject) => {
+    const responses: R[] = [];
+    const end = (error: Error | undefined): void =>
+      error ? reject(new TxnAborted(error.message)) : resolve(responses);
+    const stream = store.stream(method, { message: (response) => void responses.push(response), end }, options);
+    stream.send(request);
+    stream.halfClose();
+  });
+}
+
+async function getInBatch(store: GrpcClient, value: GetRequestInit, options: CallOptions): Promise<GetResponse> {
+  const batch = { requests: [{ cmd: { kind: 'get', value } as const }], requestIds: [1] };
+  const cmd = (await exchange(store, Tikv.BatchCommands, batch, options)).flatMap(({ responses }) => responses)[0]?.cmd;
+  if (cmd?.kind !== 'get') throw new TxnAborted('the batch has no response');
+  return cmd.value;
 }
 
 /** Returns true for errors that occur before anything is proposed. */

@@ -68,6 +68,7 @@ export async function beginTxn(
     pessimistic: style.pessimistic,
     asyncCommit: style.mode !== 'two-phase',
     onePc: style.mode === 'one-phase',
+    priority: prng.pick(['low', 'normal', 'high']),
     causalConsistency: prng.chance(0.3),
     replicaRead: prng.pick(['leader', 'leader', 'any', 'follower']),
     timeoutMs: CALL_MS,
@@ -151,7 +152,7 @@ class ProtocolTxn implements SimTxn {
 
   async get(key: string): Promise<string | undefined> {
     if (this.#writes.has(key)) return textOf(this.#writes.get(key));
-    return textOf(await this.#client.get(utf8(key), this.startTs));
+    return textOf(await this.#client[this.#prng.chance(0.1) ? 'getAndInspect' : 'get'](utf8(key), this.startTs));
   }
 
   getForUpdate(key: string): Promise<string | undefined> {

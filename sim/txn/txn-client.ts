@@ -2,13 +2,13 @@
  * A minimal transactional client that relies only on the protocol. It supports reads that resolve the locks of crashed
  * coordinators, pessimistic locks (including fair locking), and two-phase, async and one-phase commit.
  */
-import { utf8 } from '@tessera/base';
-import { type Client, type ClientEnv, DeadlockError } from '@tessera/client';
+import { EMPTY_BYTES, equalBytes, quoteKey, utf8 } from '@tessera/base';
+import { DeadlockError } from '@tessera/client';
 import { physicalMsOf, TS_MAX } from '@tessera/codec';
 import { sleep } from '@tessera/env';
 import * as kvrpcpb from '@tessera/proto/kvrpcpb';
 import { Tikv } from '@tessera/proto/tikvpb';
-import { RegionCalls, TxnAborted, TxnDeadlock, WAIT_MS } from './region-calls.ts';
+import { type RegionCalls, TxnAborted, TxnDeadlock, WAIT_MS } from './region-calls.ts';
 
 /** The short TTL lets other clients detect a crashed coordinator within a run. The long TTL never expires. */
 const LOCK_TTL_MS = 1500;
@@ -43,8 +43,8 @@ export class TxnClient {
   /**
    * `eager` immediately rolls back a transaction whose primary lock is missing. `calm` uses locks that do not expire.
    */
-  constructor(env: ClientEnv, client: Client, { eager, calm }: { readonly eager: boolean; readonly calm: boolean }) {
-    this.calls = new RegionCalls(env, client);
+  constructor(calls: RegionCalls, { eager, calm }: { readonly eager: boolean; readonly calm: boolean }) {
+    this.calls = calls;
     this.calm = calm;
     this.lockTtlMs = calm ? LONG_TTL_MS : LOCK_TTL_MS;
     this.#eager = eager;
@@ -67,6 +67,21 @@ export class TxnClient {
       await this.resolve(error.locked, ts);
     }
     throw new TxnAborted('a lock stays');
+  }
+
+  /** Like {@link get}, but also requires that the debugging view of the key shows that value. */
+  async getAndInspect(key: Uint8Array, ts: bigint): Promise<Uint8Array | undefined> {
+    await this.get(key, ts);
+    const { info, error } = await this.calls.call(Tikv.MvccGetByKey, key, { key });
+    // This read fails if GC may have removed the version in between.
+    const value = await this.get(key, ts);
+    const write = info?.writes.find(
+      ({ type, commitTs }) => commitTs <= ts && (type === kvrpcpb.Op.Put || type === kvrpcpb.Op.Del),
+    );
+    const shown = info?.values.find(({ startTs }) => startTs === write?.startTs)?.value ?? write?.shortValue;
+    if (error === '' && !equalBytes(shown ?? EMPTY_BYTES, value ?? EMPTY_BYTES))
+      throw new Error(`MvccGetByKey contradicts a read of ${quoteKey(key)} at ${ts}`);
+    return value;
   }
 
   /**

@@ -5,7 +5,7 @@
 import type { Prng } from '@tessera/base';
 import { CheckFailure } from '../checks/check-failure.ts';
 import type { Load } from '../runner/load.ts';
-import { CLIENTS } from '../runner/simulation.ts';
+import { CLIENTS } from '../runner/planned-run.ts';
 import { ClientDied, type Fleet, type Session } from './fleet.ts';
 import { type Allowances, findMvccFlaw, lockedKeys } from './mvcc-check.ts';
 import { type MvccDump, versionsOf } from './mvcc-dump.ts';
@@ -109,14 +109,18 @@ export abstract class TxnLoad implements Load {
       ok = true;
       this.counts.ok++;
     } catch (error) {
-      if (error instanceof TxnAborted) this.counts.refused++;
-      else if (error instanceof TxnUnknown || error instanceof ClientDied) this.counts.unknown++;
-      else this.flaw(error instanceof Error ? (error.stack ?? String(error)) : String(error));
+      this.#failed(error);
     }
     const left = (this.#busy.get(client) ?? 1) - 1;
     if (left > 0) this.#busy.set(client, left);
     else this.#busy.delete(client);
     return ok;
+  }
+
+  #failed(error: unknown): void {
+    if (error instanceof TxnAborted) this.counts.refused++;
+    else if (error instanceof TxnUnknown || error instanceof ClientDied) this.counts.unknown++;
+    else this.flaw(error instanceof Error ? (error.stack ?? String(error)) : String(error));
   }
 
   /** Runs `body` in a transaction of `client` and commits it. */
@@ -142,11 +146,18 @@ export abstract class TxnLoad implements Load {
       if (client !== AUDITOR && prng.chance(this.#deaths)) {
         this.fleet.dieAfter(client, prng.int(1, DEATH_EVENTS_MAX));
       }
+      // These reads race with the prewrite, whose locks may exist only in the leader's memory.
+      const reads = prng.chance(0.25)
+        ? this.readAt(prng, client, [...record.writes.keys(), ...record.writes.keys()])
+        : undefined;
+      const hasRead = reads?.catch((error: unknown) => this.#failed(error));
       try {
         this.history.committed(record, await txn.commit());
       } catch (error) {
         if (error instanceof TxnAborted) record.fate = 'aborted';
         throw error;
+      } finally {
+        await hasRead;
       }
       return record;
     });
@@ -165,7 +176,12 @@ export abstract class TxnLoad implements Load {
     return await this.fleet.as(client, async ({ client: own }) => {
       const snapshot = await ended(own.snapshot(ts, { replicaRead, staleRead, timeoutMs: 3000 }));
       const record = this.history.begin(client, { startTs: snapshot.ts }, false, floor);
-      const found = await ended(snapshot.batchGet(keys, { timeoutMs: 3000 }));
+      const options = { timeoutMs: 3000 };
+      const found = await ended(
+        prng.chance(0.4)
+          ? snapshot.batchGet(keys, options)
+          : Promise.all(keys.map((key) => snapshot.get(key, options))),
+      );
       const values = new Map(keys.map((key, i) => [key, textOf(found[i])]));
       for (const [key, value] of values) record.reads.push({ key, ts: snapshot.ts, value });
       return { ts: snapshot.ts, values };

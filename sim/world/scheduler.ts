@@ -2,7 +2,7 @@
  * Virtual time. Everything in a simulation is an event in one total order. All microtasks run between two events, so
  * code with `await` is as deterministic as code with callbacks.
  */
-import { Heap, silentLogger } from '@tessera/base';
+import { assert, Heap, silentLogger } from '@tessera/base';
 import { createNodeEnv } from '@tessera/env/node';
 
 interface Event {
@@ -10,6 +10,8 @@ interface Event {
   readonly order: number;
   readonly run: () => void;
 }
+
+const EVENTS_AT_ONCE_MAX = 200_000;
 
 const { tasks } = createNodeEnv({ log: silentLogger });
 
@@ -22,8 +24,14 @@ export class Scheduler {
   readonly #events = new Heap<Event>((a, b) => a.atMs < b.atMs || (a.atMs === b.atMs && a.order < b.order));
   #nowMs = 0;
   #order = 0;
+  /** The number of events before the current instant. */
+  #countAtStep = 0;
   /** The number of events so far. Two runs of the same seed must agree on it. */
   count = 0;
+  /** The time that {@link skip} has added to all clocks. {@link nowMs} does not include it. */
+  skippedMs = 0;
+  /** The callbacks that reschedule timers after a skip. */
+  readonly onSkip = new Set<() => void>();
 
   get nowMs(): number {
     return this.#nowMs;
@@ -31,6 +39,12 @@ export class Scheduler {
 
   after(delayMs: number, run: () => void): void {
     this.#events.push({ atMs: this.#nowMs + Math.max(0, delayMs), order: this.#order++, run });
+  }
+
+  /** Advances all clocks at once, while messages and disk operations stay in flight. */
+  skip(ms: number): void {
+    this.skippedMs += ms;
+    for (const reschedule of this.onSkip) reschedule();
   }
 
   sleep(delayMs: number): Promise<void> {
@@ -46,6 +60,11 @@ export class Scheduler {
         return;
       }
       this.#events.pop();
+      if (next.atMs > this.#nowMs) this.#countAtStep = this.count;
+      assert(
+        this.count - this.#countAtStep < EVENTS_AT_ONCE_MAX,
+        'livelock: events follow each other, but no time passes',
+      );
       this.#nowMs = next.atMs;
       this.count++;
       next.run();

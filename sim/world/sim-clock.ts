@@ -8,6 +8,8 @@ import type { SimProcess } from './sim-process.ts';
 
 /** The minimum timer delay, which ensures that time advances despite rounding. */
 const TICK_MS = 0.001;
+/** A shorter timer is not rescheduled when time is skipped, and fires late. */
+const SOON_MS = 200;
 const START_WALL_MS = 1_767_225_600_000;
 
 export class MachineClock {
@@ -17,16 +19,22 @@ export class MachineClock {
   /** The local time at `#sinceMs`, from which the current rate applies. */
   #localMs: number;
   #sinceMs: number;
-  #wallOffsetMs = 0;
+  #wallOffsetMs: number;
 
-  constructor(scheduler: Scheduler, rate: number, offsetMs: number) {
+  /** `offsetMs` is the initial error of the wall clock, and `uptimeMs` the initial value of the monotonic clock. */
+  constructor(scheduler: Scheduler, rate: number, offsetMs: number, uptimeMs = offsetMs) {
     this.#scheduler = scheduler;
     this.#rate = rate;
-    this.#localMs = offsetMs;
+    this.#localMs = uptimeMs;
+    this.#wallOffsetMs = offsetMs - uptimeMs;
     this.#sinceMs = scheduler.nowMs;
   }
 
   monotonicMs(): number {
+    return this.#runningMs() + this.#scheduler.skippedMs;
+  }
+
+  #runningMs(): number {
     return this.#localMs + Math.max(0, this.#scheduler.nowMs - this.#sinceMs) * this.#rate;
   }
 
@@ -41,14 +49,14 @@ export class MachineClock {
   }
 
   setRate(rate: number): void {
-    this.#localMs = this.monotonicMs();
+    this.#localMs = this.#runningMs();
     this.#sinceMs = Math.max(this.#sinceMs, this.#scheduler.nowMs);
     this.#rate = rate;
   }
 
   /** Stops the clock for `forMs`. */
   stall(forMs: number): void {
-    this.#localMs = this.monotonicMs();
+    this.#localMs = this.#runningMs();
     this.#sinceMs = this.#scheduler.nowMs + forMs;
   }
 
@@ -81,6 +89,11 @@ export class SimClock implements Clock {
     const dueMs = this.monotonicMs() + Math.max(0, delayMs);
     let live = true;
     process.timers++;
+    const cancel = (): void => {
+      if (live) process.timers--;
+      live = false;
+      if (delayMs > SOON_MS) process.scheduler.onSkip.delete(wait);
+    };
     const wait = (): void => {
       process.after(Math.max(TICK_MS, this.#machine.untilMs(dueMs)), 'timer', () => {
         if (!live) return;
@@ -89,17 +102,12 @@ export class SimClock implements Clock {
           wait();
           return;
         }
-        live = false;
-        process.timers--;
+        cancel();
         callback();
       });
     };
     wait();
-    return {
-      cancel: () => {
-        if (live) process.timers--;
-        live = false;
-      },
-    };
+    if (delayMs > SOON_MS) process.scheduler.onSkip.add(wait);
+    return { cancel };
   }
 }

@@ -113,7 +113,7 @@ export class SimInternet {
 
   /** @internal */
   forget(process: SimProcess, socket: SimSocket): void {
-    this.#sockets.get(process)?.delete(socket);
+    if (this.#sockets.get(process)?.delete(socket) === true) process.closedSockets++;
   }
 
   /** Counts the sockets that a process still has open. The kernel finishes the ones that it has closed. */

@@ -28,6 +28,8 @@ export class SimProcess {
   eventMs = 0;
   /** Timers that are set and neither fired nor cancelled. */
   timers = 0;
+  /** The number of its connections that have ended. */
+  closedSockets = 0;
 
   constructor(scheduler: Scheduler) {
     this.scheduler = scheduler;

@@ -46,5 +46,5 @@ export function regionStateKey(regionId: number): Uint8Array {
 }
 
 /** The initial log index and term of a region that is created by bootstrap or by a split. */
-export const RAFT_INIT_LOG_INDEX = 5;
-export const RAFT_INIT_LOG_TERM = 5;
+export const RAFT_INIT_LOG_INDEX = 5; // DRAWN: 2_147_483_620, 4_294_967_270
+export const RAFT_INIT_LOG_TERM = 5; // DRAWN: 2_147_483_645, 4_294_967_293

@@ -16,7 +16,7 @@ const INTERVAL_MS = 60_000;
 /** The first GC of a small directory waits this long, so that a program with a single call does not pay for it. */
 const SMALL_DELAY_MS = 75;
 /** Fewer writes leave too little memory behind to justify a garbage collection of the application's heap. */
-const COLLECTED_BYTES_MIN = 16 * 1024 * 1024;
+const COLLECTED_BYTES_MIN = 16 * 1024 * 1024; // DRAWN: 4096
 /** After this time, opening continues and the pass finishes in the background. */
 const OPEN_MS_MAX = 2000;
 /** After this time, closing abandons the pass. It is enough for the largest full compaction. */

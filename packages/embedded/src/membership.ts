@@ -16,7 +16,7 @@
  */
 
 import { join } from 'node:path';
-import { assert, describeError, SINCE } from '@tessera/base';
+import { assert, describeError, probe, SINCE } from '@tessera/base';
 import { VERSION } from '@tessera/base/version';
 import { EmbeddedError } from '@tessera/client/embedded-error';
 import {
@@ -89,7 +89,7 @@ export class Membership {
     // The working directory may change before this handle becomes the owner.
     this.#options = { ...options, storeConfig: withAbsolutePaths(env, options.storeConfig) };
     this.#events = events;
-    this.#ownership = nodeOwnership(env.disk) ?? memoryOwnership(env);
+    this.#ownership = env.ownership ?? nodeOwnership(env.disk) ?? memoryOwnership(env);
   }
 
   /** The servers, if this handle is the owner. */
@@ -292,6 +292,7 @@ export class Membership {
     await orAborted(role.bridge.handoverRequested, signal).catch(() => {});
     if (signal.aborted) return 0;
     this.#become({ kind: 'electing' });
+    probe('an owner handed over its directory');
     await this.#stopServers(role).catch((error: Error) => this.#fail(error));
     return HANDOVER_MS;
   }

@@ -1,9 +1,11 @@
 /** All ports together. */
+
 import type { Logger } from '@tessera/base';
 import type { Compressor } from './compression.ts';
 import type { Helpers } from './helpers.ts';
 import type { Machine } from './machine.ts';
 import type { CertificateValidity, Network, TlsMaterial } from './network.ts';
+import type { Ownership } from './ownership.ts';
 import type { Clock, Disk, Memory, Random, Tasks } from './ports.ts';
 import type { Profiler } from './profiler.ts';
 
@@ -29,5 +31,7 @@ export interface Env {
   readonly inspectTls?: ((material: TlsMaterial) => CertificateValidity) | undefined;
   /** Returns a name by which an operator can find this process. */
   readonly describeProcess?: () => string;
+  /** @internal If absent, the kind of `disk` determines how the handles of an embedded database find its owner. */
+  readonly ownership?: Ownership;
   readonly log: Logger;
 }

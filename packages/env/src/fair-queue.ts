@@ -6,13 +6,13 @@
  */
 
 /** One in this many picks is for a queue that would otherwise starve. */
-const RELIEF_EVERY = 16;
+const RELIEF_EVERY = 16; // DRAWN: 2
 /** A queue with a tiny weight starves if it has not been chosen in this many picks. */
-const STARVED_PICKS = 256;
+const STARVED_PICKS = 256; // DRAWN: 4
 /** A queue makes up for at most this much time, so that it does not pay for a burst long afterward. */
 const DEBT_MS_MAX = 100;
 /** The array of a leaf is compacted after at least this many items have left it. */
-const COMPACT_FROM = 1024;
+const COMPACT_FROM = 1024; // DRAWN: 2
 
 export class FairQueue<T> {
   weight: number;

@@ -10,15 +10,16 @@
  * Every request wakes the database, but only a change keeps it awake. Polls would otherwise keep each other running. Code
  * that polls for something that time alone can make due states when that is, with {@link IdleMode.addDeadline}.
  */
+import { probe } from '@tessera/base';
 import type { Clock, Idle, Timer } from './ports.ts';
 import { sleep } from './sleep.ts';
 
 type Deadline = Parameters<Idle['addDeadline']>[0];
 
 /** This is no multiple of a tick's interval, because a tick that is in flight at a check wakes the database again. */
-const CHECK_MS = 3070;
+const CHECK_MS = 3070; // DRAWN: 307
 /** These checks take longer than the split check and the store heartbeat, which must see the last change. */
-const QUIET_CHECKS = 4;
+const QUIET_CHECKS = 4; // DRAWN: 1
 /** Parked ticks resume after a part of their interval, so that frequent ones go first and the waking request before all. */
 const [RESUME_SHARE, RESUME_MS_MAX] = [0.1, 2000];
 /** The database wakes this long before a deadline, so that its polls are running by then. */
@@ -59,6 +60,7 @@ export class IdleMode implements Idle {
   wake(): void {
     if (!this.#isIdle) return;
     this.#isIdle = false;
+    probe('an idle embedded database woke up', this.#parked.size > 0);
     for (const resume of this.#parked) resume();
     this.#parked.clear();
     this.#checkLater();

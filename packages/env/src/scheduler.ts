@@ -44,7 +44,7 @@ const SLICE_MS_MAX = 10;
  * The scheduler cannot time what a function does after its next `await`. It therefore resumes only this many in one
  * slice that have not yielded again.
  */
-const RESUMED_MAX = 8;
+const RESUMED_MAX = 8; // DRAWN: 1
 const RESOLVED = Promise.resolve();
 
 type Stopwatch = Pick<Clock, 'monotonicMs'>;

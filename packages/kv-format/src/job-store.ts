@@ -84,11 +84,11 @@ const NO_VALUE = Uint8Array.of(0);
 const BACKOFF_MS_MAX = 3_600_000;
 const ERROR_LENGTH_MAX = 2000;
 const STACK_LENGTH_MAX = 8000;
-const PAGE_KEYS_MAX = 256;
+const PAGE_KEYS_MAX = 256; // DRAWN: 4
 /** A claim overtakes at most this many jobs, whose keys it must scan. */
-const SKIPPED_JOBS_MAX = 1024;
+const SKIPPED_JOBS_MAX = 1024; // DRAWN: 2
 /** Up to this many scans that find only delayed jobs, the ranking is cheaper than the records of the due jobs. */
-const EMPTY_PAGES_MAX = 3;
+const EMPTY_PAGES_MAX = 3; // DRAWN: 1
 
 /** The number of jobs that each transaction has created. */
 const SEQUENCES = new WeakMap<Transaction, number>();

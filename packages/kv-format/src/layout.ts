@@ -17,7 +17,7 @@ const MAGIC = Uint8Array.of(0xf5, 0x6b, 0x76);
 /** A store allows keys of 8 KiB by default, which leaves space for the namespace and the expiry index. */
 const KEY_BYTES_MAX = 4096;
 /** One scan finds several names that have few keys, and wastes little on a name that has many. */
-const NAME_PAGE_KEYS = 32;
+const NAME_PAGE_KEYS = 32; // DRAWN: 2
 
 /** Returns the prefix of all stored keys of a namespace. */
 export function namespacePrefix(namespace: string): Uint8Array {

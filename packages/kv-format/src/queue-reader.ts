@@ -77,7 +77,7 @@ export interface RepeatInfo<T> {
 
 type Summary = Omit<JobInfo<unknown>, 'value'>;
 
-const BATCH = 256;
+const BATCH = 256; // DRAWN: 2, 5
 
 export class QueueReader {
   readonly #records: QueueRecords;

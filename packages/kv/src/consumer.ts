@@ -72,7 +72,7 @@ interface Running {
 const CONSUME: Rules<ConsumeOptions> = { concurrency: COUNT, pollMs: DURATION, timeoutMs: DURATION };
 const FULL_SCAN_INTERVAL_MS = 1000;
 const ERROR_PAUSE_MS = 2000;
-const CLAIM_MAX = 64;
+const CLAIM_MAX = 64; // DRAWN: 1, 2
 
 /** A running consumer, returned by {@link Queue.consume}. It keeps the process alive until it is stopped. */
 export class Consumer<T> implements AsyncDisposable {

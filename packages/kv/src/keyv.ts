@@ -6,7 +6,7 @@ import { EventEmitter } from 'node:events';
 import type { KeyPart } from '@tessera/kv-format';
 import { type Collection, type Database, writeBatch } from './database.ts';
 
-const CLEAR_BATCH = 256;
+const CLEAR_BATCH = 256; // DRAWN: 1, 3
 /** A deletion reads the value, which may be large, so only this many run concurrently. */
 const CLEAR_READS = 16;
 

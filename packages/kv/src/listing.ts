@@ -53,9 +53,9 @@ export interface Page<T> {
 const USE_LIST = 'pass limit and cursor to list()';
 const LIST: Rules<ListOptions> = { prefix: PREFIX, start: ANY, end: ANY, reverse: FLAG, limit: COUNT, cursor: ANY };
 /** The client's default page size for scans. */
-const BATCH = 256;
+const BATCH = 256; // DRAWN: 2, 5
 /** A batch also ends at this size, as a page of a scan does. */
-export const BATCH_BYTES: number = 1024 * 1024;
+export const BATCH_BYTES: number = 1024 * 1024; // DRAWN: 500
 
 /** Returns the number of entries that fill a batch, if they are like the `count` entries that took `bytes`. */
 export function entriesPerBatch(count: number, bytes: number, countMax: number): number {

@@ -12,9 +12,9 @@ import { isLive } from '@tessera/kv-format';
 import type { Attempt, AutoScope } from './scope.ts';
 
 /** Small enough that a conflict with the application repeats little work. */
-const BATCH = 256;
+const BATCH = 256; // DRAWN: 1, 3
 /** A transaction also commits after it has read this much, so that a short-lived process makes progress. */
-const BATCH_BYTES = 8 * 1024 * 1024;
+const BATCH_BYTES = 8 * 1024 * 1024; // DRAWN: 2000
 
 type Sizer = ReturnType<SharedServices['newBatchSizer']>;
 

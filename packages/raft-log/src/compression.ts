@@ -10,9 +10,9 @@ import { FRAME_BYTES, type Frames, type PayloadWriter } from './items.ts';
 /** A batch that does not shrink to this fraction is written as it is, which keeps its reads cheaper. */
 const USEFUL_SHARE = 7 / 8;
 /** After each useless attempt, twice as many large batches are skipped, up to this number. */
-const SKIPPED_MAX = 15;
+const SKIPPED_MAX = 15; // DRAWN: 1
 /** Other threads compress this many frames in a round, which takes several iterations of the event loop. */
-const ROUND_FRAMES = 4;
+const ROUND_FRAMES = 4; // DRAWN: 1
 /** After a longer round, the event loop is so busy that it is faster to compress the rest on it, in raft's share of the time. */
 const ROUND_MS_MAX = 10;
 

@@ -5,7 +5,7 @@
 import type { RegionIndex, Slot } from './region-index.ts';
 
 /** The slot list is compacted only when it holds more than this many evicted slots. */
-const CUT_MIN = 1024;
+const CUT_MIN = 1024; // DRAWN: 2
 
 export class EntryCache {
   bytesMax: number;

@@ -20,7 +20,7 @@ import type { Disk } from '@tessera/env';
 export const ITEM = { entries: 1, state: 2, compact: 3, remove: 4, rewrite: 5, frames: 6 } as const;
 
 /** The uncompressed size of a frame. Smaller ones compress worse, and larger ones make one entry costlier to read. */
-export const FRAME_BYTES = 64 << 10;
+export const FRAME_BYTES = 64 << 10; // DRAWN: 256, 2048
 /** Frames are padded to this fraction of their contents, so that the size of the log still bounds the time of a recovery. */
 const FRAMES_SHARE_MIN = 1 / 8;
 /** Not zero, because recovery takes a sector of zeros for an unwritten one. */

@@ -42,7 +42,7 @@ import { WriteOverlap } from './write-overlap.ts';
 const SEGMENT_BYTES = 64 << 20;
 const SLOW_WRITE_MS = 2;
 /** A batch ends with the flush that finds it this large. Growing its buffer and computing its checksum block the event loop. */
-const BATCH_BYTES = 3 << 20;
+const BATCH_BYTES = 3 << 20; // DRAWN: 512, 4096
 /**
  * The maximum fraction of a segment that `shrink` rewrites in order to free it. A full disk has little space for more.
  */
@@ -53,11 +53,11 @@ const LIVE_SHARE_MAX = 1 / 2;
 const IDLE_GROWTH_SHARE = 1 / 32;
 
 /** A rewrite adds about this many entries to one batch, so that it delays other writes by only a millisecond. */
-const REWRITE_STEP_ENTRIES = 512;
+const REWRITE_STEP_ENTRIES = 512; // DRAWN: 2
 /** A rewrite has about this many bytes of entries in memory at a time. */
-const REWRITE_BYTES = 2 << 20;
+const REWRITE_BYTES = 2 << 20; // DRAWN: 1024
 /** One read covers entries that are this close, or twice their size apart, so a load reads little more than it returns. */
-const GAP_BYTES = 1024;
+const GAP_BYTES = 1024; // DRAWN: 0
 
 /** The heap memory of a slot, its place in an array, and its part of a batch location. */
 const SLOT_BYTES = 160;

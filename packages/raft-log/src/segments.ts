@@ -33,9 +33,9 @@ import { type BatchLocation, entryChecksum, type Slot } from './region-index.ts'
 
 /** The suffix of files that are kept for reuse. Such files are also reused after a restart. */
 export const RECYCLED_SUFFIX = '.recycled';
-const ZERO_BYTES = 1 << 20;
+const ZERO_BYTES = 1 << 20; // DRAWN: 4096
 /** Keeps a small embedded database small. A loaded store reaches the full segment size after seven doublings. */
-const FIRST_SEGMENT_BYTES = 512 << 10;
+const FIRST_SEGMENT_BYTES = 512 << 10; // DRAWN: 8192
 /**
  * The maximum fraction of the free space that a new segment takes. On a nearly full disk, small segments let the log
  * continue and leave space for other files.
@@ -46,7 +46,7 @@ const SHORTEST_SEGMENT_BYTES = 64 << 10;
 /** The interval between attempts to create a segment on a full disk. */
 const SPACE_RETRY_MS = 100;
 /** The maximum size of one read of several entries. Verifying and copying them takes about a millisecond. */
-const SPAN_BYTES = 256 << 10;
+const SPAN_BYTES = 256 << 10; // DRAWN: 1024
 
 export interface Segment extends SegmentHeader {
   readonly file: DiskFile;

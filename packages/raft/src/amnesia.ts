@@ -39,7 +39,7 @@ const POLL_PREFIX = utf8('Amnesia');
 const POLL_BYTES = POLL_PREFIX.length + 4;
 const POLL_TERM = 1;
 /** More than the members of any group. Further senders are not polled. */
-const CONTACTS_MAX = 32;
+const CONTACTS_MAX = 32; // DRAWN: 8
 
 interface LogEnd {
   readonly term: number;

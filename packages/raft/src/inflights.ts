@@ -7,7 +7,7 @@
 import { assert } from '@tessera/base';
 
 /** Freed elements stay at the front of the queue until there are this many and they make up half of it. */
-const COMPACT_AT = 64;
+const COMPACT_AT = 64; // DRAWN: 2
 
 export class Inflights {
   readonly #maxMessages: number;

@@ -14,7 +14,7 @@ import { Inflights } from './inflights.ts';
 export type ProgressState = 'probe' | 'replicate' | 'snapshot';
 
 /** A large probe outlasts one heartbeat response for each of these, because heartbeats can overtake it. */
-const PROBE_BYTES_PER_HEARTBEAT = 256 * 1024;
+const PROBE_BYTES_PER_HEARTBEAT = 256 * 1024; // DRAWN: 256
 const PROBE_HEARTBEATS_MAX = 8;
 
 export class Progress {

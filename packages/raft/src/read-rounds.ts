@@ -24,7 +24,7 @@ export interface PendingRead {
 }
 
 /** How many unconfirmed rounds keep their send time for the lease. Fewer are in flight while a quorum responds. */
-const REMEMBERED_ROUNDS = 64;
+const REMEMBERED_ROUNDS = 64; // DRAWN: 2
 
 export class ReadRounds implements AckedIndex {
   /** Last round sent. */

@@ -59,7 +59,7 @@ import { ReplicationModeState } from './store/replication-mode.ts';
 import { Ticker } from './ticker.ts';
 
 /** An iteration handles this many peers whatever the time, so that they share one write and one sync. */
-const PEERS_AT_ONCE = 64;
+const PEERS_AT_ONCE = 64; // DRAWN: 1, 2
 
 type PendingAppend = { readonly peer: Peer; readonly append: StorageAppend };
 

@@ -5,7 +5,7 @@
  *
  * Reads share one engine snapshot until the next write or the end of the event-loop iteration.
  */
-import { assert, must, SINCE } from '@tessera/base';
+import { assert, must, probe, SINCE } from '@tessera/base';
 import { TS_MAX } from '@tessera/codec';
 import type { WriteBatch } from '@tessera/engine';
 import type { SSTMeta } from '@tessera/proto/import_sstpb';
@@ -92,6 +92,7 @@ export class RegionKv implements RaftKv {
     }
     const leased = !context.replicaRead && this.#store.hasLease(peer);
     if (leased && (peer.raft.committed === peer.applied || mayOvertakeApply(peer, context, readTs))) {
+      probe('a read overtook apply', peer.raft.committed !== peer.applied);
       reads.leased++;
       return this.#view(peer);
     }

@@ -23,7 +23,7 @@ import { SafePoint } from '../common/safe-point.ts';
 import type { Progress } from '../snapshot/backup.ts';
 
 /** The range is unavailable until the last region has finished. */
-const REGIONS_PER_STORE = 32;
+const REGIONS_PER_STORE = 32; // DRAWN: 1
 /** A region of 100 MiB in which every value has changed takes several seconds. */
 const CALL_TIMEOUT_MS = 600_000;
 

@@ -28,9 +28,9 @@ import { BackupError } from './backup-error.ts';
 import { hasCommitRecords } from './inventory.ts';
 
 /** The number of regions in one request to PD. */
-const PAGE = 1024;
+const PAGE = 1024; // DRAWN: 2
 /** The maximum number of concurrent requests of one visit, however many stores there are. */
-const VISITS_MAX = 1024;
+const VISITS_MAX = 1024; // DRAWN: 2
 const RETRY = { baseMs: 100, capMs: 3000 };
 /** Leader changes, store restarts and splits finish within this time. Anything longer needs an operator. */
 const WAIT_LIMIT_MS = 180_000;

@@ -23,7 +23,7 @@ const SPLIT_TIMEOUT_MS = 30_000;
 const MODE_TIMEOUT_MS = 10_000;
 /** A large ingestion on a busy store takes seconds, and a region without a quorum never responds. */
 const INGEST_TIMEOUT_MS = 180_000;
-const REGIONS_PER_STORE = 16;
+const REGIONS_PER_STORE = 16; // DRAWN: 1
 /** The number of regions that one request creates or scatters. */
 const BATCH_REGIONS = 128;
 /** Empty regions move within seconds. A region that still moves after this time may receive its files twice. */

@@ -3,8 +3,8 @@
  * small, and each further one is sized by the values of the last.
  */
 
-const BATCH_BYTES = 1024 * 1024;
-const FIRST_KEYS = 4;
+const BATCH_BYTES = 1024 * 1024; // DRAWN: 500
+const FIRST_KEYS = 4; // DRAWN: 1
 const GROWTH = 8;
 
 export class BatchSizer {

@@ -5,7 +5,7 @@
  */
 import { copyRange, EMPTY_BYTES } from '@tessera/base';
 
-const SLAB_BYTES = 16 * 1024;
+const SLAB_BYTES = 16 * 1024; // DRAWN: 4096
 /** Larger values get their own buffer, so that a slab always holds several values. */
 const OWN_BUFFER_FROM = SLAB_BYTES / 4;
 

@@ -64,7 +64,7 @@ import { type PointRequest, RawOrder } from './raw-order.ts';
 import { scanPages } from './raw-scan.ts';
 
 /** The number of requests that fit in one BatchCommands frame. */
-const SCANS_AT_A_TIME = 128;
+const SCANS_AT_A_TIME = 128; // DRAWN: 1, 2
 
 /** The raw key-value API. The calls of one client on one key take effect in the order in which they were made. */
 export class RawClient {

@@ -16,8 +16,8 @@ import type { CallOptions } from '../routing/router.ts';
 import type { RawCommands } from './raw-commands.ts';
 
 /** The limits of one combined request. The size is an eighth of the default `raft-entry-max-size`. */
-const COMBINED_CALLS_MAX = 1024;
-const COMBINED_BYTES_MAX = 1024 * 1024;
+const COMBINED_CALLS_MAX = 1024; // DRAWN: 2, 3
+const COMBINED_BYTES_MAX = 1024 * 1024; // DRAWN: 200
 
 /** The request of a get, a put or a delete. Only writes have `forCas`, and only puts have a value. */
 export interface PointRequest {

@@ -15,13 +15,13 @@ import { StoreCache } from './store-cache.ts';
 import type { StoreTransport } from './store-transport.ts';
 
 /** How long replica reads avoid an unresponsive store. PD and Raft need about this long to detect a failure. */
-const AVOID_MS = 10_000;
+const AVOID_MS = 10_000; // DRAWN: 500
 
 /** A cached region is evicted after this many responses with an older epoch. One call makes them within a second. */
-const OLDER_EPOCHS_MAX = 8;
+const OLDER_EPOCHS_MAX = 8; // DRAWN: 1
 
 /** A larger burst of point reads takes long enough to be worth dividing among the replicas. */
-const BURST_READS_MAX = 256;
+const BURST_READS_MAX = 256; // DRAWN: 2
 
 export class ClusterMap {
   readonly #regions: RegionCache;

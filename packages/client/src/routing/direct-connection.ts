@@ -20,7 +20,7 @@ import type { AnyCall, RegionResponse } from './call.ts';
 import type { CallSink, StoreTransport } from './store-transport.ts';
 
 /** About a millisecond of point reads. An event-loop iteration costs as much as three of them. */
-const CALLS_PER_ITERATION = 256;
+const CALLS_PER_ITERATION = 256; // DRAWN: 1, 3
 
 class Attempt implements DirectReceiver {
   readonly #call: AnyCall;

@@ -27,7 +27,7 @@ import type { Router } from './router.ts';
 import { visitRegions } from './visit-regions.ts';
 
 /** The default number of sub-requests in flight per operation. They share frames and need no extra connections. */
-export const CONCURRENCY = 16;
+export const CONCURRENCY = 16; // DRAWN: 2, 4
 
 /** Describes how an operation is split and sent. `Item` is a key, a key-value pair or a range. */
 export interface FanOut<Item, Output> {
@@ -131,8 +131,8 @@ export const PAIR: Measure<StorePair> = {
 };
 
 /** The limits of one batch request in the official clients: 16 KiB of keys and values, and 512 keys. */
-export const BATCH_BYTES = 16 * 1024;
-export const BATCH_KEYS = 512;
+export const BATCH_BYTES = 16 * 1024; // DRAWN: 100, 1000
+export const BATCH_KEYS = 512; // DRAWN: 2, 8
 
 /** Groups items by region, and then splits each group into batches. */
 async function cutKeys<Item>(
@@ -292,7 +292,7 @@ export async function fanOutWrite<Item, Request extends RegionRequest, Response 
 }
 
 /** A store time-slices these requests, so more of them would only wait there. */
-const REGIONS_PER_STORE = 64;
+const REGIONS_PER_STORE = 64; // DRAWN: 1
 /** One thread handles all responses, so more stores than this share the requests in flight. */
 const FULL_STORES_MAX = 4;
 /** An operation on a range leaves most of the client's `maxInFlight` to other calls. */

@@ -11,7 +11,7 @@ export type Bytes = string | Uint8Array;
 
 /** The same limit as client-go's MaxRawKVScanLimit, because both the store and the client hold a page in memory. */
 export const MAX_PAGE_SIZE = 10_240;
-const DEFAULT_PAGE_SIZE = 256;
+const DEFAULT_PAGE_SIZE = 256; // DRAWN: 2, 16
 
 /**
  * Returns a private copy of a key or value, because requests are encoded later and again on every retry, when the

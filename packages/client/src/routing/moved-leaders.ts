@@ -14,7 +14,7 @@ import type { ClusterMap } from './cluster-map.ts';
 import type { CachedRegion } from './region-cache.ts';
 
 /** The maximum number of concurrent lookups per source. Further regions are checked when these have moved. */
-const LOOKUPS_MAX = 128;
+const LOOKUPS_MAX = 128; // DRAWN: 1
 const PROBE_TIMEOUT_MS = 1000;
 
 /** A leader, and the bounds of its region if they may differ from the cached ones. */

@@ -7,13 +7,13 @@ import type { PdCallOptions, PdClient, PdRegion } from '@tessera/pd-client';
 import type { CachedRegion, RegionCache } from './region-cache.ts';
 
 /** The maximum number of concurrent PD requests. It hides latency, yet lets queued waiters benefit from responses. */
-const MAX_LOADS = 4;
+const MAX_LOADS = 4; // DRAWN: 1
 /** The maximum number of concurrent background reloads. A region that is skipped is reloaded after its next error. */
-const MAX_RELOADS = 64;
+const MAX_RELOADS = 64; // DRAWN: 1
 /** The number of regions prefetched for callers that iterate over a range. The response is a few KiB. */
-const AHEAD = 64;
+const AHEAD = 64; // DRAWN: 2
 /** The number of regions prefetched for a caller that has reached the end of the previous batch. */
-const AHEAD_MAX = 1024;
+const AHEAD_MAX = 1024; // DRAWN: 4
 /** Sorts after every key that a store accepts (`storage.max-key-size` is 8 KiB), so it locates the last region. */
 const BEYOND_KEYS = '\xff'.repeat(8192);
 

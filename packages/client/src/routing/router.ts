@@ -55,7 +55,7 @@ const DEFAULT_MAX_IN_FLIGHT = 100_000;
  * The largest transaction that an embedded database commits with one request. The store runs such a request without
  * yielding, which takes about 10 ms at this size.
  */
-const DIRECT_ONE_PC_BYTES = 512 * 1024;
+const DIRECT_ONE_PC_BYTES = 512 * 1024; // DRAWN: 200
 
 export interface RouterOptions {
   readonly pd: PdClient;

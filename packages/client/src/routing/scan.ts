@@ -17,11 +17,11 @@ import type { Router } from './router.ts';
  * A Tessera store ends the response of a scan or a batch get at this size, however many entries were requested. A larger
  * one would be no faster, and would take more memory on both sides.
  */
-export const PAGE_BYTES: number = 1024 * 1024;
+export const PAGE_BYTES: number = 1024 * 1024; // DRAWN: 200, 4096
 
 /** The pages of the regions that a scan reads ahead share this size, or that of two pages if it is larger. */
-const AHEAD_BYTES = 4 * PAGE_BYTES;
-const AHEAD_REGIONS_MAX = 128;
+const AHEAD_BYTES = 4 * PAGE_BYTES; // DRAWN: 2000
+const AHEAD_REGIONS_MAX = 128; // DRAWN: 2
 /** Each complete region adds this many, which quadruples the look-ahead in every round trip. */
 const AHEAD_GROWTH = 3;
 /** Reading ahead must not make other calls exceed `maxInFlight`, so a scan takes at most this part of what is free. */

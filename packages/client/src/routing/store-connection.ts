@@ -31,9 +31,9 @@ import { StallWatch } from './stall-watch.ts';
 import type { CallSink, StoreTransport } from './store-transport.ts';
 
 /** client-go's max-batch-size. It limits how long decoding a frame delays the first request in it. */
-const MAX_BATCH = 128;
+const MAX_BATCH = 128; // DRAWN: 1, 3
 /** No more calls are added to a frame of this size, so that it fits the message limits of servers and proxies. */
-const MAX_FRAME_BYTES = 1024 * 1024;
+const MAX_FRAME_BYTES = 1024 * 1024; // DRAWN: 100, 2000
 
 export type ConnectionEnv = Pick<Env, 'clock' | 'network' | 'tasks' | 'log'>;
 

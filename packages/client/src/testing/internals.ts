@@ -5,6 +5,7 @@ import type { ClientCore } from '../common/client-core.ts';
 import { V1_KEYS, v2Keys } from '../common/key-space.ts';
 import { RawClient } from '../raw/raw-client.ts';
 
+export { CallOrder } from '../common/call-order.ts';
 export { PARTS };
 
 export function coreOf(client: Client): ClientCore {

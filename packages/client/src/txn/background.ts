@@ -6,7 +6,7 @@
 import { describeError, type Logger, reportUnexpected, TesseraError } from '@tessera/base';
 import { ClosedError } from '../common/errors.ts';
 
-const MAX_TASKS = 1024;
+const MAX_TASKS = 1024; // DRAWN: 1, 4
 
 export class Background {
   readonly #log: Logger;

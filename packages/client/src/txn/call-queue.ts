@@ -13,7 +13,7 @@ import { latin1 } from '@tessera/base';
 import type { CallOptions, Router } from '../routing/router.ts';
 
 /** The maximum number of calls that have read ahead and have not finished, which bounds their requests and memory. */
-const WIDTH_MAX = 256;
+const WIDTH_MAX = 256; // DRAWN: 2, 4
 /** All transactions share the client's `maxInFlight`, and one call can have many requests. */
 const SPARE_PART = 1 / 64;
 

@@ -49,10 +49,10 @@ import type { TxnContext } from './txn-context.ts';
 import { KeyLockedError, TransactionAbortedError } from './txn-errors.ts';
 
 /** client-go's limits. Above them, resolving an async commit costs more than the second round trip that it saves. */
-const ASYNC_COMMIT_KEYS = 256;
-const ASYNC_COMMIT_BYTES = 4096;
+const ASYNC_COMMIT_KEYS = 256; // DRAWN: 1, 3
+const ASYNC_COMMIT_BYTES = 4096; // DRAWN: 30
 /** The maximum number of prewrite requests of one commit in flight. They carry 2 MiB in each round trip. */
-const PREWRITES_MAX = 128;
+const PREWRITES_MAX = 128; // DRAWN: 2
 /** An upper bound for the timestamps and flags of a lock. */
 const LOCK_OVERHEAD_BYTES = 64;
 

@@ -19,14 +19,14 @@ import { equalBytes, latin1, startsWith } from '@tessera/base';
 import type { Clock, Timer } from '@tessera/env';
 
 /** The minimum time slice. It is longer than a transaction of a few calls takes. */
-const SLICE_MS = 50;
+const SLICE_MS = 50; // DRAWN: 2
 const SLICE_MS_MAX = 2000;
 /** Fewer conflicts than this may be chance, and do not justify queueing on a whole prefix. */
-const LOSSES_OF_RANGE = 3;
+const LOSSES_OF_RANGE = 3; // DRAWN: 1
 /** Bounds the cost of queueing a large transaction. */
-const QUEUED_KEYS_MAX = 256;
+const QUEUED_KEYS_MAX = 256; // DRAWN: 2
 /** A winner that has been forgotten is mistaken for another client, which costs only a few needless turns. */
-const REMEMBERED_COMMITS = 256;
+const REMEMBERED_COMMITS = 256; // DRAWN: 2
 
 /** The key or prefix on which a transaction lost a conflict and now queues. */
 export interface Claim {

@@ -12,10 +12,10 @@ import { ifUnimplemented, type PdClient, PdError } from '@tessera/pd-client';
 import { type KeyspaceScopeInit, PD } from '@tessera/proto/pdpb';
 
 /** This is far below the shortest GC life time, which is ten minutes. */
-const LONG_MS = 5000;
-const TICK_MS = 2000;
+const LONG_MS = 5000; // DRAWN: 500
+const TICK_MS = 2000; // DRAWN: 200
 /** The interval of renewals, and of attempts after a failure. */
-const RENEW_MS = 20_000;
+const RENEW_MS = 20_000; // DRAWN: 1000
 /** The default of `tidb_gc_max_wait_time`. It applies if neither PD nor the application states a limit. */
 const DEFAULT_LIMIT_MS = 86_400_000;
 const PD_CALL = { timeoutMs: 3000 };

@@ -41,7 +41,7 @@ export interface GcResult {
 
 const DEFAULT_KEEP_MS = 10 * 60_000;
 const DEFAULT_TIMEOUT_MS = 10 * 60_000;
-const LOCKS_A_PAGE = 1024;
+const LOCKS_A_PAGE = 1024; // DRAWN: 2, 5
 /** The service ID that TiDB and PD use for the garbage collector itself. Its entry never expires. */
 const GC_WORKER = utf8('gc_worker');
 const FOR_EVER_SECONDS = 2n ** 63n - 1n;

@@ -16,9 +16,9 @@ import type { CallOptions, Router } from '../routing/router.ts';
 import type { StoreTransport } from '../routing/store-transport.ts';
 
 /** Larger pages and batches are read in the steps of the store's read pool. */
-const ROWS_MAX = 256;
-const KEYS_MAX = 64;
-const BATCH_BYTES_MAX = 256 * 1024;
+const ROWS_MAX = 256; // DRAWN: 4
+const KEYS_MAX = 64; // DRAWN: 2
+const BATCH_BYTES_MAX = 256 * 1024; // DRAWN: 500
 /** Scanning this many rows takes as long as one point read. */
 const ROWS_PER_CALL = 8;
 

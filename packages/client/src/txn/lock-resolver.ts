@@ -38,9 +38,9 @@ export interface ReadMarks {
 }
 
 /** From this many keys, a transaction's locks are resolved per region instead of per key, as in client-go. */
-const BIG_TXN_KEYS = 16;
+const BIG_TXN_KEYS = 16; // DRAWN: 1, 3
 /** The size of the cache of finished transactions. Readers tend to encounter many locks of the same transaction. */
-const MAX_REMEMBERED = 2048;
+const MAX_REMEMBERED = 2048; // DRAWN: 1, 8
 
 /** The parts of the client that lock resolution needs. */
 interface LockContext {

@@ -32,7 +32,7 @@ export const WHOLE_REGIONS: PageSizes = { first: 0, most: 0, bytes: 0 };
 /** Each page repeats the groups of earlier ones, so these pages are large. */
 const UNORDERED_PAGES: PageSizes = { first: 2 ** 30, most: 2 ** 30, bytes: 16 * 1024 * 1024 };
 /** The number of regions that are queried concurrently. */
-const CONCURRENCY = 16;
+const CONCURRENCY = 16; // DRAWN: 1, 2
 
 /** Yields encoded `tipb.SelectResponse` messages. */
 export async function* walkPlan(

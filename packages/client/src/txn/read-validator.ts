@@ -29,8 +29,8 @@ import { ReadConflictError } from './txn-errors.ts';
 
 /** Several times the duration of a commit, and well below the TTL of a lock. */
 const LOCK_WAIT_MS = 500;
-const CONCURRENCY = 8;
-const BATCH_KEYS = 256;
+const CONCURRENCY = 8; // DRAWN: 1
+const BATCH_KEYS = 256; // DRAWN: 1, 3
 
 export interface Validation {
   readonly reads: ReadSet;

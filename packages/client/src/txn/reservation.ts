@@ -41,7 +41,7 @@ const HOLD_MS_MAX = 10_000;
 const WAIT_MS = 100;
 const NO_WAIT = -1;
 /** Limits the keys that are reserved because a serializable transaction has scanned them. */
-const SCANNED_KEYS_MAX = 100_000;
+const SCANNED_KEYS_MAX = 100_000; // DRAWN: 3
 /** Keeps the turnstile distinct from that of the first key, on which the same transaction may have a turn. */
 const TOPIC_SUFFIX = Uint8Array.of(0x00, 0xfe);
 

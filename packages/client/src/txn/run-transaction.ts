@@ -34,12 +34,12 @@ const PAUSE = { baseMs: 2, capMs: 500, jitter: 'equal' } as const;
 /** A transaction that lost in its turn holds the next one for this long, so that the winner's sampling finds it. */
 const PAUSE_IN_TURN = { baseMs: 4, capMs: 64, jitter: 'equal' } as const;
 /** A transaction that has lost this many shared turns waits for one of its own. */
-const LOST_SHARES_MAX = 5;
+const LOST_SHARES_MAX = 5; // DRAWN: 1
 /** Bounds the search for the key on which a large transaction keeps losing. */
-const CANDIDATES_MAX = 256;
+const CANDIDATES_MAX = 256; // DRAWN: 2
 /** A transaction reserves its keys after it has lost on this many of them. Attempts of a large one are more expensive. */
 const LOST_KEYS = { large: 2, small: 3 } as const;
-const LARGE_KEYS_MIN = 64;
+const LARGE_KEYS_MIN = 64; // DRAWN: 1, 3
 
 export async function runTransaction<T>(
   context: TxnContext,

@@ -11,7 +11,7 @@ import type { DatabaseClock } from '../common/database-clock.ts';
 import { SnapshotTooOldError } from './txn-errors.ts';
 
 /** The refresh interval of the official clients. */
-const FRESH_MS = 10_000;
+const FRESH_MS = 10_000; // DRAWN: 500
 /** If PD does not respond within this time, the read proceeds, and only the store checks it. */
 const PD_TIMEOUT_MS = 3000;
 

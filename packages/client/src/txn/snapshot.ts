@@ -32,7 +32,7 @@ import { KeyLockedError } from './txn-errors.ts';
 import { CALL_OPTIONS, type ReadOptions, TXN_SCAN_OPTIONS, type TxnScanOptions } from './txn-options.ts';
 
 /** The limit of lock marks per request. Marks are only an optimization, so the oldest ones are dropped. */
-const MAX_MARKS = 256;
+const MAX_MARKS = 256; // DRAWN: 8
 
 /** What a serializable transaction changes in its snapshots. */
 interface SnapshotHooks {

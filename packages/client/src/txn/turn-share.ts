@@ -11,7 +11,7 @@ import type { Random } from '@tessera/env';
 const SLOTS = { min: 2, first: 16, max: 512 } as const;
 const SHRINK = 0.95;
 /** After this many consecutive attempts that found only the first slot, the client waits for a turn of its own. */
-const CROWDED_MAX = 3;
+const CROWDED_MAX = 3; // DRAWN: 1
 
 export class TurnShare {
   readonly #random: Random;

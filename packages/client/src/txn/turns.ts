@@ -32,13 +32,13 @@ const IDLE_FACTOR = 3;
 const IDLE_MS_MIN = 5;
 const IDLE_MS_MAX = 1000;
 /** After this many consecutive tickets that came too early, the client stops requesting them in advance. */
-const MISSES_MAX = 2;
+const MISSES_MAX = 2; // DRAWN: 1
 /** A ticket can be skipped while its request is repeated, so each request waits for many of the client's attempts. */
 const WAIT_FACTOR = 20;
 const WAIT_MS_MIN = 100;
 /** A line stops using tickets when it has seen no other client for this long, and in this many turns. */
 const ALONE_MS = 250;
-const ALONE_TURNS = 8;
+const ALONE_TURNS = 8; // DRAWN: 1
 /** An unused line is forgotten after this time. */
 const UNUSED_MS = 2000;
 /** Sampling at this interval costs a lone client less than 1%. */
@@ -46,8 +46,8 @@ const SAMPLE_INTERVAL_MS = 10;
 /** The attempts of peers differ by at most this factor, so the slower one still gets half as many turns. */
 const PEER_FACTOR = 2;
 /** Each commit is compared with all lines. Beyond these limits, conflicts are handled by backing off. */
-const LINES_MAX = 64;
-const KEYS_PER_LINE_MAX = 16;
+const LINES_MAX = 64; // DRAWN: 1
+const KEYS_PER_LINE_MAX = 16; // DRAWN: 1
 
 /** The right to run one attempt. */
 export interface Turn {

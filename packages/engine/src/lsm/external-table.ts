@@ -17,7 +17,7 @@ import type { Compression } from './table/sealed-block.ts';
 import { Table } from './table/table.ts';
 import { SstBuilder, type TableCollector } from './table/table-builder.ts';
 
-const BLOCK_BYTES = 16 * 1024;
+const BLOCK_BYTES = 16 * 1024; // DRAWN: 256
 
 /**
  * The options of the engine's deep levels, but without compression, which would cost the event loop ten times as much

@@ -26,14 +26,14 @@ export interface IngestionContext {
 }
 
 /** Bytes verified before yielding to the event loop, which takes a fraction of a millisecond. */
-const READ_CHUNK_BYTES = 256 * 1024;
-const BLOCKS_PER_READ = 64;
-const COPY_CHUNK_BYTES = 1024 * 1024;
+const READ_CHUNK_BYTES = 256 * 1024; // DRAWN: 1024
+const BLOCKS_PER_READ = 64; // DRAWN: 1
+const COPY_CHUNK_BYTES = 1024 * 1024; // DRAWN: 512
 /**
  * An ingestion and its flush add files to level 0. Once the next compaction has this multiple of the files that trigger
  * one, an ingestion waits for the running compaction, so that it does not cause a write stall.
  */
-const LEVEL0_TRIGGERS_MAX = 3;
+const LEVEL0_TRIGGERS_MAX = 3; // DRAWN: 1
 
 interface Prepared {
   readonly cf: ColumnFamily;

@@ -58,7 +58,7 @@ export const GC_TICK_MS = 20_000;
 /** A longer time between two ticks means that PD was not running. */
 const PAUSE_SECONDS = 60;
 /** Clients that were suspended together with PD renew their holds within seconds. */
-const CLIENT_GRACE_SECONDS = 10;
+const CLIENT_GRACE_SECONDS = 10; // DRAWN: 0
 
 export class Gc {
   readonly #storage: PdStorage;

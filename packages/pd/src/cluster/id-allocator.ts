@@ -11,6 +11,8 @@ import { type PdStorage, readU64, u64Bytes } from '../state/pd-storage.ts';
 const WINDOW = 1000;
 /** The next window is persisted when fewer than this many IDs remain. */
 const RESERVE = 100;
+/** The ID before the first one of a new cluster. */
+const INITIAL_ID = 0; // DRAWN: 2_147_483_640, 4_294_967_290
 
 export class IdAllocator {
   readonly #storage: PdStorage;
@@ -22,7 +24,7 @@ export class IdAllocator {
   constructor(storage: PdStorage, keys: Keys) {
     this.#storage = storage;
     this.#key = keys.allocId;
-    this.#end = Number(readU64(storage.get(this.#key)) ?? 0n);
+    this.#end = Number(readU64(storage.get(this.#key)) ?? INITIAL_ID);
     this.#last = this.#end;
   }
 

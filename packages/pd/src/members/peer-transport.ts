@@ -44,7 +44,7 @@ export interface PeerTransportOptions {
 
 /** Messages are dropped while more than this is buffered for a member. They would be stale on arrival anyway. */
 const BUFFER_BYTES_MAX = 64 << 20;
-const CHUNK_BYTES = 1 << 20;
+const CHUNK_BYTES = 1 << 20; // DRAWN: 1024
 /**
  * An incoming stream that has been idle for this long may be dead without having been closed. Messages then use an
  * outgoing stream, which has keepalives.

@@ -34,7 +34,7 @@ import { recordSuperseded, rejectIfSuperseded } from './superseded.ts';
 import type { Verdicts } from './witnesses.ts';
 
 /** The state of an embedded database is tiny, and its journal is replayed at every opening. */
-const EMBEDDED_JOURNAL_BYTES = 128 * 1024;
+const EMBEDDED_JOURNAL_BYTES = 128 * 1024; // DRAWN: 8192
 
 export interface ReplicaOptions {
   readonly env: Env;

@@ -22,7 +22,7 @@ const HISTORY_SHARE = 1 / 4;
 /** A small quota is not divided, because this much history is cheap. */
 const HISTORY_BYTES_MIN = 16 << 20;
 /** A start compacts only this many revisions or more, so that most openings of an embedded database write nothing for it. */
-const START_REVISIONS_MIN = 128;
+const START_REVISIONS_MIN = 128; // DRAWN: 4
 
 export class AutoCompactor {
   readonly #log: LeaderLog;

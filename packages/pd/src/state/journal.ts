@@ -29,7 +29,7 @@ import { type Position, type Recovered, recover, type TornTail } from './journal
 /**
  * Snapshots are written in chunks of this size: large enough to be efficient, small enough not to block other writes.
  */
-const SNAPSHOT_WRITE_BYTES = 1 << 20;
+const SNAPSHOT_WRITE_BYTES = 1 << 20; // DRAWN: 512
 
 /** Every power loss can leave a torn tail, so `lost+found` keeps only the newest ones. */
 const TORN_TAILS_MAX = 8;

@@ -44,7 +44,7 @@ export interface LogWriterOwner {
 }
 
 /** A log of this size replays in well under a second. A smaller limit would write the state too often. */
-const SNAPSHOT_AFTER_BYTES = 16 << 20;
+const SNAPSHOT_AFTER_BYTES = 16 << 20; // DRAWN: 8192, 65_536
 /** Enough for an hour of timestamp windows and the other changes that keep a cluster available. */
 const PLACEHOLDER_BYTES = 256 * 1024;
 /** The placeholder is recreated only if the free space is at least this multiple of its size. */

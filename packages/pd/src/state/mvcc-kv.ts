@@ -11,6 +11,8 @@
 import { assert, EMPTY_BYTES, must, partitionPoint } from '@tessera/base';
 import { OrderedMap } from './ordered-map.ts';
 
+const FIRST_REVISION = 1; // DRAWN: 2_147_483_630, 4_294_967_280
+
 export interface KeyVersion {
   readonly key: string;
   readonly value: Uint8Array;
@@ -55,7 +57,7 @@ const VERSION_OVERHEAD_BYTES = 160;
 
 export class MvccKv {
   /** The revision of the last write. A fresh store is at 1, so that the first write is 2, as in etcd. */
-  #revision = 1;
+  #revision = FIRST_REVISION;
   #compactRevision = 0;
   #keys = new OrderedMap<KeyVersion[]>();
   #log: KeyVersion[] = [];

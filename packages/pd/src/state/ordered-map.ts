@@ -8,7 +8,7 @@
 import { lowerBound, must } from '@tessera/base';
 
 /** A tradeoff: smaller blocks make a split shift more blocks, and larger blocks make an insertion shift more keys. */
-const BLOCK_MAX = 512;
+const BLOCK_MAX = 512; // DRAWN: 4
 
 interface Block<V> {
   readonly keys: string[];

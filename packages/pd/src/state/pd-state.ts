@@ -21,7 +21,7 @@ import { REFUSALS, type Refusal } from './refusal.ts';
 import { applyTxn } from './txn.ts';
 
 /** About a millisecond of encoding. */
-const STEP_VERSIONS = 1024;
+const STEP_VERSIONS = 1024; // DRAWN: 2
 
 /** `revision` is the revision of the key-value store after the command. */
 export type ApplyResult =

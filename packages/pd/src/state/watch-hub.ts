@@ -31,7 +31,7 @@ export interface WatchConsumer {
 }
 
 /** Batch limits, which bound the size of a message. A batch always consists of complete revisions. */
-const BATCH_EVENTS = 1000;
+const BATCH_EVENTS = 1000; // DRAWN: 2
 const BATCH_BYTES = 4 << 20;
 
 export class Watch {

@@ -17,9 +17,9 @@ import type { Peer } from '../peer/peer.ts';
 import type { StoreCore } from '../store/store-core.ts';
 
 /** The number of keys to scan before yielding. This takes about a millisecond. */
-const PAGE_ROWS = 4096;
+const PAGE_ROWS = 4096; // DRAWN: 4
 /** A page also ends at this size, because its snapshot pins the values that it has loaded. */
-const PAGE_BYTES = 1024 * 1024;
+const PAGE_BYTES = 1024 * 1024; // DRAWN: 512
 
 export class SplitCheck {
   readonly #store: StoreCore;

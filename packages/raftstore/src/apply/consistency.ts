@@ -22,7 +22,7 @@ import { encodeAdmin } from '../region/command.ts';
 import type { StoreCore } from '../store/store-core.ts';
 
 /** The maximum number of hashes awaiting verification. An evicted region is checked in a later round. */
-const REMEMBERED_MAX = 64;
+const REMEMBERED_MAX = 64; // DRAWN: 2
 
 export class ConsistencyCheck {
   readonly #store: StoreCore;

@@ -7,7 +7,7 @@
  * same files, so they are kept until the applied index is durable too. A member with a missing or corrupt file halts
  * before the entry (`Peer.halted`) and requests a snapshot from its leader.
  */
-import { assert, describeError, reportUnexpected, TesseraError, toHex } from '@tessera/base';
+import { assert, describeError, probe, reportUnexpected, TesseraError, toHex } from '@tessera/base';
 import { DATA_PREFIX } from '@tessera/codec';
 import {
   EngineError,
@@ -110,6 +110,7 @@ export class Ingestion {
     assert(job.index === index, 'a region ingests the SST files of one entry at a time');
     if (job.outcome === 'wait') return 'wait';
     this.#jobs.delete(peer);
+    probe('a raft entry ingested SST files', job.outcome === 'ingested');
     if (job.outcome === 'ingested') this.#taken.push(...job.metas);
     return job.outcome;
   }

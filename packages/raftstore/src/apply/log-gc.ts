@@ -6,6 +6,7 @@
  *
  *   choose the blockers -> leaders propose CompactLog, followers request it -> flush the engine -> free old segments
  */
+import { probe } from '@tessera/base';
 import { isNoSpace, Reservation } from '@tessera/env';
 import { ExtraMessageType } from '@tessera/proto/raft_serverpb';
 import type { Outbox } from '../outbound/outbox.ts';
@@ -22,12 +23,12 @@ const TRIM_LIVE_SHARE = 1 / 32;
 /** The compaction threshold, in entries, when disk space is low or the entries keep an old segment alive. */
 const TIGHT_THRESHOLD = 2;
 /** Recycled segment files are deleted if the log hardly grows during this many checks: a minute by default. */
-const RECYCLED_CHECKS = 20;
+const RECYCLED_CHECKS = 20; // DRAWN: 2
 /**
  * A check visits at least this many peers per tick. Evenly loaded regions reach the threshold together, and proposing
  * CompactLog for all of them in one iteration would delay every write on all of their stores.
  */
-const PEERS_PER_TICK_MIN = 32;
+const PEERS_PER_TICK_MIN = 32; // DRAWN: 1
 
 /** A purge starts above this fraction of `logBytesMax`. The rest is for the writes that arrive until it has finished. */
 const PURGE_FROM_SHARE = 7 / 8;
@@ -195,6 +196,7 @@ export class LogGc {
     const wanted = this.#spareCatchUp(peer, Math.min(index, peer.applied));
     if (wanted <= peer.apply.truncatedIndex) return;
     const replicated = neededByNobody(peer);
+    probe('a forced truncation passed a lagging replica', wanted > replicated);
     if (wanted > replicated) this.#store.observer.truncationForced?.(peer.region.id, wanted);
     this.#forced.add(peer);
     this.#proposeCompactLog(peer, Math.max(wanted, replicated), () => {

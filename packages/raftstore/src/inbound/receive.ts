@@ -41,7 +41,7 @@ export interface ReceivingStore extends TransferringStore {
 }
 
 /** The maximum number of non-member senders that a peer remembers. It exceeds the size of any region. */
-const KNOWN_MAX = 16;
+const KNOWN_MAX = 16; // DRAWN: 1
 
 /** Whether a background task is replacing or adding to the peer's data. */
 function isBusy({ applies }: ReceivingStore, peer: Peer): boolean {

@@ -23,7 +23,7 @@ import {
 import type { StoreCore } from '../store/store-core.ts';
 
 /** The rewritten log is synced in batches of about this size. */
-const BATCH_BYTES = 4 << 20;
+const BATCH_BYTES = 4 << 20; // DRAWN: 512
 
 /** Returns the regions with their repaired apply states, and a description of the corruption if there was any. */
 export async function repairLog(

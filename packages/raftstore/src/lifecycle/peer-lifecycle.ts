@@ -23,7 +23,7 @@ import type { Peer } from '../peer/peer.ts';
 import { isOnlyVoter } from '../region/amnesia-record.ts';
 import type { ApplyState } from '../region/local-state.ts';
 import {
-  INITIAL_APPLY_STATE,
+  initialApplyState,
   putApplyState,
   putRegionState,
   putTombstone,
@@ -143,11 +143,11 @@ export class PeerLifecycle implements ApplyTarget {
         this.#store.merging.ended(early);
       }
       putRegionState(this.context.batch, region, PeerState.Normal, region.regionEpoch);
-      putApplyState(this.context.batch, region.id, INITIAL_APPLY_STATE);
+      putApplyState(this.context.batch, region.id, initialApplyState());
       // The early peer may have promised a leader not to vote, so the child rejects candidates for an election timeout,
       // as after a restart. A peer at term 0 has received only pre-votes, which promise nothing.
       const mayHavePromised = early !== undefined && early.term > 0;
-      const child = this.#store.createPeer(self.id, region, INITIAL_APPLY_STATE, mayHavePromised);
+      const child = this.#store.createPeer(self.id, region, initialApplyState(), mayHavePromised);
       child.setSiblings([peer.region.id]);
       // The child must not write to its log before the split is durable. If a crash undid the split, no peer would
       // honor the votes and acknowledgements in that log.

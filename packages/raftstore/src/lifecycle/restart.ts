@@ -10,13 +10,7 @@ import type { Amnesia } from '../liveness/amnesia.ts';
 import type { Hibernation } from '../liveness/hibernation.ts';
 import type { Peer } from '../peer/peer.ts';
 import type { ApplyState } from '../region/local-state.ts';
-import {
-  INITIAL_APPLY_STATE,
-  isOfNewcomer,
-  loadRegions,
-  putApplyState,
-  putRegionState,
-} from '../region/local-state.ts';
+import { initialApplyState, isOfNewcomer, loadRegions, putApplyState, putRegionState } from '../region/local-state.ts';
 import { peerOnStore } from '../region/region.ts';
 import { repairLog } from './log-repair.ts';
 import type { InstallingStore } from './snapshot-install.ts';
@@ -65,8 +59,8 @@ export async function bootstrapRegion(store: StartingStore, region: Region): Pro
   const self = must(peerOnStore(region, store.storeId), 'a bootstrapped region has a peer here');
   const batch = new WriteBatch();
   putRegionState(batch, region, PeerState.Normal, region.regionEpoch);
-  putApplyState(batch, region.id, INITIAL_APPLY_STATE);
+  putApplyState(batch, region.id, initialApplyState());
   store.engine.write(batch);
   await store.engine.flush();
-  store.createPeer(self.id, region, INITIAL_APPLY_STATE).campaignIfAlone();
+  store.createPeer(self.id, region, initialApplyState()).campaignIfAlone();
 }

@@ -30,7 +30,7 @@ import type { DiskSpace } from '../store/disk-space.ts';
 import type { WritingStore } from '../store/store-core.ts';
 
 /** The batch size for engines that cannot ingest SST files. */
-const BATCH_BYTES = 256 * 1024;
+const BATCH_BYTES = 256 * 1024; // DRAWN: 256
 
 export interface InstallingStore extends WritingStore {
   readonly applies: ApplyQueue;

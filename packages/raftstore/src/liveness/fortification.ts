@@ -25,7 +25,7 @@ import { StoreSupport } from './store-support.ts';
  * Commit indexes are sent on every tick, or when this many regions have a new one. Followers apply them in one
  * iteration, so a larger batch would delay their other requests.
  */
-const COMMITS_MAX = 32;
+const COMMITS_MAX = 32; // DRAWN: 2
 /** The interval between repeated Query and Release notices. It is longer than a commit index normally takes. */
 const RETRY_TICKS = 3;
 /** A removed member is notified again after 4, 8, 16 and so on ticks, up to this many. */

@@ -29,11 +29,11 @@ import { Fortification, type SendingStore } from './fortification.ts';
 import { StoreLiveness } from './store-liveness.ts';
 
 /** A tick yields after this many peers. */
-const PEERS_PER_STEP = 256;
+const PEERS_PER_STEP = 256; // DRAWN: 1, 3
 /** The maximum number of queued regions to wake per tick. */
-const WAKES_PER_TICK = 128;
+const WAKES_PER_TICK = 128; // DRAWN: 8
 /** The same for regions that must elect a leader. A third of 10,000 regions then starts within 1.4 s. */
-const ELECTIONS_PER_TICK = 256;
+const ELECTIONS_PER_TICK = 256; // DRAWN: 8
 /**
  * The same for regions without a reachable quorum, such as all regions of a partitioned store. They cannot win an
  * election, and wake only to find out whether they are still members.

@@ -10,8 +10,8 @@ import type { Message } from '@tessera/raft';
  * A replica handles the batch in one iteration, which delays its store's other regions. Doubling the limit would save
  * only another thirtieth.
  */
-const ENTRIES_MAX = 16;
-const BYTES_MAX = 256 * 1024;
+const ENTRIES_MAX = 16; // DRAWN: 2
+const BYTES_MAX = 256 * 1024; // DRAWN: 256
 
 // HOT
 export class DeferredAppends {

@@ -2,7 +2,7 @@
  * The pending reads of one peer. A read waits for a ReadIndex round, which is shared by all reads that arrived before
  * it started. Under a valid lease, a read waits only until the committed entries are applied.
  */
-import { noItems, withItem } from '@tessera/base';
+import { noItems, probe, withItem } from '@tessera/base';
 import { DecodeError } from '@tessera/proto';
 import type { LockInfo } from '@tessera/proto/kvrpcpb';
 import { ReadIndexRequest, type ReadIndexRequestInit } from '@tessera/proto/raft_cmdpb';
@@ -44,14 +44,14 @@ interface ReadRound {
 }
 
 /** The maximum number of rounds in flight. Further reads wait for the next round. */
-const ROUNDS_MAX = 8;
+const ROUNDS_MAX = 8; // DRAWN: 1, 2
 /** `raft-read-index-retry-interval-ticks`. */
 const READ_RETRY_TICKS = 4;
 /**
  * A follower holds new reads back while its last request is unanswered and younger than this, because each request wakes
  * the leader. It is longer than a round trip between zones, and short enough for a lost request to delay few reads.
  */
-const GATHER_MS = 5;
+const GATHER_MS = 5; // DRAWN: 50
 
 export class PeerReads {
   /** Whether the leader runs a release before `SINCE.tikvReplication`, which uses a different context layout. */
@@ -174,6 +174,7 @@ export class PeerReads {
     }
     if (locks.size > 0 && round.checked.length > 1 && !isOfRelease1(context)) {
       // The response names only the first lock of a shared check, so each read needs a check of its own.
+      probe('a shared ReadIndex met a lock');
       round.reads = [];
       for (const read of round.checked) this.#askToCheck(read.check ?? {}, [read], round.atMs);
       return true;

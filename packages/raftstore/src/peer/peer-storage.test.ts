@@ -4,10 +4,10 @@ import { MemoryBudget } from '@tessera/env';
 import { createMemoryEnv, MemoryDisk } from '@tessera/env/memory';
 import { Entry, EntryType, newEntry, type StorageAppend } from '@tessera/raft';
 import { RaftLog } from '@tessera/raft-log';
-import { INITIAL_APPLY_STATE } from '../region/local-state.ts';
+import { initialApplyState } from '../region/local-state.ts';
 import { PeerStorage } from './peer-storage.ts';
 
-const FIRST = INITIAL_APPLY_STATE.truncatedIndex + 1;
+const FIRST = initialApplyState().truncatedIndex + 1;
 const ENV = createMemoryEnv();
 const OWNER = {
   memory: new MemoryBudget(ENV).share('reads'),
@@ -38,7 +38,7 @@ test('peer storage: entries are read back unchanged from memory and from disk, w
   const message = new Uint8Array(100_000).map((_, i) => i * 7);
   const entries = entriesOf(message);
   const log = await RaftLog.open(env, { directory: '/log' });
-  const storage = new PeerStorage(log, 1, INITIAL_APPLY_STATE, { voters: [1] } as never, OWNER);
+  const storage = new PeerStorage(log, 1, initialApplyState(), { voters: [1] } as never, OWNER);
   storage.append({ entries, hardState: undefined } as unknown as StorageAppend);
   const last = FIRST + entries.length;
   const encoded = entries.map((entry) => new Uint8Array(Entry.encode(entry)));

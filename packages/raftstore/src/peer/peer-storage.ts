@@ -209,7 +209,7 @@ export class PeerStorage implements RaftStorage {
 }
 
 /** Smaller entries are encoded into shared memory. A larger entry keeps its own buffer. */
-const WHOLE_BYTES = 4096;
+const WHOLE_BYTES = 4096; // DRAWN: 64
 /** The tag of Entry.data. */
 const DATA_TAG = 34;
 const headWriter = new Writer(64);

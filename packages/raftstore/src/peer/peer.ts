@@ -44,7 +44,7 @@ import type { Replica } from './replica.ts';
 import { StoreLease } from './store-lease.ts';
 
 /** Writes share an entry up to this size, because an entry is applied without yielding. */
-const COMBINED_BYTES_MAX = 128 * 1024;
+const COMBINED_BYTES_MAX = 128 * 1024; // DRAWN: 200
 
 /** A member that was sent a snapshot. It needs the entries after `index`. */
 interface SnapshotRecipient {

@@ -14,7 +14,7 @@
 import type { Clock, Timer } from '@tessera/env';
 
 /** A larger entry would save nothing more. */
-const BATCH_BYTES_MAX = 256 * 1024;
+const BATCH_BYTES_MAX = 256 * 1024; // DRAWN: 200
 /** At 125 rounds per second, their fixed cost is less than a tenth of a core. */
 const WAIT_MAX_MS = 8;
 /** The resolution of timers. */

@@ -11,7 +11,7 @@ import type { KeyRangeInit } from '@tessera/proto/kvrpcpb';
 import type { ReadIndexRequestInit } from '@tessera/proto/raft_cmdpb';
 
 /** A check takes no further read once it has this many ranges, which bounds the size of a raft message. */
-const RANGES_MAX = 256;
+const RANGES_MAX = 256; // DRAWN: 2
 
 interface CheckedRead {
   readonly check: ReadIndexRequestInit | undefined;

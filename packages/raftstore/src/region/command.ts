@@ -37,10 +37,10 @@ import { UnknownEntryError } from '../common/errors.ts';
 const HEADER_TAG = 10;
 const REQUEST_TAG = 18;
 /** Smaller entries are copied out of the builder's buffer, which is then reused. A larger entry takes over the buffer. */
-const COPIED_BYTES = 1024 * 1024;
+const COPIED_BYTES = 1024 * 1024; // DRAWN: 200
 const FIRST_BYTES = 1024;
 /** The total size of the buffers that are kept for reuse. */
-const SPARE_BYTES_MAX = 4 * 1024 * 1024;
+const SPARE_BYTES_MAX = 4 * 1024 * 1024; // DRAWN: 1024
 /**
  * TiKV's `WriteBatchFlags::FLASHBACK` in `RaftRequestHeader.flags`. A region accepts entries with this flag only during
  * a flashback, and no other entries then.

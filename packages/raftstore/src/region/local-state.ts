@@ -33,11 +33,9 @@ export interface ApplyState {
 }
 
 /** The apply state of a region created by bootstrap or by a split. */
-export const INITIAL_APPLY_STATE: ApplyState = {
-  applied: RAFT_INIT_LOG_INDEX,
-  truncatedIndex: RAFT_INIT_LOG_INDEX,
-  truncatedTerm: RAFT_INIT_LOG_TERM,
-};
+export function initialApplyState(): ApplyState {
+  return { applied: RAFT_INIT_LOG_INDEX, truncatedIndex: RAFT_INIT_LOG_INDEX, truncatedTerm: RAFT_INIT_LOG_TERM };
+}
 
 export const EMPTY_APPLY_STATE: ApplyState = { applied: 0, truncatedIndex: 0, truncatedTerm: 0 };
 

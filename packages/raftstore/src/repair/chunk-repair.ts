@@ -24,7 +24,7 @@ import { isAtRest, POLL_MS, type RepairingStore } from './range-source.ts';
 /** An attempt is abandoned if this replica does not reach the source's applied index in time. */
 const CATCH_UP_MS = 5000;
 /** An attempt is abandoned if the region receives more writes than this meanwhile. */
-const RECORDED_BYTES_MAX = 64 * 1024 * 1024;
+const RECORDED_BYTES_MAX = 64 * 1024 * 1024; // DRAWN: 2048
 
 export type ChunkResult =
   | { readonly kind: 'repaired'; readonly end: string; readonly bytes: number }

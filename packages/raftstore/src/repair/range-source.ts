@@ -30,13 +30,13 @@ export interface RepairingStore extends WritingStore {
 }
 
 /** The number of keys to read before yielding. This takes less than a millisecond. */
-const PAGE_ROWS = 512;
+const PAGE_ROWS = 512; // DRAWN: 2
 /** A chunk cannot end within the versions of one key. If they exceed this size, only a raft snapshot can carry them. */
 const CHUNK_BYTES_MAX = 32 * 1024 * 1024;
 /** The memory of a row beyond its key and value. */
 const ROW_BYTES = 64;
 /** Further requests are told to retry. */
-const SERVED_MAX = 8;
+const SERVED_MAX = 8; // DRAWN: 1
 /** A follower learns the commit index with the next heartbeat, so it usually catches up within this time. */
 const CATCH_UP_MS = 500;
 export const POLL_MS = 10;

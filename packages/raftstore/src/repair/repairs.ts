@@ -38,7 +38,7 @@ const ROUNDS_MAX = 4;
 /** The pause after a round that left something to repair. */
 const RETRY_TICKS = 5;
 /** A lost level 0 file can overlap every region of the store. Comparing that many with the lost ranges takes time. */
-const MANY_REPLICAS = 100;
+const MANY_REPLICAS = 100; // DRAWN: 1
 const SLOW_SURVEY_TICKS = 10;
 const DATA_KEYS: KeySpan<string> = {
   start: String.fromCharCode(DATA_PREFIX),

@@ -10,8 +10,8 @@ import { type ColumnFamily, EngineError, ExternalTableWriter } from '@tessera/en
 import type { Disk, DiskFile } from '@tessera/env';
 import { Writer } from '@tessera/proto';
 
-const ROWS_A_WRITE = 512;
-const READ_BYTES = 256 * 1024;
+const ROWS_A_WRITE = 512; // DRAWN: 2
+const READ_BYTES = 256 * 1024; // DRAWN: 256
 /** Eight varint bytes are enough for any length in a file. */
 const LENGTH_BYTES_MAX = 8;
 

@@ -22,10 +22,10 @@ import { PlainRowsWriter } from './plain-rows.ts';
 import { removeFiles, type SnapshotFile, type SnapshotFormat, tableName } from './snapshot.ts';
 
 /** The number of keys to read before yielding. This takes less than a millisecond. */
-const PAGE_ROWS = 512;
-const PAGE_BYTES = 128 * 1024;
+const PAGE_ROWS = 512; // DRAWN: 4
+const PAGE_BYTES = 128 * 1024; // DRAWN: 256
 /** The size of one disk write. */
-const WRITE_BYTES = 512 * 1024;
+const WRITE_BYTES = 512 * 1024; // DRAWN: 512
 
 export interface GeneratorContext {
   readonly engine: KvEngine;

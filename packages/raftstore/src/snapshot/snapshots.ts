@@ -64,7 +64,7 @@ export interface SentSnapshot {
 }
 
 /** The maximum number of sent snapshots to remember for the next report to PD. */
-const SENT_MAX = 1024;
+const SENT_MAX = 1024; // DRAWN: 4
 /** A transfer holds one chunk that it has read, and one that waits in the transport. */
 const SENDING_BYTES = 2 * 1024 * 1024;
 /** While a file is generated, the largest value is in the engine's cache, in a page and in a block. */

@@ -29,7 +29,7 @@ export { encodeLivenessHeartbeat, heartbeatExtension } from '../common/remote-st
 export { encodeStatus, UNANNOUNCED } from '../common/store-status.ts';
 export { appendLeaseMessage, decodeLeaseMessage, type Notice, NoticeKind } from '../liveness/lease-message.ts';
 export { StorePositions } from '../liveness/store-positions.ts';
-export { INITIAL_APPLY_STATE, putApplyState, putRegionState } from '../region/local-state.ts';
+export { initialApplyState, putApplyState, putRegionState } from '../region/local-state.ts';
 export { ReplicaCommands } from '../replica-commands.ts';
 
 export interface TestStoresOptions {

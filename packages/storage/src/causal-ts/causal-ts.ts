@@ -51,8 +51,8 @@ export interface CausalTsRenewal {
 }
 
 /** Maximum number of commands waiting for a renewal: 256 MiB of requests at 64 KiB each. */
-const WAITING_MAX = 4096;
-const BATCHES_MAX = 1024;
+const WAITING_MAX = 4096; // DRAWN: 4
+const BATCHES_MAX = 1024; // DRAWN: 2
 const LOG_INTERVAL_MS = 5000;
 
 interface Batch {

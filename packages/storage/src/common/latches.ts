@@ -11,7 +11,7 @@ import { assert, TransientMap } from '@tessera/base';
 import type { WorkClass } from '@tessera/env';
 
 /** After this many jobs in a row, the others run only while the time slice lasts. */
-const JOBS_AT_ONCE = 8;
+const JOBS_AT_ONCE = 8; // DRAWN: 1, 2
 
 export interface LatchJob {
   /**

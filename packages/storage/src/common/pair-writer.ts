@@ -18,11 +18,11 @@ const COMMIT_TS_TAG = 4 << 3;
 /** The field `has_more` of all responses that can be cut into pages. */
 const HAS_MORE_TAG = 10_001 << 3;
 /** Most responses fit into their first reservation. */
-const FIRST_BYTES = 4096;
+const FIRST_BYTES = 4096; // DRAWN: 64
 /** The space for the tags, lengths and timestamp of a pair. */
 const OVERHEAD_BYTES = 32;
 /** Below this a loop is cheaper than the call into native code. */
-const SHORT_BYTES = 64;
+const SHORT_BYTES = 64; // DRAWN: 4
 /**
  * A large response is a list of chunks of this size. A single buffer would be copied whenever it grows, and again when
  * sent.

@@ -33,7 +33,7 @@ export interface ReadFlow {
 }
 
 /** Bounds the sample of a read that is much longer than the recent ones. */
-const KEYS_MAX = 256;
+const KEYS_MAX = 256; // DRAWN: 2
 
 /** Adds the key of row `sample.next`. The sample takes ownership of it. */
 export function selectRow(sample: RowSample, key: Uint8Array): void {

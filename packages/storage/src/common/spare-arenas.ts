@@ -4,10 +4,10 @@
  */
 import { Writer } from '@tessera/proto';
 
-const FIRST_BYTES = 16 * 1024;
+const FIRST_BYTES = 16 * 1024; // DRAWN: 64
 /** A buffer that grew beyond this size is not returned to the pool. */
-const KEPT_BYTES = 256 * 1024;
-const KEPT = 16;
+const KEPT_BYTES = 256 * 1024; // DRAWN: 512
+const KEPT = 16; // DRAWN: 1
 
 /** Shared by the whole thread. The buffers carry no state between uses. */
 const spare: Writer[] = [];

@@ -4,7 +4,7 @@
  * long, because the client would otherwise send its bytes again and again. Reads are not affected. Writes that unblock
  * other transactions (rollbacks, lock resolution) use `direct`.
  */
-import { Hook } from '@tessera/base';
+import { Hook, probe } from '@tessera/base';
 import { type EngineSignals, WriteBatch } from '@tessera/engine';
 import type { Clock, Timer } from '@tessera/env';
 import type { ReadIndexRequestInit } from '@tessera/proto/raft_cmdpb';
@@ -23,9 +23,9 @@ import { type FlowControlConfig, FlowController, REFUSED, shortened, WAIT_MS_MAX
 /** The interval at which the engine's signals are sampled while writes arrive or wait. */
 const OBSERVE_MS = 50;
 /** They are also sampled after this many bytes, because several small memtables can fill up within one interval. */
-const OBSERVE_BYTES = 512 * 1024;
+const OBSERVE_BYTES = 512 * 1024; // DRAWN: 512
 /** Limits the memory of queued batches, which are copies. Corresponds to TiKV's scheduler-pending-write-threshold. */
-const WAITING_BYTES_MAX = 100 * 1024 * 1024;
+const WAITING_BYTES_MAX = 100 * 1024 * 1024; // DRAWN: 16_384
 
 const UNADMITTED = Number.POSITIVE_INFINITY;
 
@@ -148,6 +148,7 @@ export class FlowControlledKv implements RaftKv {
     const deadlineMs = limitMs > 0 ? nowMs + limitMs : Number.POSITIVE_INFINITY;
     this.#waiting.push({ sinceMs: nowMs, dueMs, isRejected: false, deadlineMs, context, batch: copy, listener, term });
     this.#waitingBytes += copy.sizeBytes;
+    probe('flow control delayed a write');
     listener.held?.();
     if (this.#waiting.length === 1) this.#arm(dueMs - nowMs);
   }

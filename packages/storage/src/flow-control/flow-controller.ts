@@ -36,7 +36,7 @@ const RATE_MIN = 16 * 1024;
  */
 const RATE_SHARE_MIN = 0.1;
 /** A lower bound for the initial rate limit, which is otherwise the recent write throughput. */
-const BASE_RATE_MIN = 1024 * 1024;
+const BASE_RATE_MIN = 1024 * 1024; // DRAWN: 16_384
 /** The remaining time that is assumed for a flush that has just started. */
 const FLUSH_MS_MIN = 2000;
 /** The part of the last memtable that is spread over the remaining time, so that it outlasts a very long flush. */

@@ -8,7 +8,7 @@ import type { EngineSignals } from '@tessera/engine';
 /** The weight of the latest flush in the moving average. */
 const NEWEST_WEIGHT = 0.5;
 /** Smaller flushes are ignored, because syncs and the sampling delay dominate their duration. */
-const TELLING_BYTES_MIN = 512 * 1024;
+const TELLING_BYTES_MIN = 512 * 1024; // DRAWN: 512
 /** Sampling stops while there are no writes. After a longer gap, the end time of a flush is unknown. */
 const SILENCE_MS_MAX = 1000;
 

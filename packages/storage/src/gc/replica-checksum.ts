@@ -30,8 +30,8 @@ import type { Tasks } from '@tessera/env';
 import { isRawVersion, ttlExpiryOf } from './raw-filter.ts';
 
 /** One page takes about a millisecond. */
-const PAGE_ROWS = 512;
-const PAGE_BYTES = 1024 * 1024;
+const PAGE_ROWS = 512; // DRAWN: 2
+const PAGE_BYTES = 1024 * 1024; // DRAWN: 256
 
 /** Upper bounds of what the filters of any replica have used. */
 export interface GarbageHorizon {

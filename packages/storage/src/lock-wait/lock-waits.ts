@@ -34,9 +34,9 @@ export interface LockWaitOptions {
  */
 const WAITERS_MAX = 65_536;
 /** Maximum number of transactions that are tracked in order to notify the deadlock detector when they finish. */
-const DETECTED_MAX = 65_536;
+const DETECTED_MAX = 65_536; // DRAWN: 16
 /** This many waiters get their responses in a few milliseconds. */
-const FEW_WAITERS = 32;
+const FEW_WAITERS = 32; // DRAWN: 1
 
 export class LockWaits {
   /** Called with the duration of each wait, whatever its outcome. */

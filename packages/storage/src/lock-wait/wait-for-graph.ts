@@ -23,8 +23,8 @@ export interface Cycle {
 }
 
 /** Above this size, expired edges are swept from the graph, at most once every ten seconds. */
-const SWEEP_EDGES_MIN = 1024;
-const SWEEP_INTERVAL_MS = 10_000;
+const SWEEP_EDGES_MIN = 1024; // DRAWN: 1
+const SWEEP_INTERVAL_MS = 10_000; // DRAWN: 200
 /** Enough for every waiter of a very large cluster. Further edges are dropped, so at worst their waiters time out. */
 const EDGES_MAX = 1_000_000;
 

@@ -10,11 +10,11 @@ import type { EngineSnapshot } from '@tessera/engine';
 import type { RowScanner } from './row-scanner.ts';
 
 /** After this many rows, the scan starts checking for gaps that earlier scans reported. */
-const GAP_LOOKUP_ROWS_MIN = 64;
+const GAP_LOOKUP_ROWS_MIN = 64; // DRAWN: 1, 4
 /** Shorter runs are not reported, because skipping them takes less than half a millisecond. */
-const REPORTED_RUN_MIN = 256;
+const REPORTED_RUN_MIN = 256; // DRAWN: 2, 8
 /** The number of rows between two pauses: about a millisecond of work. */
-const PAUSE_EVERY = 1024;
+const PAUSE_EVERY = 1024; // DRAWN: 4, 16
 
 const AFTER_VERSIONS = new Uint8Array(9).fill(0xff);
 

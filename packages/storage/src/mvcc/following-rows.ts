@@ -10,7 +10,7 @@ import type { RowBlock } from './row-block.ts';
 
 const NO_VIEW = new DataView(new ArrayBuffer(0));
 /** About the number of index entries in a block. */
-const ROWS_MAX = 512;
+const ROWS_MAX = 512; // DRAWN: 4
 
 // HOT
 class FollowingRows implements RowTaker {

@@ -14,7 +14,7 @@ export interface LockedKey<Lock extends AnyLock = AnyLock> {
 }
 
 /** The maximum number of locks that a command examines in one step. Hundreds of first steps can share an iteration. */
-export const LOCKS_EXAMINED_PER_STEP = 256;
+export const LOCKS_EXAMINED_PER_STEP = 256; // DRAWN: 2, 5
 
 export interface LockScan {
   /** A shared lock includes only the holders that match the filter. */

@@ -12,10 +12,10 @@ import { RowScanner } from './row-scanner.ts';
  * The number of point lookups with which a scan begins, because opening a cursor costs as much as several of them. They also
  * follow each large value, for which their cost is small, and they read no other version.
  */
-const LOOKUPS = 3;
-const LARGE_VALUE_BYTES = 4096;
+const LOOKUPS = 3; // DRAWN: 1
+const LARGE_VALUE_BYTES = 4096; // DRAWN: 300
 /** After this many steps over other versions, the cursor seeks. */
-const STEPS_MAX = 16;
+const STEPS_MAX = 16; // DRAWN: 1
 
 const suffix = new Uint8Array(new ArrayBuffer(TIMESTAMP_BYTES));
 const suffixView = viewOf(suffix);

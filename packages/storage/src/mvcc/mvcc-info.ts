@@ -53,7 +53,7 @@ function* versions(
 }
 
 /** The number of versions per step: about fifty microseconds of work. */
-const STEP_VERSIONS = 256;
+const STEP_VERSIONS = 256; // DRAWN: 2
 
 /**
  * Finds the first key in `[lower, upper)` that the transaction wrote. It may have to read every version in the range.

@@ -93,7 +93,7 @@ const targets = new KeyAt();
 const ends = new KeyAt();
 
 /** The number of steps to try before a seek. As in TiKV, a step is assumed to cost an eighth of a seek. */
-const SEEK_BOUND = 8;
+const SEEK_BOUND = 8; // DRAWN: 1, 2
 
 export class MvccReader implements Disposable {
   readonly snapshot: EngineSnapshot;

@@ -49,12 +49,12 @@ export interface ScanOptions {
  * The number of versions of a key to step over before seeking. Rows are fetched in batches, so a seek costs about
  * thirty steps.
  */
-const STEPS_MAX = 16;
+const STEPS_MAX = 16; // DRAWN: 1, 3
 /** A block ends after this size, which only long values reach. */
-const BLOCK_BYTES_MAX = 256 * 1024;
+const BLOCK_BYTES_MAX = 256 * 1024; // DRAWN: 200
 /** Where rows can be taken in place only in smaller numbers, batches are cheaper, and the scan uses this many of them. */
-const FOLLOWING_ROWS_MIN = 16;
-const FOLLOWING_RETRY_LOADS = 8;
+const FOLLOWING_ROWS_MIN = 16; // DRAWN: 1, 3
+const FOLLOWING_RETRY_LOADS = 8; // DRAWN: 1
 const NO_CHANGE: number = Scanned.noChange;
 const NO_VALUE = new Uint8Array(0);
 

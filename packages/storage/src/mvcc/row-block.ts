@@ -5,8 +5,8 @@ import type { RowBatch } from '@tessera/engine';
 const GROUP = 8;
 /** The byte after a group that has no padding. */
 const FULL_MARKER = 0xff;
-const ROWS_AT_FIRST = 128;
-const KEY_BYTES_AT_FIRST = 1024;
+const ROWS_AT_FIRST = 128; // DRAWN: 2
+const KEY_BYTES_AT_FIRST = 1024; // DRAWN: 16
 const NO_VIEW = new DataView(new ArrayBuffer(0));
 
 /**

@@ -9,11 +9,11 @@ import type { EngineIterator, RowBatch, RowTaker } from '@tessera/engine';
 import { copyKey } from './row-block.ts';
 
 /** The size of the first batch after a seek. Most seeks need only a row or two. */
-const ROWS_AT_FIRST = 4;
-const ROWS_OF_RANGE = 16;
+const ROWS_AT_FIRST = 4; // DRAWN: 1
+const ROWS_OF_RANGE = 16; // DRAWN: 2
 /** Batches grow more slowly from this size on, because a scan may stop at any row. */
-const ROWS_DOUBLED_MIN = 64;
-const ROWS_MAX = 512;
+const ROWS_DOUBLED_MIN = 64; // DRAWN: 2
+const ROWS_MAX = 512; // DRAWN: 16
 
 // HOT
 export class RowScanner implements Disposable {

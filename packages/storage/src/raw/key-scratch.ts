@@ -4,7 +4,7 @@
  */
 import { DATA_PREFIX, dataKey } from '@tessera/codec';
 
-const SHORT_KEY_BYTES = 256;
+const SHORT_KEY_BYTES = 256; // DRAWN: 4
 
 // HOT
 export class KeyScratch {

@@ -99,8 +99,8 @@ export class PlainLayout implements RawLayout {
 }
 
 /** The size of the first batch. Later batches grow, so that short scans do not decode rows that they never read. */
-const ROWS_AT_FIRST = 8;
-const ROWS_MAX = 256;
+const ROWS_AT_FIRST = 8; // DRAWN: 1
+const ROWS_MAX = 256; // DRAWN: 8
 
 class PlainRows implements RawRows {
   readonly #iterator: EngineIterator;

@@ -27,12 +27,12 @@ import {
 import { openRange, resolveRanges } from './raw-ranges.ts';
 
 /** The limits of one step: about fifty microseconds of work. */
-const STEP_ROWS = 128;
-const STEP_BYTES = 64 * 1024;
+const STEP_ROWS = 128; // DRAWN: 1, 4
+const STEP_BYTES = 64 * 1024; // DRAWN: 100
 /** The number of lookups per multi-get, whose block misses are loaded together. */
-const STEP_LOOKUPS = 64;
+const STEP_LOOKUPS = 64; // DRAWN: 1, 3
 /** The values of one multi-get stay in memory together. It ends at this size, which 64 blocks of the usual size have. */
-const LOOKUP_BYTES = 1024 * 1024;
+const LOOKUP_BYTES = 1024 * 1024; // DRAWN: 200
 
 export interface LongRead<Request extends RawRequest, Response> {
   readonly kind: RawCommandKind;

@@ -31,9 +31,9 @@ import {
 import type { RawLayout, RawRows } from './layout.ts';
 
 /** Longer keys get a buffer of their own. */
-const SHORT_KEY_BYTES = 256;
+const SHORT_KEY_BYTES = 256; // DRAWN: 4
 /** The number of steps to try before a seek. As in TiKV's MVCC, a step is assumed to cost an eighth of a seek. */
-const STEPS_MAX = 8;
+const STEPS_MAX = 8; // DRAWN: 1
 
 // HOT
 /** Builds keys for calls that only borrow them, with one reused buffer per length. */

@@ -27,7 +27,7 @@ import { faultText } from './read-driver.ts';
 import type { RawWrite, WriteOutcome } from './writes.ts';
 
 /** A waiting command retains up to 64 KiB of received bytes, so this limit corresponds to 256 MiB. */
-const LATCH_JOBS_MAX = 4096;
+const LATCH_JOBS_MAX = 4096; // DRAWN: 16
 
 const WRITTEN: WriteOutcome = {};
 

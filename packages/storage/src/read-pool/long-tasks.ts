@@ -56,7 +56,7 @@ export interface TaskStart<Response> {
 }
 
 /** A task that waits for the disk delays the unpinning of another task's blocks by at most this many steps. */
-const PINNED_STEPS_MAX = 4;
+const PINNED_STEPS_MAX = 4; // DRAWN: 1
 /** The iterators of a task and the first buffer of its response. */
 const CURSOR_BYTES = 64 * 1024;
 /** Iterators keep their current blocks and their read-ahead alive, even if the cache has evicted them. */

@@ -28,7 +28,7 @@ const LIGHT_MS = 5;
 /** The accumulated time of a query is forgotten once it has been idle for at least this long. */
 const FORGET_MS = 10_000;
 /** Maximum number of queries per generation. When it is reached, the older generation is forgotten. */
-const QUERIES_MAX = 50_000;
+const QUERIES_MAX = 50_000; // DRAWN: 4
 /**
  * Most queries consist of one short read, so a new query only takes a slot in a table of this size. It is a prime, so
  * that both parts of a timestamp affect the slot.

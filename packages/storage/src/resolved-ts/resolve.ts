@@ -13,7 +13,7 @@ import { MvccReader } from '../mvcc/mvcc-reader.ts';
 import { txnIterator } from '../mvcc/txn-iterator.ts';
 
 /** The number of locks examined per step. */
-const STEP_LOCKS = 512;
+const STEP_LOCKS = 512; // DRAWN: 1, 3
 
 interface LocksStep {
   /** The oldest start timestamp among the locks that will write data, if any. */

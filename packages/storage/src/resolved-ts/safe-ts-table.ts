@@ -20,7 +20,7 @@ interface Entry {
 }
 
 /** Maximum number of pending updates for a lagging replica. When the list is full, newer updates are dropped. */
-const PENDING_MAX = 16;
+const PENDING_MAX = 16; // DRAWN: 2
 
 export class SafeTsTable {
   readonly #regions = new Map<number, Entry>();

@@ -34,7 +34,7 @@ import { apiRejection } from './txn-command.ts';
 import type { StepOutcome, TxnScheduler } from './txn-scheduler.ts';
 
 /** The number of keys per step. */
-const STEP_KEYS = 256;
+const STEP_KEYS = 256; // DRAWN: 2, 8
 
 interface Outcome {
   readonly regionError?: RegionError | undefined;

@@ -23,12 +23,12 @@ import type { RegionTxn, RegionTxns } from './region-txn.ts';
 import type { TxnScheduler } from './txn-scheduler.ts';
 
 /** The same interval as in TiKV. */
-const POLL_MS = 10_000;
+const POLL_MS = 10_000; // DRAWN: 300, 1000
 /**
  * The delay before a new safe point is used. Short transactions hold no safe point and can finish meanwhile, and the
  * other stores have usually saved it before they receive it from this one.
  */
-const READERS_MS = 15_000;
+const READERS_MS = 15_000; // DRAWN: 0, 1000
 /** Maximum number of queued UnsafeDestroyRange requests. */
 const TASKS_MAX = 1024;
 

@@ -26,7 +26,7 @@ import { checkKeyInRegion, rangeInRegion } from './txn-range.ts';
 import type { TxnReadOptions } from './txn-reads.ts';
 
 /** A scan stops early after this many bytes, which bounds the time for which it blocks the event loop. */
-const SCAN_BYTES_MAX = 256 * 1024;
+const SCAN_BYTES_MAX = 256 * 1024; // DRAWN: 200
 
 /** A forward scan of the user keys `[start, end)`, up to the end of the region. An empty end is unbounded. */
 export interface ImmediateScan {

@@ -8,7 +8,7 @@
  */
 import { halvesOf } from '@tessera/codec';
 
-const FIRST_CAPACITY = 1024;
+const FIRST_CAPACITY = 1024; // DRAWN: 2
 /** Keeps the hash table at most half full, so that probes are short. */
 const SLOTS_PER_ITEM = 2;
 

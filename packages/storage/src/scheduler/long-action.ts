@@ -6,6 +6,7 @@
  * One-phase and async commits cannot use it: a read between two of their keys would raise maxTs above the commit
  * timestamp that was computed for the first key.
  */
+import { probe } from '@tessera/base';
 import { BlockMiss } from '@tessera/engine';
 import type { RegionSnapshot } from '../common/raft-kv.ts';
 import { countReads, startCountingReads } from '../common/read-counting.ts';
@@ -17,12 +18,12 @@ import type { MvccTxn } from '../txn/mvcc-txn.ts';
 import type { TxnScheduler } from './txn-scheduler.ts';
 
 /** Keys per step: a third of a millisecond for a prewrite. A command that does not fill two steps runs in one. */
-export const STEP_KEYS = 64;
+export const STEP_KEYS = 64; // DRAWN: 1, 3
 /**
  * Up to this many keys, a command stays ahead of its class. If the commands of a large transaction alternated, all of them
  * would hold their memory until the end, and then reach raft at once.
  */
-const AHEAD_KEYS = 2048;
+const AHEAD_KEYS = 2048; // DRAWN: 4
 
 export interface LongJob {
   readonly txn: MvccTxn;
@@ -77,6 +78,7 @@ export class LongAction {
         this.#next = 0;
         this.#keys = this.#job.open(reader);
       }
+      probe('a command ran in several steps', this.#next > 0);
       const keys = this.#keys;
       const end = Math.min(keys?.count ?? 0, this.#next + this.#stepKeys);
       let response: object | undefined;

@@ -10,7 +10,7 @@
  * HOT: allocates no promise and no closure while the data is in memory and leadership is confirmed.
  */
 
-import { assert, isLargeRequest } from '@tessera/base';
+import { assert, isLargeRequest, probe } from '@tessera/base';
 import { BlockMiss, retryRead, WriteBatch } from '@tessera/engine';
 import { EMPTY_CONTEXT } from '../common/empty-context.ts';
 import type { Latched, LatchJob } from '../common/latches.ts';
@@ -39,7 +39,7 @@ import type { TxnScheduler } from './txn-scheduler.ts';
 import { KIND_INDEX } from './txn-stats.ts';
 
 /** For fewer keys, emptying a list costs more than keeping it. */
-const MANY_KEYS = 16;
+const MANY_KEYS = 16; // DRAWN: 2
 
 /** The request that a job belongs to. */
 export interface JobOrigin {
@@ -194,6 +194,7 @@ export abstract class TxnJob implements LatchJob, WriteListener {
     this.#region = this.scheduler.regions.of(region.region.id);
     this.#regionTerm = this.#region.term;
     const tooOld = this.scheduler.options.gcThreshold.rejectionOfLocks(this.#startTs, this.keys);
+    probe('a transaction came back after GC had passed it', tooOld !== undefined);
     if (tooOld !== undefined && CREATES_LOCKS.has(this.kind)) this.#tooOld = tooOld;
     else if (this.keys.length >= (this.scheduler.options.longKeys ?? 2 * STEP_KEYS) && this.isStepwise) {
       this.#actInSteps(region);

@@ -22,11 +22,11 @@ import { abort, type TxnCommandKind } from './txn-command.ts';
 import { TxnStats } from './txn-stats.ts';
 
 /** A waiting command retains up to 64 KiB of received bytes, so this limit corresponds to 512 MiB in the worst case. */
-const JOBS_MAX = 8192;
+const JOBS_MAX = 8192; // DRAWN: 32
 /** The default of `storage.scheduler-pending-write-threshold`. */
-const WRITING_BYTES_MAX = 100 * 1024 * 1024;
+const WRITING_BYTES_MAX = 100 * 1024 * 1024; // DRAWN: 16_384
 /** Half a minute of commits at full throughput. Retries arrive within seconds. */
-const KNOWN_COMMITTED_MAX = 1 << 18;
+const KNOWN_COMMITTED_MAX = 1 << 18; // DRAWN: 1024
 
 export interface TxnSchedulerOptions extends DriverOptions {
   /** `storage.max-key-size`, which can change at runtime. */

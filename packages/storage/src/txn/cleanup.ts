@@ -10,7 +10,7 @@ import type { MvccTxn } from './mvcc-txn.ts';
 import { rollbackLock, statusWithoutLock } from './rollback.ts';
 
 /** The number of keys per step of a command that scans for its locks: about 32 KiB to write. */
-export const SCAN_STEP_LOCKS = 256;
+export const SCAN_STEP_LOCKS = 256; // DRAWN: 2, 5
 
 /** Rolls back one key with a protected record, unless `currentTs` is given and the lock has not expired. */
 export function cleanup(

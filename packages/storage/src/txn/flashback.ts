@@ -25,7 +25,7 @@ import { txnIterator } from '../mvcc/txn-iterator.ts';
 import { commitRecordOf, type MvccTxn } from './mvcc-txn.ts';
 
 /** The size limit for one proposal, which keeps Raft entries small. */
-const STEP_BYTES = 32 * 1024;
+const STEP_BYTES = 32 * 1024; // DRAWN: 200
 
 export interface Flashback {
   readonly version: bigint;
@@ -34,7 +34,7 @@ export interface Flashback {
 }
 
 /** The number of keys examined per event-loop iteration: a few milliseconds of work. */
-const LOCKS_PER_ITERATION = 2048;
+const LOCKS_PER_ITERATION = 2048; // DRAWN: 2
 
 export interface ChangedKeys {
   readonly keys: readonly Uint8Array[];

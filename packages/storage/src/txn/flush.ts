@@ -98,8 +98,8 @@ class Flush extends KeySteps<kvrpcpb.FlushResponseInit> {
 }
 
 /** The limits of one step: about fifty microseconds of work. */
-const STEP_KEYS = 64;
-const STEP_BYTES = 64 * 1024;
+const STEP_KEYS = 64; // DRAWN: 1, 3
+const STEP_BYTES = 64 * 1024; // DRAWN: 200
 
 /**
  * Reads the values in the transaction's own locks. A deleted key has an empty value, and unwritten keys are omitted.

@@ -7,7 +7,7 @@ import { txnIterator } from '../mvcc/txn-iterator.ts';
 import type { MvccTxn } from './mvcc-txn.ts';
 
 /** The size limit for one write. The rest of the key is collected in another write, on a new snapshot. */
-const STEP_BYTES = 32 * 1024;
+const STEP_BYTES = 32 * 1024; // DRAWN: 200, 1000
 
 export interface GcResult {
   readonly deletedVersions: number;
@@ -48,7 +48,7 @@ function deleteVersion(txn: MvccTxn, key: Uint8Array, { commitTs, write }: Versi
 }
 
 /** The number of versions examined per step. */
-const SCAN_VERSIONS = 4096;
+const SCAN_VERSIONS = 4096; // DRAWN: 4, 32
 
 export interface GcCandidates {
   /** The data keys that have garbage. */

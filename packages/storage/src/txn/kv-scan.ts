@@ -6,9 +6,9 @@ import { keyErrorOf, MvccRows, readViewOf } from '../mvcc/index.ts';
 import { RowBlock } from '../mvcc/row-block.ts';
 
 /** The budget of one step: about fifty microseconds. A row on the slow path costs as much as several batched rows. */
-const STEP_WORK = 256;
+const STEP_WORK = 256; // DRAWN: 2, 16
 const SINGLE_ROW_WORK = 8;
-const STEP_BYTES = 64 * 1024;
+const STEP_BYTES = 64 * 1024; // DRAWN: 200
 
 /** Each block is written to its response before anything else runs, so all scans share one. */
 const block = new RowBlock();

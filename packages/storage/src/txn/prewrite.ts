@@ -12,10 +12,10 @@ import { prewriteKey } from './prewrite-key.ts';
 import type { CommitKind, PrewriteKey, PrewriteProps } from './prewrite-props.ts';
 
 /** As in TiKV, from this many mutations on, one range check is cheaper than checking each key. */
-const RANGE_CHECK_MUTATIONS_MIN = 13;
+const RANGE_CHECK_MUTATIONS_MIN = 13; // DRAWN: 1, 3
 
 /** Limits the locks reported in one response. The client learns of the rest when it has resolved these and retries. */
-export const LOCKED_BYTES_MAX: number = 64 * 1024 * 1024;
+export const LOCKED_BYTES_MAX: number = 64 * 1024 * 1024; // DRAWN: 200
 
 /** Prewriting such a mutation also counts as a read. */
 export function mustNotExist({ op }: kvrpcpb.Mutation): boolean {

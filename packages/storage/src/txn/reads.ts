@@ -98,8 +98,8 @@ export function get(
 }
 
 /** The limits of one step: about fifty microseconds of work. */
-const STEP_KEYS = 32;
-const STEP_BYTES = 64 * 1024;
+const STEP_KEYS = 32; // DRAWN: 1, 3
+const STEP_BYTES = 64 * 1024; // DRAWN: 200
 
 /** Returns pairs in request order. Missing keys are omitted, and a blocked key yields a pair with its error. */
 export class KvBatchGet {

@@ -22,7 +22,7 @@ import type { MvccTxn, TxnEnv } from './mvcc-txn.ts';
 export type TxnStatuses = ReadonlyMap<bigint, bigint>;
 
 /** The size limit for one proposal, which keeps Raft entries small. */
-const STEP_BYTES = 32 * 1024;
+const STEP_BYTES = 32 * 1024; // DRAWN: 100, 1000
 
 /** Returns the transaction statuses in a request without keys, or a failure if they are invalid. */
 export function statusesOf(request: kvrpcpb.ResolveLockRequest): TxnStatuses | MvccFailure {

@@ -17,7 +17,7 @@ import { TableChangedError } from '../definition/table-errors.ts';
 /** Batches start small, so that a small table is never locked as a whole, and double up to the maximum. */
 const FIRST_BATCH_KEYS = 4;
 const BATCH_KEYS_MAX = 256;
-const BATCH_BYTES = 4 * 1024 * 1024;
+const BATCH_BYTES = 4 * 1024 * 1024; // DRAWN: 500
 /** A batch loses to the writers of its rows only through a deadlock or a lost lock. */
 const ATTEMPTS = 20;
 

@@ -12,7 +12,7 @@ import type { BlockBufferPool } from '../table/block-buffer-pool.ts';
 import { type BlockCache, CacheEntry } from '../table/block-cache.ts';
 import { LazyFile, type TableFiles } from '../table/lazy-file.ts';
 
-const AHEAD_VALUE_BYTES_MAX = 2 * 1024 * 1024;
+const AHEAD_VALUE_BYTES_MAX = 2 * 1024 * 1024; // DRAWN: 500
 
 /** A blob value that a read is missing. */
 export interface MissingBlob {

@@ -17,7 +17,7 @@ export interface Gap {
 /** Skipping fewer keys than this takes less than 0.1 ms. */
 export const GAP_KEYS_MIN = 256;
 /** Maximum gaps per column family. Lookups are binary searches, and a gap typically covers thousands of keys. */
-const GAPS_MAX = 1024;
+const GAPS_MAX = 1024; // DRAWN: 2, 8
 
 export class Gaps {
   /** Gaps with fewer keys are not recorded. */

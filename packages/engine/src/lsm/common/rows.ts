@@ -17,7 +17,7 @@ const SPARE_MAX = 16;
 /** The keys of most blocks fit, even those of a table with a UUID as its primary key. */
 const SCRATCH_BYTES = 8192;
 /** A spare batch keeps no larger buffer for the keys of a merge. */
-const DECODED_BYTES_MAX = 192 * 1024;
+const DECODED_BYTES_MAX = 192 * 1024; // DRAWN: 1000
 
 // HOT
 export class Rows implements RowBatch {

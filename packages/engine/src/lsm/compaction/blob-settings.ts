@@ -11,7 +11,7 @@ import type { ResolvedOptions } from '../options.ts';
 import { LEVELS, type TableFile, type Version } from '../version/version.ts';
 
 /** Maximum live bytes that one GC run moves, so that it does not delay other compactions. */
-const GC_BATCH_BYTES = 64 * 1024 * 1024;
+const GC_BATCH_BYTES = 64 * 1024 * 1024; // DRAWN: 4096
 
 /**
  * Only the default column family uses blob files. Other values are small, and the write column family has a compaction

@@ -55,7 +55,7 @@ export function hullOf(files: readonly TableFile[]): KeyBounds {
 }
 
 /** The number of a level's cheapest files that are tried while other compactions occupy parts of it. */
-const CANDIDATES_MAX = 64;
+const CANDIDATES_MAX = 64; // DRAWN: 1, 3
 
 /**
  * Returns the compactions of the levels with a score of at least `scoreMin`, most urgent first. None conflicts with a
@@ -120,7 +120,7 @@ function sizeOf(files: readonly TableFile[]): number {
 }
 
 /** Level 0 moves into the base level when it has a third of the bytes that it overlaps there. */
-const OVERLAP_RATIO_MAX = 3;
+const OVERLAP_RATIO_MAX = 3; // DRAWN: 1
 
 /**
  * Whether a compaction would rewrite much of the base level for small files of level 0, which are then merged with each
@@ -168,7 +168,7 @@ export function pickIdleCompaction(version: Version, options: ResolvedOptions): 
 }
 
 /** A file is small below this fraction of the target size, so even the longest run fits into one file. */
-const SMALL_FILE_SHARE = 1 / 64;
+const SMALL_FILE_SHARE = 1 / 64; // DRAWN: 0.25
 const [SMALL_RUN_MIN, SMALL_RUN_MAX] = [8, 32];
 
 /** Versions share the lists of unchanged levels, so a level is searched once. */

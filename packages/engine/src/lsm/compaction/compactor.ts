@@ -3,7 +3,7 @@
  * conflict run concurrently. The first merge never waits for memory, and a further one starts only if its memory is free.
  */
 
-import { assert } from '@tessera/base';
+import { assert, probe } from '@tessera/base';
 import { HELPER_THREAD_BYTES, isNoSpace, Reservation } from '@tessera/env';
 import { CF_NAMES, type ColumnFamily } from '../../kv-engine.ts';
 import { syncDirectory } from '../common/files.ts';
@@ -33,7 +33,7 @@ import type { LevelLock } from './level-lock.ts';
 import { compactionTask, type Merged, type MergeRunner } from './merge-runner.ts';
 
 /** A thread beyond the pool costs memory and a second of CPU time, so only a level with this score gets one. */
-const BACKLOG_SCORE = 2;
+const BACKLOG_SCORE = 2; // DRAWN: 1
 
 export interface CompactorOwner {
   readonly context: { readonly options: ResolvedOptions; readonly health: Health };
@@ -141,6 +141,10 @@ export class Compactor {
     const { merging } = this.#owner.lock;
     if (merging.length === 0) return true;
     if (!this.#hasSlot() || !isFree(compaction, merging)) return false;
+    probe(
+      'two compactions of one column family could overlap',
+      merging.some(({ cf }) => cf === compaction.cf),
+    );
     const share = this.#owner.context.options.shares?.compactions;
     if (share === undefined) return true;
     const bytes = (await inputBytes(compaction)) + (this.#needsThread() ? HELPER_THREAD_BYTES : 0);

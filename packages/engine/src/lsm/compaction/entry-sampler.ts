@@ -30,8 +30,8 @@ export interface Sample extends StoredEntry {
 }
 
 /** The last block and the index of each file are kept up to this total, because samples come in key order. */
-const KEPT_BYTES_MAX = 4 * 1024 * 1024;
-const VERSIONS_MAX = 32;
+const KEPT_BYTES_MAX = 4 * 1024 * 1024; // DRAWN: 2000
+const VERSIONS_MAX = 32; // DRAWN: 2
 /** Shorter values hardly compress on their own, so their lengths are the best measure of their share of a block. */
 const TRIAL_BYTES_MIN = 256;
 const TRIAL_BYTES_MAX = 16 * 1024;

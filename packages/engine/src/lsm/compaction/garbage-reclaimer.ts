@@ -16,7 +16,7 @@ import { bytesWithBlobs, type Compaction, compactionOf, levelBelow } from './com
 import { type FileGarbage, filesAround, GarbageSurvey, referrerOf, type Survey } from './garbage-survey.ts';
 
 /** Less garbage than this does not justify a compaction, unless it has many entries or the disk is nearly full. */
-const FREED_BYTES_MIN = 1024 * 1024;
+const FREED_BYTES_MIN = 1024 * 1024; // DRAWN: 100, 4096
 /** A busy engine needs this multiple of `redundantPercent`. By default, level 0 then moves down no earlier than usual. */
 const BUSY_FACTOR = 1.5;
 

@@ -19,12 +19,12 @@ import { bytesWithBlobs } from './compaction-picker.ts';
 import { compressedShare, EntrySampler, type Sample } from './entry-sampler.ts';
 
 /** The files that one survey draws. It reads at most twice as many more, next to files that are mostly garbage. */
-const DRAWN_FILES = 24;
+const DRAWN_FILES = 24; // DRAWN: 2
 /** Samples are shared among the files by size. The standard error of a small engine's garbage share is then 0.03. */
-const SAMPLES = 256;
+const SAMPLES = 256; // DRAWN: 16
 const FILE_SAMPLES_MIN = 16;
 /** The files whose estimates are validated between two yields. */
-const STEP_FILES = 128;
+const STEP_FILES = 128; // DRAWN: 1
 
 /**
  * Regular compactions free two kinds of bytes while writes continue: `overwritten` values, which need a merge, and what

@@ -43,7 +43,7 @@ export interface MergeJobOptions {
 }
 
 /** A step ends early when this much output is pending, so that large values do not accumulate in memory. */
-const STEP_OUTPUT_BYTES = 512 * 1024;
+const STEP_OUTPUT_BYTES = 512 * 1024; // DRAWN: 200, 2000
 
 const NO_STRIPE = -1;
 /** Longer than any key. It must be a V8 small integer, or every length and offset derived from it becomes a float. */

@@ -24,7 +24,7 @@ import { removeOutputs } from './table-writer.ts';
 /** A merge gets the quota of this time at once, because a round trip from its thread takes as long as merging 100 KiB. */
 const PORTION_MS = 1;
 /** Maximum quota that a merge can still hold after the rate has been lowered. */
-const PORTION_BYTES_MAX = 8 * 1024 * 1024;
+const PORTION_BYTES_MAX = 8 * 1024 * 1024; // DRAWN: 2000
 
 /** The result of a merge. No version references its files yet. */
 export interface Merged extends Omit<MergeOutcome, 'tables' | 'blobs'> {

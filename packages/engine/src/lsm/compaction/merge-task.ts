@@ -103,13 +103,13 @@ export type Question =
   | { readonly kind: 'apply'; readonly batch: Uint8Array };
 
 /** Maximum number of open input files. A merge reads one file per run at a time, sequentially. */
-const INPUT_FILES_MAX = 32;
+const INPUT_FILES_MAX = 32; // DRAWN: 8
 
 /** Initial size of the output buffer. */
-const OUT_BYTES = 64 * 1024;
+const OUT_BYTES = 64 * 1024; // DRAWN: 256
 
 /** A filter's deletions are applied when their batch reaches this size. */
-const DELETES_BYTES = 256 * 1024;
+const DELETES_BYTES = 256 * 1024; // DRAWN: 100
 
 export const job: Job<MergeInput, readonly MergeOutcome[]> = {
   module: import.meta.url,

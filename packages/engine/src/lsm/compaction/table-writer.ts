@@ -14,16 +14,16 @@ import type { BlockSource, DataBlock, MissingBlocks, Table, TableMeta } from '..
 import type { MergeJob } from './merge-job.ts';
 
 /** Entries processed between two yields, which takes about a millisecond. */
-const STEP_ENTRIES = 512;
+const STEP_ENTRIES = 512; // DRAWN: 4, 32
 /** The size of one output write. */
-const WRITE_CHUNK_BYTES = 512 * 1024;
+const WRITE_CHUNK_BYTES = 512 * 1024; // DRAWN: 1024
 /**
  * An output is synced after this many bytes, like `bytes_per_sync` in RocksDB. Writes of the raft log would otherwise
  * wait in the device's queue behind a whole file. Less would slow down merges on disks with slow syncs.
  */
-const SYNC_BYTES = 2 * 1024 * 1024;
+const SYNC_BYTES = 2 * 1024 * 1024; // DRAWN: 4096
 /** The size of one input read. */
-export const READ_CHUNK_BYTES: number = 512 * 1024;
+export const READ_CHUNK_BYTES: number = 512 * 1024; // DRAWN: 2048
 /** A chunk of a blob file is at most this size divided by the number of blob files that the merge has buffered. */
 const BLOB_CHUNKS_BYTES = 16 * READ_CHUNK_BYTES;
 

@@ -26,7 +26,7 @@ import {
 import { AGE_MAX, type MemtableTree } from './memtable-tree.ts';
 
 /** Maximum entries that one `fillRows` call examines, which matters if most are tombstones. */
-export const FILL_STEPS_MAX = 4096;
+export const FILL_STEPS_MAX = 4096; // DRAWN: 2, 16
 
 // HOT
 export class MemtableIterator implements MergeInput {

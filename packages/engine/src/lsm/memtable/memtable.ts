@@ -35,13 +35,13 @@ import {
 import { AGE_MAX, EMPTY_TREES_BYTES, MemtableTree, treeBytesMax } from './memtable-tree.ts';
 
 /** The spacing of express links. Halving it doubles the links, and doubling it doubles the steps between two links. */
-const EXPRESS_EVERY = 64;
+const EXPRESS_EVERY = 64; // DRAWN: 2, 4
 /** The overhead of an entry: its header and alignment padding. */
 const ENTRY_BYTES_MAX = HEADER_WORDS * 4 + 3;
 /** Minimum number of keys that an estimate samples, if there are that many. */
 const SAMPLE = 256;
 /** More than the number of adjacent locks that a small transaction holds. */
-const ADJACENT_DELETIONS_MIN = 8;
+const ADJACENT_DELETIONS_MIN = 8; // DRAWN: 2
 const NO_VIEW: DataView = new DataView(new ArrayBuffer(0));
 
 /** The data that is older than a memtable, in the transient column family. */

@@ -23,11 +23,11 @@ interface OwnRange extends DeadRange {
 }
 
 /** The iterator saves one in this many keys as a string, so a retry skips fewer than this many keys again. */
-const KEEP_EVERY = 64;
+const KEEP_EVERY = 64; // DRAWN: 2
 /** Keys skipped between two yields, which takes a few tenths of a millisecond. */
-export const PAUSE_EVERY = 1024;
+export const PAUSE_EVERY = 1024; // DRAWN: 64
 /** One operation rarely iterates over more ranges than this at once. */
-const RANGES_MAX = 32;
+const RANGES_MAX = 32; // DRAWN: 2
 
 /** The dead ranges of one snapshot. Entries newer than the snapshot are irrelevant to them. */
 export class DeadRanges {

@@ -24,7 +24,7 @@ const KEPT_OF = 8;
  * Larger reads are asynchronous. Copying and verifying this much takes 0.1 ms, and a slow disk needs a few milliseconds
  * for it.
  */
-const NOW_BYTES_MAX = 512 * 1024;
+const NOW_BYTES_MAX = 512 * 1024; // DRAWN: 300
 /** Copied values share buffers of this size, because allocating one per value costs more than the copy. */
 const COPIES_BYTES = 16 * 1024;
 

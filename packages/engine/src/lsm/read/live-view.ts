@@ -13,7 +13,7 @@ import { View } from './view.ts';
  * A memtable whose keys are overwritten in place is flushed after this many times its size has been written. This
  * bounds the Raft log that must be kept and replayed at startup.
  */
-const OVERWRITES_MAX = 4;
+const OVERWRITES_MAX = 4; // DRAWN: 1
 const REFUSALS_PER_LINE = 1000;
 
 export class LiveView {

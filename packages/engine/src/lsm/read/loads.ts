@@ -16,11 +16,11 @@ import { type LsmSnapshot, type Missing, type MissingRange, missingBytes, PAUSE 
  * Maximum read-ahead per load. The event loop verifies and copies these blocks without yielding, and the snapshot pins
  * them.
  */
-const LOAD_BYTES_MAX = 1024 * 1024;
+const LOAD_BYTES_MAX = 1024 * 1024; // DRAWN: 1024
 /** A block is read, and then copied or decompressed. */
 const LOAD_COPIES = 2;
 /** The parts of a miss are loaded at the same time up to this size. A seek may miss a large block in every sorted run. */
-const GROUP_BYTES_MAX = 4 * 1024 * 1024;
+const GROUP_BYTES_MAX = 4 * 1024 * 1024; // DRAWN: 2048
 
 export class Loads {
   readonly #cache: BlockCache;

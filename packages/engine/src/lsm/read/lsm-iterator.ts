@@ -31,7 +31,7 @@ export interface IteratedSnapshot extends DeadKeysOwner {
 }
 
 /** If the top run has fewer rows than this before another one takes over, merging them is cheaper than a batch for each. */
-const OWN_ROWS_MIN = 12;
+const OWN_ROWS_MIN = 12; // DRAWN: 1, 3
 
 type Direction = 'forward' | 'backward';
 

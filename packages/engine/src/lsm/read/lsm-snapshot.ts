@@ -41,9 +41,9 @@ import { mayHoldKey } from './transient-filter.ts';
 import type { View } from './view.ts';
 
 /** Maximum blocks that a long forward scan loads with one disk read. */
-const READ_AHEAD_BLOCKS_MAX = 32;
+const READ_AHEAD_BLOCKS_MAX = 32; // DRAWN: 2
 /** Maximum read-ahead in a blob file. */
-const BLOB_AHEAD_BYTES_MAX = 1024 * 1024;
+const BLOB_AHEAD_BYTES_MAX = 1024 * 1024; // DRAWN: 1024
 
 /** A pseudo-block that a long-running iterator reports as missing in order to yield to the event loop. */
 export const PAUSE = 'pause';

@@ -15,12 +15,12 @@ import { checkHeads, type RunHead, rankedHeads, rerank, resumeRuns } from './run
 import type { SavedKey } from './saved-key.ts';
 
 /** A batch ends after this many entries without a row, so that the iterator can skip a longer run of them as a gap. */
-const IDLE_STEPS_MAX = 64;
+const IDLE_STEPS_MAX = 64; // DRAWN: 2
 /** A batch also ends after this many bytes of keys or this many blocks. That bounds its work, and keeps it in the L2 cache. */
-const KEYS_BYTES_MAX = 60 * 1024;
-const BLOCKS_MAX = 16;
+const KEYS_BYTES_MAX = 60 * 1024; // DRAWN: 500
+const BLOCKS_MAX = 16; // DRAWN: 2
 /** A longer chunk saves little, and what is left of it at the end of the batch is decoded again. */
-const CHUNK_ENTRIES_MAX = 32;
+const CHUNK_ENTRIES_MAX = 32; // DRAWN: 2
 
 // HOT
 export class MergedRows {

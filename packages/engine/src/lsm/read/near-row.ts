@@ -33,7 +33,7 @@ export interface NearSource {
 }
 
 /** Most keys are shorter. */
-const VIEWED_BYTES_MAX = 128;
+const VIEWED_BYTES_MAX = 128; // DRAWN: 8
 
 function noViews(): (Uint8Array | undefined)[] {
   return new Array<Uint8Array | undefined>(VIEWED_BYTES_MAX + 1).fill(undefined);

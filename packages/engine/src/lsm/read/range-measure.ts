@@ -17,10 +17,10 @@ import type { View } from './view.ts';
 /** The sections that are not read have at most this share of the result, which is then wrong by at most half of that. */
 const UNCERTAIN_SHARE_MAX = 0.25;
 /** Each range deletion adds a piece. Beyond this many in one file or memtable, they are estimated. */
-const PIECES_MAX = 16;
-const STEP_KEYS = 8192;
-const STEP_BYTES = 64 * 1024;
-const REMEMBERED_MAX = 4096;
+const PIECES_MAX = 16; // DRAWN: 2
+const STEP_KEYS = 8192; // DRAWN: 4
+const STEP_BYTES = 64 * 1024; // DRAWN: 200
+const REMEMBERED_MAX = 4096; // DRAWN: 2
 
 /** Regions are measured periodically, and their boundaries rarely change. */
 const remembered = new WeakMap<TableFile, Map<string, Part>>();

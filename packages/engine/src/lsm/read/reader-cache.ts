@@ -28,9 +28,9 @@ import {
 import { SnapshotList } from './snapshot-list.ts';
 
 /** A scan reads one file of each sorted run at a time. */
-const OPEN_FILES_MAX = 32;
+const OPEN_FILES_MAX = 32; // DRAWN: 8
 /** The block offsets of a known file take about 10 KiB outside the cache. */
-const CACHE_BYTES_PER_FILE = 128 * 1024;
+const CACHE_BYTES_PER_FILE = 128 * 1024; // DRAWN: 8_388_608
 
 interface KnownFile {
   readonly file: Table | BlobFile;

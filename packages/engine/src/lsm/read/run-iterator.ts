@@ -17,7 +17,7 @@ import { endsBefore, fileAtOrAfter } from '../version/version.ts';
  * A scan reads this many consecutive blocks synchronously before it switches to read-ahead. If its whole range has no
  * more blocks, one miss loads all of them.
  */
-export const SHORT_SCAN_BLOCKS = 4;
+export const SHORT_SCAN_BLOCKS = 4; // DRAWN: 1
 
 /** An SST file of a run. */
 export interface RunTable extends KeyBounds {

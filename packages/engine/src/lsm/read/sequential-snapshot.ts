@@ -20,9 +20,9 @@ import { receiveView, type ShippedSnapshot } from './shipped-snapshot.ts';
 const FILES_MAX = 64;
 /** The cache holds indexes, filters, blob values, and blocks that could not be read synchronously. */
 const CACHE_BYTES = 16 * 1024 * 1024;
-const READ_BYTES = 512 * 1024;
+const READ_BYTES = 512 * 1024; // DRAWN: 4096
 /** The size of the first read after a seek, which may be followed by another seek. */
-const FIRST_READ_BYTES = 64 * 1024;
+const FIRST_READ_BYTES = 64 * 1024; // DRAWN: 1024
 /** The current and the previous read of a file are kept, because a page may start where the previous page ended. */
 const KEPT_READS = 2;
 /** Free read buffers, shared by all snapshots of this thread. Allocating 512 KiB costs more than filling it. */

@@ -24,16 +24,16 @@ import type { View } from './view.ts';
  * Deletes per sample, as a multiple of `gapKeysMin`. A lower value causes more background reads, and a higher value
  * leaves more work to the first reader.
  */
-const SAMPLE_EVERY = 16;
+const SAMPLE_EVERY = 16; // DRAWN: 1
 /**
  * A seek is abandoned after skipping this many times the number of keys deleted since the last sample, because the
  * deletes are then mixed with other dead keys.
  */
-const PASSED_MAX = 4;
+const PASSED_MAX = 4; // DRAWN: 1
 /**
  * Maximum queued samples, which corresponds to a million deletes. Tombstones between two samples are found from either one.
  */
-const SAMPLES_MAX = 256;
+const SAMPLES_MAX = 256; // DRAWN: 2
 
 interface Sample {
   readonly cf: ColumnFamily;

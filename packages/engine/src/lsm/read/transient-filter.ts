@@ -18,7 +18,7 @@ import type { HashedKey, Table } from '../table/table.ts';
 import type { TableFile, Version } from '../version/version.ts';
 
 /** A filter for this many keys takes 32 KiB. Building it blocks the event loop for a few milliseconds. */
-const KEYS_MAX = 16_384;
+const KEYS_MAX = 16_384; // DRAWN: 16
 /**
  * Maximum total file size, which takes 0.1 s to read. Larger files hold the tombstones of a large transaction, which a
  * compaction is about to drop.
@@ -27,7 +27,7 @@ const TABLE_BYTES_MAX = 16 * 1024 * 1024;
 /** The false positive rate is about 0.1%. */
 const BITS_PER_KEY = 16;
 /** Bytes scanned before yielding to the event loop, which takes a fraction of a millisecond. */
-const READ_BYTES = 64 * 1024;
+const READ_BYTES = 64 * 1024; // DRAWN: 1024
 
 // HOT
 /** Returns false only if no SST file of the version holds a value for the key. */

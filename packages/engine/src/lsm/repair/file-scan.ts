@@ -17,7 +17,7 @@ import { endsBefore, type TableFile } from '../version/version.ts';
 import { blockAt } from './block-walk.ts';
 
 /** The size of one read. Verifying it takes about a millisecond. */
-const READ_BYTES = 256 * 1024;
+const READ_BYTES = 256 * 1024; // DRAWN: 1024
 
 export interface ScanContext {
   readonly disk: Disk;

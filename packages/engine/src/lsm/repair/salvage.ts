@@ -18,7 +18,7 @@ import { SstBuilder } from '../table/table-builder.ts';
 import type { TableFile } from '../version/version.ts';
 import { type ScanContext, TableScan } from './file-scan.ts';
 
-const WRITE_BYTES = 512 * 1024;
+const WRITE_BYTES = 512 * 1024; // DRAWN: 1024
 /** More lost ranges of one file are joined with their neighbors, because every snapshot that reads examines them. */
 const SPANS_MAX = 64;
 

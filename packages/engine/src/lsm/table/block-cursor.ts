@@ -46,7 +46,7 @@ function newKeyBuffer(): Uint8Array {
 }
 
 /** A batch of at least this many rows reads about a whole block. */
-const PREFETCH_ROWS_MIN = 128;
+const PREFETCH_ROWS_MIN = 128; // DRAWN: 2
 const PREFETCH_BYTES_MAX = 16 * 1024;
 const CACHE_LINE_BYTES = 64;
 

@@ -9,8 +9,8 @@ import type { TableCollector } from './table-builder.ts';
 
 const NAME = 'tikv.range_index';
 /** TiKV's defaults (`prop-size-index-distance`, `prop-keys-index-distance`). */
-const DISTANCE_BYTES = 4 * 1024 * 1024;
-const DISTANCE_ROWS = 40 * 1024;
+const DISTANCE_BYTES = 4 * 1024 * 1024; // DRAWN: 1024
+const DISTANCE_ROWS = 40 * 1024; // DRAWN: 8
 
 export class RangeIndex implements TableCollector {
   readonly #points: Uint8Array[] = [];

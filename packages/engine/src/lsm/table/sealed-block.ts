@@ -128,7 +128,7 @@ export function checksumOf(bytes: Uint8Array, start: number, end: number, checks
  * Maximum number of blocks for which compression is skipped after an incompressible one. Compression costs more than
  * everything else combined.
  */
-const UNTRIED_BLOCKS_MAX = 16;
+const UNTRIED_BLOCKS_MAX = 16; // DRAWN: 1
 
 /** Decides which blocks to try to compress, backing off exponentially on incompressible data. */
 export class PackingTrials {

@@ -40,7 +40,7 @@ import {
  * The size of the first read. It covers the footer, metaindex, properties and range deletions of nearly every file,
  * which saves event-loop round trips.
  */
-const TAIL_BYTES = 16 * 1024;
+const TAIL_BYTES = 16 * 1024; // DRAWN: 64, 512
 
 /**
  * Reloading an index costs about as much as reading ten data blocks, and is never done synchronously. It therefore stays
@@ -50,7 +50,7 @@ const META_GRACE_ROUNDS = 8;
 /** A filter is evicted before its index, because a read can do without it. */
 const FILTER_GRACE_ROUNDS = 4;
 /** A filter is loaded again after this many lookups that it could have saved, which together cost about as much. */
-const FUTILE_LOOKUPS_MAX = 4;
+const FUTILE_LOOKUPS_MAX = 4; // DRAWN: 1
 
 /** The data that a read is missing: the index or the filter if `first` is -1, otherwise blocks `[first, last]`. */
 export interface MissingBlocks {

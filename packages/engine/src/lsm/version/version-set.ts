@@ -31,15 +31,17 @@ import { type OnObsolete, Version, type VersionEdit } from './version.ts';
  * The manifest is rewritten when it exceeds both this size and three times its first record, because startup reads all
  * of it.
  */
-const MANIFEST_ROTATE_BYTES = 1024 * 1024;
+const MANIFEST_ROTATE_BYTES = 1024 * 1024; // DRAWN: 2048, 16_384
+const FIRST_FILE_NUMBER = 1; // DRAWN: 999_990, 4_294_967_280
+const INITIAL_SEQUENCE = 0; // DRAWN: 2_147_483_400, 4_294_967_000
 
 export class VersionSet {
   readonly #disk: Disk;
   readonly #directory: string;
   #current: Version;
-  #nextFileNumber = 1;
+  #nextFileNumber = FIRST_FILE_NUMBER;
   /** The highest sequence number in any SST file. */
-  lastSequence = 0;
+  lastSequence: number = INITIAL_SEQUENCE;
   flushedSequence = 0;
   logNumber = 0;
   /** A corruption that recovery has worked around. */

@@ -20,7 +20,7 @@ export interface WritePathParts {
 }
 
 /** A reader skips this many keys in less than a millisecond. */
-const KEYS_MIN = 1000;
+const KEYS_MIN = 1000; // DRAWN: 4, 32
 /** If more memtables than this are waiting to be flushed, saving memory takes priority. */
 const WAITING_MAX = 2;
 

@@ -9,9 +9,9 @@ import type { KeyRange } from '@tessera/proto/coprocessor';
 import { DATA_FAMILIES } from '@tessera/storage';
 
 /** A simple scan reads about this many versions in a slice. */
-export const SLICE_VERSIONS = 1024;
+export const SLICE_VERSIONS = 1024; // DRAWN: 2
 /** A move costs the event loop as much as two or three slices. */
-const REMAINING_SLICES_MIN = 12;
+const REMAINING_SLICES_MIN = 12; // DRAWN: 1
 /** A request moves only if the work that it repeats is at most this part of the whole. */
 const REPEATED_SHARE_MAX = 1 / 4;
 /**

@@ -6,7 +6,7 @@ import type { Tasks } from '@tessera/env';
 import { mvcc } from '@tessera/storage';
 
 /** The survey yields after each page, which takes about a millisecond. */
-const PAGE_RECORDS = 4096;
+const PAGE_RECORDS = 4096; // DRAWN: 16
 /** This is about the number of keys in a region. The age of a larger range counts as unknown. */
 const PAGES_MAX = 256;
 

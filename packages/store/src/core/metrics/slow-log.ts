@@ -34,7 +34,7 @@ export interface SlowSource {
  * The number of recent requests in memory. If all requests are slow, it fills within seconds, and only the log has the
  * rest.
  */
-const KEPT = 1000;
+const KEPT = 1000; // DRAWN: 8
 const MINUTE_MS = 60_000;
 /** One day, which is the longest period that the console shows. */
 const MINUTES_KEPT = 1440;

@@ -19,10 +19,10 @@ const INTERVAL = 'raftstore.region-compact-check-interval';
  * The check does not see versions in memtables, nor the older versions that they shadow in SST files. A new safe point
  * therefore triggers a flush, unless the memtables are small or the previous safe point has just triggered one.
  */
-const FLUSHED_BYTES_MIN = 1024 * 1024;
-const FLUSH_PAUSE_MS = 60_000;
+const FLUSHED_BYTES_MIN = 1024 * 1024; // DRAWN: 1024
+const FLUSH_PAUSE_MS = 60_000; // DRAWN: 1000
 /** The check after a range deletion flushes the memtables. Deletions within this time share one check. */
-const RANGE_DELETION_DELAY_MS = 5000;
+const RANGE_DELETION_DELAY_MS = 5000; // DRAWN: 200
 
 export class EngineGc {
   readonly #clock: Clock;

@@ -10,7 +10,7 @@
  *   unused for a minute   -> the connection is closed, because the stores no longer share a region
  */
 
-import { describeError, type Logger, reportUnexpected, TesseraError } from '@tessera/base';
+import { describeError, type Logger, probe, reportUnexpected, TesseraError } from '@tessera/base';
 import type { Clock, MemoryShare, Network, Tasks, Timer } from '@tessera/env';
 import {
   type ClientReceiver,
@@ -37,8 +37,8 @@ import { STORE_IS_STOPPING } from '../common/peer-streams.ts';
 import type { ThresholdKeeper } from './threshold-keeper.ts';
 
 /** The maximum number of messages that wait for an address: those of a few event-loop iterations. */
-const WAITING_MAX = 4096;
-const WAITING_ENTRY_BYTES_MAX = 4096;
+const WAITING_MAX = 4096; // DRAWN: 16
+const WAITING_ENTRY_BYTES_MAX = 4096; // DRAWN: 100
 /**
  * Appends to a store are dropped above this many unsent bytes. On any network, they would arrive after an election
  * timeout. A small memory budget lowers the limit to {@link BUFFER_SHARE} of it.
@@ -48,7 +48,7 @@ const BUFFER_SHARE = 1 / 8;
 /** The space beyond that limit for messages without entries, so that a leader's heartbeats still arrive. */
 const HEARTBEAT_BYTES = 16 * 1024 * 1024;
 /** Behind more unsent bytes than this, a heartbeat may arrive too late to renew a lease or to prevent an election. */
-const BACKLOG_BYTES = 1024 * 1024;
+const BACKLOG_BYTES = 1024 * 1024; // DRAWN: 4096
 /** The messages that do not depend on the appends before them. Raft tolerates any order, but it would send entries again. */
 const MAY_OVERTAKE: ReadonlySet<MessageType | undefined> = new Set([
   MessageType.MsgHeartbeat,
@@ -62,7 +62,7 @@ const MAY_OVERTAKE: ReadonlySet<MessageType | undefined> = new Set([
   MessageType.MsgReadIndexResp,
 ]);
 /** A batch ends at this size, so that neither store needs a large buffer for it. */
-const BATCH_BYTES = 1024 * 1024;
+const BATCH_BYTES = 1024 * 1024; // DRAWN: 256
 /** After a failure, there is no address lookup or connection attempt for this long. */
 const RETRY_MS = 200;
 /** A chunk of a few megabytes arrives within this time even from a slow disk. */
@@ -352,6 +352,7 @@ class Link {
   /** Sends the messages that may overtake the backlog, and returns the others. */
   #sendUrgent(messages: readonly RaftMessage[]): readonly RaftMessage[] {
     const urgent = messages.filter(mayOvertake);
+    probe('raft messages overtook a backlog', urgent.length > 0);
     if (urgent.length === 0 || this.#client === undefined) return messages;
     if (this.#urgentStream?.closed !== false)
       this.#urgentStream = this.#client.stream(Tikv.BatchRaft, { message: () => {}, end: () => {} });

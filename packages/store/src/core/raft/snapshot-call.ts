@@ -7,7 +7,7 @@ import type { RaftStoreApi, SnapshotReceiver } from '@tessera/raftstore';
 import type { ThresholdKeeper } from './threshold-keeper.ts';
 
 /** The maximum number of bytes waiting for the disk. A few chunks keep both the network and the disk busy. */
-const WAITING_BYTES_MAX = 4 * 1024 * 1024;
+const WAITING_BYTES_MAX = 4 * 1024 * 1024; // DRAWN: 512
 
 export interface SnapshotCallOptions {
   /** Returns undefined until raftstore is open. */

@@ -6,7 +6,7 @@
  * A safe point is saved before this store collects up to it. Snapshots, repaired ranges and raft streams, which carry
  * the deletions of a GC without compaction filters, state the threshold of their sender. So none of this needs PD.
  */
-import { ignoreFault, TesseraError } from '@tessera/base';
+import { ignoreFault, probe, TesseraError } from '@tessera/base';
 import { formatSafePoints, type GcSafePoints, hasAdvanced, laterSafePoints, parseSafePoints } from '@tessera/codec';
 import { GcThreshold } from '@tessera/storage';
 import type { ClusterState } from '../common/cluster-state.ts';
@@ -58,6 +58,7 @@ export class ThresholdKeeper {
   receive(text: string): Promise<void> | undefined {
     const stated = parseSafePoints(text);
     if (stated === undefined) return this.refresh().then(() => {}, ignoreFault);
+    probe('a store learned the GC threshold from another store', hasAdvanced(this.threshold.safePoints, stated));
     this.threshold.raise(stated);
     return hasAdvanced(this.#saved, stated) ? this.#save(stated) : undefined;
   }

@@ -12,10 +12,10 @@ import { TXN_BATCH_COMMANDS } from './txn-commands.ts';
 
 const REQUEST_TAG = (1 << 3) | 2;
 /** Clients send at most a few hundred commands in a message. One with far more fields or ids is not split. */
-const FIELDS_MAX = 2048;
+const FIELDS_MAX = 2048; // DRAWN: 4, 16
 const IDS_BYTES_MAX = 10 * FIELDS_MAX;
 /** It holds a full message of point reads. */
-const OVERTAKING_BYTES_MAX = 32 * 1024;
+const OVERTAKING_BYTES_MAX = 32 * 1024; // DRAWN: 256
 /** The tag, the length and the id of a command. */
 const FRAMING_BYTES = 16;
 

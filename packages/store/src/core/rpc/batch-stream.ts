@@ -35,13 +35,13 @@ const BATCH_COMMANDS: Readonly<Record<string, BatchCommand | undefined>> = {
 };
 
 /** TiKV's limit. */
-const FRAME_RESPONSES_MAX = 128;
+const FRAME_RESPONSES_MAX = 128; // DRAWN: 1, 2
 /** Scan responses reach this size before they reach the count limit. */
-const FRAME_BYTES_MAX = 64 * 1024;
+const FRAME_BYTES_MAX = 64 * 1024; // DRAWN: 200
 /** A writer that grew beyond this is not kept between frames. It fits a full frame, so that scans do not regrow it. */
 const KEPT_WRITER_BYTES = 4 * FRAME_BYTES_MAX;
 /** The maximum number of in-flight commands per stream. Clients have at most a few thousand. */
-const IN_FLIGHT_MAX = 65_536;
+const IN_FLIGHT_MAX = 65_536; // DRAWN: 16
 /** Empty commands with a shorter delay complete immediately, without a timer. */
 const EMPTY_DELAY_MS_MIN = 10;
 const EMPTY_DELAY_MS_MAX = 60_000;

@@ -18,15 +18,15 @@ import type { RequestMeter, ServiceContext } from './service-context.ts';
 
 /** Buffer space for the execution details of a response. */
 const DETAILS_BYTES = 256;
-const LARGE_DATA_BYTES = 64 * 1024;
-const OWN_BUFFER_BYTES = 1024 * 1024;
+const LARGE_DATA_BYTES = 64 * 1024; // DRAWN: 100
+const OWN_BUFFER_BYTES = 1024 * 1024; // DRAWN: 1000
 /** The tag of `data`, the first field of a coprocessor response. */
 const DATA_TAG = (1 << 3) | 2;
 const NO_DATA = { data: undefined };
 /** A client that has this many unread bytes is not keeping up. */
-export const BACKLOG_BYTES: number = 64 * 1024;
+export const BACKLOG_BYTES: number = 64 * 1024; // DRAWN: 200
 /** A response up to this size goes straight to the socket, unless its client has stopped reading. */
-const UNRESERVED_BYTES = 16 * 1024;
+const UNRESERVED_BYTES = 16 * 1024; // DRAWN: 300
 /** A response with values up to this size takes no more memory than its request has reserved. */
 const TINY_BYTES = 256;
 

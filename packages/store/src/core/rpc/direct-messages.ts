@@ -18,8 +18,8 @@ export interface MessageClass {
 }
 
 /** Half of the smallest budgets of a store's requests (`request-budgets.ts`), which leaves space for tags. */
-const BYTES_MAX = 32 * 1024 * 1024;
-const ELEMENTS_MAX = 128 * 1024;
+const BYTES_MAX = 32 * 1024 * 1024; // DRAWN: 2000
+const ELEMENTS_MAX = 128 * 1024; // DRAWN: 8
 const U64_MAX = 0xffff_ffff_ffff_ffffn;
 
 // HOT

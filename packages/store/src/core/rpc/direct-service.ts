@@ -31,11 +31,11 @@ import type { ServiceContext } from './service-context.ts';
 import { TXN_BATCH_COMMANDS, TXN_COMMANDS } from './txn-commands.ts';
 
 /** The same limit as on a BatchCommands stream. */
-const IN_FLIGHT_MAX = 65_536;
+const IN_FLIGHT_MAX = 65_536; // DRAWN: 8
 /** Longer than any key that can be stored. A request with such keys may exceed its budget. */
 const KEY_BYTES_MAX = 1024 * 1024;
 /** Immediate reads are declined when the application has received this much in one event-loop iteration. */
-const DELIVERED_BYTES_MAX = 4 * 1024 * 1024;
+const DELIVERED_BYTES_MAX = 4 * 1024 * 1024; // DRAWN: 500
 
 interface Route {
   readonly command: Command;

@@ -20,7 +20,7 @@ import { isPessimistic, type Outcome, type Trace, TxnOutcomes } from './txn-outc
 type Lock = kvrpcpb.LockInfo;
 
 /** Keys that are inspected between two yields to the event loop: about a millisecond of work. */
-const KEYS_PER_STEP = 64;
+const KEYS_PER_STEP = 64; // DRAWN: 1
 
 /** Readers encounter live locks often, so the search that permits a push covers only this many regions per prefix. */
 const PUSH_SEARCH_REGIONS = 8;

@@ -30,7 +30,7 @@ const TIMEOUT_MS = 2000;
 /** The client retries its whole request, so a few attempts are enough to ride out a split or a leader transfer. */
 const ATTEMPTS = 4;
 const RETRY_MS = 50;
-const LOCKS_PER_PAGE = 256;
+const LOCKS_PER_PAGE = 256; // DRAWN: 2
 
 type LocalCommand = 'checkTxnStatus' | 'checkSecondaryLocks' | 'resolveLock' | 'pessimisticRollback' | 'scanLock';
 

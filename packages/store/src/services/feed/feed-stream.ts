@@ -17,9 +17,9 @@ import type { FeedOutput, Subscription } from './subscription.ts';
 
 const EVENTS_TAG = (1 << 3) | 2;
 /** A message is sent when it reaches this size, so that the client can start processing. TiKV's limit is 6 MiB. */
-const MESSAGE_BYTES = 1024 * 1024;
+const MESSAGE_BYTES = 1024 * 1024; // DRAWN: 512
 /** The size at which the rows of one event are cut off, as in TiKV. */
-const EVENT_BYTES = 32 * 1024;
+const EVENT_BYTES = 32 * 1024; // DRAWN: 200
 const KEPT_WRITER_BYTES = 64 * 1024;
 
 const MULTIPLEXING = 'stream-multiplexing';

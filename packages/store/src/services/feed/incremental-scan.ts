@@ -26,8 +26,8 @@ import { rawVersion } from './raw-changes.ts';
 import { lockedSince } from './txn-changes.ts';
 
 /** A page ends at this size or after this many versions, which takes about a millisecond. */
-const PAGE_BYTES = 128 * 1024;
-const PAGE_VERSIONS = 4096;
+const PAGE_BYTES = 128 * 1024; // DRAWN: 512
+const PAGE_VERSIONS = 4096; // DRAWN: 4
 
 interface Page {
   readonly rows: readonly ChangeRow[];

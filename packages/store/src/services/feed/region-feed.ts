@@ -59,8 +59,8 @@ type Item =
   | { readonly kind: 'settled'; readonly ts: bigint; readonly rawTs: bigint | undefined };
 
 /** A page of previous values ends after this many lookups or at this size. */
-const LOOKUPS_A_PAGE = 64;
-const LOOKUP_PAGE_BYTES = 128 * 1024;
+const LOOKUPS_A_PAGE = 64; // DRAWN: 2
+const LOOKUP_PAGE_BYTES = 128 * 1024; // DRAWN: 512
 const ITEM_BYTES = 64;
 
 export class RegionFeed implements ChangeListener, RegionHolder {

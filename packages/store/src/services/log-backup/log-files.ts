@@ -55,9 +55,9 @@ import { inOwnStorage } from './log-marker.ts';
 import type { LoggedChanges } from './region-log.ts';
 
 /** A part of this size is compressed in a few milliseconds. The store yields between parts. */
-const PART_BYTES = 256 * 1024;
+const PART_BYTES = 256 * 1024; // DRAWN: 512
 /** The store also yields after it has assigned this many bytes to parts. Each event counts with a fixed cost. */
-const STEP_BYTES = 256 * 1024;
+const STEP_BYTES = 256 * 1024; // DRAWN: 512
 const EVENT_COST_BYTES = 256;
 const IV_BYTES = 16;
 const TABLE_PREFIX = 0x74;

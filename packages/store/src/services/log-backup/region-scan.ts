@@ -7,8 +7,8 @@ import type { RegionSnapshot } from '@tessera/storage';
 import { IncrementalScan } from '../feed/incremental-scan.ts';
 import type { RegionLog } from './region-log.ts';
 
-const PAGE_BYTES = 128 * 1024;
-const PAGE_VERSIONS = 4096;
+const PAGE_BYTES = 128 * 1024; // DRAWN: 512
+const PAGE_VERSIONS = 4096; // DRAWN: 4
 /** The range of raw keys in API V2. */
 const RAW_FROM = dataKey(Uint8Array.of(RAW_KEY_BYTE));
 const RAW_TO = dataKey(Uint8Array.of(0x73));

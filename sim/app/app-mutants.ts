@@ -1,0 +1,45 @@
+/** Bugs that the application workload must find. See `mutants/mutants.ts`. */
+import { UndeterminedError } from '@tessera/client';
+import { CallOrder } from '@tessera/client/testing/internals';
+import { GcThreshold } from '@tessera/storage';
+import type { Mutant } from '../mutants/mutant.ts';
+
+function replace<T extends object, K extends keyof T>(prototype: T, name: K, method: T[K]): () => void {
+  const original = prototype[name];
+  prototype[name] = method;
+  return () => {
+    prototype[name] = original;
+  };
+}
+
+const { run } = CallOrder.prototype;
+
+function withoutRequests(error: unknown): never {
+  throw error instanceof UndeterminedError ? new UndeterminedError(error.message) : error;
+}
+
+export const APP_MUTANTS: readonly Mutant[] = [
+  {
+    name: 'locks-collected',
+    what: 'a stalled transaction locks its keys although GC has removed the deletions that it conflicts with',
+    scenario: 'embedded',
+    apply: () => replace(GcThreshold.prototype, 'rejectionOfLocks', () => undefined),
+  },
+  {
+    name: 'calls-overtake',
+    what: 'a call is sent while an earlier one on the same key is in flight',
+    scenario: 'cluster',
+    apply: () => replace(CallOrder.prototype, 'run', (_kind, _keys, work) => work(0)),
+  },
+  {
+    name: 'abort-forgotten',
+    what: 'later calls on a key do not wait for the request of an aborted write',
+    scenario: 'cluster',
+    apply: () =>
+      replace(CallOrder.prototype, 'run', function (this: CallOrder, kind, keys, work, ...rest) {
+        return run.call(this, kind, keys, (creditMs) => work(creditMs).catch(withoutRequests), ...rest) as ReturnType<
+          typeof work
+        >;
+      }),
+  },
+];

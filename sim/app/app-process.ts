@@ -1,0 +1,166 @@
+/** One incarnation of an application's process, with its handle of the database. */
+import { describeError, must, type Prng, TesseraError } from '@tessera/base';
+import { type Client, CrossRegionError, InvalidArgumentError, UndeterminedError } from '@tessera/client';
+import type { Env } from '@tessera/env';
+import type { Database } from '@tessera/kv';
+import { type Answer, REFUSED, UNKNOWN } from '../raw/kv.ts';
+import type { PlannedRun } from '../runner/planned-run.ts';
+import { SimProcess } from '../world/sim-process.ts';
+
+export interface Handle {
+  readonly env: Env;
+  readonly client: Client;
+  /** It is absent on a cluster that has the raw keys of API V1. */
+  readonly db: Database | undefined;
+}
+
+/** Where the processes run. */
+export interface Site {
+  open(app: AppProcess): Promise<Handle>;
+  /** Releases what the operating system releases when a process ends. */
+  ended(process: SimProcess): void;
+}
+
+export interface Limits {
+  readonly timeoutMs?: number;
+  readonly signal?: AbortSignal;
+}
+
+/** A restart of PD advances the database's time by up to its window of three seconds. */
+const CLOCK_SLACK_MS = 3500;
+/** Longer than the default GC life time. */
+const SKIP_MS = 15 * 60_000;
+const LONG_STALL_MS = 7000;
+const DRIFT_MAX = 0.05;
+
+/** Whether faults and contention can explain the error. */
+function isExpected(error: unknown): boolean {
+  return (
+    error instanceof CrossRegionError || (error instanceof TesseraError && !(error instanceof InvalidArgumentError))
+  );
+}
+
+export class AppProcess {
+  readonly id: number;
+  readonly process: SimProcess;
+  readonly run: PlannedRun;
+  readonly #site: Site;
+  readonly #waiting = new Set<(answer: Answer<never>) => void>();
+  readonly opened: Promise<boolean>;
+  #handle: Handle | undefined;
+  /** Whether the faults have ended, so that the process no longer stalls or limits its calls. */
+  isCalm = false;
+
+  constructor(id: number, run: PlannedRun, site: Site) {
+    this.id = id;
+    this.run = run;
+    this.#site = site;
+    this.process = new SimProcess(run.scheduler);
+    this.opened = this.attempt(() => site.open(this)).then((answer) => {
+      if (answer.kind === 'ok') this.#handle = answer.value;
+      else this.kill();
+      return answer.kind === 'ok';
+    });
+  }
+
+  get env(): Env {
+    return must(this.#handle, 'the database is open').env;
+  }
+
+  get client(): Client {
+    return must(this.#handle, 'the database is open').client;
+  }
+
+  get db(): Database {
+    return must(this.#handle?.db, 'the key-value API is open');
+  }
+
+  /** The true time, including the jumps. */
+  get nowMs(): number {
+    return this.run.scheduler.nowMs + this.run.scheduler.skippedMs;
+  }
+
+  /** Returns by how much the database's measure of a duration may be wrong. PD's members have unrelated clocks. */
+  slackMs(durationMs: number): number {
+    return (this.run.scenario.pds ?? 1) > 1 ? Infinity : CLOCK_SLACK_MS + durationMs * DRIFT_MAX;
+  }
+
+  /** Never rejects, and resolves even if the process ends. Only `UndeterminedError` leaves an outcome open. */
+  attempt<T>(call: () => Promise<T>): Promise<Answer<T>> {
+    if (!this.process.alive) return Promise.resolve(REFUSED);
+    const { promise, resolve } = Promise.withResolvers<Answer<T>>();
+    this.#waiting.add(resolve);
+    const settle = async (): Promise<void> => {
+      try {
+        resolve({ kind: 'ok', value: await call() });
+      } catch (error) {
+        this.report(error);
+        resolve(error instanceof UndeterminedError ? UNKNOWN : REFUSED);
+      }
+      this.#waiting.delete(resolve);
+    };
+    void settle();
+    return promise;
+  }
+
+  report(error: unknown): void {
+    if (!this.process.alive) return;
+    if (error instanceof SuppressedError) for (const part of [error.suppressed, error.error]) this.report(part);
+    else if (isExpected(error)) this.run.trace.note(`application ${this.id}: ${describeError(error)}`);
+    else this.run.fail(error);
+  }
+
+  sleep(ms: number): Promise<void> {
+    return this.process.sleep(ms, 'timer');
+  }
+
+  /** Sometimes returns a timeout or an abort that is likely to interrupt the call. */
+  drawLimits(prng: Prng): Limits {
+    if (this.isCalm || prng.chance(0.8)) return {};
+    const ms = prng.pick([1, 3, 10, 50]) * (1 + prng.float());
+    if (prng.chance(0.5)) return { timeoutMs: ms };
+    const abort = new AbortController();
+    this.process.after(ms - 1, 'timer', () => abort.abort());
+    return { signal: abort.signal };
+  }
+
+  /** Sometimes delays the caller, or stops the whole process for up to 90 minutes. */
+  async hesitate(prng: Prng): Promise<void> {
+    if (this.isCalm || prng.chance(0.8)) return;
+    if (prng.chance(this.run.draws.pick('share of stalls', [0.05, 0.3]))) this.stall(prng);
+    await this.sleep(prng.pick([5, 50, 500]));
+  }
+
+  stall(prng: Prng): void {
+    if (this.process.paused) return;
+    const ms = prng.pick([500, 2000, LONG_STALL_MS]);
+    this.run.trace.note(`application ${this.id} stalls for ${ms} ms`);
+    this.process.pause();
+    const { scheduler, scenario } = this.run;
+    scheduler.after(ms, () => this.process.resume(prng));
+    // The other processes and GC work between the skips.
+    if (ms < LONG_STALL_MS || scenario.parts?.includes('gc') !== true) return;
+    for (let atMs = 1500; atMs < ms; atMs += 1000) scheduler.after(atMs, () => scheduler.skip(SKIP_MS));
+  }
+
+  /** Ends the process without closing anything. */
+  kill(): void {
+    if (!this.process.alive) return;
+    this.run.trace.note(`application ${this.id} ends`);
+    this.process.kill();
+    this.#site.ended(this.process);
+    for (const resolve of this.#waiting) resolve(UNKNOWN);
+  }
+
+  /** Closes the database while calls may be pending, and ends the process. Returns the number of leaked timers. */
+  async close(): Promise<number> {
+    if (!(await this.opened)) return 0;
+    const { kind } = await this.attempt(async () => {
+      await this.#handle?.db?.close({ timeoutMs: 500 });
+      await this.client.close();
+      await this.sleep(200);
+    });
+    this.kill();
+    return kind === 'ok' ? this.process.timers : 0;
+  }
+}

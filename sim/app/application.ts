@@ -1,0 +1,138 @@
+/** The workload of an application: processes that run the drawn parts, and that stall, close and are killed. */
+import type { Prng } from '@tessera/base';
+import type { Load } from '../runner/load.ts';
+import type { PlannedRun } from '../runner/planned-run.ts';
+import type { AppPart } from '../scenarios/scenario.ts';
+import { AppProcess, type Site } from './app-process.ts';
+import { BULK_DRIVER, RAW_DRIVER } from './client-drivers.ts';
+import { Counters } from './counters.ts';
+import { Flashbacks } from './flashbacks.ts';
+import { ENTRY_DRIVERS, TABLE_DRIVER } from './kv-drivers.ts';
+import { Locks } from './locks.ts';
+import { Migrations } from './migrations.ts';
+import { OrderedCalls } from './ordered-calls.ts';
+import { LAYOUT, type Part, type SplitKey } from './part.ts';
+import { Queues } from './queues.ts';
+import { ENTRY_SLOTS, Slots, TABLE_SLOTS } from './slots.ts';
+
+/** The share of the calls before which a process is killed, closed or stalled. */
+const DISTURBED_SHARE = 0.015;
+
+/** The retention is shorter than the stalls of the processes. */
+const COLLECTOR: Part = {
+  async act(app, prng) {
+    await app.client.gc({ keepMs: prng.pick([500, 3000]), timeoutMs: 5000 });
+    if (prng.chance(0.3)) await app.db.removeExpired();
+    await app.sleep(400);
+  },
+  finish: async (app) => (await app.client.gc({ keepMs: 5000 })).safePoint > 0n,
+  splitKey: () => ({ key: LAYOUT.data.key(['m']), isRaw: false }),
+};
+
+function partsOf(name: AppPart, hasTables: boolean): Part[] {
+  switch (name) {
+    case 'ordered':
+      return [...ENTRY_DRIVERS, ...(hasTables ? [TABLE_DRIVER] : [])].map((driver) => new OrderedCalls(driver));
+    case 'raw':
+      return [new OrderedCalls(RAW_DRIVER)];
+    case 'bulk':
+      return [new OrderedCalls(BULK_DRIVER)];
+    case 'slots':
+      return [ENTRY_SLOTS, ...(hasTables ? [TABLE_SLOTS] : [])].map((kind) => new Slots(kind));
+    case 'counters':
+      return [new Counters()];
+    case 'locks':
+      return [new Locks()];
+    case 'queues':
+      return [new Queues()];
+    case 'migrations':
+      return [new Migrations()];
+    case 'flashbacks':
+      return [new Flashbacks()];
+    case 'gc':
+      return [COLLECTOR];
+  }
+}
+
+export class Application implements Load {
+  readonly counts = { calls: 0, ok: 0, refused: 0, unknown: 0, undecided: 0 };
+  readonly #run: PlannedRun;
+  readonly #site: Site;
+  readonly #parts: readonly (readonly Part[])[];
+  readonly #processes = new Map<number, AppProcess>();
+  /** The processes that are running an operation of each part. */
+  readonly #busy: ReadonlyMap<Part, Set<number>>;
+  #isCalm = false;
+
+  constructor(run: PlannedRun, site: Site) {
+    const { parts = [], load } = run.scenario;
+    this.#run = run;
+    this.#site = site;
+    this.#parts = parts.map((name) => partsOf(name, load === 'application'));
+    this.#busy = new Map(this.#parts.flat().map((part) => [part, new Set()]));
+  }
+
+  /** The timers of all processes. */
+  get timers(): number {
+    return [...this.#processes.values()].reduce((sum, { process }) => sum + process.timers, 0);
+  }
+
+  #processOf(id: number): AppProcess {
+    let app = this.#processes.get(id);
+    if (app?.process.alive !== true) app = new AppProcess(id, this.#run, this.#site);
+    this.#processes.set(id, app);
+    app.isCalm = this.#isCalm;
+    return app;
+  }
+
+  act(prng: Prng, id: number): void {
+    const app = this.#processOf(id);
+    if (app.process.paused) return;
+    if (!this.#isCalm && prng.chance(DISTURBED_SHARE)) {
+      prng.pick([() => app.kill(), () => void app.close(), () => app.stall(prng)])();
+      return;
+    }
+    const part = prng.pick(prng.pick(this.#parts));
+    if (this.#busy.get(part)?.has(id) === false) void this.#call(app, part, () => part.act(app, prng));
+  }
+
+  async #call<T>(app: AppProcess, part: Part, work: () => Promise<T>): Promise<T | undefined> {
+    this.#busy.get(part)?.add(app.id);
+    this.counts.calls++;
+    await app.opened;
+    const answer = await app.attempt(work);
+    this.counts[answer.kind]++;
+    this.#busy.get(part)?.delete(app.id);
+    return answer.kind === 'ok' ? answer.value : undefined;
+  }
+
+  lastCalls(prng: Prng): (() => Promise<boolean>)[] {
+    this.#isCalm = true;
+    for (const app of this.#processes.values()) app.isCalm = true;
+    return [...this.#busy].map(([part, busy]) => async () => {
+      const app = this.#processOf(0);
+      if (busy.size > 0 || app.process.paused) return false;
+      return (await this.#call(app, part, () => part.finish(app, prng))) === true;
+    });
+  }
+
+  /** A violation fails the run as soon as it is seen. */
+  checkHistory(): void {}
+
+  splitKey(prng: Prng): SplitKey {
+    return prng.pick(prng.pick(this.#parts)).splitKey(prng);
+  }
+
+  killAll(): void {
+    for (const app of this.#processes.values()) app.kill();
+  }
+
+  /** Closes all processes, and describes any leak. */
+  async close(): Promise<string | undefined> {
+    for (const app of this.#processes.values()) {
+      const timers = await app.close();
+      if (timers > 0) return `application ${app.id} left ${timers} timers`;
+    }
+    return undefined;
+  }
+}

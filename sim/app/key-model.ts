@@ -1,0 +1,62 @@
+/**
+ * The possible values of keys that have one writer. Each key has its last certain write, followed by the writes with an
+ * unknown outcome. Such a write may take effect at any later time, but not after one that was called later.
+ */
+import { expect } from './part.ts';
+
+export interface Write {
+  /** It is unique, or undefined for a deletion. */
+  readonly value: string | undefined;
+  /** The earliest and the latest time at which the value expires. */
+  readonly expiresMs?: readonly [number, number] | undefined;
+  /** Whether a snapshot sees the write on all its keys or on none. */
+  readonly isAtomic?: boolean;
+}
+
+const ABSENT: Write = { value: undefined };
+
+export class KeyModel {
+  readonly #name: string;
+  readonly #writes = new Map<number, readonly Write[]>();
+
+  constructor(name: string) {
+    this.#name = name;
+  }
+
+  #of(key: number): readonly Write[] {
+    return this.#writes.get(key) ?? [ABSENT];
+  }
+
+  get isCertain(): boolean {
+    return [...this.#writes.values()].every(({ length }) => length === 1);
+  }
+
+  write(keys: readonly number[], write: Write, isCertain: boolean): void {
+    for (const key of keys) this.#writes.set(key, isCertain ? [write] : [...this.#of(key), write]);
+  }
+
+  /** Checks the values that a call has read between two times. */
+  read(values: ReadonlyMap<number, string | undefined>, fromMs: number, toMs: number): void {
+    const seen = new Set(values.values());
+    for (const [key, value] of values) {
+      const all = this.#of(key);
+      const applied = all.findLastIndex(
+        (write) => write.isAtomic && write.value !== undefined && seen.has(write.value),
+      );
+      const writes = all.slice(Math.max(0, applied));
+      const at = writes.findIndex(({ value: written, expiresMs = [Infinity, Infinity] }) =>
+        written === value ? fromMs <= expiresMs[1] : value === undefined && toMs >= expiresMs[0],
+      );
+      if (at < 0) {
+        const possible = writes.map(
+          (write) => `${write.value?.trimEnd()}${write.expiresMs ? ` until ${write.expiresMs}` : ''}`,
+        );
+        expect(
+          false,
+          `${this.#name}: key ${key} is ${value?.trimEnd()} at ${toMs}, but must be ${possible.join(' or ')}`,
+        );
+      }
+      this.#writes.set(key, writes.slice(at));
+    }
+  }
+}

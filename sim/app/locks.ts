@@ -1,0 +1,66 @@
+/** Fenced locks. Tokens increase, and a transaction that has checked a lock never commits after the next acquisition. */
+import type { Prng } from '@tessera/base';
+import type { Lock } from '@tessera/kv';
+import type { AppProcess } from './app-process.ts';
+import { expect, LAYOUT, type Part, type SplitKey } from './part.ts';
+
+const NAMES = ['a', 'b'] as const;
+type Name = (typeof NAMES)[number];
+
+export class Locks implements Part {
+  /** The highest token that any process has received. */
+  readonly #tokens = { a: 0n, b: 0n };
+  /** Until this time, the holder of that token certainly keeps the lock. */
+  readonly #heldUntilMs = { a: 0, b: 0 };
+
+  async act(app: AppProcess, prng: Prng): Promise<void> {
+    const name = prng.pick(NAMES);
+    const callers = prng.chance(0.2) ? [name, name] : [name];
+    await Promise.all(callers.map(() => app.attempt(() => this.#hold(app, name, prng))));
+  }
+
+  async #hold(app: AppProcess, name: Name, prng: Prng): Promise<boolean> {
+    const { db, nowMs } = app;
+    const options = { leaseMs: prng.pick([300, 1500, 6000]), autoRenew: prng.chance(0.7) };
+    const floor = this.#tokens[name];
+    await using lock = await prng.pick([
+      () => db.tryLock(name, options),
+      () => db.transaction((tx) => tx.tryLock(name, options)),
+      () => db.lock(name, { ...options, waitMs: prng.pick([100, 3000]), signal: app.drawLimits(prng).signal }),
+    ])();
+    if (lock === undefined) return false;
+    expect(lock.token > floor, `lock ${name} has token ${lock.token} after ${floor}`);
+    if (lock.token > this.#tokens[name]) {
+      expect(app.nowMs >= this.#heldUntilMs[name], `lock ${name} was acquired during another lease`);
+      this.#tokens[name] = lock.token;
+      this.#heldUntilMs[name] = nowMs + options.leaseMs - app.slackMs(options.leaseMs);
+    }
+    try {
+      await app.hesitate(prng);
+      if (prng.chance(0.3)) await lock.renew();
+      await this.#write(app, name, lock, prng);
+    } finally {
+      if (this.#tokens[name] === lock.token) this.#heldUntilMs[name] = 0;
+    }
+    return true;
+  }
+
+  async #write(app: AppProcess, name: Name, lock: Lock, prng: Prng): Promise<void> {
+    const tokenBeforeCommit = await app.db.transaction(async (tx) => {
+      await lock.within(tx).check();
+      // Each process has its own key, so only the fence can cause a conflict.
+      await tx.set(['fenced', name, app.id], lock.token);
+      await app.hesitate(prng);
+      return this.#tokens[name];
+    }, app.drawLimits(prng));
+    expect(tokenBeforeCommit === lock.token, `a former owner of lock ${name} has committed a fenced write`);
+  }
+
+  async finish(app: AppProcess, prng: Prng): Promise<boolean> {
+    return (await this.#hold(app, 'a', prng)) && (await this.#hold(app, 'b', prng));
+  }
+
+  splitKey(prng: Prng): SplitKey {
+    return { key: prng.pick([LAYOUT.locks, LAYOUT.fences]).key([prng.pick(NAMES)]), isRaw: false };
+  }
+}

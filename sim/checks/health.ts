@@ -1,0 +1,30 @@
+/** A store of a healed cluster must report that it serves, in each of the ways in which client-go asks. */
+import type { ClientEnv } from '@tessera/client';
+import { GrpcClient } from '@tessera/grpc';
+import { Health, HealthCheckResponse_ServingStatus } from '@tessera/proto/grpc.health.v1';
+import { Tikv } from '@tessera/proto/tikvpb';
+import { STORE_PORT } from '../clusters/product-nodes.ts';
+import { exchange } from '../txn/region-calls.ts';
+import { hostOf } from '../world/sim-socket.ts';
+import type { StoreView } from './checkers.ts';
+
+const CALL = { timeoutMs: 5000 };
+const FEEDBACK = { requests: [{ cmd: { kind: 'getHealthFeedback', value: {} } as const }], requestIds: [1] };
+
+export async function reportsHealth(
+  env: ClientEnv,
+  { id, store }: StoreView,
+  token: string | undefined,
+  hasBatches: boolean,
+): Promise<boolean> {
+  const channel = new GrpcClient({ ...env, host: hostOf(id), port: STORE_PORT, token });
+  try {
+    const { status } = await channel.unary(Health.Check, {}, CALL);
+    const [response] = hasBatches
+      ? await exchange(channel, Tikv.BatchCommands, FEEDBACK, CALL)
+      : [await channel.unary(Tikv.GetHealthFeedback, {}, CALL)];
+    return status === HealthCheckResponse_ServingStatus.SERVING && response?.healthFeedback?.storeId === store?.storeId;
+  } finally {
+    channel.close();
+  }
+}

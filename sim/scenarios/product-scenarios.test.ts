@@ -1,3 +1,0 @@
-import { testEachScenario } from './scenario-runs.ts';
-
-testEachScenario(true);
