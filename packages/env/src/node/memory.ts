@@ -81,14 +81,10 @@ export function collectGarbage(generation?: 'young'): void {
   collect({ type: 'minor' });
 }
 
-/** A heap of this size is marked in one pause of tens of milliseconds. */
-const SMALL_HEAP_BYTES = 96 * 1024 * 1024;
-
-/** V8 measures memory by collecting it. By default, it starts a concurrent collection within about twenty seconds. */
+/** V8 measures memory by collecting it. It waits for its next collection, or schedules a concurrent one within about twenty seconds. */
 function requestCollection(): void {
   try {
-    const execution = getHeapStatistics().used_heap_size <= SMALL_HEAP_BYTES ? 'eager' : 'default';
-    withoutWarnings(() => measureMemory({ execution })).catch(() => {});
+    withoutWarnings(() => measureMemory()).catch(() => {});
   } catch {
     // Bun and Deno do not implement the measurement.
   }
