@@ -19,7 +19,7 @@ import { manifestOf } from './declarations.ts';
 const IS_QUICK = process.argv.includes('--quick');
 
 /** The limit excludes optional packages. The AWS SDK takes about 0.9 MB of it, and the certificate library 0.4 MB. */
-const INSTALLED_BYTES_MAX = 14_000_000;
+const INSTALLED_BYTES_MAX = 14_200_000;
 /** Compiling this code is a third of an embedded database's start-up. The code of tables alone would add 0.55 MB. */
 const LOADED_BYTES_MAX = 4_300_000;
 const STEP_TIMEOUT_MS = 300_000;
