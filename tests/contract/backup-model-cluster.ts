@@ -10,7 +10,6 @@ import { EMPTY_BYTES, fromUtf8, must, Prng, utf8 } from '@tessera/base';
 import { type Client, type ConnectOptions, connect } from '@tessera/client';
 import { requestPd } from '@tessera/client/channels';
 import { portsOf } from '@tessera/client/extension';
-
 import { openEmbedded } from '@tessera/embedded';
 import { type Disk, DiskError, type Env, sleep } from '@tessera/env';
 import { createMemoryEnv, ManualClock, MemoryDisk } from '@tessera/env/memory';
@@ -18,6 +17,7 @@ import { openStorage, storageOf } from '@tessera/external-storage';
 import { GrpcServer } from '@tessera/grpc';
 import { PdClient } from '@tessera/pd-client';
 import { PeerRole } from '@tessera/proto/metapb';
+import { hashInline } from '../../sim/clusters/features.ts';
 import { InProcessCluster, type Settings } from '../support/in-process-cluster.ts';
 
 export type Api = 'V1' | 'V1ttl' | 'V2';
@@ -92,6 +92,8 @@ export class Simulation {
       isDone = true;
     };
     work.then(done, done);
+    // While the thread pool works, the clock of an idle database would race to the deadline.
+    using _ = hashInline();
     const deadlineMs = this.clock.monotonicMs() + HANG_MS;
     for (await setImmediate(); !isDone; await setImmediate()) {
       if (this.clock.monotonicMs() > deadlineMs) throw new Error('the operation hangs');

@@ -43,6 +43,11 @@ export class ThresholdKeeper {
     return safePoints;
   }
 
+  /** Whether PD has a safe point that this store does not use yet. */
+  async isBehind(): Promise<boolean> {
+    return hasAdvanced(this.threshold.safePoints, await this.#fetch());
+  }
+
   /** Like {@link poll}, but raises the threshold at once. */
   async refresh(): Promise<GcSafePoints> {
     const safePoints = await this.#fetch();

@@ -7,9 +7,9 @@
  * the engine's size, and a preallocated segment of up to twice that.
  */
 
-import type { GcSafePoints } from '@tessera/codec';
 import { CF, LsmEngine } from '@tessera/engine';
 import type { Replication } from '../../core/raft/replication.ts';
+import type { ThresholdKeeper } from '../../core/raft/threshold-keeper.ts';
 import type { DiskGuard } from '../../core/resources/disk-guard.ts';
 import type { ServiceHost } from '../../core/service-host.ts';
 
@@ -27,14 +27,13 @@ const BUSY_WRITES = 100_000;
 export interface SpaceReclaimerParts extends Replication {
   readonly engine: LsmEngine;
   readonly space: DiskGuard;
-  /** Fetches the current safe points from PD, and raises the GC threshold to them. */
-  safePoints(): Promise<GcSafePoints>;
+  readonly thresholds: ThresholdKeeper;
 }
 
 export function openSpaceReclaimer({ replication }: ServiceHost, space: DiskGuard): SpaceReclaimer | undefined {
   const { engine } = replication;
   if (!(engine instanceof LsmEngine)) return undefined;
-  return new SpaceReclaimer({ ...replication, engine, space, safePoints: () => replication.thresholds.refresh() });
+  return new SpaceReclaimer({ ...replication, engine, space });
 }
 
 export class SpaceReclaimer {
@@ -65,6 +64,11 @@ export class SpaceReclaimer {
   /** The safe point that the last pass has applied. */
   get safePoint(): bigint {
     return this.#safePoint;
+  }
+
+  /** Whether the store has yet to learn a safe point, which takes several of its polls. */
+  awaitsSafePoint(): Promise<boolean> {
+    return this.#parts.thresholds.isBehind();
   }
 
   get hasLargeLog(): boolean {
@@ -102,7 +106,7 @@ export class SpaceReclaimer {
     if (store.stopped || store.space.isTight) return;
     const isBusy = !isIdle && engine.sequence - this.#sequence > BUSY_WRITES;
     this.#sequence = engine.sequence;
-    if (isIdle) gc.advance(await this.#parts.safePoints());
+    if (isIdle) gc.advance(await this.#parts.thresholds.refresh());
     this.#safePoint = gc.safePoint;
     if (this.hasLargeLog && !isBusy) await store.gc.emptyLog();
     const sizeBytes = engine.storedBytes;
