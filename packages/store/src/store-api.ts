@@ -12,6 +12,8 @@ interface Reclaimer {
   readonly safePoint: bigint;
   releasingMemory(pass: () => Promise<void>): Promise<void>;
   run(isIdle: boolean): Promise<void>;
+  /** Whether the store has yet to learn a safe point, which takes several of its polls. */
+  awaitsSafePoint(): Promise<boolean>;
 }
 
 export interface Store {

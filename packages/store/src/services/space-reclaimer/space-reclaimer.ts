@@ -66,7 +66,6 @@ export class SpaceReclaimer {
     return this.#safePoint;
   }
 
-  /** Whether the store has yet to learn a safe point, which takes several of its polls. */
   awaitsSafePoint(): Promise<boolean> {
     return this.#parts.thresholds.isBehind();
   }
