@@ -242,7 +242,7 @@ test('copy: a range deletion during the snapshot moves the copy past it', () =>
     const onEvent = (): void => {
       deleting ??= put(source, 'state', 'deleting').then(() => source.deleteRange('x', 'y'));
     };
-    await run(source, target, 'snapshot', { bufferBytes: 1000, onEvent });
+    await run(source, target, 'snapshot', { bufferBytes: 200_000, onEvent });
     await deleting;
     assert.deepEqual((await contents(target)).slice(2000), ['state=deleting']);
   }));
