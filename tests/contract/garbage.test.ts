@@ -145,6 +145,8 @@ for (const apiVersion of [1, 2] as const) {
   test(`garbage: is collected automatically if a GC lifetime is set, API V${apiVersion}`, async () => {
     const { db, before, inTime } = await open(15 * 60_000);
     assert.equal(await inTime(db.resolveLocks()), 0);
+    // A small database writes nothing while it is idle. It collects soon after the call that has woken it.
+    await inTime(sleep(portsOf(db).clock, 5000));
     await assert.rejects(inTime(before.get('k')), { name: 'SnapshotTooOldError' });
     const { gcSafePoint } = await inTime(db.pd.getGcState(undefined));
     assert.ok(gcSafePoint > before.ts);

@@ -96,6 +96,8 @@ export class Collector {
     const { servers, keepVersionsMs: keepMs } = this.#membership;
     const [reclaimer, client] = [servers?.store.reclaimer, this.#client];
     if (servers === undefined || client === undefined || reclaimer === undefined) return Infinity;
+    // Only periodic work resolves the locks of a crashed handle.
+    if (await reclaimer.hasLocks()) return 0;
     // The application's own call of `gc` must take effect, however small the directory is.
     if (keepMs === Infinity && (await reclaimer.awaitsSafePoint())) return 0;
     if (!reclaimer.mayHaveWork && !reclaimer.hasBurst) return Infinity;

@@ -14,6 +14,7 @@ interface Reclaimer {
   run(isIdle: boolean): Promise<void>;
   /** Whether the store has yet to learn a safe point, which takes several of its polls. */
   awaitsSafePoint(): Promise<boolean>;
+  hasLocks(): Promise<boolean>;
 }
 
 export interface Store {

@@ -7,7 +7,7 @@
  * the engine's size, and a preallocated segment of up to twice that.
  */
 
-import { CF, LsmEngine } from '@tessera/engine';
+import { CF, LsmEngine, runRead } from '@tessera/engine';
 import type { Replication } from '../../core/raft/replication.ts';
 import type { ThresholdKeeper } from '../../core/raft/threshold-keeper.ts';
 import type { DiskGuard } from '../../core/resources/disk-guard.ts';
@@ -64,6 +64,16 @@ export class SpaceReclaimer {
   /** The safe point that the last pass has applied. */
   get safePoint(): bigint {
     return this.#safePoint;
+  }
+
+  async hasLocks(): Promise<boolean> {
+    const { engine } = this.#parts;
+    using snapshot = engine.snapshot();
+    return await runRead(engine, snapshot, () => {
+      using locks = snapshot.iterator(CF.lock, {});
+      locks.seekToFirst();
+      return locks.valid;
+    });
   }
 
   awaitsSafePoint(): Promise<boolean> {
