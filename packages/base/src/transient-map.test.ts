@@ -55,3 +55,21 @@ test('transient map: entries may be deleted while it is iterated', () => {
     Array.from({ length: 600 }, (_, n) => n),
   );
 });
+
+test('transient map: no insertion copies the keys of a large transaction', () => {
+  const map = new TransientMap<number, Item>();
+  const { set } = Map.prototype;
+  let [calls, most] = [0, 0];
+  Map.prototype.set = function (key, value) {
+    most = Math.max(most, ++calls);
+    return set.call(this, key, value);
+  };
+  try {
+    for (let n = 0; n < 100_000; n++, calls = 0) map.set(n, { n });
+  } finally {
+    Map.prototype.set = set;
+  }
+  assert.ok(most < 10_000, `${most} entries were copied at once`);
+  for (let n = 0; n < 100_000; n++) assert.equal(map.get(n)?.n, n);
+  assert.equal(map.size, 100_000);
+});

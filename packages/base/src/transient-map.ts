@@ -12,6 +12,8 @@
 
 /** The minimum number of insertions into a `Map` before the next one is started. */
 const FILL_MIN = 256;
+/** Copying more entries at once would stall the event loop. A `Map` of this size is rarely rehashed, so it can stay. */
+const COPIED_MAX = 8192;
 
 // HOT
 export class TransientMap<K, V extends object> {
@@ -51,9 +53,8 @@ export class TransientMap<K, V extends object> {
 
   #beginNext(): void {
     // Long-lived entries move to the new map. The cost is amortized over at least as many insertions.
-    const staying = this.#older;
-    this.#older = this.#newer;
-    this.#newer = new Map(staying);
+    if (this.#older.size <= COPIED_MAX) [this.#older, this.#newer] = [this.#newer, new Map(this.#older)];
+    else if (this.#newer.size <= COPIED_MAX) this.#newer = new Map(this.#newer);
     this.#room = Math.max(FILL_MIN, this.size);
   }
 
