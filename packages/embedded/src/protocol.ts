@@ -13,7 +13,7 @@
  *
  * If both ends have `revokesLeases`, a session also carries the messages of `lease-revocations.ts` in both directions.
  *
- * A handle with `followsIdle` enters and leaves idle mode with the owner, which sends no periodic status meanwhile:
+ * A handle with `followsIdle` enters and leaves idle mode with the owner, which sends no periodic status in that mode:
  *
  *   deadline  the owner is about to become idle, and requests the time until the handle has work
  *   due       the handle's response

@@ -83,7 +83,7 @@ export class IdleMode implements Idle {
     return { [Symbol.dispose]: () => void this.#listeners.delete(listener) };
   }
 
-  /** Returns the time until the earliest deadline. It is 0 if one is unknown, or if something has changed meanwhile. */
+  /** Returns the time until the earliest deadline. It is 0 if one is unknown, or if something has changed during the call. */
   async untilDueMs(): Promise<number> {
     const [changes, sinceStartMs] = [this.#changes, stopwatch(this.clock)];
     const results = await Promise.allSettled(Array.from(this.#deadlines, async (deadline) => await deadline()));
