@@ -1,7 +1,7 @@
 /** Numbered keys through the client: raw calls, and transactions and bulk commands on many keys. */
 import { PairLoader } from '@tessera/backup';
 import { fromUtf8, type Prng, utf8 } from '@tessera/base';
-import type { KvPair, Transaction } from '@tessera/client';
+import { type KvPair, type Transaction, UndeterminedError } from '@tessera/client';
 import { replicationOf } from '@tessera/client/extension';
 import { textOf } from '../txn/styles.ts';
 import type { AppProcess } from './app-process.ts';
@@ -17,6 +17,14 @@ const pairsOf = (pairs: readonly KvPair[]): Pairs =>
 async function ingest({ client }: AppProcess, keys: readonly string[], value: string, raw: boolean): Promise<void> {
   const loader = new PairLoader(client, { raw, waitLimitMs: 3000 });
   await loader.load(keys.map((key) => ({ key: utf8(key), value: utf8(value) }))).finally(() => loader.close());
+}
+
+/** A raw batch is not atomic, so some of its keys may have been written whatever its error is. */
+function inParts(app: AppProcess, batch: Promise<void>): Promise<void> {
+  return batch.catch((cause: unknown) => {
+    app.report(cause);
+    throw new UndeterminedError('a part of the batch may have been written', { cause });
+  });
 }
 
 export const RAW_DRIVER: Driver = {
@@ -50,11 +58,9 @@ export const RAW_DRIVER: Driver = {
         };
         if (keys.length === 1)
           return value === undefined ? raw.delete(name(keys[0]), options) : raw.put(name(keys[0]), value, options);
-        if (value === undefined) return raw.batchDelete(keys.map(name), options);
-        return raw.batchPut(
-          keys.map((key) => [name(key), value]),
-          options,
-        );
+        if (value === undefined) return inParts(app, raw.batchDelete(keys.map(name), options));
+        const pairs = keys.map((key) => [name(key), value] as const);
+        return inParts(app, raw.batchPut(pairs, options));
       },
       async replace(keys, value) {
         const range = { start: name(keys[0]), end: `${name(keys.at(-1))}\0` };
