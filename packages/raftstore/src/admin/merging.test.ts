@@ -370,3 +370,23 @@ test('merge: a target sends no snapshot until the tombstone of its source is dur
   assert.deepEqual(rows(stores, lone), ['0000005']);
   await stores.close();
 });
+
+for (const leadsTarget of [false, true]) {
+  test(`merge: a halted source on a store that ${leadsTarget ? 'leads' : 'follows'} the target is replaced by a snapshot`, async () => {
+    const stores = await open();
+    const { source, target } = await leaders(stores);
+    const leading = [source, target].map((peer) => stores.nodeOf(peer).store.storeId);
+    assert.notEqual(leading[0], leading[1]);
+    const storeId = must(leadsTarget ? leading[1] : [1, 2, 3].find((id) => !leading.includes(id)), 'a store');
+    await stores.advance(300);
+    const halted = must(stores.node(storeId).store.peers.get(1), 'a follower');
+    // The merge is prepared before the leader receives the request.
+    halted.raft.requestSnapshot = () => {};
+    halted.halt(halted.applied + 1, 'an SST file is missing');
+    await stores.put(source, [[utf8('000000'), utf8('left')]]);
+    assert.equal(await merge(stores, source), undefined);
+    Reflect.deleteProperty(halted.raft, 'requestSnapshot');
+    await stores.until(() => isMerged(stores) && rows(stores, storeId).includes('000000'));
+    await stores.close();
+  });
+}

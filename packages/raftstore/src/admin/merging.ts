@@ -19,12 +19,14 @@
  * A source that was merged on other stores is destroyed in the same write in which its target applies CommitMerge or
  * installs a snapshot. It is destroyed alone only if no local target can need it. DESIGN.md has the safety argument.
  */
+
 import { assert, must } from '@tessera/base';
 import type { Region } from '@tessera/proto/metapb';
 import { AdminCmdType, type CommitMergeRequest } from '@tessera/proto/raft_cmdpb';
-import { ExtraMessageType, type RaftMessage } from '@tessera/proto/raft_serverpb';
+import { ExtraMessageType, type MergeState, type RaftMessage } from '@tessera/proto/raft_serverpb';
 import { UnknownEntryError } from '../common/errors.ts';
 import type { Outbox } from '../outbound/outbox.ts';
+import { acceptTransfer } from '../outbound/transfer-offer.ts';
 import type { Peer } from '../peer/peer.ts';
 import { encodeAdmin } from '../region/command.ts';
 import { areEqual, confVer, isNewerEpoch, peerOnStore, version } from '../region/region.ts';
@@ -32,6 +34,9 @@ import type { WritingStore } from '../store/store-core.ts';
 
 /** The maximum length of a chain of merges to follow. It exceeds what a store can have missed. */
 const CHAIN_MAX = 64;
+
+/** After this many checks without a CommitMerge, the store that leads the source requests the leadership of the target. */
+const CHECKS_BEFORE_TRANSFER = 5; // DRAWN: 2
 
 const NOBODY = { written: (): void => {} };
 
@@ -49,6 +54,8 @@ export class Merging {
   readonly #waiting = new Map<Peer, CommitMergeRequest>();
   /** The last CommitMerge proposal for each source. */
   readonly #proposed = new Map<Peer, { readonly target: Peer; readonly term: number; readonly index: number }>();
+  /** The number of checks for which each merge has been prepared. */
+  readonly #checks = new WeakMap<MergeState, number>();
   /** The number of applied merge commands, for metrics. */
   readonly applied = { prepare: 0, commit: 0, rollback: 0 };
 
@@ -59,6 +66,21 @@ export class Merging {
   tick(): void {
     if (this.#sources.size === 0 || ++this.#ticks % this.#store.config.mergeCheckTicks !== 0) return;
     for (const source of [...this.#sources]) this.check(source);
+    for (const source of this.#sources) this.#requestTarget(source);
+  }
+
+  /**
+   * The store that leads the target never proposes CommitMerge if its source needs a snapshot to reach PrepareMerge,
+   * because a prepared region sends none.
+   */
+  #requestTarget(source: Peer): void {
+    const { merge } = source;
+    if (!source.isLeader || merge === undefined || source.mergedInto !== undefined) return;
+    const checks = (this.#checks.get(merge) ?? 0) + 1;
+    this.#checks.set(merge, checks);
+    const target = this.#store.peers.get(merge.target?.id ?? 0);
+    if (target !== undefined && checks % CHECKS_BEFORE_TRANSFER === 0 && this.#fate(source) === 'open')
+      acceptTransfer(this.#store, target, false);
   }
 
   // ---- the source
@@ -215,6 +237,8 @@ export class Merging {
     }
     source.confirmMerge(target.region);
     this.#sources.add(source);
+    if (source.halted !== undefined)
+      throw new UnknownEntryError(`its merge source ${source.region.id} has halted: ${source.halted.reason}`);
     // A source that has lost entries may lack the start that CommitMerge relies on. A snapshot of the target replaces
     // it.
     const base = (request.entries[0]?.index ?? 0) - 1;
@@ -231,6 +255,10 @@ export class Merging {
     const request = this.#waiting.get(target);
     const source = this.#store.peers.get(request?.source?.id ?? 0);
     if (request === undefined || source === undefined || isReady(source, request)) return true;
+    if (source.halted !== undefined) {
+      this.#waiting.delete(target);
+      return true;
+    }
     this.#catchUp(source, request);
     return false;
   }
@@ -285,7 +313,8 @@ export class Merging {
       if (peer !== undefined && version(peer.region) < version(region)) this.#ask(peer);
     }
     const areAtRest = ends.every(
-      ({ installing, incoming, applied, raft }) => !installing && incoming === undefined && applied === raft.committed,
+      ({ installing, incoming, applied, halted, raft }) =>
+        !installing && incoming === undefined && (applied === raft.committed || halted !== undefined),
     );
     return isFree && areAtRest ? ends : undefined;
   }
