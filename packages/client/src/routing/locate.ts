@@ -1,9 +1,11 @@
 /** Region lookup with retries, for operations that group their keys before they send anything. */
+
 import { describeError, must } from '@tessera/base';
 import { type Env, sleep } from '@tessera/env';
 import { PdError } from '@tessera/pd-client';
 import { ErrorType } from '@tessera/proto/pdpb';
 import { AbortedError, ClientError, ClosedError, RefusedError } from '../common/errors.ts';
+import type { Backoffs } from './backoffs.ts';
 import type { RetryBudget } from './budget.ts';
 import type { CallLimits } from './call.ts';
 import type { ClusterMap } from './cluster-map.ts';
@@ -16,7 +18,7 @@ import type { Place } from './region-loader.ts';
  */
 export async function locate(
   env: Pick<Env, 'clock' | 'random'>,
-  map: ClusterMap,
+  { map, backoffs }: { readonly map: ClusterMap; readonly backoffs: Backoffs },
   place: Place,
   what: string,
   limits: CallLimits,
@@ -40,7 +42,7 @@ export async function locate(
       throw must(budget.failure(what), 'a failure was just noted');
     }
     // The sleep rejects only after an abort, which the next iteration reports.
-    await sleep(env.clock, pauseMs, limits.signal).catch(() => {});
+    await sleep(backoffs, pauseMs, limits.signal).catch(() => {});
   }
 }
 

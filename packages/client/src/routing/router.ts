@@ -26,6 +26,7 @@ import {
   RefusedError,
 } from '../common/errors.ts';
 import { addUnanswered, UNANSWERED_MS_MAX } from '../common/unanswered.ts';
+import { Backoffs } from './backoffs.ts';
 import { RetryBudget } from './budget.ts';
 import {
   type AnyCall,
@@ -93,6 +94,7 @@ export class Router implements CallOwner, CallSink {
   readonly directStore: DirectStore | undefined;
   /** A transaction of up to this size is not split into batches if one region can commit it in one phase. */
   readonly onePcBytesMax: number;
+  readonly backoffs: Backoffs;
   readonly #wheel: DeadlineWheel;
   readonly #movedLeaders: MovedLeaders;
   readonly units: RequestUnits | undefined;
@@ -110,6 +112,7 @@ export class Router implements CallOwner, CallSink {
     const { resourceGroup } = options;
     if (resourceGroup) this.units = new RequestUnits(env, options.pd, resourceGroup, (call) => this.#dispatch(call));
     this.map = new ClusterMap(options.pd, options.context, env, openStore, options.labels);
+    this.backoffs = new Backoffs(env.clock);
     this.#wheel = new DeadlineWheel(env.clock);
     this.#movedLeaders = new MovedLeaders(options.pd, this.map, (call, leader) => this.#followLeader(call, leader));
   }
@@ -147,7 +150,7 @@ export class Router implements CallOwner, CallSink {
 
   /** Looks up the region for a location, in order to group keys. Rejects with ClientError only. */
   locate(place: Place, what: string, limits: CallLimits, budget: RetryBudget): Promise<CachedRegion> {
-    return this.#closed ? Promise.reject(new ClosedError()) : locate(this.#env, this.map, place, what, limits, budget);
+    return this.#closed ? Promise.reject(new ClosedError()) : locate(this.#env, this, place, what, limits, budget);
   }
 
   /** Rejects all pending calls with ClosedError, or with UndeterminedError for writes in flight. */
@@ -160,6 +163,7 @@ export class Router implements CallOwner, CallSink {
     }
     for (const call of this.#unanswered) call.endAttempt();
     for (const watch of this.watches) watch.fail(new ClosedError());
+    this.backoffs.endAll();
     this.map.stores.close();
   }
 

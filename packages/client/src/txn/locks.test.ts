@@ -569,3 +569,17 @@ test('gc: a forged lock with the same start timestamp does not decide another tr
   assert.deepEqual(values.map(text), ['new', undefined]);
   await cluster.stop();
 });
+
+test('locks: a commit that backs off from a lock rejects as soon as its client closes', async () => {
+  const cluster = await TestCluster.start();
+  await stuck(cluster, await cluster.client(), ['a']);
+  const client = await cluster.client();
+  let failure: unknown;
+  put(client, { a: 'later' }, TWO_PHASES).catch((error) => (failure = error));
+  await cluster.settle();
+  assert.equal(failure, undefined);
+  void client.close();
+  await cluster.settle();
+  assert.match(String(failure), /ClosedError/);
+  await cluster.stop();
+});

@@ -10,21 +10,23 @@ export class Operation {
   readonly name: string;
   readonly limits: OperationLimits;
   readonly #env: Pick<Env, 'clock' | 'random'>;
+  readonly #router: Router;
 
-  constructor(env: Pick<Env, 'clock' | 'random'>, name: string, limits: OperationLimits) {
+  constructor(env: Pick<Env, 'clock' | 'random'>, router: Router, name: string, limits: OperationLimits) {
     this.#env = env;
+    this.#router = router;
     this.name = name;
     this.limits = limits;
   }
 
   static start(env: Pick<Env, 'clock' | 'random'>, router: Router, name: string, options: CallOptions): Operation {
     const { deadlineMs, timeoutMs, signal } = router.limits(options);
-    return new Operation(env, name, { deadlineMs, timeoutMs, signal, budget: new RetryBudget(timeoutMs) });
+    return new Operation(env, router, name, { deadlineMs, timeoutMs, signal, budget: new RetryBudget(timeoutMs) });
   }
 
   /** Returns the same operation with other limits, such as an additional abort signal. */
   with(limits: OperationLimits): Operation {
-    return new Operation(this.#env, this.name, limits);
+    return new Operation(this.#env, this.#router, this.name, limits);
   }
 
   get leftMs(): number {
@@ -48,7 +50,7 @@ export class Operation {
     }
     if (pauseMs <= 0) return;
     try {
-      await sleep(this.#env.clock, pauseMs, signal);
+      await sleep(this.#router.backoffs, pauseMs, signal);
     } catch (error) {
       throw new AbortedError(`${this.name} was aborted`, { cause: error });
     }

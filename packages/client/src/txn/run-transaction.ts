@@ -246,23 +246,23 @@ class Retries {
 
   /** With `notice`, the transaction has lost to a client that may not take turns yet. */
   async #waitInLine(line: Line, notice?: Uint8Array): Promise<void> {
-    const { clock, random } = this.#context.env;
+    const { env, router } = this.#context;
     // The line orders the transactions of this client too.
     this.#contender.end();
     this.turn = await line.waitForTurn(this.#attemptMs, this.#options, this.#mayShare);
     if (notice === undefined || this.#footprint !== undefined) return;
     await this.turn.ticket?.postNotice(notice);
     if (this.#lostTurns === 0) return;
-    await sleep(clock, backoffMs(PAUSE_IN_TURN, this.#lostTurns - 1, random), this.#options.signal);
+    await sleep(router.backoffs, backoffMs(PAUSE_IN_TURN, this.#lostTurns - 1, env.random), this.#options.signal);
   }
 
   async #waitInQueue(txn: Transaction, claim: Claim | undefined, losses: number): Promise<void> {
-    const { clock, random } = this.#context.env;
+    const { env, router } = this.#context;
     const { signal } = this.#options;
     const contender = this.#contender;
-    contender.backoffMs = losses > 0 ? backoffMs(PAUSE, losses - 1, random) : 0;
+    contender.backoffMs = losses > 0 ? backoffMs(PAUSE, losses - 1, env.random) : 0;
     if (claim !== undefined) await contender.waitForSlice(claim, signal, txn.bufferedWrites());
-    if (losses > 0) await sleep(clock, contender.backoffMs, signal);
+    if (losses > 0) await sleep(router.backoffs, contender.backoffMs, signal);
   }
 }
 
