@@ -28,6 +28,8 @@ test('crc32c: a subrange and an incremental checksum match the one-shot result',
 });
 
 test('crc32c: the native and table implementations agree for every length, offset and seed', () => {
+  // A large input loads the addon.
+  crc32c(new Uint8Array(1 << 20));
   const bytes = Uint8Array.from({ length: 2000 }, (_, i) => i * 31);
   for (const memory of [bytes, new Uint8Array(new SharedArrayBuffer(bytes.length))]) {
     memory.set(bytes);

@@ -10,10 +10,12 @@ type Crc32c = (bytes: Uint8Array, seed?: number) => number;
 const NATIVE_BYTES_MIN = 256;
 
 /**
- * The implementation for long ranges. It is loaded on first use, because that takes 10 ms and many processes never need
+ * The implementation for long ranges. It is loaded late, because that takes 10 ms and many processes never need
  * it.
  */
 let longCrc32c: Crc32c | undefined;
+/** A short-lived process checksums less than this, which is cheaper than loading the addon. */
+let coldBytesLeft = 64 * 1024;
 
 function findLongCrc32c(): Crc32c {
   try {
@@ -56,7 +58,11 @@ const [T0, T1, T2, T3, T4, T5, T6, T7] = TABLES as [
 /** The checksum of `bytes[start, end)` as an unsigned 32-bit number; `seed` continues an earlier checksum. */
 export function crc32c(bytes: Uint8Array, start = 0, end = bytes.length, seed = 0): number {
   if (end - start < NATIVE_BYTES_MIN) return crc32cByTables(bytes, start, end, seed);
-  longCrc32c ??= findLongCrc32c();
+  if (longCrc32c === undefined) {
+    coldBytesLeft -= end - start;
+    if (coldBytesLeft > 0) return crc32cByTables(bytes, start, end, seed);
+    longCrc32c = findLongCrc32c();
+  }
   return longCrc32c(bytes.subarray(start, end), seed);
 }
 

@@ -13,7 +13,9 @@ after(() => rm(ROOT, { recursive: true, force: true }));
 
 const OPTIONAL = {
   management: '/pd/src/management.ts',
-  schedulers: '/pd/src/schedule/coordinator.ts',
+  schedulers: '/pd/src/schedule/schedulers/',
+  profiles: '/profiling/src/pprof.ts',
+  debugService: '/proto/src/gen/debugpb.ts',
   console: '/pd/src/console/console.ts',
   dataPages: '/pd-services/src/data-pages/',
   backupRun: '/backup/src/schedule/run-schedule.ts',

@@ -53,7 +53,7 @@ export interface MemberContext {
   readonly watches: WatchHub;
   readonly notices: MemberNotices;
   readonly metrics: Metrics;
-  readonly profiles: ProfilePages;
+  readonly profiles: Pick<ProfilePages, 'get'>;
   /** The data sources of the `diagnosticspb` service. */
   readonly diagnostics: DiagnosticsParts;
   /** Authorizes HTTP requests. If undefined, all routes are open to every client. */

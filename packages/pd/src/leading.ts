@@ -77,7 +77,7 @@ export interface MemberParts extends Trust {
   readonly notices: MemberNotices;
   readonly metrics: Metrics;
   readonly watches: WatchHub;
-  readonly profiles: ProfilePages;
+  readonly profiles: Pick<ProfilePages, 'get'>;
   readonly log: Env['log'];
   readonly startedMs: number;
   readonly isEmbedded: boolean;

@@ -15,7 +15,7 @@ import {
   withDescriptorRetries,
 } from '@tessera/env';
 import { type MethodEntry, Status } from '@tessera/grpc';
-import { openProfiling, type ProfilePages } from '@tessera/profiling';
+import type { ProfilePages, Profiling } from '@tessera/profiling';
 import { Stalls } from '@tessera/profiling/stalls';
 import * as pdpb from '@tessera/proto/pdpb';
 import { readClusterId } from './cluster/identity.ts';
@@ -249,13 +249,17 @@ async function takeProfiles(
   directory: string,
   components: AsyncDisposableStack,
   lifetime: Lifetime,
-): Promise<ProfilePages> {
-  const { pages, close } = await openProfiling(env, env.log.child({ component: 'pd' }), {
-    directory: `${directory}/profiles`,
-    sizeMax: config['profiling.size-limit'],
-    drawn: false,
-    secondsDefault: 30,
-  });
+): Promise<Pick<ProfilePages, 'get'>> {
+  const open = async (): Promise<Profiling> =>
+    (await import('@tessera/profiling')).openProfiling(env, env.log.child({ component: 'pd' }), {
+      directory: `${directory}/profiles`,
+      sizeMax: config['profiling.size-limit'],
+      drawn: false,
+      secondsDefault: 30,
+    });
+  // Without a profiler, as in an embedded database, the pages have no state, and only a request needs their code.
+  if (env.profiler === undefined) return { get: async (...request) => (await open()).pages.get(...request) };
+  const { pages, close } = await open();
   components.defer(close);
   // Stop any requested profile recording first, so that draining the port does not wait for it.
   lifetime.atEnd(() => void close());

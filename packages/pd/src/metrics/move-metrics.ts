@@ -9,8 +9,6 @@ import type { RegionInfo } from '../cluster/region-info.ts';
 import type { StoreView } from '../cluster/store-view.ts';
 import type { Coordinator } from '../schedule/coordinator.ts';
 import type { OperatorFacts } from '../schedule/model.ts';
-import { BALANCE_REGION, tolerance } from '../schedule/schedulers/balance-region.ts';
-import { EVICT_SLOW_STORE } from '../schedule/schedulers/slow-store.ts';
 
 /** Histogram buckets from 1 MiB to 1 TiB. */
 const MIB = Array.from({ length: 21 }, (_, i) => 2 ** i);
@@ -111,6 +109,9 @@ export class MoveMetrics {
     { scheduling, cluster }: { readonly scheduling: Coordinator; readonly cluster: Cluster },
     work: WorkClass,
   ): Promise<void> {
+    // An embedded database starts without the schedulers.
+    const { BALANCE_REGION, tolerance } = await import('../schedule/schedulers/balance-region.ts');
+    const { EVICT_SLOW_STORE } = await import('../schedule/schedulers/slow-store.ts');
     this.reset();
     const { peers, leaders } = scheduling.scatterer.given;
     for (const [store, count] of peers) this.#scattered.inc({ store, is_leader: 'false', engine: 'tikv' }, count);

@@ -9,7 +9,6 @@
 import { ignoreFault, reportUnexpected } from '@tessera/base';
 import { GrpcClient, GrpcError } from '@tessera/grpc';
 import type { PdClient } from '@tessera/pd-client';
-import { Debug } from '@tessera/proto/debugpb';
 import { parseAddress } from '../../config/config.ts';
 import { StoreError, type StoreIdent } from '../common/store-ident.ts';
 import type { BootOptions } from '../store-context.ts';
@@ -39,6 +38,7 @@ export async function rejectDuplicateStoreAt(
 ): Promise<void> {
   const address = parseAddress(text);
   if (address === undefined) return;
+  const { Debug } = await import('@tessera/proto/debugpb');
   const { network, clock, tasks } = env;
   const client = new GrpcClient({ network, clock, tasks, log, ...address, ...credentials });
   const options = { timeoutMs: TIMEOUT_MS, signal };
