@@ -1,4 +1,5 @@
 /** The worker thread that runs one store of `tessera store --threads N`. `store-threads.ts` starts and stops it. */
+
 import { parentPort, workerData } from 'node:worker_threads';
 import { TesseraError } from '@tessera/base';
 import { createNodeEnv, threadCpuSeconds } from '@tessera/env/node';
@@ -6,12 +7,14 @@ import { ConfigError, createStore, type StoreOptions } from '@tessera/store';
 import { failureOf } from '../common/failure.ts';
 import { createLogger, type LineWriter, slowLogOf } from './server-log.ts';
 import type { FromStoreThread, StoreThreadData, ToStoreThread } from './store-threads.ts';
+import { favorMemoryOfLargeHeap } from './v8-flags.ts';
 
 if (parentPort === null) throw new Error('store.worker.ts must run in a worker thread');
 const parent = parentPort;
 const { config, stores, options } = workerData as StoreThreadData;
 const post = (message: FromStoreThread): void => parent.postMessage(message);
 
+favorMemoryOfLargeHeap();
 const stopping = new AbortController();
 const stop = Promise.withResolvers<undefined>();
 const saving: PromiseWithResolvers<void>[] = [];
