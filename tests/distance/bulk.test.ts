@@ -13,7 +13,7 @@ import {
   verifyChain,
 } from '@tessera/backup';
 import { type CopyOptions, copy, promote, reopen } from '@tessera/backup/copy';
-import { must, utf8 } from '@tessera/base';
+import { latin1, must, Prng, utf8 } from '@tessera/base';
 import { type Client, connect, type KvPair, RequestRejectedError } from '@tessera/client';
 import { encodeBytes } from '@tessera/codec';
 import { openStorage, storageOf } from '@tessera/external-storage';
@@ -131,6 +131,38 @@ section('Bulk commands on N regions of 2 KB, each with a new client', async (h) 
   assert.deepEqual(await dump(near), first);
   await h.measure('The preparation of volume snapshots', async () => (await holdRegions(await source())).release());
   await h.measure('Garbage collection', async () => (await source()).gc());
+});
+
+section('Queries on a table of N regions', async (h) => {
+  const source = await h.cluster();
+  const definition = { name: 'numbers', columns: { id: 'int', rest: 'int' }, primaryKey: 'id' } as const;
+  const rows = Array.from({ length: 10 * h.keys.length }, (_, id) => ({ id, rest: id % 7 }));
+  const near = await source('far');
+  const local = await near.table(definition);
+  const before = new Set((await dump(near)).map(({ key }) => latin1(key)));
+  await local.insert(rows);
+  const keys = (await dump(near)).flatMap(({ key }) => (before.has(latin1(key)) ? [] : [encodeBytes(key)]));
+  const split = (splitKeys: Uint8Array[]) => near.pd.call(PD.SplitRegions, { splitKeys, retryLimit: 5 });
+  await split(keys.filter((_, i) => i > 0 && i % 10 === 0));
+  const table = await (await source()).table(definition);
+  const matching = rows.filter(({ rest }) => rest === 3);
+  const query = table.where({ rest: 3 });
+  assert.deepEqual(await h.measure('A filter, with a new client', () => query.all()), matching);
+  const reversed = await h.measure('A filter in descending order', () => query.orderBy('id', 'desc').all());
+  assert.deepEqual(reversed, matching.toReversed());
+  assert.equal(await h.measure('A count', () => query.count()), matching.length);
+
+  // Reading ahead returns the same rows with outdated routes, gaps and limits.
+  const prng = new Prng(rows.length);
+  for (let round = 0; round < 30; round++) {
+    await split([prng.pick(keys)]);
+    const [from, limit, order] = [prng.int(0, 20), prng.int(1, rows.length), prng.pick(['asc', 'desc'] as const)];
+    const hasGaps = prng.chance(0.5);
+    const wanted = rows.filter(({ id }) => (hasGaps ? prng.chance(0.2) : id >= from));
+    const id = hasGaps ? { in: wanted.map((row) => row.id) } : { '>=': from };
+    const found = await table.where({ id }).orderBy('id', order).limit(limit).all();
+    assert.deepEqual(found, (order === 'asc' ? wanted : wanted.toReversed()).slice(0, limit));
+  }
 });
 
 /** Returns when the standby is complete, and stops following. */

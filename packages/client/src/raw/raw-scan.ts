@@ -1,9 +1,11 @@
 /** Scans of raw keys, page by page. */
+
 import type { KeySpace } from '../common/key-space.ts';
 import type { CallLimits } from '../routing/call.ts';
 import type { KvPair, Page } from '../routing/kv-pair.ts';
+import { scanPosition } from '../routing/page-queue.ts';
 import type { Router } from '../routing/router.ts';
-import { BEYOND_KEYS, type FetchPage, scanPosition, type WalkPlan, walk, withStop } from '../routing/scan.ts';
+import { BEYOND_KEYS, type FetchPage, type WalkPlan, walk, withStop } from '../routing/scan.ts';
 import type { RawCommands } from './raw-commands.ts';
 
 export interface RawScanPlan extends WalkPlan {

@@ -1,11 +1,13 @@
 /**
- * Runs a coprocessor plan over key ranges, region by region in key order. The next response is prefetched while the
- * current one is consumed, and leaving the loop cancels it. Every row is returned once, even during splits and merges,
+ * Runs a coprocessor plan over key ranges, region by region in key order. It reads ahead as a scan does, and
+ * leaving the loop cancels those requests. Every row is returned once, even during splits and merges,
  * because each response reports the range that it covers.
  */
+
 import { EMPTY_BYTES, must } from '@tessera/base';
 import type { KeySpace } from '../common/key-space.ts';
-import { cutAtRegions, type StoreRange } from '../routing/fan-out.ts';
+import { cutAtRegions, type Route, type StoreRange } from '../routing/fan-out.ts';
+import { PageQueue } from '../routing/page-queue.ts';
 import { cutRanges } from './plan-ranges.ts';
 import type { Snapshot } from './snapshot.ts';
 import type { PlanPage } from './txn-commands.ts';
@@ -37,33 +39,42 @@ const CONCURRENCY = 16; // DRAWN: 1, 2
 /** Yields encoded `tipb.SelectResponse` messages. */
 export async function* walkPlan(
   snapshot: Snapshot,
-  keys: KeySpace,
+  route: Route,
   plan: WalkedPlan,
   pages: PageSizes,
   options: ReadOptions,
 ): AsyncGenerator<Uint8Array, void, undefined> {
   const { data, reverse } = plan;
-  const stop = new AbortController();
+  const range = spanOf(plan.ranges);
+  if (range === undefined) return;
   let pagingSize = pages.first;
-  const fetch = (ranges: readonly StoreRange[]): Promise<PlanPage> | undefined => {
-    if (ranges.length === 0) return undefined;
-    const page = snapshot.runPlan(data, { ranges, reverse, pagingSize, pageBytes: pages.bytes }, options, stop.signal);
-    // The page may never be awaited, if the reader leaves the loop or an earlier page fails.
-    page.catch(() => {});
-    pagingSize = Math.min(pages.most, pagingSize * 2);
-    return page;
-  };
-  let ranges = plan.ranges;
+  const queue = new PageQueue(route, {
+    range,
+    reverse,
+    pageBytes: () => pages.bytes,
+    trim: (part) => spanOf(cutRanges(plan.ranges, part)),
+    fetch(part, stop, pageBytes) {
+      const ranges = part === range ? plan.ranges : cutRanges(plan.ranges, part);
+      return snapshot.runPlan(data, { ranges, reverse, pagingSize, pageBytes }, options, stop);
+    },
+  });
   try {
-    for (let next = fetch(ranges); next !== undefined; ) {
-      const page: PlanPage = await next;
-      ranges = cutRanges(ranges, rest(keys, reverse, page));
-      next = fetch(ranges);
+    for (let next = queue.next; next !== undefined; next = queue.next) {
+      const page = await next.page;
+      const [left] = cutRanges([next.range], rest(route.keys, reverse, page));
+      pagingSize = Math.min(pages.most, pagingSize * 2);
+      // A response without a size limit could be a whole region, so several must not be pending.
+      queue.advance(left, page.covered === undefined ? page.data.length : undefined, pages.bytes > 0 ? CONCURRENCY : 1);
       yield page.data;
     }
   } finally {
-    stop.abort();
+    queue.cancel();
   }
+}
+
+function spanOf(ranges: readonly StoreRange[]): StoreRange | undefined {
+  const [first, last] = [ranges[0], ranges.at(-1)];
+  return first && last && { start: first.start, end: last.end };
 }
 
 /** Like {@link walkPlan}, but queries many regions concurrently. The results are unordered. */
@@ -79,7 +90,7 @@ export async function* gatherPlan(
   async function* walkParts(): Walk {
     for (let part = parts.pop(); part !== undefined; part = parts.pop()) {
       const ranges = part.flatMap(({ items }) => items);
-      yield* walkPlan(snapshot, keys, { ...plan, ranges }, UNORDERED_PAGES, options);
+      yield* walkPlan(snapshot, context, { ...plan, ranges }, UNORDERED_PAGES, options);
     }
   }
   const walks = Array.from({ length: Math.min(CONCURRENCY, parts.length) }, walkParts);

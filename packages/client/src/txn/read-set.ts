@@ -20,6 +20,7 @@ export class ReadSet {
   readonly #ranges: ScannedRange[] = [];
   readonly #plans: PlanRead[] = [];
   #sizeBytes = 0;
+  #valueBytesMax = 0;
 
   constructor(maxBytes: number) {
     this.#maxBytes = maxBytes;
@@ -53,6 +54,15 @@ export class ReadSet {
       if (!this.#keys.has(name)) this.#grow(key.length);
       this.#keys.add(name);
     }
+  }
+
+  /** The size of the largest value of {@link keys}. */
+  get valueBytesMax(): number {
+    return this.#valueBytesMax;
+  }
+
+  addValueSizes(values: Iterable<Uint8Array | undefined>): void {
+    for (const value of values) this.#valueBytesMax = Math.max(this.#valueBytesMax, value?.length ?? 0);
   }
 
   addRange({ start, end }: StoreRange, keyOnly: boolean): void {

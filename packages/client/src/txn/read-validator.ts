@@ -11,6 +11,7 @@
  * only the older one waits and the younger one aborts (wait-die). Every wait is also short, because the lock's owner
  * may be blocked by this transaction in its prewrite.
  */
+
 import { compareBytes, EMPTY_BYTES, equalBytes, fromLatin1, isBeforeEnd } from '@tessera/base';
 import { SelectResponse } from '@tessera/proto/tipb';
 import { PageEntries } from '../common/page-entries.ts';
@@ -18,6 +19,7 @@ import type { ContextExtra } from '../routing/call.ts';
 import type { StoreRange } from '../routing/fan-out.ts';
 import type { KvPair } from '../routing/kv-pair.ts';
 import type { CallOptions } from '../routing/router.ts';
+import { PAGE_BYTES } from '../routing/scan.ts';
 import type { Lock } from './key-errors.ts';
 import type { ReadMarks } from './lock-resolver.ts';
 import type { Operation } from './operation.ts';
@@ -75,7 +77,7 @@ export class ReadValidator {
   *#checks(): Generator<Promise<void>> {
     const { reads, checked } = this.#validation;
     const keys = [...reads.keys].filter((name) => !checked.has(name)).map((name) => fromLatin1(name));
-    const size = this.#context.core.batchSize(BATCH_KEYS);
+    const size = Math.min(this.#context.core.batchSize(BATCH_KEYS), Math.ceil(PAGE_BYTES / reads.valueBytesMax));
     for (let i = 0; i < keys.length; i += size) yield this.#checkKeys(keys.slice(i, i + size));
     for (const range of reads.ranges) yield this.#checkRange(range, range.keyOnly);
     for (const plan of reads.plans) yield this.#checkPlan(plan);
@@ -122,13 +124,7 @@ export class ReadValidator {
   /** Returns the encoded rows, or undefined if their evaluation failed. */
   async #rowsOf(snapshot: Snapshot, plan: PlanRead): Promise<Uint8Array | undefined> {
     const rows: Uint8Array[] = [];
-    for await (const response of walkPlan(
-      snapshot,
-      this.#context.keys,
-      plan,
-      WHOLE_REGIONS,
-      this.#validation.options,
-    )) {
+    for await (const response of walkPlan(snapshot, this.#context, plan, WHOLE_REGIONS, this.#validation.options)) {
       const { error, chunks } = SelectResponse.decode(response);
       if (error !== undefined) return undefined;
       for (const { rowsData } of chunks) rows.push(rowsData ?? EMPTY_BYTES);

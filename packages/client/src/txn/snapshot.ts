@@ -19,7 +19,8 @@ import type {
 import { fanOutGets, type Route, type StoreRange } from '../routing/fan-out.ts';
 import { type Bytes, ownRange, pagingOf, rangeOf, toBytes } from '../routing/key-arguments.ts';
 import type { KvPair, Page } from '../routing/kv-pair.ts';
-import { PAGE_BYTES, type Step, scanPosition, walk, withStop } from '../routing/scan.ts';
+import { scanPosition } from '../routing/page-queue.ts';
+import { PAGE_BYTES, type Step, walk, withStop } from '../routing/scan.ts';
 import type { ImmediateReads } from './immediate-reads.ts';
 import { type Lock, Locked } from './key-errors.ts';
 import type { LockResolver, ReadMarks } from './lock-resolver.ts';
@@ -96,6 +97,7 @@ export class Snapshot implements ReadMarks {
       await pause;
       values = this.#immediate()?.getAll(storeKeys, this.ts, options);
     }
+    this.#hooks?.reads?.addValueSizes(values ?? []);
     if (values !== undefined) return values;
     const found = await this.getStoreKeys(storeKeys, this.#context.operation('batchGet', options));
     return storeKeys.map((key) => found.get(this.#context.keys.regionKey(key)));
@@ -119,10 +121,13 @@ export class Snapshot implements ReadMarks {
       await pause;
       value = this.#getNow(key, options);
     }
-    if (value !== 'declined') return value;
-    const { keys, commands } = this.#context;
-    const place = { key: keys.regionKey(key) };
-    return await this.#ask(commands.get, { key, version: this.ts }, place, this.#context.operation('get', options));
+    if (value === 'declined') {
+      const { keys, commands } = this.#context;
+      const place = { key: keys.regionKey(key) };
+      value = await this.#ask(commands.get, { key, version: this.ts }, place, this.#context.operation('get', options));
+    }
+    this.#hooks?.reads?.addValueSizes([value]);
+    return value;
   }
 
   #getNow(key: Uint8Array, options: ReadOptions): Uint8Array | undefined | 'declined' {
@@ -135,7 +140,7 @@ export class Snapshot implements ReadMarks {
     data: Uint8Array,
     { ranges, reverse, pagingSize, pageBytes = 0 }: PlanPart,
     options: ReadOptions,
-    stop: AbortSignal,
+    stop: AbortSignal | undefined,
   ): Promise<PlanPage> {
     const { keys, commands } = this.#context;
     const operation = this.#context.operation('query', options);
@@ -201,6 +206,7 @@ export class Snapshot implements ReadMarks {
         locks.push(...answer.locks);
         all ||= answer.all;
       }
+      this.#hooks?.reads?.addValueSizes(found.values());
       if (locks.length === 0) return found;
       await this.#wait(locks, await this.#resolver.makeWay(locks, this.ts, this, operation), operation);
       // If a whole request was rejected, its keys are unknown here, so all keys without a value are read again.

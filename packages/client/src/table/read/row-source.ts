@@ -119,7 +119,7 @@ export class RowSource {
     const { keys } = this.#context;
     const inStore = ranges.map(({ start, end }) => ({ start: keys.storeKey(start), end: keys.storeKey(end) }));
     const plan = { ...rest, ranges: inStore };
-    if (plan.isPaged) yield* walkPlan(snapshot, keys, plan, PAGES, options);
+    if (plan.isPaged) yield* walkPlan(snapshot, this.#context, plan, PAGES, options);
     else yield* gatherPlan(this.#context, snapshot, plan, options);
   }
 
