@@ -226,3 +226,18 @@ section('Copies of N regions of 2 KB', async (h) => {
   }
   await h.measure('`copy promote`', async () => promote(await last()));
 });
+
+section('Copies of one region of N MiB', async (h) => {
+  const [source, target] = [await h.cluster('source'), await h.cluster('target')];
+  const { random } = h.sites.envAt('source');
+  const pairs = Array.from({ length: (h.keys.length << 20) / VALUE_BYTES }, (_, i) => ({
+    key: utf8(`k${100_000 + i}`),
+    value: random.fill(new Uint8Array(VALUE_BYTES)),
+  }));
+  const near = await source('source');
+  await h.adopt(new PairLoader(near), (loader) => loader.close()).load(pairs);
+  await h.measure('The initial copy at the target', async () => follow(await source('target'), await target('target')));
+  await near.raw.put('z', 'a raw key after all long values');
+  const other = await h.cluster('target');
+  await assert.rejects(copy(near, await other(), { ...NAMES, mode: 'follow' }), /raw keys/);
+});

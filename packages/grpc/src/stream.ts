@@ -130,9 +130,8 @@ export abstract class Stream implements OpenStream<Connection>, WheelEntry {
   /** Returns the number of bytes by which to enlarge the window now. `messageBytes` is the size of the arriving message. */
   protected windowGrowth(windowBytes: number, messageBytes: number): number {
     // A message is buffered as a whole anyway, so a smaller window would only cost round trips.
-    return messageBytes > windowBytes
-      ? Math.max(0, Math.min(2 * messageBytes, this.connection.host.limits.connectionWindowBytes) - windowBytes)
-      : 0;
+    // Consumed bytes are granted with a delay, so consecutive messages need more than their size.
+    return Math.max(0, Math.min(2 * messageBytes, this.connection.host.limits.connectionWindowBytes) - windowBytes);
   }
 
   /** Whether a reserved buffer waits for bytes that the peer is allowed to send. */

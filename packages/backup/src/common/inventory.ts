@@ -10,7 +10,16 @@
  * keys lie in {@link ALL_KEYS}, where requests of API V1 reach their locks in either version. GC relies on that.
  */
 
-import { ALL_KEYS, concatBytes, equalBytes, fromUtf8, type KeyRange, prefixEnd, prefixRange } from '@tessera/base';
+import {
+  ALL_KEYS,
+  concatBytes,
+  equalBytes,
+  fromUtf8,
+  type KeyRange,
+  prefixEnd,
+  prefixRange,
+  successor,
+} from '@tessera/base';
 import { type Client, RequestRejectedError } from '@tessera/client';
 import { detectApiVersion } from '@tessera/client/api-version';
 import { requestPd } from '@tessera/client/channels';
@@ -59,8 +68,10 @@ export interface PlacementGroup {
 
 export const TOO_MANY_KEYS: string = `etcd keys of applications (more than ${OTHER_KEYS_BYTES_MAX >> 20} MiB)`;
 const PAGE_KEYS = 4096;
-/** Hundreds of these pages can be in flight. */
-const CONCURRENT_PAGE_KEYS = 1024;
+/** Hundreds of regions can be searched at once, so the pages shrink if more than `LARGE_PAGES` are in flight. */
+const SEARCH_PAGE_KEYS_MIN = 1024;
+const SEARCH_PAGE_KEYS_MAX = 8192;
+const LARGE_PAGES = 8;
 /** One client reads this many keys in a fraction of a second, whereas all commit records of a cluster could take hours. */
 const INSPECTED_KEYS_MAX = 16 * PAGE_KEYS;
 /** PD responds to the creation of a keyspace only after its regions have been split. */
@@ -117,11 +128,23 @@ export async function hasKeys(anyClient: Client, set: DataSet, signal?: AbortSig
 /** In API V1, the raw keys are among those of all long values, so the regions are searched concurrently. */
 async function hasUnversionedKeys(client: Client, outer: AbortSignal | undefined): Promise<boolean> {
   const found = new AbortController();
+  let searches = 0;
   await visitRawRanges(client, outer, async ({ start, end }) => {
     const signal = AbortSignal.any(outer === undefined ? [found.signal] : [found.signal, outer]);
-    const options = { start, ...(end.length > 0 && { end }), keyOnly: true, pageSize: CONCURRENT_PAGE_KEYS, signal };
-    for await (const page of client.raw.scanPages(options))
-      if (page.some(({ key }) => !isVersionedKey(key))) found.abort();
+    searches++;
+    for (let from: Uint8Array | undefined = start; from !== undefined; ) {
+      const limit = Math.max(
+        SEARCH_PAGE_KEYS_MIN,
+        Math.floor(SEARCH_PAGE_KEYS_MAX / Math.ceil(searches / LARGE_PAGES)),
+      );
+      const keys: Uint8Array[] = [];
+      const options = { start: from, ...(end.length > 0 && { end }), keyOnly: true, limit, pageSize: limit, signal };
+      for await (const page of client.raw.scanPages(options)) for (const { key } of page) keys.push(key);
+      if (!keys.every(isVersionedKey)) found.abort();
+      const last = keys[limit - 1];
+      from = last && successor(last);
+    }
+    searches--;
   }).catch((error: unknown) => {
     if (!found.signal.aborted) throw error;
   });
