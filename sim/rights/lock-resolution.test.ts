@@ -17,6 +17,7 @@ const users = {
   reader: [{ role: 'read', prefix: utf8('bank/') }],
   tenant: [{ role: 'write', prefix: utf8('other/') }],
   owner: [{ role: 'write', prefix: utf8('') }],
+  root: [{ role: 'admin', prefix: utf8('') }],
 } as const;
 before(() => cluster.run(() => cluster.start(users, ['bank/', 'bank/m', 'vault/'])));
 after(() => cluster.stop());
@@ -63,6 +64,26 @@ test('lock resolution: a reader can apply only the real outcome of a transaction
     await send('reader', Tikv.KvResolveLock, key, { startVersion: startTs, commitVersion: status.commitVersion });
     const { value } = await send('reader', Tikv.KvGet, key, { key: utf8(key), version: await now() });
     assert.equal(fromUtf8(value), 'written');
+  }));
+
+test('lock resolution: every role that may read a key resolves its lock, with every form of the request', () =>
+  cluster.run(async () => {
+    for (const user of [undefined, 'root', 'owner', 'reader']) {
+      for (const form of ['keys', 'region', 'garbage collection'] as const) {
+        const { startTs: startVersion, keys } = await begin('two-phase', 4, LIVE_MS);
+        const key = keys[1] as string;
+        const primary = { primaryKey: utf8(keys[0]), lockTs: startVersion };
+        const { commitVersion } = await send(user, Tikv.KvCheckTxnStatus, keys[0], primary);
+        const request = {
+          keys: { startVersion, commitVersion, keys: [utf8(key)] },
+          region: { startVersion, commitVersion },
+          'garbage collection': { txnInfos: [{ txn: startVersion, status: commitVersion }] },
+        }[form];
+        await send(user, Tikv.KvResolveLock, key, request);
+        const { value } = await send(user, Tikv.KvGet, key, { key: utf8(key), version: await now() });
+        assert.equal(fromUtf8(value), 'written', `${user}: ${form}`);
+      }
+    }
   }));
 
 test('lock resolution: a misled client with all rights cannot apply an outcome that contradicts the primary key', () =>

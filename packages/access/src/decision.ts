@@ -78,9 +78,9 @@ export function decide(who: Who, path: string, rule: Rule | undefined, keys?: It
   return YES;
 }
 
-/** The grants that let `who` read, or write, some keys. */
+/** The grants that let `who` read, or write, some keys. The admin role covers all keys. */
 export function grantsFor({ grants }: Who, need: 'read' | 'write'): readonly Grant[] {
-  return grants.filter(({ role }) => role === need || role === 'write');
+  return grants.filter(({ role }) => need === 'read' || role !== 'read');
 }
 
 function no(path: string, why: string): Decision {
