@@ -7,7 +7,7 @@
  * server explicitly and does not rely on an exception reaching the event loop.
  */
 
-import { assert, describeError, isError, type Logger } from '@tessera/base';
+import { assert, describeError, isError, type Logger, probe } from '@tessera/base';
 import { type MemoryAccount, type MemoryShare, Reservation, type Tasks, type WorkClass } from '@tessera/env';
 import { BudgetError, checkBudget, DecodeError, ElementCount } from '@tessera/proto';
 import type { Connection } from './connection.ts';
@@ -285,6 +285,7 @@ export class ServerStream extends Stream implements ServerCall, AdmittedStream {
     const bytes =
       Math.floor(Math.min(wantedBytes, Math.max(windowBytesMax, this.#isUpload ? uploadBytes : 0))) - windowBytes;
     if (bytes <= 0) return 0;
+    probe('a busy stream outgrew its window');
     this.#window ??= new Reservation(shares.windows);
     return this.#window.tryResize(this.#window.bytes + bytes) ? bytes : 0;
   }
