@@ -269,7 +269,10 @@ class CopyCommand {
       // Only a follower takes the copy back. A cutover must not pause writes long after it was requested.
       if (mode !== 'follow')
         throw new BackupError('Backup:Refused', 'another command has taken over this copy: see "tessera copy status"');
-      this.#report({ kind: 'warning', message: 'another command has taken over the copy, and this one stands by' });
+      this.#report({
+        kind: 'warning',
+        message: 'a cutover or another command has taken over the copy, and this one stands by',
+      });
       if (found.savedTs !== savedTs) [savedTs, changedMs] = [found.savedTs, clock.monotonicMs()];
       if (clock.monotonicMs() - changedMs < COPY_STOPPED_MS) continue;
       this.#silentWriter = found.writer;
