@@ -4,10 +4,11 @@
  * them skip transfers that the forecast says would have to be undone.
  *
  * The reactive schedulers stay in charge. No move that relieves an overloaded store is skipped, the required gain grows with
- * the forecast's error, and the scheduler has no effect at all while the error is large. It is not enabled by default.
+ * the forecast's error, and the scheduler has no effect at all while the error is large, or while no placement is balanced
+ * throughout the cycle. It is not enabled by default.
  */
 
-import { plural } from '@tessera/base';
+import { must, plural } from '@tessera/base';
 import { WORK } from '@tessera/codec';
 import type { RegionInfo } from '../../cluster/region-info.ts';
 import { isHealthy } from '../../cluster/region-peers.ts';
@@ -62,12 +63,24 @@ const TOLERATED = 1.08;
 const CHURN_COST = 16;
 /** The weight of the newest sample in the load of a store's untracked regions. */
 const NEWEST_BACKGROUND = 0.02;
+/**
+ * The scheduler takes effect only if some fixed placement has at most this imbalance on average. The peaks of a worse one
+ * exceed 1.15, at which the hot-region scheduler undoes it. The second value keeps noise from switching it on and off.
+ */
+const BALANCED = 1.07;
+const BALANCED_TO_CONTINUE = 1.09;
+/** The transfers or swaps by which one plan improves the trial placement. Each compares all pairs of candidates. */
+const TRIAL_STEPS = 4;
+/** The gain at which that search ends. It corresponds to a difference of 2 % between two stores. */
+const TRIAL_GAIN = 0.02 ** 2 / 2;
 
 interface Tracked {
   readonly history: LoadHistory;
   leaderStore: number;
   /** The monotonic time at which `leaderStore` last changed. */
   movedMs: number;
+  /** The leader's store in the trial placement, or undefined if it is `leaderStore`. */
+  trialStore: number | undefined;
 }
 
 /** The period that predicts the load best. `confidence` falls from 1 to 0 as its error approaches the maximum. */
@@ -106,6 +119,8 @@ export class ForecastLeader implements Scheduler {
   #forecast: Forecast | undefined;
   /** The leader transfers of tracked regions by any scheduler. The count decays over one period. */
   #recentMoves = 0;
+  /** Whether the last plan has found a placement that is balanced throughout the cycle. */
+  #canHelp = false;
   #planMs = 0;
   #summary = '';
 
@@ -129,8 +144,9 @@ export class ForecastLeader implements Scheduler {
     this.#forecast = undefined;
     this.#observe(view);
     this.#trust = this.#selectPeriod();
-    // Moves from before a period was trusted say nothing about how long a planned placement lasts.
-    this.#recentMoves *= this.#trust === undefined ? 0.9 : 1 - SAMPLE_MS / (PERIODS_MS[this.#trust.period] ?? 0);
+    // Moves from before the scheduler took effect say nothing about how long a planned placement lasts.
+    this.#recentMoves *=
+      this.#trust === undefined || !this.#canHelp ? 0.9 : 1 - SAMPLE_MS / (PERIODS_MS[this.#trust.period] ?? 0);
     if (this.#trust === undefined) {
       this.#summary = `tracking ${plural(this.#tracked.size, 'region')}; past periods do not predict the current load`;
     } else if (view.nowMs >= this.#planMs) this.#summary = this.#plan(run, this.#trust);
@@ -200,24 +216,64 @@ export class ForecastLeader implements Scheduler {
 
   #forecastOf(view: View, { period }: Trust): Forecast {
     if (this.#forecast !== undefined) return this.#forecast;
+    const regions = new Map<number, Profile>();
+    for (const [id, { history }] of this.#tracked) regions.set(id, history.next(period, view.wallMs));
+    this.#forecast = { outlook: new Outlook(this.#loadsOf(view, regions, ({ leaderStore }) => leaderStore)), regions };
+    return this.#forecast;
+  }
+
+  /** Returns the forecast load of each store if the leaders are where `storeOf` puts them. */
+  #loadsOf(view: View, regions: Forecast['regions'], storeOf: (tracked: Tracked) => number): Map<number, Profile> {
     const stores = new Map<number, Profile>();
     for (const { id, state } of view.stores)
       if (state === 'Up') stores.set(id, new Float64Array(PHASES).fill(this.#background.get(id) ?? 0));
-    const regions = new Map<number, Profile>();
-    for (const [id, { history, leaderStore }] of this.#tracked) {
-      const profile = history.next(period, view.wallMs);
-      regions.set(id, profile);
-      const sum = stores.get(leaderStore);
-      if (sum !== undefined) addTo(sum, profile);
+    for (const [id, tracked] of this.#tracked) {
+      const sum = stores.get(storeOf(tracked));
+      if (sum !== undefined) addTo(sum, regions.get(id) ?? NO_LOAD);
     }
-    this.#forecast = { outlook: new Outlook(stores), regions };
-    return this.#forecast;
+    return stores;
+  }
+
+  /**
+   * Improves the trial placement, which exists only in memory, and returns its imbalance. Each plan continues the search
+   * of the previous one, so the result approaches the best balance that is possible without moves during the cycle.
+   */
+  #improveTrial(view: View, regions: Forecast['regions'], candidates: readonly Candidate[]): number {
+    const options = new Map(
+      candidates.map(({ region, from, targets }) => [
+        region.meta.id,
+        [...targets, view.store(from)].filter((store) => store !== undefined),
+      ]),
+    );
+    for (const [regionId, tracked] of this.#tracked) {
+      const stores = options.get(regionId);
+      if (!stores?.some(({ id }) => id === tracked.trialStore))
+        tracked.trialStore = stores === undefined ? undefined : tracked.leaderStore;
+    }
+    for (let step = 0; ; step++) {
+      const outlook = new Outlook(
+        this.#loadsOf(view, regions, (one) => one.trialStore ?? one.leaderStore),
+        0,
+      );
+      if (step === TRIAL_STEPS) return outlook.imbalance;
+      const placed = candidates.map((candidate): Candidate => {
+        const regionId = candidate.region.meta.id;
+        const from = this.#tracked.get(regionId)?.trialStore ?? candidate.from;
+        return { ...candidate, from, targets: options.get(regionId)?.filter(({ id }) => id !== from) ?? [] };
+      });
+      const transfers = bestTransfers(outlook, placed, TRIAL_GAIN, Number.POSITIVE_INFINITY);
+      if (transfers.length === 0) return outlook.imbalance;
+      for (const [{ meta }, to] of transfers)
+        must(this.#tracked.get(meta.id), 'candidates are tracked').trialStore = to.id;
+    }
   }
 
   /** Returns whether another scheduler's transfer of this leader gains too little over the cycle to last. */
   worsens(region: RegionInfo, fromStore: number, toStore: number, asker: string): boolean {
     const view = this.#view;
-    if (view === undefined || this.#trust === undefined || !this.#tracked.has(region.meta.id)) return false;
+    if (view === undefined || this.#trust === undefined || !this.#canHelp) return false;
+    // Otherwise, each planned transfer would be followed by that of an idle region, to restore the leader counts.
+    if (asker !== BALANCE_LEADER && !this.#tracked.has(region.meta.id)) return false;
     if (asker === BALANCE_REGION || region.leader?.storeId !== fromStore) return false;
     if (asker === BALANCE_LEADER && hasFarMoreLeaders(view, fromStore, toStore)) return false;
     // This scheduler does not run while `leader-schedule-limit` is reached, and an old forecast must not block others.
@@ -245,14 +301,23 @@ export class ForecastLeader implements Scheduler {
       .slice(0, MAX_CANDIDATES)
       .flatMap(({ id, profile }): Candidate[] => {
         const region = view.tree.byId(id);
-        const rests = view.nowMs - (this.#tracked.get(id)?.movedMs ?? 0) < REST_PHASES * phaseMs;
-        if (region?.leader === undefined || rests || !isHealthy(region) || !run.free(region)) return [];
+        if (region?.leader === undefined) return [];
         return [{ region, profile, from: region.leader.storeId, targets: leaderCandidates(view, region) }];
       });
-    const churn = 1 + (CHURN_COST * this.#recentMoves) / this.#tracked.size;
-    const transfers = bestTransfers(outlook, candidates, (this.#leastGain * churn) / trust.confidence);
-    this.#planMs = view.nowMs + (transfers.length > 0 ? SETTLE_MS : phaseMs / 2);
     const cycle = `load repeats every ${periodMs / 60_000} min`;
+    const attainable = Math.min(outlook.imbalance, this.#improveTrial(view, regions, candidates));
+    this.#canHelp = attainable <= (this.#canHelp ? BALANCED_TO_CONTINUE : BALANCED);
+    if (!this.#canHelp) {
+      this.#planMs = view.nowMs + phaseMs / 2;
+      return `${cycle}, but no placement of the leaders is balanced throughout it`;
+    }
+    const movable = candidates.filter(({ region }) => {
+      const rests = view.nowMs - (this.#tracked.get(region.meta.id)?.movedMs ?? 0) < REST_PHASES * phaseMs;
+      return !rests && isHealthy(region) && run.free(region);
+    });
+    const churn = 1 + (CHURN_COST * this.#recentMoves) / this.#tracked.size;
+    const transfers = bestTransfers(outlook, movable, (this.#leastGain * churn) / trust.confidence, TOLERATED);
+    this.#planMs = view.nowMs + (transfers.length > 0 ? SETTLE_MS : phaseMs / 2);
     for (const [region, to] of transfers) {
       const reason = `${cycle}, and store ${region.leader?.storeId} is forecast to be out of balance with store ${to.id}`;
       const spec = transferLeader('forecast-leader', region, to, { priority: Priority.medium, reason });
@@ -277,7 +342,7 @@ export class ForecastLeader implements Scheduler {
 }
 
 function track(history: LoadHistory): Tracked {
-  return { history, leaderStore: 0, movedMs: Number.NEGATIVE_INFINITY };
+  return { history, leaderStore: 0, movedMs: Number.NEGATIVE_INFINITY, trialStore: undefined };
 }
 
 /** Compares the reported loads, not the forecast. */
@@ -288,16 +353,22 @@ function isOverloaded({ loads }: View, storeId: number, peak: number): boolean {
 
 /**
  * Returns the transfer, or the swap of two leaders, whose gain exceeds `costPerTransfer` by the most. A swap can exchange
- * regions that peak at different times when moving either of them alone would unbalance the stores.
+ * regions that peak at different times when moving either of them alone would unbalance the stores. No store is taken
+ * above `tolerated` times the current mean load.
  */
-function bestTransfers(outlook: Outlook, candidates: readonly Candidate[], costPerTransfer: number): Transfer[] {
+function bestTransfers(
+  outlook: Outlook,
+  candidates: readonly Candidate[],
+  costPerTransfer: number,
+  tolerated: number,
+): Transfer[] {
   let best: Transfer[] = [];
   let bestProfit = 0;
   for (const { region, profile, from, targets } of candidates) {
     for (const to of targets) {
       const consider = (returned: Profile, others: readonly Transfer[]): void => {
         const profit = outlook.gain(from, to.id, profile, returned) - costPerTransfer * (1 + others.length);
-        if (profit <= bestProfit || outlook.overloads(from, to.id, profile, returned, TOLERATED)) return;
+        if (profit <= bestProfit || outlook.overloads(from, to.id, profile, returned, tolerated)) return;
         best = [[region, to], ...others];
         bestProfit = profit;
       };

@@ -27,27 +27,39 @@ export const NO_LOAD: Profile = new Float64Array(PHASES);
 export class Outlook {
   readonly #stores: ReadonlyMap<number, Profile>;
   readonly #weights = new Float64Array(PHASES);
-  readonly #meanNow: number;
+  readonly #means: Profile;
   /** The load that a store must handle even if the placement is good. */
   readonly peak: number;
 
-  /** Takes ownership of the profiles. */
-  constructor(stores: ReadonlyMap<number, Profile>) {
+  /** Takes ownership of the profiles. `near` is the share of the weight that is on the next phases. */
+  constructor(stores: ReadonlyMap<number, Profile>, near: number = NEAR) {
     this.#stores = stores;
     const means = new Float64Array(PHASES);
     for (const profile of stores.values()) addTo(means, profile, 1 / stores.size);
     const floor = Math.max(1, IDLE_SHARE * Math.max(...means));
     for (let phase = 0; phase < PHASES; phase++) {
-      const share = (1 - NEAR) / PHASES + NEAR * (1 - NEAR_DECAY) * NEAR_DECAY ** phase;
+      const share = (1 - near) / PHASES + near * (1 - NEAR_DECAY) * NEAR_DECAY ** phase;
       this.#weights[phase] = share * ((1 + IDLE_SHARE) / ((means[phase] as number) + floor)) ** 2;
     }
     this.peak = PEAK_RATIO * Math.max(...means);
-    this.#meanNow = means[0] ?? 0;
+    this.#means = means;
   }
 
   /** Returns the highest forecast load of each store. */
   peaks(): (readonly [storeId: number, peak: number])[] {
     return [...this.#stores].map(([id, profile]) => [id, Math.max(...profile)]);
+  }
+
+  /** The load of the busiest store divided by the mean, over the cycle. Each phase counts in proportion to its load. */
+  get imbalance(): number {
+    let [busiest, mean] = [0, 0];
+    for (let phase = 0; phase < PHASES; phase++) {
+      let highest = 0;
+      for (const profile of this.#stores.values()) highest = Math.max(highest, profile[phase] as number);
+      busiest += highest;
+      mean += this.#means[phase] as number;
+    }
+    return mean === 0 ? 1 : busiest / mean;
   }
 
   /** Returns by how much the cost falls if the load `moved` goes from one store to another, and `returned` goes back. */
@@ -75,7 +87,7 @@ export class Outlook {
     const from = this.#stores.get(fromStore)?.[0] ?? 0;
     const to = this.#stores.get(toStore)?.[0] ?? 0;
     const net = (moved[0] ?? 0) - (returned[0] ?? 0);
-    return Math.max(from - net, to + net) > Math.max(from, to, ratio * this.#meanNow);
+    return Math.max(from - net, to + net) > Math.max(from, to, ratio * (this.#means[0] ?? 0));
   }
 }
 
