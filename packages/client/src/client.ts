@@ -11,6 +11,7 @@ import { type Env, type TlsOptions, withScheduler } from '@tessera/env';
 import { createNodeEnv, warnProgram } from '@tessera/env/node';
 import type { DirectStore, Metadata } from '@tessera/grpc';
 import type { PdClient, TsoTime } from '@tessera/pd-client';
+import { existingKeyspace } from '@tessera/pd-client';
 import { ClientContext } from './client-context.ts';
 import { type ClientParts, PARTS } from './client-parts.ts';
 import { copyArgument } from './common/copy-argument.ts';
@@ -236,7 +237,7 @@ interface KeySpaces {
 const V1_KEY_SPACES: KeySpaces = { raw: V1_KEYS, txn: TXN_V1_KEYS, keyspaceId: undefined };
 
 async function loadKeySpaces(pd: PdClient, name: string): Promise<KeySpaces> {
-  const { keyspace } = await pd.loadKeyspace(name);
+  const { keyspace } = await existingKeyspace(pd, name);
   return keySpacesOf(keyspace?.kind === 'id' ? keyspace.value : 0);
 }
 

@@ -2,7 +2,7 @@
 export { type Endpoint, parseEndpoint } from './endpoint.ts';
 export { ifUnimplemented, PdError, SupersededPdError } from './errors.ts';
 export { gcSafePoints, holdAllKeyspaces, keyspaceGcStates } from './keyspace-gc.ts';
-export { type KeyspaceInfo, listKeyspaces } from './keyspaces.ts';
+export { existingKeyspace, type KeyspaceInfo, listKeyspaces } from './keyspaces.ts';
 export { type PdCallOptions, type PdClientOptions, STORE_CALLER_ID } from './options.ts';
 export { PdClient } from './pd-client.ts';
 export type { PdRegion } from './pd-types.ts';

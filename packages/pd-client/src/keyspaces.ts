@@ -1,8 +1,9 @@
 /** Lists the keyspaces that PD has registered. */
-import { prefixEnd, utf8 } from '@tessera/base';
+import { nameHint, prefixEnd, utf8 } from '@tessera/base';
 import { Keyspace, KeyspaceMeta } from '@tessera/proto/keyspacepb';
 import { MetaStorage } from '@tessera/proto/meta_storagepb';
-import { ifUnimplemented } from './errors.ts';
+import { ErrorType } from '@tessera/proto/pdpb';
+import { ifUnimplemented, PdError } from './errors.ts';
 import type { PdClient } from './pd-client.ts';
 
 /** A keyspace, in a form that can be stored as JSON. */
@@ -23,6 +24,18 @@ export async function listKeyspaces(pd: PdClient): Promise<KeyspaceInfo[]> {
     state,
     config: Object.fromEntries(config),
   }));
+}
+
+/** Loads a keyspace that a user has named. If it does not exist, the error names the valid ones. */
+export async function existingKeyspace(pd: PdClient, name: string): Promise<KeyspaceMeta> {
+  try {
+    return await pd.loadKeyspace(name);
+  } catch (error) {
+    if (!(error instanceof PdError) || error.type !== ErrorType.ENTRY_NOT_FOUND) throw error;
+    const names = (await listKeyspaces(pd).catch(() => undefined))?.map((keyspace) => keyspace.name);
+    if (names === undefined) throw error;
+    throw new PdError(error.kind, `${error.message}; ${nameHint(name, names, 'keyspaces')}`, { type: error.type });
+  }
 }
 
 /** Reads the records from which a newer PD responds to GetAllKeyspaces. */

@@ -3,7 +3,7 @@
  * stores watch these keys and do the work (`packages/store/src/services/log-backup`).
  */
 
-import { ALL_KEYS, EMPTY_BYTES, fromUtf8, ignoreFault, latin1, prefixEnd, utf8 } from '@tessera/base';
+import { ALL_KEYS, EMPTY_BYTES, fromUtf8, ignoreFault, latin1, nameHint, prefixEnd, utf8 } from '@tessera/base';
 import type { Client } from '@tessera/client';
 import { keyLayoutOf, portsOf } from '@tessera/client/extension';
 import { composeTimestamp, encodeBytes, highestSafePoint, PD_KEYS, physicalMsOf, TS_MAX } from '@tessera/codec';
@@ -102,9 +102,12 @@ async function taskNamed(client: Client, name: string | undefined): Promise<Runn
   const task = name === undefined ? tasks[0] : tasks.find((one) => one.name === name);
   const id = task === undefined ? 0 : await taskId(client, task.name);
   if (task !== undefined && id !== 0) return { ...task, id };
+  const running = tasks.filter((one) => one !== task).map((one) => one.name);
   throw new BackupError(
     'Backup:Refused',
-    name === undefined ? 'no log backup is running' : `there is no log backup "${name}"`,
+    name === undefined
+      ? 'no log backup is running'
+      : `there is no log backup "${name}"; ${nameHint(name, running, 'log backups')}`,
   );
 }
 

@@ -30,7 +30,8 @@ export async function openDirectory(directory: string, options: DirectoryOptions
   const { keyspace } = embedded;
   if (!createIfMissing && keyspace !== undefined) {
     await using database = await openEmbedded(directory, { apiVersion: 2, ...shared }).catch(explainMasterKey);
-    await database.pd.loadKeyspace(keyspace).catch((error: unknown) => {
+    const { existingKeyspace } = await import('@tessera/pd-client');
+    await existingKeyspace(database.pd, keyspace).catch((error: unknown) => {
       throw new UsageError(`cannot open keyspace "${keyspace}" in ${directory}: ${describeError(error)}`);
     });
   }

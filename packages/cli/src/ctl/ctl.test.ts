@@ -151,7 +151,7 @@ test('ctl operator: add, show, remove and history', async () => {
   await fails(1, /region 9 not found/, 'operator', 'add', 'merge-region', '2', '9');
   await fails(1, /region 9 not found/, 'operator', 'add', 'merge-region', '9', '2');
   await fails(2, /target must be a numeric ID, got "x"/, 'operator', 'add', 'merge-region', '2', 'x');
-  await fails(1, /unknown role king/, 'operator', 'add', 'transfer-region', '2', '1', '--roles', 'king');
+  await fails(1, /unknown role king, need leader/, 'operator', 'add', 'transfer-region', '2', '1', '--roles', 'king');
 });
 
 test('ctl scheduler: show, add, pause, resume, config and remove', async () => {
@@ -163,6 +163,8 @@ test('ctl scheduler: show, add, pause, resume, config and remove', async () => {
   assert.match(await ok('scheduler', 'config', 'balance-leader'), /"batch": 8/);
   await ok('scheduler', 'remove', 'evict-leader', '1');
   await fails(1, /not found/, 'scheduler', 'remove', 'evict-leader');
+  await fails(1, /not found; did you mean "balance-leader-scheduler"/, 'scheduler', 'remove', 'balance-laeder');
+  await fails(1, /no setting bacth; did you mean "batch"/, 'scheduler', 'config', 'balance-leader', 'bacth=1');
   await fails(1, /unknown scheduler dance-scheduler/, 'scheduler', 'add', 'dance');
   await fails(1, /between 1 and 100/, 'scheduler', 'config', 'balance-leader', 'batch=0');
 });
@@ -181,7 +183,7 @@ test('ctl balance: grant, show and revoke', async () => {
     '601',
   );
   assert.match(await ok('balance', 'revoke', 'orders'), /revoked/);
-  await fails(1, /grant orders does not exist/, 'balance', 'revoke', 'orders');
+  await fails(1, /grant orders does not exist; there are no grants/, 'balance', 'revoke', 'orders');
 });
 
 test('ctl replication-mode: set and shown in words', async () => {
@@ -207,6 +209,7 @@ test('ctl config, member: shown and set; a wrong key is named', async () => {
   await fails(1, /no other member can take over/, 'member', 'leader', 'resign');
   await fails(1, /not found, pd: other/, 'member', 'delete', 'name', 'other');
   await fails(1, /no-such-key not found/, 'config', 'set', 'no-such-key', '1');
+  await fails(1, /the config sections are all, schedule/, 'config', 'show', 'everything');
   await fails(2, /unknown config section "shedule", did you mean schedule\?/, 'config', 'show', 'shedule');
   const near = /leader-schedul-limit not found, did you mean schedule\.leader-schedule-limit\?/;
   await fails(1, near, 'config', 'set', 'leader-schedul-limit', '1');

@@ -135,7 +135,13 @@ test('ctl: grants and placement rules take the names of keyspaces, namespaces an
   assert.match(users, /app +read namespace carts in shop, write table \d+ in shop, read definition of orders in shop/);
   assert.match(await run('user list --hex'), /tenant +write 78000001\*, write 72000001\*/);
   assert.equal(await ctl('--api-version', '2', 'user', 'add', 'other', '--write-table', 'orders'), 2);
-  assert.match(err, /there is no table "orders"/);
+  assert.match(err, /there is no table "orders".*; the tables are items/);
+  await assert.rejects(
+    connect({ pdEndpoints: [cluster.pdUrl], apiVersion: 2, keyspace: 'shpo' }),
+    /did you mean "shop"/,
+  );
+  assert.equal(await ctl('user', 'remove', 'tennant'), 1);
+  assert.match(err, /user tennant does not exist; did you mean "tenant"/);
 
   await run('store label 1 zone=eu');
   const starts = async (selection: string): Promise<string> => {

@@ -19,12 +19,12 @@ export interface TableKeys {
 }
 
 export async function tableKeys(api: PdApi, name: string): Promise<TableKeys> {
-  const { DEFINITION_PREFIX, readStored } = await import('@tessera/client/catalog');
+  const { DEFINITION_PREFIX, readStored, tableHint } = await import('@tessera/client/catalog');
   await using client = await connectTo(api.target);
   const table = await readStored(await client.snapshot(), name);
   if (table === undefined) {
     throw new UsageError(
-      `there is no table "${name}": create it first, or list the tables with ${api.commandLine('table', 'list')}`,
+      `there is no table "${name}": create it first, or list the tables with ${api.commandLine('table', 'list')}${await tableHint(client, name)}`,
     );
   }
   return { data: tablePrefix(table.id), definition: concatBytes(DEFINITION_PREFIX, utf8(name)) };

@@ -17,7 +17,11 @@ const SECTIONS: Readonly<Record<string, string>> = {
 function rejectSection(section: string, error: unknown): never {
   const near = nearestKey(section, Object.keys(SECTIONS));
   const isUnknown = error instanceof TesseraError && error.code === 'CLI:PdRefused' && SECTIONS[section] === undefined;
-  if (!isUnknown || near === undefined) throw error;
+  if (!isUnknown) throw error;
+  if (near === undefined) {
+    error.message += `; the config sections are ${Object.keys(SECTIONS).join(', ')}`;
+    throw error;
+  }
   throw new UsageError(`unknown config section "${section}", did you mean ${near}?`);
 }
 

@@ -1,6 +1,6 @@
 /** `ctl table`: inspects tables, and verifies and repairs their indexes. */
 
-import { plural, TesseraError, toHex } from '@tessera/base';
+import { nameHint, plural, TesseraError, toHex } from '@tessera/base';
 import type { Client, TableCheck, TableInfo, TableProblem } from '@tessera/client';
 import { migrationsIn } from '@tessera/client/extension';
 import { Command } from 'commander';
@@ -54,8 +54,13 @@ export function tableCommand(): Command {
     .argument('<index>', 'name of the index')
     .action((name: string, index: string, _, command: Command) =>
       run(command, async (client, options) => {
-        if (!(await (await existingTable(client, name)).dropIndex(index))) {
-          throw new UsageError(`table ${name} has no index "${index}"; tessera ctl table describe lists its indexes`);
+        const table = await existingTable(client, name);
+        if (!(await table.dropIndex(index))) {
+          const names = (await table.describe()).indexes.map((one) => one.name);
+          const hint = nameHint(index, names, 'indexes');
+          throw new UsageError(
+            `table ${name} has no index "${index}"; tessera ctl table describe lists its indexes; ${hint}`,
+          );
         }
         print(
           isJson(options)

@@ -182,14 +182,20 @@ test('table: invalid values and definitions are rejected', async () => {
   await people.insert(ADA);
   await assert.rejects(people.insert({ ...ADA, id: 1.5 }), { message: 'column id: 1.5 is not a valid int' });
   await assert.rejects(people.insert({ ...ADA, nmae: 'Ada' } as never), {
-    message: 'table people has no column "nmae"',
+    message: 'table people has no column "nmae"; did you mean "name"?',
   });
   await assert.rejects(people.update(1, { name: null } as never), { message: 'column name: null is not a valid text' });
   await assert.rejects(people.where({ age: { '>': null } } as never).all(), InvalidArgumentError);
   await assert.rejects(people.where({ age: undefined } as never).all(), InvalidArgumentError);
   await assert.rejects(people.limit(3).count(), InvalidArgumentError);
   const define = (columns: object) => client.table({ name: 'x', columns, primaryKey: 'id' } as never);
-  await assert.rejects(define({ id: 'integer' }), { message: 'column id: unknown type "integer"' });
+  await assert.rejects(define({ id: 'integer' }), /column id: unknown type "integer"; the types are int, bigint, real/);
+  for (const id of ['double', 'float?', 'rael']) await assert.rejects(define({ id }), /; did you mean "real"\?$/);
+  await assert.rejects(define({ id: 'decimal(10, 2)' }), /write decimal\(P,S\) without spaces/);
+  await assert.rejects(define({ id: 'text collate german' }), /the collations are .*utf8mb4_0900_bin/);
+  await assert.rejects(people.renameColumn('nmae', 'title'), /did you mean "name"/);
+  await assert.rejects(client.table('peple'), /to create it; did you mean "people"\?$/);
+  await assert.rejects(client.table('shop/people'), /to create it; there are no tables$/);
   await assert.rejects(define({ id: 'int?' }), InvalidArgumentError);
   await assert.rejects(define({ name: 'text' }), InvalidArgumentError);
   await assert.rejects(define({ id: 'int', or: 'text' }), InvalidArgumentError);

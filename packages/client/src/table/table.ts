@@ -8,7 +8,14 @@ import type { CallOptions } from '../routing/router.ts';
 import { Snapshot } from '../txn/snapshot.ts';
 import type { Transaction } from '../txn/transaction.ts';
 import type { TxnContext } from '../txn/txn-context.ts';
-import { changeTable, forgetStored, readStored, reportDefinitionRead, storedTables } from './catalog/catalog.ts';
+import {
+  changeTable,
+  forgetStored,
+  readStored,
+  reportDefinitionRead,
+  storedTables,
+  tableHint,
+} from './catalog/catalog.ts';
 import { IdGenerator } from './catalog/generated.ts';
 import { awaitLeases, LiveTable } from './catalog/live-table.ts';
 import type { TableClient } from './catalog/table-client.ts';
@@ -490,7 +497,8 @@ export async function openTable(
       const stored = await readStored(await client.snapshot(undefined, limits), definition, limits);
       if (stored === undefined) {
         reportDefinitionRead(definition);
-        throw new InvalidArgumentError(`table "${definition}" does not exist; pass a definition to create it`);
+        const hint = await tableHint(client, definition, limits);
+        throw new InvalidArgumentError(`table "${definition}" does not exist; pass a definition to create it${hint}`);
       }
       return new Table({ client, txn, ids, live: new LiveTable(client, txn, stored) });
     }

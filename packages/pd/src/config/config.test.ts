@@ -48,7 +48,10 @@ const wrong: [string, RegExp][] = [
     '[schedule]\nmax-store-down-tme = "1h"',
     /unknown config key schedule.max-store-down-tme, did you mean schedule.max-store-down-time\?/,
   ],
-  ['nonsense-that-is-like-nothing = 1', /unknown config key nonsense-that-is-like-nothing$/],
+  [
+    'nonsense-that-is-like-nothing = 1',
+    /unknown config key nonsense-that-is-like-nothing; tessera pd --print-sample-config lists/,
+  ],
   ['[schedule]\nmax-store-down-time = 5', /schedule.max-store-down-time must be a duration such as "10s", got 5/],
   ['gc.run-interval = "1ms"', /gc.run-interval must be at least 1m/],
   ['lease = "soon"', /lease must be a whole number, got "soon"/],

@@ -141,7 +141,8 @@ export function readValues(
   for (const [path, value] of values) {
     if (!CONFIG.has(path)) {
       const near = nearestKey(path, CONFIG_KEYS);
-      throw new ConfigError(`unknown config key ${path}${near === undefined ? '' : `, did you mean ${near}?`}`);
+      const hint = near === undefined ? '; tessera pd --print-sample-config lists the keys' : `, did you mean ${near}?`;
+      throw new ConfigError(`unknown config key ${path}${hint}`);
     }
     // A string may be empty even if it has a `oneOf` list.
     result[path] =

@@ -3,7 +3,7 @@
  * that they last received.
  */
 
-import { fromUtf8, utf8 } from '@tessera/base';
+import { fromUtf8, nameHint, utf8 } from '@tessera/base';
 import { PD_KEYS, parseBalanceGrant } from '@tessera/codec';
 import type { PdContext } from '../context.ts';
 import { HttpError, type Router } from '../port/router.ts';
@@ -45,7 +45,14 @@ export function registerBalanceApi(router: Router, { storage }: PdContext): void
   router.on('DELETE', `${PATH}/{name}`, ({ params }) =>
     storage.change(async () => {
       const key = PD_KEYS.balanceGrants + (params['name'] ?? '');
-      if (storage.get(key) === undefined) throw new HttpError(404, `grant ${params['name']} does not exist`);
+      if (storage.get(key) === undefined) {
+        const hint = nameHint(
+          params['name'] ?? '',
+          all().map(({ name }) => name),
+          'grants',
+        );
+        throw new HttpError(404, `grant ${params['name']} does not exist; ${hint}`);
+      }
       await storage.write([{ key, value: undefined }]);
       return 'revoked';
     }),

@@ -1,6 +1,6 @@
 /** HTTP routes for the cluster, safe points, minimum resolved timestamps and keyspaces. */
 
-import { isoTime } from '@tessera/base';
+import { isoTime, nameHint } from '@tessera/base';
 import { KEYSPACE_ID_MAX } from '@tessera/codec';
 import * as keyspacepb from '@tessera/proto/keyspacepb';
 import * as pdpb from '@tessera/proto/pdpb';
@@ -145,7 +145,14 @@ function registerKeyspaces(router: Router, pd: PdContext): void {
   const { keyspaces } = pd;
   const named = ({ params }: RouteRequest): keyspacepb.KeyspaceMeta => {
     const meta = keyspaces.byName(params['name'] ?? '');
-    if (meta === undefined) throw new HttpError(404, `keyspace ${params['name']} not found`);
+    if (meta === undefined) {
+      const hint = nameHint(
+        params['name'] ?? '',
+        keyspaces.all().map(({ name }) => name),
+        'keyspaces',
+      );
+      throw new HttpError(404, `keyspace ${params['name']} not found; ${hint}`);
+    }
     return meta;
   };
   router.on('GET', `${V2}/keyspaces`, ({ query }) => {
@@ -182,7 +189,10 @@ function registerKeyspaces(router: Router, pd: PdContext): void {
   router.on('PUT', `${V2}/keyspaces/{name}/state`, async (request) => {
     const wanted = String((request.json() as { state?: unknown } | null)?.state ?? '').toUpperCase();
     const state = Object.entries(keyspacepb.KeyspaceState).find(([name]) => name === wanted)?.[1];
-    if (state === undefined) throw new HttpError(400, `unknown keyspace state ${wanted}`);
+    if (state === undefined) {
+      const hint = nameHint(wanted, Object.keys(keyspacepb.KeyspaceState), 'states');
+      throw new HttpError(400, `unknown keyspace state ${wanted}; ${hint}`);
+    }
     orThrow(keyspaces.refusalAsCopy(false, request.query.get('writer') ?? undefined));
     return keyspaceJson(orThrow(await keyspaces.setState(keyspaceIdOf(named(request)), state)));
   });

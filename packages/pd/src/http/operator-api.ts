@@ -1,5 +1,5 @@
 /** HTTP routes for operators: listing running and finished ones, creating them manually, and explaining a region. */
-import { fromHex, isoTime } from '@tessera/base';
+import { fromHex, isoTime, nameHint } from '@tessera/base';
 import * as pdpb from '@tessera/proto/pdpb';
 import type { RegionInfo } from '../cluster/region-info.ts';
 import type { PdContext } from '../context.ts';
@@ -114,6 +114,19 @@ function regionOf(pd: PdContext, id: number): RegionInfo {
   return region;
 }
 
+const OPERATORS: readonly string[] = [
+  'transfer-leader',
+  'transfer-peer',
+  'transfer-region',
+  'add-peer',
+  'add-learner',
+  'remove-peer',
+  'split-region',
+  'merge-region',
+  'scatter-region',
+  'scatter-regions',
+];
+
 function orderOf(pd: PdContext, name: string, region: RegionInfo, body: Body): OperatorSpec | string {
   const view = pd.scheduling.view();
   switch (name) {
@@ -134,7 +147,7 @@ function orderOf(pd: PdContext, name: string, region: RegionInfo, body: Body): O
     case 'merge-region':
       return orderMerge(view, region, regionOf(pd, body.id('target_region_id')));
     default:
-      throw new HttpError(400, `unknown operator ${JSON.stringify(name)}`);
+      throw new HttpError(400, `unknown operator ${JSON.stringify(name)}; ${nameHint(name, OPERATORS, 'operators')}`);
   }
 }
 

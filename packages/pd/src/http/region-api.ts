@@ -144,7 +144,8 @@ export function limitOf(request: RouteRequest): number {
 }
 
 function isOn(storeId: number, type: string): (region: RegionInfo) => boolean {
-  if (!['all', 'leader', 'learner', 'pending'].includes(type)) throw new HttpError(400, `unknown region type ${type}`);
+  if (!['all', 'leader', 'learner', 'pending'].includes(type))
+    throw new HttpError(400, `unknown region type ${type}, need all, leader, learner or pending`);
   return (region) => {
     const peer = region.meta.peers.find((candidate) => candidate.storeId === storeId);
     if (peer === undefined) return false;

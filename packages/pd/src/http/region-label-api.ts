@@ -1,4 +1,5 @@
 /** HTTP routes for the labels of key ranges. Paths and responses follow TiKV PD (`server/api/region_label.go`). */
+import { nameHint } from '@tessera/base';
 import * as keyspacepb from '@tessera/proto/keyspacepb';
 import { keyspaceIdOf } from '../cluster/keyspaces.ts';
 import type { PdContext } from '../context.ts';
@@ -61,7 +62,14 @@ export function registerRegionLabelApi(routes: Routes, pd: PdContext): void {
   });
   router.on('GET', `${PATH}/rule/{id}`, ({ params }) => {
     const rule = all().find(({ id }) => id === params['id']);
-    if (rule === undefined) throw new HttpError(404, `region label rule ${params['id']} not found`);
+    if (rule === undefined) {
+      const hint = nameHint(
+        params['id'] ?? '',
+        all().map(({ id }) => id),
+        'rules',
+      );
+      throw new HttpError(404, `region label rule ${params['id']} not found; ${hint}`);
+    }
     return labelRuleJson(rule);
   });
   router.on('DELETE', `${PATH}/rule/{id}`, async ({ params }) => {

@@ -1,7 +1,7 @@
 /**
  * HTTP routes for placement rules, rule groups and bundles. Paths and responses follow TiKV PD (`server/api/rule.go`).
  */
-import { fromHex, latin1 } from '@tessera/base';
+import { fromHex, latin1, nameHint } from '@tessera/base';
 import type * as metapb from '@tessera/proto/metapb';
 import type { RegionInfo } from '../cluster/region-info.ts';
 import type { PdContext } from '../context.ts';
@@ -174,7 +174,16 @@ function registerGroups(router: Routes, pd: PdContext): void {
   router.on('GET', `${V1}/config/rule_groups`, () => setOf(pd).groups().map(groupJson));
   router.on('GET', `${GROUP}/{id}`, ({ params }) => {
     const group = setOf(pd).group(params['id'] ?? '');
-    if (group === undefined) throw new HttpError(404, `rule group ${params['id']} not found`);
+    if (group === undefined) {
+      const hint = nameHint(
+        params['id'] ?? '',
+        setOf(pd)
+          .groups()
+          .map(({ id }) => id),
+        'rule groups',
+      );
+      throw new HttpError(404, `rule group ${params['id']} not found; ${hint}`);
+    }
     return groupJson(group);
   });
   router.on('POST', GROUP, async (request) => {

@@ -82,7 +82,7 @@ test('operators: invalid operators are rejected with the reason', async () => {
   const { f } = await cluster();
   const cases: [Json, RegExp][] = [
     [{}, /name is missing/],
-    [{ name: 'dance', region_id: 2 }, /unknown operator/],
+    [{ name: 'dance', region_id: 2 }, /unknown operator.*the operators are transfer-leader/],
     [{ name: 'transfer-leader', region_id: 2 }, /to_store_id is missing/],
     [{ name: 'transfer-leader', region_id: 'two' }, /region_id must be a number/],
     [{ name: 'transfer-leader', region_id: 2, to_store_id: 1 }, /is already the leader of region 2/],

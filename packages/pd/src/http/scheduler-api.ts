@@ -1,5 +1,5 @@
 /** HTTP routes to list, add, remove, pause, configure and diagnose schedulers, and to pause checkers. */
-import { isoTime, parseDurationMs, plural } from '@tessera/base';
+import { isoTime, nameHint, parseDurationMs, plural } from '@tessera/base';
 import type { PdContext } from '../context.ts';
 import { HttpError, type RouteRequest, type Routes, withErrorStatus } from '../port/router.ts';
 import { unescapeBytes } from '../port/url.ts';
@@ -30,7 +30,7 @@ const WITH_STORES: readonly string[] = [EVICT_LEADER, GRANT_LEADER];
 export function registerSchedulerApi(routes: Routes, pd: PdContext): void {
   const router = withErrorStatus(routes, (error) => {
     if (!(error instanceof SchedulerError)) return undefined;
-    return error.message.endsWith('not found') ? 404 : 400;
+    return /not found(;|$)/.test(error.message) ? 404 : 400;
   });
   registerList(router, pd);
   registerConfigs(router, pd);
@@ -57,7 +57,7 @@ async function reconfigure(
   change: (config: SchedulerConfig) => SchedulerConfig | undefined,
 ): Promise<void> {
   await pd.schedulers.update(name, (config) => {
-    if (config === undefined) throw new HttpError(404, `scheduler ${name} not found`);
+    if (config === undefined) throw new HttpError(404, pd.schedulers.notFound(name));
     return change(config);
   });
 }
@@ -118,7 +118,7 @@ function registerList(router: Routes, pd: PdContext): void {
     const name = request.params['name'] ?? '';
     if (found === undefined) {
       if (pd.schedulers.disabled().includes(name)) return { name, status: 'disabled', summary: '', timestamp: 0 };
-      throw new HttpError(404, `scheduler ${name} not found`);
+      throw new HttpError(404, pd.schedulers.notFound(name));
     }
     const { standstill } = pd.scheduling;
     // Go clients expect seconds.
@@ -219,7 +219,14 @@ function withSettings(name: string, config: SchedulerConfig, settings: Scheduler
   const changed: Record<string, unknown> = { ...config };
   for (const [key, value] of Object.entries(settings)) {
     if (key === 'ranges') continue;
-    if (!Object.hasOwn(config, key) || key === 'stores') throw new HttpError(400, `${name} has no setting ${key}`);
+    if (!Object.hasOwn(config, key) || key === 'stores') {
+      const hint = nameHint(
+        key,
+        Object.keys(config).filter((one) => one !== 'stores'),
+        'settings',
+      );
+      throw new HttpError(400, `${name} has no setting ${key}; ${hint}`);
+    }
     // pd-ctl sends the arguments 1 and 0 as booleans.
     changed[key] = typeof value === 'boolean' && typeof config[key] === 'number' ? Number(value) : value;
   }
@@ -231,7 +238,7 @@ function registerConfigs(router: Routes, pd: PdContext): void {
   const path = `${V1}/scheduler-config`;
   const existing = (request: RouteRequest): string => {
     const name = nameOf(pd, request);
-    if (!schedulers.has(name)) throw new HttpError(404, `scheduler ${name} not found`);
+    if (!schedulers.has(name)) throw new HttpError(404, pd.schedulers.notFound(name));
     return name;
   };
   /** Returns the scheduler of a route that only the given schedulers have. */
@@ -299,7 +306,10 @@ function registerCheckers(router: Routes, pd: PdContext): void {
   const { checkers } = pd.scheduling;
   const named = ({ params }: RouteRequest): string => {
     const name = params['name'] ?? '';
-    if (!Checkers.isName(name)) throw new HttpError(404, `checker ${name} not found`);
+    if (!Checkers.isName(name)) {
+      const hint = nameHint(name, Checkers.names, 'checkers');
+      throw new HttpError(404, `checker ${name} not found; ${hint}`);
+    }
     return name;
   };
   router.on('GET', `${V1}/checker/{name}`, (request) => ({

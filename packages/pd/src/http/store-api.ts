@@ -1,4 +1,5 @@
 /** HTTP routes for stores: their states, labels, weights and limits, and the progress of their removal. */
+import { nameHint } from '@tessera/base';
 import * as metapb from '@tessera/proto/metapb';
 import type { Progress } from '../cluster/drain-progress.ts';
 import type { LimitType, StoreStateName } from '../cluster/store-view.ts';
@@ -101,7 +102,12 @@ function registerSettings(router: Routes, pd: PdContext): void {
     const key = request.json();
     if (typeof key !== 'string') throw new HttpError(400, 'the body must be the key of a label');
     if (!meta.labels.some((label) => label.key.toLowerCase() === key.toLowerCase())) {
-      throw new HttpError(404, `store ${meta.id} has no label ${key}`);
+      const hint = nameHint(
+        key,
+        meta.labels.map((label) => label.key),
+        'labels',
+      );
+      throw new HttpError(404, `store ${meta.id} has no label ${key}; ${hint}`);
     }
     orThrow(await stores.setLabels(meta.id, [{ key, value: '' }], false));
     return `The label ${key} is deleted for store ${meta.id}.`;

@@ -78,7 +78,7 @@ export function orderTransferRegion(
   if (roles.length > 0 && roles.length !== stores.length)
     return `got ${plural(roles.length, 'role')} for ${plural(stores.length, 'store')}: specify one role per store`;
   const unknown = roles.find((role) => !['leader', 'voter', 'follower', 'learner'].includes(role));
-  if (unknown !== undefined) return `unknown role ${unknown}`;
+  if (unknown !== undefined) return `unknown role ${unknown}, need leader, voter, follower or learner`;
   for (const storeId of stores) {
     const refusal = peerOn(region, storeId) === undefined ? whyNotTarget(view, storeId) : undefined;
     if (refusal !== undefined) return refusal;

@@ -2,7 +2,7 @@
  * Persists the set of schedulers under TiKV PD's key prefix: the settings and pause of each, and the removal of a
  * default scheduler. A change takes effect, and is acknowledged, only after it is durable.
  */
-import { fromUtf8, type Logger } from '@tessera/base';
+import { fromUtf8, type Logger, nameHint } from '@tessera/base';
 import type { Keys } from '../state/keys.ts';
 import type { PdStorage } from '../state/pd-storage.ts';
 import { type SchedulerConfig, SchedulerError } from './schedulers/scheduler.ts';
@@ -95,13 +95,18 @@ export class SchedulerStore {
   async pause(name: string, pausedAtWallMs: number, pausedUntilWallMs: number): Promise<void> {
     await this.#storage.change(async () => {
       const record = this.#schedulers.record(name);
-      if (record === undefined) throw new SchedulerError(`scheduler ${name} not found`);
+      if (record === undefined) throw new SchedulerError(this.notFound(name));
       await this.#save(name, { ...record, pausedAtWallMs, pausedUntilWallMs });
     });
   }
 
+  /** Returns the error message for a scheduler that is not enabled. */
+  notFound(name: string): string {
+    return `scheduler ${name} not found; ${nameHint(name, this.#schedulers.names(), 'enabled schedulers')}`;
+  }
+
   async #remove(name: string): Promise<void> {
-    if (!this.#schedulers.has(name)) throw new SchedulerError(`scheduler ${name} not found`);
+    if (!this.#schedulers.has(name)) throw new SchedulerError(this.notFound(name));
     const isDefault = DEFAULT_SCHEDULERS.includes(name);
     const value = isDefault ? JSON.stringify({ removed: true }) : undefined;
     await this.#storage.write([{ key: this.#keys.scheduler(name), value }]);

@@ -4,7 +4,7 @@
  */
 
 import type { Grant, User } from '@tessera/access';
-import { describeError } from '@tessera/base';
+import { describeError, nameHint } from '@tessera/base';
 import { PD_KEYS } from '@tessera/codec';
 import type { Clock, Disk, Random } from '@tessera/env';
 import { ConfigError } from '../config/config.ts';
@@ -90,7 +90,14 @@ export class UserStore {
     return this.#change(async (code, users) => {
       const user = find(code, users, name);
       const tokens = user.tokens.filter((token) => token.id !== id);
-      if (tokens.length === user.tokens.length) throw new code.UserError(`user ${name} has no token ${id}`);
+      if (tokens.length === user.tokens.length) {
+        const hint = nameHint(
+          id,
+          tokens.map((token) => token.id),
+          'token IDs',
+        );
+        throw new code.UserError(`user ${name} has no token ${id}; ${hint}`);
+      }
       await this.#write(code, code.withUser(users, { ...user, tokens }));
     });
   }
@@ -114,6 +121,13 @@ export class UserStore {
 
 function find(code: Code, users: readonly User[], name: string): User {
   const user = users.find((one) => one.name === name);
-  if (user === undefined) throw new code.UserError(`user ${name} does not exist`);
+  if (user === undefined) {
+    const hint = nameHint(
+      name,
+      users.map((one) => one.name),
+      'users',
+    );
+    throw new code.UserError(`user ${name} does not exist; ${hint}`);
+  }
   return user;
 }

@@ -117,7 +117,7 @@ test('config: an unknown key is rejected with a suggestion', () => {
   }
   assert.equal(
     problem('quite.something-else-entirely = 1'),
-    'quite.something-else-entirely: unknown configuration key',
+    'quite.something-else-entirely: unknown configuration key; tessera store --print-sample-config lists the keys',
   );
   assert.match(problem('', { 'server.adr': 'x' }), /did you mean server.addr/);
 });

@@ -164,7 +164,8 @@ export function unknownKey(path: string): ConfigError {
   if (inner !== undefined)
     return new ConfigError(`${path}: unknown configuration key; write the whole name, such as ${inner}`);
   const near = nearestKey(path, [...CONFIG_KEYS, ...ignoredKeysOf('store').keys()]);
-  return new ConfigError(`${path}: unknown configuration key${near === undefined ? '' : `, did you mean ${near}?`}`);
+  const hint = near === undefined ? '; tessera store --print-sample-config lists the keys' : `, did you mean ${near}?`;
+  return new ConfigError(`${path}: unknown configuration key${hint}`);
 }
 
 const LABEL_KEY = /^\$?[a-zA-Z0-9](?:[-a-zA-Z0-9_./]*[a-zA-Z0-9])?$/;

@@ -2,7 +2,7 @@
 import { createReadStream, existsSync, readFileSync, statSync } from 'node:fs';
 import { basename } from 'node:path';
 import { addAbortSignal } from 'node:stream';
-import { describeError, plural } from '@tessera/base';
+import { describeError, nameHint, plural } from '@tessera/base';
 import {
   type AnyDefinition,
   type AnyTable,
@@ -148,7 +148,10 @@ function readDescription(path: string, name: string): Description {
       Object.fromEntries(
         Object.entries(defaults as object).map(([column, value]) => {
           const type = columns[column];
-          if (type === undefined) throw new UsageError(`${path} has a default for the unknown column ${shown(column)}`);
+          if (type === undefined) {
+            const hint = nameHint(column, Object.keys(columns), 'columns');
+            throw new UsageError(`${path} has a default for the unknown column ${shown(column)}; ${hint}`);
+          }
           const text =
             baseType(type) === 'json' ? JSON.stringify(value) : value === null ? undefined : fieldText(value);
           return [column, parseValue(column, type, text, () => {})];

@@ -4,9 +4,9 @@
  *
  * Every program loads this module at its start, so it must not import the codecs of rows.
  */
-import { concatBytes, fromUtf8, SINCE, utf8 } from '@tessera/base';
+import { concatBytes, fromUtf8, nameHint, SINCE, utf8 } from '@tessera/base';
 import { tablePrefix } from '@tessera/codec';
-import { reportRange } from '../../common/read-observer.ts';
+import { observeReads, reportRange } from '../../common/read-observer.ts';
 import type { StoreRange } from '../../routing/fan-out.ts';
 import type { CallOptions } from '../../routing/router.ts';
 import type { Snapshot } from '../../txn/snapshot.ts';
@@ -92,6 +92,21 @@ export async function readStored(
 ): Promise<StoredTable | undefined> {
   const stored = await from.get(keyOf(name), options);
   return stored && decodeStored(stored);
+}
+
+/**
+ * Returns the end of an error message about a missing table, with the tables of its namespace. It is empty if the
+ * catalog cannot be read, as for a user who may not list the tables.
+ */
+export async function tableHint(client: TableClient, name: string, options: CallOptions = {}): Promise<string> {
+  // A migration that catches the error must not count as having read all definitions.
+  const tables = await observeReads(undefined, () => storedTables(client, options)).catch(() => undefined);
+  if (tables === undefined) return '';
+  const namespace = name.slice(0, name.indexOf('/') + 1);
+  const names = tables
+    .filter((table) => table.name.startsWith(namespace) && !table.name.endsWith(LOG_TABLE))
+    .map((table) => table.name.slice(namespace.length));
+  return `; ${nameHint(name.slice(namespace.length), names, 'tables')}`;
 }
 
 /** The definitions of all tables, ordered by name. */

@@ -2,6 +2,7 @@
  * Schema changes that affect only the stored definition. Each returns `table` itself if there is nothing to change.
  * Rows and index entries refer to ids, which a change neither alters nor reuses.
  */
+import { nameHint } from '@tessera/base';
 import { InvalidArgumentError } from '../../common/errors.ts';
 import { CONNECTIVES } from './condition.ts';
 import {
@@ -137,6 +138,10 @@ export function existing<T extends StoredColumn | StoredIndex>(
 ): T {
   const found = findNamed(all, name);
   if (found !== undefined) return found;
+  const names = all
+    .filter((one) => !('becomes' in one || 'isRetired' in one || 'isDropped' in one))
+    .map((one) => one.name);
   const advice = what === 'column' ? '; if only a definition adds it, call addColumn() in an earlier step' : '';
-  throw new InvalidArgumentError(`table ${table.name} has no ${what} "${name}"${advice}`);
+  const hint = nameHint(name, names, what === 'column' ? 'columns' : 'indexes');
+  throw new InvalidArgumentError(`table ${table.name} has no ${what} "${name}"${advice}; ${hint}`);
 }

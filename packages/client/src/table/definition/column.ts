@@ -1,6 +1,6 @@
 /** Column types, and the conversion of their values between JavaScript and storage. */
 import { types } from 'node:util';
-import { AssertionError, copyBytes, fromUtf8, isBytes, isPlain, parseUserJson, utf8 } from '@tessera/base';
+import { AssertionError, copyBytes, fromUtf8, isBytes, isPlain, nameHint, parseUserJson, utf8 } from '@tessera/base';
 import {
   ColumnType,
   DECIMALS,
@@ -181,6 +181,17 @@ function kindOf(type: string): Kind | undefined {
   return Object.hasOwn(KINDS, type) ? KINDS[type] : undefined;
 }
 
+/** Returns the advice for a type that `kindOf` does not know. */
+function typeHint(spelled: string): string {
+  const type = spelled.replace(/\?$/, '');
+  if (type.startsWith('text collate '))
+    return nameHint(type.slice('text collate '.length), Object.keys(COLLATIONS), 'collations');
+  if (type.startsWith('decimal'))
+    return `write decimal(P,S) without spaces, with 1 to ${DIGITS_MAX} digits P, of which S (at most ${FRACTION_MAX}) follow the point`;
+  if (/^(double|float)/i.test(type)) return 'did you mean "real"?';
+  return nameHint(type, [...Object.keys(KINDS), 'text', 'text collate NAME', 'decimal(P,S)'], 'types');
+}
+
 export class Column {
   readonly id: number;
   readonly name: string;
@@ -207,7 +218,8 @@ export class Column {
     this.spelled = spelled;
     this.isNullable = spelled.endsWith('?');
     const kind = kindOf(this.isNullable ? spelled.slice(0, -1) : spelled);
-    if (kind === undefined) throw new InvalidArgumentError(`column ${name}: unknown type "${spelled}"`);
+    if (kind === undefined)
+      throw new InvalidArgumentError(`column ${name}: unknown type "${spelled}"; ${typeHint(spelled)}`);
     this.#kind = kind;
     this.type = kind.type;
   }

@@ -1,7 +1,7 @@
 /** The storage layout of a table: its column and index IDs, and the encoding of rows as key-value pairs. */
 
 import { types } from 'node:util';
-import { concatBytes, fromHex, isBytes, isPlain, must, plural, viewOf } from '@tessera/base';
+import { concatBytes, fromHex, isBytes, isPlain, must, nameHint, plural, viewOf } from '@tessera/base';
 import { tablePrefix } from '@tessera/codec';
 import { ByteSink, readRow, type Value, writeKeyDatum, writeRow } from '@tessera/datum';
 import { InvalidArgumentError } from '../../common/errors.ts';
@@ -154,8 +154,10 @@ export class Layout {
 
   column(name: string): Column {
     const column = this.#byName.get(name);
-    if (column === undefined) throw new InvalidArgumentError(`table ${this.name} has no column "${name}"`);
-    return column;
+    if (column !== undefined) return column;
+    // The constructor calls this method before it has set `shown`.
+    const names = (this.shown ?? this.columns).map((one) => one.name);
+    throw new InvalidArgumentError(`table ${this.name} has no column "${name}"; ${nameHint(name, names, 'columns')}`);
   }
 
   /**

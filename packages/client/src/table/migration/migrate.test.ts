@@ -66,7 +66,7 @@ tableTest('migrate: invalid lists and steps are rejected with their cause', asyn
   await assert.rejects(client.migrate([...one(up), ...one(up)]), /two migrations have the name "001"/);
   await assert.rejects(client.migrate([{ name: 'a', up, down: up }] as never), /would never run/);
   const steps: [RegExp, (m: Migrator) => Promise<void>][] = [
-    [/"prodcts" does not exist/, (m) => m.dropColumn('prodcts', 'price')],
+    [/"prodcts" does not exist.*did you mean "products"/, (m) => m.dropColumn('prodcts', 'price')],
     [/existing rows need a value/, (m) => m.addColumn('products', 'stock', 'int')],
     [/is not a valid int/, (m) => m.addColumn('products', 'stock', 'int', { default: 'x' as never })],
     [/did you mean "backfill"/, (m) => m.addColumn('products', 'stock', 'int', { backfil: up } as never)],

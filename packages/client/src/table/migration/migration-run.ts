@@ -14,7 +14,7 @@ import type { RunOptions } from '../../txn/run-transaction.ts';
 import type { Transaction } from '../../txn/transaction.ts';
 import type { TxnContext } from '../../txn/txn-context.ts';
 import { KeyLockedError, TransactionError } from '../../txn/txn-errors.ts';
-import { createStored, readStored, replaceStored, writeStored } from '../catalog/catalog.ts';
+import { createStored, readStored, replaceStored, tableHint, writeStored } from '../catalog/catalog.ts';
 import { IdGenerator } from '../catalog/generated.ts';
 import { awaitLeases, LiveTable } from '../catalog/live-table.ts';
 import { LOCKING, type TableClient } from '../catalog/table-client.ts';
@@ -378,8 +378,9 @@ export class MigrationRun<Tx> {
       if (step.kind === 'schema' && step.creates !== undefined) await createStored(txn, step.creates);
       else if (step.kind === 'drop table') await replaceStored(txn, [step.table], []);
       else {
+        const hint = await tableHint(this.#context.client, step.table);
         throw new InvalidArgumentError(
-          `table "${step.table}" does not exist; create it with createTable() in an earlier step or migration`,
+          `table "${step.table}" does not exist; create it with createTable() in an earlier step or migration${hint}`,
         );
       }
       return undefined;

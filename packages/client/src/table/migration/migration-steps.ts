@@ -1,4 +1,5 @@
 /** The methods of {@link Migrator}. Each checks its arguments, and describes a step for `migration-run.ts`. */
+import { nameHint } from '@tessera/base';
 import { copyArgument } from '../../common/copy-argument.ts';
 import { InvalidArgumentError } from '../../common/errors.ts';
 import {
@@ -185,7 +186,11 @@ export function migratorOf<Tx>(run: MigrationRun<Tx>, { prefix, walkEntries }: M
     renameIndex(table, from, to) {
       const change = (stored: StoredTable): StoredTable => {
         if (findNamed(stored.indexes, from) !== undefined) return renameIndex(stored, from, to);
-        warnOnce(`renameIndex: table ${table} has no index "${from}"; add it with addIndex() in an earlier step`);
+        const names = stored.indexes.filter(({ isDropped }) => isDropped !== true).map(({ name }) => name);
+        const hint = nameHint(from, names, 'indexes');
+        warnOnce(
+          `renameIndex: table ${table} has no index "${from}"; add it with addIndex() in an earlier step; ${hint}`,
+        );
         return stored;
       };
       const define = alter(change, { displaces: (index) => index.name === to && from !== to });

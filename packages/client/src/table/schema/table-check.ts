@@ -6,7 +6,7 @@
 import { latin1, toHex } from '@tessera/base';
 import { AbortedError, InvalidArgumentError } from '../../common/errors.ts';
 import { CALL_RULES, OptionCheck } from '../../common/option-check.ts';
-import { readExisting, readStored } from '../catalog/catalog.ts';
+import { readExisting, readStored, tableHint } from '../catalog/catalog.ts';
 import type { TableClient } from '../catalog/table-client.ts';
 import { Layout, type Values } from '../definition/layout.ts';
 import { rangeOfPrefix } from '../definition/table-keys.ts';
@@ -74,7 +74,8 @@ export async function checkTable(
   OPTIONS.check('table.check', options);
   const { repair = false, signal } = options;
   const stored = await readStored(await client.snapshot(), name);
-  if (stored === undefined) throw new InvalidArgumentError(`table "${name}" does not exist`);
+  if (stored === undefined)
+    throw new InvalidArgumentError(`table "${name}" does not exist${await tableHint(client, name)}`);
   const layout = new Layout({ ...stored, indexes: stored.indexes.filter(({ isDropped }) => isDropped !== true) });
   const report = new Report(layout, repair);
   const step = async (read: Reader, audit: (read: Reader) => Promise<IndexMismatch[]>): Promise<void> => {

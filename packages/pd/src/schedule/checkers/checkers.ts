@@ -41,6 +41,10 @@ export class Checkers {
     return NAMES.includes(name);
   }
 
+  static get names(): readonly string[] {
+    return NAMES;
+  }
+
   pause(name: string, untilMs: number): void {
     this.#pausedUntilMs.set(name, untilMs);
   }

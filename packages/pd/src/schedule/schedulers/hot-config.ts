@@ -1,6 +1,7 @@
 /**
  * The settings of the hot-region scheduler, with the names, defaults and errors of TiKV PD's `hot_region_config.go`.
  */
+import { nameHint } from '@tessera/base';
 import { type SchedulerConfig, SchedulerError } from './scheduler.ts';
 
 export const HOT_REGION = 'balance-hot-region-scheduler';
@@ -91,10 +92,14 @@ const ONE_OF: Readonly<Record<string, readonly string[]>> = {
 export function changedHotConfig(config: SchedulerConfig, changes: SchedulerConfig): SchedulerConfig {
   for (const [name, value] of Object.entries(changes)) {
     const known = HOT_DEFAULTS[name];
-    if (known === undefined) refuse(`unknown setting ${name}`);
+    if (known === undefined) {
+      const hint = nameHint(name, Object.keys(HOT_DEFAULTS), 'settings');
+      refuse(`unknown setting ${name}; ${hint}`);
+    }
     if (Array.isArray(known)) checkPriorities(name, value);
     else if (typeof known === 'number' && !(typeof value === 'number' && value >= 0)) refuse(`invalid ${name}`);
-    else if (ONE_OF[name]?.includes(String(value)) === false) refuse(`invalid ${name}`);
+    else if (ONE_OF[name]?.includes(String(value)) === false)
+      refuse(`invalid ${name}; expected one of: ${ONE_OF[name]?.join(', ')}`);
   }
   return { ...config, ...changes };
 }

@@ -282,7 +282,8 @@ export function withJob(config: SchedulerConfig | undefined, request: JobRequest
   const jobs = jobsOf(config);
   if (!Object.hasOwn(RULES, rule))
     throw new SchedulerError(`unknown rule ${rule}; expected one of: ${Object.keys(RULES).join(', ')}`);
-  if (engine !== 'tikv' && engine !== 'tiflash') throw new SchedulerError(`unknown engine ${engine}`);
+  if (engine !== 'tikv' && engine !== 'tiflash')
+    throw new SchedulerError(`unknown engine ${engine}; expected one of: tikv, tiflash`);
   if (jobs.some((job) => job.alias === alias && isOpen(job)))
     throw new SchedulerError(`job ${alias} is already pending or running`);
   if (jobs.filter(isOpen).length >= MAX_JOBS)

@@ -4,7 +4,7 @@
  *
  * Fail points and `ResetToVersion` are not implemented, because Tessera has neither feature.
  */
-import { concatBytes, copyBytes, describeError, EMPTY_BYTES, type Logger, toHex } from '@tessera/base';
+import { concatBytes, copyBytes, describeError, EMPTY_BYTES, type Logger, nameHint, toHex } from '@tessera/base';
 import { applyStateKey, dataEndKey, dataKey, regionStateKey } from '@tessera/codec';
 import { CF, CF_NAMES, COLUMN_FAMILIES, type ColumnFamily, LsmEngine, runRead } from '@tessera/engine';
 import type { MemoryShare } from '@tessera/env';
@@ -41,7 +41,14 @@ const invalid = (why: string): GrpcError => new GrpcError(Status.INVALID_ARGUMEN
 /** An empty name means the default column family. */
 function familyOf(name: string): ColumnFamily {
   const cf = COLUMN_FAMILIES.find((one) => CF_NAMES[one] === (name || 'default'));
-  if (cf === undefined) throw invalid(`there is no column family "${name}"`);
+  if (cf === undefined) {
+    const hint = nameHint(
+      name,
+      COLUMN_FAMILIES.map((one) => CF_NAMES[one]),
+      'column families',
+    );
+    throw invalid(`there is no column family "${name}"; ${hint}`);
+  }
   return cf;
 }
 
