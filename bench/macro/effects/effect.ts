@@ -14,18 +14,18 @@ export const MAIN: string = process.env['BENCH_MAIN'] ?? join(ROOT, 'dist/main.j
 export const MIB: number = 2 ** 20;
 export const TIMEOUT_MS = 90_000;
 
-/** One number for each quantity that the row names. */
+/** One number for each quantity that the row names, or one that applies to all of them. */
 export type Figure = number | readonly number[];
 type Sides<T> = readonly [withFeature: T, baseline: T];
 
 export interface Effect {
   readonly name: string;
   readonly feature: string;
-  /** The quantities, their units, the load, and the thresholds that were lowered. */
-  readonly measured: string;
+  /** Each quantity with its unit, the load, and the thresholds that were lowered. It gets its own line in the table. */
+  readonly measured: string | readonly string[];
   readonly baseline: string;
   /** The rows of a lane run one after the other, and the lanes run concurrently. Only rows that mostly wait name one. */
-  readonly lane?: 'waiting' | 'learning';
+  readonly lane?: 'waiting' | `learning ${string}`;
   /** `parts` is disposed of when the row ends. */
   measure(parts: AsyncDisposableStack): Promise<Sides<Figure>>;
 }
@@ -92,10 +92,10 @@ export async function start(parts: AsyncDisposableStack, options: StartOptions =
   const cluster = parts.use(
     await Cluster.start({
       status: true,
+      mainOf: () => MAIN,
       ...options,
       directory,
       stores,
-      mainOf: () => MAIN,
       storeConfig: `storage.reserve-space = "0KiB"\n${storeConfig}`,
       pdConfig: `replication.max-replicas = ${replicas}\n${pdConfig}`,
     }),

@@ -40,8 +40,11 @@ import {
 const followerReads: Effect = {
   name: 'follower-reads',
   feature: 'Follower reads',
-  measured:
-    "The leader's event loop time (us) per get of 64 callers; the same without its usage at rest; per sum of 5,000 rows",
+  measured: [
+    "The leader's event loop time (us) per get of 64 callers",
+    "That time (us) without the leader's usage at rest",
+    "The leader's event loop time (us) per sum of 5,000 rows",
+  ],
   baseline: 'Leader reads',
   async measure(parts) {
     const { cluster, client, store } = await start(parts, {
@@ -113,8 +116,11 @@ const batchGrpc: Effect = {
 const readPool: Effect = {
   name: 'read-pool',
   feature: 'Unified read pool',
-  measured:
-    "During 16 concurrent sums of 80,000 rows, the event loop's share (%) of the CPU time; the p50 (ms) of a get; of a sum of 2,000 rows",
+  measured: [
+    "The event loop's share (%) of the CPU time during 16 concurrent sums of 80,000 rows",
+    'The p50 (ms) of a get during those sums',
+    'The p50 (ms) of a sum of 2,000 rows during those sums',
+  ],
   baseline: 'No reader threads',
   async measure(parts) {
     const { client, store } = await start(parts, { storeConfig: ONE_REGION });
@@ -136,8 +142,11 @@ const readPool: Effect = {
 const streaming: Effect = {
   name: 'streaming',
   feature: 'Streaming and paging',
-  measured:
-    'Peak growth (MiB) of the resident memory for a result of 48 MiB, while the reader of its stream pauses; until the stream ends; in pages. A cache of 8 MiB',
+  measured: [
+    'Peak growth (MiB) of the resident memory for a result of 48 MiB, while the reader of its stream pauses. A cache of 8 MiB',
+    'Peak growth (MiB) until the stream ends',
+    'Peak growth (MiB) if the result is read in pages',
+  ],
   baseline: 'One response',
   async measure(parts) {
     const { client, store } = await start(parts, {
@@ -204,7 +213,10 @@ const streaming: Effect = {
 const asyncIo: Effect = {
   name: 'async-io',
   feature: 'Async I/O',
-  measured: "The p50 (ms) of puts while a follower's syncs take 100 ms; of gets during puts while the leader's do",
+  measured: [
+    "The p50 (ms) of puts while a follower's syncs take 100 ms",
+    "The p50 (ms) of gets during puts while the leader's syncs take 100 ms",
+  ],
   baseline: 'No slow disk',
   async measure(parts) {
     const { within, setRule } = withDiskFaults(temporaryDirectory(parts));
@@ -247,7 +259,10 @@ const tracing: Effect = {
 const profiling: Effect = {
   name: 'profiling',
   feature: 'Continuous profiling',
-  measured: 'CPU usage (% of a core) of a store with 50 gets per second, over a minute; the CPU profiles that it saves',
+  measured: [
+    'CPU usage (% of a core) of a store with 50 gets per second, over a minute',
+    'CPU profiles that the store saves in that minute',
+  ],
   baseline: 'Off',
   lane: 'waiting',
   measure: sideBySide(async (parts, isOn) => {

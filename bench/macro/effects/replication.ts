@@ -1,11 +1,13 @@
 /** The effects of the features of raft and of transactions. */
 import { equal } from 'node:assert/strict';
 import { randomBytes } from 'node:crypto';
-import { readdirSync, readFileSync } from 'node:fs';
+import { cpSync, readdirSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs';
+import { basename, dirname, join } from 'node:path';
 import { must } from '@tessera/base';
 import type { Client } from '@tessera/client';
 import { pause } from '../../../tests/support/cluster.ts';
 import { eventually } from '../../../tests/support/eventually.ts';
+import { temporaryDirectory } from '../../harness/loaded-cluster.ts';
 import { keyOf, leadersBegun, post, splitAt } from '../../harness/many-regions.ts';
 import { quantile } from '../../harness/row.ts';
 import { cpuUsByThread } from '../../harness/server-process.ts';
@@ -18,6 +20,7 @@ import {
   elapsedMs,
   eventLoopUs,
   growth,
+  MAIN,
   onAndOff,
   repeat,
   type Started,
@@ -63,17 +66,33 @@ const threads: Effect = {
   }),
 };
 
+/** No setting disables pre-vote, so this changes a copy of the build. Returns the copy's `main.js`. */
+function buildWithoutPreVote(parts: AsyncDisposableStack): string {
+  const root = temporaryDirectory(parts);
+  const copy = join(root, 'dist');
+  cpSync(dirname(MAIN), copy, { recursive: true });
+  for (const name of ['node_modules', 'package.json']) symlinkSync(join(dirname(MAIN), '..', name), join(root, name));
+  const paths = readdirSync(copy, { recursive: true, encoding: 'utf8' })
+    .map((name) => join(copy, name))
+    .filter((path) => path.endsWith('.js') && readFileSync(path, 'utf8').includes('preVote:true'));
+  if (paths.length === 0) throw new Error(`the build of ${MAIN} does not contain "preVote:true"`);
+  for (const path of paths) writeFileSync(path, readFileSync(path, 'utf8').replaceAll('preVote:true', 'preVote:false'));
+  return join(copy, basename(MAIN));
+}
+
 const preVote: Effect = {
   name: 'pre-vote',
   feature: 'Pre-vote',
   measured: 'Elections in 16 written regions when a follower is partitioned for 6 s and returns',
-  baseline: 'Their leader is partitioned',
+  baseline: 'A build without pre-vote',
   lane: 'waiting',
-  async measure(parts) {
+  measure: onAndOff(async (parts, isOn) => {
+    const main = isOn ? MAIN : buildWithoutPreVote(parts);
     const proxies = parts.adopt(new Proxies(), (all) => all.close());
     for (const i of [1, 2, 3]) await proxies.listen(`store${i}`);
     const { cluster, client } = await start(parts, {
       stores: 3,
+      mainOf: (name) => (name === 'pd' ? MAIN : main),
       argsOf: (name) => (name === 'pd' ? [] : ['--advertise-addr', proxies.addressOf(name)]),
       beforeStart: ({ members }) => {
         proxies.members = members;
@@ -91,13 +110,11 @@ const preVote: Effect = {
       proxies.cut(() => false);
       await pause(4000);
     };
-    const elections = (name: string): Promise<number> =>
-      growth(
-        () => leadersBegun(cluster),
-        () => underLoad(1, write, () => partition(name)),
-      );
-    return [await elections('store3'), await elections('store1')];
-  },
+    return await growth(
+      () => leadersBegun(cluster),
+      () => underLoad(1, write, () => partition('store3')),
+    );
+  }),
 };
 
 const membership: Effect = {
@@ -165,7 +182,10 @@ const memoryLocks: Effect = {
 const contention: Effect = {
   name: 'contention',
   feature: 'Transaction conflicts',
-  measured: 'With 100 pessimistic writers of one key, the event loop time (ms) per commit; the p99 divided by the p50',
+  measured: [
+    'Event loop time (ms) per commit with 100 pessimistic writers of one key',
+    'The p99 of those transactions divided by their p50',
+  ],
   baseline: 'One writer',
   async measure(parts) {
     const started = await start(parts, { storeConfig: ONE_REGION });

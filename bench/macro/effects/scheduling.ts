@@ -42,8 +42,10 @@ const countRegions = async (cluster: Cluster): Promise<number> => (await cluster
 const loadSplit: Effect = {
   name: 'load-split',
   feature: 'Load-based splitting',
-  measured:
-    "The busiest of three stores' share (%) of the CPU time after 40 s of full scans of a small table; its splits. Heartbeats of 2 s, `split.byte-threshold` of 2 MiB",
+  measured: [
+    "The busiest of three stores' share (%) of the CPU time after 40 s of full scans of a small table. Heartbeats of 2 s, `split.byte-threshold` of 2 MiB",
+    'Splits of that table',
+  ],
   baseline: 'Splits and balancing off',
   async measure(parts) {
     const storeConfig = `${FAST_HEARTBEATS}split.byte-threshold = "1TB"\nsplit.region-cpu-overload-threshold-ratio = 0`;
@@ -136,33 +138,43 @@ const priorities: Effect = {
   }),
 };
 
-const forecast: Effect = {
-  name: 'forecast',
-  feature: 'Learned scheduling',
-  measured:
-    'The load of the busiest of three stores divided by the mean; the moves. Minutes 14 to 17.5 of a load with a period of ten',
-  baseline: 'The default schedulers',
-  lane: 'learning',
-  measure: sideBySide(async (parts, isOn) => {
-    const { cluster } = await start(parts, { stores: 3, pdConfig: '' });
-    const days = LOADS.days.make(1);
-    const trial = {
-      // Only some regions are busy, which leaves most of the machine to the other rows.
-      load: (region: number, atMs: number) => (region <= 18 ? days(region, atMs) : 0),
-      warmUpMs: MINUTE_MS / 2,
-      learnedMs: 14 * MINUTE_MS,
-      endMs: 17.5 * MINUTE_MS,
-    };
-    const { imbalanceMean, moves } = await runForecastTrial(cluster, trial, isOn);
-    return [imbalanceMean, moves];
-  }),
-};
+/** The busy regions peak at six different times of a day, which is compressed into ten minutes. */
+function forecast(name: string, busyRegions: number, fromMinute: number, toMinute: number): Effect {
+  return {
+    name,
+    feature: 'Learned scheduling',
+    measured: [
+      `The load of the busiest of three stores divided by the mean, if ${busyRegions} regions peak at six different times of a period of ten minutes. Minutes ${fromMinute} to ${toMinute}`,
+      'Moves in those minutes',
+    ],
+    baseline: 'The default schedulers',
+    lane: `learning ${name}`,
+    measure: sideBySide(async (parts, isOn) => {
+      const { cluster } = await start(parts, { stores: 3, pdConfig: '' });
+      const days = LOADS.days.make(1);
+      const trial = {
+        load: (region: number, atMs: number): number => (region <= busyRegions ? days(region, atMs) : 0),
+        warmUpMs: MINUTE_MS / 2,
+        learnedMs: fromMinute * MINUTE_MS,
+        endMs: toMinute * MINUTE_MS,
+      };
+      const { imbalanceMean, moves } = await runForecastTrial(cluster, trial, isOn);
+      // The sides begin with different placements, so they differ even if the scheduler does nothing.
+      const own = logged(cluster.pd, /operator started.*forecast-leader/g).length;
+      if (isOn) console.log(`${name}: transfers by the forecast scheduler in the whole run: ${own}`);
+      return [imbalanceMean, moves];
+    }),
+  };
+}
 
 const splitAndMerge: Effect = {
   name: 'split-merge',
   feature: 'Batch split and region merge',
-  measured:
-    'Regions for 32 MiB at a split size of 4 MiB; the split commands; the regions after a return to the default sizes, with no merge delay',
+  measured: [
+    'Regions for 32 MiB at a split size of 4 MiB',
+    'Split commands that create those regions',
+    'Regions after a return to the default sizes, with no merge delay',
+  ],
   baseline: 'One key per split, and no merges',
   lane: 'waiting',
   measure: sideBySide(async (parts, isOn) => {
@@ -192,8 +204,10 @@ const splitAndMerge: Effect = {
 const placement: Effect = {
   name: 'placement',
   feature: 'Placement rules and scattering',
-  measured:
-    'How many of two placed objects (a table and a namespace) the chosen store serves; the most of 12 new regions on one of three stores. One replica, no balancing',
+  measured: [
+    'How many of two placed objects (a table and a namespace) the chosen store serves. One replica, no balancing',
+    'The highest number of 12 new regions on one of three stores',
+  ],
   baseline: 'Before the commands',
   lane: 'waiting',
   async measure(parts) {
@@ -251,7 +265,10 @@ export const SCHEDULING: readonly Effect[] = [
   loadSplit,
   leaderBalance,
   priorities,
-  forecast,
+  // Each side measures a whole period, because the balance of a placement depends on the phase.
+  forecast('forecast-tenants', 48, 16, 26),
+  // These regions are too few for any placement to stay balanced, so the scheduler must not interfere.
+  forecast('forecast', 18, 14, 24),
   splitAndMerge,
   placement,
   regionMetadata,

@@ -82,8 +82,10 @@ const logCompression: Effect = {
 const titan: Effect = {
   name: 'titan',
   feature: 'Titan',
-  measured:
-    'Bytes that flushes and compactions write per byte, for 128 MiB of random puts of 64 KiB; the files (MiB). Memtables of 2 MiB, a base level of 8 MiB',
+  measured: [
+    'Bytes that flushes and compactions write per byte, for 128 MiB of random puts of 64 KiB. Memtables of 2 MiB, a base level of 8 MiB',
+    'Data files (MiB) after those puts',
+  ],
   baseline: 'Off',
   measure: onAndOff(async (parts, isOn) => {
     const storeConfig = `rocksdb.titan.enabled = ${isOn}\nrocksdb.defaultcf.max-bytes-for-level-base = "8MiB"\n${SMALL_MEMTABLES}${ONE_REGION}`;
@@ -101,8 +103,10 @@ const titan: Effect = {
 const flowControl: Effect = {
   name: 'flow-control',
   feature: 'Flow control',
-  measured:
-    'Seconds without a put, of 40; the longest put (s). 16 writers, memtables of 2 MiB, background writes limited to 1 MiB/s',
+  measured: [
+    'Seconds without a put, of 40. 16 writers, memtables of 2 MiB, background writes limited to 1 MiB/s',
+    'The longest put (s) under that load',
+  ],
   baseline: 'Off',
   lane: 'waiting',
   measure: sideBySide(async (parts, isOn) => {
@@ -226,8 +230,10 @@ const importer: Effect = {
 const lmdb: Effect = {
   name: 'lmdb',
   feature: 'Pluggable engine',
-  measured:
-    'On LMDB, the intact keys of 50,000 after a split at a key of 2 KB and a kill; the event loop time (us) per put',
+  measured: [
+    'On LMDB, the intact keys of 50,000 after a split at a key of 2 KB and a kill',
+    'Event loop time (us) per put',
+  ],
   baseline: 'The LSM engine',
   measure: onAndOff(async (parts, isOn) => {
     const { cluster, client, store } = await start(parts, {
