@@ -209,9 +209,6 @@ export class ProductStore extends ProductNode {
   }
 }
 
-/** With these, a store would replace the drawn options of its engine. */
-const ONLINE_SETTERS = ['setBlobs', 'setCompaction'] as const;
-
 type StoreHost = Pick<ProductStore, 'sizes' | 'observer' | 'process' | 'store'>;
 
 /** Maps ports to their stores, in order to find and shrink the components that `createStore` opens internally. */
@@ -234,8 +231,14 @@ export class StoreRegistry {
         ...options,
         ...(sizes && smallLsm(sizes.memtableBytes)),
         ...sizes?.lsm,
+        blobs: {},
       });
-      for (const setter of sizes?.lsm === undefined ? [] : ONLINE_SETTERS) engine[setter] = () => {};
+      if (sizes?.lsm === undefined) return engine;
+      // The store applies its online configuration at once, which would replace the drawn settings. Its choice to write no
+      // blob files must hold, because the compaction filter of a store with TTLs does not see their values.
+      const setBlobs = engine.setBlobs.bind(engine);
+      engine.setBlobs = (wanted) => setBlobs(wanted.mode === 'normal' ? { ...sizes.lsm?.blobs } : wanted);
+      engine.setCompaction = () => {};
       return engine;
     };
     RaftLog.open = (env, options) => {
