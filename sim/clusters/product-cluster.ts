@@ -102,6 +102,8 @@ export class ProductCluster extends Simulation<ProductStore> {
         'schedule.patrol-region-interval': 10,
         'schedule.max-store-down-time': 600_000,
         ...(scenario.merges ? { 'schedule.merge-schedule-limit': 8, 'schedule.split-merge-interval': 1000 } : {}),
+        // PD must not merge the regions that the stores have just split by size.
+        ...(this.#settings.raftstore.regionSplitKeys !== undefined && { 'schedule.max-merge-region-keys': 10 }),
         ...(scenario.storeGroupSize && { 'schedule.max-store-group-size': scenario.storeGroupSize }),
         ...memberConfig(id, scenario.pds),
         ...this.#features.config,

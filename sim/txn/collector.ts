@@ -23,6 +23,8 @@ const HOLDS_MAX = 3;
 const HOLD_SECONDS = 1000n;
 /** Stores ask PD for the safe point every 10 s. */
 const LEARNED_MS = 11_000;
+/** A client renews its hold of ten minutes every 20 s. */
+const ABANDONED_TTL_SECONDS = 555n;
 const AGAIN_SECONDS = 25;
 const VALUE_BYTES = [10, 300, 2000] as const;
 
@@ -161,7 +163,13 @@ export class Collector extends TxnLoad {
     this.#holds.length = 0;
     const { ts } = await this.readAt(prng, AUDITOR, KEYS);
     this.#collected = await this.#advance(AUDITOR, 0);
-    if (this.#collected < ts) throw new TxnAborted('another transaction blocks the safe point');
+    if (this.#collected >= ts) return;
+    // The hold of a killed client would outlast the run. One that is still being renewed is a leak, and stays.
+    await this.fleet.as(AUDITOR, async ({ client: { pd } }) => {
+      const { serviceId, ttlSeconds } = await pd.updateServiceGcSafePoint(utf8('auditor'), 0n, 0n).catch(refused);
+      if (ttlSeconds < ABANDONED_TTL_SECONDS) await pd.updateServiceGcSafePoint(serviceId, 0n, 0n).catch(refused);
+    });
+    throw new TxnAborted('another transaction blocks the safe point');
   }
 
   /** A region that moved during garbage collection is scanned again only when the safe point advances. */
