@@ -1,7 +1,7 @@
 /** Background work reads few large values at once, even if they follow small ones. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import type { Transaction } from '@tessera/client';
+import type { Snapshot, Transaction } from '@tessera/client';
 import { createMemoryEnv, withTime } from '@tessera/env/memory';
 import { scopeOf } from './database.ts';
 import { open } from './index.ts';
@@ -33,4 +33,21 @@ test('expiry: the values of entries and rows are read in batches of bounded size
     }
   };
   await withTime(env.clock, run(), 1);
+});
+
+test('serializable: a commit reads large values again in batches of bounded size', async (t) => {
+  await using db = await open(':memory:');
+  const keys = Array.from({ length: 40 }, (_, id) => [id]);
+  await db.transaction((tx) => Promise.all(keys.map((key) => tx.set(key, 'x'.repeat(100_000)))));
+  const prototype: Snapshot = Object.getPrototypeOf(await scopeOf(db).context.client.snapshot());
+  const reads = t.mock.method(prototype, 'getStoreKeys');
+  await db.transaction(
+    async (tx) => {
+      for (const key of keys) await tx.get(key);
+      await tx.set(['sum'], 1);
+    },
+    { isolation: 'serializable' },
+  );
+  const sizes = reads.mock.calls.map((call) => call.arguments[0].length);
+  assert.equal(Math.max(...sizes), 11);
 });

@@ -4,8 +4,10 @@ import { test } from 'node:test';
 import { missingV8Flags } from './v8-flags.ts';
 
 test("V8 flags: they depend on V8's version, and those of the user keep their values", () => {
-  const hasPhases = (version: string): boolean => missingV8Flags([], version).includes('--no-separate-gc-phases');
-  assert.deepEqual(['12.4.254', '13.6.233', '14.6.202'].map(hasPhases), [false, true, false]);
+  for (const flag of ['--no-separate-gc-phases', '--no-memory-reducer-favors-memory']) {
+    const hasFlag = (version: string): boolean => missingV8Flags([], version).includes(flag);
+    assert.deepEqual(['12.4.254', '13.6.233', '14.6.202'].map(hasFlag), [false, true, false]);
+  }
   assert.equal(
     missingV8Flags(['--parallel_scavenge', '--heap-growing-percent=5']).length,
     missingV8Flags([]).length - 2,
