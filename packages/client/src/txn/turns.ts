@@ -17,7 +17,7 @@
  * another one whose attempts take about as long as its own: it runs at once, without a ticket. Such *peers* get equal
  * shares anyway. The TTL of the holder's lock reveals the duration of its attempts.
  */
-import { equalBytes, latin1, probe, reportUnexpected, TesseraError } from '@tessera/base';
+import { equalBytes, latin1, reportUnexpected, TesseraError } from '@tessera/base';
 import { orAborted, sleep, type Timer } from '@tessera/env';
 import type { CallOptions } from '../routing/router.ts';
 import { TurnShare } from './turn-share.ts';
@@ -220,7 +220,6 @@ export class Line {
       this.#attemptMs = Math.max(tookMs, 0.75 * this.#attemptMs + 0.25 * tookMs);
       passOn();
     };
-    probe('two clients shared a turn', share !== undefined);
     return { line: this, ticket, share, end };
   }
 
