@@ -12,7 +12,7 @@ import { readIdent } from '../common/store-ident.ts';
 import type { BackgroundMetrics } from '../metrics/background-metrics.ts';
 import type { BootOptions } from '../store-context.ts';
 import { Users } from '../users/users.ts';
-import { connectPd } from './boot.ts';
+import { connectPd, retryWhilePdIsDown } from './boot.ts';
 
 export interface Trust {
   readonly certificates: ServerTls | undefined;
@@ -40,7 +40,13 @@ export async function openTrust(
   const { pd, isPdDown } =
     given === undefined ? await connectPd(options, credentials, hooks, knownClusterId) : { pd: given, isPdDown: false };
   if (given === undefined) parts.defer(async () => pd.close());
-  const users = await Users.open({ ...options, pd, credentials, clusterTokens });
+  const users = await Users.open({
+    ...options,
+    pd,
+    credentials,
+    clusterTokens,
+    retry: (fetch) => retryWhilePdIsDown(options, 'fetch the list of users', fetch),
+  });
   parts.defer(async () => users?.close());
   return { certificates, credentials, pd, isPdDown, users };
 }

@@ -24,7 +24,8 @@ interface UsersOptions {
   readonly pd: PdClient;
   readonly credentials: Credentials;
   readonly clusterTokens: ClusterTokens | undefined;
-  readonly signal: AbortSignal;
+  /** Repeats the first fetch while PD is unreachable. */
+  retry(fetch: (abortable: { readonly signal: AbortSignal }) => Promise<void>): Promise<void>;
 }
 
 export class Users {
@@ -48,7 +49,7 @@ export class Users {
     pd,
     credentials,
     clusterTokens,
-    signal,
+    retry,
   }: UsersOptions): Promise<Users | undefined> {
     if (!config['security.users']) return undefined;
     const { Access, GrpcGate, HttpGate, STORE_ROUTES, storeRules } = await import('@tessera/access');
@@ -64,7 +65,7 @@ export class Users {
     const grpc = new GrpcGate(access, storeRules(config['storage.api-version'] === 1), screen);
     const users: Users = new Users(access, grpc, new HttpGate(access, STORE_ROUTES), stores, pd, env.clock, log);
     try {
-      await users.#fetch({ signal });
+      await retry((abortable) => users.#fetch(abortable));
     } catch (error) {
       if (!(error instanceof PdError) || error.kind !== 'unimplemented') throw error;
       throw new StoreError(
