@@ -37,6 +37,11 @@ export function isWrongApiVersion(error: unknown): error is RequestRejectedError
   return error instanceof RequestRejectedError && WRONG_VERSION.test(error.message);
 }
 
+/** Other rejections, such as those during a flashback, are temporary, and must not decide where data is written. */
+export function isPermissionDenied(error: unknown): boolean {
+  return error instanceof RequestRejectedError && error.message.includes('permission denied');
+}
+
 /** 'V1 in V2' can use tables, but no entries, locks or queues. */
 export type KeyChoice = 'V1' | 'DEFAULT' | 'V1 in V2';
 
@@ -59,7 +64,10 @@ export async function chooseKeys(client: Client, ownKey: Uint8Array, options: Ca
     return 'V1';
   } catch (error) {
     if (!(error instanceof RequestRejectedError)) throw error;
-    if (!WRONG_KEY_MODE.test(error.message)) return 'V1';
+    if (!WRONG_KEY_MODE.test(error.message)) {
+      if (isPermissionDenied(error) || (await detectApiVersion(client)) === 1) return 'V1';
+      throw error;
+    }
   }
   try {
     if (await hasCatalog(v1)) return 'V1 in V2';
@@ -72,7 +80,7 @@ export async function chooseKeys(client: Client, ownKey: Uint8Array, options: Ca
     return 'DEFAULT';
   } catch (error) {
     // The role of a restricted user names keys of API V1.
-    if (error instanceof RequestRejectedError) return 'V1 in V2';
+    if (isPermissionDenied(error)) return 'V1 in V2';
     throw error;
   }
 }

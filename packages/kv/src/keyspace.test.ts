@@ -1,7 +1,7 @@
 /** `open` without a keyspace on a cluster of API V2. */
 import assert from 'node:assert/strict';
-import { test } from 'node:test';
-import { connect } from '@tessera/client';
+import { mock, test } from 'node:test';
+import { connect, RequestRejectedError } from '@tessera/client';
 import { VirtualCluster } from './testing/virtual-cluster.ts';
 
 const USERS = { name: 'users', columns: { id: 'int' }, primaryKey: 'id' } as const;
@@ -12,11 +12,11 @@ function v2Test(
   body: (cluster: VirtualCluster, v1: Awaited<ReturnType<typeof connect>>, warnings: () => string) => Promise<void>,
 ): void {
   test(`open in API V2: ${title}`, async (t) => {
-    const { mock } = t.mock.method(process, 'emitWarning', () => {});
+    const warned = t.mock.method(process, 'emitWarning', () => {});
     await using cluster = await VirtualCluster.start(1, undefined, 'V2');
     const run = async (): Promise<void> => {
       await using v1 = await connect({ pdEndpoints: ['127.0.0.1:2379'], env: cluster.env });
-      await body(cluster, v1, () => mock.calls.map((call) => call.arguments[0]).join());
+      await body(cluster, v1, () => warned.mock.calls.map((call) => call.arguments[0]).join());
     };
     await cluster.run(run());
     assert.deepEqual(cluster.errors, []);
@@ -51,4 +51,16 @@ v2Test('other keys of API V1 stay readable through the client', async (cluster, 
   await v1.transaction((txn) => txn.put('task', 'old'));
   const { client } = await cluster.open();
   assert.equal(Buffer.from((await (await client.snapshot()).get('task')) ?? []).toString(), 'old');
+});
+
+v2Test('a rejected read during the choice fails the opening, and does not select API V1', async (cluster, v1) => {
+  await (await cluster.open()).set('k', 'v');
+  const prototype = Object.getPrototypeOf(await v1.snapshot());
+  for (const method of ['get', 'scan']) {
+    const rejected = mock.method(prototype, method, () => {
+      throw new RequestRejectedError('FlashbackInProgress');
+    });
+    await assert.rejects(cluster.open(), /FlashbackInProgress/).finally(() => rejected.mock.restore());
+  }
+  assert.equal(await (await cluster.open()).get('k'), 'v');
 });

@@ -27,8 +27,7 @@ export async function connectDetecting(options: ConnectOptions, kind: KeyKind | 
 
 /** Whether a command should use the default keyspace instead of this client of API V1. */
 export async function needsKeyspace(client: Client, kind: KeyKind): Promise<boolean> {
-  const { RequestRejectedError } = await import('@tessera/client');
-  const { detectApiVersion } = await import('@tessera/client/api-version');
+  const { detectApiVersion, isPermissionDenied } = await import('@tessera/client/api-version');
   const { dataSetsOf, hasKeys } = await import('@tessera/backup/inventory');
   try {
     if ((await detectApiVersion(client)) === 1) return false;
@@ -38,7 +37,7 @@ export async function needsKeyspace(client: Client, kind: KeyKind): Promise<bool
     return true;
   } catch (error) {
     // A user whose role is limited to a prefix may not read the keys that the detection needs.
-    if (error instanceof RequestRejectedError) return false;
+    if (isPermissionDenied(error)) return false;
     throw error;
   }
 }
