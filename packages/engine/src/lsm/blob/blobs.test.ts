@@ -1,6 +1,8 @@
 /** Value separation. Random histories over it, with crashes, are in tests/contract/kv-engine-crash.test.ts. */
+
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { setImmediate } from 'node:timers/promises';
 import { Prng, utf8 } from '@tessera/base';
 import { MemoryDisk, microtasks } from '@tessera/env/memory';
 import { CF, type EngineSnapshot, runRead } from '../../kv-engine.ts';
@@ -304,4 +306,23 @@ test('blobs: a read reports corruption with file and offset, and a missing file 
   using snapshot = opened.snapshot();
   await assert.rejects(expectRange(opened, snapshot, 0, 14, 1), { code: 'KV:Engine:Corruption' });
   assert.equal(opened.version.blobs.size, 0);
+});
+
+test('blobs: small flushes leave few blob files, in any order of the keys', async () => {
+  const count = 200;
+  for (const stride of [1, count - 1, 77]) {
+    const disk = new MemoryDisk();
+    await using parts = new AsyncDisposableStack();
+    const engine = parts.adopt(await openOn(disk, { tableBytes: 1 << 17 }), (opened) => opened.close());
+    for (let i = 0; i < count; i++) {
+      const key = (i * stride) % count;
+      put(engine, key, key + 1, 1);
+      await engine.flush();
+      await setImmediate();
+    }
+    const { blobFiles } = await sizes(disk);
+    assert.ok(blobFiles <= 20, `${blobFiles} blob files with a stride of ${stride}`);
+    using snapshot = engine.snapshot();
+    await expectRange(engine, snapshot, 0, count, 1);
+  }
 });

@@ -12,6 +12,9 @@ import { LEVELS, type TableFile, type Version } from '../version/version.ts';
 
 /** Maximum live bytes that one GC run moves, so that it does not delay other compactions. */
 const GC_BATCH_BYTES = 64 * 1024 * 1024; // DRAWN: 4096
+/** A blob file is small below this fraction of an SST file's target size. Only the flushes of light loads are that small. */
+const SMALL_SHARE = 1 / 8; // DRAWN: 1
+const SMALL_FILES_MIN = 4; // DRAWN: 2
 
 /**
  * Only the default column family uses blob files. Other values are small, and the write column family has a compaction
@@ -47,6 +50,25 @@ export function idleVictimsOf(version: Version, options: ResolvedOptions): Set<n
   return victims;
 }
 
+/** Returns the small blob files that a merge of `inputs` should combine, because no other SST file references them. */
+function smallFilesOf(
+  version: Version,
+  inputs: readonly TableFile[],
+  { blobs, tableBytes }: ResolvedOptions,
+): number[] {
+  if (blobs.mode !== 'normal' || blobs.disableGc) return [];
+  const smallBytes = SMALL_SHARE * Math.min(tableBytes, blobs.fileBytes);
+  const small: number[] = [];
+  for (const [number, uses] of Map.groupBy(
+    inputs.flatMap((file) => file.blobs),
+    (use) => use.number,
+  )) {
+    const bytes = uses.reduce((sum, use) => sum + use.bytes, 0);
+    if (bytes < smallBytes && bytes === version.blobs.get(number)?.liveBytes) small.push(number);
+  }
+  return small.length < SMALL_FILES_MIN ? [] : small;
+}
+
 /** Returns the blob rule for a merge of `inputs`, or undefined if the merge involves no blob files. */
 export function blobRuleFor(
   version: Version | undefined,
@@ -60,7 +82,7 @@ export function blobRuleFor(
   const inline = mode === 'fallback';
   const referred = new Set(inputs.flatMap((file) => file.blobs.map((use) => use.number)));
   if (!separates && referred.size === 0) return undefined;
-  const victims = version === undefined ? new Set<number>() : victimsOf(version, options);
+  const victims = new Set(version && [...victimsOf(version, options), ...smallFilesOf(version, inputs, options)]);
   const relocate = [...referred].filter((number) => victims.has(number) || relocated?.has(number));
   const files = [...referred].map((number) => {
     const share = must(version?.blobs.get(number), 'a version lists every referenced blob file');

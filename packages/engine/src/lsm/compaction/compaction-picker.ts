@@ -189,7 +189,10 @@ export function pickSmallFiles(
       if (files.length < SMALL_RUN_MIN || levelsWithoutSmallRuns.has(files)) continue;
       const run: TableFile[] = [];
       for (const file of files) {
-        if (bytesWithBlobs([file]) < SMALL_FILE_SHARE * tableBytes && !unmergeable.has(file)) run.push(file);
+        // Blob values count toward the size of the outputs, of which there must be fewer than inputs.
+        const isSmall =
+          file.sizeBytes < SMALL_FILE_SHARE * tableBytes && bytesWithBlobs([file]) < tableBytes / SMALL_RUN_MIN;
+        if (isSmall && !unmergeable.has(file)) run.push(file);
         else if (run.length >= SMALL_RUN_MIN) break;
         else run.length = 0;
       }
