@@ -190,7 +190,8 @@ test('table: invalid values and definitions are rejected', async () => {
   await assert.rejects(people.limit(3).count(), InvalidArgumentError);
   const define = (columns: object) => client.table({ name: 'x', columns, primaryKey: 'id' } as never);
   await assert.rejects(define({ id: 'integer' }), /column id: unknown type "integer"; the types are int, bigint, real/);
-  for (const id of ['double', 'float?', 'rael']) await assert.rejects(define({ id }), /; did you mean "real"\?$/);
+  for (const id of ['float?', 'rael?']) await assert.rejects(define({ id }), /; did you mean "real\?"\?$/);
+  for (const id of ['double', 'float', 'rael']) await assert.rejects(define({ id }), /; did you mean "real"\?$/);
   await assert.rejects(define({ id: 'decimal(10, 2)' }), /write decimal\(P,S\) without spaces/);
   await assert.rejects(define({ id: 'text collate german' }), /the collations are .*utf8mb4_0900_bin/);
   await assert.rejects(people.renameColumn('nmae', 'title'), /did you mean "name"/);

@@ -184,12 +184,19 @@ function kindOf(type: string): Kind | undefined {
 /** Returns the advice for a type that `kindOf` does not know. */
 function typeHint(spelled: string): string {
   const type = spelled.replace(/\?$/, '');
+  // A suggestion must not make a nullable column required.
+  const suffix = spelled.slice(type.length);
   if (type.startsWith('text collate '))
     return nameHint(type.slice('text collate '.length), Object.keys(COLLATIONS), 'collations');
   if (type.startsWith('decimal'))
     return `write decimal(P,S) without spaces, with 1 to ${DIGITS_MAX} digits P, of which S (at most ${FRACTION_MAX}) follow the point`;
-  if (/^(double|float)/i.test(type)) return 'did you mean "real"?';
-  return nameHint(type, [...Object.keys(KINDS), 'text', 'text collate NAME', 'decimal(P,S)'], 'types');
+  if (/^(double|float)/i.test(type)) return `did you mean "real${suffix}"?`;
+  const types = [...Object.keys(KINDS), 'text', 'text collate NAME', 'decimal(P,S)'];
+  return nameHint(
+    spelled,
+    types.map((one) => one + suffix),
+    'types',
+  );
 }
 
 export class Column {
