@@ -25,3 +25,9 @@ export function cutRanges(ranges: readonly StoreRange[], { start, end }: StoreRa
   }
   return parts;
 }
+
+/** Returns the range from the first of `ranges` to the last, or undefined if there are none. */
+export function spanOf(ranges: readonly StoreRange[]): StoreRange | undefined {
+  const [first, last] = [ranges[0], ranges.at(-1)];
+  return first && last && { start: first.start, end: last.end };
+}

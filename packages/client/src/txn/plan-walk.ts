@@ -8,7 +8,7 @@ import { EMPTY_BYTES, must } from '@tessera/base';
 import type { KeySpace } from '../common/key-space.ts';
 import { cutAtRegions, type Route, type StoreRange } from '../routing/fan-out.ts';
 import { PageQueue } from '../routing/page-queue.ts';
-import { cutRanges } from './plan-ranges.ts';
+import { cutRanges, spanOf } from './plan-ranges.ts';
 import type { Snapshot } from './snapshot.ts';
 import type { PlanPage } from './txn-commands.ts';
 import type { TxnContext } from './txn-context.ts';
@@ -70,11 +70,6 @@ export async function* walkPlan(
   } finally {
     queue.cancel();
   }
-}
-
-function spanOf(ranges: readonly StoreRange[]): StoreRange | undefined {
-  const [first, last] = [ranges[0], ranges.at(-1)];
-  return first && last && { start: first.start, end: last.end };
 }
 
 /** Like {@link walkPlan}, but queries many regions concurrently. The results are unordered. */

@@ -25,7 +25,7 @@ import type { ImmediateReads } from './immediate-reads.ts';
 import { type Lock, Locked } from './key-errors.ts';
 import type { LockResolver, ReadMarks } from './lock-resolver.ts';
 import type { Operation } from './operation.ts';
-import { cutRanges, DAG_REQUEST, type PlanPart } from './plan-ranges.ts';
+import { cutRanges, DAG_REQUEST, type PlanPart, spanOf } from './plan-ranges.ts';
 import type { ReadSet } from './read-set.ts';
 import type { PlanPage } from './txn-commands.ts';
 import type { TxnContext } from './txn-context.ts';
@@ -144,7 +144,8 @@ export class Snapshot implements ReadMarks {
   ): Promise<PlanPage> {
     const { keys, commands } = this.#context;
     const operation = this.#context.operation('query', options);
-    reportRead(keys, must(ranges[0], 'a range').start);
+    const span = must(spanOf(ranges), 'a range');
+    reportRead(keys, span.start);
     const request = {
       tp: DAG_REQUEST,
       startTs: this.ts,
@@ -154,10 +155,7 @@ export class Snapshot implements ReadMarks {
       wanted: ranges,
       ranges: [],
     };
-    const place = scanPosition(keys, reverse, {
-      start: must(ranges[0], 'a range').start,
-      end: must(ranges.at(-1), 'a range').end,
-    });
+    const place = scanPosition(keys, reverse, span);
     const page = await this.#ask(commands.plan, request, place, operation.with(withStop(operation.limits, stop)));
     if (this.#hooks?.reads !== undefined) {
       const covered = page.covered ?? { start: keys.startOf(page.region.start), end: keys.endOf(page.region.end) };
