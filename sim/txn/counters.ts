@@ -16,9 +16,6 @@ export class Counters extends TxnLoad {
   override readonly keys = COUNTERS;
   /** The client that holds each key, as far as it knows. */
   readonly #holders = new Map<string, TxnRecord>();
-  readonly #raises = new Map<string, { acknowledged: number; unknown: number }>(
-    COUNTERS.map((key) => [key, { acknowledged: 0, unknown: 0 }]),
-  );
 
   protected override async work(prng: Prng, client: number): Promise<void> {
     const keys = prng.chance(0.6) ? [prng.pick(COUNTERS)] : COUNTERS.filter(() => prng.chance(0.5));
@@ -29,7 +26,6 @@ export class Counters extends TxnLoad {
 
   async #raise(prng: Prng, client: number, style: Style, keys: readonly string[], thinkMs: number): Promise<void> {
     let record: TxnRecord | undefined;
-    let isAcknowledged = false;
     try {
       await this.transact(prng, client, style, async (txn, { env }) => {
         record = txn.record;
@@ -40,7 +36,6 @@ export class Counters extends TxnLoad {
         if (thinkMs > 0) await sleep(env.clock, thinkMs);
         for (const key of keys) this.#release(key, txn.record);
       });
-      isAcknowledged = true;
     } catch (error) {
       if (
         error instanceof TxnAborted &&
@@ -52,12 +47,7 @@ export class Counters extends TxnLoad {
       }
       throw error;
     } finally {
-      for (const key of keys) {
-        if (record !== undefined) this.#release(key, record);
-        const raises = this.#raises.get(key);
-        if (raises !== undefined && isAcknowledged) raises.acknowledged++;
-        else if (raises !== undefined && record?.fate === 'unknown') raises.unknown++;
-      }
+      if (record !== undefined) for (const key of keys) this.#release(key, record);
     }
   }
 
@@ -82,17 +72,20 @@ export class Counters extends TxnLoad {
     return [...super.lastCalls(prng), ...last, ...this.lastWork(() => this.#check(prng)).slice(0, 1)];
   }
 
+  /** The history knows of a commit before its call returns, and also if the client dies in between. */
+  #raises(key: string, fate: TxnRecord['fate']): number {
+    return this.history.records.filter((record) => record.fate === fate && record.writes.has(key)).length;
+  }
+
   async #check(prng: Prng): Promise<void> {
-    const before = new Map([...this.#raises].map(([key, raises]) => [key, { ...raises }]));
+    const before = new Map(COUNTERS.map((key) => [key, this.#raises(key, 'committed')]));
     const { values } = await this.readAt(prng, AUDITOR, COUNTERS);
     for (const [key, text] of values) {
       const count = Number(text ?? 0);
-      const { acknowledged } = before.get(key) ?? { acknowledged: 0 };
-      const after = this.#raises.get(key) ?? { acknowledged: 0, unknown: 0 };
-      const open = this.history.records.filter(({ fate, writes }) => fate === 'unknown' && writes.has(key)).length;
+      const acknowledged = before.get(key) ?? 0;
+      const [committed, open] = [this.#raises(key, 'committed'), this.#raises(key, 'unknown')];
       if (count < acknowledged) this.flaw(`${key} is ${count} after ${acknowledged} acknowledged raises`);
-      if (count > after.acknowledged + open)
-        this.flaw(`${key} is ${count}, of ${after.acknowledged} and ${open} raises`);
+      if (count > committed + open) this.flaw(`${key} is ${count}, of ${committed} and ${open} raises`);
     }
   }
 }
