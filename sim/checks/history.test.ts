@@ -138,13 +138,18 @@ test('list: detects missing, invented and contradictory elements', () => {
   const append = (value: string, start: number, end: number, refused = false): AppendCall => {
     return { value, start, end, refused, client: 1 };
   };
-  const seen = (values: string[], start: number, end: number): ListRead => {
-    return { values: new Set(values), start, end, client: 2 };
+  const seen = (values: string[], start: number, end: number, pageEnds: string[] = []): ListRead => {
+    return { values: new Set(values), pageEnds, start, end, client: 2 };
   };
   const appends = [append('a', 1, 2), append('b', 3, 8), append('c', 4, OPEN)];
   assert.equal(checkList(appends, [seen(['a'], 5, 6), seen(['a', 'b'], 9, 10)]), undefined);
   assert.match(checkList(appends, [seen(['b'], 5, 6)]) ?? '', /misses a/);
   assert.match(checkList(appends, [seen(['a', 'b'], 5, 6), seen(['a', 'c'], 5, 7)]) ?? '', /contradict/);
+  // A read that has passed `b` may still find `c` on its next page, but not on the same one.
+  const longer = [...appends, append('bb', 1, 2), append('bc', 4, OPEN)];
+  const withBb = seen(['a', 'b', 'bb'], 5, 6);
+  assert.equal(checkList(longer, [withBb, seen(['a', 'bb', 'c'], 5, 7, ['bb'])]), undefined);
+  assert.match(checkList(longer, [withBb, seen(['a', 'bb', 'bc', 'c'], 5, 7, ['bc'])]) ?? '', /contradict/);
   assert.match(checkList([...appends, append('d', 5, 6, true)], [seen(['a', 'd'], 5, 6)]) ?? '', /too much/);
   assert.match(checkList(appends, [seen(['a', 'c'], 5, 6), seen(['a'], 7, 7)]) ?? '', /less/);
 });

@@ -223,6 +223,16 @@ export interface AppendCall extends Call {
 
 export interface ListRead extends Call {
   readonly values: ReadonlySet<string>;
+  /** The last value of each page but the final one, in ascending order. Each page comes from its own snapshot. */
+  readonly pageEnds: readonly string[];
+}
+
+/** Returns true if each read has a value that the other one lacks, and both values are in one snapshot of each read. */
+function contradict(one: ListRead, other: ListRead): boolean {
+  const pagesOf = (value: string): string =>
+    [one, other].map(({ pageEnds }) => pageEnds.filter((end) => end < value).length).join();
+  const ahead = new Set([...one.values.difference(other.values)].map(pagesOf));
+  return [...other.values.difference(one.values)].some((value) => ahead.has(pagesOf(value)));
 }
 
 /** Returns a description of the violation, or undefined. */
@@ -240,13 +250,14 @@ export function checkList(appends: readonly AppendCall[], reads: readonly ListRe
         return `client ${read.client} read ${value} too much`;
     }
   }
-  const bySize = [...reads].sort((a, b) => a.values.size - b.values.size);
-  for (let i = 1; i < bySize.length; i++) {
-    const [less, more] = [bySize[i - 1] as ListRead, bySize[i] as ListRead];
-    for (const value of less.values)
-      if (!more.values.has(value)) return `reads of clients ${less.client} and ${more.client} contradict`;
-    if (more.values.size > less.values.size && more.end < less.start) {
-      return `client ${less.client} read less than client ${more.client} before`;
+  for (const [i, one] of reads.entries()) {
+    for (const [j, other] of reads.entries()) {
+      if (one.end < other.start) {
+        if (!one.values.isSubsetOf(other.values))
+          return `client ${other.client} read less than client ${one.client} before`;
+      } else if (i < j && other.end >= one.start && contradict(one, other)) {
+        return `reads of clients ${one.client} and ${other.client} contradict`;
+      }
     }
   }
   return undefined;

@@ -3,7 +3,7 @@ import { fromUtf8 } from '@tessera/base';
 import { type Client, ClientError, type RawClient, UndeterminedError } from '@tessera/client';
 import { independentRaw } from '@tessera/client/testing/internals';
 import { RegionCall } from '@tessera/client/testing/region-call';
-import { type Answer, REFUSED, type SimKv, UNKNOWN, type WriteMode } from './kv.ts';
+import { type Answer, type Page, REFUSED, type SimKv, UNKNOWN, type WriteMode } from './kv.ts';
 
 // The client does not report its attempts, so they are observed where it prepares them. A signal identifies the write.
 const modes = new WeakMap<AbortSignal, WriteMode>();
@@ -35,15 +35,13 @@ export class ClientKv implements SimKv {
     return answerOf(this.#raw.get(key).then((bytes) => (bytes === undefined ? undefined : fromUtf8(bytes))));
   }
 
-  scan(start: string, end: string): Promise<Answer<ReadonlyMap<string, string>>> {
-    const rows = async (): Promise<ReadonlyMap<string, string>> => {
-      const found = new Map<string, string>();
-      for await (const { key, value } of this.#raw.scan({ start, end })) {
-        found.set(fromUtf8(key), fromUtf8(value));
-      }
-      return found;
-    };
-    return answerOf(rows());
+  scan(start: string, end: string): Promise<Answer<readonly Page[]>> {
+    return answerOf(
+      Array.fromAsync(
+        this.#raw.scanPages({ start, end }),
+        (page): Page => page.map(({ key, value }) => [fromUtf8(key), fromUtf8(value)]),
+      ),
+    );
   }
 
   put(key: string, value: string | undefined, mode: WriteMode): Promise<Answer<void>> {

@@ -6,7 +6,7 @@ import { fromUtf8, type Prng, utf8 } from '@tessera/base';
 import { Context } from '@tessera/proto/kvrpcpb';
 import { keyInRegion, type RegionError } from '@tessera/storage';
 import type { SimStore } from '../clusters/sim-store.ts';
-import { type Answer, REFUSED, type ReadMode, type SimKv, UNKNOWN, type WriteMode } from './kv.ts';
+import { type Answer, type Page, REFUSED, type ReadMode, type SimKv, UNKNOWN, type WriteMode } from './kv.ts';
 import { BATCH_PUT, DELETE, GET, PUT, type RawCall, SCAN, SWAP } from './raw-calls.ts';
 
 interface Target {
@@ -40,8 +40,8 @@ export class DirectKv implements SimKv {
     return { kind: 'ok', value: answer.value.notFound ? undefined : fromUtf8(answer.value.value) };
   }
 
-  async scan(start: string, end: string, { replica }: ReadMode): Promise<Answer<ReadonlyMap<string, string>>> {
-    const pairs = new Map<string, string>();
+  async scan(start: string, end: string, { replica }: ReadMode): Promise<Answer<readonly Page[]>> {
+    const pages: Page[] = [];
     let from: Uint8Array = utf8(start);
     for (;;) {
       const target = this.#target(from, replica);
@@ -50,8 +50,8 @@ export class DirectKv implements SimKv {
       const answer = await this.#callAt(target, SCAN, init);
       if (answer.kind !== 'ok') return answer;
       if (answer.value.kvs.some(({ error }) => error !== undefined)) return UNKNOWN;
-      for (const { key, value } of answer.value.kvs) pairs.set(fromUtf8(key), fromUtf8(value));
-      if (target.endKey.length === 0 || fromUtf8(target.endKey) >= end) return { kind: 'ok', value: pairs };
+      pages.push(answer.value.kvs.map(({ key, value }) => [fromUtf8(key), fromUtf8(value)]));
+      if (target.endKey.length === 0 || fromUtf8(target.endKey) >= end) return { kind: 'ok', value: pages };
       from = target.endKey;
     }
   }

@@ -9,6 +9,9 @@ export type Answer<T> = { readonly kind: 'ok'; readonly value: T } | { readonly 
 export const REFUSED: Answer<never> = { kind: 'refused' };
 export const UNKNOWN: Answer<never> = { kind: 'unknown' };
 
+/** The entries of one response, which a store has read from one snapshot. */
+export type Page = readonly (readonly [key: string, value: string])[];
+
 export interface ReadMode {
   /** Allows a follower read, which first checks with the leader. */
   readonly replica: boolean;
@@ -24,8 +27,8 @@ export interface WriteMode {
 /** Keys and values are strings. A promise never rejects, and it stays pending if its server dies. */
 export interface SimKv {
   get(key: string, mode: ReadMode): Promise<Answer<string | undefined>>;
-  /** Returns all entries in `[start, end)`. Each region is read from its own snapshot. */
-  scan(start: string, end: string, mode: ReadMode): Promise<Answer<ReadonlyMap<string, string>>>;
+  /** Returns all entries in `[start, end)`, in key order. */
+  scan(start: string, end: string, mode: ReadMode): Promise<Answer<readonly Page[]>>;
   /** An undefined `value` deletes the key. */
   put(key: string, value: string | undefined, mode: WriteMode): Promise<Answer<void>>;
   /** Writes keys of one region atomically. */

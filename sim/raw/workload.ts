@@ -12,7 +12,7 @@ import {
   type RegisterCall,
 } from '../checks/history.ts';
 import type { Load } from '../runner/load.ts';
-import type { Answer, SimKv, WriteMode } from './kv.ts';
+import type { Answer, Page, SimKv, WriteMode } from './kv.ts';
 
 /**
  * Key prefixes: `r` for blind writes and deletes, `c` for swaps, `l` for lists, and `p` for pairs, which always share a
@@ -186,9 +186,11 @@ export class Workload implements Load {
     if (answer.kind === 'ok') this.#sawList(list, client, times, answer.value);
   }
 
-  #sawList(list: string, client: number, times: Mutable, pairs: ReadonlyMap<string, string>): void {
-    const values = new Set([...pairs].filter(([key]) => key.startsWith(list)).map(([, value]) => value));
-    (this.#listReads.get(list) as ListRead[]).push({ client, values, ...times });
+  #sawList(list: string, client: number, times: Mutable, pages: readonly Page[]): void {
+    const valuesOf = (page: Page): string[] => page.filter(([key]) => key.startsWith(list)).map(([, value]) => value);
+    const values = pages.flatMap(valuesOf);
+    const pageEnds = pages.flatMap((page) => valuesOf(page).slice(-1)).slice(0, -1);
+    (this.#listReads.get(list) as ListRead[]).push({ client, values: new Set(values), pageEnds, ...times });
   }
 
   async #writePair(pair: string, client: number): Promise<void> {
@@ -206,15 +208,18 @@ export class Workload implements Load {
     const times = { start: 0, end: OPEN };
     const answer = await this.#call(times, this.#kv.scan('', END, { replica }));
     if (answer.kind !== 'ok') return false;
+    const found = new Map(answer.value.flat());
     for (const [key, history] of this.#registers) {
-      history.push({ kind: 'read', value: answer.value.get(key)?.trimEnd(), client, ...times });
+      history.push({ kind: 'read', value: found.get(key)?.trimEnd(), client, ...times });
     }
     for (const list of LISTS) this.#sawList(list, client, times, answer.value);
     for (const pair of PAIRS) {
-      const [a, b] = [answer.value.get(`${pair}a`), answer.value.get(`${pair}b`)];
+      // A page that is full after the first key leaves the second one to a later snapshot.
+      if (answer.value.some((page) => page.at(-1)?.[0] === `${pair}a`) && found.has(`${pair}b`)) continue;
+      const [a, b] = [found.get(`${pair}a`), found.get(`${pair}b`)];
       if (a !== b) this.#flaw ??= `pair ${pair}: ${a} and ${b} in one scan of client ${client} [${times.start}]`;
     }
-    const strange = [...answer.value.keys()].find((key) => !this.#registers.has(key) && !/^l[01]\/\d+$/.test(key));
+    const strange = [...found.keys()].find((key) => !this.#registers.has(key) && !/^l[01]\/\d+$/.test(key));
     if (strange !== undefined) this.#flaw ??= `a scan shows the key ${toHex(utf8(strange))}`;
     return true;
   }
