@@ -205,7 +205,7 @@ export interface Memory {
   usedBytes(): number;
   /** Forces a full garbage collection, which takes tens of milliseconds, or a cheap one of the young generation. */
   collect(generation?: 'young'): void;
-  /** Requests a garbage collection in the background, which sets no V8 flag and causes no long pause. */
+  /** Requests a garbage collection in the background, unless the heap is large. It sets no V8 flag. */
   requestCollection?(): void;
   /** False in an application whose user has limited neither its container, its heap nor its database. Do not call `collect` there. */
   readonly isLimited?: boolean;

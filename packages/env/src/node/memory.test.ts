@@ -1,4 +1,5 @@
 import assert from 'node:assert/strict';
+import { execFileSync } from 'node:child_process';
 import { totalmem } from 'node:os';
 import { test } from 'node:test';
 import { setTimeout as pause } from 'node:timers/promises';
@@ -33,4 +34,20 @@ test('memory: received buffers are collected after enough bytes have arrived', a
     assert.ok(tries < 1000, 'the buffers were not collected');
     await pause(5);
   }
+});
+
+test('memory: a collection is not requested from an application with a large heap, unless its buffers are larger', () => {
+  const script = `import { syncBuiltinESMExports } from 'node:module';
+    import vm from 'node:vm';
+    import { nodeMemory } from ${JSON.stringify(import.meta.resolve('./memory.ts'))};
+    let requests = 0;
+    vm.measureMemory = async () => void requests++;
+    syncBuiltinESMExports();
+    const report = () => (nodeMemory(1).requestCollection(), console.log(requests));
+    report();
+    globalThis.heap = Array.from({ length: 20 }, () => new Array(2 ** 20).fill(0));
+    report();
+    globalThis.buffers = new ArrayBuffer(2 ** 28);
+    report();`;
+  assert.equal(execFileSync(process.execPath, ['--input-type=module', '-e', script], { encoding: 'utf8' }), '1\n1\n2\n');
 });

@@ -81,8 +81,16 @@ export function collectGarbage(generation?: 'young'): void {
   collect({ type: 'minor' });
 }
 
-/** V8 measures memory by collecting it. It waits for its next collection, or schedules a concurrent one within about twenty seconds. */
+/** The heap of an embedded database with its garbage stays below this size. */
+const SMALL_HEAP_BYTES = 128 * 1024 * 1024;
+
+/**
+ * V8 measures memory by collecting it. It waits for its next collection, or schedules a concurrent one within about twenty seconds.
+ * The cost grows with the heap and the gain with the buffers, so an application with a large heap of its own is left alone.
+ */
 function requestCollection(): void {
+  const { used_heap_size: heapBytes, external_memory: bufferBytes } = getHeapStatistics();
+  if (heapBytes > Math.max(SMALL_HEAP_BYTES, bufferBytes)) return;
   try {
     withoutWarnings(() => measureMemory()).catch(() => {});
   } catch {
