@@ -21,3 +21,19 @@ test('V8 flags: a server gets them on its command line, and executes itself only
   const output = execFileSync(process.execPath, ['--input-type=module', '-e', script], { encoding: 'utf8' });
   assert.deepEqual(JSON.parse(output), process.platform === 'win32' ? [] : missingV8Flags([]));
 });
+
+test('V8 flags: idle collections return pages only after the heap has been large', () => {
+  // The tag is a hash of the flags.
+  const script = `import { cachedDataVersionTag } from 'node:v8';
+    import { favorMemoryOfLargeHeap } from ${JSON.stringify(import.meta.resolve('./v8-flags.ts'))};
+    let check;
+    globalThis.setInterval = (callback) => ((check = callback), { unref() {} });
+    const tag = cachedDataVersionTag();
+    const report = () => (check(), console.log(cachedDataVersionTag() !== tag));
+    favorMemoryOfLargeHeap();
+    report();
+    globalThis.heap = Array.from({ length: 24 }, () => new Array(2 ** 20).fill(0));
+    report();`;
+  const args = [...missingV8Flags([]), '--input-type=module', '-e', script];
+  assert.equal(execFileSync(process.execPath, args, { encoding: 'utf8' }), 'false\ntrue\n');
+});
