@@ -44,6 +44,7 @@ export class Nemesis {
   readonly #slowed = new Set<number>();
   /** Pending power losses, which are triggered when a store creates a region. */
   readonly #cuts: { readonly afterMs: number; readonly restartMs: number }[] = [];
+  #isResting = false;
 
   constructor(victims: Victims) {
     this.#victims = victims;
@@ -111,12 +112,14 @@ export class Nemesis {
   began(store: SimMachine): void {
     const cut = this.#cuts.shift();
     if (cut === undefined) return;
-    this.#victims.scheduler.after(cut.afterMs, () => this.#victims.stop(store, 'crash', cut.restartMs));
+    this.#victims.scheduler.after(cut.afterMs, () => {
+      if (!this.#isResting) this.#victims.stop(store, 'crash', cut.restartMs);
+    });
   }
 
   /** Stops injecting faults. */
   rest(): void {
-    this.#cuts.length = 0;
+    this.#isResting = true;
     this.#stallFaults.rest();
     this.#logFaults.rest();
   }
