@@ -37,6 +37,30 @@ test('raft transport: closes a connection that is no longer used, and opens it a
   await listener.close();
 });
 
+test('raft transport: opens its stream although the queue filled up while another caller looked up the address', async () => {
+  const env = createMemoryEnv({ clock: new ManualClock(), seed: 1 });
+  const server = new GrpcServer(env);
+  let received = 0;
+  server.stream(Tikv.BatchRaft, () => ({
+    message(bytes) {
+      received += BatchRaftMessage.decode(bytes).msgs.length;
+    },
+    halfClosed: () => {},
+  }));
+  const listener = await env.network.listen({ host: '127.0.0.1', port: 0, onSocket: (one) => server.onSocket(one) });
+  const address = Promise.withResolvers<string>();
+  const transport = new RaftTransport({ ...env, credentials: {}, addressOf: () => address.promise });
+  const client = transport.clientOf(2);
+  while (transport.stats.dropped === 0) transport.send(2, [new RaftMessage()]);
+  address.resolve(`127.0.0.1:${listener.port}`);
+  await client;
+  transport.send(2, [new RaftMessage()]);
+  for (let i = 0; i < 1000 && received === 0; i++) await new Promise(setImmediate);
+  transport.close();
+  await listener.close();
+  assert.ok(received > 0);
+});
+
 test('raft transport: heartbeats overtake a backlog of appends, which stay in order', async () => {
   const env = createMemoryEnv({ clock: new ManualClock(), seed: 1 });
   const server = new GrpcServer(env);

@@ -368,15 +368,17 @@ class Link {
       return;
     }
     const mayWait = this.#options.clock.monotonicMs() >= this.#retryAtMs || this.#connecting !== undefined;
-    if (!mayWait || this.#waiting.length + messages.length > WAITING_MAX) {
+    if (!mayWait) {
       this.#stats.dropped += messages.length;
       return;
     }
     for (const message of messages) {
       // The entries would stay in memory for as long as the connection attempt takes.
-      if (entryBytesOf(message) > WAITING_ENTRY_BYTES_MAX) this.#stats.dropped++;
-      else this.#waiting.push(message);
+      const fits = this.#waiting.length < WAITING_MAX && entryBytesOf(message) <= WAITING_ENTRY_BYTES_MAX;
+      if (fits) this.#waiting.push(message);
+      else this.#stats.dropped++;
     }
+    // A full queue needs the stream too. It may have filled up during another caller's lookup, which opens no stream.
     if (this.#connecting === undefined) void this.#open();
   }
 
