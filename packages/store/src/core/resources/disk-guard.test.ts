@@ -204,6 +204,22 @@ test('full disk: writes wait for free space while reads continue', lsmOnly(), ()
   }),
 );
 
+test('full disk: the placeholder stays once there is free space again, although a flush has failed', lsmOnly(), () =>
+  withDisk(async (disk) => {
+    const { cluster, quota } = disk;
+    const count = (start: string): number => cluster.log.lines.filter((line) => line.startsWith(start)).length;
+    await disk.start();
+    await disk.load(2);
+    quota.totalBytes = MIB;
+    await cluster.advance(2000);
+    assert.ok(count('WARN failed to reclaim disk space') > 0);
+    const releases = count('WARN the disk is full: released part');
+    quota.totalBytes = 64 * MIB;
+    await cluster.advance(5000);
+    assert.equal(count('WARN the disk is full: released part'), releases);
+  }),
+);
+
 test('full disk: a store restarts with all acknowledged writes, and deletions free space', lsmOnly(), () =>
   withDisk(async (disk) => {
     const { cluster, quota } = disk;

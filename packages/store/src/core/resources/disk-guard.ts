@@ -74,7 +74,7 @@ export class DiskGuard {
   #keptBytes: number;
   /** The usage state that was last logged. */
   #loggedUsage: SpaceUsage = 0;
-  /** The last flush failed for lack of disk space. */
+  /** The last flush failed for lack of disk space, and the usage has not been normal since. */
   #flushWaits = false;
   #closed = false;
 
@@ -157,8 +157,10 @@ export class DiskGuard {
       if (engine instanceof LsmEngine) {
         engine.options.freeBytesMin = this.#isNear ? this.reserveBytes * COMPACTION_LEAVES : 0;
       }
-      if (usage === 0) await this.#adjustPlaceholder();
-      else this.#reclaim();
+      if (usage === 0) {
+        this.#flushWaits = false;
+        await this.#adjustPlaceholder();
+      } else this.#reclaim();
       if (store.raftLog.waitsForSpace || this.#flushWaits) await this.#givePlaceholder();
     } catch (error) {
       log.warn?.('disk space check failed', { error: describeError(error) });
