@@ -72,7 +72,7 @@ export interface RaftstoreConfig {
   readonly snapshotTableBytes: number;
   /** `snap-min-ingest-size`: a smaller snapshot is installed in one batch, from memory. */
   readonly snapshotIngestBytesMin: number;
-  /** An incoming snapshot is aborted after this many ticks without data. */
+  /** An incoming snapshot is aborted after this many ticks in which the receiver only waits for data. */
   readonly snapshotIdleTicks: number;
   /** `hibernate-regions`: the number of idle ticks after which a region hibernates. 0 disables hibernation. */
   readonly hibernateTicks: number;

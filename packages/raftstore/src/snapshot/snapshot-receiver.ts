@@ -45,13 +45,14 @@ export class SnapshotReceiver {
   readonly index: number;
   readonly term: number;
   files: readonly SnapshotFile[];
-  /** The number of ticks since the last chunk. */
-  idleTicks = 0;
   readonly #options: ReceiverOptions;
   readonly #sizeBytes: number;
   #state: State = 'receiving';
   /** Serializes the writes in stream order. */
   #tail: Promise<void>;
+  /** The number of calls of `chunk` and `finish` that have not settled. */
+  #pending = 0;
+  #idleTicks = 0;
   /** The index of the file being written. */
   #at = 0;
   #file: DiskFile | undefined;
@@ -92,14 +93,26 @@ export class SnapshotReceiver {
     return this.#next(() => this.#finish());
   }
 
+  /**
+   * Counts a tick, and returns for how many ticks the receiver has waited for the sender. Its own work does not count,
+   * because every retry of the snapshot would take as long.
+   */
+  countIdleTick(): number {
+    return this.#pending > 0 ? 0 : ++this.#idleTicks;
+  }
+
   #next(work: () => Promise<void>): Promise<void> {
-    this.idleTicks = 0;
+    this.#idleTicks = 0;
+    this.#pending++;
     const next = this.#tail.then(async () => {
       this.#mustReceive();
       await work().catch((error) => this.#failed(error));
     });
+    const settled = (): void => {
+      this.#pending--;
+    };
     // The caller reports the failure.
-    next.catch(() => {});
+    next.then(settled, settled);
     this.#tail = next;
     this.#options.underWay(next);
     return next;

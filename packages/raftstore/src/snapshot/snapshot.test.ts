@@ -258,6 +258,31 @@ async function settle(): Promise<void> {
   for (let turn = 0; turn < 5; turn++) await new Promise((resolve) => setImmediate(resolve));
 }
 
+test('snapshot: the idle timeout counts the time without data from the sender, and not the work of the receiver', async () => {
+  const made = await make(['b', 'c', 'd'], 1 << 20, 1 << 20);
+  const disk = new GatedDisk(made.env.disk, 'open');
+  const snapshots = snapshotsOf(made);
+  const data = RaftSnapshotData.decode(encodeSnapshotData(REGION, made.files, made.format));
+  const passTimeout = async (): Promise<void> => {
+    await settle();
+    for (let tick = 0; tick <= DEFAULT_RAFTSTORE_CONFIG.snapshotIdleTicks; tick++) snapshots.tick();
+  };
+  const taker = snapshots.receiver(headOf(), REGION, data);
+  for (const step of [() => taker.chunk(concatBytes(...made.chunks)), () => taker.finish()]) {
+    disk.hold();
+    const work = step();
+    await passTimeout();
+    disk.go();
+    await work;
+  }
+  assert.equal(taker.complete, true);
+
+  const silent = snapshots.receiver(headOf(), REGION, data);
+  await silent.chunk(concatBytes(...made.chunks));
+  await passTimeout();
+  await assert.rejects(silent.finish(), /the transfer was aborted/);
+});
+
 test('snapshot: shutdown waits for a chunk on a slow disk, closes its file and opens no other', async () => {
   for (const at of ['open', 'write'] as const) {
     const made = await make(['b', 'c', 'd'], 1 << 20, 1 << 20);

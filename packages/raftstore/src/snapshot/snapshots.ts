@@ -361,7 +361,7 @@ export class Snapshots {
       outgoing.old = true;
     }
     for (const receiver of this.#receivers) {
-      if (++receiver.idleTicks > this.#options.config.snapshotIdleTicks) void receiver.abandon();
+      if (receiver.countIdleTick() > this.#options.config.snapshotIdleTicks) void receiver.abandon();
     }
   }
 
