@@ -12,7 +12,9 @@ const SMALL_REGIONS = [
   { regionMaxKeys: 60, regionSplitKeys: 40 },
 ].map((limits) => ({ ...limits, splitCheckTicks: 5, splitCheckDiffBytes: 2 * KIB }));
 
-export function drawSettings(draws: Draws, { memtableKib, product, isDrawn }: Scenario): SmallSizes {
+export function drawSettings(draws: Draws, { memtableKib, product, isDrawn, merges }: Scenario): SmallSizes {
+  // PD measures regions in whole MiB, so it would merge those that were split at some KiB again, without end.
+  const smallRegions = SMALL_REGIONS.filter((limits) => !merges || 'regionSplitKeys' in limits);
   const segmentBytes = draws.pick('segment KiB', [16, 32, 128]) * KIB;
   return {
     memtableBytes: draws.pick('memtable KiB', memtableKib) * KIB,
@@ -29,7 +31,7 @@ export function drawSettings(draws: Draws, { memtableKib, product, isDrawn }: Sc
       snapshotIdleTicks: 50,
       staleCheckTicks: 30,
       ...drawRaftstore(draws, product),
-      ...(product && isDrawn === true && draws.maybe('splits by size', 0.4, SMALL_REGIONS)),
+      ...(product && isDrawn === true && draws.maybe('splits by size', 0.4, smallRegions)),
     },
   };
 }
