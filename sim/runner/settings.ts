@@ -12,7 +12,8 @@ const SMALL_REGIONS = [
   { regionMaxKeys: 60, regionSplitKeys: 40 },
 ].map((limits) => ({ ...limits, splitCheckTicks: 5, splitCheckDiffBytes: 2 * KIB }));
 
-export function drawSettings(draws: Draws, { memtableKib, product, isDrawn, merges }: Scenario): SmallSizes {
+export function drawSettings(draws: Draws, scenario: Scenario): SmallSizes {
+  const { memtableKib, product, isDrawn, merges } = scenario;
   // PD measures regions in whole MiB, so it would merge those that were split at some KiB again, without end.
   const smallRegions = SMALL_REGIONS.filter((limits) => !merges || 'regionSplitKeys' in limits);
   const segmentBytes = draws.pick('segment KiB', [16, 32, 128]) * KIB;
@@ -30,7 +31,7 @@ export function drawSettings(draws: Draws, { memtableKib, product, isDrawn, merg
       logTrimBytes: 2 * segmentBytes,
       snapshotIdleTicks: 50,
       staleCheckTicks: 30,
-      ...drawRaftstore(draws, product),
+      ...drawRaftstore(draws, scenario),
       ...(product && isDrawn === true && draws.maybe('splits by size', 0.4, smallRegions)),
     },
   };
@@ -69,7 +70,7 @@ function drawEngine(draws: Draws): Partial<LsmOptions> {
   });
 }
 
-function drawRaftstore(draws: Draws, isProduct: boolean): Partial<RaftstoreConfig> {
+function drawRaftstore(draws: Draws, { product: isProduct, parts = [] }: Scenario): Partial<RaftstoreConfig> {
   return draws.each<RaftstoreConfig>('raftstore', {
     heartbeatTicks: [1, 2, 3],
     batchWritersMin: [2, 16],
@@ -86,7 +87,8 @@ function drawRaftstore(draws: Draws, isProduct: boolean): Partial<RaftstoreConfi
     logGcCountLimit: [10, 60, 1000],
     logBytesMax: [64 * KIB, 256 * KIB],
     catchUpBytesMax: [16 * KIB, 1024 * KIB],
-    snapshotChunkBytes: [100, 2000],
+    // An application's regions reach half a megabyte, which takes minutes in the smallest chunks.
+    snapshotChunkBytes: parts.length > 0 ? [500, 2000] : [100, 2000],
     snapshotTableBytes: [1000, 20_000],
     snapshotIngestBytesMin: [0, 0, 4000],
     repairChunkBytes: [512, KIB, 4 * KIB],
