@@ -267,7 +267,7 @@ test('raft log: data recovered after a kill survives a subsequent power loss', a
       disk.faults = { powerCutAt: end };
       await runHistory(disk, seed, (one) => one);
       const next = disk.kill();
-      const log = await RaftLog.open(envOf(next, end), OPTIONS);
+      const log = await RaftLog.open(envOf(next, end), { ...OPTIONS, freshSegment: seed % 2 === 0 });
       const found = await describeLog(log);
       log.putState(99, Buffer.from('again'));
       await log.flushed();

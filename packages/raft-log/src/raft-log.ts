@@ -186,9 +186,6 @@ export class RaftLog {
     }
     const { segments, unused, torn, hasBadSectors } = recovered;
     const last = segments.at(-1);
-    // A batch that is written over a torn one could be torn too, and the mixture would look like corruption.
-    const isSealed = options.freshSegment === true || damage.length > 0 || torn !== undefined || hasBadSectors;
-    if (isSealed && last !== undefined) last.writeOffset = last.sizeBytes;
     // In a corrupt log, a file without a header may have held batches, so it is not reused.
     for (const id of damage.length === 0 ? unused : []) {
       const name = segmentFileName(id);
@@ -208,6 +205,9 @@ export class RaftLog {
     const skipped = last === undefined ? 0 : SKIPPED_IDS;
     const nextId = 1 + (damage.length === 0 ? (last?.id ?? 0) : (ids.at(-1) ?? 0) + skipped);
     const files = await SegmentFiles.open(segmentOptions, segments, recycled, nextId, recovered.isSynced);
+    // A batch that is written over a torn one could be torn too, and the mixture would look like corruption.
+    const isSealed = options.freshSegment === true || damage.length > 0 || torn !== undefined || hasBadSectors;
+    if (isSealed && last !== undefined) files.sealActive();
     const log = new RaftLog(env, options, files, recovered, damage);
     // The old extent may be the only evidence of a loss, so it remains until the owner has written something.
     if (damage.length === 0 && !recovered.isSynced) await log.#extent.write();

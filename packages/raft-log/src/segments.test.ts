@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { createMemoryEnv } from '@tessera/env/memory';
+import { setImmediate } from 'node:timers/promises';
+import { createMemoryEnv, MemoryDisk } from '@tessera/env/memory';
 import { RaftLog } from './raft-log.ts';
 
 const KIB = 1 << 10;
@@ -53,4 +54,36 @@ test('raft log: a backlog is written in batches of limited size, and acknowledge
     [1, 2, 3, 4, 5, 6, 7, 8, 9],
   );
   await reopened.close();
+});
+
+test('raft log: a batch that was recovered from the page cache is synced, also if a sealed empty segment follows', async () => {
+  const disk = new MemoryDisk();
+  const env = { ...createMemoryEnv({ seed: 1 }), disk };
+  const options = { directory: '/log', freshSegment: true };
+  const open = disk.open.bind(disk);
+  let failsSyncs = false;
+  disk.open = async (path, mode) => {
+    const file = await open(path, mode);
+    const sync = file.sync.bind(file);
+    return Object.assign(file, { sync: () => (failsSyncs ? Promise.reject(new Error('interrupted')) : sync()) });
+  };
+  const write = (log: RaftLog, index: number, bytes: number): Promise<void> => {
+    log.append(1, [{ index, term: 1, data: new Uint8Array(bytes) }]);
+    return log.flushed();
+  };
+  // A segment that is half full makes the log preallocate the next one.
+  const first = await RaftLog.open(env, options);
+  await write(first, 1, 300 * KIB);
+  await setImmediate();
+  failsSyncs = true;
+  await assert.rejects(write(first, 2, KIB), { code: 'KV:RaftLog:Failed' });
+  failsSyncs = false;
+  await first.close();
+
+  const second = await RaftLog.open(env, options);
+  assert.equal(second.lastIndex(1), 2);
+  await write(second, 3, KIB);
+  const afterPowerLoss = await RaftLog.open({ ...env, disk: disk.afterCrash() }, options);
+  assert.equal((await afterPowerLoss.load(1, 1, 4)).length, 3);
+  await Promise.all([second.close(), afterPowerLoss.close()]);
 });

@@ -177,6 +177,11 @@ export class SegmentFiles {
     return segment;
   }
 
+  /** Makes the next batch start a new segment. From then on, `writeOffset` does not show whether this one has batches. */
+  sealActive(): void {
+    this.active.writeOffset = this.active.sizeBytes;
+  }
+
   /** Starts preallocating the next segment in the background. `rotate` handles a failure. */
   prepareNext(): void {
     if (this.#next !== undefined) return;
