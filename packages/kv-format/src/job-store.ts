@@ -85,8 +85,8 @@ const BACKOFF_MS_MAX = 3_600_000;
 const ERROR_LENGTH_MAX = 2000;
 const STACK_LENGTH_MAX = 8000;
 const PAGE_KEYS_MAX = 256; // DRAWN: 4
-/** A claim overtakes at most this many jobs, whose keys it must scan. */
-const SKIPPED_JOBS_MAX = 1024; // DRAWN: 2
+/** A claim overtakes at most the jobs of this many pages of the maximum size, because it must scan their keys. */
+const SKIPPED_PAGES_MAX = 4; // DRAWN: 1
 /** Up to this many scans that find only delayed jobs, the ranking is cheaper than the records of the due jobs. */
 const EMPTY_PAGES_MAX = 3; // DRAWN: 1
 
@@ -131,7 +131,7 @@ export class JobStore {
     const { records } = this;
     const share = contendFor(source, this.topic);
     const pageSize = Math.min(limit, PAGE_KEYS_MAX);
-    let slot = share?.draw(Math.floor(SKIPPED_JOBS_MAX / pageSize)) ?? 0;
+    let slot = share?.draw(Math.floor((SKIPPED_PAGES_MAX * PAGE_KEYS_MAX) / pageSize)) ?? 0;
     const firstSize = (slot + 1) * pageSize;
     const [ranked, scheduled] = [this.#ranked(txn, firstSize), this.#scheduled(txn, firstSize, fromMs)];
     const [isPaused, ...firstPages] = await Promise.all([records.isPaused(txn), ranked.next(), scheduled.next()]);
