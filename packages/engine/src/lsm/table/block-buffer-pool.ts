@@ -17,7 +17,7 @@ const SPREAD = 1 / 16;
  * Enough for the blocks that are evicted while one read waits for the disk, because its snapshot delays their reuse.
  * Any excess held up by long-lived snapshots is left to V8.
  */
-const WAITING_MAX = 512;
+const WAITING_MAX = 512; // DRAWN: 8
 /** A request inspects only this many of the oldest buffers, which bounds the cost of sizes that nothing requests. */
 const SEARCHED_MAX = 64;
 /** Half of the external memory growth that triggers a V8 garbage collection. */
