@@ -108,6 +108,21 @@ test('garbage: the locks of a killed application block nothing when its database
   await inTime(db.close());
 });
 
+test('garbage: the lock of a crashed client does not block a watch of other keys in its region', async () => {
+  const clock = new ManualClock();
+  const inTime = <T>(work: Promise<T>): Promise<T> => withTime(clock, work);
+  const db = await inTime(openEmbedded('/db', { env: createMemoryEnv({ clock }) }));
+  const watch = db.watch({ prefix: 'watched/' });
+  await inTime(watch.ready);
+  await inTime(halfCommitted(db, ['other'], { isCommitted: false }));
+  await inTime(db.transaction((txn) => txn.put('watched/a', 'of the living')));
+  const next = watch.next();
+  await inTime(Promise.race([next, sleep(clock, 5000)]));
+  await inTime(watch.close());
+  assert.equal((await next).value?.kind, 'put');
+  await inTime(db.close());
+});
+
 test('garbage: a live transaction can still read', async () => {
   const clock = new ManualClock();
   const env = createMemoryEnv({ clock });

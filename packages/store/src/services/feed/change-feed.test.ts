@@ -129,6 +129,34 @@ test('feed: the resolved timestamp stays below the oldest lock, and advances whe
   feed.stream.cancel();
 });
 
+test('feed: only the locks in the range of a subscription hold its resolved timestamp back', async () => {
+  const [part, whole] = [feedOf(), feedOf()];
+  await part.send(region(), { startKey: regionKey('lock1'), endKey: regionKey('lock3'), checkpointTs: now });
+  await whole.send(region(), { checkpointTs: now });
+  const resolved = async (): Promise<bigint[]> => {
+    await cluster.advance(2000);
+    return [part, whole].map((feed) => feed.resolved.get(region().id) ?? 0n);
+  };
+  const [first = 0n] = await resolved();
+  const outside = first + 1n;
+  await prewrite(outside, [{ key: 'lock0' }, { key: 'lock3' }]);
+  const [passed = 0n, held] = await resolved();
+  assert.deepEqual([passed > outside, held], [true, outside]);
+
+  const inside = passed + 1n;
+  await prewrite(inside, [{ key: 'lock1' }, { key: 'lock2' }, { key: 'lock4' }]);
+  assert.deepEqual(await resolved(), [inside, outside]);
+  await commit(inside, inside + 1n, ['lock1']);
+  assert.deepEqual(await resolved(), [inside, outside]);
+  await commit(inside, inside + 1n, ['lock2']);
+  assert.ok(((await resolved())[0] ?? 0n) > inside);
+
+  await commit(inside, inside + 1n, ['lock4']);
+  await commit(outside, outside + 1n, ['lock0', 'lock3']);
+  part.stream.cancel();
+  whole.stream.cancel();
+});
+
 test('feed: a subscription can cover part of a region and filter the writes of TiCDC', async () => {
   const feed = feedOf();
   const range = { startKey: regionKey('f'), endKey: regionKey('h'), checkpointTs: now };

@@ -16,7 +16,7 @@
  * preserves the order of entries and resolved timestamps. It counts against the quota (feed-quota.ts), as the locks do.
  */
 import { assert, must } from '@tessera/base';
-import type { RawApi } from '@tessera/codec';
+import { earlierTs, type RawApi } from '@tessera/codec';
 import type { DataRange } from '@tessera/engine';
 import { runRead } from '@tessera/engine';
 import type { ErrorInit } from '@tessera/proto/cdcpb';
@@ -228,6 +228,7 @@ export class RegionFeed implements ChangeListener, RegionHolder {
 
   remove(subscription: Subscription): void {
     this.subscriptions.delete(subscription);
+    if (subscription.part !== undefined) this.#locks.forget(subscription.part);
     if (this.subscriptions.size === 0 && !this.#ended) this.#release();
   }
 
@@ -377,12 +378,13 @@ export class RegionFeed implements ChangeListener, RegionHolder {
   #settled(ts: bigint, rawTs: bigint): void {
     assert(this.#changes !== undefined && !this.#reading, 'a resolved timestamp waits for all earlier changes');
     if (this.#locks.needsCheck) this.#checkLocks().catch((error: unknown) => this.abort(error));
-    const oldest = this.#locks.oldest();
-    const txnTs = oldest !== undefined && oldest < ts ? oldest : ts;
+    const regionTs = earlierTs(ts, this.#locks.oldest() ?? ts);
+    const txnTsOf = ({ part }: Subscription): bigint =>
+      part === undefined || regionTs === ts ? regionTs : earlierTs(ts, this.#locks.oldest(part) ?? ts);
     for (const subscription of this.subscriptions) {
       if (subscription.state === 'ended') this.remove(subscription);
       if (subscription.state !== 'live') continue;
-      subscription.resolve(subscription.options.kind === 'txn' ? txnTs : rawTs);
+      subscription.resolve(subscription.options.kind === 'txn' ? txnTsOf(subscription) : rawTs);
     }
   }
 }

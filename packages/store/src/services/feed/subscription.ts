@@ -1,5 +1,5 @@
 /** One subscriber's subscription to one region: which rows it wants, and how far it has advanced. */
-import { assert, compareBytes, EMPTY_BYTES, endsNoLater, isBeforeEnd } from '@tessera/base';
+import { assert, compareBytes, EMPTY_BYTES, endsNoLater, isBeforeEnd, type KeyRange } from '@tessera/base';
 import { decodeBound } from '@tessera/codec';
 import type { ErrorInit } from '@tessera/proto/cdcpb';
 import type { Region } from '@tessera/proto/metapb';
@@ -64,6 +64,11 @@ export class Subscription {
 
   get ended(): boolean {
     return this.state === 'ended';
+  }
+
+  /** The subscribed range in region keys, or undefined if it covers the whole region. It is always the same object. */
+  get part(): KeyRange | undefined {
+    return this.#isWhole ? undefined : this.options;
   }
 
   begin(region: Region, fromIndex: number): void {
