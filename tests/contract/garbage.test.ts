@@ -123,6 +123,22 @@ test('garbage: the lock of a crashed client does not block a watch of other keys
   await inTime(db.close());
 });
 
+test('garbage: a short watch resolves the old locks of all crashed clients in its range', async () => {
+  const clock = new ManualClock();
+  const inTime = <T>(work: Promise<T>): Promise<T> => withTime(clock, work);
+  const db = await inTime(openEmbedded('/db', { env: createMemoryEnv({ clock }) }));
+  const { ts: from } = await inTime(db.snapshot());
+  for (const key of ['a', 'b', 'c']) await inTime(halfCommitted(db, [key], { isCommitted: false }));
+  await inTime(db.transaction((txn) => txn.put('d', 'of the living')));
+  await inTime(sleep(clock, 11_000));
+  const watch = db.watch({ from });
+  const next = watch.next();
+  await inTime(Promise.race([next, sleep(clock, 5000)]));
+  await inTime(watch.close());
+  assert.equal((await next).value?.kind, 'put');
+  await inTime(db.close());
+});
+
 test('garbage: a live transaction can still read', async () => {
   const clock = new ManualClock();
   const env = createMemoryEnv({ clock });

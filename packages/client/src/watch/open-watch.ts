@@ -151,6 +151,7 @@ function open(
         check: async (ts) => {
           if (kind !== 'live-raw' && txn.safePoints.needsCheck(ts)) await txn.safePoints.check(ts);
         },
+        ageMs: (ts) => txn.core.clock.ageMs(ts),
         resolveLocks: ({ start, end }, ts) =>
           new Promise((ended) => {
             const range = { start: keys.startOf(start), end: keys.endOf(end) };

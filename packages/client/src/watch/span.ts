@@ -36,6 +36,7 @@ export interface SpanHost {
 }
 
 interface Prewrite {
+  readonly startTs: bigint;
   readonly value: Uint8Array;
   readonly previous: Uint8Array;
   readonly generation: number;
@@ -138,6 +139,11 @@ export class Span {
     if (this.#host.atOnce && this.initialized) this.#leave();
   }
 
+  /** Yields the start timestamp of each lock that the store has reported and that is not yet committed or rolled back. */
+  *lockTimestamps(): Generator<bigint> {
+    for (const { startTs } of this.#prewrites.values()) yield startTs;
+  }
+
   /** Applies a resolved timestamp, and returns whether the span has advanced. */
   settled(ts: bigint): boolean {
     if (!this.initialized || ts <= this.resolvedTs) return false;
@@ -199,6 +205,7 @@ export class Span {
     this.#forget(id);
     const { slab } = this.#host;
     const prewrite = {
+      startTs: row.startTs,
       value: slab.copy(row.value),
       previous: slab.copy(this.#previousOf(row)),
       generation: row.generation,

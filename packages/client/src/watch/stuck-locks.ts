@@ -1,4 +1,8 @@
-/** Resolves the locks of spans that have stalled. The locks of a crashed client hold the resolved timestamp back. */
+/**
+ * Resolves the locks of crashed clients, which hold the resolved timestamp back. It does so when a span has stalled, and
+ * when an initial scan finds old locks, because a watch may be closed and resumed before it could notice a stall.
+ */
+import { laterTs } from '@tessera/codec';
 import { type Clock, setTick, type Timer } from '@tessera/env';
 import type { Span } from './span.ts';
 
@@ -13,6 +17,7 @@ interface Sight {
 export class StuckLocks {
   readonly #clock: Clock;
   readonly #spans: () => Iterable<Span>;
+  readonly #ageMs: (ts: bigint) => number;
   readonly #resolve: (span: Span, ts: bigint) => Promise<void>;
   #seen = new Map<Span, Sight>();
   /** A slow store is not asked again before it has responded, which would slow it down further. */
@@ -22,16 +27,33 @@ export class StuckLocks {
   constructor(
     clock: Clock,
     spans: () => Iterable<Span>,
+    ageMs: (ts: bigint) => number,
     resolve: (span: { readonly start: string; readonly end: string }, ts: bigint) => Promise<void>,
   ) {
     this.#clock = clock;
     this.#spans = spans;
+    this.#ageMs = ageMs;
     this.#resolve = resolve;
     this.#timer = this.#next();
   }
 
   close(): void {
     this.#timer.cancel();
+  }
+
+  /** Called when the initial scan of the span is complete. */
+  initialized(span: Span): void {
+    this.#resolveOld(span, 0n);
+  }
+
+  /** Resolves the locks up to `ts` together with all old ones, because a client can leave those of many transactions. */
+  #resolveOld(span: Span, ts: bigint): void {
+    if (this.#resolving.has(span)) return;
+    let upTo = ts;
+    for (const startTs of span.lockTimestamps()) if (this.#ageMs(startTs) >= STUCK_MS) upTo = laterTs(upTo, startTs);
+    if (upTo === 0n) return;
+    this.#resolving.add(span);
+    void this.#resolve(span, upTo).finally(() => this.#resolving.delete(span));
   }
 
   #next(): Timer {
@@ -48,10 +70,7 @@ export class StuckLocks {
       const { resolvedTs: ts } = span;
       const before = this.#seen.get(span);
       const isStuck = before?.ts === ts && nowMs - before.sinceMs >= STUCK_MS;
-      if (isStuck && span.initialized && !this.#resolving.has(span)) {
-        this.#resolving.add(span);
-        void this.#resolve(span, ts).finally(() => this.#resolving.delete(span));
-      }
+      if (isStuck && span.initialized) this.#resolveOld(span, ts);
       seen.set(span, before?.ts === ts && !isStuck ? before : { ts, sinceMs: nowMs });
     }
     this.#seen = seen;

@@ -62,6 +62,8 @@ export interface WatcherOptions {
   check(ts: bigint): Promise<void>;
   /** Called when the watch has ended, for any reason. */
   ended(): void;
+  /** Estimates the time that has passed since `ts`. */
+  ageMs(ts: bigint): number;
   /** Resolves the locks of crashed clients, which hold the resolved timestamp back. */
   resolveLocks(span: { readonly start: string; readonly end: string }, ts: bigint): Promise<void>;
 }
@@ -124,7 +126,7 @@ export class Watcher implements FeedCallOwner, SpanHost {
     this.#follow(all);
     void this.#place(all);
     if (options.kind === 'txn') {
-      this.#stuckLocks = new StuckLocks(options.env.clock, () => this.#spans, options.resolveLocks);
+      this.#stuckLocks = new StuckLocks(options.env.clock, () => this.#spans, options.ageMs, options.resolveLocks);
     }
     options.router.watches.add(this);
   }
@@ -342,6 +344,7 @@ export class Watcher implements FeedCallOwner, SpanHost {
     follower.budget = new RetryBudget(Number.POSITIVE_INFINITY);
     // GC may have advanced between the earlier check and the scan.
     this.#options.check(span.resolvedTs).catch((error: unknown) => this.fail(error));
+    if (!this.#ended) this.#stuckLocks?.initialized(span);
     if (this.#options.awaitsSubscriptions && this.#spans.every((one) => one.initialized)) this.#covers.resolve();
     if (this.#options.kind !== 'live-raw') return;
     if (follower.again) {
