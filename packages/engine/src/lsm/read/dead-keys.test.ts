@@ -116,6 +116,31 @@ test('dead keys: a scan yields after a bounded number of dead keys', async () =>
   await engine.close();
 });
 
+test('dead keys: a read that restarts after a pause passes a key with very many newer versions', async () => {
+  for (const backward of [false, true]) {
+    const engine = await open();
+    fill(engine, 0, 3);
+    {
+      using snapshot = engine.snapshot();
+      // The key is written and deleted as a hot lock is, because puts alone would overwrite each other in place.
+      const deletion = new WriteBatch();
+      deletion.delete(CF.default, fromLatin1(keyOf(1)));
+      for (let i = 0; i < 2 * PAUSE_EVERY; i++) {
+        fill(engine, 1, 2);
+        engine.write(deletion);
+      }
+      let attempts = 0;
+      const found = await runRead(engine, snapshot, () => {
+        assert.ok(++attempts < 10, 'each attempt makes progress');
+        using iterator = snapshot.iterator(CF.default);
+        return walk(iterator, backward, 3);
+      });
+      assert.deepEqual(found, (backward ? [2, 1, 0] : [0, 1, 2]).map(keyOf));
+    }
+    await engine.close();
+  }
+});
+
 test('dead keys: scans in both directions match a model under random deletions', async () => {
   for (let seed = 1; seed <= SEEDS; seed++) {
     const random = new Prng(seed);

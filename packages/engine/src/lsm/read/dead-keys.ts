@@ -137,7 +137,7 @@ export class DeadKeys {
     this.#last = latin1(bytes, start, end);
     this.#open = open;
     this.#first ??= this.#last;
-    if (count % PAUSE_EVERY === 0) {
+    if (count % PAUSE_EVERY === 0 && this.#hasProgress()) {
       this.keep();
       this.#owner.pause();
     }
@@ -166,6 +166,17 @@ export class DeadKeys {
     if (range === undefined) return;
     this.#owner.dead.add(this.#cf, range.first, range.end);
     if (this.shouldPublish) this.#publish(range.first, range.end);
+  }
+
+  /**
+   * Whether a retry would get further than this move did. Progress is saved in whole keys, so a pause among the newer
+   * versions of one key would otherwise repeat forever.
+   */
+  #hasProgress(): boolean {
+    const range = this.#passed();
+    if (range === undefined) return false;
+    const known = this.#owner.dead.find(this.#cf, range.first);
+    return known === undefined || known.end < range.end;
   }
 
   /** Drops a version gap that contains too many newer entries. Without the gap, the reader can save its progress. */
