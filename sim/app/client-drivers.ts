@@ -72,6 +72,8 @@ export const RAW_DRIVER: Driver = {
           value === undefined ? 0 : keys.length,
           'the keys of a checksum',
         );
+        if (app.run.scenario.apiVersion === 2)
+          expectEqual(await raw.getTtl(range.start), value === undefined ? undefined : 0, 'the TTL of a replaced key');
       },
     };
   },

@@ -6,6 +6,7 @@ import { checkAging } from '../checks/aging.ts';
 import { CheckFailure } from '../checks/check-failure.ts';
 import { writeSecrets } from '../clusters/features.ts';
 import { denyMemory } from '../clusters/scarce-memory.ts';
+import { drawSlowFlush } from '../faults/stall-faults.ts';
 import type { Act } from '../runner/plan.ts';
 import { CLIENTS, PlannedRun } from '../runner/planned-run.ts';
 import { Application } from './application.ts';
@@ -30,6 +31,7 @@ export class EmbeddedRun extends PlannedRun {
     });
     this.trace.note('the faults end');
     site.disk.faults = {};
+    site.diskSpeed.fault = undefined;
     // The database may be idle when the last calls arrive.
     await this.pass(this.draws.pick('quiet ms', [0, 25_000]));
     await this.serveLastCalls(application);
@@ -37,6 +39,16 @@ export class EmbeddedRun extends PlannedRun {
     const leak = (await this.wait(application.close())) ?? site.disk.openFiles.map((path) => `${path} is open`)[0];
     if (leak !== undefined) throw new CheckFailure('leak', leak);
     return JSON.stringify({ digest: this.trace.digest, ...application.counts, owners: site.claims });
+  }
+
+  #slowFlushes(prng: Prng): string {
+    const { diskSpeed } = this.#site;
+    const fault = drawSlowFlush(prng);
+    diskSpeed.fault = fault;
+    this.scheduler.after(prng.int(500, 4000), () => {
+      if (diskSpeed.fault === fault) diskSpeed.fault = undefined;
+    });
+    return `syncs of SST files take ${fault.delayMs} ms`;
   }
 
   #act(act: Act, prng: Prng): string | undefined {
@@ -67,6 +79,8 @@ export class EmbeddedRun extends PlannedRun {
         disk.faults.limitBytes = disk.usedBytes + prng.pick([0, 20_000, 200_000]);
         this.scheduler.after(prng.int(200, 3000), () => delete disk.faults.limitBytes);
         return `the disk is limited to ${disk.faults.limitBytes} bytes`;
+      case 'slow-flush':
+        return this.#slowFlushes(prng);
       case 'time-jump':
         return this.jump(prng);
       case 'split':

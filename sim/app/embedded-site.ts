@@ -13,12 +13,13 @@ import { SimDisk } from '../world/sim-disk.ts';
 import { SimInternet } from '../world/sim-internet.ts';
 import type { SimProcess } from '../world/sim-process.ts';
 import { hostOf } from '../world/sim-socket.ts';
-import { SlowDisk } from '../world/slow-disk.ts';
+import { type DiskSpeed, SlowDisk } from '../world/slow-disk.ts';
 import type { AppProcess, Handle, Site } from './app-process.ts';
 import { CALL_MS, portsOf } from './cluster-site.ts';
 
 export class EmbeddedSite implements Site {
   readonly registry = new StoreRegistry();
+  readonly diskSpeed: DiskSpeed;
   readonly #run: PlannedRun;
   readonly #internet: SimInternet;
   readonly #sizes: SmallSizes;
@@ -36,6 +37,7 @@ export class EmbeddedSite implements Site {
       new Links(scheduler, draws.prng('links'), 0.2, 0.02),
       draws.prng('sockets'),
     );
+    this.diskSpeed = { latencyMs: draws.pick('disk latency', [0.1, 1, 5]), hiccup: 0.01 };
     this.#sizes = drawSettings(draws, scenario);
   }
 
@@ -75,7 +77,7 @@ export class EmbeddedSite implements Site {
   }
 
   #ownershipOf(app: AppProcess, network: Network): Ownership {
-    const { draws, prng } = this.#run;
+    const { prng } = this.#run;
     return {
       find: async () => {
         if (this.owner === undefined) return undefined;
@@ -90,12 +92,11 @@ export class EmbeddedSite implements Site {
         this.owner = app;
         this.#run.trace.note(`application ${app.id} owns the directory`);
         const listener = await network.listen({ host: '', port: ++this.claims, onSocket });
-        const speed = { latencyMs: draws.pick('disk latency', [0.1, 1, 5]), hiccup: 0.01 };
         const release = async (): Promise<void> => {
           if (this.owner === app) this.owner = undefined;
           await listener.close();
         };
-        return { disk: new SlowDisk(this.disk, app.process, prng, speed), findLoss: () => undefined, release };
+        return { disk: new SlowDisk(this.disk, app.process, prng, this.diskSpeed), findLoss: () => undefined, release };
       },
     };
   }

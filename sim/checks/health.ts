@@ -11,6 +11,12 @@ import type { StoreView } from './checkers.ts';
 const CALL = { timeoutMs: 5000 };
 const FEEDBACK = { requests: [{ cmd: { kind: 'getHealthFeedback', value: {} } as const }], requestIds: [1] };
 
+function firstWatched(channel: GrpcClient): Promise<HealthCheckResponse_ServingStatus> {
+  return new Promise((resolve, reject) => {
+    channel.stream(Health.Watch, { message: ({ status }) => resolve(status), end: reject }, CALL).send({});
+  });
+}
+
 export async function reportsHealth(
   env: ClientEnv,
   { id, store }: StoreView,
@@ -20,10 +26,14 @@ export async function reportsHealth(
   const channel = new GrpcClient({ ...env, host: hostOf(id), port: STORE_PORT, token });
   try {
     const { status } = await channel.unary(Health.Check, {}, CALL);
+    const watched = await firstWatched(channel);
+    const { statuses } = await channel.unary(Health.List, {}, CALL);
     const [response] = hasBatches
       ? await exchange(channel, Tikv.BatchCommands, FEEDBACK, CALL)
       : [await channel.unary(Tikv.GetHealthFeedback, {}, CALL)];
-    return status === HealthCheckResponse_ServingStatus.SERVING && response?.healthFeedback?.storeId === store?.storeId;
+    const all = [status, watched, statuses.get('')?.status];
+    const isServing = all.every((one) => one === HealthCheckResponse_ServingStatus.SERVING);
+    return isServing && response?.healthFeedback?.storeId === store?.storeId;
   } finally {
     channel.close();
   }

@@ -24,7 +24,7 @@ export function findUnrest(stores: ReadonlyMap<number, StoreView>, lost: Readonl
   const flaw = coverFlaw([...regions.values()]);
   if (flaw !== undefined) return flaw;
   // Store ids come from PD and may differ from machine ids.
-  const byId = new Map([...stores.values()].map(({ id, store }) => [store?.storeId ?? id, store]));
+  const byId = new Map([...stores.values()].map(({ store }) => [store?.storeId, store]));
   for (const region of regions.values()) {
     for (const { id, storeId } of region.peers) {
       const peer = byId.get(storeId)?.peers.get(region.id);

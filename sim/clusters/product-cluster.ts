@@ -16,7 +16,9 @@ import { ClusterSite } from '../app/cluster-site.ts';
 import { checkAging } from '../checks/aging.ts';
 import { CheckFailure } from '../checks/check-failure.ts';
 import { checkCover, type StoreView } from '../checks/checkers.ts';
+import { checkConsistency } from '../checks/consistency.ts';
 import { reportsHealth } from '../checks/health.ts';
+import { loseQuorum } from '../faults/lost-quorum.ts';
 import { isJoint } from '../faults/operators.ts';
 import { LeaderChecks } from '../pd/leader-checks.ts';
 import { MemberClients } from '../pd/member-clients.ts';
@@ -83,7 +85,7 @@ export class ProductCluster extends Simulation<ProductStore> {
   #caches: Caches | undefined;
   #application: Application | undefined;
   #workload: Load | undefined;
-  readonly #storeChanges = drawStoreConfig(this.draws);
+  readonly #storeChanges = { ...drawStoreConfig(this.draws), ...this.scenario.storeConfig };
   readonly #counts = { orders: 0, done: 0 };
 
   constructor(options: DrawnRun) {
@@ -128,7 +130,7 @@ export class ProductCluster extends Simulation<ProductStore> {
     return { ...this.machineOptions(id), internet: this.#internet, failed };
   }
 
-  #addStore(id: number): void {
+  #addStore(id: number): ProductStore {
     const { setup, scenario } = this;
     const changes = {
       ...windowConfig(this.#wires),
@@ -143,7 +145,9 @@ export class ProductCluster extends Simulation<ProductStore> {
     const { mutant } = this.options;
     const sizes = { ...this.#settings, raftstore: { ...this.#settings.raftstore, ...mutant?.config } };
     const options = { ...this.#nodeOptions(id), pds: pdEndpoints(this.scenario.pds), place: this.#place };
-    this.stores.set(id, new ProductStore(options, changes, sizes, this.checkers.observer(id)));
+    const store = new ProductStore(options, changes, sizes, this.checkers.observer(id));
+    this.stores.set(id, store);
+    return store;
   }
 
   override async run(): Promise<string> {
@@ -224,6 +228,9 @@ export class ProductCluster extends Simulation<ProductStore> {
       (store) => () => reportsHealth(this.#clientEnv, store, token, !this.#wires.unary).catch(() => false),
     );
     await this.serveLastCalls({ lastCalls: () => checks, checkHistory: () => {} });
+    if (!this.checkers.families.includes(CF.write))
+      await checkConsistency(this, must(this.#client, 'the client is connected'), [...this.stores.values()]);
+    if (this.scenario.losesQuorum === true) await this.#loseQuorum();
     if (this.scenario.ages === true)
       await checkAging(this, must(this.#application, 'an application ages'), () => [
         ...this.pds,
@@ -242,6 +249,38 @@ export class ProductCluster extends Simulation<ProductStore> {
       if (dump !== undefined) load.meetLocks(this.prng, dump);
       await this.pass(1000);
     }
+  }
+
+  async #loseQuorum(): Promise<void> {
+    await loseQuorum({
+      run: this,
+      operator: must(this.#client, 'the client is connected'),
+      stores: [...this.stores.values()],
+      act: (prng, client) => (prng.chance(0.1) ? this.order('split', prng) : this.workload.act(prng, client)),
+      lose: (store) => {
+        this.trace.note(`lose ${store.label}`);
+        this.lost.add(store.id);
+        store.crash();
+      },
+    });
+    for (const _ of this.lost) {
+      const store = this.#addStore(this.stores.size + 1);
+      await writeSecrets(store.disk);
+      this.start(store);
+    }
+    await this.rest('the lost replicas are not replaced');
+    await this.serveLastCalls(this.workload);
+  }
+
+  protected override restart(prng: Prng): string | undefined {
+    const store = prng.pick([...this.stores.values()]);
+    if (!store.up || store.paused || store.isStopping) return undefined;
+    const { process } = store;
+    store.stopGracefully().then(
+      () => store.down && this.start(store),
+      (error) => store.process === process && this.machineFailed(store, error),
+    );
+    return `restart ${store.label} gracefully`;
   }
 
   protected override startMachine(machine: SimMachine): Promise<void> {
@@ -349,6 +388,8 @@ export class ProductCluster extends Simulation<ProductStore> {
   protected override moreUnrest(): string | undefined {
     const down = this.pds.find((pd) => !pd.up);
     if (down !== undefined) return `${down.label} is down`;
+    const stopping = [...this.stores.values()].find(({ isStopping }) => isStopping);
+    if (stopping !== undefined) return `${stopping.label} is stopping`;
     const regions = [...this.stores.values()].flatMap(({ store }: StoreView) =>
       store === undefined
         ? []

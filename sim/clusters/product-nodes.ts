@@ -136,6 +136,7 @@ export class ProductStore extends ProductNode {
   readonly #pds: readonly string[];
   readonly #place: SharedPlace | undefined;
   #product: Store | undefined;
+  #stopping: SimProcess | undefined;
   /** The node's raftstore, for the checkers. */
   store: RaftStore | undefined;
 
@@ -179,7 +180,7 @@ export class ProductStore extends ProductNode {
       if (!process.alive || this.process !== process) return;
       this.#product = product;
       void product.stopped.then((error) => {
-        if (this.process === process) this.options.failed(this, error);
+        if (this.process === process && (error !== undefined || !this.isStopping)) this.options.failed(this, error);
       });
     } catch (error) {
       if (process.alive && !disk.off) throw error;
@@ -193,11 +194,18 @@ export class ProductStore extends ProductNode {
     store?.close();
   }
 
+  get isStopping(): boolean {
+    return this.#stopping?.alive === true;
+  }
+
   /** Stops the store as SIGTERM does. */
   async stopGracefully(): Promise<void> {
-    await this.#product?.evictLeaders();
-    await this.#product?.close();
-    this.kill();
+    const product = this.#product;
+    const { process } = this;
+    this.#stopping = process;
+    await product?.evictLeaders();
+    await product?.close();
+    if (this.process === process) this.kill();
   }
 
   async close(): Promise<string | undefined> {

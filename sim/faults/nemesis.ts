@@ -53,7 +53,7 @@ export class Nemesis {
   }
 
   /** Injects a fault. Returns a description for the trace, or undefined if the fault was not applicable. */
-  act(fault: Exclude<Fault, FileFault | 'time-jump'>, prng: Prng): string | undefined {
+  act(fault: Exclude<Fault, FileFault | 'time-jump' | 'restart'>, prng: Prng): string | undefined {
     const stores = [...this.#victims.stores.values()];
     const leading = this.#victims.leaders();
     const store = leading.length > 0 && prng.chance(0.6) ? prng.pick(leading) : prng.pick(stores);
@@ -69,6 +69,7 @@ export class Nemesis {
         return this.#clock(fault, store, prng);
       case 'disk-hang':
       case 'disk-lag':
+      case 'slow-flush':
       case 'unsynced-crash':
       case 'disk-outage':
         return this.#stallFaults.act(fault, store, prng);

@@ -11,7 +11,7 @@ import type { Scheduler } from '../world/scheduler.ts';
 import type { SimMachine } from '../world/sim-machine.ts';
 import type { DiskDelay } from '../world/slow-disk.ts';
 
-export type StallFault = 'disk-hang' | 'disk-lag' | 'disk-outage' | 'unsynced-crash';
+export type StallFault = 'disk-hang' | 'disk-lag' | 'disk-outage' | 'unsynced-crash' | 'slow-flush';
 
 interface Cluster {
   readonly scheduler: Scheduler;
@@ -28,6 +28,10 @@ const OUTAGE_MS = 13_000;
 const CATCH_UP_MS = 3000;
 const CHECK_MS = 250;
 
+export function drawSlowFlush(prng: Prng): DiskDelay {
+  return { operations: 'syncs', path: '.sst', delayMs: prng.pick([30, 150, 500]) };
+}
+
 export class StallFaults {
   readonly #cluster: Cluster;
   #nextOutageMs = 0;
@@ -38,6 +42,7 @@ export class StallFaults {
 
   act(kind: StallFault, store: SimMachine, prng: Prng): string | undefined {
     if (kind === 'unsynced-crash') return this.#crashUnsynced(store, prng);
+    if (kind === 'slow-flush') return this.#inject([store], drawSlowFlush(prng), prng.int(500, 4000));
     const { pds, stores, scheduler } = this.#cluster;
     const isPd = pds.length > 0 && prng.chance(0.3);
     const pd = prng.chance(0.7) ? pds.find((one) => one.grantsTimestamps) : undefined;

@@ -10,6 +10,8 @@ export type Fault =
   | 'crash-at'
   | 'kill'
   | 'storm'
+  /** A store stops gracefully, as on SIGTERM, and starts again. */
+  | 'restart'
   | 'pause'
   /** The event loop of one store, or of all stores, stalls for 0.1 to 10 seconds. */
   | 'stall'
@@ -28,6 +30,8 @@ export type Fault =
   /** Disk operations of stores or PD members hang or take up to seconds (`stall-faults.ts`). */
   | 'disk-hang'
   | 'disk-lag'
+  /** Syncs of SST files are slow, so that apply stalls and compactions overlap while the Raft log keeps its speed. */
+  | 'slow-flush'
   | 'unsynced-crash'
   | 'disk-outage'
   | 'disk-full'

@@ -13,14 +13,14 @@ const SMALL_REGIONS = [
 ].map((limits) => ({ ...limits, splitCheckTicks: 5, splitCheckDiffBytes: 2 * KIB }));
 
 export function drawSettings(draws: Draws, scenario: Scenario): SmallSizes {
-  const { memtableKib, product, isDrawn, merges } = scenario;
+  const { memtableKib, product, isDrawn, merges, engine } = scenario;
   // PD measures regions in whole MiB, so it would merge those that were split at some KiB again, without end.
   const smallRegions = SMALL_REGIONS.filter((limits) => !merges || 'regionSplitKeys' in limits);
   const segmentBytes = draws.pick('segment KiB', [16, 32, 128]) * KIB;
   return {
     memtableBytes: draws.pick('memtable KiB', memtableKib) * KIB,
     segmentBytes,
-    lsm: drawEngine(draws),
+    lsm: { ...drawEngine(draws), ...engine },
     log: draws.each<RaftLogOptions>('raft log', {
       cacheBytes: [KIB, 16 * KIB, 1024 * KIB],
       compressionThresholdBytes: [0, 100, 1000],

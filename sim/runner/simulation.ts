@@ -71,6 +71,10 @@ export abstract class Simulation<Store extends SimMachine & StoreView> extends P
   protected moreUnrest(): string | undefined {
     return undefined;
   }
+  /** Stops a store gracefully and starts it again. Returns a description, or undefined if no store can do that. */
+  protected restart(_prng: Prng): string | undefined {
+    return undefined;
+  }
   /** Inspects the final state after the cluster has converged. */
   protected async inspect(): Promise<void> {}
   /** Shuts everything down cleanly, and returns the leaks of each component. */
@@ -137,6 +141,11 @@ export abstract class Simulation<Store extends SimMachine & StoreView> extends P
     }
     if (act === 'time-jump') {
       this.trace.note(`#${id} ${this.jump(prng)}`);
+      return;
+    }
+    if (act === 'restart') {
+      const text = this.restart(prng);
+      if (text !== undefined) this.trace.note(`#${id} ${text}`);
       return;
     }
     const isOrder = ORDERS.has(act);

@@ -24,6 +24,7 @@ const FAULTS: readonly Fault[] = [
   'slow-disk',
   'disk-hang',
   'disk-lag',
+  'slow-flush',
   'sync-error',
 ];
 const STORE_FAULTS: readonly Fault[] = [...FAULTS, 'starve', 'disk-full', 'cut-begin'];
@@ -34,6 +35,7 @@ const PRODUCT_FAULTS: readonly Fault[] = [
   'pd-cut',
   'disk-fills',
   'no-descriptors',
+  'restart',
   'time-jump',
 ];
 const EMBEDDED_FAULTS: readonly Fault[] = [
@@ -42,6 +44,7 @@ const EMBEDDED_FAULTS: readonly Fault[] = [
   'kill',
   'pause',
   'sync-error',
+  'slow-flush',
   'disk-fills',
   'time-jump',
 ];

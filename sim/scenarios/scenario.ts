@@ -1,5 +1,7 @@
 /** The scenario type and the settings that most scenarios share. */
+import type { LsmOptions } from '@tessera/engine';
 import type { RaftstoreConfig } from '@tessera/raftstore';
+import type { StoreConfig } from '@tessera/store';
 import { type Mix, USUAL_MIX } from '../raw/workload.ts';
 import type { Rates } from '../runner/plan.ts';
 
@@ -77,10 +79,16 @@ export interface Scenario extends Rates {
   readonly thresholdShares: readonly number[];
   /** Lets the seed also draw the faults, operators, topology and further workloads (`draw-scenario.ts`). */
   readonly isDrawn?: boolean;
+  /** Overrides the drawn options of the engine. */
+  readonly engine?: Partial<LsmOptions>;
+  /** Overrides the drawn configuration of the stores. Whole-product runs only. */
+  readonly storeConfig?: Partial<StoreConfig>;
   /** Runs the application on an embedded database, which its processes share. */
   readonly isEmbedded?: boolean;
   /** Adds bursts of work that are hours to months apart, over which resources must level off. */
   readonly ages?: boolean;
+  /** Ends with the loss of two of three stores and an unsafe recovery. Whole-product runs only. */
+  readonly losesQuorum?: boolean;
   /** The parts of the application that run, next to any other `load` and on other keys. Whole-product runs only. */
   readonly parts?: readonly AppPart[];
 }

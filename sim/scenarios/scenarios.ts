@@ -211,6 +211,18 @@ export const SCENARIOS = {
     orderEveryMs: 400,
     callEveryMs: 10,
   },
+  'lost-quorum': {
+    ...TXN,
+    load: 'bank',
+    about: 'two of three stores are permanently lost during transactions, and an unsafe recovery keeps every commit',
+    stores: [3, 3],
+    isDrawn: false,
+    faults: { restart: 3, crash: 1, isolate: 1 },
+    faultEveryMs: 1500,
+    orders: { split: 2, transfer: 1 },
+    callEveryMs: 50,
+    losesQuorum: true,
+  },
   ...TABLE_SCENARIOS,
   modes: { ...TXN, load: 'modes', about: 'one transaction history in every commit mode' },
   'low-memory': {

@@ -1,14 +1,15 @@
 /** Sends bare transactional requests to region leaders, which it looks up in PD. It retries after region errors. */
 
-import { equalBytes } from '@tessera/base';
+import { equalBytes, Prng } from '@tessera/base';
 import type { Client, ClientEnv, DeadlockError } from '@tessera/client';
 import { decodeBytes, encodeBytes } from '@tessera/codec';
 import { sleep } from '@tessera/env';
 import { type CallOptions, GrpcClient } from '@tessera/grpc';
-import type { Method } from '@tessera/proto';
+import type { MessageType, Method } from '@tessera/proto';
 import type * as errorpb from '@tessera/proto/errorpb';
-import type { GetRequestInit, GetResponse } from '@tessera/proto/kvrpcpb';
+import type { ContextInit, GetResponse } from '@tessera/proto/kvrpcpb';
 import { Tikv } from '@tessera/proto/tikvpb';
+import { BatchViolation, MixedBatch } from './mixed-batch.ts';
 
 /** The operation certainly had no effect. */
 export class TxnAborted extends Error {
@@ -77,8 +78,9 @@ export class RegionCalls {
     method: Method<Q, QI, R, RI>,
     key: Uint8Array,
     request: WithoutContext<QI>,
+    more: ContextInit = {},
   ): Promise<R> {
-    return (await this.send(method, key, request)).response;
+    return (await this.send(method, key, request, more)).response;
   }
 
   /**
@@ -89,18 +91,23 @@ export class RegionCalls {
     method: Method<Q, QI, R, RI>,
     key: Uint8Array,
     request: WithoutContext<QI>,
+    more: ContextInit = {},
   ): Promise<Sent<R>> {
     let again = false;
     for (let attempt = 0; attempt < ATTEMPTS_MAX; attempt++) {
       if (attempt > 0) await sleep(this.env.clock, WAIT_MS * attempt);
       const route = await this.#route(key).catch(() => undefined);
       if (route === undefined) continue;
-      const context = { ...route.context, isRetryRequest: again };
+      const context = { ...route.context, ...more, isRetryRequest: again };
       const init = { ...request, context } as unknown as QI;
       try {
         const { store, options } = this.#path(route.store);
-        const response = await (method === (Tikv.KvGet as unknown) && this.#chance(0.3)
-          ? (getInBatch(store, init, options) as Promise<unknown> as Promise<R>)
+        const response = await (method === (Tikv.KvGet as unknown) && this.chance(0.5)
+          ? (getInBatch(
+              store,
+              new MixedBatch(new Prng(this.env.random.u32()), init),
+              options,
+            ) as Promise<unknown> as Promise<R>)
           : store.unary(method, init, options));
         if (response.regionError === undefined) return { response, again };
         const { keyNotInRegion } = response.regionError;
@@ -108,7 +115,7 @@ export class RegionCalls {
         if (isApart && !again) throw new KeysApart(`${method.path}: keys lie apart`);
         again ||= !isRefusal(response.regionError);
       } catch (error) {
-        if (error instanceof KeysApart) throw error;
+        if (error instanceof KeysApart || error instanceof BatchViolation) throw error;
         // Retry, because every command of the protocol may be repeated.
         again = true;
       }
@@ -129,13 +136,13 @@ export class RegionCalls {
     return { responses: await exchange(route.store, method, init, { timeoutMs: ATTEMPT_MS }), end };
   }
 
-  #chance(probability: number): boolean {
+  chance(probability: number): boolean {
     return this.env.random.u32() < probability * 2 ** 32;
   }
 
   /** Sometimes has another store forward the call, as client-go does when it cannot reach the leader. */
   #path(target: GrpcClient): { readonly store: GrpcClient; readonly options: CallOptions } {
-    const proxy = [...this.#stores.values()].find((store) => store !== target && this.#chance(0.15));
+    const proxy = [...this.#stores.values()].find((store) => store !== target && this.chance(0.15));
     const metadata = proxy && new Map([['tikv-forwarded-host', this.#addresses.get(target) ?? '']]);
     return { store: proxy ?? target, options: { timeoutMs: ATTEMPT_MS, metadata } };
   }
@@ -184,11 +191,17 @@ export function exchange<Q, QI, RI, R>(
   });
 }
 
-async function getInBatch(store: GrpcClient, value: GetRequestInit, options: CallOptions): Promise<GetResponse> {
-  const batch = { requests: [{ cmd: { kind: 'get', value } as const }], requestIds: [1] };
-  const cmd = (await exchange(store, Tikv.BatchCommands, batch, options)).flatMap(({ responses }) => responses)[0]?.cmd;
-  if (cmd?.kind !== 'get') throw new TxnAborted('the batch has no response');
-  return cmd.value;
+const ENCODED: MessageType<Uint8Array, Uint8Array> = {
+  typeName: 'bytes',
+  read: (reader) => reader.buffer.subarray(reader.position, reader.limit),
+  decode: (bytes) => bytes,
+  write: (message, writer) => writer.raw(message),
+  encode: (message) => message,
+};
+
+async function getInBatch(store: GrpcClient, batch: MixedBatch, options: CallOptions): Promise<GetResponse> {
+  const method = { ...Tikv.BatchCommands, request: ENCODED };
+  return batch.read(await exchange(store, method, batch.encoded, options));
 }
 
 /** Returns true for errors that occur before anything is proposed. */

@@ -152,7 +152,7 @@ class ProtocolTxn implements SimTxn {
 
   async get(key: string): Promise<string | undefined> {
     if (this.#writes.has(key)) return textOf(this.#writes.get(key));
-    return textOf(await this.#client[this.#prng.chance(0.1) ? 'getAndInspect' : 'get'](utf8(key), this.startTs));
+    return textOf(await this.#client[this.#prng.chance(0.2) ? 'getAndInspect' : 'get'](utf8(key), this.startTs));
   }
 
   getForUpdate(key: string): Promise<string | undefined> {

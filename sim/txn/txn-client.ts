@@ -60,6 +60,12 @@ export class TxnClient {
 
   /** The value at `ts`; resolves locks of dead transactions, waits for live ones. */
   async get(key: Uint8Array, ts: bigint): Promise<Uint8Array | undefined> {
+    if (this.calls.chance(0.2)) {
+      // TiDB tries this first under read committed. It fails unless the newest version is the one at `ts`.
+      const checked = { isolationLevel: kvrpcpb.IsolationLevel.RCCheckTS };
+      const { error, value, notFound } = await this.calls.call(Tikv.KvGet, key, { key, version: ts }, checked);
+      if (error === undefined) return notFound ? undefined : value;
+    }
     for (let round = 0; round < RESOLVE_ROUNDS_MAX; round++) {
       const { error, value, notFound } = await this.calls.call(Tikv.KvGet, key, { key, version: ts });
       if (error === undefined) return notFound ? undefined : value;
@@ -73,11 +79,15 @@ export class TxnClient {
   async getAndInspect(key: Uint8Array, ts: bigint): Promise<Uint8Array | undefined> {
     await this.get(key, ts);
     const { info, error } = await this.calls.call(Tikv.MvccGetByKey, key, { key });
-    // This read fails if GC may have removed the version in between.
-    const value = await this.get(key, ts);
     const write = info?.writes.find(
       ({ type, commitTs }) => commitTs <= ts && (type === kvrpcpb.Op.Put || type === kvrpcpb.Op.Del),
     );
+    const byStartTs = write && (await this.calls.call(Tikv.MvccGetByStartTs, key, { startTs: write.startTs }));
+    // This read fails if GC may have removed the version in between.
+    const value = await this.get(key, ts);
+    // GC may remove a deletion at any time.
+    if (write?.type === kvrpcpb.Op.Put && byStartTs?.error === '' && byStartTs.key.length === 0)
+      throw new Error(`MvccGetByStartTs finds no key of transaction ${write.startTs}, which wrote ${quoteKey(key)}`);
     const shown = info?.values.find(({ startTs }) => startTs === write?.startTs)?.value ?? write?.shortValue;
     if (error === '' && !equalBytes(shown ?? EMPTY_BYTES, value ?? EMPTY_BYTES))
       throw new Error(`MvccGetByKey contradicts a read of ${quoteKey(key)} at ${ts}`);
@@ -192,11 +202,11 @@ export class TxnClient {
     }
   }
 
-  /** Releases pessimistic locks. */
+  /** Releases pessimistic locks. A request without keys releases all that the transaction has in the region. */
   async unlock(keys: readonly string[], startVersion: bigint): Promise<void> {
     for (const text of keys) {
       const key = utf8(text);
-      const request = { keys: [key], startVersion, forUpdateTs: TS_MAX };
+      const request = { keys: this.calls.chance(0.5) ? [] : [key], startVersion, forUpdateTs: TS_MAX };
       await this.calls.call(Tikv.KVPessimisticRollback, key, request);
     }
   }

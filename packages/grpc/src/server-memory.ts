@@ -18,7 +18,7 @@ export const ELEMENT_BYTES = 1024;
 /** Elements take at most about this many times the reservation that the size of their message has. */
 export const ELEMENTS_FACTOR = 32;
 /** A handler works on at most this much of a message at a time. It is the default size of the largest raft entry. */
-export const WORKING_BYTES_MAX: number = 8 * MIB;
+export const WORKING_BYTES_MAX: number = 8 * MIB; // DRAWN: 300, 4096
 /** A write is copied into a raft entry, a batch of the raft log, and the messages to other stores. */
 const COPIES = 3;
 /** This admits 48 MiB of writes. More would only delay the heartbeats that follow them to other stores. */
