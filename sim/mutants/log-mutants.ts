@@ -2,15 +2,7 @@
 import { Raft } from '@tessera/raft';
 import { RaftLog } from '@tessera/raft-log';
 import type { Mutant } from './mutant.ts';
-import { onPeers } from './mutant-tools.ts';
-
-function replace<T extends object, K extends keyof T>(owner: T, key: K, change: (original: T[K]) => T[K]): () => void {
-  const original = owner[key];
-  owner[key] = change(original);
-  return () => {
-    owner[key] = original;
-  };
-}
+import { onPeers, replace } from './mutant-tools.ts';
 
 export const LOG_MUTANTS: readonly Mutant[] = [
   {

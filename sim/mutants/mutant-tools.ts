@@ -5,6 +5,15 @@ import { RaftStore } from '@tessera/raftstore';
 
 type Peer = ReturnType<RaftStore['createPeer']>;
 
+/** Replaces a method, and returns a function that restores it. `make` receives the original. */
+export function replace<T, K extends keyof T>(owner: T, name: K, make: (original: T[K]) => T[K]): () => void {
+  const original = owner[name];
+  owner[name] = make(original);
+  return () => {
+    owner[name] = original;
+  };
+}
+
 /** Applies `change` to every peer that is created from now on. */
 export function onPeers(change: (peer: Peer, store: RaftStore) => void): () => void {
   const create = RaftStore.prototype.createPeer;

@@ -17,6 +17,7 @@ import { LEASE_MUTANTS } from './lease-mutants.ts';
 import { LOG_MUTANTS } from './log-mutants.ts';
 import type { Mutant } from './mutant.ts';
 import { alterSome, completeAnyhow, holdGathered, leaseOf, onPeers, writeApart } from './mutant-tools.ts';
+import { THRESHOLD_MUTANTS } from './threshold-mutants.ts';
 import { TIKV_MUTANTS } from './tikv-mutants.ts';
 
 export const MUTANTS: readonly Mutant[] = [
@@ -312,5 +313,6 @@ export const MUTANTS: readonly Mutant[] = [
   ...FEED_MUTANTS,
   ...LOG_MUTANTS,
   ...TABLE_MUTANTS,
+  ...THRESHOLD_MUTANTS,
   ...TIKV_MUTANTS,
 ];

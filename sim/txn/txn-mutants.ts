@@ -4,17 +4,9 @@ import { PdClient } from '@tessera/pd-client';
 import * as kvrpcpb from '@tessera/proto/kvrpcpb';
 import { type RegionObserver, TxnStorage, txn } from '@tessera/storage';
 import type { Mutant } from '../mutants/mutant.ts';
+import { replace } from '../mutants/mutant-tools.ts';
 
 const { ConcurrencyManager, MvccTxn } = txn;
-
-/** Replaces a method of `prototype`. `make` receives the original. */
-function replace<T, K extends keyof T>(prototype: T, name: K, make: (before: T[K]) => T[K]): () => void {
-  const before = prototype[name];
-  prototype[name] = make(before);
-  return () => {
-    prototype[name] = before;
-  };
-}
 
 /** Applies `change` to the observer through which each store notifies its transaction layer of region events. */
 function onObservers(change: (observer: RegionObserver, storage: TxnStorage) => void): () => void {
