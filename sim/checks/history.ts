@@ -227,12 +227,16 @@ export interface ListRead extends Call {
   readonly pageEnds: readonly string[];
 }
 
+function onlyIn(one: ListRead, other: ListRead): string[] {
+  return [...one.values].filter((value) => !other.values.has(value));
+}
+
 /** Returns true if each read has a value that the other one lacks, and both values are in one snapshot of each read. */
 function contradict(one: ListRead, other: ListRead): boolean {
   const pagesOf = (value: string): string =>
     [one, other].map(({ pageEnds }) => pageEnds.filter((end) => end < value).length).join();
-  const ahead = new Set([...one.values.difference(other.values)].map(pagesOf));
-  return [...other.values.difference(one.values)].some((value) => ahead.has(pagesOf(value)));
+  const ahead = new Set(onlyIn(one, other).map(pagesOf));
+  return onlyIn(other, one).some((value) => ahead.has(pagesOf(value)));
 }
 
 /** Returns a description of the violation, or undefined. */
@@ -253,8 +257,7 @@ export function checkList(appends: readonly AppendCall[], reads: readonly ListRe
   for (const [i, one] of reads.entries()) {
     for (const [j, other] of reads.entries()) {
       if (one.end < other.start) {
-        if (!one.values.isSubsetOf(other.values))
-          return `client ${other.client} read less than client ${one.client} before`;
+        if (onlyIn(one, other).length > 0) return `client ${other.client} read less than client ${one.client} before`;
       } else if (i < j && other.end >= one.start && contradict(one, other)) {
         return `reads of clients ${one.client} and ${other.client} contradict`;
       }

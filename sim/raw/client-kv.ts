@@ -36,12 +36,13 @@ export class ClientKv implements SimKv {
   }
 
   scan(start: string, end: string): Promise<Answer<readonly Page[]>> {
-    return answerOf(
-      Array.fromAsync(
-        this.#raw.scanPages({ start, end }),
-        (page): Page => page.map(({ key, value }) => [fromUtf8(key), fromUtf8(value)]),
-      ),
-    );
+    const read = async (): Promise<Page[]> => {
+      const pages: Page[] = [];
+      for await (const page of this.#raw.scanPages({ start, end }))
+        pages.push(page.map(({ key, value }) => [fromUtf8(key), fromUtf8(value)]));
+      return pages;
+    };
+    return answerOf(read());
   }
 
   put(key: string, value: string | undefined, mode: WriteMode): Promise<Answer<void>> {

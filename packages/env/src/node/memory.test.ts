@@ -49,5 +49,8 @@ test('memory: a collection is not requested from an application with a large hea
     report();
     globalThis.buffers = new ArrayBuffer(2 ** 28);
     report();`;
-  assert.equal(execFileSync(process.execPath, ['--input-type=module', '-e', script], { encoding: 'utf8' }), '1\n1\n2\n');
+  assert.equal(
+    execFileSync(process.execPath, ['--input-type=module', '-e', script], { encoding: 'utf8' }),
+    '1\n1\n2\n',
+  );
 });
