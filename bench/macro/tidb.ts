@@ -1,12 +1,13 @@
 /**
  * `npm run bench -- tidb [PART...]`: the same TiDB on Tessera and on TiKV, or on two builds of Tessera.
- * Both sides run at the same time, so that other load on the machine affects them alike.
+ * Except in `tpcc-alone`, both sides run at the same time, so that other load on the machine affects them alike.
  *
  *   sales, events, members
  *                   queries over one table, on one store with all data cached; an operation is a row of the table
  *   sales-cold      `sales` with a block cache and memtables of 8 MiB
  *   sysbench        its OLTP workloads with 16 connections, on one store
- *   tpcc            two warehouses and eight connections, on three stores with default settings
+ *   tpcc            loads two warehouses and runs eight connections, on three stores with default settings
+ *   tpcc-alone      `tpcc` with 1, 8 and 64 connections, on one side after the other. It needs a quiet machine.
  *   tpcc-cold       four warehouses, with a memory limit of 1 GiB and a block cache of 64 MiB for each store
  *   tikv-build      only if named: `events` on TiKV beside MariaDB, whose programs must be on the `PATH`
  *
@@ -21,6 +22,7 @@
 import assert from 'node:assert/strict';
 import { execFile } from 'node:child_process';
 import { existsSync } from 'node:fs';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { promisify } from 'node:util';
 import { MAIN } from '../../tests/integration/program.ts';
 import { unpackRelease } from '../../tests/support/release.ts';
@@ -44,19 +46,26 @@ const COLD = [
   .map((key) => `${key} = "8MiB"\n`)
   .join('');
 const LIMITED = 'memory-usage-limit = "1GiB"\nstorage.block-cache.capacity = "64MiB"\n';
+const CONNECTIONS = [1, 8, 64];
+/** The commits of secondary keys, splits and compactions that follow a load count as its cost. */
+const SETTLE_MS = 10_000;
 const SYSBENCH = ['point_select', 'read_only', 'update_index', 'write_only', 'read_write'];
 
 type Sides = readonly [ours: SqlCluster, peer: SqlCluster];
 type Measured = { readonly operations: number; readonly p50Ms?: number; readonly p99Ms: number };
+type FiguresByRow = Map<string, Figures | undefined>;
 type Workload = (cluster: SqlCluster, windows: number) => Promise<Measured>;
 
-interface Part {
+type Part = {
   readonly stores: number;
   readonly storeConfig: string;
   /** The two sides, if they are not Tessera and its peer. */
   readonly mains?: readonly [string, string];
-  run(sides: Sides): Promise<Row[]>;
-}
+} & (
+  | { run(sides: Sides): Promise<Row[]> }
+  /** Measures one side while the other has no process. */
+  | { runAlone(cluster: SqlCluster): Promise<FiguresByRow> }
+);
 
 const PARTS: Readonly<Record<string, Part>> = {
   sales: { stores: 1, storeConfig: CACHED, run: (sides) => scans(sides, SALES, 'sales') },
@@ -65,6 +74,7 @@ const PARTS: Readonly<Record<string, Part>> = {
   'sales-cold': { stores: 1, storeConfig: COLD, run: (sides) => scans(sides, SALES, 'cold') },
   sysbench: { stores: 1, storeConfig: CACHED, run: sysbench },
   tpcc: { stores: 3, storeConfig: '', run: (sides) => tpcc(sides, 2, 'tpcc') },
+  'tpcc-alone': { stores: 3, storeConfig: '', runAlone: tpccAlone },
   'tpcc-cold': { stores: 3, storeConfig: LIMITED, run: (sides) => tpcc(sides, 4, 'tpcc, cold') },
   'tikv-build': { stores: 1, storeConfig: CACHED, mains: [TIKV, MARIADB], run: (sides) => scans(sides, EVENTS, TIKV) },
 };
@@ -96,6 +106,15 @@ async function runPart(
   mains: readonly [string, string],
   isPeerFirst: boolean,
 ): Promise<Row[]> {
+  if ('runAlone' in part) {
+    const alone = async (main: string): Promise<FiguresByRow> => {
+      await using own = new AsyncDisposableStack();
+      return await part.runAlone(await SqlCluster.start(own, main, { ...part, directory: temporaryDirectory(own) }));
+    };
+    const early = isPeerFirst ? await alone(mains[1]) : undefined;
+    const [ours, peer] = [await alone(mains[0]), early ?? (await alone(mains[1]))];
+    return [...ours].map(([rowName, figures]) => rowOf(rowName, [figures, peer.get(rowName)]));
+  }
   await using parts = new AsyncDisposableStack();
   const start = (main: string): Promise<SqlCluster> =>
     SqlCluster.start(parts, main, { ...part, directory: temporaryDirectory(parts) });
@@ -112,21 +131,34 @@ async function runPart(
   return rows;
 }
 
-/** The figures are totals of one uninterrupted run, so that they include its flushes and compactions. */
+/** Runs `work` on all clusters at once. The figures are totals, so that they include flushes and compactions. */
+async function measure(
+  clusters: readonly SqlCluster[],
+  work: (cluster: SqlCluster) => Promise<Measured>,
+  settleMs = 0,
+): Promise<Figures[]> {
+  const startMs = performance.now();
+  const timed = async (cluster: SqlCluster) => {
+    const startUs = cluster.cpuUs;
+    return { cluster, startUs, ...(await work(cluster)), tookMs: performance.now() - startMs };
+  };
+  const measured = await Promise.all(clusters.map(timed));
+  await sleep(settleMs);
+  return measured.map(({ cluster, startUs, operations, p50Ms = 0, p99Ms, tookMs }) => ({
+    cpuUsPerOp: (cluster.cpuUs - startUs) / operations,
+    opsPerSec: (1000 * operations) / tookMs,
+    p50Ms,
+    p99Ms,
+  }));
+}
+
+function rowOf(name: string, [ours, peer]: readonly (Figures | undefined)[]): Row {
+  return row(name, ours as Figures, PEER, peer as Figures);
+}
+
 async function race(name: string, sides: Sides, workload: Workload): Promise<Row> {
   await Promise.all(sides.map((cluster) => workload(cluster, 1)));
-  const [startUs, startMs] = [sides.map(({ cpuUs }) => cpuUs), performance.now()];
-  const timed = async (cluster: SqlCluster) => ({
-    ...(await workload(cluster, WINDOWS)),
-    tookMs: performance.now() - startMs,
-  });
-  const measured = await Promise.all([timed(sides[0]), timed(sides[1])]);
-  const figuresOf = (side: 0 | 1): Figures => {
-    const { operations, p50Ms = 0, p99Ms, tookMs } = measured[side];
-    const cpuUsPerOp = (sides[side].cpuUs - (startUs[side] as number)) / operations;
-    return { cpuUsPerOp, opsPerSec: (1000 * operations) / tookMs, p50Ms, p99Ms };
-  };
-  return row(name, figuresOf(0), PEER, figuresOf(1));
+  return rowOf(name, await measure(sides, (cluster) => workload(cluster, WINDOWS)));
 }
 
 async function scans(sides: Sides, table: ScanTable, label: string): Promise<Row[]> {
@@ -182,39 +214,62 @@ async function sysbench(sides: Sides): Promise<Row[]> {
   return rows;
 }
 
-/** The latencies are those of the transaction `NEW_ORDER`. */
-async function tpcc(sides: Sides, warehouses: number, label: string): Promise<Row[]> {
-  const call = ({ port }: SqlCluster, ...args: readonly string[]): Promise<string> =>
-    outputOf(programOf('TPC_BIN'), [
-      'tpcc',
-      '-H',
-      '127.0.0.1',
-      '-P',
-      `${port}`,
-      '--warehouses',
-      `${warehouses}`,
-      ...args,
-    ]);
-  const load = async (cluster: SqlCluster): Promise<void> => {
-    await call(cluster, 'prepare', '-T', '2', '--no-check');
-    await cluster.sql(...(await cluster.sql('show tables')).map(([name]) => `analyze table ${name}`));
+function callTpcc({ port }: SqlCluster, warehouses: number, ...args: readonly string[]): Promise<string> {
+  const target = ['-H', '127.0.0.1', '-P', `${port}`, '--warehouses', `${warehouses}`];
+  return outputOf(programOf('TPC_BIN'), ['tpcc', ...target, ...args]);
+}
+
+/** An operation is a loaded row. The specification has 100,000 items, and on average 499,011 rows for each warehouse. */
+async function loadTpcc(clusters: readonly SqlCluster[], warehouses: number): Promise<Figures[]> {
+  const load = async (cluster: SqlCluster): Promise<Measured> => {
+    await callTpcc(cluster, warehouses, 'prepare', '-T', '2', '--no-check');
+    return { operations: 100_000 + 499_011 * warehouses, p99Ms: 0 };
   };
-  await Promise.all(sides.map(load));
+  const figures = await measure(clusters, load, SETTLE_MS);
+  for (const cluster of clusters)
+    await cluster.sql(...(await cluster.sql('show tables')).map(([name]) => `analyze table ${name}`));
+  return figures;
+}
+
+/** The latencies are those of the transaction `NEW_ORDER`. */
+async function runTpcc(
+  cluster: SqlCluster,
+  warehouses: number,
+  connections: number,
+  windows: number,
+): Promise<Measured> {
+  const lines = (await callTpcc(cluster, warehouses, 'run', '-T', `${connections}`, '--time', `${20 * windows}s`))
+    .split('\n')
+    .filter((line) => /^\[Summary\] [A-Z_]+(?<!_ERR) /.test(line));
+  const operations = lines.reduce((sum, line) => sum + numberAfter('Count:', line), 0);
+  const newOrder = lines.find((line) => line.includes('NEW_ORDER')) ?? '';
+  return { operations, p50Ms: numberAfter('50th(ms):', newOrder), p99Ms: numberAfter('99th(ms):', newOrder) };
+}
+
+async function tpcc(sides: Sides, warehouses: number, label: string): Promise<Row[]> {
+  const load = rowOf(`${label}: load`, await loadTpcc(sides, warehouses));
   const writtenKib = new Map<SqlCluster, number>();
   const result = await race(label, sides, async (cluster, windows) => {
     const { writtenBytes } = cluster;
-    const lines = (await call(cluster, 'run', '-T', '8', '--time', `${20 * windows}s`))
-      .split('\n')
-      .filter((line) => /^\[Summary\] [A-Z_]+(?<!_ERR) /.test(line));
-    const operations = lines.reduce((sum, line) => sum + numberAfter('Count:', line), 0);
-    const newOrder = lines.find((line) => line.includes('NEW_ORDER')) ?? '';
-    const [p50Ms, p99Ms] = [numberAfter('50th(ms):', newOrder), numberAfter('99th(ms):', newOrder)];
-    writtenKib.set(cluster, Math.round((cluster.writtenBytes - writtenBytes) / operations / 1024));
-    return { operations, p50Ms, p99Ms };
+    const measured = await runTpcc(cluster, warehouses, 8, windows);
+    writtenKib.set(cluster, Math.round((cluster.writtenBytes - writtenBytes) / measured.operations / 1024));
+    return measured;
   });
   const written = sides.map((cluster) => writtenKib.get(cluster)).join(' and ');
   const disk = sides.map(({ diskMib }) => diskMib).join(' and ');
   console.log(`${label}: ${written} KiB written per transaction; ${disk} MiB on disk`);
-  await call(sides[0], 'check');
-  return [result];
+  await callTpcc(sides[0], warehouses, 'check');
+  return [load, result];
+}
+
+async function tpccAlone(cluster: SqlCluster): Promise<FiguresByRow> {
+  const warehouses = 2;
+  const rows = new Map([['tpcc, alone: load', (await loadTpcc([cluster], warehouses))[0]]]);
+  await runTpcc(cluster, warehouses, 8, 1);
+  for (const count of CONNECTIONS) {
+    const [figures] = await measure([cluster], () => runTpcc(cluster, warehouses, count, WINDOWS));
+    rows.set(`tpcc, alone: ${count}`, figures);
+  }
+  await callTpcc(cluster, warehouses, 'check');
+  return rows;
 }
