@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
-import { it } from 'node:test';
+import { it, mock } from 'node:test';
 import { fromLatin1, latin1, must, utf8 } from '@tessera/base';
 import { dataKey, encodeBytes } from '@tessera/codec';
-import { CF, type ColumnFamily, LsmEngine, runRead } from '@tessera/engine';
-import type { Env } from '@tessera/env';
+import { CF, type ColumnFamily, type KvEngine, LsmEngine, runRead, WriteBatch } from '@tessera/engine';
+import { DiskError, type Env } from '@tessera/env';
 import { batchSplit } from '../admin/split-check.ts';
 import type { Peer } from '../peer/peer.ts';
 import { newEpoch, newRegion } from '../region/region.ts';
@@ -159,6 +159,40 @@ it('repair: a loss is not confirmed while a replica is unreachable', async () =>
   stores.cut.clear();
   await untilRepaired(stores);
 });
+
+/** Leaves the engine at its limit of immutable memtables, with no flush in progress. */
+async function failFlushes(stores: TestStores, id: number): Promise<void> {
+  const { env, engine, store } = stores.node(id);
+  const full = mock.method(env.disk, 'open', (path: string) => Promise.reject(new DiskError('open', path, 'ENOSPC')));
+  while (engine.signals().immutableMemtables < store.config.memtablesMax) {
+    write(engine, 'filler');
+    await assert.rejects(engine.flush());
+  }
+  full.mock.restore();
+}
+
+/** Writes a key that belongs to no region. */
+function write(engine: KvEngine, key: string): void {
+  const batch = new WriteBatch();
+  batch.put(CF.default, utf8(key), utf8(valueFor(key)));
+  engine.write(batch);
+}
+
+for (const [where, key] of [
+  ['in a region', 'key10'],
+  ['outside every region', 'orphan'],
+] as const) {
+  it(`repair: a lost range ${where} does not wait for a write to retry a failed flush`, async () => {
+    const stores = await open(3);
+    const id = (stores.nodeOf(leaderOf(stores)).store.storeId % 3) + 1;
+    const { engine } = stores.node(id);
+    write(engine, 'orphan');
+    await engine.flush();
+    await corrupt(stores, id, key);
+    await failFlushes(stores, id);
+    await untilRepaired(stores);
+  });
+}
 
 it('damaged ranges: contain all versions of their keys, and locks are separate', () => {
   const [a, b] = ['a', 'b'].map((key) => latin1(dataKey(encodeBytes(utf8(key))))) as [string, string];

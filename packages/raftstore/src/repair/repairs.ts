@@ -86,6 +86,7 @@ export class Repairs {
   readonly #quarantined = new Map<Peer, Quarantine>();
   #ticks = 0;
   #rounds = 0;
+  #isFlushing = false;
 
   constructor(store: Store, transport: Transport) {
     this.#store = store;
@@ -159,11 +160,26 @@ export class Repairs {
     this.#ticks++;
     const lost = this.#lostRanges();
     if (lost.length === 0 && this.#quarantined.size === 0) return;
+    this.#freeMemtables();
     if (this.#quarantined.size < MANY_REPLICAS || this.#ticks % SLOW_SURVEY_TICKS === 0) this.#survey(lost);
     for (const quarantine of this.#quarantined.values()) this.#steer(quarantine);
     const due = [...this.#quarantined.values()].filter((one) => !one.isRepairing && one.nextRoundTick <= this.#ticks);
     // Replicas that cannot be repaired must not starve the others.
     this.#startRounds(due.sort((a, b) => b.nextRoundTick - a.nextRoundTick));
+  }
+
+  /**
+   * Repairs write nothing while the memtables are at their limit. The engine may not be flushing them, because it leaves
+   * a failed flush, or a memtable that a range deletion has rotated, to the next rotation. An idle store has none.
+   */
+  #freeMemtables(): void {
+    const store = this.#store;
+    if (this.#isFlushing || store.engine.signals().immutableMemtables < store.config.memtablesMax) return;
+    this.#isFlushing = true;
+    const flushed = (): void => {
+      this.#isFlushing = false;
+    };
+    store.flushEngine(flushed, { inBackground: true });
   }
 
   #lostRanges(): readonly LostRange[] {
