@@ -21,6 +21,12 @@ export interface Site {
   ended(process: SimProcess): void;
 }
 
+/** The state that all processes of an application share. */
+export interface Stalls {
+  /** The end of the last stall during which time is skipped. */
+  longUntilMs: number;
+}
+
 export interface Limits {
   readonly timeoutMs?: number;
   readonly signal?: AbortSignal;
@@ -45,16 +51,18 @@ export class AppProcess {
   readonly process: SimProcess;
   readonly run: PlannedRun;
   readonly #site: Site;
+  readonly #stalls: Stalls;
   readonly #waiting = new Set<(answer: Answer<never>) => void>();
   readonly opened: Promise<boolean>;
   #handle: Handle | undefined;
   /** Whether the faults have ended, so that the process no longer stalls or limits its calls. */
   isCalm = false;
 
-  constructor(id: number, run: PlannedRun, site: Site) {
+  constructor(id: number, run: PlannedRun, site: Site, stalls: Stalls) {
     this.id = id;
     this.run = run;
     this.#site = site;
+    this.#stalls = stalls;
     this.process = new SimProcess(run.scheduler);
     this.opened = this.attempt(() => site.open(this)).then((answer) => {
       if (answer.kind === 'ok') this.#handle = answer.value;
@@ -127,7 +135,9 @@ export class AppProcess {
   /** Sometimes delays the caller, or stops the whole process for up to 90 minutes. */
   async hesitate(prng: Prng): Promise<void> {
     if (this.isCalm || prng.chance(0.8)) return;
-    if (prng.chance(this.run.draws.pick('share of stalls', [0.05, 0.3]))) this.stall(prng);
+    const stalls = prng.chance(this.run.draws.pick('share of stalls', [0.05, 0.3]));
+    // If the other processes stalled too, none would overwrite and collect what a stalled transaction has read.
+    if (stalls && this.run.scheduler.nowMs >= this.#stalls.longUntilMs) this.stall(prng);
     await this.sleep(prng.pick([5, 50, 500]));
   }
 
@@ -140,6 +150,7 @@ export class AppProcess {
     scheduler.after(ms, () => this.process.resume(prng));
     // The other processes and GC work between the skips.
     if (ms < LONG_STALL_MS || scenario.parts?.includes('gc') !== true) return;
+    this.#stalls.longUntilMs = scheduler.nowMs + ms;
     for (let atMs = 1500; atMs < ms; atMs += 1000) scheduler.after(atMs, () => scheduler.skip(SKIP_MS));
   }
 

@@ -3,7 +3,7 @@ import type { Prng } from '@tessera/base';
 import type { Load } from '../runner/load.ts';
 import type { PlannedRun } from '../runner/planned-run.ts';
 import type { AppPart } from '../scenarios/scenario.ts';
-import { AppProcess, type Site } from './app-process.ts';
+import { AppProcess, type Site, type Stalls } from './app-process.ts';
 import { BULK_DRIVER, RAW_DRIVER } from './client-drivers.ts';
 import { Counters } from './counters.ts';
 import { Flashbacks } from './flashbacks.ts';
@@ -62,6 +62,7 @@ export class Application implements Load {
   readonly #processes = new Map<number, AppProcess>();
   /** The processes that are running an operation of each part. */
   readonly #busy: ReadonlyMap<Part, Set<number>>;
+  readonly #stalls: Stalls = { longUntilMs: 0 };
   #isCalm = false;
 
   constructor(run: PlannedRun, site: Site) {
@@ -79,7 +80,7 @@ export class Application implements Load {
 
   #processOf(id: number): AppProcess {
     let app = this.#processes.get(id);
-    if (app?.process.alive !== true) app = new AppProcess(id, this.#run, this.#site);
+    if (app?.process.alive !== true) app = new AppProcess(id, this.#run, this.#site, this.#stalls);
     this.#processes.set(id, app);
     app.isCalm = this.#isCalm;
     return app;
