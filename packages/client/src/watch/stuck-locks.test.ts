@@ -14,7 +14,7 @@ test('stuck locks: all old locks are resolved together, after an initial scan an
   const resolved: bigint[] = [];
   const ageMs = (ts: bigint): number => clock.monotonicMs() - Number(ts);
   const resolve = async (_: unknown, ts: bigint): Promise<void> => void resolved.push(ts);
-  const locks = new StuckLocks(clock, () => [span], ageMs, resolve);
+  const locks = new StuckLocks(clock, () => [span], resolve, ageMs);
   locks.initialized(span);
   assert.deepEqual(resolved, []);
   clock.advance(15_000);
@@ -31,7 +31,7 @@ test('stuck locks: a span is not resolved again while a slow store has not respo
   const span = spanWithLocks();
   const pending: (() => void)[] = [];
   const resolve = () => new Promise<void>((done) => pending.push(done));
-  const locks = new StuckLocks(clock, () => [span], Number, resolve);
+  const locks = new StuckLocks(clock, () => [span], resolve, Number);
   clock.advance(120_000);
   assert.equal(pending.length, 1);
   pending[0]?.();

@@ -17,7 +17,8 @@ interface Sight {
 export class StuckLocks {
   readonly #clock: Clock;
   readonly #spans: () => Iterable<Span>;
-  readonly #ageMs: (ts: bigint) => number;
+  /** Without it, only the oldest lock of a stalled span is resolved. */
+  readonly #ageMs: ((ts: bigint) => number) | undefined;
   readonly #resolve: (span: Span, ts: bigint) => Promise<void>;
   #seen = new Map<Span, Sight>();
   /** A slow store is not asked again before it has responded, which would slow it down further. */
@@ -27,8 +28,8 @@ export class StuckLocks {
   constructor(
     clock: Clock,
     spans: () => Iterable<Span>,
-    ageMs: (ts: bigint) => number,
     resolve: (span: { readonly start: string; readonly end: string }, ts: bigint) => Promise<void>,
+    ageMs?: (ts: bigint) => number,
   ) {
     this.#clock = clock;
     this.#spans = spans;
@@ -50,7 +51,9 @@ export class StuckLocks {
   #resolveOld(span: Span, ts: bigint): void {
     if (this.#resolving.has(span)) return;
     let upTo = ts;
-    for (const startTs of span.lockTimestamps()) if (this.#ageMs(startTs) >= STUCK_MS) upTo = laterTs(upTo, startTs);
+    if (this.#ageMs !== undefined) {
+      for (const startTs of span.lockTimestamps()) if (this.#ageMs(startTs) >= STUCK_MS) upTo = laterTs(upTo, startTs);
+    }
     if (upTo === 0n) return;
     this.#resolving.add(span);
     void this.#resolve(span, upTo).finally(() => this.#resolving.delete(span));

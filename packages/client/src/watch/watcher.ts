@@ -126,7 +126,7 @@ export class Watcher implements FeedCallOwner, SpanHost {
     this.#follow(all);
     void this.#place(all);
     if (options.kind === 'txn') {
-      this.#stuckLocks = new StuckLocks(options.env.clock, () => this.#spans, options.ageMs, options.resolveLocks);
+      this.#stuckLocks = new StuckLocks(options.env.clock, () => this.#spans, options.resolveLocks, options.ageMs);
     }
     options.router.watches.add(this);
   }
