@@ -33,3 +33,4 @@ export * from './transient-map.ts';
 export * from './units.ts';
 export { parseUserJson } from './user-json.ts';
 export * from './xxh3.ts';
+export * from './zlib.ts';

@@ -139,35 +139,8 @@ test('log compression: an old log continues in segments of version 2, and decomp
   await log.close();
 });
 
-test('log compression: a batch does not wait for a busy event loop once for each frame', async () => {
-  for (const [waitMs, handedOver] of [
-    [0, 32],
-    [20, 4],
-  ] as const) {
-    let calls = 0;
-    const compressor: Compressor = (format, bytes) => {
-      calls++;
-      env.clock.advance(waitMs);
-      return inlineCompressor(format, bytes);
-    };
-    const env = { ...createMemoryEnv({ seed: 1 }), compressor };
-    const log = await RaftLog.open(env, OPTIONS);
-    const data = documents(new Prng(1), 31.5 * FRAME_BYTES);
-    log.append(1, [{ index: 1, term: 1, data }]);
-    await log.flushed();
-    assert.deepEqual([calls, (await log.load(1, 1, 2))[0]?.data], [handedOver, data]);
-    await log.close();
-    assert.ok((await usedBytes(env)) < data.length / 2);
-  }
-});
-
-test('log compression: a batch waits for the CPU only while the event loop compresses it', async () => {
-  const compressor: Compressor = (format, bytes) => {
-    assert.equal(log.waitsForCpu, false, 'the other threads may be blocked by the disk');
-    env.clock.advance(20);
-    return inlineCompressor(format, bytes);
-  };
-  const env = { ...createMemoryEnv({ seed: 1 }), compressor };
+test('log compression: a batch yields between its frames, and then waits for the CPU instead of the disk', async () => {
+  const env = createMemoryEnv({ seed: 1 });
   const log = await RaftLog.open(env, OPTIONS);
   const [yielded, resumed] = [Promise.withResolvers<void>(), Promise.withResolvers<void>()];
   env.tasks.raft.yield = () => {

@@ -11,10 +11,6 @@ import { FRAME_BYTES, type Frames, type PayloadWriter } from './items.ts';
 const USEFUL_SHARE = 7 / 8;
 /** After each useless attempt, twice as many large batches are skipped, up to this number. */
 const SKIPPED_MAX = 15; // DRAWN: 1
-/** Other threads compress this many frames in a round, which takes several iterations of the event loop. */
-const ROUND_FRAMES = 4; // DRAWN: 1
-/** After a longer round, the event loop is so busy that it is faster to compress the rest on it, in raft's share of the time. */
-const ROUND_MS_MAX = 10;
 
 export class BatchCompression {
   /** The minimum size of a payload that is compressed. 0 disables compression. */
@@ -22,16 +18,16 @@ export class BatchCompression {
   readonly #env: Env;
   #skipped = 0;
   #skipsLeft = 0;
-  #isOnLoop = false;
+  #isRunning = false;
 
   constructor(env: Env, thresholdBytes: number) {
     this.#env = env;
     this.thresholdBytes = thresholdBytes;
   }
 
-  /** Whether a batch is being compressed on the event loop. */
-  get isOnLoop(): boolean {
-    return this.#isOnLoop;
+  /** Whether a batch is being compressed. */
+  get isRunning(): boolean {
+    return this.#isRunning;
   }
 
   /** Decides whether to try the next batch. */
@@ -50,21 +46,14 @@ export class BatchCompression {
   }
 
   async #framesOf(raw: Uint8Array): Promise<Uint8Array[]> {
-    const { clock, tasks, compressor = inlineCompressor } = this.#env;
-    const left: Uint8Array[] = [];
-    for (let at = 0; at < raw.length; at += FRAME_BYTES) left.push(raw.subarray(at, at + FRAME_BYTES));
+    const { tasks, compressor = inlineCompressor } = this.#env;
     const frames: Uint8Array[] = [];
-    for (let roundMs = 0; left.length > 0 && roundMs <= ROUND_MS_MAX; ) {
-      const startMs = clock.monotonicMs();
-      frames.push(...(await Promise.all(left.splice(0, ROUND_FRAMES).map((bytes) => compressor('zstd', bytes)))));
-      roundMs = clock.monotonicMs() - startMs;
+    this.#isRunning = true;
+    for (let at = 0; at < raw.length; at += FRAME_BYTES) {
+      if (at > 0) await tasks.raft.yield();
+      frames.push(await compressor('zstd', raw.subarray(at, at + FRAME_BYTES)));
     }
-    this.#isOnLoop = true;
-    for (const bytes of left) {
-      await tasks.raft.yield();
-      frames.push(await inlineCompressor('zstd', bytes));
-    }
-    this.#isOnLoop = false;
+    this.#isRunning = false;
     return frames;
   }
 }

@@ -303,7 +303,7 @@ export class RaftLog {
 
   /** True if all flushes wait for a busy event loop to compress a batch, and none waits for the disk. */
   get waitsForCpu(): boolean {
-    return this.#inFlight.length === 1 && this.#compression.isOnLoop;
+    return this.#inFlight.length === 1 && this.#compression.isRunning;
   }
 
   /** Evicts all entries that are on disk, to relieve memory pressure. Returns the evicted bytes. */

@@ -4,7 +4,7 @@ import { gunzipSync, inflateSync, zstdDecompressSync } from 'node:zlib';
 import { Prng } from '@tessera/base';
 import { nodeCompressor } from './compressor.ts';
 
-test('compressor: concurrent inputs of any size round-trip, and only small ones are compressed on the event loop', async () => {
+test('compressor: concurrent inputs of any size round-trip, and only zstd and small ones are compressed on the event loop', async () => {
   const prng = new Prng(1);
   for (const [format, decompress] of [
     ['gzip', gunzipSync],
@@ -17,7 +17,7 @@ test('compressor: concurrent inputs of any size round-trip, and only small ones 
     const finished: number[] = [];
     const results = inputs.map((input) => nodeCompressor(format, input).finally(() => finished.push(input.length)));
     for (let i = 0; i < 100; i++) await undefined;
-    assert.deepEqual(finished, [1, 5000]);
+    assert.deepEqual(finished, format === 'zstd' ? inputs.map(({ length }) => length) : [1, 5000]);
     assert.deepEqual(
       (await Promise.all(results)).map((result) => new Uint8Array(decompress(result))),
       inputs,

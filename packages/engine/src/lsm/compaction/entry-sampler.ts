@@ -1,5 +1,5 @@
 /** Samples the entries of SST files in proportion to their disk space, and looks up the entries that may supersede them. */
-import { compareBytes, EMPTY_BYTES, fromLatin1, latin1, type Prng } from '@tessera/base';
+import { compareBytes, compressZstd, EMPTY_BYTES, fromLatin1, latin1, type Prng } from '@tessera/base';
 import { Reservation } from '@tessera/env';
 import type { ColumnFamily } from '../../kv-engine.ts';
 import { KIND_BLOB, KIND_DELETE, SEQUENCE_MAX } from '../common/coding.ts';
@@ -11,7 +11,6 @@ import { decodeBlobIndex } from '../table/blob-format.ts';
 import { BlockCursor } from '../table/block-cursor.ts';
 import type { StoredVersion } from '../table/policy.ts';
 import type { DataBlock, Table, TableMeta } from '../table/table.ts';
-import { compressZstd } from '../table/zstd.ts';
 import { LEVELS, type TableFile, type Version } from '../version/version.ts';
 import { bytesWithBlobs } from './compaction-picker.ts';
 

@@ -18,11 +18,10 @@
  * Records are in key order. A blob index uses RocksDB's encoding and entry kind (17), so that sst_dump can list it.
  * The ratio takes the place of RocksDB's compression type, which releases before `SINCE.blobRatios` set to 0 and ignore.
  */
-import { crc32 } from '@tessera/base';
+import { compressZstd, crc32, KEPT_STREAM_BYTES_MAX, unpackZstd } from '@tessera/base';
 import type { ColumnFamily } from '../../kv-engine.ts';
 import { ByteReader, type ByteWriter, corruption, readU32, sameBytes, writeU32 } from '../common/coding.ts';
 import { type Compression, checksumContextOf, placeOf } from './sealed-block.ts';
-import { compressZstd, KEPT_STREAM_BYTES_MAX, unpackZstd } from './zstd.ts';
 
 export const BLOB_HEADER_BYTES = 28;
 export const BLOB_FOOTER_BYTES = 36;

@@ -1,9 +1,8 @@
 /**
- * Decompresses blocks in the formats that RocksDB uses. Node provides deflate and zstd (`zstd.ts`). LZ4 and Snappy, the
+ * Decompresses blocks in the formats that RocksDB uses. Node provides deflate and zstd (`zlib.ts` of `base`). LZ4 and Snappy, the
  * defaults of TiKV and RocksDB, are small enough to implement here. Malformed input returns `undefined` and never
  * produces more than `length` bytes.
  */
-import { inflateRawSync } from 'node:zlib';
 
 /**
  * Decompresses `packed`, or returns undefined if the result is not `length` bytes. It may write into `target`, which
@@ -14,23 +13,6 @@ export type Unpack = (packed: Uint8Array, length: number, target?: Uint8Array) =
 /** Maximum compression ratios. A declared length above them is invalid, and is rejected before memory is allocated. */
 const LZ4_RATIO_MAX = 256;
 const SNAPPY_RATIO_MAX = 64;
-
-export const unpackDeflate: Unpack = (packed, length) => unpackByZlib(inflateRawSync, packed, length);
-
-/** Implements {@link Unpack} with a function of `node:zlib`. */
-export function unpackByZlib(
-  unpack: (packed: Uint8Array, options: { maxOutputLength: number }) => Uint8Array,
-  packed: Uint8Array,
-  length: number,
-): Uint8Array | undefined {
-  try {
-    const { buffer, byteOffset, byteLength } = unpack(packed, { maxOutputLength: Math.max(1, length) });
-    return byteLength === length ? new Uint8Array(buffer, byteOffset, length) : undefined;
-  } catch {
-    // A decompression failure and a wrong length are both corruption.
-    return undefined;
-  }
-}
 
 /** See github.com/lz4/lz4, doc/lz4_Block_format.md. Each run of literals except the last is followed by a match. */
 export const unpackLz4: Unpack = (packed, length) => {

@@ -6,11 +6,10 @@
  * The engine's own files use XXH3, which takes half the time of CRC-32C. Files for RocksDB use masked CRC-32C. The
  * footer specifies the checksum type.
  */
-import { crc32c, xxh3Low } from '@tessera/base';
+import { compressZstd, crc32c, KEPT_STREAM_BYTES_MAX, unpackDeflate, unpackZstd, xxh3Low } from '@tessera/base';
 import { ByteReader, type ByteWriter, corruption, maskCrc, readU32 } from '../common/coding.ts';
 import { type AllocateBuffer, bytesOf } from './block-buffer-pool.ts';
-import { type Unpack, unpackDeflate, unpackLz4, unpackSnappy } from './decompress.ts';
-import { compressZstd, KEPT_STREAM_BYTES_MAX, unpackZstd } from './zstd.ts';
+import { type Unpack, unpackLz4, unpackSnappy } from './decompress.ts';
 
 export const BLOCK_TRAILER_BYTES = 5;
 /** A larger block size is treated as corruption. */

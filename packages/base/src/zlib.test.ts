@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { zstdCompressSync, zstdDecompressSync } from 'node:zlib';
-import { Prng } from '@tessera/base';
-import { compressZstd, KEPT_STREAM_BYTES_MAX, unpackZstd } from './zstd.ts';
+import { Prng } from './prng.ts';
+import { compressZstd, KEPT_STREAM_BYTES_MAX, unpackZstd } from './zlib.ts';
 
 const compressibleBytes = (length: number, seed: number): Uint8Array =>
   new Prng(seed).fill(new Uint8Array(length)).map((byte) => 97 + (byte & 3));

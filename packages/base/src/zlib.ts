@@ -1,11 +1,17 @@
 /**
- * Zstandard compression for blocks and values. Node's functions create a stream, a context and several buffers per
- * call, which costs more than the compression itself. Each thread therefore keeps its streams and calls their handles
- * directly, as npm's tar does. The handle is undocumented, so Node's functions are used if it is missing, the input is
- * large, or anything fails.
+ * Synchronous compression through `node:zlib`, for blocks, values and the raft log. Node's functions create a stream, a
+ * context and several buffers per call, which costs more than compressing a small input. Each thread therefore keeps its
+ * Zstandard streams and calls their handles directly, as npm's tar does. The handle is undocumented, so Node's functions
+ * are used if it is missing, the input is large, or anything fails.
  */
-import { constants, createZstdCompress, createZstdDecompress, zstdCompressSync, zstdDecompressSync } from 'node:zlib';
-import { unpackByZlib } from './decompress.ts';
+import {
+  constants,
+  createZstdCompress,
+  createZstdDecompress,
+  inflateRawSync,
+  zstdCompressSync,
+  zstdDecompressSync,
+} from 'node:zlib';
 
 /**
  * Maximum input size for the shared streams. A stream's memory grows with its largest input, and a corrupt length must
@@ -99,4 +105,23 @@ export function compressZstd(contents: Uint8Array, level = 0): Uint8Array {
 
 function paramsOf(level: number): Record<number, number> {
   return { [constants.ZSTD_c_compressionLevel]: level };
+}
+
+/** Decompresses raw deflate. Returns undefined if the result is not `length` bytes. */
+export function unpackDeflate(packed: Uint8Array, length: number): Uint8Array | undefined {
+  return unpackByZlib(inflateRawSync, packed, length);
+}
+
+function unpackByZlib(
+  unpack: (packed: Uint8Array, options: { maxOutputLength: number }) => Uint8Array,
+  packed: Uint8Array,
+  length: number,
+): Uint8Array | undefined {
+  try {
+    const { buffer, byteOffset, byteLength } = unpack(packed, { maxOutputLength: Math.max(1, length) });
+    return byteLength === length ? new Uint8Array(buffer, byteOffset, length) : undefined;
+  } catch {
+    // A decompression failure and a wrong length are both corruption.
+    return undefined;
+  }
 }
