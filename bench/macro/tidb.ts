@@ -258,7 +258,8 @@ async function tpcc(sides: Sides, warehouses: number, label: string): Promise<Ro
   const written = sides.map((cluster) => writtenKib.get(cluster)).join(' and ');
   const disk = sides.map(({ diskMib }) => diskMib).join(' and ');
   console.log(`${label}: ${written} KiB written per transaction; ${disk} MiB on disk`);
-  await callTpcc(sides[0], warehouses, 'check');
+  // The check fills the caches, so it runs on both sides before their memory is compared.
+  await Promise.all(sides.map((cluster) => callTpcc(cluster, warehouses, 'check')));
   return [load, result];
 }
 

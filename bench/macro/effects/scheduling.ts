@@ -146,6 +146,7 @@ function forecast(name: string, busyRegions: number, fromMinute: number, toMinut
     measured: [
       `The load of the busiest of three stores divided by the mean, if ${busyRegions} regions peak at six different times of a period of ten minutes. Minutes ${fromMinute} to ${toMinute}`,
       'Moves in those minutes',
+      'Transfers by the forecast scheduler in the whole run',
     ],
     baseline: 'The default schedulers',
     lane: `learning ${name}`,
@@ -160,9 +161,7 @@ function forecast(name: string, busyRegions: number, fromMinute: number, toMinut
       };
       const { imbalanceMean, moves } = await runForecastTrial(cluster, trial, isOn);
       // The sides begin with different placements, so they differ even if the scheduler does nothing.
-      const own = logged(cluster.pd, /operator started.*forecast-leader/g).length;
-      if (isOn) console.log(`${name}: transfers by the forecast scheduler in the whole run: ${own}`);
-      return [imbalanceMean, moves];
+      return [imbalanceMean, moves, logged(cluster.pd, /operator started.*forecast-leader/g).length];
     }),
   };
 }
