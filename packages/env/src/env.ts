@@ -19,7 +19,7 @@ export interface Env {
   readonly network: Network;
   readonly tasks: Tasks;
   readonly helpers: Helpers;
-  /** If absent, raft log batches and raft messages are compressed on the event loop. */
+  /** If absent, even large raft messages are compressed on the event loop. */
   readonly compressor?: Compressor | undefined;
   /** If absent, memory use is neither limited nor monitored. */
   readonly memory?: Memory | undefined;
