@@ -40,6 +40,10 @@ class MortalProcess extends SimProcess {
     this.#eventsLeft = Math.min(this.#eventsLeft, events);
   }
 
+  cancelDeath(): void {
+    this.#eventsLeft = Number.POSITIVE_INFINITY;
+  }
+
   override after(delayMs: number, source: Source, run: () => void): void {
     super.after(delayMs, source, () => {
       if (--this.#eventsLeft > 0 || !this.alive) {
@@ -140,6 +144,8 @@ export class Fleet {
 
   /** Shuts all clients down cleanly. Returns a description of any leaked resource. */
   async close(): Promise<string | undefined> {
+    // A crash that is still due would leave its client's `close` pending forever.
+    for (const { process } of this.#lives.values()) process.cancelDeath();
     for (const [client, { process, session }] of [...this.#lives]) {
       const open = await session.catch(() => undefined);
       open?.protocol.close();
