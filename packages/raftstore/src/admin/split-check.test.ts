@@ -87,6 +87,29 @@ test('split check: repeats its request until the region is split', () =>
     assert.equal(regions.find(utf8('k0399'))?.region.id, 1);
   }));
 
+async function splitAt(stores: TestStores, key: string, id: number): Promise<void> {
+  const command = batchSplit([utf8(key)], [{ newRegionId: id, newPeerIds: [100 + id] }], true);
+  assert.equal(await stores.admin(must(stores.leader(1), 'a leader'), command), undefined);
+}
+
+for (const during of [undefined, 'measureRange', 'keys'] as const) {
+  test(`split check: the oversized parts of a split are checked without a further write (during: ${during})`, () =>
+    withStores(SMALL, async (stores, wanted) => {
+      const { splits, engine } = stores.node(1).store;
+      const resumed = Promise.withResolvers<undefined>();
+      if (during === 'keys') mock.method(splits, 'keys', () => resumed.promise.then(() => []), { times: 1 });
+      if (during === 'measureRange') Object.assign(engine, { measureRange: () => resumed.promise });
+      await stores.put(must(stores.leader(1), 'a leader'), rows(0, 800, 100));
+      await stores.advance(3000);
+      await splitAt(stores, 'k0400', 10);
+      wanted.length = 0;
+      resumed.resolve(undefined);
+      await stores.advance(5000);
+      const sides = new Set(wanted.flat().map((key) => (key < 'k0400' ? 'left' : 'right')));
+      assert.deepEqual([...sides].sort(), ['left', 'right']);
+    }));
+}
+
 test('split check: finds the middle of a region of any size, except with a single key', () =>
   withStores({}, async (stores) => {
     const leader = must(stores.leader(1), 'a leader');

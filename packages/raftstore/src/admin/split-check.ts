@@ -148,17 +148,19 @@ export class SplitCheck {
     const { config, observer } = this.#store;
     const peer = this.#store.peers.get(regionId);
     if (this.#store.stopped || peer?.isLeader !== true || peer.installing || peer.merging) return false;
-    peer.stats.bytesSinceCheck = 0;
+    const { bytesSinceCheck } = peer.stats;
     await this.#measureAccurately(peer);
     if (this.#store.stopped || peer.destroyed) return false;
     const { sizeBytes = 0, keys: rows = 0 } = peer.stats;
-    if (sizeBytes < config.regionMaxBytes && rows < config.regionMaxKeys) return false;
+    // An oversized region keeps its count, so it is checked in every round, as are the regions that its split creates.
+    if (sizeBytes < config.regionMaxBytes && rows < config.regionMaxKeys) {
+      peer.stats.bytesSinceCheck -= bytesSinceCheck;
+      return false;
+    }
     const pieces = Math.max(Math.floor(sizeBytes / config.regionSplitBytes), Math.floor(rows / config.regionSplitKeys));
     const { region } = peer;
     const keys = await this.keys(peer, Math.min(Math.max(2, pieces), config.batchSplitMax + 1));
     if (peer.region !== region || !peer.isLeader || this.#store.stopped) return false;
-    // The region stays oversized until the split succeeds, so check it again in the next round.
-    peer.stats.bytesSinceCheck = config.splitCheckDiffBytes;
     if (keys.length > 0) observer.splitWanted?.(region, keys);
     return keys.length > 0;
   }

@@ -149,6 +149,8 @@ export class PeerLifecycle implements ApplyTarget {
       const mayHavePromised = early !== undefined && early.term > 0;
       const child = this.#store.createPeer(self.id, region, initialApplyState(), mayHavePromised);
       child.setSiblings([peer.region.id]);
+      // Any of the new regions may hold the unchecked data.
+      child.stats.bytesSinceCheck = peer.stats.bytesSinceCheck;
       // The child must not write to its log before the split is durable. If a crash undid the split, no peer would
       // honor the votes and acknowledgements in that log.
       child.awaitSplit();

@@ -100,7 +100,7 @@ export class PeerStats implements ReadFlow {
   keys: number | undefined;
   /** The monotonic time of the estimates. */
   measuredMs = 0;
-  /** The bytes written since the last split check. */
+  /** The bytes written since a split check last found the region within its limits. */
   bytesSinceCheck = 0;
   /** When the write counters were last reset. */
   takenWallMs = 0;
