@@ -261,15 +261,17 @@ const profiling: Effect = {
   feature: 'Continuous profiling',
   measured: [
     'CPU usage (% of a core) of a store with 50 gets per second, over a minute',
-    'CPU profiles that the store saves in that minute',
+    'CPU profiles that the store saves in that minute and the 20 s of full load before it',
   ],
   baseline: 'Off',
   lane: 'waiting',
   measure: sideBySide(async (parts, isOn) => {
     const { client, store } = await start(parts, { storeConfig: isOn ? '' : 'profiling.size-limit = 0' });
-    await repeat(10_000, 8, () => client.raw.get('key'));
+    // A store saves a profile only if a sample finds it busy, which a light load leaves to chance.
+    const get = () => client.raw.get('key');
+    await underLoad(8, get, () => pause(20_000));
     const [startUs, startMs] = [cpuUsOf(store.pid), performance.now()];
-    await repeat(600, 1, () => Promise.all([repeat(5, 1, () => client.raw.get('key')), pause(100)]));
+    await repeat(600, 1, () => Promise.all([repeat(5, 1, get), pause(100)]));
     const percent = (cpuUsOf(store.pid) - startUs) / (performance.now() - startMs) / 10;
     const profiles = (await (await fetch(`http://${store.statusAddress}/profiles`)).json()) as { kind: string }[];
     return [percent, profiles.filter(({ kind }) => kind === 'cpu').length];
