@@ -8,10 +8,4 @@ interface Exception {
   readonly wrongResult: string;
 }
 
-export const EXCEPTIONS: readonly Exception[] = [
-  {
-    file: 'packages/client/src/table/table.test.ts',
-    tests: ['table: invalid values and definitions are rejected'],
-    wrongResult: 'The messages for an unknown column and an unknown type ended without naming a valid one.',
-  },
-];
+export const EXCEPTIONS: readonly Exception[] = [];

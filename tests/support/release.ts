@@ -24,6 +24,7 @@ export const RELEASES = {
   '0.6.0': 'b386b52c',
   '0.7.0': '8474134b',
   '0.8.0': '10cd5cf6',
+  '0.9.0': 'b7bb629a',
 } as const;
 export const PREVIOUS_RELEASE = Object.keys(RELEASES).at(-1) as keyof typeof RELEASES;
 
