@@ -1,23 +1,24 @@
 /**
- * `npm run suite -- previous [--changed] [PART...]` runs the previous release's tests of the public API and of the commands,
- * unchanged, in a copy of this checkout. A test may fail only if `exceptions.ts` lists it, and a listed test must fail.
+ * `npm run suite -- previous [--changed] [PART...]` runs the previous release's tests of the public API and of the commands
+ * (`public-imports.ts`) in a copy of this checkout. A test may fail only if `exceptions.ts` lists it, and a listed test must fail.
  *
  * `--changed` omits the files that this checkout still has byte for byte, because `npm run test:all` runs those.
  */
 import { execFileSync } from 'node:child_process';
-import { cpSync, existsSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { cpSync, existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { dirname, join, matchesGlob } from 'node:path';
 import { run } from 'node:test';
 import { pathToFileURL } from 'node:url';
 import { parseArgs } from 'node:util';
 import { ROOT, testNodeOptions } from '../../tools/house.ts';
-import { hasRelease, linkLibraries, PREVIOUS_RELEASE, RELEASES } from '../support/release.ts';
+import { extractRelease, hasRelease, linkLibraries, PREVIOUS_RELEASE, RELEASES } from '../support/release.ts';
 import { EXCEPTIONS } from './exceptions.ts';
+import { PublicImports } from './public-imports.ts';
 
 const PUBLIC = '{packages/{cli,client,embedded,kv},tests/{integration,sharing},examples}/**/*.test.ts';
-/** The tests of internal classes, and those that start still older releases. */
-const OMITTED = '{packages/client/src/{common,routing}/*,**/long-query.test.ts,**/*-upgrade.test.ts}';
+/** These tests start still older releases. */
+const OMITTED = '**/*-upgrade.test.ts';
 
 const { values, positionals } = parseArgs({ options: { changed: { type: 'boolean' } }, allowPositionals: true });
 const commit = RELEASES[PREVIOUS_RELEASE];
@@ -29,9 +30,19 @@ const pathsOf = (...args: string[]): string[] =>
     .split('\0')
     .slice(0, -1);
 
-const all = pathsOf('ls-tree', '-rz', '--name-only', commit).filter(
-  (path) => matchesGlob(path, PUBLIC) && !matchesGlob(path, OMITTED),
-);
+const work = mkdtempSync(join(tmpdir(), 'tessera-previous-'));
+process.once('exit', () => rmSync(work, { recursive: true, force: true }));
+const [release, copy] = [join(work, 'release'), join(work, 'checkout')];
+extractRelease(commit, release);
+const imports = new PublicImports(release);
+const texts = new Map<string, string>();
+for (const path of pathsOf('ls-tree', '-rz', '--name-only', commit)) {
+  if (!matchesGlob(path, PUBLIC) || matchesGlob(path, OMITTED)) continue;
+  const text = await imports.rewrite(path, readFileSync(join(release, path), 'utf8'));
+  if (text !== undefined) texts.set(path, text);
+}
+if (texts.size === 0) throw new Error(`release ${PREVIOUS_RELEASE} has no test of the public API`);
+const all = [...texts.keys()];
 const changed = new Set(pathsOf('diff', '-z', '--name-only', '--no-renames', commit));
 const files = all
   .filter((path) => values.changed !== true || changed.has(path))
@@ -39,15 +50,13 @@ const files = all
 if (files.length === 0 && values.changed !== true)
   throw new Error(`no test file has ${positionals.join(' or ')} in its path`);
 
-const copy = mkdtempSync(join(tmpdir(), 'tessera-previous-'));
-process.once('exit', () => rmSync(copy, { recursive: true, force: true }));
 for (const path of pathsOf('ls-files', '-z', '--cached', '--others', '--exclude-standard')) {
   if (existsSync(join(ROOT, path))) cpSync(join(ROOT, path), join(copy, path));
 }
 linkLibraries(copy);
 for (const path of files) {
   mkdirSync(dirname(join(copy, path)), { recursive: true });
-  writeFileSync(join(copy, path), git('show', `${commit}:${path}`));
+  writeFileSync(join(copy, path), texts.get(path) ?? '');
 }
 
 process.env['NODE_COMPILE_CACHE'] = join(copy, '.compile-cache');
@@ -69,4 +78,5 @@ for await (const { type, data } of run(options)) {
 }
 for (const name of expected) console.log(`FAILED ${name}\n  It is listed as an exception, but did not fail.`);
 console.log(`${files.length} of ${all.length} test files of ${PREVIOUS_RELEASE}:`, counts);
-process.exitCode = counts.failed + expected.size === 0 ? 0 : 1;
+const ranNothing = files.length > 0 && counts.passed === 0;
+process.exitCode = counts.failed + expected.size === 0 && !ranNothing ? 0 : 1;

@@ -43,7 +43,7 @@ export function hasRelease(commit: string): boolean {
 /** Unpacks the release into `directory`, using this checkout's installed libraries. Returns its entry point. */
 export function unpackRelease(commit: string, directory: string): string {
   const shared = process.env['TESSERA_RELEASES'];
-  if (shared === undefined) extract(commit, directory, SOURCES);
+  if (shared === undefined) extractRelease(commit, directory, SOURCES);
   else {
     const copy = sharedCopy(commit, shared);
     mkdirSync(directory, { recursive: true });
@@ -58,7 +58,7 @@ function sharedCopy(commit: string, parent: string): string {
   const link = join(parent, commit);
   if (existsSync(link)) return realpathSync(link);
   const copy = mkdtempSync(`${link}-`);
-  extract(commit, copy, SOURCES);
+  extractRelease(commit, copy, SOURCES);
   // A server that is killed saves nothing to the cache, so this fills it.
   execFileSync(process.execPath, [...SHORT_RUN_FLAGS, '-e', "import('@tessera/store'); import('@tessera/pd')"], {
     cwd: copy,
@@ -70,11 +70,12 @@ function sharedCopy(commit: string, parent: string): string {
 
 /** Builds the published files of the release in `directory`. */
 export function buildRelease(commit: string, directory: string): void {
-  extract(commit, directory, []);
+  extractRelease(commit, directory);
   execFileSync(process.execPath, ['tools/package/build.ts'], { cwd: directory });
 }
 
-function extract(commit: string, directory: string, paths: readonly string[]): void {
+/** Copies `paths` of the release, or all of its files, into `directory`. */
+export function extractRelease(commit: string, directory: string, paths: readonly string[] = []): void {
   mkdirSync(directory, { recursive: true });
   const archive = execFileSync('git', ['archive', commit, ...paths], {
     cwd: ROOT,

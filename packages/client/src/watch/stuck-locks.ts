@@ -17,8 +17,7 @@ interface Sight {
 export class StuckLocks {
   readonly #clock: Clock;
   readonly #spans: () => Iterable<Span>;
-  /** Without it, only the oldest lock of a stalled span is resolved. */
-  readonly #ageMs: ((ts: bigint) => number) | undefined;
+  readonly #ageMs: (ts: bigint) => number;
   readonly #resolve: (span: Span, ts: bigint) => Promise<void>;
   #seen = new Map<Span, Sight>();
   /** A slow store is not asked again before it has responded, which would slow it down further. */
@@ -29,7 +28,7 @@ export class StuckLocks {
     clock: Clock,
     spans: () => Iterable<Span>,
     resolve: (span: { readonly start: string; readonly end: string }, ts: bigint) => Promise<void>,
-    ageMs?: (ts: bigint) => number,
+    ageMs: (ts: bigint) => number,
   ) {
     this.#clock = clock;
     this.#spans = spans;
@@ -51,9 +50,7 @@ export class StuckLocks {
   #resolveOld(span: Span, ts: bigint): void {
     if (this.#resolving.has(span)) return;
     let upTo = ts;
-    if (this.#ageMs !== undefined) {
-      for (const startTs of span.lockTimestamps()) if (this.#ageMs(startTs) >= STUCK_MS) upTo = laterTs(upTo, startTs);
-    }
+    for (const startTs of span.lockTimestamps()) if (this.#ageMs(startTs) >= STUCK_MS) upTo = laterTs(upTo, startTs);
     if (upTo === 0n) return;
     this.#resolving.add(span);
     void this.#resolve(span, upTo).finally(() => this.#resolving.delete(span));
