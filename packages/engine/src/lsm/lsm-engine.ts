@@ -373,6 +373,7 @@ export class LsmEngine implements KvEngine {
     );
     // The flusher reports a failure. On a full disk, the SST files are still worth checking.
     if (hasRangeDeletion) await this.flush({ inBackground: true }).catch(ignoreFault);
+    if (this.health.closed) return;
     await this.#loads.during(this.#compactor.collectGarbage()).catch((error) => this.health.rethrow(error));
     this.#removeObsolete();
     // A survey may be the last reader of files that were compacted meanwhile.
@@ -437,8 +438,7 @@ export class LsmEngine implements KvEngine {
     await this.#wal.close();
     // Delete files replaced by a flush or compaction that has just finished, while the directory is still locked.
     await this.#obsolete.sweep(this.options, this.cache);
-    // Snapshots can hold files that the current version no longer lists.
-    for (const version of [this.#versions.current, ...this.#snapshots.versions()]) await version.closeFiles();
+    await this.options.disk.close();
     this.options.arenas.close();
     await this.#versions.close();
     await this.#lock.release();

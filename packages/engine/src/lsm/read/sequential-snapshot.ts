@@ -57,7 +57,7 @@ export function openSnapshot(given: unknown, context: JobContext): OpenedSnapsho
     load: (miss) => loads.run(miss),
     close: async () => {
       await loads.ended();
-      await view.version.closeFiles();
+      await disk.close();
     },
   };
 }

@@ -1,6 +1,5 @@
 /** The live snapshots in creation order. Compactions and in-place overwrites preserve the versions that they see. */
 
-import type { Version } from '../version/version.ts';
 import { LsmSnapshot, type SnapshotOwner } from './lsm-snapshot.ts';
 import type { View } from './view.ts';
 
@@ -38,14 +37,6 @@ export class SnapshotList {
     else this.#oldest = newer;
     if (newer !== undefined) newer.older = older;
     else this.#newest = older;
-  }
-
-  versions(): ReadonlySet<Version> {
-    const versions = new Set<Version>();
-    for (let snapshot = this.#newest; snapshot !== undefined; snapshot = snapshot.older) {
-      versions.add(snapshot.view.version);
-    }
-    return versions;
   }
 
   /** Returns the distinct sequence numbers of live snapshots in ascending order. */

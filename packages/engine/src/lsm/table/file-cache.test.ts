@@ -184,3 +184,31 @@ it('file cache: a lowered limit grows back to the configured one', async () => {
   for (let i = 0; i < 500; i++) await (await cache.open('/file', 'read')).close();
   assert.equal(cache.filesMax, 10);
 });
+
+it('file cache: its close releases every descriptor, also of a read in progress, and opens no further one', async () => {
+  const disk = new NarrowDisk();
+  await fill(disk, ['a', 'b']);
+  const cache = new FileCache(disk, 10);
+  const file = await cache.open('/d/a', 'read');
+  const opening = cache.open('/d/b', 'read');
+  await cache.close();
+  await opening;
+  await assert.rejects(contentOf(file), { code: 'KV:Disk:EBADF' });
+  await assert.rejects(cache.open('/d/a', 'read'), { code: 'KV:Disk:EBADF' });
+  assert.equal(disk.openNow, 0);
+});
+
+it('file cache: an engine that closes while it looks for garbage leaves no file open', async () => {
+  const disk = new NarrowDisk();
+  const policy = { module: { module: '', create: () => ({ obsoleteVersions: () => 0 }) }, settings: () => 0 };
+  const engine = await LsmEngine.open({ directory: '/db', disk, tasks: microtasks, policy });
+  const batch = new WriteBatch();
+  batch.put(CF.default, fromLatin1('a'), fromLatin1('1'));
+  batch.deleteRange(CF.default, fromLatin1('b'), fromLatin1('c'));
+  engine.write(batch);
+  // The search resumes after its flush, when the engine has closed.
+  const flush = engine.flush.bind(engine);
+  engine.flush = () => flush().then(() => engine.close());
+  await engine.collectGarbage();
+  assert.equal(disk.openNow, 0);
+});

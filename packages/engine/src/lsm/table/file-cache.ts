@@ -21,6 +21,7 @@ export class FileCache extends DiskLayer {
   readonly #configuredMax: number;
   /** The files that have a descriptor, least recently used first. Synchronous reads only set `touched`. */
   readonly #open = new Set<CachedFile>();
+  #isClosed = false;
   /** The total number of descriptors opened. */
   opens = 0;
   /** The total number of reads from its files. */
@@ -52,6 +53,19 @@ export class FileCache extends DiskLayer {
     // Fail now if the file does not exist.
     await file.sizeBytes();
     return file;
+  }
+
+  get isClosed(): boolean {
+    return this.#isClosed;
+  }
+
+  /**
+   * Closes all files that were opened for reading, each when its reads in progress have finished. Later reads fail, so
+   * work that outlives the cache's owner leaves no descriptor behind.
+   */
+  async close(): Promise<void> {
+    this.#isClosed = true;
+    await Promise.all(Array.from(this.#open, (file) => file.close().catch(ignoreFault)));
   }
 
   /** @internal Opens a descriptor for `file`. */
@@ -137,6 +151,10 @@ class CachedFile implements DiskFile {
     this.path = path;
   }
 
+  get #isClosed(): boolean {
+    return this.#closed || this.#cache.isClosed;
+  }
+
   get idle(): boolean {
     return this.#users === 0;
   }
@@ -187,7 +205,7 @@ class CachedFile implements DiskFile {
   }
 
   async #use<T>(work: (file: DiskFile) => Promise<T>): Promise<T> {
-    if (this.#closed) return await this.#refuse('read');
+    if (this.#isClosed) return await this.#refuse('read');
     this.#users++;
     try {
       this.#file ??= this.#open();
@@ -196,7 +214,7 @@ class CachedFile implements DiskFile {
       this.#cache.used(this);
       return await work(file);
     } finally {
-      if (--this.#users === 0 && this.#closed) await this.rest();
+      if (--this.#users === 0 && this.#isClosed) await this.rest();
       else this.#cache.unused();
     }
   }

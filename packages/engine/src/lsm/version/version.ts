@@ -199,12 +199,6 @@ export class Version {
     return this.#tablesByPath.get(path);
   }
 
-  /** Called when the engine closes. */
-  async closeFiles(): Promise<void> {
-    for (const { table } of this.files()) await table.close();
-    for (const { file } of this.blobs.values()) await file.close();
-  }
-
   retain(): this {
     this.references++;
     return this;
