@@ -1,5 +1,6 @@
 /** Basic utilities for all packages. This package depends on no other Tessera package. */
 export * from './assert.ts';
+export { BoundedMap } from './bounded-map.ts';
 export * from './bytes.ts';
 export { SINCE } from './compatibility.ts';
 export * from './crc32.ts';

@@ -9,7 +9,7 @@
  * Correctness depends on neither lock, so a waiter may remove a lock that has been held for too long. The TTL of the
  * primary lock states how long that is. It counts from the grant, and is measured by the waiter's own clock.
  */
-import { concatBytes, equalBytes, reportUnexpected, TesseraError, utf8 } from '@tessera/base';
+import { BoundedMap, concatBytes, equalBytes, reportUnexpected, TesseraError, utf8 } from '@tessera/base';
 import { TS_MAX } from '@tessera/codec';
 import { type Env, endsWithin, orAborted } from '@tessera/env';
 import * as kvrpcpb from '@tessera/proto/kvrpcpb';
@@ -24,6 +24,8 @@ import type { PessimisticallyLocked, TxnCommands } from './txn-commands.ts';
 const SUFFIX = concatBytes(Uint8Array.of(0x00, 0xff), utf8('turn'));
 /** A store normally waits for as long as it is asked to. If it responds faster than this, the client backs off. */
 const QUICK_MS = 10;
+/** Several times the number of keys for which a client can wait at once. */
+const HOLDERS_MAX = 256; // DRAWN: 16
 
 /** The parts of the client that turns need. */
 export interface TurnContext {
@@ -32,8 +34,23 @@ export interface TurnContext {
   readonly keys: KeySpace;
   readonly commands: TxnCommands;
   readonly background: Background;
+  readonly holders: Holders;
   operation(name: string, options: CallOptions): Operation;
   timestamp(operation: Operation): Promise<bigint>;
+}
+
+/**
+ * The times at which this client first saw other tickets hold their turnstiles. They outlive the waiting tickets, whose
+ * timeouts can be shorter than the TTL of a holder that has crashed.
+ */
+export class Holders {
+  readonly #seenMs = new BoundedMap<bigint, number>(HOLDERS_MAX);
+
+  isOverdue({ startTs, ttlMs }: Lock, nowMs: number): boolean {
+    const seenMs = this.#seenMs.get(startTs) ?? nowMs;
+    this.#seenMs.set(startTs, seenMs);
+    return nowMs - seenMs >= ttlMs;
+  }
 }
 
 function turnstileOf(key: Uint8Array): Uint8Array {
@@ -128,7 +145,6 @@ export class Ticket {
     const { clock } = this.#context.env;
     const operation = this.#context.operation('turn', {});
     this.#startTs = await this.#context.timestamp(operation);
-    let holder = { startTs: 0n, seenMs: 0 };
     while (!this.#isReleased) {
       const requestedMs = clock.monotonicMs();
       const output = await this.#lock(this.turnstile, operation);
@@ -137,8 +153,7 @@ export class Ticket {
       const [lock] = output.locks as [Lock];
       if (this.#isReleased || contendedKeyOf(lock) === undefined) break;
       const nowMs = clock.monotonicMs();
-      if (lock.startTs !== holder.startTs) holder = { startTs: lock.startTs, seenMs: nowMs };
-      if (nowMs - holder.seenMs >= lock.ttlMs) await removeTicketLock(this.#context, lock.key, lock.startTs);
+      if (this.#context.holders.isOverdue(lock, nowMs)) await removeTicketLock(this.#context, lock.key, lock.startTs);
       else if (nowMs - requestedMs < QUICK_MS) await operation.pause('txnLockFast', 'a key is locked');
     }
     return undefined;

@@ -77,8 +77,6 @@ export class Line {
   readonly #share: TurnShare;
   /** Whether a peer held the turnstile at the last check. */
   #isHeldByPeer = false;
-  /** The ticket that held it, and when that ticket was first seen. */
-  #holder = { startTs: 0n, seenMs: 0 };
   /** The ticket of this client's latest turn, whose release may still be in flight. */
   #lastTicket: Ticket | undefined;
   #usesTickets = true;
@@ -169,12 +167,10 @@ export class Line {
       const ts = await context.timestamp(context.operation('turn', options));
       const lock = await turnstileHolder(context, this.key, ts);
       const nowMs = context.env.clock.monotonicMs();
-      if (lock !== undefined && lock.startTs !== this.#holder.startTs)
-        this.#holder = { startTs: lock.startTs, seenMs: nowMs };
       this.#isHeldByPeer =
         lock !== undefined &&
         // A holder that has crashed no longer takes the oldest work, and only a waiting ticket removes its lock.
-        nowMs - this.#holder.seenMs < lock.ttlMs &&
+        !context.holders.isOverdue(lock, nowMs) &&
         lock.startTs !== this.#next?.startTs &&
         lock.startTs !== this.#lastTicket?.startTs &&
         lock.ttlMs >= holdMsOf(this.#attemptMs / PEER_FACTOR) &&

@@ -18,6 +18,7 @@ import { ImmediateReads } from './immediate-reads.ts';
 import { LockResolver } from './lock-resolver.ts';
 import { Operation } from './operation.ts';
 import { SafePoints } from './safe-points.ts';
+import { Holders } from './turn-ticket.ts';
 import { Turns } from './turns.ts';
 import { type TxnCommands, txnCommands } from './txn-commands.ts';
 
@@ -41,6 +42,7 @@ export class TxnContext {
   readonly holds: GcHolds;
   readonly conflicts: ConflictQueues;
   readonly turns: Turns;
+  readonly holders = new Holders();
   /** The lock timestamps of this client's open transactions that hold locks while the application's code runs. */
   readonly lockHolders: Set<bigint> = new Set();
   /** The keyspace ID in API V2, otherwise undefined. */
