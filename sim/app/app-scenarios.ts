@@ -57,7 +57,7 @@ export const APP_SCENARIOS = {
     ...EMBEDDED,
     about: 'large transactions and imports in an engine with many levels, slow concurrent compactions and a tiny cache',
     isDrawn: false,
-    parts: ['bulk'],
+    parts: ['bulk', 'imports'],
     faults: { 'slow-flush': 6, 'crash-at': 1 },
     faultEveryMs: 1000,
     memtableKib: [8, 16],

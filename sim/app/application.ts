@@ -7,6 +7,7 @@ import { AppProcess, type Site, type Stalls } from './app-process.ts';
 import { BULK_DRIVER, RAW_DRIVER } from './client-drivers.ts';
 import { Counters } from './counters.ts';
 import { Flashbacks } from './flashbacks.ts';
+import { Imports } from './imports.ts';
 import { ENTRY_DRIVERS, TABLE_DRIVER } from './kv-drivers.ts';
 import { Locks } from './locks.ts';
 import { Migrations } from './migrations.ts';
@@ -37,6 +38,8 @@ function partsOf(name: AppPart, hasTables: boolean): Part[] {
       return [new OrderedCalls(RAW_DRIVER)];
     case 'bulk':
       return [new OrderedCalls(BULK_DRIVER)];
+    case 'imports':
+      return [new Imports()];
     case 'slots':
       return [ENTRY_SLOTS, ...(hasTables ? [TABLE_SLOTS] : [])].map((kind) => new Slots(kind));
     case 'counters':

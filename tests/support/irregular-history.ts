@@ -15,11 +15,10 @@ export async function importAt(
   options?: LoadOptions,
 ): Promise<void> {
   const loader = new PairLoader(client, options);
-  const { pd } = client;
-  // The loader requests its timestamp before it awaits anything else.
-  pd.getTimestamps = async () => commitTs - 1n;
-  const loading = loader.load([...pairs].map(([key, value]) => ({ key: utf8(key), value: utf8(value) })));
-  Reflect.deleteProperty(pd, 'getTimestamps');
+  const loading = loader.loadAt(
+    [...pairs].map(([key, value]) => ({ key: utf8(key), value: utf8(value) })),
+    commitTs,
+  );
   await loading.finally(() => loader.close());
 }
 

@@ -1,75 +1,77 @@
-/** The single steps of a transaction, for tests in which its client is slow or crashes. */
+/** The single steps of a transaction, for tests in which its client is slow or crashes. They reject as the client does. */
 
-import assert from 'node:assert/strict';
 import { utf8 } from '@tessera/base';
-import type { Client } from '@tessera/client';
-import { keyLayoutOf } from '@tessera/client/extension';
-import { encodeBytes } from '@tessera/codec';
-import { sleep } from '@tessera/env';
-import { GrpcClient } from '@tessera/grpc';
-import { type ContextInit, Op } from '@tessera/proto/kvrpcpb';
-import { Tikv } from '@tessera/proto/tikvpb';
+import { type Client, RequestRejectedError } from '@tessera/client';
+import { PARTS } from '@tessera/client/testing/internals';
+import { Op } from '@tessera/proto/kvrpcpb';
 
-const ATTEMPTS_MAX = 200;
+/** Locks a key without changing it. */
+export const LOCK_ONLY: unique symbol = Symbol('lock only');
+/** Undefined deletes the key. */
+export type Change = string | undefined | typeof LOCK_ONLY;
 
-async function atLeader<R extends { readonly regionError: unknown }>(
-  { pd, context: clientContext }: Client,
-  userKey: string,
-  send: (store: GrpcClient, context: ContextInit, key: Uint8Array) => Promise<R>,
-): Promise<R> {
-  const key = clientContext.withPrefix(utf8(userKey), false);
-  for (let attempt = 0; attempt < ATTEMPTS_MAX; attempt++) {
-    const { region, leader } = (await pd.getRegion(encodeBytes(key))) ?? {};
-    if (leader !== undefined) {
-      const port = Number((await pd.getStore(leader.storeId)).store.address.split(':')[1]);
-      const store = new GrpcClient({ ...clientContext.env, host: '127.0.0.1', port });
-      const context = {
-        regionId: region?.id,
-        regionEpoch: region?.regionEpoch,
-        peer: leader,
-        apiVersion: clientContext.apiVersion,
-      };
-      const response = await send(store, context, key).finally(() => store.close());
-      if (response.regionError === undefined) return response;
-    }
-    await sleep(clientContext.env.clock, 100);
-  }
-  assert.fail(`the region of ${userKey} is unavailable`);
+/** The steps may have to wait for a store that restarts. */
+const TIMEOUT_MS = 20_000;
+
+function targetOf(client: Client, userKey: string) {
+  const { txn } = client[PARTS].watching;
+  const key = txn.keys.storeKey(utf8(userKey));
+  const { limits } = txn.operation('transaction', { timeoutMs: TIMEOUT_MS });
+  return { router: txn.router, commands: txn.commands, key, place: { key: txn.keys.regionKey(key) }, limits };
 }
 
-/** Returns whether the key was locked. */
+/** Returns false if another transaction has locked the key. */
 export async function prewrite(
   client: Client,
   startVersion: bigint,
   primary: string,
   userKey: string,
-  value: string,
+  value: Change,
   lockTtl: number,
 ): Promise<boolean> {
-  const primaryLock = keyLayoutOf(client).withPrefix(utf8(primary), false);
-  const { errors } = await atLeader(client, userKey, (store, context, key) =>
-    store.unary(Tikv.KvPrewrite, {
-      context,
-      mutations: [{ op: Op.Put, key, value: utf8(value) }],
-      primaryLock,
-      startVersion,
-      lockTtl,
-    }),
-  );
-  return errors.length === 0;
+  const { router, commands, key, place, limits } = targetOf(client, userKey);
+  const op = value === LOCK_ONLY ? Op.Lock : value === undefined ? Op.Del : Op.Put;
+  const mutations = [{ op, key, value: utf8(typeof value === 'string' ? value : '') }];
+  const request = { mutations, primaryLock: targetOf(client, primary).key, startVersion, lockTtl };
+  return !('locks' in Object(await router.run(commands.prewrite, request, place, limits)));
+}
+
+export async function lockPessimistically(
+  client: Client,
+  startVersion: bigint,
+  primary: string,
+  userKey: string,
+  lockTtl: number,
+): Promise<void> {
+  const { router, commands, key, place, limits } = targetOf(client, userKey);
+  const mutations = [{ op: Op.PessimisticLock, key }];
+  const request = { mutations, primaryLock: targetOf(client, primary).key, startVersion, lockTtl };
+  await router.run(commands.pessimisticLock, { ...request, forUpdateTs: startVersion, waitTimeout: -1 }, place, limits);
 }
 
 export async function commit(client: Client, startVersion: bigint, userKey: string): Promise<void> {
-  const { error } = await atLeader(client, userKey, async (store, context, key) =>
-    store.unary(Tikv.KvCommit, { context, keys: [key], startVersion, commitVersion: await client.pd.getTimestamp() }),
-  );
-  assert.equal(error, undefined);
+  const commitVersion = await client.pd.getTimestamp();
+  const { router, commands, key, place, limits } = targetOf(client, userKey);
+  const output = await router.run(commands.commit, { keys: [key], startVersion, commitVersion }, place, limits);
+  if (typeof output !== 'bigint') throw new RequestRejectedError(`${userKey} was not committed`);
 }
 
 /** Rolls a transaction back as a lock resolver does, which leaves a record even if the key was never locked. */
 export async function rollBack(client: Client, lockTs: bigint, userKey: string): Promise<void> {
-  const { error } = await atLeader(client, userKey, (store, context, primaryKey) =>
-    store.unary(Tikv.KvCheckTxnStatus, { context, primaryKey, lockTs, currentTs: lockTs, rollbackIfNotExist: true }),
-  );
-  assert.equal(error, undefined);
+  const { router, commands, key, place, limits } = targetOf(client, userKey);
+  const request = { primaryKey: key, lockTs, currentTs: lockTs, rollbackIfNotExist: true };
+  await router.run(commands.checkTxnStatus, request, place, limits);
+}
+
+/** Commits the primary key of a transaction, and leaves its locks on the keys of `changes`. */
+export async function commitPrimaryOnly(
+  client: Client,
+  primary: string,
+  changes: Iterable<readonly [string, Change]>,
+): Promise<void> {
+  const startTs = await client.pd.getTimestamp();
+  const all = [[primary, 'primary'] as const, ...changes];
+  const locked = await Promise.all(all.map(([key, value]) => prewrite(client, startTs, primary, key, value, 3000)));
+  if (locked.includes(false)) throw new RequestRejectedError('a key is locked by another transaction');
+  await commit(client, startTs, primary);
 }

@@ -3,12 +3,15 @@
  * with any release. `channels.ts` has the connections to servers.
  */
 
+import type { KeyRange } from '@tessera/base';
+import { earlierTs, TS_MAX } from '@tessera/codec';
 import type { Clock } from '@tessera/env';
 import type { Client, ClientEnv } from './client.ts';
 import type { KeyLayout } from './client-context.ts';
 import { PARTS } from './client-parts.ts';
 import type { ClientCore } from './common/client-core.ts';
 import type { DatabaseStamp } from './common/database-stamp.ts';
+import { RequestRejectedError } from './common/errors.ts';
 import { V1_KEYS } from './common/key-space.ts';
 import type { SchemaLeases } from './common/schema-leases.ts';
 import type { Inspector } from './inspector.ts';
@@ -19,13 +22,15 @@ import type { TableInfo } from './table/definition/table-info.ts';
 import type { MigrationScope } from './table/migration/migration-run.ts';
 import type { MigrateOptions, Migration, MigrationInfo } from './table/migration/migration-types.ts';
 import type { CallQueue, Forecast, ReadKeys } from './txn/call-queue.ts';
+import { resolveLocks } from './txn/gc.ts';
+import type { Lock } from './txn/key-errors.ts';
 import type { Transaction } from './txn/transaction.ts';
 import type { TxnContext } from './txn/txn-context.ts';
 
 export { isInCallbackOf, runCallback } from './common/callback-context.ts';
 export { visitRegions } from './routing/visit-regions.ts';
 export type { EntryWalk } from './table/migration/entry-batches.ts';
-export type { KeyLayout };
+export type { KeyLayout, Lock };
 
 const txnOf = (client: Client): TxnContext => client[PARTS].watching.txn;
 
@@ -117,6 +122,36 @@ export async function visitRawRanges(
 ): Promise<void> {
   const { router } = txnOf(client);
   await visitRange({ router, keys: V1_KEYS }, 'RawScan', V1_KEYS, operationLimits(router.limits({ signal })), visit);
+}
+
+export interface ResolveOptions {
+  /** Selects the locks to resolve. Default: all. */
+  readonly isRelevant?: ((lock: Lock) => boolean) | undefined;
+  readonly signal?: AbortSignal | undefined;
+}
+
+/**
+ * Resolves the locks in a range of stored keys that began at or before `upTo`. Returns the start timestamp of the oldest
+ * transaction that is still running, or `TS_MAX`. It skips the regions that a flashback blocks, so that one can be resumed.
+ */
+export async function resolveLocksIn(
+  client: Client,
+  { startKey, endKey }: KeyRange,
+  upTo: bigint,
+  { isRelevant, signal }: ResolveOptions,
+): Promise<bigint> {
+  const txn = txnOf(client);
+  const resolve = (part: StoreRange): Promise<bigint> =>
+    resolveLocks(txn, part, upTo, txn.operation('resolve locks', { signal }), isRelevant).then(
+      ({ oldestAlive }) => oldestAlive,
+      (error: unknown) => {
+        if (error instanceof RequestRejectedError && error.details['reason'] === 'FlashbackInProgress') return TS_MAX;
+        throw error;
+      },
+    );
+  const limits = operationLimits(txn.router.limits({ signal }));
+  const parts = await visitRange(txn.route, 'KvScanLock', { start: startKey, end: endKey }, limits, resolve);
+  return parts.reduce(earlierTs, TS_MAX);
 }
 
 /** Makes the client read the definitions of its tables again. Resolves when its commits in flight have ended. */

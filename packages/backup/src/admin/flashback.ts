@@ -2,9 +2,10 @@
  * Returns a key range of a running cluster to an earlier timestamp, in place (`KvPrepareFlashbackToVersion`,
  * `KvFlashbackToVersion`):
  *
- *   1. Every region is prepared, after which it rejects all other requests.
- *   2. A commit timestamp is taken, which is above every earlier read.
- *   3. Each region writes its old values as new versions, and resumes serving.
+ *   1. The locks in the range are resolved, because the next step would also roll back those of committed transactions.
+ *   2. Every region is prepared, after which it rejects all other requests.
+ *   3. A commit timestamp is taken, which is above every earlier read.
+ *   4. Each region writes its old values as new versions, and resumes serving.
  *
  * The same call resumes an interrupted flashback. Until then, the prepared regions reject reads and writes.
  */
@@ -16,6 +17,7 @@ import { HistoryRecords, isLossyRecovery } from '@tessera/history';
 import { Tikv } from '@tessera/proto/tikvpb';
 import { BackupError } from '../common/backup-error.ts';
 import { BulkCluster, type LedRegion, Retry, regionContextOf } from '../common/bulk-cluster.ts';
+import { finishTransactions } from '../common/finish-transactions.ts';
 import { checkPastState, SnapshotLostError, warnOfDowntime } from '../common/history-errors.ts';
 import { type DataSet, readInventory } from '../common/inventory.ts';
 import { findOmittedKeys, warnOfOmitted } from '../common/omitted-keys.ts';
@@ -26,6 +28,8 @@ import type { Progress } from '../snapshot/backup.ts';
 const REGIONS_PER_STORE = 32; // DRAWN: 1
 /** A region of 100 MiB in which every value has changed takes several seconds. */
 const CALL_TIMEOUT_MS = 600_000;
+/** The locks of a client that has crashed expire within 20 s. */
+const COMMIT_WAIT_MS = 30_000;
 
 export interface FlashbackOptions {
   /** The timestamp to return to. */
@@ -118,6 +122,7 @@ class Flashback {
       await safePoint.release();
       throw error;
     });
+    await this.#resolveLocks();
     await this.#all((found, range) => this.#prepare(found, range, startTs));
     // Reads are rejected from now on, so this timestamp is above all of them.
     const commitTs = await pd.getTimestamp();
@@ -128,6 +133,17 @@ class Flashback {
       advice: 'Restore this range from a backup.',
     }).finally(() => safePoint.release());
     return { regions: this.#regions, commitTs };
+  }
+
+  /** A transaction that has prewritten its keys may be committed already, so the flashback gives it time to finish. */
+  #resolveLocks(): Promise<void> {
+    const { clock } = this.#cluster;
+    const untilMs = clock.monotonicMs() + Math.min(COMMIT_WAIT_MS, this.#options.waitLimitMs ?? COMMIT_WAIT_MS);
+    return finishTransactions(this.#cluster, this.#range, {
+      isRelevant: ({ isPessimistic }) => !isPessimistic,
+      shouldWait: () => clock.monotonicMs() < untilMs,
+      signal: this.#options.signal,
+    });
   }
 
   async #isInterruptedByRecovery(): Promise<boolean> {

@@ -1,18 +1,19 @@
 /**
  * Bulk-loads key-value pairs by SST ingestion, at a fraction of the cost of puts. The pairs are sorted and encoded as
- * SST files once, uploaded to every replica of a region, and ingested. A load takes no locks, so no other client may
- * write the same keys at the same time.
+ * SST files once, uploaded to every replica of a region, and ingested. A load waits for the transactions that have
+ * locked its keys. It takes no locks itself, so no transaction that writes the same keys may begin while it runs.
  */
 
-import { compareBytes, latin1, PieceMemory, partitionPoint, successor } from '@tessera/base';
+import { compareBytes, equalBytes, type KeyRange, latin1, PieceMemory, partitionPoint, successor } from '@tessera/base';
 import type { Client } from '@tessera/client';
-import { keyLayoutOf, portsOf, randomBytes } from '@tessera/client/extension';
+import { keyLayoutOf, type Lock, portsOf, randomBytes } from '@tessera/client/extension';
 import { physicalMsOf, type RawApi } from '@tessera/codec';
 import type { ClientStream, GrpcClient } from '@tessera/grpc';
 import { ImportSST, type SSTMetaInit } from '@tessera/proto/import_sstpb';
 import type { Region } from '@tessera/proto/metapb';
 import { BackupError } from '../common/backup-error.ts';
 import { BulkCluster, Retry } from '../common/bulk-cluster.ts';
+import { finishTransactions } from '../common/finish-transactions.ts';
 import { readRawApi } from '../common/raw-api.ts';
 import { runConcurrently } from '../common/run-concurrently.ts';
 import { type FinishedTable, type Pair, type PairForm, PIECE_BYTES_MAX, tablesOf } from './pair-ssts.ts';
@@ -30,7 +31,8 @@ export interface LoadOptions {
   readonly raw?: boolean | undefined;
   readonly ttlSeconds?: number | undefined;
   /**
-   * How long to wait for an unavailable replica, because every replica needs the files. The default is three minutes.
+   * How long to wait for a lock, or for an unavailable replica, because every replica needs the files. The default is
+   * three minutes.
    */
   readonly waitLimitMs?: number | undefined;
   readonly signal?: AbortSignal | undefined;
@@ -52,24 +54,38 @@ export class PairLoader {
 
   /** Loads pairs in any order. The last pair of a key wins. Concurrent calls must have different keys. */
   async load(pairs: readonly Pair[]): Promise<void> {
-    const { client } = this.#cluster;
+    if (pairs.length === 0) return;
+    const sorted = this.#stored(pairs);
+    // The timestamp is taken afterwards, so that the load is newer than those transactions.
+    if (this.#options.raw !== true) await this.#awaitLocks(sorted);
+    // An async commit may already have used the next timestamp as its commit timestamp. Two different versions of a key
+    // with one timestamp would be restored from a log in either order, so the load takes the timestamp after that.
+    await this.#ingest(sorted, (await this.#cluster.client.pd.getTimestamps(2)) + 1n);
+  }
+
+  /** Loads at least one pair with the timestamp `ts`. Like BR and TiDB Lightning, it ignores locks. */
+  loadAt(pairs: readonly Pair[], ts: bigint): Promise<void> {
+    return this.#ingest(this.#stored(pairs), ts);
+  }
+
+  /** Returns the sorted pairs with the keys that the stores have. */
+  #stored(pairs: readonly Pair[]): readonly Pair[] {
+    const keys = keyLayoutOf(this.#cluster.client);
     const isRaw = this.#options.raw === true;
     const own = sortedPairs(pairs);
-    const isPrefixed = keyLayoutOf(client).prefix(isRaw).length > 0;
-    const sorted = isPrefixed
-      ? own.map(({ key, value }) => ({ key: keyLayoutOf(client).withPrefix(key, isRaw), value }))
-      : own;
-    const [first, last] = [sorted[0], sorted.at(-1)];
-    if (first === undefined || last === undefined) return;
-    const range = { startKey: first.key, endKey: successor(last.key) };
+    if (keys.prefix(isRaw).length === 0) return own;
+    return own.map(({ key, value }) => ({ key: keys.withPrefix(key, isRaw), value }));
+  }
+
+  async #ingest(sorted: readonly Pair[], ts: bigint): Promise<void> {
     const bring = async (store: GrpcClient, built: readonly BuiltTable[]): Promise<readonly SSTMetaInit[]> => {
       await runConcurrently(built, UPLOADS_AT_ONCE, (table) => upload(store, table));
       return built.map(({ meta }) => meta);
     };
-    const form = await this.#form();
+    const form = await this.#form(ts);
     const prepare = (region: Region, uuid: Uint8Array) => this.#build(region, uuid, sorted, form);
     const release = (built: readonly BuiltTable[]): void => this.#memory.free(built.flatMap(({ pieces }) => pieces));
-    await this.#loader.load(range, { prepare, bring, release }, this.#options.signal);
+    await this.#loader.load(rangeOf(sorted), { prepare, bring, release }, this.#options.signal);
   }
 
   /** Makes a region start at `key`. */
@@ -78,12 +94,17 @@ export class PairLoader {
     await this.#loader.split([keyLayoutOf(this.#cluster.client).withPrefix(key, raw)], signal);
   }
 
-  async #form(): Promise<PairForm> {
-    const { client } = this.#cluster;
+  #awaitLocks(sorted: readonly Pair[]): Promise<void> {
+    const isRelevant = ({ key }: Lock): boolean => {
+      const pair = sorted[lowerBound(sorted, key)];
+      return pair !== undefined && equalBytes(pair.key, key);
+    };
+    const { signal } = this.#options;
+    return finishTransactions(this.#cluster, rangeOf(sorted), { isRelevant, shouldWait: () => true, signal });
+  }
+
+  async #form(ts: bigint): Promise<PairForm> {
     const { raw = false, ttlSeconds = 0 } = this.#options;
-    // An async commit may already have used the next timestamp as its commit timestamp. Two different versions of a key
-    // with one timestamp would be restored from a log in either order, so the load takes the timestamp after that.
-    const ts = (await client.pd.getTimestamps(2)) + 1n;
     if (!raw) return { kind: 'txn', commitTs: ts };
     this.#api ??= await readRawApi(this.#cluster);
     if (ttlSeconds > 0 && this.#api === 'V1')
@@ -173,6 +194,10 @@ function isAscending(pairs: readonly Pair[]): boolean {
     if (compareBytes((pairs[i - 1] as Pair).key, (pairs[i] as Pair).key) >= 0) return false;
   }
   return true;
+}
+
+function rangeOf(sorted: readonly Pair[]): KeyRange {
+  return { startKey: (sorted[0] as Pair).key, endKey: successor((sorted.at(-1) as Pair).key) };
 }
 
 function lowerBound(sorted: readonly Pair[], key: Uint8Array): number {

@@ -25,6 +25,7 @@ import { DownloadRequestType, ImportSST, type SSTMetaInit } from '@tessera/proto
 import type { Region } from '@tessera/proto/metapb';
 import { BulkCluster } from '../common/bulk-cluster.ts';
 import { deleteRanges } from '../common/delete-ranges.ts';
+import { finishTransactions } from '../common/finish-transactions.ts';
 import { runConcurrently, settleAll } from '../common/run-concurrently.ts';
 import { type ChainBackup, type CheckOptions, narrowed } from '../format/chain.ts';
 import { totalsOf } from '../format/files.ts';
@@ -109,13 +110,14 @@ export class BackupRestore {
   }
 
   async run(): Promise<{ readonly resumed: boolean; readonly checked: boolean }> {
-    const { bytesPerSec = 0, checksum = true, allowNonEmpty = false, range } = this.#options;
+    const { bytesPerSec = 0, checksum = true, allowNonEmpty = false, range, signal } = this.#options;
     const { meta, storage } = this.#backup;
     const resumed = await this.#readCheckpoint();
     if (!resumed) await this.#writeCheckpoint();
     try {
       // The limit is set even if it is zero, because a restore that was killed has left its own limit behind.
       await this.#limitSpeed(bytesPerSec);
+      for (const one of meta.isRawKv ? [] : this.ranges) await finishTransactions(this.#cluster, one, { signal });
       // Once the checkpoint lists a file, the deletions have been applied and must not be repeated.
       if (this.#done.size === 0) await this.#deleteRanges();
       await this.#loader.importing(() => this.#load());

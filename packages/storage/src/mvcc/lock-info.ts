@@ -1,8 +1,9 @@
 /** Converts lock records to the form that clients see, and decides whether a lock blocks a read. */
-import { equalBytes } from '@tessera/base';
+import { equalBytes, probe } from '@tessera/base';
 import { type AnyLock, type LockKind, type LockRecord, TS_MAX, userKeyOfDataKey } from '@tessera/codec';
 import * as kvrpcpb from '@tessera/proto/kvrpcpb';
 import { fail, type MvccFailure } from './mvcc-error.ts';
+import type { MvccReader } from './mvcc-reader.ts';
 
 const OPS: Readonly<Record<LockKind, kvrpcpb.Op>> = {
   put: kvrpcpb.Op.Put,
@@ -82,9 +83,17 @@ export function readViewOf(context: kvrpcpb.Context | undefined, ts: bigint): Re
   };
 }
 
+/** Returns whether a read that conflicts with `lock` may return the value in the lock instead. */
+export function readsThrough(reader: MvccReader, lock: LockRecord, dataKey: Uint8Array, view: ReadView): boolean {
+  if (!view.committedLocks.includes(lock.startTs)) return false;
+  const mayBeOverwritten = reader.mayBeOverwritten(dataKey, lock, view.ts);
+  probe('a read met a committed lock beneath an ingested version', mayBeOverwritten);
+  return !mayBeOverwritten;
+}
+
 /**
  * Returns the error that `lock` causes for a read, or undefined. Shared locks never change data, so they block no
- * reads. `useOnePc` is known only for in-memory locks. The caller is responsible for {@link ReadView.committedLocks}.
+ * reads. `useOnePc` is known only for in-memory locks. The caller is responsible for {@link readsThrough}.
  */
 export function readConflict(
   lock: LockRecord,

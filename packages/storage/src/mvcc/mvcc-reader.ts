@@ -14,6 +14,7 @@ import {
   isVisibleThroughFence,
   type LastChange,
   type LockRecord,
+  laterTs,
   plainShortValue,
   TIMESTAMP_BYTES,
   TS_MAX,
@@ -252,6 +253,20 @@ export class MvccReader implements Disposable {
       }
     }
     return undefined;
+  }
+
+  /**
+   * Returns whether a read at `ts` may see a PUT or DELETE that is newer than the commit of `lock`. Only an ingestion
+   * adds a version to a locked key. The commit timestamp is unknown here, so the client must then resolve the lock.
+   */
+  mayBeOverwritten(key: Uint8Array, lock: LockRecord, ts: bigint): boolean {
+    const lockedTs = laterTs(lock.startTs, lock.forUpdateTs);
+    if (!this.mayHaveVersionSince(key, lockedTs + 1n)) return false;
+    let version = this.seekWrite(key, ts);
+    for (; version !== undefined && version.commitTs > lockedTs; version = this.seekWrite(key, version.commitTs - 1n)) {
+      if (version.write.kind === 'put' || version.write.kind === 'delete') return true;
+    }
+    return false;
   }
 
   /** The value a PUT wrote. Throws {@link DefaultNotFoundError} when it is missing. */

@@ -22,7 +22,7 @@ import { BlockMiss, CF, type EngineIterator, type IteratorOptions, type RowBatch
 import * as kvrpcpb from '@tessera/proto/kvrpcpb';
 import { DeletedKeyRun } from './deleted-key-run.ts';
 import { followingRows } from './following-rows.ts';
-import { type ReadView, readConflict } from './lock-info.ts';
+import { type ReadView, readConflict, readsThrough } from './lock-info.ts';
 import { LongValues } from './long-values.ts';
 import type { MvccFailure } from './mvcc-error.ts';
 import type { MvccReader, Version } from './mvcc-reader.ts';
@@ -353,7 +353,7 @@ export class MvccScan implements Disposable {
   /** Returns true if the lock yields a row: a failure, or the value of a transaction that is known to be committed. */
   #blocked(lock: LockRecord, conflict: MvccFailure): boolean {
     this.commitTs = 0n;
-    if (!this.#view.committedLocks.includes(lock.startTs)) {
+    if (!readsThrough(this.#reader, lock, this.key, this.#view)) {
       this.failure = conflict;
       return true;
     }

@@ -1,7 +1,7 @@
 /** KvGet and KvBatchGet: one key at one timestamp. */
 import { TS_MAX, userKeyOfDataKey } from '@tessera/codec';
 import * as kvrpcpb from '@tessera/proto/kvrpcpb';
-import { type ReadView, readConflict } from './lock-info.ts';
+import { type ReadView, readConflict, readsThrough } from './lock-info.ts';
 import { fail, type MvccFailure } from './mvcc-error.ts';
 import type { MvccReader } from './mvcc-reader.ts';
 
@@ -27,7 +27,7 @@ export function pointGet(
     const isShared = lock?.kind === 'shared';
     const conflict = lock === undefined || isShared ? undefined : readConflict(lock, false, key, view);
     if (conflict !== undefined && lock !== undefined && !isShared) {
-      if (needCommitTs || !view.committedLocks.includes(lock.startTs)) return conflict;
+      if (needCommitTs || !readsThrough(reader, lock, key, view)) return conflict;
       if (lock.kind === 'delete') return undefined;
       return found(reader, key, lock.shortValue ?? reader.loadLongValue(key, lock.startTs), 0n);
     }

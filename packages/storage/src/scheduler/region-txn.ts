@@ -15,6 +15,7 @@ import type { RegionSnapshot } from '../common/raft-kv.ts';
 import type { LockedKey } from '../mvcc/lock-scan.ts';
 import type { ConcurrencyManager } from '../txn/concurrency-manager.ts';
 import type { TxnEnv } from '../txn/mvcc-txn.ts';
+import { HintWriters } from './hint-writers.ts';
 import { MemoryLockTable, MemoryLockUse } from './memory-locks.ts';
 import type { PessimisticTxnConfig } from './pessimistic-config.ts';
 
@@ -68,6 +69,7 @@ export class RegionTxn implements TxnEnv {
   readonly concurrency: ConcurrencyManager;
   readonly isKnownCommitted: (startTs: bigint) => boolean;
   readonly locks: MemoryLockTable;
+  readonly hints = new HintWriters();
   /** 0 if this store does not lead the region. */
   term = 0;
   region: metapb.Region | undefined;

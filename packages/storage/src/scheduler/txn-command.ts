@@ -28,6 +28,7 @@ export const TXN_COMMANDS = [
   'delete_range',
   'prepare_flashback_to_version',
   'flashback_to_version',
+  'prepare_ingestion',
   'gc',
   'coprocessor',
 ] as const;

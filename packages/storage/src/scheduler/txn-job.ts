@@ -73,6 +73,7 @@ export abstract class TxnJob implements LatchJob, WriteListener {
   #held: readonly string[] | undefined;
   #region: RegionTxn | undefined;
   #regionTerm = 0;
+  #writesHints = false;
   /** The monotonic time at which the write was submitted to its region. */
   #handedMs = 0;
   /** Set if the command needs history from before the GC threshold. */
@@ -193,6 +194,7 @@ export abstract class TxnJob implements LatchJob, WriteListener {
     }
     this.#region = this.scheduler.regions.of(region.region.id);
     this.#regionTerm = this.#region.term;
+    this.#writesHints = CREATES_LOCKS.has(this.kind) && this.#region.hints.enter();
     const tooOld = this.scheduler.options.gcThreshold.rejectionOfLocks(this.#startTs, this.keys);
     probe('a transaction came back after GC had passed it', tooOld !== undefined);
     if (tooOld !== undefined && CREATES_LOCKS.has(this.kind)) this.#tooOld = tooOld;
@@ -200,7 +202,7 @@ export abstract class TxnJob implements LatchJob, WriteListener {
       this.#actInSteps(region);
       return;
     }
-    this.#txn = new MvccTxn(this.#startTs, this.#region, this.scheduler.batch);
+    this.#txn = new MvccTxn(this.#startTs, this.#region, this.scheduler.batch, this.#writesHints);
     if (hasWaited && this.#isLong) {
       this.#attemptLater(region);
       return;
@@ -229,7 +231,7 @@ export abstract class TxnJob implements LatchJob, WriteListener {
 
   #actInSteps(region: RegionSnapshot): void {
     const { clock } = this.scheduler.options;
-    const txn = new MvccTxn(this.#startTs, this.#region as RegionTxn, new WriteBatch());
+    const txn = new MvccTxn(this.#startTs, this.#region as RegionTxn, new WriteBatch(), this.#writesHints);
     this.#txn = txn;
     const startedMs = clock.monotonicMs();
     new LongAction(this.scheduler, region, {
@@ -431,6 +433,7 @@ export abstract class TxnJob implements LatchJob, WriteListener {
   }
 
   #cleanUp(applied: boolean): void {
+    if (this.#writesHints) this.#region?.hints.leave();
     const txn = this.#txn;
     if (txn === undefined) return;
     if (txn.memoryLocks.length > 0) txn.env.concurrency.withdraw(txn.memoryLocks);

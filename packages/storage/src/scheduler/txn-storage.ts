@@ -11,7 +11,7 @@ import type { StorageApi } from '../common/api-check.ts';
 import { GcThreshold } from '../common/gc-threshold.ts';
 import type { kvrpcpb, metapb } from '../common/messages.ts';
 import { MissingHistory } from '../common/missing-history.ts';
-import type { RaftKv, RegionSnapshot } from '../common/raft-kv.ts';
+import type { RaftKv, RegionError, RegionSnapshot } from '../common/raft-kv.ts';
 import { schedulerIsBusy } from '../common/region-errors.ts';
 import type { Reply } from '../common/reply.ts';
 import { DeadlockDetector } from '../lock-wait/deadlock-detector.ts';
@@ -29,6 +29,7 @@ import { ImmediateReads } from './immediate-reads.ts';
 import { kvBatchGet, kvBufferBatchGet, kvScan, kvScanLock, mvccGetByKey, mvccGetByStartTs } from './long-commands.ts';
 import { defaultPessimisticTxnConfig, type PessimisticTxnConfig } from './pessimistic-config.ts';
 import { PessimisticLockJob } from './pessimistic-lock-job.ts';
+import { type Ingest, ingestBeneathRecords } from './prepare-ingestion.ts';
 import { resolveRegion, rollBackPessimisticLocks } from './region-commands.ts';
 import { type RegionObserver, RegionTxns } from './region-txn.ts';
 import {
@@ -359,6 +360,11 @@ export class TxnStorage {
 
   flashback(request: kvrpcpb.FlashbackToVersionRequest, reply: Reply<kvrpcpb.FlashbackToVersionResponseInit>): void {
     flashback(this.#scheduler, this.#api, request, reply);
+  }
+
+  /** Runs `ingest`, which adds versions at or after `oldestTs` to a region, so that no existing record hides them. */
+  ingesting(context: kvrpcpb.Context, oldestTs: bigint, ingest: Ingest): Promise<RegionError | undefined> {
+    return ingestBeneathRecords(this.#scheduler, context, oldestTs, ingest);
   }
 
   /** Applies to this store only, regardless of regions. */

@@ -86,12 +86,15 @@ export class MvccTxn {
    * holder. The response need not wait for that, since a prewrite fails if it does not find its lock.
    */
   sharesLocks = false;
+  /** Whether new locks get a last-change hint, which an ingestion in progress could invalidate. */
+  readonly writesHints: boolean;
   /** The current state of the shared locks that this command has changed. One command may handle several holders. */
   #shared: Map<string, ChangedLocks> | undefined;
   #sharedChanges = 0;
   #sizeBytes = 0;
 
-  constructor(startTs: bigint, env: TxnEnv, batch: WriteBatch) {
+  constructor(startTs: bigint, env: TxnEnv, batch: WriteBatch, writesHints = true) {
+    this.writesHints = writesHints;
     this.startTs = startTs;
     this.env = env;
     this.batch = batch;

@@ -187,7 +187,7 @@ class KeyLock {
       useAsyncCommit: false,
       secondaries: LOCK_DEFAULTS.secondaries,
       rollbackTs: LOCK_DEFAULTS.rollbackTs,
-      lastChange,
+      lastChange: this.#txn.writesHints ? lastChange : undefined,
       txnSource: 0,
       lockedWithConflict,
       generation: 0,

@@ -294,7 +294,7 @@ class KeyPrewrite {
       secondaries: (isTimed ? secondaries : undefined) ?? LOCK_DEFAULTS.secondaries,
       rollbackTs: LOCK_DEFAULTS.rollbackTs,
       // A PUT or DELETE is the last change itself.
-      lastChange: kind === 'lock' ? this.#lastChange : undefined,
+      lastChange: kind === 'lock' && this.#txn.writesHints ? this.#lastChange : undefined,
       txnSource,
       lockedWithConflict: false,
       generation,

@@ -1,6 +1,6 @@
 /**
  * Runs the requests that add versions with timestamps of the caller's choice, so that every reader of the history
- * learns about them. No scan for recent commits would find these versions.
+ * learns about them. No scan for recent commits would find these versions. Once no record of the region can hide them:
  *
  *   1. An intent is recorded in PD. Nothing is written unless it is durable.
  *   2. The region applies the versions.
@@ -22,21 +22,21 @@ import {
 } from '@tessera/codec';
 import { type Ingestion, OUTCOME_WINDOW } from '@tessera/history';
 import type { PdClient } from '@tessera/pd-client';
-import type { RawBatchPutRequest, RawBatchPutResponseInit } from '@tessera/proto/kvrpcpb';
-import { isSchemaRecord, type MissingHistory, type RegionError, type Reply } from '@tessera/storage';
+import type { Context, RawBatchPutRequest, RawBatchPutResponseInit } from '@tessera/proto/kvrpcpb';
+import { EMPTY_CONTEXT, isSchemaRecord, type RegionError, type Reply, type TxnStorage } from '@tessera/storage';
 import { rangeOfVersions, type VersionSummary } from './arriving-versions.ts';
 import { hadNoEffect, PD_CALL, type StoreHistory } from './store-history.ts';
 
 /** What a request is about to add to a region. The range has user keys. */
 export interface Arrival extends KeyRange, VersionSummary {
-  readonly regionId: number;
+  readonly context: Context;
   /** Set if the versions come from a backup, which has no history before the newest of them. */
   readonly isRestored?: boolean | undefined;
 }
 
 export function combineArrivals(a: Arrival, b: Arrival): Arrival {
   return {
-    regionId: a.regionId,
+    context: a.context,
     startKey: compareBytes(a.startKey, b.startKey) < 0 ? a.startKey : b.startKey,
     endKey: laterEnd(a.endKey, b.endKey),
     oldestTs: earlierTs(a.oldestTs, b.oldestTs),
@@ -59,7 +59,7 @@ export interface IngestionLog {
 export interface IngestionRecorderOptions {
   readonly pd: PdClient;
   readonly history: StoreHistory;
-  readonly missingHistory: MissingHistory;
+  readonly txn: Pick<TxnStorage, 'missingHistory' | 'ingesting'>;
   readonly hasKeyspaces: boolean;
   /** Returns a timestamp above all that this store has written, and below all raw writes that follow. */
   timestamp(): Promise<bigint>;
@@ -75,19 +75,26 @@ export class IngestionRecorder {
   }
 
   /** `write` resolves with an error unless it has applied all versions. Any error makes the client load them again. */
-  async run(arrival: Arrival, write: () => Promise<RegionError | undefined>): Promise<RegionError | undefined> {
+  run(arrival: Arrival, write: () => Promise<RegionError | undefined>): Promise<RegionError | undefined> {
+    return this.#options.txn.ingesting(arrival.context, arrival.oldestTs, (check) =>
+      this.#record(arrival, async () => check() ?? (await write())),
+    );
+  }
+
+  async #record(arrival: Arrival, write: () => Promise<RegionError | undefined>): Promise<RegionError | undefined> {
     const { history, timestamp } = this.#options;
+    const { context } = arrival;
     const logBackup = this.logBackup.current;
-    const rejection = await logBackup?.rejectionOfSsts(arrival.regionId);
+    const rejection = await logBackup?.rejectionOfSsts(context.regionId);
     if (rejection !== undefined) return { message: rejection };
     const intent = await this.#announce(arrival).catch(describeError);
     if (typeof intent === 'string') return notRecorded(intent);
-    using _ = logBackup?.holdCheckpoint(arrival.regionId, intent.ts);
+    using _ = logBackup?.holdCheckpoint(context.regionId, intent.ts);
     const error = await write();
     if (hadNoEffect(error)) await history.settle(history.ingestions, intent, undefined);
     if (error !== undefined) return error;
     const logTaskId = await (
-      this.logBackup.current?.takeIngestion(arrival.regionId, arrival) ?? Promise.resolve(0)
+      this.logBackup.current?.takeIngestion(context.regionId, arrival) ?? Promise.resolve(0)
     ).catch(describeError);
     if (typeof logTaskId === 'string') return { message: logTaskId };
     // Raw writes of API V2 use prefetched timestamps. This renews them, so that an ingested version hides no later write.
@@ -108,11 +115,11 @@ export class IngestionRecorder {
     reply: Reply<RawBatchPutResponseInit>,
     execute: (reply: Reply<RawBatchPutResponseInit>) => void,
   ): void {
-    const regionId = request.context?.regionId ?? 0;
+    const context = request.context ?? EMPTY_CONTEXT;
     const arrivals = request.pairs.filter(isSchemaRecord).map(({ key, value }): Arrival => {
       const ts = timestampOfKey(key);
       const hasDeletes = decodeWriteRecord(value).kind === 'delete';
-      return { ...rangeOfVersions(key, key), regionId, oldestTs: ts, newestTs: ts, hasDeletes };
+      return { ...rangeOfVersions(key, key), context, oldestTs: ts, newestTs: ts, hasDeletes };
     });
     if (arrivals.length === 0) {
       execute(reply);
@@ -132,9 +139,9 @@ export class IngestionRecorder {
   }
 
   async #announce({ startKey, endKey, oldestTs, newestTs, hasDeletes, isRestored }: Arrival): Promise<Ingestion> {
-    const { pd, history, missingHistory, hasKeyspaces } = this.#options;
+    const { pd, history, txn, hasKeyspaces } = this.#options;
     // BR restores TiDB's tables under new IDs, so TiDB never reads them at an earlier time.
-    const isNews = isRestored === true && missingHistory.rejectionOf(newestTs - 1n, startKey) === undefined;
+    const isNews = isRestored === true && txn.missingHistory.rejectionOf(newestTs - 1n, startKey) === undefined;
     if (isNews && !isTidbTableKey(startKey)) {
       const prefix = startKey.subarray(0, keyModeOf(startKey) === 'txn' ? KEYSPACE_PREFIX_BYTES : 1);
       await history.recordMissingHistory(hasKeyspaces ? prefix : EMPTY_BYTES, newestTs);

@@ -29,10 +29,9 @@ export function openHistory(
     hasRawVersions: isV2,
     maxKeySizeBytes: () => maxKeyBytes(online.current),
   });
-  const { missingHistory } = txn;
   return {
     history,
     ranges,
-    ingestions: new IngestionRecorder({ pd, history, missingHistory, hasKeyspaces: isV2, timestamp }),
+    ingestions: new IngestionRecorder({ pd, history, txn, hasKeyspaces: isV2, timestamp }),
   };
 }

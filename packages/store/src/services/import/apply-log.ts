@@ -149,7 +149,7 @@ class LogWriter {
     else {
       const { regionId } = this.#context;
       const range = rangeOfVersions(this.#first, this.#last);
-      error = await recorder.run({ ...range, ...summary, regionId }, () =>
+      error = await recorder.run({ ...range, ...summary, context: this.#context }, () =>
         write().finally(() => arrived(regionId, range)),
       );
     }

@@ -87,7 +87,7 @@ export class Ingests {
       }
       verified.push(covering(meta, first, last));
       if (summary.versions === undefined) continue;
-      arrivals.push({ ...rangeOfVersions(first, last), ...summary.versions, regionId: context.regionId, isRestored });
+      arrivals.push({ ...rangeOfVersions(first, last), ...summary.versions, context, isRestored });
     }
     if (metas.some((meta) => files.wasIngested(meta))) return { error: FILE_MISSING };
     if (verified.length === 0) return {};
