@@ -8,7 +8,7 @@ await stock.upsert({ item: 'pen', count: 3 });
 await db.transaction(async (tx) => {
   const rows = stock.within(tx);
   const pen = await rows.get('pen');
-  if (pen !== undefined) await rows.update('pen', { count: pen.count - 1 });
+  if (pen !== undefined) await rows.patch('pen', { count: pen.count - 1 });
 });
 console.log(await stock.get('pen')); // { item: 'pen', count: 2 }
 await db.close();

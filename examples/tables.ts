@@ -1,5 +1,5 @@
 /** Defines a table, writes rows, and runs filters and aggregates in the stores. */
-import { open } from '@tessera/kv';
+import { op, open } from '@tessera/kv';
 
 const db = await open(':memory:');
 const books = await db.table({
@@ -17,9 +17,9 @@ await books.upsert([
   { id: 4, title: 'Sanditon', author: 'Austen', price: '7.00' }, // `year` is nullable.
 ]);
 
-for await (const { title, year } of books.where({ author: 'Austen', year: { '<>': null } }).orderBy('year')) {
+for await (const { title, year } of books.filter({ author: 'Austen', year: op.isNotNull() }).orderBy('year')) {
   console.log(year, title); // 1815 Emma, 1817 Persuasion
 }
-console.log(await books.where({ or: [{ price: { '<': '8.00' } }, { title: { like: 'F%' } }] }).count()); // 2
+console.log(await books.filter(op.or({ price: op.lt('8.00') }, { title: op.startsWith('F') })).count()); // 2
 console.log(await books.groupBy('author').aggregate({ books: 'count', total: { sum: 'price' } }));
 await db.close();

@@ -1,13 +1,13 @@
 /** The issues in the first release of the tracker. */
-import type { Database, KvMigration, KvTransaction } from '@tessera/kv';
+import { type Database, defineTable, type KvMigration, type KvTransaction } from '@tessera/kv';
 
-const ISSUES = {
+const ISSUES = defineTable({
   name: 'issues',
   columns: { id: 'int', title: 'text', author: 'text', assignee: 'text', status: 'text', createdAt: 'datetime' },
   primaryKey: 'id',
   generated: { id: 'increment' },
   indexes: { byAssignee: ['assignee', 'status', 'id'] },
-} as const;
+});
 
 export const MIGRATIONS: readonly KvMigration[] = [{ name: '001-issues', up: (m) => m.createTable(ISSUES) }];
 
@@ -20,11 +20,11 @@ export async function openIssues(db: Database) {
       issues.within(tx).insert({ title, author, assignee }, { returning: true }),
 
     close: (tx: KvTransaction, id: number) =>
-      issues.within(tx).where({ id, status: 'open' }).update({ status: 'closed' }, { returning: true }),
+      issues.within(tx).filter({ id, status: 'open' }).patch({ status: 'closed' }, { returning: true }),
 
     /** Reads one page from the index, newest first. */
     search: (assignee: string, status: string, cursor: string | null) =>
-      issues.where({ assignee, status }).orderBy('id', 'desc').page({ limit: 5, cursor }),
+      issues.filter({ assignee, status }).orderBy('id', 'desc').page({ limit: 5, cursor }),
 
     watch: () => issues.watch(),
   };

@@ -47,11 +47,11 @@ export async function openIssues(db: Database) {
       issues.within(tx).insert({ title, author, assignee, priority: priorityOf(title) }, { returning: true }),
 
     close: (tx: KvTransaction, id: number) =>
-      issues.within(tx).where({ id, status: 'open' }).update({ status: 'closed' }, { returning: true }),
+      issues.within(tx).filter({ id, status: 'open' }).patch({ status: 'closed' }, { returning: true }),
 
     /** Reads one page from the index: urgent issues first, and then the newest. */
     search: (assignee: string, status: string, cursor: string | null) =>
-      issues.where({ assignee, status }).orderBy('priority', 'desc').orderBy('id', 'desc').page({ limit: 5, cursor }),
+      issues.filter({ assignee, status }).orderBy('priority', 'desc').orderBy('id', 'desc').page({ limit: 5, cursor }),
 
     watch: () => issues.watch(),
   };

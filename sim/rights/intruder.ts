@@ -2,7 +2,7 @@
  * A user with limited rights who sends random, well-formed requests. It knows every key and every start timestamp of
  * the other users, which is more than it could learn from locks and from PD.
  */
-import { latin1, utf8 } from '@tessera/base';
+import { fromLatin1, latin1, utf8 } from '@tessera/base';
 import { TS_MAX } from '@tessera/codec';
 import { type AnyMethod, type GrpcClient, GrpcError } from '@tessera/grpc';
 import type { Method } from '@tessera/proto';
@@ -15,6 +15,7 @@ import type { SecuredCluster } from './secured-cluster.ts';
 
 export interface Target {
   readonly startTs: bigint;
+  /** Each character is one byte. */
   readonly keys: readonly string[];
 }
 
@@ -79,13 +80,13 @@ export class Intruder {
     const now = await this.#cluster.client.pd.getTimestamp();
     const target = this.#pick(this.#chance(0.7) ? this.#targets.slice(-6) : this.#targets);
     const anyKey = (): Uint8Array =>
-      utf8(this.#chance(0.8) ? this.#pick(target.keys) : this.#pick(['other/1', 'other/2']));
+      fromLatin1(this.#chance(0.8) ? this.#pick(target.keys) : this.#pick(['other/1', 'other/2']));
     const anyTs = (): bigint =>
       this.#pick([0n, now, now, now + 300n * MS, now + 30_000n * MS, TS_MAX, target.startTs + 1n]);
     const key = anyKey();
     const startTs = this.#chance(0.85) ? target.startTs : anyTs();
     const commitTs = this.#chance(0.5) ? 0n : anyTs();
-    const endKey = utf8(this.#pick(['', 'bank0', 'other0', 'vault0', `${latin1(key)}\0`]));
+    const endKey = fromLatin1(this.#pick(['', 'bank0', 'other0', 'vault0', `${latin1(key)}\0`]));
     const context = {
       ...(await this.#cluster.contextOf(key)),
       resolvedLocks: this.#chance(0.2) ? [startTs] : [],

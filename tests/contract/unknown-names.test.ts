@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { concatBytes, fromUtf8, silentLogger, toHex, utf8 } from '@tessera/base';
 import { connect } from '@tessera/client';
-import { DEFINITION_PREFIX } from '@tessera/client/catalog';
+import { DEFINITION_PREFIX } from '@tessera/codec';
 import { replaceFile } from '@tessera/env';
 import { createMemoryEnv } from '@tessera/env/memory';
 import { createNodeEnv } from '@tessera/env/node';

@@ -19,6 +19,7 @@ export const EXPECTED: Readonly<Record<string, string>> = {
   'shared-locks.ts': 'order for Ada',
   'snapshots.ts': 'sun\nrain',
   'custom-indexes.ts': '1 ada@example.com',
+  'tenants.ts': 'insert acme\n1\n1 1',
   'tables.ts': [
     '1815 Emma\n1817 Persuasion\n2',
     "[\n  { author: 'Austen', books: 3, total: '25.40' },\n  { author: 'Shelley', books: 1, total: '12.00' }\n]",

@@ -6,11 +6,14 @@
 /** The lower-level APIs that the key-value API hands out or accepts. Their members belong to the main entry point. */
 const OPAQUE = new Set(['Client', 'Transaction', 'Env', 'ConnectOptions']);
 /** Aliases that their modules do not export. The compiler writes out their definitions where it must name them. */
-const INLINED = new Set('Average Comparisons Equality Increment Like NullableName PlainType PlainValue Sum'.split(' '));
+const INLINED = new Set(
+  `Average ColumnFilters ColumnPatch ColumnsOf Comparisons Equality Increment Leading Like NullableName OptionalName
+  PlainType PlainValue RowWithout Sum`.split(/\s+/),
+);
 /** The types of the standard library that have no value in `globalThis`. */
 const STANDARD = new Set(
   `ArrayBufferLike AsyncDisposable AsyncGenerator AsyncIterable AsyncIterableIterator Exclude Extract Iterable
-  IteratorResult NonNullable Omit Partial Pick PromiseLike PropertyKey Readonly Record`.split(/\s+/),
+  IteratorResult NoInfer NonNullable Omit Partial Pick PromiseLike PropertyKey Readonly Record`.split(/\s+/),
 );
 
 /** Returns a sentence for each declaration in the API report that the entry point lacks. */

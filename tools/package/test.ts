@@ -12,7 +12,7 @@ import { cpSync, mkdirSync, mkdtempSync, readdirSync, rmSync, statSync, writeFil
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { Process } from '../../tests/support/process.ts';
-import { ROOT } from '../house.ts';
+import { ROOT, readText } from '../house.ts';
 import { manifestOf } from './declarations.ts';
 
 /** Skips the newest Node.js, the installation from a git URL and the executable. The release workflow runs them. */
@@ -72,6 +72,7 @@ export async function rescue(db: Client, copy: Client, place: string): Promise<b
   return (await flashback(db, ts, { prefix: 'user/' })).commitTs;
 }
 ${MAIN_JOB}`,
+  'table-types.mts': readText('tools/package/table-types.ts').replace('@tessera/kv', 'tessera-kv/kv'),
   'loaded.mjs': `import { registerHooks } from 'node:module';
 let bytes = 0;
 registerHooks({
@@ -88,7 +89,7 @@ console.log(bytes);
 await db.close();`,
   'tsconfig.json': JSON.stringify({
     compilerOptions: { strict: true, skipLibCheck: false, module: 'nodenext', target: 'es2022', types: ['node'] },
-    files: ['job.mts'],
+    files: ['job.mts', 'table-types.mts'],
   }),
 };
 

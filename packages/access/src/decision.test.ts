@@ -62,6 +62,6 @@ test('decision: a prefix grant covers exactly the keys and ranges within the pre
   ];
   assert.deepEqual(decide(ann, 'RawScan', { need: 'read', isKeyed: true }, keys), {
     kind: 'no',
-    why: 'permission denied: RawScan needs the role read for keys from "c\\x0a\\"" to the last key, which user ann does not have',
+    why: 'permission denied: RawScan needs the role read for keys from "c\\x0a\\"" to the last key, which user ann does not have; in tessera ctl user, add --read PREFIX',
   });
 });

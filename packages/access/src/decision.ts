@@ -3,6 +3,7 @@
  * gRPC and HTTP.
  */
 import { EMPTY_BYTES, latin1, prefixEnd, quoteKey, startsWith } from '@tessera/base';
+import { optionFor } from './grant-advice.ts';
 
 export const ROLES = ['read', 'write', 'admin'] as const;
 /** `write` includes `read`. `admin` allows everything except the calls that servers make to each other. */
@@ -60,7 +61,8 @@ export function decide(who: Who, path: string, rule: Rule | undefined, keys?: It
   if (rule?.need === 'open' || who.isCluster) return YES;
   if (rule === undefined || rule.need === 'cluster') return no(path, 'is for members of the cluster only');
   const { need, isOpen } = rule;
-  const lacks = (role: string): Decision => no(path, `needs the role ${role}, which user ${who.name} does not have`);
+  const lacks = (role: string, option = '--admin'): Decision =>
+    no(path, `needs the role ${role}, which user ${who.name} does not have; in tessera ctl user, add ${option}`);
   if (need === 'user' || who.grants.some(({ role }) => role === 'admin')) return YES;
   if (need === 'admin') {
     if (isOpen === undefined) return lacks('admin');
@@ -69,11 +71,14 @@ export function decide(who: Who, path: string, rule: Rule | undefined, keys?: It
   }
   const usable = grantsFor(who, need);
   if (usable.some(({ prefix }) => prefix.length === 0)) return YES;
-  if (usable.length === 0) return lacks(need);
-  if (rule.isKeyed !== true) return lacks(`${need} for all keys`);
+  if (rule.isKeyed !== true)
+    return lacks(usable.length === 0 ? need : `${need} for all keys`, `--${need} without a prefix`);
+  if (usable.length === 0) return lacks(need, `--${need}-namespace NAME, --${need}-table [NAME] or --${need} [PREFIX]`);
   if (keys === undefined) return DEPENDS;
   for (const range of keys) {
-    if (!usable.some(({ prefix }) => covers(prefix, range))) return lacks(`${need} for ${describeKeys(range)}`);
+    if (usable.some(({ prefix }) => covers(prefix, range))) continue;
+    const granted = who.grants.map(({ prefix }) => prefix);
+    return lacks(`${need} for ${describeKeys(range)}`, optionFor(need, range.start, granted));
   }
   return YES;
 }

@@ -6,6 +6,7 @@
 import { DEFAULT_KEYSPACE_ID, type RawApi, TIDB_KEY_BYTES } from '@tessera/codec';
 import type { Client } from './client.ts';
 import { RequestRejectedError } from './common/errors.ts';
+import { isPermissionDenied } from './common/permission-denied.ts';
 import { inKeyspace, keyLayoutOf } from './extension.ts';
 import type { CallOptions } from './routing/router.ts';
 import { hasCatalog } from './table/catalog/catalog.ts';
@@ -37,10 +38,7 @@ export function isWrongApiVersion(error: unknown): error is RequestRejectedError
   return error instanceof RequestRejectedError && WRONG_VERSION.test(error.message);
 }
 
-/** Other rejections, such as those during a flashback, are temporary, and must not decide where data is written. */
-export function isPermissionDenied(error: unknown): boolean {
-  return error instanceof RequestRejectedError && error.message.includes('permission denied');
-}
+export { isPermissionDenied };
 
 /** 'V1 in V2' can use tables, but no entries, locks or queues. */
 export type KeyChoice = 'V1' | 'DEFAULT' | 'V1 in V2';

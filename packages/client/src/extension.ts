@@ -17,6 +17,7 @@ import type { SchemaLeases } from './common/schema-leases.ts';
 import type { Inspector } from './inspector.ts';
 import type { Replication } from './replication.ts';
 import { operationLimits, type StoreRange, visitRange } from './routing/fan-out.ts';
+import type { CallOptions } from './routing/router.ts';
 import type { PlainRow } from './table/definition/layout.ts';
 import type { TableInfo } from './table/definition/table-info.ts';
 import type { MigrationScope } from './table/migration/migration-run.ts';
@@ -210,6 +211,15 @@ export async function migrateIn<Tx>(
     migrations,
     options,
   );
+}
+
+/** Lists the tables whose names have this prefix, under their names without it. */
+export async function tablesIn(client: Client, prefix: string, options?: CallOptions): Promise<TableInfo[]> {
+  const tables = await (await import('./table/table.ts')).listTables(client, txnOf(client), options, prefix);
+  return tables.map((table) => {
+    const name = table.name.slice(prefix.length);
+    return { ...table, name, definition: { ...table.definition, name } };
+  });
 }
 
 /** Lists the migrations of the tables whose names have this prefix. */

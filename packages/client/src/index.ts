@@ -18,19 +18,33 @@ export {
   type ColumnName,
   type Columns,
   type ColumnType,
+  defineTable,
   type Generator as ColumnGenerator,
   type Indexes,
   type JsonColumn,
   type JsonValue,
   jsonColumn,
   type Key as RowKey,
+  type KeyPrefix,
   type NewRow,
   type PrimaryKey,
   type Row,
+  type Shape as TableShape,
   type TableDefinition,
   type TableTtl,
+  type TextColumn,
+  textColumn,
   type ValueOf,
 } from './table/definition/definition.ts';
+export {
+  type Addition,
+  type Combination,
+  type Comparison,
+  type Filter,
+  type Operators,
+  op,
+  type Patch,
+} from './table/definition/filter.ts';
 export * from './table/definition/table-errors.ts';
 export type { IndexInfo, TableInfo } from './table/definition/table-info.ts';
 export type { Returned, Returning, TableWriteOptions, UpsertOptions } from './table/definition/table-options.ts';
@@ -57,7 +71,7 @@ export type {
 export type { Direction, JoinColumns, PageOptions, Query, QueryPlan, RowPage, Selection } from './table/query/query.ts';
 export type { IndexBuild } from './table/schema/index-build.ts';
 export type { TableCheck, TableCheckOptions, TableProblem } from './table/schema/table-check.ts';
-export type { AnyTable, Table } from './table/table.ts';
+export type { AnyTable, Table, TableOf } from './table/table.ts';
 export type { RowChange, TableChange, TableWatch, TableWatchOptions } from './table/table-watch.ts';
 export type { TlsCertificates } from './tls-options.ts';
 export type { GcOptions, GcResult, ResolveLocksOptions } from './txn/gc.ts';

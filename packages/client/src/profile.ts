@@ -15,7 +15,7 @@ import { decodePemFile, decodeTextFile, describeError, nearestKey } from '@tesse
 import type { TlsOptions } from '@tessera/env';
 import { nodeVariables, readSmallFile } from '@tessera/env/node';
 import { InvalidArgumentError } from './common/errors.ts';
-import { given, NAME, type Rule, rule } from './common/option-check.ts';
+import { APP_NAME, given, NAME, type Rule, rule } from './common/option-check.ts';
 
 /** The contents of a profile, with absolute paths. */
 export interface Profile {
@@ -26,6 +26,8 @@ export interface Profile {
   readonly tokenFile?: string;
   readonly apiVersion?: 1 | 2;
   readonly keyspace?: string;
+  /** The option `app` of `open`. The lower-level client has no namespaces. */
+  readonly app?: string;
 }
 
 /** The options of {@link connect} that a profile supplies. */
@@ -48,6 +50,7 @@ const KEYS: ReadonlyMap<string, Rule> = new Map([
   ['token-file', NAME],
   ['api-version', rule((version) => version === 1 || version === 2, '1 or 2')],
   ['keyspace', NAME],
+  ['app', APP_NAME],
 ]);
 
 const REASONS: Readonly<Record<string, string>> = {
@@ -83,7 +86,7 @@ export async function readProfile(path: string): Promise<Profile> {
     const expected = check(value);
     if (expected !== undefined) throw invalid(`${key} must be ${expected}`);
   }
-  const { pd, keyspace, 'api-version': apiVersion = keyspace === undefined ? undefined : 2 } = document;
+  const { pd, keyspace, app, 'api-version': apiVersion = keyspace === undefined ? undefined : 2 } = document;
   if (pd === undefined) throw invalid('the key pd is missing, as in pd = ["10.0.0.1:2379"]');
   if ('cert-path' in document !== 'key-path' in document) throw invalid('set both cert-path and key-path, or neither');
   if (keyspace !== undefined && apiVersion === 1) throw invalid('keyspace needs api-version = 2');
@@ -95,7 +98,7 @@ export async function readProfile(path: string): Promise<Profile> {
     keyPath: file('key-path'),
     tokenFile: file('token-file'),
   };
-  return given({ pd, ...files, apiVersion, keyspace }) as unknown as Profile;
+  return given({ pd, ...files, apiVersion, keyspace, app }) as unknown as Profile;
 }
 
 /**

@@ -1,5 +1,6 @@
 /** Byte-level encodings of keys, values and checksums, as defined by TiKV's protocol and file formats. */
 export * from './api-v2.ts';
+export * from './application-keys.ts';
 export * from './balance-grant.ts';
 export * from './codec-error.ts';
 export * from './crc64.ts';

@@ -10,10 +10,12 @@ import { concatBytes, equalBytes, type KeySpan, successor } from '@tessera/base'
 import type { Snapshot } from '@tessera/client';
 import { InvalidArgumentError } from '@tessera/client/errors';
 import { show } from '@tessera/client/option-check';
+import { KV_PREFIX } from '@tessera/codec';
 import { decodeKey, encodeKey, type KeyPart } from './key-codec.ts';
 import { UnreadableEntryError } from './unreadable-entry.ts';
+import { withExpiry } from './value-codec.ts';
 
-const MAGIC = Uint8Array.of(0xf5, 0x6b, 0x76);
+const NO_VALUE = Uint8Array.of(0);
 /** A store allows keys of 8 KiB by default, which leaves space for the namespace and the expiry index. */
 const KEY_BYTES_MAX = 4096;
 /** One scan finds several names that have few keys, and wastes little on a name that has many. */
@@ -21,18 +23,18 @@ const NAME_PAGE_KEYS = 32; // DRAWN: 2
 
 /** Returns the prefix of all stored keys of a namespace. */
 export function namespacePrefix(namespace: string): Uint8Array {
-  return encodeKey(MAGIC, [namespace]);
+  return encodeKey(KV_PREFIX, [namespace]);
 }
 
 /** The inverse of {@link namespacePrefix}. Returns undefined for any other key. */
 export function namespaceOfPrefix(prefix: Uint8Array): string | undefined {
-  const [name] = decodeKey(prefix, MAGIC.length, 1) ?? [];
+  const [name] = decodeKey(prefix, KV_PREFIX.length, 1) ?? [];
   return typeof name === 'string' && equalBytes(namespacePrefix(name), prefix) ? name : undefined;
 }
 
 /** Yields the namespaces that have data. */
 export function namespaces(source: Pick<Snapshot, 'scan'>): AsyncGenerator<string, void> {
-  return namesAfter(source, MAGIC);
+  return namesAfter(source, KV_PREFIX);
 }
 
 /** Yields the distinct string parts that follow `prefix`, with one seek for each. */
@@ -88,6 +90,7 @@ export class Section {
 }
 
 export class Layout {
+  readonly name: string;
   readonly data: Section;
   readonly locks: Section;
   readonly fences: Section;
@@ -99,6 +102,7 @@ export class Layout {
   readonly #expiryHeadBytes: number;
 
   constructor(namespace: string) {
+    this.name = namespace;
     this.#namespace = namespacePrefix(namespace);
     this.data = new Section(this.#namespace, 'd');
     this.#expiry = new Section(this.#namespace, 'e');
@@ -109,8 +113,21 @@ export class Layout {
     this.#expiryHeadBytes = this.#expiry.key([0]).length;
   }
 
+  /** All keys of the namespace. */
+  get range(): KeySpan {
+    return { start: this.#namespace, end: concatBytes(this.#namespace, Uint8Array.of(0xff)) };
+  }
+
   expiryKey(expiresMs: number, storedKey: Uint8Array): Uint8Array {
     return concatBytes(this.#expiry.key([expiresMs]), storedKey.subarray(this.#namespace.length));
+  }
+
+  /** The writes that store a result of `encodeValue` with an expiry time: the record, and its key in the index. */
+  expiringPairs(storedKey: Uint8Array, record: Uint8Array, expiresMs: number): [Uint8Array, Uint8Array][] {
+    return [
+      [storedKey, withExpiry(record, expiresMs)],
+      [this.expiryKey(expiresMs, storedKey), NO_VALUE],
+    ];
   }
 
   /** The time in a key of the expiry index. */

@@ -24,6 +24,12 @@ const DEPTH_MAX = 200;
 class Tagger {
   hasTags = false;
   readonly #path: (string | number)[] = [];
+  readonly #isReadable: boolean;
+
+  /** With `isReadable`, dates are written in ISO 8601 instead of milliseconds. */
+  constructor(isReadable = false) {
+    this.#isReadable = isReadable;
+  }
 
   convert(value: unknown): unknown {
     switch (typeof value) {
@@ -57,7 +63,7 @@ class Tagger {
       }
       return copy;
     }
-    if (types.isDate(value)) return this.#tag('$date', String(value.getTime()));
+    if (types.isDate(value)) return this.#tag('$date', (this.#isReadable && value.toJSON()) || String(value.getTime()));
     if (types.isUint8Array(value)) return this.#tag('$bytes', Buffer.from(value).toString('base64'));
     if (types.isMap(value)) return this.#tag('$map', this.#items(value));
     if (types.isSet(value)) return this.#tag('$set', this.#items(value));
@@ -91,15 +97,68 @@ class Tagger {
   }
 }
 
+const ISO_TIME = /^([+-]\d\d)?\d{4}-\d\d-\d\dT\d\d:\d\d(:\d\d(\.\d+)?)?(Z|[+-]\d\d:\d\d)$/;
+
 const REVIVERS = new Map<string, (body: unknown) => unknown>([
   ['$number', (body) => Number(body)],
   ['$bigint', (body) => BigInt(body as string)],
   ['$undefined', () => undefined],
-  ['$date', (body) => new Date(Number(body))],
+  ['$date', (body) => new Date(ISO_TIME.test(body as string) ? (body as string) : Number(body))],
   ['$bytes', (body) => new Uint8Array(Buffer.from(body as string, 'base64'))],
   ['$map', (body) => new Map(revive(body) as [unknown, unknown][])],
   ['$set', (body) => new Set(revive(body) as unknown[])],
 ]);
+
+const matching = (pattern: RegExp) => (body: unknown) => typeof body === 'string' && pattern.test(body);
+
+/** What a tag must contain in a file, which a person may have edited. */
+const BODIES = new Map<string, readonly [expected: string, isValid: (body: unknown) => boolean]>([
+  ['$number', ['"NaN", "Infinity", "-Infinity" or "-0"', matching(/^(NaN|-?Infinity|-0)$/)]],
+  ['$bigint', ['a string of digits', matching(/^-?\d+$/)]],
+  ['$undefined', ['0', (body) => body === 0]],
+  ['$date', ['a time with a zone, such as "2030-01-31T12:00:00Z"', (body) => body === 'NaN' || isTime(body)]],
+  ['$bytes', ['base64', (body) => typeof body === 'string' && Buffer.from(body, 'base64').toString('base64') === body]],
+  [
+    '$map',
+    ['an array of pairs', (body) => Array.isArray(body) && body.every((one) => Array.isArray(one) && one.length === 2)],
+  ],
+  ['$set', ['an array', Array.isArray]],
+]);
+
+/** Whether this is a time in ISO 8601 with a zone. `Date` would read February 30 as a day in March. */
+export function isTime(text: unknown): text is string {
+  if (!matching(ISO_TIME)(text) || Number.isNaN(Date.parse(text as string))) return false;
+  const day = (text as string).split('T')[0] as string;
+  return new Date(`${day}T00:00Z`).toJSON()?.startsWith(day) !== false;
+}
+
+function checkTags(json: unknown): void {
+  if (typeof json !== 'object' || json === null) return;
+  const members = Object.entries(json);
+  for (const [name, body] of members) {
+    if (/^\$(?!\$)/.test(name)) {
+      const [expected, isValid] = BODIES.get(name) ?? [];
+      if (isValid === undefined || members.length > 1) {
+        throw new InvalidArgumentError(
+          `${show(name)} is not a type tag here; write ${show(`$${name}`)} for a property`,
+        );
+      }
+      if (!isValid(body)) throw new InvalidArgumentError(`${name} must be ${expected}, not ${show(body)}`);
+    }
+    checkTags(body);
+  }
+}
+
+/** Converts a key or a value to the JSON of an exported file. */
+export function toReadableJson(value: unknown): unknown {
+  return new Tagger(true).convert(value);
+}
+
+/** The inverse of {@link toReadableJson}. Throws InvalidArgumentError for an invalid tag. */
+export function fromReadableJson(json: unknown): unknown {
+  checkTags(json);
+  return revive(json);
+}
 
 function revive(value: unknown): unknown {
   if (typeof value !== 'object' || value === null) return value;

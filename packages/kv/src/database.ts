@@ -7,6 +7,7 @@ import {
   type Client,
   ClosedError,
   type Columns,
+  InvalidArgumentError,
   type MigrateOptions,
   type Migration,
   type MigrationInfo,
@@ -17,9 +18,10 @@ import {
   type Table,
   type TableDefinition,
   type TableInfo,
+  type TableOf,
   type Transaction,
 } from '@tessera/client';
-import { isInCallbackOf, migrateIn, migrationsIn, runCallback } from '@tessera/client/extension';
+import { isInCallbackOf, migrateIn, migrationsIn, runCallback, tablesIn } from '@tessera/client/extension';
 import { holdProcess } from '@tessera/env/application';
 import { warnProgram } from '@tessera/env/node';
 import { type Key, type KeyPart, partsOf } from '@tessera/kv-format';
@@ -64,8 +66,15 @@ export interface TransactionOptions {
   readonly signal?: AbortSignal | undefined;
 }
 
-/** A table whose `within` also accepts the transactions of this API. */
-export type KvTable<T> = { within(tx: KvTransaction | Transaction | undefined): KvTable<T> } & T;
+/**
+ * The table that `db.table` returns, as in `KvTable<typeof definition>`. `T` may also be the type of a table of the
+ * client. Its `within` also accepts the transactions of this API.
+ */
+export type KvTable<T> = { within(tx: KvTransaction | Transaction | undefined): KvTable<T> } & (T extends {
+  readonly primaryKey: unknown;
+}
+  ? TableOf<T>
+  : T);
 
 /** The result of the callback of {@link KvMigrator.updateEntries}. */
 // biome-ignore lint/suspicious/noConfusingVoidType: a callback without a return statement has this type
@@ -281,7 +290,7 @@ export class Database extends Entries implements AsyncDisposable {
 
   /** Opens an existing table with its stored definition. */
   table(name: string, options?: CallOptions): Promise<KvTable<AnyTable>>;
-  /** Opens a table, and creates it if it does not exist. Tables are shared by all namespaces. */
+  /** Opens a table, and creates it if it does not exist. */
   table<const C extends Columns, const P extends PrimaryKey<C>, O extends keyof C & string = never>(
     definition: TableDefinition<C, P, O>,
     options?: CallOptions,
@@ -306,7 +315,7 @@ export class Database extends Entries implements AsyncDisposable {
   /**
    * Applies the migrations that the database has not recorded yet, in the order of the list, and returns the names of
    * those that this call has completed. Each step applies exactly once, so every process may call it at startup. Each
-   * `tableNamespace` has its own record. Rejects with {@link MigrationError}.
+   * `app` has its own record. Rejects with {@link MigrationError}.
    */
   async migrate(migrations: readonly KvMigration[], options?: MigrateOptions): Promise<string[]> {
     checkArity('migrate', arguments, 2);
@@ -315,7 +324,13 @@ export class Database extends Entries implements AsyncDisposable {
     return await this.withClient(async (client) => {
       const walkEntries = (await import('./entry-migration.ts')).entryWalker(this.#scope.context);
       const settle = (tx: KvTransaction): Promise<unknown> => attemptOf(tx, this.#scope.context).settle();
-      const scope = { prefix: this.#tablePrefix, transact, settle, walkEntries };
+      const scope = {
+        prefix: this.#tablePrefix,
+        namespace: this.#scope.context.layout.name,
+        transact,
+        settle,
+        walkEntries,
+      };
       return await migrateIn(client, scope, migrations as readonly Migration<KvTransaction>[], options);
     });
   }
@@ -335,16 +350,27 @@ export class Database extends Entries implements AsyncDisposable {
       : { ...definition, name: this.#tablePrefix + name };
   }
 
-  /** Lists the tables with their stored definitions. With the option `tableNamespace`, it lists only that namespace. */
+  /** Lists the tables with their stored definitions. With the option `app`, it lists only those of the application. */
   async tables(options?: CallOptions): Promise<TableInfo[]> {
     checkCall('tables', arguments, 0);
-    const all = await holdProcess(this.#scope.context.client.tables(options));
-    return all
-      .filter(({ name }) => name.startsWith(this.#tablePrefix))
-      .map((table) => {
-        const name = table.name.slice(this.#tablePrefix.length);
-        return { ...table, name, definition: { ...table.definition, name } };
-      });
+    return await this.withClient((client) => tablesIn(client, this.#tablePrefix, options));
+  }
+
+  /**
+   * Deletes everything that this handle's `app` has stored: its entries, locks, queues, tables and record of migrations.
+   * It is not atomic, so stop the application's other processes first, and call it again after a failure.
+   */
+  async deleteApp(): Promise<void> {
+    checkArity('deleteApp', arguments, 0, 'it deletes the app of this handle');
+    const { name, range } = this.#scope.context.layout;
+    if (this.#tablePrefix !== `${name}/`) {
+      throw new InvalidArgumentError('deleteApp: the database was opened without the option app');
+    }
+    await this.withClient(async (client) => {
+      const tables = await this.tables();
+      await Promise.all(tables.map(async (table) => (await client.table(this.#tablePrefix + table.name)).drop()));
+      await client.deleteRange(range.start, range.end);
+    });
   }
 
   /** Deletes the expired entries and locks now, and returns their number. This also happens every five seconds. */

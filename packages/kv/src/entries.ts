@@ -1,10 +1,11 @@
 /** The operations on keys and values that a database, a transaction and a collection have in common. */
 
+import { type KeySpan, successor } from '@tessera/base';
 import { InvalidArgumentError } from '@tessera/client';
 import { decodeValue, expiryOf, isLive, type Key, type KeyPart, partsOf, type Reader } from '@tessera/kv-format';
 import { KeyExistsError } from './errors.ts';
-import { type Entry, entryOf, Listing, type ListOptions } from './listing.ts';
-import { checkArity, checkOptions, DURATION, FLAG, type Rules, show } from './options.ts';
+import { BATCH_BYTES, type Entry, entryOf, Listing, type ListOptions } from './listing.ts';
+import { checkArgument, checkArity, checkOptions, DURATION, FLAG, given, PREFIX, type Rules, show } from './options.ts';
 import { encodeValid, type Schema } from './schema.ts';
 import { Attempt, reserveRecord, type Scope } from './scope.ts';
 
@@ -32,6 +33,8 @@ export interface CollectionOptions<Input = unknown, Output = Input> {
 }
 
 const USE_ARRAY = "write a key of several parts as an array, such as ['users', 7]";
+/** Small enough that a conflict with the application repeats little work. */
+const DELETE_BATCH = 256;
 const GET: Rules<GetOptions> = { forUpdate: FLAG };
 const SET: Rules<SetOptions> = { ttlMs: DURATION };
 
@@ -153,6 +156,32 @@ export class Entries<Value = unknown, Input = Value> {
   }
 
   /**
+   * Deletes the entries that `list({ prefix })` would return, and returns their number. Outside a transaction it commits
+   * in batches, so there may be any number of entries. Call it again after a failure.
+   */
+  async deletePrefix(prefix: readonly KeyPart[]): Promise<number> {
+    checkArity('deletePrefix', arguments, 1, USE_ARRAY);
+    checkArgument('deletePrefix', 'the prefix', prefix, PREFIX);
+    const key = [...this.#prefix, ...prefix];
+    if (key.length === 0) throw new InvalidArgumentError('deletePrefix: the empty prefix would delete every entry');
+    const scope = this.#scope;
+    const span = { operation: 'deletePrefix', key };
+    const range = scope.context.layout.data.range(key);
+    if (scope instanceof Attempt) return (await scope.write(span, (attempt) => deleteFirst(attempt, range))).deleted;
+    // Like a listing, the call takes effect after the earlier writes to its range.
+    await scope.scan(span, readNothing, range, undefined);
+    const limit = scope.context.services.batchSize(DELETE_BATCH);
+    let total = 0;
+    for (let rest: KeySpan | undefined = range; rest !== undefined; ) {
+      const from: KeySpan = rest;
+      const batch = await scope.write(span, (attempt) => deleteFirst(attempt, from, limit, BATCH_BYTES));
+      total += batch.deleted;
+      rest = batch.rest;
+    }
+    return total;
+  }
+
+  /**
    * Atomically adds `by` to a counter, which starts at zero, and returns the new value. `ttlMs` applies only if this
    * call creates the counter, so a counter with a TTL counts the events of a fixed window.
    */
@@ -187,6 +216,23 @@ export class Entries<Value = unknown, Input = Value> {
     const parts = [...this.#prefix, ...own];
     return { parts, storedKey: this.#scope.context.layout.data.key(parts) };
   }
+}
+
+/** Deletes the first entries of a range. It counts those that had not expired, and returns the range that remains. */
+async function deleteFirst(
+  attempt: Attempt,
+  range: KeySpan,
+  limit?: number,
+  bytesMax = Infinity,
+): Promise<{ deleted: number; rest: KeySpan | undefined }> {
+  let [visited, deleted, bytes] = [0, 0, 0];
+  for await (const { key, value } of attempt.source.scan({ ...range, ...given({ limit }) })) {
+    await attempt.delete(key, value);
+    if (isLive(value, attempt.nowMs)) deleted++;
+    bytes += value.length;
+    if (++visited === limit || bytes >= bytesMax) return { deleted, rest: { start: successor(key), end: range.end } };
+  }
+  return { deleted, rest: undefined };
 }
 
 async function readNothing(): Promise<void> {}

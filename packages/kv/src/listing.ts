@@ -119,6 +119,12 @@ export class Listing<T> implements AsyncIterable<Entry<T>> {
     return this.#collect(this.#limit);
   }
 
+  /** Returns all entries, up to `limit`, as {@link Listing.toArray} does. */
+  async all(): Promise<Entry<T>[]> {
+    checkArity('all', arguments, 0, USE_LIST);
+    return this.#collect(this.#limit);
+  }
+
   /** Returns up to `limit` entries, and the cursor of the next page if there are more. */
   async page(): Promise<Page<T>> {
     checkArity('page', arguments, 0, USE_LIST);

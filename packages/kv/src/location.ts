@@ -12,6 +12,7 @@ export type Location =
       readonly kind: 'cluster';
       readonly endpoints?: string[];
       readonly keyspace?: string;
+      readonly app?: string;
       readonly namespace?: string;
     };
 
@@ -42,11 +43,11 @@ export function parseLocation(location: string | URL, caller = 'open'): Location
   }
   if (!['tessera', 'tikv', 'http', 'https'].includes(scheme)) throw invalid(EXPECTED);
   if (text.includes('@')) throw invalid('a URL cannot contain credentials; use the option token');
-  if (path !== '' && path !== '/') throw invalid('a URL cannot have a path; use ?namespace=NAME or ?keyspace=NAME');
-  const names: { keyspace?: string; namespace?: string } = {};
+  if (path !== '' && path !== '/') throw invalid('a URL cannot have a path; use ?app=NAME or ?keyspace=NAME');
+  const names: { keyspace?: string; app?: string; namespace?: string } = {};
   for (const [name, value] of new URLSearchParams(query)) {
-    if (name !== 'keyspace' && name !== 'namespace')
-      throw invalid(`the parameters are keyspace and namespace, not ${name}`);
+    if (name !== 'app' && name !== 'keyspace' && name !== 'namespace')
+      throw invalid(`the parameters are app, keyspace and namespace, not ${name}`);
     if (value === '') throw invalid(`the parameter ${name} is empty`);
     names[name] = value;
   }

@@ -5,6 +5,7 @@ import { describeError } from '@tessera/base';
 import { type Client, type ConnectOptions, connect, InvalidArgumentError } from '@tessera/client';
 import { chooseKeys } from '@tessera/client/api-version';
 import { cursorStampOf, keyLayoutOf, portsOf, sharedServicesOf } from '@tessera/client/extension';
+import { defaultProfilePath, readProfile } from '@tessera/client/profile';
 import type { ConsoleOptions } from '@tessera/embedded';
 import { type Env, InlineHelpers, withScheduler } from '@tessera/env';
 import { beforeExit, createApplicationEnv, holdProcess } from '@tessera/env/application';
@@ -13,18 +14,33 @@ import { Layout, namespacePrefix } from '@tessera/kv-format';
 import { Database, SWEEP_MS_MAX } from './database.ts';
 import { type Location, parseLocation, profileLocation } from './location.ts';
 import { LockLines } from './lock-lines.ts';
-import { ANY, checkOptions, DURATION, FLAG, FUNCTION, given, NAME, type Rules, rule, SIGNAL } from './options.ts';
+import {
+  ANY,
+  APP_NAME,
+  checkArgument,
+  checkOptions,
+  DURATION,
+  FLAG,
+  FUNCTION,
+  given,
+  NAME,
+  type Rules,
+  rule,
+  SIGNAL,
+} from './options.ts';
 import { AutoScope, type Context, type FailedJob } from './scope.ts';
 import { sweep, untilExpiryMs } from './sweeper.ts';
 
 /** Options of {@link open}. Those that apply only to a cluster or only to an embedded database are otherwise unused. */
 export interface OpenOptions {
-  /** Separates the entries, locks and queues of applications that share a database. Default: 'default'. */
-  readonly namespace?: string | undefined;
   /**
-   * Separates the tables of applications that share a database. The table `users` is stored as `NAMESPACE/users`, and
-   * the handle sees no other tables. By default, all handles share all tables.
+   * The name of the application's namespace, which separates its entries, locks, queues, tables and migrations from
+   * those of other applications in the database. Default: the namespace 'default', and the tables without a namespace.
    */
+  readonly app?: string | undefined;
+  /** Separates only entries, locks and queues, but not tables and migrations. New applications should set `app`. */
+  readonly namespace?: string | undefined;
+  /** Separates only tables and migrations. Setting it and `namespace` to one name is the same as setting `app`. */
   readonly tableNamespace?: string | undefined;
   /** The keyspace, which selects API V2. Default: 'DEFAULT' if the cluster or the directory uses that version. */
   readonly keyspace?: string | undefined;
@@ -53,7 +69,7 @@ export interface OpenOptions {
   /** @internal Set by the shell, which must never restart the database of an application with its own `storeConfig`. */
   readonly keepsOwner?: boolean | undefined;
   /**
-   * The path of a connection profile, which supplies the endpoints, credentials and keyspace of a cluster. A URL and the
+   * The path of a connection profile, which supplies the endpoints, credentials, keyspace and `app`. A URL and the
    * other options override its values. It cannot be combined with a directory.
    */
   readonly profile?: string | undefined;
@@ -77,9 +93,9 @@ export interface OpenOptions {
 }
 
 const OPEN: Rules<OpenOptions> = {
+  app: APP_NAME,
   namespace: NAME,
-  tableNamespace: (value) =>
-    typeof value === 'string' && /^[^/]+$/.test(value) ? undefined : 'a non-empty string without "/"',
+  tableNamespace: APP_NAME,
   keyspace: NAME,
   staysWithV1: FLAG,
   timeoutMs: DURATION,
@@ -127,7 +143,7 @@ export async function open(...args: readonly unknown[]): Promise<Database> {
   if (options.profile !== undefined && target.kind !== 'cluster') {
     throw new InvalidArgumentError('open: a profile describes a cluster, so it cannot be used with a local database');
   }
-  const namespace = setting('namespace', target, options) ?? 'default';
+  const { namespace = 'default', tableNamespace } = await namespacesOf(target, options);
   const layout = new Layout(namespace);
   const env = withScheduler(options.env ?? createApplicationEnv(target.kind !== 'cluster'));
   const report = reporter(options.onError);
@@ -163,10 +179,28 @@ export async function open(...args: readonly unknown[]): Promise<Database> {
   if (options.console && target.kind !== 'cluster') {
     void holdProcess(new Promise((resolve) => closing.signal.addEventListener('abort', resolve)));
   }
-  return new Database(scope, closing, options.tableNamespace, target.kind === 'memory');
+  return new Database(scope, closing, tableNamespace, target.kind === 'memory');
 }
 
-function setting(name: 'keyspace' | 'namespace', target: Location, options: OpenOptions): string | undefined {
+/** The `app` of a profile applies unless the caller names another namespace. */
+async function namespacesOf(
+  target: Location,
+  options: OpenOptions,
+): Promise<Pick<OpenOptions, 'namespace' | 'tableNamespace'>> {
+  const parts = { namespace: setting('namespace', target, options), tableNamespace: options.tableNamespace };
+  const named = setting('app', target, options);
+  const usesVariable = target.kind === 'cluster' && target.endpoints === undefined;
+  const profile = options.profile ?? (usesVariable ? defaultProfilePath() : undefined);
+  const app = named ?? (profile === undefined ? undefined : (await readProfile(profile)).app);
+  if (app === undefined) return parts;
+  checkArgument('open', 'app', app, APP_NAME);
+  const other = Object.entries(parts).find(([, name = app]) => name !== app);
+  if (other === undefined) return { namespace: app, tableNamespace: app };
+  if (named === undefined) return parts;
+  throw new InvalidArgumentError(`open: app is "${app}", but ${other[0]} is "${other[1]}"; remove one`);
+}
+
+function setting(name: 'app' | 'keyspace' | 'namespace', target: Location, options: OpenOptions): string | undefined {
   const inUrl = target.kind === 'cluster' ? target[name] : undefined;
   if (inUrl === undefined || (options[name] ?? inUrl) === inUrl) return inUrl ?? options[name];
   throw new InvalidArgumentError(

@@ -25,7 +25,7 @@ import {
 } from '@tessera/client/extension';
 import type { Clock } from '@tessera/env';
 import { holdProcess } from '@tessera/env/application';
-import { expiryOf, type JobTransaction, type KeyPart, type Layout, type Reader, withExpiry } from '@tessera/kv-format';
+import { expiryOf, type JobTransaction, type KeyPart, type Layout, type Reader } from '@tessera/kv-format';
 import type { LockLines } from './lock-lines.ts';
 import { warnOfArguments } from './options.ts';
 import { isValidating } from './schema.ts';
@@ -97,7 +97,7 @@ export interface Scope {
 }
 
 /** The writes that are normally meant to be part of a surrounding transaction. Locks and renewals are not. */
-const DATA_WRITES = /^(set|insert|delete|increment|transaction|job\.ack|queue\.(?!take).*)$/;
+const DATA_WRITES = /^(set|insert|delete|deletePrefix|increment|transaction|job\.ack|queue\.(?!take).*)$/;
 
 /** Higher than the client's default, because a counter that many processes share is an ordinary use of this API. */
 const ATTEMPTS = 50;
@@ -176,8 +176,6 @@ export class AutoScope implements Scope {
     return result;
   }
 }
-
-const NO_VALUE = Uint8Array.of(0);
 
 /** One attempt of a transaction. Overlapping steps run in the order of the calls, and share their round trips. */
 export class Attempt implements Scope, JobTransaction {
@@ -262,13 +260,7 @@ export class Attempt implements Scope, JobTransaction {
    */
   async put(key: Uint8Array, record: Uint8Array, expiresMs: number | undefined, old?: Uint8Array): Promise<void> {
     if (expiresMs === undefined) this.source.putOwned(key, record, false);
-    else {
-      const indexKey = this.context.layout.expiryKey(expiresMs, key);
-      await this.source.batchPut([
-        [key, withExpiry(record, expiresMs)],
-        [indexKey, NO_VALUE],
-      ]);
-    }
+    else await this.source.batchPut(this.context.layout.expiringPairs(key, record, expiresMs));
     if (expiryOf(old) !== expiresMs) await this.#unindex(key, old);
   }
 

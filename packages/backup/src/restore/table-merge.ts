@@ -6,8 +6,7 @@
 import { clip, concatBytes, copyBytes, fromUtf8, gapsOf, overlapOf, prefixEnd, startsWith } from '@tessera/base';
 import type { Client } from '@tessera/client';
 import {
-  allocateTableIds,
-  DEFINITION_PREFIX,
+  allocateTableId,
   decodeStored,
   hasCatalog,
   replaceStored,
@@ -16,7 +15,14 @@ import {
   TABLE_KEYS,
 } from '@tessera/client/catalog';
 import { keyLayoutOf } from '@tessera/client/extension';
-import { decodeBytes, decodeWriteRecord, LogEventCursor, tablePrefix, timestampOfKey } from '@tessera/codec';
+import {
+  DEFINITION_PREFIX,
+  decodeBytes,
+  decodeWriteRecord,
+  LogEventCursor,
+  tablePrefix,
+  timestampOfKey,
+} from '@tessera/codec';
 import { BackupError } from '../common/backup-error.ts';
 import type { Chain } from '../format/chain.ts';
 import { readSst } from '../format/read-sst.ts';
@@ -80,9 +86,12 @@ export class TableMerge {
   /** Reserves IDs in the target, and returns the mapping, which must be saved before any row is written. */
   async allocate(): Promise<TableIds> {
     const unmapped = this.#tables.filter(({ id }) => this.#ids[id] === undefined);
-    const first = await this.#client.transaction((txn) => allocateTableIds(txn, unmapped.length));
-    for (const [i, { id }] of unmapped.entries()) this.#ids[id] = first + i;
-    return this.#ids;
+    const allocated = await this.#client.transaction(async (txn) => {
+      const ids: Record<number, number> = {};
+      for (const { id, name } of unmapped) ids[id] = await allocateTableId(txn, name);
+      return ids;
+    });
+    return Object.assign(this.#ids, allocated);
   }
 
   /** The keys outside of tables, and the keys of each table. The catalog itself is not among them. */
@@ -159,7 +168,7 @@ async function readDefinitions({ backups, log, ts }: Chain, prefix: Uint8Array):
     if (record.kind === 'delete') definitions.set(name, undefined);
     else if (value === undefined)
       throw new BackupError('Backup:Damaged', `the backup lacks the definition of table "${name}"`);
-    else definitions.set(name, decodeStored(value));
+    else definitions.set(name, decodeStored(name, value));
   }
   return definitions;
 }

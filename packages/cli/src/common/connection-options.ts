@@ -32,9 +32,14 @@ export function addCredentialOptions(command: Command): Command {
 
 /** Adds `--pd` and the credentials. `usesCluster` is false for subcommands that must work without a valid profile. */
 export function addConnectionOptions(command: Command, usesCluster = (_: Command): boolean => true): Command {
-  command.option('--pd <endpoints>', 'comma-separated placement driver (PD) endpoints', '127.0.0.1:2379');
+  command.option(
+    '--pd <endpoints>',
+    'comma-separated placement driver (PD) endpoints, or a tessera:// URL',
+    '127.0.0.1:2379',
+  );
   return addCredentialOptions(command).hook('preAction', async (_, action) => {
     if (!usesCluster(action)) return;
+    await applyUrl(action);
     type Flags = { pd: string; embedded?: string; profile?: string; storeConfig?: string };
     const { pd, embedded, profile, storeConfig } = action.optsWithGlobals<Flags>();
     if (embedded === undefined && storeConfig !== undefined) throw new UsageError('--store-config requires --embedded');
@@ -43,6 +48,24 @@ export function addConnectionOptions(command: Command, usesCluster = (_: Command
       throw new UsageError('--profile applies to a cluster and cannot be used with --embedded');
     }
   });
+}
+
+/** Replaces a URL in `--pd` by its endpoints, and sets the options that its parameters name. */
+async function applyUrl(command: Command): Promise<void> {
+  const options = command.optsWithGlobals<Record<string, string>>();
+  const { pd = '' } = options;
+  if (!/^(tessera|tikv):\/\/|^https?:\/\/.*\?/.test(pd)) return;
+  const location = (await import('@tessera/kv/location')).parseLocation(pd, '--pd');
+  if (location.kind !== 'cluster') return;
+  const { kind: _, endpoints = [], ...parameters } = location;
+  for (const [name, value] of Object.entries({ ...parameters, pd: endpoints.join(',') })) {
+    const owner = lineage(command).find((each) => each.options.some((option) => option.attributeName() === name));
+    if (owner === undefined) throw new UsageError(`this command has no --${name}, so remove ${name}= from the URL`);
+    if (name !== 'pd' && isGiven(command, name) && options[name] !== value) {
+      throw new UsageError(`the URL has ${name} "${value}", but --${name} is "${options[name]}"; remove one`);
+    }
+    owner.setOptionValueWithSource(name, value, 'cli');
+  }
 }
 
 /**

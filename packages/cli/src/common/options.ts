@@ -42,7 +42,10 @@ export function parseLabels(text: string): Record<string, string> {
 }
 
 export function parseEndpoints(text: string): string[] {
-  const endpoints = text.split(',').map((part) => part.trim());
+  const endpoints = text
+    .replace(/^(?:tessera|tikv):\/\/(.*?)\/?$/, '$1')
+    .split(',')
+    .map((part) => part.trim());
   if (endpoints.some((part) => part === '')) throw new InvalidArgumentError('An address is missing between commas.');
   return endpoints;
 }

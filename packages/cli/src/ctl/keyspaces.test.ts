@@ -6,6 +6,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, afterEach, before, beforeEach, test } from 'node:test';
 import { connect } from '@tessera/client';
+import { readExisting, replaceStored } from '@tessera/client/catalog';
 import { InProcessCluster } from '../../../../tests/support/in-process-cluster.ts';
 import { runCli } from '../cli.ts';
 import { terminal } from '../common/terminal.ts';
@@ -152,6 +153,41 @@ test('ctl: grants and placement rules take the names of keyspaces, namespaces an
   assert.match(await starts(''), /^78000001\w+ 72000001\w+$/);
   assert.match(await starts(' --table orders'), /^7800000174800001\w+$/);
   assert.match(await starts(' --namespace carts'), /^78000001f5\w+$/);
+});
+
+test('ctl user: a namespace is granted with its own tables, whatever their IDs, and with no others', async () => {
+  assert.equal(await ctl('keyspace', 'create', 'apps'), 0, err);
+  await using client = await connect({ pdEndpoints: [cluster.pdUrl], apiVersion: 2, keyspace: 'apps' });
+  for (const name of ['early', 'secret', 'shop/late', 'plumless/first']) {
+    await client.table({ name, columns: { id: 'int' }, primaryKey: 'id' });
+  }
+  await client.transaction(async (txn) => {
+    const [early, secret] = [await readExisting(txn, 'early'), await readExisting(txn, 'secret')];
+    // The first has an ID from the shared counter. The others are what the user of the namespace could forge.
+    const forged = [secret, { ...secret, id: secret.id + 1 }].map((table, i) => ({
+      ...table,
+      name: `shop/forged${i}`,
+    }));
+    await replaceStored(txn, ['early'], [{ ...early, name: 'shop/early' }, ...forged]);
+  });
+  const grant = async (name: string): Promise<string> => {
+    assert.equal(await ctl('--keyspace', 'apps', 'user', 'add', name, '--write-namespace', name), 0, err);
+    const warning = err;
+    await ctl('user', 'list');
+    return `${warning}${new RegExp(`^${name} +(.*?)  `, 'm').exec(out)?.[1]}`;
+  };
+  assert.equal(await grant('shop'), `write namespace shop in apps, write table ${2 ** 40 + 1} in apps`);
+  // Each pair of names has the same CRC-32. The first block is taken by a table, and the second by a grant.
+  assert.match(await grant('buckeroo'), /share its table IDs with "plumless".*buckeroo without its tables in apps$/s);
+  assert.equal(await grant('codding'), 'write namespace codding in apps');
+  assert.match(await grant('gnu'), /share its table IDs with "codding".*gnu without its tables in apps$/s);
+
+  const url = cluster.pdUrl.replace('http:', 'tessera:');
+  out = err = '';
+  assert.equal(await runCli(['ctl', 'table', 'list', '--pd', `${url}?keyspace=apps&app=plumless`]), 0, err);
+  assert.match(out, /^NAME.*\nfirst .*\n$/);
+  assert.equal(await runCli(['ctl', 'user', 'list', '--pd', `${url}?app=shop`]), 2);
+  assert.match(err, /has no --app/);
 });
 
 test('ctl doctor: prints problems with an exit code, and ctl events lists the changes', async () => {

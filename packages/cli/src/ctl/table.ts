@@ -2,16 +2,17 @@
 
 import { nameHint, plural, TesseraError, toHex } from '@tessera/base';
 import type { Client, TableCheck, TableInfo, TableProblem } from '@tessera/client';
-import { migrationsIn } from '@tessera/client/extension';
-import { Command } from 'commander';
+import { migrationsIn, tablesIn } from '@tessera/client/extension';
+import { Command, Option } from 'commander';
 import { existingTable, formatField, jsonRow, jsonValue, parseCondition } from '../bulk/formats/table-values.ts';
+import { type AppFlags, appOption, tableNameOf } from '../common/app-options.ts';
 import { UsageError } from '../common/failure.ts';
 import { parseCount } from '../common/options.ts';
 import { json, print, terminal, visible } from '../common/terminal.ts';
 import { table as formatTable } from './listing.ts';
 import { type CtlOptions, isJson, withClient } from './session.ts';
 
-interface TableOptions extends CtlOptions {
+interface TableOptions extends CtlOptions, AppFlags {
   readonly embedded?: string;
   readonly repair?: boolean;
   readonly tableNamespace?: string;
@@ -25,16 +26,16 @@ interface TableOptions extends CtlOptions {
 type Action = (client: Client, options: TableOptions, signal?: AbortSignal) => Promise<void>;
 
 export function tableCommand(): Command {
-  const table = new Command('table').description(
-    'inspect, check and repair the tables that applications create with client.table()',
-  );
+  const table = new Command('table')
+    .description('inspect, check and repair the tables that applications create with client.table()')
+    .addOption(appOption('tables'));
   const add = (name: string, description: string): Command => table.command(name).description(description);
   add('list', 'list the tables').action((_, command: Command) => run(command, listTables));
   add('describe', 'print the columns of a table with their stored defaults, and the state of its indexes')
     .argument('<table>', 'name of the table')
     .action((name: string, _, command: Command) =>
       run(command, async (client, options) => {
-        const info = await (await existingTable(client, name)).describe();
+        const info = await (await existingTable(client, tableNameOf(options, name))).describe();
         print(isJson(options) ? json(printableInfo(info)) : describeTable(info));
       }),
     );
@@ -47,14 +48,14 @@ export function tableCommand(): Command {
     .option('--cursor <cursor>', 'continue after the page that printed this cursor')
     .action((name: string, _, command: Command) => run(command, (client, options) => printRows(client, name, options)));
   add('migrations', 'list the migrations that applications have applied or begun with migrate()')
-    .option('--table-namespace <name>', 'list those of the applications that set this tableNamespace')
+    .addOption(new Option('--table-namespace <name>', 'former name of --app').hideHelp())
     .action((_, command: Command) => run(command, listMigrations));
   add('drop-index', 'drop an index, such as a unique index whose build failed; it takes about ten seconds')
     .argument('<table>', 'name of the table')
     .argument('<index>', 'name of the index')
     .action((name: string, index: string, _, command: Command) =>
       run(command, async (client, options) => {
-        const table = await existingTable(client, name);
+        const table = await existingTable(client, tableNameOf(options, name));
         if (!(await table.dropIndex(index))) {
           const names = (await table.describe()).indexes.map((one) => one.name);
           const hint = nameHint(index, names, 'indexes');
@@ -105,7 +106,7 @@ async function run(command: Command, action: Action): Promise<void> {
 }
 
 async function listTables(client: Client, options: TableOptions): Promise<void> {
-  const tables = await client.tables();
+  const tables = await tablesIn(client, tableNameOf(options, ''));
   const rows = tables.map(({ name, id, definition, indexes }) => [
     name,
     String(id),
@@ -125,7 +126,7 @@ async function listTables(client: Client, options: TableOptions): Promise<void> 
 async function listMigrations(client: Client, options: TableOptions): Promise<void> {
   const migrations = await migrationsIn(
     client,
-    options.tableNamespace === undefined ? '' : `${options.tableNamespace}/`,
+    options.tableNamespace === undefined ? tableNameOf(options, '') : `${options.tableNamespace}/`,
   );
   const rows = migrations.map(({ name, state, finishedAt, steps, current, error }) => [
     name,
@@ -135,7 +136,7 @@ async function listMigrations(client: Client, options: TableOptions): Promise<vo
     error ?? (current === null ? '' : `at ${current.step}, after ${plural(current.rows, 'row')}`),
   ]);
   if (isJson(options)) print(json(migrations));
-  else if (rows.length === 0) print('No migration has been applied. Each --table-namespace has its own.');
+  else if (rows.length === 0) print('No migration has been applied. Each --app has its own.');
   else print(formatTable(['NAME', 'STATE', 'FINISHED', 'STEPS DONE', 'NOTES'], rows));
 }
 
@@ -167,7 +168,7 @@ function describeTable({ definition, defaults = {}, indexes }: TableInfo): strin
 }
 
 async function printRows(client: Client, name: string, options: TableOptions): Promise<void> {
-  const table = await existingTable(client, name);
+  const table = await existingTable(client, tableNameOf(options, name));
   const { columns, primaryKey } = (await table.describe()).definition;
   let query = table.where(options.where === undefined ? {} : (parseCondition(options.where, columns) as never));
   for (const column of [options.orderBy ?? primaryKey].flat())
@@ -190,14 +191,14 @@ async function checkTables(
   options: TableOptions,
   signal?: AbortSignal,
 ): Promise<void> {
-  const existing = (await client.tables()).map(({ name }) => name);
+  const existing = (await tablesIn(client, tableNameOf(options, ''))).map(({ name }) => name);
   const unknown = names.find((name) => !existing.includes(name));
   if (unknown !== undefined) {
     throw new UsageError(`table "${unknown}" does not exist; the tables are: ${existing.join(', ') || 'none'}`);
   }
   const results: TableCheck[] = [];
   for (const name of names.length > 0 ? names : existing) {
-    const result = await (await client.table(name)).check({
+    const result = await (await client.table(tableNameOf(options, name))).check({
       repair: options.repair === true,
       ...(signal && { signal }),
     });

@@ -6,7 +6,14 @@ import { UsageError } from '../common/failure.ts';
 import { commandLine } from '../common/hint.ts';
 import { parseCount, parseThreads } from '../common/options.ts';
 import { print, printWarnings } from '../common/terminal.ts';
-import { describeGrants, type GrantFlags, type GrantJson, grantsOf, withGrantOptions } from '../ctl/grants.ts';
+import {
+  describeGrants,
+  type GrantFlags,
+  type GrantJson,
+  grantsOf,
+  isSameGrant,
+  withGrantOptions,
+} from '../ctl/grants.ts';
 import { PdApi } from '../ctl/pd-api.ts';
 import type { CtlOptions } from '../ctl/session.ts';
 import type { UserJson } from '../ctl/user.ts';
@@ -261,9 +268,10 @@ async function ensureUser(
     if (grants.length === 0) throw new UsageError("specify the user's permissions, for example with --read or --write");
     return await api.post<NewToken>('/users', { name, grants, common_names: [name] });
   }
-  const canonicalGrants = (list: readonly GrantJson[]): string =>
-    String(list.map(({ role, prefix }) => `${role} ${prefix.toLowerCase()}`).sort());
-  if (grants.length > 0 && canonicalGrants(grants) !== canonicalGrants(user.grants)) {
+  // A user may have been granted a namespace without its tables.
+  const isMissing = grants.some((one) => !one.isImplied && !user.grants.some((other) => isSameGrant(one, other)));
+  const isSurplus = user.grants.some((one) => !grants.some((other) => isSameGrant(one, other)));
+  if (grants.length > 0 && (isMissing || isSurplus)) {
     const present = (await describeGrants(api, user.grants, {})).join(', ');
     throw new UsageError(`the user ${name} already exists with other permissions (${present}): ${remedy}`);
   }

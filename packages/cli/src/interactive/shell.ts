@@ -7,6 +7,7 @@ import { inspect } from 'node:util';
 import { TesseraError } from '@tessera/base';
 import type { Database } from '@tessera/kv';
 import { Command } from 'commander';
+import { type AppFlags, appOption } from '../common/app-options.ts';
 import { addCredentialOptions, applyProfile, type CredentialFlags } from '../common/connection-options.ts';
 import { UsageError } from '../common/failure.ts';
 import { explainMasterKey, readStoreConfig } from '../common/open-directory.ts';
@@ -15,8 +16,7 @@ import { print, terminal } from '../common/terminal.ts';
 import { tlsOptions, tokenOf } from '../ctl/session.ts';
 import { given as defined } from '../server/config-file.ts';
 
-interface ShellOptions extends CredentialFlags {
-  readonly namespace?: string;
+interface ShellOptions extends CredentialFlags, AppFlags {
   readonly keyspace?: string;
   readonly create?: boolean;
   readonly storeConfig?: string;
@@ -41,7 +41,8 @@ export function shellCommand(): Command {
       '[location]',
       'the directory of an embedded database, :memory:, or a cluster URL (default: the cluster of the profile, or tessera://127.0.0.1:2379)',
     )
-    .option('--namespace <name>', 'namespace of the entries, locks and queues (default: "default")')
+    .addOption(appOption('data'))
+    .option('--namespace <name>', 'namespace of only the entries, locks and queues (default: "default")')
     .option('--keyspace <name>', 'keyspace, which selects API V2')
     .option('--create', 'create the embedded database if the directory contains none')
     .addOption(storeConfigOption())
@@ -67,6 +68,8 @@ async function runShell(given: string | undefined, flags: ShellOptions, command:
   }
   const { open } = await import('@tessera/kv');
   const { namespace } = options;
+  const isNamed = namespace !== undefined || /[?&](app|namespace)=/.test(location);
+  const app = isNamed && command.getOptionValueSource('app') !== 'cli' ? undefined : options.app;
   const inherited = options.keyspace ?? (options.apiVersion === '2' ? 'DEFAULT' : undefined);
   const keyspace =
     /[?&]keyspace=/.test(location) && command.getOptionValueSource('keyspace') !== 'cli' ? undefined : inherited;
@@ -76,6 +79,7 @@ async function runShell(given: string | undefined, flags: ShellOptions, command:
   if (isCluster && options.storeConfig !== undefined) throw new UsageError('--store-config requires a directory');
   const credentials = defined({ tls: tlsOptions(options), token: tokenOf(options) });
   await using db = await open(location, {
+    app,
     namespace,
     keyspace,
     staysWithV1: options.apiVersion === '1',

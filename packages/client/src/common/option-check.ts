@@ -222,3 +222,9 @@ export function checkChoice(option: string, value: unknown, choices: readonly st
 function normalized(name: string): string {
   return name.toLowerCase().replace(/[-_]/g, '');
 }
+
+/** The name of a namespace that has tables, whose stored names are `NAMESPACE/NAME`. */
+export const APP_NAME: Rule = rule(
+  (value) => typeof value === 'string' && /^[^/]+$/.test(value),
+  'a non-empty string without "/"',
+);

@@ -5,8 +5,11 @@ import type { LiveTable } from './catalog/live-table.ts';
 import type { PlainRow } from './definition/layout.ts';
 import { TableChangedError } from './definition/table-errors.ts';
 
-/** Options of `table.watch()`. They have the same meaning as in `client.watch()`. */
-export type TableWatchOptions = Omit<WatchOptions, keyof WatchRange | 'previous'>;
+/** Options of `table.watch()`. All but `prefix` have the same meaning as in `client.watch()`. */
+export type TableWatchOptions<Prefix = never> = Omit<WatchOptions, keyof WatchRange | 'previous'> & {
+  /** Reports only the rows whose primary key begins with these values, such as `[tenant]`. Default: all rows. */
+  readonly prefix?: Prefix | undefined;
+};
 
 /**
  * The change of one row. All changes of a transaction have the same `commitTs`. A `gap` means that any rows may have

@@ -36,11 +36,14 @@ import type {
   ColumnName,
   Columns,
   Key,
+  KeyPrefix,
   NewRow,
+  OptionalName,
   PrimaryKey,
   Row,
   TableTtl,
 } from './definition/definition.ts';
+import type { Patch } from './definition/filter.ts';
 import { type Assignments, type Layout, type PlainRow, sizeBytesOf } from './definition/layout.ts';
 import type { StoredTable } from './definition/stored-table.ts';
 import { tableOf, ttlOf } from './definition/table-definition.ts';
@@ -69,17 +72,24 @@ import { deleteExpired, startSweeper } from './write/expiry.ts';
 import { NewRows } from './write/row-insert.ts';
 import { readRowsAhead, writeRows } from './write/row-writer.ts';
 
+/** A batch holds its old rows in memory, and is repeated if it conflicts with a writer. */
+const DELETE_BATCH_ROWS = 128;
 const NO_OPTIONS: CallOptions = {};
 const USE_WITHIN = 'use within(txn) for a transaction';
 const USE_ARRAY = `pass several rows as one array, and ${USE_WITHIN}`;
 const USE_LIMITS = 'its options are signal and timeoutMs';
-const WATCH_RULES = { from: true, order: true, maxBufferBytes: true, signal: CALL_RULES.signal } as const;
+const WATCH_RULES = { prefix: true, from: true, order: true, maxBufferBytes: true, signal: CALL_RULES.signal } as const;
 const USE_KEY = 'write a key of several columns as an array, and use where() or getMany() for several rows';
 
 type Reader = Transaction | Snapshot;
 
 /** A table whose columns are not known at compile time, as `client.table(name)` returns it. */
 export type AnyTable = Table<Columns, PrimaryKey<Columns>, string>;
+
+/** The table that a definition opens, as in `TableOf<typeof definition>`. */
+export type TableOf<D> = D extends { readonly columns: infer C extends Columns; readonly primaryKey: infer P }
+  ? Table<C, Extract<P, PrimaryKey<C>>, OptionalName<D> & ColumnName<C>>
+  : never;
 
 /**
  * Each write is a transaction of its own, which is retried after a write conflict, and each query reads one snapshot.
@@ -279,9 +289,20 @@ export class Table<C extends Columns, P extends PrimaryKey<C>, O extends ColumnN
   }
 
   /**
-   * Changes columns of one row. `{ views: { increment: 1 } }` adds to a number. The primary key cannot be changed.
-   * Returns whether the row exists, or with `returning` the changed row or undefined.
+   * Changes columns of one row. Only `op.increment` adds to a number, so values may come from a request. The primary key
+   * cannot be changed. Returns whether the row exists, or with `returning` the changed row or undefined.
    */
+  async patch<const R extends Returning<C> = false>(
+    key: Key<C, P>,
+    changes: Patch<C>,
+    options?: TableWriteOptions<R>,
+  ): Promise<R extends false ? boolean : Returned<C, R> | undefined> {
+    checkCall('patch', arguments, 2);
+    const assignments = this.#context.live.cachedLayout.parseChanges(changes as PlainRow, 'patch');
+    return (await this.#change('patch', key, assignments, options)) as never;
+  }
+
+  /** Like {@link Table.patch}, but the plain object `{ increment: 1 }` adds to a number, also if a request has sent it. */
   async update<const R extends Returning<C> = false>(
     key: Key<C, P>,
     changes: Changes<C>,
@@ -299,6 +320,40 @@ export class Table<C extends Columns, P extends PrimaryKey<C>, O extends ColumnN
   ): Promise<R extends false ? boolean : Returned<C, R> | undefined> {
     checkCall('delete', arguments, 1, USE_KEY);
     return (await this.#change('delete', key, undefined, options)) as never;
+  }
+
+  /**
+   * Deletes the rows whose primary key begins with these values, such as those of one tenant, and returns their number.
+   * Outside a transaction it commits in batches, so there may be any number of rows. Call it again after a failure.
+   */
+  async deletePrefix(prefix: KeyPrefix<C, P>, options?: CallOptions): Promise<number> {
+    checkCall('deletePrefix', arguments, 1, 'pass the values as one array');
+    const context = this.#context;
+    const { primary } = context.live.cachedLayout;
+    const values: readonly unknown[] = prefix;
+    context.live.cachedLayout.rowKeyPrefix(values);
+    if (values.length === 0) throw new InvalidArgumentError('deletePrefix: the empty prefix would delete every row');
+    const checked = optionsOf('deletePrefix', options, CALL_RULES, USE_WITHIN);
+    const names = primary.map(({ name }) => name);
+    const condition = Object.fromEntries(values.map((value, i) => [names[i], { '=': value }]));
+    const selected = (this as unknown as AnyTable).where(condition);
+    if (this.#txn !== undefined) return await selected.delete(checked);
+    context.txn.core.noteStandaloneWrite(`a write to the table ${context.live.name}`);
+    return await this.#call('deletePrefix', checked, async (limits) => {
+      let deleted = 0;
+      for await (const rows of selected.select(...names).pages(limits)) {
+        while (rows.length > 0) {
+          const changes = rows
+            .splice(0, context.txn.core.batchSize(DELETE_BATCH_ROWS))
+            .map((row) => changeOf(this.#handleOf(names.map((name) => row[name])), undefined));
+          const { outcomes } = await runWrite(context, undefined, limits, (txn) =>
+            writeRows(txn, context.live, changes, timeOf(context, txn), limits),
+          );
+          deleted += outcomes.filter(({ before }) => before !== undefined).length;
+        }
+      }
+      return deleted;
+    });
   }
 
   async #change(
@@ -349,11 +404,13 @@ export class Table<C extends Columns, P extends PrimaryKey<C>, O extends ColumnN
    * Streams the committed changes of rows in commit order, each with the old and the new row. An expired row is
    * reported when it is deleted or replaced.
    */
-  watch(options?: TableWatchOptions): TableWatch<Row<C>> {
+  watch(options?: TableWatchOptions<KeyPrefix<C, P>>): TableWatch<Row<C>> {
     checkCall('watch', arguments, 0);
     const { client, live } = this.#context;
     const checked = optionsOf('watch', options, WATCH_RULES, `its options are ${Object.keys(WATCH_RULES).join(', ')}`);
-    return new TableWatch(client.watch({ ...checked, prefix: live.cachedLayout.rowPrefix, previous: true }), live);
+    const { prefix: values = [] } = checked;
+    const prefix = live.cachedLayout.rowKeyPrefix(values);
+    return new TableWatch(client.watch({ ...checked, prefix, previous: true }), live);
   }
 
   // Schema changes and maintenance
@@ -517,7 +574,10 @@ export async function listTables(
   client: TableClient,
   txn: TxnContext,
   options: CallOptions | undefined,
+  prefix = '',
 ): Promise<TableInfo[]> {
   const checked = optionsOf('tables', options, CALL_RULES, USE_LIMITS);
-  return (await limited(txn.env.clock, 'tables', checked, (limits) => storedTables(client, limits))).map(infoOf);
+  return (await limited(txn.env.clock, 'tables', checked, (limits) => storedTables(client, limits, prefix))).map(
+    infoOf,
+  );
 }

@@ -253,11 +253,11 @@ async function locate(text: string): Promise<Location> {
   if (location.kind === 'directory' && !isProfile(location.path))
     return { name: resolve(location.path), open: (options) => openOrCreate(location.path, options) };
   const { loadProfile } = await import('@tessera/client/profile');
-  const options: ProfileOptions & { readonly namespace?: string } =
+  const options: ProfileOptions & { readonly app?: string; readonly namespace?: string } =
     location.kind === 'directory'
       ? await loadProfile(location.path)
       : { ...location, pdEndpoints: location.endpoints ?? [] };
-  const { pdEndpoints, keyspace = 'DEFAULT', namespace, tls, token } = options;
+  const { pdEndpoints, keyspace = 'DEFAULT', app, namespace = app, tls, token } = options;
   if (keyspace !== 'DEFAULT' || namespace !== undefined)
     throw new UsageError(`a copy covers a whole database, so ${text} must not select a keyspace or a namespace`);
   const connection = { pdEndpoints, ...(tls && { tls }), ...(token !== undefined && { token }), timeoutMs: CONNECT_MS };

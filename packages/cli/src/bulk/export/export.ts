@@ -1,21 +1,22 @@
-/** `tessera export` writes the key-value pairs of a snapshot to a CSV, TSV, JSON or hexadecimal file. */
+/** `tessera export` writes key-value pairs, entries or rows of a snapshot to a CSV, TSV, JSON or hexadecimal file. */
 import { formatSize, plural, prefixEnd, utf8 } from '@tessera/base';
 import type { Client } from '@tessera/client';
 import { Command, Option } from 'commander';
+import { type AppFlags, appOption, entryNamespaceOf, namespaceOption, tableNameOf } from '../../common/app-options.ts';
 import { UsageError } from '../../common/failure.ts';
 import { terminal } from '../../common/terminal.ts';
 import { type DatabaseOptions, withDatabase, withDatabaseOptions } from '../database.ts';
 import { warnIfInDatabase } from '../destination.ts';
 import { FORMATS, type Format, formatOfName } from '../formats/formats.ts';
 import { progressBar } from '../progress.ts';
-import { createEncoder, type Encoder, type EncoderOptions } from './export-encoder.ts';
+import { createEncoder, type EncoderOptions } from './export-encoder.ts';
 import { OutputFile } from './output-file.ts';
 
 const PAGE_PAIRS = 2000;
 /** Encoded records are written in chunks of about this many characters. */
 const WRITE_LENGTH = 256 * 1024;
 
-interface ExportFlags extends DatabaseOptions, EncoderOptions {
+interface ExportFlags extends DatabaseOptions, EncoderOptions, AppFlags {
   readonly table?: string;
   readonly raw?: boolean;
   readonly format?: Format;
@@ -24,12 +25,23 @@ interface ExportFlags extends DatabaseOptions, EncoderOptions {
   readonly end?: string;
 }
 
-type Pairs = AsyncIterable<{ readonly key: Uint8Array; readonly value: Uint8Array }>;
+interface Pair {
+  readonly key: Uint8Array;
+  readonly value: Uint8Array;
+}
+
+interface Text<T> {
+  readonly header: string;
+  encode(item: T): string;
+  finish(): string;
+}
 
 export function exportCommand(): Command {
   const formatHelp = 'file format (default: from the file name, otherwise pairs, which is hexadecimal)';
   const command = new Command('export')
-    .description('write the key-value pairs or the table rows of a consistent snapshot to a file')
+    .description(
+      'write the entries of an application, the rows of a table or the key-value pairs of a consistent snapshot to a file',
+    )
     .argument('<file>', 'a new file, compressed if its name ends in .gz or .zst; - is standard output')
     .addOption(
       new Option('--table <name>', 'export the rows of this table (default format: jsonl)').conflicts([
@@ -41,7 +53,10 @@ export function exportCommand(): Command {
     )
     .option('--raw', 'export keys of the raw KV API, which has no snapshots')
     .addOption(new Option('--format <format>', formatHelp).choices(FORMATS))
-    .option('--prefix <key>', 'export only the keys with this prefix')
+    .option(
+      '--prefix <key>',
+      'export only the keys with this prefix, which for entries is a JSON array such as ["users"]',
+    )
     .option('--start <key>', 'first key of the range (inclusive)')
     .option('--end <key>', 'end of the range (exclusive)')
     .option(
@@ -50,52 +65,93 @@ export function exportCommand(): Command {
       parseColumns,
     )
     .option('--no-escape-formulas', 'do not put an apostrophe before CSV fields that start with =, +, - or @')
-    .option('--bom', 'start a CSV file with a byte order mark, by which Excel recognizes UTF-8');
+    .option('--bom', 'start a CSV file with a byte order mark, by which Excel recognizes UTF-8')
+    .addOption(appOption('entries, or the --table,'))
+    .addOption(namespaceOption());
   return withDatabaseOptions(command).action(async (path: string, options: ExportFlags) => {
     const { table } = options;
     if (path !== '-') await warnIfInDatabase(path);
-    if (table !== undefined) return await (await import('./table-export.ts')).exportTable(table, path, options);
+    if (table !== undefined)
+      return await (await import('./table-export.ts')).exportTable(tableNameOf(options, table), path, options);
+    const namespace = entryNamespaceOf(command, ['prefix', 'format']);
+    if (namespace !== undefined) return await exportEntries(namespace, path, options);
     if (options.prefix !== undefined && (options.start ?? options.end) !== undefined) {
       throw new UsageError('--prefix cannot be combined with --start or --end');
     }
     const encoder = createEncoder(options.format ?? formatOfName(path) ?? 'pairs', options);
     await withDatabase(
       { ...options, detectFor: options.raw === true ? 'raw' : 'transactional' },
-      async (client, signal) => await writeFile(path, await scan(client, options), encoder, signal),
+      async (client, signal) => {
+        const finish = (): string => encoder.finish((message) => terminal.err(`warning: ${message}\n`));
+        const encode = ({ key, value }: Pair): string => encoder.encode(key, value);
+        const source = await scan(client, options);
+        const { count, bytes } = await writeFile(path, source, { header: encoder.header, encode, finish }, signal);
+        terminal.err(`${plural(count, 'pair')}, ${formatSize(bytes)}\n`);
+        if (count > 0) return;
+        const advice = options.raw === true ? '' : '; for the entries of open(), add --app NAME or --namespace default';
+        terminal.err(`warning: no key was found, so nothing was exported${advice}\n`);
+      },
       'nothing was exported',
     );
   });
 }
 
-async function writeFile(path: string, source: Pairs, encoder: Encoder, signal: AbortSignal): Promise<void> {
+async function exportEntries(namespace: string, path: string, options: ExportFlags): Promise<void> {
+  const format = options.format ?? formatOfName(path) ?? 'jsonl';
+  if (format !== 'jsonl')
+    throw new UsageError(`entries are written as JSON Lines, so name the file .jsonl, not .${format}`);
+  const { parsePrefix } = await import('../formats/entry-lines.ts');
+  const { entryLines } = await import('./entry-export.ts');
+  const prefix = options.prefix === undefined ? [] : parsePrefix(options.prefix);
+  await withDatabase(
+    // In API V2, entries are always in a keyspace, as raw keys are.
+    { ...options, detectFor: 'raw' },
+    async (client, signal) => {
+      const lines = { header: '', encode: (line: string) => line, finish: () => '' };
+      const { count, bytes } = await writeFile(path, entryLines(client, namespace, prefix), lines, signal);
+      terminal.err(`${plural(count, 'entry', 'entries')}, ${formatSize(bytes)}\n`);
+      if (count > 0) return;
+      const where = options.prefix === undefined ? '' : ` whose keys continue after the whole parts ${options.prefix}`;
+      terminal.err(`warning: the namespace "${namespace}" has no entries${where}, so nothing was exported\n`);
+    },
+    'nothing was exported',
+  );
+}
+
+async function writeFile<T>(
+  path: string,
+  source: AsyncIterable<T>,
+  encoder: Text<T>,
+  signal: AbortSignal,
+): Promise<{ count: number; bytes: number }> {
   const file = new OutputFile(path);
   const bar = progressBar('export');
-  let [pairs, bytes] = [0, 0];
+  let [count, bytes] = [0, 0];
   const write = async (text: string): Promise<void> => {
     signal.throwIfAborted();
     bytes += Buffer.byteLength(text);
     await file.write(text);
-    bar.update({ done: pairs, total: pairs, bytes });
+    bar.update({ done: count, total: count, bytes });
   };
   try {
     let chunk = encoder.header;
-    for await (const { key, value } of source) {
-      pairs++;
-      chunk += encoder.encode(key, value);
+    for await (const item of source) {
+      count++;
+      chunk += encoder.encode(item);
       if (chunk.length < WRITE_LENGTH) continue;
       await write(chunk);
       chunk = '';
     }
-    await write(chunk + encoder.finish((message) => terminal.err(`warning: ${message}\n`)));
+    await write(chunk + encoder.finish());
     await file.finish();
   } finally {
     bar.stop();
     file.discard();
   }
-  terminal.err(`${plural(pairs, 'pair')}, ${formatSize(bytes)}\n`);
+  return { count, bytes };
 }
 
-async function scan(client: Client, { raw, prefix, start, end }: ExportFlags): Promise<Pairs> {
+async function scan(client: Client, { raw, prefix, start, end }: ExportFlags): Promise<AsyncIterable<Pair>> {
   const after = prefix === undefined ? new Uint8Array(0) : prefixEnd(utf8(prefix));
   const [first, last] = [prefix ?? start, after.length > 0 ? after : end];
   const range = {

@@ -62,6 +62,7 @@ export async function exportTable(name: string, path: string, options: TableExpo
         file.discard();
       }
       terminal.err(`${plural(rows, 'row')}, ${formatSize(bytes)}\n`);
+      if (rows === 0) terminal.err(`warning: the table ${shown(name)} has no rows, so nothing was exported\n`);
     },
     'nothing was exported',
   );

@@ -4,7 +4,8 @@
  */
 // biome-ignore-all lint/style/noRestrictedGlobals: a Date is a column value here, not the clock
 import { fromHex, isDate, parseUserJson, toHex } from '@tessera/base';
-import type { AnyTable, Client, Columns } from '@tessera/client';
+import type { AnyTable, Client, Columns, TableInfo } from '@tessera/client';
+import { tablesIn } from '@tessera/client/extension';
 import { UsageError } from '../../common/failure.ts';
 import { fieldText, isJsonObject, parseKeepingNumbers } from './exact-json.ts';
 import { shown, shownNames } from './records.ts';
@@ -64,8 +65,14 @@ export function baseType(type: string): string {
 }
 
 /** Rejects with a UsageError that lists the tables if there is none with this name. */
+/** Lists the tables in the namespace of the table `name`, whose user may list no others. */
+export async function tablesNear(client: Client, name: string): Promise<TableInfo[]> {
+  const prefix = name.slice(0, name.indexOf('/') + 1);
+  return (await tablesIn(client, prefix)).map((table) => ({ ...table, name: prefix + table.name }));
+}
+
 export async function existingTable(client: Client, name: string): Promise<AnyTable> {
-  const names = (await client.tables()).map((table) => table.name);
+  const names = (await tablesNear(client, name)).map((table) => table.name);
   if (names.includes(name)) return await client.table(name);
   throw new UsageError(
     `table "${name}" does not exist; the tables are: ${names.join(', ') || 'none'}. Create it first, or pass --definition to import`,

@@ -4,6 +4,7 @@ import { basename } from 'node:path';
 import type { Pair } from '@tessera/backup';
 import { fromHex } from '@tessera/base';
 import { UsageError } from '../../common/failure.ts';
+import { terminal } from '../../common/terminal.ts';
 import { csvRecords } from '../formats/csv-records.ts';
 import { FORMATS, type Format, formatOfName } from '../formats/formats.ts';
 import { HexParser, looksLikeHexPairs } from '../formats/hex-records.ts';
@@ -74,6 +75,11 @@ export class ImportSource {
       const format = await this.#formatOf(path, file);
       for await (const records of this.#records(file, format)) {
         signal?.throwIfAborted();
+        if (this.pairs === 0 && this.#key === KEY && records[0]?.json?.startsWith('{"key":[')) {
+          terminal.err(
+            `warning: ${file.name} looks like exported entries, which open() finds only if you import them with --app or --namespace\n`,
+          );
+        }
         yield records.map((record) => {
           const pair =
             format === 'pairs'

@@ -6,6 +6,7 @@ import { formatSize, parseSize, plural } from '@tessera/base';
 import type { Client } from '@tessera/client';
 import { inKeyspace, keyLayoutOf } from '@tessera/client/extension';
 import { Command, Option } from 'commander';
+import { type AppFlags, appOption, entryNamespaceOf, namespaceOption, tableNameOf } from '../../common/app-options.ts';
 import { isV1KeyInV2, needsKeyspace } from '../../common/connect-detecting.ts';
 import { UsageError } from '../../common/failure.ts';
 import { parsePositive } from '../../common/options.ts';
@@ -25,7 +26,9 @@ const MIB = 1024 * 1024;
 /** A record must fit in a string, and V8 limits strings to just under twice this length. */
 const RECORD_SIZE_OPTION_MAX = 256 * MIB;
 
-interface ImportFlags extends DatabaseOptions, SourceOptions, NotationOptions {
+const ENTRY_FLAGS = ['format', 'encoding', 'skipLines', 'strict', 'maxRecordSize', 'allowDuplicates', 'dryRun', 'json'];
+
+interface ImportFlags extends DatabaseOptions, SourceOptions, NotationOptions, AppFlags {
   readonly table?: string;
   readonly definition?: string;
   readonly skipColumns?: string;
@@ -37,7 +40,9 @@ interface ImportFlags extends DatabaseOptions, SourceOptions, NotationOptions {
 
 export function importCommand(): Command {
   const command = new Command('import')
-    .description('load key-value pairs or the rows of a table from CSV, TSV, JSON or files written by tessera export')
+    .description(
+      'load the entries of an application, the rows of a table or key-value pairs from CSV, TSV, JSON or files written by tessera export',
+    )
     .argument('<files...>', 'data files, optionally compressed with gzip or Zstandard; - is standard input')
     .addOption(
       new Option('--table <name>', 'upsert the records as rows of this table').conflicts([
@@ -121,11 +126,17 @@ export function importCommand(): Command {
       parseRecordSize,
     )
     .option('--ttl <seconds>', 'time to live of the imported keys; requires --raw')
-    .option('--dry-run', 'print the key-value pairs or rows as JSON Lines and write nothing')
-    .option('--json', 'print the result as JSON');
+    .option('--dry-run', 'print the key-value pairs, entries or rows as JSON Lines and write nothing')
+    .option('--json', 'print the result as JSON')
+    .addOption(appOption('entries, or the --table,'))
+    .addOption(namespaceOption());
   return withDatabaseOptions(command).action(async (paths: readonly string[], options: ImportFlags) => {
     const { table } = options;
-    if (table !== undefined) return await (await import('./table-import.ts')).importTable(table, paths, options);
+    if (table !== undefined)
+      return await (await import('./table-import.ts')).importTable(tableNameOf(options, table), paths, options);
+    const namespace = entryNamespaceOf(command, ENTRY_FLAGS);
+    if (namespace !== undefined)
+      return await (await import('./entry-import.ts')).importEntries(namespace, paths, options);
     if ((options.definition ?? options.skipColumns) !== undefined)
       throw new UsageError('--definition and --skip-columns require --table');
     const flag = notationFlagIn(options);

@@ -20,7 +20,7 @@ import { fieldText, isJsonObject, parseKeepingNumbers } from '../formats/exact-j
 import { formatOfName } from '../formats/formats.ts';
 import { JsonParser } from '../formats/json-records.ts';
 import { type SourceRecord, shown, shownNames, Warnings } from '../formats/records.ts';
-import { baseType, existingTable, jsonRow, jsonValue, parseValue } from '../formats/table-values.ts';
+import { baseType, existingTable, jsonRow, jsonValue, parseValue, tablesNear } from '../formats/table-values.ts';
 import { isSameName, tidy } from '../formats/template.ts';
 import { TextFile } from '../formats/text-file.ts';
 import { FileNotation, type NotationOptions, notationFlagIn } from '../notation/file-notation.ts';
@@ -72,7 +72,7 @@ export async function importTable(name: string, paths: readonly string[], option
   await withDatabase(
     { ...options, createIfMissing: given !== undefined, detectFor: 'transactional' },
     async (client, signal) => {
-      const stored = (await client.tables()).find((one) => one.name === name);
+      const stored = (await tablesNear(client, name)).find((one) => one.name === name);
       const defaults = (stored ?? given)?.defaults;
       const definition = given?.definition ?? (await (await existingTable(client, name)).describe()).definition;
       const source = surveyed ?? (await sourceOf({ definition, ...(defaults && { defaults }) }, signal));

@@ -5,7 +5,14 @@
  * Every program loads this module at its start, so it must not import the codecs of rows.
  */
 import { concatBytes, fromUtf8, nameHint, SINCE, utf8 } from '@tessera/base';
-import { tablePrefix } from '@tessera/codec';
+import {
+  CATALOG_ID,
+  DEFINITION_PREFIX,
+  namespaceOfTable,
+  TABLE_BLOCK_IDS,
+  tableBlockOf,
+  tablePrefix,
+} from '@tessera/codec';
 import { observeReads, reportRange } from '../../common/read-observer.ts';
 import type { StoreRange } from '../../routing/fan-out.ts';
 import type { CallOptions } from '../../routing/router.ts';
@@ -13,22 +20,19 @@ import type { Snapshot } from '../../txn/snapshot.ts';
 import type { Transaction } from '../../txn/transaction.ts';
 import type { IndexState, StoredIndex, StoredTable } from '../definition/stored-table.ts';
 import { TableChangedError } from '../definition/table-errors.ts';
-import { NO_WRITER, rangeOfPrefix, rowPrefix, writerKey } from '../definition/table-keys.ts';
+import { metadataKey, NO_WRITER, rangeOfPrefix, rowPrefix, writerKey } from '../definition/table-keys.ts';
 import type { TableClient } from './table-client.ts';
 
-const CATALOG_ID = 2 ** 40;
 const LAST_ID = concatBytes(rowPrefix(CATALOG_ID), utf8('#'));
 
 /** The keys of the catalog and of all tables. */
 export const TABLE_KEYS: StoreRange = { start: tablePrefix(CATALOG_ID), end: tablePrefix(2 * CATALOG_ID) };
-/** The key of a definition is this prefix, followed by the name of the table. */
-export const DEFINITION_PREFIX: Uint8Array = keyOf('');
 /** The name of the table that records migrations, after the prefix of a table namespace. */
 export const LOG_TABLE = 'tessera_migrations';
 export type { StoredTable };
 
 function keyOf(name: string): Uint8Array {
-  return concatBytes(rowPrefix(CATALOG_ID), utf8(`/${name}`));
+  return concatBytes(DEFINITION_PREFIX, utf8(name));
 }
 
 /** Notifies a migration that its code has inspected a definition. Reads of single catalog keys only renew leases. */
@@ -38,7 +42,7 @@ export function reportDefinitionRead(name: string): void {
 
 /** Stores a new table under the next ID. */
 export async function createStored(txn: Transaction, wanted: StoredTable): Promise<StoredTable> {
-  const table = { ...wanted, id: await allocateTableIds(txn, 1) };
+  const table = { ...wanted, id: await allocateTableId(txn, wanted.name) };
   await writeStored(txn, table);
   await txn.put(writerKey(table.id), NO_WRITER);
   return table;
@@ -57,22 +61,53 @@ export function writeStored(txn: Transaction, table: StoredTable): Promise<void>
   return txn.put(keyOf(table.name), JSON.stringify({ ...table, primaryKey }));
 }
 
-export function decodeStored(value: Uint8Array): StoredTable {
+/** `name` comes from the key. The user of a namespace can write any name into a value, but only its own keys. */
+export function decodeStored(name: string, value: Uint8Array): StoredTable {
   const table = JSON.parse(fromUtf8(value)) as StoredTable;
-  return { ...table, primaryKey: table.primaryKey.filter((name) => name !== OLD_CLIENT_FENCE) };
+  return { ...table, name, primaryKey: table.primaryKey.filter((column) => column !== OLD_CLIENT_FENCE) };
 }
 
-/** Reserves `count` consecutive table IDs, and returns the first. */
-export async function allocateTableIds(txn: Transaction, count: number): Promise<number> {
-  const stored = await txn.get(LAST_ID);
-  const last = stored === undefined ? CATALOG_ID : Number(fromUtf8(stored));
-  await txn.put(LAST_ID, String(last + count));
-  return last + 1;
+/** The namespace that has taken a block of table IDs, and the number of IDs that it has used. */
+interface TableBlock {
+  readonly namespace: string;
+  readonly used: number;
+}
+
+const blockKey = (namespace: string): Uint8Array => metadataKey(tableBlockOf(namespace), 'block');
+
+/** Returns the state of the block to which `namespace` hashes, which may belong to another namespace. */
+export async function readBlock(from: Pick<Snapshot | Transaction, 'get'>, namespace: string): Promise<TableBlock> {
+  const stored = await from.get(blockKey(namespace));
+  return stored === undefined ? { namespace, used: 0 } : (JSON.parse(fromUtf8(stored)) as TableBlock);
+}
+
+/** Reserves the ID of a new table: in the block of its namespace, or else from the counter that all tables share. */
+export async function allocateTableId(txn: Transaction, name: string): Promise<number> {
+  const namespace = namespaceOfTable(name);
+  if (namespace !== undefined) {
+    const block = await readBlock(txn, namespace);
+    const used = block.used + 1;
+    // The namespace's own user may write the record, and must not be able to direct an administrator out of the block.
+    if (block.namespace === namespace && Number.isInteger(used) && used > 0 && used < TABLE_BLOCK_IDS) {
+      await txn.put(blockKey(namespace), JSON.stringify({ namespace, used }));
+      return tableBlockOf(namespace) + used;
+    }
+  }
+  const id = (await lastSharedId(txn)) + 1;
+  await txn.put(LAST_ID, String(id));
+  return id;
+}
+
+/** Returns the highest ID that the shared counter has given out. */
+export async function lastSharedId(from: Pick<Snapshot | Transaction, 'get'>): Promise<number> {
+  const stored = await from.get(LAST_ID);
+  return stored === undefined ? CATALOG_ID : Number(fromUtf8(stored));
 }
 
 /** Whether a table has ever been created, even if it was dropped later. */
 export async function hasCatalog(snapshot: Snapshot): Promise<boolean> {
-  return (await snapshot.get(LAST_ID)) !== undefined;
+  for await (const _ of snapshot.scan({ ...TABLE_KEYS, limit: 1, keyOnly: true })) return true;
+  return false;
 }
 
 /** Removes and stores definitions as they are, for a restore. */
@@ -91,7 +126,7 @@ export async function readStored(
   options: CallOptions = {},
 ): Promise<StoredTable | undefined> {
   const stored = await from.get(keyOf(name), options);
-  return stored && decodeStored(stored);
+  return stored && decodeStored(name, stored);
 }
 
 /**
@@ -99,22 +134,22 @@ export async function readStored(
  * catalog cannot be read, as for a user who may not list the tables.
  */
 export async function tableHint(client: TableClient, name: string, options: CallOptions = {}): Promise<string> {
-  // A migration that catches the error must not count as having read all definitions.
-  const tables = await observeReads(undefined, () => storedTables(client, options)).catch(() => undefined);
-  if (tables === undefined) return '';
   const namespace = name.slice(0, name.indexOf('/') + 1);
+  // A migration that catches the error must not count as having read all definitions.
+  const tables = await observeReads(undefined, () => storedTables(client, options, namespace)).catch(() => undefined);
+  if (tables === undefined) return '';
   const names = tables
-    .filter((table) => table.name.startsWith(namespace) && !table.name.endsWith(LOG_TABLE))
+    .filter((table) => !table.name.endsWith(LOG_TABLE))
     .map((table) => table.name.slice(namespace.length));
   return `; ${nameHint(name.slice(namespace.length), names, 'tables')}`;
 }
 
-/** The definitions of all tables, ordered by name. */
-export async function storedTables(client: TableClient, options: CallOptions): Promise<StoredTable[]> {
+/** The definitions of the tables whose names begin with `prefix`, ordered by name. */
+export async function storedTables(client: TableClient, options: CallOptions, prefix = ''): Promise<StoredTable[]> {
   const snapshot = await client.snapshot(undefined, options);
   const tables: StoredTable[] = [];
-  for await (const { value } of snapshot.scan({ ...options, ...rangeOfPrefix(keyOf('')) })) {
-    tables.push(decodeStored(value));
+  for await (const { key, value } of snapshot.scan({ ...options, ...rangeOfPrefix(keyOf(prefix)) })) {
+    tables.push(decodeStored(fromUtf8(key.subarray(DEFINITION_PREFIX.length)), value));
   }
   return tables;
 }

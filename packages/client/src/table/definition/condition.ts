@@ -13,6 +13,7 @@ import { InvalidArgumentError } from '../../common/errors.ts';
 import { show } from '../../common/option-check.ts';
 import type { Column } from './column.ts';
 import type { Columns, ValueOf } from './definition.ts';
+import { Comparison } from './filter.ts';
 import type { Layout, Values } from './layout.ts';
 
 type Comparisons<V> = {
@@ -78,6 +79,8 @@ export function termsOf(condition: unknown, layout: Layout): Term[] {
 }
 
 function addTests(terms: Term[], column: Column, wanted: unknown): void {
+  if (wanted instanceof Comparison)
+    throw new InvalidArgumentError(`column ${column.name}: pass the operators of op to filter(), not to where()`);
   if (!isPlain(wanted)) {
     terms.push(testOf(column, '=', wanted));
     return;

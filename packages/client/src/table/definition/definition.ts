@@ -57,6 +57,19 @@ export function jsonColumn(options?: { readonly nullable: true }): string {
   return options?.nullable === true ? 'json?' : 'json';
 }
 
+/** The type of a `text` column whose values have the TypeScript type `V`. See {@link textColumn}. */
+export type TextColumn<V, T extends 'text' | 'text?' = 'text'> = T & { readonly $value: V };
+
+/**
+ * Declares a `text` column with a narrower TypeScript type, as in `status: textColumn<'new' | 'paid'>()`. The type is
+ * not checked at run time, and is not stored.
+ */
+export function textColumn<V extends string>(): TextColumn<V>;
+export function textColumn<V extends string>(options: { readonly nullable: true }): TextColumn<V | null, 'text?'>;
+export function textColumn(options?: { readonly nullable: true }): string {
+  return options?.nullable === true ? 'text?' : 'text';
+}
+
 type PlainValue<T extends string> = T extends 'int' | 'real' | 'duration'
   ? number
   : T extends 'bigint'
@@ -81,13 +94,40 @@ export type ValueOf<T extends string> = T extends { readonly $value: infer V }
 
 type NullableName<C extends Columns> = { [N in keyof C]: C[N] extends `${string}?` ? N : never }[keyof C];
 
-/** A row as it is returned by reads. */
-export type Row<C extends Columns> = { -readonly [N in keyof C]: ValueOf<C[N]> };
+/** What the types of rows are made from: the type of a definition, or that of its `columns`. */
+export type Shape = Columns | { readonly columns: Columns };
+
+/**
+ * The columns of a {@link Shape}. Unknown columns may have any key, because TypeScript falls back to them in code that
+ * is generic in `C`, where `keyof C` must be able to index `Row<C>`.
+ */
+export type ColumnsOf<S extends Shape> = S extends { readonly columns: infer C extends Columns }
+  ? C
+  : string extends keyof S
+    ? Readonly<Record<PropertyKey, Extract<S, Columns>[string]>>
+    : Extract<S, Columns>;
+
+/** The columns to which a definition gives a default or a generator. */
+export type OptionalName<S> = S extends { readonly columns: infer C extends Columns }
+  ?
+      | ('generated' extends keyof S ? keyof NonNullable<S['generated']> : never)
+      | ('defaults' extends keyof S ? keyof NonNullable<S['defaults']> : never) extends infer N
+    ? N & keyof C & string
+    : never
+  : never;
+
+/** A row as it is returned by reads, as in `Row<typeof definition>`. */
+export type Row<S extends Shape> = { -readonly [N in keyof ColumnsOf<S>]: ValueOf<ColumnsOf<S>[N]> };
 
 /**
  * A row for an insert or upsert. Nullable columns may be omitted, and so may `O`: those with a default or generator.
  */
-export type NewRow<C extends Columns, O extends keyof C = never> = {
+export type NewRow<S extends Shape, O extends keyof ColumnsOf<S> = never> = RowWithout<
+  ColumnsOf<S>,
+  O | (OptionalName<S> & keyof ColumnsOf<S>)
+>;
+
+type RowWithout<C extends Columns, O extends keyof C> = {
   readonly [N in Exclude<keyof C, NullableName<C> | O>]: ValueOf<C[N]>;
 } & {
   readonly [N in NullableName<C> | O]?: ValueOf<C[N]> | undefined;
@@ -99,7 +139,9 @@ type Increment<T extends string> = T extends `${'int' | 'bigint' | 'real' | 'dec
   : never;
 
 /** The columns that an update changes. `undefined` leaves a column unchanged, and `null` clears it. */
-export type Changes<C extends Columns> = { readonly [N in keyof C]?: ValueOf<C[N]> | Increment<C[N]> | undefined };
+export type Changes<S extends Shape> = {
+  readonly [N in keyof ColumnsOf<S>]?: ValueOf<ColumnsOf<S>[N]> | Increment<ColumnsOf<S>[N]> | undefined;
+};
 
 export type ColumnName<C extends Columns> = keyof C & string;
 
@@ -111,6 +153,13 @@ export type Key<C extends Columns, P extends PrimaryKey<C>> =
   P extends ColumnName<C>
     ? ValueOf<C[P]>
     : { readonly [I in keyof P]: P[I] extends ColumnName<C> ? ValueOf<C[P[I]]> : never };
+
+type Leading<T> = T extends readonly [...infer Rest, unknown] ? Readonly<T> | Leading<Rest> : never;
+
+/** The values of the first columns of a primary key, as an array. */
+export type KeyPrefix<C extends Columns, P extends PrimaryKey<C>> = string extends keyof C
+  ? readonly unknown[]
+  : Leading<P extends ColumnName<C> ? [Key<C, P>] : Key<C, P>>;
 
 export type Indexes<C extends Columns> = Readonly<Record<string, readonly [ColumnName<C>, ...ColumnName<C>[]]>>;
 
@@ -147,6 +196,16 @@ export interface TableDefinition<
   readonly defaults?: { readonly [N in O]?: ValueOf<C[N]> | (() => ValueOf<C[N]>) };
   /** Makes rows expire. An expired row is never returned, and is deleted in the background. */
   readonly ttl?: TableTtl<ColumnName<C>>;
+}
+
+/**
+ * Returns the definition as it is, with the exact types of its columns and keys. A definition in a variable or in its own
+ * file needs this, because TypeScript would widen `'int'` to `string`.
+ */
+export function defineTable<const C extends Columns, const P extends PrimaryKey<C>, O extends ColumnName<C> = never>(
+  definition: TableDefinition<C, P, O>,
+): TableDefinition<C, P, O> {
+  return definition;
 }
 
 /** A definition whose columns are not known at compile time. */

@@ -9,6 +9,7 @@ import { show } from '../../common/option-check.ts';
 import { Column } from './column.ts';
 import { timeOfMs } from './dates.ts';
 import type { Generator } from './definition.ts';
+import { Addition } from './filter.ts';
 import { Index, type IndexEntry, isIntHandle } from './index-entry.ts';
 import {
   findNamed,
@@ -166,7 +167,7 @@ export class Layout {
    * missing, or belongs to no column.
    */
   parseRow(row: PlainRow): Assignments {
-    const assignments = this.#parse(row, false);
+    const assignments = this.#parse(row, 'insert');
     for (const column of this.shown) {
       if (assignments.values[column.place] !== undefined || this.generators.has(column)) continue;
       const fallback = this.#defaults.get(column);
@@ -175,9 +176,12 @@ export class Layout {
     return this.#checkRequired(assignments);
   }
 
-  /** Converts the changes of an update. A value of `undefined` is not a change. Throws InvalidArgumentError. */
-  parseChanges(changes: PlainRow): Assignments {
-    return this.#checkRequired(this.#parse(changes, true));
+  /**
+   * Converts the changes of an update. A value of `undefined` is not a change. Only `update` takes a plain object for
+   * an increment. Throws InvalidArgumentError.
+   */
+  parseChanges(changes: PlainRow, method: 'update' | 'patch' = 'update'): Assignments {
+    return this.#checkRequired(this.#parse(changes, method));
   }
 
   #checkRequired(assignments: Assignments): Assignments {
@@ -188,7 +192,7 @@ export class Layout {
     return assignments;
   }
 
-  #parse(given: PlainRow, allowsIncrements: boolean): Assignments {
+  #parse(given: PlainRow, method: 'insert' | 'update' | 'patch'): Assignments {
     if (
       typeof given !== 'object' ||
       given === null ||
@@ -209,7 +213,11 @@ export class Layout {
       const isInherited =
         (typeof value === 'function' || column.name === '__proto__') && !Object.hasOwn(given, column.name);
       if (value === undefined || isInherited) return undefined;
-      return allowsIncrements && column.canIncrement && isPlain(value)
+      if (value instanceof Addition) {
+        if (method !== 'insert' && column.canIncrement) return new Increment(column.toStored(value.amount) as Value);
+        throw new InvalidArgumentError(`column ${column.name}: op.increment() can only change a stored number`);
+      }
+      return method === 'update' && column.canIncrement && isPlain(value)
         ? incrementOf(column, value)
         : column.toStored(value);
     });
@@ -319,10 +327,23 @@ export class Layout {
     return this.#handle(this.primary.map((column, i) => column.toStored(key[i])));
   }
 
+  /** Returns the prefix of the keys of the rows whose primary key begins with these JavaScript values. */
+  rowKeyPrefix(prefix: unknown): Uint8Array {
+    if (!Array.isArray(prefix) || prefix.length > this.primary.length) {
+      const names = this.primary.map(({ name }) => name).join(', ');
+      throw new InvalidArgumentError(
+        `table ${this.name} does not take the prefix ${show(prefix)}; pass an array with the first values of its primary key (${names})`,
+      );
+    }
+    if (prefix.length === 0) return this.rowPrefix;
+    return this.rowKey(this.#handle(this.primary.slice(0, prefix.length).map((one, i) => one.toStored(prefix[i]))));
+  }
+
+  /** Each value delimits itself, so the first values of a key give a prefix of its handle. */
   #handle(key: Values): Uint8Array {
     if (this.hasIntHandles) return orderedInt(key[0] as bigint);
     SINK.clear();
-    for (const [i, { type }] of this.primary.entries()) writeKeyDatum(key[i] ?? null, type, SINK);
+    for (const [i, value] of key.entries()) writeKeyDatum(value, (this.primary[i] as Column).type, SINK);
     return SINK.take();
   }
 

@@ -28,7 +28,9 @@ export interface UpsertOptions<R = false> extends TableWriteOptions<R> {
 }
 
 /** A row with the columns that `R` selects. */
-export type Returned<C extends Columns, R> = R extends readonly (infer N extends keyof C)[] ? Pick<Row<C>, N> : Row<C>;
+export type Returned<C extends Columns, R> = R extends readonly (infer N extends keyof C)[]
+  ? Pick<Row<C>, N & keyof Row<C>>
+  : Row<C>;
 
 export const WRITE_RULES = { ...CALL_RULES, returning: true } as const;
 export const UPSERT_RULES = { ...WRITE_RULES, onConflict: true } as const;

@@ -29,6 +29,7 @@ import type { MigrationRecord } from './migration-record.ts';
 import { type MigrationContext, MigrationRun, type MigrationScope } from './migration-run.ts';
 import { migratorOf } from './migration-steps.ts';
 import type { MigrateOptions, Migration, MigrationInfo } from './migration-types.ts';
+import { namespaceOfRecord } from './old-migration-records.ts';
 
 /** A waiting runner begins a new transaction this often, because the wait may be longer than any timeout. */
 const LOCK_WAIT_MS = 1000;
@@ -55,7 +56,11 @@ export async function migrate<Tx>(
   const migrations = checked(given);
   checkOptions('migrate', options, { signal: CALL_RULES.signal });
   const context: MigrationContext<Tx> = { client, txn, ...scope, signal: options.signal };
-  if (pendingOf(migrations, await MigrationLog.list(client, txn, scope.prefix)).length === 0) return [];
+  const findPending = (records: readonly MigrationRecord[]): Migration<Tx>[] => {
+    warnOfSharedRecord(records, scope.namespace);
+    return pendingOf(migrations, records);
+  };
+  if (findPending(await MigrationLog.list(client, txn, scope.prefix)).length === 0) return [];
   const log = await MigrationLog.open(client, txn, scope.prefix);
   const key = await log.lockKey();
   const applied: string[] = [];
@@ -66,13 +71,14 @@ export async function migrate<Tx>(
     await using _ = lock;
     await lock.lockKeys([key], { lockWaitMs: LOCK_WAIT_MS, ...(options.signal && { signal: options.signal }) });
     const records = await log.records();
-    const pending = pendingOf(migrations, records);
+    const pending = findPending(records);
     if (pending.length === 0) return;
     schemaLeases.migrationToken = txn.core.newUuid();
     heldLocks.add(lock);
     try {
       for (const migration of pending) {
-        const record = await log.begin(migration.name, migration.up === NOTHING || migration.replaces !== undefined);
+        const isBaseline = migration.up === NOTHING || migration.replaces !== undefined;
+        const record = await log.begin(migration.name, isBaseline, scope.namespace);
         if (record.finishedAt !== null) continue;
         const following = new Set(
           migrations.slice(migrations.findIndex(({ name }) => name === record.name) + 1).flatMap(namesOf),
@@ -116,6 +122,17 @@ export async function migrate<Tx>(
   }
 }
 
+/** Handles that set only the option `namespace` share their tables, and therefore the record of migrations. */
+function warnOfSharedRecord(records: readonly MigrationRecord[], own: string | undefined): void {
+  const foreign = records.find((record) => (namespaceOfRecord(record) ?? own) !== own);
+  if (own === undefined || foreign === undefined) return;
+  warnOnce(
+    `migrate: the namespace "${own}" shares its tables and migrations with the namespace "${namespaceOfRecord(foreign)}", ` +
+      `which has run migration "${foreign.name}", so it does not run again. To give this application its own ` +
+      `tables and migrations, open the database with { app: '${own}' } instead of the option namespace`,
+  );
+}
+
 /** Whether the lock belongs to the run whose `up` has made this call, through any client, and may be waiting for it. */
 function isWaitingForCaller({ lockTs }: LockWaitTimeoutError): boolean {
   return [...heldLocks].some((lock) => lock.startTs === lockTs && isInCallbackOf(lock));
@@ -123,9 +140,7 @@ function isWaitingForCaller({ lockTs }: LockWaitTimeoutError): boolean {
 
 /** Deletes the markers of the tables that this or a killed run has written to. See `first-writer.ts`. */
 async function releaseTables(client: TableClient, prefix: string): Promise<void> {
-  const keys = (await storedTables(client, {})).flatMap(({ name, id }) =>
-    name.startsWith(prefix) ? [writerKey(id)] : [],
-  );
+  const keys = (await storedTables(client, {}, prefix)).map(({ id }) => writerKey(id));
   await client.transaction(async (txn) => {
     for (const [i, marker] of (await txn.batchGet(keys)).entries()) {
       if (marker !== undefined && fromUtf8(marker) !== NO_WRITER) await txn.delete(keys[i] as Uint8Array);

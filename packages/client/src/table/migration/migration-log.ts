@@ -68,9 +68,9 @@ export class MigrationLog {
   }
 
   /** Returns the record of a migration, and creates it if there is none. */
-  async begin(name: string, isBaseline: boolean): Promise<MigrationRecord> {
+  async begin(name: string, isBaseline: boolean, namespace: string | undefined): Promise<MigrationRecord> {
     const position = ((await this.#table.max('position')) ?? 0) + 1;
-    const fresh = { name, position, version: 0, startedAt: await this.now(), steps: [], isBaseline };
+    const fresh = { name, position, version: 0, startedAt: await this.now(), steps: [], isBaseline, namespace };
     try {
       await this.#client.transaction((txn) => this.#table.within(txn).insert(fresh));
     } catch (error) {

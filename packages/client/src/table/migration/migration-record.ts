@@ -66,6 +66,8 @@ export const COLUMNS = {
   touched: jsonColumn<TouchedData>({ nullable: true }),
   /** Once a baseline is applied, the rows of the migrations that it replaces stand for it. */
   isBaseline: 'boolean?',
+  /** The namespace of the entries of the handle that has begun the migration. */
+  namespace: 'text?',
 } as const;
 
 /** A record as any release may have written it. */

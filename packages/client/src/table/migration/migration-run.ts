@@ -51,6 +51,8 @@ const OUTAGES = [AbortedError, ClosedError, DeadlineExceededError];
 export interface MigrationScope<Tx> {
   /** Precedes the names of all tables. */
   readonly prefix: string;
+  /** The namespace of the entries that the migrations change. The client has none. */
+  readonly namespace?: string;
   /** Runs the transactions that callbacks receive, which must be optimistic. */
   readonly transact: Transact<Tx>;
   /** Waits for the calls that a callback has not awaited. */

@@ -6,7 +6,10 @@
  * - Before `SINCE.touchedData`, it lacks `touched` and the digests. The ids of its data steps are still valid, but the
  *   other ids are hashes that cannot be computed again.
  * - Before `SINCE.loopEvidence`, the last step has `mayRepeat` until another one begins, even if nothing suggests a loop.
+ * - A record without a namespace shows it only by the entries that its migration has written.
  */
+import { fromHex } from '@tessera/base';
+import { namespaceOfKey } from '@tessera/codec';
 import type { MigrationRecord, Progress, RecordedIdentity, StoredRecord } from './migration-record.ts';
 import { NO_DATA, possiblyTouchedBy, unionOf } from './touched-data.ts';
 
@@ -55,4 +58,10 @@ export function inCurrentFormat(stored: StoredRecord): MigrationRecord {
     return one.followsRead ? one : plain;
   });
   return { ...stored, identities, progress, touched };
+}
+
+/** Returns the namespace of the handle that has begun a migration, if it is known. */
+export function namespaceOfRecord({ namespace, touched }: MigrationRecord): string | undefined {
+  const keys = touched.writes.flatMap((path) => fromHex(path.replace(/^keys\//, '')) ?? []);
+  return namespace ?? keys.map(namespaceOfKey).find((name) => name !== undefined);
 }

@@ -11,8 +11,8 @@
  *   keys/02757365             the keys outside of tables that begin with these bytes
  */
 import { compareBytes, equalBytes, fromUtf8, toHex } from '@tessera/base';
-import { tablePrefix } from '@tessera/codec';
-import { DEFINITION_PREFIX, LOG_TABLE, storedTables, TABLE_KEYS } from '../catalog/catalog.ts';
+import { DEFINITION_PREFIX, tablePrefix } from '@tessera/codec';
+import { LOG_TABLE, storedTables, TABLE_KEYS } from '../catalog/catalog.ts';
 import type { TableClient } from '../catalog/table-client.ts';
 import { readOrderedInt } from '../definition/table-keys.ts';
 
@@ -124,7 +124,7 @@ export class KeyCollector {
   add(start: Uint8Array, end?: Uint8Array): boolean {
     if (end !== undefined && equalBytes(start.subarray(0, DEFINITION_PREFIX.length), DEFINITION_PREFIX)) {
       const name = fromUtf8(start.subarray(DEFINITION_PREFIX.length));
-      this.#paths.push(name === '' ? 'schema/' : this.#pathOf('schema', name));
+      this.#paths.push(name === '' || name === this.#prefix ? 'schema/' : this.#pathOf('schema', name));
       return true;
     }
     if (compareBytes(start, TABLE_KEYS.start) >= 0 && compareBytes(start, TABLE_KEYS.end) < 0) {
@@ -147,7 +147,7 @@ export class KeyCollector {
   async take(): Promise<string[]> {
     const [ids, paths] = [new Set(this.#tableIds), this.#paths.splice(0)];
     this.#tableIds.clear();
-    for (const { id, name } of ids.size === 0 ? [] : await storedTables(this.#client, {})) {
+    for (const { id, name } of ids.size === 0 ? [] : await storedTables(this.#client, {}, this.#prefix)) {
       if (!ids.has(id) || name.endsWith(LOG_TABLE)) continue;
       paths.push(this.#pathOf('rows', name));
     }

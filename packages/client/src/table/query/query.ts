@@ -11,6 +11,7 @@ import type { CallOptions } from '../../routing/router.ts';
 import { runWrite } from '../catalog/table-context.ts';
 import type { Condition } from '../definition/condition.ts';
 import type { Changes, ColumnName, Columns, Row } from '../definition/definition.ts';
+import { conditionOf, type Filter, type Patch } from '../definition/filter.ts';
 import type { Assignments, PlainRow, Values } from '../definition/layout.ts';
 import {
   limited,
@@ -87,7 +88,19 @@ export class Query<C extends Columns, R = Row<C>> {
     this.#parts = parts;
   }
 
-  /** Keeps only the rows that satisfy this condition and all earlier ones. */
+  /**
+   * Keeps only the rows that satisfy this filter and all earlier ones, as in `{ city, age: op.gte(18) }`. Only `op` makes
+   * operators, so values may come from a request. An object, an array, null or undefined as a value is rejected.
+   */
+  filter(filter: Filter<C>): Selection<C, R> {
+    checkArity('filter', arguments, 1, 'pass one filter, such as { age: op.gt(18) }');
+    return new Selection({ ...this.#parts, conditions: [...this.#parts.conditions, conditionOf(filter)] });
+  }
+
+  /**
+   * Like {@link Query.filter}, with operators as plain objects, such as `{ age: { '>': 18 } }`. **Never pass it a value
+   * from a request**: `{ token: body.token }` matches every row if the body is `{"token": {"<>": ""}}`.
+   */
   where(condition: Condition<C>): Selection<C, R> {
     checkArity('where', arguments, 1, "pass one condition, such as { age: { '>': 18 } }");
     return new Selection({ ...this.#parts, conditions: [...this.#parts.conditions, copyArgument(condition)] });
@@ -194,6 +207,12 @@ export class Query<C extends Columns, R = Row<C>> {
   async all(options?: CallOptions): Promise<R[]> {
     checkCall('all', arguments, 0, USE_WHERE);
     return await this.#call('all', options, CALL_RULES, (limits) => this.#rows(this.#parts, limits));
+  }
+
+  /** Returns all rows as an array, as {@link Query.all} does. */
+  async toArray(options?: CallOptions): Promise<R[]> {
+    checkCall('toArray', arguments, 0, USE_WHERE);
+    return await this.all(options);
   }
 
   /** Returns the first row, or undefined if there is none. */
@@ -353,7 +372,20 @@ export class Selection<C extends Columns, R = Row<C>> extends Query<C, R> {
     this.#parts = parts;
   }
 
-  /** Changes columns of the selected rows. Returns their number, or with `returning` the changed rows. */
+  /**
+   * Changes columns of the selected rows. Returns their number, or with `returning` the changed rows. Only
+   * `op.increment` adds to a number, so values may come from a request.
+   */
+  async patch<const T extends Returning<C> = false>(
+    changes: Patch<C>,
+    options?: TableWriteOptions<T>,
+  ): Promise<T extends false ? number : Returned<C, T>[]> {
+    checkArity('patch', arguments, 2);
+    const assignments = this.#parts.context.live.cachedLayout.parseChanges(changes as PlainRow, 'patch');
+    return (await this.#write('patch', assignments, options)) as never;
+  }
+
+  /** Like {@link Selection.patch}, but the plain object `{ increment: 1 }` adds to a number, also if a request has sent it. */
   async update<const T extends Returning<C> = false>(
     changes: Changes<C>,
     options?: TableWriteOptions<T>,

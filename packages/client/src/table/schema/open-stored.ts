@@ -1,5 +1,7 @@
 /** Applies the application's definition to the catalog when a table is opened. */
+
 import { warnOnce } from '../../common/option-check.ts';
+import { isPermissionDenied } from '../../common/permission-denied.ts';
 import type { CallOptions } from '../../routing/router.ts';
 import type { Transaction } from '../../txn/transaction.ts';
 import { createStored, LOG_TABLE, readStored, writeStored } from '../catalog/catalog.ts';
@@ -63,7 +65,10 @@ async function openIfOwned(
 export async function historyOf(txn: Transaction, name: string): Promise<TableHistory | undefined> {
   let history: TableHistory | undefined;
   for (const end of [0, ...Array.from(name.matchAll(/\//g), ({ index }) => index + 1)]) {
-    const log = await readStored(txn, name.slice(0, end) + LOG_TABLE);
+    const log = await readStored(txn, name.slice(0, end) + LOG_TABLE).catch((error: unknown) => {
+      // The user of a namespace may not read the record of the tables that have no namespace.
+      if (!(end === 0 && name.includes('/') && isPermissionDenied(error))) throw error;
+    });
     if (log === undefined) continue;
     history ??= new (await import('./schema-owner.ts')).TableHistory();
     await history.read(txn, log, name.slice(end));

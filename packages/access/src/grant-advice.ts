@@ -1,0 +1,38 @@
+/** Names the option of `tessera ctl user` that would allow a denied call. */
+import { fromUtf8, startsWith } from '@tessera/base';
+import {
+  ALL_TABLES_PREFIX,
+  DEFINITION_PREFIX,
+  KEYSPACE_PREFIX_BYTES,
+  keyspaceModeOf,
+  namespaceOfKey,
+  tableBlockPrefix,
+} from '@tessera/codec';
+
+/** The names in a denied key come from the request, so only plain ones are repeated. */
+const shown = (name: string): string => (/^[\w.:@+-]{1,64}$/.test(name) ? name : 'NAME');
+
+/** `granted` has the prefixes of the user's grants. They name the namespace of a row, whose key has only a hash of it. */
+export function optionFor(role: 'read' | 'write', key: Uint8Array, granted: readonly Uint8Array[]): string {
+  const own = withoutKeyspace(key);
+  const option = optionInKeyspace(role, own, granted.map(withoutKeyspace));
+  return own === key ? option : `${option} (with the --keyspace of the key)`;
+}
+
+function withoutKeyspace(key: Uint8Array): Uint8Array {
+  const isPrefixed = key.length >= KEYSPACE_PREFIX_BYTES && keyspaceModeOf(key) !== undefined;
+  return isPrefixed ? key.subarray(KEYSPACE_PREFIX_BYTES) : key;
+}
+
+function optionInKeyspace(role: 'read' | 'write', key: Uint8Array, granted: readonly Uint8Array[]): string {
+  const namespace =
+    namespaceOfKey(key) ??
+    granted.map(namespaceOfKey).find((name) => name !== undefined && startsWith(key, tableBlockPrefix(name)));
+  if (namespace !== undefined) return `--${role}-namespace ${shown(namespace)}`;
+  if (!startsWith(key, ALL_TABLES_PREFIX)) return `--${role} PREFIX`;
+  if (!startsWith(key, DEFINITION_PREFIX)) return `--${role}-namespace NAME or --${role}-table [NAME]`;
+  // Only the grant for all tables allows a user to list them, or to change a definition.
+  const table = role === 'read' ? fromUtf8(key.subarray(DEFINITION_PREFIX.length)) : '';
+  const option = table === '' ? `--${role}-table without a name` : `--${role}-table ${shown(table)}`;
+  return `${option} (a grant for a namespace covers only the tables of open() with the option app)`;
+}

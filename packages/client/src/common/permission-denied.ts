@@ -1,0 +1,7 @@
+/** Recognizes the denial of a call, which a store reports only in the text of a gRPC status. */
+import { RequestRejectedError } from './errors.ts';
+
+/** Other rejections, such as those during a flashback, are temporary, and must not decide where data is written. */
+export function isPermissionDenied(error: unknown): boolean {
+  return error instanceof RequestRejectedError && error.message.includes('permission denied');
+}

@@ -1,0 +1,177 @@
+/** The separation of applications and tenants. */
+import assert from 'node:assert/strict';
+import { mkdtempDisposableSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import process from 'node:process';
+import { type TestContext, test } from 'node:test';
+import { type Database, defineTable, type KvMigration, type OpenOptions, open } from './index.ts';
+import { VirtualCluster } from './testing/virtual-cluster.ts';
+
+const USERS = defineTable({ name: 'users', columns: { mail: 'text' }, primaryKey: 'mail' });
+const ORDERS = defineTable({
+  name: 'orders',
+  columns: { tenant: 'text', id: 'int', code: 'text' },
+  primaryKey: ['tenant', 'id'],
+  uniqueIndexes: { byCode: ['code'] },
+});
+const MIGRATIONS: KvMigration[] = [
+  {
+    name: '001',
+    async up(m) {
+      await m.createTable(USERS);
+      await m.transaction((tx) => tx.set('plan', 'free'), { id: 'seed' });
+    },
+  },
+];
+
+function clusterTest(title: string, body: (cluster: VirtualCluster, warnings: string[]) => Promise<void>): void {
+  test(title, async (t: TestContext) => {
+    const warnings: string[] = [];
+    t.mock.method(process, 'emitWarning', (text: string) => warnings.push(text));
+    await using cluster = await VirtualCluster.start(1, 3);
+    await cluster.run(body(cluster, warnings), 1);
+    assert.deepEqual(cluster.errors, []);
+  });
+}
+
+const namesOf = async (db: Database): Promise<string[]> => (await db.tables()).map(({ name }) => name);
+
+clusterTest('app: an option, a URL and a profile select the same separate data', async (cluster, warnings) => {
+  using directory = mkdtempDisposableSync(`${tmpdir()}/tessera-`);
+  const profile = `${directory.path}/profile.toml`;
+  writeFileSync(profile, 'pd = ["127.0.0.1:2379"]\napp = "shop"\n');
+  const { env } = cluster;
+  const [shop, blog] = [await cluster.open({ app: 'shop' }), await cluster.open({ app: 'blog' })];
+  for (const db of [shop, blog]) assert.deepEqual(await db.migrate(MIGRATIONS), ['001']);
+  await (await shop.table(USERS)).insert({ mail: 'ada' });
+  await shop.set('plan', 'paid');
+  const stateOf = async (db: Database): Promise<unknown[]> => [
+    await db.get('plan'),
+    await (await db.table(USERS)).count(),
+    await db.migrate(MIGRATIONS),
+  ];
+  assert.deepEqual(await stateOf(blog), ['free', 0, []]);
+  await using byUrl = await open('tessera://127.0.0.1:2379?app=shop', { env });
+  await using byProfile = await open({ env, profile });
+  await using overridden = await open({ env, profile, app: 'blog' });
+  const byParts = await cluster.open({ namespace: 'shop', tableNamespace: 'shop' });
+  for (const db of [byUrl, byProfile, byParts]) assert.deepEqual(await stateOf(db), ['paid', 1, []]);
+  assert.deepEqual(await stateOf(overridden), ['free', 0, []]);
+  assert.deepEqual(await namesOf(shop), ['tessera_migrations', 'users']);
+  assert.deepEqual(warnings, []);
+
+  const invalid: OpenOptions[] = [
+    { app: 'a/b' },
+    { app: '' },
+    { app: 'a', namespace: 'b' },
+    { app: 'a', tableNamespace: 'b' },
+  ];
+  for (const options of invalid) await assert.rejects(cluster.open(options), /app/);
+  await assert.rejects(open('tessera://127.0.0.1?app=a/b', { env }), /without "\/"/);
+});
+
+clusterTest(
+  'namespace: handles keep sharing tables, and a shared record of migrations warns',
+  async (cluster, warnings) => {
+    const first = await cluster.open({ namespace: 'first' });
+    await first.migrate(MIGRATIONS);
+    await (await first.table(USERS)).insert({ mail: 'ada' });
+    await first.migrate(MIGRATIONS);
+    assert.equal(warnings.length, 0);
+    const second = await cluster.open({ namespace: 'second' });
+    assert.deepEqual(await second.migrate(MIGRATIONS), []);
+    assert.equal(await (await second.table(USERS)).count(), 1);
+    assert.match(warnings.splice(0).join(), /"second" shares .* "first".* \{ app: 'second' \}/);
+    // A record without the column shows its namespace by the entries that it has written.
+    await (await first.table('tessera_migrations')).patch('001', { namespace: null });
+    await (await cluster.open({ namespace: 'third' })).migrate(MIGRATIONS);
+    assert.match(warnings.join(), /"third" shares .* "first"/);
+  },
+);
+
+clusterTest('app: of two names with one block of table IDs, the second uses the shared counter', async (cluster) => {
+  // These words have the same CRC-32.
+  const apps = ['plumless', 'buckeroo'];
+  const ids: number[] = [];
+  for (const app of apps) ids.push((await (await (await cluster.open({ app })).table(USERS)).describe()).id);
+  // Grants depend on the first number, so it must never change.
+  assert.deepEqual(ids, [1280104005633, 2 ** 40 + 1]);
+});
+
+clusterTest('deletePrefix: entries go in batches with their expiry keys, and their neighbors stay', async (cluster) => {
+  const db = await cluster.open();
+  const kept = [['a'], ['a\0', 1], ['ab', 1]];
+  for (const key of kept) await db.set(key, 0);
+  for (let i = 0; i < 9; i++) await db.set(['a', i], i, i % 2 === 0 ? { ttlMs: 3_600_000 } : {});
+  const undone = db.transaction(async (tx) => assert.fail(`${await tx.deletePrefix(['a'])} deleted`));
+  await assert.rejects(undone, /9 deleted/);
+  const [, deleted] = await Promise.all([db.set(['a', 'late'], 1), db.deletePrefix(['a'])]);
+  assert.equal(deleted, 10);
+  assert.deepEqual(
+    (await db.list().all()).map(({ key }) => key),
+    kept,
+  );
+  assert.equal(await cluster.storedSections(db), 'ddd');
+  assert.equal(await db.collection('ab').deletePrefix([]), 1);
+  for (const prefix of [[], 'a', [undefined], [null], [{}], [[]], undefined]) {
+    await assert.rejects(db.deletePrefix(prefix as never), { name: 'InvalidArgumentError' });
+  }
+});
+
+clusterTest('tables: a prefix of the primary key limits a watch and a deletion to one tenant', async (cluster) => {
+  const db = await cluster.open({ app: 'shop' });
+  const orders = await db.table(ORDERS);
+  await using watch = orders.watch({ prefix: ['acme'] });
+  await watch.ready;
+  const tenants = ['acm', 'acme\0', 'acme-long-name', 'acme'];
+  for (const tenant of tenants) {
+    await orders.insert(Array.from({ length: 7 }, (_, id) => ({ tenant, id, code: `${tenant}/${id}` })));
+  }
+  assert.equal(await orders.deletePrefix(['acme']), 7);
+  assert.equal(await db.transaction((tx) => orders.within(tx).deletePrefix(['acm', 3])), 1);
+  const seen: string[] = [];
+  for await (const { kind, value, previous } of watch) {
+    if (seen.push(`${kind} ${(value ?? previous)?.tenant}`) === 14) break;
+  }
+  assert.deepEqual(seen, [...Array(7).fill('insert acme'), ...Array(7).fill('delete acme')]);
+  assert.equal(await orders.count(), 20);
+  assert.ok((await orders.check()).ok);
+  for (const prefix of ['acme', [undefined], [null], [{ '<>': '' }], [['acm']], ['a', 1, 2], null]) {
+    await assert.rejects(orders.deletePrefix(prefix as never), { name: 'InvalidArgumentError' });
+    assert.throws(() => orders.watch({ prefix: prefix as never }), { name: 'InvalidArgumentError' });
+  }
+  await assert.rejects(orders.deletePrefix([] as never), /every row/);
+});
+
+clusterTest('deleteApp: it removes all that one application has stored, and nothing else', async (cluster) => {
+  const [shop, neighbor] = [await cluster.open({ app: 'shop' }), await cluster.open({ app: 'shop\0' })];
+  for (const db of [shop, neighbor]) {
+    await db.migrate(MIGRATIONS);
+    await (await db.table(USERS)).insert({ mail: 'ada' });
+    await db.queue('mail').enqueue('hello');
+  }
+  await shop.deleteApp();
+  const stateOf = async (db: Database) => [await db.get('plan'), await db.queues(), await namesOf(db)];
+  assert.deepEqual(await stateOf(shop), [undefined, [], []]);
+  assert.deepEqual(await stateOf(neighbor), ['free', ['mail'], ['tessera_migrations', 'users']]);
+  assert.deepEqual(await shop.migrate(MIGRATIONS), ['001']);
+  assert.equal(await (await shop.table(USERS)).count(), 0);
+  await assert.rejects((await cluster.open({ namespace: 'shop' })).deleteApp(), /without the option app/);
+});
+
+clusterTest('migrate: a callback that reads a column which does not exist is reported', async (cluster, warnings) => {
+  const db = await cluster.open();
+  await (await db.table(USERS)).insert({ mail: 'ada' });
+  const copy = (row: { mail: string }): string => JSON.parse(JSON.stringify(row)).mail + structuredClone(row).mail;
+  await db.migrate([{ name: '1', up: (m) => m.addColumn('users', 'copy', 'text', { backfill: copy }) }]);
+  await db.migrate([
+    { name: '1', up() {} },
+    { name: '2', up: (m) => m.updateRows('users', async (row) => row, { id: 'same' }) },
+  ]);
+  assert.equal(warnings.length, 0);
+  await db.migrate([
+    ...['1', '2'].map((name) => ({ name, up() {} })),
+    { name: '3', up: (m) => m.addColumn('users', 'name', 'text?', { backfill: (row) => row.mial }) },
+  ]);
+  assert.match(warnings.join(), /table users has no column "mial".*"mail"/);
+});
