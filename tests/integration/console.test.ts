@@ -249,3 +249,36 @@ test('console: in a cluster with users it requires a token and keeps it only for
     await rm(directory, { recursive: true, force: true });
   }
 });
+
+test('console: a row is found by its key, and rows are filtered and sorted by an index', options, async () => {
+  const orders = await client.table({
+    name: 'zone/orders',
+    columns: { tenant: 'text', id: 'int', status: 'text', total: 'bigint' },
+    primaryKey: ['tenant', 'id'],
+    indexes: { byStatus: ['status', 'total'] },
+  });
+  const status = (id: number): string => (id % 2 === 0 ? 'new' : 'paid');
+  await orders.insert([0, 1, 2, 3].map((id) => ({ tenant: 'acme', id, status: status(id), total: BigInt(10 - id) })));
+  const complaints: string[] = [];
+  const page = await open(`${url}#/tables?table=zone/orders`, complaints);
+  const shows = (ids: string): Promise<unknown> =>
+    page.waitForFunction(
+      `[...document.querySelectorAll('tbody td:nth-child(2)')].map((td) => td.textContent).join() === '${ids}'`,
+    );
+  const find = async (values: Readonly<Record<string, string>>): Promise<void> => {
+    for (const [column, value] of Object.entries(values)) await page.getByLabel(column, { exact: true }).fill(value);
+    await page.getByRole('button', { name: 'Find' }).click();
+  };
+  await find({ tenant: 'acme', id: '2' });
+  await shows('2');
+  await find({ id: 'two' });
+  await page.getByText('column id: "two" is not a number').waitFor();
+  await page.getByLabel('Sort by').selectOption('byStatus');
+  await shows('2,0,3,1');
+  await find({ status: 'paid' });
+  await shows('3,1');
+  await page.getByLabel('Descending').click();
+  await shows('1,3');
+  assert.deepEqual(complaints, []);
+  await page.context().close();
+});

@@ -9,6 +9,7 @@ import { go, type Route } from './route.ts';
 const KINDS: Readonly<Record<ClusterEvent['kind'], string>> = {
   failover: 'Failover',
   repair: 'Repair',
+  copy: 'Copy',
   membership: 'Membership',
   setting: 'Setting',
   user: 'User',

@@ -25,7 +25,7 @@ export function OverviewPage({ route }: { readonly route: Route }): JSX.Element 
   const live = useLive<Overview>(page === null ? 'api/overview' : `api/overview?page=${encodeURIComponent(page)}`);
   const { data } = live;
   if (data === undefined) return <State live={live} />;
-  const { stores, storeIds, totals, regions, disks, isEmbedded, backups, copy } = data;
+  const { stores, storeIds, totals, regions, disks, isEmbedded, backups, lastBackupMs, copy } = data;
   return (
     <>
       <State live={live} />
@@ -41,6 +41,13 @@ export function OverviewPage({ route }: { readonly route: Route }): JSX.Element 
         <Tile name="Regions" value={count(regions)} more={plural(data.runningOperators, 'operator')} />
         <Tile name="Read" value={rate(totals.readBytes)} />
         <Tile name="Written" value={rate(totals.writtenBytes)} more="including replicas" />
+        <Tile
+          name="Last backup"
+          value={lastBackupMs === undefined ? 'none' : time(lastBackupMs)}
+          more={
+            lastBackupMs === undefined ? 'has been recorded' : `${span(Math.max(0, data.nowMs - lastBackupMs))} ago`
+          }
+        />
         {backups && (
           <Tile
             name={backups.restorableFromMs === undefined ? 'Log backup up to' : 'Restorable up to'}

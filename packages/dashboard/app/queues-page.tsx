@@ -139,7 +139,15 @@ function Jobs(props: {
               <td>{job.dueMs === undefined ? '' : time(job.dueMs)}</td>
               <td>{job.attempts}</td>
               <td class="value">{job.value}</td>
-              <td class="value">{job.failedMs === undefined ? job.error : `${time(job.failedMs)}: ${job.error}`}</td>
+              <td class="value">
+                {job.failedMs === undefined ? job.error : `${time(job.failedMs)}: ${job.error}`}
+                {(job.stack ?? job.cause) === undefined ? null : (
+                  <details>
+                    <summary>{job.cause === undefined ? 'Stack' : 'Stack and cause'}</summary>
+                    <pre class="stack">{[job.stack ?? job.error, job.cause ?? []].flat().join('\nCaused by: ')}</pre>
+                  </details>
+                )}
+              </td>
               <td>
                 {job.state === 'dead' ? (
                   <>

@@ -1,12 +1,12 @@
-/** The table browser: the columns and indexes of each table, and its rows page by page. It is read-only. */
+/** The table browser: the columns and indexes of each table, and its rows, found and sorted by a key. It is read-only. */
 import type { JSX } from 'preact';
-import { useMemo } from 'preact/hooks';
+import { useId, useMemo } from 'preact/hooks';
 import type { KeySpaces, SstSummary, TableName, TableRows } from '../src/api.ts';
 import { type TableNames, tableKey } from './key-formats.ts';
 import { splitKeyspace } from './key-text.ts';
 import { useLive } from './live.ts';
-import { Select, State, Table } from './parts.tsx';
-import { go, linkTo, type Route } from './route.ts';
+import { Choice, Select, State, Table } from './parts.tsx';
+import { linkTo, type Params, type Route } from './route.ts';
 
 const EVERY_MS = 30_000;
 
@@ -32,6 +32,11 @@ export function useNamesFor(keys: readonly string[] = []): TableNames {
 
 function queryOf(keyspace: string | undefined, more: Readonly<Record<string, string>> = {}): URLSearchParams {
   return new URLSearchParams({ ...(keyspace === undefined ? {} : { keyspace }), ...more });
+}
+
+/** Navigates to another selection of rows, without the parameters of the current one. */
+function show(params: Params): void {
+  location.hash = linkTo('tables', params);
 }
 
 export function TablesPage({ route }: { readonly route: Route }): JSX.Element {
@@ -61,7 +66,7 @@ function Tables(props: {
             label="Keyspace"
             value={keyspace}
             options={keyspaces.map(({ id, name: text }) => ({ value: String(id), text }))}
-            onChange={(value) => go(route, { keyspace: value, table: undefined, cursor: undefined })}
+            onChange={(value) => show({ keyspace: value })}
           />
         )}
         {tables.length === 0 ? null : (
@@ -69,7 +74,7 @@ function Tables(props: {
             label="Table"
             value={name ?? ''}
             options={tables.map((one) => ({ value: one.name, text: one.name }))}
-            onChange={(value) => go(route, { table: value, cursor: undefined })}
+            onChange={(value) => show({ keyspace, table: value })}
           />
         )}
       </div>
@@ -86,9 +91,10 @@ function Rows(props: {
 }): JSX.Element {
   const { route, keyspace, table } = props;
   const cursor = route.params.get('cursor') ?? '';
-  const live = useLive<TableRows>(`api/tables/rows?${queryOf(keyspace, { table: table.name, cursor })}`, EVERY_MS);
+  const selection = { ...Object.fromEntries(route.params), table: table.name };
+  const live = useLive<TableRows>(`api/tables/rows?${queryOf(keyspace, selection)}`, EVERY_MS);
   const { data } = live;
-  const pageLink = (to: string): string => linkTo('tables', { keyspace, table: table.name, cursor: to });
+  const pageLink = (to: string): string => linkTo('tables', { keyspace, ...selection, cursor: to });
   const head = (column: string): JSX.Element => (
     <>
       <b class="column">{column}</b>
@@ -99,6 +105,7 @@ function Rows(props: {
   return (
     <>
       <Definition table={table} />
+      <Finder route={route} keyspace={keyspace} table={table} />
       <State live={live} empty={data?.rows.length === 0 ? 'No rows.' : undefined} />
       {data === undefined || data.rows.length === 0 ? null : (
         <Table label={`Rows of ${table.name}`} heads={data.columns.map(head)}>
@@ -118,6 +125,63 @@ function Rows(props: {
         {data?.next === undefined ? null : <a href={pageLink(data.next)}>Next page</a>}
       </p>
     </>
+  );
+}
+
+/** Selects the primary key or an index, and values for its columns. A value for each column of a key finds one row. */
+function Finder(props: {
+  readonly route: Route;
+  readonly keyspace: string | undefined;
+  readonly table: SstSummary;
+}): JSX.Element {
+  const { route, keyspace, table } = props;
+  const id = useId();
+  const [index, order] = [route.params.get('index') ?? '', route.params.get('order') ?? ''];
+  const ready = table.indexes.filter(({ state }) => state === 'ready');
+  const columns = ready.find(({ name }) => name === index)?.columns ?? table.primaryKey;
+  const base = { keyspace, table: table.name, index, order };
+  const submit = (event: Event): void => {
+    event.preventDefault();
+    const form = new FormData(event.currentTarget as HTMLFormElement);
+    show({
+      ...base,
+      ...Object.fromEntries(columns.map((column) => [`where.${column}`, String(form.get(`where.${column}`))])),
+    });
+  };
+  return (
+    <form class="controls" aria-label="Find rows" onSubmit={submit}>
+      <Select
+        label="Sort by"
+        value={index}
+        options={[{ value: '', text: 'Primary key' }, ...ready.map(({ name }) => ({ value: name, text: name }))]}
+        onChange={(value) => show({ ...base, index: value })}
+      />
+      <Choice
+        label="Order"
+        value={order}
+        options={[
+          { value: '', text: 'Ascending' },
+          { value: 'desc', text: 'Descending' },
+        ]}
+        onChange={(value) => show({ ...Object.fromEntries(route.params), ...base, order: value, cursor: undefined })}
+      />
+      {columns.map((column, i) => {
+        const value = route.params.get(`where.${column}`) ?? '';
+        return (
+          <span class="field" key={JSON.stringify([column, value])}>
+            <label for={`${id}-${i}`}>{column}</label>
+            <input
+              id={`${id}-${i}`}
+              name={`where.${column}`}
+              defaultValue={value}
+              placeholder="any"
+              spellcheck={false}
+            />
+          </span>
+        );
+      })}
+      <button type="submit">Find</button>
+    </form>
   );
 }
 

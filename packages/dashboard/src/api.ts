@@ -46,6 +46,8 @@ export interface Overview {
       }
     | undefined;
   /** Present while a log backup runs. Only a schedule knows the start of the restorable range. */
+  /** When the last full or incremental backup of the whole database was finished. */
+  readonly lastBackupMs?: number | undefined;
   readonly backups?:
     | {
         readonly logUpToMs: number;
@@ -93,7 +95,7 @@ export interface ClusterEvent {
   /** Increases by one with each event. */
   readonly id: number;
   readonly atMs: number;
-  readonly kind: 'failover' | 'repair' | 'membership' | 'setting' | 'user';
+  readonly kind: 'failover' | 'repair' | 'copy' | 'membership' | 'setting' | 'user';
   readonly what: string;
   /** The user who made the change. It is absent for automatic events, and without `security.users`. */
   readonly user?: string;
@@ -438,6 +440,9 @@ export interface QueueJobs {
     readonly attempts: number;
     readonly dueMs: number | undefined;
     readonly error: string | undefined;
+    /** The stack trace of the error that made the job dead, and the chain of its causes. */
+    readonly stack: string | undefined;
+    readonly cause: string | undefined;
     /** When a dead job failed for the last time. */
     readonly failedMs: number | undefined;
   }[];

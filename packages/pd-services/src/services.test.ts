@@ -27,6 +27,8 @@ test('services: missing backups and disabled garbage collection are problems', a
   assert.match((await problems()).join(), /The last backup is 3 days old/);
   await backedUp(1);
   assert.deepEqual(await problems(), []);
+  const { nowMs, lastBackupMs = 0 } = (await f.http('/dashboard/api/overview')).json as Overview;
+  assert.equal(Math.round((nowMs - lastBackupMs) / 3_600_000), 24);
   await f.close();
 });
 
@@ -76,10 +78,10 @@ test('services: a copy into the database and a cutover from it appear in the eve
       .reverse()
       .filter((text) => text.includes('database')),
     [
-      'failover: The database became a read-only copy of old.',
-      'failover: The copy of old ended with a cutover, and the database accepts writes.',
-      'failover: The database became read-only for a cutover to new.',
-      'failover: The database was reopened for writes.',
+      'copy: The database became a read-only copy of old.',
+      'copy: The copy of old ended with a cutover, and the database accepts writes.',
+      'copy: The database became read-only for a cutover to new.',
+      'copy: The database was reopened for writes.',
     ],
   );
   await f.close();

@@ -80,7 +80,7 @@ async function problemsOfConsole(api: PdApi): Promise<readonly Problem[]> {
 
 export function eventsCommand(): Command {
   return new ApiCommand('events')
-    .description('list recent failovers, repairs, and changes of members, settings and users, the oldest first')
+    .description('list recent failovers, repairs, copies, and changes of members, settings and users, the oldest first')
     .apiAction(async (api) => {
       const events = (await api.get<ClusterEvent[]>('/dashboard/api/events')).reverse();
       if (isJson(api.options)) return print(json(events));

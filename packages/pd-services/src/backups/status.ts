@@ -71,25 +71,28 @@ export function backupReports(host: PdServiceHost): void {
       return isEmbedded ? failures : [...failures, ...missingBackupProblems(host, status)];
     },
     overview() {
-      const { log, restorable, verifiedMs } = backupStatus(host);
+      const { log, restorable, verifiedMs, progress } = backupStatus(host);
       const { fromMs: restorableFromMs, toMs: restorableToMs } = restorable ?? {};
       return {
+        lastBackupMs: Math.max(lastBackupMs(host) ?? 0, progress?.lastFullMs ?? 0) || undefined,
         backups: log && { logUpToMs: physicalMsOf(log.checkpoint), restorableFromMs, restorableToMs, verifiedMs },
       };
     },
   });
 }
 
+function lastBackupMs({ storage }: PdServiceHost): number | undefined {
+  return Number(fromUtf8(storage.get(PD_KEYS.lastBackup) ?? EMPTY_BYTES)) || undefined;
+}
+
 /** A schedule reports its own failures. A log backup is restorable only with a backup that was taken after its start. */
-function missingBackupProblems(
-  { storage, clock }: PdServiceHost,
-  { schedule, log, verifiedMs }: BackupStatus,
-): Problem[] {
+function missingBackupProblems(host: PdServiceHost, { schedule, log, verifiedMs }: BackupStatus): Problem[] {
+  const { clock } = host;
   if (schedule !== undefined)
     return unverifiedProblems('The scheduled backups have', clock.wallMs() - (verifiedMs ?? schedule.setMs), 'backup');
   const todo =
     'Backups by BR are not recorded. To take backups regularly, run: tessera backup schedule set STORAGE_URL';
-  const lastMs = Number(fromUtf8(storage.get(PD_KEYS.lastBackup) ?? EMPTY_BYTES)) || undefined;
+  const lastMs = lastBackupMs(host);
   if (lastMs === undefined) return [{ level: 'warn', what: 'No backup of the cluster has been recorded.', todo }];
   const ageMs = clock.wallMs() - lastMs;
   if (ageMs < OLD_BACKUP_MS || (log !== undefined && lastMs >= physicalMsOf(log.startTs))) return [];

@@ -66,13 +66,15 @@ async function listJobs(client: Client, request: RouteRequest): Promise<QueueJob
   const reader = new QueueReader(queueParam(request), await readerOf(client), sharedServicesOf(client), KEYS_MAX);
   const { jobs, cursor } = await reader.list({ state, limit: PAGE_JOBS, cursor: request.query.get('cursor') });
   return {
-    jobs: jobs.map(({ id, state, value, attempts, dueAt, error, failedAt }) => ({
+    jobs: jobs.map(({ id, state, value, attempts, dueAt, error, stack, cause, failedAt }) => ({
       id,
       state,
       value: previewValue(value),
       attempts,
       dueMs: dueAt?.getTime(),
       error,
+      stack,
+      cause,
       failedMs: failedAt?.getTime(),
     })),
     next: cursor,

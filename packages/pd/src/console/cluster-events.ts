@@ -78,7 +78,7 @@ function changesOf(
     if (name.startsWith('member/'))
       events.push({ kind: 'membership', what: `PD member ${known.get(name)} was removed.` });
     const ended = conditions.find((condition) => condition.name === name)?.ended;
-    if (ended !== undefined) events.push({ kind: 'failover', what: ended });
+    if (ended !== undefined) events.push({ kind: 'copy', what: ended });
     known.delete(name);
   }
   return events;
@@ -117,7 +117,7 @@ function memberFacts({ group, storage, clock, memberId }: PdContext, leadingSinc
 }
 
 function conditionFacts({ name, began }: Condition): [string, Fact][] {
-  return began === undefined ? [] : [[name, { value: began, event: () => ({ kind: 'failover', what: began }) }]];
+  return began === undefined ? [] : [[name, { value: began, event: () => ({ kind: 'copy', what: began }) }]];
 }
 
 function storeFacts(pd: PdContext, store: StoreInfo): [string, Fact][] {

@@ -159,6 +159,25 @@ test('console: explains why regions remain on a store that is being removed', as
   await f.close();
 });
 
+test('console: a removal that cannot progress is a warning, whatever holds it up', async () => {
+  for (const settings of [
+    { 'replication.enable-placement-rules': true },
+    { 'replication.enable-placement-rules': false },
+    { 'replication.enable-placement-rules': false, 'schedule.enable-replace-offline-replica': false },
+    { 'schedule.replica-schedule-limit': 0 },
+    { 'schedule.halt-scheduling': true },
+  ]) {
+    const f = await Fixture.bootstrapped({ 'replication.max-replicas': 1, ...settings });
+    await beat(f);
+    f.stream(PD.RegionHeartbeat).send({ header: f.header, region: REGION, leader: { id: 3, storeId: 1 }, term: 6 });
+    await f.pass(1000);
+    await f.http('/pd/api/v1/store/1?force=true', 'DELETE');
+    const problem = (await api<Overview>(f, 'overview')).problems.find(({ what }) => what.includes('being removed'));
+    assert.equal(problem?.level, 'warn', problem?.todo);
+    await f.close();
+  }
+});
+
 test('console: heartbeats fill the heat map, and its keys lead to the region', async () => {
   const f = await Fixture.bootstrapped();
   await beat(f);

@@ -6,8 +6,8 @@ import type { StoreReach } from './store-reach.ts';
 export interface ConsoleExtension {
   /** An embedded database has other remedies than a cluster. */
   problems?(isEmbedded: boolean): Problem[];
-  overview?(): Pick<Overview, 'backups' | 'copy'>;
-  /** The event log records each change of a condition. */
+  overview?(): Pick<Overview, 'backups' | 'lastBackupMs' | 'copy'>;
+  /** The event log records each change of a condition, as an event of the kind `copy`. */
   conditions?(): Condition[];
   /** Registers routes. It is called when the console first receives a request that it has no route for. */
   loadPages?(router: Router, reach: StoreReach): Promise<void>;

@@ -266,18 +266,23 @@ function logLossProblems(
   return [{ level: 'info', what, todo: 'Its log names the cause. Check its disk.', link }];
 }
 
+/** The explanations of a region that is moving, and of one that only waits for its turn. Any other needs an operator. */
+const MOVING = /^being moved|: wants /;
+const THROTTLED = /store limit|too many snapshots|-limit is [1-9]|operators are running/;
+
 function leavingProblem(name: string, { leaving, regions }: StoreRow, link: string): Problem {
-  const [reason] = leaving?.reasons ?? [];
-  const stuck = reason !== undefined && /no store can take|waiting for store|is \d+$|halted/.test(reason.why);
-  const left = leaving?.leftSeconds;
+  const { reasons = [], leftSeconds: left } = leaving ?? {};
+  const hasProgress = left !== undefined || reasons.some(({ why }) => MOVING.test(why));
+  const blocked = reasons.find(({ why }) => !MOVING.test(why) && !(hasProgress && THROTTLED.test(why)));
+  const reason = blocked ?? reasons[0];
   const time = left === undefined ? '' : `, about ${span(left * 1000)} remaining`;
   return {
-    level: stuck ? 'warn' : 'info',
+    level: blocked === undefined ? 'info' : 'warn',
     what: `${name} is being removed: ${plural(regions, 'region')} left${time}.`,
     todo:
       reason === undefined
         ? 'It is empty and will be removed shortly.'
-        : `${plural(reason.regions, 'region')}: ${reason.why}.${/-limit is 0$/.test(reason.why) ? ' Raise it in the settings.' : ''}`,
+        : `${plural(reason.regions, 'region')}: ${reason.why}.${/-limit is 0\b/.test(reason.why) ? ' Raise it in the settings.' : ''}`,
     link,
   };
 }

@@ -23,6 +23,11 @@ const REQUEST_NAMES: readonly string[] = ['V1', 'V1ttl', 'V2', 'V3'];
 const WRONG_VERSION = 'Api version in request does not match with TiKV storage';
 const WRONG_MODE = 'Key mode mismatched with the request mode';
 
+/** Whether a request was rejected for its API version or key mode, in either form of the error. */
+export function isApiMismatch(error: string): boolean {
+  return [WRONG_VERSION, WRONG_MODE, 'ApiVersionNotMatched', 'InvalidKeyMode'].some((text) => error.includes(text));
+}
+
 /**
  * Returns the key mode that the request may use: 'any' for all modes, or undefined if the versions are incompatible.
  */

@@ -11,6 +11,7 @@ import { LATENCY_BOUNDS, type RequestCounts } from '@tessera/codec/store-report'
 import type { Clock } from '@tessera/env';
 import { exponentialBuckets, family, HistogramFamily, type Sample } from '@tessera/profiling/metrics';
 import type { KeyErrorInit } from '@tessera/proto/kvrpcpb';
+import { isApiMismatch } from '@tessera/storage';
 import { CoprocessorMetrics } from './coprocessor-metrics.ts';
 import { snakeCase } from './import-metrics.ts';
 import { RequestSources } from './request-sources.ts';
@@ -235,8 +236,10 @@ export class RequestMetrics {
     const first = error || errors?.[0];
     if (regionError !== undefined) this.#countRegionError(type, regionError);
     else if (first !== undefined) {
-      if (typeof first === 'string' || first.abort) this.#failures++;
-      else this.#conflicts++;
+      const failure = typeof first === 'string' ? first : first.abort;
+      if (!failure) this.#conflicts++;
+      // Clients detect the API version of a cluster with a request that may be rejected, and then succeed.
+      else if (!isApiMismatch(failure)) this.#failures++;
     } else if (type === COPROCESSOR) {
       const { locked, otherError } = response as { readonly locked?: object; readonly otherError?: string };
       if (otherError) this.#failures++;
