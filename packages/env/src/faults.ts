@@ -7,6 +7,7 @@ import { isError, TesseraError } from '@tessera/base';
 /** Human-readable descriptions. Any other error is shown as its errno only. */
 const EXPLANATIONS: Readonly<Record<string, string>> = {
   EACCES: 'permission denied',
+  EAI_AGAIN: 'the name server is unavailable',
   EADDRINUSE: 'address already in use',
   EADDRNOTAVAIL: 'this machine does not have that address',
   ECONNREFUSED: 'connection refused',
@@ -33,7 +34,9 @@ const EXPLANATIONS: Readonly<Record<string, string>> = {
 };
 
 /** The units of a server make most directories read-only, which the operator cannot see from outside of the service. */
-const READ_ONLY_REMEDY = '; for a systemd service, the directory must be in ReadWritePaths';
+const READ_ONLY_REMEDY =
+  '; a database needs a writable directory even to be read or backed up, so copy it or mount an overlay on it' +
+  '; for a systemd service, the directory must be in ReadWritePaths';
 
 function explain(errno: string): string {
   const text = EXPLANATIONS[errno];

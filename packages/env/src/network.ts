@@ -133,7 +133,7 @@ export interface ConnectOptions {
   readonly host: string;
   readonly port: number;
   readonly tls?: TlsOptions;
-  /** The timeout for connecting, including the TLS handshake. Default 10 s. */
+  /** The timeout for connecting, including the TLS handshake but not the name lookup. Default 10 s. */
   readonly timeoutMs?: number;
   /** Cancels an attempt that is waiting for the peer. It has no effect on an established connection. */
   readonly signal?: AbortSignal;

@@ -1,5 +1,6 @@
 /** The credentials of this process for S3 and KMS. This module loads the AWS SDK, so import it only when it is needed. */
 import { fromHttp, fromInstanceMetadata, fromNodeProviderChain } from '@aws-sdk/credential-providers';
+import { CloudAgents } from './cloud-agents.ts';
 import { type CredentialSource, fetchCredentials } from './cloud-credentials.ts';
 import { nodeVariables } from './variables.ts';
 
@@ -13,7 +14,10 @@ function hasContainerRole(): boolean {
 
 /** The SDK's default provider chain: the environment, a profile or a role. It rejects with `CredentialError`. */
 export function awsCredentials(profile = ''): AwsCredentials {
-  const chain = fromNodeProviderChain(profile === '' ? {} : { profile });
+  // The agents serve STS and SSO. The services of a container or an instance are never reached through a proxy.
+  const { httpAgent, httpsAgent } = new CloudAgents();
+  const clientConfig = { requestHandler: { httpAgent, httpsAgent } };
+  const chain = fromNodeProviderChain({ clientConfig, ...(profile !== '' && { profile }) });
   const isNamed = nodeVariables['AWS_WEB_IDENTITY_TOKEN_FILE'] || nodeVariables['AWS_EC2_METADATA_SERVICE_ENDPOINT'];
   const source: CredentialSource = {
     name: `aws ${profile}`,

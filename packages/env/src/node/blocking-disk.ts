@@ -22,6 +22,7 @@ import {
 } from 'node:fs';
 import { DiskError, errnoOf } from '../faults.ts';
 import type { Disk, DiskFile, FileStat } from '../ports.ts';
+import { fileSystemSize } from './file-system-size.ts';
 import { inheritOwner } from './inherit-owner.ts';
 import { lockDirectory } from './lock.ts';
 import { makeDirectorySync } from './make-directory.ts';
@@ -162,7 +163,7 @@ const blockingDisk: Disk = {
   lock: async (path) => lockDirectory(path),
   space: async (path) => {
     const found = named('statfs', path, () => statfsSync(path));
-    return { totalBytes: found.bsize * found.blocks, freeBytes: found.bsize * found.bavail };
+    return fileSystemSize(path, found);
   },
 };
 

@@ -6,6 +6,7 @@ import { dirname } from 'node:path';
 import { DiskError, errnoOf } from '../faults.ts';
 import type { Disk, DiskFile, FileStat } from '../ports.ts';
 import { DurableWrites, deviceMemory } from './durable-writes.ts';
+import { fileSystemSize } from './file-system-size.ts';
 import { inheritOwner } from './inherit-owner.ts';
 import { InlineReads } from './inline-reads.ts';
 import { lockDirectory } from './lock.ts';
@@ -164,6 +165,6 @@ export const nodeDisk: Disk = {
   lock: async (path) => lockDirectory(path),
   space: async (path) => {
     const found = await named('statfs', path, statfs(path));
-    return { totalBytes: found.bsize * found.blocks, freeBytes: found.bsize * found.bavail };
+    return fileSystemSize(path, found);
   },
 };

@@ -16,6 +16,7 @@ import { inspectTls } from './tls-material.ts';
 
 export { threadCpuSeconds } from './cpu.ts';
 export { descriptorsMax } from './descriptors.ts';
+export { fileSystemSize } from './file-system-size.ts';
 export { createNodeLogger, type LogLevel, type NodeLogger, type NodeLoggerOptions } from './logger.ts';
 export { nodeMachine } from './machine.ts';
 export { nodeMemory } from './memory.ts';

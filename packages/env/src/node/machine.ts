@@ -3,13 +3,14 @@
  * `cluster_systeminfo` tables.
  */
 import { createHash } from 'node:crypto';
-import { readFile, stat, statfs } from 'node:fs/promises';
+import { readFile, stat } from 'node:fs/promises';
 import { arch, cpus, freemem, hostname, loadavg, networkInterfaces, totalmem } from 'node:os';
 import { setTimeout as wait } from 'node:timers/promises';
 import type { Machine, MachineItem } from '../machine.ts';
 import { idleCpuSeconds, processCpuSeconds } from './cpu.ts';
 import { cpuQuota } from './cpu-quota.ts';
 import { descriptorsMax } from './descriptors.ts';
+import { nodeDisk } from './disk.ts';
 import { statistic } from './statistic.ts';
 
 const LOAD_MS = 1000;
@@ -46,7 +47,7 @@ function shares(total: number, free: number): Record<string, string> {
 
 async function hardware(): Promise<readonly MachineItem[]> {
   const cores = cpus();
-  const { bsize, blocks, bavail } = await statfs('/').catch(() => ({ bsize: 0, blocks: 0, bavail: 0 }));
+  const { totalBytes, freeBytes } = await nodeDisk.space('/').catch(() => ({ totalBytes: 0, freeBytes: 0 }));
   const nets = Object.entries(statistic(networkInterfaces, {})()).map(([name, addresses = []]) => ({
     kind: 'net',
     name,
@@ -64,7 +65,7 @@ async function hardware(): Promise<readonly MachineItem[]> {
   return [
     { kind: 'cpu', name: 'cpu', values: cpu },
     { kind: 'memory', name: 'memory', values: { capacity: String(totalmem()) } },
-    { kind: 'disk', name: '/', values: { path: '/', ...shares(blocks * bsize, bavail * bsize) } },
+    { kind: 'disk', name: '/', values: { path: '/', ...shares(totalBytes, freeBytes) } },
     ...nets,
   ];
 }

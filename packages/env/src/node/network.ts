@@ -2,15 +2,18 @@
  * The network port over node:net, node:tls and node:http: outgoing connections and requests; see listener.ts for the
  * rest.
  */
+import { once } from 'node:events';
 import type { IncomingMessage } from 'node:http';
-import { connect as connectTcp, type Socket as NetSocket } from 'node:net';
+import type { Socket as NetSocket } from 'node:net';
 import type { Logger } from '@tessera/base';
 import { errnoOf, NetworkError } from '../faults.ts';
-import type { ConnectOptions, HttpClientRequest, HttpResponse, Network, Socket } from '../network.ts';
+import type { ConnectOptions, HttpClientRequest, HttpResponse, Network, Socket, TlsOptions } from '../network.ts';
+import { orAborted } from '../sleep.ts';
 import { nodeClock } from './clock.ts';
 import { ConnectionLimit, connectionsMaxFor } from './connection-limit.ts';
 import { descriptorsMax } from './descriptors.ts';
-import { nodeHttp, nodeHttps } from './http.ts';
+import { dial, resolveHost } from './dial.ts';
+import { nodeHttp } from './http.ts';
 import { nodeTls } from './lazy-tls.ts';
 import { listen, TCP_OPTIONS } from './listener.ts';
 import { plainBytes } from './plain-bytes.ts';
@@ -48,68 +51,82 @@ export function createNodeNetwork(log: Logger, options: NodeNetworkOptions = {},
   };
 }
 
-function connect(options: ConnectOptions, unref: boolean): Promise<Socket> {
-  const { host, port, tls, timeoutMs = CONNECT_TIMEOUT_MS, signal } = options;
-  return new Promise((resolve, reject) => {
-    let socket: NetSocket;
-    const stopWaiting = (): void => {
-      clearTimeout(timer);
-      signal?.removeEventListener('abort', cancel);
-    };
-    const abandon = (errno: string, cause?: Error): void => {
-      stopWaiting();
-      socket?.destroy();
-      reject(new NetworkError('connect to', joinAddress(host, port), errno, cause));
-    };
-    const fail = (error: Error): void => abandon(errnoOf(error, 'EIO'), error);
-    const cancel = (): void => abandon('ECANCELED');
-    const timer = setTimeout(() => abandon('ETIMEDOUT'), timeoutMs);
-    if (signal?.aborted) return cancel();
-    signal?.addEventListener('abort', cancel);
-    const connected = (): void => {
-      stopWaiting();
-      socket.off('error', fail);
-      socket.pause();
-      if (unref) socket.unref();
-      resolve(new NodeSocket(socket));
-    };
-    try {
-      socket =
-        tls === undefined
-          ? connectTcp({ host, port, ...TCP_OPTIONS }, connected)
-          : nodeTls().connect({ host, port, ...TCP_OPTIONS, ...clientTlsOptions(tls, host) }, connected);
-      socket.on('error', fail);
-    } catch (error) {
-      fail(error as Error); // unusable TLS material
-    }
-  });
+function failure(operation: string, address: string, error: unknown, timeout: AbortSignal | undefined): NetworkError {
+  if (timeout?.aborted === true) return new NetworkError(operation, address, 'ETIMEDOUT');
+  return new NetworkError(operation, address, errnoOf(error, 'EIO'), error);
+}
+
+/** Connects to one of the addresses of `host`, and completes the TLS handshake if there is one. */
+async function open(
+  addresses: readonly string[],
+  { host, port, tls }: Pick<ConnectOptions, 'host' | 'port'> & { readonly tls?: TlsOptions | undefined },
+  signal: AbortSignal,
+): Promise<NetSocket> {
+  const secured = tls && clientTlsOptions(tls, host);
+  let socket = await dial(addresses, { port, ...TCP_OPTIONS }, signal);
+  try {
+    if (secured === undefined) return socket;
+    socket = nodeTls()
+      .connect({ socket, host, ...TCP_OPTIONS, ...secured })
+      .on('error', () => {});
+    await once(socket, 'secureConnect', { signal });
+    return socket;
+  } catch (error) {
+    socket.destroy();
+    throw error;
+  }
+}
+
+async function connect(options: ConnectOptions, unref: boolean): Promise<Socket> {
+  const { host, port, timeoutMs = CONNECT_TIMEOUT_MS, signal } = options;
+  const address = joinAddress(host, port);
+  const attempt = new AbortController();
+  const abort = (): void => attempt.abort();
+  let timer: NodeJS.Timeout | undefined;
+  signal?.addEventListener('abort', abort);
+  try {
+    const addresses = await orAborted(resolveHost(host), signal);
+    signal?.throwIfAborted();
+    timer = setTimeout(abort, timeoutMs);
+    const socket = (await open(addresses, options, attempt.signal)).pause();
+    return new NodeSocket(unref ? socket.unref() : socket);
+  } catch (error) {
+    if (signal?.aborted === true) throw new NetworkError('connect to', address, 'ECANCELED');
+    throw failure('connect to', address, error, attempt.signal);
+  } finally {
+    clearTimeout(timer);
+    signal?.removeEventListener('abort', abort);
+  }
 }
 
 type FullResponse = HttpResponse & { readonly body: Uint8Array };
 
-function request(url: string, init: HttpClientRequest = {}): Promise<FullResponse> {
-  return new Promise((resolve, reject) => {
-    const target = new URL(url);
-    const fail = (error: Error): void => {
-      const errno = error.name === 'AbortError' ? 'ETIMEDOUT' : errnoOf(error, 'EIO');
-      reject(new NetworkError(`${init.method ?? 'GET'} ${target.pathname} at`, target.host, errno, error));
-    };
-    const timeoutMs = init.timeoutMs ?? REQUEST_TIMEOUT_MS;
+/** Without TLS material, an `https` URL is verified against the system's certificate authorities. */
+const NO_MATERIAL: TlsOptions = { material: () => ({ ca: undefined, cert: undefined, key: undefined }) };
+
+async function request(url: string, init: HttpClientRequest = {}): Promise<FullResponse> {
+  const target = new URL(url);
+  const { method = 'GET', timeoutMs = REQUEST_TIMEOUT_MS } = init;
+  const host = target.hostname.replace(/^\[|\]$/g, '');
+  const tls = target.protocol === 'https:' ? (init.tls ?? NO_MATERIAL) : undefined;
+  let signal: AbortSignal | undefined;
+  let socket: NetSocket | undefined;
+  try {
+    const addresses = await resolveHost(host);
+    signal = AbortSignal.timeout(timeoutMs);
+    socket = await open(addresses, { host, port: Number(target.port || (tls ? 443 : 80)), tls }, signal);
     // Node does not set content-length for the body of a DELETE request.
     const length = init.body === undefined ? {} : { 'content-length': String(Buffer.byteLength(init.body)) };
-    const options = {
-      method: init.method ?? 'GET',
-      headers: { ...length, ...init.headers },
-      agent: false,
-      signal: AbortSignal.timeout(timeoutMs),
-      ...(init.tls === undefined ? {} : clientTlsOptions(init.tls, target.hostname.replace(/^\[|\]$/g, ''))),
-    };
-    const sent = (target.protocol === 'https:' ? nodeHttps() : nodeHttp()).request(target, options, (response) => {
-      collect(response).then(resolve, fail);
-    });
-    sent.on('error', fail);
-    sent.end(init.body);
-  });
+    const headers = { host: target.host, ...length, ...init.headers };
+    const options = { protocol: 'http:', method, headers, signal, createConnection: () => socket };
+    return await new Promise<IncomingMessage>((resolve, reject) => {
+      nodeHttp().request(target, options, resolve).on('error', reject).end(init.body);
+    }).then(collect);
+  } catch (error) {
+    throw failure(`${method} ${target.pathname} at`, target.host, error, signal);
+  } finally {
+    socket?.destroy();
+  }
 }
 
 async function collect(response: IncomingMessage): Promise<FullResponse> {

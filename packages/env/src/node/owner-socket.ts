@@ -3,7 +3,8 @@
  * entry is an empty file, and the owner listens on the named pipe of the same name.
  *
  * Connecting to a Unix socket requires write permission on it, so the socket gets the directory's user, group and write
- * permissions. By default, only its creator and administrators can write to a named pipe.
+ * permissions. Where the mode of a socket cannot be changed, as on a bind mount of Docker Desktop, the socket stays in a
+ * private directory and the entry is a symbolic link to it. By default, only its creator and administrators can write to a named pipe.
  */
 import fs from 'node:fs';
 import { connect, createServer, type Socket as NetSocket, type Server } from 'node:net';
@@ -33,10 +34,10 @@ export function isOwnerEntry(name: string): boolean {
   return NAME.test(name) || STAGING.test(name);
 }
 
-/** An entry that remains is harmless, and the next owner tries again. */
+/** Also removes the entry's private directory. An entry that remains is harmless, and the next owner tries again. */
 export function removeEntry(path: string): void {
   try {
-    fs.rmSync(path, { recursive: true, force: true });
+    for (const one of [path, `${path}.new`]) fs.rmSync(one, { recursive: true, force: true });
   } catch {
     // The directory may have become read-only, or have the sticky bit.
   }
@@ -59,11 +60,13 @@ export async function listenIn(directory: string, name: string, accept: (socket:
       fs.writeFileSync(join(directory, name), '');
     } else {
       const staged = join(staging, 's');
+      removeEntry(join(directory, name));
       fs.mkdirSync(join(directory, staging), 0o700);
       await withAddress(directory, staged, listen);
-      copyWritePermissions(directory, join(directory, staged));
-      fs.renameSync(join(directory, staged), join(directory, name));
-      fs.rmdirSync(join(directory, staging));
+      if (copyWritePermissions(directory, join(directory, staged))) {
+        fs.renameSync(join(directory, staged), join(directory, name));
+        fs.rmdirSync(join(directory, staging));
+      } else fs.symlinkSync(staged, join(directory, name));
     }
     return server.unref();
   } catch (error) {
@@ -73,7 +76,8 @@ export async function listenIn(directory: string, name: string, accept: (socket:
   }
 }
 
-function copyWritePermissions(directory: string, path: string): void {
+/** Returns false if the file system does not support that. */
+function copyWritePermissions(directory: string, path: string): boolean {
   const { uid, gid, mode } = fs.statSync(directory);
   const own = fs.lstatSync(path);
   let writers = mode & 0o022;
@@ -83,7 +87,12 @@ function copyWritePermissions(directory: string, path: string): void {
     // This process is not in the directory's group, and its own group must not get that group's permission.
     if (writers !== 0o022) writers = 0;
   }
-  fs.chmodSync(path, 0o600 | writers | (writers << 1));
+  try {
+    fs.chmodSync(path, 0o600 | writers | (writers << 1));
+    return true;
+  } catch {
+    return false;
+  }
 }
 
 /** Resolves with a paused socket, or with undefined if nothing listens there. Rejects if that cannot be determined. */

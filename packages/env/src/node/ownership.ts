@@ -145,7 +145,7 @@ class NodeClaim implements Claim {
     if (published.size === 0) process.on('exit', removePublished);
     published.add(this.#path);
     await this.#publish();
-    const others = entriesOf(this.#directory).filter((name) => name !== this.#name);
+    const others = entriesOf(this.#directory).filter((name) => !name.startsWith(this.#name));
     if ((await findAmong(this.#directory, others)) !== undefined) return false;
     for (const name of others) removeEntry(join(this.#directory, name));
     this.#tickEvery(RENEW_MS);

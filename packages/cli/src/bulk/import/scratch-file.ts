@@ -5,6 +5,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setImmediate } from 'node:timers/promises';
 import { formatSize } from '@tessera/base';
+import { fileSystemSize } from '@tessera/env/node';
 
 const CHUNK_BYTES = 256 * 1024;
 /** The type of Linux's tmpfs, whose files would count against the memory limit of a container. */
@@ -20,8 +21,11 @@ export class ScratchFile {
   constructor(freeSpaceShare = 1) {
     this.#directory =
       tmpdir() === '/tmp' && statfsSync('/tmp').type === TMPFS && isWritable('/var/tmp') ? '/var/tmp' : tmpdir();
-    const { type, bavail, bsize } = statfsSync(this.#directory);
-    const freeBytes = Math.min(bavail * bsize, type === TMPFS ? process.availableMemory() / 2 : Infinity);
+    const found = statfsSync(this.#directory);
+    const freeBytes = Math.min(
+      fileSystemSize(this.#directory, found).freeBytes,
+      found.type === TMPFS ? process.availableMemory() / 2 : Infinity,
+    );
     this.#limitBytes = Math.floor(freeBytes * freeSpaceShare);
     const path = join(this.#directory, `tessera-import-${randomUUID()}`);
     this.#fd = openSync(path, 'wx+', 0o600);
