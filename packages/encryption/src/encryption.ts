@@ -262,7 +262,8 @@ async function unlock(
     return undefined;
   });
   if (current !== undefined) {
-    return { ...current, isCurrent: current.master !== NO_MASTER_KEY || masterKey.type === 'plaintext' };
+    const { master } = current;
+    return { ...current, isCurrent: master === NO_MASTER_KEY ? masterKey.type === 'plaintext' : !master.isSuperseded };
   }
   if (!hasPrevious) {
     throw masterKey.type === 'plaintext' ? missingMasterKey(path, `${path} is encrypted`) : wrongMasterKey(path);

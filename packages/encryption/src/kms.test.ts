@@ -17,6 +17,8 @@ delete process.env['AWS_PROFILE'];
 
 const generated = new Map<string, { readonly keyId: string; readonly key: string }>();
 let isDown = false;
+/** The key that every alias names. */
+let aliased = 'one';
 /** The number of requests for credentials that fail before one succeeds. */
 let credentialFailures = 0;
 const server = createServer(async (request, response) => {
@@ -25,7 +27,8 @@ const server = createServer(async (request, response) => {
     if (credentialFailures-- > 0) return response.writeHead(503).end();
     return response.end(request.url.endsWith('/role') ? JSON.stringify(credentials) : 'role');
   }
-  const { KeyId, CiphertextBlob } = (await json(request)) as { KeyId: string; CiphertextBlob?: string };
+  const { KeyId: named, CiphertextBlob } = (await json(request)) as { KeyId?: string; CiphertextBlob?: string };
+  const KeyId = named?.includes('alias/') ? aliased : (named ?? generated.get(CiphertextBlob ?? '')?.keyId ?? '');
   if (isDown) return response.destroy();
   const blob = CiphertextBlob ?? randomBytes(48).toString('base64');
   if (CiphertextBlob === undefined) generated.set(blob, { keyId: KeyId, key: randomBytes(32).toString('base64') });
@@ -107,6 +110,17 @@ test('KMS: the master key rotates between files, KMS keys and plaintext, and the
     ],
     'a key that was stored in plaintext encrypts no new file',
   );
+});
+
+test('KMS: after its alias has moved to a new key, a server starts and no longer needs the old key', async () => {
+  for (const alias of ['alias/tessera', 'arn:aws:kms:us-east-1:1:alias/tessera']) {
+    aliased = 'one';
+    const disk = await diskWithSecret(kms(alias));
+    aliased = 'two';
+    await assertReadable(await open(disk, kms(alias)));
+    await assertReadable(await open(disk, kms('two')));
+    await assert.rejects(open(disk, kms('one')), { code: 'KV:Encryption:WrongMasterKey' });
+  }
 });
 
 test('KMS: a rotation that a power loss interrupts at any step completes at the next start', async () => {

@@ -6,6 +6,7 @@ import { DecryptCommand, GenerateDataKeyCommand, KMSClient } from '@aws-sdk/clie
 import { describeError } from '@tessera/base';
 import type { Clock } from '@tessera/env';
 import { awsCredentials } from '@tessera/env/aws-credentials';
+import { CloudAgents } from '@tessera/env/cloud-agents';
 import { CredentialError, OUTAGE_MS, retryOutage, UNREACHABLE_MS } from '@tessera/env/cloud-credentials';
 import { EncryptionError } from './data-key.ts';
 
@@ -18,6 +19,8 @@ export interface KmsConfig {
 }
 
 const KEY_BYTES = 32;
+const ATTEMPT_MS = 10_000;
+const ALIAS = /^(arn:.*:)?alias\//;
 const WRONG_KEY = ['IncorrectKeyException', 'InvalidCiphertextException'];
 
 /** How long a failure is retried. An endpoint that does not even accept a connection is usually a mistake. */
@@ -38,6 +41,7 @@ async function withKms<T>(
 ): Promise<T> {
   const { keyId, endpoint } = config;
   const region = config.region || /^arn:[^:]+:kms:([^:]+):/.exec(keyId)?.[1];
+  const { httpAgent, httpsAgent } = new CloudAgents({ connectMs: ATTEMPT_MS, stallMs: ATTEMPT_MS });
   let client: KMSClient | undefined;
   try {
     const opened = new KMSClient({
@@ -45,7 +49,7 @@ async function withKms<T>(
       ...(endpoint !== '' && { endpoint }),
       credentials: awsCredentials(),
       maxAttempts: 1,
-      requestHandler: { connectionTimeout: 5000, socketTimeout: 10_000 },
+      requestHandler: { httpAgent, httpsAgent },
     });
     client = opened;
     return await retryOutage(clock, () => call(opened), retryMsOf);
@@ -75,15 +79,24 @@ export function generateKmsKey(clock: Clock, config: KmsConfig): Promise<{ key: 
   });
 }
 
-/** Returns undefined if another KMS key encrypted `wrapped`. */
-export function decryptKmsKey(clock: Clock, config: KmsConfig, wrapped: Uint8Array): Promise<Uint8Array | undefined> {
+/**
+ * Returns undefined if another KMS key encrypted `wrapped`. An alias may have been moved to a new key since then. KMS then
+ * finds the former key from the ciphertext, and `isSuperseded` is set.
+ */
+export function decryptKmsKey(
+  clock: Clock,
+  config: KmsConfig,
+  wrapped: Uint8Array,
+): Promise<{ key: Uint8Array; isSuperseded: boolean } | undefined> {
   return withKms(clock, config, 'Decrypt', async (client) => {
-    try {
-      const { Plaintext } = await client.send(new DecryptCommand({ KeyId: config.keyId, CiphertextBlob: wrapped }));
-      return checkKey(Plaintext);
-    } catch (error) {
-      if (WRONG_KEY.includes((error as Error).name)) return undefined;
-      throw error;
+    for (const KeyId of ALIAS.test(config.keyId) ? [config.keyId, undefined] : [config.keyId]) {
+      try {
+        const { Plaintext } = await client.send(new DecryptCommand({ KeyId, CiphertextBlob: wrapped }));
+        return { key: checkKey(Plaintext), isSuperseded: KeyId === undefined };
+      } catch (error) {
+        if (!WRONG_KEY.includes((error as Error).name)) throw error;
+      }
     }
+    return undefined;
   });
 }

@@ -25,9 +25,12 @@ export const TAG_BYTES = 16;
 export class MasterKey {
   /** The key as KMS encrypted it, which is stored with the dictionary. It is undefined for a key from a file. */
   readonly wrapped: Uint8Array | undefined;
+  /** Whether the configured alias now names another KMS key than the one that encrypted `wrapped`. */
+  readonly isSuperseded: boolean;
   readonly #key: Uint8Array;
 
-  constructor(key: Uint8Array, wrapped?: Uint8Array) {
+  constructor(key: Uint8Array, wrapped?: Uint8Array, isSuperseded = false) {
+    this.isSuperseded = isSuperseded;
     this.#key = key;
     this.wrapped = wrapped;
   }
@@ -70,8 +73,8 @@ export async function recoverMasterKey(
 ): Promise<MasterKey | undefined> {
   if (config.type !== 'kms') return await loadMasterKey(env.disk, config);
   if (wrapped === undefined) return undefined;
-  const key = await (await loadKms(env)).decryptKmsKey(env.clock, config, wrapped);
-  return key && new MasterKey(key, wrapped);
+  const found = await (await loadKms(env)).decryptKmsKey(env.clock, config, wrapped);
+  return found && new MasterKey(found.key, wrapped, found.isSuperseded);
 }
 
 /** The SDK uses real sockets and timers, and finds endpoints and credentials itself. A simulation must not. */
