@@ -123,6 +123,12 @@ const SUITES: Readonly<Record<string, Suite>> = {
     needs: 'pip and micromamba',
     minutes: 10,
   },
+  proxies: {
+    file: 'tests/proxies/main.ts',
+    what: 'Runs a client and two stores through nginx, HAProxy and nghttpx.',
+    needs: "Debian's nginx, haproxy and nghttp2-proxy",
+    minutes: 2,
+  },
   maintenance: {
     file: 'tests/maintenance/main.ts',
     what: 'Upgrades a secured cluster and replaces every server, certificate, key and token under load. Its limit for a pause needs a fast machine.',

@@ -63,6 +63,9 @@ export class Nemesis {
       case 'partial':
       case 'slow-link':
         return this.#network(fault, store, prng);
+      case 'stale-names':
+      case 'slow-lookups':
+        return this.#names(fault, prng);
       case 'clock-rate':
       case 'clock-stall':
       case 'wall-jump':
@@ -198,6 +201,23 @@ export class Nemesis {
       return `each event of ${label} takes ${eventMs} ms for ${forMs} ms`;
     });
     return texts.join(', ');
+  }
+
+  #names(fault: 'stale-names' | 'slow-lookups', prng: Prng): string {
+    const { links, stores, pds, stop } = this.#victims;
+    const forMs = prng.int(1000, 6000);
+    if (fault === 'slow-lookups') {
+      const byMs = prng.pick([300, 1500, 5000]);
+      links.slowLookups(byMs, forMs);
+      return `name lookups take ${byMs} ms for ${forMs} ms`;
+    }
+    const machines = pds.length > 1 && prng.chance(0.5) ? pds : [...stores.values()];
+    links.rotateNames(
+      machines.map(({ id }) => id),
+      forMs,
+    );
+    for (const one of machines) if (!one.down) stop(one, 'kill', prng.int(20, 400));
+    return `the names of ${machines.map(({ label }) => label).join(', ')} resolve to each other for ${forMs} ms`;
   }
 
   #network(fault: 'isolate' | 'one-way' | 'partial' | 'slow-link', store: SimMachine, prng: Prng): string {

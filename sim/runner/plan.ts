@@ -21,6 +21,9 @@ export type Fault =
   | 'one-way'
   | 'partial'
   | 'slow-link'
+  /** The stores or the PD members restart, and for a while their names resolve to each other. */
+  | 'stale-names'
+  | 'slow-lookups'
   | 'clock-rate'
   | 'clock-stall'
   | 'wall-jump'

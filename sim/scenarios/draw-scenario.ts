@@ -37,6 +37,8 @@ const PRODUCT_FAULTS: readonly Fault[] = [
   'no-descriptors',
   'restart',
   'time-jump',
+  'stale-names',
+  'slow-lookups',
 ];
 const EMBEDDED_FAULTS: readonly Fault[] = [
   'crash',

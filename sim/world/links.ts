@@ -16,6 +16,8 @@ export class Links {
   readonly #scheduler: Scheduler;
   readonly #prng: Prng;
   readonly #links = new Map<string, Link>();
+  readonly #names = new Map<number, { readonly to: number; readonly untilMs: number }>();
+  #slowLookups = { byMs: 0, untilMs: 0 };
   /** The usual message latency is uniformly distributed up to this value. */
   usualMs: number;
   stragglers: number;
@@ -61,7 +63,27 @@ export class Links {
     return this.baseMs + slowMs + this.usualMs * this.#prng.float() * factor;
   }
 
+  /** For a while, the name of each machine in `ids` resolves to the next one. */
+  rotateNames(ids: readonly number[], forMs: number): void {
+    const untilMs = this.#scheduler.nowMs + forMs;
+    for (const [i, id] of ids.entries()) this.#names.set(id, { to: ids[(i + 1) % ids.length] ?? id, untilMs });
+  }
+
+  slowLookups(byMs: number, forMs: number): void {
+    this.#slowLookups = { byMs, untilMs: this.#scheduler.nowMs + forMs };
+  }
+
+  /** Returns the machine to which the name of machine `id` resolves now, and the duration of the lookup. */
+  lookUp(id: number): { readonly to: number; readonly delayMs: number } {
+    const { nowMs } = this.#scheduler;
+    const name = this.#names.get(id);
+    const { byMs, untilMs } = this.#slowLookups;
+    return { to: name !== undefined && name.untilMs > nowMs ? name.to : id, delayMs: untilMs > nowMs ? byMs : 0 };
+  }
+
   heal(): void {
+    this.#names.clear();
+    this.#slowLookups = { byMs: 0, untilMs: 0 };
     this.#links.clear();
   }
 }

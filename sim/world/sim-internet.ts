@@ -1,7 +1,8 @@
 /**
  * The network port over simulated links, with TCP-like streams between processes on the machines `10.0.0.ID`. Bytes
  * arrive in order or not at all. A partition delays them until it heals or the connection times out. A killed process
- * resets its connections, whereas a machine without power sends nothing.
+ * resets its connections, whereas a machine without power sends nothing. An address acts as a name, which may resolve
+ * slowly or to another machine (`Links.lookUp`).
  */
 import { copyBytes, type Prng, utf8 } from '@tessera/base';
 import {
@@ -65,7 +66,7 @@ export class SimInternet {
     this.#sockets.delete(process);
   }
 
-  #connect(from: Endpoint, { host, port, timeoutMs = CONNECT_TIMEOUT_MS }: ConnectOptions): Promise<SimSocket> {
+  #connect(from: Endpoint, { host, port, timeoutMs = CONNECT_TIMEOUT_MS, signal }: ConnectOptions): Promise<SimSocket> {
     const address = `${host}:${port}`;
     const { promise, resolve, reject } = Promise.withResolvers<SimSocket>();
     let settled = false;
@@ -73,8 +74,9 @@ export class SimInternet {
       if (!settled) reject(new NetworkError('connect to', address, errno));
       settled = true;
     };
-    from.process.after(timeoutMs, 'timer', () => fail('ETIMEDOUT'));
-    const to = idOf(host);
+    const { to, delayMs: lookupMs } = this.links.lookUp(idOf(host));
+    from.process.after(lookupMs + timeoutMs, 'timer', () => fail('ETIMEDOUT'));
+    signal?.addEventListener('abort', () => fail('ECANCELED'));
     const attempt = (): void => {
       if (settled || !from.process.alive) return;
       const open = this.links.reaches(from.id, to) && this.links.reaches(to, from.id);
@@ -101,7 +103,7 @@ export class SimInternet {
         settled = true;
       });
     };
-    this.scheduler.after(this.links.delayMs(from.id, to), attempt);
+    this.scheduler.after(lookupMs + this.links.delayMs(from.id, to), attempt);
     return promise;
   }
 

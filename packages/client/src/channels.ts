@@ -10,7 +10,10 @@ import { PARTS } from './client-parts.ts';
 
 const PD_HTTP_TIMEOUT_MS = 60_000;
 
-export type ChannelOptions = Pick<ClientOptions, 'limits' | 'connectTimeoutMs' | 'keepaliveMs' | 'keepaliveTimeoutMs'>;
+export type ChannelOptions = Pick<
+  ClientOptions,
+  'addressee' | 'limits' | 'connectTimeoutMs' | 'keepaliveMs' | 'keepaliveTimeoutMs'
+>;
 
 /** The caller must close the channel. */
 export function openChannel(client: Client, { host, port }: Endpoint, options: ChannelOptions = {}): GrpcClient {

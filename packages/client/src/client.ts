@@ -9,7 +9,7 @@
 import { silentLogger } from '@tessera/base';
 import { type Env, type TlsOptions, withScheduler } from '@tessera/env';
 import { createNodeEnv, warnProgram } from '@tessera/env/node';
-import type { DirectStore, Metadata } from '@tessera/grpc';
+import { type DirectStore, type Metadata, storeIdentity } from '@tessera/grpc';
 import type { PdClient, TsoTime } from '@tessera/pd-client';
 import { existingKeyspace } from '@tessera/pd-client';
 import { ClientContext } from './client-context.ts';
@@ -309,9 +309,10 @@ export class Client {
         resourceGroup,
         labels: options.labels,
         directStore,
-        openStore: ({ host, port }, sink) => {
+        openStore: ({ host, port }, sink, storeId) => {
+          const address = { host, port, addressee: storeIdentity(storeId), ...credentials };
           const openGrpc = (): StoreConnection =>
-            new StoreConnection(env, { host, port, ...credentials }, sink, onTrace && { traceId, onTrace });
+            new StoreConnection(env, address, sink, onTrace && { traceId, onTrace });
           return directStore === undefined ? openGrpc() : new DirectConnection(env.tasks, directStore, sink, openGrpc);
         },
       });

@@ -16,6 +16,7 @@ import { EMPTY_METADATA, GrpcError, type Metadata, Status } from './status.ts';
 import { httpStatus, resetStatus } from './status-mapping.ts';
 import { Stream } from './stream.ts';
 import type { CallOptions } from './types.ts';
+import { isMisdirected, isRejectedAsWrongServer } from './wrong-server.ts';
 
 /** The part of a channel that its calls need. */
 export interface CallOwner {
@@ -29,6 +30,8 @@ export interface CallOwner {
   submit(call: ClientCallStream): void;
   /** Removes a call that finished while it was waiting for a connection. */
   forget(call: ClientCallStream): void;
+  /** Starts no further calls on the connection of a call that has reached the wrong server. */
+  misdirected(call: ClientCallStream): void;
 }
 
 const METHOD_POST = new ConstantField(':method', 'POST');
@@ -205,8 +208,14 @@ export abstract class ClientCallStream extends Stream {
     // A server closes the streams of a revoked token. If the client has a new token, a retry will succeed.
     if (status === Status.UNAUTHENTICATED && this.#sentFields !== this.owner.fields) status = Status.UNAVAILABLE;
     const message = decodeMessage(list.grpcMessage);
-    const error = status === Status.OK ? undefined : new GrpcError(status, message, { metadata: list.metadata });
-    this.finish(error, list.metadata);
+    const { metadata } = list;
+    if (status === Status.OK) {
+      this.finish(undefined, metadata);
+      return;
+    }
+    if (isMisdirected(message)) this.owner.misdirected(this);
+    const unprocessed = !this.#headersSeen && isRejectedAsWrongServer(status, message);
+    this.finish(new GrpcError(status, message, { metadata, unprocessed }), metadata);
   }
 
   protected onReceiveFault(error: GrpcError): void {

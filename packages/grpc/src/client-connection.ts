@@ -43,7 +43,6 @@ export class ClientConnection extends Connection {
   constructor(host: ClientHost, socket: Socket) {
     super(host, socket);
     this.#client = host;
-    this.peerMaxStreams = UNSETTLED_STREAMS;
     this.start(PREFACE, [
       [Setting.ENABLE_PUSH, 0],
       [Setting.INITIAL_WINDOW_SIZE, host.limits.streamWindowBytes],
@@ -56,14 +55,14 @@ export class ClientConnection extends Connection {
   }
 
   get hasSpace(): boolean {
-    return this.usable && this.streams.size < this.peerMaxStreams;
+    return this.usable && this.streams.size < (this.settled ? this.peerMaxStreams : UNSETTLED_STREAMS);
   }
 
   /** Starts a call. Requires `hasSpace`. */
   take(call: ClientCallStream): void {
     this.addStream(call, this.#nextId);
     this.#nextId += 2;
-    if (this.#nextId > MAX_STREAM_ID) this.#leave();
+    if (this.#nextId > MAX_STREAM_ID) this.leave();
     if (this.#keepalive === undefined && this.#client.keepaliveMs > 0) this.#watch(this.#client.keepaliveMs);
     call.start();
   }
@@ -90,7 +89,6 @@ export class ClientConnection extends Connection {
   }
 
   protected override onSettings(): void {
-    if (!this.settled && this.peerMaxStreams === UNSETTLED_STREAMS) this.peerMaxStreams = Number.POSITIVE_INFINITY;
     this.settled = true;
     this.#client.settled(this);
     this.#client.room(this);
@@ -110,7 +108,7 @@ export class ClientConnection extends Connection {
   // ---- shutdown
 
   protected onGoAway(lastStreamId: number, code: number, debug: string): void {
-    this.#leave();
+    this.leave();
     const text = `the server sent GOAWAY: ${errorName(code)} ${debug}`.trimEnd();
     if (code !== ErrorCode.NO_ERROR) this.host.log.warn?.('connection closed by the server', { reason: text });
     for (const stream of this.streams.all()) {
@@ -121,7 +119,8 @@ export class ClientConnection extends Connection {
     if (this.streams.size === 0) this.wrote();
   }
 
-  #leave(): void {
+  /** Accepts no new calls, and closes after the last open one. */
+  leave(): void {
     if (this.#leaving) return;
     this.#leaving = true;
     this.#client.leaving(this);

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import test from 'node:test';
 import { concatBytes, fromUtf8, TesseraError, utf8 } from '@tessera/base';
-import type { ConnectOptions, Network, Socket } from '@tessera/env';
+import { type ConnectOptions, type Network, type Socket, sleep } from '@tessera/env';
 import { createMemoryEnv, type MemoryEnv } from '@tessera/env/memory';
 import { GrpcClient } from './client.ts';
 import { ErrorCode, Flag, FrameType, PREFACE, Setting } from './http2.ts';
@@ -70,6 +70,57 @@ class Recording implements ClientReceiver<Uint8Array> {
     this.trailers = trailers;
   }
 }
+
+test('client: after a call has reached the wrong server, the next one resolves the name again', async () => {
+  for (const sign of ['addressee', 'not leader', 'report']) {
+    const { env, server } = await fixture();
+    server.identity = 'store 1';
+    const other = new GrpcServer(env);
+    if (sign === 'addressee') other.identity = 'store 2';
+    other.unary(TEST.unary, (call) => call.finish(Status.UNAVAILABLE, sign));
+    await env.network.listen({ host: '127.0.0.1', port: 1, onSocket: (socket) => other.onSocket(socket) });
+    const ports = [1, PORT];
+    const connect: Network['connect'] = (target) => env.network.connect({ ...target, port: ports.shift() ?? 0 });
+    const network = { connect } as Network;
+    const client = new GrpcClient({ ...env, network, host: 'name', port: PORT, addressee: 'store 1' });
+    await assert.rejects(client.unary(TEST.unary, utf8('a')), { unprocessed: sign === 'addressee' });
+    if (sign === 'report') client.reconnect();
+    assert.equal(fromUtf8(await client.unary(TEST.unary, utf8('b'))), 'b', sign);
+    await settle();
+    assert.equal(other.stats().connections, 0, sign);
+  }
+});
+
+test('client: a connection that takes longer than its timeout is used when it arrives', async () => {
+  const { env } = await fixture();
+  const connect: Network['connect'] = (target) =>
+    sleep(env.clock, 5000, target.signal).then(() => env.network.connect(target));
+  const options = { host: 'name', port: PORT, connectTimeoutMs: 1000, backoffMaxMs: 0 };
+  const client = new GrpcClient({ ...env, network: { connect } as Network, ...options });
+  for (let second = 1; second < 5; second++) {
+    const failed = assert.rejects(client.unary(TEST.unary, utf8('a')), /cannot connect to name:20160: timed out/);
+    env.clock.advance(1000);
+    await failed;
+  }
+  env.clock.advance(1000);
+  await settle();
+  assert.equal(fromUtf8(await client.unary(TEST.unary, utf8('b'))), 'b');
+});
+
+test('client: it opens no more streams than the server allows, whatever the number', async () => {
+  for (const concurrentStreams of [100, 101, 128]) {
+    const env = createMemoryEnv();
+    const server = new GrpcServer({ ...env, limits: { concurrentStreams } });
+    const held: ServerCall[] = [];
+    server.unary(TEST.unary, (call) => held.push(call));
+    await env.network.listen({ host: '127.0.0.1', port: PORT, onSocket: (socket) => server.onSocket(socket) });
+    const client = new GrpcClient({ ...env, host: '127.0.0.1', port: PORT });
+    const calls = Promise.all(Array.from({ length: 500 }, () => client.unary(TEST.unary, utf8('a'))));
+    for (await settle(); held.length > 0; await settle())
+      for (const call of held.splice(0)) call.reply(BYTES, utf8('a'));
+    assert.equal((await calls).length, 500);
+  }
+});
 
 test('client: unary calls share one connection, connected by the first', async () => {
   const { client, server } = await fixture();

@@ -1,11 +1,12 @@
 /**
  * A gRPC client for one address. It uses one connection at a time, which the first call opens. It reconnects after a
- * connection loss, with backoff after failures. Calls wait for the connection in a bounded FIFO queue.
+ * connection loss, with backoff after failures. Calls wait for the connection in a bounded FIFO queue. Every attempt
+ * resolves the name again, and a connection that has reached the wrong server is replaced (`wrong-server.ts`).
  */
 
 import { AssertionError, describeError } from '@tessera/base';
-import type { Network, Socket, TlsOptions } from '@tessera/env';
-import { backoffMs } from '@tessera/env';
+import type { Network, Socket, Timer, TlsOptions } from '@tessera/env';
+import { backoffMs, NetworkError } from '@tessera/env';
 import type { Method } from '@tessera/proto';
 import type { CallOwner, ClientCallStream } from './client-call.ts';
 import { ClientConnection, type ClientHost } from './client-connection.ts';
@@ -27,15 +28,27 @@ import type {
   UnaryDone,
 } from './types.ts';
 import { UnaryCall } from './unary-call.ts';
+import { ADDRESSEE_HEADER } from './wrong-server.ts';
 
 /** Maximum number of calls that wait for a connection or a free stream. A server runs far fewer concurrently (1024). */
 const MAX_WAITING = 65_536;
 
+const CONNECT_TIMEOUT_MS = 10_000;
+/** The time limit of a connection attempt that continues after its calls have timed out. */
+const LATE_ATTEMPT_MS = 30_000;
+
 /** Throws if the metadata is invalid. */
-function fieldsOf(token: string | undefined, metadata = EMPTY_METADATA): ConstantField[] {
-  const all = token === undefined ? metadata : new Map([...metadata, ['authorization', `Bearer ${token}`]]);
+function fieldsOf(token: string | undefined, { metadata, addressee }: ClientOptions): ConstantField[] {
+  const all = new Map(metadata);
+  if (addressee !== undefined) all.set(ADDRESSEE_HEADER, addressee);
+  if (token !== undefined) all.set('authorization', `Bearer ${token}`);
   const pairs = encodeMetadata(all);
   return pairs.flatMap((name, i) => (i % 2 === 0 ? [new ConstantField(name, pairs[i + 1] ?? '')] : []));
+}
+
+function discard(socket: Socket): void {
+  socket.attach({ data: () => {}, closed: () => {} });
+  socket.destroy();
 }
 
 export class GrpcClient extends Host implements GrpcClientApi, CallOwner, ClientHost {
@@ -54,10 +67,12 @@ export class GrpcClient extends Host implements GrpcClientApi, CallOwner, Client
   #connection: ClientConnection | undefined = undefined;
   /** Draining connections, which accept no new calls but still have open ones. */
   readonly #old = new Set<ClientConnection>();
-  #connecting = false;
+  /** The connection attempt for which calls wait. Attempts are canceled on close, or they would keep the process alive. */
+  #attempt: AbortController | undefined = undefined;
+  /** The oldest attempt that has timed out but not failed. Without it, a slow lookup or handshake would never succeed. */
+  #lateAttempt: AbortController | undefined = undefined;
+  #attemptTimer: Timer | undefined = undefined;
   #closed = false;
-  /** Cancels a connection attempt, which would keep the process alive until its timeout. */
-  readonly #closing = new AbortController();
   readonly #waiting = new Set<ClientCallStream>();
   #waiters: { resolve: () => void; reject: (error: GrpcError) => void }[] = [];
   /** The number of connection attempts that have failed in a row. */
@@ -72,7 +87,7 @@ export class GrpcClient extends Host implements GrpcClientApi, CallOwner, Client
     this.#address = `${options.host.includes(':') ? `[${options.host}]` : options.host}:${options.port}`;
     this.authority = new ConstantField(':authority', this.#address);
     this.#token = currentToken(options.token);
-    this.#fields = fieldsOf(this.#token, options.metadata);
+    this.#fields = fieldsOf(this.#token, options);
     this.secure = options.tls !== undefined;
     this.gzipFromBytes = options.gzipFromBytes ?? Number.POSITIVE_INFINITY;
     this.keepaliveMs = options.keepaliveMs ?? 10_000;
@@ -80,12 +95,12 @@ export class GrpcClient extends Host implements GrpcClientApi, CallOwner, Client
   }
 
   get fields(): readonly ConstantField[] {
-    const { token: source, metadata } = this.#options;
+    const { token: source } = this.#options;
     if (typeof source !== 'function') return this.#fields;
     try {
       const token = source();
       if (token !== this.#token && token !== '') {
-        this.#fields = fieldsOf(token, metadata);
+        this.#fields = fieldsOf(token, this.#options);
         this.#token = token;
       }
     } catch {
@@ -97,7 +112,7 @@ export class GrpcClient extends Host implements GrpcClientApi, CallOwner, Client
   get state(): ClientState {
     if (this.#closed) return 'closed';
     if (this.#connection !== undefined) return 'ready';
-    if (this.#connecting) return 'connecting';
+    if (this.#attempt !== undefined) return 'connecting';
     return this.clock.monotonicMs() < this.#retryAtMs ? 'backoff' : 'idle';
   }
 
@@ -192,24 +207,43 @@ export class GrpcClient extends Host implements GrpcClientApi, CallOwner, Client
   }
 
   #ensureConnection(): void {
-    if (this.#connection !== undefined || this.#connecting) return;
-    this.#connecting = true;
+    if (this.#connection !== undefined || this.#attempt !== undefined) return;
+    const attempt = (this.#attempt = new AbortController());
     const { host, port, tls, connectTimeoutMs } = this.#options;
     const secured: { tls?: TlsOptions } = tls === undefined ? {} : { tls: { alpn: ['h2'], ...tls } };
-    const timed = connectTimeoutMs === undefined ? {} : { timeoutMs: connectTimeoutMs };
-    this.#network.connect({ host, port, ...secured, ...timed, signal: this.#closing.signal }).then(
-      (socket) => this.#connected(socket),
-      (error: unknown) => this.#failed(describeError(error), error),
+    const timeoutMs = Math.max(LATE_ATTEMPT_MS, connectTimeoutMs ?? 0);
+    this.#attemptTimer = this.clock.setTimer(connectTimeoutMs ?? CONNECT_TIMEOUT_MS, () => {
+      if (this.#lateAttempt === undefined) this.#lateAttempt = attempt;
+      else attempt.abort();
+      this.#attemptFailed(new NetworkError('connect to', this.#address, 'ETIMEDOUT'));
+    });
+    this.#network.connect({ host, port, ...secured, timeoutMs, signal: attempt.signal }).then(
+      (socket) => (attempt.signal.aborted ? discard(socket) : this.#connected(socket)),
+      (error: unknown) => {
+        if (attempt === this.#attempt) this.#attemptFailed(error);
+        else if (attempt === this.#lateAttempt) this.#lateAttempt = undefined;
+      },
     );
   }
 
+  #attemptFailed(error: unknown): void {
+    this.#attempt = undefined;
+    this.#attemptTimer?.cancel();
+    this.#failed(describeError(error), error);
+  }
+
+  #cancelAttempts(): void {
+    this.#attemptTimer?.cancel();
+    this.#attempt?.abort();
+    this.#lateAttempt?.abort();
+    this.#attempt = undefined;
+    this.#lateAttempt = undefined;
+  }
+
   #connected(socket: Socket): void {
-    this.#connecting = false;
+    this.#cancelAttempts();
+    this.#retryAtMs = Number.NEGATIVE_INFINITY;
     const connection = new ClientConnection(this, socket);
-    if (this.#closed) {
-      connection.close();
-      return;
-    }
     this.#connection = connection;
     const waiters = this.#waiters;
     this.#waiters = [];
@@ -218,7 +252,6 @@ export class GrpcClient extends Host implements GrpcClientApi, CallOwner, Client
   }
 
   #failed(reason: string, cause: unknown): void {
-    this.#connecting = false;
     const { backoffMinMs: baseMs = 100, backoffMaxMs: capMs = 3000 } = this.#options;
     this.#retryAtMs = this.clock.monotonicMs() + backoffMs({ baseMs, capMs }, this.#failures++);
     // The error of a failed connection attempt begins with the operation and the address.
@@ -232,6 +265,16 @@ export class GrpcClient extends Host implements GrpcClientApi, CallOwner, Client
     this.#waiters = [];
     for (const waiter of waiters) waiter.reject(error);
     for (const call of [...this.#waiting]) call.finish(error, EMPTY_METADATA);
+  }
+
+  misdirected(call: ClientCallStream): void {
+    if (call.connection === this.#connection) this.#connection.leave();
+  }
+
+  reconnect(): void {
+    const connection = this.#connection;
+    connection?.leave();
+    connection?.cancelAll(new GrpcError(Status.UNAVAILABLE, `${this.#address} has led to the wrong server`));
   }
 
   settled(): void {
@@ -262,7 +305,7 @@ export class GrpcClient extends Host implements GrpcClientApi, CallOwner, Client
   close(): void {
     if (this.#closed) return;
     this.#closed = true;
-    this.#closing.abort();
+    this.#cancelAttempts();
     const error = new GrpcError(Status.CANCELLED, 'the client is closed', { unprocessed: true });
     this.#rejectAll(error);
     const open = [...this.#old];

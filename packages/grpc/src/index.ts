@@ -19,3 +19,4 @@ export {
 export * from './status.ts';
 export * from './token.ts';
 export type * from './types.ts';
+export { storeIdentity, wrongServer } from './wrong-server.ts';

@@ -16,12 +16,14 @@ import { type MemoryNeeds, Stall } from './stall.ts';
 import { GrpcError, Status } from './status.ts';
 import { TextResponse } from './text-response.ts';
 import type { Admission, MessageEncoding, MethodEntry } from './types.ts';
+import { ADDRESSEE_HEADER, wrongServer } from './wrong-server.ts';
 
 export interface ServerHost extends ConnectionHost, CallHost {
   readonly gzipFromBytes: number;
   /** Undefined if responses are not compressed. */
   readonly encoding: MessageEncoding | undefined;
   readonly loadMethods: ((path: string) => Promise<unknown>) | undefined;
+  readonly identity: string | undefined;
   find(path: string): MethodEntry | undefined;
   started(): void;
   socketClosed(connection: ServerConnection): void;
@@ -158,6 +160,12 @@ export class ServerConnection extends Connection {
   }
 
   #open(streamId: number, ended: boolean, head: HeaderList, entry: MethodEntry): void {
+    const { identity } = this.server;
+    const addressee = identity === undefined ? undefined : head.metadata.get(ADDRESSEE_HEADER);
+    if (typeof addressee === 'string' && addressee !== identity) {
+      this.#refuse(streamId, ended, wrongServer(addressee));
+      return;
+    }
     const call = new ServerStream(this.server, entry, head, this.lastReadMs);
     const { encoding } = this.server;
     if (encoding !== undefined && (encoding === 'gzip' ? head.acceptsGzip : head.acceptsDeflate)) {

@@ -44,6 +44,8 @@ export class GrpcServer extends Host implements GrpcServerApi, ServerHost {
   readonly #batchEnds: (() => void)[] = [];
   /** If set, a call of an unknown method waits for this function, which may register the method. */
   loadMethods: ServerHost['loadMethods'] = undefined;
+  /** If set, a call whose `ClientOptions.addressee` differs is rejected. */
+  identity: string | undefined = undefined;
   #calls = 0;
   #sweeper: Timer | undefined = undefined;
   #stallTimer: Timer | undefined = undefined;

@@ -278,6 +278,9 @@ export interface ClientOptions {
   readonly limits?: Partial<Limits>;
   /** Records the bytes that the server has not taken yet. */
   readonly unsent?: MemoryShare | undefined;
+  /** The intended server. One with another `identity` rejects the calls, and the channel connects again. */
+  readonly addressee?: string | undefined;
+  /** After this time, calls fail and the next one starts another attempt. A slow attempt is still used if it succeeds. */
   readonly connectTimeoutMs?: number;
   /**
    * After a failed connection attempt, calls fail immediately with UNAVAILABLE until the backoff expires. The backoff
@@ -375,6 +378,11 @@ export interface GrpcClientApi {
   ): ClientStream<QI>;
   /** Resolves when connected; rejects with UNAVAILABLE and the reason. */
   connect(): Promise<void>;
+  /**
+   * Reports a response from the wrong server. Open calls fail with UNAVAILABLE, and the next one resolves the name again.
+   * The channel needs no report if the call has failed with a status from `wrong-server.ts`.
+   */
+  reconnect(): void;
   /** Fails open calls with CANCELLED and closes the connection. */
   close(): void;
 }

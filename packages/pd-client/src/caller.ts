@@ -5,6 +5,7 @@
  * member responds that it is not the leader. All other errors are final. Every PD call is safe to retry, because IDs
  * are never reused and the other calls are idempotent.
  */
+import { describeError } from '@tessera/base';
 import { type BackoffPolicy, backoffMs, orAborted, sleep } from '@tessera/env';
 import type { CallOptions } from '@tessera/grpc';
 import { GrpcError, Status } from '@tessera/grpc';
@@ -97,21 +98,31 @@ export class Caller {
   ): Promise<T> {
     const { clock, random } = this.#env;
     const attemptTimeoutMs = this.#options.attemptTimeoutMs ?? DEFAULT_ATTEMPT_TIMEOUT_MS;
+    let lastCause: string | undefined;
     for (let retries = 0; ; retries++) {
       const leader = this.#members.leaderAddress;
+      let isCutShort = false;
       try {
         this.#throwIfAborted(what, signal);
         // The refresh is shared with other callers, so an abort must not cancel it.
         if (leader === undefined) await orAborted(this.#members.refresh(), signal);
-        return await attempt(Math.min(attemptTimeoutMs, Math.max(1, deadlineMs - clock.monotonicMs())));
+        const timeoutMs = Math.min(attemptTimeoutMs, Math.max(1, deadlineMs - clock.monotonicMs()));
+        isCutShort = timeoutMs < attemptTimeoutMs;
+        return await attempt(timeoutMs);
       } catch (error) {
         this.#throwIfAborted(what, signal);
         const failure = toPdError(error, what);
         if (failure.kind !== 'unavailable') throw failure;
+        // The timeout of a last attempt that had little time left says less than the failure before it.
+        if (lastCause === undefined || !(isCutShort && isTimeout(failure)))
+          lastCause = describeFailure(failure, what, leader ?? this.#members.leaderAddress);
         this.#members.distrust(leader);
         const pauseMs = backoffMs(RETRY, retries, random);
         const leftMs = deadlineMs - clock.monotonicMs();
-        if (pauseMs >= leftMs) throw outOfTime(failure, what);
+        if (pauseMs >= leftMs) {
+          const kind = isTimeout(failure) ? 'deadline' : 'unavailable';
+          throw new PdError(kind, `${what}: no PD leader responded in time (${lastCause})`, { cause: failure });
+        }
         await this.pause(pauseMs, signal);
       }
     }
@@ -146,11 +157,14 @@ export class Caller {
   }
 }
 
-/** Wraps the last error of a call that ran out of time in the error kind that the caller can act on. */
-function outOfTime(failure: PdError, what: string): PdError {
-  const reason = failure.cause instanceof GrpcError ? failure.cause : undefined;
-  const kind = reason?.status === Status.DEADLINE_EXCEEDED ? 'deadline' : 'unavailable';
-  return new PdError(kind, `${what}: no PD leader responded in time`, { cause: failure });
+function isTimeout({ cause }: PdError): boolean {
+  return cause instanceof GrpcError && cause.status === Status.DEADLINE_EXCEEDED;
+}
+
+/** Describes why an attempt of the call `what` has failed, with the address of the leader if it was sent to one. */
+export function describeFailure(failure: PdError, what: string, leader: string | undefined): string {
+  const text = describeError(failure).replace(`${what}: `, '');
+  return leader === undefined || text.includes(leader) ? text : `${leader}: ${text}`;
 }
 
 const NOT_LEADER = /not leader|mismatch leader id/;

@@ -7,7 +7,7 @@
  * - At most one leader discovery runs at a time, and all callers share it.
  * - A channel is closed when its address is neither a member nor a configured endpoint.
  */
-import { must } from '@tessera/base';
+import { describeError, must } from '@tessera/base';
 import { setTick, type Timer } from '@tessera/env';
 import { GrpcClient, GrpcError, Status } from '@tessera/grpc';
 import * as pdpb from '@tessera/proto/pdpb';
@@ -147,10 +147,10 @@ export class Members {
   /** The first discovery waits for all endpoints, in order to reject a list that mixes two clusters. */
   async #agreeOnCluster(answers: readonly Promise<pdpb.GetMembersResponse>[]): Promise<bigint> {
     let clusterId = 0n;
-    let reason: unknown;
+    const reasons: unknown[] = [];
     for (const result of await Promise.allSettled(answers)) {
       if (result.status === 'rejected') {
-        reason = result.reason;
+        reasons.push(result.reason);
         continue;
       }
       const id = result.value.header?.clusterId ?? 0n;
@@ -160,15 +160,30 @@ export class Members {
       }
       clusterId = id;
     }
-    if (clusterId === 0n) throw unavailable(reason);
+    if (clusterId === 0n) throw unavailable(new AggregateError(reasons));
     return clusterId;
   }
 
-  #ask(endpoint: Endpoint): Promise<pdpb.GetMembersResponse> {
+  /** Its errors name the address. */
+  async #ask(endpoint: Endpoint): Promise<pdpb.GetMembersResponse> {
     const timeoutMs = this.#options.attemptTimeoutMs ?? DEFAULT_ATTEMPT_TIMEOUT_MS;
     // The header has no cluster ID, because clients learn it from this call.
     const header = { callerId: this.#options.callerId ?? 'tessera' };
-    return this.#channel(endpoint).unary(pdpb.PD.GetMembers, { header }, { timeoutMs });
+    const channel = this.#channel(endpoint);
+    try {
+      const answer = await channel.unary(pdpb.PD.GetMembers, { header }, { timeoutMs });
+      const id = answer.header?.clusterId || this.#clusterId;
+      const isSuperseded = generationOf(answer) > 0 && generationOf(answer) < this.generation;
+      if (isSuperseded || (this.#clusterId !== 0n && id !== this.#clusterId)) channel.reconnect();
+      return answer;
+    } catch (error) {
+      if (!(error instanceof GrpcError) || error.message.includes(endpoint.address)) throw error;
+      if (error.status !== Status.UNIMPLEMENTED)
+        throw new GrpcError(error.status, `${endpoint.address}: ${error.message}`);
+      channel.reconnect();
+      const text = "is not PD's client port: it may be the port of a store, or PD's peer port";
+      throw new GrpcError(error.status, `${endpoint.address} ${text}`);
+    }
   }
 
   #check(answer: pdpb.GetMembersResponse): pdpb.GetMembersResponse {
@@ -259,11 +274,15 @@ function unavailable(error: unknown): PdError {
   if (refused instanceof GrpcError) return new PdError('cluster-mismatch', refused.message, { cause: refused });
   const denied = reasons.find((reason) => reason instanceof GrpcError && isDenied(reason));
   if (denied instanceof GrpcError) return new PdError('refused', 'PD denied access', { cause: denied });
-  if (error instanceof PdError && error.kind === 'aborted') return error;
+  const aborted = reasons.find((reason) => reason instanceof PdError && reason.kind === 'aborted');
+  if (aborted instanceof PdError) return aborted;
   // What a member has said explains more than a failed connection to another one.
   const said = reasons.filter((reason) => reason instanceof PdError);
   const cause = said.find((reason) => reason instanceof SupersededPdError) ?? said[0] ?? reasons[0];
-  return new PdError('unavailable', 'no PD member reported a leader', { cause });
+  const causes = [...new Set([cause, ...reasons].flatMap((reason) => (reason ? describeError(reason) : [])))].join(
+    '; ',
+  );
+  return new PdError('unavailable', `no PD member reported a leader${causes && `: ${causes}`}`, { cause });
 }
 
 /** Whether authentication or authorization failed. Retrying does not help. */

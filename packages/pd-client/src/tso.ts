@@ -13,7 +13,7 @@ import { composeTimestamp } from '@tessera/codec/timestamp';
 import { backoffMs, IterationQuota, type Timer } from '@tessera/env';
 import { type ClientReceiver, type ClientStream, GrpcError, Status } from '@tessera/grpc';
 import * as pdpb from '@tessera/proto/pdpb';
-import { type Caller, RETRY, toPdError } from './caller.ts';
+import { type Caller, describeFailure, RETRY, toPdError } from './caller.ts';
 import { PdError } from './errors.ts';
 import type { Members } from './members.ts';
 import type { DirectTso, PdEnv } from './options.ts';
@@ -291,7 +291,9 @@ export class TsoClient {
     const expired = this.#waiters.filter((waiter) => waiter.deadlineMs <= nowMs);
     this.#waiters = this.#waiters.filter((waiter) => waiter.deadlineMs > nowMs);
     // A leader that has responded with this reason is not what the operator must look for.
-    const text = cause.message.includes('none of its stores') ? cause.message : 'Tso: no PD leader responded in time';
+    const text = cause.message.includes('none of its stores')
+      ? cause.message
+      : `Tso: no PD leader responded in time (${describeFailure(cause, 'Tso', this.#members.leaderAddress)})`;
     this.#reject(expired, new PdError('deadline', text, { cause }));
   }
 

@@ -20,7 +20,7 @@ import { openChannel } from '@tessera/client/channels';
 import { clockOf, keyLayoutOf, timeoutOf, visitRegions } from '@tessera/client/extension';
 import { encodeBytes, findEncodedEnd } from '@tessera/codec';
 import { backoffMs, type Clock, sleep } from '@tessera/env';
-import { type GrpcClient, GrpcError, Status } from '@tessera/grpc';
+import { type GrpcClient, GrpcError, Status, storeIdentity } from '@tessera/grpc';
 import { type PdRegion, parseEndpoint } from '@tessera/pd-client';
 import type { ContextInit } from '@tessera/proto/kvrpcpb';
 import type { Peer, Region } from '@tessera/proto/metapb';
@@ -130,7 +130,11 @@ export class BulkCluster implements Disposable {
       keepaliveTimeoutMs: 0.5 * this.#waitLimitMs,
     };
     // The small buffer keeps an upload close to the store's flow-control window, because queued data is copied twice.
-    return openChannel(this.client, endpoint, { ...keepalive, limits: { streamBufferBytes: 192 * 1024 } });
+    return openChannel(this.client, endpoint, {
+      ...keepalive,
+      addressee: storeIdentity(storeId),
+      limits: { streamBufferBytes: 192 * 1024 },
+    });
   }
 
   /** Runs `call` with the connection to a store. If it fails, the connection is dropped and {@link Retry} is thrown. */

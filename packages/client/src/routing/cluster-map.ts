@@ -42,7 +42,7 @@ export class ClusterMap {
     pd: PdClient,
     context: ContextBase,
     { clock, log, tasks }: Pick<Env, 'clock' | 'log' | 'tasks'>,
-    openStore: (endpoint: Endpoint) => StoreTransport,
+    openStore: (endpoint: Endpoint, storeId: number) => StoreTransport,
     labels: Readonly<Record<string, string>> = {},
   ) {
     this.#regions = new RegionCache(context);

@@ -67,7 +67,7 @@ export interface RouterOptions {
   readonly resourceGroup?: string | undefined;
   /** The store of an embedded database. */
   readonly directStore?: DirectStore | undefined;
-  readonly openStore: (endpoint: Endpoint, sink: CallSink) => StoreTransport;
+  readonly openStore: (endpoint: Endpoint, sink: CallSink, storeId: number) => StoreTransport;
 }
 
 /** Options of every call. */
@@ -108,7 +108,8 @@ export class Router implements CallOwner, CallSink {
     this.maxInFlight = options.maxInFlight ?? DEFAULT_MAX_IN_FLIGHT;
     this.directStore = options.directStore;
     this.onePcBytesMax = Math.min(DIRECT_ONE_PC_BYTES, (options.directStore?.entryBytesMax ?? 0) / 4);
-    const openStore = (endpoint: Endpoint): StoreTransport => options.openStore(endpoint, this);
+    const openStore = (endpoint: Endpoint, storeId: number): StoreTransport =>
+      options.openStore(endpoint, this, storeId);
     const { resourceGroup } = options;
     if (resourceGroup) this.units = new RequestUnits(env, options.pd, resourceGroup, (call) => this.#dispatch(call));
     this.map = new ClusterMap(options.pd, options.context, env, openStore, options.labels);

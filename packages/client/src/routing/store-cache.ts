@@ -17,7 +17,7 @@ interface Entry {
 
 export class StoreCache {
   readonly #pd: PdClient;
-  readonly #open: (endpoint: Endpoint) => StoreTransport;
+  readonly #open: (endpoint: Endpoint, storeId: number) => StoreTransport;
   readonly #failed: LookupFailed;
   readonly #entries = new Map<number, Entry>();
   readonly #resolving = new Map<number, Promise<StoreTransport | undefined>>();
@@ -27,7 +27,7 @@ export class StoreCache {
 
   constructor(
     pd: PdClient,
-    open: (endpoint: Endpoint) => StoreTransport,
+    open: (endpoint: Endpoint, storeId: number) => StoreTransport,
     failed: LookupFailed,
     labels: Readonly<Record<string, string>> = {},
   ) {
@@ -81,7 +81,7 @@ export class StoreCache {
     entry?.connection.retire();
     this.#entries.delete(storeId);
     if (endpoint === undefined) return undefined;
-    const connection = this.#open(endpoint);
+    const connection = this.#open(endpoint, storeId);
     this.#entries.set(storeId, { address: endpoint.address, connection });
     return connection;
   }

@@ -40,6 +40,7 @@ export type ConnectionEnv = Pick<Env, 'clock' | 'network' | 'tasks' | 'log'>;
 export interface StoreAddress extends Credentials {
   readonly host: string;
   readonly port: number;
+  readonly addressee?: string;
 }
 
 type Stream = ClientStream<tikvpb.BatchCommandsRequestInit>;
@@ -104,6 +105,8 @@ class BatchChannel implements CallHolder {
   #nextId = 1;
   #unaryCalls = 0;
   #unaryOnly = false;
+  /** Set by StoreNotMatch, with which TiKV and earlier releases respond. The calls in flight get their responses first. */
+  #isWrongStore = false;
   #retired = false;
   #isClosed = false;
 
@@ -237,8 +240,14 @@ class BatchChannel implements CallHolder {
           new GrpcError(Status.INTERNAL, `${call.command.name} got a response of type ${cmd.kind}`),
         );
       } else {
-        this.#sink.answered(call, cmd.value as RegionResponse);
+        const response = cmd.value as RegionResponse;
+        this.#isWrongStore ||= response.regionError?.storeNotMatch !== undefined;
+        this.#sink.answered(call, response);
       }
+    }
+    if (this.#isWrongStore && this.inFlight === this.#queue.length) {
+      this.#isWrongStore = false;
+      this.channel.reconnect();
     }
     this.#closeIfDone();
   }

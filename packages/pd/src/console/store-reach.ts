@@ -6,7 +6,7 @@
 import { describeError, TesseraError } from '@tessera/base';
 import type { SourceState } from '@tessera/dashboard/api';
 import type { Env } from '@tessera/env';
-import { type Credentials, GrpcClient } from '@tessera/grpc';
+import { type Credentials, GrpcClient, storeIdentity } from '@tessera/grpc';
 import { type HttpOptions, requestHttp } from '@tessera/pd-client/http';
 import type { WaitForEntry } from '@tessera/proto/deadlock';
 import { Tikv } from '@tessera/proto/tikvpb';
@@ -76,7 +76,11 @@ export class StoreReach {
   /** Returns the transactions that are waiting for a lock on a store. */
   async lockWaits({ meta }: StoreInfo): Promise<readonly WaitForEntry[]> {
     const { hostname, port } = new URL(`tcp://${meta.address}`);
-    const address = { host: hostname.replace(/^\[(.*)\]$/, '$1'), port: Number(port) };
+    const address = {
+      host: hostname.replace(/^\[(.*)\]$/, '$1'),
+      port: Number(port),
+      addressee: storeIdentity(meta.id),
+    };
     const client = new GrpcClient({ ...this.#env, ...address, ...this.#credentials, connectTimeoutMs: TIMEOUT_MS });
     try {
       return (await client.unary(Tikv.GetLockWaitInfo, {}, { timeoutMs: LOCK_WAITS_TIMEOUT_MS })).entries;

@@ -1,5 +1,5 @@
 /** The service on the peer URL: it receives raft messages and snapshots, and reports the members and their progress. */
-import { type GrpcServer, type ServerCall, Status, type StreamReceiver } from '@tessera/grpc';
+import { type GrpcServer, type ServerCall, Status, type StreamReceiver, wrongServer } from '@tessera/grpc';
 import { MembersResponse, Peer, RaftMessages, SnapshotChunk, SnapshotDone } from '@tessera/proto/pdpeer';
 import { Message as RaftMessage } from '@tessera/raft';
 import { readClusterId } from '../cluster/identity.ts';
@@ -23,8 +23,12 @@ export function registerPeerService(
       const received = RaftMessages.decode(bytes);
       const [first] = received.messages;
       if (rejectsGeneration(log, call, received, first?.from ?? 0)) return;
-      if (!rejectsSender(log, call, received.clusterId, first?.from ?? 0)) transport.take(call, received);
-      else if (first !== undefined) guard.addressedByOtherCluster(first);
+      if (rejectsSender(log, call, received.clusterId, first?.from ?? 0)) {
+        if (first !== undefined) guard.addressedByOtherCluster(first);
+      } else if (first !== undefined && first.to !== log.raft.id) {
+        const { status, message } = wrongServer(`the PD member with the Raft ID ${first.to}`);
+        call.finish(status, message);
+      } else transport.take(call, received);
     },
     halfClosed: () => call.finish(),
   }));

@@ -87,14 +87,14 @@ export class PeerTransport implements Transport {
     for (const [to, { usedMs }] of this.#streams) if (nowMs - usedMs > IDLE_MS) this.#leave(to);
   }
 
-  #urlOf(to: number): string | undefined {
+  urlOf(to: number): string | undefined {
     return this.#seenAddresses.get(to) ?? this.#options.urlOf(to);
   }
 
   /** The peer URLs of the given members and of all members that have sent messages, except that of `self`. */
   urlsOf(raftIds: readonly number[], self: number): string[] {
     const others = [...raftIds, ...this.#seenAddresses.keys()].filter((raftId) => raftId !== self);
-    return [...new Set(others.map((raftId) => this.#urlOf(raftId)))].filter((url) => url !== undefined);
+    return [...new Set(others.map((raftId) => this.urlOf(raftId)))].filter((url) => url !== undefined);
   }
 
   /** Records the peer URL of a member. */
@@ -140,7 +140,7 @@ export class PeerTransport implements Transport {
   }
 
   #open(to: number): OwnStream | undefined {
-    const url = this.#urlOf(to);
+    const url = this.urlOf(to);
     if (url === undefined || this.#closed) return undefined;
     const stream = this.#options.channels.to(url).stream(Peer.Raft, {
       message: (received) => {
@@ -173,7 +173,7 @@ export class PeerTransport implements Transport {
 
   async #sendSnapshot(message: Message): Promise<void> {
     const { log, channels, origin, onSnapshotSent } = this.#options;
-    const url = this.#urlOf(message.to);
+    const url = this.urlOf(message.to);
     const bytes = RaftMessage.encode(message);
     try {
       if (url === undefined || this.#closed) throw new Error('the peer URL of the member is unknown');

@@ -48,7 +48,7 @@ test('restart: a member without a leader logs which voters it lacks', async () =
   await trio.start();
   for (const i of [0, 1]) trio.kill(i);
   await trio.pass(10_000);
-  assert.match(warnings.join('\n'), /PD has no leader.*"unreachable":"(pd[12] \(\S+\)(, )?){2}"/);
+  assert.match(warnings.join('\n'), /PD has no leader.*"unreachable":"(pd[12] \(\S+\): [^,]*ECONNREFUSED\)(, )?){2}"/);
   await trio.close();
 });
 

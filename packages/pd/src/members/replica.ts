@@ -1,7 +1,7 @@
 /** This member's replica of the Raft log, together with its peer port. */
 
 import type { ServerTls } from '@tessera/access/tls';
-import { ignoreFault, type Logger, must, TesseraError } from '@tessera/base';
+import { describeError, ignoreFault, type Logger, must, TesseraError } from '@tessera/base';
 import { PD_KEYS } from '@tessera/codec';
 import { type Env, SpacePlaceholder, sleep } from '@tessera/env';
 import type * as pdpb from '@tessera/proto/pdpb';
@@ -215,6 +215,7 @@ export async function openReplica(options: ReplicaOptions): Promise<Replica> {
       const configured = raftIds.length > 0 ? [] : initialMembers(config).flatMap((member) => member.peerUrls);
       return [...transport.urlsOf(raftIds, opened.raft.id), ...configured].filter((url) => !peerUrls.includes(url));
     },
+    urlOf: (raftId) => transport.urlOf(raftId),
     closing: lifetime.ending,
     onRejected: rejection.resolve,
     onAmnesia: () => repair.record(),
@@ -300,14 +301,17 @@ function watchOthers(
   onRemoved: () => void,
 ): void {
   let pollsWithoutLeader = 0;
-  /** Returns the member's name if it does not respond. */
-  const poll = async ({ name, peerUrls: [url] }: pdpb.Member): Promise<string[]> => {
+  /** Returns the member's name and the cause if it does not respond. */
+  const poll = async ({ name, memberId, peerUrls: [url] }: pdpb.Member): Promise<string[]> => {
     if (url === undefined) return [];
     const call = channels.to(url).unary(Peer.Members, {}, { timeoutMs: REMOVAL_CHECK_MS });
-    const response = await call.catch(ignoreFault);
-    if (response === undefined || !guard.isSameGeneration(url, response)) return [`${name} (${url})`];
+    const response = await call.catch((error: unknown) => ignoreFault(error) ?? describeError(error));
+    if (typeof response === 'string') return [`${name} (${url}): ${response}`];
+    if (!guard.isSameGeneration(url, response)) return [`${name} (${url})`];
     if (response.removedMemberId.includes(durable.memberId)) onRemoved();
-    return [];
+    if (response.node === 0 || response.node === raftIdOf(memberId)) return [];
+    channels.to(url).reconnect();
+    return [`${name} (${url}): the address leads to another member`];
   };
   lifetime.every(REMOVAL_CHECK_MS, () => {
     const { raft, confState, state } = durable;

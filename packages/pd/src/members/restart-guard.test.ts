@@ -42,6 +42,7 @@ function restart(highestIndex = 0) {
     channels: { to: () => ({ unary: () => poll.promise }) },
     clock: new ManualClock(0),
     log: silentLogger,
+    urlOf: () => undefined,
     peerUrls: () => ['http://third'],
     closing: new AbortController().signal,
     onRejected: () => events.push('rejected'),

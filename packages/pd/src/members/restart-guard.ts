@@ -38,6 +38,8 @@ export interface RestartGuardOptions {
   readonly log: Logger;
   /** Returns the peer URLs of the other members. */
   readonly peerUrls: () => readonly string[];
+  /** Returns the peer URL of a member, if it is known. */
+  readonly urlOf: (raftId: number) => string | undefined;
   readonly closing: AbortSignal;
   /** Called once, with the error with which this member must exit. */
   readonly onRejected: (error: Error) => void;
@@ -277,9 +279,10 @@ export class RestartGuard implements Verdicts {
   }
 
   async #pollMember(url: string): Promise<void> {
-    const { channels, durable } = this.#options;
+    const { channels, durable, urlOf } = this.#options;
     const response = await channels.to(url).unary(Peer.Members, {}, { timeoutMs: POLL_TIMEOUT_MS }).catch(ignoreFault);
     this.#responses.delete(url);
+    if (response !== undefined && (urlOf(response.node) ?? url) !== url) channels.to(url).reconnect();
     if (response === undefined || !this.#isOnProbation || !this.#isFromOwnCluster(url, response)) return;
     if (!this.isSameGeneration(url, response)) return;
     this.#checkMembership(url, response);
@@ -303,6 +306,7 @@ export class RestartGuard implements Verdicts {
       log.warn?.('a PD member belongs to another cluster', { url, clusterId: `${clusterId}`, expected: `${ownId}` });
     }
     this.#foreignUrls.add(url);
+    this.#options.channels.to(url).reconnect();
     return false;
   }
 

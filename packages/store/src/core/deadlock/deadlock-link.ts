@@ -4,7 +4,7 @@
  */
 import { describeError, EMPTY_BYTES, type Logger } from '@tessera/base';
 import type { Clock, Network, Tasks } from '@tessera/env';
-import { type ClientStream, type Credentials, GrpcClient } from '@tessera/grpc';
+import { type ClientStream, type Credentials, GrpcClient, storeIdentity } from '@tessera/grpc';
 import type { PdClient } from '@tessera/pd-client';
 import { Deadlock, type DeadlockRequestInit, type DeadlockResponse } from '@tessera/proto/deadlock';
 import type { DetectorLink } from '@tessera/storage';
@@ -67,7 +67,6 @@ export class DeadlockLink implements DetectorLink {
         tasks,
         log,
         ...address,
-        connectTimeoutMs: RETRY_MS,
         ...credentials,
       });
       this.#client = client;
@@ -86,13 +85,14 @@ export class DeadlockLink implements DetectorLink {
    * Returns the address of the store that leads the first region, or undefined if that is this store or there is no
    * leader.
    */
-  async #leaderAddress(): Promise<{ host: string; port: number } | undefined> {
+  async #leaderAddress(): Promise<{ host: string; port: number; addressee: string } | undefined> {
     const { pd, storeId } = this.#options;
     const first = await pd.getRegion(EMPTY_BYTES, { timeoutMs: 2000 });
     const leader = first?.leader?.storeId ?? 0;
     if (leader === 0 || leader === storeId) return undefined;
     const { store } = await pd.getStore(leader, { timeoutMs: 2000 });
-    return parseAddress(store.address);
+    const address = parseAddress(store.address);
+    return address && { ...address, addressee: storeIdentity(leader) };
   }
 
   #ended(client: GrpcClient, error: unknown): void {

@@ -20,6 +20,7 @@ import {
   GrpcError,
   Status,
   type StreamCompression,
+  storeIdentity,
 } from '@tessera/grpc';
 import { exponentialBuckets, HistogramFamily } from '@tessera/profiling/metrics';
 import { MessageType } from '@tessera/proto/eraftpb';
@@ -287,6 +288,8 @@ class Link {
   readonly #bufferBytesMax: number;
   #client: GrpcClient | undefined;
   #address = '';
+  /** Whether the address must be looked up in PD before `#client` is used again. */
+  #mayHaveMoved = false;
   /** The GC threshold that was last sent on a stream. */
   readonly #stated = new WeakMap<object, string | undefined>();
   #stream: ClientStream<BatchRaftMessageInit> | undefined;
@@ -406,7 +409,7 @@ class Link {
 
   /** Returns a client for the store's current address in PD. Concurrent callers share one lookup. */
   connect(): Promise<GrpcClient> {
-    if (this.#client !== undefined) return Promise.resolve(this.#client);
+    if (this.#client !== undefined && !this.#mayHaveMoved) return Promise.resolve(this.#client);
     this.#connecting ??= this.#lookUp().finally(() => {
       this.#connecting = undefined;
     });
@@ -422,9 +425,12 @@ class Link {
     if (address === undefined)
       throw new TesseraError('KV:Server:Address', `store ${this.#storeId} has an invalid address in PD: "${text}"`);
     if (this.#closed) throw new TesseraError('KV:Server:Closing', 'the store is closing');
+    this.#mayHaveMoved = false;
+    if (this.#client !== undefined && text === this.#address) return this.#client;
+    this.#client?.close();
     this.#address = text;
-    // Keepalive is not needed: raft sends frequent heartbeats and detects an unresponsive peer itself.
-    const backoff = { backoffMinMs: RETRY_MS, backoffMaxMs: 1000, connectTimeoutMs: 2000 };
+    // The link paces its attempts itself.
+    const backoff = { backoffMinMs: 1, backoffMaxMs: 1, connectTimeoutMs: 2000 };
     this.#client = new GrpcClient({
       network,
       clock,
@@ -432,6 +438,7 @@ class Link {
       log,
       ...address,
       ...backoff,
+      addressee: storeIdentity(this.#storeId),
       ...credentials,
       unsent: this.#options.unsent,
     });
@@ -444,9 +451,13 @@ class Link {
     this.#stats.dropped += this.#waiting.length;
     this.#waiting = [];
     this.#retryAtMs = this.#options.clock.monotonicMs() + RETRY_MS;
-    const client = this.#client;
-    this.#client = undefined;
-    client?.close();
+    this.#mayHaveMoved = true;
+    // A channel that could not connect is kept, because its attempt may only be slow.
+    if (wasUp) {
+      const client = this.#client;
+      this.#client = undefined;
+      client?.close();
+    }
     if (this.#closed) return;
     const facts = { store: this.#storeId, address: this.#address, error: describeError(error) };
     this.#isShutDown ||= isShutdown(error);

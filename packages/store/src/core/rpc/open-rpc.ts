@@ -1,6 +1,7 @@
 /** Assembles the request path: the storages, the gRPC server, and the methods that every store serves. */
 import { Hook } from '@tessera/base';
 import type { GrpcServer } from '@tessera/grpc';
+import { storeIdentity } from '@tessera/grpc';
 import { PeerStreams } from '../common/peer-streams.ts';
 import { WriteFence } from '../common/write-fence.ts';
 import { connectDeadlockDetection } from '../deadlock/deadlock-detection.ts';
@@ -50,6 +51,7 @@ export function openRpc(storeContext: StoreContext, replication: Replicated): Rp
     users?.grpc,
     storeContext.certificates?.allowedNames,
   );
+  server.identity = storeIdentity(ident.storeId);
   const fence = new WriteFence({ clock, log, pd, clusterState: storeContext.clusterState });
   parts.defer(async () => fence.close());
   fence.register(server, () => storages.history.refreshRestores());

@@ -16,7 +16,7 @@ import {
 } from '@tessera/base';
 import { encodeBytes } from '@tessera/codec';
 import { type Env, sleep } from '@tessera/env';
-import { type Credentials, GrpcClient, GrpcError } from '@tessera/grpc';
+import { type Credentials, GrpcClient, GrpcError, storeIdentity } from '@tessera/grpc';
 import type { PdClient, PdRegion } from '@tessera/pd-client';
 import type { Method } from '@tessera/proto';
 import type * as errorpb from '@tessera/proto/errorpb';
@@ -131,8 +131,10 @@ export class StoreCalls {
     if (address === undefined) throw unverifiable(`store ${storeId} has the invalid address "${store.address}"`);
     if (this.#isClosed) throw unverifiable('the store is stopping');
     const { network, clock, tasks } = env;
+    const addressee = storeIdentity(storeId);
     const client =
-      this.#clients.get(storeId) ?? new GrpcClient({ network, clock, tasks, log, ...address, ...credentials });
+      this.#clients.get(storeId) ??
+      new GrpcClient({ network, clock, tasks, log, addressee, ...address, ...credentials });
     this.#clients.set(storeId, client);
     return client;
   }
