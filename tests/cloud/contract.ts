@@ -13,8 +13,9 @@ import type { Client } from '@tessera/client';
 import { openEmbedded } from '@tessera/embedded';
 import { Encryption, type MasterKeyConfig } from '@tessera/encryption';
 import { createNodeEnv } from '@tessera/env/node';
-import { type ExternalStorage, secretsOf } from '@tessera/external-storage';
+import { type ExternalStorage, isIoFailure, openStorage, secretsOf } from '@tessera/external-storage';
 import { ACCESS_KEY, EMULATORS, SECRET_KEY } from './emulators.ts';
+import { type Fault, FaultyProxy } from './faulty-proxy.ts';
 
 assert.equal(process.env['AWS_EC2_METADATA_DISABLED'], 'true', 'run this file with "npm run suite -- cloud"');
 // An SDK that falls back to a default endpoint fails here, before a name is resolved.
@@ -104,6 +105,46 @@ test(`${name}: a file of several parts arrives intact`, async () => {
   const large = env.random.fill(new Uint8Array(17 << 20));
   await storage.write('large', large);
   assert.equal(Buffer.compare(await storage.read('large'), large), 0);
+});
+
+test(`${name}: through a proxy, each request of each operation survives a fault, and a denial is no corruption`, async (t) => {
+  using proxy = new FaultyProxy(server.endpoint);
+  process.env['HTTP_PROXY'] = await proxy.listen();
+  t.after(() => delete process.env['HTTP_PROXY']);
+  // The first pauses between attempts take no time.
+  const setTimer: typeof env.clock.setTimer = (ms, callback) => env.clock.setTimer(ms < 2000 ? 0 : ms, callback);
+  const { place } = await openBackupStorage(server.url('faults'), undefined, 'all');
+  const storage = openStorage({ disk: env.disk, clock: { ...env.clock, setTimer } }, place);
+  for (const size of [1000, (8 << 20) + 1000]) {
+    const bytes = Buffer.from(env.random.fill(new Uint8Array(size)));
+    const operations: Record<string, () => Promise<unknown>> = {
+      write: () => storage.write('file', bytes.fill(proxy.requests, 0, 1)),
+      read: async () => assert.ok(bytes.equals(await storage.read('file'))),
+      'read a range': async () => assert.ok(bytes.subarray(10, 900).equals(await storage.read('file', 10, 890))),
+      exists: async () => assert.equal(await storage.exists('file'), true),
+      list: async () => assert.deepEqual(await namesIn(storage, ''), ['file']),
+      remove: () => storage.remove('other'),
+    };
+    for (const [what, operation] of Object.entries(operations)) {
+      const before = proxy.requests;
+      await operation();
+      const count = proxy.requests - before;
+      assert.ok(count > 0, `${what} uses the proxy`);
+      const faults: Fault[] = [408, 429, 500, 503, 'reset', 'lost response', 'truncated response'];
+      for (let nth = 0; nth < count; nth++) {
+        for (const fault of faults) {
+          const failing = proxy.requests + nth;
+          proxy.faultOf = (index) => (index === failing ? fault : undefined);
+          await assert.doesNotReject(operation, `${what} of ${size} bytes, request ${nth}: ${fault}`);
+          if (what === 'write') await operations['read']?.();
+        }
+      }
+      proxy.faultOf = () => 403;
+      await assert.rejects(operation, isIoFailure, what);
+      proxy.faultOf = () => undefined;
+      if (what === 'write') await operation();
+    }
+  }
 });
 
 test(`${name}: an encrypted backup is restored with equal checksums`, async () => {

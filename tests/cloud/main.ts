@@ -1,6 +1,7 @@
 /**
  * `npm run suite -- cloud [EMULATOR...]` runs `contract.ts` against emulators of S3, KMS, Azure Blob Storage and GCS. It
  * installs them and the optional SDKs in the temporary directory, and reports those that it cannot install as skipped.
+ * It fails if none has run.
  */
 import { spawnSync } from 'node:child_process';
 import { join } from 'node:path';
@@ -19,6 +20,7 @@ const env = {
 };
 
 const report: string[] = [];
+let hasRun = false;
 for (const name of names) {
   const emulator = EMULATORS[name];
   if (emulator === undefined) throw new Error(`unknown emulator "${name}": use ${Object.keys(EMULATORS).join(', ')}`);
@@ -32,7 +34,12 @@ for (const name of names) {
     env,
     stdio: 'inherit',
   });
+  hasRun = true;
   report.push(`${name}: ${status === 0 ? 'passed' : 'FAILED'}`);
   if (status !== 0) process.exitCode = 1;
+}
+if (!hasRun) {
+  report.push('FAILED: no emulator has run');
+  process.exitCode = 1;
 }
 console.log(report.join('\n'));

@@ -17,6 +17,7 @@ test('S3: a profile supplies the endpoint and the CA, and commands need few perm
   t.after(() => rmSync(root, { recursive: true, force: true }));
   const { ca = utf8(''), cert = utf8(''), key = utf8('') } = await (await TestAuthority.create()).issue('bucket');
   const objects = new Map<string, Buffer>();
+  let mayOverwrite = true;
   let allowed = ['LIST', 'GET', 'HEAD', 'PUT'];
   const server = createServer({ cert: Buffer.from(cert), key: Buffer.from(key) }, async (request, response) => {
     const body = Buffer.concat(await request.toArray());
@@ -25,7 +26,11 @@ test('S3: a profile supplies the endpoint and the CA, and commands need few perm
     const action = url.searchParams.has('list-type') ? 'LIST' : (request.method ?? '');
     const stored = objects.get(name);
     // A role that may list only a prefix is denied access to missing objects.
-    if (!allowed.includes(action) || (/GET|HEAD/.test(action) && stored === undefined)) {
+    if (
+      !allowed.includes(action) ||
+      (/GET|HEAD/.test(action) && stored === undefined) ||
+      (action === 'PUT' && stored && !mayOverwrite)
+    ) {
       response.writeHead(403).end('<Error><Code>AccessDenied</Code></Error>');
     } else if (action === 'LIST') {
       const names = [...objects.keys()].filter((one) => one.startsWith(url.searchParams.get('prefix') ?? ''));
@@ -72,7 +77,7 @@ test('S3: a profile supplies the endpoint and the CA, and commands need few perm
   }
   const [full, log] = [await at('full'), await at('log')];
   await using source = await openEmbedded(join(root, 'source'));
-  await startLog(source, { ...log, name: 'log' });
+  assert.deepEqual((await startLog(source, { ...log, name: 'log' })).warnings, []);
   await source.transaction((txn) => txn.put('key', 'full'));
   await backup(source, full);
   await source.transaction((txn) => txn.put('key', 'log'));
@@ -83,6 +88,11 @@ test('S3: a profile supplies the endpoint and the CA, and commands need few perm
   assert.deepEqual(await (await target.snapshot()).get('key'), utf8('log'));
   // The checkpoint that could not be deleted must not make this look like an interrupted restore.
   await assert.rejects(restore(target, full), /not empty/);
+  mayOverwrite = false;
+  const { warnings } = await startLog(source, { ...(await at('limited')), name: 'limited' });
+  assert.match(warnings.join(), /^the checkpoint of the log will not advance unless .* overwrite .* 403/);
+  mayOverwrite = true;
+  await stopLog(source);
   allowed = ['GET', 'HEAD'];
   await using reader = await openEmbedded(join(root, 'reader'));
   assert.equal((await restore(reader, full)).checked, true);

@@ -13,7 +13,7 @@ import {
 } from '@tessera/backup';
 import { utf8 } from '@tessera/base';
 import { PD_KEYS, physicalMsOf } from '@tessera/codec';
-import { StorageError } from '@tessera/external-storage';
+import { StorageError, subfolder } from '@tessera/external-storage';
 import { MetaStorage } from '@tessera/proto/meta_storagepb';
 import { type ModelCluster, type Open, Simulation, simulate } from './backup-model-cluster.ts';
 import { DamageModel, damageFile, FILE_KINDS, runScheduleNow } from './backup-model-damage.ts';
@@ -123,6 +123,35 @@ const CASES = [
   { kind: 'manifest', index: 0, restorable: [3, 4], heals: false },
   { kind: 'manifest', index: 1, restorable: [0, 1, 2, 3, 4], heals: false },
 ] as const;
+
+for (const { kind, index } of CASES) {
+  test(`backup damage: ${kind} ${index} that cannot be read is not corrupt, and no backup is discarded for it`, () =>
+    simulate(async (simulation, open) => {
+      const rig = await Rig.create(simulation, open);
+      const name = (await rig.files(kind)).at(index) as string;
+      const { storage } = rig.root;
+      const failure = new StorageError('Io', `${name} cannot be read`);
+      const read: typeof storage.read = (file, ...range) =>
+        file === name ? Promise.reject(failure) : storage.read(file, ...range);
+      const failing = { ...subfolder(rig.root, '.').storage, url: storage.url, read };
+      Object.assign(failing, { list: storage.list.bind(storage), exists: storage.exists.bind(storage) });
+      await assert.rejects(findScheduleFlaws({ ...rig.root, storage: failing }), failure);
+
+      // A manifest that has been read before is cached until it changes.
+      await storage.write(name, await storage.read(name));
+      simulation.isUnreadable = (path) => path.endsWith(name);
+      const manifests = await rig.files('manifest');
+      for (let run = 0; run < 2; run++) {
+        await assert.rejects(rig.run(HOUR_MS, kind === 'SST file' ? 1000 : HOUR_MS), /cannot be read/);
+        assert.doesNotMatch(await rig.failures(), /corrupt/);
+        assert.deepEqual(await rig.files('manifest'), manifests);
+      }
+      simulation.isUnreadable = () => false;
+      await rig.run();
+      assert.equal(await rig.failures(), '');
+      assert.deepEqual(await rig.promised(), [0, 1, 2, 3, 4]);
+    }));
+}
 
 for (const { kind, index, restorable, heals } of CASES) {
   test(`backup damage: ${kind} ${index} matters only to the restores that need it, and the schedule reports it`, () =>

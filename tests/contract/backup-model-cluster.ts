@@ -77,6 +77,8 @@ export class Simulation {
   readonly prng: Prng;
   /** Selects the paths of the backup storage that the clusters cannot access. */
   isBroken: (path: string) => boolean = () => false;
+  /** Selects the files of the backup storage that the clusters can list, but not open. */
+  isUnreadable: (path: string) => boolean = () => false;
   /** While the storage is unmounted, the clusters see this empty directory instead. */
   mountPoint: MemoryDisk | undefined;
   #locations = 0;
@@ -335,7 +337,10 @@ export class ModelCluster {
       return this.#simulation.mountPoint ?? this.#simulation.storageDisk;
     };
     return {
-      open: async (path, mode) => (await at(path)).open(path, mode),
+      open: async (path, mode) => {
+        if (this.#simulation.isUnreadable(path)) throw new DiskError('open', path, 'EIO');
+        return await (await at(path)).open(path, mode);
+      },
       readFile: async (path) => (await at(path)).readFile(path),
       stat: async (path) => (await at(path)).stat(path),
       list: async (path) => (await at(path)).list(path),

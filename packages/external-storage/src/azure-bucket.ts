@@ -3,6 +3,7 @@
  * part of its interface that it uses. `npm run suite -- cloud` runs it against the real package.
  */
 import type { Clock } from '@tessera/env';
+import { CloudAgents } from '@tessera/env/cloud-agents';
 import { type CredentialSource, fetchCredentials } from '@tessera/env/cloud-credentials';
 import { nodeVariables } from '@tessera/env/node';
 import type { AzureBlobStorage } from '@tessera/proto/backup';
@@ -54,6 +55,7 @@ const SCOPE = 'https://storage.azure.com/.default';
 const RENEWAL_MS = 180_000;
 
 export class AzureBucket implements Bucket {
+  readonly agents: CloudAgents = new CloudAgents({ usesAnyProxy: true });
   readonly #identity: TokenCredential | undefined;
   readonly #container: ContainerClient;
   readonly #tier: string | undefined;
@@ -73,7 +75,8 @@ export class AzureBucket implements Bucket {
     this.#identity = signature === '' && !sharedKey ? identityOf(clock) : undefined;
     const credential = sharedKey ? new sdk.StorageSharedKeyCredential(account, sharedKey) : this.#identity;
     const url = `${service}/${encodeURIComponent(azure.bucket)}${signature}`;
-    this.#container = new sdk.ContainerClient(url, credential, { retryOptions: { maxTries: 1 } });
+    const agent = /^http:/i.test(url) ? this.agents.httpAgent : this.agents.httpsAgent;
+    this.#container = new sdk.ContainerClient(url, credential, { agent, retryOptions: { maxTries: 1 } });
     this.#tier = azure.storageClass || undefined;
     const key = azure.encryptionKey;
     this.#encryption = {
@@ -136,12 +139,14 @@ export class AzureBucket implements Bucket {
   }
 
   failureOf(error: unknown): Failure {
-    const { statusCode, code, details } = error as {
+    const { statusCode, code, details, name } = error as {
+      name: string;
       statusCode?: number;
       code?: string;
       details?: { errorCode?: string };
     };
-    return { status: statusCode ?? 0, code: code ?? details?.errorCode ?? '' };
+    // The error of a download that breaks off has only a name.
+    return { status: statusCode ?? 0, code: code ?? details?.errorCode ?? (name === 'AbortError' ? name : '') };
   }
 }
 

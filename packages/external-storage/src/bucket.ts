@@ -1,6 +1,7 @@
 /** The interface between `CloudStorage` and the adapters for the vendors' SDKs. */
 import { createHash } from 'node:crypto';
 import { createRequire } from 'node:module';
+import type { CloudAgents } from '@tessera/env/cloud-agents';
 import { StorageError, type StoredFile } from './external-storage.ts';
 
 /** Larger files are uploaded in parts of this size. Hashing one part blocks the event loop for tens of milliseconds. */
@@ -17,6 +18,8 @@ export interface Failure {
 
 /** A bucket or container. Keys include the prefix. Methods make every request through `send`. */
 export interface Bucket {
+  /** The SDK makes its requests through these agents. */
+  readonly agents: CloudAgents;
   /** Obtains credentials, unless it has valid ones. Rejects with `CredentialError`. */
   authorize(): Promise<unknown>;
   /** Uploads an object with checksums that the service verifies. The object appears atomically. */

@@ -12,7 +12,7 @@ import { fromUtf8, silentLogger, utf8 } from '@tessera/base';
 import { createMemoryEnv, ManualClock } from '@tessera/env/memory';
 import { createNodeEnv } from '@tessera/env/node';
 import { md5, PART_BYTES, requireSdk } from './bucket.ts';
-import { type ExternalStorage, openStorage, resolveStorage, type StorageEnv, storageOf } from './index.ts';
+import { type ExternalStorage, ifDenied, openStorage, resolveStorage, type StorageEnv, storageOf } from './index.ts';
 
 type Handler = (request: IncomingMessage, response: ServerResponse, body: Buffer) => unknown;
 
@@ -216,6 +216,30 @@ test('S3: an error names the bucket, the endpoint and what to check, but no secr
   assert.deepEqual(pauses, []);
   error = [416, 'InvalidRange'];
   assert.equal((await storage.read('empty', 0, 100)).length, 0);
+});
+
+test('S3: the error for an archived object says so, and is not a denial that a command may ignore', async (t) => {
+  const { storage } = await mock(t, (_request, response) => fail(response, 403, 'InvalidObjectState'));
+  await assert.rejects(storage.read('a').catch(ifDenied), /the object is archived/);
+});
+
+test('S3: a download that makes progress has no time limit, and does not wait for a socket', async (t) => {
+  const downloads: ServerResponse[] = [];
+  const allArrived = Promise.withResolvers<void>();
+  const { url, server } = await mock(t, ({ method }, response) => {
+    if (method !== 'GET') return fail(response, 404, '');
+    return downloads.push(response.writeHead(200, { 'content-length': 1 })) === 64 && allArrived.resolve();
+  });
+  const { storage, clock } = onManualClock(url);
+  await storage.exists('a');
+  const reads = Promise.all(Array.from({ length: 64 }, () => storage.read('a', 0, 1)));
+  await allArrived.promise;
+  clock.advance(30_000);
+  await once(server, 'request');
+  clock.advance(29_000);
+  for (const response of downloads) response.end('x');
+  assert.equal((await reads).map(fromUtf8).join(''), 'x'.repeat(64));
+  assert.equal(downloads.length, 64);
 });
 
 test('cloud storage: no request is made on virtual time', async (t) => {

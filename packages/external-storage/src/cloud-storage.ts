@@ -12,6 +12,7 @@ import {
   checkName,
   type ExternalStorage,
   ifDenied,
+  StorageArchivedError,
   StorageDeniedError,
   type StorageEnv,
   StorageError,
@@ -21,12 +22,10 @@ import { SCHEMES } from './storage-url.ts';
 
 /** The time limit of a request for credentials, within which the SDKs make several attempts. */
 const AUTHORIZATION_MS = 60_000;
-/** The time limit of an attempt that transfers no data. */
-const ATTEMPT_MS_MIN = 30_000;
-/** The time limit of a download of unknown size. It is long enough for a large SST file over a slow link. */
-const ATTEMPT_MS_MAX = 600_000;
-/** A transfer of known size may be this slow. */
-const BYTES_PER_MS_MIN = 32;
+/** While a request is in flight, an endpoint that has responded before is probed at this interval. */
+const PROBE_MS = 30_000;
+/** The agents detect a stalled connection long before this limit, which only guards against an SDK that never returns. */
+const ATTEMPT_MS_MAX = 4 * 3_600_000;
 /** The object whose metadata is requested to distinguish a slow transfer from a silent endpoint. It need not exist. */
 const PROBE_NAME = 'backupmeta';
 /** A store opens the storage for every request of a restore. Cached clients keep their connections and credentials. */
@@ -43,6 +42,7 @@ const TIMED_OUT = /^(AttemptTimeout|TimeoutError|ETIMEDOUT)$/;
 const CONFLICT = /^$|OperationAborted|conflict/i;
 const UNTRUSTED = /SELF_SIGNED|UNABLE_TO_(VERIFY|GET_ISSUER)/;
 const NO_BUCKET = /NoSuchBucket|ContainerNotFound/;
+const ARCHIVED = /^(InvalidObjectState|BlobArchived|BlobBeingRehydrated)$/;
 
 /** Advice for each error, matched by its code or else by its HTTP status, which is all that some responses contain. */
 const ADVICE: readonly (readonly [response: RegExp, advice: string])[] = [
@@ -122,21 +122,16 @@ export class CloudStorage implements ExternalStorage {
     return bucket;
   }
 
-  /**
-   * `recover` may turn an expected failure into a result. Every other failure becomes a {@link StorageError}. No request
-   * of the operation transfers more than `bytes` of an object.
-   */
+  /** `recover` may turn an expected failure into a result. Every other failure becomes a {@link StorageError}. */
   async #run<T>(
     what: string,
     operation: (bucket: Bucket, send: Send) => Promise<T>,
     recover?: (failure: Failure) => T | undefined,
-    bytes = 0,
   ): Promise<T> {
-    const limitMs = Math.min(ATTEMPT_MS_MAX, ATTEMPT_MS_MIN + Math.floor(bytes / BYTES_PER_MS_MIN));
     let bucket: Bucket | undefined;
     try {
       const opened = (bucket = await this.#bucket());
-      return await operation(opened, (name, request) => this.#send(opened, name, request, limitMs));
+      return await operation(opened, (name, request) => this.#send(opened, name, request));
     } catch (error) {
       if (error instanceof StorageError) throw error;
       if (error instanceof CredentialError) throw new StorageError('Io', this.#redacted(`${what}: ${error.message}`));
@@ -147,14 +142,14 @@ export class CloudStorage implements ExternalStorage {
     }
   }
 
-  async #send<T>(bucket: Bucket, name: string, request: Request<T>, limitMs: number): Promise<T> {
+  async #send<T>(bucket: Bucket, name: string, request: Request<T>): Promise<T> {
     const { clock } = this.#env;
     for (let attempt = 0, pausedMs = 0, waitedMs = 0; ; attempt++) {
       // This comes first, so that a slow credential service is not taken for a silent endpoint.
       await retryOutage(clock, () => this.#authorize(bucket));
       const startMs = clock.monotonicMs();
       try {
-        const result = await this.#attempt(bucket, name, request, limitMs);
+        const result = await this.#attempt(bucket, name, request);
         reached.add(bucket);
         return result;
       } catch (error) {
@@ -183,10 +178,10 @@ export class CloudStorage implements ExternalStorage {
   }
 
   /**
-   * Not all SDKs report the progress of a request. So while one is in flight, a small second request is made
+   * A long silence is normal during an upload. So while a request is in flight, a small second request is made
    * periodically, and the attempt fails if that has no response either.
    */
-  async #attempt<T>(bucket: Bucket, name: string, request: Request<T>, limitMs: number): Promise<T> {
+  async #attempt<T>(bucket: Bucket, name: string, request: Request<T>): Promise<T> {
     const { clock, asked } = this.#env;
     const startMs = clock.monotonicMs();
     const abort = new AbortController();
@@ -195,11 +190,20 @@ export class CloudStorage implements ExternalStorage {
     const timeOut = (afterMs: number): void => {
       reject(Object.assign(new Error(`no response within ${Math.round(afterMs / 1000)} s`), { code: HANGS }));
       abort.abort();
+      bucket.agents.cancelConnecting();
+    };
+    const awaitProbe = (waitMs: number, expire: () => void): Timer => {
+      const beforeMs = bucket.agents.lookupMs();
+      return clock.setTimer(waitMs, () => {
+        const lookupMs = Math.floor(bucket.agents.lookupMs() - beforeMs);
+        if (lookupMs === 0) expire();
+        else probing = awaitProbe(lookupMs, expire);
+      });
     };
     const probeLater = (): Timer => {
-      const waitMs = reached.has(bucket) ? ATTEMPT_MS_MIN : UNREACHABLE_MS / 2;
+      const waitMs = reached.has(bucket) ? PROBE_MS : UNREACHABLE_MS / 2;
       return clock.setTimer(waitMs, () => {
-        probing = clock.setTimer(waitMs, () => timeOut(2 * waitMs));
+        probing = awaitProbe(waitMs, () => timeOut(2 * waitMs));
         const responded = (): void => {
           reached.add(bucket);
           probing.cancel();
@@ -210,7 +214,7 @@ export class CloudStorage implements ExternalStorage {
           .then(responded, (error: unknown) => bucket.failureOf(error).status > 0 && responded());
       });
     };
-    const timer = clock.setTimer(limitMs, () => timeOut(limitMs));
+    const timer = clock.setTimer(ATTEMPT_MS_MAX, () => timeOut(ATTEMPT_MS_MAX));
     let probing = probeLater();
     try {
       request(abort.signal).then(resolve, reject);
@@ -227,7 +231,10 @@ export class CloudStorage implements ExternalStorage {
   #explain(what: string, { status, code }: Failure, error: unknown): StorageError {
     const { bucket, endpoint } = this.#backend.value;
     const response = `${status} ${code}`.trim();
-    const advice = ADVICE.find(([pattern]) => pattern.test(response))?.[1];
+    const isArchived = ARCHIVED.test(code);
+    const advice = isArchived
+      ? 'the object is archived: restore it to a storage class or access tier that can be read, and try again'
+      : ADVICE.find(([pattern]) => pattern.test(response))?.[1];
     let detail =
       status === 0 ? `: ${describeError(error)}` : ` returned ${response}: ${advice ?? describeError(error)}`;
     if (code === HANGS) detail += ': check the endpoint, and any firewall or proxy in between';
@@ -236,6 +243,7 @@ export class CloudStorage implements ExternalStorage {
         ': name the file of your CA in NODE_EXTRA_CA_CERTS, or for S3 in AWS_CA_BUNDLE, for this command and for every store';
     }
     const message = `${what}: bucket "${bucket}"${endpoint === '' ? '' : ` at ${endpoint}`}${this.#redacted(detail)}`;
+    if (isArchived) return new StorageArchivedError(message);
     return status === 403 ? new StorageDeniedError(message) : new StorageError('Io', message);
   }
 
@@ -267,7 +275,7 @@ export class CloudStorage implements ExternalStorage {
     const bytes = isBytes(pieces)
       ? Buffer.from(pieces.buffer, pieces.byteOffset, pieces.length)
       : Buffer.concat(pieces);
-    await this.#run(`${this.url}: ${name}`, (bucket, send) => bucket.put(send, key, bytes), undefined, bytes.length);
+    await this.#run(`${this.url}: ${name}`, (bucket, send) => bucket.put(send, key, bytes));
   }
 
   async read(name: string, offset = 0, length = Number.POSITIVE_INFINITY): Promise<Uint8Array> {
@@ -282,7 +290,6 @@ export class CloudStorage implements ExternalStorage {
         // The range begins after the end of the file. A caller that expected data reports the file as corrupt.
         return status === 416 ? new Uint8Array(0) : undefined;
       },
-      length,
     ).catch(async (error: unknown) => {
       throw (await this.#isListed(name, error)) ? error : new StorageError('NotFound', `${what}: not there`);
     });

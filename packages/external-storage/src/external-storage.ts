@@ -31,6 +31,23 @@ export class StorageDeniedError extends StorageError {
   }
 }
 
+/** The object exists, but its storage class does not allow reading it. */
+export class StorageArchivedError extends StorageError {
+  constructor(message: string) {
+    super('Io', message);
+  }
+}
+
+/** Whether a request has failed, which says nothing about the contents of the file. It must never count as corruption. */
+export function isIoFailure(error: unknown): error is StorageError {
+  return error instanceof StorageError && error.code === 'KV:ExternalStorage:Io';
+}
+
+/** Whether a read has failed in a way that may spare other files. The retries of a cloud request end only in an outage. */
+export function isFailureOfFile({ kind }: ExternalStorage, error: unknown): error is StorageError {
+  return error instanceof StorageArchivedError || (kind === 'local' && isIoFailure(error));
+}
+
 /** A rejection handler for a request that a command can do without. It returns undefined if the request was denied. */
 export function ifDenied(error: unknown): undefined {
   if (!(error instanceof StorageDeniedError)) throw error;

@@ -2,6 +2,7 @@
  * Google Cloud Storage, through `@google-cloud/storage`. The SDK is an optional peer dependency, so this file declares
  * the part of its interface that it uses. `npm run suite -- cloud` runs it against the real package.
  */
+import { CloudAgents } from '@tessera/env/cloud-agents';
 import { type CredentialSource, fetchCredentials } from '@tessera/env/cloud-credentials';
 import { nodeVariables, setDefaultVariable } from '@tessera/env/node';
 import type { GCS } from '@tessera/proto/backup';
@@ -24,7 +25,7 @@ interface BucketClient {
 
 interface AuthClient {
   getAccessToken(): Promise<unknown>;
-  request(options: { readonly signal?: AbortSignal }): Promise<unknown>;
+  request(options: { readonly signal?: AbortSignal; readonly agent?: unknown }): Promise<unknown>;
 }
 
 interface StorageSdk {
@@ -56,6 +57,7 @@ function timeOf(text: string | undefined): number | undefined {
 }
 
 export class GcsBucket implements Bucket {
+  readonly agents: CloudAgents = new CloudAgents({ usesAnyProxy: true });
   readonly authorize: Bucket['authorize'];
   readonly #gcs: GCS;
   /** Returns a client whose requests end when the signal aborts. */
@@ -72,12 +74,14 @@ export class GcsBucket implements Bucket {
     const options = {
       // An access token is never sent without TLS. Such an endpoint is an emulator, and a placeholder for an API key
       // keeps the SDK from looking for credentials.
-      ...(/^http:/i.test(gcs.endpoint) ? { apiKey: 'unused' } : { credentials, useAuthWithCustomEndpoint: true }),
+      ...(/^http:/i.test(gcs.endpoint) ? { apiKey: 'unused' } : { credentials }),
+      useAuthWithCustomEndpoint: true,
       // BR's endpoints end with the path of the JSON API, which this SDK appends itself.
       apiEndpoint: gcs.endpoint.replace(/(\/storage\/v1)?\/*$/, '') || undefined,
       // Requests for objects need no project. Without a value, the SDK would try to discover one.
       projectId: 'unused',
-      retryOptions: { autoRetry: false, maxRetries: 0 },
+      // If the SDK considers the failure of a resumable upload retryable, it replaces the error with one without a status.
+      retryOptions: { autoRetry: false, maxRetries: 0, retryableErrorFn: () => false },
     };
     // The SDK probes for the metadata server once, and after one failure would never use it in this process.
     if (nodeVariables['GCE_METADATA_HOST'] || nodeVariables['GCE_METADATA_IP'])
@@ -94,10 +98,12 @@ export class GcsBucket implements Bucket {
       'apiKey' in options || fetchCredentials(source, async () => await auth?.getAccessToken());
     // The SDK accepts no signal, and a request without a response would keep its socket and the process alive. All
     // requests pass through the client for authentication, which is shared because it caches the access token.
+    const agent = ({ protocol }: URL): unknown =>
+      protocol === 'http:' ? this.agents.httpAgent : this.agents.httpsAgent;
     this.#bucket = (signal) => {
       if (auth === undefined) return shared.bucket(gcs.bucket);
       const request: AuthClient['request'] = (given) =>
-        auth.request({ ...given, signal: given.signal ? AbortSignal.any([given.signal, signal]) : signal });
+        auth.request({ ...given, agent, signal: given.signal ? AbortSignal.any([given.signal, signal]) : signal });
       const authClient: unknown = Object.create(auth, { request: { value: request } });
       return new Storage({ ...options, authClient }).bucket(gcs.bucket);
     };

@@ -4,6 +4,8 @@ export {
   type ExternalStorage,
   type GrowingFile,
   ifDenied,
+  isFailureOfFile,
+  isIoFailure,
   type RemoteStorage,
   type StorageEnv,
   StorageError,

@@ -19,6 +19,7 @@ import { fromTemporaryCredentials } from '@aws-sdk/credential-providers';
 import { fromUtf8 } from '@tessera/base';
 import type { Disk } from '@tessera/env';
 import { type AwsCredentials, awsCredentials } from '@tessera/env/aws-credentials';
+import { CloudAgents } from '@tessera/env/cloud-agents';
 import { fetchCredentials } from '@tessera/env/cloud-credentials';
 import { nodeVariables } from '@tessera/env/node';
 import type { S3 } from '@tessera/proto/backup';
@@ -26,7 +27,6 @@ import { readAwsProfile } from './aws-profile.ts';
 import { type Bucket, type Failure, md5, PART_BYTES, partsOf, type Send } from './bucket.ts';
 import type { StoredFile } from './external-storage.ts';
 
-const TIMEOUTS = { connectionTimeout: 30_000, socketTimeout: 60_000 };
 const UPLOADS_MAX = 3;
 
 /** The credentials before any `role-arn` is assumed: the given keys, or else the SDK's default provider chain. */
@@ -46,6 +46,7 @@ function regionNamedBy(error: unknown): string | undefined {
 }
 
 export class S3Bucket implements Bucket {
+  readonly agents: CloudAgents;
   readonly #s3: S3;
   readonly #client: S3Client;
   /** The region for which requests are signed. It changes if the service names another one. */
@@ -65,7 +66,9 @@ export class S3Bucket implements Bucket {
     this.#region = region;
     const base = baseCredentials(s3);
     const role = { RoleArn: s3.roleArn, RoleSessionName: 'tessera', ExternalId: s3.externalId || undefined };
-    const clientConfig = { region, requestHandler: { ...TIMEOUTS, ...(ca !== undefined && { httpsAgent: { ca } }) } };
+    const { httpAgent, httpsAgent } = (this.agents = new CloudAgents({ ca }));
+    // The SDK's own limit on inactivity would abort an upload that the kernel is still sending.
+    const clientConfig = { region, requestHandler: { httpAgent, httpsAgent, socketTimeout: 0 } };
     this.#s3 = s3;
     this.#client = new S3Client({
       ...clientConfig,

@@ -17,6 +17,13 @@ export class BackupError extends TesseraError {
   }
 }
 
+/** Files that the stores have reported as written are not in the storage. */
+export class BackupIncompleteError extends BackupError {
+  constructor(detail: string) {
+    super('Backup:Failed', `the backup is incomplete: ${detail}`);
+  }
+}
+
 export function reject(message: string): never {
   throw new BackupError('Backup:Refused', message);
 }

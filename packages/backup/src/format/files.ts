@@ -1,8 +1,11 @@
-/** Checks the SST files of a backup against its manifest. This needs no cluster. */
+/**
+ * Checks the SST files of a backup against its manifest. This needs no cluster. A flaw is a file that is missing or corrupt.
+ * If a file cannot be read, its state is unknown, and the check rejects with the error of the storage.
+ */
 
 import { createHash } from 'node:crypto';
 import { describeError, equalBytes, plural } from '@tessera/base';
-import { type ExternalStorage, ifDenied } from '@tessera/external-storage';
+import { type ExternalStorage, ifDenied, isIoFailure, StorageError } from '@tessera/external-storage';
 import type { BackupMeta, File } from '@tessera/proto/backup';
 import { requestsOfSize, runConcurrently, STORAGE_REQUESTS_MAX } from '../common/run-concurrently.ts';
 
@@ -21,6 +24,12 @@ export type CheckedFile = Pick<File, 'name' | 'size' | 'sha256'>;
 export interface FileFlaw {
   readonly name: string;
   readonly flaw: string;
+}
+
+/** A rejection handler that returns the flaw that an error shows, and rethrows every other error. */
+export function flawIn(error: unknown): string {
+  if (!(error instanceof StorageError) || isIoFailure(error)) throw error;
+  return describeError(error);
 }
 
 export interface Totals {
@@ -52,7 +61,7 @@ export async function findMissingFiles(
 ): Promise<FileFlaw[]> {
   if (storage.kind === 'noop') return [];
   const listed = await storage.list('').catch(ifDenied);
-  if (listed === undefined) return await findUnreadableFiles(storage, files);
+  if (listed === undefined) return await findShortFiles(storage, files);
   const sizes = new Map(listed.map(({ name, sizeBytes }) => [name, sizeBytes]));
   return files.flatMap(({ name, size }) => {
     const found = sizes.get(name);
@@ -64,7 +73,7 @@ export async function findMissingFiles(
 }
 
 /** Reads the last byte of each file, for a role that may read objects but not list them. */
-async function findUnreadableFiles(
+async function findShortFiles(
   storage: ExternalStorage,
   files: readonly Pick<File, 'name' | 'size'>[],
 ): Promise<FileFlaw[]> {
@@ -72,10 +81,7 @@ async function findUnreadableFiles(
   await runConcurrently(files, STORAGE_REQUESTS_MAX, async ({ name, size }) => {
     const flaw = await storage
       .read(name, Math.max(0, size - 1), 2)
-      .then(
-        ({ length }) => (size === 0 || length === 1 ? undefined : `the file does not have ${size} bytes`),
-        describeError,
-      );
+      .then(({ length }) => (size === 0 || length === 1 ? undefined : `the file does not have ${size} bytes`), flawIn);
     if (flaw !== undefined) flaws.push({ name, flaw });
   });
   return flaws;
@@ -92,7 +98,7 @@ export async function checkFiles(
   let [done, bytes] = [0, 0];
   const concurrency = ({ size }: File): number => requestsOfSize(size || CHUNK_BYTES);
   await runConcurrently(files, concurrency, async (file) => {
-    const flaw = missing.has(file.name) ? undefined : await flawOf(storage, file).catch(describeError);
+    const flaw = missing.has(file.name) ? undefined : await flawOf(storage, file).catch(flawIn);
     if (flaw !== undefined) flaws.push({ name: file.name, flaw });
     done++;
     bytes += file.size;
@@ -101,9 +107,8 @@ export async function checkFiles(
   return flaws;
 }
 
-/** A file that cannot be read is not intact. */
 export async function isIntact(storage: ExternalStorage, file: CheckedFile): Promise<boolean> {
-  return (await flawOf(storage, file).catch(describeError)) === undefined;
+  return (await flawOf(storage, file).catch(flawIn)) === undefined;
 }
 
 async function flawOf(storage: ExternalStorage, { name, size, sha256 }: CheckedFile): Promise<string | undefined> {

@@ -2,7 +2,7 @@
 
 import { hash } from 'node:crypto';
 import type { KeyRange } from '@tessera/base';
-import { describeError, partitionPoint, rangeContains, toHex } from '@tessera/base';
+import { partitionPoint, rangeContains, toHex } from '@tessera/base';
 import {
   decodeBytes,
   decodeWriteRecord,
@@ -15,16 +15,10 @@ import {
   versionedKey,
 } from '@tessera/codec';
 import { LOG_FOLDERS } from '@tessera/codec/log-layout';
-import {
-  type ExternalStorage,
-  fetchLogParts,
-  groupLogParts,
-  readLogParts,
-  StorageError,
-} from '@tessera/external-storage';
+import { type ExternalStorage, fetchLogParts, groupLogParts, readLogParts } from '@tessera/external-storage';
 import { type CipherInfoInit, FileType } from '@tessera/proto/backup';
 import { mapAhead } from '../common/run-concurrently.ts';
-import type { FileFlaw, Progress } from '../format/files.ts';
+import { type FileFlaw, flawIn, type Progress } from '../format/files.ts';
 import type { LogFilePart, LogFlush } from './flush-file.ts';
 import { describeGap, type LogManifest } from './log-manifest.ts';
 import { countParts, extentsIn, type PartSelection, readParts, requestsFor } from './log-span.ts';
@@ -83,9 +77,9 @@ export async function checkLogParts(
       if (commits === undefined) for (const part of group) result.value(part);
       else commits.add(flush, group, result.value);
     } catch (error) {
-      if (!(error instanceof StorageError)) throw error;
+      const flaw = flawIn(error);
       const { name } = group[0] as LogFilePart;
-      if (!flaws.has(name)) flaws.set(name, describeError(error).split(`${name} `).at(-1) ?? '');
+      if (!flaws.has(name)) flaws.set(name, flaw.split(`${name} `).at(-1) ?? '');
       // Commits are now expected to lack their values. Only the cause is reported.
       if (group.some(({ info }) => info.cf !== 'write')) commits = undefined;
     }
@@ -110,7 +104,7 @@ export async function arePartsIntact(
     for await (const _ of readLogParts(storage, parts, cipher));
     return true;
   } catch (error) {
-    if (!(error instanceof StorageError)) throw error;
+    flawIn(error);
     return false;
   }
 }

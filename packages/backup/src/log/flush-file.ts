@@ -62,11 +62,8 @@ export async function readFlushFile(
     return decodeFlush(name, await storage.read(name));
   } catch (error) {
     if (error instanceof DecodeError) return 'corrupt';
-    if (!(error instanceof StorageError)) throw error;
-    if (error.code === 'KV:ExternalStorage:NotFound') return 'missing';
-    // Any other failure of a cloud service says nothing about the file.
-    if (storage.kind !== 'local') throw error;
-    return 'corrupt';
+    if (error instanceof StorageError && error.code === 'KV:ExternalStorage:NotFound') return 'missing';
+    throw error;
   }
 }
 

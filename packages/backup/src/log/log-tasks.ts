@@ -11,7 +11,14 @@ import { sleep } from '@tessera/env';
 import { secretsOf } from '@tessera/external-storage';
 import { HistoryRecords } from '@tessera/history';
 import { gcSafePoints, holdAllKeyspaces } from '@tessera/pd-client';
-import { changeIf, changeLogTask, type LogTaskIdentity, logKey, putLogKey } from '@tessera/pd-client/log-task-keys';
+import {
+  changeIf,
+  changeLogTask,
+  type LogTaskIdentity,
+  logKey,
+  putLogKey,
+  SCHEDULE_TASK,
+} from '@tessera/pd-client/log-task-keys';
 import { CompressionType, StreamBackupTaskInfo } from '@tessera/proto/backup';
 import { Compare_CompareTarget, type CompareInit, type RequestOpInit } from '@tessera/proto/etcdserverpb';
 import { LogBackup } from '@tessera/proto/logbackup';
@@ -31,6 +38,7 @@ import {
   type LogTaskState,
   logTasksOf,
 } from '../schedule/status.ts';
+import { checkPermissions } from './check-permissions.ts';
 
 /** How long GC keeps the versions that the log needs while no store reports progress. */
 const SAFE_POINT_SECONDS = 24n * 3600n;
@@ -187,6 +195,7 @@ async function prepareLog(
   await storage.write(LOCK_FILE, LOCK_TEXT);
   // As in BR, the manifest of a log is never encrypted. It describes the log and contains no user data.
   await writeMeta(storage, META_FILE, { ...meta, rawRanges: ranges }, undefined, portsOf(client).random);
+  const ofPermissions = await checkPermissions(storage, name === SCHEDULE_TASK);
   const ofRanges = ranges.map(({ startKey, endKey }) => {
     const start = startKey.length === 0 ? startKey : encodeBytes(startKey);
     return putLogKey(`ranges/${name}/${latin1(start)}`, endKey.length === 0 ? LAST_KEY : encodeBytes(endKey));
@@ -197,7 +206,7 @@ async function prepareLog(
   await changeLogTask(client.pd, { name, id: 0 }, removeState(name));
   return {
     keys: [...ofRanges, definitionOf(options, startTs)],
-    warnings: [...warnOfOmitted('this log does not cover', omitted), ...ofForks],
+    warnings: [...warnOfOmitted('this log does not cover', omitted), ...ofForks, ...ofPermissions],
   };
 }
 

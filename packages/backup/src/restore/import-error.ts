@@ -5,7 +5,9 @@ import { Retry } from '../common/bulk-cluster.ts';
 
 // TiKV's protocol has only a message for these errors.
 const DISK_FULL = /disk ?space|disk ?(is )?full|no space left|ENOSPC/i;
-const DENIED = /returned 40[13]|NODE_EXTRA_CA_CERTS/;
+const DENIED = /returned 40[13]|NODE_EXTRA_CA_CERTS|the object is archived/;
+/** The storage's own words for a request that has failed. The rest of such a message comes from the service or the OS. */
+const UNREAD = / cannot be read: |: bucket "/;
 const BAD_FILE = /not there|is missing|bytes, expect|corrupt|checksum|is damaged|is encrypted|not supported/i;
 
 export function importErrorOf(
@@ -17,5 +19,7 @@ export function importErrorOf(
     return new BackupError('Backup:Failed', `${text}. Free space or add stores, then run the same command to resume`);
   }
   if (DENIED.test(message)) return new BackupError('Backup:Failed', `a store cannot read the backup: ${message}`);
-  return BAD_FILE.test(message) ? new BackupError('Backup:Damaged', message) : new Retry(message);
+  return BAD_FILE.test(message) && !UNREAD.test(message)
+    ? new BackupError('Backup:Damaged', message)
+    : new Retry(message);
 }

@@ -5,7 +5,7 @@
 
 import { clip, gapsOf } from '@tessera/base';
 import { earlierTs, keyspaceIdAt, laterTs } from '@tessera/codec';
-import { subfolder } from '@tessera/external-storage';
+import { isFailureOfFile, isIoFailure, subfolder } from '@tessera/external-storage';
 import type { KeyspaceInfo } from '@tessera/pd-client';
 import { KeyspaceState } from '@tessera/proto/keyspacepb';
 import { BackupError } from '../common/backup-error.ts';
@@ -228,15 +228,16 @@ export async function withFallbacks<O extends ChainOptions, T>(
   attempt: (options: O) => Promise<T>,
   mayRetry: () => boolean = () => true,
 ): Promise<T> {
-  const errors: BackupError[] = [];
+  const errors: Error[] = [];
   const warnings = [...(options.warnings ?? [])];
   for (const chain of [options, ...(options.fallbacks ?? [])]) {
     try {
       return await attempt({ ...options, ...chain, warnings });
     } catch (error) {
-      if (!(error instanceof BackupError) || !mayRetry()) throw error;
+      const isUnread = chain.backups.some(({ storage }) => isFailureOfFile(storage, error));
+      if (!(error instanceof BackupError || (isUnread && isIoFailure(error))) || !mayRetry()) throw error;
       errors.push(error);
-      if (error.code === 'Backup:Damaged') warnings.push(`an older full backup was used: ${error.message}`);
+      if (isUnread || error.code === 'Backup:Damaged') warnings.push(`an older full backup was used: ${error.message}`);
     }
   }
   throw errors[0];

@@ -2,7 +2,7 @@
  * Reads what the storage of a schedule holds, and selects the full backups and the log that can restore a time. A file
  * that cannot be read is recorded as a flaw, so that it affects only the restores that need it.
  */
-import { ifDenied, StorageError, subfolder } from '@tessera/external-storage';
+import { ifDenied, isFailureOfFile, isIoFailure, StorageError, subfolder } from '@tessera/external-storage';
 import { startOf } from '@tessera/history';
 import { BackupError } from '../common/backup-error.ts';
 import { timestampText } from '../common/describe.ts';
@@ -31,12 +31,17 @@ export interface ScheduledLog<M extends LogHeader = LogHeader> extends Location,
   readonly manifest: M;
 }
 
+export interface FolderFlaw extends FileFlaw {
+  /** Set if a read has failed, in which case the folder may well be intact. */
+  readonly failure?: StorageError | undefined;
+}
+
 /** Backups and logs are sorted by timeline, and within a timeline from oldest to newest. */
 export interface Catalog<M extends LogHeader = LogHeader> {
   readonly fulls: readonly FullBackup[];
   readonly logs: readonly ScheduledLog<M>[];
-  /** The folders whose manifest is missing or corrupt. */
-  readonly unreadable: readonly FileFlaw[];
+  /** The folders whose manifest is missing, is corrupt or cannot be read. */
+  readonly unreadable: readonly FolderFlaw[];
 }
 
 export type SurveyedLog = ScheduledLog<LogManifest>;
@@ -54,27 +59,29 @@ export async function surveyLogs(catalog: Catalog, suspects: readonly string[]):
     try {
       logs.push({ ...log, manifest: await readLog(log.storage, scope, log.manifest) });
     } catch (error) {
-      unreadable.push({ name: log.name, flaw: await flawOf(log, error) });
+      unreadable.push({ name: log.name, ...(await flawOf(log, error)) });
     }
   }
   return { ...catalog, logs, unreadable };
 }
 
-/** Throws the error again unless it shows damage. Most failures of a cloud service say nothing about the file. */
-async function flawOf({ storage }: Location, error: unknown): Promise<string> {
-  const isOfFile =
-    error instanceof StorageError && (storage.kind === 'local' || error.code === 'KV:ExternalStorage:NotFound');
-  if (!(error instanceof BackupError || isOfFile)) throw error;
+/** Throws the error again unless it is confined to the folder. */
+async function flawOf({ storage }: Location, error: unknown): Promise<Omit<FolderFlaw, 'name'>> {
+  if (error instanceof BackupError) return { flaw: error.message };
+  if (!(error instanceof StorageError)) throw error;
+  const { message: flaw } = error;
+  const failure = isIoFailure(error) ? error : undefined;
+  if (failure !== undefined && !isFailureOfFile(storage, failure)) throw failure;
   // This rejects if the whole folder has become unreachable since it was listed.
-  if (isOfFile) await storage.list(META_FILE);
-  return error.message;
+  await storage.list(META_FILE);
+  return { flaw, failure };
 }
 
 /** Reads the manifests, and no metadata of the logs' flushes. */
 export async function readCatalog(root: Location): Promise<Catalog> {
   const fulls: FullBackup[] = [];
   const logs: ScheduledLog[] = [];
-  const unreadable: FileFlaw[] = [];
+  const unreadable: FolderFlaw[] = [];
   for (const folder of [...(await listFolders(root, 'full')), ...(await listFolders(root, 'log'))]) {
     const { name, isComplete, isExpired, files } = folder;
     const location = subfolder(root, name);
@@ -91,7 +98,7 @@ export async function readCatalog(root: Location): Promise<Catalog> {
       else fulls.push(await readFull(root, folder));
     } catch (error) {
       const flaw = await flawOf(location, error);
-      if (!isExpired) unreadable.push({ name, flaw });
+      if (!isExpired) unreadable.push({ name, ...flaw });
     }
   }
   // A release before `SINCE.timelineOrder` named a folder after the clock alone, so a backup of an undone timeline can
@@ -160,6 +167,7 @@ export async function resolveSchedule<T extends ChainOptions>(options: T): Promi
   const cause = lostLog ?? catalog.unreadable.at(-1);
   const [first, ...fallbacks] = chains;
   if (cause !== undefined && (first === undefined || (to === undefined && cause === lostLog))) {
+    if (cause.failure !== undefined) throw cause.failure;
     const advice = '"tessera list" shows the full backups, each of which can be restored from its folder';
     throw new BackupError('Backup:Damaged', `${storage.url}/${cause.name} is corrupt: ${cause.flaw}. ${advice}`);
   }

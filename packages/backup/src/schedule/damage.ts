@@ -2,7 +2,7 @@
 import { physicalMsOf } from '@tessera/codec';
 import { parseFlushName } from '@tessera/codec/log-layout';
 import type { FileFlaw } from '../format/files.ts';
-import type { Catalog, Survey, SurveyedLog } from './catalog.ts';
+import type { Catalog, FolderFlaw, Survey, SurveyedLog } from './catalog.ts';
 import type { ScheduleProgress } from './status.ts';
 
 /** The progress lists at most this many damaged files. The status fails long before, so more would add nothing. */
@@ -14,7 +14,7 @@ export function suspectsOf({ damaged = [], corruptFiles = [] }: Partial<Schedule
 }
 
 /** Returns the folders that cannot be read, including that of the running log if nothing is left of it. */
-export function unreadableFolders({ logs, unreadable }: Catalog, runningLog: string): FileFlaw[] {
+export function unreadableFolders({ logs, unreadable }: Catalog, runningLog: string): FolderFlaw[] {
   const isFound = [...logs, ...unreadable].some(({ name }) => name === runningLog);
   return [...unreadable, ...(isFound ? [] : [{ name: runningLog, flaw: 'the folder is missing' }])];
 }

@@ -27,7 +27,7 @@ import { forkOf, HistoryRecords, logForkOf, type Restart } from '@tessera/histor
 import { verifiedMsOf } from '@tessera/pd-client/copy-records';
 import { SCHEDULE_TASK } from '@tessera/pd-client/log-task-keys';
 import { MetaStorage } from '@tessera/proto/meta_storagepb';
-import { BackupError } from '../common/backup-error.ts';
+import { BackupError, BackupIncompleteError } from '../common/backup-error.ts';
 import { SnapshotLostError } from '../common/history-errors.ts';
 import type { Place } from '../format/backup-storage.ts';
 import { findMissingFiles } from '../format/files.ts';
@@ -52,7 +52,7 @@ import { MetadataCache, MeteredStorage } from './metered-storage.ts';
 import { ReadBudget } from './read-budget.ts';
 import { restorableTimes } from './restorable.ts';
 import { isLeased } from './restore-lease.ts';
-import { scrub } from './scrub.ts';
+import { type Scrubbed, scrub } from './scrub.ts';
 import { type BackupSchedule, backupStatusOf, type ScheduleProgress, uncertainTimesOf } from './status.ts';
 
 /** The maximum time between two runs, each of which verifies files. */
@@ -181,14 +181,14 @@ class RunSteps {
   /** Undefined until the logs of `#catalog` have been surveyed. */
   #survey: Survey | undefined;
   /** The findings of the last scrub that has finished, which may be that of an earlier run. */
-  #scrubbed: Awaited<ReturnType<typeof scrub>> & { readonly checkedMs: number | undefined };
+  #scrubbed: Scrubbed & { readonly checkedMs: number | undefined };
   #restorable: ScheduleProgress['restorable'];
   #hasLostFull = false;
 
   constructor(run: ContinuedRun) {
-    const { corruptFiles, damaged = [], checkedMs, restorable } = run.progress;
+    const { corruptFiles, unreadableFiles, damaged = [], checkedMs, restorable } = run.progress;
     this.#run = run;
-    this.#scrubbed = { state: { corruptFiles }, missing: damaged, checkedMs };
+    this.#scrubbed = { state: { corruptFiles, unreadableFiles }, missing: damaged, checkedMs };
     this.#restorable = restorable;
   }
 
@@ -290,6 +290,8 @@ class RunSteps {
     this.#scrubbed = { ...(await scrub(root, survey, progress, { ...schedule, clock, signal, bytesMax })), checkedMs };
     // The next survey reads the metadata around the new damage.
     if ([...this.#corruptFiles()].some((name) => !before.has(name))) this.#survey = undefined;
+    const { failure } = survey.unreadable.find((folder) => folder.failure !== undefined) ?? this.#scrubbed;
+    if (failure !== undefined) throw failure;
   }
 
   /** Returns whether a gap reaches to the present. The next full backup ends it, unless the log itself cannot be read. */
@@ -299,6 +301,8 @@ class RunSteps {
     await this.#publish(survey);
     // The logs were read after these keys, so the published times account for their deletions.
     for (const key of uncertainKeys) await client.pd.call(MetaStorage.Delete, { key: utf8(key) });
+    // A new backup would not repair a read that has failed.
+    if (survey.unreadable.some(({ failure }) => failure !== undefined)) return false;
     const newest = this.#restorable?.at(-1);
     return (newest === undefined || newest.toMs !== undefined) && survey.logs.at(-1)?.name === logFolder;
   }
@@ -337,7 +341,10 @@ class RunSteps {
         !full.isExpired &&
         forkOf(restarts, positionOf(full)) === undefined,
     );
-    const oldest = old.findLast((full) => this.#isIntact(full));
+    const { unreadableFiles = [] } = this.#scrubbed.state;
+    const oldest = old.findLast(
+      (full) => this.#isIntact(full) && !unreadableFiles.some((name) => name.startsWith(`${full.name}/`)),
+    );
     // If the scrub has failed, it has not checked that this backup can replace the older ones.
     if (
       oldest === undefined ||
@@ -397,7 +404,8 @@ async function assess(
   runningLog: string,
 ): Promise<Partial<ScheduleProgress>> {
   const { intervals, gaps } = await restorableTimes(tasks, catalog, corrupt, runningLog);
-  const unreadable = unreadableFolders(catalog, runningLog);
+  // A read that has failed is reported as the error of the run.
+  const unreadable = unreadableFolders(catalog, runningLog).filter(({ failure }) => failure === undefined);
   const damaged = [...unreadable, ...lostMetadata(catalog)].map(({ name }) => name);
   const causes = [
     ...unreadable.map(({ name, flaw }) =>
@@ -447,7 +455,7 @@ async function takeFull(
     } catch (error) {
       // GC or a range deletion has made its timestamp unreadable, or its files are lost.
       const isLost =
-        error instanceof BackupError && (error.code !== 'Backup:Failed' || /is incomplete/.test(error.message));
+        error instanceof BackupIncompleteError || (error instanceof BackupError && error.code !== 'Backup:Failed');
       if (!isLost) throw error;
       await removeFolder(root, last).catch(ifDenied);
     }

@@ -1,10 +1,12 @@
 /**
  * Finds missing and corrupt files in the storage of a schedule. Each run compares the listed sizes of the surveyed files with
  * their manifests, and reads a bounded share of all files. The next run continues where it stopped.
+ * A file that cannot be read is neither intact nor corrupt, and every run tries it again.
  */
 
 import { LOG_FOLDERS, parseFlushName } from '@tessera/codec/log-layout';
 import { type Clock, sleep } from '@tessera/env';
+import { isIoFailure, type StorageError } from '@tessera/external-storage';
 import { mapAhead, requestsOfSize } from '../common/run-concurrently.ts';
 import type { Location } from '../format/chain.ts';
 import { type FileFlaw, findMissingFiles, isIntact } from '../format/files.ts';
@@ -25,7 +27,15 @@ const FILE_BYTES_MIN = 4096;
 /** The end of a data file's name, with the folder of its store if it has one. */
 const FILE_IN_FOLDER = /(?<=\/)(\d+\/)?[^/]+$/;
 
-export type ScrubState = Pick<ScheduleProgress, 'corruptFiles' | 'verifiedUpTo'>;
+export type ScrubState = Pick<ScheduleProgress, 'corruptFiles' | 'unreadableFiles' | 'verifiedUpTo'>;
+
+export interface Scrubbed {
+  readonly state: ScrubState;
+  /** The files that are absent or have the wrong size. Every run finds them again, so they are not state. */
+  readonly missing: readonly string[];
+  /** The first read that has failed. */
+  readonly failure?: StorageError | undefined;
+}
 
 interface StoredFile {
   readonly name: string;
@@ -44,13 +54,12 @@ export interface ScrubOptions {
   readonly bytesMax: number;
 }
 
-/** `missing` has the files that are absent or have the wrong size. Every run finds them again, so they are not state. */
 export async function scrub(
   root: Location,
   catalog: Survey,
   before: ScrubState,
   { clock, signal, bytesPerSec = 0, bytesMax }: ScrubOptions,
-): Promise<{ readonly state: ScrubState; readonly missing: readonly string[] }> {
+): Promise<Scrubbed> {
   const files = filesOf(root, catalog);
   // The listing of the whole storage lacks new data files until their folders are listed (`known-files.ts`).
   const unlisted = await findMissingFiles(root.storage, files);
@@ -58,17 +67,33 @@ export async function scrub(
     await root.storage.list(folder);
   const missing = new Set((await findMissingFiles(root.storage, files)).map(({ name }) => name));
   const present = files.filter(({ name }) => !missing.has(name));
-  const wasCorrupt = new Set(before.corruptFiles);
-  const known = present.filter(({ name }) => wasCorrupt.has(name));
-  const corrupt = new Set(known.map(({ name }) => name));
+  const among = (names: readonly string[] = []): StoredFile[] => {
+    const wanted = new Set(names);
+    return present.filter(({ name }) => wanted.has(name));
+  };
+  const [wereCorrupt, wereUnreadable] = [among(before.corruptFiles), among(before.unreadableFiles)];
+  const corrupt = new Set(wereCorrupt.map(({ name }) => name));
+  const unreadable = new Set(wereUnreadable.map(({ name }) => name));
+  let failure: StorageError | undefined;
   const verify = async ({ name, size, dataBytes = 0, check }: StoredFile): Promise<void> => {
     signal.throwIfAborted();
-    corrupt.delete(name);
-    for (const found of await check()) corrupt.add(found);
+    try {
+      const damaged = await check();
+      corrupt.delete(name);
+      unreadable.delete(name);
+      for (const found of damaged) corrupt.add(found);
+    } catch (error) {
+      if (!isIoFailure(error)) throw error;
+      failure ??= error;
+      // One file is enough to keep retention from relying on its folder.
+      const folder = name.slice(0, name.indexOf('/') + 1);
+      if (![...unreadable].some((other) => other.startsWith(folder))) unreadable.add(name);
+    }
     if (bytesPerSec > 0) await sleep(clock, (1000 * (size + dataBytes)) / bytesPerSec, signal);
   };
   const endMs = clock.monotonicMs() + DURATION_MS_MAX;
-  for (const file of known.slice(0, RECHECKS_MAX)) if (clock.monotonicMs() < endMs) await verify(file);
+  const rechecks = [wereCorrupt, wereUnreadable].flatMap((known) => known.slice(0, RECHECKS_MAX));
+  for (const file of rechecks) if (clock.monotonicMs() < endMs) await verify(file);
   let { verifiedUpTo = '' } = before;
   const { ahead = [], behind = [] } = Object.groupBy(present, ({ name }) => (name > verifiedUpTo ? 'ahead' : 'behind'));
   let bytes = 0;
@@ -78,12 +103,17 @@ export async function scrub(
     verifiedUpTo = file.name;
     bytes += Math.max(file.size + (file.dataBytes ?? 0), FILE_BYTES_MIN);
   }
-  return { state: { corruptFiles: [...corrupt], verifiedUpTo }, missing: [...missing] };
+  return {
+    state: { corruptFiles: [...corrupt], unreadableFiles: [...unreadable], verifiedUpTo },
+    missing: [...missing],
+    failure,
+  };
 }
 
 /** Reads the whole storage of a schedule, and returns every missing or corrupt file that it keeps for restores. */
 export async function findScheduleFlaws(root: Location): Promise<FileFlaw[]> {
   let survey = await surveyLogs(await readCatalog(root), []);
+  for (const { failure } of survey.unreadable) if (failure !== undefined) throw failure;
   const damaged: string[] = [];
   const concurrency = ({ size, dataBytes = 0 }: StoredFile): number => requestsOfSize(size + dataBytes);
   for await (const names of mapAhead(filesOf(root, survey), concurrency, ({ check }) => check()))

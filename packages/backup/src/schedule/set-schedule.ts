@@ -10,6 +10,7 @@ import { MetaStorage } from '@tessera/proto/meta_storagepb';
 import { reject } from '../common/backup-error.ts';
 import type { Location } from '../format/chain.ts';
 import { LOCK_FILE, META_FILE } from '../format/manifest.ts';
+import { checkPermissions } from '../log/check-permissions.ts';
 import { backupStatus, pauseLog, readBackupKeys, redefineLog, startLog, stopLog } from '../log/log-tasks.ts';
 import { nextFolderName, OWNER_FILE } from './folders.ts';
 import { type BackupSchedule, logTasksOf } from './status.ts';
@@ -43,11 +44,14 @@ export async function setSchedule(client: Client, options: ScheduleOptions): Pro
     );
   }
   await claimStorage(client, options);
-  let warnings: readonly string[] = [];
+  let warnings: readonly string[];
   if (task === undefined) {
     await client.pd.call(MetaStorage.Delete, { key: utf8(PD_KEYS.backupProgress) });
     ({ warnings } = await startLog(client, { ...log, allKeyspaces: true }));
-  } else await redefineLog(client, log);
+  } else {
+    await redefineLog(client, log);
+    warnings = await checkPermissions(log.storage, true);
+  }
   const schedule: BackupSchedule = { url, everyMs, keepMs, bytesPerSec, verifyBytesPerSec, setMs };
   await client.pd.call(MetaStorage.Put, { key: utf8(PD_KEYS.backupSchedule), value: utf8(JSON.stringify(schedule)) });
   return warnings;

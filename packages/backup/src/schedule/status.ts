@@ -92,6 +92,8 @@ export interface ScheduleProgress {
   readonly corruption?: string | undefined;
   /** The files whose checksum has differed and the lost metadata files, relative to the storage. */
   readonly corruptFiles?: readonly string[] | undefined;
+  /** One file of each folder in which a read has failed. Retention does not replace older backups with such a folder. */
+  readonly unreadableFiles?: readonly string[] | undefined;
   /** The missing or corrupt files and folders for which `restorable` accounts. */
   readonly damaged?: readonly string[] | undefined;
   /** The newest metadata file of the log that has been seen, relative to the storage. */

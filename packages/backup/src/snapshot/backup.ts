@@ -35,7 +35,7 @@ import {
 } from '@tessera/history';
 import type { BackupMeta, File } from '@tessera/proto/backup';
 import { MetaStorage } from '@tessera/proto/meta_storagepb';
-import { BackupError } from '../common/backup-error.ts';
+import { BackupError, BackupIncompleteError } from '../common/backup-error.ts';
 import { BulkCluster, Retry } from '../common/bulk-cluster.ts';
 import { rangesText } from '../common/describe.ts';
 import {
@@ -240,10 +240,7 @@ class Backup {
     const missing = await findMissingFiles(storage, files);
     if (missing.length > 0) {
       const advice = 'All stores and this process must see the same directory, for example on a shared file system';
-      throw new BackupError(
-        'Backup:Failed',
-        `the backup is incomplete: ${summarizeFlaws(storage, missing)}. ${advice}`,
-      );
+      throw new BackupIncompleteError(`${summarizeFlaws(storage, missing)}. ${advice}`);
     }
     const rawFiles = await this.#backUpRawKeys(inventory);
     const all = [...files, ...(rawFiles ?? [])];
