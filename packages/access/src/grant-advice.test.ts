@@ -25,4 +25,5 @@ test('denial: each kind of key names the option that grants it', () => {
     ['write', utf8('orders/1'), /^--write PREFIX$/],
   ];
   for (const [role, key, option] of cases) assert.match(optionFor(role, key, [entry('shop')]), option);
+  assert.match(optionFor('read', entry('shop'), [keyspacePrefix('txn', 0)]), /select the keyspace/);
 });

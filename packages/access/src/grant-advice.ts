@@ -16,7 +16,9 @@ const shown = (name: string): string => (/^[\w.:@+-]{1,64}$/.test(name) ? name :
 export function optionFor(role: 'read' | 'write', key: Uint8Array, granted: readonly Uint8Array[]): string {
   const own = withoutKeyspace(key);
   const option = optionInKeyspace(role, own, granted.map(withoutKeyspace));
-  return own === key ? option : `${option} (with the --keyspace of the key)`;
+  if (own !== key) return `${option} (with the --keyspace of the key)`;
+  const isInKeyspaces = granted.every((prefix) => withoutKeyspace(prefix) !== prefix);
+  return isInKeyspaces ? `${option}, or select the keyspace of the user's grants in the client` : option;
 }
 
 function withoutKeyspace(key: Uint8Array): Uint8Array {

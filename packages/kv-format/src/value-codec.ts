@@ -97,7 +97,7 @@ class Tagger {
   }
 }
 
-const ISO_TIME = /^([+-]\d\d)?\d{4}-\d\d-\d\dT\d\d:\d\d(:\d\d(\.\d+)?)?(Z|[+-]\d\d:\d\d)$/;
+const ISO_TIME = /^([+-]\d\d)?\d{4}-\d\d-\d\d[T ]\d\d:\d\d(:\d\d(\.\d+)?)?(Z|[+-]\d\d:?\d\d)$/;
 
 const REVIVERS = new Map<string, (body: unknown) => unknown>([
   ['$number', (body) => Number(body)],
@@ -128,7 +128,7 @@ const BODIES = new Map<string, readonly [expected: string, isValid: (body: unkno
 /** Whether this is a time in ISO 8601 with a zone. `Date` would read February 30 as a day in March. */
 export function isTime(text: unknown): text is string {
   if (!matching(ISO_TIME)(text) || Number.isNaN(Date.parse(text as string))) return false;
-  const day = (text as string).split('T')[0] as string;
+  const day = (text as string).split(/[T ]/)[0] as string;
   return new Date(`${day}T00:00Z`).toJSON()?.startsWith(day) !== false;
 }
 

@@ -124,5 +124,7 @@ scenario('filter: each operator selects what its plain form does', async (db) =>
       );
     }
   }
+  const prices = await db.table({ name: 'prices', columns: { price: 'decimal(4,2)' }, primaryKey: 'price' });
+  await assert.rejects(prices.get(JSON.parse('{"toString":1}')), { name: 'InvalidArgumentError' });
   await assert.rejects(users.where({ id: op.gt(1) as never }).all(), /filter\(\), not to where/);
 });

@@ -83,7 +83,7 @@ test('entries: export and import keep drawn keys, values and expiry times, howev
   assert.match(await run(2, 'import', 'one.jsonl', '--app', 'a', '--raw'), /--raw does not apply/);
   assert.match(await run(2, 'import', 'one.jsonl', '--app', 'a', '--pd', `${url}?app=b`), /the URL has app "b"/);
 
-  writeFileSync(`${root.path}/saved`, '{"key":["old"],"value":1,"expiresAt":"2001-01-01T00:00:00+01:00"}');
+  writeFileSync(`${root.path}/saved`, '{"key":["old"],"value":1,"expiresAt":"2001-01-01 00:00:00+0100"}');
   assert.match(await run(0, 'import', 'saved', '--app', 'bad'), /0 entries \(1 more had expired\)/);
   for (const [line, problem] of [
     ['{"key":"a","value":1}', /must be an array/],

@@ -142,6 +142,8 @@ function decimalKind(length: number, decimal: number): Kind | undefined {
   return {
     type: new FieldType({ type: ColumnType.NewDecimal, length, decimal }),
     toStored(value) {
+      // Parsed JSON can replace the method that `String` calls.
+      if (isPlain(value) && typeof value.toString !== 'function') return undefined;
       const [, int = '', fraction = ''] = /^-?(\d+)(?:\.(\d+))?$/.exec(String(value)) ?? [];
       if (int === '' || fraction.length > decimal || int.replace(/^0+/, '').length > length - decimal) return undefined;
       const whole = `${String(value).startsWith('-') ? '-' : ''}${int}.${fraction.padEnd(decimal, '0')}`;

@@ -129,7 +129,7 @@ function warnOfSharedRecord(records: readonly MigrationRecord[], own: string | u
   warnOnce(
     `migrate: the namespace "${own}" shares its tables and migrations with the namespace "${namespaceOfRecord(foreign)}", ` +
       `which has run migration "${foreign.name}", so it does not run again. To give this application its own ` +
-      `tables and migrations, open the database with { app: '${own}' } instead of the option namespace`,
+      `tables and migrations, open the database with { app: '${own}' } instead of the option namespace. That does not move existing tables`,
   );
 }
 

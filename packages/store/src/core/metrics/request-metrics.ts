@@ -238,8 +238,8 @@ export class RequestMetrics {
     else if (first !== undefined) {
       const failure = typeof first === 'string' ? first : first.abort;
       if (!failure) this.#conflicts++;
-      // Clients detect the API version of a cluster with a request that may be rejected, and then succeed.
-      else if (!isApiMismatch(failure)) this.#failures++;
+      // Clients detect the API version and their rights with requests that may be rejected, and then succeed.
+      else if (!isApiMismatch(failure) && !failure.includes('permission denied')) this.#failures++;
     } else if (type === COPROCESSOR) {
       const { locked, otherError } = response as { readonly locked?: object; readonly otherError?: string };
       if (otherError) this.#failures++;
