@@ -5,7 +5,7 @@
  * keyed digest of the token, so that neither timing nor memory contents reveal a token.
  */
 import { createHmac } from 'node:crypto';
-import type { Logger } from '@tessera/base';
+import { type Logger, SerialQueue } from '@tessera/base';
 import type { Clock, Random } from '@tessera/env';
 import { Attempts } from './attempts.ts';
 import { Caller } from './caller.ts';
@@ -77,8 +77,7 @@ export class Access {
   readonly #byName = new Map<string, Caller>();
   readonly #listeners: (() => void)[] = [];
   #isListPending: boolean;
-  #waiting = 0;
-  #last: Promise<unknown> = Promise.resolve();
+  readonly #checks = new SerialQueue();
 
   constructor(options: AccessOptions) {
     this.#options = options;
@@ -169,9 +168,9 @@ export class Access {
     const source = `${peerAddress.replace(/:\d+$/, '')} ${parts?.user ?? ''}`;
     const waitMs = this.#waitMs(source);
     if (waitMs > 0) return tooMany(waitMs);
-    if (this.#waiting >= WAITING_MAX)
+    if (this.#checks.length >= WAITING_MAX)
       return new Refusal('too many new tokens are waiting to be verified: try again later', true);
-    return this.#check(parts, digest, source);
+    return this.#checks.run(() => this.#check(parts, digest, source));
   }
 
   #waitMs(source: string): number {
@@ -179,29 +178,19 @@ export class Access {
   }
 
   async #check(parts: TokenParts | undefined, digest: string, source: string): Promise<Caller | Refusal> {
-    this.#waiting++;
-    const previous = this.#last;
-    let done = (): void => undefined;
-    this.#last = new Promise<void>((resolve) => (done = resolve));
-    try {
-      await previous;
-      const waitMs = this.#waitMs(source);
-      if (waitMs > 0) return tooMany(waitMs);
-      const hashOf = (): string | undefined =>
-        parts && this.#users.get(parts.user)?.tokens.find(({ id }) => id === parts.id)?.hash;
-      if (parts !== undefined && hashOf() === undefined) await this.#options.refreshUsers?.();
-      const hash = hashOf();
-      const isRight = parts !== undefined && hash !== undefined && (await isSecretOf(hash, parts.secret));
-      // The token may have been revoked while it was being hashed.
-      const user = isRight && hashOf() === hash ? this.#users.get(parts.user) : undefined;
-      if (user === undefined || parts === undefined) return this.#refuse(digest, source, parts?.user);
-      const caller = new Caller(user.name, user.grants);
-      this.#known.set(digest, { caller, tokenId: parts.id });
-      return caller;
-    } finally {
-      this.#waiting--;
-      done();
-    }
+    const waitMs = this.#waitMs(source);
+    if (waitMs > 0) return tooMany(waitMs);
+    const hashOf = (): string | undefined =>
+      parts && this.#users.get(parts.user)?.tokens.find(({ id }) => id === parts.id)?.hash;
+    if (parts !== undefined && hashOf() === undefined) await this.#options.refreshUsers?.();
+    const hash = hashOf();
+    const isRight = parts !== undefined && hash !== undefined && (await isSecretOf(hash, parts.secret));
+    // The token may have been revoked while it was being hashed.
+    const user = isRight && hashOf() === hash ? this.#users.get(parts.user) : undefined;
+    if (user === undefined || parts === undefined) return this.#refuse(digest, source, parts?.user);
+    const caller = new Caller(user.name, user.grants);
+    this.#known.set(digest, { caller, tokenId: parts.id });
+    return caller;
   }
 
   #refuse(digest: string, source: string, user: string | undefined): Refusal {

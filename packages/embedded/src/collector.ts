@@ -4,6 +4,7 @@
  * when it closes or exits, or at the next opening if it was killed.
  */
 
+import { SerialQueue } from '@tessera/base';
 import { type Client, ClosedError, connect } from '@tessera/client';
 import { forgetSafePoint } from '@tessera/client/extension';
 import { physicalMsOf } from '@tessera/codec';
@@ -45,7 +46,7 @@ export class Collector {
   /** Stops the periodic passes. */
   #running: AbortController | undefined;
   /** The tail of the queue of passes. It never rejects. */
-  #passes: Promise<void> = Promise.resolve();
+  readonly #passes = new SerialQueue();
 
   constructor(env: Env, membership: Membership, onError: (error: unknown) => void) {
     this.#env = env;
@@ -64,7 +65,7 @@ export class Collector {
     if (reclaimer?.hasMissedPass !== true) return;
     await this.#whileIdle(OPEN_MS_MAX);
     // If every run is shorter than the compaction, only waiting for it ever frees the space.
-    if (reclaimer.isRepeatingCompaction) await endsWithin(this.#env.clock, CLOSE_MS_MAX, this.#passes);
+    if (reclaimer.isRepeatingCompaction) await endsWithin(this.#env.clock, CLOSE_MS_MAX, this.#passes.idle());
   }
 
   /** Collects after `delayMs` and then periodically, until `close` or `run` is called. Never rejects. */
@@ -131,8 +132,7 @@ export class Collector {
   }
 
   #enqueue(pass: () => Promise<void>): Promise<void> {
-    this.#passes = this.#passes.then(pass).catch((error: unknown) => this.#report(error));
-    return this.#passes;
+    return this.#passes.run(pass).catch((error: unknown) => this.#report(error));
   }
 
   /** Runs a pass unless other handles are attached, in which case this owner or its successor will get to it. */

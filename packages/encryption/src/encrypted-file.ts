@@ -3,7 +3,7 @@
  * This is unambiguous because the cipher produces an all-zero block only with probability 2^-128. A block that is only
  * partly written is padded with encrypted zeros.
  */
-import { must } from '@tessera/base';
+import { must, SerialQueue } from '@tessera/base';
 import type { Disk, DiskFile } from '@tessera/env';
 import { BLOCK_BYTES, type DataKey } from './data-key.ts';
 import { encodeFileHeader, FILE_HEADER_BYTES } from './file-header.ts';
@@ -57,7 +57,7 @@ export class EncryptedFile implements DiskFile {
   #writtenCipher: FileCipher;
   /** The cipher of the last header that was synced. Without its header, durable content could not be decrypted. */
   #syncedCipher: FileCipher | undefined;
-  #last: Promise<unknown> = Promise.resolve();
+  readonly #changes = new SerialQueue();
 
   constructor(
     file: DiskFile,
@@ -115,7 +115,7 @@ export class EncryptedFile implements DiskFile {
     if (position > from) this.#sparse = true;
     const aligned = position % BLOCK_BYTES === 0 && bytes.length % BLOCK_BYTES === 0;
     if (!this.#sparse || (aligned && position <= from)) return this.#seal(bytes, position);
-    return this.#inOrder(async () => {
+    return this.#changes.run(async () => {
       if (position > from) await this.#zeroEdges(from, position);
       await this.#writeShared(bytes, position);
     });
@@ -140,12 +140,6 @@ export class EncryptedFile implements DiskFile {
   async #writeInSteps(bytes: Uint8Array, position: number): Promise<void> {
     for (let at = 0; at < bytes.length; at += STEP_BYTES)
       await this.writeDurably(bytes.subarray(at, at + STEP_BYTES), position + at);
-  }
-
-  #inOrder(work: () => Promise<void>): Promise<void> {
-    const done = this.#last.then(work);
-    this.#last = done.catch(() => undefined);
-    return done;
   }
 
   #seal(bytes: Uint8Array, position: number): Promise<void> {
@@ -185,7 +179,7 @@ export class EncryptedFile implements DiskFile {
     const from = this.#endBytes;
     this.#endBytes = sizeBytes;
     if (sizeBytes > from) this.#sparse = true;
-    return this.#inOrder(async () => {
+    return this.#changes.run(async () => {
       if (sizeBytes === 0) return await this.#restart();
       const cut = sizeBytes % BLOCK_BYTES;
       // A partial block cannot be recognized as a hole, so the remainder is written as encrypted zeros.

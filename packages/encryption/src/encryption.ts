@@ -2,8 +2,8 @@
  * Manages encryption at rest for one data directory: opens or creates the key dictionary, provides the encrypted disk,
  * and rotates the data key.
  */
-import { describeError, type Logger } from '@tessera/base';
-import { type Disk, type Env, replaceFile, type Timer } from '@tessera/env';
+import { describeError, type Logger, SerialQueue } from '@tessera/base';
+import { type Disk, type Env, PeriodicTask, replaceFile } from '@tessera/env';
 import { type CipherMethod, type DataEncryptionMethod, EncryptionError, keyBytesOf } from './data-key.ts';
 import { EncryptedDisk } from './encrypted-disk.ts';
 import { FileCensus } from './file-census.ts';
@@ -59,8 +59,8 @@ export class Encryption {
   readonly #ring: KeyRing;
   readonly #census: FileCensus;
   readonly #times: DictionaryTime[] = [];
-  #timer: Timer | undefined;
-  #rotation: Promise<void> = Promise.resolve();
+  #checks: PeriodicTask | undefined;
+  readonly #rotations = new SerialQueue();
   #afterCheck: (() => Promise<unknown>) | undefined;
   #dictionaryBytes = 0;
   #rotationFailures = 0;
@@ -106,7 +106,9 @@ export class Encryption {
     }
     if (encryption.#isRotationDue()) await encryption.checkComplete();
     await encryption.rotateIfDue();
-    if (method !== 'plaintext') encryption.#arm();
+    const check = (): Promise<void> => encryption.#rotations.run(() => encryption.#check());
+    if (method !== 'plaintext')
+      encryption.#checks = new PeriodicTask(env.clock, ROTATION_CHECK_MS, check, () => true).start();
     return encryption;
   }
 
@@ -164,26 +166,19 @@ export class Encryption {
     return this.#ring.export();
   }
 
-  #arm(): void {
-    this.#timer = this.#env.clock.setTimer(ROTATION_CHECK_MS, () => {
-      const rotated = this.rotateIfDue().catch((error) => {
-        this.#rotationFailures++;
-        this.#log.error?.('data key rotation failed; keeping the current key', { error: describeError(error) });
-      });
-      this.#rotation = rotated.then(async () => {
-        await this.#afterCheck?.().catch((error) => {
-          this.#log.warn?.('failed to check the encryption of the data files', { error: describeError(error) });
-        });
-      });
-      this.#arm();
+  async #check(): Promise<void> {
+    await this.#rotate().catch((error) => {
+      this.#rotationFailures++;
+      this.#log.error?.('data key rotation failed; keeping the current key', { error: describeError(error) });
+    });
+    await this.#afterCheck?.().catch((error) => {
+      this.#log.warn?.('failed to check the encryption of the data files', { error: describeError(error) });
     });
   }
 
   /** Creates a new data key if the current one is missing, uses another method, is too old or was exposed. */
   rotateIfDue(): Promise<void> {
-    // Rotations run one at a time.
-    this.#rotation = this.#rotation.catch(() => undefined).then(() => this.#rotate());
-    return this.#rotation;
+    return this.#rotations.run(() => this.#rotate());
   }
 
   #isRotationDue(): boolean {
@@ -229,9 +224,8 @@ export class Encryption {
   }
 
   async close(): Promise<void> {
-    this.#timer?.cancel();
-    await this.#rotation.catch(() => undefined);
-    this.#timer?.cancel();
+    this.#checks?.stop();
+    await this.#rotations.idle();
   }
 }
 

@@ -1,4 +1,5 @@
 /** Finds the data files of a server that are in plaintext or encrypted with a retired data key. */
+import { SerialQueue } from '@tessera/base';
 import type { Disk } from '@tessera/env';
 import type { Encryption } from './encryption.ts';
 import { ignoreInaccessible, readFileHeader } from './file-census.ts';
@@ -13,7 +14,7 @@ export class PendingFiles {
   readonly #disk: Disk;
   readonly #encryption: Encryption;
   #found: readonly PendingFile[] = [];
-  #queue: Promise<unknown> = Promise.resolve();
+  readonly #queue = new SerialQueue();
   /** The files that the last search found under the key `#keyId`. Their headers need not be read again. */
   #current = new Set<string>();
   #keyId: number | undefined;
@@ -33,9 +34,7 @@ export class PendingFiles {
 
   /** Searches the given files and directories, which need not exist. Without encryption, no file is pending. */
   find(roots: readonly string[]): Promise<readonly PendingFile[]> {
-    const found = this.#queue.then(() => this.#find(roots));
-    this.#queue = found.catch(() => undefined);
-    return found;
+    return this.#queue.run(() => this.#find(roots));
   }
 
   async #find(roots: readonly string[]): Promise<readonly PendingFile[]> {

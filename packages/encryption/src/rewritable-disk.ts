@@ -6,7 +6,7 @@
  *   copy and sync  ->  block operations  ->  copy again if the file has changed  ->  rename  ->  reopen, unblock
  */
 import { basename, dirname } from 'node:path';
-import { ignoreFault } from '@tessera/base';
+import { ignoreFault, SerialQueue } from '@tessera/base';
 import { DiskError, type DiskFile, DiskLayer, type FileStat, type OpenMode } from '@tessera/env';
 
 const TEMPORARY = 'encrypting.tmp';
@@ -24,7 +24,7 @@ export class RewritableDisk extends DiskLayer {
   readonly #running = new Set<Promise<unknown>>();
   #blocked: Promise<void> | undefined;
   #copying: { readonly path: string; hasChanged: boolean } | undefined;
-  #queue: Promise<unknown> = Promise.resolve();
+  readonly #queue = new SerialQueue();
 
   open(path: string, mode: OpenMode): Promise<DiskFile> {
     return this.#run(mode === 'read' ? [] : [path], async () => {
@@ -85,9 +85,7 @@ export class RewritableDisk extends DiskLayer {
    * If the copy fails, the file stays as it is.
    */
   rewrite(path: string): Promise<void> {
-    const done = this.#queue.then(() => this.#rewrite(path));
-    this.#queue = done.catch(() => undefined);
-    return done;
+    return this.#queue.run(() => this.#rewrite(path));
   }
 
   async #rewrite(path: string): Promise<void> {

@@ -20,6 +20,7 @@ export * from './memory-budget.ts';
 export { MonitoredDisk } from './monitored-disk.ts';
 export * from './network.ts';
 export * from './ownership.ts';
+export { PeriodicTask } from './periodic-task.ts';
 export * from './ports.ts';
 export * from './profiler.ts';
 export { RateLimiter } from './rate-limiter.ts';

@@ -5,6 +5,7 @@
  * region keys: memcomparable for transactions and API V2, and unencoded for raw keys in API V1. Byte fields of
  * responses are views into the receive buffer.
  */
+import { EMPTY_BYTES, endsNoLater, type KeyRange } from '@tessera/base';
 import { orAborted } from '@tessera/env';
 import type { Method } from '@tessera/proto';
 import * as keyspacepb from '@tessera/proto/keyspacepb';
@@ -217,6 +218,16 @@ export class PdClient {
     // PDs before 4.0 fill only the parallel lists.
     const { regionMetas, leaders } = response;
     return regionMetas.map((region, i) => ({ region, leader: known(leaders[i]), downPeers: [], pendingPeers: [] }));
+  }
+
+  /** Yields the regions of a range of region boundaries in key order. After a merge, a page may repeat the last region. */
+  async *regionPages({ startKey, endKey }: KeyRange, limit: number): AsyncGenerator<readonly PdRegion[]> {
+    for (let from = startKey; ; ) {
+      const page = await this.scanRegions(from, endKey, limit);
+      yield page;
+      from = page.at(-1)?.region.endKey ?? EMPTY_BYTES;
+      if (endsNoLater(endKey, from)) return;
+    }
   }
 
   async askBatchSplit(

@@ -11,7 +11,15 @@
  * to the persist records of "Protocol-Aware Recovery for Consensus-Based Storage" (FAST 2018). No write waits for it,
  * and a missing or unreadable file only weakens the check.
  */
-import { crc32, describeError, ignoreFault, type Logger, reportUnexpected, TesseraError } from '@tessera/base';
+import {
+  crc32,
+  describeError,
+  ignoreFault,
+  type Logger,
+  reportUnexpected,
+  SerialQueue,
+  TesseraError,
+} from '@tessera/base';
 import { type Clock, type Disk, DiskError, type DiskFile, type Timer, unlessUnreadable } from '@tessera/env';
 import { ALIGNMENT } from './format.ts';
 
@@ -54,7 +62,7 @@ export class ExtentWriter {
   #firstSegment: number;
   #sequence: number;
   #timer: Timer | undefined;
-  #writing: Promise<void> = Promise.resolve();
+  readonly #writes = new SerialQueue();
 
   constructor(ports: Ports, directory: string, { firstSegment, sequence }: Extent) {
     this.#ports = ports;
@@ -76,14 +84,13 @@ export class ExtentWriter {
     this.#timer?.cancel();
     this.#timer = undefined;
     this.#firstSegment = firstSegment;
-    this.#writing = this.#writing
-      .then(() => this.#overwrite())
+    return this.#writes
+      .run(() => this.#overwrite())
       .catch((error: unknown) => {
         reportUnexpected(this.#ports.log, error, TesseraError);
         // The segments are on the same disk and report its faults.
         this.#ports.log.debug?.('raft log: failed to record the extent', { error: describeError(error) });
       });
-    return this.#writing;
   }
 
   async #overwrite(): Promise<void> {
@@ -108,7 +115,7 @@ export class ExtentWriter {
 
   async close(): Promise<void> {
     this.#isClosed = true;
-    await (this.#timer === undefined ? this.#writing : this.write());
+    await (this.#timer === undefined ? this.#writes.idle() : this.write());
     const file = this.#file;
     this.#file = undefined;
     await file?.close().catch(ignoreFault);

@@ -112,7 +112,8 @@ class Flashback {
         `flashback timestamp ${version} is in the future (the cluster is at ${startTs})`,
       );
     }
-    await using safePoint = await SafePoint.hold(this.#cluster.client, version, { range: this.#range });
+    const safePoint = await SafePoint.hold(this.#cluster.client, version, { range: this.#range });
+    using _ = safePoint.renewals;
     await checkPastState(this.#cluster.client, this.#range, version, {
       what: 'cannot flash back to',
       advice: 'Choose a later timestamp or a prefix that is not affected, or restore a backup.',

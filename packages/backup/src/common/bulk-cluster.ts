@@ -178,13 +178,10 @@ export class BulkCluster implements Disposable {
 
   async regions(start: Uint8Array, end: Uint8Array): Promise<Region[]> {
     const all: Region[] = [];
-    for (let from = start; ; ) {
-      const page = await this.client.pd.scanRegions(from, end, PAGE);
+    for await (const page of this.client.pd.regionPages({ startKey: start, endKey: end }, PAGE)) {
       for (const { region } of page) if (region.id !== all.at(-1)?.id) all.push(region);
-      const last = page.at(-1)?.region;
-      if (last === undefined || last.endKey.length === 0 || page.length < PAGE) return all;
-      from = last.endKey;
     }
+    return all;
   }
 
   /**

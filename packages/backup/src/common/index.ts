@@ -3,5 +3,4 @@ export { BulkCluster, Retry } from './bulk-cluster.ts';
 export { allRawKeys, hasChangefeeds, isVersionedKey } from './inventory.ts';
 export { PdRecord } from './pd-record.ts';
 export { readRawApi } from './raw-api.ts';
-export { runConcurrently } from './run-concurrently.ts';
 export { SafePoint } from './safe-point.ts';

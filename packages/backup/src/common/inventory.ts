@@ -18,6 +18,7 @@ import {
   type KeyRange,
   prefixEnd,
   prefixRange,
+  settleAll,
   successor,
 } from '@tessera/base';
 import { type Client, RequestRejectedError } from '@tessera/client';
@@ -33,7 +34,6 @@ import {
   scanPrefix,
 } from '@tessera/pd-client/application-keys';
 import { OTHER_KEYS_BYTES_MAX, readOtherKeys } from './other-keys.ts';
-import { settleAll } from './run-concurrently.ts';
 
 /** The keys that one kind of client reaches. `client.inKeyspace(keyspace?.id)` is such a client. */
 export interface DataSet extends KeyRange {

@@ -1,6 +1,6 @@
 /** Finds what a command leaves out if it covers only a part of the cluster. */
 
-import { plural } from '@tessera/base';
+import { plural, runConcurrently } from '@tessera/base';
 import { type Client, ClientError } from '@tessera/client';
 import { LABEL_RULES, RESOURCE_GROUPS } from '@tessera/pd-client/application-keys';
 import {
@@ -13,7 +13,6 @@ import {
   otherRawColumnFamilies,
 } from './inventory.ts';
 import { isOtherKey } from './other-keys.ts';
-import { runConcurrently } from './run-concurrently.ts';
 
 export type KeyKind = 'raw' | 'transactional';
 

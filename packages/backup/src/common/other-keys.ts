@@ -1,9 +1,8 @@
 /** The keys that clients have stored in PD, such as the global config. Backups and copies carry those without a lease. */
-import { fromLatin1, prefixEnd } from '@tessera/base';
+import { fromLatin1, prefixEnd, settleAll } from '@tessera/base';
 import { RESERVED_PREFIXES } from '@tessera/codec';
 import type { PdClient } from '@tessera/pd-client';
 import { type ApplicationKeys, LABEL_RULES, RESOURCE_GROUPS, scanRange } from '@tessera/pd-client/application-keys';
-import { settleAll } from './run-concurrently.ts';
 
 /** The state of running servers: that of PD, of Tessera's commands, and the elections and notifications of TiDB. */
 const NOT_CARRIED = [

@@ -3,11 +3,11 @@
  * cluster, and a GC barrier for each keyspace in the range that has its own safe point.
  */
 
-import { fromUtf8, type KeyRange, overlapOf, prefixEnd, utf8 } from '@tessera/base';
+import { fromUtf8, type KeyRange, overlapOf, prefixEnd, SerialQueue, utf8 } from '@tessera/base';
 import type { Client } from '@tessera/client';
 import { clockOf, keyLayoutOf } from '@tessera/client/extension';
 import { keyspacePrefix, laterTs } from '@tessera/codec';
-import type { Timer } from '@tessera/env';
+import { PeriodicTask } from '@tessera/env';
 import { keyspaceGcStates } from '@tessera/pd-client';
 import { type DeleteGCBarrierRequestInit, PD } from '@tessera/proto/pdpb';
 import { BackupError } from './backup-error.ts';
@@ -27,15 +27,16 @@ export interface SafePointOptions {
   readonly range?: KeyRange | undefined;
 }
 
-export class SafePoint implements AsyncDisposable {
+export class SafePoint {
   readonly #client: Client;
   readonly #serviceId: Uint8Array;
   readonly #ts: bigint;
   readonly #options: SafePointOptions;
   /** The keyspaces in which a barrier has been set. */
   readonly #keyspaces = new Set<number>();
-  #timer: Timer | undefined;
-  #isOver = false;
+  /** A renewal that overtook the release would restore the safe point for a whole TTL. */
+  readonly #updates = new SerialQueue();
+  readonly #renewals: PeriodicTask;
   /** Set if the safe point expired in PD and GC has passed the timestamp. */
   lost: BackupError | undefined;
 
@@ -44,6 +45,12 @@ export class SafePoint implements AsyncDisposable {
     this.#ts = ts;
     this.#options = options;
     this.#serviceId = utf8(`tessera-backup-${options.id ?? ts}`);
+    this.#renewals = new PeriodicTask(
+      clockOf(client),
+      RENEW_MS,
+      () => this.#renewInBackground(),
+      () => true,
+    );
   }
 
   /** Rejects if GC may already have removed versions that are visible at `ts`. */
@@ -53,12 +60,16 @@ export class SafePoint implements AsyncDisposable {
       if (error instanceof BackupError) await held.release();
       throw error;
     });
-    held.#arm();
+    held.#renewals.start();
     return held;
   }
 
   /** Rejects if GC has passed the timestamp. */
-  async renew(): Promise<void> {
+  renew(): Promise<void> {
+    return this.#updates.run(() => this.#renew());
+  }
+
+  async #renew(): Promise<void> {
     const { pd } = this.#client;
     const ts = this.#ts;
     const update = async (at: bigint): Promise<bigint> =>
@@ -90,37 +101,33 @@ export class SafePoint implements AsyncDisposable {
     };
   }
 
-  #arm(): void {
-    if (this.#isOver) return;
-    this.#timer = clockOf(this.#client).setTimer(RENEW_MS, () => {
-      this.renew().then(
-        () => this.#arm(),
-        (error) => {
-          if (error instanceof BackupError) this.lost = error;
-          // PD may be unavailable for a while. The safe point outlives many failed renewals.
-          else this.#arm();
-        },
-      );
+  async #renewInBackground(): Promise<void> {
+    await this.renew().catch((error: unknown) => {
+      // PD may be unavailable for a while. The safe point outlives many failed renewals.
+      if (!(error instanceof BackupError)) return;
+      this.lost = error;
+      this.stopRenewing();
     });
   }
 
   /** The safe point stays until it expires, so that an interrupted operation can be resumed. */
   stopRenewing(): void {
-    this.#isOver = true;
-    this.#timer?.cancel();
+    this.#renewals.stop();
+  }
+
+  /** Disposing this calls {@link stopRenewing}. Only {@link release} removes the safe point. */
+  get renewals(): Disposable {
+    return { [Symbol.dispose]: () => this.stopRenewing() };
   }
 
   async release(): Promise<void> {
     this.stopRenewing();
+    await this.#updates.idle();
     const { pd } = this.#client;
     // Whatever cannot be released now expires later.
     await Promise.allSettled([
       pd.updateServiceGcSafePoint(this.#serviceId, 0n, 0n),
       ...[...this.#keyspaces].map((id) => pd.call(PD.DeleteGCBarrier, this.#barrierIn(id))),
     ]);
-  }
-
-  async [Symbol.asyncDispose](): Promise<void> {
-    this.stopRenewing();
   }
 }

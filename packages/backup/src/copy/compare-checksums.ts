@@ -1,9 +1,8 @@
 /** Compares the transactional keys of the two databases by the checksums that their stores compute. */
-import { type KeyRange, must, overlapOf } from '@tessera/base';
+import { type KeyRange, must, overlapOf, settleAll } from '@tessera/base';
 import type { Client } from '@tessera/client';
 import { keyLayoutOf } from '@tessera/client/extension';
 import type { DataSet } from '../common/inventory.ts';
-import { settleAll } from '../common/run-concurrently.ts';
 import { SafePoint } from '../common/safe-point.ts';
 import { scanBoundsOf } from '../restore/check-empty.ts';
 import {

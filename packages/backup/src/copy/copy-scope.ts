@@ -1,5 +1,6 @@
 /** What a copy covers: the data sets of the source, for which it creates the keyspaces in the target. */
 
+import { SerialQueue } from '@tessera/base';
 import type { Client } from '@tessera/client';
 import { detectStorageApi } from '@tessera/client/api-version';
 import type { RawApi } from '@tessera/codec';
@@ -25,7 +26,7 @@ export class CopyScope {
   readonly #writer: string;
   readonly #hasTransactions: boolean;
   #inventory: Inventory;
-  #copyingKeyspaces: Promise<unknown> = Promise.resolve();
+  readonly #keyspaceCopies = new SerialQueue();
 
   private constructor(
     source: BulkCluster,
@@ -70,9 +71,7 @@ export class CopyScope {
   /** Lists the keyspaces of the source again, and creates those that the target lacks. */
   copyKeyspaces(): Promise<void> {
     // Concurrent calls would create the same keyspace twice.
-    const copying = this.#copyingKeyspaces.then(() => this.#copyKeyspaces());
-    this.#copyingKeyspaces = Promise.allSettled([copying]);
-    return copying;
+    return this.#keyspaceCopies.run(() => this.#copyKeyspaces());
   }
 
   async #copyKeyspaces(): Promise<void> {

@@ -1,10 +1,9 @@
 /** Copies a snapshot of the transactional keys by SST ingestion. The next batch is read while one is being loaded. */
 
-import { compareBytes, fromHex, must, overlapOf, successor, toHex } from '@tessera/base';
+import { compareBytes, fromHex, mapAhead, must, overlapOf, successor, toHex } from '@tessera/base';
 import type { KvPair } from '@tessera/client';
 import { keyLayoutOf, replicationOf } from '@tessera/client/extension';
 import { NEARBY_MS } from '../common/bulk-cluster.ts';
-import { mapAhead } from '../common/run-concurrently.ts';
 import type { Progress } from '../format/files.ts';
 import { PairLoader } from '../load/load-pairs.ts';
 import { scanBoundsOf } from '../restore/check-empty.ts';

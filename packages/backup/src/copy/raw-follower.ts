@@ -3,13 +3,12 @@
  * change feed reports the keys that have changed.
  */
 
-import { ALL_KEYS, type KeyRange, latin1, overlapOf, successor } from '@tessera/base';
+import { ALL_KEYS, type KeyRange, latin1, overlapOf, runConcurrently, settleAll, successor } from '@tessera/base';
 import type { Client, KvPair } from '@tessera/client';
 import { keyLayoutOf, replicationOf } from '@tessera/client/extension';
 import type { ChangeReader } from '@tessera/client/replication';
 import { keyspaceIdAt } from '@tessera/codec';
 import { hasKeys, isVersionedKey } from '../common/inventory.ts';
-import { runConcurrently, settleAll } from '../common/run-concurrently.ts';
 import { scanBoundsOf } from '../restore/check-empty.ts';
 import type { CopyContext } from './copy-context.ts';
 import { differences, scanPages, type Write } from './scan-pages.ts';

@@ -8,7 +8,7 @@
  * The record is then saved every second, which publishes the lag and detects a takeover.
  */
 
-import { must, toHex } from '@tessera/base';
+import { must, SerialQueue, toHex } from '@tessera/base';
 import type { Client } from '@tessera/client';
 import { requestPd } from '@tessera/client/channels';
 import { inKeyspace, randomBytes, replicationOf, withRequestSource } from '@tessera/client/extension';
@@ -46,7 +46,7 @@ export class TargetLease implements Disposable {
   readonly #clients = new Map<number | undefined, Client>();
   #record: IncomingCopy | undefined;
   #isReleased = false;
-  #saving: Promise<void> = Promise.resolve();
+  readonly #saves = new SerialQueue();
   /** The monotonic time at which the source was at `appliedTs`. */
   #currentAtMs = 0;
 
@@ -148,11 +148,11 @@ export class TargetLease implements Disposable {
   }
 
   #enqueue(save: () => Promise<void>): Promise<void> {
-    const saving = this.#saving.then(() => {
+    const saving = this.#saves.run(() => {
       this.signal.throwIfAborted();
       return this.#isReleased ? undefined : save();
     });
-    this.#saving = saving.catch((error: unknown) => this.#ended.abort(error));
+    saving.catch((error: unknown) => this.#ended.abort(error));
     return saving;
   }
 

@@ -4,10 +4,10 @@
  */
 
 import { createHash } from 'node:crypto';
-import { describeError, equalBytes, plural } from '@tessera/base';
+import { describeError, equalBytes, plural, runConcurrently } from '@tessera/base';
 import { type ExternalStorage, ifDenied, isIoFailure, StorageError } from '@tessera/external-storage';
 import type { BackupMeta, File } from '@tessera/proto/backup';
-import { requestsOfSize, runConcurrently, STORAGE_REQUESTS_MAX } from '../common/run-concurrently.ts';
+import { requestsOfSize, STORAGE_REQUESTS_MAX } from '../common/storage-requests.ts';
 
 /** Files are read in chunks, because one can have more than 100 MiB. */
 const CHUNK_BYTES = 8 * 1024 * 1024;

@@ -10,7 +10,7 @@
  */
 
 import { createCipheriv, createDecipheriv, createHash } from 'node:crypto';
-import { concatBytes, equalBytes, type KeyRange, utf8 } from '@tessera/base';
+import { concatBytes, equalBytes, type KeyRange, runConcurrently, utf8 } from '@tessera/base';
 import type { Random } from '@tessera/env';
 import { type ExternalStorage, StorageError, type StoredFile } from '@tessera/external-storage';
 import type { Position, Restart } from '@tessera/history';
@@ -21,7 +21,7 @@ import { EncryptionMethod } from '@tessera/proto/encryptionpb';
 import { ManifestChecksum, ManifestExtras } from '@tessera/proto/tesserapb';
 import { BackupError } from '../common/backup-error.ts';
 import type { ClusterMetadata } from '../common/inventory.ts';
-import { runConcurrently, STORAGE_REQUESTS_MAX } from '../common/run-concurrently.ts';
+import { STORAGE_REQUESTS_MAX } from '../common/storage-requests.ts';
 
 export const META_FILE = 'backupmeta';
 /** BR does not write to a destination that has this file. */

@@ -4,7 +4,16 @@
  * locked its keys. It takes no locks itself, so no transaction that writes the same keys may begin while it runs.
  */
 
-import { compareBytes, equalBytes, type KeyRange, latin1, PieceMemory, partitionPoint, successor } from '@tessera/base';
+import {
+  compareBytes,
+  equalBytes,
+  type KeyRange,
+  latin1,
+  PieceMemory,
+  partitionPoint,
+  runConcurrently,
+  successor,
+} from '@tessera/base';
 import type { Client } from '@tessera/client';
 import { keyLayoutOf, type Lock, portsOf, randomBytes } from '@tessera/client/extension';
 import { physicalMsOf, type RawApi } from '@tessera/codec';
@@ -15,7 +24,6 @@ import { BackupError } from '../common/backup-error.ts';
 import { BulkCluster, Retry } from '../common/bulk-cluster.ts';
 import { finishTransactions } from '../common/finish-transactions.ts';
 import { readRawApi } from '../common/raw-api.ts';
-import { runConcurrently } from '../common/run-concurrently.ts';
 import { type FinishedTable, type Pair, type PairForm, PIECE_BYTES_MAX, tablesOf } from './pair-ssts.ts';
 import { metaOf, SstLoader } from './sst-loader.ts';
 

@@ -3,7 +3,7 @@
  * procedure, and differ only in where the files come from.
  */
 
-import { equalBytes, ignoreFault, type KeyRange, overlapOf, successor, without } from '@tessera/base';
+import { equalBytes, ignoreFault, type KeyRange, overlapOf, runConcurrently, successor, without } from '@tessera/base';
 import { randomBytes, requestSourceOf, timeoutOf } from '@tessera/client/extension';
 import { sleep } from '@tessera/env';
 import type { GrpcClient } from '@tessera/grpc';
@@ -14,7 +14,6 @@ import { OperatorStatus, PD } from '@tessera/proto/pdpb';
 import { Tikv } from '@tessera/proto/tikvpb';
 import { BackupError } from '../common/backup-error.ts';
 import { type BulkCluster, type LedRegion, Retry, regionContextOf, type VisitOptions } from '../common/bulk-cluster.ts';
-import { runConcurrently } from '../common/run-concurrently.ts';
 
 const UUID_BYTES = 16;
 /** Import mode is renewed at this interval, because it expires after ten minutes. */

@@ -1,8 +1,7 @@
 /** Reads the data files of a log backup and checks that they are intact and that every commit has its value. */
 
 import { hash } from 'node:crypto';
-import type { KeyRange } from '@tessera/base';
-import { partitionPoint, rangeContains, toHex } from '@tessera/base';
+import { type KeyRange, mapAhead, partitionPoint, rangeContains, toHex } from '@tessera/base';
 import {
   decodeBytes,
   decodeWriteRecord,
@@ -17,7 +16,6 @@ import {
 import { LOG_FOLDERS } from '@tessera/codec/log-layout';
 import { type ExternalStorage, fetchLogParts, groupLogParts, readLogParts } from '@tessera/external-storage';
 import { type CipherInfoInit, FileType } from '@tessera/proto/backup';
-import { mapAhead } from '../common/run-concurrently.ts';
 import { type FileFlaw, flawIn, type Progress } from '../format/files.ts';
 import type { LogFilePart, LogFlush } from './flush-file.ts';
 import { describeGap, type LogManifest } from './log-manifest.ts';

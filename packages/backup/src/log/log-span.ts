@@ -1,11 +1,11 @@
 /** Selects what a restore from one timestamp to another needs of a log, and streams its parts one flush at a time. */
-import type { KeyRange } from '@tessera/base';
+import { type KeyRange, mapAhead } from '@tessera/base';
 import { composeTimestamp, earlierTs, encodeBytes } from '@tessera/codec';
 import { type ExternalStorage, readLogParts } from '@tessera/external-storage';
 import type { RangeDeletion } from '@tessera/history';
 import { type CipherInfoInit, FileType } from '@tessera/proto/backup';
 import { BackupError } from '../common/backup-error.ts';
-import { mapAhead, requestsOfSize } from '../common/run-concurrently.ts';
+import { requestsOfSize } from '../common/storage-requests.ts';
 import { type LogExtent, type LogFilePart, type LogFlush, type LoggedRange, readFlushFile } from './flush-file.ts';
 
 /** The memory that the decoded metadata of one part takes. */

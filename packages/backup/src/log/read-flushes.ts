@@ -9,7 +9,7 @@
  * `LATE_FLUSH` (m) and the one that links to them (n), later range deletions (d), and the last flush (l). A flush that is
  * later still and has changes of the period shows that in its name, and has a head in case it is lost.
  */
-import { partitionPoint } from '@tessera/base';
+import { partitionPoint, runConcurrently } from '@tessera/base';
 import { earlierTs, laterTs } from '@tessera/codec';
 import {
   dataFilePrefix,
@@ -25,7 +25,7 @@ import {
   parseHeadName,
 } from '@tessera/codec/log-layout';
 import type { ExternalStorage, StoredFile } from '@tessera/external-storage';
-import { requestsOfSize, runConcurrently } from '../common/run-concurrently.ts';
+import { requestsOfSize } from '../common/storage-requests.ts';
 import type { FileFlaw } from '../format/files.ts';
 import { extentsOf, type LogFlush, readFlushFile } from './flush-file.ts';
 import { spanOf } from './log-span.ts';

@@ -8,7 +8,17 @@
  * when every value is there.
  */
 
-import { clip, earlierEnd, isBeforeEnd, type KeyRange, laterStart, SINCE, successor, unionOf } from '@tessera/base';
+import {
+  clip,
+  earlierEnd,
+  isBeforeEnd,
+  type KeyRange,
+  laterStart,
+  mapAhead,
+  SINCE,
+  successor,
+  unionOf,
+} from '@tessera/base';
 import type { Client } from '@tessera/client';
 import { keyLayoutOf, timeoutOf } from '@tessera/client/extension';
 import { groupLogParts, storageOf } from '@tessera/external-storage';
@@ -20,7 +30,6 @@ import { BackupError } from '../common/backup-error.ts';
 import { BulkCluster, type LedRegion, regionContextOf } from '../common/bulk-cluster.ts';
 import { deleteRanges } from '../common/delete-ranges.ts';
 import { planLogDeletions } from '../common/history-errors.ts';
-import { mapAhead } from '../common/run-concurrently.ts';
 import { SafePoint } from '../common/safe-point.ts';
 import type { Location } from '../format/chain.ts';
 import type { Progress } from '../format/files.ts';
@@ -95,7 +104,8 @@ export async function restoreLog(client: Client, options: RestoreLogOptions): Pr
   const span = options.span ?? spanWithin(storage, await readLog(storage, { kind: 'period', from, to }), from, to, raw);
   await awaitClock(client, to);
   using cluster = new BulkCluster(client);
-  await using safePoint = await holdGcForLog(client, from);
+  const safePoint = await holdGcForLog(client, from);
+  using _ = safePoint?.renewals;
   await new RestoreLog(cluster, options, span).run(safePoint === undefined);
   await safePoint?.renew();
   await safePoint?.release();

@@ -1,6 +1,6 @@
 /** Removes the beginning of a log backup: the files that no restore from a backup at or after `until` needs. */
 
-import { utf8 } from '@tessera/base';
+import { runConcurrently, utf8 } from '@tessera/base';
 import { earlierTs, RAW_KEY_BYTE } from '@tessera/codec';
 import {
   headName,
@@ -15,7 +15,7 @@ import { type ExternalStorage, removeLogRestart, type StoredFile } from '@tesser
 import { OUTCOME_WINDOW, restartName } from '@tessera/history';
 import { BackupError } from '../common/backup-error.ts';
 import { timestampText } from '../common/describe.ts';
-import { runConcurrently, STORAGE_REQUESTS_MAX } from '../common/run-concurrently.ts';
+import { STORAGE_REQUESTS_MAX } from '../common/storage-requests.ts';
 import type { LogExtent, LogFlush } from './flush-file.ts';
 import { checkMetadata, mayHaveKeyspaces, readLog, readLogHeader } from './log-manifest.ts';
 import { spanOf } from './log-span.ts';

@@ -12,6 +12,8 @@ import {
   ignoreFault,
   type KeyRange,
   overlapOf,
+  runConcurrently,
+  settleAll,
   toHex,
   utf8,
 } from '@tessera/base';
@@ -26,7 +28,6 @@ import type { Region } from '@tessera/proto/metapb';
 import { BulkCluster } from '../common/bulk-cluster.ts';
 import { deleteRanges } from '../common/delete-ranges.ts';
 import { finishTransactions } from '../common/finish-transactions.ts';
-import { runConcurrently, settleAll } from '../common/run-concurrently.ts';
 import { type ChainBackup, type CheckOptions, narrowed } from '../format/chain.ts';
 import { totalsOf } from '../format/files.ts';
 import { metaOf, SstLoader } from '../load/sst-loader.ts';

@@ -9,10 +9,10 @@
  * have had a clock that was ahead. A new folder is therefore never named after an earlier time than an existing one.
  */
 
-import { EMPTY_BYTES, isoTime } from '@tessera/base';
+import { EMPTY_BYTES, isoTime, runConcurrently } from '@tessera/base';
 import { isLogFile } from '@tessera/codec/log-layout';
 import type { StoredFile } from '@tessera/external-storage';
-import { runConcurrently, STORAGE_REQUESTS_MAX } from '../common/run-concurrently.ts';
+import { STORAGE_REQUESTS_MAX } from '../common/storage-requests.ts';
 import type { Location } from '../format/chain.ts';
 import { META_FILE } from '../format/manifest.ts';
 

@@ -4,10 +4,11 @@
  * A file that cannot be read is neither intact nor corrupt, and every run tries it again.
  */
 
+import { mapAhead } from '@tessera/base';
 import { LOG_FOLDERS, parseFlushName } from '@tessera/codec/log-layout';
 import { type Clock, sleep } from '@tessera/env';
 import { isIoFailure, type StorageError } from '@tessera/external-storage';
-import { mapAhead, requestsOfSize } from '../common/run-concurrently.ts';
+import { requestsOfSize } from '../common/storage-requests.ts';
 import type { Location } from '../format/chain.ts';
 import { type FileFlaw, findMissingFiles, isIntact } from '../format/files.ts';
 import { arePartsIntact } from '../log/check-log.ts';

@@ -202,7 +202,8 @@ class Backup {
     const resumed = await this.#begin();
     const advice = resumed ? NEW_BACKUP : 'Use a later timestamp.';
     await this.#checkTimeline(advice);
-    await using safePoint = raw ? undefined : await this.#holdSafePoint();
+    const safePoint = raw ? undefined : await this.#holdSafePoint();
+    using _ = safePoint?.renewals;
     // An import that overlaps a backup of the present only causes a warning, or no backup could succeed during it.
     const check = resumed || this.#options.ts === undefined ? checkSnapshot : checkPastState;
     await this.#checkSnapshot(safePoint, advice, check);

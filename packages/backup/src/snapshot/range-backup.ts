@@ -14,6 +14,7 @@ import {
   type KeyRange,
   latin1,
   overlapping,
+  settleAll,
   splitAt,
 } from '@tessera/base';
 import type { Client } from '@tessera/client';
@@ -31,7 +32,6 @@ import {
 import type { LockInfo } from '@tessera/proto/kvrpcpb';
 import { BackupError } from '../common/backup-error.ts';
 import { BulkCluster, Retry } from '../common/bulk-cluster.ts';
-import { settleAll } from '../common/run-concurrently.ts';
 import type { Part } from './checkpoints.ts';
 
 /** The number of regions in one request. A store has one request at a time, and decides how many regions it reads at once. */

@@ -1,5 +1,5 @@
 /** `ctl region`: lists, diagnoses, splits and moves regions. */
-import { TesseraError, toHex } from '@tessera/base';
+import { ALL_KEYS, TesseraError, toHex } from '@tessera/base';
 import { encodedBytesEnd } from '@tessera/codec';
 import { Command } from 'commander';
 import { UsageError } from '../common/failure.ts';
@@ -84,14 +84,11 @@ function listCommand(): Command {
 type ScannedRegion = Awaited<ReturnType<PdClient['scanRegions']>>[number];
 
 async function* scanRegions(pd: PdClient, limit: number): AsyncGenerator<ScannedRegion> {
-  let start: Uint8Array = new Uint8Array(0);
-  for (let left = limit; left > 0; ) {
-    const page = await pd.scanRegions(start, new Uint8Array(0), Math.min(PAGE, left));
-    yield* page;
+  let left = limit;
+  for await (const page of pd.regionPages(ALL_KEYS, Math.min(PAGE, limit))) {
+    yield* page.slice(0, left);
     left -= page.length;
-    const last = page.at(-1);
-    if (last === undefined || last.region.endKey.length === 0) return;
-    start = last.region.endKey;
+    if (left <= 0) return;
   }
 }
 

@@ -7,7 +7,7 @@
  *                                   -> expired async commit: CheckSecondaryLocks decides
  */
 
-import { latin1 } from '@tessera/base';
+import { BoundedMap, latin1 } from '@tessera/base';
 import { physicalMsOf, TS_MAX } from '@tessera/codec';
 import * as kvrpcpb from '@tessera/proto/kvrpcpb';
 import { RefusedError } from '../common/errors.ts';
@@ -56,7 +56,7 @@ interface LockContext {
 
 export class LockResolver {
   readonly #context: LockContext;
-  readonly #ended = new Map<string, TxnStatus & { kind: 'ended' }>();
+  readonly #ended = new BoundedMap<string, TxnStatus & { kind: 'ended' }>(MAX_REMEMBERED);
   /** The transactions that are being resolved in the background in a whole region, as `startTs/regionId`. */
   readonly #resolvingRegions = new Set<string>();
 
@@ -264,7 +264,6 @@ export class LockResolver {
 
   #remember(lock: Lock, commitTs: bigint, allKeys: readonly Uint8Array[] | undefined): TxnStatus {
     const status = { kind: 'ended', commitTs, allKeys } as const;
-    if (this.#ended.size >= MAX_REMEMBERED) this.#ended.delete(this.#ended.keys().next().value as string);
     this.#ended.set(txnId(lock), status);
     return status;
   }

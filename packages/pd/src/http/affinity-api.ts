@@ -95,7 +95,7 @@ const STATUS: readonly (readonly [string, number])[] = [
 export function registerAffinityApi(routes: Routes, pd: PdContext): void {
   const { affinity } = pd;
   const router = withErrorStatus(routes, (error) =>
-    error instanceof RuleError ? (STATUS.find(([code]) => error.message.includes(code))?.[1] ?? 400) : undefined,
+    error instanceof RuleError ? (STATUS.find(([code]) => error.code.endsWith(code))?.[1] ?? 400) : undefined,
   );
   const shown = (ids: Iterable<string>): unknown => ({
     affinity_groups: Object.fromEntries([...ids].map((id) => [id, stateOf(pd, id)])),

@@ -51,7 +51,7 @@ function setOf(pd: PdContext): RuleSet {
 /** Returns the status of a rule error, as in TiKV PD: 400 for an invalid rule, and 500 for an invalid set of rules. */
 export function statusOfRuleError(error: unknown): number | undefined {
   if (!(error instanceof RuleError)) return undefined;
-  return error.message.startsWith('[PD:placement:ErrBuildRuleList]') ? 500 : 400;
+  return error.code === 'PD:placement:ErrBuildRuleList' ? 500 : 400;
 }
 
 function ruleContextOf(pd: PdContext, groupId?: string): RuleContext {

@@ -15,7 +15,7 @@ import {
   withCancelledJob,
   withJob,
 } from '../schedule/schedulers/range-balance.ts';
-import { type SchedulerConfig, SchedulerError } from '../schedule/schedulers/scheduler.ts';
+import { type SchedulerConfig, SchedulerError, SchedulerNotFoundError } from '../schedule/schedulers/scheduler.ts';
 import { SHUFFLE_REGION } from '../schedule/schedulers/shuffle.ts';
 import { EVICT_LEADER, GRANT_LEADER } from '../schedule/schedulers/store-leaders.ts';
 import { Body } from './body.ts';
@@ -30,7 +30,7 @@ const WITH_STORES: readonly string[] = [EVICT_LEADER, GRANT_LEADER];
 export function registerSchedulerApi(routes: Routes, pd: PdContext): void {
   const router = withErrorStatus(routes, (error) => {
     if (!(error instanceof SchedulerError)) return undefined;
-    return /not found(;|$)/.test(error.message) ? 404 : 400;
+    return error instanceof SchedulerNotFoundError ? 404 : 400;
   });
   registerList(router, pd);
   registerConfigs(router, pd);

@@ -6,7 +6,7 @@
  * entries after the corruption may be the only ones left, and the file `REBUILD` while the journal is being rewritten.
  * Afterwards, the damaged files move to `lost+found`.
  */
-import { describeError, type Logger } from '@tessera/base';
+import { describeError, type Logger, SerialQueue } from '@tessera/base';
 import { type Disk, LostAndFound, linkOrCopy, makeDurableDirectory } from '@tessera/env';
 import { applyChange, asConfChangeV2, decodeConfChange, fromConfState, HardState, type LogLoss } from '@tessera/raft';
 import { Journal } from '../state/journal.ts';
@@ -30,7 +30,7 @@ export class JournalRepair {
   readonly #journal: string;
   readonly #damaged: string;
   #isRecorded = false;
-  #work: Promise<void> = Promise.resolve();
+  readonly #steps = new SerialQueue();
 
   constructor(options: RepairOptions) {
     this.#options = options;
@@ -128,13 +128,13 @@ export class JournalRepair {
   }
 
   #run(step: () => Promise<void>): void {
-    this.#work = this.#work.then(step).catch((error: unknown) => {
+    this.#steps.run(step).catch((error: unknown) => {
       this.#options.log.warn?.('failed to update a directory', { path: this.#damaged, error: describeError(error) });
     });
   }
 
   close(): Promise<void> {
-    return this.#work;
+    return this.#steps.idle();
   }
 }
 

@@ -7,9 +7,12 @@ import { fromHex, latin1, nearestKey } from '@tessera/base';
 /** An invalid rule. The message has TiKV PD's format, with the error code as a prefix. */
 export class RuleError extends Error {
   override name = 'RuleError';
+  /** TiKV PD's code, such as `PD:placement:ErrBuildRuleList`. */
+  readonly code: string;
 
   constructor(code: string, problem: string) {
     super(`[${code}]${problem}`);
+    this.code = code;
   }
 }
 

@@ -2,6 +2,7 @@
  * Scatters regions: spreads the peers and leaders of a group (such as a table or an import) evenly over the stores, by
  * counting each group's assignments per store. Regions are handled one at a time, in request order.
  */
+import { BoundedMap } from '@tessera/base';
 import type { RegionInfo } from '../cluster/region-info.ts';
 import { isHealthy } from '../cluster/region-peers.ts';
 import type { StoreView } from '../cluster/store-view.ts';
@@ -23,7 +24,7 @@ interface Group {
 }
 
 export class Scatterer {
-  readonly #groups = new Map<string, Group>();
+  readonly #groups = new BoundedMap<string, Group>(MAX_GROUPS);
   /** The number of assignments per store, over all groups. */
   readonly given = { peers: new Map<number, number>(), leaders: new Map<number, number>() };
 
@@ -66,8 +67,6 @@ export class Scatterer {
     let group = this.#groups.get(name);
     if (group === undefined || nowMs - group.usedMs > GROUP_TTL_MS) {
       for (const [other, { usedMs }] of this.#groups) if (nowMs - usedMs > GROUP_TTL_MS) this.#groups.delete(other);
-      const oldest = this.#groups.size >= MAX_GROUPS ? this.#groups.keys().next().value : undefined;
-      if (oldest !== undefined) this.#groups.delete(oldest);
       group = { peers: new Map(), leaders: new Map(), usedMs: nowMs };
       this.#groups.set(name, group);
     }

@@ -5,7 +5,7 @@
 import { fromUtf8, type Logger, nameHint } from '@tessera/base';
 import type { Keys } from '../state/keys.ts';
 import type { PdStorage } from '../state/pd-storage.ts';
-import { type SchedulerConfig, SchedulerError } from './schedulers/scheduler.ts';
+import { type SchedulerConfig, SchedulerError, SchedulerNotFoundError } from './schedulers/scheduler.ts';
 import { completeConfig, DEFAULT_SCHEDULERS, type SchedulerRecord, type Schedulers } from './schedulers/schedulers.ts';
 
 type Saved = Partial<SchedulerRecord> & { readonly removed?: boolean };
@@ -95,7 +95,7 @@ export class SchedulerStore {
   async pause(name: string, pausedAtWallMs: number, pausedUntilWallMs: number): Promise<void> {
     await this.#storage.change(async () => {
       const record = this.#schedulers.record(name);
-      if (record === undefined) throw new SchedulerError(this.notFound(name));
+      if (record === undefined) throw new SchedulerNotFoundError(this.notFound(name));
       await this.#save(name, { ...record, pausedAtWallMs, pausedUntilWallMs });
     });
   }
@@ -106,7 +106,7 @@ export class SchedulerStore {
   }
 
   async #remove(name: string): Promise<void> {
-    if (!this.#schedulers.has(name)) throw new SchedulerError(this.notFound(name));
+    if (!this.#schedulers.has(name)) throw new SchedulerNotFoundError(this.notFound(name));
     const isDefault = DEFAULT_SCHEDULERS.includes(name);
     const value = isDefault ? JSON.stringify({ removed: true }) : undefined;
     await this.#storage.write([{ key: this.#keys.scheduler(name), value }]);

@@ -5,7 +5,7 @@
  * A write that depends on a read must run inside `change`, which serializes such operations so that two of them never
  * act on the same old state. `LeaderLog` also restricts the writes to the leader's term.
  */
-import { fromLatin1, utf8 } from '@tessera/base';
+import { fromLatin1, SerialQueue, utf8 } from '@tessera/base';
 import type { Clock } from '@tessera/env';
 import { GrpcError } from '@tessera/grpc';
 import type * as etcd from '@tessera/proto/etcdserverpb';
@@ -41,8 +41,7 @@ export interface WriteObserver {
 export class PdStorage {
   readonly log: LeaderLog;
   readonly #observer: WriteObserver | undefined;
-  #tail: Promise<unknown> = Promise.resolve();
-  #queued = 0;
+  readonly #queue = new SerialQueue();
 
   constructor(log: LeaderLog, observer?: WriteObserver) {
     this.log = log;
@@ -86,13 +85,8 @@ export class PdStorage {
 
   /** Runs `body` after all earlier changes have completed. At most {@link MAX_QUEUED} changes can be queued. */
   change<T>(body: () => Promise<T>): Promise<T> {
-    if (this.#queued >= MAX_QUEUED) return Promise.reject(new ProposalError(REFUSALS.tooManyRequests));
-    this.#queued++;
-    const result = this.#tail.then(body).finally(() => {
-      this.#queued--;
-    });
-    this.#tail = result.catch(() => undefined);
-    return result;
+    if (this.#queue.length >= MAX_QUEUED) return Promise.reject(new ProposalError(REFUSALS.tooManyRequests));
+    return this.#queue.run(body);
   }
 }
 

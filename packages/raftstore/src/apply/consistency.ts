@@ -10,7 +10,7 @@
  * replicas, and does not stop on a mismatch. Both checks compute their checksums with `checksumFamily`.
  */
 
-import { crc32c, equalBytes, Hook, TesseraError, toHex } from '@tessera/base';
+import { BoundedMap, crc32c, equalBytes, Hook, TesseraError, toHex } from '@tessera/base';
 import { type EngineSnapshot, isCorruption } from '@tessera/engine';
 import type { Region } from '@tessera/proto/metapb';
 import { AdminCmdType, type VerifyHashRequest } from '@tessera/proto/raft_cmdpb';
@@ -32,9 +32,9 @@ export class ConsistencyCheck {
   /** Only one hash is computed at a time, because it reads a whole region. */
   #computing = false;
   /** The last local hash of each region. */
-  readonly #found = new Map<number, { readonly index: number; readonly hash: Uint8Array }>();
+  readonly #found = new BoundedMap<number, { readonly index: number; readonly hash: Uint8Array }>(REMEMBERED_MAX);
   /** The leader's hash for each region whose local hash is not ready yet. */
-  readonly #expected = new Map<number, { readonly index: number; readonly hash: Uint8Array }>();
+  readonly #expected = new BoundedMap<number, { readonly index: number; readonly hash: Uint8Array }>(REMEMBERED_MAX);
   /** The number of checks that passed on this store. */
   passed = 0;
   /** Called for a ComputeHash entry with a (borrowed) context, while the engine holds exactly the entries before it. */
@@ -110,7 +110,7 @@ export class ConsistencyCheck {
   #onHash(regionId: number, index: number, hash: Uint8Array): void {
     const peer = this.#store.peers.get(regionId);
     if (peer === undefined) return;
-    remember(this.#found, regionId, { index, hash });
+    this.#found.set(regionId, { index, hash });
     const expected = this.#expected.get(regionId);
     this.#expected.delete(regionId);
     if (expected?.index === index) this.#compare(regionId, index, hash, expected.hash);
@@ -121,7 +121,7 @@ export class ConsistencyCheck {
   verify(regionId: number, { index, hash }: VerifyHashRequest): void {
     const found = this.#found.get(regionId);
     if (found?.index === index) this.#compare(regionId, index, found.hash, hash);
-    else remember(this.#expected, regionId, { index, hash: hash.slice() });
+    else this.#expected.set(regionId, { index, hash: hash.slice() });
   }
 
   #compare(regionId: number, index: number, ours: Uint8Array, leaders: Uint8Array): void {
@@ -139,10 +139,4 @@ export class ConsistencyCheck {
     this.#found.delete(regionId);
     this.#expected.delete(regionId);
   }
-}
-
-function remember<T>(map: Map<number, T>, regionId: number, value: T): void {
-  map.delete(regionId);
-  if (map.size >= REMEMBERED_MAX) map.delete(map.keys().next().value as number);
-  map.set(regionId, value);
 }

@@ -5,7 +5,7 @@
  *
  * GC is never urgent, so it processes one region and one write at a time.
  */
-import { describeError, type Logger } from '@tessera/base';
+import { describeError, type Logger, SerialQueue } from '@tessera/base';
 import {
   type GcSafePoints,
   hasAdvanced,
@@ -89,8 +89,7 @@ export class GcWorker {
   #announced: Announced | undefined;
   #learned: GcSafePoints = { safePoint: 0n };
   #polled: bigint | undefined;
-  #destroying = 0;
-  #destroyed: Promise<void> = Promise.resolve();
+  readonly #destructions = new SerialQueue();
 
   constructor(scheduler: TxnScheduler, options: GcWorkerOptions) {
     this.#scheduler = scheduler;
@@ -230,11 +229,10 @@ export class GcWorker {
    * ranges that will never be read again. Returns undefined if the queue is full.
    */
   destroyRange(start: Uint8Array, end: Uint8Array): Promise<void> | undefined {
-    if (this.#destroying >= TASKS_MAX) {
+    if (this.#destructions.length >= TASKS_MAX) {
       this.#scheduler.stats.gcBusy++;
       return undefined;
     }
-    this.#destroying++;
     const [lower, upper] = [txnDataKey(start), txnDataKey(end)];
     const run = async (): Promise<void> => {
       const { clock } = this.#options;
@@ -244,10 +242,7 @@ export class GcWorker {
       this.#scheduler.stats.times.current?.gcTask('unsafe_destroy_range', seconds, 0);
       this.stats.destroyedRanges++;
     };
-    const ended = this.#destroyed.then(run).finally(() => this.#destroying--);
-    // The caller reports the failure.
-    this.#destroyed = ended.catch(() => {});
-    return ended;
+    return this.#destructions.run(run);
   }
 }
 

@@ -2,7 +2,7 @@
  * Edits a configuration file in place. Only the lines of the changed keys are touched, so comments and order are preserved.
  * The result is parsed again and verified. If that fails, the file is left unchanged.
  */
-import { decodeTextFile, utf8 } from '@tessera/base';
+import { decodeTextFile, SerialQueue, utf8 } from '@tessera/base';
 import { readToml } from '@tessera/base/config';
 import { type Disk, replaceFile } from '@tessera/env';
 import { CONFIG, ConfigError, canonicalKey, normalizeKey, parseStoreConfig } from './config.ts';
@@ -47,12 +47,8 @@ export function configFileEditor(
   path: string,
   memoryBytes: number | undefined,
 ): (changes: ReadonlyMap<ConfigKey, unknown>) => Promise<void> {
-  let last: Promise<unknown> = Promise.resolve();
-  return (changes) => {
-    const editing = last.then(() => updateConfigFile(disk, path, changes, memoryBytes));
-    last = editing.catch(() => undefined);
-    return editing;
-  };
+  const edits = new SerialQueue();
+  return (changes) => edits.run(() => updateConfigFile(disk, path, changes, memoryBytes));
 }
 
 /** Sets `changes` in the file at `path`. Throws {@link ConfigError} or DiskError and leaves the file as it was. */

@@ -1,6 +1,6 @@
 /** Checks, without changing anything, whether a cluster can be migrated safely. */
 
-import { type BulkCluster, hasChangefeeds, runConcurrently } from '@tessera/backup/cluster';
+import { type BulkCluster, hasChangefeeds } from '@tessera/backup/cluster';
 import {
   describeError,
   EMPTY_BYTES,
@@ -9,6 +9,7 @@ import {
   parseSize,
   plural,
   prefixEnd,
+  runConcurrently,
   SINCE,
   utf8,
 } from '@tessera/base';

@@ -12,8 +12,8 @@
  * record (`record.ts`) is saved before the change that it allows to be undone.
  */
 
-import { BulkCluster, type PdRecord, Retry, readRawApi, runConcurrently, SafePoint } from '@tessera/backup/cluster';
-import { compareBytes, EMPTY_BYTES, isBeforeEnd, plural } from '@tessera/base';
+import { BulkCluster, type PdRecord, Retry, readRawApi, SafePoint } from '@tessera/backup/cluster';
+import { compareBytes, EMPTY_BYTES, isBeforeEnd, plural, runConcurrently } from '@tessera/base';
 import type { Client } from '@tessera/client';
 import { sleep } from '@tessera/env';
 import { type Peer, PeerRole, type Region } from '@tessera/proto/metapb';

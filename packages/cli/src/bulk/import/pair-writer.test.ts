@@ -43,3 +43,16 @@ for (const [code, triesAfterMinutes] of [
     await inTime(db.close());
   });
 }
+
+test('import: no further transaction begins after one has failed', async () => {
+  const clock = new ManualClock();
+  const db = await withTime(clock, openEmbedded('/db', { env: createMemoryEnv({ clock }) }));
+  const writer = new PairWriter(db, { slower: () => {} }, { load: async () => {}, close: () => {} });
+  for (let i = 0; i < 10_000; i++) writer.add({ key: utf8(`k${i}`), value: NOTHING });
+  let begun = 0;
+  db.transaction = async (): Promise<never> =>
+    begun++ === 0 ? Promise.reject(new Error('failed')) : (undefined as never);
+  await assert.rejects(writer.finish(), /failed/);
+  await withTime(clock, db.close());
+  assert.ok(begun < 20, `all ${begun} transactions began`);
+});

@@ -1,7 +1,7 @@
 /** Writes the key-value pairs of an import: large batches by SST ingestion, and a small import by ordinary writes. */
 
 import type { LoadOptions, Pair, PairLoader } from '@tessera/backup';
-import { latin1, TesseraError } from '@tessera/base';
+import { latin1, runConcurrently, TesseraError } from '@tessera/base';
 import type { Client } from '@tessera/client';
 import { clockOf } from '@tessera/client/extension';
 
@@ -112,16 +112,12 @@ export class PairWriter {
     const groups = Array.from({ length: Math.ceil(pairs.length / TXN_PAIRS) }, (_, i) =>
       pairs.slice(i * TXN_PAIRS, (i + 1) * TXN_PAIRS),
     );
-    const next = groups[Symbol.iterator]();
-    const write = async (): Promise<void> => {
-      for (const group of next) {
-        signal?.throwIfAborted();
-        await this.#client.transaction(async (txn) => {
-          for (const { key, value } of group) await txn.put(key, value);
-        });
-      }
-    };
-    await Promise.all(Array.from({ length: TXNS_AT_ONCE }, write));
+    await runConcurrently(groups, TXNS_AT_ONCE, async (group) => {
+      signal?.throwIfAborted();
+      await this.#client.transaction(async (txn) => {
+        for (const { key, value } of group) await txn.put(key, value);
+      });
+    });
   }
 
   close(): void {

@@ -1,5 +1,5 @@
 /** Evicts and deletes, one at a time, the SST and blob files that no version references any more. */
-import { ignoreFault } from '@tessera/base';
+import { ignoreFault, SerialQueue } from '@tessera/base';
 import { BlobFile } from '../blob/blob-file.ts';
 import { COPY_SUFFIX } from '../common/files.ts';
 import type { ResolvedOptions } from '../options.ts';
@@ -10,7 +10,7 @@ export class ObsoleteTables {
   #waiting: (TableFile | BlobFile)[] = [];
   /** Files whose deletion is in progress. */
   readonly #going = new Set<TableFile | BlobFile>();
-  #removing: Promise<void> = Promise.resolve();
+  readonly #removals = new SerialQueue();
 
   add(file: TableFile | BlobFile): void {
     this.#waiting.push(file);
@@ -28,17 +28,15 @@ export class ObsoleteTables {
 
   /** Deletes the queued files, and resolves when they are gone. */
   sweep(options: ResolvedOptions, cache: BlockCache): Promise<void> {
-    if (this.#waiting.length === 0) return this.#removing;
+    if (this.#waiting.length === 0) return this.#removals.idle();
     const files = this.#waiting;
     this.#waiting = [];
     for (const file of files) (file instanceof BlobFile ? file : file.table).evictFrom(cache);
     for (const file of files) this.#going.add(file);
-    this.#removing = this.#removing
-      .then(() => removeFiles(options, files))
-      .finally(() => {
-        for (const file of files) this.#going.delete(file);
-      });
-    return this.#removing;
+    return this.#removals.run(async () => {
+      await removeFiles(options, files);
+      for (const file of files) this.#going.delete(file);
+    });
   }
 }
 

@@ -6,7 +6,7 @@
  * - The sources of lost ranges, from which `restoration.ts` can undo the loss. They are deleted when every range has
  *   been repaired or restored, but stay if an operator accepts a loss.
  */
-import { describeError, utf8 } from '@tessera/base';
+import { describeError, SerialQueue, utf8 } from '@tessera/base';
 import { LostAndFound, linkOrCopy } from '@tessera/env';
 import { numberOfName, originalName, syncDirectory } from '../common/files.ts';
 import type { ResolvedOptions } from '../options.ts';
@@ -24,7 +24,7 @@ export class KeptFiles {
   #leftovers: string[] = [];
   /** Whether the previous process has stopped in the middle of a flush or a compaction. */
   hadLeftovers = false;
-  #queue: Promise<unknown> = Promise.resolve();
+  readonly #queue = new SerialQueue();
 
   constructor(options: ResolvedOptions) {
     this.#options = options;
@@ -84,7 +84,7 @@ export class KeptFiles {
   }
 
   clearLeftovers(isDamaged: boolean): Promise<void> {
-    return this.#serialized(async () => {
+    return this.#queue.run(async () => {
       if (!this.hasLeftovers) return;
       // A file with such a name was involved in an earlier loss, and an operator may have put it back too late.
       const involved = new Set((await this.lostAndFound.paths()).map(originalName));
@@ -104,7 +104,7 @@ export class KeptFiles {
 
   /** Must precede the edit that records a loss of `source`. */
   keepSource(source: LostSource): Promise<void> {
-    return this.#serialized(async () => {
+    return this.#queue.run(async () => {
       for (const path of pathsOf(source)) {
         const isNew = !this.#sources.has(path) && (await this.#options.disk.stat(path)) !== undefined;
         if (isNew) await this.lostAndFound.keep(path, 'it holds data of an unreadable key range');
@@ -115,7 +115,7 @@ export class KeptFiles {
 
   /** Called when nothing is lost any more. */
   discardSources(): Promise<void> {
-    return this.#serialized(async () => {
+    return this.#queue.run(async () => {
       for (const path of this.#sources) {
         const name = originalName(path);
         const isAccepted = (await this.lostAndFound.find(`${name}.accepted`)).length > 0;
@@ -127,7 +127,7 @@ export class KeptFiles {
 
   /** Writes `NAME.accepted` for each file of the ranges, which lists them and protects the file from deletion. */
   recordAcceptance(ranges: readonly RecordedLoss[]): Promise<void> {
-    return this.#serialized(async () => {
+    return this.#queue.run(async () => {
       this.#sources.clear();
       const note = utf8(ranges.map((range) => `${JSON.stringify(lossDetails(range))}\n`).join(''));
       for (const path of new Set([...ranges.map(({ file }) => file), ...sourcesOf(ranges).flatMap(pathsOf)])) {
@@ -137,13 +137,7 @@ export class KeptFiles {
   }
 
   async idle(): Promise<void> {
-    await this.#queue;
-  }
-
-  #serialized(work: () => Promise<void>): Promise<void> {
-    const run = this.#queue.then(work);
-    this.#queue = run.catch(() => {});
-    return run;
+    await this.#queue.idle();
   }
 }
 

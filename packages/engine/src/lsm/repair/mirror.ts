@@ -3,6 +3,7 @@
  * from its copy, and a corrupt copy from its file. The manifest does not list the copies, and they are written in the
  * background after the edit, so a flush does not wait for them.
  */
+import { SerialQueue } from '@tessera/base';
 import { type ColumnFamily, EngineError } from '../../kv-engine.ts';
 import { COPY_SUFFIX, readWholeFile, syncDirectory, syncFile } from '../common/files.ts';
 import type { TableFile, Version } from '../version/version.ts';
@@ -14,7 +15,7 @@ export class Mirror {
   readonly #cf: ColumnFamily | undefined;
   /** The files that have a copy, or are about to get one. */
   readonly #copied = new WeakSet<TableFile>();
-  #queue: Promise<unknown> = Promise.resolve();
+  readonly #queue = new SerialQueue();
 
   constructor(context: ScanContext, directory: string, cf: ColumnFamily | undefined) {
     this.#context = context;
@@ -33,7 +34,7 @@ export class Mirror {
     for (const file of files) this.#copied.add(file);
     version.retain();
     try {
-      await this.#serialized(async () => {
+      await this.#queue.run(async () => {
         for (const { table } of files) await this.#copy(table.path, table.path + COPY_SUFFIX);
       });
     } catch (error) {
@@ -49,7 +50,7 @@ export class Mirror {
    * Rejects with KV:Engine:MetadataLost if both are corrupt. The caller must retain a version with the file.
    */
   check(file: TableFile): Promise<EngineError | undefined> {
-    return this.#serialized(async () => {
+    return this.#queue.run(async () => {
       const { path } = file.table;
       const copy = path + COPY_SUFFIX;
       const { error } = await new TableScan(this.#context, file).run();
@@ -75,13 +76,7 @@ export class Mirror {
 
   /** Resolves when no copy is being written. */
   async idle(): Promise<void> {
-    await this.#queue;
-  }
-
-  #serialized<T>(work: () => Promise<T>): Promise<T> {
-    const run = this.#queue.then(work);
-    this.#queue = run.catch(() => {});
-    return run;
+    await this.#queue.idle();
   }
 
   async #copy(from: string, to: string): Promise<void> {

@@ -8,7 +8,7 @@
  * Edits are written one at a time, and each is synced before its version is used. After a failed write, the next edit
  * starts a new manifest. CURRENT is replaced by a rename followed by a directory sync.
  */
-import { assert, crc32c, fromUtf8, ignoreFault, TesseraError, utf8 } from '@tessera/base';
+import { assert, crc32c, fromUtf8, ignoreFault, SerialQueue, TesseraError, utf8 } from '@tessera/base';
 import { type Disk, LostAndFound } from '@tessera/env';
 import { EngineError } from '../../kv-engine.ts';
 import { corruption } from '../common/coding.ts';
@@ -55,7 +55,7 @@ export class VersionSet {
   #writer: RecordLogWriter | undefined;
   /** The size of the manifest's first record. */
   #snapshotBytes = 0;
-  #queue: Promise<unknown> = Promise.resolve();
+  readonly #queue = new SerialQueue();
   /** Versions whose edit failed to write and may or may not be in the current manifest. */
   #maybeDurable: Version[] = [];
 
@@ -98,9 +98,7 @@ export class VersionSet {
    * change, and returns undefined if there is nothing left to do.
    */
   commit(makeEdit: (current: Version) => VersionEdit | undefined, installed: () => void): Promise<void> {
-    const run = this.#queue.then(() => this.#commit(makeEdit, installed));
-    this.#queue = run.catch(() => {});
-    return run;
+    return this.#queue.run(() => this.#commit(makeEdit, installed));
   }
 
   async #commit(makeEdit: (current: Version) => VersionEdit | undefined, installed: () => void): Promise<void> {
@@ -144,12 +142,12 @@ export class VersionSet {
 
   /** Starts a new manifest with only the current version. Otherwise the first edit after opening does so. */
   restart(installed = (): void => {}): Promise<void> {
-    this.#queue = this.#queue.then(() => this.#dropWriter());
+    void this.#queue.run(() => this.#dropWriter());
     return this.commit(() => ({ added: [], removed: [] }), installed);
   }
 
   async close(): Promise<void> {
-    await this.#queue;
+    await this.#queue.idle();
     await this.#dropWriter();
   }
 

@@ -17,6 +17,7 @@ import {
   type Scheduler,
   type SchedulerConfig,
   SchedulerError,
+  SchedulerNotFoundError,
   transferLeader,
 } from './scheduler.ts';
 
@@ -305,7 +306,7 @@ export function withJob(config: SchedulerConfig | undefined, request: JobRequest
 export function withCancelledJob(config: SchedulerConfig | undefined, id: number, wallMs: number): SchedulerConfig {
   const jobs = jobsOf(config);
   const job = jobs.find((each) => each['job-id'] === id);
-  if (job === undefined) throw new SchedulerError(`job ${id} not found`);
+  if (job === undefined) throw new SchedulerNotFoundError(`job ${id} not found`);
   if (job.status === 'finished') throw new SchedulerError(`job ${id} has finished and cannot be cancelled`);
   const cancelled: Job = { ...job, status: 'cancelled', startedMs: job.startedMs || wallMs, finishedMs: wallMs };
   return { jobs: jobs.map((each) => (each === job && isOpen(job) ? cancelled : each)) };

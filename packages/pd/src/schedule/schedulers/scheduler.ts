@@ -53,6 +53,9 @@ export class SchedulerError extends Error {
   override name = 'SchedulerError';
 }
 
+/** The scheduler or the job that a request names does not exist. */
+export class SchedulerNotFoundError extends SchedulerError {}
+
 /** Returns a random integer in [0, bound). `bound` must be positive. */
 export function below(random: Random, bound: number): number {
   return Math.floor((random.u32() / 4_294_967_296) * bound);

@@ -6,7 +6,7 @@
  * those that confirm. A fenced store polls, which lifts the fence and renews the lease of the copy's writer.
  */
 
-import { assert, describeError, Hook, type Logger, latin1, prefixEnd, utf8 } from '@tessera/base';
+import { assert, describeError, Hook, type Logger, latin1, prefixEnd, SerialQueue, utf8 } from '@tessera/base';
 import { PD_KEYS } from '@tessera/codec';
 import { type Clock, stopwatch, type Timer } from '@tessera/env';
 import { type GrpcServerApi, Status } from '@tessera/grpc';
@@ -44,7 +44,7 @@ export class WriteFence {
   /** The confirmations that wait for the writes in flight. */
   #draining: (() => void)[] = [];
   /** Reads are serialized, so that an older response cannot replace a newer one. */
-  #reading: Promise<unknown> = Promise.resolve();
+  readonly #reads = new SerialQueue();
   #timer: Timer | undefined;
   #isClosed = false;
 
@@ -99,8 +99,8 @@ export class WriteFence {
   }
 
   #refresh(): Promise<void> {
-    const reading = this.#reading.then(() => this.#read());
-    this.#reading = reading.then(
+    const reading = this.#reads.run(() => this.#read());
+    reading.then(
       () => this.#pollLater(this.#state !== undefined),
       () => this.#pollLater(true),
     );

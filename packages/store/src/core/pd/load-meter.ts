@@ -5,7 +5,7 @@
  * heartbeat reports the means since the previous one.
  */
 import { Hook } from '@tessera/base';
-import { type Clock, setTick, type Timer } from '@tessera/env';
+import { type Clock, PeriodicTask } from '@tessera/env';
 import type { SplitPointInit, StoreLoadInit } from '@tessera/proto/tesseraload';
 import { type Replica, readQueriesOf } from '@tessera/raftstore';
 
@@ -61,24 +61,17 @@ export class LoadMeter {
   #loopUs: number;
   /** The CPU time since the last report. */
   #cpuUs = 0;
-  #timer: Timer | undefined;
+  readonly #ticks: PeriodicTask;
 
   constructor(options: LoadMeterOptions) {
     this.#options = options;
     this.#tickedMs = this.#reportedMs = options.clock.monotonicMs();
     this.#loopUs = 1e6 * (options.cpuSeconds?.() ?? 0);
-    this.#arm();
+    this.#ticks = new PeriodicTask(options.clock, TICK_MS, () => this.#tick()).start();
   }
 
   close(): void {
-    this.#timer?.cancel();
-  }
-
-  #arm(): void {
-    this.#timer = setTick(this.#options.clock, TICK_MS, () => {
-      this.#tick();
-      this.#arm();
-    });
+    this.#ticks.stop();
   }
 
   #tick(): void {

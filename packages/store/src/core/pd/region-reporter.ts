@@ -6,7 +6,7 @@
  * - every second while replicas lag, are down, or are not yet in both data centers, because PD waits for their
  *   progress.
  */
-import { type Clock, setTick, type Tasks, type Timer } from '@tessera/env';
+import { type Clock, PeriodicTask, type Tasks } from '@tessera/env';
 import type { PdClient, RegionHeartbeats } from '@tessera/pd-client';
 import type * as pdpb from '@tessera/proto/pdpb';
 import type { Observer, RaftStoreApi } from '@tessera/raftstore';
@@ -49,7 +49,7 @@ export class RegionReporter implements Observer {
   #credit = 0;
   /** The regions with replicas that lag or are down. */
   readonly #unhealthy = new Set<number>();
-  #timer: Timer | undefined;
+  readonly #ticks: PeriodicTask;
   #deferred = false;
 
   constructor(options: RegionReporterOptions) {
@@ -62,7 +62,7 @@ export class RegionReporter implements Observer {
       },
       response: (response) => options.instruct(response),
     });
-    this.#arm();
+    this.#ticks = new PeriodicTask(options.clock, TICK_MS, () => this.#tick()).start();
   }
 
   /** Whether the heartbeat stream to PD is connected. */
@@ -71,7 +71,7 @@ export class RegionReporter implements Observer {
   }
 
   close(): void {
-    this.#timer?.cancel();
+    this.#ticks.stop();
     this.#stream.close();
   }
 
@@ -110,13 +110,6 @@ export class RegionReporter implements Observer {
       return;
     }
     this.#deferred = false;
-  }
-
-  #arm(): void {
-    this.#timer = setTick(this.#options.clock, TICK_MS, () => {
-      this.#tick();
-      this.#arm();
-    });
   }
 
   #tick(): void {

@@ -5,19 +5,23 @@
  */
 import { describeError, type Logger } from '@tessera/base';
 import type { KvEngine } from '@tessera/engine';
-import { type Clock, setTick, type Timer } from '@tessera/env';
+import { type Clock, PeriodicTask } from '@tessera/env';
 
 export class EngineFlush {
-  readonly #clock: Clock;
   readonly #log: Logger;
   readonly #engine: KvEngine;
   #intervalMs = 0;
-  #timer: Timer | undefined;
+  readonly #checks: PeriodicTask;
   /** The sequence number of the latest write at the previous check. */
   #seen: number;
 
   constructor({ clock }: { readonly clock: Clock }, log: Logger, engine: KvEngine) {
-    this.#clock = clock;
+    // Two checks per interval leave no write unflushed for longer than one interval.
+    this.#checks = new PeriodicTask(
+      clock,
+      () => this.#intervalMs / 2,
+      () => this.#check(),
+    );
     this.#log = log;
     this.#engine = engine;
     this.#seen = engine.sequence;
@@ -27,21 +31,12 @@ export class EngineFlush {
   every(intervalMs: number): void {
     if (intervalMs === this.#intervalMs) return;
     this.#intervalMs = intervalMs;
-    this.#timer?.cancel();
-    this.#timer = undefined;
-    if (intervalMs > 0) this.#arm();
+    if (intervalMs > 0) this.#checks.start();
+    else this.#checks.stop();
   }
 
   close(): void {
     this.every(0);
-  }
-
-  /** Checks twice per interval, so that no write stays unflushed for longer than one interval. */
-  #arm(): void {
-    this.#timer = setTick(this.#clock, this.#intervalMs / 2, () => {
-      this.#check();
-      this.#arm();
-    });
   }
 
   #check(): void {
@@ -49,7 +44,7 @@ export class EngineFlush {
     if (persistedSequence < this.#seen) {
       this.#engine.flush({ inBackground: true }).catch((error) => {
         // If the engine has stopped, its owner is notified separately. A full disk may have space at the next attempt.
-        if (this.#timer !== undefined) this.#log.warn?.('periodic flush failed', { error: describeError(error) });
+        if (this.#checks.isStarted) this.#log.warn?.('periodic flush failed', { error: describeError(error) });
       });
     }
     this.#seen = sequence;

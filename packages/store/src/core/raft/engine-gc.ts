@@ -6,7 +6,7 @@
 import { describeError, type Logger } from '@tessera/base';
 import { type GcSafePoints, hasAdvanced } from '@tessera/codec';
 import type { LsmEngine, LsmOptions } from '@tessera/engine';
-import { type Clock, setTick, type Timer } from '@tessera/env';
+import { type Clock, PeriodicTask, type Timer } from '@tessera/env';
 import { type MvccPolicySettings, mvccPolicy } from '@tessera/storage';
 import { ITEMS, type StoreConfig } from '../../config/items.ts';
 import { apiOf } from '../../config/storage-api.ts';
@@ -30,7 +30,7 @@ export class EngineGc {
   #config: StoreConfig;
   #safePoints: GcSafePoints = { safePoint: 0n };
   #engine: LsmEngine | undefined;
-  #timer: Timer | undefined;
+  readonly #checks: PeriodicTask;
   #deletionTimer: Timer | undefined;
   #checking = false;
   #again = false;
@@ -43,6 +43,13 @@ export class EngineGc {
     this.#log = log;
     this.#config = config;
     this.#isPaused = config['gc.ratio-threshold'] < 0;
+    const check = (): void => {
+      if (this.#config['gc.ratio-threshold'] >= 0) this.#resume();
+      if (this.#config[INTERVAL] > 0) this.#check();
+    };
+    // Raw keys expire without any write, and only this check finds them.
+    const hasRawTtl = (): boolean => this.#config['storage.enable-ttl'];
+    this.#checks = new PeriodicTask(clock, () => this.#config[INTERVAL] || ITEMS[INTERVAL].default, check, hasRawTtl);
   }
 
   get safePoint(): bigint {
@@ -66,7 +73,7 @@ export class EngineGc {
   /** `engine` must have been opened with {@link engineOptions}. */
   start(engine: LsmEngine): void {
     this.#engine = engine;
-    this.#arm();
+    this.#checks.start();
   }
 
   configure(config: StoreConfig): void {
@@ -74,9 +81,7 @@ export class EngineGc {
     this.#config = config;
     if (config['gc.ratio-threshold'] < 0) this.#isPaused = true;
     else this.#resume();
-    if (this.#timer === undefined || config[INTERVAL] === intervalMs) return;
-    this.#timer.cancel();
-    this.#arm();
+    if (this.#checks.isStarted && config[INTERVAL] !== intervalMs) this.#checks.start();
   }
 
   /**
@@ -113,8 +118,7 @@ export class EngineGc {
   }
 
   close(): void {
-    this.#timer?.cancel();
-    this.#timer = undefined;
+    this.#checks.stop();
     this.#deletionTimer?.cancel();
     this.#engine = undefined;
   }
@@ -125,21 +129,6 @@ export class EngineGc {
       api: apiOf(this.#config),
       nowSeconds: this.#isPaused ? 0 : Math.floor(this.#clock.wallMs() / 1000),
     };
-  }
-
-  #arm(): void {
-    // Raw keys expire without any write, and only this check finds them.
-    const hasRawTtl = (): boolean => this.#config['storage.enable-ttl'];
-    this.#timer = setTick(
-      this.#clock,
-      this.#config[INTERVAL] || ITEMS[INTERVAL].default,
-      () => {
-        if (this.#config['gc.ratio-threshold'] >= 0) this.#resume();
-        if (this.#config[INTERVAL] > 0) this.#check();
-        if (this.#engine !== undefined) this.#arm();
-      },
-      hasRawTtl,
-    );
   }
 
   #checkSoon(): void {

@@ -4,7 +4,7 @@
  * measures the space and reclaims some: it flushes memtables, which lets the raft log be truncated, and compacts SST
  * files that contain much garbage.
  */
-import { describeError, formatSize, type Logger } from '@tessera/base';
+import { describeError, formatSize, type Logger, SerialQueue } from '@tessera/base';
 import type { DiskReport } from '@tessera/codec/store-report';
 import { type KvEngine, LsmEngine } from '@tessera/engine';
 import {
@@ -12,12 +12,11 @@ import {
   type Disk,
   isNoSpace,
   type Machine,
+  PeriodicTask,
   placeholderBytesFor,
   reserveOf,
   type SpacePlaceholder,
   type SpaceUsage,
-  setTick,
-  type Timer,
   usageOfSpace,
 } from '@tessera/env';
 import type { RaftStoreApi } from '@tessera/raftstore';
@@ -67,8 +66,8 @@ export class DiskGuard {
   readonly #options: DiskGuardOptions;
   /** The directories of the engine and of the raft log, which may be on different file systems. */
   #paths = { data: '', raft: '' };
-  #timer: Timer | undefined;
-  #running: Promise<void> = Promise.resolve();
+  readonly #ticks: PeriodicTask;
+  readonly #checks = new SerialQueue();
   #reclaimedMs = Number.NEGATIVE_INFINITY;
   /** The part of the placeholder that this process leaves for the next startup. */
   #keptBytes: number;
@@ -80,6 +79,8 @@ export class DiskGuard {
 
   constructor(options: DiskGuardOptions) {
     this.#options = options;
+    const intervalMs = (): number => (this.#isNear ? CHECK_NEAR_MS : CHECK_MS);
+    this.#ticks = new PeriodicTask(options.clock, intervalMs, () => this.#checks.run(() => this.#check()));
     this.#keptBytes = options.placeholder.sizeBytes / 2;
   }
 
@@ -113,35 +114,25 @@ export class DiskGuard {
     this.#paths = { data, raft: await existing(config['raft-engine.dir'] || `${dataDir}/raft-engine`) };
     if (this.#options.machine !== undefined) this.#fileSystemId = await this.#options.machine.fileSystemId(data);
     await this.#check();
-    this.#arm();
+    if (!this.#closed) this.#ticks.start();
   }
 
   /** Checks without waiting for the timer, so that the placeholder follows data that has just shrunk. */
   async checkNow(): Promise<void> {
-    await this.#running;
-    if (this.#closed) return;
-    this.#timer?.cancel();
-    this.#running = this.#check().then(() => this.#arm());
-    await this.#running;
+    if (!this.#closed) await this.#checks.run(() => this.#check());
+    if (!this.#closed) this.#ticks.start();
   }
 
   /** Resolves when the running check has finished. */
   async #close(): Promise<void> {
     this.#closed = true;
-    this.#timer?.cancel();
-    await this.#running;
+    this.#ticks.stop();
+    await this.#checks.idle();
   }
 
   /** Whether one second of writes, or a compaction, could reach the reserve. */
   get #isNear(): boolean {
     return this.availableBytes < NEAR_RESERVES * this.reserveBytes;
-  }
-
-  #arm(): void {
-    if (this.#closed) return;
-    this.#timer = setTick(this.#options.clock, this.#isNear ? CHECK_NEAR_MS : CHECK_MS, () => {
-      this.#running = this.#check().then(() => this.#arm());
-    });
   }
 
   /** Never rejects. If the check fails, the previous state remains in effect. */

@@ -6,7 +6,7 @@
 
 import { describeError, fromUtf8, type Logger, rangeCovers } from '@tessera/base';
 import { type BalanceGrant, PD_KEYS, parseBalanceGrant } from '@tessera/codec';
-import { type Clock, setTick } from '@tessera/env';
+import { type Clock, PeriodicTask } from '@tessera/env';
 import type { PdClient } from '@tessera/pd-client';
 import { PeerRole } from '@tessera/proto/metapb';
 import * as pdpb from '@tessera/proto/pdpb';
@@ -62,17 +62,8 @@ export function openRangeBalance(options: RangeBalanceOptions, parts: AsyncDispo
       if (isDue && nowMs - lastContactMs < grant.leaseMs && moveOne(options, grant)) movedMs.set(grant, nowMs);
     }
   };
-  const arm = (): void => {
-    const timer = setTick(clock, TICK_MS, () => {
-      closing.signal.removeEventListener('abort', cancel);
-      tick();
-      arm();
-    });
-    const cancel = (): void => timer.cancel();
-    if (closing.signal.aborted) cancel();
-    else closing.signal.addEventListener('abort', cancel, { once: true });
-  };
-  arm();
+  const ticks = new PeriodicTask(clock, TICK_MS, tick).start();
+  parts.defer(() => ticks.close());
 }
 
 function moveOne({ store, log, instruct }: RangeBalanceOptions, grant: BalanceGrant): boolean {

@@ -11,7 +11,7 @@
  */
 import { type Logger, toHex } from '@tessera/base';
 import { BatchCursor } from '@tessera/engine';
-import { type Clock, setTick, type Timer } from '@tessera/env';
+import { type Clock, PeriodicTask } from '@tessera/env';
 import type { SSTMeta } from '@tessera/proto/import_sstpb';
 import type { BucketsInit, Region, RegionEpoch } from '@tessera/proto/metapb';
 import type { ChangeListener, Observer, RaftStoreApi, Replica } from '@tessera/raftstore';
@@ -77,25 +77,21 @@ export class BucketKeeper implements Observer {
   readonly #options: BucketKeeperOptions;
   readonly #led = new Map<number, Led>();
   #lastTickMs: number;
-  #timer: Timer | undefined;
+  readonly #ticks: PeriodicTask;
 
   constructor(options: BucketKeeperOptions) {
     this.#options = options;
     this.#lastTickMs = options.clock.monotonicMs();
-    this.#arm();
+    const key = 'raftstore.report-region-buckets-tick-interval';
+    // The task also runs while reports are disabled, because they can be enabled online.
+    const report = (): void => {
+      if (options.config()[key] > 0) this.tick();
+    };
+    this.#ticks = new PeriodicTask(options.clock, () => options.config()[key] || ITEMS[key].default, report).start();
   }
 
   close(): void {
-    this.#timer?.cancel();
-  }
-
-  #arm(): void {
-    const key = 'raftstore.report-region-buckets-tick-interval';
-    // The timer also runs while reports are disabled, because they can be enabled online.
-    this.#timer = setTick(this.#options.clock, this.#options.config()[key] || ITEMS[key].default, () => {
-      if (this.#options.config()[key] > 0) this.tick();
-      this.#arm();
-    });
+    this.#ticks.stop();
   }
 
   // HOT: called for every read.

@@ -8,7 +8,7 @@
  *
  * Unlike TiKV's check and the periodic one, this check never proposes VerifyHash, so it cannot stop a store.
  */
-import { describeError, equalBytes, isError, type Logger, must, SINCE, utf8 } from '@tessera/base';
+import { BoundedMap, describeError, equalBytes, isError, type Logger, must, SINCE, utf8 } from '@tessera/base';
 import { highestSafePoint, type RawApi } from '@tessera/codec';
 import { CF_NAMES } from '@tessera/engine';
 import { sleep } from '@tessera/env';
@@ -51,7 +51,7 @@ const notChecked = (status: Status, regionId: number, why: string): GrpcError =>
 export class RegionConsistency {
   readonly #parts: RegionConsistencyParts;
   /** The most recent local results, by `REGION/INDEX`. The promises never reject. */
-  readonly #results = new Map<string, Promise<Checksums | Error>>();
+  readonly #results = new BoundedMap<string, Promise<Checksums | Error>>(RESULTS_MAX);
   #checking = 0;
   #computing = 0;
 
@@ -192,7 +192,6 @@ export class RegionConsistency {
       safePoint: view.getBigUint64(0),
       expirySeconds: Number(view.getBigUint64(8)),
     };
-    if (this.#results.size >= RESULTS_MAX) this.#results.delete(this.#results.keys().next().value as string);
     const result = this.#compute(peer, horizon).catch((error: unknown) => new Error(describeError(error)));
     this.#results.set(`${peer.region.id}/${index}`, result);
   }

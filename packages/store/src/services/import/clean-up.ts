@@ -7,7 +7,7 @@
  */
 
 import { describeError, type Logger } from '@tessera/base';
-import { type Clock, setTick, sleep, type Timer } from '@tessera/env';
+import { type Clock, PeriodicTask, sleep } from '@tessera/env';
 import type { SSTMeta } from '@tessera/proto/import_sstpb';
 import type { Replica } from '@tessera/raftstore';
 import type { ImportFiles, KeptTable } from './import-files.ts';
@@ -34,25 +34,17 @@ export class CleanUp {
   /** `raftstore.cleanup-import-sst-interval` */
   readonly #intervalMs: number;
   readonly #options: CleanUpOptions;
-  #timer: Timer | undefined;
-  #closed = false;
-  #running: Promise<void> = Promise.resolve();
+  readonly #runs: PeriodicTask;
 
   constructor(options: CleanUpOptions, intervalMs: number) {
     this.#options = options;
     this.#intervalMs = intervalMs;
-    this.#arm();
-  }
-
-  #arm(): void {
-    if (this.#closed || this.#intervalMs === 0) return;
-    this.#timer = setTick(this.#options.clock, this.#intervalMs, () => {
-      this.#running = this.#run()
-        .catch((error) =>
-          this.#options.log.warn?.('failed to clean up imported SST files', { error: describeError(error) }),
-        )
-        .then(() => this.#arm());
-    });
+    this.#runs = new PeriodicTask(options.clock, intervalMs, () =>
+      this.#run().catch((error) =>
+        options.log.warn?.('failed to clean up imported SST files', { error: describeError(error) }),
+      ),
+    );
+    if (intervalMs > 0) this.#runs.start();
   }
 
   async #run(): Promise<void> {
@@ -63,7 +55,7 @@ export class CleanUp {
     const applied = await Promise.all(stale.map(({ meta }) => this.#awaitApplied(meta.regionId)));
     const unused = stale.filter((_, i) => applied[i]).map(({ meta }) => meta);
     const ingested = new Set(unused.filter((meta) => files.wasIngested(meta)));
-    if (unused.length === 0 || this.#closed) return;
+    if (unused.length === 0 || !this.#runs.isStarted) return;
     // Files that were never ingested go first, because the flush may need their space.
     for (const meta of unused) await files.removeUnused(meta);
     if (ingested.size > 0) {
@@ -84,7 +76,7 @@ export class CleanUp {
   async #awaitApplied(regionId: number): Promise<boolean> {
     const { clock, replicaOf } = this.#options;
     const lastIndex = replicaOf(regionId)?.lastIndex ?? 0;
-    for (let poll = 0; poll < APPLY_POLLS && !this.#closed; poll++) {
+    for (let poll = 0; poll < APPLY_POLLS && this.#runs.isStarted; poll++) {
       if ((replicaOf(regionId)?.applied ?? lastIndex) >= lastIndex) return true;
       await sleep(clock, APPLY_POLL_MS);
     }
@@ -101,9 +93,7 @@ export class CleanUp {
     return isDiskFull() || ageMs > ABANDONED_INTERVALS * this.#intervalMs;
   }
 
-  async close(): Promise<void> {
-    this.#closed = true;
-    this.#timer?.cancel();
-    await this.#running;
+  close(): Promise<void> {
+    return this.#runs.close();
   }
 }

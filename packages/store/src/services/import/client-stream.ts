@@ -1,4 +1,5 @@
 /** A client-streaming call. Messages are processed in order, and a backlog applies backpressure to the client. */
+import { SerialQueue } from '@tessera/base';
 import { GrpcError, type ServerCall, Status, type StreamReceiver } from '@tessera/grpc';
 import { statusMessage } from './import-error.ts';
 
@@ -19,7 +20,7 @@ export class ClientStream implements StreamReceiver {
   readonly #work: StreamWork;
   readonly #onEnd: (isOk: boolean) => void;
   #waitingBytes = 0;
-  #last: Promise<void> = Promise.resolve();
+  readonly #steps = new SerialQueue();
   /** The number of steps that have not completed. */
   #waitingSteps = 0;
   #over = false;
@@ -46,7 +47,7 @@ export class ClientStream implements StreamReceiver {
       if (wasFull && this.#waitingBytes <= WAITING_BYTES_MAX) this.#call.resume();
     });
     // A step that follows a failure does not run.
-    void this.#last.then(() => memory?.release());
+    void this.#steps.idle().then(() => memory?.release());
   }
 
   /** Returns undefined if the message was processed synchronously. */
@@ -75,7 +76,7 @@ export class ClientStream implements StreamReceiver {
 
   #then(step: () => Promise<void>): void {
     this.#waitingSteps++;
-    this.#last = this.#last.then(async () => {
+    void this.#steps.run(async () => {
       if (this.#over) return;
       try {
         await step();

@@ -10,17 +10,7 @@
  */
 
 import { hash } from 'node:crypto';
-import {
-  assert,
-  compareBytes,
-  describeError,
-  EMPTY_BYTES,
-  endsNoLater,
-  ignoreFault,
-  type KeyRange,
-  type Logger,
-  utf8,
-} from '@tessera/base';
+import { assert, compareBytes, describeError, ignoreFault, type KeyRange, type Logger, utf8 } from '@tessera/base';
 import { lowestSafePoint } from '@tessera/codec';
 import { keyspacesName, pdKeysName } from '@tessera/codec/log-layout';
 import type { Clock, Disk, Timer } from '@tessera/env';
@@ -289,18 +279,14 @@ export class Checkpoints {
   }
 
   /** Queries the leaders of all regions in a range for their checkpoints. */
-  async #askAll(task: LogTask, { startKey, endKey }: KeyRange): Promise<readonly ReportedFrames[]> {
+  async #askAll(task: LogTask, range: KeyRange): Promise<readonly ReportedFrames[]> {
     const reported: ReportedFrames[] = [];
-    for (let from: Uint8Array | undefined = startKey; from !== undefined; ) {
-      const page = await this.#options.pd.scanRegions(from, endKey, PAGE);
+    for await (const page of this.#options.pd.regionPages(range, PAGE)) {
       const byStore = new Map<number, Region[]>();
       for (const { region, leader } of page) {
         if (leader !== undefined) byStore.set(leader.storeId, [...(byStore.get(leader.storeId) ?? []), region]);
       }
       reported.push(...(await Promise.all([...byStore].map((asked) => this.#ask(task, ...asked)))).flat());
-      const last = page.at(-1)?.region.endKey ?? EMPTY_BYTES;
-      const isEnd = endsNoLater(endKey, last);
-      from = isEnd || page.length < PAGE ? undefined : last;
     }
     return reported;
   }

@@ -8,7 +8,7 @@
  */
 
 import { createHash } from 'node:crypto';
-import { concatBytes, toHex, utf8 } from '@tessera/base';
+import { concatBytes, SerialQueue, toHex, utf8 } from '@tessera/base';
 import {
   CodecError,
   Crc64Xor,
@@ -132,7 +132,7 @@ export class LogFiles {
   /** The name of this store's last metadata file, or undefined if it has not been looked up yet. */
   #last: string | undefined;
   #lastFlushTs = 0n;
-  #writing: Promise<unknown> = Promise.resolve();
+  readonly #flushes = new SerialQueue();
 
   constructor(dependencies: LogFilesContext, place: LogPlace) {
     this.#dependencies = dependencies;
@@ -156,10 +156,7 @@ export class LogFiles {
 
   /** The flush is durable when this resolves. Flushes are serialized, because each names its predecessor. */
   write(flush: LogFlush): Promise<void> {
-    const written = this.#writing.then(() => this.#write(flush));
-    // The caller reports the failure.
-    this.#writing = written.catch(() => {});
-    return written;
+    return this.#flushes.run(() => this.#write(flush));
   }
 
   async #write(flush: LogFlush): Promise<void> {

@@ -3,7 +3,7 @@
  * engine and the raft log replace their own files. Files that nothing replaces, such as those in `lost+found`, are
  * copied. Snapshots in transit and uploads in progress disappear when their transfers end.
  */
-import { describeError, plural, TesseraError } from '@tessera/base';
+import { describeError, plural, SerialQueue, TesseraError } from '@tessera/base';
 import type { EncryptionStatus } from '@tessera/codec/store-report';
 import { type PendingFile, PendingFiles, type RewritableDisk } from '@tessera/encryption';
 import { LsmEngine } from '@tessera/engine';
@@ -24,7 +24,7 @@ export class Reencryption {
   readonly #pending: PendingFiles;
   readonly #dataDir: string;
   readonly #logDir: string;
-  #queue: Promise<unknown> = Promise.resolve();
+  readonly #queue = new SerialQueue();
   #copying: Promise<unknown> = Promise.resolve();
   #isClosed = false;
 
@@ -59,9 +59,7 @@ export class Reencryption {
 
   /** Resolves when every data file uses the current data key, or at once without encryption. */
   run(): Promise<void> {
-    const done = this.#queue.then(() => this.#run());
-    this.#queue = done.catch(() => undefined);
-    return done;
+    return this.#queue.run(() => this.#run());
   }
 
   async #run(): Promise<void> {

@@ -1,18 +1,13 @@
-/** Bounded concurrency for work on files and records. Work on regions uses `BulkCluster.visit`. */
+/**
+ * Bounded concurrency. No work continues behind its caller's back: after a failure none starts, and the error is thrown
+ * once the running calls have settled. Work on regions, which divides as they split, uses the client's `visitRegions`.
+ */
 
 /** The maximum number of concurrent calls. A function returns how many calls with items like this one may run together. */
 type Concurrency<T> = number | ((item: T) => number);
 
 /** Shares are integers, so that their sums are exact. */
 const WHOLE = 2 ** 30;
-const STORAGE_BYTES = 32 * 1024 * 1024;
-/** At 50 ms for each, this is a quarter of the request rate that S3 allows for one prefix. */
-export const STORAGE_REQUESTS_MAX = 64;
-
-/** Returns the concurrency for requests to a backup's storage that each hold `sizeBytes` in memory. */
-export function requestsOfSize(sizeBytes: number): number {
-  return Math.max(4, Math.min(STORAGE_REQUESTS_MAX, STORAGE_BYTES / sizeBytes));
-}
 
 function shareOf<T>(concurrency: Concurrency<T>, item: T): number {
   return Math.ceil(WHOLE / (typeof concurrency === 'number' ? concurrency : concurrency(item)));
@@ -27,11 +22,10 @@ export async function settleAll<T extends readonly unknown[] | []>(
 }
 
 /**
- * Calls `work` for each item, with at most `concurrency` calls in flight. After a failure no further call starts, and
- * the first error is thrown once the running calls have settled.
+ * Calls `work` for each item, with at most `concurrency` calls in flight. The first error is thrown.
  */
 export async function runConcurrently<T>(
-  items: readonly T[],
+  items: Iterable<T>,
   concurrency: Concurrency<T>,
   work: (item: T) => Promise<void>,
 ): Promise<void> {

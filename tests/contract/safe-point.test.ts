@@ -1,0 +1,25 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { SafePoint } from '@tessera/backup/cluster';
+import { clockOf } from '@tessera/client/extension';
+import { sleep } from '@tessera/env';
+import { simulate } from './backup-model-cluster.ts';
+
+test('safe point: a renewal in flight does not restore a released one', () =>
+  simulate(async (_, open) => {
+    const client = (await open('V1')).client();
+    const { pd } = client;
+    const ts = await pd.getTimestamp();
+    const safePoint = await SafePoint.hold(client, ts);
+    const update = pd.updateServiceGcSafePoint.bind(pd);
+    const appliedTtls: bigint[] = [];
+    pd.updateServiceGcSafePoint = async (id, ttlSeconds, at) => {
+      if (ttlSeconds > 0n) await sleep(clockOf(client), 5000);
+      appliedTtls.push(ttlSeconds);
+      return await update(id, ttlSeconds, at);
+    };
+    await sleep(clockOf(client), 61_000);
+    await safePoint.release();
+    await sleep(clockOf(client), 120_000);
+    assert.deepEqual(appliedTtls, [3600n, 0n]);
+  }));
