@@ -110,6 +110,17 @@ for (const during of [undefined, 'measureRange', 'keys'] as const) {
     }));
 }
 
+test('split check: an oversized region is checked without a write once its new leader has measured it', () =>
+  withStores(SMALL, async (stores, wanted) => {
+    const leader = must(stores.leader(1), 'a leader');
+    await stores.put(leader, rows(0, 800, 100));
+    leader.stats.bytesSinceCheck = 0;
+    wanted.length = 0;
+    stores.node(1).store.splits.measure(leader);
+    await stores.advance(5000);
+    assert.notDeepEqual(wanted, []);
+  }));
+
 test('split check: finds the middle of a region of any size, except with a single key', () =>
   withStores({}, async (stores) => {
     const leader = must(stores.leader(1), 'a leader');

@@ -37,9 +37,16 @@ export class SplitCheck {
     const { config, peers } = this.#store;
     if (++this.#ticks % config.splitCheckTicks !== 0) return;
     for (const { isLeader, stats, region } of peers.values()) {
-      if (isLeader && stats.bytesSinceCheck >= config.splitCheckDiffBytes) this.#queue.add(region.id);
+      // A restart or a snapshot loses the count of written bytes, but the leader's heartbeats measure the region.
+      if (isLeader && (stats.bytesSinceCheck >= config.splitCheckDiffBytes || this.#isOversized(stats)))
+        this.#queue.add(region.id);
     }
     this.#run();
+  }
+
+  #isOversized({ sizeBytes = 0, keys = 0 }: Peer['stats']): boolean {
+    const { regionMaxBytes, regionMaxKeys } = this.#store.config;
+    return sizeBytes >= regionMaxBytes || keys >= regionMaxKeys;
   }
 
   /** Refreshes the peer's size in the background. A peer that has none gets a rough estimate at once. */
@@ -153,7 +160,7 @@ export class SplitCheck {
     if (this.#store.stopped || peer.destroyed) return false;
     const { sizeBytes = 0, keys: rows = 0 } = peer.stats;
     // An oversized region keeps its count, so it is checked in every round, as are the regions that its split creates.
-    if (sizeBytes < config.regionMaxBytes && rows < config.regionMaxKeys) {
+    if (!this.#isOversized(peer.stats)) {
       peer.stats.bytesSinceCheck -= bytesSinceCheck;
       return false;
     }

@@ -56,6 +56,8 @@ export class RegionPause {
     if (known === undefined) return undefined;
     this.refused.set(known.label, (this.refused.get(known.label) ?? 0) + 1);
     const seconds = Math.ceil(this.remainingMs / 1000);
-    return { message: `volumes are being snapshotted: ${known.words} are paused, retry after ${seconds} seconds` };
+    // As with TiKV, `serverIsBusy` makes TiDB keep its uploaded files and BR retry its splits, and BR looks for the tag.
+    const reason = `[Suspended] volumes are being snapshotted: ${known.words} are paused, retry after ${seconds} seconds`;
+    return { message: reason, serverIsBusy: { reason, backoffMs: Math.ceil(this.remainingMs) } };
   }
 }

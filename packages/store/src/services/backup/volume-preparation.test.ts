@@ -69,7 +69,9 @@ test('volumes: region changes are suspended only while a lease is valid', async 
 
     assert.match(await split(bulk, 'm'), /volumes are being snapshotted: splits are paused/);
     const tables = await bulk.write(10n, [{ key: utf8('a'), value: utf8('1') }]);
-    assert.match((await bulk.ingest(tables))?.message ?? '', /SST ingestions are paused/);
+    const busy = (await bulk.ingest(tables))?.serverIsBusy;
+    assert.match(busy?.reason ?? '', /^\[Suspended\] .* SST ingestions are paused/);
+    assert.ok((busy?.backoffMs ?? 0) > 0);
 
     const second = new Preparation(bulk);
     assert.equal((await second.ask(lease)).lastLeaseIsValid, true);
