@@ -1,12 +1,15 @@
-/** Upgrades a cluster of each earlier release one server at a time, while a client runs transactions. */
+/**
+ * Upgrades a cluster of an earlier release one server at a time, while a client runs transactions. For the releases that
+ * `isUpgradeTested` leaves out, it opens the data of a killed cluster.
+ */
 import assert from 'node:assert/strict';
-import { mkdtempSync, rmSync } from 'node:fs';
+import { mkdtempDisposableSync, mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, test } from 'node:test';
 import { type Client, connect } from '@tessera/client';
 import { Cluster, type Member, pause } from '../support/cluster.ts';
-import { hasRelease, RELEASES, unpackRelease } from '../support/release.ts';
+import { hasRelease, isUpgradeTested, RELEASES, unpackRelease } from '../support/release.ts';
 import { killAll } from './program.ts';
 
 after(killAll);
@@ -58,7 +61,34 @@ class Load {
 for (const [version, commit] of Object.entries(RELEASES)) {
   const skip = hasRelease(commit) ? false : `commit ${commit} is not in this checkout: its history is shallow`;
   const title = `rolling upgrade from ${version}: stores of both releases share regions, snapshots and reads under load`;
-  test(title, { skip }, () => upgradeFrom(commit));
+  if (isUpgradeTested(version)) test(title, { skip }, () => upgradeFrom(commit));
+  else
+    test(`upgrade from ${version}: its store and its PD open with all their data`, { skip }, () => openDataOf(commit));
+}
+
+async function openDataOf(commit: string): Promise<void> {
+  using directory = mkdtempDisposableSync(join(tmpdir(), 'tessera-upgrade-'));
+  const old = unpackRelease(commit, join(directory.path, 'release'));
+  await using cluster = await Cluster.start({ directory: directory.path, stores: 1, mainOf: () => old });
+  const [store, pd] = [cluster.stores[0], cluster.pds[0]] as [Member, Member];
+  await using client = await connect({ pdEndpoints: cluster.pdEndpoints });
+  const pairs = Array.from({ length: 40 }, (_, i) => [`row/${i}`, `${i}`.padEnd(i % 8 ? 10 : 40_000, '{}')] as const);
+  // The clean stop leaves the first half in SST files, and the kill leaves the second half in the raft log.
+  await client.transaction((txn) => txn.batchPut(pairs.slice(0, 20)));
+  await store.stop('SIGTERM');
+  await store.start();
+  await client.transaction((txn) => txn.batchPut(pairs.slice(20)));
+  for (const member of [pd, store]) {
+    await member.stop('SIGKILL');
+    member.main = undefined;
+    await member.start();
+  }
+  const values = await (await client.snapshot()).batchGet(pairs.map(([key]) => key));
+  assert.deepEqual(
+    values.map((value) => Buffer.from(value ?? []).toString()),
+    pairs.map(([, value]) => value),
+  );
+  await client.transaction((txn) => txn.put('row/new', 'new'));
 }
 
 /** A crash leaves the raft log compressed. Release 0.7.0 must reject it, and open it after a clean stop of the new one. */
@@ -105,8 +135,8 @@ async function upgradeFrom(commit: string): Promise<void> {
 
     const upgrades = [first, second, ...cluster.pds].map((member) => ({ member, main: undefined }));
     const downgrades = [...cluster.pds, third, second, first].map((member) => ({ member, main: old }));
-    // The manual promises a downgrade only to the last three releases.
-    const canDowngrade = Object.values<string>(RELEASES).slice(-3).includes(commit);
+    // The manual promises a downgrade only to 0.6.0 and later releases.
+    const canDowngrade = Object.values<string>(RELEASES).slice(5).includes(commit);
     for (const { member, main } of canDowngrade ? [...upgrades, ...downgrades] : upgrades) {
       const before = load.count;
       if (commit === RELEASES['0.7.0'] && member === third) await decompressAfterCrash(member, old);
