@@ -3,7 +3,7 @@
  * retries, metrics and error messages without secrets. The vendor's SDK is loaded on the first request.
  */
 
-import { describeError, isBytes } from '@tessera/base';
+import { BoundedMap, describeError, isBytes } from '@tessera/base';
 import { backoffMs, sleep, type Timer } from '@tessera/env';
 import { CredentialError, OUTAGE_MS, OUTAGE_PAUSE, retryOutage, UNREACHABLE_MS } from '@tessera/env/cloud-credentials';
 import type { Bucket, Failure, Send } from './bucket.ts';
@@ -57,7 +57,7 @@ const ADVICE: readonly (readonly [response: RegExp, advice: string])[] = [
 
 type Request<T> = (signal: AbortSignal) => Promise<T>;
 
-const clients = new Map<string, Bucket>();
+const clients = new BoundedMap<string, Bucket>(CLIENTS_MAX);
 /** The clients whose endpoint has responded. If it becomes unreachable, that is an outage. */
 const reached = new WeakSet<Bucket>();
 
@@ -115,10 +115,7 @@ export class CloudStorage implements ExternalStorage {
     checkRealTime(this.#env);
     const id = JSON.stringify(this.#backend);
     const bucket = clients.get(id) ?? (await connect(this.#env, this.#backend));
-    // The map is ordered by last use.
-    clients.delete(id);
     clients.set(id, bucket);
-    if (clients.size > CLIENTS_MAX) clients.delete(clients.keys().next().value as string);
     return bucket;
   }
 

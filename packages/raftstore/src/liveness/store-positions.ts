@@ -11,11 +11,12 @@
  *   own incarnation | own position | 1 to request a response | receiver's position
  *   and for each of the receiver's latest runs: incarnation | position before that run
  */
+import { BoundedMap } from '@tessera/base';
 import type { KnownPosition } from '../region/amnesia-record.ts';
 
 /** Delayed liveness heartbeats of earlier runs must not look like a new run. */
 const RUNS_KEPT = 4;
-/** More than the stores that share regions with one store. The store that was known first is forgotten. */
+/** More than the stores that share regions with one store. The store that has been silent for longest is forgotten. */
 const STORES_MAX = 1024;
 const FIXED_FIELDS = 4;
 
@@ -28,12 +29,12 @@ export interface Announcement {
 }
 
 export class StorePositions {
-  readonly #known: Map<number, KnownPosition>;
+  readonly #known = new BoundedMap<number, KnownPosition>(STORES_MAX);
   /** The stores that may have evidence against this one, and have sent it no liveness heartbeat since it started. */
   readonly #unheard: Set<number>;
 
   constructor(stored: readonly (readonly [number, KnownPosition])[]) {
-    this.#known = new Map(stored);
+    for (const [storeId, known] of stored) this.#known.set(storeId, known);
     this.#unheard = new Set(this.#known.keys());
   }
 
@@ -79,7 +80,6 @@ export class StorePositions {
     if (!isNewRun && position <= known.position) return undefined;
     const runs = isNewRun ? [...known.runs, [incarnation, known.position] as const].slice(-RUNS_KEPT) : known.runs;
     this.#known.set(from, { position: Math.max(position, known.position), runs });
-    if (this.#known.size > STORES_MAX) this.#known.delete(this.#known.keys().next().value as number);
     return isNewRun ? 'run' : 'position';
   }
 }

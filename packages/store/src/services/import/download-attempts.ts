@@ -4,7 +4,7 @@
  * request.
  */
 import { createHash } from 'node:crypto';
-import { compareBytes } from '@tessera/base';
+import { BoundedMap, compareBytes } from '@tessera/base';
 import { DownloadRequest, type SSTMeta, type SSTMetaInit } from '@tessera/proto/import_sstpb';
 import { ImportError } from './import-error.ts';
 
@@ -19,7 +19,7 @@ interface Attempt {
 export class DownloadAttempts {
   readonly #remove: (files: readonly SSTMeta[]) => Promise<void>;
   /** The latest attempt of each request, oldest first. */
-  readonly #latest = new Map<string, Attempt>();
+  readonly #latest = new BoundedMap<string, Attempt>(REMEMBERED_MAX);
 
   /** `remove` deletes files unless a raft entry needs them. */
   constructor(remove: (files: readonly SSTMeta[]) => Promise<void>) {
@@ -35,9 +35,7 @@ export class DownloadAttempts {
     const key = fingerprint(request);
     const previous = this.#latest.get(key);
     const attempt: Attempt = { files: [] };
-    this.#latest.delete(key);
     this.#latest.set(key, attempt);
-    if (this.#latest.size > REMEMBERED_MAX) this.#latest.delete(this.#latest.keys().next().value as string);
     await this.#remove(previous?.files ?? []);
     const result = await download();
     attempt.files = filesOf(result);
