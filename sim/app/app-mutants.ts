@@ -29,7 +29,10 @@ export const APP_MUTANTS: readonly Mutant[] = [
     name: 'calls-overtake',
     what: 'a call is sent while an earlier one on the same key is in flight',
     scenario: 'cluster',
-    apply: () => replace(CallOrder.prototype, 'run', (_kind, _keys, work) => work(0)),
+    apply: () =>
+      replace(CallOrder.prototype, 'run', (_kind, _keys, work) =>
+        work({ creditMs: 0, noteBlocked() {}, noteSelected() {} }),
+      ),
   },
   {
     name: 'abort-forgotten',

@@ -43,12 +43,11 @@ import {
   resolveLocks,
 } from './txn/gc.ts';
 import { GcHolds } from './txn/gc-holds.ts';
-import { type RunOptions, runTransaction } from './txn/run-transaction.ts';
+import { beginTransaction, type RunOptions, runTransaction } from './txn/run-transaction.ts';
 import { Snapshot } from './txn/snapshot.ts';
-import { Transaction } from './txn/transaction.ts';
+import type { Transaction } from './txn/transaction.ts';
 import { TxnContext } from './txn/txn-context.ts';
 import {
-  BEGIN_OPTIONS,
   type BeginOptions,
   CALL_OPTIONS,
   extraOf,
@@ -363,11 +362,8 @@ export class Client {
   // Transactions. Transactional and raw keys are stored differently and must not share a key range.
 
   /** Begins a transaction at the current timestamp. Finish it with `commit` or `rollback`, or use `await using`. */
-  async begin(options: BeginOptions = {}): Promise<Transaction> {
-    BEGIN_OPTIONS.check('transaction', options);
-    const context = this.#txn;
-    const startTs = context.tryTimestamp(options) ?? (await context.timestamp(context.operation('begin', options)));
-    return new Transaction(context, startTs, options);
+  begin(options: BeginOptions = {}): Promise<Transaction> {
+    return beginTransaction(this.#txn, options);
   }
 
   /**
@@ -376,7 +372,7 @@ export class Client {
    * throws any other error, the transaction is rolled back and the error is rethrown.
    */
   transaction<T>(work: (txn: Transaction) => Promise<T>, options: RunOptions = {}): Promise<T> {
-    return runTransaction(this.#txn, () => this.begin(options), work, options ?? {});
+    return runTransaction(this.#txn, work, options ?? {});
   }
 
   /** Returns a read-only snapshot at the timestamp `ts`, or at the current timestamp if `ts` is undefined. */

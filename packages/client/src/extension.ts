@@ -25,7 +25,9 @@ import type { MigrateOptions, Migration, MigrationInfo } from './table/migration
 import type { CallQueue, Forecast, ReadKeys } from './txn/call-queue.ts';
 import { resolveLocks } from './txn/gc.ts';
 import type { Lock } from './txn/key-errors.ts';
+import { Contender } from './txn/contender.ts';
 import type { Transaction } from './txn/transaction.ts';
+import type { TurnShare } from './txn/turn-share.ts';
 import type { TxnContext } from './txn/txn-context.ts';
 
 export { isInCallbackOf, runCallback } from './common/callback-context.ts';
@@ -171,8 +173,8 @@ export function forgetSafePoint(client: Client): void {
 }
 
 /** Names what a transaction contends for, if its rivals lose on other keys each time. The result is present in a shared turn. */
-export function contendFor(txn: Transaction, topic: Uint8Array): ReturnType<Transaction['contendFor']> {
-  return txn.contendFor(topic);
+export function contendFor(txn: Transaction, topic: Uint8Array): TurnShare | undefined {
+  return txn.supervisor instanceof Contender ? txn.supervisor.contendFor(topic) : undefined;
 }
 
 export type { CallQueue, Forecast, ReadKeys };

@@ -68,7 +68,7 @@ class RangeReader implements Disposable {
     this.#whole = { start, end };
     this.#rest = this.#whole;
     this.#snapshot = scope
-      .readerOf(this.#whole)
+      .readerOf([this.#whole])
       .then((reader) => ({ ...reader, hold: holdHistory(scope.context.client, readTsOf(reader)) }));
     this.#snapshot.catch(() => {});
   }

@@ -110,33 +110,29 @@ export class AutoScope implements Scope {
   }
 
   read<T>(span: Span, work: (reader: Reader) => Promise<T>, keys?: readonly Uint8Array[]): Promise<T> {
-    return this.#run('read', span, keys, async () => await work(await this.reader()));
+    return holdProcess(traced(span, async () => await work(await this.readerOf(keys))));
   }
 
   scan(span: Span, work: (reader: Reader) => Promise<void>, range: KeySpan, first: Reader | undefined): Promise<void> {
-    return this.#run('read', span, undefined, async () => {
+    const read = async (): Promise<void> => {
       if (first !== undefined) this.context.services.closed.throwIfAborted();
-      await work(first ?? (await this.readerOf(range)));
-    });
+      await work(first ?? (await this.readerOf([range])));
+    };
+    return holdProcess(traced(span, read));
   }
 
-  /** Returns a snapshot that has the writes of `range` that were called earlier, and no later ones. */
-  readerOf(range: KeySpan): Promise<Reader> {
-    return this.#inOrder('read', [range], () => this.reader());
+  /** Returns a snapshot that has the writes of `keys` that were called earlier, and no later ones. */
+  readerOf(keys: readonly (Uint8Array | KeySpan)[] | undefined): Promise<Reader> {
+    return this.#inOrder('read', keys, () => this.reader());
   }
 
-  #run<T>(
+  #inOrder<T>(
     kind: 'read' | 'write',
-    span: Span,
-    keys: readonly Uint8Array[] | undefined,
-    call: () => Promise<T>,
+    keys: readonly (Uint8Array | KeySpan)[] | undefined,
+    work: (call?: RunOptions['call']) => Promise<T>,
   ): Promise<T> {
-    return holdProcess(traced(span, keys === undefined ? call : () => this.#inOrder(kind, keys, call)));
-  }
-
-  #inOrder<T>(kind: 'read' | 'write', keys: readonly (Uint8Array | KeySpan)[], call: () => Promise<T>): Promise<T> {
     // A schema that reads the database must not wait for the write that is waiting for the schema.
-    return isValidating() ? call() : this.context.services.order.run(kind, () => keys, call);
+    return keys === undefined || isValidating() ? work() : this.context.services.order.run(kind, () => keys, work);
   }
 
   async reader(): Promise<Reader> {
@@ -152,24 +148,19 @@ export class AutoScope implements Scope {
     options?: RunOptions,
   ): Promise<T> {
     if (DATA_WRITES.test(span.operation)) this.context.services.noteStandaloneWrite(`${span.operation}()`);
-    return this.#run('write', span, keys, () => this.#commit(work, keys?.[0], options));
+    const commit = (call: RunOptions['call']): Promise<T> =>
+      this.#commit(work, { maxAttempts: ATTEMPTS, expectedKey: keys?.[0], call, ...options });
+    return holdProcess(traced(span, () => this.#inOrder('write', keys, commit)));
   }
 
-  async #commit<T>(
-    work: (attempt: Attempt) => Promise<T>,
-    expectedKey: Uint8Array | undefined,
-    options: RunOptions | undefined,
-  ): Promise<T> {
+  async #commit<T>(work: (attempt: Attempt) => Promise<T>, options: RunOptions): Promise<T> {
     const { client } = this.context;
-    const { attempt, result } = await client.transaction(
-      async (txn) => {
-        const attempt = new Attempt(this.context, txn);
-        const result = await work(attempt);
-        await attempt.finish();
-        return { attempt, result };
-      },
-      { maxAttempts: ATTEMPTS, expectedKey, ...options },
-    );
+    const { attempt, result } = await client.transaction(async (txn) => {
+      const attempt = new Attempt(this.context, txn);
+      const result = await work(attempt);
+      await attempt.finish();
+      return { attempt, result };
+    }, options);
     for (const callback of attempt.afterCommit) callback();
     // A process that exited now would leave locks on the secondary keys, which delay other clients.
     void holdProcess(client.drain());

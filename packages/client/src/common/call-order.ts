@@ -1,30 +1,60 @@
 /**
- * Makes the calls of one client on the same key take effect in the order in which they were made. A read waits for the
- * earlier writes of its keys and ranges, and a write for all earlier calls on them. Conflicting calls are never in flight
- * together, so the order does not depend on routing, retries, connections or the queues of a store.
+ * Makes the calls of one client take effect in the order in which they were made. There is one rule:
  *
- *   waiting --> running --> finished --> leaves when no earlier conflicting call remains
- *      |           |           ^
- *      |           +-----------+  rejected with a request in flight: when that is answered (`unanswered.ts`)
- *      +-----------------------+  aborted or timed out: it is never sent
+ *   A call waits for the earlier calls that it conflicts with, but a blocked call conflicts only with writes of its keys.
  *
- * A call waits only for earlier calls, so there is no cycle. Conflicts between keys are found in maps. A conflict with a range
- * is found by a search of the pending calls, one conflict at a time, so that the memory stays linear.
+ * Two calls conflict if they share a key and one of them writes. A call is *blocked* once it reports that it waits for a
+ * lock, another transaction or a retry, or while it waits for a blocked write. A read of versioned keys takes part only
+ * until it has its timestamp, which fixes its result. A call waits only for earlier calls, so there is no cycle.
  *
- * HOT: without a conflict, a call costs one object and one promise.
+ *   waiting --> running --> finished     A write that has rejected with a request in flight keeps running until that
+ *      |                       ^         request is answered (`unanswered.ts`).
+ *      +-----------------------+         A call that is aborted or times out while it waits is never sent.
+ *
+ * A waiting call follows one conflicting call at a time, and looks for the next when that one changes. DESIGN.md lists
+ * every wait with its cause and its limit.
+ *
+ * HOT: the keys of a call are computed only if it overlaps in time with a write.
  */
-import { isBytes, type KeySpan, latin1, probe, TransientMap } from '@tessera/base';
+import { type KeySpan, probe } from '@tessera/base';
 import type { Clock, Timer } from '@tessera/env';
+import { CallIndex, type IndexEntry, KeySet } from './call-index.ts';
 import { AbortedError, type ClientError, DeadlineExceededError, UndeterminedError } from './errors.ts';
 import { unansweredOf } from './unanswered.ts';
 
-/** The key of a call, or its keys and ranges, which are computed only if another call overlaps with it. */
-export type CallKeys = Uint8Array | (() => Iterable<Uint8Array | KeySpan>);
+/** The key of a call, or a function that returns its keys and ranges, or the query that selects them. */
+export type CallKeys = Uint8Array | (() => Iterable<Uint8Array | KeySpan> | Selection);
+
+/** A query that takes only some keys of its ranges. It conflicts on those keys, and with the writes that can add to them. */
+export interface Selection {
+  readonly ranges: readonly (Uint8Array | KeySpan)[];
+  /** Whether a write with this {@link CallDetails.change} can make the query select a further key. */
+  isAffectedBy(change: unknown): boolean;
+  /** Returns the keys that the query selects now, or undefined if they are unknown. Never rejects. */
+  find(call: RunningCall): Promise<readonly Uint8Array[] | undefined>;
+}
 
 export interface WaitLimits {
   readonly signal?: AbortSignal | undefined;
   /** Without it, the call waits as long as the earlier calls make progress. */
   readonly timeoutMs?: number | undefined;
+}
+
+export interface CallDetails<Item> {
+  /** What the combiner gets if it runs this call, which must have exactly one key. */
+  readonly item?: Item | undefined;
+  /** Describes the values that the call writes to the selections that it overlaps with. */
+  readonly change?: unknown;
+}
+
+/** What the work of a call knows about its position, and reports to the order. */
+export interface RunningCall {
+  /** The time that the call has waited, unless that counts against its timeout. */
+  readonly creditMs: number;
+  /** Reports that the call waits for a lock, another transaction or a retry. */
+  noteBlocked(): void;
+  /** Reports the keys that the call's query has selected. */
+  noteSelected(keys: () => readonly Uint8Array[]): void;
 }
 
 /** Runs consecutive waiting calls of one key with one request, so that a hot key does not cost a round trip for each. */
@@ -42,109 +72,87 @@ interface Deadline {
 
 interface OrderOptions<Item> {
   readonly combiner?: Combiner<Item>;
-  /** Whether writes wait for every earlier range read, even in a backlog. */
-  readonly isStrict?: boolean;
+  /** Whether all calls come from one caller, so that there is no {@link BACKLOG} of independent ones. */
+  readonly hasOneCaller?: boolean;
 }
 
-/** `creditMs` is the time that the call has waited, unless that counts against its timeout. */
-type Work<T> = (creditMs: number) => Promise<T>;
-
-interface Range {
-  readonly start: string;
-  readonly end: string;
-}
+type Work<T> = (call: RunningCall) => Promise<T>;
 
 /** The part of a call that exists from a conflict until the call starts or settles. */
-interface Waiter<Item> {
+interface Waiter {
   /** Settles the call with the result of `outcome`, which runs in the caller's asynchronous context. */
   readonly resolve: (outcome: () => unknown) => void;
   readonly reject: (error: unknown) => void;
   readonly work: Work<unknown>;
   readonly sinceMs: number;
   readonly timeoutMs: number | undefined;
+  readonly isRangeRead: boolean;
   readonly stopListening: () => void;
-  item: Item | undefined;
 }
 
-const NONE: readonly never[] = [];
-/** Sorts after every latin1 string. */
-const UNBOUNDED = '\u0100';
 /** The interval at which the calls behind an unanswered request are checked for their timeout. */
 const UNANSWERED_CHECK_MS = 100;
-/** Up to this many pending range calls, no write passes a read. */
-const STRICT_RANGES_MAX = 4;
+/**
+ * A waiting range read links the writes before it to those after it, whatever their keys. The handlers of a busy server
+ * would so run one at a time. With more waiting calls than this, such a read therefore holds back only the writes that
+ * its caller makes before it awaits anything.
+ */
+const BACKLOG = { rangeReads: 4, writes: 64 } as const;
+/** A position after all calls. */
+const END = Number.POSITIVE_INFINITY;
+const NO_KEYS = new KeySet([]);
 
-class Call<Item> {
-  /** Writes from this ID on do not wait for this range read. */
-  firstPassingId = Number.POSITIVE_INFINITY;
+class Call<Item> implements RunningCall {
+  readonly #order: CallOrder<Item>;
   readonly id: number;
   readonly isWrite: boolean;
-  readonly keys: CallKeys;
-  state: 'waiting' | 'running' | 'finished' = 'running';
-  names: readonly string[] = NONE;
-  ranges: readonly Range[] = NONE;
-  #isSorted = false;
-  /** The neighbors among the pending calls. */
-  previous: Call<Item> | undefined = undefined;
-  next: Call<Item> | undefined = undefined;
-  /** The number of calls that have this one among their `followers`. */
-  blockers = 0;
-  followers: Call<Item>[] | undefined = undefined;
-  waiter: Waiter<Item> | undefined = undefined;
+  readonly change: unknown;
+  keys: CallKeys;
+  item: Item | undefined;
+  /** A `selecting` call waits for the result of {@link Selection.find}. */
+  state: 'waiting' | 'selecting' | 'running' | 'finished' = 'waiting';
+  isBlocked = false;
+  creditMs = 0;
+  visibleUntil = END;
   /** Whether the database was unavailable for this call or, until it starts, for one that it has waited for. */
   sawOutage = false;
+  /** The index among the calls whose keys have not been computed, or -1. */
+  unindexedAt = -1;
+  set = NO_KEYS;
+  index: CallIndex<Call<Item>> | undefined = undefined;
+  entry: IndexEntry<Call<Item>> | undefined = undefined;
+  selection: Selection | undefined = undefined;
+  /** Present from when a selection has replaced its ranges by keys. It has those ranges. */
+  selectionEntry: IndexEntry<Call<Item>> | undefined = undefined;
+  /** Whether {@link Selection.find} has been called, and whether `set` has the selected keys instead of the ranges. */
+  hasSearched = false;
+  hasSelected = false;
+  /** The call that this one waits for, and the calls that wait or have waited for this one. */
+  leader: Call<Item> | undefined = undefined;
+  followers: Call<Item>[] | undefined = undefined;
+  waiter: Waiter | undefined = undefined;
 
-  constructor(id: number, isWrite: boolean, keys: CallKeys) {
+  constructor(order: CallOrder<Item>, id: number, isWrite: boolean, keys: CallKeys, details?: CallDetails<Item>) {
+    this.#order = order;
     this.id = id;
     this.isWrite = isWrite;
     this.keys = keys;
+    this.item = details?.item;
+    this.change = details?.change;
   }
 
-  computeKeys(): void {
-    if (typeof this.keys !== 'function') {
-      this.names = [latin1(this.keys)];
-      return;
-    }
-    const names: string[] = [];
-    const ranges: Range[] = [];
-    for (const key of this.keys()) {
-      if (isBytes(key)) names.push(latin1(key));
-      else ranges.push({ start: latin1(key.start), end: latin1(key.end) || UNBOUNDED });
-    }
-    this.names = names;
-    this.ranges = ranges;
+  noteBlocked(): void {
+    this.#order.block(this);
   }
 
-  follow(earlier: Call<Item> | undefined): void {
-    if (earlier === undefined || earlier === this || earlier.followers?.at(-1) === this) return;
-    (earlier.followers ??= []).push(this);
-    this.blockers++;
-  }
-
-  /** Whether a range of this call conflicts with a key or a range of `other`. */
-  hasRangeOver(other: Call<Item>): boolean {
-    if (this.isWrite || other.isWrite) for (const range of this.ranges) if (other.touches(range)) return true;
-    return false;
-  }
-
-  touches({ start, end }: Range): boolean {
-    for (const range of this.ranges) if (range.start < end && start < range.end) return true;
-    if (!this.#isSorted && this.names.length > 1) this.names = this.names.toSorted();
-    this.#isSorted = true;
-    for (let low = 0, high = this.names.length; low < high; ) {
-      const middle = (low + high) >>> 1;
-      const name = this.names[middle] as string;
-      if (name < start) low = middle + 1;
-      else if (name >= end) high = middle;
-      else return true;
-    }
-    return false;
+  noteSelected(keys: () => readonly Uint8Array[]): void {
+    this.#order.narrow(this, keys);
   }
 
   /** The calls that wait for this one, directly or through other calls. */
   dependents(): Set<Call<Item>> {
     const found = new Set(this.followers);
-    for (const call of found) for (const follower of call.followers ?? NONE) found.add(follower);
+    for (const call of found) for (const follower of call.followers ?? []) found.add(follower);
     return found;
   }
 }
@@ -152,135 +160,134 @@ class Call<Item> {
 export class CallOrder<Item = never> {
   readonly #clock: Clock;
   readonly #timeoutMs: number;
-  readonly #isStrict: boolean;
-  readonly #combiner: Combiner<Item> | undefined;
-  /** The last pending write of each key, and the pending reads that were called after it. */
-  readonly #lastWrites = new TransientMap<string, Call<Item>>();
-  readonly #lastReads = new TransientMap<string, Set<Call<Item>>>();
-  /** The pending calls with ranges for which later calls wait, in call order. */
-  readonly #ranged = new Set<Call<Item>>();
-  #last: Call<Item> | undefined;
-  /** The keys of the calls from this one on have not been computed. They are one write, or any number of reads. */
-  #firstUnlisted: Call<Item> | undefined;
+  readonly #options: OrderOptions<Item>;
+  readonly #reads = new CallIndex<Call<Item>>();
+  readonly #writes = new CallIndex<Call<Item>>();
+  readonly #blockedWrites = new CallIndex<Call<Item>>();
+  /** The ranges of the selections that are in the other indexes with their keys. */
+  readonly #selections = new CallIndex<Call<Item>>();
+  /** The running calls whose keys have not been computed. They are one write, or any number of reads. */
+  readonly #unindexed: Call<Item>[] = [];
+  /** The calls whose followers must look for their conflicts again. */
+  readonly #changed: Call<Item>[] = [];
   #nextId = 0;
-  #writes = 0;
-  #waiting = 0;
+  #pending = 0;
+  #pendingWrites = 0;
+  readonly #waiting = { all: 0, writes: 0, rangeReads: 0 };
 
-  constructor(clock: Clock, timeoutMs: number, { combiner, isStrict = false }: OrderOptions<Item> = {}) {
-    this.#isStrict = isStrict;
+  constructor(clock: Clock, timeoutMs: number, options: OrderOptions<Item> = {}) {
     this.#clock = clock;
     this.#timeoutMs = timeoutMs;
-    this.#combiner = combiner;
+    this.#options = options;
   }
 
   get hasWrites(): boolean {
-    return this.#writes > 0;
+    return this.#pendingWrites > 0;
   }
 
   /** The number of unsettled calls that have not started on their own. */
   get waiting(): number {
-    return this.#waiting;
+    return this.#waiting.all;
   }
 
-  /**
-   * Runs `work` after the earlier calls on its keys. If there are none, it starts before this method returns. A call of one
-   * key that has an `item` may be given to the combiner instead.
-   */
-  run<T>(kind: 'read' | 'write', keys: CallKeys, work: Work<T>, limits?: WaitLimits, item?: Item): Promise<T> {
-    const call = new Call<Item>(this.#nextId++, kind === 'write', keys);
-    this.#enter(call);
-    return call.blockers === 0
-      ? this.#execute(call, work, 0)
-      : (this.#wait(call, work, limits ?? {}, item) as Promise<T>);
+  /** Whether a pending write names the single key `name`, which is a latin1 string. */
+  isBeingWritten(name: string): boolean {
+    this.#indexAll();
+    return this.#writes.callsOf(name).length > 0;
   }
 
-  /**
-   * Starts the reads that wait for a running write of `key`. That write is blocked by an open transaction of this client,
-   * which may itself be waiting for one of the reads.
-   */
-  releaseReads(key: Uint8Array): void {
-    const range = { start: latin1(key), end: `${latin1(key)}\0` };
-    for (let call = this.#last; call !== undefined; call = call.previous) {
-      if (!call.isWrite || call.state !== 'running' || !call.touches(range)) continue;
-      for (const read of call.dependents()) {
-        if (read.isWrite || read.state !== 'waiting') continue;
-        this.#start(read);
-        // The transaction may also be waiting for a write of another key, which is queued behind the read.
-        this.#ranged.delete(read);
-        if (read.names.length > 0) continue;
-        for (const follower of read.followers?.splice(0) ?? NONE) if (this.#unblock(follower)) this.#leave(follower);
-      }
+  /** Runs `work` after the earlier calls that conflict with it. If there are none, it starts before this method returns. */
+  run<T>(
+    kind: 'read' | 'write',
+    keys: CallKeys,
+    work: Work<T>,
+    limits?: WaitLimits,
+    details?: CallDetails<Item>,
+  ): Promise<T> {
+    const call = new Call(this, this.#nextId++, kind === 'write', keys, details);
+    const isAlone = (call.isWrite ? this.#pending : this.#pendingWrites) === 0;
+    if (isAlone) call.unindexedAt = this.#unindexed.push(call) - 1;
+    else {
+      this.#indexAll();
+      this.#computeKeys(call);
     }
+    this.#pending++;
+    if (call.isWrite) this.#pendingWrites++;
+    if (isAlone || this.#conflictOf(call) === undefined) return this.#execute(call, work);
+    return this.#wait(call, work, limits ?? {}) as Promise<T>;
   }
 
   // Conflicts
 
-  #enter(call: Call<Item>): void {
-    if (this.#writes === 0 && (!call.isWrite || this.#last === undefined)) this.#firstUnlisted ??= call;
-    else {
-      call.computeKeys();
-      for (let other = this.#firstUnlisted; other !== undefined; other = other.next) {
-        this.#firstUnlisted = other.next;
-        other.computeKeys();
-        this.#list(other);
-      }
-      this.#list(call);
-    }
-    call.previous = this.#last;
-    if (this.#last !== undefined) this.#last.next = call;
-    this.#last = call;
-    if (call.isWrite) this.#writes++;
-    const blocker = call.blockers === 0 ? this.#rangeConflict(call) : undefined;
-    call.follow(blocker);
-    if (blocker === undefined || call.isWrite || call.ranges.length === 0 || !this.#isInBacklog(blocker)) return;
-    // The handlers of a server that write and list one range would all run one at a time. This read therefore holds back
-    // only the writes that its caller makes before it awaits anything.
-    void Promise.resolve().then(() => (call.firstPassingId = this.#nextId));
+  #conflictOf(call: Call<Item>): Call<Item> | undefined {
+    const { id, set, change } = call;
+    if (!call.isWrite) return this.#writes.findBefore(id, set);
+    return (
+      this.#blockedWrites.findBefore(id, set) ??
+      this.#writes.findBefore(id, set) ??
+      this.#reads.findBefore(id, set) ??
+      (change === undefined
+        ? undefined
+        : this.#selections.findBefore(id, set, ({ selection }) => selection?.isAffectedBy(change) === true))
+    );
   }
 
-  /** Whether many range calls are pending, and `write` waits for one that reads. */
-  #isInBacklog(write: Call<Item>): boolean {
-    if (this.#isStrict || this.#ranged.size <= STRICT_RANGES_MAX) return false;
-    for (const other of this.#ranged) {
-      if (other.id >= write.id) break;
-      if (!other.isWrite && write.id < other.firstPassingId && other.hasRangeOver(write)) return true;
-    }
-    return false;
-  }
-
-  #list(call: Call<Item>): void {
-    if (call.ranges.length > 0) this.#ranged.add(call);
-    for (const name of call.names) {
-      call.follow(this.#lastWrites.get(name));
-      const reads = this.#lastReads.get(name);
-      if (call.isWrite) {
-        this.#lastWrites.set(name, call);
-        if (reads === undefined) continue;
-        for (const read of reads) call.follow(read);
-        this.#lastReads.delete(name);
-      } else if (reads === undefined) this.#lastReads.set(name, new Set<Call<Item>>().add(call));
-      else reads.add(call);
+  #indexAll(): void {
+    for (let call = this.#unindexed.pop(); call !== undefined; call = this.#unindexed.pop()) {
+      call.unindexedAt = -1;
+      this.#computeKeys(call);
     }
   }
 
-  /** Returns the last earlier call that conflicts with `call` through a range of either. */
-  #rangeConflict(call: Call<Item>): Call<Item> | undefined {
-    let found: Call<Item> | undefined;
-    if (call.ranges.length > 0) {
-      found = call.previous;
-      while (found !== undefined && !call.hasRangeOver(found)) found = found.previous;
+  #computeKeys(call: Call<Item>): void {
+    const keys = typeof call.keys === 'function' ? call.keys() : [call.keys];
+    if ('isAffectedBy' in keys) call.selection = keys;
+    call.set = new KeySet('isAffectedBy' in keys ? keys.ranges : keys);
+    this.#reindex(call);
+  }
+
+  /** Puts a call into the index that matches its state. A blocked call keeps only the keys that it is known to write. */
+  #reindex(call: Call<Item>): void {
+    this.#unindex(call);
+    if (call.state === 'finished' || call.isBlocked) {
+      if (call.selectionEntry !== undefined) this.#selections.remove(call.selectionEntry);
+      call.selectionEntry = undefined;
+      if (call.state === 'finished' || !call.isWrite || (call.selection !== undefined && !call.hasSelected)) return;
     }
-    if (found !== undefined || call.names.length === 0 || this.#ranged.size === 0) return found;
-    for (const other of this.#ranged) {
-      if (other.id >= call.id) break;
-      if (call.id < other.firstPassingId && other.hasRangeOver(call)) found = other;
-    }
-    return found;
+    call.index = call.isBlocked ? this.#blockedWrites : call.isWrite ? this.#writes : this.#reads;
+    call.entry = call.index.add(call, call.set);
+  }
+
+  #unindex(call: Call<Item>): void {
+    if (call.entry !== undefined) call.index?.remove(call.entry);
+    call.entry = undefined;
+  }
+
+  /** Implements {@link RunningCall.noteBlocked}. */
+  block(call: Call<Item>): void {
+    if (call.isBlocked || call.state === 'finished') return;
+    this.#indexAll();
+    call.isBlocked = true;
+    this.#reindex(call);
+    probe('a call was blocked while others waited for it', call.followers !== undefined);
+    this.#notifyFollowers(call);
+  }
+
+  /** Implements {@link RunningCall.noteSelected}. */
+  narrow(call: Call<Item>, keys: () => readonly Uint8Array[]): void {
+    if (call.state === 'finished') return;
+    this.#indexAll();
+    if (call.selection === undefined) return;
+    if (!call.hasSelected && !call.isBlocked) call.selectionEntry = this.#selections.add(call, call.set);
+    call.hasSelected = true;
+    call.set = new KeySet(keys());
+    this.#reindex(call);
+    this.#notifyFollowers(call);
   }
 
   // Waiting
 
-  #wait(call: Call<Item>, work: Work<unknown>, { signal, timeoutMs }: WaitLimits, item?: Item): Promise<unknown> {
+  #wait(call: Call<Item>, work: Work<unknown>, { signal, timeoutMs }: WaitLimits): Promise<unknown> {
     const abort = (): void => {
       const message = 'the call was aborted while it waited for an earlier call on the same key';
       this.#cancel(call, new AbortedError(message, { cause: signal?.reason }));
@@ -294,62 +301,123 @@ export class CallOrder<Item = never> {
       signal?.removeEventListener('abort', abort);
     };
     const { promise, resolve, reject } = Promise.withResolvers<() => unknown>();
-    call.state = 'waiting';
-    call.waiter = { resolve, reject, work, item, timeoutMs, stopListening, sinceMs: this.#clock.monotonicMs() };
-    this.#waiting++;
+    const isRangeRead = !call.isWrite && call.set.ranges.length > 0;
+    call.waiter = { resolve, reject, work, timeoutMs, isRangeRead, stopListening, sinceMs: this.#clock.monotonicMs() };
+    this.#countWaiting(call, isRangeRead, 1);
+    if (isRangeRead && this.#hasBacklog()) void Promise.resolve().then(() => this.#stopHolding(call));
     if (signal?.aborted === true) abort();
-    else signal?.addEventListener('abort', abort);
+    else {
+      signal?.addEventListener('abort', abort);
+      this.#advance(call);
+    }
     return promise.then((outcome) => outcome());
   }
 
-  #takeWaiter(call: Call<Item>): Waiter<Item> | undefined {
+  #countWaiting({ isWrite }: Call<Item>, isRangeRead: boolean, change: number): void {
+    this.#waiting.all += change;
+    if (isWrite) this.#waiting.writes += change;
+    if (isRangeRead) this.#waiting.rangeReads += change;
+  }
+
+  #hasBacklog(): boolean {
+    const { writes, rangeReads } = this.#waiting;
+    return this.#options.hasOneCaller !== true && writes > (rangeReads > BACKLOG.rangeReads ? 0 : BACKLOG.writes);
+  }
+
+  /** Lets the writes that are called from now on pass the ranges of a read. */
+  #stopHolding(read: Call<Item>): void {
+    read.visibleUntil = this.#nextId;
+    this.#reindex(read);
+  }
+
+  /** Makes a waiting call follow its next conflict, or starts it if there is none. */
+  #advance(call: Call<Item>): void {
+    const selection = call.hasSearched ? undefined : call.selection;
+    const leader =
+      selection === undefined
+        ? this.#conflictOf(call)
+        : this.#writes.findBefore(call.id, call.set, (write) => selection.isAffectedBy(write.change));
+    if (leader !== undefined) {
+      call.leader = leader;
+      (leader.followers ??= []).push(call);
+      if (leader.isBlocked) this.block(call);
+    } else if (selection !== undefined) void this.#select(call, selection);
+    else if (!this.#combine(call)) this.#start(call);
+  }
+
+  /** Finds the keys of a selection while the earlier calls run. Its work selects again when it is its turn. */
+  async #select(call: Call<Item>, selection: Selection): Promise<void> {
+    call.state = 'selecting';
+    call.hasSearched = true;
+    const keys = await selection.find(call);
+    if (call.state !== 'selecting') return;
+    call.state = 'waiting';
+    // Without keys, the call conflicts on its whole ranges until its work reports them.
+    if (keys !== undefined) this.narrow(call, () => keys);
+    this.#advance(call);
+  }
+
+  #notifyFollowers(leader: Call<Item>): void {
+    // A chain of calls is processed in a loop, and not by recursion.
+    if (leader.followers === undefined || this.#changed.push(leader) > 1) return;
+    for (const changed of this.#changed) {
+      const { followers = [] } = changed;
+      changed.followers = undefined;
+      for (const call of followers) {
+        if (call.leader !== changed || call.state !== 'waiting') continue;
+        call.leader = undefined;
+        call.sawOutage ||= changed.sawOutage;
+        if (!(call.sawOutage && this.#cancelIfOverdue(call))) this.#advance(call);
+      }
+    }
+    this.#changed.length = 0;
+  }
+
+  #takeWaiter(call: Call<Item>): Waiter | undefined {
     const { waiter } = call;
     if (waiter === undefined) return undefined;
     call.waiter = undefined;
-    this.#waiting--;
+    this.#countWaiting(call, waiter.isRangeRead, -1);
     waiter.stopListening();
     return waiter;
   }
 
-  /** A cancelled call keeps its position, so that later calls do not overtake the earlier ones. */
   #cancel(call: Call<Item>, error: ClientError): void {
-    const isSent = call.isWrite && call.state === 'running';
+    // Only a combined call is running while it has a waiter.
+    const isSent = call.state === 'running';
     this.#takeWaiter(call)?.reject(
-      isSent ? new UndeterminedError(`outcome unknown (${error.message})`, { cause: error }) : error,
+      isSent && call.isWrite ? new UndeterminedError(`outcome unknown (${error.message})`, { cause: error }) : error,
     );
-    if (call.state === 'waiting') call.state = 'finished';
+    if (!isSent) this.#finish(call, call.sawOutage);
   }
 
   /** During an outage, queued calls fail together instead of waiting for one timeout each. */
-  #cancelIfOverdue(call: Call<Item>): void {
+  #cancelIfOverdue(call: Call<Item>): boolean {
     const { waiter } = call;
-    if (waiter === undefined || waiter.timeoutMs !== undefined) return;
-    if (this.#clock.monotonicMs() - waiter.sinceMs >= this.#timeoutMs) this.#cancel(call, timedOut(this.#timeoutMs));
-  }
-
-  /** Removes one blocker, and starts the call after the last one. Returns true if the call is ready to leave instead. */
-  #unblock(call: Call<Item>): boolean {
-    if (--call.blockers === 0) call.follow(this.#rangeConflict(call));
-    if (call.blockers > 0) return false;
-    if (call.sawOutage) this.#cancelIfOverdue(call);
-    if (call.state === 'waiting') this.#start(call);
-    return call.state === 'finished';
+    if (waiter === undefined || waiter.timeoutMs !== undefined) return false;
+    if (this.#clock.monotonicMs() - waiter.sinceMs < this.#timeoutMs) return false;
+    this.#cancel(call, timedOut(this.#timeoutMs));
+    return true;
   }
 
   // Running
 
   #start(call: Call<Item>): void {
-    if (call.isWrite && call.followers !== undefined && this.#combine(call)) return;
-    const { work, resolve, sinceMs, timeoutMs } = this.#takeWaiter(call) as Waiter<Item>;
-    const creditMs = call.sawOutage || timeoutMs !== undefined ? 0 : this.#clock.monotonicMs() - sinceMs;
+    const { work, resolve, sinceMs, timeoutMs } = this.#takeWaiter(call) as Waiter;
+    call.creditMs = call.sawOutage || timeoutMs !== undefined ? 0 : this.#clock.monotonicMs() - sinceMs;
     call.state = 'running';
-    resolve(() => this.#execute(call, work, creditMs));
+    if (call.isBlocked) {
+      call.isBlocked = false;
+      this.#reindex(call);
+    }
+    resolve(() => this.#execute(call, work));
   }
 
-  #execute<T>(call: Call<Item>, work: Work<T>, creditMs: number): Promise<T> {
+  #execute<T>(call: Call<Item>, work: Work<T>): Promise<T> {
+    call.state = 'running';
     let result: Promise<T>;
     try {
-      result = work(creditMs);
+      result = work(call);
     } catch (error) {
       result = Promise.reject(error);
     }
@@ -387,86 +455,57 @@ export class CallOrder<Item = never> {
   #finish(call: Call<Item>, sawOutage: boolean): void {
     call.state = 'finished';
     call.sawOutage = sawOutage;
-    if (call.blockers === 0) this.#leave(call);
-  }
-
-  #leave(first: Call<Item>): void {
-    let ready: Call<Item>[] | undefined;
-    for (let call: Call<Item> | undefined = first; call !== undefined; call = ready?.pop()) {
-      this.#remove(call);
-      for (const follower of call.followers ?? NONE) {
-        follower.sawOutage ||= call.sawOutage;
-        if (this.#unblock(follower)) (ready ??= []).push(follower);
-      }
-      call.followers = undefined;
-    }
-  }
-
-  #remove(call: Call<Item>): void {
-    const { previous, next } = call;
-    if (previous !== undefined) previous.next = next;
-    if (next !== undefined) next.previous = previous;
-    else this.#last = previous;
-    // A promoted call would otherwise keep all later ones alive until a full collection.
-    call.previous = call.next = undefined;
-    if (this.#firstUnlisted === call) this.#firstUnlisted = next;
-    if (call.isWrite) this.#writes--;
-    if (call.ranges.length > 0) this.#ranged.delete(call);
-    for (const name of call.names) {
-      if (!call.isWrite) {
-        const reads = this.#lastReads.get(name);
-        if (reads?.delete(call) === true && reads.size === 0) this.#lastReads.delete(name);
-      } else if (this.#lastWrites.get(name) === call) this.#lastWrites.delete(name);
+    call.leader = undefined;
+    this.#pending--;
+    if (call.isWrite) this.#pendingWrites--;
+    if (call.unindexedAt >= 0) {
+      const last = this.#unindexed.pop() as Call<Item>;
+      if (last !== call) this.#unindexed[(last.unindexedAt = call.unindexedAt)] = last;
+    } else {
+      this.#reindex(call);
+      this.#notifyFollowers(call);
     }
   }
 
   // Combining
 
-  /** Yields `first`, and the following calls of its key as long as they wait only for each other and have items. */
-  *#queueFrom(first: Call<Item>): Generator<Call<Item>, void> {
-    yield first;
-    for (let write: Call<Item> | undefined = first; write !== undefined; ) {
-      const followers: readonly Call<Item>[] = write.followers ?? NONE;
-      let reads = 0;
-      write = undefined;
-      for (const call of followers) {
-        if (call.ranges.length > 0) continue;
-        if (call.waiter?.item === undefined || call.blockers !== 1 + (call.isWrite ? reads : 0)) return;
-        if (this.#rangeConflict(call) !== undefined) return;
-        yield call;
-        if (call.isWrite) write = call;
-        else reads++;
-      }
+  /** Yields `first`, and the following calls of its key as long as they have items and wait only for each other. */
+  *#queueFrom(first: Call<Item>, taken: Call<Item>[]): Generator<Item, void> {
+    const key = first.set.keys[0] as string;
+    for (let call: Call<Item> | undefined = first; call?.item !== undefined; ) {
+      if (call.state !== 'waiting' || this.#conflictOf(call) !== undefined) return;
+      taken.push(call);
+      this.#unindex(call);
+      yield call.item;
+      const [write, read] = [this.#writes.callsOf(key)[0], this.#reads.callsOf(key)[0]];
+      call = write === undefined || (read !== undefined && read.id < write.id) ? read : write;
     }
   }
 
   /** Starts a write together with the calls behind it, or returns false. */
   #combine(first: Call<Item>): boolean {
-    const combiner = this.#combiner;
-    if (combiner === undefined || first.waiter?.item === undefined) return false;
-    const itemOf = (call: Call<Item>): Item => call.waiter?.item as Item;
-    const queue = this.#queueFrom(first);
+    const { combiner } = this.#options;
+    if (combiner === undefined || !first.isWrite || first.item === undefined || first.followers === undefined)
+      return false;
     const calls: Call<Item>[] = [];
-    function* items(): Iterable<Item> {
-      for (const call of queue) {
-        calls.push(call);
-        yield itemOf(call);
-      }
-    }
-    calls.length = combiner.count(items());
-    if (calls.length < 2) return false;
-    for (const call of calls) call.state = 'running';
+    const count = combiner.count(this.#queueFrom(first, calls));
+    for (const call of calls.toReversed()) this.#reindex(call);
+    if (count < 2) return false;
+    calls.length = count;
     const nowMs = this.#clock.monotonicMs();
     let latest: Deadline = { deadlineMs: 0, timeoutMs: 0 };
-    for (const { waiter } of calls) {
-      const { sinceMs, timeoutMs } = waiter as Waiter<Item>;
+    for (const call of calls) {
+      call.state = 'running';
+      call.leader = undefined;
+      const { sinceMs, timeoutMs } = call.waiter as Waiter;
       const deadlineMs =
         (first.sawOutage || timeoutMs !== undefined ? sinceMs : nowMs) + Number(timeoutMs ?? this.#timeoutMs);
       if (deadlineMs > latest.deadlineMs) latest = { deadlineMs, timeoutMs: timeoutMs ?? this.#timeoutMs };
     }
-    combiner.send(calls.map(itemOf), latest).then(
+    const items = calls.map(({ item }) => item as Item);
+    combiner.send(items, latest).then(
       (results) => {
-        if (results === undefined) return this.#separate(first, calls);
+        if (results === undefined) return this.#separate(calls);
         for (const [i, call] of calls.entries()) {
           this.#takeWaiter(call)?.resolve(() => results[i]);
           this.#finish(call, false);
@@ -483,13 +522,13 @@ export class CallOrder<Item = never> {
     return true;
   }
 
-  #separate(first: Call<Item>, calls: readonly Call<Item>[]): void {
+  #separate(calls: readonly Call<Item>[]): void {
+    for (const call of calls) call.item = undefined;
     for (const call of calls) {
-      call.state = call.waiter === undefined ? 'finished' : 'waiting';
-      if (call.waiter !== undefined) call.waiter.item = undefined;
+      call.state = 'waiting';
+      if (call.waiter === undefined) this.#finish(call, false);
+      else this.#advance(call);
     }
-    if (first.state === 'waiting') this.#start(first);
-    else this.#leave(first);
   }
 }
 

@@ -12,7 +12,7 @@
 
 import { isLargeRequest } from '@tessera/base';
 import type * as kvrpcpb from '@tessera/proto/kvrpcpb';
-import { InvalidArgumentError } from '../common/errors.ts';
+import { InvalidArgumentError, UndeterminedError } from '../common/errors.ts';
 import type { KeySpace } from '../common/key-space.ts';
 import { checkArgument, checkCall, LIST } from '../common/option-check.ts';
 import { PageEntries } from '../common/page-entries.ts';
@@ -202,15 +202,21 @@ export class RawClient {
     // TiKV before 6.0 reads `ttl`. A `ttls` list with one element applies to all keys.
     const ttls = ttl === 0 ? [] : [ttl];
     const request = (piece: readonly StorePair[]) => ({ pairs: piece, cf, ttl, ttls, forCas });
-    const items = [...latest.values()];
-    const sizeBytes = items.reduce((sum, item) => sum + PAIR.sizeBytes(item), 0);
+    const sizeBytes = [...latest.values()].reduce((sum, item) => sum + PAIR.sizeBytes(item), 0);
     using _ = reserveArguments(this.#router.directStore, sizeBytes);
-    await this.#order.run(
+    // A key that many batches share is combined with its other writes, so that the batches do not run one at a time.
+    const puts = this.#order.hotPairs([...latest.values()]).map(({ key, value }) => {
+      latest.delete(this.#keys.regionKey(key));
+      return this.#single(this.#commands.put, { key, value, cf, ttl, forCas }, key, options, key.length + value.length);
+    });
+    const items = [...latest.values()];
+    const others = this.#order.run(
       'write',
       () => items.map(PAIR.key),
       options,
       (limits) => fanOutWrite(this.#route, this.#commands.batchPut, PAIR, request, items, limits),
     );
+    await allWrites([others, ...puts]);
   }
 
   /** Deletes many keys. It is not atomic, so some may be deleted after a failure. */
@@ -428,4 +434,10 @@ export class RawClient {
     const valueBytes = (request.previousValue?.length ?? 0) + (then.value?.length ?? 0);
     return this.#write(this.#commands.compareAndSwap, request, storeKey, options, valueBytes);
   }
+}
+
+/** Waits for all parts of a write. An unknown outcome of one part takes precedence over the errors of the others. */
+async function allWrites(parts: readonly Promise<unknown>[]): Promise<void> {
+  const errors = (await Promise.allSettled(parts)).flatMap((part) => (part.status === 'rejected' ? [part.reason] : []));
+  if (errors.length > 0) throw errors.find((error) => error instanceof UndeterminedError) ?? errors[0];
 }

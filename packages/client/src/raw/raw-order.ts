@@ -5,10 +5,10 @@
  * RawBatchPut carries all values in order, and a watch reports each. That is impossible for deletes, and in API V2, where the
  * values would share one version. There, each write is combined only with the gets behind it.
  */
-import { copyBytes } from '@tessera/base';
+import { copyBytes, latin1 } from '@tessera/base';
 import type { Clock } from '@tessera/env';
 import * as kvrpcpb from '@tessera/proto/kvrpcpb';
-import { type CallKeys, CallOrder, type Combiner } from '../common/call-order.ts';
+import { type CallKeys, CallOrder, type Combiner, type RunningCall } from '../common/call-order.ts';
 import { OverloadedError, RefusedError } from '../common/errors.ts';
 import type { CallLimits } from '../routing/call.ts';
 import type { Route } from '../routing/fan-out.ts';
@@ -18,6 +18,8 @@ import type { RawCommands } from './raw-commands.ts';
 /** The limits of one combined request. The size is an eighth of the default `raft-entry-max-size`. */
 const COMBINED_CALLS_MAX = 1024; // DRAWN: 2, 3
 const COMBINED_BYTES_MAX = 1024 * 1024; // DRAWN: 200
+/** Each such pair of a batch becomes a call of its own. */
+const HOT_PAIRS_MAX = 16;
 
 /** The request of a get, a put or a delete. Only writes have `forCas`, and only puts have a value. */
 export interface PointRequest {
@@ -46,6 +48,14 @@ export class RawOrder implements Combiner<PointRequest> {
     return this.#order.waiting;
   }
 
+  /** Returns the pairs of a batch that would make the whole batch wait, if they are few enough to be written separately. */
+  hotPairs<Pair extends { readonly key: Uint8Array }>(pairs: readonly Pair[]): readonly Pair[] {
+    if (!this.#order.hasWrites) return [];
+    const hot = pairs.filter(({ key }) => this.#order.isBeingWritten(latin1(key)));
+    const { inFlight, maxInFlight } = this.#route.router;
+    return hot.length <= HOT_PAIRS_MAX && 2 * (inFlight + this.waiting + hot.length) < maxInFlight ? hot : [];
+  }
+
   /** Calls `send` after the earlier calls on the same store keys. A call with a `request` may be combined instead. */
   run<T>(
     kind: 'read' | 'write',
@@ -58,9 +68,9 @@ export class RawOrder implements Combiner<PointRequest> {
     const limits = router.limits(options);
     if (router.inFlight + this.waiting >= router.maxInFlight)
       return Promise.reject(new OverloadedError(router.maxInFlight));
-    const work = (creditMs: number): Promise<T> =>
+    const work = ({ creditMs }: RunningCall): Promise<T> =>
       send(creditMs === 0 ? limits : { ...limits, deadlineMs: limits.deadlineMs + creditMs });
-    return this.#order.run(kind, keys, work, options, request);
+    return this.#order.run(kind, keys, work, options, request && { item: request });
   }
 
   count(queue: Iterable<PointRequest>): number {

@@ -2,6 +2,7 @@
 
 import { isPlain } from '@tessera/base';
 import { tablePrefix } from '@tessera/codec';
+import type { RunningCall } from '../common/call-order.ts';
 import { InvalidArgumentError } from '../common/errors.ts';
 import { CALL_RULES, checkArgument, checkArity, checkCall, LIST, NAME, show } from '../common/option-check.ts';
 import type { CallOptions } from '../routing/router.ts';
@@ -174,15 +175,15 @@ export class Table<C extends Columns, P extends PrimaryKey<C>, O extends ColumnN
     const txn = this.#txn;
     return this.#call(method, optionsOf(method, options, CALL_RULES, USE_WITHIN), async (limits) => {
       if (txn === undefined) {
-        return await this.#inOrder(
-          'read',
+        // Later writes wait only until the read has its timestamp.
+        const [layout, snapshot] = await this.#inOrder(
           () => handles,
+          undefined,
           limits,
-          async () => {
-            const layout = live.leasedLayout ?? (await live.layout(limits));
-            return await read(await client.snapshot(undefined, limits), layout, limits);
-          },
+          async () =>
+            [live.leasedLayout ?? (await live.layout(limits)), await client.snapshot(undefined, limits)] as const,
         );
+        return await read(snapshot, layout, limits);
       }
       // The queue is released as soon as the read has started, so that overlapping reads run concurrently.
       const { result } = await txn.enqueue(async () => ({ result: read(txn, await live.layout(limits), limits) }));
@@ -190,19 +191,21 @@ export class Table<C extends Columns, P extends PrimaryKey<C>, O extends ColumnN
     });
   }
 
-  /** Runs a call after the earlier calls on the same rows. A transaction orders its calls itself. */
+  /**
+   * Runs a call after the earlier calls on the same rows. A transaction orders its calls itself. `change` has the values
+   * that a write assigns, and is undefined for a read.
+   */
   #inOrder<T>(
-    kind: 'read' | 'write',
     handles: () => readonly Uint8Array[],
+    change: readonly Assignments[] | undefined,
     { signal }: CallOptions,
-    call: () => Promise<T>,
+    work: (call?: RunningCall) => Promise<T>,
   ): Promise<T> {
-    if (this.#txn !== undefined) return call();
+    if (this.#txn !== undefined) return work();
     const { live, txn } = this.#context;
-    if (kind === 'write') txn.core.noteStandaloneWrite(`a write to the table ${live.name}`);
-    return txn.core.order.run(kind, () => handles().map((handle) => live.cachedLayout.rowKey(handle)), call, {
-      signal,
-    });
+    if (change !== undefined) txn.core.noteStandaloneWrite(`a write to the table ${live.name}`);
+    const keys = (): Uint8Array[] => handles().map((handle) => live.cachedLayout.rowKey(handle));
+    return txn.core.order.run(change === undefined ? 'read' : 'write', keys, work, { signal }, { change });
   }
 
   /** Reserves the memory of copied values, and of the rows that are encoded from them. Throws OverloadedError. */
@@ -278,10 +281,10 @@ export class Table<C extends Columns, P extends PrimaryKey<C>, O extends ColumnN
     using _ = this.#reserve(rows.sizeBytes);
     const result = await this.#call(method, options, (limits) =>
       this.#inOrder(
-        'write',
         () => rows.knownHandles(),
+        rows.assignments,
         limits,
-        () => rows.write(this.#txn, limits),
+        (call) => rows.write(this.#txn, limits, call),
       ),
     );
     if (names === false) return undefined;
@@ -370,14 +373,15 @@ export class Table<C extends Columns, P extends PrimaryKey<C>, O extends ColumnN
     using _ = assignments && this.#reserve(sizeBytesOf(assignments));
     const result = await this.#call(method, options, (limits) =>
       this.#inOrder(
-        'write',
         () => [handle],
+        assignments === undefined ? [] : [assignments],
         limits,
-        () =>
+        (call) =>
           runWrite(
             context,
             this.#txn,
             limits,
+            call,
             (txn) => writeRows(txn, context.live, changes, timeOf(context, txn), limits),
             (txn) => ({
               writes: () => [context.live.cachedLayout.rowKey(handle)],

@@ -69,9 +69,15 @@ export interface CommitPlan {
   /** Returns the maximum commit timestamp that is currently allowed, or 0 if there is no limit. */
   readonly commitLimit: (() => Promise<bigint>) | undefined;
   /** Rejects if a serializable transaction must not commit at this timestamp. It requires a two-phase commit. */
-  readonly validate: ((commitTs: bigint) => Promise<void>) | undefined;
+  readonly validate: ((commitTs: bigint, lockTs: bigint) => Promise<void>) | undefined;
   readonly extra: ContextExtra | undefined;
   readonly heartbeat: Heartbeat;
+  readonly supervisor: { noteBlocked(): void } | undefined;
+  /** The supervisor sets this. Without it, the commit waits for every lock. */
+  rivalry: Rivalry | undefined;
+}
+
+interface Rivalry {
   /** The turn in which the transaction runs (`turns.ts`). */
   readonly turn: Turn | undefined;
   /** Whether the commit fails instead of waiting when another client has its turn on a key. */
@@ -183,7 +189,7 @@ export class Committer {
     if (validate === undefined) return;
     // The TTL stays short, because readers wait for it if this process crashes.
     heartbeat.start(primary, SHORTEST_TTL_MS);
-    await validate(commitTs);
+    await validate(commitTs, this.#plan.startTs);
   }
 
   /** Enforces the commit limit in a two-phase commit. When the stores choose the timestamp, they enforce it. */
@@ -269,7 +275,7 @@ export class Committer {
     limits: OperationLimits,
   ): Promise<Prewritten | Moved> {
     const { router, commands, resolver, keys } = this.#context;
-    const ticket = this.#plan.turn?.ticket;
+    const ticket = this.#plan.rivalry?.turn?.ticket;
     const notice = ticket?.notice;
     // The prewrite directly follows this request, so that hardly any other writer can come between them.
     if (notice !== undefined && items.some(({ key }) => equalBytes(key, notice))) ticket?.withdrawNotice();
@@ -280,12 +286,10 @@ export class Committer {
       const output = await router.run(commands.prewrite, request, place, limits);
       if (!(output instanceof Locked)) return output;
       if (await this.#clearNotice(output.locks)) continue;
-      for (const { key, startTs } of output.locks) {
-        if (this.#context.lockHolders.has(startTs)) this.#context.core.order.releaseReads(keys.userKey(key));
-      }
       const [lock] = output.locks as [Lock];
       const waitMs = await resolver.resolve(output.locks, this.#operation);
       const late = (): ClientError => new KeyLockedError('commit', keys.userKey(lock.key), lock.startTs);
+      if (waitMs > 0 && this.#operation.isBlockedBy(output.locks)) this.#plan.supervisor?.noteBlocked();
       if (waitMs > 0) await this.#operation.pause('txnLock', 'a key is locked', late, waitMs);
       else await this.#operation.pause('txnLockGone', 'blocked by a lock', late);
     }
@@ -296,7 +300,8 @@ export class Committer {
    * turn, and is removed. To any other, the transaction gives way if it can.
    */
   async #clearNotice(locks: readonly Lock[]): Promise<boolean> {
-    const { turn, mayGiveWay, startTs } = this.#plan;
+    const { startTs, rivalry } = this.#plan;
+    const { turn, mayGiveWay = false } = rivalry ?? {};
     for (const lock of locks) {
       const key = contendedKeyOf(lock);
       if (key === undefined) continue;

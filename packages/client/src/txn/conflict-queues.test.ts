@@ -4,7 +4,7 @@ import { fromUtf8, Prng, utf8 } from '@tessera/base';
 import { sleep } from '@tessera/env';
 import { ManualClock } from '@tessera/env/memory';
 import { TestCluster } from '../testing/test-cluster.ts';
-import { ConflictQueues, type Contender } from './conflict-queues.ts';
+import { ConflictQueues, type QueueMember } from './conflict-queues.ts';
 
 const settle = async (): Promise<void> => {
   for (let i = 0; i < 10; i++) await undefined;
@@ -13,11 +13,11 @@ const settle = async (): Promise<void> => {
 test('conflict queues: transactions that lost on a key retry one at a time, oldest first', async () => {
   const clock = new ManualClock(0);
   const queues = new ConflictQueues(clock);
-  const contenders = Array.from({ length: 4 }, () => queues.contender());
+  const members = Array.from({ length: 4 }, () => queues.newMember());
   const order: number[] = [];
   const ask = (at: number, key = 'k'): void => {
-    const contender = contenders[at] as Contender;
-    void contender.waitForSlice(contender.lose(utf8(key)), undefined).then(() => order.push(at));
+    const member = members[at] as QueueMember;
+    void member.waitForSlice(member.lose(utf8(key)), undefined).then(() => order.push(at));
   };
   for (const at of [2, 3, 1]) ask(at);
   await settle();
@@ -33,17 +33,17 @@ test('conflict queues: transactions that lost on a key retry one at a time, olde
   await settle();
   assert.deepEqual(order, [2, 0, 1, 2], 'work that takes long holds nobody up');
   assert.deepEqual(queues.contended([{ key: utf8('k') }]), { key: utf8('k'), isPrefix: false });
-  contenders[1]?.end();
-  contenders[2]?.end();
+  members[1]?.end();
+  members[2]?.end();
   await settle();
   assert.deepEqual(order, [2, 0, 1, 2, 3]);
-  for (const contender of contenders) contender.end();
+  for (const member of members) member.end();
   assert.equal(queues.isEmpty, true);
 });
 
 test('conflict queues: an aborted waiter leaves the queue', async () => {
   const queues = new ConflictQueues(new ManualClock(0));
-  const [first, second, third] = [queues.contender(), queues.contender(), queues.contender()];
+  const [first, second, third] = [queues.newMember(), queues.newMember(), queues.newMember()];
   const claim = { key: utf8('k'), isPrefix: false };
   await first.waitForSlice(claim, undefined);
   const aborting = new AbortController();
@@ -85,7 +85,7 @@ test('client.transaction: optimistic and pessimistic writers of one key are serv
 
 test('conflict queues: a transaction that lost on several keys queues on their common prefix', async () => {
   const queues = new ConflictQueues(new ManualClock(0));
-  const [unlucky, other] = [queues.contender(), queues.contender()];
+  const [unlucky, other] = [queues.newMember(), queues.newMember()];
   assert.deepEqual(unlucky.lose(utf8('job/17')), { key: utf8('job/17'), isPrefix: false });
   assert.deepEqual(unlucky.lose(utf8('job/18')), { key: utf8('job/18'), isPrefix: false });
   const range = unlucky.lose(utf8('job/19'));

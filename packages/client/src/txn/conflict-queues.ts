@@ -39,16 +39,16 @@ interface Written {
   readonly key: Uint8Array;
 }
 
-/** One call of `client.transaction`, across all its attempts. */
-export class Contender {
+/** The position of one call of `client.transaction` in the queues, across all its attempts. */
+export class QueueMember {
   readonly #queues: ConflictQueues;
   /** The position in the order of first attempts. */
   readonly sequence: number;
   /** The queues in which it is waiting or running. */
   queues: readonly Queue[] = [];
-  /** Ends the time slice of a running contender. */
+  /** Ends the time slice of a running member. */
   timer: Timer | undefined;
-  /** How many times this contender has reached the head of a queue. */
+  /** How many times this member has reached the head of a queue. */
   slices = 0;
   sliceMs = SLICE_MS;
   /** The backoff at the start of its next time slice, which does not count against the slice. */
@@ -57,7 +57,7 @@ export class Contender {
   /** The common prefix of all keys on which it lost. */
   #lost: Uint8Array | undefined;
   #lostSeveral = false;
-  /** Wakes the contender. It is undefined while the contender is not waiting. */
+  /** Wakes the member. It is undefined while the member is not waiting. */
   go: (() => void) | undefined;
 
   constructor(queues: ConflictQueues, sequence: number) {
@@ -85,7 +85,7 @@ export class Contender {
   }
 
   /**
-   * Resolves when the contender is first in the queues of `claim` and of the store keys that it has `written`. Rejects
+   * Resolves when the member is first in the queues of `claim` and of the store keys that it has `written`. Rejects
    * with the signal's reason if `signal` aborts.
    */
   async waitForSlice(claim: Claim, signal: AbortSignal | undefined, written: Iterable<Written> = []): Promise<void> {
@@ -111,12 +111,12 @@ export class Contender {
 }
 
 interface Queue {
-  /** The claim widens when a contender queues on a shorter prefix. */
+  /** The claim widens when a member queues on a shorter prefix. */
   claim: Claim;
   /** Sorted by `sequence`. */
-  readonly waiting: Contender[];
-  /** The contenders that have been allowed to run. Those whose time slice has ended no longer block the queue. */
-  readonly running: Set<Contender>;
+  readonly waiting: QueueMember[];
+  /** The members that have been allowed to run. Those whose time slice has ended no longer block the queue. */
+  readonly running: Set<QueueMember>;
 }
 
 export class ConflictQueues {
@@ -133,8 +133,8 @@ export class ConflictQueues {
     this.#clock = clock;
   }
 
-  contender(): Contender {
-    return new Contender(this, this.#sequence++);
+  newMember(): QueueMember {
+    return new QueueMember(this, this.#sequence++);
   }
 
   /** HOT: records that a transaction of this client is about to commit. */
@@ -152,23 +152,26 @@ export class ConflictQueues {
     return this.#queues.size === 0 && this.#ranges.size === 0;
   }
 
-  /** Returns a claim that other transactions queue on and that covers one of the `written` store keys. */
+  /**
+   * Returns a claim that covers one of the `written` store keys, and for which another transaction is running. One that
+   * still waits for its other keys has no snapshot yet, so a write cannot harm it.
+   */
   contended(written: Iterable<Written>): Claim | undefined {
     for (const { key } of written) {
       const queue = this.#find({ key, isPrefix: false });
-      if (queue !== undefined) return queue.claim;
+      if (queue !== undefined && queue.running.size > 0) return queue.claim;
     }
     return undefined;
   }
 
-  enter(contender: Contender, claims: readonly Claim[], go: () => void): void {
-    const left = this.#remove(contender);
-    contender.queues = [...new Set(claims.map((claim) => this.#find(claim) ?? this.#open(claim)))];
-    contender.go = go;
-    for (const { waiting } of contender.queues) {
-      waiting.splice(waiting.findLastIndex(({ sequence }) => sequence < contender.sequence) + 1, 0, contender);
+  enter(member: QueueMember, claims: readonly Claim[], go: () => void): void {
+    const left = this.#remove(member);
+    member.queues = [...new Set(claims.map((claim) => this.#find(claim) ?? this.#open(claim)))];
+    member.go = go;
+    for (const { waiting } of member.queues) {
+      waiting.splice(waiting.findLastIndex(({ sequence }) => sequence < member.sequence) + 1, 0, member);
     }
-    this.#advance([...contender.queues, ...left]);
+    this.#advance([...member.queues, ...left]);
   }
 
   #find({ key, isPrefix }: Claim): Queue | undefined {
@@ -188,24 +191,24 @@ export class ConflictQueues {
     return queue;
   }
 
-  leave(contender: Contender): void {
-    if (contender.queues.length > 0) this.#advance(this.#remove(contender));
+  leave(member: QueueMember): void {
+    if (member.queues.length > 0) this.#advance(this.#remove(member));
   }
 
-  /** Returns the queues that the contender was in. */
-  #remove(contender: Contender): readonly Queue[] {
-    const { queues } = contender;
-    contender.timer?.cancel();
-    contender.timer = undefined;
-    contender.queues = [];
-    contender.go = undefined;
+  /** Returns the queues that the member was in. */
+  #remove(member: QueueMember): readonly Queue[] {
+    const { queues } = member;
+    member.timer?.cancel();
+    member.timer = undefined;
+    member.queues = [];
+    member.go = undefined;
     for (const { waiting, running } of queues) {
-      if (!running.delete(contender)) waiting.splice(waiting.indexOf(contender), 1);
+      if (!running.delete(member)) waiting.splice(waiting.indexOf(member), 1);
     }
     return queues;
   }
 
-  /** Starts each first contender of these queues that nothing blocks, and deletes the queues that are empty. */
+  /** Starts each first member of these queues that nothing blocks, and deletes the queues that are empty. */
   #advance(queues: readonly Queue[]): void {
     for (const queue of queues) {
       const [first] = queue.waiting;
@@ -218,14 +221,14 @@ export class ConflictQueues {
     }
   }
 
-  #start(contender: Contender): void {
-    const { queues, go } = contender;
-    for (const { waiting, running } of queues) running.add(waiting.shift() as Contender);
-    contender.timer = this.#clock.setTimer(contender.backoffMs + contender.sliceMs, () => {
-      contender.timer = undefined;
+  #start(member: QueueMember): void {
+    const { queues, go } = member;
+    for (const { waiting, running } of queues) running.add(waiting.shift() as QueueMember);
+    member.timer = this.#clock.setTimer(member.backoffMs + member.sliceMs, () => {
+      member.timer = undefined;
       this.#advance(queues);
     });
-    contender.go = undefined;
+    member.go = undefined;
     go?.();
   }
 }

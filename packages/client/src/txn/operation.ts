@@ -11,6 +11,8 @@ export class Operation {
   readonly limits: OperationLimits;
   readonly #env: Pick<Env, 'clock' | 'random'>;
   readonly #router: Router;
+  /** The start timestamps of the transactions whose locks this operation has last waited for. */
+  #awaited: readonly bigint[] | undefined;
 
   constructor(env: Pick<Env, 'clock' | 'random'>, router: Router, name: string, limits: OperationLimits) {
     this.#env = env;
@@ -31,6 +33,16 @@ export class Operation {
 
   get leftMs(): number {
     return this.limits.deadlineMs - this.#env.clock.monotonicMs();
+  }
+
+  /**
+   * Records a wait for `locks`, and returns whether it may be long. The first wait for a commit in progress is not: that is
+   * usually an earlier call of the same program, whose secondary locks are about to disappear.
+   */
+  isBlockedBy(locks: readonly { readonly startTs: bigint; readonly isPessimistic: boolean }[]): boolean {
+    const awaited = new Set(this.#awaited);
+    this.#awaited = locks.map(({ startTs }) => startTs);
+    return locks.some(({ startTs, isPessimistic }) => isPessimistic || awaited.has(startTs));
   }
 
   /**

@@ -22,6 +22,7 @@ import { type CallTarget, type ContextExtra, MOVED, type Moved } from '../routin
 import { KEY, keyedFanOut, runPieces, type StoreRange } from '../routing/fan-out.ts';
 import { sortedDistinct } from '../routing/key-arguments.ts';
 import type { CallOptions } from '../routing/router.ts';
+import type { Reservable } from './footprint.ts';
 import { type Lock, Locked, turnTaken } from './key-errors.ts';
 import { unlockKeys } from './lock-resolver.ts';
 import { MUTATION, type Mutation } from './mutations.ts';
@@ -44,12 +45,6 @@ const NO_WAIT = -1;
 const SCANNED_KEYS_MAX = 100_000; // DRAWN: 3
 /** Keeps the turnstile distinct from that of the first key, on which the same transaction may have a turn. */
 const TOPIC_SUFFIX = Uint8Array.of(0x00, 0xfe);
-
-/** The store keys and ranges in which a change makes a transaction's commit fail. */
-export interface Footprint {
-  readonly keys: readonly Uint8Array[];
-  readonly ranges: readonly StoreRange[];
-}
 
 /** What {@link KeyReservation.claim} needs to know about the attempt. */
 export interface Claimant {
@@ -77,18 +72,18 @@ export class KeyReservation {
   /** Reserves as many keys as it can for an attempt of about `attemptMs`. Returns undefined if it has no ticket. */
   static async take(
     context: TxnContext,
-    footprint: Footprint,
+    reservable: Reservable,
     attemptMs: number,
     { signal, timeoutMs }: CallOptions,
   ): Promise<KeyReservation | undefined> {
     const holdMs = Math.ceil(Math.min(Math.max(HOLD_MS_MIN, HOLD_FACTOR * attemptMs), HOLD_MS_MAX));
-    const firstKey = footprint.keys.reduce((a, b) => (compareBytes(a, b) <= 0 ? a : b));
+    const firstKey = reservable.keys.reduce((a, b) => (compareBytes(a, b) <= 0 ? a : b));
     const reservation = new KeyReservation(context, firstKey, holdMs);
     if ((await reservation.#ticket.grantedWithin(timeoutMs, signal)) === undefined) return undefined;
     reservation.#ttlMs += context.core.clock.ageMs(reservation.lockTs);
     const operation = context.operation('reserve', { timeoutMs: Math.ceil(holdMs / 2), ...(signal && { signal }) });
     await reservation
-      .#reserve(footprint, operation)
+      .#reserve(reservable, operation)
       .catch((error: unknown) => reportUnexpected(context.env.log, error, TesseraError));
     return reservation;
   }
@@ -98,7 +93,7 @@ export class KeyReservation {
     return this.#ticket.startTs;
   }
 
-  async #reserve({ keys, ranges }: Footprint, operation: Operation): Promise<void> {
+  async #reserve({ keys, ranges }: Reservable, operation: Operation): Promise<void> {
     this.#keys = sortedDistinct([...keys, ...(await this.#keysIn(ranges, operation))]);
     const fanOut = keyedFanOut(this.#context.route, 'reserve', KEY, (items, place, limits) =>
       this.#reservePiece(items, place, operation.with(limits)),

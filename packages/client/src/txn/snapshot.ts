@@ -35,10 +35,11 @@ import { CALL_OPTIONS, type ReadOptions, TXN_SCAN_OPTIONS, type TxnScanOptions }
 /** The limit of lock marks per request. Marks are only an optimization, so the oldest ones are dropped. */
 const MAX_MARKS = 256; // DRAWN: 8
 
-/** What a serializable transaction changes in its snapshots. */
+/** What a transaction changes in its snapshots. */
 interface SnapshotHooks {
-  /** Records every read. */
-  readonly reads?: ReadSet;
+  /** Records every read of a serializable transaction. */
+  readonly reads?: ReadSet | undefined;
+  readonly supervisor?: { noteBlocked(): void } | undefined;
   /** Replaces the client's handling of blocking locks. */
   readonly resolver?: Pick<LockResolver, 'makeWay'>;
 }
@@ -302,6 +303,7 @@ export class Snapshot implements ReadMarks {
     const [lock] = locks as [Lock];
     const late = (): ClientError =>
       new KeyLockedError(operation.name, this.#context.keys.userKey(lock.key), lock.startTs);
+    if (waitMs > 0 && operation.isBlockedBy(locks)) this.#hooks?.supervisor?.noteBlocked();
     if (waitMs > 0) await operation.pause('txnLockFast', 'a key is locked', late, waitMs);
     else await operation.pause('txnLockGone', 'blocked by a lock', late);
   }

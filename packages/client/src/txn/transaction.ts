@@ -8,7 +8,7 @@
  * nor rolled back keeps its locks until its client is closed.
  */
 
-import { copyBytes, equalBytes, fromLatin1, latin1, prefixEnd } from '@tessera/base';
+import { copyBytes, latin1, prefixEnd } from '@tessera/base';
 import { type CallKeys, CallOrder } from '../common/call-order.ts';
 import { InvalidArgumentError, UndeterminedError } from '../common/errors.ts';
 import { checkArgument, checkCall, LIST } from '../common/option-check.ts';
@@ -25,10 +25,7 @@ import { type HeldLock, leavesLock, type Mutation, mutationsOf } from './mutatio
 import type { Operation } from './operation.ts';
 import { type LockWish, PessimisticLocks } from './pessimistic-locks.ts';
 import { ReadSet } from './read-set.ts';
-import type { Footprint, KeyReservation } from './reservation.ts';
 import { Snapshot } from './snapshot.ts';
-import type { TurnShare } from './turn-share.ts';
-import type { Turn } from './turns.ts';
 import type { TxnContext } from './txn-context.ts';
 import { AlreadyExistsError, ReadConflictError, TransactionEndedError } from './txn-errors.ts';
 import {
@@ -67,6 +64,13 @@ export interface ReadView {
   readonly options: ReadOptions;
 }
 
+/** Observes the waits of a transaction, and may change how it commits. */
+export interface Supervisor {
+  /** Called when the transaction waits for the lock of another one. */
+  noteBlocked(): void;
+  prepareCommit(plan: CommitPlan, operation: Operation): CommitPlan | Promise<CommitPlan>;
+}
+
 /** The purpose of a lock request. */
 interface LockPurpose {
   readonly returnValues?: boolean;
@@ -84,6 +88,8 @@ export class Transaction {
   readonly startTs: bigint;
   /** If true, writes lock their keys immediately and wait for other locks. Otherwise `commit` detects conflicts. */
   readonly isPessimistic: boolean;
+  /** @internal Present if `client.transaction` runs this transaction. */
+  readonly supervisor: Supervisor | undefined;
   readonly #context: TxnContext;
   readonly #options: BeginOptions;
   readonly #limits: CallOptions | undefined;
@@ -93,7 +99,7 @@ export class Transaction {
   /** Present if the transaction is serializable. */
   readonly #reads: ReadSet | undefined;
   readonly #buffer: WriteBuffer;
-  #heartbeat: Heartbeat;
+  readonly #heartbeat: Heartbeat;
   readonly #locks: PessimisticLocks;
   #commitLimits: Map<object, () => Promise<bigint>> | undefined;
   /** Calls that the commit waits for: those that take locks and then write, and queued ones. */
@@ -105,14 +111,11 @@ export class Transaction {
   /** Orders the calls of a pessimistic transaction, whose writes reach the buffer only when they have their locks. */
   #order: CallOrder | undefined;
   #state: TransactionState = 'active';
-  #turn: Turn | undefined;
-  #reservation: KeyReservation | undefined;
-  #mayGiveWay = false;
-  #topic: Uint8Array | undefined;
 
   /** Use `client.begin`. */
-  constructor(context: TxnContext, startTs: bigint, options: BeginOptions) {
+  constructor(context: TxnContext, startTs: bigint, options: BeginOptions, supervisor?: Supervisor) {
     this.#context = context;
+    this.supervisor = supervisor;
     this.startTs = startTs;
     this.isPessimistic = options.pessimistic ?? false;
     this.#options = options;
@@ -123,7 +126,7 @@ export class Transaction {
     const maxBytes = options.maxTxnBytes ?? DEFAULT_MAX_BYTES;
     const reads = options.isolation === 'serializable' ? new ReadSet(maxBytes) : undefined;
     this.#reads = reads;
-    this.#snapshot = new Snapshot(context, startTs, this.#extra, readingOf(options), reads && { reads });
+    this.#snapshot = new Snapshot(context, startTs, this.#extra, readingOf(options), { reads, supervisor });
     this.#buffer = new WriteBuffer(maxBytes);
     this.#heartbeat = new Heartbeat(context, startTs);
     this.#locks = new PessimisticLocks(context, startTs, this.#extra, this.#heartbeat, options.lockTtlMs);
@@ -162,53 +165,9 @@ export class Transaction {
     this.#buffer.clear();
   }
 
-  // Turns (`turns.ts`)
-
-  /** @internal Sets the turn and reservation of this attempt, and whether it is retried if another client has the turn. */
-  takePart(turn: Turn | undefined, reservation: KeyReservation | undefined, mayGiveWay: boolean): void {
-    this.#turn = turn;
-    this.#reservation = reservation;
-    if (reservation !== undefined) this.#context.lockHolders.add(reservation.lockTs);
-    this.#mayGiveWay = mayGiveWay;
-  }
-
-  /** @internal Names what this transaction contends for, if its rivals lose on other keys each time. */
-  contendFor(topic: Uint8Array): TurnShare | undefined {
-    this.#topic ??= this.#context.keys.storeKey(topic);
-    return this.#turn?.share;
-  }
-
-  /** @internal The store key that was passed to {@link contendFor}. */
-  get explicitTopic(): Uint8Array | undefined {
-    return this.#topic;
-  }
-
-  /** @internal Whether the commit has nothing to write or check. */
-  get isReadOnly(): boolean {
-    return this.#buffer.size === 0 && this.#locks.held.size === 0;
-  }
-
-  /** @internal Whether the transaction can lose a conflict on one of its topics. */
-  get hasTopics(): boolean {
-    return (this.#topic !== undefined || (this.#reads?.hasRanges ?? false)) && !this.isReadOnly;
-  }
-
-  /** @internal The explicit topic, or else the start of each range that a serializable transaction has read. */
-  topics(): readonly Uint8Array[] {
-    return this.#topic === undefined ? (this.#reads?.allRanges().map(({ start }) => start) ?? []) : [this.#topic];
-  }
-
-  /** @internal Whether a change of this store key would make the commit fail, or it is one of the topics. */
-  involves(key: Uint8Array): boolean {
-    const name = latin1(key);
-    if (this.#buffer.named(name) !== undefined || this.#locks.held.has(name)) return true;
-    return this.#reads?.keys.has(name) === true || this.topics().some((topic) => equalBytes(topic, key));
-  }
-
-  /** @internal What this transaction has written, locked or, if it is serializable, read. */
-  footprint(): Footprint {
-    const names = new Set([...this.#buffer.names(), ...this.#locks.held.keys(), ...(this.#reads?.keys ?? [])]);
-    return { keys: Array.from(names, (name) => fromLatin1(name)), ranges: this.#reads?.allRanges() ?? [] };
+  /** @internal What the transaction has written, locked and, if it is serializable, read. */
+  get accesses(): { writes: WriteBuffer; locks: ReadonlyMap<string, HeldLock>; reads: ReadSet | undefined } {
+    return { writes: this.#buffer, locks: this.#locks.held, reads: this.#reads };
   }
 
   // Reads
@@ -515,16 +474,20 @@ export class Transaction {
       onePc,
       causalConsistency: causalConsistency && !this.#locks.isAheadOfOracle,
       commitLimit: this.#commitLimits === undefined ? undefined : () => this.#commitLimit(),
-      validate: reads && ((commitTs: bigint) => this.#validate(reads, commitTs, mutations, options)),
+      validate: reads && ((commitTs, lockTs) => this.#validate(reads, { commitTs, lockTs }, mutations, options)),
       extra: this.#extra,
       heartbeat: this.#heartbeat,
-      turn: this.#turn,
-      mayGiveWay: this.#mayGiveWay,
+      supervisor: this.supervisor,
+      rivalry: undefined,
     };
     try {
-      const reservation = this.#reservation;
-      const final = reservation === undefined ? plan : await this.#claim(reservation, plan, options);
-      const commitTs = await new Committer(this.#context, final, this.#operation('commit', options)).run();
+      const operation = this.#operation('commit', options);
+      const prepared = this.supervisor?.prepareCommit(plan, operation) ?? plan;
+      const commitTs = await new Committer(
+        this.#context,
+        'then' in prepared ? await prepared : prepared,
+        operation,
+      ).run();
       this.#end('committed');
       return commitTs === 0n ? this.startTs : commitTs;
     } catch (error) {
@@ -533,17 +496,9 @@ export class Transaction {
     }
   }
 
-  /** Converts an optimistic commit to a pessimistic one of the reservation's transaction. */
-  async #claim(reservation: KeyReservation, plan: CommitPlan, options: CallOptions): Promise<CommitPlan> {
-    const mutations = await reservation.claim(plan.mutations, plan, this.#operation('commit', options));
-    const { lockTs } = reservation;
-    this.#heartbeat = new Heartbeat(this.#context, lockTs);
-    return { ...plan, startTs: lockTs, forUpdateTs: this.startTs, mutations, heartbeat: this.#heartbeat };
-  }
-
   async #validate(
     reads: ReadSet,
-    commitTs: bigint,
+    { commitTs, lockTs }: { readonly commitTs: bigint; readonly lockTs: bigint },
     mutations: readonly Mutation[],
     options: CallOptions,
   ): Promise<void> {
@@ -554,7 +509,7 @@ export class Transaction {
     const validation = {
       reads,
       startTs: this.startTs,
-      lockTs: this.#reservation?.lockTs ?? this.startTs,
+      lockTs,
       commitTs,
       checked,
       extra: this.#extra,
@@ -606,8 +561,6 @@ export class Transaction {
   #end(state: TransactionState): void {
     this.#state = state;
     this.#hold[Symbol.dispose]();
-    if (this.#order !== undefined) this.#context.lockHolders.delete(this.startTs);
-    if (this.#reservation !== undefined) this.#context.lockHolders.delete(this.#reservation.lockTs);
     this.#heartbeat.stop();
   }
 
@@ -655,12 +608,8 @@ export class Transaction {
   /** In a pessimistic transaction, runs `work` after the earlier calls on `keys`. The commit waits for it. */
   #inOrder<T>(kind: 'read' | 'write', keys: CallKeys, options: CallOptions, work: () => Promise<T>): Promise<T> {
     if (!this.isPessimistic) return work();
-    const { env, router, lockHolders } = this.#context;
-    if (this.#order === undefined) {
-      this.#check();
-      this.#order = new CallOrder(env.clock, router.limits({}).timeoutMs, { isStrict: true });
-      lockHolders.add(this.startTs);
-    }
+    const { env, router } = this.#context;
+    this.#order ??= new CallOrder(env.clock, router.limits({}).timeoutMs, { hasOneCaller: true });
     const checked = (): Promise<T> => {
       this.#check();
       return work();

@@ -43,8 +43,6 @@ export class TxnContext {
   readonly conflicts: ConflictQueues;
   readonly turns: Turns;
   readonly holders = new Holders();
-  /** The lock timestamps of this client's open transactions that hold locks while the application's code runs. */
-  readonly lockHolders: Set<bigint> = new Set();
   /** The keyspace ID in API V2, otherwise undefined. */
   readonly keyspaceId: number | undefined;
   /** If this is the only client, transactions that began before this timestamp are dead. Otherwise it is 0n. */

@@ -150,6 +150,7 @@ export const BEGIN_OPTIONS = new OptionCheck<
       maxAttempts?: number;
       expectedKey?: Uint8Array;
       sharesTurns?: boolean;
+      call?: unknown;
       serializable?: never;
     }
 >({
@@ -164,5 +165,6 @@ export const BEGIN_OPTIONS = new OptionCheck<
   maxAttempts: true,
   expectedKey: true,
   sharesTurns: true,
+  call: true,
   serializable: USE_ISOLATION,
 });

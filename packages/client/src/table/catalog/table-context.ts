@@ -1,4 +1,5 @@
 /** The state that all handles and queries of one open table share. */
+import type { RunningCall } from '../../common/call-order.ts';
 import type { CallOptions } from '../../routing/router.ts';
 import type { Forecast } from '../../txn/call-queue.ts';
 import type { ReadView, Transaction } from '../../txn/transaction.ts';
@@ -58,15 +59,16 @@ export async function openSource(
   return new RowSource(context.txn, layout, indexes, view, nowMs);
 }
 
-/** Runs a write in `txn` after its earlier calls, or else in a transaction of its own, which is retried. */
+/** Runs a write in `txn` after its earlier calls, or else in a transaction of its own, which is retried and belongs to `call`. */
 export function runWrite<T>(
   context: TableContext,
   txn: Transaction | undefined,
   options: CallOptions,
+  call: RunningCall | undefined,
   write: (txn: Transaction) => Promise<T>,
   forecast?: (txn: Transaction) => Forecast,
 ): Promise<T> {
   return txn === undefined
-    ? context.client.transaction(write, options)
+    ? context.client.transaction(write, { ...options, call })
     : txn.enqueue(() => write(txn), forecast?.(txn));
 }

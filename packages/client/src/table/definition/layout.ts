@@ -26,7 +26,7 @@ import { orderedInt, readOrderedInt, revisitPrefix, rowPrefix } from './table-ke
 /** The values of a row, in column order. */
 export type Values = readonly (Value | null)[];
 
-class Increment {
+export class Increment {
   readonly amount: Value;
 
   constructor(amount: Value) {

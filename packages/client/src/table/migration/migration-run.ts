@@ -10,6 +10,7 @@ import { isInCallbackOf, runCallback } from '../../common/callback-context.ts';
 import { AbortedError, ClosedError, DeadlineExceededError, InvalidArgumentError } from '../../common/errors.ts';
 import { warnOnce } from '../../common/option-check.ts';
 import { observeReads } from '../../common/read-observer.ts';
+import { Footprint } from '../../txn/footprint.ts';
 import type { RunOptions } from '../../txn/run-transaction.ts';
 import type { Transaction } from '../../txn/transaction.ts';
 import type { TxnContext } from '../../txn/txn-context.ts';
@@ -551,7 +552,7 @@ export class MigrationRun<Tx> {
     return this.#advanceWith(transact, async (txn, tx) => {
       const changes = await effect(txn, tx);
       await this.#settle(txn, tx);
-      for (const key of txn.footprint().keys) this.#writes.add(context.keys.userKey(key));
+      for (const key of new Footprint(txn, undefined).reservable().keys) this.#writes.add(context.keys.userKey(key));
       await this.#checkOrder(step);
       return { ...changes, touched: this.#touched };
     });

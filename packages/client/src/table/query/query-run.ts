@@ -53,7 +53,7 @@ export class QueryRun {
   static open(parts: QueryParts, options: CallOptions): Promise<QueryRun> {
     const { txn } = parts;
     return txn === undefined
-      ? inCallOrder('read', parts, options, () => QueryRun.#capture(parts, txn, options))
+      ? inCallOrder(parts, undefined, options, () => QueryRun.#capture(parts, txn, options))
       : txn.enqueue(() => QueryRun.#capture(parts, txn, options));
   }
 

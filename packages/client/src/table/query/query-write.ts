@@ -1,6 +1,7 @@
 /** Updates and deletions of the rows that a query selects. */
 import { equalBytes } from '@tessera/base';
 import { SelectResponse } from '@tessera/proto/tipb';
+import type { RunningCall } from '../../common/call-order.ts';
 import { InvalidArgumentError } from '../../common/errors.ts';
 import type { CallOptions } from '../../routing/router.ts';
 import type { Transaction } from '../../txn/transaction.ts';
@@ -39,11 +40,13 @@ export async function writeSelected(
   parts: QueryParts,
   assignments: Assignments | undefined,
   options: CallOptions,
+  call: RunningCall | undefined,
 ): Promise<WriteResult> {
   const { context, conditions } = parts;
   const { source, query } = new QueryRun(parts, await openSource(context, txn, options));
   const rows = await readAll(openReader(source, { ...query, columns: source.layout.primary }));
   let changes = rows.map((row) => changeOf(source.layout.handleOf(row), assignments));
+  call?.noteSelected(() => changes.map(({ handle }) => source.layout.rowKey(handle)));
   if (txn.isPessimistic) {
     // The write locks and changes the newest version of each row, which may no longer satisfy the conditions.
     const { runPlan } = await import('../read/local-plan.ts');

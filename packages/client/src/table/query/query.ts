@@ -4,6 +4,7 @@
  */
 
 import { isPlain } from '@tessera/base';
+import type { RunningCall } from '../../common/call-order.ts';
 import { copyArgument } from '../../common/copy-argument.ts';
 import { InvalidArgumentError } from '../../common/errors.ts';
 import { CALL_RULES, checkArity, checkCall, checkChoice, type Rules, show } from '../../common/option-check.ts';
@@ -24,6 +25,7 @@ import {
 } from '../definition/table-options.ts';
 import { decodeCursor, encodeCursor, totalOrder } from '../read/cursor.ts';
 import { accessOf, openReader, readAll } from '../read/table-read.ts';
+import type { WriteResult } from '../write/row-writer.ts';
 import {
   type Aggregates,
   aggregate,
@@ -417,8 +419,10 @@ export class Selection<C extends Columns, R = Row<C>> extends Query<C, R> {
     const names = returnedNames(context.live.cachedLayout, options.returning);
     if (txn === undefined) context.txn.core.noteStandaloneWrite(`a write to the table ${context.live.name}`);
     const result = await limited(context.txn.env.clock, method, options, (limits) => {
-      const write = () => runWrite(context, txn, limits, (own) => writeSelected(own, this.#parts, assignments, limits));
-      return txn === undefined ? inCallOrder('write', this.#parts, limits, write) : write();
+      const write = (call?: RunningCall): Promise<WriteResult> =>
+        runWrite(context, txn, limits, call, (own) => writeSelected(own, this.#parts, assignments, limits, call));
+      const change = assignments === undefined ? [] : [assignments];
+      return txn === undefined ? inCallOrder(this.#parts, change, limits, write) : write();
     });
     return names === false
       ? result.outcomes.filter(({ before }) => before !== undefined).length

@@ -1,5 +1,6 @@
 /** Inserts and upserts, including the values that they generate. */
 import { concatBytes, fromLatin1 } from '@tessera/base';
+import type { RunningCall } from '../../common/call-order.ts';
 import { InvalidArgumentError } from '../../common/errors.ts';
 import { show } from '../../common/option-check.ts';
 import type { CallOptions } from '../../routing/router.ts';
@@ -53,6 +54,10 @@ export class NewRows {
     }
   }
 
+  get assignments(): readonly Assignments[] {
+    return this.#rows;
+  }
+
   get sizeBytes(): number {
     return this.#rows.reduce((sum, row) => sum + sizeBytesOf(row), 0);
   }
@@ -71,13 +76,13 @@ export class NewRows {
   }
 
   /** Writes the rows in `txn`, or else in a transaction of their own. */
-  async write(txn: Transaction | undefined, options: CallOptions): Promise<WriteResult> {
+  async write(txn: Transaction | undefined, options: CallOptions, call: RunningCall | undefined): Promise<WriteResult> {
     const context = this.#context;
     // The ids are reserved while the transaction begins, or while the call waits for earlier ones.
     if (this.#numbered.size > 0) (this.#numbering = this.#number(options)).catch(() => {});
     if (txn === undefined && this.#mustBeNew) {
       try {
-        return await context.client.transaction((own) => this.#writeUnread(own, options), options);
+        return await context.client.transaction((own) => this.#writeUnread(own, options), { ...options, call });
       } catch (error) {
         // The key may belong to an expired row or have a generated id. Otherwise the second attempt names the
         // duplicate.
@@ -88,6 +93,7 @@ export class NewRows {
       context,
       txn,
       options,
+      call,
       (own) => this.#readAndWrite(own, options),
       (own) => this.#forecast(own, options),
     );
