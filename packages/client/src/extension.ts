@@ -3,7 +3,7 @@
  * with any release. `channels.ts` has the connections to servers.
  */
 
-import type { KeyRange } from '@tessera/base';
+import type { KeyRange, KeySpan } from '@tessera/base';
 import { earlierTs, TS_MAX } from '@tessera/codec';
 import type { Clock } from '@tessera/env';
 import type { Client, ClientEnv } from './client.ts';
@@ -23,9 +23,10 @@ import type { TableInfo } from './table/definition/table-info.ts';
 import type { MigrationScope } from './table/migration/migration-run.ts';
 import type { MigrateOptions, Migration, MigrationInfo } from './table/migration/migration-types.ts';
 import type { CallQueue, Forecast, ReadKeys } from './txn/call-queue.ts';
+import { Contender } from './txn/contender.ts';
 import { resolveLocks } from './txn/gc.ts';
 import type { Lock } from './txn/key-errors.ts';
-import { Contender } from './txn/contender.ts';
+import type { Snapshot } from './txn/snapshot.ts';
 import type { Transaction } from './txn/transaction.ts';
 import type { TurnShare } from './txn/turn-share.ts';
 import type { TxnContext } from './txn/txn-context.ts';
@@ -175,6 +176,11 @@ export function forgetSafePoint(client: Client): void {
 /** Names what a transaction contends for, if its rivals lose on other keys each time. The result is present in a shared turn. */
 export function contendFor(txn: Transaction, topic: Uint8Array): TurnShare | undefined {
   return txn.supervisor instanceof Contender ? txn.supervisor.contendFor(topic) : undefined;
+}
+
+/** Returns the first key of a small range. */
+export function firstKeyIn(snapshot: Snapshot, range: KeySpan): Promise<Uint8Array | undefined> {
+  return snapshot.firstKeyIn(range);
 }
 
 export type { CallQueue, Forecast, ReadKeys };

@@ -68,3 +68,5 @@ export function parseSafePoints(text: string): GcSafePoints | undefined {
 export const CLIENT_HOLD_PREFIX = 'tessera-client-';
 /** The hold of a client that has crashed expires after this time. It outlasts a restart of PD. */
 export const CLIENT_HOLD_TTL_SECONDS = 600n;
+/** The IDs of the barriers that keep the tokens of watches valid while an embedded database is idle begin with this. */
+export const IDLE_WATCH_HOLD_PREFIX = 'tessera-watch-idle-';

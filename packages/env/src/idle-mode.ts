@@ -26,6 +26,8 @@ const [RESUME_SHARE, RESUME_MS_MAX] = [0.1, 2000];
 const LEAD_MS = 1000;
 /** Timers miss a suspension of the machine and a step of its clock, so a deadline is compared with the date this often. */
 const ALARM_CHECK_MS = 5000;
+/** A test can advance its fake timers at any time, and expects the usual delay. */
+const FAKE_ALARM_CHECK_MS = 100;
 
 export class IdleMode implements Idle {
   /** The clock for all components of the database. */
@@ -136,8 +138,9 @@ export class IdleMode implements Idle {
 
   #wakeAfter(delayMs: number, elapsedMs: () => number): void {
     const leftMs = delayMs - elapsedMs();
+    const checkMs = this.clock.isFaked?.() === true ? FAKE_ALARM_CHECK_MS : ALARM_CHECK_MS;
     if (leftMs <= 0) this.wake();
-    else this.#setTimer(Math.min(Math.ceil(leftMs), ALARM_CHECK_MS), () => this.#wakeAfter(delayMs, elapsedMs));
+    else this.#setTimer(Math.min(Math.ceil(leftMs), checkMs), () => this.#wakeAfter(delayMs, elapsedMs));
   }
 
   setTick(delayMs: number, tick: (wasParked: boolean) => void, isNeeded?: () => boolean): Timer {

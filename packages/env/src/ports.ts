@@ -19,6 +19,8 @@ export interface Clock {
   wallMs(): number;
   /** What the application's `Date` showed minus the last result of `wallMs`. They differ under fake timers. */
   readonly calendarOffsetMs?: () => number;
+  /** Whether `wallMs` follows the fake timers of the application's test. */
+  readonly isFaked?: () => boolean;
   /** Milliseconds (with fractions) since an arbitrary start; never goes back. Leases and deadlines use it. */
   monotonicMs(): number;
   /** Runs `callback` once, not before `delayMs`. Timers are too expensive to set one per request. */

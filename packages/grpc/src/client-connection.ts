@@ -58,6 +58,10 @@ export class ClientConnection extends Connection {
     return this.usable && this.streams.size < (this.settled ? this.peerMaxStreams : UNSETTLED_STREAMS);
   }
 
+  get streamsMax(): number | undefined {
+    return this.settled ? this.peerMaxStreams : undefined;
+  }
+
   /** Starts a call. Requires `hasSpace`. */
   take(call: ClientCallStream): void {
     this.addStream(call, this.#nextId);

@@ -116,6 +116,11 @@ export class GrpcClient extends Host implements GrpcClientApi, CallOwner, Client
     return this.clock.monotonicMs() < this.#retryAtMs ? 'backoff' : 'idle';
   }
 
+  /** The server's limit of concurrent calls, or undefined until the connection has reported it. */
+  get streamsMax(): number | undefined {
+    return this.#connection?.streamsMax;
+  }
+
   // ---- calls
 
   unary<Q, QI, R, RI>(method: Method<Q, QI, R, RI>, request: QI, options: CallOptions = {}): Promise<R> {

@@ -1,6 +1,7 @@
 /**
  * Runs a handler for the jobs of a queue. One loop claims jobs for all free slots, so the handlers of one consumer do
- * not conflict with each other. Jobs from this process wake the loop at once, and all others are found by polling.
+ * not conflict with each other. Jobs from this process wake the loop at once, and all others are found by polling
+ * (`idle-polls.ts`).
  *
  * Until garbage collection, a scan from the start of the schedule passes the deleted keys of all finished jobs. The
  * loop therefore continues at the time of its last job, and scans from the start once per second to find the jobs whose
@@ -15,6 +16,7 @@ import { type Clock, endsWithin, setTick } from '@tessera/env';
 import { holdProcess } from '@tessera/env/application';
 import type { JobStore } from '@tessera/kv-format';
 import { JobCancelledError, JobTimeoutError } from './errors.ts';
+import { FULL_SCAN_INTERVAL_MS } from './idle-polls.ts';
 import { type Delivery, type Job, takeJobs } from './job.ts';
 import { COUNT, checkArgument, checkOptions, DELAY, DURATION, FUNCTION, OptionCheck, type Rules } from './options.ts';
 import { type AutoScope, isClosed, traced } from './scope.ts';
@@ -70,7 +72,6 @@ interface Running {
 }
 
 const CONSUME: Rules<ConsumeOptions> = { concurrency: COUNT, pollMs: DURATION, timeoutMs: DURATION };
-const FULL_SCAN_INTERVAL_MS = 1000;
 const ERROR_PAUSE_MS = 2000;
 const CLAIM_MAX = 64; // DRAWN: 1, 2
 
@@ -164,10 +165,19 @@ export class Consumer<T> implements AsyncDisposable {
         if (!this.#isStopping) await this.#pause(ERROR_PAUSE_MS);
       }
       if (isFullScan) fullScanMs = clock.monotonicMs();
-      if (taken === 0 && this.#notifiedMs === Infinity && !this.#isStopping) await this.#pause(pollMs);
+      if (taken === 0 && this.#notifiedMs === Infinity && !this.#isStopping)
+        fromMs = await this.#waitForJob(pollMs, fromMs);
     }
     await Promise.all(Array.from(this.#running, ({ settled }) => settled));
     consumers.delete(this);
+  }
+
+  /** Resolves with the time from which to claim, when a poll has found a job or something else wakes the loop. */
+  async #waitForJob(pollMs: number, fromMs: number): Promise<number> {
+    const { promise, resolve } = Promise.withResolvers<number>();
+    this.#wake = () => resolve(fromMs);
+    using _ = this.#scope.context.idlePolls.add(this.#store, fromMs, pollMs, resolve);
+    return await promise;
   }
 
   #pause(pollMs: number): Promise<void> {

@@ -159,7 +159,7 @@ export class Listing<T> implements AsyncIterable<Entry<T>> {
           if (reader instanceof Attempt) frozen ??= frozenView(reader.source);
           if (first === undefined) {
             first = reader;
-            hold = holdHistory(this.#scope.context.client, readTsOf(reader));
+            if (!(reader instanceof Attempt)) hold = holdHistory(this.#scope.context.client, readTsOf(reader));
             onBegin?.(readTsOf(reader));
             if (this.#cursor !== '') await this.#scope.context.stamp.checkNotRestored(this.#cursor);
           }

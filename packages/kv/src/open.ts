@@ -12,6 +12,7 @@ import { beforeExit, createApplicationEnv, holdProcess } from '@tessera/env/appl
 import { warnProgram } from '@tessera/env/node';
 import { Layout, namespacePrefix } from '@tessera/kv-format';
 import { Database, SWEEP_MS_MAX } from './database.ts';
+import { IdlePolls } from './idle-polls.ts';
 import { type Location, parseLocation, profileLocation } from './location.ts';
 import { LockLines } from './lock-lines.ts';
 import {
@@ -156,7 +157,7 @@ export async function open(...args: readonly unknown[]): Promise<Database> {
   // Each held lock and job listens to the signal.
   setMaxListeners(0, closing.signal);
   const { clock } = portsOf(client);
-  const scope = new AutoScope({
+  const scope: AutoScope = new AutoScope({
     client,
     services: sharedServicesOf(client),
     stamp: cursorStampOf(client),
@@ -165,6 +166,7 @@ export async function open(...args: readonly unknown[]): Promise<Database> {
     closing: closing.signal,
     report,
     consumers: new Set(),
+    idlePolls: new IdlePolls(clock, () => scope.reader()),
     lockLines: new LockLines(),
   });
   const { sweeper } = scope.context.services;

@@ -26,6 +26,7 @@ import {
 import type { Clock } from '@tessera/env';
 import { holdProcess } from '@tessera/env/application';
 import { expiryOf, type JobTransaction, type KeyPart, type Layout, type Reader } from '@tessera/kv-format';
+import type { IdlePolls } from './idle-polls.ts';
 import type { LockLines } from './lock-lines.ts';
 import { warnOfArguments } from './options.ts';
 import { isValidating } from './schema.ts';
@@ -66,6 +67,7 @@ export interface Context {
   /** Reports a failure of background work, with the job that it concerns. */
   readonly report: (error: unknown, job?: FailedJob) => void;
   readonly consumers: Set<LocalConsumer>;
+  readonly idlePolls: IdlePolls;
   /** The calls of this handle that wait for locks, which learn of its releases without polling. */
   readonly lockLines: LockLines;
 }

@@ -47,11 +47,12 @@ export class ClosedError extends ClientError {
  */
 export class OverloadedError extends ClientError {
   override name = 'OverloadedError';
-  constructor(limit: number, unit: 'calls' | 'bytes' = 'calls') {
-    const message =
-      unit === 'calls'
-        ? `more than ${limit} calls in flight; reduce the concurrency or raise maxInFlight`
-        : `pending writes would hold more than ${formatSize(limit)}; retry when some have completed, or raise the container's memory or memory-usage-limit`;
+  constructor(limit: number, unit: 'calls' | 'bytes' | 'watches' = 'calls') {
+    const message = {
+      calls: `more than ${limit} calls in flight; reduce the concurrency or raise maxInFlight`,
+      bytes: `pending writes would hold more than ${formatSize(limit)}; retry when some have completed, or raise the container's memory or memory-usage-limit`,
+      watches: `a client can have at most ${limit} open watches; close some, or watch a common prefix`,
+    }[unit];
     super('Client:Overloaded', message, { details: { limit, unit } });
   }
 }

@@ -25,7 +25,7 @@ export interface WalkPlan {
   /** Returns the size of the next page. Default: {@link PAGE_BYTES}. */
   readonly pageBytes?: () => number;
   /** The snapshot of a transactional scan, whose history is held until the scan ends. */
-  readonly snapshot?: { hold(): Disposable };
+  readonly snapshot?: { hold(): Disposable | undefined };
 }
 
 /** A page, together with the part of the range that it covers. */

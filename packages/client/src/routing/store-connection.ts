@@ -29,6 +29,7 @@ import type { AnyCall, CallHolder, RegionResponse } from './call.ts';
 import { listenToTraces, type RequestTrace } from './request-trace.ts';
 import { StallWatch } from './stall-watch.ts';
 import type { CallSink, StoreTransport } from './store-transport.ts';
+import { StreamPool } from './stream-pool.ts';
 
 /** client-go's max-batch-size. It limits how long decoding a frame delays the first request in it. */
 const MAX_BATCH = 128; // DRAWN: 1, 3
@@ -48,6 +49,7 @@ type Stream = ClientStream<tikvpb.BatchCommandsRequestInit>;
 export class StoreConnection implements StoreTransport {
   readonly #small: BatchChannel;
   readonly #large: BatchChannel;
+  readonly #streams: StreamPool;
 
   constructor(
     env: ConnectionEnv,
@@ -57,6 +59,7 @@ export class StoreConnection implements StoreTransport {
   ) {
     this.#small = new BatchChannel(env, address, sink);
     this.#large = new BatchChannel(env, address, sink);
+    this.#streams = new StreamPool(env.clock, this.#small.channel, () => newChannel(env, address));
     if (traces === undefined) return;
     listenToTraces(this.#small.channel, `${address.host}:${address.port}`, traces.traceId, traces.onTrace);
   }
@@ -76,18 +79,26 @@ export class StoreConnection implements StoreTransport {
     receiver: ClientReceiver<R>,
     metadata: Metadata | undefined,
   ): ClientStream<QI> {
-    return this.#small.channel.stream(method, receiver, { metadata });
+    return this.#streams.open(method, receiver, metadata);
   }
 
   retire(): void {
     this.#small.retire();
     this.#large.retire();
+    this.#streams.close();
   }
 
   close(): void {
     this.#small.close();
     this.#large.close();
+    this.#streams.close();
   }
+}
+
+function newChannel({ clock, network, tasks, log }: ConnectionEnv, address: StoreAddress): GrpcClient {
+  // The router paces retries. A long reconnect backoff would only delay the detection of a restarted store.
+  const pacing = { connectTimeoutMs: 5000, backoffMinMs: 1, backoffMaxMs: 100 };
+  return new GrpcClient({ clock, network, tasks, log, ...address, ...pacing });
 }
 
 class BatchChannel implements CallHolder {
@@ -115,10 +126,7 @@ class BatchChannel implements CallHolder {
     this.#sink = sink;
     const isWaiting = (): boolean => this.#pending.size + this.#queue.length > 0;
     this.#stalls = new StallWatch(env.clock, isWaiting, () => sink.stalled(this.#batchedCalls()));
-    const { clock, network, tasks, log } = env;
-    // The router paces retries. A long reconnect backoff would only delay the detection of a restarted store.
-    const pacing = { connectTimeoutMs: 5000, backoffMinMs: 1, backoffMaxMs: 100 };
-    this.channel = new GrpcClient({ clock, network, tasks, log, ...address, ...pacing });
+    this.channel = newChannel(env, address);
   }
 
   get inFlight(): number {

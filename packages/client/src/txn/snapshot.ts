@@ -3,7 +3,7 @@
  * locks are resolved. A reader waits only for transactions that may still commit before its timestamp.
  */
 
-import { EMPTY_BYTES, must } from '@tessera/base';
+import { EMPTY_BYTES, type KeySpan, must } from '@tessera/base';
 import type { ClientError } from '../common/errors.ts';
 import { checkArgument, LIST } from '../common/option-check.ts';
 import { PageEntries } from '../common/page-entries.ts';
@@ -19,7 +19,7 @@ import type {
 import { fanOutGets, type Route, type StoreRange } from '../routing/fan-out.ts';
 import { type Bytes, ownRange, pagingOf, rangeOf, toBytes } from '../routing/key-arguments.ts';
 import type { KvPair, Page } from '../routing/kv-pair.ts';
-import { scanPosition } from '../routing/page-queue.ts';
+import { remainder, scanPosition } from '../routing/page-queue.ts';
 import { PAGE_BYTES, type Step, walk, withStop } from '../routing/scan.ts';
 import type { ImmediateReads } from './immediate-reads.ts';
 import { type Lock, Locked } from './key-errors.ts';
@@ -34,9 +34,13 @@ import { CALL_OPTIONS, type ReadOptions, TXN_SCAN_OPTIONS, type TxnScanOptions }
 
 /** The limit of lock marks per request. Marks are only an optimization, so the oldest ones are dropped. */
 const MAX_MARKS = 256; // DRAWN: 8
+const NO_OPTIONS: ReadOptions = {};
+const FIRST_KEY = { limit: 1, pageBytes: PAGE_BYTES, reverse: false, keyOnly: true } as const;
 
 /** What a transaction changes in its snapshots. */
 interface SnapshotHooks {
+  /** Whether the transaction holds GC back until it ends, so that an unfinished iterator must not. */
+  readonly isHeld?: boolean;
   /** Records every read of a serializable transaction. */
   readonly reads?: ReadSet | undefined;
   readonly supervisor?: { noteBlocked(): void } | undefined;
@@ -74,9 +78,9 @@ export class Snapshot implements ReadMarks {
     this.#reading = reading;
   }
 
-  /** @internal Holds GC back at this snapshot until the result is disposed. */
-  hold(): Disposable {
-    return this.#context.holds.hold(this.ts);
+  /** @internal Holds GC back at this snapshot until the result is disposed, unless its transaction does that. */
+  hold(): Disposable | undefined {
+    return this.#hooks?.isHeld === true ? undefined : this.#context.holds.hold(this.ts);
   }
 
   /** Returns the value of `key`, or undefined if it does not exist. */
@@ -238,6 +242,19 @@ export class Snapshot implements ReadMarks {
       },
     );
     return this.#hooks?.reads === undefined ? steps : recorded(steps, this.#hooks.reads, keyOnly);
+  }
+
+  /** @internal HOT: returns the first key of a range, which should lie in few regions. It costs much less than a scan. */
+  async firstKeyIn({ start, end }: KeySpan): Promise<Uint8Array | undefined> {
+    const { keys } = this.#context;
+    for (let rest: StoreRange | undefined = { start: keys.storeKey(start), end: keys.storeKey(end) }; rest; ) {
+      const page: Page =
+        this.#immediate()?.page(rest, 1, true, this.ts, NO_OPTIONS) ??
+        (await this.page(rest, FIRST_KEY, this.#context.operation('scan', NO_OPTIONS)));
+      if (page.pairs[0] !== undefined) return page.pairs[0].key;
+      rest = remainder(keys, false, rest, page);
+    }
+    return undefined;
   }
 
   /** @internal Reads one page from the first region of `range`, or in reverse from the last. */

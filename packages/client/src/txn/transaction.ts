@@ -126,11 +126,15 @@ export class Transaction {
     const maxBytes = options.maxTxnBytes ?? DEFAULT_MAX_BYTES;
     const reads = options.isolation === 'serializable' ? new ReadSet(maxBytes) : undefined;
     this.#reads = reads;
-    this.#snapshot = new Snapshot(context, startTs, this.#extra, readingOf(options), { reads, supervisor });
+    this.#snapshot = new Snapshot(context, startTs, this.#extra, readingOf(options), {
+      isHeld: true,
+      reads,
+      supervisor,
+    });
     this.#buffer = new WriteBuffer(maxBytes);
     this.#heartbeat = new Heartbeat(context, startTs);
     this.#locks = new PessimisticLocks(context, startTs, this.#extra, this.#heartbeat, options.lockTtlMs);
-    this.#hold = this.#snapshot.hold();
+    this.#hold = context.holds.hold(startTs);
   }
 
   /** The current state. Unless it is 'active', reads, writes and `commit` reject with {@link TransactionEndedError}. */

@@ -1,16 +1,9 @@
 /** Validates the options of a watch and starts its watcher. */
 
-import { ignoreFault, isBeforeEnd, prefixEnd } from '@tessera/base';
-import {
-  CLIENT_HOLD_PREFIX,
-  CLIENT_HOLD_TTL_SECONDS,
-  composeTimestamp,
-  physicalMsOf,
-  RAW_KEY_BYTE,
-} from '@tessera/codec';
-import { type Env, sleep } from '@tessera/env';
-import { PD } from '@tessera/proto/pdpb';
-import { AbortedError, InvalidArgumentError } from '../common/errors.ts';
+import { isBeforeEnd, prefixEnd } from '@tessera/base';
+import { composeTimestamp, physicalMsOf, RAW_KEY_BYTE } from '@tessera/codec';
+import type { Env } from '@tessera/env';
+import { AbortedError, InvalidArgumentError, OverloadedError } from '../common/errors.ts';
 import type { KeySpace } from '../common/key-space.ts';
 import { BOUNDS, RANGE } from '../common/known-options.ts';
 import { advise, CALL_RULES, OptionCheck } from '../common/option-check.ts';
@@ -20,6 +13,7 @@ import { resolveLocks } from '../txn/gc.ts';
 import type { TxnContext } from '../txn/txn-context.ts';
 import type { Change, RawChange } from './change.ts';
 import { ChangeReader } from './change-reader.ts';
+import { IdleWatches } from './idle-watches.ts';
 import { type Place, placeOf, tokenOf } from './token.ts';
 import { Watch, type WatchOptions, type WatchRange } from './watch.ts';
 import { Watcher, type WatcherOptions } from './watcher.ts';
@@ -39,10 +33,8 @@ const DEFAULT_BUFFER_BYTES = 256 * 1024 * 1024;
  */
 const RAW_LOOKBACK_MS = 3000;
 
-/** An older token has lost a noticeable part of the ten minutes for which it can be resumed. */
-const STALE_TOKEN_MS = 30_000;
-/** The resolved timestamp advances within this time by default, unless a lock holds it back. */
-const ROUND_MS = 1300;
+/** Each watch takes a stream to every store of its range, and a resolved timestamp on it several times per second. */
+const WATCHES_MAX = 20_000;
 
 /** The parts of a client that watches use. */
 export interface WatchContext {
@@ -51,27 +43,8 @@ export interface WatchContext {
   readonly txn: TxnContext;
 }
 
-/**
- * The position of a watch does not advance while an embedded database is idle, so the next GC could pass a token that the
- * application has only just read. Such a token gets a barrier, which expires like the hold of a client that has exited.
- */
-function tokensOf({ env, txn }: WatchContext): (place: Place) => string {
-  let heldTs = 0n;
-  return (place) => {
-    const { ts } = place;
-    const isStale =
-      env.clock.idle !== undefined && place.key === undefined && txn.core.clock.ageMs(ts) > STALE_TOKEN_MS;
-    if (isStale && ts !== heldTs && !txn.core.closed.aborted) {
-      heldTs = ts;
-      const barrier = {
-        barrierId: `${CLIENT_HOLD_PREFIX}watch-token-${ts}`,
-        barrierTs: ts,
-        ttlSeconds: CLIENT_HOLD_TTL_SECONDS,
-      };
-      void txn.background.run('protect a watch token', () => txn.pd.call(PD.SetGCBarrier, barrier).catch(ignoreFault));
-    }
-    return txn.stamp.add(tokenOf(place));
-  };
+function tokensOf({ txn }: WatchContext): (place: Place) => string {
+  return (place) => txn.stamp.add(tokenOf(place));
 }
 
 /** Watches transactional keys. */
@@ -126,15 +99,9 @@ function open(
     const place = given ?? (await now(txn, kind));
     if (given !== undefined) await checkPast(txn, given.ts);
     const abort = (): void => watcher.fail(new AbortedError('watch was aborted', { cause: signal?.reason }));
-    const ended = new AbortController();
-    // An embedded database stays awake until all of its changes have reached the watch.
-    const deadline = env.clock.idle?.addDeadline(async () => {
-      if (needsProgress) return 0;
-      if (kind === 'live-raw') return Infinity;
-      const ts = await txn.timestamp(txn.operation('watch', {}));
-      await sleep(env.clock, ROUND_MS, ended.signal);
-      return watcher.reportedTs >= ts ? Infinity : 0;
-    });
+    if (router.watches.size >= WATCHES_MAX) throw new OverloadedError(WATCHES_MAX, 'watches');
+    const keepsAwake = needsProgress ? env.clock.idle?.addDeadline(async () => 0) : undefined;
+    const idleWatches = kind === 'live-raw' ? undefined : IdleWatches.of(txn);
     const watcher: Watcher = new Watcher(
       {
         env,
@@ -160,14 +127,15 @@ function open(
             );
           }),
         ended: () => {
-          ended.abort();
-          deadline?.[Symbol.dispose]();
+          keepsAwake?.[Symbol.dispose]();
+          idleWatches?.delete(watcher);
           // A signal may be shared by many watches, and outlive them.
           signal?.removeEventListener('abort', abort);
         },
       },
       place,
     );
+    idleWatches?.add(watcher);
     signal?.addEventListener('abort', abort, { once: true });
     if (signal?.aborted === true) abort();
     return watcher;

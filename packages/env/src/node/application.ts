@@ -48,7 +48,7 @@ function elapsedOnFake(readingMs: number, realMs: number): number {
  * Returns a wall clock that stands still while a test fakes `Date`, and advances by as much as the test advances the
  * fake. It never moves back because of a fake, and ignores what happened to one before this clock was created.
  */
-function clockFollowingFakes(): Pick<Clock, 'wallMs' | 'calendarOffsetMs'> {
+function clockFollowingFakes(): Pick<Clock, 'wallMs' | 'calendarOffsetMs' | 'isFaked'> {
   const isReal = (): boolean => Date === RealDate && Date.now === real.now;
   let offsetMs = 0;
   let calendarOffsetMs = 0;
@@ -72,7 +72,7 @@ function clockFollowingFakes(): Pick<Clock, 'wallMs' | 'calendarOffsetMs'> {
     calendarOffsetMs = readingMs - fake.wallMs;
     return fake.wallMs;
   };
-  return { wallMs, calendarOffsetMs: () => calendarOffsetMs };
+  return { wallMs, calendarOffsetMs: () => calendarOffsetMs, isFaked: () => !isReal() };
 }
 
 /** `followsFakeDate` suits a database in this process. The client of a cluster must use the real time, as PD does. */

@@ -4,7 +4,7 @@
  */
 
 import { fromUtf8, latin1 } from '@tessera/base';
-import { CLIENT_HOLD_PREFIX } from '@tessera/codec';
+import { CLIENT_HOLD_PREFIX, IDLE_WATCH_HOLD_PREFIX } from '@tessera/codec';
 
 export interface Barrier {
   readonly id: string;
@@ -21,6 +21,13 @@ export const FOREVER = 2n ** 63n - 1n;
 /** Whether a barrier protects the work in progress of a client. Every user may set such a barrier, so PD limits it. */
 export function isClientHold(id: string): boolean {
   return id.startsWith(CLIENT_HOLD_PREFIX);
+}
+
+/** The ID that the barrier of idle watches gets when its TTL begins. */
+export const WATCH_HOLD_PREFIX = 'tessera-watch-';
+
+export function isIdleWatchHold(id: string): boolean {
+  return id.startsWith(IDLE_WATCH_HOLD_PREFIX);
 }
 
 /** Formats a barrier as TiKV PD's JSON. It is built manually because JSON.stringify cannot write 64-bit integers. */

@@ -12,6 +12,8 @@
  *
  * No service can renew its barrier while PD is stopped or suspended, so that time does not count against a TTL.
  *
+ * The TTL of the barrier that the watches of an embedded database set before it becomes idle begins when it is awake again.
+ *
  * The state is small, so it is read from the key-value store on every call and cannot become stale.
  */
 
@@ -29,8 +31,10 @@ import {
   formatGcSafePoint,
   GC_WORKER,
   isClientHold,
+  isIdleWatchHold,
   parseBarrier,
   readDecimal,
+  WATCH_HOLD_PREFIX,
 } from './gc-records.ts';
 
 /** The scope of GC state: the whole cluster (`undefined`), or the ID of a keyspace with its own GC. */
@@ -89,9 +93,9 @@ export class Gc {
     return this.#storage.change(() => this.#age(CLIENT_GRACE_SECONDS));
   }
 
-  /** Without barriers, it does not matter whether the time between two ticks counts as a pause. */
+  /** Without barriers that a pause extends, it does not matter whether the time between two ticks counts as one. */
   get hasBarriers(): boolean {
-    return this.#storedBarriers().length > 0;
+    return this.#storedBarriers().some(({ key }) => !key.includes(`/${WATCH_HOLD_PREFIX}`));
   }
 
   #storedBarriers(): ReturnType<PdStorage['list']> {
@@ -119,8 +123,16 @@ export class Gc {
     for (const { key, value } of this.#storedBarriers()) {
       const barrier = parseBarrier(value);
       if (barrier?.expiresAt === undefined) continue;
+      if (this.#awaitsWaking(barrier)) {
+        writes.push(...this.#beginTtl(key, barrier, barrier.expiresAt));
+        continue;
+      }
       let { expiresAt } = barrier;
-      if (passedSeconds > PAUSE_SECONDS && expiresAt > this.#runningSeconds)
+      if (
+        passedSeconds > PAUSE_SECONDS &&
+        expiresAt > this.#runningSeconds &&
+        !barrier.id.startsWith(WATCH_HOLD_PREFIX)
+      )
         expiresAt = isClientHold(barrier.id)
           ? Math.max(expiresAt, nowSeconds + clientGraceSeconds)
           : expiresAt + passedSeconds;
@@ -131,6 +143,21 @@ export class Gc {
     // Earlier releases have never deleted a barrier that expired, so there can be any number of them.
     for (let at = 0; at < writes.length; at += WRITES_MAX) await this.#storage.write(writes.slice(at, at + WRITES_MAX));
     this.#runningSeconds = nowSeconds;
+  }
+
+  #awaitsWaking({ id }: Barrier): boolean {
+    return this.#clock.idle !== undefined && isIdleWatchHold(id);
+  }
+
+  /** Replaces the barrier of idle watches by one that expires, unless their idle period is about to begin or still lasts. */
+  #beginTtl(key: string, { id, ts }: Barrier, expiresAt: number): Write[] {
+    const newExpiry = this.#nowSeconds() + Number(CLIENT_HOLD_TTL_SECONDS);
+    if (this.#clock.idle?.isIdle === true || newExpiry - expiresAt < PAUSE_SECONDS) return [];
+    const newId = `${WATCH_HOLD_PREFIX}${ts}`;
+    return [
+      { key: key.slice(0, -id.length) + newId, value: formatBarrier(newId, ts, newExpiry) },
+      { key, value: undefined },
+    ];
   }
 
   /** Returns the current state, without expired barriers. */
@@ -160,7 +187,8 @@ export class Gc {
     const oldestHoldTs = composeTimestamp(Math.max(0, Math.floor(this.#runningSeconds * 1000 - this.#maxWaitMs())), 0);
     for (const { value } of this.#storage.list(prefix)) {
       const barrier = parseBarrier(value);
-      if (barrier === undefined || (barrier.expiresAt ?? Number.POSITIVE_INFINITY) <= nowSeconds) continue;
+      if (barrier === undefined) continue;
+      if ((barrier.expiresAt ?? Number.POSITIVE_INFINITY) <= nowSeconds && !this.#awaitsWaking(barrier)) continue;
       // A hold that is too old still protects the newer work of its client.
       barriers.push(isClientHold(barrier.id) ? { ...barrier, ts: laterTs(barrier.ts, oldestHoldTs) } : barrier);
     }
