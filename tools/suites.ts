@@ -81,9 +81,8 @@ const SUITES: Readonly<Record<string, Suite>> = {
   },
   applications: {
     file: 'tests/releases/applications.ts',
-    what: 'Compares the errors, CPU time and memory of random embedded applications with the previous release, or that in RELEASE.',
-    needs: 'the right to create cgroups',
-    usesBuild: true,
+    what: 'Compares random concurrent programs and embedded applications with the previous release, or that in RELEASE. It takes --seeds N.',
+    needs: 'the right to create cgroups, unless --programs omits the applications',
   },
   imports: {
     file: 'tests/imports/database-exports.ts',

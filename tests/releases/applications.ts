@@ -1,10 +1,15 @@
 /**
- * `npm run suite -- applications [SEED] [--minutes N]` runs drawn applications on the build of this checkout and on that of
- * the previous release, or of the one in `RELEASE`, each in a memory cgroup. A seed fails if this checkout is killed or has
- * an error that the release does not have, or if it needs much more CPU time or memory. `APPLICATION` has the JSON of
- * fields that replace the drawn ones.
+ * `npm run suite -- applications [SEED] [--seeds N] [--minutes N] [--programs]` compares this checkout with the previous
+ * release, or with the one in `RELEASE`. Each seed draws two things:
+ *
+ *   - A concurrent program, which runs in virtual time (`compare-programs.ts`). It fails if it no longer ends, has a new error,
+ *     or needs more than twice the round trips or the CPU time. With `CANDIDATE`, that release takes the checkout's place.
+ *   - An embedded application, which runs on the builds in a memory cgroup, unless `--programs` is given. It fails if it is
+ *     killed or has a new error, or if it needs much more CPU time or memory. `APPLICATION` has the JSON of fields that
+ *     replace the drawn ones.
  */
 import assert from 'node:assert/strict';
+import { execFileSync } from 'node:child_process';
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -13,9 +18,11 @@ import { ROOT } from '../../tools/house.ts';
 import { Program } from '../integration/program.ts';
 import { MemoryCgroup } from '../overload/cgroup.ts';
 import { logUniform, MIB } from '../overload/load.ts';
-import { buildRelease, PREVIOUS_RELEASE, RELEASES } from '../support/release.ts';
+import { extractRelease, PREVIOUS_RELEASE, RELEASES } from '../support/release.ts';
 import { runSeeds } from '../support/seeds.ts';
 import type { Application, Outcome, Phase } from './application.ts';
+import { ProgramRunner, regressionsOf } from './compare-programs.ts';
+import { drawProgram } from './draw-program.ts';
 
 /** The tolerances cover the variation between two runs of one build, in which V8 collects garbage at different times. */
 const CPU = { factor: 1.5, extraMs: 1000 };
@@ -68,20 +75,46 @@ async function compare(application: Application): Promise<string> {
   return 'equal';
 }
 
-const release = (process.env['RELEASE'] ?? PREVIOUS_RELEASE) as keyof typeof RELEASES;
-assert.ok(Object.hasOwn(RELEASES, release), `RELEASE must be one of ${Object.keys(RELEASES).join(', ')}`);
+function releaseIn(variable: string): keyof typeof RELEASES | undefined {
+  const name = process.env[variable];
+  assert.ok(name === undefined || name in RELEASES, `${variable} must be one of ${Object.keys(RELEASES).join(', ')}`);
+  return name as keyof typeof RELEASES | undefined;
+}
+
+function sourcesOf(name: keyof typeof RELEASES): string {
+  extractRelease(RELEASES[name], join(top, name));
+  return join(top, name);
+}
+
+const [release, candidate] = [releaseIn('RELEASE') ?? PREVIOUS_RELEASE, releaseIn('CANDIDATE')];
+const args = process.argv.slice(2).filter((arg) => arg !== '--programs');
+const hasApplications = !process.argv.includes('--programs') && candidate === undefined;
 const top = mkdtempSync(join(tmpdir(), 'tessera-applications-'));
 process.once('exit', () => rmSync(top, { recursive: true, force: true }));
-const released = join(top, release);
-buildRelease(RELEASES[release], released);
+const released = sourcesOf(release);
+if (hasApplications)
+  for (const cwd of [released, ROOT]) execFileSync(process.execPath, ['tools/package/build.ts'], { cwd });
+using older = new ProgramRunner(released);
+using newer = new ProgramRunner(candidate === undefined ? ROOT : sourcesOf(candidate));
 
-await runSeeds('applications', (seed, counts) => {
-  const application = { ...drawApplication(new Prng(seed)), ...JSON.parse(process.env['APPLICATION'] ?? '{}') };
-  const trace = [`seed ${seed}: ${JSON.stringify(application)}`];
-  const run = async (): Promise<void> => {
-    console.log(trace[0]);
-    const verdict = await compare(application);
-    counts.set(verdict, (counts.get(verdict) ?? 0) + 1);
-  };
-  return { trace, run };
-});
+await runSeeds(
+  hasApplications ? 'applications' : 'applications --programs',
+  (seed, counts) => {
+    const program = drawProgram(seed, new Prng(seed));
+    const trace = [`the program of seed ${seed}`];
+    const count = (event: string): void => void counts.set(event, (counts.get(event) ?? 0) + 1);
+    const run = async (): Promise<void> => {
+      const regressions = await regressionsOf(program, older, newer);
+      trace.unshift(...program.phases.map((phase, i) => `phase ${i}: ${JSON.stringify(phase)}`));
+      if (regressions.length > 0) throw new Error(regressions.join('\n    '));
+      count(`${program.location} programs`);
+      if (!hasApplications) return;
+      const application = { ...drawApplication(new Prng(seed)), ...JSON.parse(process.env['APPLICATION'] ?? '{}') };
+      trace.push(`seed ${seed}: ${JSON.stringify(application)}`);
+      console.log(trace.at(-1));
+      count(await compare(application));
+    };
+    return { trace, run };
+  },
+  args,
+);

@@ -73,12 +73,6 @@ function sharedCopy(commit: string, parent: string): string {
   return realpathSync(link);
 }
 
-/** Builds the published files of the release in `directory`. */
-export function buildRelease(commit: string, directory: string): void {
-  extractRelease(commit, directory);
-  execFileSync(process.execPath, ['tools/package/build.ts'], { cwd: directory });
-}
-
 /** Copies `paths` of the release, or all of its files, into `directory`. */
 export function extractRelease(commit: string, directory: string, paths: readonly string[] = []): void {
   mkdirSync(directory, { recursive: true });

@@ -1,4 +1,4 @@
-/** The command line of a seeded model: `[SEED] [--minutes N] [--trace]`. Without a seed, it starts from a fresh one. */
+/** The command line of a seeded model: `[SEED] [--seeds N] [--minutes N] [--trace]`. Without a seed, it starts from a fresh one. */
 import { randomInt } from 'node:crypto';
 import { parseArgs } from 'node:util';
 
@@ -11,12 +11,18 @@ interface Model {
 export async function runSeeds(
   suite: string,
   modelOf: (seed: number, counts: Map<string, number>) => Model,
+  args: string[] = process.argv.slice(2),
 ): Promise<void> {
-  const options = { minutes: { type: 'string', default: '0' }, trace: { type: 'boolean' } } as const;
-  const { values, positionals } = parseArgs({ options, allowPositionals: true });
+  const options = {
+    seeds: { type: 'string', default: '1' },
+    minutes: { type: 'string', default: '0' },
+    trace: { type: 'boolean' },
+  } as const;
+  const { values, positionals } = parseArgs({ args, options, allowPositionals: true });
   const first = Number(positionals[0] ?? randomInt(2 ** 30));
   const endMs = performance.now() + Number(values.minutes) * 60_000;
-  if (!Number.isSafeInteger(first) || Number.isNaN(endMs)) throw new Error('the seed and --minutes must be numbers');
+  if (!Number.isSafeInteger(first) || Number.isNaN(endMs + Number(values.seeds)))
+    throw new Error('the seed, --seeds and --minutes must be numbers');
   const counts = new Map<string, number>();
   let [seed, failures] = [first, 0];
   do {
@@ -28,7 +34,7 @@ export async function runSeeds(
     });
     if (values.trace === true) console.log(model.trace.join('\n'));
     seed++;
-  } while (performance.now() < endMs);
+  } while (seed - first < Number(values.seeds) || performance.now() < endMs);
   console.log(`seeds ${first} to ${seed - 1}: ${failures} failed`, Object.fromEntries([...counts].sort()));
   process.exitCode = failures === 0 ? 0 : 1;
 }

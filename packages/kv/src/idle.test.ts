@@ -138,20 +138,34 @@ test('idle: an expired row is deleted without any call', async () => {
   await app.run(db.close());
 });
 
-test('idle: a watch token that is read after a long rest survives the next GC', async () => {
-  const app = new Application();
-  let db = await app.open();
-  const watch = db.watch();
-  await app.run(watch.ready);
-  await app.expectRest();
-  const from = watch.token;
-  await app.run(db.close());
-  db = await app.open();
-  await app.run(scopeOf(db).context.client.gc({ keepMs: 10 * MINUTE_MS }));
-  await app.run(db.set('key', 1));
-  assert.equal((await app.run(db.watch({ from }).next())).value?.value, 1);
-  await app.run(db.close());
-});
+for (const isAttached of [false, true]) {
+  test(`idle: a watch token that is read after a long rest resumes for ten minutes (attached: ${isAttached})`, async () => {
+    const app = new Application();
+    const owner = await app.open();
+    let db = isAttached ? await app.open() : owner;
+    const watch = db.watch();
+    await app.run(watch.ready);
+    await app.expectRest();
+    // Reading the token writes nothing, so the process could exit at once.
+    const from = watch.token;
+    await app.expectRest();
+    await app.run(db.close().then(() => owner.close()));
+    await app.pass(HOUR_MS);
+    db = await app.open();
+    const collect = () => app.run(scopeOf(db).context.client.gc({ keepMs: 10 * MINUTE_MS }));
+    await app.run(db.set('key', 1));
+    await app.pass(9 * MINUTE_MS);
+    await collect();
+    const resumed = db.watch({ from });
+    assert.equal((await app.run(resumed.next())).value?.value, 1);
+    await app.run(resumed.close());
+    await app.pass(2 * MINUTE_MS);
+    await collect();
+    await app.pass(20_000);
+    await assert.rejects(app.run(db.watch({ from }).next()), { name: 'SnapshotTooOldError' });
+    await app.run(db.close());
+  });
+}
 
 test('idle: the old versions of a burst are reclaimed when they expire, and nothing runs afterwards', async () => {
   const app = new Application();

@@ -1,39 +1,144 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { setImmediate } from 'node:timers/promises';
+import { type KeySpan, Prng } from '@tessera/base';
 import { sleep } from '@tessera/env';
 import { ManualClock } from '@tessera/env/memory';
-import fc from 'fast-check';
-import { CallOrder } from './call-order.ts';
+import { CallIndex, KeySet } from './call-index.ts';
+import { CallOrder, type RunningCall } from './call-order.ts';
 import { DeadlineExceededError } from './errors.ts';
 
-const CALL = fc.record({ kind: fc.constantFrom('read', 'write'), keys: fc.array(fc.nat(3), { maxLength: 3 }) });
+interface ModelCall {
+  readonly isWrite: boolean;
+  readonly keys: readonly number[];
+  readonly abort: AbortController;
+  running?: { readonly call: RunningCall; finish(): void };
+  isBlocked?: boolean;
+}
 
-test('call order: a call runs exactly when no earlier pending call conflicts with it', async () => {
-  const property = fc.asyncProperty(fc.array(fc.oneof(CALL, fc.nat()), { minLength: 20 }), async (steps) => {
-    const order = new CallOrder(new ManualClock(0), 1000);
-    const pending: { kind: 'read' | 'write'; keys: number[]; finish?: () => void }[] = [];
-    for (const step of steps) {
-      if (typeof step !== 'number') {
-        const call: (typeof pending)[number] = { ...step };
-        pending.push(call);
-        void order.run(
-          call.kind,
-          () => call.keys.map((key) => Uint8Array.of(key)),
-          () => new Promise<void>((resolve) => (call.finish = resolve)),
-        );
-      } else if (pending[step % pending.length]?.finish) pending.splice(step % pending.length, 1)[0]?.finish?.();
-      await setImmediate();
-      for (const [i, { kind, keys, finish }] of pending.entries()) {
-        const rivals = pending.slice(0, i).filter((other) => kind === 'write' || other.kind === 'write');
-        assert.equal(
-          finish === undefined,
-          rivals.some((other) => other.keys.some((key) => keys.includes(key))),
-        );
+const keyOf = (key: number): Uint8Array => Uint8Array.of(key >> 8, key);
+const overlap = (a: ModelCall, b: ModelCall): boolean => a.keys.some((key) => b.keys.includes(key));
+
+function drawKeys(random: Prng): { keys: number[]; parts: (Uint8Array | KeySpan)[] } {
+  const [first, count] = [random.int(0, 8), random.int(0, 4)];
+  if (random.float() < 0.3 && count > 0) {
+    const keys = Array.from({ length: count }, (_, i) => first + i);
+    return { keys, parts: [{ start: keyOf(first), end: keyOf(first + count) }] };
+  }
+  const keys = Array.from({ length: count }, () => random.int(0, 8));
+  return { keys, parts: keys.map(keyOf) };
+}
+
+/** Checks that exactly those calls are running that the rule allows. A write behind a blocked one may count as blocked. */
+function checkRule(pending: readonly ModelCall[]): void {
+  for (const [i, call] of pending.entries()) {
+    const rivals = pending.slice(0, i).filter((other) => (call.isWrite || other.isWrite) && overlap(call, other));
+    if (call.running === undefined) {
+      assert.ok(rivals.length > 0, 'a call waits without a conflict');
+      const isJustified = rivals.some((other) => other.isBlocked !== true || (call.isWrite && other.isWrite));
+      assert.ok(isJustified, 'a call waits for a blocked one');
+    } else if (call.isWrite) assert.ok(!rivals.some(({ isWrite }) => isWrite), 'a write has overtaken another');
+  }
+}
+
+for (const hasBlocking of [false, true]) {
+  test(`call order: drawn calls wait exactly for their conflicts (with blocked calls: ${hasBlocking})`, async () => {
+    for (let seed = 0; seed < 60; seed++) {
+      const random = new Prng(seed);
+      const order = new CallOrder(new ManualClock(0), 1000, { hasOneCaller: true });
+      const pending: ModelCall[] = [];
+      for (let step = 0; step < 60 || pending.length > 0; step++) {
+        const chosen = pending[random.int(0, pending.length + 1)];
+        if (step < 60 && random.float() < 0.5) {
+          const { keys, parts } = drawKeys(random);
+          const model: ModelCall = { isWrite: random.float() < 0.6, keys, abort: new AbortController() };
+          const work = (call: RunningCall) => new Promise<void>((finish) => (model.running = { call, finish }));
+          pending.push(model);
+          order.run(model.isWrite ? 'write' : 'read', () => parts, work, model.abort).catch(() => {});
+        } else if (hasBlocking && chosen?.running !== undefined && random.float() < 0.4) {
+          chosen.isBlocked = true;
+          chosen.running.call.noteBlocked();
+        } else if (chosen !== undefined && (chosen.running !== undefined || random.float() < 0.2)) {
+          pending.splice(pending.indexOf(chosen), 1);
+          chosen.running?.finish();
+          chosen.abort.abort();
+        }
+        await setImmediate();
+        checkRule(pending);
+        if (hasBlocking) continue;
+        for (const [i, call] of pending.entries()) {
+          const conflicts = (other: ModelCall): boolean => (call.isWrite || other.isWrite) && overlap(call, other);
+          assert.equal(call.running === undefined, pending.slice(0, i).some(conflicts));
+        }
       }
+      assert.deepEqual([order.waiting, order.hasWrites], [0, false]);
     }
   });
-  await fc.assert(property);
+}
+
+test('call order: a blocked write does not hold up a read through the writes behind it', async () => {
+  const order = new CallOrder(new ManualClock(0), 1000);
+  const never = (): Promise<void> => new Promise(() => {});
+  const first = Promise.withResolvers<RunningCall>();
+  void order.run('write', keyOf(1), (call) => Promise.resolve(first.resolve(call)).then(never));
+  void order.run('write', () => [keyOf(1), keyOf(2)], never);
+  const calls = [
+    order.run(
+      'read',
+      () => [{ start: keyOf(0), end: keyOf(9) }],
+      async () => {},
+    ),
+    order.run('read', keyOf(2), async () => {}),
+    order.run('write', keyOf(3), async () => {}),
+  ];
+  (await first.promise).noteBlocked();
+  await Promise.all(calls);
+  assert.equal(order.waiting, 1);
+});
+
+test('call order: thousands of pending calls need few comparisons each', async (t) => {
+  const [hasKeyIn, findBefore] = [
+    t.mock.method(KeySet.prototype, 'hasKeyIn'),
+    t.mock.method(CallIndex.prototype, 'findBefore'),
+  ];
+  const order = new CallOrder(new ManualClock(0), 1000);
+  const calls: Promise<unknown>[] = [];
+  for (const kind of ['write', 'read', 'write'] as const) {
+    for (let key = 0; key < 500; key++) {
+      const range = { start: keyOf(key % 2 === 0 ? 0 : key), end: keyOf(key + 1) };
+      calls.push(
+        order.run(
+          kind,
+          () => [kind === 'read' ? range : keyOf(key)],
+          () => setImmediate(),
+        ),
+      );
+    }
+  }
+  await Promise.all(calls);
+  assert.ok(hasKeyIn.mock.callCount() + findBefore.mock.callCount() < 30 * calls.length);
+});
+
+test('call order: in a backlog, callers that are woken together do not wait for the range reads of each other', async () => {
+  const order = new CallOrder(new ManualClock(0), 1000);
+  let [running, runningMax] = [0, 0];
+  const write = async (): Promise<void> => {
+    runningMax = Math.max(runningMax, ++running);
+    await setImmediate();
+    running--;
+  };
+  const handle = async (_: unknown, i: number): Promise<void> => {
+    await undefined;
+    if (i % 2 === 0) await order.run('write', keyOf(i), write);
+    else
+      await order.run(
+        'read',
+        () => [{ start: keyOf(0), end: keyOf(100) }],
+        async () => {},
+      );
+  };
+  await Promise.all(Array.from({ length: 100 }, handle));
+  assert.ok(runningMax > 40, `${runningMax} writes ran at once`);
 });
 
 test('call order: queued calls fail together when the database is unavailable', async () => {

@@ -19,6 +19,7 @@
 import { type KeySpan, probe } from '@tessera/base';
 import type { Clock, Timer } from '@tessera/env';
 import { CallIndex, type IndexEntry, KeySet } from './call-index.ts';
+import { currentCaller, markCaller } from './callback-context.ts';
 import { AbortedError, type ClientError, DeadlineExceededError, UndeterminedError } from './errors.ts';
 import { unansweredOf } from './unanswered.ts';
 
@@ -113,6 +114,8 @@ class Call<Item> implements RunningCall {
   state: 'waiting' | 'selecting' | 'running' | 'finished' = 'waiting';
   isBlocked = false;
   creditMs = 0;
+  /** In a backlog, a range read holds back only the writes that have its caller and a position before `visibleUntil`. */
+  caller: object | undefined = undefined;
   visibleUntil = END;
   /** Whether the database was unavailable for this call or, until it starts, for one that it has waited for. */
   sawOutage = false;
@@ -139,6 +142,10 @@ class Call<Item> implements RunningCall {
     this.keys = keys;
     this.item = details?.item;
     this.change = details?.change;
+  }
+
+  holdsBack(write: Call<Item>): boolean {
+    return this.caller === undefined || this.caller === write.caller || this.set.ranges.length === 0;
   }
 
   noteBlocked(): void {
@@ -212,7 +219,10 @@ export class CallOrder<Item = never> {
       this.#computeKeys(call);
     }
     this.#pending++;
-    if (call.isWrite) this.#pendingWrites++;
+    if (call.isWrite) {
+      this.#pendingWrites++;
+      call.caller = currentCaller();
+    }
     if (isAlone || this.#conflictOf(call) === undefined) return this.#execute(call, work);
     return this.#wait(call, work, limits ?? {}) as Promise<T>;
   }
@@ -225,7 +235,7 @@ export class CallOrder<Item = never> {
     return (
       this.#blockedWrites.findBefore(id, set) ??
       this.#writes.findBefore(id, set) ??
-      this.#reads.findBefore(id, set) ??
+      this.#reads.findBefore(id, set, (read) => read.holdsBack(call)) ??
       (change === undefined
         ? undefined
         : this.#selections.findBefore(id, set, ({ selection }) => selection?.isAffectedBy(change) === true))
@@ -304,7 +314,10 @@ export class CallOrder<Item = never> {
     const isRangeRead = !call.isWrite && call.set.ranges.length > 0;
     call.waiter = { resolve, reject, work, timeoutMs, isRangeRead, stopListening, sinceMs: this.#clock.monotonicMs() };
     this.#countWaiting(call, isRangeRead, 1);
-    if (isRangeRead && this.#hasBacklog()) void Promise.resolve().then(() => this.#stopHolding(call));
+    if (isRangeRead && this.#hasBacklog()) {
+      call.caller = markCaller();
+      void Promise.resolve().then(() => this.#stopHolding(call));
+    }
     if (signal?.aborted === true) abort();
     else {
       signal?.addEventListener('abort', abort);
@@ -324,7 +337,7 @@ export class CallOrder<Item = never> {
     return this.#options.hasOneCaller !== true && writes > (rangeReads > BACKLOG.rangeReads ? 0 : BACKLOG.writes);
   }
 
-  /** Lets the writes that are called from now on pass the ranges of a read. */
+  /** No write that is called from now on has the read's caller, so the index need not offer the read to them. */
   #stopHolding(read: Call<Item>): void {
     read.visibleUntil = this.#nextId;
     this.#reindex(read);

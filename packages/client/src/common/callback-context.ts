@@ -1,4 +1,4 @@
-/** Tracks whether a call comes from one of the application's callbacks that Tessera is waiting for. */
+/** Tracks where a call comes from: from a callback that Tessera is waiting for, or from the caller of an earlier call. */
 import { AsyncLocalStorage } from 'node:async_hooks';
 
 interface Frame {
@@ -35,4 +35,24 @@ export function isInCallbackOf(owner: object): boolean {
   let frame = running === 0 ? undefined : frames.getStore();
   while (frame !== undefined && frame.owner !== owner) frame = frame.outer;
   return frame !== undefined;
+}
+
+const callers = new AsyncLocalStorage<object>();
+/** The marks that have not expired. */
+const marks = new Set<object>();
+
+/** Returns the mark of the running code, which {@link currentCaller} also returns until that code awaits something. */
+export function markCaller(): object {
+  const known = currentCaller();
+  if (known !== undefined) return known;
+  const mark = {};
+  marks.add(mark);
+  callers.enterWith(mark);
+  void Promise.resolve().then(() => marks.delete(mark) && marks.size === 0 && callers.disable());
+  return mark;
+}
+
+export function currentCaller(): object | undefined {
+  const mark = marks.size === 0 ? undefined : callers.getStore();
+  return mark !== undefined && marks.has(mark) ? mark : undefined;
 }
