@@ -70,7 +70,7 @@ const SLOW_CALLS: readonly Step['name'][] = ['watchedSet', 'lockedSet', 'job', '
 
 export function drawProgram(seed: number, prng: Prng): Program {
   const location = prng.pick(['cluster', 'cluster', 'embedded'] as const);
-  const handles = prng.int(1, 4);
+  const handles = prng.pick([1, 2, 2, 3]);
   const phases = Array.from({ length: PHASES }, (): ProgramPhase => {
     const api = prng.pick(['entries', 'entries', 'table', 'table', 'table', 'raw'] as const);
     // The timers of a cluster never rest, which makes its idle time expensive.
@@ -88,7 +88,8 @@ function drawCall(prng: Prng, api: Api, kind: 'write' | 'read' | 'scan', row: 'h
 function drawStep(prng: Prng, api: Api, row: 'hot' | 'own'): Step {
   const kind = prng.pick(['write', 'write', 'write', 'read', 'scan', 'scan', 'transaction', 'transaction'] as const);
   if (kind !== 'transaction' || api === 'raw') return drawCall(prng, api, kind === 'transaction' ? 'write' : kind, row);
-  const mode = prng.pick(['snapshot', 'serializable', api === 'table' ? 'pessimistic' : 'snapshot'] as const);
+  const mayLock = api === 'table' && prng.float() < 0.5;
+  const mode = mayLock ? 'pessimistic' : prng.pick(['snapshot', 'snapshot', 'serializable'] as const);
   // A callback that writes the transaction's own row could never commit.
   const outside = [
     drawCall(prng, api, 'scan', 'hot'),
@@ -104,7 +105,7 @@ function drawActor(prng: Prng, api: Api, handles: number): Actor {
   const isTransaction = steps.some(({ name }) => name === 'transaction');
   const burst = row === 'hot' ? 10 : 60;
   return {
-    handle: prng.float() < 0.75 ? 0 : prng.int(0, handles),
+    handle: isTransaction || prng.float() < 0.25 ? prng.int(0, handles) : 0,
     delayRoundTrips: prng.pick([0, 0, prng.int(0, 40)]),
     tasks: isTransaction ? 1 : prng.pick([1, 'loop', 'loop', burst] as const),
     steps,

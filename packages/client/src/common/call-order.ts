@@ -95,10 +95,10 @@ interface Waiter {
 const UNANSWERED_CHECK_MS = 100;
 /**
  * A waiting range read links the writes before it to those after it, whatever their keys. The handlers of a busy server
- * would so run one at a time. With more waiting calls than this, such a read therefore holds back only the writes that
+ * would so run one at a time, and all would wait for the queue of a hot key. With more waiting calls than this, such a read therefore holds back only the writes that
  * its caller makes before it awaits anything.
  */
-const BACKLOG = { rangeReads: 4, writes: 64 } as const;
+const BACKLOG = { rangeReads: 4, writes: 8 } as const;
 /** A position after all calls. */
 const END = Number.POSITIVE_INFINITY;
 const NO_KEYS = new KeySet([]);
