@@ -1,5 +1,6 @@
 /** Each process makes overlapping calls on its own keys, which must take effect in the order of the calls. */
 import type { Prng } from '@tessera/base';
+import { coreOf } from '@tessera/client/testing/internals';
 import type { AppProcess } from './app-process.ts';
 import { KeyModel } from './key-model.ts';
 import { expectEqual, type Part, type SplitKey } from './part.ts';
@@ -92,6 +93,13 @@ export class OrderedCalls implements Part {
     const { kind, keyCount, writtenKeysMax } = this.#driver;
     const steps: Promise<Step | undefined>[] = [];
     const hot = prng.int(0, keyCount);
+    const { order } = coreOf(app.client);
+    const { timesBlocked } = order;
+    // A read does not wait for a write that waits for a lock or a retry.
+    const unlessBlocked = async (read: Promise<Step | undefined>): Promise<Step | undefined> => {
+      const step = await read;
+      return kind !== 'ordered' || order.timesBlocked === timesBlocked ? step : undefined;
+    };
     const drawKeys = (countMax: number): number[] => {
       const others = prng.chance(0.5) ? 0 : prng.int(0, countMax);
       return [...new Set([hot, ...Array.from({ length: others }, () => prng.int(0, keyCount))])];
@@ -99,11 +107,13 @@ export class OrderedCalls implements Part {
     for (let left = prng.int(1, 8); left > 0; left--) {
       const isWrite = prng.chance(0.65);
       steps.push(
-        isWrite ? this.#write(app, api, drawKeys(writtenKeysMax), prng) : this.#read(app, api, drawKeys(keyCount)),
+        isWrite
+          ? this.#write(app, api, drawKeys(writtenKeysMax), prng)
+          : unlessBlocked(this.#read(app, api, drawKeys(keyCount))),
       );
       if (kind === 'transactions' || prng.chance(0.2)) await steps.at(-1);
     }
-    steps.push(this.#list(app, api, this.#drawSpan(prng)));
+    steps.push(unlessBlocked(this.#list(app, api, this.#drawSpan(prng))));
     return await Promise.all(steps);
   }
 

@@ -28,7 +28,7 @@ export class ProgramRunner implements Disposable {
     if (this.#child?.connected !== true) {
       // Callbacks that write outside their transaction cause a warning.
       const execArgv = ['--no-warnings'];
-      this.#child = fork(join(import.meta.dirname, 'program-worker.ts'), [this.#root], { execArgv });
+      this.#child = fork(join(import.meta.dirname, 'program.worker.ts'), [this.#root], { execArgv });
       await replyOf(this.#child);
     }
     this.#child.send(program);

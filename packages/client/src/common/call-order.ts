@@ -24,10 +24,10 @@ import { AbortedError, type ClientError, DeadlineExceededError, UndeterminedErro
 import { unansweredOf } from './unanswered.ts';
 
 /** The key of a call, or a function that returns its keys and ranges, or the query that selects them. */
-export type CallKeys = Uint8Array | (() => Iterable<Uint8Array | KeySpan> | Selection);
+export type CallKeys = Uint8Array | (() => Iterable<Uint8Array | KeySpan> | KeySelection);
 
 /** A query that takes only some keys of its ranges. It conflicts on those keys, and with the writes that can add to them. */
-export interface Selection {
+export interface KeySelection {
   readonly ranges: readonly (Uint8Array | KeySpan)[];
   /** Whether a write with this {@link CallDetails.change} can make the query select a further key. */
   isAffectedBy(change: unknown): boolean;
@@ -110,7 +110,7 @@ class Call<Item> implements RunningCall {
   readonly change: unknown;
   keys: CallKeys;
   item: Item | undefined;
-  /** A `selecting` call waits for the result of {@link Selection.find}. */
+  /** A `selecting` call waits for the result of {@link KeySelection.find}. */
   state: 'waiting' | 'selecting' | 'running' | 'finished' = 'waiting';
   isBlocked = false;
   creditMs = 0;
@@ -124,10 +124,10 @@ class Call<Item> implements RunningCall {
   set = NO_KEYS;
   index: CallIndex<Call<Item>> | undefined = undefined;
   entry: IndexEntry<Call<Item>> | undefined = undefined;
-  selection: Selection | undefined = undefined;
+  selection: KeySelection | undefined = undefined;
   /** Present from when a selection has replaced its ranges by keys. It has those ranges. */
   selectionEntry: IndexEntry<Call<Item>> | undefined = undefined;
-  /** Whether {@link Selection.find} has been called, and whether `set` has the selected keys instead of the ranges. */
+  /** Whether {@link KeySelection.find} has been called, and whether `set` has the selected keys instead of the ranges. */
   hasSearched = false;
   hasSelected = false;
   /** The call that this one waits for, and the calls that wait or have waited for this one. */
@@ -165,6 +165,8 @@ class Call<Item> implements RunningCall {
 }
 
 export class CallOrder<Item = never> {
+  /** The number of times that a call has become blocked. Models expect the exact order while it is constant. */
+  timesBlocked = 0;
   readonly #clock: Clock;
   readonly #timeoutMs: number;
   readonly #options: OrderOptions<Item>;
@@ -278,8 +280,8 @@ export class CallOrder<Item = never> {
     if (call.isBlocked || call.state === 'finished') return;
     this.#indexAll();
     call.isBlocked = true;
+    this.timesBlocked++;
     this.#reindex(call);
-    probe('a call was blocked while others waited for it', call.followers !== undefined);
     this.#notifyFollowers(call);
   }
 
@@ -359,7 +361,7 @@ export class CallOrder<Item = never> {
   }
 
   /** Finds the keys of a selection while the earlier calls run. Its work selects again when it is its turn. */
-  async #select(call: Call<Item>, selection: Selection): Promise<void> {
+  async #select(call: Call<Item>, selection: KeySelection): Promise<void> {
     call.state = 'selecting';
     call.hasSearched = true;
     const keys = await selection.find(call);

@@ -349,7 +349,7 @@ export class Table<C extends Columns, P extends PrimaryKey<C>, O extends ColumnN
           const changes = rows
             .splice(0, context.txn.core.batchSize(DELETE_BATCH_ROWS))
             .map((row) => changeOf(this.#handleOf(names.map((name) => row[name])), undefined));
-          const { outcomes } = await runWrite(context, undefined, limits, (txn) =>
+          const { outcomes } = await runWrite(context, undefined, limits, undefined, (txn) =>
             writeRows(txn, context.live, changes, timeOf(context, txn), limits),
           );
           deleted += outcomes.filter(({ before }) => before !== undefined).length;

@@ -28,12 +28,10 @@ import type { Line, Turn } from './turns.ts';
 import type { TxnContext } from './txn-context.ts';
 import { ReadConflictError, type TransactionError, WriteConflictError } from './txn-errors.ts';
 
-export interface ContentionOptions extends CallOptions {
-  /** A key or topic that the transaction will involve. If it is contended, even the first attempt waits. */
+/** See `RunOptions`. */
+interface ContentionOptions extends CallOptions {
   readonly expectedKey?: Uint8Array | undefined;
-  /** Whether the transaction can avoid its rivals, and may thus run during their turns (`turn-share.ts`). */
   readonly sharesTurns?: boolean;
-  /** The ordered call that the transaction belongs to. It is notified when the transaction has to wait. */
   readonly call?: Pick<RunningCall, 'noteBlocked'> | undefined;
 }
 
@@ -154,7 +152,7 @@ export class Contender implements Supervisor {
   /** Waits until the next attempt may run. Rejects with AbortedError only. */
   async waitAfter(attempted: Transaction, obstacle: Obstacle, attempt: number, attemptMs: number): Promise<void> {
     const [txn, turn] = [new Footprint(attempted, this.#topic), this.#turn];
-    this.noteBlocked();
+    if (attempt > 1 || hasRival(obstacle)) this.noteBlocked();
     this.endAttempt();
     if (obstacle.kind === 'error' && obstacle.error instanceof WriteConflictError) this.#noteLoss(txn, obstacle.error);
     this.#attemptMs = Math.min(this.#attemptMs, attemptMs);
@@ -213,8 +211,8 @@ export class Contender implements Supervisor {
     const claim = this.#member.lose(error instanceof ReadConflictError ? error.queueKey : lostKey);
     // A single conflict is no reason to take turns. This transaction has lost before, and has waited.
     const hasWaited = lostTurn !== undefined || this.#member.slices > 0;
-    const hasRival = hasWaited && !txn.isPessimistic && !conflicts.isOwn(error.conflict.conflictStartTs);
-    const key = hasRival ? this.#contendedKey(txn, error, lostKey) : undefined;
+    const isForeign = hasWaited && !txn.isPessimistic && !conflicts.isOwn(error.conflict.conflictStartTs);
+    const key = isForeign ? this.#contendedKey(txn, error, lostKey) : undefined;
     const line = key && turns.open(key);
     if (line === undefined) return this.#waitInQueue(txn, claim, this.#member.slices);
     if (lostTurn !== undefined) this.#lostTurns++;
@@ -256,6 +254,12 @@ export class Contender implements Supervisor {
     if (claim !== undefined) await member.waitForSlice(claim, signal, txn.writes());
     if (losses > 0) await sleep(router.backoffs, member.backoffMs, signal);
   }
+}
+
+/** An attempt that has failed by a fault alone, such as a lost response, runs again without waiting for anything. */
+function hasRival(obstacle: Obstacle): boolean {
+  if (obstacle.kind !== 'error') return true;
+  return obstacle.error instanceof WriteConflictError && obstacle.error.conflict.reason !== 'SelfRolledBack';
 }
 
 function aborted(cause: unknown): never {

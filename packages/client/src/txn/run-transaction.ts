@@ -7,7 +7,7 @@
 import { InvalidArgumentError } from '../common/errors.ts';
 import { checkArgument, FUNCTION } from '../common/option-check.ts';
 import { BufferMemory } from '../common/write-memory.ts';
-import { Contender, type ContentionOptions, type Obstacle } from './contender.ts';
+import { Contender, type Obstacle } from './contender.ts';
 import { type Supervisor, Transaction } from './transaction.ts';
 import type { TxnContext } from './txn-context.ts';
 import { SnapshotTooOldError, TransactionError } from './txn-errors.ts';
@@ -17,12 +17,12 @@ import { BEGIN_OPTIONS, type BeginOptions } from './txn-options.ts';
 export interface RunOptions extends BeginOptions {
   /** The maximum number of attempts, after which the last error is thrown. Default: 10. */
   readonly maxAttempts?: number;
-  /** @internal */
-  readonly expectedKey?: ContentionOptions['expectedKey'];
-  /** @internal */
+  /** @internal A key or topic that the transaction will involve. If it is contended, even the first attempt waits. */
+  readonly expectedKey?: Uint8Array | undefined;
+  /** @internal Whether the transaction can avoid its rivals, and may thus run during their turns (`turn-share.ts`). */
   readonly sharesTurns?: boolean;
-  /** @internal */
-  readonly call?: ContentionOptions['call'];
+  /** @internal The ordered call that the transaction belongs to. It is notified when the transaction has to wait. */
+  readonly call?: { noteBlocked(): void } | undefined;
 }
 
 const DEFAULT_ATTEMPTS = 10;

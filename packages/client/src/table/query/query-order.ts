@@ -5,7 +5,7 @@
  * index would otherwise wait for every write of their table.
  */
 import { type KeySpan, reportUnexpected, TesseraError } from '@tessera/base';
-import type { RunningCall, Selection } from '../../common/call-order.ts';
+import type { KeySelection, RunningCall } from '../../common/call-order.ts';
 import { ClientError } from '../../common/errors.ts';
 import type { CallOptions } from '../../routing/router.ts';
 import type { Transaction } from '../../txn/transaction.ts';
@@ -34,7 +34,11 @@ export function inCallOrder<T>(
   return query.context.txn.core.order.run(kind, () => keysOf(query, kind, options), work, options, { change });
 }
 
-function keysOf(query: Selected, kind: 'read' | 'write', options: CallOptions): (Uint8Array | KeySpan)[] | Selection {
+function keysOf(
+  query: Selected,
+  kind: 'read' | 'write',
+  options: CallOptions,
+): (Uint8Array | KeySpan)[] | KeySelection {
   try {
     const layout = query.context.live.cachedLayout;
     const terms = termsOf({ and: query.conditions }, layout);

@@ -1,4 +1,4 @@
-/** `program-worker.ts ROOT` runs the programs that its parent sends, on the packages of the source tree in `ROOT`. */
+/** `program.worker.ts ROOT` runs the programs that its parent sends, on the packages of the source tree in `ROOT`. */
 import { registerHooks } from 'node:module';
 import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
