@@ -6,6 +6,7 @@
 
 import { must } from '@tessera/base';
 import { Reservation } from '@tessera/env';
+import { GrpcClient } from '@tessera/grpc';
 import { RegionKv } from '@tessera/raftstore';
 import { APP_MUTANTS } from '../app/app-mutants.ts';
 import { Checkers } from '../checks/checkers.ts';
@@ -305,6 +306,18 @@ export const MUTANTS: readonly Mutant[] = [
           check(source);
         };
       }),
+  },
+  {
+    name: 'wrong-server-kept',
+    what: 'a channel keeps a connection that has reached the wrong server',
+    scenario: 'names',
+    apply() {
+      const { misdirected } = GrpcClient.prototype;
+      GrpcClient.prototype.misdirected = () => {};
+      return () => {
+        GrpcClient.prototype.misdirected = misdirected;
+      };
+    },
   },
   ...APP_MUTANTS,
   ...FILE_MUTANTS,

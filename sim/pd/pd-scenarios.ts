@@ -13,4 +13,10 @@ export const PD_SCENARIOS = {
     about: 'three PD members in locations that are up to 40 ms apart',
     delayMs: [20, 40],
   },
+  names: {
+    ...PDS,
+    about: 'the names of stores and of three PD members resolve slowly, or to each other',
+    faults: { 'stale-names': 3, 'slow-lookups': 1 },
+    faultEveryMs: 4000,
+  },
 } as const satisfies Record<string, Scenario>;
