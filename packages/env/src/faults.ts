@@ -31,6 +31,7 @@ const EXPLANATIONS: Readonly<Record<string, string>> = {
   EROFS: 'read-only file system',
   ETIMEDOUT: 'timed out',
   EXDEV: 'source and target are on different file systems',
+  HPE_INVALID_CONSTANT: "no HTTP/1.1 response: this may be a store's gRPC port or PD's peer port",
 };
 
 /** The units of a server make most directories read-only, which the operator cannot see from outside of the service. */

@@ -32,7 +32,7 @@ const PROBE_NAME = 'backupmeta';
 const CLIENTS_MAX = 16;
 
 const UNREACHABLE = /^(ECONNREFUSED|ENOTFOUND|EAI_AGAIN|EHOSTUNREACH|ENETUNREACH)$/;
-const INTERRUPTED = /^(ECONN|EPIPE|ETIMEDOUT|ERR_STREAM|REQUEST_SEND_ERROR|TimeoutError|AbortError)/;
+const INTERRUPTED = /^(ECONN|EPIPE|ETIMEDOUT|ERR_STREAM|REQUEST_SEND_ERROR|PARSE_ERROR|TimeoutError|AbortError)/;
 /** These include a checksum mismatch, which means that the upload was corrupted in transit. */
 const TRANSIENT = /^(RequestTimeout|SlowDown|InternalError|Throttl|BadDigest|Md5Mismatch|XAmzContentSHA256Mismatch)/;
 /** The code of an attempt that has exceeded its time. */

@@ -1,4 +1,5 @@
 /** The client side of a connection. It opens streams within the server's limit and handles keepalive and GOAWAY. */
+import { latin1 } from '@tessera/base';
 import { type Socket, setTick, type Timer } from '@tessera/env';
 import type { ClientCallStream } from './client-call.ts';
 import { Connection } from './connection.ts';
@@ -69,6 +70,12 @@ export class ClientConnection extends Connection {
     if (this.#nextId > MAX_STREAM_ID) this.leave();
     if (this.#keepalive === undefined && this.#client.keepaliveMs > 0) this.#watch(this.#client.keepaliveMs);
     call.start();
+  }
+
+  protected override feed(chunk: Uint8Array): void {
+    if (!this.settled && latin1(chunk.subarray(0, 5)) === 'HTTP/')
+      throw new ConnectionError(ErrorCode.PROTOCOL_ERROR, 'the server speaks only HTTP/1.1, as a status port does');
+    super.feed(chunk);
   }
 
   protected isIdle(streamId: number): boolean {

@@ -143,7 +143,7 @@ export class PdApi {
       if (text === '404 page not found' || (status === 200 && path.startsWith('/dashboard/')))
         throw new RefusedError(`${path}: this command needs Tessera's PD, and the cluster has TiKV's PD`, status);
       throw new RefusedError(
-        `${path}: PD returned HTTP ${status} with a body that is not JSON: ${JSON.stringify(text.slice(0, 200))}`,
+        `${path}: PD returned HTTP ${status} with a body that is not JSON: ${JSON.stringify(text.slice(0, 200))}. Check that --pd names PD's client port`,
         status,
       );
     }
