@@ -10,7 +10,7 @@ import { hasRelease, RELEASES, unpackRelease } from '../support/release.ts';
 
 const ROOT = mkdtempSync(join(tmpdir(), 'tessera-migration-upgrade-'));
 after(() => rmSync(ROOT, { recursive: true, force: true }));
-const OLD = ['0.5.0', '0.6.0', '0.7.0'] as const;
+const OLD = ['0.5.0', '0.6.0', '0.7.0', '0.9.0'] as const;
 const skip = !OLD.every((release) => hasRelease(RELEASES[release])) && 'the checkout has no history';
 if (!skip) for (const release of OLD) unpackRelease(RELEASES[release], join(ROOT, release));
 
@@ -27,8 +27,9 @@ const listOf = (up: KvMigration['up']): KvMigration[] => [
 ];
 let directories = 0;
 
-async function openOld(directory: string, release = '0.5.0'): Promise<Database> {
-  return await (await import(pathToFileURL(join(ROOT, release, 'packages/kv/src/index.ts')).href)).open(directory);
+async function openOld(directory: string, release = '0.5.0', options = {}): Promise<Database> {
+  const old = await import(pathToFileURL(join(ROOT, release, 'packages/kv/src/index.ts')).href);
+  return await old.open(directory, options);
 }
 
 /** Fills a directory with an old release, which runs `up` as far as it gets. Returns it opened with this release. */
@@ -197,4 +198,27 @@ describe('migration upgrade: a handle of 0.5.0 indexes its first row of a new ta
       assert.deepEqual((await (await runner.table('items')).check()).problems, []);
     });
   }
+});
+
+test('migration upgrade: `app` continues the namespaces of 0.9.0, which reads its new tables', { skip }, async () => {
+  const directory = join(ROOT, 'namespaces');
+  const names = { namespace: 'shop', tableNamespace: 'shop' };
+  const row = { id: 1, price: 1, tags: '', at: new Date(0) };
+  const later = { ...ITEMS, name: 'later' };
+  const migrations = listOf((m) => m.createTable(later));
+  {
+    await using old = await openOld(directory, '0.9.0', names);
+    await old.migrate(migrations.slice(0, 1));
+    await (await old.table(ITEMS)).insert(row);
+    await old.set('entry', 1);
+  }
+  {
+    await using db = await open(directory, { app: 'shop' });
+    assert.deepEqual(await db.migrate(migrations), ['change']);
+    assert.deepEqual([await db.get('entry'), await (await db.table(ITEMS)).all()], [1, [row]]);
+    await (await db.table(later)).insert(row);
+  }
+  await using old = await openOld(directory, '0.9.0', names);
+  assert.deepEqual(await old.migrate(migrations), []);
+  assert.deepEqual(await (await old.table(later)).all(), [row]);
 });
