@@ -36,28 +36,28 @@ const SUITES: Readonly<Record<string, Suite>> = {
     smoke: ['--minutes', '1'],
   },
   backups: {
-    file: 'tests/contract/backup-model.ts',
+    file: 'tests/backup/backup-model.ts',
     what: 'Checks that every restore of a random history equals a model, or fails with the reason.',
     smoke: ['1'],
   },
   'old-log': {
-    file: 'tests/contract/old-log-suite.ts',
+    file: 'tests/backup/old-log-suite.ts',
     what: 'Runs a backup schedule, a restore and a truncation on 30 days of generated metadata of 2,000 regions.',
     minutes: 5,
     smoke: ['--small'],
   },
   verification: {
-    file: 'tests/contract/verification-model.ts',
+    file: 'tests/backup/verification-model.ts',
     what: 'Checks that comparing backups and standbys with their source raises no false alarm, and finds unrecorded events.',
     smoke: ['1'],
   },
   'disk-space': {
-    file: 'tests/contract/disk-space-model.ts',
+    file: 'tests/cluster/disk-space-model.ts',
     what: 'Runs random loads with outages on virtual time, and checks what the disks hold.',
     smoke: ['1'],
   },
   migrations: {
-    file: 'tests/contract/migration-model.ts',
+    file: 'tests/migrations/migration-model.ts',
     what: 'Deploys random releases with migrations under kills, edits and rollbacks, and compares with a model.',
     smoke: ['1'],
   },

@@ -40,7 +40,10 @@ const ALONE = new Set(
   ),
 );
 /** These files share processes nevertheless, unless they have a setup that would also affect other files. */
-const SHARED = filesMatching('tests/{contract,crash}/*.test.ts', 'packages/{cli,kv}/**/*.test.ts');
+const SHARED = filesMatching(
+  'tests/{backup,cluster,contract,crash,engine,migrations}/*.test.ts',
+  'packages/{cli,kv}/**/*.test.ts',
+);
 const GLOBAL_SETUP = /^(before|beforeEach|afterEach)\(|^(const .* = )?await |registerHooks/m;
 for (const path of SHARED) if (!GLOBAL_SETUP.test(readText(path))) ALONE.delete(path);
 const FILES_PER_PROCESS = 40;

@@ -2,7 +2,7 @@
  * Simulates a power loss before every disk operation (write, sync, rename, link, remove, directory sync) during each
  * kind of engine background work. The disk loses, tears and reorders unsynced writes. Afterwards, the engine must hold
  * a prefix of the writes that includes all acknowledged ones, and no unreferenced file. Random histories are in
- * tests/contract/kv-engine-history.ts.
+ * tests/engine/kv-engine-history.ts.
  */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';

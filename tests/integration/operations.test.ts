@@ -42,7 +42,7 @@ const OTHER_PAGES: Readonly<Record<string, string>> = {
   'two-data-centers': 'It needs hosts in two data centers.',
   troubleshooting: 'It needs a lost store.',
   'raft-log-recovery': 'It needs corrupt data, and other hosts with replicas.',
-  copy: 'It runs until it is stopped. tests/contract/copy.test.ts covers it.',
+  copy: 'It runs until it is stopped. tests/backup/copy.test.ts covers it.',
   verification: 'It needs a running standby. backup-upgrade.test.ts sets both rates.',
 };
 

@@ -1,4 +1,4 @@
-/** Tests keys, headers, the dictionary and rotation. tests/contract covers the disk contract and use by the engine. */
+/** Tests keys, headers, the dictionary and rotation. tests/contract and tests/engine cover the disk contract and use by the engine. */
 import assert from 'node:assert/strict';
 import { createDecipheriv } from 'node:crypto';
 import { test } from 'node:test';

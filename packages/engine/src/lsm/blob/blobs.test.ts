@@ -1,4 +1,4 @@
-/** Value separation. Random histories over it, with crashes, are in tests/contract/kv-engine-crash.test.ts. */
+/** Value separation. Random histories over it, with crashes, are in tests/engine/kv-engine-crash.test.ts. */
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';

@@ -11,9 +11,9 @@ import { latin1, Prng } from '@tessera/base';
 import { FILE_HEADER_BYTES } from '@tessera/encryption';
 import { CF, COLUMN_FAMILIES, EngineError, LsmEngine, type LsmOptions, runRead } from '@tessera/engine';
 import { microtasks } from '@tessera/env/memory';
+import { batchOf, randomOps } from '../contract/kv-engine.ts';
 import { encrypted } from '../support/encrypted.ts';
 import { LOGGING, logDeletion } from '../support/gone-policy.ts';
-import { batchOf, randomOps } from './kv-engine.ts';
 import { TornDisk } from './kv-engine-torn-disk.ts';
 
 const optionsOn = (disk: TornDisk, more: Partial<LsmOptions> = {}): LsmOptions => ({

@@ -6,9 +6,9 @@ import { utf8 } from '@tessera/base';
 import { CF, LsmEngine, runRead } from '@tessera/engine';
 import { createMemoryEnv, MemoryDisk, microtasks } from '@tessera/env/memory';
 import { RaftLog } from '@tessera/raft-log';
+import { batchOf } from '../contract/kv-engine.ts';
 import { encrypted } from '../support/encrypted.ts';
 import { LOGGING, logDeletion } from '../support/gone-policy.ts';
-import { batchOf } from './kv-engine.ts';
 
 async function rawFiles(disk: MemoryDisk, directory: string): Promise<Map<string, Buffer>> {
   const found = new Map<string, Buffer>();

@@ -2,8 +2,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { fromUtf8 } from '@tessera/base';
+import { simulate } from '../backup/backup-model-cluster.ts';
 import { rollBack } from '../support/manual-transaction.ts';
-import { simulate } from './backup-model-cluster.ts';
 
 test('scan: a late rollback below a deletion does not bring the key back', () =>
   simulate(async (_, open) => {

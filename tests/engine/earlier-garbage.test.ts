@@ -13,7 +13,7 @@ import { brotliDecompressSync } from 'node:zlib';
 import { CF, LsmEngine, runRead } from '@tessera/engine';
 import { MemoryDisk, microtasks } from '@tessera/env/memory';
 import { mvccPolicy } from '@tessera/storage';
-import { rows } from './kv-engine.ts';
+import { rows } from '../contract/kv-engine.ts';
 
 const SAMPLES: Record<string, Record<string, string>> = JSON.parse(
   readFileSync(`${import.meta.dirname}/garbage-0.7.0.json`, 'utf8'),

@@ -7,8 +7,8 @@ import { portsOf } from '@tessera/client/extension';
 
 import { createMemoryEnv } from '@tessera/env/memory';
 import { open as openKv } from '@tessera/kv';
+import { simulate } from '../backup/backup-model-cluster.ts';
 import { nextChanges } from '../support/virtual-database.ts';
-import { simulate } from './backup-model-cluster.ts';
 
 const USERS = { name: 'users', columns: { id: 'int' }, primaryKey: 'id' } as const;
 

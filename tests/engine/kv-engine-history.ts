@@ -22,8 +22,8 @@ import {
 } from '@tessera/engine';
 import { DiskError } from '@tessera/env';
 import { microtasks } from '@tessera/env/memory';
+import { batchOf, compareReads, ModelEngine, type Op, randomKey, randomOps, rows } from '../contract/kv-engine.ts';
 import { encrypted } from '../support/encrypted.ts';
-import { batchOf, compareReads, ModelEngine, type Op, randomKey, randomOps, rows } from './kv-engine.ts';
 import { TornDisk } from './kv-engine-torn-disk.ts';
 
 export const STEPS = 120;
