@@ -45,7 +45,6 @@ export class Collector {
   #lastWrite: LastWrite | undefined;
   /** Stops the periodic passes. */
   #running: AbortController | undefined;
-  /** The tail of the queue of passes. It never rejects. */
   readonly #passes = new SerialQueue();
 
   constructor(env: Env, membership: Membership, onError: (error: unknown) => void) {
@@ -90,10 +89,10 @@ export class Collector {
   }
 
   /**
-   * The deadline for idle mode, in which no periodic pass runs. One pass follows a burst of writes, and another one
-   * follows when the versions that the last write has replaced have expired. A small directory needs neither.
+   * Runs the pass that is due before idle mode, in which no periodic pass runs, and returns the time until the next one.
+   * One pass follows a burst of writes, and another one follows when the versions that the last write has replaced have expired. A small directory needs neither.
    */
-  async untilDueMs(): Promise<number> {
+  async prepareForIdle(): Promise<number> {
     const { servers, keepVersionsMs: keepMs } = this.#membership;
     const [reclaimer, client] = [servers?.store.reclaimer, this.#client];
     if (servers === undefined || client === undefined || reclaimer === undefined) return Infinity;

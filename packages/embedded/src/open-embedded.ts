@@ -104,7 +104,7 @@ export async function openEmbedded(directory: string, options: EmbeddedOptions =
     }
     const collector = new Collector(env, membership, onError);
     parts.defer(() => collector.close());
-    parts.use(idle.addDeadline(() => collector.untilDueMs()));
+    parts.use(idle.addDeadline(() => collector.prepareForIdle()));
     if (isFirst) await collector.recover();
     const client = await connect({
       pdEndpoints: [PD_ADDRESS],
