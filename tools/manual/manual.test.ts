@@ -3,7 +3,7 @@ import { readFileSync } from 'node:fs';
 import { test } from 'node:test';
 import { factsFile } from '../../tests/support/reference-files.ts';
 import { readText } from '../house.ts';
-import { linkProblems } from './links.ts';
+import { linkProblems, unpackedLinks } from './links.ts';
 import { REASONS } from './metrics-ledger.ts';
 import { baseName, ledgerProblems, monitoringProblems, servedMetrics } from './monitoring.ts';
 import {
@@ -13,6 +13,7 @@ import {
   manualProblems,
   missingScripts,
   refusedCommands,
+  registryCommands,
 } from './problems.ts';
 
 test('manual: all links, commands, snippets and generated pages are valid', async () => {
@@ -59,6 +60,19 @@ test('manual: a broken link is reported', () => {
     'README.md:3: nowhere.txt does not exist',
     'README.md:7: #three has no such heading',
   ]);
+});
+
+test('manual: a link of the README that leaves the installed package is reported', () => {
+  const readme = '[a](docs/README.md#b) [c](docs/internals/adr/README.md) [d](CONTRIBUTING.md#e) [f](https://tikv.org)';
+  assert.deepEqual(unpackedLinks(readme), [
+    'README.md: docs/internals/adr/README.md is not in the installed package',
+    'README.md: CONTRIBUTING.md is not in the installed package',
+  ]);
+});
+
+test('manual: a command that fetches the package by its name is reported', () => {
+  const text = 'npx tessera-kv playground\nnpm install tessera-kv-1.tgz\n`npm install --global tessera-kv`';
+  assert.deepEqual(registryCommands('a', text), ['a:1: may fetch another package', 'a:3: may fetch another package']);
 });
 
 test('manual: an invalid command line is reported', async () => {

@@ -6,7 +6,7 @@
 import { Script } from 'node:vm';
 import { exists, filesMatching, isTest, readText } from '../house.ts';
 import { commandChecker, commandLines, unnamedCommands } from './commands.ts';
-import { brokenLinks } from './links.ts';
+import { brokenLinks, unpackedLinks } from './links.ts';
 import { codeBlocks } from './markdown.ts';
 import { monitoringProblems } from './monitoring.ts';
 import { GENERATED_NOTE, referencePages } from './reference.ts';
@@ -29,6 +29,8 @@ export async function manualProblems(): Promise<string[]> {
   const writtenByHand = pages.filter(({ text }) => !text.startsWith(GENERATED_NOTE)).map(({ text }) => text);
   return [
     ...brokenLinks(),
+    ...unpackedLinks(readText('README.md')),
+    ...pages.flatMap(({ path, text }) => registryCommands(path, text)),
     ...(await refusedCommands(pages)),
     ...(await unnamedCommands(writtenByHand.join('\n'))).map((name) => `docs: no page says when to use \`${name}\``),
     ...pages.flatMap(({ path, text }) => [...foreignCode(path, text), ...missingScripts(path, text)]),
@@ -48,6 +50,14 @@ export function missingScripts(path: string, text: string): string[] {
         .filter(([, name = '']) => !Object.hasOwn(scripts, name))
         .map(([command]) => `${path}:${i + 1}: ${command}: no such script`),
     );
+}
+
+/** Reports commands that would fetch an unrelated package from the registry, because ours is not published. */
+export function registryCommands(path: string, text: string): string[] {
+  const command = /\b(?:npx|npm (?:install|i)(?: -\S+)*) tessera(?:-kv)?(?![\w-])/;
+  return text
+    .split('\n')
+    .flatMap((line, i) => (command.test(line) ? [`${path}:${i + 1}: may fetch another package`] : []));
 }
 
 interface Page {

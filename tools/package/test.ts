@@ -18,7 +18,7 @@ import { manifestOf } from './declarations.ts';
 /** Skips the newest Node.js, the installation from a git URL and the executable. The release workflow runs them. */
 const IS_QUICK = process.argv.includes('--quick');
 
-/** The limit excludes optional packages. The AWS SDK takes about 0.9 MB of it, and the certificate library 0.4 MB. */
+/** The limit excludes optional packages and the manual. The AWS SDK takes about 0.9 MB, and the certificate library 0.4 MB. */
 const INSTALLED_BYTES_MAX = 14_200_000;
 /** Compiling this code is a third of an embedded database's start-up. The code of tables alone would add 0.55 MB. */
 const LOADED_BYTES_MAX = 4_300_000;
@@ -181,9 +181,11 @@ try {
   step('npm pack, npm install', () => {
     const file = run(ROOT, 'npm', 'pack', '--silent', '--pack-destination', top).trim();
     install(packed, join(top, file));
-    const bytes = installedBytes(join(packed, 'node_modules'));
+    const ours = join(packed, 'node_modules/tessera-kv');
+    const manualBytes = installedBytes(join(ours, 'docs')) + statSync(join(ours, 'CHANGELOG.md')).size;
+    const bytes = installedBytes(join(packed, 'node_modules')) - manualBytes;
     if (bytes > INSTALLED_BYTES_MAX) throw new Error(`${bytes} bytes are installed, more than ${INSTALLED_BYTES_MAX}`);
-    console.log(`${bytes} of at most ${INSTALLED_BYTES_MAX} bytes are installed`);
+    console.log(`${bytes} of at most ${INSTALLED_BYTES_MAX} bytes are installed, and ${manualBytes} of the manual`);
   });
   step('etc is installed, and init writes a bundle with its alert rules', () => {
     run(packed, process.execPath, 'node_modules/tessera-kv/bin/tessera.js', 'init', 'a', 'b', 'c');
