@@ -5,7 +5,7 @@ const db = await open(':memory:');
 await db.set(['accounts', 'ada'], 100);
 
 const remaining = await db.transaction(async (tx) => {
-  const balance = Number(await tx.get(['accounts', 'ada']));
+  const balance = (await tx.get<number>(['accounts', 'ada'])) ?? 0;
   if (balance < 30) throw new Error('insufficient funds');
   await tx.set(['accounts', 'ada'], balance - 30);
   await tx.increment(['accounts', 'bob'], 30);

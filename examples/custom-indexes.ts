@@ -1,10 +1,16 @@
 /** Maintains a unique and a non-unique secondary index manually, in transactional keys. */
 import { open } from '@tessera/kv';
 
+interface Person {
+  id: string;
+  email: string;
+  city: string;
+}
+
 const db = await open(':memory:');
 
 // Write the row and its index entries in one transaction.
-const user = { id: db.newId(), email: 'ada@example.com', city: 'London' };
+const user: Person = { id: db.newId(), email: 'ada@example.com', city: 'London' };
 await db.transaction(async (tx) => {
   await tx.insert(['people', user.id], user);
   await tx.insert(['peopleByEmail', user.email], user.id); // KeyExistsError if the address is taken
@@ -13,7 +19,8 @@ await db.transaction(async (tx) => {
 
 // When an indexed value changes, replace its entry.
 await db.transaction(async (tx) => {
-  const before = Object(await tx.get(['people', user.id]));
+  const before = await tx.get<Person>(['people', user.id]);
+  if (before === undefined) return;
   await tx.set(['people', user.id], { ...before, city: 'Paris' });
   await tx.delete(['peopleByCity', before.city, user.id]);
   await tx.set(['peopleByCity', 'Paris', user.id], user.id);
@@ -21,8 +28,8 @@ await db.transaction(async (tx) => {
 
 // List the index and fetch the rows from the same snapshot.
 const parisians = await db.transaction(async (tx) => {
-  const entries = await tx.list({ prefix: ['peopleByCity', 'Paris'] }).toArray();
-  return await tx.getMany(entries.map(({ value }) => ['people', String(value)]));
+  const entries = await tx.list<string>({ prefix: ['peopleByCity', 'Paris'] }).toArray();
+  return await tx.getMany<Person>(entries.map(({ value }) => ['people', value]));
 });
-console.log(parisians.length, Object(parisians[0]).email); // 1 ada@example.com
+console.log(parisians.length, parisians[0]?.email); // 1 ada@example.com
 await db.close();

@@ -38,4 +38,9 @@ export const EXPECTED: Readonly<Record<string, string>> = {
   'embedded.ts': 'visits: 1',
   'embedded-backup.ts': 'London',
   'servers.ts': 'hello',
+  'tutorial.ts': "a pen costs 250\n{ id: 1, customer: 'ada', item: 'pen' }\nreceipt for order 1",
+  'types.ts': 'Ada paid',
+  'sessions.ts': 'ada\nundefined',
+  'rate-limit.ts': '[ true, true, true, false, true ]',
+  'server-sent-events.ts': 'event: set\ndata: {"key":["scores","ada"],"value":3}',
 };

@@ -102,7 +102,7 @@ test('manual: a TypeScript snippet that is not a complete example is reported', 
   const page = [
     block('examples/hello-cluster.ts', "import { connect } from 'tessera-kv';"),
     block('examples/hello-cluster.ts', 'nowhere();'),
-    '```ts\nalone();\n```\n',
+    '```typescript\nalone();\n```\n',
   ].join('');
   assert.deepEqual(foreignCode('a', page), [
     'a:3: is not the complete program examples/hello-cluster.ts',

@@ -77,17 +77,22 @@ export async function refusedCommands(pages: readonly Page[]): Promise<string[]>
   return refused;
 }
 
-/** Reports TypeScript snippets that are not the complete example named above them, or would not run as shown. */
+/**
+ * Reports snippets that are not the complete example named above them, or would not run as shown. A `ts` block must also
+ * run as an `.mjs` file. A `typescript` block may have types.
+ */
 export function foreignCode(path: string, text: string): string[] {
   const lines = (code: string): string => code.replace(/^ +/gm, '');
   return codeBlocks(text).flatMap(({ language, source = '', text: code, line }) => {
-    if (language !== 'ts') return [];
+    if (language !== 'ts' && language !== 'typescript') return [];
     if (!source.startsWith('examples/') || !exists(source))
       return [`${path}:${line}: code without its example above it`];
     const shown = PUBLISHED.reduce((all, [name, ours]) => all.replaceAll(name, ours), code);
     const program = readText(source).replace(/^\/\*\*.*?\*\/\n/s, '');
     if (lines(program) !== lines(shown)) return [`${path}:${line}: is not the complete program ${source}`];
-    return isPlainJavaScript(code) ? [] : [`${path}:${line}: has types or \`using\`, which Node 22.15 cannot run`];
+    return language === 'typescript' || isPlainJavaScript(code)
+      ? []
+      : [`${path}:${line}: has types or \`using\`, which Node 22.15 cannot run`];
   });
 }
 
