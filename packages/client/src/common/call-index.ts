@@ -3,10 +3,12 @@
  * are compared through a map. Ranges are compared through interval trees, in which a call's single keys count as the one
  * interval from the lowest to the highest, so that a large batch costs only one node.
  */
-import { isBytes, type KeySpan, latin1, TransientMap } from '@tessera/base';
+import { isBytes, type KeySpan, latin1, lowerBound, partitionPoint, TransientMap } from '@tessera/base';
 
 /** Sorts after every latin1 string. */
 const UNBOUNDED = '\u0100';
+
+const ALL_TAGS = -1;
 
 interface Interval {
   readonly start: string;
@@ -37,7 +39,7 @@ export class KeySet {
   hasKeyIn({ start, end }: Interval): boolean {
     if (!this.#isSorted) this.keys.sort();
     this.#isSorted = true;
-    const first = this.keys[countWhile(this.keys, (key) => key < start)];
+    const first = this.keys[lowerBound(this.keys, start)];
     return first !== undefined && first < end;
   }
 }
@@ -52,6 +54,7 @@ export interface Indexed {
 export interface IndexEntry<Call> {
   readonly call: Call;
   readonly set: KeySet;
+  readonly tags: number;
   readonly nodes: TreeNode<Call>[];
 }
 
@@ -63,8 +66,9 @@ export class CallIndex<Call extends Indexed> {
   #size = 0;
   #priority = 0;
 
-  add(call: Call, set: KeySet): IndexEntry<Call> {
-    const entry: IndexEntry<Call> = { call, set, nodes: [] };
+  /** `tags` is a bit mask, by which a search of a range can skip the call. */
+  add(call: Call, set: KeySet, tags: number = ALL_TAGS): IndexEntry<Call> {
+    const entry: IndexEntry<Call> = { call, set, tags, nodes: [] };
     for (const range of set.ranges) this.#ranges = insert(this.#ranges, this.#newNode(entry, range));
     if (set.hull !== undefined) this.#hulls = insert(this.#hulls, this.#newNode(entry, set.hull));
     for (const key of set.keys) {
@@ -98,10 +102,16 @@ export class CallIndex<Call extends Indexed> {
   }
 
   /**
-   * Returns a call before the position `id` that overlaps with `set` and passes `test`. Among the calls of a range, the
-   * choice is random. A call that waits for each result in turn therefore asks only a logarithmic number of times.
+   * Returns a call before the position `id` that overlaps with `set` and passes `test`. In a range, only calls with one of
+   * the `tags` are tested, and the choice is random. A call that waits for each result in turn therefore searches only a
+   * logarithmic number of times.
    */
-  findBefore(id: number, set: KeySet, test: (call: Call) => boolean = always): Call | undefined {
+  findBefore(
+    id: number,
+    set: KeySet,
+    test: (call: Call) => boolean = always,
+    tags: number = ALL_TAGS,
+  ): Call | undefined {
     if (this.#size === 0) return undefined;
     let last: Call | undefined;
     for (const key of set.keys) {
@@ -110,10 +120,10 @@ export class CallIndex<Call extends Indexed> {
       if (call !== undefined && (last === undefined || call.id > last.id) && test(call)) last = call;
     }
     if (last === undefined && set.hull !== undefined && this.#ranges !== undefined)
-      last = find(this.#ranges, set.hull, id, (node) => set.hasKeyIn(node) && test(node.entry.call));
+      last = find(this.#ranges, set.hull, id, tags, (node) => set.hasKeyIn(node) && test(node.entry.call));
     for (const range of set.ranges) {
-      last ??= find(this.#ranges, range, id, ({ entry }) => test(entry.call));
-      last ??= find(this.#hulls, range, id, ({ entry }) => test(entry.call) && entry.set.hasKeyIn(range));
+      last ??= find(this.#ranges, range, id, tags, ({ entry }) => test(entry.call));
+      last ??= find(this.#hulls, range, id, tags, ({ entry }) => test(entry.call) && entry.set.hasKeyIn(range));
     }
     return last;
   }
@@ -127,18 +137,7 @@ export class CallIndex<Call extends Indexed> {
 const always = (): boolean => true;
 
 function countBefore(calls: readonly Indexed[], id: number): number {
-  return countWhile(calls, (call) => call.id < id);
-}
-
-/** Returns the number of leading items that pass `test`. No later item may pass it. */
-function countWhile<T>(items: readonly T[], test: (item: T) => boolean): number {
-  let low = 0;
-  for (let high = items.length; low < high; ) {
-    const middle = (low + high) >>> 1;
-    if (test(items[middle] as T)) low = middle + 1;
-    else high = middle;
-  }
-  return low;
+  return partitionPoint(calls.length, (at) => (calls[at] as Indexed).id < id);
 }
 
 // The interval trees are treaps, ordered by the start of the interval and then by the position of the call.
@@ -158,6 +157,7 @@ class TreeNode<Call> implements Interval {
   endMax: string;
   idMin: number;
   visibleUntilMax: number;
+  allTags: number;
 
   constructor(entry: IndexEntry<Call>, { start, end }: Interval, priority: number) {
     const { id, visibleUntil } = entry.call as Indexed;
@@ -167,6 +167,7 @@ class TreeNode<Call> implements Interval {
     this.id = this.idMin = id;
     this.visibleUntil = this.visibleUntilMax = visibleUntil;
     this.priority = priority;
+    this.allTags = entry.tags;
   }
 
   precedes(other: TreeNode<Call>): boolean {
@@ -180,12 +181,14 @@ class TreeNode<Call> implements Interval {
     this.endMax = this.end;
     this.idMin = this.id;
     this.visibleUntilMax = this.visibleUntil;
+    this.allTags = this.entry.tags;
     if (left !== undefined) this.#include(left);
     if (right !== undefined) this.#include(right);
     return this;
   }
 
-  #include({ endMax, idMin, visibleUntilMax }: TreeNode<Call>): void {
+  #include({ endMax, idMin, visibleUntilMax, allTags }: TreeNode<Call>): void {
+    this.allTags |= allTags;
     if (endMax > this.endMax) this.endMax = endMax;
     if (idMin < this.idMin) this.idMin = idMin;
     if (visibleUntilMax > this.visibleUntilMax) this.visibleUntilMax = visibleUntilMax;
@@ -222,11 +225,13 @@ function find<Call>(
   tree: Tree<Call>,
   interval: Interval,
   id: number,
+  tags: number,
   test: (node: TreeNode<Call>) => boolean,
 ): Call | undefined {
   if (tree === undefined || tree.idMin >= id || tree.visibleUntilMax <= id || tree.endMax <= interval.start)
     return undefined;
-  if (tree.start >= interval.end) return find(tree.left, interval, id, test);
+  if (tags !== ALL_TAGS && (tree.allTags & tags) === 0) return undefined;
+  if (tree.start >= interval.end) return find(tree.left, interval, id, tags, test);
   if (tree.id < id && id < tree.visibleUntil && tree.end > interval.start && test(tree)) return tree.entry.call;
-  return find(tree.left, interval, id, test) ?? find(tree.right, interval, id, test);
+  return find(tree.left, interval, id, tags, test) ?? find(tree.right, interval, id, tags, test);
 }

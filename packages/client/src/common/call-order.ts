@@ -29,10 +29,17 @@ export type CallKeys = Uint8Array | (() => Iterable<Uint8Array | KeySpan> | KeyS
 /** A query that takes only some keys of its ranges. It conflicts on those keys, and with the writes that can add to them. */
 export interface KeySelection {
   readonly ranges: readonly (Uint8Array | KeySpan)[];
-  /** Whether a write with this {@link CallDetails.change} can make the query select a further key. */
-  isAffectedBy(change: unknown): boolean;
+  /** Only a change that has one of these bits among its tags can affect the query. */
+  readonly tags: number;
+  /** Whether a write can make the query select a further key. */
+  isAffectedBy(change: Change): boolean;
   /** Returns the keys that the query selects now, or undefined if they are unknown. Never rejects. */
   find(call: RunningCall): Promise<readonly Uint8Array[] | undefined>;
+}
+
+/** Describes the values that a write assigns, for the selections that it overlaps with. */
+export interface Change {
+  readonly tags: number;
 }
 
 export interface WaitLimits {
@@ -44,8 +51,7 @@ export interface WaitLimits {
 export interface CallDetails<Item> {
   /** What the combiner gets if it runs this call, which must have exactly one key. */
   readonly item?: Item | undefined;
-  /** Describes the values that the call writes to the selections that it overlaps with. */
-  readonly change?: unknown;
+  readonly change?: Change | undefined;
 }
 
 /** What the work of a call knows about its position, and reports to the order. */
@@ -99,6 +105,8 @@ const UNANSWERED_CHECK_MS = 100;
  * its caller makes before it awaits anything.
  */
 const BACKLOG = { rangeReads: 4, writes: 8 } as const;
+/** A search tests at most this many pairs of a selection and a change, and then assumes a conflict. */
+const AFFECTED_TESTS_MAX = 512; // DRAWN: 1
 /** A position after all calls. */
 const END = Number.POSITIVE_INFINITY;
 const NO_KEYS = new KeySet([]);
@@ -107,7 +115,7 @@ class Call<Item> implements RunningCall {
   readonly #order: CallOrder<Item>;
   readonly id: number;
   readonly isWrite: boolean;
-  readonly change: unknown;
+  readonly change: Change | undefined;
   keys: CallKeys;
   item: Item | undefined;
   /** A `selecting` call waits for the result of {@link KeySelection.find}. */
@@ -240,7 +248,12 @@ export class CallOrder<Item = never> {
       this.#reads.findBefore(id, set, (read) => read.holdsBack(call)) ??
       (change === undefined
         ? undefined
-        : this.#selections.findBefore(id, set, ({ selection }) => selection?.isAffectedBy(change) === true))
+        : findAffected(
+            this.#selections,
+            call,
+            change.tags,
+            ({ selection }) => selection?.isAffectedBy(change) === true,
+          ))
     );
   }
 
@@ -267,7 +280,7 @@ export class CallOrder<Item = never> {
       if (call.state === 'finished' || !call.isWrite || (call.selection !== undefined && !call.hasSelected)) return;
     }
     call.index = call.isBlocked ? this.#blockedWrites : call.isWrite ? this.#writes : this.#reads;
-    call.entry = call.index.add(call, call.set);
+    call.entry = call.index.add(call, call.set, call.change?.tags ?? 0);
   }
 
   #unindex(call: Call<Item>): void {
@@ -290,7 +303,8 @@ export class CallOrder<Item = never> {
     if (call.state === 'finished') return;
     this.#indexAll();
     if (call.selection === undefined) return;
-    if (!call.hasSelected && !call.isBlocked) call.selectionEntry = this.#selections.add(call, call.set);
+    if (!call.hasSelected && !call.isBlocked)
+      call.selectionEntry = this.#selections.add(call, call.set, call.selection.tags);
     call.hasSelected = true;
     call.set = new KeySet(keys());
     this.#reindex(call);
@@ -351,7 +365,7 @@ export class CallOrder<Item = never> {
     const leader =
       selection === undefined
         ? this.#conflictOf(call)
-        : this.#writes.findBefore(call.id, call.set, (write) => selection.isAffectedBy(write.change));
+        : findAffected(this.#writes, call, selection.tags, ({ change }) => !!change && selection.isAffectedBy(change));
     if (leader !== undefined) {
       call.leader = leader;
       (leader.followers ??= []).push(call);
@@ -545,6 +559,16 @@ export class CallOrder<Item = never> {
       else this.#advance(call);
     }
   }
+}
+
+function findAffected<Item>(
+  index: CallIndex<Call<Item>>,
+  { id, set }: Call<Item>,
+  tags: number,
+  test: (other: Call<Item>) => boolean,
+): Call<Item> | undefined {
+  let tests = 0;
+  return index.findBefore(id, set, (other) => ++tests > AFFECTED_TESTS_MAX || test(other), tags);
 }
 
 function isOutage(error: unknown): boolean {

@@ -63,6 +63,7 @@ import {
   WRITE_RULES,
 } from './definition/table-options.ts';
 import { Query } from './query/query.ts';
+import { RowChanges } from './query/query-order.ts';
 import { changedRows, changeOf } from './query/query-write.ts';
 import { beginBuild, buildIndexes, type IndexBuild } from './schema/index-build.ts';
 import { dropIndex, warnOfRepeatedDrop } from './schema/index-drop.ts';
@@ -197,7 +198,7 @@ export class Table<C extends Columns, P extends PrimaryKey<C>, O extends ColumnN
    */
   #inOrder<T>(
     handles: () => readonly Uint8Array[],
-    change: readonly Assignments[] | undefined,
+    change: RowChanges | undefined,
     { signal }: CallOptions,
     work: (call?: RunningCall) => Promise<T>,
   ): Promise<T> {
@@ -282,7 +283,7 @@ export class Table<C extends Columns, P extends PrimaryKey<C>, O extends ColumnN
     const result = await this.#call(method, options, (limits) =>
       this.#inOrder(
         () => rows.knownHandles(),
-        rows.assignments,
+        new RowChanges('insert', rows.assignments),
         limits,
         (call) => rows.write(this.#txn, limits, call),
       ),
@@ -374,7 +375,7 @@ export class Table<C extends Columns, P extends PrimaryKey<C>, O extends ColumnN
     const result = await this.#call(method, options, (limits) =>
       this.#inOrder(
         () => [handle],
-        assignments === undefined ? [] : [assignments],
+        new RowChanges('update', assignments === undefined ? [] : [assignments]),
         limits,
         (call) =>
           runWrite(

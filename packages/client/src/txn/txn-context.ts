@@ -32,6 +32,7 @@ export class TxnContext {
   /** The route of requests that need no additional context. */
   readonly route: Route;
   readonly commands: TxnCommands;
+  readonly slab: ValueSlab = new ValueSlab();
   /** Present if the store is in this process. */
   readonly immediate: ImmediateReads | undefined;
   readonly background: Background;
@@ -69,7 +70,7 @@ export class TxnContext {
     this.router = router;
     this.keys = keys;
     this.route = { router, keys };
-    const slab = new ValueSlab();
+    const { slab } = this;
     this.commands = txnCommands(keys, slab);
     // An immediate read would bypass the quota.
     this.immediate =

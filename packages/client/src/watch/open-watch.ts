@@ -113,6 +113,7 @@ function open(
         awaitsSubscriptions: kind !== 'txn' && given === undefined,
         skipsUnprovenGaps,
         ...range,
+        slab: txn.slab,
         clusterId: txn.pd.clusterId,
         order: kind === 'live-raw' ? 'key' : order,
         check: async (ts) => {

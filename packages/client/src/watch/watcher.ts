@@ -28,7 +28,7 @@ import {
   WatchTooFarBehindError,
 } from '../common/errors.ts';
 import type { KeySpace } from '../common/key-space.ts';
-import { ValueSlab } from '../common/value-slab.ts';
+import type { ValueSlab } from '../common/value-slab.ts';
 import { RetryBudget } from '../routing/budget.ts';
 import { fatalPdError } from '../routing/locate.ts';
 import { type BackoffClass, reactTo } from '../routing/reaction.ts';
@@ -48,6 +48,8 @@ export interface WatcherOptions {
   readonly router: Router;
   readonly clusterId: bigint;
   readonly keys: KeySpace;
+  /** The watches of a client share it, because there can be thousands. */
+  readonly slab: ValueSlab;
   /** The watched range, in region keys. */
   readonly start: string;
   readonly end: string;
@@ -84,7 +86,7 @@ interface Follower {
 export class Watcher implements FeedCallOwner, SpanHost {
   readonly queue: ChangeQueue;
   readonly keys: KeySpace;
-  readonly slab = new ValueSlab();
+  readonly slab: ValueSlab;
   readonly atOnce: boolean;
   readonly previous: boolean;
   readonly skipsUnprovenGaps: boolean;
@@ -110,6 +112,7 @@ export class Watcher implements FeedCallOwner, SpanHost {
   constructor(options: WatcherOptions, from: Place) {
     this.#options = options;
     this.keys = options.keys;
+    this.slab = options.slab;
     this.atOnce = options.order === 'key';
     this.previous = options.previous;
     this.skipsUnprovenGaps = options.skipsUnprovenGaps;

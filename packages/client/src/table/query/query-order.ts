@@ -5,7 +5,7 @@
  * index would otherwise wait for every write of their table.
  */
 import { type KeySpan, reportUnexpected, TesseraError } from '@tessera/base';
-import type { KeySelection, RunningCall } from '../../common/call-order.ts';
+import type { Change, KeySelection, RunningCall } from '../../common/call-order.ts';
 import { ClientError } from '../../common/errors.ts';
 import type { CallOptions } from '../../routing/router.ts';
 import type { Transaction } from '../../txn/transaction.ts';
@@ -23,10 +23,32 @@ interface Selected {
   readonly conditions: readonly unknown[];
 }
 
+const NEW_ROW_TAG = 1 << 29;
+
+/** What a write assigns. Its tags stand for the columns, so that a query skips the updates of columns that it does not test. */
+export class RowChanges implements Change {
+  readonly rows: readonly Assignments[];
+  readonly tags: number = 0;
+
+  /** An update has the same `rows` for all its keys, and a deletion has none. */
+  constructor(kind: 'insert' | 'update', rows: readonly Assignments[]) {
+    this.rows = rows;
+    if (kind === 'insert') this.tags = NEW_ROW_TAG;
+    else {
+      for (const { layout, values } of rows)
+        for (const [place, value] of values.entries()) if (value !== undefined) this.tags |= tagOf(layout, place);
+    }
+  }
+}
+
+function tagOf({ columns }: Layout, place: number): number {
+  return 1 << ((columns[place]?.id ?? 0) % 29);
+}
+
 /** Runs `work` after the earlier calls on the query's rows. `change` has what a write assigns, and is undefined for a read. */
 export function inCallOrder<T>(
   query: Selected,
-  change: readonly Assignments[] | undefined,
+  change: RowChanges | undefined,
   options: CallOptions,
   work: (call: RunningCall) => Promise<T>,
 ): Promise<T> {
@@ -52,8 +74,8 @@ function keysOf(
     const tests = terms.map((term) => ({ terms: [term], places: placesOf(term), isSimple: isSimple(term) }));
     return {
       ranges,
-      isAffectedBy: (change) =>
-        (change as Assignments[] | undefined)?.some((row) => mayAdd(layout, tests, row)) === true,
+      tags: tests.flatMap(({ places }) => places).reduce((tags, place) => tags | tagOf(layout, place), NEW_ROW_TAG),
+      isAffectedBy: (change) => (change as RowChanges).rows.some((row) => mayAdd(layout, tests, row)),
       find: (call) => findRows(query, options, call),
     };
   } catch (error) {

@@ -35,7 +35,7 @@ import {
   type Result,
   type Results,
 } from './aggregate.ts';
-import { inCallOrder } from './query-order.ts';
+import { inCallOrder, RowChanges } from './query-order.ts';
 import { type QueryParts, QueryRun } from './query-run.ts';
 import { changedRows, writeSelected } from './query-write.ts';
 import { isUniqueLookup, lookUpUnique } from './unique-lookup.ts';
@@ -421,7 +421,7 @@ export class Selection<C extends Columns, R = Row<C>> extends Query<C, R> {
     const result = await limited(context.txn.env.clock, method, options, (limits) => {
       const write = (call?: RunningCall): Promise<WriteResult> =>
         runWrite(context, txn, limits, call, (own) => writeSelected(own, this.#parts, assignments, limits, call));
-      const change = assignments === undefined ? [] : [assignments];
+      const change = new RowChanges('update', assignments === undefined ? [] : [assignments]);
       return txn === undefined ? inCallOrder(this.#parts, change, limits, write) : write();
     });
     return names === false

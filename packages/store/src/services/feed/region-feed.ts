@@ -15,7 +15,7 @@
  * Entries are queued while data must be read first: the region's existing locks (once), and previous values. The queue
  * preserves the order of entries and resolved timestamps. It counts against the quota (feed-quota.ts), as the locks do.
  */
-import { assert, must } from '@tessera/base';
+import { assert, compareBytes, must } from '@tessera/base';
 import { earlierTs, type RawApi } from '@tessera/codec';
 import type { DataRange } from '@tessera/engine';
 import { runRead } from '@tessera/engine';
@@ -62,6 +62,8 @@ type Item =
 const LOOKUPS_A_PAGE = 64; // DRAWN: 2
 const LOOKUP_PAGE_BYTES = 128 * 1024; // DRAWN: 512
 const ITEM_BYTES = 64;
+/** With fewer rows or subscriptions, sorting the rows costs more than it saves. */
+const SORTED_FROM = 16; // DRAWN: 1
 
 export class RegionFeed implements ChangeListener, RegionHolder {
   readonly options: RegionFeedOptions;
@@ -363,16 +365,26 @@ export class RegionFeed implements ChangeListener, RegionHolder {
   /** `index` is that of the rows' raft entry. It is 0 for a gap, which no initial scan covers. */
   #deliver(index: number, txnRows: readonly ChangeRow[], rawRows: readonly ChangeRow[]): void {
     this.options.changesDelivered();
+    const [txnOrder, rawOrder] = [this.#keyOrderOf(txnRows), this.#keyOrderOf(rawRows)];
     for (const subscription of [...this.subscriptions]) {
       const { state, fromIndex, options } = subscription;
       if (state === 'ended') this.remove(subscription);
       if ((index > 0 && index <= fromIndex) || (state !== 'scanning' && state !== 'live')) continue;
-      const rows = (options.kind === 'txn' ? txnRows : rawRows).filter((row) => subscription.wants(row));
+      const rows =
+        options.kind === 'txn' ? subscription.select(txnRows, txnOrder) : subscription.select(rawRows, rawOrder);
       if (rows.length > 0 && !options.output.rows(subscription, index, rows)) {
         subscription.end({ congested: { regionId: options.regionId } });
         this.remove(subscription);
       }
     }
+  }
+
+  /** Sorts the rows of a large entry once, so that each of many subscriptions need not test them all. */
+  #keyOrderOf(rows: readonly ChangeRow[]): number[] | undefined {
+    if (Math.min(rows.length, this.subscriptions.size) < SORTED_FROM) return undefined;
+    // A gap or a range deletion has no single key.
+    if (rows.some(({ opType, startTs }) => opType === 0 && startTs === 0n)) return undefined;
+    return [...rows.keys()].sort((a, b) => compareBytes((rows[a] as ChangeRow).key, (rows[b] as ChangeRow).key));
   }
 
   #settled(ts: bigint, rawTs: bigint): void {

@@ -1,5 +1,13 @@
 /** One subscriber's subscription to one region: which rows it wants, and how far it has advanced. */
-import { assert, compareBytes, EMPTY_BYTES, endsNoLater, isBeforeEnd, type KeyRange } from '@tessera/base';
+import {
+  assert,
+  compareBytes,
+  EMPTY_BYTES,
+  endsNoLater,
+  isBeforeEnd,
+  type KeyRange,
+  partitionPoint,
+} from '@tessera/base';
 import { decodeBound } from '@tessera/codec';
 import type { ErrorInit } from '@tessera/proto/cdcpb';
 import type { Region } from '@tessera/proto/metapb';
@@ -83,10 +91,23 @@ export class Subscription {
   wants(row: ChangeRow): boolean {
     if (!isWantedSource(row.txnSource, this.options.filterLoop)) return false;
     if (row.type === GAP && !this.options.supportsGapEvents) return false;
-    const isRange = row.type === GAP || (row.opType === 0 && this.options.kind === 'live-raw');
-    if (isRange) return this.#meets(row.key, row.value ?? EMPTY_BYTES);
+    if (this.#isRange(row)) return this.#meets(row.key, row.value ?? EMPTY_BYTES);
     if (this.#isWhole) return true;
     return compareBytes(row.key, this.#start) >= 0 && isBeforeEnd(row.key, this.#end);
+  }
+
+  #isRange(row: ChangeRow): boolean {
+    return row.type === GAP || (row.opType === 0 && this.options.kind === 'live-raw');
+  }
+
+  /** Returns the wanted rows in their order. `byKey` has their indexes sorted by key, if none of them is a range. */
+  select(rows: readonly ChangeRow[], byKey: readonly number[] | undefined): ChangeRow[] {
+    if (byKey === undefined || this.#isWhole) return rows.filter((row) => this.wants(row));
+    const rowAt = (at: number): ChangeRow => rows[byKey[at] as number] as ChangeRow;
+    const from = partitionPoint(byKey.length, (at) => compareBytes(rowAt(at).key, this.#start) < 0);
+    const to = partitionPoint(byKey.length, (at) => isBeforeEnd(rowAt(at).key, this.#end));
+    const inRange = byKey.slice(from, to).sort((a, b) => a - b);
+    return inRange.map((index) => rows[index] as ChangeRow).filter((row) => this.wants(row));
   }
 
   /** Reports a gap after all changes up to `ts`, so that no version that a range deletion has destroyed can follow it. */
