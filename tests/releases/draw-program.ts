@@ -103,13 +103,15 @@ function drawActor(prng: Prng, api: Api, handles: number): Actor {
   const row = prng.pick(['hot', 'own'] as const);
   const steps = Array.from({ length: prng.pick([1, 1, 1, 2]) }, () => drawStep(prng, api, row));
   const isTransaction = steps.some(({ name }) => name === 'transaction');
+  // Each scan of such a burst must see the writes before it and not the one after it, so they can only run one at a time.
+  const alternates = steps[0]?.row === 'all' && steps.length > 1;
   const burst = row === 'hot' ? 10 : 60;
   return {
     handle: isTransaction || prng.float() < 0.25 ? prng.int(0, handles) : 0,
     delayRoundTrips: prng.pick([0, 0, prng.int(0, 40)]),
     tasks: isTransaction ? 1 : prng.pick([1, 'loop', 'loop', burst] as const),
     steps,
-    overlaps: !isTransaction && prng.float() < 0.3,
+    overlaps: !isTransaction && prng.float() < 0.3 && !alternates,
   };
 }
 

@@ -81,12 +81,13 @@ scenario('calls on different rows run concurrently, however they select them', a
     (id: number) => users.where({ tenant: 1, email: `e${id}` }).update(ADD),
     (id: number) => users.insert(userOf(1, 100 + id)),
     (id: number) => users.where({ tenant: 1, email: `e${id}` }).update({ email: `new${id}` }),
+    (id: number) => Promise.all([users.upsert(userOf(1, id)), users.where({ tenant: 1, email: `e${id}` }).update(ADD)]),
     (id: number) => users.update([1, id], ADD),
     (id: number) => users.where({ tenant: 1, email: `e${id}` }).first(),
     (id: number) => users.where({ tenant: 1, id: { between: [id, id] }, state: 0 }).delete(),
   ];
   const { roundTrips } = await sites.measure(() => Promise.all(range(60).map((id) => calls[id % calls.length]?.(id))));
-  assert.ok(roundTrips <= 12, `${roundTrips} round trips`);
+  assert.ok(roundTrips <= 16, `${roundTrips} round trips`);
 });
 
 scenario('a locked row delays only the writes of that row, and they keep their order', async (db, sites) => {

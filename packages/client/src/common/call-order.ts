@@ -16,7 +16,7 @@
  *
  * HOT: the keys of a call are computed only if it overlaps in time with a write.
  */
-import { type KeySpan, probe } from '@tessera/base';
+import { fromLatin1, type KeySpan, probe } from '@tessera/base';
 import type { Clock, Timer } from '@tessera/env';
 import { CallIndex, type IndexEntry, KeySet } from './call-index.ts';
 import { currentCaller, markCaller } from './callback-context.ts';
@@ -362,27 +362,35 @@ export class CallOrder<Item = never> {
   /** Makes a waiting call follow its next conflict, or starts it if there is none. */
   #advance(call: Call<Item>): void {
     const selection = call.hasSearched ? undefined : call.selection;
+    const added: KeySet[] = [];
+    // A write that can add keys to the selection need not end first, as long as it is known which keys those are.
+    const addsUnknownKeys = ({ change, set }: Call<Item>): boolean => {
+      if (change === undefined || selection?.isAffectedBy(change) !== true) return false;
+      if (set.ranges.length === 0) added.push(set);
+      return set.ranges.length > 0;
+    };
     const leader =
       selection === undefined
         ? this.#conflictOf(call)
-        : findAffected(this.#writes, call, selection.tags, ({ change }) => !!change && selection.isAffectedBy(change));
+        : findAffected(this.#writes, call, selection.tags, addsUnknownKeys);
     if (leader !== undefined) {
       call.leader = leader;
       (leader.followers ??= []).push(call);
       if (leader.isBlocked) this.block(call);
-    } else if (selection !== undefined) void this.#select(call, selection);
+    } else if (selection !== undefined) void this.#select(call, selection, added);
     else if (!this.#combine(call)) this.#start(call);
   }
 
-  /** Finds the keys of a selection while the earlier calls run. Its work selects again when it is its turn. */
-  async #select(call: Call<Item>, selection: KeySelection): Promise<void> {
+  /** Finds every key that a selection can have after the earlier calls, while those run. Its work selects again. */
+  async #select(call: Call<Item>, selection: KeySelection, added: readonly KeySet[]): Promise<void> {
     call.state = 'selecting';
     call.hasSearched = true;
     const keys = await selection.find(call);
     if (call.state !== 'selecting') return;
     call.state = 'waiting';
     // Without keys, the call conflicts on its whole ranges until its work reports them.
-    if (keys !== undefined) this.narrow(call, () => keys);
+    if (keys !== undefined)
+      this.narrow(call, () => [...keys, ...added.flatMap((set) => set.keys.map((key) => fromLatin1(key)))]);
     this.#advance(call);
   }
 
