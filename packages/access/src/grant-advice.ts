@@ -9,6 +9,8 @@ import {
   tableBlockPrefix,
 } from '@tessera/codec';
 
+const DEFAULT_NAMESPACE = 'default';
+
 /** The names in a denied key come from the request, so only plain ones are repeated. */
 const shown = (name: string): string => (/^[\w.:@+-]{1,64}$/.test(name) ? name : 'NAME');
 
@@ -30,11 +32,16 @@ function optionInKeyspace(role: 'read' | 'write', key: Uint8Array, granted: read
   const namespace =
     namespaceOfKey(key) ??
     granted.map(namespaceOfKey).find((name) => name !== undefined && startsWith(key, tableBlockPrefix(name)));
-  if (namespace !== undefined) return `--${role}-namespace ${shown(namespace)}`;
+  // A client that has not named its application uses the default namespace and the shared tables.
+  const app = granted.map(namespaceOfKey).find((name) => name !== undefined && name !== DEFAULT_NAMESPACE);
+  const instead =
+    app === undefined ? '' : `; or, to use the user's own data, pass the option app or --app ${shown(app)}`;
+  if (namespace !== undefined)
+    return `--${role}-namespace ${shown(namespace)}${namespace === DEFAULT_NAMESPACE ? instead : ''}`;
   if (!startsWith(key, ALL_TABLES_PREFIX)) return `--${role} PREFIX`;
   if (!startsWith(key, DEFINITION_PREFIX)) return `--${role}-namespace NAME or --${role}-table [NAME]`;
   // Only the grant for all tables allows a user to list them, or to change a definition.
   const table = role === 'read' ? fromUtf8(key.subarray(DEFINITION_PREFIX.length)) : '';
   const option = table === '' ? `--${role}-table without a name` : `--${role}-table ${shown(table)}`;
-  return `${option} (a grant for a namespace covers only the tables of open() with the option app)`;
+  return option + instead;
 }

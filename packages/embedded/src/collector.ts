@@ -90,7 +90,8 @@ export class Collector {
 
   /**
    * Runs the pass that is due before idle mode, in which no periodic pass runs, and returns the time until the next one.
-   * One pass follows a burst of writes, and another one follows when the versions that the last write has replaced have expired. A small directory needs neither.
+   * One pass follows a burst of writes, and another one follows when the versions that the last write has replaced have
+   * expired. A small directory needs neither.
    */
   async prepareForIdle(): Promise<number> {
     const { servers, keepVersionsMs: keepMs } = this.#membership;
