@@ -1,6 +1,6 @@
 /**
  * `npm run build && npm run bench -- effects [ROW...]`: the effect of each feature on real processes, compared with the
- * feature switched off, or with a baseline that the row states. It prints the table of docs/reference/benchmarks.md.
+ * feature switched off, or with a baseline that the row states. It prints the table of effects/README.md.
  *
  * All rows together take about 26 minutes, as does `forecast-tenants` alone. They need Linux, and two of them need a C
  * compiler. `BENCH_MAIN` is the `main.js` of another build.
