@@ -50,6 +50,8 @@ const files = all
 if (files.length === 0 && values.changed !== true)
   throw new Error(`no test file has ${positionals.join(' or ')} in its path`);
 
+// Tests that run the copy as another user skip themselves, because its links to the libraries would be broken there.
+mkdirSync(copy, { mode: 0o700 });
 for (const path of pathsOf('ls-files', '-z', '--cached', '--others', '--exclude-standard')) {
   if (existsSync(join(ROOT, path))) cpSync(join(ROOT, path), join(copy, path));
 }
