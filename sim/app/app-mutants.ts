@@ -1,7 +1,8 @@
 /** Bugs that the application workload must find. See `mutants/mutants.ts`. */
 import { UndeterminedError } from '@tessera/client';
 import { CallOrder } from '@tessera/client/testing/internals';
-import { GcThreshold } from '@tessera/storage';
+import { GcThreshold, TxnStorage } from '@tessera/storage';
+import { MvccReader } from '@tessera/storage/testing/internals';
 import type { Mutant } from '../mutants/mutant.ts';
 
 function replace<T extends object, K extends keyof T>(prototype: T, name: K, method: T[K]): () => void {
@@ -24,6 +25,18 @@ export const APP_MUTANTS: readonly Mutant[] = [
     what: 'a stalled transaction locks its keys although GC has removed the deletions that it conflicts with',
     scenario: 'embedded',
     apply: () => replace(GcThreshold.prototype, 'rejectionOfLocks', () => undefined),
+  },
+  {
+    name: 'lock-hides-import',
+    what: 'a read takes the value of a committed lock although a newer version has been ingested',
+    scenario: 'embedded',
+    apply: () => replace(MvccReader.prototype, 'mayBeOverwritten', () => false),
+  },
+  {
+    name: 'hint-hides-import',
+    what: 'an ingestion leaves the last-change hints that point past its versions',
+    scenario: 'embedded',
+    apply: () => replace(TxnStorage.prototype, 'ingesting', (_context, _oldestTs, ingest) => ingest(() => undefined)),
   },
   {
     name: 'calls-overtake',

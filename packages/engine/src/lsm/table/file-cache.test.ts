@@ -201,9 +201,15 @@ it('file cache: its close releases every descriptor, also of a read in progress,
 it('file cache: an engine that closes while it looks for garbage leaves no file open', async () => {
   const disk = new NarrowDisk();
   const policy = { module: { module: '', create: () => ({ obsoleteVersions: () => 0 }) }, settings: () => 0 };
-  const engine = await LsmEngine.open({ directory: '/db', disk, tasks: microtasks, policy });
+  const open = () => LsmEngine.open({ directory: '/db', disk, tasks: microtasks, policy });
+  const earlier = await open();
   const batch = new WriteBatch();
-  batch.put(CF.default, fromLatin1('a'), fromLatin1('1'));
+  batch.put(CF.write, fromLatin1('a file that the next engine has not read'), fromLatin1('1'));
+  earlier.write(batch);
+  await earlier.flush();
+  await earlier.close();
+  const engine = await open();
+  batch.clear();
   batch.deleteRange(CF.default, fromLatin1('b'), fromLatin1('c'));
   engine.write(batch);
   // The search resumes after its flush, when the engine has closed.
