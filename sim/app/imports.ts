@@ -4,7 +4,7 @@
  */
 import { PairLoader } from '@tessera/backup';
 import { fromUtf8, type Prng, utf8 } from '@tessera/base';
-import type { Client } from '@tessera/client';
+import type { Client, Transaction } from '@tessera/client';
 import { commitPrimaryOnly, LOCK_ONLY, lockPessimistically, prewrite } from '../../tests/support/manual-transaction.ts';
 import type { AppProcess } from './app-process.ts';
 import { keysOf } from './ordered-calls.ts';
@@ -38,7 +38,12 @@ const LOCKS: readonly Leftover[] = [
 
 /** Leaves LOCK records, whose hints point past the place of a version that is ingested later. */
 async function lockOnly(client: Client, keys: readonly string[], times: number): Promise<void> {
-  for (let i = 0; i < times; i++) await client.transaction((txn) => txn.batchGetForUpdate(keys), { pessimistic: true });
+  const lock = async (txn: Transaction): Promise<void> => {
+    await txn.batchGetForUpdate(keys);
+    // A transaction without writes would only release its locks.
+    await txn.put(`${PREFIX}writes/${txn.startTs}`, 'written');
+  };
+  for (let i = 0; i < times; i++) await client.transaction(lock, { pessimistic: true });
 }
 
 export class Imports implements Part {

@@ -6,7 +6,7 @@ import { fromUtf8, prefixRange, utf8 } from '@tessera/base';
 import type { Client } from '@tessera/client';
 import { clockOf } from '@tessera/client/extension';
 import { sleep } from '@tessera/env';
-import { commitPrimaryOnly, prewrite } from '../support/manual-transaction.ts';
+import { commitPrimaryOnly, LOCK_ONLY, prewrite } from '../support/manual-transaction.ts';
 import { simulate } from './backup-model-cluster.ts';
 
 const KEYS = ['k/deleted', 'k/long', 'k/short'];
@@ -77,8 +77,14 @@ test('leftover locks: a restore is not hidden by a transaction that has locked t
     const place = simulation.newLocation('full');
     await backup(source, place);
     const target = (await open('V1')).client();
-    await target.transaction((txn) => txn.batchGetForUpdate(KEYS), { pessimistic: true });
-    await restore(target, place);
+    // The target's clock passes the backup's timestamp, so that its records lie above the restored versions.
+    await sleep(clockOf(target), 10_000);
+    await commitPrimaryOnly(
+      target,
+      'primary',
+      KEYS.map((key) => [key, LOCK_ONLY] as const),
+    );
+    await restore(target, { ...place, allowNonEmpty: true });
     assert.deepEqual(await valuesOf(target), IMPORTED);
   }));
 
