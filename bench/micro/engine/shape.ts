@@ -79,7 +79,7 @@ export function sizesOf(shape: Shape): Sizes {
 
 /**
  * The memory of an idle process, two helper threads and heap growth (the parts of `memory-usage-limit`; see
- * docs/operations/memory.md).
+ * packages/store/DESIGN.md).
  */
 const FIXED_BYTES = (88 + 2 * 36 + 13) * MIB;
 /** At most five immutable memtables and one active memtable, each with its key index. */
