@@ -54,3 +54,16 @@ test('idle mode: notices a deadline that has passed while the machine was suspen
   await pass(5000);
   assert.equal(idle.isIdle, false);
 });
+
+test('idle mode: follows the fake timers of a test promptly', async () => {
+  const clock = Object.assign(new ManualClock(), { isFaked: () => true });
+  const idle = new IdleMode(clock);
+  idle.control();
+  const dueMs = clock.wallMs() + 86_400_000;
+  idle.addDeadline(() => dueMs - clock.wallMs());
+  await withTime(clock, sleep(clock, 22_000), 500);
+  assert.equal(idle.isIdle, true);
+  clock.setWallMs(dueMs);
+  clock.advance(100);
+  assert.equal(idle.isIdle, false);
+});
