@@ -32,13 +32,13 @@ export interface KeySelection {
   /** Only a change that has one of these bits among its tags can affect the query. */
   readonly tags: number;
   /** Whether a write can make the query select a further key. */
-  isAffectedBy(change: Change): boolean;
+  isAffectedBy(change: ValueChange): boolean;
   /** Returns the keys that the query selects now, or undefined if they are unknown. Never rejects. */
   find(call: RunningCall): Promise<readonly Uint8Array[] | undefined>;
 }
 
 /** Describes the values that a write assigns, for the selections that it overlaps with. */
-export interface Change {
+export interface ValueChange {
   readonly tags: number;
 }
 
@@ -51,7 +51,7 @@ export interface WaitLimits {
 export interface CallDetails<Item> {
   /** What the combiner gets if it runs this call, which must have exactly one key. */
   readonly item?: Item | undefined;
-  readonly change?: Change | undefined;
+  readonly change?: ValueChange | undefined;
 }
 
 /** What the work of a call knows about its position, and reports to the order. */
@@ -115,7 +115,7 @@ class Call<Item> implements RunningCall {
   readonly #order: CallOrder<Item>;
   readonly id: number;
   readonly isWrite: boolean;
-  readonly change: Change | undefined;
+  readonly change: ValueChange | undefined;
   keys: CallKeys;
   item: Item | undefined;
   /** A `selecting` call waits for the result of {@link KeySelection.find}. */

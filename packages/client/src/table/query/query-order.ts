@@ -5,7 +5,7 @@
  * index would otherwise wait for every write of their table.
  */
 import { type KeySpan, reportUnexpected, TesseraError } from '@tessera/base';
-import type { Change, KeySelection, RunningCall } from '../../common/call-order.ts';
+import type { KeySelection, RunningCall, ValueChange } from '../../common/call-order.ts';
 import { ClientError } from '../../common/errors.ts';
 import type { CallOptions } from '../../routing/router.ts';
 import type { Transaction } from '../../txn/transaction.ts';
@@ -26,7 +26,7 @@ interface Selected {
 const NEW_ROW_TAG = 1 << 29;
 
 /** What a write assigns. Its tags stand for the columns, so that a query skips the updates of columns that it does not test. */
-export class RowChanges implements Change {
+export class RowChanges implements ValueChange {
   readonly rows: readonly Assignments[];
   readonly tags: number = 0;
 
