@@ -141,6 +141,20 @@ test('call order: in a backlog, callers that are woken together do not wait for 
   assert.ok(runningMax > 40, `${runningMax} writes ran at once`);
 });
 
+test('call order: a range read behind any number of writes precedes a later write of another caller', async () => {
+  const order = new CallOrder(new ManualClock(0), 1000);
+  const started: string[] = [];
+  const calls: Promise<unknown>[] = Array.from({ length: 100 }, () =>
+    order.run('write', keyOf(1), () => setImmediate()),
+  );
+  const range = () => [{ start: keyOf(0), end: keyOf(100) }];
+  calls.push(order.run('read', range, async () => started.push('read')));
+  await setImmediate();
+  calls.push(order.run('write', keyOf(2), async () => started.push('write')));
+  await Promise.all(calls);
+  assert.deepEqual(started, ['read', 'write']);
+});
+
 test('call order: queued calls fail together when the database is unavailable', async () => {
   const clock = new ManualClock(0);
   const order = new CallOrder(clock, 1000);

@@ -79,7 +79,7 @@ interface Deadline {
 
 interface OrderOptions<Item> {
   readonly combiner?: Combiner<Item>;
-  /** Whether all calls come from one caller, so that there is no {@link BACKLOG} of independent ones. */
+  /** Whether all calls come from one caller, so that {@link BACKLOG_RANGE_READS} does not apply. */
   readonly hasOneCaller?: boolean;
 }
 
@@ -101,10 +101,10 @@ interface Waiter {
 const UNANSWERED_CHECK_MS = 100;
 /**
  * A waiting range read links the writes before it to those after it, whatever their keys. The handlers of a busy server
- * would so run one at a time, and all would wait for the queue of a hot key. With more waiting calls than this, such a read therefore holds back only the writes that
- * its caller makes before it awaits anything.
+ * would so run one at a time. With more waiting range reads than this, such a read therefore holds back only the writes
+ * that its caller makes before it awaits anything.
  */
-const BACKLOG = { rangeReads: 4, writes: 8 } as const;
+const BACKLOG_RANGE_READS = 4;
 /** A search tests at most this many pairs of a selection and a change, and then assumes a conflict. */
 const AFFECTED_TESTS_MAX = 512; // DRAWN: 1
 /** A position after all calls. */
@@ -350,7 +350,7 @@ export class CallOrder<Item = never> {
 
   #hasBacklog(): boolean {
     const { writes, rangeReads } = this.#waiting;
-    return this.#options.hasOneCaller !== true && writes > (rangeReads > BACKLOG.rangeReads ? 0 : BACKLOG.writes);
+    return this.#options.hasOneCaller !== true && writes > 0 && rangeReads > BACKLOG_RANGE_READS;
   }
 
   /** No write that is called from now on has the read's caller, so the index need not offer the read to them. */
