@@ -58,8 +58,7 @@ test('log backup: the checkpoint advances although every round has a new region 
       timelineSince: async () => [],
     },
     pd: {
-      scanRegions: async () =>
-        regions.map((region, i) => ({ region, leader: { storeId: i === 0 ? HERE : ELSEWHERE } })),
+      regionPages: () => [regions.map((region, i) => ({ region, leader: { storeId: i === 0 ? HERE : ELSEWHERE } }))],
       getGcSafePoint: async () => 0n,
       updateServiceGcSafePoint: async () => {},
       callWithoutHeader: async (method: unknown, request: TxnRequestInit) => {
