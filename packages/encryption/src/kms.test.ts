@@ -19,6 +19,8 @@ const generated = new Map<string, { readonly keyId: string; readonly key: string
 let isDown = false;
 /** The key that every alias names. */
 let aliased = 'one';
+/** The error for a ciphertext of another key. */
+let mismatch = 'IncorrectKeyException';
 /** The number of requests for credentials that fail before one succeeds. */
 let credentialFailures = 0;
 const server = createServer(async (request, response) => {
@@ -33,7 +35,7 @@ const server = createServer(async (request, response) => {
   const blob = CiphertextBlob ?? randomBytes(48).toString('base64');
   if (CiphertextBlob === undefined) generated.set(blob, { keyId: KeyId, key: randomBytes(32).toString('base64') });
   const found = generated.get(blob);
-  if (found?.keyId !== KeyId) return response.writeHead(400).end('{"__type":"IncorrectKeyException"}');
+  if (found?.keyId !== KeyId) return response.writeHead(400).end(JSON.stringify({ __type: mismatch }));
   return response.end(JSON.stringify({ Plaintext: found.key, CiphertextBlob: blob }));
 }).listen(0, '127.0.0.1');
 await once(server, 'listening');
@@ -117,7 +119,8 @@ test('KMS: after its alias has moved to a new key, a server starts and no longer
     aliased = 'one';
     const disk = await diskWithSecret(kms(alias));
     aliased = 'two';
-    await assertReadable(await open(disk, kms(alias)));
+    if (alias.startsWith('arn')) mismatch = 'AccessDeniedException';
+    await assertReadable(await open(disk, kms(alias)).finally(() => (mismatch = 'IncorrectKeyException')));
     await assertReadable(await open(disk, kms('two')));
     await assert.rejects(open(disk, kms('one')), { code: 'KV:Encryption:WrongMasterKey' });
   }

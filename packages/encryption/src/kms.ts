@@ -89,12 +89,16 @@ export function decryptKmsKey(
   wrapped: Uint8Array,
 ): Promise<{ key: Uint8Array; isSuperseded: boolean } | undefined> {
   return withKms(clock, config, 'Decrypt', async (client) => {
-    for (const KeyId of ALIAS.test(config.keyId) ? [config.keyId, undefined] : [config.keyId]) {
+    const isAlias = ALIAS.test(config.keyId);
+    for (const KeyId of isAlias ? [config.keyId, undefined] : [config.keyId]) {
       try {
         const { Plaintext } = await client.send(new DecryptCommand({ KeyId, CiphertextBlob: wrapped }));
         return { key: checkKey(Plaintext), isSuperseded: KeyId === undefined };
       } catch (error) {
-        if (!WRONG_KEY.includes((error as Error).name)) throw error;
+        const { name } = error as Error;
+        // Some implementations of KMS deny access when the key does not match. A real denial recurs without the alias.
+        const mayHaveMoved = isAlias && KeyId !== undefined && name === 'AccessDeniedException';
+        if (!WRONG_KEY.includes(name) && !mayHaveMoved) throw error;
       }
     }
     return undefined;
