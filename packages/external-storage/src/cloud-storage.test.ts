@@ -77,6 +77,25 @@ test('S3: retries end, and a download that breaks off is repeated', async (t) =>
   await assert.rejects(storage.remove('a'), /returned 503 SlowDown/);
 });
 
+test('S3: a download without a length is repeated if it is shorter than the object', async (t) => {
+  const bodies = ['wh', 'whole', 'h', 'hol', 'le'];
+  const { storage } = await mock(t, ({ method, socket }, response) => {
+    if (method === 'HEAD') response.writeHead(200, { 'content-length': 5 }).end();
+    else socket.end(`HTTP/1.1 200 OK\r\nconnection: close\r\n\r\n${bodies.shift()}`);
+  });
+  assert.equal(fromUtf8(await storage.read('a')), 'whole');
+  assert.equal(fromUtf8(await storage.read('a', 1, 3)), 'hol');
+  assert.equal(fromUtf8(await storage.read('a', 3, 100)), 'le');
+});
+
+test('S3: the lasting errors of a proxy are explained', async (t) => {
+  const { storage } = await mock(t, ({ method }, response) =>
+    method === 'GET' ? response.destroy() : response.writeHead(503).end('no upstream'),
+  );
+  await assert.rejects(storage.remove('a'), /returned 503: the service or a proxy is unavailable$/);
+  await assert.rejects(storage.read('a'), /every attempt was interrupted: check the endpoint, and any firewall/);
+});
+
 test('S3: a large file is uploaded in parts, and a failed upload is aborted', async (t) => {
   const seen: string[] = [];
   const { storage } = await mock(t, ({ method, url = '', headers }, response, body) => {

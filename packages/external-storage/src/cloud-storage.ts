@@ -232,9 +232,11 @@ export class CloudStorage implements ExternalStorage {
     const advice = isArchived
       ? 'the object is archived: restore it to a storage class or access tier that can be read, and try again'
       : ADVICE.find(([pattern]) => pattern.test(response))?.[1];
-    let detail =
-      status === 0 ? `: ${describeError(error)}` : ` returned ${response}: ${advice ?? describeError(error)}`;
-    if (code === HANGS) detail += ': check the endpoint, and any firewall or proxy in between';
+    // Without a code, the response is not the service's, and the SDK only says that it cannot parse it.
+    const text = status >= 500 && code === '' ? 'the service or a proxy is unavailable' : describeError(error);
+    let detail = status === 0 ? `: ${text}` : ` returned ${response}: ${advice ?? text}`;
+    if (code === 'ECONNRESET') detail += ': every attempt was interrupted';
+    if (code === HANGS || code === 'ECONNRESET') detail += ': check the endpoint, and any firewall or proxy in between';
     if (UNTRUSTED.test(code)) {
       detail +=
         ': name the file of your CA in NODE_EXTRA_CA_CERTS, or for S3 in AWS_CA_BUNDLE, for this command and for every store';

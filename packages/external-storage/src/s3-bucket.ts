@@ -160,8 +160,14 @@ export class S3Bucket implements Bucket {
     const range = offset === 0 && length === undefined ? undefined : `bytes=${offset}-${last}`;
     const input = { Bucket: this.#s3.bucket, Key: key, Range: range };
     return await send('get_object', async (abortSignal) => {
-      const { Body } = await this.#client.send(new GetObjectCommand(input), { abortSignal });
-      return (await Body?.transformToByteArray()) ?? new Uint8Array(0);
+      const { Body, ContentLength } = await this.#client.send(new GetObjectCommand(input), { abortSignal });
+      const bytes = (await Body?.transformToByteArray()) ?? new Uint8Array(0);
+      if (ContentLength !== undefined) return bytes;
+      // A proxy has removed the length, so a download that broke off looks complete.
+      const head = new HeadObjectCommand({ Bucket: input.Bucket, Key: key });
+      const { ContentLength: sizeBytes = 0 } = await this.#client.send(head, { abortSignal });
+      if (bytes.length >= Math.min(sizeBytes - offset, length ?? sizeBytes)) return bytes;
+      throw Object.assign(new Error('the download broke off'), { code: 'ECONNRESET' });
     });
   }
 
