@@ -29,6 +29,7 @@ const EXPLANATIONS: Readonly<Record<string, string>> = {
   EPERM: 'operation not permitted',
   EPIPE: 'broken pipe',
   EROFS: 'read-only file system',
+  ERR_SSL_TLSV1_ALERT_NO_APPLICATION_PROTOCOL: 'the server does not speak gRPC: this may be a status port',
   ETIMEDOUT: 'timed out',
   EXDEV: 'source and target are on different file systems',
   HPE_INVALID_CONSTANT: "no HTTP/1.1 response: this may be a store's gRPC port or PD's peer port",

@@ -157,7 +157,8 @@ export class ClientConnection extends Connection {
 
   protected onRemoteEnd(): void {
     this.socket.end();
-    this.teardown(new GrpcError(Status.UNAVAILABLE, 'the server closed the connection'));
+    const hint = this.settled ? '' : ' without a response, as it does if it requires TLS or a client certificate';
+    this.teardown(new GrpcError(Status.UNAVAILABLE, `the server closed the connection${hint}`));
   }
 
   protected onDead(): void {
