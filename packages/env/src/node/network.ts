@@ -109,6 +109,8 @@ async function request(url: string, init: HttpClientRequest = {}): Promise<FullR
   const { method = 'GET', timeoutMs = REQUEST_TIMEOUT_MS } = init;
   const host = target.hostname.replace(/^\[|\]$/g, '');
   const tls = target.protocol === 'https:' ? (init.tls ?? NO_MATERIAL) : undefined;
+  // Loading the module takes CPU time that must not count against the timeout.
+  const http = nodeHttp();
   let signal: AbortSignal | undefined;
   let socket: NetSocket | undefined;
   try {
@@ -120,7 +122,7 @@ async function request(url: string, init: HttpClientRequest = {}): Promise<FullR
     const headers = { host: target.host, ...length, ...init.headers };
     const options = { protocol: 'http:', method, headers, signal, createConnection: () => socket };
     return await new Promise<IncomingMessage>((resolve, reject) => {
-      nodeHttp().request(target, options, resolve).on('error', reject).end(init.body);
+      http.request(target, options, resolve).on('error', reject).end(init.body);
     }).then(collect);
   } catch (error) {
     throw failure(`${method} ${target.pathname} at`, target.host, error, signal);
