@@ -93,7 +93,7 @@ export class OrderedCalls implements Part {
     const { kind, keyCount, writtenKeysMax } = this.#driver;
     const steps: Promise<Step | undefined>[] = [];
     const hot = prng.int(0, keyCount);
-    const { order } = coreOf(app.client);
+    const { order } = coreOf(kind === 'ordered' ? app.db.client : app.client);
     const { timesBlocked } = order;
     // A read does not wait for a write that waits for a lock or a retry.
     const unlessBlocked = async (read: Promise<Step | undefined>): Promise<Step | undefined> => {
