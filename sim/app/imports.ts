@@ -2,9 +2,11 @@
  * Ingests SST files over keys on which other transactions have left locks and records. Each operation has its own keys.
  * Afterwards every read must return the newest committed version, before and after the locks are resolved.
  */
+import { addAbortListener } from 'node:events';
 import { PairLoader } from '@tessera/backup';
 import { fromUtf8, type Prng, utf8 } from '@tessera/base';
 import type { Client, Transaction } from '@tessera/client';
+import { coreOf } from '@tessera/client/testing/internals';
 import { commitPrimaryOnly, LOCK_ONLY, lockPessimistically, prewrite } from '../../tests/support/manual-transaction.ts';
 import type { AppProcess } from './app-process.ts';
 import { keysOf } from './ordered-calls.ts';
@@ -61,7 +63,10 @@ export class Imports implements Part {
     const pairs = keys.map((key, i) => ({ key: utf8(key), value: utf8(values[i] ?? '') }));
     await client.transaction((txn) => txn.batchPut(some().map((key) => [key, drawValue('first', prng)])));
     const loader = new PairLoader(client, { waitLimitMs: 3000 });
-    using _ = { [Symbol.dispose]: () => loader.close() };
+    // The loader has its own connections, which an application that ends must close too.
+    const close = (): void => loader.close();
+    using _ = { [Symbol.dispose]: close };
+    using _closing = addAbortListener(coreOf(client).closed, close);
     const leave = (): Promise<unknown> => prng.pick(LOCKS)(client, `${PREFIX}${id}/primary`, some(), prng);
     const timestamp = async (): Promise<bigint> => (await client.pd.getTimestamps(2)) + 1n;
     switch (prng.pick(['import', 'other tool', 'restore'] as const)) {
@@ -78,7 +83,10 @@ export class Imports implements Part {
       case 'restore': {
         const ts = await timestamp();
         await lockOnly(client, some(), prng.int(1, 4));
-        await Promise.all([loader.loadAt(pairs, ts), lockOnly(client, some(), prng.int(0, 3))]);
+        const calls = [loader.loadAt(pairs, ts), lockOnly(client, some(), prng.int(0, 3))];
+        // A load that continued after `close` would connect again.
+        await Promise.allSettled(calls);
+        await Promise.all(calls);
       }
     }
     this.#imported.set(prefix, values);
