@@ -45,9 +45,9 @@ export interface Overview {
         readonly verifiedMs?: number | undefined;
       }
     | undefined;
-  /** Present while a log backup runs. Only a schedule knows the start of the restorable range. */
   /** When the last full or incremental backup of the whole database was finished. */
   readonly lastBackupMs?: number | undefined;
+  /** Present while a log backup runs. Only a schedule knows the start of the restorable range. */
   readonly backups?:
     | {
         readonly logUpToMs: number;

@@ -1,7 +1,7 @@
 /**
  * Lets an embedded database with open watches become idle. It stays awake until all of its changes have reached them.
  *
- * Their positions then stand still, so a token that the application reads hours later is hours old. The process may exit
+ * Their positions then do not advance, so a token that the application reads hours later is hours old. The process may exit
  * right after reading it. A GC barrier at the positions is therefore set before the database becomes idle, and PD keeps it
  * until ten minutes after the database has woken up or has been opened again.
  */

@@ -64,13 +64,13 @@ export function baseType(type: string): string {
   return /^[a-z]*/.exec(type)?.[0] ?? type;
 }
 
-/** Rejects with a UsageError that lists the tables if there is none with this name. */
 /** Lists the tables in the namespace of the table `name`, whose user may list no others. */
 export async function tablesNear(client: Client, name: string): Promise<TableInfo[]> {
   const prefix = name.slice(0, name.indexOf('/') + 1);
   return (await tablesIn(client, prefix)).map((table) => ({ ...table, name: prefix + table.name }));
 }
 
+/** Rejects with a UsageError that lists the tables if there is none with this name. */
 export async function existingTable(client: Client, name: string): Promise<AnyTable> {
   const names = (await tablesNear(client, name)).map((table) => table.name);
   if (names.includes(name)) return await client.table(name);

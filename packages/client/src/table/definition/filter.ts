@@ -89,11 +89,11 @@ export interface Operators {
   /** Both bounds are inclusive. */
   between<const V, const W>(from: V, to: W): Comparison<V | W>;
   in<const V>(values: readonly V[]): Comparison<V>;
-  /** In a pattern, `%` matches any characters and `_` matches one, so do not pass a text from a request. */
+  /** In a pattern, `%` matches any characters and `_` matches one, so do not pass a string from a request. */
   like(pattern: string): Comparison<never, 'pattern'>;
-  /** Matches the texts that begin with `text`, in which no character is a wildcard. */
+  /** Matches the values that begin with `text`, in which no character is a wildcard. */
   startsWith(text: string): Comparison<never, 'pattern'>;
-  /** Matches the texts that contain `text`, in which no character is a wildcard. */
+  /** Matches the values that contain `text`, in which no character is a wildcard. */
   contains(text: string): Comparison<never, 'pattern'>;
   isNull(): Comparison<never, 'null'>;
   isNotNull(): Comparison<never, 'null'>;
