@@ -1,6 +1,6 @@
 /**
  * `npm run suite -- alerts [CONDITION...]` causes each condition on a cluster in virtual time, and has Prometheus evaluate
- * the official alert rules and ours over its scrapes. An official alert without a condition must be listed in the manual.
+ * the official alert rules and ours over its scrapes. An official alert without a condition must be listed in README.md.
  */
 import { spawnSync } from 'node:child_process';
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
@@ -55,11 +55,11 @@ function report(name: string, complaint: string | undefined): void {
 }
 
 const caused = Object.values(CONDITIONS).flatMap(({ alerts }) => alerts);
-const manual = readText('docs/operations/monitoring.md');
+const readme = readText('tests/monitoring/README.md');
 const forgotten = [...textOf(official).matchAll(/- alert: (\S+)/g)]
   .map(([, name = '']) => name)
-  .filter((name) => !caused.includes(name) && !manual.includes(`\`${name}\``));
-report('every official alert has a condition or is in the manual', forgotten.join(', ') || undefined);
+  .filter((name) => !caused.includes(name) && !readme.includes(`\`${name}\``));
+report('every official alert has a condition or is explained in the README', forgotten.join(', ') || undefined);
 
 const chosen = process.argv.slice(2);
 for (const [name, condition] of Object.entries(CONDITIONS)) {
