@@ -12,21 +12,7 @@ import { isTest, readText, sourceFiles } from './house.ts';
  * the longest path that contains it. The remaining files directly in `src` are above all layers.
  */
 const FOLDER_LAYERS: Readonly<Record<string, readonly string[]>> = {
-  client: [
-    'common',
-    'routing',
-    'txn',
-    'watch',
-    'raw',
-    'table/definition',
-    'table/read',
-    'table/catalog',
-    'table/write',
-    'table/query',
-    'table/schema',
-    'table',
-    'table/migration',
-  ],
+  'client-core': ['common', 'routing', 'txn', 'watch', 'raw'],
   engine: [
     'column-family.ts',
     'engine-error.ts',
@@ -140,6 +126,7 @@ const FOLDER_LAYERS: Readonly<Record<string, readonly string[]>> = {
     'services/debug',
     'services/status',
   ],
+  tables: ['definition', 'read', 'catalog', 'write', 'query', 'schema', 'table-watch.ts', 'table.ts', 'migration'],
 };
 
 /** Returns a message for each import from a higher folder, and for each file whose folder has no layer. */

@@ -18,7 +18,6 @@ const SAMPLES = [
 ];
 /** The long randomized tests of the other packages. */
 const LONG = [
-  'client/**/{application,migrate,migrate-faults}',
   'coprocessor/**/{interleaving,lsm-rows,plans,typed-paths}',
   'engine/**/{blobs,damage,estimates,fuzz,gaps,helper-threads,large-values,level-sizes,lsm-rows,small-flushes}',
   'pd/**/{amnesia,coordinator,forecast-leader,journal-repair,large-cluster,rules}',
@@ -28,6 +27,7 @@ const LONG = [
   'storage/**/{deleted-key-run,driver-history,end-of-transaction,following-rows,history,latches}',
   'storage/**/{lsm-rows,mvcc-gc,mvcc-rows,raw-modes,space-bound}',
   'switchover/**/pd-switchover',
+  'tables/**/{application,migrate,migrate-faults}',
 ].map((pattern) => `packages/${pattern}.test.ts`);
 
 /** These files change or measure global state, or take minutes, so each has its own process. */

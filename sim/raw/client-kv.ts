@@ -2,7 +2,7 @@
 import { fromUtf8 } from '@tessera/base';
 import { type Client, ClientError, type RawClient, UndeterminedError } from '@tessera/client';
 import { independentRaw } from '@tessera/client/testing/internals';
-import { RegionCall } from '@tessera/client/testing/region-call';
+import { RegionCall } from '@tessera/client-core/testing';
 import { type Answer, type Page, REFUSED, type SimKv, UNKNOWN, type WriteMode } from './kv.ts';
 
 // The client does not report its attempts, so they are observed where it prepares them. A signal identifies the write.

@@ -16,8 +16,8 @@ const CORE = [
   'storage/src',
   'engine/src/lsm',
   'store/src/core/rpc',
-  'client/src/routing',
-  'client/src/txn',
+  'client-core/src/routing',
+  'client-core/src/txn',
   'kv/src',
   'kv-format/src',
 ];

@@ -1,6 +1,7 @@
 /** Deliberate bugs in tables and serializable transactions, which the simulator must detect. See `mutants.ts`. */
 import { Client } from '@tessera/client';
-import { Layout, LiveTable, ReadSet, ReadValidator, Transaction } from '@tessera/client/testing/tables';
+import { ReadSet, ReadValidator, Transaction } from '@tessera/client-core/testing';
+import { Layout, LiveTable } from '@tessera/tables/testing';
 import type { Mutant } from '../mutants/mutant.ts';
 
 /** Replaces a method, and returns a function that restores it. */

@@ -8,7 +8,7 @@
 import { Prng } from '@tessera/base';
 import { type Client, DuplicateRowError, type KvPair } from '@tessera/client';
 import { coreOf } from '@tessera/client/testing/internals';
-import { indexPrefix, rangeOfPrefix } from '@tessera/client/testing/tables';
+import { indexPrefix, rangeOfPrefix } from '@tessera/tables/testing';
 import { encodeBytes } from '@tessera/codec';
 import { sleep } from '@tessera/env';
 import * as pdpb from '@tessera/proto/pdpb';

@@ -10,7 +10,7 @@
 import { fromUtf8, type Prng } from '@tessera/base';
 import type { AnyTable, Client, Transaction } from '@tessera/client';
 import { coreOf } from '@tessera/client/testing/internals';
-import '@tessera/client/testing/tables';
+import '@tessera/tables/testing';
 import { sleep } from '@tessera/env';
 import { loadPushDown } from '@tessera/store';
 import { CheckFailure } from '../checks/check-failure.ts';

@@ -13,9 +13,9 @@ import { mock } from 'node:test';
 import { setImmediate } from 'node:timers/promises';
 import { parseArgs } from 'node:util';
 import { Prng } from '@tessera/base';
-import { TestCluster } from '@tessera/client/testing/cluster';
+import { TestCluster } from '../support/client/test-cluster.ts';
 import { coreOf } from '@tessera/client/testing/internals';
-import { identify, MigrationLog } from '@tessera/client/testing/tables';
+import { identify, MigrationLog } from '@tessera/tables/testing';
 import { sleep } from '@tessera/env';
 import { type Database, type KvMigration, type KvMigrator, MigrationError, open, TableChangedError } from '@tessera/kv';
 import {

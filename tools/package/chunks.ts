@@ -16,7 +16,7 @@ const SMALL_BYTES = 200_000;
 /** The entry points of the other audiences. An audience loads no group that only other audiences need. */
 const AUDIENCES = [
   /^packages\/(engine|storage)\//,
-  /^packages\/(client|kv|kv-format)\//,
+  /^packages\/(client|client-core|tables|kv|kv-format)\//,
   /^packages\/(backup|external-storage)\/|-ssts\.ts$/,
   /^packages\/store\//,
   /^packages\/proto\//,

@@ -16,7 +16,7 @@ import {
   type Rules,
   rule,
   show,
-} from '@tessera/client/option-check';
+} from '@tessera/client-core/option-check';
 import { composeTimestamp, physicalMsOf } from '@tessera/codec';
 import { PdError } from '@tessera/pd-client';
 import { flashback as runFlashback } from './admin/flashback.ts';

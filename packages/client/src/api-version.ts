@@ -5,13 +5,13 @@
 
 import { DEFAULT_KEYSPACE_ID, type RawApi, TIDB_KEY_BYTES } from '@tessera/codec';
 import type { Client } from './client.ts';
-import { RequestRejectedError } from './common/errors.ts';
-import { isPermissionDenied } from './common/permission-denied.ts';
+import { RequestRejectedError } from '@tessera/client-core/errors';
+import { isPermissionDenied } from '@tessera/client-core';
 import { inKeyspace, keyLayoutOf } from './extension.ts';
-import type { CallOptions } from './routing/router.ts';
-import { hasCatalog } from './table/catalog/catalog.ts';
-import { WRONG_KEY_MODE } from './txn/key-errors.ts';
-import type { Snapshot } from './txn/snapshot.ts';
+import type { CallOptions } from '@tessera/client-core';
+import { hasCatalog } from '@tessera/tables/catalog';
+import { WRONG_KEY_MODE } from '@tessera/client-core';
+import type { Snapshot } from '@tessera/client-core';
 
 /** TiKV has a sentence and a debug form for this error. */
 const WRONG_VERSION = /api version in request does not match|ApiVersionNotMatched/i;

@@ -2,8 +2,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { fromUtf8, utf8 } from '@tessera/base';
-import type { KvPair } from './routing/kv-pair.ts';
-import { TestCluster } from './testing/test-cluster.ts';
+import type { KvPair } from '@tessera/client-core';
+import { TestCluster } from '../../../tests/support/client/test-cluster.ts';
 
 /** Calls `use` with a function that makes buffers, and overwrites all of them before the result is awaited. */
 function reusing<T>(use: (buffer: (text: string) => Uint8Array) => T): T {

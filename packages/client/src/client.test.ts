@@ -3,9 +3,9 @@ import { once } from 'node:events';
 import { test } from 'node:test';
 import { createMemoryEnv } from '@tessera/env/memory';
 import { connect } from './client.ts';
-import { AbortedError, InvalidArgumentError, RegionUnavailableError } from './common/errors.ts';
-import { Router } from './routing/router.ts';
-import { TestCluster } from './testing/test-cluster.ts';
+import { AbortedError, InvalidArgumentError, RegionUnavailableError } from '@tessera/client-core/errors';
+import { Router } from '@tessera/client-core';
+import { TestCluster } from '../../../tests/support/client/test-cluster.ts';
 
 test('client: connects, reports the cluster ID and can be disposed', async () => {
   const cluster = await TestCluster.start();

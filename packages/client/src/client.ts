@@ -14,23 +14,23 @@ import type { PdClient, TsoTime } from '@tessera/pd-client';
 import { existingKeyspace } from '@tessera/pd-client';
 import { ClientContext } from './client-context.ts';
 import { type ClientParts, PARTS } from './client-parts.ts';
-import { copyArgument } from './common/copy-argument.ts';
-import { InvalidArgumentError } from './common/errors.ts';
-import { type KeySpace, TXN_V1_KEYS, V1_KEYS, v2Keys } from './common/key-space.ts';
-import { checkArity, OptionCheck } from './common/option-check.ts';
+import { copyArgument } from '@tessera/client-core';
+import { InvalidArgumentError } from '@tessera/client-core/errors';
+import { type KeySpace, TXN_V1_KEYS, V1_KEYS, v2Keys } from '@tessera/client-core';
+import { checkArity, OptionCheck } from '@tessera/client-core/option-check';
 import { connectError, connectPd } from './connect-pd.ts';
 import { applyProfile } from './profile.ts';
-import { RawClient } from './raw/raw-client.ts';
-import { DirectConnection } from './routing/direct-connection.ts';
-import { type Bytes, rangeToDelete } from './routing/key-arguments.ts';
-import type { RequestTrace } from './routing/request-trace.ts';
-import { type CallOptions, Router } from './routing/router.ts';
-import { StoreConnection } from './routing/store-connection.ts';
-import type { AnyDefinition, ColumnName, Columns, PrimaryKey, TableDefinition } from './table/definition/definition.ts';
-import type { TableInfo } from './table/definition/table-info.ts';
-import type { MigrationScope } from './table/migration/migration-run.ts';
-import type { MigrateOptions, Migration, MigrationInfo } from './table/migration/migration-types.ts';
-import type { AnyTable, Table } from './table/table.ts';
+import { RawClient } from '@tessera/client-core';
+import { DirectConnection } from '@tessera/client-core';
+import { type Bytes, rangeToDelete } from '@tessera/client-core';
+import type { RequestTrace } from '@tessera/client-core';
+import { type CallOptions, Router } from '@tessera/client-core';
+import { StoreConnection } from '@tessera/client-core';
+import type { AnyDefinition, ColumnName, Columns, PrimaryKey, TableDefinition } from '@tessera/tables';
+import type { TableInfo } from '@tessera/tables';
+import type { MigrationScope } from '@tessera/tables';
+import type { MigrateOptions, Migration, MigrationInfo } from '@tessera/tables';
+import type { AnyTable, Table } from '@tessera/tables/table';
 import { type TlsCertificates, tlsOptionsOf } from './tls-options.ts';
 import {
   collectGarbage,
@@ -41,12 +41,12 @@ import {
   RESOLVE_LOCKS_OPTIONS,
   type ResolveLocksOptions,
   resolveLocks,
-} from './txn/gc.ts';
-import { GcHolds } from './txn/gc-holds.ts';
-import { beginTransaction, type RunOptions, runTransaction } from './txn/run-transaction.ts';
-import { Snapshot } from './txn/snapshot.ts';
-import type { Transaction } from './txn/transaction.ts';
-import { TxnContext } from './txn/txn-context.ts';
+} from '@tessera/client-core';
+import { GcHolds } from '@tessera/client-core';
+import { beginTransaction, type RunOptions, runTransaction } from '@tessera/client-core';
+import { Snapshot } from '@tessera/client-core';
+import type { Transaction } from '@tessera/client-core';
+import { TxnContext } from '@tessera/client-core';
 import {
   type BeginOptions,
   CALL_OPTIONS,
@@ -54,10 +54,10 @@ import {
   readingOf,
   SNAPSHOT_OPTIONS,
   type SnapshotOptions,
-} from './txn/txn-options.ts';
-import type { Change } from './watch/change.ts';
-import { type WatchContext, watchTxn } from './watch/open-watch.ts';
-import type { Watch, WatchOptions } from './watch/watch.ts';
+} from '@tessera/client-core';
+import type { Change } from '@tessera/client-core';
+import { type WatchContext, watchTxn } from '@tessera/client-core';
+import type { Watch, WatchOptions } from '@tessera/client-core';
 
 /** Options of {@link connect}. Only `pdEndpoints` is required, unless a profile supplies it. */
 export interface ConnectOptions {
@@ -403,13 +403,13 @@ export class Client {
   async table(definition: object | string, options?: CallOptions): Promise<unknown> {
     const copy = copyArgument(definition) as AnyDefinition | string;
     // An application that uses no tables does not load their code.
-    const { openTable } = await import('./table/table.ts');
+    const { openTable } = await import('@tessera/tables/table');
     return await openTable(this, this.#txn, copy, options);
   }
 
   /** Lists all tables by name, each with its stored definition and the state of its indexes. */
   async tables(options?: CallOptions): Promise<TableInfo[]> {
-    const { listTables } = await import('./table/table.ts');
+    const { listTables } = await import('@tessera/tables/table');
     return await listTables(this, this.#txn, options);
   }
 
@@ -424,14 +424,14 @@ export class Client {
       prefix: '',
       transact: (work) => this.transaction((txn) => work(txn, txn), { maxAttempts: MIGRATION_ATTEMPTS }),
     };
-    const { migrate } = await import('./table/migration/migrate.ts');
+    const { migrate } = await import('@tessera/tables/migrate');
     return await migrate(this, this.#txn, scope, migrations, options);
   }
 
   /** Lists the migrations that have been applied or begun, in that order. */
   async migrations(): Promise<MigrationInfo[]> {
     checkArity('migrations', arguments, 0);
-    const { listMigrations } = await import('./table/migration/migrate.ts');
+    const { listMigrations } = await import('@tessera/tables/migrate');
     return await listMigrations(this, this.#txn, '');
   }
 

@@ -10,7 +10,7 @@ import {
   InvalidArgumentError,
   RefusedError,
   RegionUnavailableError,
-} from './common/errors.ts';
+} from '@tessera/client-core/errors';
 
 export interface ConnectPdOptions {
   /** The addresses of one or more PD members, as `host:port` or `http(s)://host:port`. */

@@ -9,31 +9,31 @@ import type { Clock } from '@tessera/env';
 import type { Client, ClientEnv } from './client.ts';
 import type { KeyLayout } from './client-context.ts';
 import { PARTS } from './client-parts.ts';
-import type { ClientCore } from './common/client-core.ts';
-import type { DatabaseStamp } from './common/database-stamp.ts';
-import { RequestRejectedError } from './common/errors.ts';
-import { V1_KEYS } from './common/key-space.ts';
-import type { SchemaLeases } from './common/schema-leases.ts';
+import type { ClientCore } from '@tessera/client-core';
+import type { DatabaseStamp } from '@tessera/client-core';
+import { RequestRejectedError } from '@tessera/client-core/errors';
+import { V1_KEYS } from '@tessera/client-core';
+import type { SchemaLeases } from '@tessera/client-core';
 import type { Inspector } from './inspector.ts';
 import type { Replication } from './replication.ts';
-import { operationLimits, type StoreRange, visitRange } from './routing/fan-out.ts';
-import type { CallOptions } from './routing/router.ts';
-import type { PlainRow } from './table/definition/layout.ts';
-import type { TableInfo } from './table/definition/table-info.ts';
-import type { MigrationScope } from './table/migration/migration-run.ts';
-import type { MigrateOptions, Migration, MigrationInfo } from './table/migration/migration-types.ts';
-import type { CallQueue, Forecast, ReadKeys } from './txn/call-queue.ts';
-import { Contender } from './txn/contender.ts';
-import { resolveLocks } from './txn/gc.ts';
-import type { Lock } from './txn/key-errors.ts';
-import type { Snapshot } from './txn/snapshot.ts';
-import type { Transaction } from './txn/transaction.ts';
-import type { TurnShare } from './txn/turn-share.ts';
-import type { TxnContext } from './txn/txn-context.ts';
+import { operationLimits, type StoreRange, visitRange } from '@tessera/client-core';
+import type { CallOptions } from '@tessera/client-core';
+import type { PlainRow } from '@tessera/tables';
+import type { TableInfo } from '@tessera/tables';
+import type { MigrationScope } from '@tessera/tables';
+import type { MigrateOptions, Migration, MigrationInfo } from '@tessera/tables';
+import type { CallQueue, Forecast, ReadKeys } from '@tessera/client-core';
+import { Contender } from '@tessera/client-core';
+import { resolveLocks } from '@tessera/client-core';
+import type { Lock } from '@tessera/client-core';
+import type { Snapshot } from '@tessera/client-core';
+import type { Transaction } from '@tessera/client-core';
+import type { TurnShare } from '@tessera/client-core';
+import type { TxnContext } from '@tessera/client-core';
 
-export { isInCallbackOf, runCallback } from './common/callback-context.ts';
-export { visitRegions } from './routing/visit-regions.ts';
-export type { EntryWalk } from './table/migration/entry-batches.ts';
+export { isInCallbackOf, runCallback } from '@tessera/client-core';
+export { visitRegions } from '@tessera/client-core';
+export type { EntryWalk } from '@tessera/tables';
 export type { KeyLayout, Lock };
 
 const txnOf = (client: Client): TxnContext => client[PARTS].watching.txn;
@@ -212,7 +212,7 @@ export async function migrateIn<Tx>(
   migrations: readonly Migration<Tx>[],
   options?: MigrateOptions,
 ): Promise<string[]> {
-  return await (await import('./table/migration/migrate.ts')).migrate(
+  return await (await import('@tessera/tables/migrate')).migrate(
     client,
     txnOf(client),
     scope,
@@ -223,7 +223,7 @@ export async function migrateIn<Tx>(
 
 /** Lists the tables whose names have this prefix, under their names without it. */
 export async function tablesIn(client: Client, prefix: string, options?: CallOptions): Promise<TableInfo[]> {
-  const tables = await (await import('./table/table.ts')).listTables(client, txnOf(client), options, prefix);
+  const tables = await (await import('@tessera/tables/table')).listTables(client, txnOf(client), options, prefix);
   return tables.map((table) => {
     const name = table.name.slice(prefix.length);
     return { ...table, name, definition: { ...table.definition, name } };
@@ -232,7 +232,7 @@ export async function tablesIn(client: Client, prefix: string, options?: CallOpt
 
 /** Lists the migrations of the tables whose names have this prefix. */
 export async function migrationsIn(client: Client, prefix: string): Promise<MigrationInfo[]> {
-  return await (await import('./table/migration/migrate.ts')).listMigrations(client, txnOf(client), prefix);
+  return await (await import('@tessera/tables/migrate')).listMigrations(client, txnOf(client), prefix);
 }
 
 /** Creates a table as `table.describe()` has described it, unless it exists. */
@@ -240,10 +240,10 @@ export async function createWithDefaults(
   client: Client,
   { definition, defaults = {} }: Pick<TableInfo, 'definition' | 'defaults'>,
 ): Promise<void> {
-  await (await import('./table/schema/stored-defaults.ts')).createWithDefaults(client, definition, defaults);
+  await (await import('@tessera/tables/stored-defaults')).createWithDefaults(client, definition, defaults);
 }
 
 /** Returns a function that throws InvalidArgumentError for a row that a table with this definition would reject. */
 export async function rowCheckOf(definition: TableInfo['definition']): Promise<(row: PlainRow) => unknown> {
-  return (await import('./table/schema/stored-defaults.ts')).rowCheckOf(definition);
+  return (await import('@tessera/tables/stored-defaults')).rowCheckOf(definition);
 }

@@ -1,16 +1,16 @@
 /** The TypeScript client of Tessera and TiKV. */
 export { Client, type ClientEnv, type ConnectOptions, connect } from './client.ts';
-export * from './common/errors.ts';
+export * from '@tessera/client-core/errors';
 export { loadProfile, type ProfileOptions } from './profile.ts';
-export type { AtomicBatch, AtomicResult } from './raw/raw-atomic.ts';
-export type { RawClient } from './raw/raw-client.ts';
-export type { Checksum, CompareAndSwapResult } from './raw/raw-commands.ts';
-export type { PutOptions, RangeOptions, RawOptions, ScanOptions, WriteOptions } from './raw/raw-options.ts';
-export type { Bytes } from './routing/key-arguments.ts';
-export type { KvPair } from './routing/kv-pair.ts';
-export type { RequestTrace } from './routing/request-trace.ts';
-export type { CallOptions } from './routing/router.ts';
-export type { Condition, Test as ColumnTest } from './table/definition/condition.ts';
+export type { AtomicBatch, AtomicResult } from '@tessera/client-core';
+export type { RawClient } from '@tessera/client-core';
+export type { Checksum, CompareAndSwapResult } from '@tessera/client-core';
+export type { PutOptions, RangeOptions, RawOptions, ScanOptions, WriteOptions } from '@tessera/client-core';
+export type { Bytes } from '@tessera/client-core';
+export type { KvPair } from '@tessera/client-core';
+export type { RequestTrace } from '@tessera/client-core';
+export type { CallOptions } from '@tessera/client-core';
+export type { Condition, Test as ColumnTest } from '@tessera/tables';
 export {
   type AnyDefinition,
   type Changes,
@@ -35,7 +35,7 @@ export {
   type TextColumn,
   textColumn,
   type ValueOf,
-} from './table/definition/definition.ts';
+} from '@tessera/tables';
 export {
   type Addition,
   type Combination,
@@ -44,10 +44,10 @@ export {
   type Operators,
   op,
   type Patch,
-} from './table/definition/filter.ts';
-export * from './table/definition/table-errors.ts';
-export type { IndexInfo, TableInfo } from './table/definition/table-info.ts';
-export type { Returned, Returning, TableWriteOptions, UpsertOptions } from './table/definition/table-options.ts';
+} from '@tessera/tables';
+export { DuplicateRowError, QueryTooLargeError, MigrationError, TableChangedError } from '@tessera/tables';
+export type { IndexInfo, TableInfo } from '@tessera/tables';
+export type { Returned, Returning, TableWriteOptions, UpsertOptions } from '@tessera/tables';
 export type {
   AddIndexOptions,
   BackfillOptions,
@@ -59,7 +59,7 @@ export type {
   Migrator,
   StepOptions,
   UpdateRowsOptions,
-} from './table/migration/migration-types.ts';
+} from '@tessera/tables';
 export type {
   Aggregate,
   Aggregates,
@@ -67,18 +67,18 @@ export type {
   NumericName,
   Result as AggregateResult,
   Results as AggregateResults,
-} from './table/query/aggregate.ts';
-export type { Direction, JoinColumns, PageOptions, Query, QueryPlan, RowPage, Selection } from './table/query/query.ts';
-export type { IndexBuild } from './table/schema/index-build.ts';
-export type { TableCheck, TableCheckOptions, TableProblem } from './table/schema/table-check.ts';
-export type { AnyTable, Table, TableOf } from './table/table.ts';
-export type { RowChange, TableChange, TableWatch, TableWatchOptions } from './table/table-watch.ts';
+} from '@tessera/tables';
+export type { Direction, JoinColumns, PageOptions, Query, QueryPlan, RowPage, Selection } from '@tessera/tables';
+export type { IndexBuild } from '@tessera/tables';
+export type { TableCheck, TableCheckOptions, TableProblem } from '@tessera/tables';
+export type { AnyTable, Table, TableOf } from '@tessera/tables/table';
+export type { RowChange, TableChange, TableWatch, TableWatchOptions } from '@tessera/tables';
 export type { TlsCertificates } from './tls-options.ts';
-export type { GcOptions, GcResult, ResolveLocksOptions } from './txn/gc.ts';
-export type { RunOptions } from './txn/run-transaction.ts';
-export type { Snapshot } from './txn/snapshot.ts';
-export type { Transaction, TransactionState } from './txn/transaction.ts';
-export * from './txn/txn-errors.ts';
+export type { GcOptions, GcResult, ResolveLocksOptions } from '@tessera/client-core';
+export type { RunOptions } from '@tessera/client-core';
+export type { Snapshot } from '@tessera/client-core';
+export type { Transaction, TransactionState } from '@tessera/client-core';
+export * from '@tessera/client-core/txn-errors';
 export type {
   BeginOptions,
   LockKeysOptions,
@@ -87,6 +87,6 @@ export type {
   ReadOptions,
   SnapshotOptions,
   TxnScanOptions,
-} from './txn/txn-options.ts';
-export type { Change, DeleteChange, DeleteRangeChange, GapChange, PutChange, RawChange } from './watch/change.ts';
-export type { Watch, WatchOptions, WatchRange } from './watch/watch.ts';
+} from '@tessera/client-core';
+export type { Change, DeleteChange, DeleteRangeChange, GapChange, PutChange, RawChange } from '@tessera/client-core';
+export type { Watch, WatchOptions, WatchRange } from '@tessera/client-core';

@@ -5,17 +5,17 @@
 import { copyBytes, EMPTY_BYTES, startsWith } from '@tessera/base';
 import * as kvrpcpb from '@tessera/proto/kvrpcpb';
 import { Tikv } from '@tessera/proto/tikvpb';
-import { RequestRejectedError } from './common/errors.ts';
-import type { Command, Open, RegionRequest, RegionResponse } from './routing/call.ts';
-import { type KeySelector, rangeOf } from './routing/key-arguments.ts';
-import type { KvPair, Page } from './routing/kv-pair.ts';
-import type { CachedRegion } from './routing/region-cache.ts';
-import type { CallOptions } from './routing/router.ts';
-import { walk } from './routing/scan.ts';
-import { keyFailure } from './txn/key-errors.ts';
-import type { Operation } from './txn/operation.ts';
-import type { ScanRequest } from './txn/txn-commands.ts';
-import type { TxnContext } from './txn/txn-context.ts';
+import { RequestRejectedError } from '@tessera/client-core/errors';
+import type { Command, Open, RegionRequest, RegionResponse } from '@tessera/client-core';
+import { type KeySelector, rangeOf } from '@tessera/client-core';
+import type { KvPair, Page } from '@tessera/client-core';
+import type { CachedRegion } from '@tessera/client-core';
+import type { CallOptions } from '@tessera/client-core';
+import { walk } from '@tessera/client-core';
+import { keyFailure } from '@tessera/client-core';
+import type { Operation } from '@tessera/client-core';
+import type { ScanRequest } from '@tessera/client-core';
+import type { TxnContext } from '@tessera/client-core';
 
 export interface InspectedLock {
   readonly key: Uint8Array;

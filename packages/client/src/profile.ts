@@ -14,8 +14,8 @@ import { dirname, resolve } from 'node:path';
 import { decodePemFile, decodeTextFile, describeError, nearestKey } from '@tessera/base';
 import type { TlsOptions } from '@tessera/env';
 import { nodeVariables, readSmallFile } from '@tessera/env/node';
-import { InvalidArgumentError } from './common/errors.ts';
-import { APP_NAME, given, NAME, type Rule, rule } from './common/option-check.ts';
+import { InvalidArgumentError } from '@tessera/client-core/errors';
+import { APP_NAME, given, NAME, type Rule, rule } from '@tessera/client-core/option-check';
 
 /** The contents of a profile, with absolute paths. */
 export interface Profile {

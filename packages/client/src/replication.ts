@@ -2,19 +2,19 @@
 import { fromUtf8 } from '@tessera/base';
 import { earlierTs, laterTs, TS_MAX } from '@tessera/codec';
 import { sleep } from '@tessera/env';
-import { RequestRejectedError } from './common/errors.ts';
-import { rangeOf } from './routing/key-arguments.ts';
-import type { KvPair } from './routing/kv-pair.ts';
-import { type FetchPage, PAGE_BYTES, walk, withStop } from './routing/scan.ts';
-import { storedTables } from './table/catalog/catalog.ts';
-import type { TableClient } from './table/catalog/table-client.ts';
-import { metadataKey } from './table/definition/table-keys.ts';
-import { resolveLocks } from './txn/gc.ts';
-import type { Lock } from './txn/key-errors.ts';
-import { PipelinedTransaction } from './txn/pipelined-transaction.ts';
-import type { Snapshot } from './txn/snapshot.ts';
-import type { ChangeReader } from './watch/change-reader.ts';
-import { readChanges, type WatchContext } from './watch/open-watch.ts';
+import { RequestRejectedError } from '@tessera/client-core/errors';
+import { rangeOf } from '@tessera/client-core';
+import type { KvPair } from '@tessera/client-core';
+import { type FetchPage, PAGE_BYTES, walk, withStop } from '@tessera/client-core';
+import { storedTables } from '@tessera/tables/catalog';
+import type { TableClient } from '@tessera/tables';
+import { metadataKey } from '@tessera/tables';
+import { resolveLocks } from '@tessera/client-core';
+import type { Lock } from '@tessera/client-core';
+import { PipelinedTransaction } from '@tessera/client-core';
+import type { Snapshot } from '@tessera/client-core';
+import type { ChangeReader } from '@tessera/client-core';
+import { readChanges, type WatchContext } from '@tessera/client-core';
 
 export type { ChangeReader, PipelinedTransaction };
 

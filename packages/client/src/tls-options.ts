@@ -1,8 +1,8 @@
 /** Converts the `tls` option of `connect` to the form that the network takes. */
 import type { TlsOptions } from '@tessera/env';
-import { InvalidArgumentError } from './common/errors.ts';
-import { ANY, checkOptions, NAME, type Rules } from './common/option-check.ts';
-import { isByteArray } from './routing/key-arguments.ts';
+import { InvalidArgumentError } from '@tessera/client-core/errors';
+import { ANY, checkOptions, NAME, type Rules } from '@tessera/client-core/option-check';
+import { isByteArray } from '@tessera/client-core';
 
 /** Fixed TLS certificates. Each is the content of a PEM file, not its path. */
 export interface TlsCertificates {

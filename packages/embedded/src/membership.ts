@@ -18,7 +18,7 @@
 import { join } from 'node:path';
 import { assert, describeError, probe, SINCE } from '@tessera/base';
 import { VERSION } from '@tessera/base/version';
-import { EmbeddedError } from '@tessera/client/embedded-error';
+import { EmbeddedError } from '@tessera/client-core/embedded-error';
 import {
   type Claim,
   type Env,

@@ -12,9 +12,9 @@
 import { once } from 'node:events';
 import { describeError, silentLogger, TesseraError } from '@tessera/base';
 import { type Client, type ConnectOptions, connect, InvalidArgumentError } from '@tessera/client';
-import { EmbeddedError } from '@tessera/client/embedded-error';
+import { EmbeddedError } from '@tessera/client-core/embedded-error';
 import { forgetSafePoint, revokeLeases, setLeaseHolders } from '@tessera/client/extension';
-import { given, OptionCheck } from '@tessera/client/option-check';
+import { given, OptionCheck } from '@tessera/client-core/option-check';
 import { DiskError, IdleMode, makeDurableDirectory, type Network, withScheduler } from '@tessera/env';
 import { beforeExit, holdProcess } from '@tessera/env/application';
 import { createNodeEnv, nodeVariables, warnProgram } from '@tessera/env/node';

@@ -4,7 +4,7 @@ import { join, resolve } from 'node:path';
 import { isDeepStrictEqual } from 'node:util';
 import { ignoreFault } from '@tessera/base';
 import { connect } from '@tessera/client';
-import { given } from '@tessera/client/option-check';
+import { given } from '@tessera/client-core/option-check';
 import { type Env, endsWithin, sleep } from '@tessera/env';
 import { MemoryNetwork } from '@tessera/env/memory';
 import { threadCpuSeconds, warnProgram } from '@tessera/env/node';

@@ -24,9 +24,9 @@
 import { isDeepStrictEqual } from 'node:util';
 import { assert, compareBytes, successor } from '@tessera/base';
 import type { Transaction } from '@tessera/client';
-import { InvalidArgumentError } from '@tessera/client/errors';
+import { InvalidArgumentError } from '@tessera/client-core/errors';
 import { contendFor, type ReadKeys } from '@tessera/client/extension';
-import { show } from '@tessera/client/option-check';
+import { show } from '@tessera/client-core/option-check';
 import { physicalMsOf } from '@tessera/codec';
 import { backoffMs } from '@tessera/env';
 import type {

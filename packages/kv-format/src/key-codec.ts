@@ -7,8 +7,8 @@
 
 import { types } from 'node:util';
 import { fromHex, toHex, viewOf } from '@tessera/base';
-import { InvalidArgumentError } from '@tessera/client/errors';
-import { show } from '@tessera/client/option-check';
+import { InvalidArgumentError } from '@tessera/client-core/errors';
+import { show } from '@tessera/client-core/option-check';
 
 /** One part of a key. Parts of different types sort in this order: bytes, string, number, bigint, boolean, Date. */
 export type KeyPart = Uint8Array | string | number | bigint | boolean | Date;

@@ -8,8 +8,8 @@
 
 import { concatBytes, equalBytes, type KeySpan, successor } from '@tessera/base';
 import type { Snapshot } from '@tessera/client';
-import { InvalidArgumentError } from '@tessera/client/errors';
-import { show } from '@tessera/client/option-check';
+import { InvalidArgumentError } from '@tessera/client-core/errors';
+import { show } from '@tessera/client-core/option-check';
 import { KV_PREFIX } from '@tessera/codec';
 import { decodeKey, encodeKey, type KeyPart } from './key-codec.ts';
 import { UnreadableEntryError } from './unreadable-entry.ts';

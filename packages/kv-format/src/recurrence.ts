@@ -1,7 +1,7 @@
 // biome-ignore-all lint/style/noRestrictedGlobals: a Date is an argument of the cron library here, not the clock
 /** Computes when a repeating job is due. The cron library is loaded on first use. */
-import { InvalidArgumentError } from '@tessera/client/errors';
-import { show } from '@tessera/client/option-check';
+import { InvalidArgumentError } from '@tessera/client-core/errors';
+import { show } from '@tessera/client-core/option-check';
 
 export type Recurrence = { readonly cron: string; readonly timezone: string } | { readonly everyMs: number };
 

@@ -1,5 +1,5 @@
 /** The error of all decoders in this directory. */
-import { ClientError } from '@tessera/client/errors';
+import { ClientError } from '@tessera/client-core/errors';
 
 /** A stored key or value is not in the format of this API. */
 export class UnreadableEntryError extends ClientError {

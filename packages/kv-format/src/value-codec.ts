@@ -9,8 +9,8 @@
  */
 import { types } from 'node:util';
 import { copyBytes, parseUserJson, viewOf } from '@tessera/base';
-import { InvalidArgumentError } from '@tessera/client/errors';
-import { show } from '@tessera/client/option-check';
+import { InvalidArgumentError } from '@tessera/client-core/errors';
+import { show } from '@tessera/client-core/option-check';
 import { UnreadableEntryError } from './unreadable-entry.ts';
 
 const JSON_TEXT = 0x01;

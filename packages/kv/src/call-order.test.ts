@@ -11,7 +11,7 @@ import {
   type Transaction,
   UndeterminedError,
 } from '@tessera/client';
-import { TestCluster } from '@tessera/client/testing/cluster';
+import { TestCluster } from '../../../tests/support/client/test-cluster.ts';
 // `open` imports this on demand, which would take real time while the virtual clock runs.
 import '@tessera/embedded';
 import { type Clock, type Network, sleep } from '@tessera/env';

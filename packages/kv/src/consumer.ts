@@ -11,7 +11,7 @@
 import { AsyncResource } from 'node:async_hooks';
 import { AbortedError, WriteConflictError } from '@tessera/client';
 
-import { warnOnce } from '@tessera/client/option-check';
+import { warnOnce } from '@tessera/client-core/option-check';
 import { type Clock, endsWithin, setTick } from '@tessera/env';
 import { holdProcess } from '@tessera/env/application';
 import type { JobStore } from '@tessera/kv-format';

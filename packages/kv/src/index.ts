@@ -112,7 +112,7 @@ export {
   WatchTooFarBehindError,
   WriteConflictError,
 } from '@tessera/client';
-export { EmbeddedError } from '@tessera/client/embedded-error';
+export { EmbeddedError } from '@tessera/client-core/embedded-error';
 export type { ConsoleOptions } from '@tessera/embedded';
 export type { Env } from '@tessera/env';
 export type {

@@ -1,7 +1,7 @@
 /** The client's checks of arguments and options, with the rules that only this API needs. */
-import { rule } from '@tessera/client/option-check';
+import { rule } from '@tessera/client-core/option-check';
 
-export * from '@tessera/client/option-check';
+export * from '@tessera/client-core/option-check';
 
 export const PREFIX = rule(Array.isArray, "an array of whole key parts, such as ['users']");
 export const SCHEMA = rule(

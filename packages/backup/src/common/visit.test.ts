@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { ALL_KEYS, type KeyRange, Prng, rangeContains, rangeCovers, utf8 } from '@tessera/base';
-import { TestCluster } from '@tessera/client/testing/cluster';
+import { TestCluster } from '../../../../tests/support/client/test-cluster.ts';
 import { sleep } from '@tessera/env';
 import { BulkCluster, Retry } from './bulk-cluster.ts';
 

@@ -13,7 +13,7 @@ import {
   type StoredTable,
   storedTables,
   TABLE_KEYS,
-} from '@tessera/client/catalog';
+} from '@tessera/tables/catalog';
 import { keyLayoutOf } from '@tessera/client/extension';
 import {
   DEFINITION_PREFIX,

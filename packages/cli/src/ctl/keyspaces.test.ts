@@ -6,7 +6,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, afterEach, before, beforeEach, test } from 'node:test';
 import { connect } from '@tessera/client';
-import { readExisting, replaceStored } from '@tessera/client/catalog';
+import { readExisting, replaceStored } from '@tessera/tables/catalog';
 import { InProcessCluster } from '../../../../tests/support/in-process-cluster.ts';
 import { runCli } from '../cli.ts';
 import { terminal } from '../common/terminal.ts';

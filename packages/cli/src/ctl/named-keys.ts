@@ -22,7 +22,7 @@ export async function namespaceTableKeys(api: PdApi, name: string): Promise<Uint
   const prefixes = [definitionsPrefix(name), tableBlockPrefix(name)];
   if ((await api.stores().catch(() => [])).length === 0) return prefixes;
   try {
-    const { lastSharedId, readBlock, storedTables } = await import('@tessera/client/catalog');
+    const { lastSharedId, readBlock, storedTables } = await import('@tessera/tables/catalog');
     await using client = await connectTo(api.target);
     const snapshot = await client.snapshot();
     const { namespace: owner } = await readBlock(snapshot, name);
@@ -57,7 +57,7 @@ export interface TableKeys {
 }
 
 export async function tableKeys(api: PdApi, name: string): Promise<TableKeys> {
-  const { readStored, tableHint } = await import('@tessera/client/catalog');
+  const { readStored, tableHint } = await import('@tessera/tables/catalog');
   await using client = await connectTo(api.target);
   const table = await readStored(await client.snapshot(), name);
   if (table === undefined) {

@@ -1,11 +1,11 @@
 /** The parts of a client that only tests reach. */
 import type { Client } from '../client.ts';
 import { PARTS } from '../client-parts.ts';
-import type { ClientCore } from '../common/client-core.ts';
-import { V1_KEYS, v2Keys } from '../common/key-space.ts';
-import { RawClient } from '../raw/raw-client.ts';
+import type { ClientCore } from '@tessera/client-core';
+import { V1_KEYS, v2Keys } from '@tessera/client-core';
+import { RawClient } from '@tessera/client-core';
 
-export { CallOrder } from '../common/call-order.ts';
+export { CallOrder } from '@tessera/client-core';
 export { PARTS };
 
 export function coreOf(client: Client): ClientCore {

@@ -1,0 +1,77 @@
+/** Arguments from JavaScript are honored, rejected or reported, but never silently ignored. */
+import assert from 'node:assert/strict';
+import process from 'node:process';
+import { test } from 'node:test';
+import { fromUtf8 } from '@tessera/base';
+import type { KvPair } from '../routing/kv-pair.ts';
+import { TestCluster } from '../../../../tests/support/client/test-cluster.ts';
+
+async function keysOf(pairs: AsyncIterable<KvPair> | Iterable<KvPair>): Promise<string> {
+  const keys: string[] = [];
+  for await (const { key } of pairs) keys.push(fromUtf8(key));
+  return keys.join(' ');
+}
+
+/** Accepts an error that is thrown and one that is a rejection. */
+function rejects(call: () => unknown, message: RegExp): Promise<void> {
+  return assert.rejects(async () => await call(), { name: 'InvalidArgumentError', message });
+}
+
+test('options: every scan honors a prefix', async () => {
+  const cluster = await TestCluster.start();
+  const client = await cluster.client();
+  const pairs = ['a', 'a/1', 'a/2', 'a0', 'b/1'].map((key) => [key, 'v'] as const);
+  await client.raw.batchPut(pairs);
+  await client.transaction((txn) => txn.batchPut(pairs));
+  for (const source of [client.raw, await client.snapshot(), await client.begin()]) {
+    assert.equal(await keysOf(source.scan({ prefix: 'a/' })), 'a/1 a/2');
+    assert.equal(await keysOf(source.scan({ prefix: 'a/', reverse: true })), 'a/2 a/1');
+    assert.equal(await keysOf(source.scan({ prefix: 'a/', start: 'a/2' })), 'a/2');
+    assert.equal(await keysOf(source.scan({ prefix: 'a/', start: 'b' })), '');
+    assert.equal(await keysOf(source.scan({ prefix: '', end: 'a/2' })), 'a a/1');
+    await rejects(() => source.scan({ gte: 'b' } as never), /no option "gte"; use prefix, or start and end/);
+    await rejects(() => source.scan('a/' as never), /expected an object with options, not 'a\/'/);
+  }
+  assert.equal(await keysOf((await client.raw.batchScan([{ prefix: 'b' }], 9)).flat()), 'b/1');
+  await cluster.stop();
+});
+
+test('options: those whose omission would give a wrong result are rejected, and others get one warning', async () => {
+  const cluster = await TestCluster.start();
+  const client = await cluster.client();
+  const txn = await client.begin();
+  await rejects(() => txn.put('k', 'v', { ttlSeconds: 1 } as never), /keys of transactions cannot expire/);
+  await rejects(() => client.raw.put('k', 'v', { ttl: 1 } as never), /use ttlSeconds/);
+  await rejects(() => client.raw.put('k', 'v', 60 as never), /expected an object/);
+  await rejects(
+    () => client.begin({ isolation: 'repeatable read' } as never),
+    /isolation must be one of snapshot, serializable/,
+  );
+  await rejects(() => client.gc({ keepSeconds: 86_400 } as never), /use keepMs or safePoint/);
+  const warnings: string[] = [];
+  const listener = ({ message }: Error): void => void warnings.push(message);
+  process.on('warning', listener);
+  for (const _ of [1, 2]) await client.raw.get('k', { timeoutMS: 5, other: undefined } as never);
+  await new Promise((resolve) => process.nextTick(resolve));
+  process.off('warning', listener);
+  assert.deepEqual(
+    warnings.filter((text) => text.includes('unknown option')),
+    ['raw.get: the unknown option "timeoutMS" is ignored; did you mean "timeoutMs"?'],
+  );
+  await cluster.stop();
+});
+
+test('options: tables accept "desc", and reject arguments that they would misread', async () => {
+  const cluster = await TestCluster.start();
+  const client = await cluster.client();
+  const definition = { name: 't', columns: { id: 'int' }, primaryKey: 'id' } as const;
+  await rejects(() => client.table({ ...definition, unique: { id: ['id'] } } as never), /as uniqueIndexes/);
+  const table = await client.table(definition);
+  await table.insert([{ id: 1 }, { id: 2 }]);
+  assert.deepEqual(await table.orderBy('id', 'desc').first(), { id: 2 });
+  await rejects(() => table.orderBy('id', 'down' as never), /must be one of ascending/);
+  await rejects(() => table.aggregate({ n: { count: 'id' } } as never), /invalid aggregate/);
+  await rejects(() => Reflect.apply(table.count, table, [{ id: 1 }]), /use where\(\)/);
+  await rejects(() => Reflect.apply(table.insert, table, [{ id: 3 }, { id: 4 }]), /several rows as one array/);
+  await cluster.stop();
+});

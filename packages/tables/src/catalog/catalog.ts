@@ -1,0 +1,209 @@
+/**
+ * The catalog stores the definition of each table as JSON, by name, in the key range of a table of its own. Table ids
+ * start far above those that TiDB allocates.
+ *
+ * Every program loads this module at its start, so it must not import the codecs of rows.
+ */
+import { concatBytes, fromUtf8, nameHint, SINCE, utf8 } from '@tessera/base';
+import {
+  CATALOG_ID,
+  DEFINITION_PREFIX,
+  namespaceOfTable,
+  TABLE_BLOCK_IDS,
+  tableBlockOf,
+  tablePrefix,
+} from '@tessera/codec';
+import { observeReads, reportRange } from '@tessera/client-core';
+import type { StoreRange } from '@tessera/client-core';
+import type { CallOptions } from '@tessera/client-core';
+import type { Snapshot } from '@tessera/client-core';
+import type { Transaction } from '@tessera/client-core';
+import type { IndexState, StoredIndex, StoredTable } from '../definition/stored-table.ts';
+import { TableChangedError } from '../definition/table-errors.ts';
+import { metadataKey, NO_WRITER, rangeOfPrefix, rowPrefix, writerKey } from '../definition/table-keys.ts';
+import type { TableClient } from './table-client.ts';
+
+const LAST_ID = concatBytes(rowPrefix(CATALOG_ID), utf8('#'));
+
+/** The keys of the catalog and of all tables. */
+export const TABLE_KEYS: StoreRange = { start: tablePrefix(CATALOG_ID), end: tablePrefix(2 * CATALOG_ID) };
+/** The name of the table that records migrations, after the prefix of a table namespace. */
+export const LOG_TABLE = 'tessera_migrations';
+export type { StoredTable };
+
+function keyOf(name: string): Uint8Array {
+  return concatBytes(DEFINITION_PREFIX, utf8(name));
+}
+
+/** Notifies a migration that its code has inspected a definition. Reads of single catalog keys only renew leases. */
+export function reportDefinitionRead(name: string): void {
+  reportRange(keyOf(name), keyOf(`${name}\0`));
+}
+
+/** Stores a new table under the next ID. */
+export async function createStored(txn: Transaction, wanted: StoredTable): Promise<StoredTable> {
+  const table = { ...wanted, id: await allocateTableId(txn, wanted.name) };
+  await writeStored(txn, table);
+  await txn.put(writerKey(table.id), NO_WRITER);
+  return table;
+}
+
+/**
+ * Releases before `SINCE.migrations` neither track their writes during a rewrite nor fill a column that a migration has
+ * made required. They reject a table whose primary key names an unknown column, and their error shows this name.
+ */
+const OLD_CLIENT_FENCE = `(a migration of this table needs Tessera ${SINCE.migrations} or later: upgrade this client)`;
+
+export function writeStored(txn: Transaction, table: StoredTable): Promise<void> {
+  const isFenced =
+    table.rewrite !== undefined || table.columns.some((one) => one.wasNullable ?? one.default !== undefined);
+  const primaryKey = isFenced ? [...table.primaryKey, OLD_CLIENT_FENCE] : table.primaryKey;
+  return txn.put(keyOf(table.name), JSON.stringify({ ...table, primaryKey }));
+}
+
+/** `name` comes from the key. The user of a namespace can write any name into a value, but only its own keys. */
+export function decodeStored(name: string, value: Uint8Array): StoredTable {
+  const table = JSON.parse(fromUtf8(value)) as StoredTable;
+  return { ...table, name, primaryKey: table.primaryKey.filter((column) => column !== OLD_CLIENT_FENCE) };
+}
+
+/** The namespace that has taken a block of table IDs, and the number of IDs that it has used. */
+interface TableBlock {
+  readonly namespace: string;
+  readonly used: number;
+}
+
+const blockKey = (namespace: string): Uint8Array => metadataKey(tableBlockOf(namespace), 'block');
+
+/** Returns the state of the block to which `namespace` hashes, which may belong to another namespace. */
+export async function readBlock(from: Pick<Snapshot | Transaction, 'get'>, namespace: string): Promise<TableBlock> {
+  const stored = await from.get(blockKey(namespace));
+  return stored === undefined ? { namespace, used: 0 } : (JSON.parse(fromUtf8(stored)) as TableBlock);
+}
+
+/** Reserves the ID of a new table: in the block of its namespace, or else from the counter that all tables share. */
+export async function allocateTableId(txn: Transaction, name: string): Promise<number> {
+  const namespace = namespaceOfTable(name);
+  if (namespace !== undefined) {
+    const block = await readBlock(txn, namespace);
+    const used = block.used + 1;
+    // The namespace's own user may write the record, and must not be able to direct an administrator out of the block.
+    if (block.namespace === namespace && Number.isInteger(used) && used > 0 && used < TABLE_BLOCK_IDS) {
+      await txn.put(blockKey(namespace), JSON.stringify({ namespace, used }));
+      return tableBlockOf(namespace) + used;
+    }
+  }
+  const id = (await lastSharedId(txn)) + 1;
+  await txn.put(LAST_ID, String(id));
+  return id;
+}
+
+/** Returns the highest ID that the shared counter has given out. */
+export async function lastSharedId(from: Pick<Snapshot | Transaction, 'get'>): Promise<number> {
+  const stored = await from.get(LAST_ID);
+  return stored === undefined ? CATALOG_ID : Number(fromUtf8(stored));
+}
+
+/** Whether a table has ever been created, even if it was dropped later. */
+export async function hasCatalog(snapshot: Snapshot): Promise<boolean> {
+  for await (const _ of snapshot.scan({ ...TABLE_KEYS, limit: 1, keyOnly: true })) return true;
+  return false;
+}
+
+/** Removes and stores definitions as they are, for a restore. */
+export async function replaceStored(
+  txn: Transaction,
+  removed: readonly string[],
+  tables: readonly StoredTable[],
+): Promise<void> {
+  for (const name of removed) await txn.delete(keyOf(name));
+  for (const table of tables) await writeStored(txn, table);
+}
+
+export async function readStored(
+  from: Pick<Snapshot | Transaction, 'get'>,
+  name: string,
+  options: CallOptions = {},
+): Promise<StoredTable | undefined> {
+  const stored = await from.get(keyOf(name), options);
+  return stored && decodeStored(name, stored);
+}
+
+/**
+ * Returns the end of an error message about a missing table, with the tables of its namespace. It is empty if the
+ * catalog cannot be read, as for a user who may not list the tables.
+ */
+export async function tableHint(client: TableClient, name: string, options: CallOptions = {}): Promise<string> {
+  const namespace = name.slice(0, name.indexOf('/') + 1);
+  // A migration that catches the error must not count as having read all definitions.
+  const tables = await observeReads(undefined, () => storedTables(client, options, namespace)).catch(() => undefined);
+  if (tables === undefined) return '';
+  const names = tables
+    .filter((table) => !table.name.endsWith(LOG_TABLE))
+    .map((table) => table.name.slice(namespace.length));
+  return `; ${nameHint(name.slice(namespace.length), names, 'tables')}`;
+}
+
+/** The definitions of the tables whose names begin with `prefix`, ordered by name. */
+export async function storedTables(client: TableClient, options: CallOptions, prefix = ''): Promise<StoredTable[]> {
+  const snapshot = await client.snapshot(undefined, options);
+  const tables: StoredTable[] = [];
+  for await (const { key, value } of snapshot.scan({ ...options, ...rangeOfPrefix(keyOf(prefix)) })) {
+    tables.push(decodeStored(fromUtf8(key.subarray(DEFINITION_PREFIX.length)), value));
+  }
+  return tables;
+}
+
+/** Removes the definition and returns it. The rows remain, but no client can find them. */
+export function forgetStored(client: TableClient, name: string): Promise<StoredTable> {
+  return client.transaction(async (txn) => {
+    const table = await readExisting(txn, name);
+    await txn.delete(keyOf(name));
+    return table;
+  });
+}
+
+/** Rejects with TableChangedError if the table was dropped, or if `id` is given and the table was created again. */
+export async function readExisting(
+  from: Pick<Snapshot | Transaction, 'get'>,
+  name: string,
+  id?: number,
+): Promise<StoredTable> {
+  const table = await readStored(from, name);
+  if (table !== undefined && (id === undefined || table.id === id)) return table;
+  throw new TableChangedError(name, ['it was dropped']);
+}
+
+/** Replaces the definition of an existing table in a transaction, and returns the new one. */
+export function changeTable(
+  client: TableClient,
+  { name, id }: Pick<StoredTable, 'name' | 'id'>,
+  change: (table: StoredTable) => StoredTable,
+): Promise<StoredTable> {
+  return client.transaction(async (txn) => {
+    const before = await readExisting(txn, name, id);
+    const after = change(before);
+    if (JSON.stringify(after) !== JSON.stringify(before)) await writeStored(txn, after);
+    return after;
+  });
+}
+
+/**
+ * Moves indexes to the state `to`, as a compare-and-swap: an index is skipped if its state has changed since `seen`
+ * was read. Returns the table as it is afterwards.
+ */
+export function changeIndexStates(
+  client: TableClient,
+  table: StoredTable,
+  seen: readonly StoredIndex[],
+  to: IndexState,
+  failure?: string,
+): Promise<StoredTable> {
+  const moved = (index: StoredIndex): StoredIndex => {
+    if (!seen.some((one) => one.id === index.id && one.state === index.state && one.epoch === index.epoch))
+      return index;
+    const { failure: _, ...rest } = index;
+    return { ...rest, state: to, epoch: (index.epoch ?? 0) + 1, ...(failure !== undefined && { failure }) };
+  };
+  return changeTable(client, table, (before) => ({ ...before, indexes: before.indexes.map(moved) }));
+}

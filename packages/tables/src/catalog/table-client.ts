@@ -1,0 +1,22 @@
+/** The parts of the client that tables use. */
+import type { CallOptions } from '@tessera/client-core';
+import type { RunOptions } from '@tessera/client-core';
+import type { Snapshot } from '@tessera/client-core';
+import type { Transaction } from '@tessera/client-core';
+import type { BeginOptions } from '@tessera/client-core';
+import type { Change } from '@tessera/client-core';
+import type { Watch, WatchOptions } from '@tessera/client-core';
+
+export interface TableClient {
+  begin(options?: BeginOptions): Promise<Transaction>;
+  transaction<T>(work: (txn: Transaction) => Promise<T>, options?: RunOptions): Promise<T>;
+  snapshot(ts?: bigint, options?: CallOptions): Promise<Snapshot>;
+  watch(options: WatchOptions): Watch<Change>;
+  deleteRange(start: Uint8Array, end: Uint8Array): Promise<void>;
+}
+
+/**
+ * The options of the pessimistic transactions that tables run on their own. The locks of a killed process must expire
+ * well within the timeout of the application's calls, which wait for them.
+ */
+export const LOCKING = { pessimistic: true, lockTtlMs: 5000 } as const;

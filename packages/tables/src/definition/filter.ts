@@ -1,0 +1,165 @@
+/**
+ * Conditions and changes in which only code can name an operator:
+ *
+ *   { city: request.city, age: op.gte(18) }
+ *   op.or({ name: op.startsWith('A') }, { born: op.isNull() })
+ *
+ * An operator is an instance of a private class, which no parser of JSON or of a query string creates. Everything else
+ * is a value, and its column checks its type. A filter is translated to a condition of `condition.ts`.
+ */
+import { isPlain } from '@tessera/base';
+import { copyArgument } from '@tessera/client-core';
+import { InvalidArgumentError } from '@tessera/client-core/errors';
+import { checkArgument, rule, show } from '@tessera/client-core/option-check';
+import type { Columns, ColumnsOf, Shape, ValueOf } from './definition.ts';
+
+/** A comparison of a column with values of the type `V`, made by {@link op}. */
+export class Comparison<V, Kind extends 'order' | 'pattern' | 'null' = 'order'> {
+  declare readonly $types: readonly [V, Kind];
+  readonly #test: object;
+
+  /** @internal */
+  constructor(test: object) {
+    this.#test = copyArgument(test) as object;
+  }
+
+  /** @internal */
+  get test(): object {
+    return this.#test;
+  }
+}
+
+/** Filters on a table with the columns `C`, combined by {@link op}. */
+export class Combination<C extends Columns> {
+  declare readonly $columns: (columns: C) => void;
+  readonly #condition: object;
+
+  /** @internal */
+  constructor(condition: object) {
+    this.#condition = condition;
+  }
+
+  /** @internal */
+  get condition(): object {
+    return this.#condition;
+  }
+}
+
+/** An amount that `patch` adds to a column, made by {@link op}. */
+export class Addition<V> {
+  readonly #amount: V;
+
+  /** @internal */
+  constructor(amount: V) {
+    this.#amount = amount;
+  }
+
+  get amount(): V {
+    return this.#amount;
+  }
+}
+
+type ColumnFilter<T extends string, V = NonNullable<ValueOf<T>>> =
+  | Comparison<never, 'null'>
+  | (T extends `json${string}` ? never : V | Comparison<V>)
+  | (T extends `text${string}` ? Comparison<never, 'pattern'> : never);
+
+type ColumnFilters<C extends Columns> = { readonly [N in keyof C]?: ColumnFilter<C[N]> };
+
+/** The argument of `filter`: a value or a comparison for each column that it names, or a combination of filters. */
+export type Filter<S extends Shape> = ColumnFilters<ColumnsOf<S>> | Combination<ColumnsOf<S>>;
+
+type ColumnPatch<T extends string> =
+  | ValueOf<T>
+  | (T extends `${'int' | 'bigint' | 'real' | 'decimal' | 'duration'}${string}`
+      ? Addition<NonNullable<ValueOf<T>>>
+      : never);
+
+/** The columns that `patch` changes. `undefined` leaves a column unchanged, and `null` clears it. */
+export type Patch<S extends Shape> = { readonly [N in keyof ColumnsOf<S>]?: ColumnPatch<ColumnsOf<S>[N]> | undefined };
+
+/** The operators of `filter` and `patch`. Their arguments are always values. */
+export interface Operators {
+  /** Not equal. As in SQL, it excludes the rows in which the column is null. */
+  ne<const V>(value: V): Comparison<V>;
+  lt<const V>(value: V): Comparison<V>;
+  lte<const V>(value: V): Comparison<V>;
+  gt<const V>(value: V): Comparison<V>;
+  gte<const V>(value: V): Comparison<V>;
+  /** Both bounds are inclusive. */
+  between<const V, const W>(from: V, to: W): Comparison<V | W>;
+  in<const V>(values: readonly V[]): Comparison<V>;
+  /** In a pattern, `%` matches any characters and `_` matches one, so do not pass a string from a request. */
+  like(pattern: string): Comparison<never, 'pattern'>;
+  /** Matches the values that begin with `text`, in which no character is a wildcard. */
+  startsWith(text: string): Comparison<never, 'pattern'>;
+  /** Matches the values that contain `text`, in which no character is a wildcard. */
+  contains(text: string): Comparison<never, 'pattern'>;
+  isNull(): Comparison<never, 'null'>;
+  isNotNull(): Comparison<never, 'null'>;
+  and<C extends Columns>(...filters: readonly NoInfer<ColumnFilters<C> | Combination<C>>[]): Combination<C>;
+  or<C extends Columns>(...filters: readonly NoInfer<ColumnFilters<C> | Combination<C>>[]): Combination<C>;
+  not<C extends Columns>(filter: NoInfer<ColumnFilters<C> | Combination<C>>): Combination<C>;
+  /** Adds an amount, which may be negative, to a numeric column. A null column counts as 0. */
+  increment<const V>(amount: V): Addition<V>;
+}
+
+const TEXT = rule((value) => typeof value === 'string', 'a string');
+const VALUES = rule(Array.isArray, 'an array');
+
+/** The operators of `filter` and `patch`, as in `users.filter({ age: op.gte(18) })`. */
+export const op: Operators = {
+  ne: (value) => new Comparison({ '<>': present('op.ne', value) }),
+  lt: (value) => new Comparison({ '<': value }),
+  lte: (value) => new Comparison({ '<=': value }),
+  gt: (value) => new Comparison({ '>': value }),
+  gte: (value) => new Comparison({ '>=': value }),
+  between: (from, to) => new Comparison({ between: [from, to] }),
+  in(values) {
+    checkArgument('op.in', 'the values', values, VALUES);
+    return new Comparison({ in: values });
+  },
+  like: (pattern) => new Comparison({ like: pattern }),
+  startsWith: (text) => new Comparison({ like: `${literal('op.startsWith', text)}%` }),
+  contains: (text) => new Comparison({ like: `%${literal('op.contains', text)}%` }),
+  isNull: () => new Comparison({ '=': null }),
+  isNotNull: () => new Comparison({ '<>': null }),
+  and: (...filters) => new Combination({ and: filters.map(conditionOf) }),
+  or: (...filters) => new Combination({ or: filters.map(conditionOf) }),
+  not: (filter) => new Combination({ not: conditionOf(filter) }),
+  increment: (amount) => new Addition(present('op.increment', amount)),
+};
+
+function literal(method: string, text: string): string {
+  checkArgument(method, 'the text', text, TEXT);
+  return text.replace(/[\\%_]/g, '\\$&');
+}
+
+/** A null from a request would otherwise select all rows that lack a value, such as the users without a token. */
+function present<V>(subject: string, value: V): V {
+  if (value !== null && value !== undefined) return value;
+  throw new InvalidArgumentError(
+    `${subject}: expected a value, not ${value}; op.isNull() and op.isNotNull() test for null`,
+  );
+}
+
+/** Returns a condition that shares no memory with `filter`. Throws InvalidArgumentError. */
+export function conditionOf(filter: unknown): object {
+  if (filter instanceof Combination) return filter.condition;
+  if (!isPlain(filter)) {
+    throw new InvalidArgumentError(`filter: expected an object such as { age: op.gte(18) }, not ${show(filter)}`);
+  }
+  const tests = Object.entries(filter).map(([name, wanted]) => {
+    if (name === 'and' || name === 'or' || name === 'not') {
+      throw new InvalidArgumentError(`filter: "${name}" is not a column; combine filters with op.${name}()`);
+    }
+    if (wanted instanceof Comparison) return [name, wanted.test];
+    if (isPlain(wanted) || Array.isArray(wanted)) {
+      throw new InvalidArgumentError(
+        `filter: column ${name}: expected a value or an operator of op, not ${show(wanted)}`,
+      );
+    }
+    return [name, copyArgument(present(`filter: column ${name}`, wanted))];
+  });
+  return Object.fromEntries(tests);
+}

@@ -1,0 +1,578 @@
+/**
+ * One run of one migration. It calls `up`, skips the steps that the record lists (`step-identity.ts`), and performs the
+ * others as a sequence of recorded transitions. A run is the only writer of its record: once another runner has changed
+ * the record, the run ends, and `migrate` queues again.
+ */
+import { assert, describeError, isError, must, unreachable } from '@tessera/base';
+import { tablePrefix } from '@tessera/codec';
+import { orAborted } from '@tessera/env';
+import { isInCallbackOf, runCallback } from '@tessera/client-core';
+import { AbortedError, ClosedError, DeadlineExceededError, InvalidArgumentError } from '@tessera/client-core/errors';
+import { warnOnce } from '@tessera/client-core/option-check';
+import { observeReads } from '@tessera/client-core';
+import { Footprint } from '@tessera/client-core';
+import type { RunOptions } from '@tessera/client-core';
+import type { Transaction } from '@tessera/client-core';
+import type { TxnContext } from '@tessera/client-core';
+import { KeyLockedError, TransactionError } from '@tessera/client-core/txn-errors';
+import { createStored, readStored, replaceStored, tableHint, writeStored } from '../catalog/catalog.ts';
+import { IdGenerator } from '../catalog/generated.ts';
+import { awaitLeases, LiveTable } from '../catalog/live-table.ts';
+import { LOCKING, type TableClient } from '../catalog/table-client.ts';
+import { checkNotRewriting, withoutColumn } from '../definition/alter-table.ts';
+import { findNamed, type StoredIndex, type StoredRewrite, type StoredTable } from '../definition/stored-table.ts';
+import { DuplicateRowError, MigrationError } from '../definition/table-errors.ts';
+import { rangeOfPrefix } from '../definition/table-keys.ts';
+import { buildIndexes } from '../schema/index-build.ts';
+import { finishDrops, markedDropped } from '../schema/index-drop.ts';
+import { historyOf } from '../schema/open-stored.ts';
+import { renameTable } from '../schema/rename-table.ts';
+import { startTracking } from '../schema/rewrite-states.ts';
+import { type EntryWalk, entryRange, visitBatch } from './entry-batches.ts';
+import { type MigrationLog, type RecordChanges, Superseded, type Transact } from './migration-log.ts';
+import type { MigrationRecord, Progress, RecordedIdentity } from './migration-record.ts';
+import type { Migration } from './migration-types.ts';
+import { convertDefault, RewriteFailure, type RewritePlan, RowRewrite } from './row-rewrite.ts';
+import {
+  adviceAfterFailure,
+  hashOfKeys,
+  Replay,
+  restsOnSource,
+  type StepIdentity,
+  StepMismatch,
+  sourceOf,
+} from './step-identity.ts';
+import { conflictOf, KeyCollector, NO_DATA, type TouchedData, touchedByStep, unionOf } from './touched-data.ts';
+
+/** A transition loses only to other runners, to other schema changes and to deadlocks. */
+const ATTEMPTS = 20;
+const OUTAGES = [AbortedError, ClosedError, DeadlineExceededError];
+
+/** What differs between the client and the key-value API. */
+export interface MigrationScope<Tx> {
+  /** Precedes the names of all tables. */
+  readonly prefix: string;
+  /** The namespace of the entries that the migrations change. The client has none. */
+  readonly namespace?: string;
+  /** Runs the transactions that callbacks receive, which must be optimistic. */
+  readonly transact: Transact<Tx>;
+  /** Waits for the calls that a callback has not awaited. */
+  readonly settle?: (tx: Tx) => Promise<unknown>;
+  /** Checks the arguments of `updateEntries`, which only a scope with this function has. */
+  readonly walkEntries?: (prefix: unknown, change: (...args: never[]) => unknown) => EntryWalk<Tx>;
+}
+
+export interface MigrationContext<Tx> extends MigrationScope<Tx> {
+  readonly client: TableClient;
+  readonly txn: TxnContext;
+  readonly signal: AbortSignal | undefined;
+}
+
+interface TableStep {
+  readonly identity: StepIdentity;
+  readonly table: string;
+  /** The columns that the step names. It does not see a retired column with one of these names. */
+  readonly columns?: readonly string[];
+  /** Whether an index that only a definition has added is in the way of the step, which then drops it first. */
+  readonly displaces?: (index: StoredIndex, table: StoredTable) => boolean;
+}
+
+/** A step that changes the definition, and then builds or deletes indexes. */
+export interface SchemaStep extends TableStep {
+  readonly kind: 'schema';
+  readonly change: (table: StoredTable) => StoredTable;
+  /** The table to create if there is none. */
+  readonly creates?: StoredTable;
+  /** The indexes that are complete after the step. */
+  readonly builds?: readonly string[];
+}
+
+interface RewriteStep extends TableStep {
+  readonly kind: 'rewrite';
+  readonly tracks: StoredRewrite['tracks'];
+  readonly plan: RewritePlan;
+}
+
+type Work<Tx> =
+  | SchemaStep
+  | RewriteStep
+  | ({ readonly kind: 'drop table' } & TableStep)
+  | ({ readonly kind: 'rename table'; readonly to: string } & TableStep)
+  | { readonly kind: 'transaction'; readonly identity: StepIdentity; work(tx: Tx): unknown }
+  | { readonly kind: 'entries'; readonly identity: StepIdentity; readonly walk: EntryWalk<Tx> };
+
+export type MigrationStep<Tx> = Work<Tx> | { readonly kind: 'abandon'; readonly id: string };
+
+export class MigrationRun<Tx> {
+  readonly #context: MigrationContext<Tx>;
+  readonly #log: MigrationLog;
+  readonly #rewrite: RowRewrite;
+  readonly #replay: Replay;
+  readonly #migration: Migration<Tx>;
+  readonly #later: readonly MigrationRecord[];
+  readonly #reads: KeyCollector;
+  readonly #readsOfUp: KeyCollector;
+  readonly #writes: KeyCollector;
+  #record: MigrationRecord;
+  /** What the migration has touched, including what the current step has not committed yet. */
+  #touched: TouchedData;
+  /** Settles after the last step that was called. Once a step has failed, all later ones do. */
+  #steps: Promise<void> = Promise.resolve();
+  #isOver = false;
+  #hasAdvanced = false;
+  /** Whether `up` has read data outside of its steps. */
+  #hasRead = false;
+  #readByUp: TouchedData = NO_DATA;
+
+  /** `later` has the records of the migrations that follow this one in the list, but have run before it. */
+  constructor(
+    context: MigrationContext<Tx>,
+    log: MigrationLog,
+    migration: Migration<Tx>,
+    record: MigrationRecord,
+    later: readonly MigrationRecord[],
+  ) {
+    assert(record.finishedAt === null, 'only a pending migration runs');
+    this.#context = context;
+    this.#log = log;
+    this.#record = record;
+    this.#migration = migration;
+    this.#later = later;
+    this.#touched = record.touched;
+    this.#reads = new KeyCollector(context.client, context.prefix);
+    this.#readsOfUp = new KeyCollector(context.client, context.prefix);
+    this.#writes = new KeyCollector(context.client, context.prefix);
+    this.#replay = new Replay(record, sourceOf(migration.up));
+    this.#rewrite = new RowRewrite(context.client, context.txn);
+  }
+
+  /** Whether the run has committed a step or a batch. */
+  get hasAdvanced(): boolean {
+    return this.#hasAdvanced;
+  }
+
+  /** Calls `up`, which adds the steps. Rejects with {@link Superseded} if another runner has taken over. */
+  async run(up: () => unknown): Promise<void> {
+    try {
+      try {
+        await observeReads((start, end) => void (this.#readsOfUp.add(start, end) && (this.#hasRead = true)), up);
+      } finally {
+        for (let last: unknown; last !== this.#steps; ) {
+          last = this.#steps;
+          await this.#steps.catch(() => {});
+        }
+        this.#isOver = true;
+      }
+      await this.#steps;
+      await this.#finish();
+    } catch (error) {
+      if (error instanceof ClosedError || error instanceof AbortedError || error instanceof Superseded) throw error;
+      const reason = isError(error) ? error.message : describeError(error);
+      // `up` may have wrapped the error of a step.
+      const isMismatch =
+        error instanceof StepMismatch || (await this.#steps.catch((one) => one)) instanceof StepMismatch;
+      if (!isMismatch) await this.#recordFailure(reason);
+      throw new MigrationError(this.#record.name, reason, error instanceof RewriteFailure ? error.cause : error);
+    }
+  }
+
+  /** A failure that is based on an outdated record means nothing. Otherwise it matters more than a failure to record it. */
+  async #recordFailure(reason: string): Promise<void> {
+    const hasAdvanced = this.#hasAdvanced;
+    await this.#advance(async () => ({ error: reason })).catch((error: unknown) => {
+      if (error instanceof Superseded) throw error;
+    });
+    this.#hasAdvanced = hasAdvanced;
+  }
+
+  /** Calls a callback of the application. A step that it awaited would wait for the callback forever. */
+  call<T>(callback: () => T | Promise<T>): Promise<T> {
+    return observeReads(
+      (start, end) => void this.#reads.add(start, end),
+      () => runCallback(this, callback),
+    );
+  }
+
+  /** Runs a step after the earlier ones. `define` checks its arguments at once. */
+  add(define: () => MigrationStep<Tx>): Promise<void> {
+    if (this.#isOver || isInCallbackOf(this)) {
+      const when = this.#isOver ? 'after its up() had returned' : "during its transaction() or another step's callback";
+      const text = `a step of migration "${this.#record.name}" was called ${when}; await the steps one after another`;
+      if (!this.#isOver) throw new InvalidArgumentError(text);
+      return Promise.reject(new InvalidArgumentError(text));
+    }
+    const defined = (async () => define())();
+    defined.catch(() => {});
+    this.#steps = this.#steps.then(async () => {
+      const step = await defined;
+      if (step.kind === 'abandon') this.#replay.abandon(step.id);
+      else await observeReads(undefined, () => this.#perform(step));
+    });
+    // `run` reports the failure of a step that `up` does not await.
+    this.#steps.catch(() => {});
+    return this.#steps;
+  }
+
+  async #finish(): Promise<void> {
+    this.#replay.checkComplete();
+    // A read that no step follows may be the reason why none does.
+    await this.#checkOrder('a read of up()');
+    await this.#takeOver(undefined);
+    const finishedAt = await this.#log.now();
+    await this.#advance(async (txn) => {
+      await this.#log.addReplaced(txn, this.#migration.replaces ?? [], { ...this.#record, finishedAt });
+      return { finishedAt, touched: this.#touched, error: null };
+    });
+  }
+
+  async #perform(step: Work<Tx>): Promise<void> {
+    const { identity } = step;
+    if ((await this.#replay.match(identity, () => this.#rehearse(step))) === 'completed') return;
+    await this.#takeOver(identity);
+    await this.#recordRepetition(identity);
+    const columns = 'columns' in step ? step.columns : [];
+    if (step.kind === 'entries') this.#writes.add(step.walk.range.start, step.walk.range.end);
+    this.#touched = unionOf(this.#touched, touchedByStep(identity.name, identity.hasCallback, columns));
+    await this.#checkOrder(identity.name);
+    for (const count = this.#record.steps.length; this.#record.steps.length === count; ) {
+      this.#checkNotAborted();
+      const { progress } = this.#record;
+      assert(progress === null || progress.id === identity.id, 'a step continues only its own progress');
+      if (progress === null) await this.#begin(step);
+      else if (progress.phase === 'cleanup') await this.#end(progress, identity);
+      else await this.#continue(progress, step).catch((error: unknown) => this.#fail(progress, error));
+    }
+  }
+
+  async #takeReadsOfUp(): Promise<TouchedData> {
+    this.#readByUp = unionOf(this.#readByUp, { reads: await this.#readsOfUp.take(), writes: [] });
+    return this.#readByUp;
+  }
+
+  /**
+   * If the migration has changed what `up` reads, a loop over that data now begins with another item. The callback of a
+   * transaction shows that by the keys that it writes, so it runs once more, and is rolled back.
+   */
+  async #rehearse(step: Work<Tx>): Promise<string | undefined> {
+    if (step.kind !== 'transaction') return undefined;
+    const { touched, identities } = this.#record;
+    const areWritesKnown = identities.every(({ digest }) => digest !== '');
+    const read = await this.#takeReadsOfUp();
+    if (areWritesKnown ? conflictOf(read, NO_DATA, touched) === undefined : !this.#hasRead) return undefined;
+    let keys: string | undefined;
+    const attempt = async (txn: Transaction, tx: Tx): Promise<never> => {
+      keys = await this.#runWork(step, txn, tx);
+      throw new Error('a rehearsal never commits');
+    };
+    await this.#context.transact(attempt).catch((error: unknown) => {
+      // Repeating a completed transaction may well fail, but an outage must not pass for that.
+      if (OUTAGES.some((kind) => error instanceof kind)) throw error;
+    });
+    return keys;
+  }
+
+  /** Calls the callback of a transaction. Returns the hash of its keys if a later run may have to compare them. */
+  async #runWork(step: Work<Tx> & { kind: 'transaction' }, txn: Transaction, tx: Tx): Promise<string | undefined> {
+    await step.work(tx);
+    if (!this.#recordOf(step.identity).mayRepeat) return undefined;
+    await this.#settle(txn, tx);
+    return hashOfKeys(txn.bufferedWrites());
+  }
+
+  async #settle(txn: Transaction, tx: Tx): Promise<void> {
+    await this.#context.settle?.(tx);
+    await txn.enqueue(async () => {});
+  }
+
+  #checkNotAborted(): void {
+    const { signal } = this.#context;
+    if (signal?.aborted === true) throw new AbortedError('migrate was aborted', { cause: signal.reason });
+  }
+
+  /** Adds what the application's code has touched, and refuses a step whose result depends on the order of migrations. */
+  async #checkOrder(step: string): Promise<void> {
+    const reads = [...(await this.#takeReadsOfUp()).reads, ...(await this.#reads.take())];
+    this.#touched = unionOf(this.#touched, { reads, writes: await this.#writes.take() });
+    for (const { name, touched } of this.#migration.outOfOrder === true ? [] : this.#later) {
+      const data = conflictOf(this.#touched, this.#record.touched, touched);
+      if (data === undefined) continue;
+      throw new InvalidArgumentError(
+        `${step} would run after migration "${name}", which follows it in the list, and both may touch ${data}. The ` +
+          `result could differ from that of a new database. Move "${this.#record.name}" to the end of the list, and adapt ` +
+          'it to that order. If the order does not matter, add outOfOrder: true to the migration',
+      );
+    }
+  }
+
+  /** Before `step` or the end of `up`, undoes the progress that an earlier run has left, unless the step continues it. */
+  async #takeOver(step: StepIdentity | undefined): Promise<void> {
+    const { progress: left } = this.#record;
+    if (left === null) return;
+    const takeover = left.phase === 'cancelled' ? undefined : this.#replay.takeoverOf(left, step);
+    if (takeover?.kind === 'continue') {
+      const { id, digest } = must(step, 'only a step continues');
+      const { isNameOnly, ...progress } = { ...left, id, digest, code: this.#replay.code };
+      if (isNameOnly || left.id !== id) await this.#advance(async () => ({ progress }));
+      return;
+    }
+    if (takeover !== undefined && left.phase !== 'cleanup') {
+      // An abandoned step is recorded in the transaction that cancels it, so that its former code cannot start it again.
+      await this.#advance(async (txn) => ({
+        ...(takeover.kind === 'abandon' && this.#complete(`abandoned ${left.step}`, { id: takeover.id, digest: '' })),
+        progress: await this.#cancel(txn, left),
+      }));
+    }
+    await this.#end(must(this.#record.progress, 'a cancelled step has progress'));
+  }
+
+  /** Sets `isRepeated` before a step. A later run may make only one call of a loop, and must know that there were several. */
+  async #recordRepetition(step: StepIdentity): Promise<void> {
+    const { name, identities } = this.#record;
+    const earlier = restsOnSource(step) ? identities.find(({ id }) => id === step.id) : undefined;
+    if (earlier === undefined) return;
+    warnOnce(
+      `migration "${name}" calls ${step.name} several times with one callback, so it cannot resume after an ` +
+        'interruption; use updateRows() or updateEntries(), or pass a different { id } to each call',
+    );
+    const marked = identities.with(identities.indexOf(earlier), { ...earlier, isRepeated: true, mayRepeat: true });
+    if (!earlier.isRepeated) await this.#advance(async () => ({ identities: marked }));
+  }
+
+  #complete(name: string, identity: RecordedIdentity): RecordChanges {
+    const { steps, identities } = this.#record;
+    return { steps: [...steps, name], identities: [...identities, identity], progress: null, error: null };
+  }
+
+  #recordOf(step: StepIdentity): RecordedIdentity {
+    const { id, digest } = step;
+    if (!this.#hasRead) return { id, digest };
+    return { id, digest, followsRead: true, ...(restsOnSource(step) && { mayRepeat: true }) };
+  }
+
+  /** The first transition of a step. It completes a step that needs only one transaction. */
+  async #begin(step: Work<Tx>): Promise<void> {
+    const { name, id, digest } = step.identity;
+    const recorded = this.#recordOf(step.identity);
+    if (step.kind === 'transaction') {
+      return await this.#advanceInCallback(name, async (txn, tx) => {
+        const keys = await this.#runWork(step, txn, tx);
+        return this.#complete(name, { ...recorded, ...(keys !== undefined && { keys }) });
+      });
+    }
+    if (step.kind === 'schema' || step.kind === 'rewrite') await this.#displaceIndexes(step);
+    await this.#advance(async (txn) => {
+      const begun = await this.#start(txn, step);
+      const table = step.kind === 'entries' ? '' : step.table;
+      const progress = begun && { step: name, id, digest, code: this.#replay.code, table, rows: 0, ...begun };
+      return { ...(progress ? { progress, error: null } : this.#complete(name, recorded)), touched: this.#touched };
+    });
+  }
+
+  async #start(
+    txn: Transaction,
+    step: Exclude<Work<Tx>, { kind: 'transaction' }>,
+  ): Promise<(Partial<Progress> & Pick<Progress, 'phase'>) | undefined> {
+    if (step.kind === 'entries') {
+      const range = await entryRange(txn, step.walk);
+      return range && { phase: 'entries', isInPlace: true, range };
+    }
+    const stored = await readStored(txn, step.table);
+    if (stored === undefined) {
+      if (step.kind === 'schema' && step.creates !== undefined) await createStored(txn, step.creates);
+      else if (step.kind === 'drop table') await replaceStored(txn, [step.table], []);
+      else {
+        const hint = await tableHint(this.#context.client, step.table);
+        throw new InvalidArgumentError(
+          `table "${step.table}" does not exist; create it with createTable() in an earlier step or migration${hint}`,
+        );
+      }
+      return undefined;
+    }
+    checkNotRewriting(stored);
+    const retired = stored.columns.filter(({ name, isRetired }) => isRetired && step.columns?.includes(name));
+    const before = retired.reduce(withoutColumn, stored);
+    // The definition is written even if it is unchanged, to conflict with a client that is opening the table.
+    switch (step.kind) {
+      case 'drop table':
+        await replaceStored(txn, [step.table], []);
+        return { phase: 'cleanup', droppedTableId: stored.id };
+      case 'rename table':
+        await renameTable(txn, stored, step.to, async () => (await historyOf(txn, step.to))?.isEmpty === false);
+        return { phase: 'cleanup', renamedTableId: stored.id };
+      case 'schema': {
+        const after = step.change(before);
+        await writeStored(txn, after);
+        const pending = step.builds?.flatMap((name) => findNamed(after.indexes, name) ?? []) ?? [];
+        const added = pending.filter(({ id }) => !before.indexes.some((one) => one.id === id));
+        if (pending.some(({ state }) => state !== 'public'))
+          return { phase: 'build', indexIds: added.map(({ id }) => id) };
+        return after.indexes.some(({ isDropped }) => isDropped) ? { phase: 'cleanup' } : undefined;
+      }
+      case 'rewrite': {
+        const { target } = step.plan;
+        const after = startTracking(before, this.#record.name, step.tracks, target);
+        // A default that cannot be converted fails the step before its first row.
+        await convertDefault(after, step.plan);
+        await writeStored(txn, after);
+        return (
+          after.rewrite && { phase: 'announced', rewriteId: after.rewrite.id, ...(!target && { isInPlace: true }) }
+        );
+      }
+      default:
+        return unreachable(step);
+    }
+  }
+
+  /** A new database does not have these indexes, and a definition that still needs one builds it again. */
+  async #displaceIndexes({ table: name, displaces, ...step }: SchemaStep | RewriteStep): Promise<void> {
+    if (displaces === undefined) return;
+    const { client, txn: context } = this.#context;
+    // Before `createTable`, all indexes of a table are those of a definition.
+    const isFirst = step.kind === 'schema' && step.creates !== undefined;
+    const isInWay = (index: StoredIndex, table: StoredTable): boolean =>
+      (isFirst || index.byDefinition === true || index.isDropped === true) && displaces(index, table);
+    let table = await readStored(await client.snapshot(), name);
+    if (table === undefined || !table.indexes.some((index) => isInWay(index, table as StoredTable))) return;
+    await this.#advance(async (txn) => {
+      const before = await readStored(txn, name);
+      if (before === undefined) return {};
+      checkNotRewriting(before);
+      const indexes = before.indexes.map((one) => (isInWay(one, before) && !one.isDropped ? markedDropped(one) : one));
+      table = { ...before, indexes };
+      await writeStored(txn, table);
+      return {};
+    });
+    await finishDrops(client, new LiveTable(client, context, table), table);
+  }
+
+  /** Performs the next transition up to the phase `cleanup`. Throws RewriteFailure. */
+  async #continue(progress: Progress, step: Work<Tx>): Promise<void> {
+    if (step.kind === 'entries') {
+      let attempt = 0;
+      return await this.#advanceInCallback(progress.step, async (txn, tx) => {
+        const next = await visitBatch(this.#context.txn, txn, tx, step.walk, progress, attempt++);
+        if (next.range) return { progress: next, error: null };
+        return this.#complete(progress.step, this.#recordOf(step.identity));
+      });
+    }
+    if (step.kind === 'schema') {
+      assert(progress.phase === 'build', 'a schema step continues only with a build');
+      await this.#build(step);
+      return await this.#advance(async () => ({ progress: { ...progress, phase: 'cleanup' }, error: null }));
+    }
+    assert(step.kind === 'rewrite', 'the other steps have only a cleanup');
+    await this.#rewrite.prepare(progress);
+    const effect = async (txn: Transaction): Promise<RecordChanges> => {
+      const next = await this.#rewrite.advance(txn, progress, step.plan);
+      await this.#checkOrder(progress.step);
+      return { progress: next, touched: this.#touched, error: null };
+    };
+    await (progress.range === undefined ? this.#advance(effect) : this.#advanceBatch(effect));
+  }
+
+  async #build({ table: name, builds = [] }: SchemaStep): Promise<void> {
+    const { client, txn, signal } = this.#context;
+    const table = await readStored(await client.snapshot(), name);
+    if (table === undefined) throw new RewriteFailure(`table ${name} was dropped`);
+    const context = { client, txn, live: new LiveTable(client, txn, table), ids: new IdGenerator(client, txn.env) };
+    try {
+      await orAborted(buildIndexes(context, table, builds)?.done ?? Promise.resolve(), signal);
+    } catch (error) {
+      this.#checkNotAborted();
+      throw error instanceof DuplicateRowError ? new RewriteFailure(error.message, { cause: error }) : error;
+    }
+    const { indexes = [] } = (await readStored(await client.snapshot(), name)) ?? {};
+    const missing = builds.find((index) => findNamed(indexes, index)?.state !== 'public');
+    if (missing !== undefined) throw new RewriteFailure(`index ${missing} was dropped during its build`);
+  }
+
+  /** Undoes a step that cannot succeed. One that changes data in place keeps its progress, unless its table is gone. */
+  async #fail(progress: Progress, error: unknown): Promise<never> {
+    if (!(error instanceof RewriteFailure)) throw error;
+    const isKept = progress.isInPlace === true && error.cause !== undefined;
+    await this.#advance(async (txn) => ({
+      error: error.message,
+      ...(!isKept && { progress: await this.#cancel(txn, progress) }),
+    }));
+    if (!isKept) await this.#end(must(this.#record.progress, 'a cancelled step has progress'));
+    const advice = isKept && progress.rows > 0 ? adviceAfterFailure(progress) : '';
+    throw new RewriteFailure(`${progress.step}: ${error.message}${advice}`, { cause: error.cause });
+  }
+
+  async #cancel(txn: Transaction, progress: Progress): Promise<Progress> {
+    assert(
+      progress.phase !== 'cleanup' && progress.phase !== 'cancelled',
+      'a step is cancelled before it takes effect',
+    );
+    const table = progress.phase === 'build' ? await readStored(txn, progress.table) : undefined;
+    if (table !== undefined) {
+      const isAdded = ({ id, isDropped }: StoredIndex): boolean =>
+        !isDropped && progress.indexIds?.includes(id) === true;
+      await writeStored(txn, {
+        ...table,
+        indexes: table.indexes.map((one) => (isAdded(one) ? markedDropped(one) : one)),
+      });
+    }
+    await this.#rewrite.cancel(txn, progress);
+    return { ...progress, phase: 'cancelled' };
+  }
+
+  /** Deletes what a step has replaced, or what a cancelled step has added. */
+  async #end(progress: Progress, identity?: StepIdentity): Promise<void> {
+    const { phase, step, id, digest, droppedTableId, renamedTableId } = progress;
+    assert(phase === 'cleanup' || phase === 'cancelled', 'a step ends after it has taken effect or was cancelled');
+    const { client, txn: context } = this.#context;
+    const leasedId = droppedTableId ?? renamedTableId;
+    await (leasedId === undefined ? this.#rewrite.prepare(progress) : awaitLeases(client, context, leasedId));
+    if (droppedTableId !== undefined) {
+      const { start, end } = rangeOfPrefix(tablePrefix(droppedTableId));
+      await client.deleteRange(start, end);
+    }
+    await this.#advance(async (txn) => {
+      await this.#rewrite.end(txn, progress);
+      if (phase === 'cancelled') return { progress: null };
+      return this.#complete(step, identity ? this.#recordOf(identity) : { id, digest });
+    });
+  }
+
+  /** A batch takes no locks unless it has lost to a writer, because those of a killed runner would block its rows. */
+  async #advanceBatch(effect: (txn: Transaction) => Promise<RecordChanges>): Promise<void> {
+    try {
+      await this.#advance(effect, { maxAttempts: 1 });
+    } catch (error) {
+      const hasLost = error instanceof KeyLockedError || (error instanceof TransactionError && error.retryable);
+      if (!hasLost) throw error;
+      await this.#advance(effect, { maxAttempts: ATTEMPTS, ...LOCKING });
+    }
+  }
+
+  /** Performs a transition in a transaction that the application's callback reads and writes in. */
+  #advanceInCallback(step: string, effect: (txn: Transaction, tx: Tx) => Promise<RecordChanges>): Promise<void> {
+    const { transact, txn: context } = this.#context;
+    return this.#advanceWith(transact, async (txn, tx) => {
+      const changes = await effect(txn, tx);
+      await this.#settle(txn, tx);
+      for (const key of new Footprint(txn, undefined).reservable().keys) this.#writes.add(context.keys.userKey(key));
+      await this.#checkOrder(step);
+      return { ...changes, touched: this.#touched };
+    });
+  }
+
+  #advance(
+    effect: (txn: Transaction) => Promise<RecordChanges>,
+    options: RunOptions = { maxAttempts: ATTEMPTS },
+  ): Promise<void> {
+    return this.#advanceWith(
+      (work) => this.#context.client.transaction((txn) => work(txn, undefined), options),
+      effect,
+    );
+  }
+
+  async #advanceWith<T>(
+    transact: Transact<T>,
+    effect: (txn: Transaction, tx: T) => Promise<RecordChanges>,
+  ): Promise<void> {
+    this.#record = await this.#log.advance(this.#record, transact, effect);
+    this.#hasAdvanced = true;
+  }
+}

@@ -1,0 +1,247 @@
+/** The methods of {@link Migrator}. Each checks its arguments, and describes a step for `migration-run.ts`. */
+import { nameHint } from '@tessera/base';
+import { copyArgument } from '@tessera/client-core';
+import { InvalidArgumentError } from '@tessera/client-core/errors';
+import {
+  ANY,
+  checkArgument,
+  checkArity,
+  checkOptions,
+  FLAG,
+  FUNCTION,
+  NAME,
+  oneOf,
+  rule,
+  warnOnce,
+} from '@tessera/client-core/option-check';
+import { LOG_TABLE } from '../catalog/catalog.ts';
+import { dropColumn, dropTtl, makeNullable, renameColumn, renameIndex, setTtl } from '../definition/alter-table.ts';
+import { Column } from '../definition/column.ts';
+import { cast } from '../definition/column-cast.ts';
+import type { AnyDefinition } from '../definition/definition.ts';
+import { findNamed, type IndexShape, type StoredIndex, type StoredTable } from '../definition/stored-table.ts';
+import { tableOf, ttlOf } from '../definition/table-definition.ts';
+import { addPlainColumn, type Target } from '../schema/rewrite-states.ts';
+import { addIndex, adoptTable, dropOwnedIndex, hasShape, setGenerator } from '../schema/schema-owner.ts';
+import type { EntryWalk } from './entry-batches.ts';
+import type { MigrationRun, MigrationScope, MigrationStep, SchemaStep } from './migration-run.ts';
+import type { BackfillOptions, Migrator, StepOptions } from './migration-types.ts';
+import type { RewritePlan } from './row-rewrite.ts';
+import { identify, jsonOf, type StepIdentity } from './step-identity.ts';
+
+const STEP_RULES = { id: NAME } as const;
+const BACKFILL_RULES = { ...STEP_RULES, default: ANY, backfill: FUNCTION } as const;
+const COLUMN_NAMES = rule(
+  (value) => Array.isArray(value) && value.length > 0 && value.every((name) => NAME(name) === undefined),
+  "an array of column names, such as ['email']",
+);
+
+type Callback = (...args: never[]) => unknown;
+type Define<Tx> = (name: string, table: string) => MigrationStep<Tx>;
+
+export function migratorOf<Tx>(run: MigrationRun<Tx>, { prefix, walkEntries }: MigrationScope<Tx>): Migrator<Tx> {
+  /** `names` are the leading arguments, which name the step in the record. `more` is the number of the others. */
+  const add = (
+    method: string,
+    args: IArguments,
+    names: Readonly<Record<string, string>>,
+    more: number,
+    define: Define<Tx>,
+  ): Promise<void> =>
+    run.add(() => {
+      checkArity(method, args, Object.keys(names).length + more);
+      for (const [name, value] of Object.entries(names)) checkArgument(method, name, value, NAME);
+      return define(`${method}(${Object.values(names).join(', ')})`, prefix + names['table']);
+    });
+  const alter =
+    (change: SchemaStep['change'], parts: Partial<SchemaStep> = {}, values?: unknown): Define<Tx> =>
+    (name, table) => ({ ...parts, kind: 'schema', identity: identify('schema', name, jsonOf(values)), table, change });
+  const fill = (identity: StepIdentity, table: string, target: Target, options: BackfillOptions): MigrationStep<Tx> => {
+    const { backfill, default: fallback } = options;
+    const compute = backfill === undefined ? () => fallback : (row: object) => run.call(() => backfill(row));
+    return { kind: 'rewrite', identity, table, tracks: 'writes', plan: { target, compute } };
+  };
+  const migrator: Migrator<Tx> = {
+    createTable(definition) {
+      return add('createTable', arguments, { 'the name of the definition': definition?.name }, 0, (name) => {
+        const wanted = tableOf({ ...(definition as unknown as AnyDefinition), name: prefix + definition.name });
+        const parts: Partial<SchemaStep> = {
+          creates: wanted,
+          builds: wanted.indexes.map((index) => index.name),
+          displaces: (index, stored) => wanted.indexes.some((one) => isOtherShape(stored, index, one)),
+        };
+        return alter((stored) => adoptTable(stored, wanted), parts, wanted)(name, wanted.name);
+      });
+    },
+    dropTable(table) {
+      return add('dropTable', arguments, { table }, 0, (name, qualified) => {
+        return { kind: 'drop table', identity: identify('schema', name), table: qualified };
+      });
+    },
+    renameTable(table, to) {
+      return add('renameTable', arguments, { table, to }, 0, (name, qualified) => {
+        if ([table, to].includes(LOG_TABLE)) throw new InvalidArgumentError(`renameTable: ${LOG_TABLE} is reserved`);
+        return { kind: 'rename table', identity: identify('schema', name), table: qualified, to: prefix + to };
+      });
+    },
+    addColumn(table, column, type, given = {}) {
+      return add('addColumn', arguments, { table, column, type }, 1, (name, qualified) => {
+        const options = backfillOptions('addColumn', given);
+        const { isNullable } = new Column(0, column, type, 0);
+        const identity = identify('column', name, jsonOf(options.default), options.backfill, options.id);
+        if (options.backfill !== undefined || options.default !== undefined) {
+          return fill(identity, qualified, { kind: 'add', name: column, type, default: options.default }, options);
+        }
+        if (!isNullable) {
+          throw new InvalidArgumentError(
+            `addColumn: column ${column} is required, so existing rows need a value; pass { default } or { backfill }`,
+          );
+        }
+        return { kind: 'schema', identity, table: qualified, change: (stored) => addPlainColumn(stored, column, type) };
+      });
+    },
+    makeRequired(table, column, given = {}) {
+      return add('makeRequired', arguments, { table, column }, 1, (name, qualified) => {
+        const options = backfillOptions('makeRequired', given);
+        const identity = identify('column', name, jsonOf(options.default), options.backfill, options.id);
+        const target: Target = { kind: 'require', name: column, default: options.default };
+        const backfill = (): never => {
+          throw new InvalidArgumentError(`column ${column} is null; pass { default } or { backfill }`);
+        };
+        const hasValues = options.backfill !== undefined || options.default !== undefined;
+        return { ...fill(identity, qualified, target, hasValues ? options : { backfill }), columns: [column] };
+      });
+    },
+    changeColumn(table, column, type, convert, given = {}) {
+      return add('changeColumn', arguments, { table, column, type }, 2, (name, qualified) => {
+        if (convert !== undefined) checkArgument('changeColumn', 'convert', convert, FUNCTION);
+        const options = backfillOptions('changeColumn', given, { ...STEP_RULES, default: ANY });
+        const { isNullable, isJson } = new Column(0, column, type, 0);
+        const compute: RewritePlan['compute'] = async (row, replaced) => {
+          const value = row[replaced.name];
+          if (value === null && isNullable) return null;
+          const converted = convert ? await run.call(() => convert(value, row)) : cast(value, replaced.type, type);
+          if (converted !== undefined) return converted;
+          throw new InvalidArgumentError('convert returned undefined; return the new value, or null to erase it');
+        };
+        return {
+          kind: 'rewrite',
+          identity: identify('column', name, jsonOf(options.default), convert, options.id),
+          table: qualified,
+          tracks: 'writes',
+          plan: { target: { kind: 'change', name: column, type, default: options.default }, compute },
+          columns: [column],
+          displaces: (index) => index.columns.includes(column) && (isJson || index.state !== 'public'),
+        };
+      });
+    },
+    updateRows(table, change, options = {}) {
+      return add('updateRows', arguments, { table }, 2, (name, qualified) => {
+        checkArgument('updateRows', 'the second argument', change, FUNCTION);
+        checkOptions('updateRows', options, { ...STEP_RULES, revisit: FLAG });
+        const tracks = options.revisit === true ? 'writes' : 'inserts';
+        return {
+          kind: 'rewrite',
+          identity: identify('data', name, `'${tracks}'`, change, options.id),
+          table: qualified,
+          tracks,
+          plan: { target: undefined, compute: (row) => run.call(() => change(row)) },
+        };
+      });
+    },
+    renameColumn(table, from, to) {
+      const define = alter((stored) => renameColumn(stored, from, to), { columns: [from, to] });
+      return add('renameColumn', arguments, { table, from, to }, 0, define);
+    },
+    makeNullable(table, column) {
+      const define = alter((stored) => makeNullable(stored, column), { columns: [column] });
+      return add('makeNullable', arguments, { table, column }, 0, define);
+    },
+    setGenerated(table, column, generator) {
+      return add('setGenerated', arguments, { table, column }, 1, (name, qualified) => {
+        if (generator !== null) checkArgument('setGenerated', 'the generator', generator, oneOf('increment', 'uuid'));
+        const change = (stored: StoredTable): StoredTable => setGenerator(stored, column, generator);
+        return alter(change, { columns: [column] }, generator)(name, qualified);
+      });
+    },
+    dropColumn(table, column) {
+      // A new database lacks the nullable columns that only earlier definitions have added.
+      const parts: Partial<SchemaStep> = { columns: [column], displaces: (index) => index.columns.includes(column) };
+      const define = alter((stored) => dropColumn(stored, column), parts);
+      return add('dropColumn', arguments, { table, column }, 0, define);
+    },
+    addIndex(table, index, columns, options = {}) {
+      return add('addIndex', arguments, { table, index }, 2, (name, qualified) => {
+        checkArgument('addIndex', 'the columns', columns, COLUMN_NAMES);
+        checkOptions('addIndex', options, { unique: FLAG });
+        const wanted = { name: index, isUnique: options.unique === true, columns: [...columns] };
+        const parts: Partial<SchemaStep> = {
+          builds: [index],
+          columns: wanted.columns,
+          displaces: (one, stored) => isOtherShape(stored, one, wanted),
+        };
+        return alter((stored) => addIndex(stored, wanted), parts, wanted)(name, qualified);
+      });
+    },
+    renameIndex(table, from, to) {
+      const change = (stored: StoredTable): StoredTable => {
+        if (findNamed(stored.indexes, from) !== undefined) return renameIndex(stored, from, to);
+        const names = stored.indexes.filter(({ isDropped }) => isDropped !== true).map(({ name }) => name);
+        const hint = nameHint(from, names, 'indexes');
+        warnOnce(
+          `renameIndex: table ${table} has no index "${from}"; add it with addIndex() in an earlier step; ${hint}`,
+        );
+        return stored;
+      };
+      const define = alter(change, { displaces: (index) => index.name === to && from !== to });
+      return add('renameIndex', arguments, { table, from, to }, 0, define);
+    },
+    dropIndex(table, index) {
+      const define = alter((stored) => dropOwnedIndex(stored, index));
+      return add('dropIndex', arguments, { table, index }, 0, define);
+    },
+    setTtl(table, ttl) {
+      return add('setTtl', arguments, { table }, 1, (name, qualified) => {
+        const wanted = ttlOf(ttl);
+        return alter((stored) => setTtl(stored, wanted), { columns: [wanted.column] }, wanted)(name, qualified);
+      });
+    },
+    dropTtl(table) {
+      const define = alter((stored) => ({ ...dropTtl(stored), hadTtl: true }));
+      return add('dropTtl', arguments, { table }, 0, define);
+    },
+    transaction(work, options = {}) {
+      return add('transaction', arguments, {}, 2, (name) => {
+        checkArgument('transaction', 'the first argument', work, FUNCTION);
+        checkOptions('transaction', options, STEP_RULES);
+        const identity = identify('data', name, undefined, work, options.id);
+        return { kind: 'transaction', identity, work: (tx) => run.call(() => work(tx)) };
+      });
+    },
+    abandon(id) {
+      return add('abandon', arguments, { id }, 0, () => ({ kind: 'abandon', id }));
+    },
+  };
+  if (walkEntries === undefined) return migrator;
+  function updateEntries(keyPrefix: unknown, change: Callback, options: StepOptions = {}): Promise<void> {
+    return add('updateEntries', arguments, {}, 3, () => {
+      checkArgument('updateEntries', 'the second argument', change, FUNCTION);
+      checkOptions('updateEntries', options, STEP_RULES);
+      const guarded: Callback = (...args) => run.call(() => change(...args));
+      const walk = walkEntries?.(keyPrefix, guarded) as EntryWalk<Tx>;
+      const identity = identify('data', `updateEntries(${walk.label})`, undefined, change, options.id);
+      return { kind: 'entries', identity, walk };
+    });
+  }
+  return Object.assign(migrator, { updateEntries });
+}
+
+function isOtherShape(table: StoredTable, index: StoredIndex, wanted: IndexShape): boolean {
+  return index.name === wanted.name && !hasShape(table, index, wanted);
+}
+
+function backfillOptions(method: string, options: BackfillOptions, rules: object = BACKFILL_RULES): BackfillOptions {
+  checkOptions(method, options, rules as typeof BACKFILL_RULES);
+  if (typeof options.default !== 'function') return copyArgument(options) as BackfillOptions;
+  throw new InvalidArgumentError(`${method}: default is stored, so it must be a value; pass a function as backfill`);
+}

@@ -1,0 +1,102 @@
+/**
+ * The results of a migration's callback for the rows of one batch. They outlive an attempt that loses to a writer, so
+ * that the next attempt, which locks the rows, calls the callback only for those that have changed.
+ *
+ * A result is valid while the columns that the callback has read are unchanged. The first call for a row counts as
+ * reading all of them. Later calls get a row with getters, so that a busy counter does not invalidate a slow backfill.
+ */
+import { equalBytes, latin1, nameHint } from '@tessera/base';
+import { warnOnce } from '@tessera/client-core/option-check';
+import type { Layout, PlainRow, Values } from '../definition/layout.ts';
+import type { RowChange } from '../write/row-writer.ts';
+
+/** Returns the change of a row, or undefined to leave it as it is. */
+export type Convert = (handle: Uint8Array, values: Values, row: PlainRow) => Promise<RowChange | undefined>;
+
+interface Conversion {
+  readonly values: Values;
+  /** The places of the columns that the callback has not read. */
+  readonly unread: ReadonlySet<number>;
+  readonly result: Promise<RowChange | undefined>;
+  isSettled: boolean;
+}
+
+export class RowConversions {
+  readonly #byHandle = new Map<string, Conversion>();
+  #columnIds = '';
+
+  /** Returns the result for a row with these values, and calls `convert` if there is none. */
+  of(layout: Layout, handle: Uint8Array, values: Values, convert: Convert): Readonly<Conversion> {
+    const columnIds = layout.columns.map(({ id }) => id).join();
+    // A definition has added a column, so the places of the values have changed.
+    if (columnIds !== this.#columnIds) this.#byHandle.clear();
+    this.#columnIds = columnIds;
+    const known = this.#byHandle.get(latin1(handle));
+    if (known !== undefined && isValid(layout, known, values)) return known;
+    const row = layout.rowOf(values);
+    warnOfUnknownColumns(layout, row);
+    const unread = new Set<number>();
+    if (known !== undefined) observeReads(layout, row, unread);
+    const conversion = { values, unread, result: convert(handle, values, row), isSettled: false };
+    const settle = (): void => {
+      conversion.isSettled = true;
+    };
+    conversion.result.then(settle, settle);
+    this.#byHandle.set(latin1(handle), conversion);
+    return conversion;
+  }
+
+  /** Waits for the calls that an attempt has left running. */
+  async settle(): Promise<void> {
+    for (const { result, isSettled } of this.#byHandle.values()) if (!isSettled) await result.catch(() => {});
+  }
+
+  /** Forgets the results for the rows before `handle`. */
+  forgetBefore(handle: Uint8Array): void {
+    const first = latin1(handle);
+    for (const key of this.#byHandle.keys()) if (key < first) this.#byHandle.delete(key);
+  }
+
+  clear(): void {
+    this.#byHandle.clear();
+  }
+}
+
+function isValid(layout: Layout, { values, unread, isSettled }: Conversion, current: Values): boolean {
+  const encode = (row: Values): Uint8Array =>
+    layout.rowValue(isSettled ? row.map((value, place) => (unread.has(place) ? null : value)) : row);
+  return equalBytes(encode(values), encode(current));
+}
+
+/** Properties that the language and common libraries look for in any object. */
+const PROBED = /^(then|toJSON|length|inspect|asymmetricMatch|nodeType|[$_@].*)$/;
+
+/**
+ * A misspelled column reads as undefined, which a nullable column stores as null. Only the prototype is a proxy, because
+ * `structuredClone` rejects one, and like `Object.prototype` it has no prototype itself, so the row remains plain.
+ */
+function warnOfUnknownColumns(layout: Layout, row: object): void {
+  const get = (target: object, name: string | symbol): unknown => {
+    if (typeof name === 'string' && !(name in target) && !PROBED.test(name)) {
+      const hint = nameHint(name, Object.keys(row), 'columns');
+      warnOnce(`migrate: table ${layout.name} has no column "${name}", so a callback has read undefined; ${hint}`);
+    }
+    return Reflect.get(target, name, row);
+  };
+  Object.setPrototypeOf(row, new Proxy(Object.prototype, { get }));
+}
+
+function observeReads(layout: Layout, row: Record<string, unknown>, unread: Set<number>): void {
+  for (const { name, place } of layout.shown) {
+    let value = row[name];
+    unread.add(place);
+    const get = (): unknown => {
+      unread.delete(place);
+      return value;
+    };
+    const set = (assigned: unknown): void => {
+      value = assigned;
+    };
+    Object.defineProperty(row, name, { get, set });
+  }
+}

@@ -1,0 +1,228 @@
+/** Inserts and upserts, including the values that they generate. */
+import { concatBytes, fromLatin1 } from '@tessera/base';
+import type { RunningCall } from '@tessera/client-core';
+import { InvalidArgumentError } from '@tessera/client-core/errors';
+import { show } from '@tessera/client-core/option-check';
+import type { CallOptions } from '@tessera/client-core';
+import type { Forecast, ReadKeys } from '@tessera/client-core';
+import type { Transaction } from '@tessera/client-core';
+import { AlreadyExistsError } from '@tessera/client-core/txn-errors';
+import { runWrite, type TableContext, timeOf } from '../catalog/table-context.ts';
+import type { Column } from '../definition/column.ts';
+import type { Index } from '../definition/index-entry.ts';
+import { type Assignments, type Layout, type PlainRow, sizeBytesOf } from '../definition/layout.ts';
+import { findNamed } from '../definition/stored-table.ts';
+import { duplicate, REVISIT, type RowChange, readRowsAhead, type WriteResult, writeRows } from './row-writer.ts';
+import { findOwners, uniqueKeyOf } from './unique-scan.ts';
+
+/** Thrown inside a write if a row with a generated id exists, because another client chose that id explicitly. */
+const ID_TAKEN = new Error('a generated id is taken');
+
+/** The rows of one call. They are converted when it is made, and keep their ids if its transaction is retried. */
+export class NewRows {
+  readonly #context: TableContext;
+  readonly #rows: readonly Assignments[];
+  readonly #mustBeNew: boolean;
+  /** The rows whose primary key comes from the sequence. */
+  readonly #numbered = new Set<Assignments>();
+  /** The unique index by which an upsert finds the rows to replace, instead of the primary key. */
+  readonly #target: Index | undefined;
+  /** With a target, the generated columns that each row has omitted. A row that is replaced keeps their values. */
+  readonly #omitted: Map<Assignments, readonly Column[]> | undefined;
+  /** Resolves when the numbered rows have their ids. */
+  #numbering: Promise<void> | undefined;
+  #firstId = 0n;
+
+  /** Throws InvalidArgumentError. */
+  constructor(context: TableContext, rows: readonly PlainRow[], mustBeNew: boolean, onConflict?: unknown) {
+    const layout = context.live.cachedLayout;
+    this.#context = context;
+    this.#mustBeNew = mustBeNew;
+    this.#rows = Array.from(rows, (row) => layout.parseRow(row));
+    this.#target = onConflict === undefined ? undefined : targetOf(context, onConflict);
+    const omitted = ({ values }: Assignments): Column[] =>
+      [...layout.generators.keys()].filter(({ place }) => values[place] === undefined);
+    this.#omitted = this.#target && new Map(this.#rows.map((row) => [row, omitted(row)]));
+    for (const [column, generator] of layout.generators) {
+      for (const row of this.#rows) {
+        const value = row.values[column.place];
+        if (generator === 'uuid')
+          row.values[column.place] = value === undefined ? column.toStored(context.txn.core.newUuid()) : value;
+        else if (value === undefined) this.#numbered.add(row);
+        else context.ids.observe(value as bigint);
+      }
+    }
+  }
+
+  get assignments(): readonly Assignments[] {
+    return this.#rows;
+  }
+
+  get sizeBytes(): number {
+    return this.#rows.reduce((sum, row) => sum + sizeBytesOf(row), 0);
+  }
+
+  /** The handles of the rows whose primary key does not come from the sequence, and their keys in the target index. */
+  knownHandles(): Uint8Array[] {
+    const known = this.#rows.filter((row) => !this.#numbered.has(row));
+    const handles = known.map((row) => row.layout.handleOf(row.layout.assign(undefined, row)));
+    const target = this.#target;
+    if (target === undefined) return handles;
+    for (const row of this.#rows) {
+      const key = uniqueKeyOf(row.layout, target, row.layout.assign(undefined, row));
+      if (key !== undefined) handles.push(fromLatin1(key));
+    }
+    return handles;
+  }
+
+  /** Writes the rows in `txn`, or else in a transaction of their own. */
+  async write(txn: Transaction | undefined, options: CallOptions, call: RunningCall | undefined): Promise<WriteResult> {
+    const context = this.#context;
+    // The ids are reserved while the transaction begins, or while the call waits for earlier ones.
+    if (this.#numbered.size > 0) (this.#numbering = this.#number(options)).catch(() => {});
+    if (txn === undefined && this.#mustBeNew) {
+      try {
+        return await context.client.transaction((own) => this.#writeUnread(own, options), { ...options, call });
+      } catch (error) {
+        // The key may belong to an expired row or have a generated id. Otherwise the second attempt names the
+        // duplicate.
+        if (!(error instanceof AlreadyExistsError)) throw error;
+      }
+    }
+    return await runWrite(
+      context,
+      txn,
+      options,
+      call,
+      (own) => this.#readAndWrite(own, options),
+      (own) => this.#forecast(own, options),
+    );
+  }
+
+  #forecast(txn: Transaction, options: CallOptions): Forecast {
+    const { live } = this.#context;
+    return {
+      writes: () => this.knownHandles().map((handle) => live.cachedLayout.rowKey(handle)),
+      readAhead: async (read) => {
+        await this.#numbering;
+        const changes = await this.#changes(txn, options, read);
+        await readRowsAhead(txn, live.cachedLayout, changes, timeOf(this.#context, txn), options, read);
+      },
+    };
+  }
+
+  #changes(txn: Transaction, options: CallOptions, ahead?: ReadKeys): RowChange[] | Promise<RowChange[]> {
+    return this.#target === undefined
+      ? this.#rows.map((row) => this.#changeOf(row, this.#mustBeNew))
+      : this.#changesByIndex(txn, this.#target, options, ahead);
+  }
+
+  /** Inserts the rows without reading anything. The stores check in the commit that their unique keys are new. */
+  async #writeUnread(txn: Transaction, options: CallOptions): Promise<WriteResult> {
+    const { live } = this.#context;
+    if (this.#numbering !== undefined) await this.#numbering;
+    const layout = await live.layout(options);
+    if (layout.unbuiltConstraints.length > 0) return await this.#readAndWrite(txn, options);
+    const indexes = layout.indexes.filter(({ state }) => state !== 'deleting');
+    const outcomes = this.#rows.map((row) => {
+      const after = layout.completed(undefined, layout.assign(undefined, row));
+      const handle = layout.handleOf(after);
+      txn.putOwned(layout.rowKey(handle), layout.rowValue(after), true);
+      if (layout.tracking !== undefined) txn.putOwned(concatBytes(layout.tracking.prefix, handle), REVISIT, false);
+      for (const index of indexes) {
+        const { key, value } = layout.entryOf(index, handle, after);
+        txn.putOwned(key, value, index.isUnique);
+      }
+      return { before: undefined, after, wasExpired: false };
+    });
+    txn.limitCommit(layout, () => live.commitLimit(layout));
+    return { layout, outcomes };
+  }
+
+  async #readAndWrite(txn: Transaction, options: CallOptions): Promise<WriteResult> {
+    const context = this.#context;
+    for (;;) {
+      if (this.#numbering !== undefined) await this.#numbering;
+      try {
+        const changes = await this.#changes(txn, options);
+        return await writeRows(txn, context.live, changes, timeOf(context, txn), options);
+      } catch (error) {
+        if (error !== ID_TAKEN) throw error;
+        context.ids.discard(this.#firstId);
+        this.#numbering = this.#number(options);
+      }
+    }
+  }
+
+  async #number(options: CallOptions): Promise<void> {
+    const { ids, live } = this.#context;
+    let id = await ids.take(live, this.#numbered.size, options);
+    this.#firstId = id;
+    for (const { layout, values } of this.#numbered) {
+      const column = layout.primary[0] as Column;
+      // The conversion rejects an id that is too large for the column.
+      values[column.place] = column.toStored(column.spelled === 'int' ? Number(id++) : id++);
+    }
+  }
+
+  /** Replaces the rows that have the same values in the target index, and inserts the others. */
+  async #changesByIndex(txn: Transaction, target: Index, options: CallOptions, ahead?: ReadKeys): Promise<RowChange[]> {
+    const { live } = this.#context;
+    const layout = ahead === undefined ? await live.layout(options) : live.cachedLayout;
+    const index = layout.indexes.find(({ id }) => id === target.id);
+    if (index === undefined || (index.state !== 'public' && !layout.unbuiltConstraints.includes(index))) {
+      throw new InvalidArgumentError(`upsert: the index ${target.name} was dropped, or is still being built`);
+    }
+    const fresh = this.#rows.map((row) => layout.assign(undefined, row));
+    const owners = await findOwners(txn, live, layout, index, fresh, timeOf(this.#context, txn), options, ahead);
+    return this.#rows.map((row, i) => {
+      const key = uniqueKeyOf(layout, index, fresh[i] ?? []);
+      const handle = key === undefined ? undefined : owners.get(key);
+      if (handle === undefined) {
+        const insert = this.#changeOf(row, true);
+        if (key !== undefined) owners.set(key, insert.handle);
+        return insert;
+      }
+      const values = [...row.values];
+      for (const { place } of [...row.layout.primary, ...(this.#omitted?.get(row) ?? [])]) values[place] = undefined;
+      return { handle, after: (current: Layout, before) => before && current.assign(before, { ...row, values }) };
+    });
+  }
+
+  #changeOf(row: Assignments, mustBeNew: boolean): RowChange {
+    const fresh = row.layout.assign(undefined, row);
+    const handle = row.layout.handleOf(fresh);
+    const savesRoundTrip = mustBeNew && this.#context.txn.immediate === undefined;
+    const indexes = savesRoundTrip ? row.layout.publicIndexes.filter(({ isUnique }) => isUnique) : undefined;
+    return {
+      handle,
+      uniqueKeys: indexes?.map((index) => row.layout.entryOf(index, handle, fresh).key),
+      after: (layout, before) => {
+        if (before === undefined) return layout === row.layout ? fresh : layout.assign(undefined, row);
+        if (this.#numbered.has(row)) throw ID_TAKEN;
+        const values = layout.assign(before, row);
+        if (mustBeNew) throw duplicate(layout, layout.primary, values);
+        return values;
+      },
+    };
+  }
+}
+
+/** Finds a unique index by its name or its columns. Returns undefined for the columns of the primary key. */
+function targetOf({ live }: TableContext, onConflict: unknown): Index | undefined {
+  const { cachedLayout: layout, cachedTable: table } = live;
+  const names: unknown[] = [onConflict].flat();
+  const isKey = (columns: readonly Column[]): boolean =>
+    columns.length === names.length && columns.every(({ name }) => names.includes(name));
+  const usable = layout.indexes.filter(
+    (index) => index.isUnique && (index.state === 'public' || layout.unbuiltConstraints.includes(index)),
+  );
+  const named = typeof onConflict === 'string' ? findNamed(table.indexes, onConflict) : undefined;
+  const index = usable.find(({ id }) => id === named?.id) ?? usable.find(({ columns }) => isKey(columns));
+  if (index !== undefined || isKey(layout.primary)) return index;
+  const choices = usable.map(({ name, columns }) => `${name} (${columns.map((column) => column.name).join(', ')})`);
+  throw new InvalidArgumentError(
+    `upsert: onConflict must be the name or the columns of a unique index, not ${show(onConflict)}; ` +
+      `table ${layout.name} has ${choices.join(', ') || 'none'}`,
+  );
+}
