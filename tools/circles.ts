@@ -38,6 +38,7 @@ const FOLDER_LAYERS: Readonly<Record<string, readonly string[]>> = {
     'lsm/repair',
     'lsm',
   ],
+  'file-formats': ['formats', 'notation'],
   pd: [
     'common',
     'state',

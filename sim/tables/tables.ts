@@ -8,11 +8,11 @@
 import { Prng } from '@tessera/base';
 import { type Client, DuplicateRowError, type KvPair } from '@tessera/client';
 import { coreOf } from '@tessera/client/testing/internals';
-import { indexPrefix, rangeOfPrefix } from '@tessera/tables/testing';
 import { encodeBytes } from '@tessera/codec';
 import { sleep } from '@tessera/env';
 import * as pdpb from '@tessera/proto/pdpb';
 import { loadPushDown } from '@tessera/store';
+import { indexPrefix, rangeOfPrefix } from '@tessera/tables/testing';
 import { CheckFailure } from '../checks/check-failure.ts';
 import type { Session } from '../txn/fleet.ts';
 import type { MvccDump } from '../txn/mvcc-dump.ts';

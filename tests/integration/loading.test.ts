@@ -37,8 +37,14 @@ test('loading: a ctl command loads no server, no logger and no unused Node modul
   assert.doesNotMatch(raw, /builtin .*undici/);
   const tso = loads('ctl', '--pd', '127.0.0.1:1', '--timeout', '0.1', 'tso');
   assert.match(tso, /loads .*packages\/pd-client\//);
-  assert.doesNotMatch(tso, /loads .*(?:packages\/(?:client-core\/src\/txn|client\/src\/client|base\/src\/config)|smol-toml)/);
+  assert.doesNotMatch(
+    tso,
+    /loads .*(?:packages\/(?:client-core\/src\/txn|client\/src\/client|base\/src\/config)|smol-toml)/,
+  );
   const store = loads('ctl', '--pd', '127.0.0.1:1', 'store', 'list');
   assert.match(store, /builtin NativeModule http$/m);
-  assert.doesNotMatch(store, /loads .*packages\/(?:client|client-core|proto|grpc)\/(?!src\/token\.ts)|builtin .*undici/);
+  assert.doesNotMatch(
+    store,
+    /loads .*packages\/(?:client|client-core|proto|grpc)\/(?!src\/token\.ts)|builtin .*undici/,
+  );
 });

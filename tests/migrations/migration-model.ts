@@ -13,11 +13,11 @@ import { mock } from 'node:test';
 import { setImmediate } from 'node:timers/promises';
 import { parseArgs } from 'node:util';
 import { Prng } from '@tessera/base';
-import { TestCluster } from '../support/client/test-cluster.ts';
 import { coreOf } from '@tessera/client/testing/internals';
-import { identify, MigrationLog } from '@tessera/tables/testing';
 import { sleep } from '@tessera/env';
 import { type Database, type KvMigration, type KvMigrator, MigrationError, open, TableChangedError } from '@tessera/kv';
+import { identify, MigrationLog } from '@tessera/tables/testing';
+import { TestCluster } from '../support/client/test-cluster.ts';
 import {
   baselineOf,
   type DrawnStep,

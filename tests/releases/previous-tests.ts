@@ -16,7 +16,8 @@ import { extractRelease, hasRelease, linkLibraries, PREVIOUS_RELEASE, RELEASES }
 import { EXCEPTIONS } from './exceptions.ts';
 import { PublicImports } from './public-imports.ts';
 
-const PUBLIC = '{packages/{cli,client,embedded,kv},tests/{integration,sharing},examples}/**/*.test.ts';
+const PUBLIC =
+  '{packages/{cli,client,client-core,embedded,kv,tables},tests/{integration,sharing},examples}/**/*.test.ts';
 /** These tests start still older releases. */
 const OMITTED = '**/*-upgrade.test.ts';
 

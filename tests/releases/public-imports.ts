@@ -13,7 +13,12 @@ const ENTRIES = [...Object.values(ENTRY_POINTS), 'packages/cli/src/index.ts'].fi
   path.startsWith('packages/'),
 );
 /** What tests are built from: bytes and random numbers, virtual time, encodings, the protocol, and test clusters. */
-const TOOLS = /^(?!packages\/)|^packages\/(base|env|codec|proto)\/|\/testing\/(?!internals)/;
+const TOOLS = /^(?!.*\/internals\.ts)((?!packages\/)|packages\/(base|env|codec|proto)\/|.*\/testing\/)/;
+/** The current paths of the tools that have moved since the previous release. */
+const MOVED: Readonly<Record<string, string>> = {
+  'packages/client/src/testing/table-test.ts': 'packages/tables/src/testing/table-test.ts',
+  'packages/client/src/testing/test-cluster.ts': 'tests/support/client/test-cluster.ts',
+};
 const IMPORT = /^import (type )?([^;']*) from '((?:\.|@tessera\/)[^']*)';$/gm;
 
 export class PublicImports {
@@ -30,6 +35,9 @@ export class PublicImports {
     let rewritten = text;
     for (const [statement, isType, clause = '', specifier = ''] of text.matchAll(IMPORT)) {
       const module = relative(this.#release, resolve(specifier));
+      const moved = MOVED[module];
+      if (moved !== undefined)
+        rewritten = rewritten.replace(statement, statement.replace(specifier, `./${relative(dirname(path), moved)}`));
       if (isType !== undefined || TOOLS.test(module)) continue;
       const statements: string[] = [];
       for (const binding of clause.replace(/[{}]/g, '').split(',')) {

@@ -63,3 +63,12 @@ export function reportUnexpected(
   const stack = isError(error) ? error.stack : undefined;
   log.error?.('unexpected error', { error: describeError(error), stack });
 }
+
+/** A command line, or a file that it names, is invalid. The exit code is 2. */
+export class UsageError extends TesseraError {
+  override name = 'UsageError';
+
+  constructor(message: string) {
+    super('CLI:Usage', message);
+  }
+}

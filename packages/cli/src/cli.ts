@@ -1,11 +1,12 @@
 /** Builds the command tree and turns every outcome into an exit code. */
+import { visible } from '@tessera/base';
 import { VERSION } from '@tessera/base/version';
 import { STORE_VERSION } from '@tessera/store/version';
 import { Command, CommanderError, InvalidArgumentError } from 'commander';
 import { failureOf } from './common/failure.ts';
 import { programName } from './common/hint.ts';
 import { addSubcommands, type Subcommands } from './common/subcommands.ts';
-import { terminal, visible } from './common/terminal.ts';
+import { terminal } from './common/terminal.ts';
 
 /** Returns the loaders of the top-level commands. `argv` begins with the name of the command. */
 const subcommands = (argv: readonly string[]): Subcommands => ({

@@ -1,6 +1,6 @@
 /** What `client` and `tables` build on. Applications reach it through `client`. */
 export type { BatchSizer } from './common/batch-sizer.ts';
-export { type RunningCall, type KeySelection, type ValueChange, CallOrder } from './common/call-order.ts';
+export { CallOrder, type KeySelection, type RunningCall, type ValueChange } from './common/call-order.ts';
 export { isInCallbackOf, runCallback } from './common/callback-context.ts';
 export type { ClientCore } from './common/client-core.ts';
 export { copyArgument } from './common/copy-argument.ts';
@@ -13,35 +13,63 @@ export type { AtomicBatch, AtomicResult } from './raw/raw-atomic.ts';
 export { RawClient } from './raw/raw-client.ts';
 export type { Checksum, CompareAndSwapResult } from './raw/raw-commands.ts';
 export type { PutOptions, RangeOptions, RawOptions, ScanOptions, WriteOptions } from './raw/raw-options.ts';
-export { type Command, type Open, type RegionRequest, type RegionResponse } from './routing/call.ts';
+export type { Command, Open, RegionRequest, RegionResponse } from './routing/call.ts';
 export { DirectConnection } from './routing/direct-connection.ts';
 export { operationLimits, type StoreRange, visitRange } from './routing/fan-out.ts';
-export { type Bytes, rangeToDelete, type KeySelector, rangeOf, sortedDistinct, isByteArray } from './routing/key-arguments.ts';
+export {
+  type Bytes,
+  isByteArray,
+  type KeySelector,
+  rangeOf,
+  rangeToDelete,
+  sortedDistinct,
+} from './routing/key-arguments.ts';
 export type { KvPair, Page } from './routing/kv-pair.ts';
 export type { CachedRegion } from './routing/region-cache.ts';
 export type { RequestTrace } from './routing/request-trace.ts';
 export { type CallOptions, Router } from './routing/router.ts';
-export { walk, type FetchPage, PAGE_BYTES, withStop } from './routing/scan.ts';
+export { type FetchPage, PAGE_BYTES, walk, withStop } from './routing/scan.ts';
 export { StoreConnection } from './routing/store-connection.ts';
 export { visitRegions } from './routing/visit-regions.ts';
 export type { CallQueue, Forecast, ReadKeys } from './txn/call-queue.ts';
 export { Contender } from './txn/contender.ts';
 export { Footprint } from './txn/footprint.ts';
+export {
+  collectGarbage,
+  deleteRange,
+  GC_OPTIONS,
+  type GcOptions,
+  type GcResult,
+  RESOLVE_LOCKS_OPTIONS,
+  type ResolveLocksOptions,
+  resolveLocks,
+} from './txn/gc.ts';
 export { GcHolds } from './txn/gc-holds.ts';
-export { collectGarbage, deleteRange, GC_OPTIONS, type GcOptions, type GcResult, RESOLVE_LOCKS_OPTIONS, type ResolveLocksOptions, resolveLocks } from './txn/gc.ts';
-export { WRONG_KEY_MODE, type Lock, keyFailure } from './txn/key-errors.ts';
+export { keyFailure, type Lock, WRONG_KEY_MODE } from './txn/key-errors.ts';
 export type { Operation } from './txn/operation.ts';
 export { PipelinedTransaction } from './txn/pipelined-transaction.ts';
 export { DAG_REQUEST } from './txn/plan-ranges.ts';
 export { gatherPlan, walkPlan } from './txn/plan-walk.ts';
 export { beginTransaction, type RunOptions, runTransaction } from './txn/run-transaction.ts';
 export { Snapshot } from './txn/snapshot.ts';
-export type { Transaction, TransactionState, ReadView, PendingWrite } from './txn/transaction.ts';
+export type { PendingWrite, ReadView, Transaction, TransactionState } from './txn/transaction.ts';
 export type { TurnShare } from './txn/turn-share.ts';
 export type { ScanRequest } from './txn/txn-commands.ts';
 export { TxnContext, type TxnEnv } from './txn/txn-context.ts';
-export { type BeginOptions, CALL_OPTIONS, extraOf, readingOf, SNAPSHOT_OPTIONS, type SnapshotOptions, type LockKeysOptions, type LockOptions, type Priority, type ReadOptions, type TxnScanOptions } from './txn/txn-options.ts';
-export type { ChangeReader } from './watch/change-reader.ts';
+export {
+  type BeginOptions,
+  CALL_OPTIONS,
+  extraOf,
+  type LockKeysOptions,
+  type LockOptions,
+  type Priority,
+  type ReadOptions,
+  readingOf,
+  SNAPSHOT_OPTIONS,
+  type SnapshotOptions,
+  type TxnScanOptions,
+} from './txn/txn-options.ts';
 export type { Change, DeleteChange, DeleteRangeChange, GapChange, PutChange, RawChange } from './watch/change.ts';
-export { type WatchContext, watchTxn, readChanges } from './watch/open-watch.ts';
+export type { ChangeReader } from './watch/change-reader.ts';
+export { readChanges, type WatchContext, watchTxn } from './watch/open-watch.ts';
 export type { Watch, WatchOptions, WatchRange } from './watch/watch.ts';

@@ -3,15 +3,13 @@
  * names its own version in the error. RawGetKeyTTL must not be the probe, because a TiKV without TTL panics on it.
  */
 
-import { DEFAULT_KEYSPACE_ID, type RawApi, TIDB_KEY_BYTES } from '@tessera/codec';
-import type { Client } from './client.ts';
+import type { CallOptions, Snapshot } from '@tessera/client-core';
+import { isPermissionDenied, WRONG_KEY_MODE } from '@tessera/client-core';
 import { RequestRejectedError } from '@tessera/client-core/errors';
-import { isPermissionDenied } from '@tessera/client-core';
-import { inKeyspace, keyLayoutOf } from './extension.ts';
-import type { CallOptions } from '@tessera/client-core';
+import { DEFAULT_KEYSPACE_ID, type RawApi, TIDB_KEY_BYTES } from '@tessera/codec';
 import { hasCatalog } from '@tessera/tables/catalog';
-import { WRONG_KEY_MODE } from '@tessera/client-core';
-import type { Snapshot } from '@tessera/client-core';
+import type { Client } from './client.ts';
+import { inKeyspace, keyLayoutOf } from './extension.ts';
 
 /** TiKV has a sentence and a debug form for this error. */
 const WRONG_VERSION = /api version in request does not match|ApiVersionNotMatched/i;

@@ -1,6 +1,7 @@
 /** The parts of a client that `extension.ts` reaches. This file loads none of the client's code. */
-import type { ClientContext } from './client-context.ts';
+
 import type { WatchContext } from '@tessera/client-core';
+import type { ClientContext } from './client-context.ts';
 
 /** The key of a client's {@link ClientParts}. It is registered, because a test runner may load this module twice. */
 export const PARTS: unique symbol = Symbol.for('tessera.client.parts');

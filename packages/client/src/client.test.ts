@@ -1,11 +1,11 @@
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import { test } from 'node:test';
-import { createMemoryEnv } from '@tessera/env/memory';
-import { connect } from './client.ts';
-import { AbortedError, InvalidArgumentError, RegionUnavailableError } from '@tessera/client-core/errors';
 import { Router } from '@tessera/client-core';
+import { AbortedError, InvalidArgumentError, RegionUnavailableError } from '@tessera/client-core/errors';
+import { createMemoryEnv } from '@tessera/env/memory';
 import { TestCluster } from '../../../tests/support/client/test-cluster.ts';
+import { connect } from './client.ts';
 
 test('client: connects, reports the cluster ID and can be disposed', async () => {
   const cluster = await TestCluster.start();

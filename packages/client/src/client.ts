@@ -7,57 +7,68 @@
  */
 
 import { silentLogger } from '@tessera/base';
+import type { Change, RequestTrace, Transaction, Watch, WatchOptions } from '@tessera/client-core';
+import {
+  type BeginOptions,
+  type Bytes,
+  beginTransaction,
+  CALL_OPTIONS,
+  type CallOptions,
+  collectGarbage,
+  copyArgument,
+  DirectConnection,
+  deleteRange,
+  extraOf,
+  GC_OPTIONS,
+  GcHolds,
+  type GcOptions,
+  type GcResult,
+  type KeySpace,
+  RawClient,
+  RESOLVE_LOCKS_OPTIONS,
+  type ResolveLocksOptions,
+  Router,
+  type RunOptions,
+  rangeToDelete,
+  readingOf,
+  resolveLocks,
+  runTransaction,
+  SNAPSHOT_OPTIONS,
+  Snapshot,
+  type SnapshotOptions,
+  StoreConnection,
+  TXN_V1_KEYS,
+  TxnContext,
+  V1_KEYS,
+  v2Keys,
+  type WatchContext,
+  watchTxn,
+} from '@tessera/client-core';
+import { InvalidArgumentError } from '@tessera/client-core/errors';
+import { checkArity, OptionCheck } from '@tessera/client-core/option-check';
 import { type Env, type TlsOptions, withScheduler } from '@tessera/env';
 import { createNodeEnv, warnProgram } from '@tessera/env/node';
 import { type DirectStore, type Metadata, storeIdentity } from '@tessera/grpc';
 import type { PdClient, TsoTime } from '@tessera/pd-client';
 import { existingKeyspace } from '@tessera/pd-client';
+import type {
+  AnyDefinition,
+  ColumnName,
+  Columns,
+  MigrateOptions,
+  Migration,
+  MigrationInfo,
+  MigrationScope,
+  PrimaryKey,
+  TableDefinition,
+  TableInfo,
+} from '@tessera/tables';
+import type { AnyTable, Table } from '@tessera/tables/table';
 import { ClientContext } from './client-context.ts';
 import { type ClientParts, PARTS } from './client-parts.ts';
-import { copyArgument } from '@tessera/client-core';
-import { InvalidArgumentError } from '@tessera/client-core/errors';
-import { type KeySpace, TXN_V1_KEYS, V1_KEYS, v2Keys } from '@tessera/client-core';
-import { checkArity, OptionCheck } from '@tessera/client-core/option-check';
 import { connectError, connectPd } from './connect-pd.ts';
 import { applyProfile } from './profile.ts';
-import { RawClient } from '@tessera/client-core';
-import { DirectConnection } from '@tessera/client-core';
-import { type Bytes, rangeToDelete } from '@tessera/client-core';
-import type { RequestTrace } from '@tessera/client-core';
-import { type CallOptions, Router } from '@tessera/client-core';
-import { StoreConnection } from '@tessera/client-core';
-import type { AnyDefinition, ColumnName, Columns, PrimaryKey, TableDefinition } from '@tessera/tables';
-import type { TableInfo } from '@tessera/tables';
-import type { MigrationScope } from '@tessera/tables';
-import type { MigrateOptions, Migration, MigrationInfo } from '@tessera/tables';
-import type { AnyTable, Table } from '@tessera/tables/table';
 import { type TlsCertificates, tlsOptionsOf } from './tls-options.ts';
-import {
-  collectGarbage,
-  deleteRange,
-  GC_OPTIONS,
-  type GcOptions,
-  type GcResult,
-  RESOLVE_LOCKS_OPTIONS,
-  type ResolveLocksOptions,
-  resolveLocks,
-} from '@tessera/client-core';
-import { GcHolds } from '@tessera/client-core';
-import { beginTransaction, type RunOptions, runTransaction } from '@tessera/client-core';
-import { Snapshot } from '@tessera/client-core';
-import type { Transaction } from '@tessera/client-core';
-import { TxnContext } from '@tessera/client-core';
-import {
-  type BeginOptions,
-  CALL_OPTIONS,
-  extraOf,
-  readingOf,
-  SNAPSHOT_OPTIONS,
-  type SnapshotOptions,
-} from '@tessera/client-core';
-import type { Change } from '@tessera/client-core';
-import { type WatchContext, watchTxn } from '@tessera/client-core';
-import type { Watch, WatchOptions } from '@tessera/client-core';
 
 /** Options of {@link connect}. Only `pdEndpoints` is required, unless a profile supplies it. */
 export interface ConnectOptions {

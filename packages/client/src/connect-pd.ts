@@ -1,8 +1,5 @@
 /** Connects to PD, the first step of `connect`. Importing only this module loads a third of the client's code. */
 import { describeError } from '@tessera/base';
-import type { Env, TlsOptions } from '@tessera/env';
-import { currentToken, type Token } from '@tessera/grpc';
-import { PdClient, type PdClientOptions, PdError, parseEndpoint } from '@tessera/pd-client';
 import {
   AbortedError,
   ClientError,
@@ -11,6 +8,9 @@ import {
   RefusedError,
   RegionUnavailableError,
 } from '@tessera/client-core/errors';
+import type { Env, TlsOptions } from '@tessera/env';
+import { currentToken, type Token } from '@tessera/grpc';
+import { PdClient, type PdClientOptions, PdError, parseEndpoint } from '@tessera/pd-client';
 
 export interface ConnectPdOptions {
   /** The addresses of one or more PD members, as `host:port` or `http(s)://host:port`. */

@@ -4,35 +4,32 @@
  */
 
 import type { KeyRange, KeySpan } from '@tessera/base';
+import type {
+  CallOptions,
+  CallQueue,
+  ClientCore,
+  DatabaseStamp,
+  Forecast,
+  Lock,
+  ReadKeys,
+  SchemaLeases,
+  Snapshot,
+  Transaction,
+  TurnShare,
+  TxnContext,
+} from '@tessera/client-core';
+import { Contender, operationLimits, resolveLocks, type StoreRange, V1_KEYS, visitRange } from '@tessera/client-core';
+import { RequestRejectedError } from '@tessera/client-core/errors';
 import { earlierTs, TS_MAX } from '@tessera/codec';
 import type { Clock } from '@tessera/env';
+import type { MigrateOptions, Migration, MigrationInfo, MigrationScope, PlainRow, TableInfo } from '@tessera/tables';
 import type { Client, ClientEnv } from './client.ts';
 import type { KeyLayout } from './client-context.ts';
 import { PARTS } from './client-parts.ts';
-import type { ClientCore } from '@tessera/client-core';
-import type { DatabaseStamp } from '@tessera/client-core';
-import { RequestRejectedError } from '@tessera/client-core/errors';
-import { V1_KEYS } from '@tessera/client-core';
-import type { SchemaLeases } from '@tessera/client-core';
 import type { Inspector } from './inspector.ts';
 import type { Replication } from './replication.ts';
-import { operationLimits, type StoreRange, visitRange } from '@tessera/client-core';
-import type { CallOptions } from '@tessera/client-core';
-import type { PlainRow } from '@tessera/tables';
-import type { TableInfo } from '@tessera/tables';
-import type { MigrationScope } from '@tessera/tables';
-import type { MigrateOptions, Migration, MigrationInfo } from '@tessera/tables';
-import type { CallQueue, Forecast, ReadKeys } from '@tessera/client-core';
-import { Contender } from '@tessera/client-core';
-import { resolveLocks } from '@tessera/client-core';
-import type { Lock } from '@tessera/client-core';
-import type { Snapshot } from '@tessera/client-core';
-import type { Transaction } from '@tessera/client-core';
-import type { TurnShare } from '@tessera/client-core';
-import type { TxnContext } from '@tessera/client-core';
 
-export { isInCallbackOf, runCallback } from '@tessera/client-core';
-export { visitRegions } from '@tessera/client-core';
+export { isInCallbackOf, runCallback, visitRegions } from '@tessera/client-core';
 export type { EntryWalk } from '@tessera/tables';
 export type { KeyLayout, Lock };
 
@@ -212,13 +209,7 @@ export async function migrateIn<Tx>(
   migrations: readonly Migration<Tx>[],
   options?: MigrateOptions,
 ): Promise<string[]> {
-  return await (await import('@tessera/tables/migrate')).migrate(
-    client,
-    txnOf(client),
-    scope,
-    migrations,
-    options,
-  );
+  return await (await import('@tessera/tables/migrate')).migrate(client, txnOf(client), scope, migrations, options);
 }
 
 /** Lists the tables whose names have this prefix, under their names without it. */

@@ -1,24 +1,100 @@
 /** The TypeScript client of Tessera and TiKV. */
-export { Client, type ClientEnv, type ConnectOptions, connect } from './client.ts';
+
+export type {
+  AtomicBatch,
+  AtomicResult,
+  BeginOptions,
+  Bytes,
+  CallOptions,
+  Change,
+  Checksum,
+  CompareAndSwapResult,
+  DeleteChange,
+  DeleteRangeChange,
+  GapChange,
+  GcOptions,
+  GcResult,
+  KvPair,
+  LockKeysOptions,
+  LockOptions,
+  Priority,
+  PutChange,
+  PutOptions,
+  RangeOptions,
+  RawChange,
+  RawClient,
+  RawOptions,
+  ReadOptions,
+  RequestTrace,
+  ResolveLocksOptions,
+  RunOptions,
+  ScanOptions,
+  Snapshot,
+  SnapshotOptions,
+  Transaction,
+  TransactionState,
+  TxnScanOptions,
+  Watch,
+  WatchOptions,
+  WatchRange,
+  WriteOptions,
+} from '@tessera/client-core';
 export * from '@tessera/client-core/errors';
-export { loadProfile, type ProfileOptions } from './profile.ts';
-export type { AtomicBatch, AtomicResult } from '@tessera/client-core';
-export type { RawClient } from '@tessera/client-core';
-export type { Checksum, CompareAndSwapResult } from '@tessera/client-core';
-export type { PutOptions, RangeOptions, RawOptions, ScanOptions, WriteOptions } from '@tessera/client-core';
-export type { Bytes } from '@tessera/client-core';
-export type { KvPair } from '@tessera/client-core';
-export type { RequestTrace } from '@tessera/client-core';
-export type { CallOptions } from '@tessera/client-core';
-export type { Condition, Test as ColumnTest } from '@tessera/tables';
+export * from '@tessera/client-core/txn-errors';
+export type {
+  AddIndexOptions,
+  Aggregate,
+  Aggregates,
+  BackfillOptions,
+  ChangeColumnOptions,
+  Condition,
+  Direction,
+  GroupRow,
+  IndexBuild,
+  IndexInfo,
+  JoinColumns,
+  MigrateOptions,
+  Migration,
+  MigrationInfo,
+  MigrationRow,
+  Migrator,
+  NumericName,
+  PageOptions,
+  Query,
+  QueryPlan,
+  Result as AggregateResult,
+  Results as AggregateResults,
+  Returned,
+  Returning,
+  RowChange,
+  RowPage,
+  Selection,
+  StepOptions,
+  TableChange,
+  TableCheck,
+  TableCheckOptions,
+  TableInfo,
+  TableProblem,
+  TableWatch,
+  TableWatchOptions,
+  TableWriteOptions,
+  Test as ColumnTest,
+  UpdateRowsOptions,
+  UpsertOptions,
+} from '@tessera/tables';
 export {
+  type Addition,
   type AnyDefinition,
   type Changes,
   type Collation,
   type ColumnName,
   type Columns,
   type ColumnType,
+  type Combination,
+  type Comparison,
+  DuplicateRowError,
   defineTable,
+  type Filter,
   type Generator as ColumnGenerator,
   type Indexes,
   type JsonColumn,
@@ -26,67 +102,23 @@ export {
   jsonColumn,
   type Key as RowKey,
   type KeyPrefix,
+  MigrationError,
   type NewRow,
+  type Operators,
+  op,
+  type Patch,
   type PrimaryKey,
+  QueryTooLargeError,
   type Row,
   type Shape as TableShape,
+  TableChangedError,
   type TableDefinition,
   type TableTtl,
   type TextColumn,
   textColumn,
   type ValueOf,
 } from '@tessera/tables';
-export {
-  type Addition,
-  type Combination,
-  type Comparison,
-  type Filter,
-  type Operators,
-  op,
-  type Patch,
-} from '@tessera/tables';
-export { DuplicateRowError, QueryTooLargeError, MigrationError, TableChangedError } from '@tessera/tables';
-export type { IndexInfo, TableInfo } from '@tessera/tables';
-export type { Returned, Returning, TableWriteOptions, UpsertOptions } from '@tessera/tables';
-export type {
-  AddIndexOptions,
-  BackfillOptions,
-  ChangeColumnOptions,
-  MigrateOptions,
-  Migration,
-  MigrationInfo,
-  MigrationRow,
-  Migrator,
-  StepOptions,
-  UpdateRowsOptions,
-} from '@tessera/tables';
-export type {
-  Aggregate,
-  Aggregates,
-  GroupRow,
-  NumericName,
-  Result as AggregateResult,
-  Results as AggregateResults,
-} from '@tessera/tables';
-export type { Direction, JoinColumns, PageOptions, Query, QueryPlan, RowPage, Selection } from '@tessera/tables';
-export type { IndexBuild } from '@tessera/tables';
-export type { TableCheck, TableCheckOptions, TableProblem } from '@tessera/tables';
 export type { AnyTable, Table, TableOf } from '@tessera/tables/table';
-export type { RowChange, TableChange, TableWatch, TableWatchOptions } from '@tessera/tables';
+export { Client, type ClientEnv, type ConnectOptions, connect } from './client.ts';
+export { loadProfile, type ProfileOptions } from './profile.ts';
 export type { TlsCertificates } from './tls-options.ts';
-export type { GcOptions, GcResult, ResolveLocksOptions } from '@tessera/client-core';
-export type { RunOptions } from '@tessera/client-core';
-export type { Snapshot } from '@tessera/client-core';
-export type { Transaction, TransactionState } from '@tessera/client-core';
-export * from '@tessera/client-core/txn-errors';
-export type {
-  BeginOptions,
-  LockKeysOptions,
-  LockOptions,
-  Priority,
-  ReadOptions,
-  SnapshotOptions,
-  TxnScanOptions,
-} from '@tessera/client-core';
-export type { Change, DeleteChange, DeleteRangeChange, GapChange, PutChange, RawChange } from '@tessera/client-core';
-export type { Watch, WatchOptions, WatchRange } from '@tessera/client-core';

@@ -3,19 +3,23 @@
  * resolving them. All keys in arguments and results are user keys.
  */
 import { copyBytes, EMPTY_BYTES, startsWith } from '@tessera/base';
+import type {
+  CachedRegion,
+  CallOptions,
+  Command,
+  KvPair,
+  Open,
+  Operation,
+  Page,
+  RegionRequest,
+  RegionResponse,
+  ScanRequest,
+  TxnContext,
+} from '@tessera/client-core';
+import { type KeySelector, keyFailure, rangeOf, walk } from '@tessera/client-core';
+import { RequestRejectedError } from '@tessera/client-core/errors';
 import * as kvrpcpb from '@tessera/proto/kvrpcpb';
 import { Tikv } from '@tessera/proto/tikvpb';
-import { RequestRejectedError } from '@tessera/client-core/errors';
-import type { Command, Open, RegionRequest, RegionResponse } from '@tessera/client-core';
-import { type KeySelector, rangeOf } from '@tessera/client-core';
-import type { KvPair, Page } from '@tessera/client-core';
-import type { CachedRegion } from '@tessera/client-core';
-import type { CallOptions } from '@tessera/client-core';
-import { walk } from '@tessera/client-core';
-import { keyFailure } from '@tessera/client-core';
-import type { Operation } from '@tessera/client-core';
-import type { ScanRequest } from '@tessera/client-core';
-import type { TxnContext } from '@tessera/client-core';
 
 export interface InspectedLock {
   readonly key: Uint8Array;

@@ -12,10 +12,10 @@
 import { createPrivateKey, X509Certificate } from 'node:crypto';
 import { dirname, resolve } from 'node:path';
 import { decodePemFile, decodeTextFile, describeError, nearestKey } from '@tessera/base';
-import type { TlsOptions } from '@tessera/env';
-import { nodeVariables, readSmallFile } from '@tessera/env/node';
 import { InvalidArgumentError } from '@tessera/client-core/errors';
 import { APP_NAME, given, NAME, type Rule, rule } from '@tessera/client-core/option-check';
+import type { TlsOptions } from '@tessera/env';
+import { nodeVariables, readSmallFile } from '@tessera/env/node';
 
 /** The contents of a profile, with absolute paths. */
 export interface Profile {

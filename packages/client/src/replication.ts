@@ -1,20 +1,23 @@
 /** The operations with which `tessera copy` reads one database and writes another. Applications do not load this file. */
 import { fromUtf8 } from '@tessera/base';
+import type { ChangeReader, KvPair, Lock, Snapshot } from '@tessera/client-core';
+import {
+  type FetchPage,
+  PAGE_BYTES,
+  PipelinedTransaction,
+  rangeOf,
+  readChanges,
+  resolveLocks,
+  type WatchContext,
+  walk,
+  withStop,
+} from '@tessera/client-core';
+import { RequestRejectedError } from '@tessera/client-core/errors';
 import { earlierTs, laterTs, TS_MAX } from '@tessera/codec';
 import { sleep } from '@tessera/env';
-import { RequestRejectedError } from '@tessera/client-core/errors';
-import { rangeOf } from '@tessera/client-core';
-import type { KvPair } from '@tessera/client-core';
-import { type FetchPage, PAGE_BYTES, walk, withStop } from '@tessera/client-core';
-import { storedTables } from '@tessera/tables/catalog';
 import type { TableClient } from '@tessera/tables';
 import { metadataKey } from '@tessera/tables';
-import { resolveLocks } from '@tessera/client-core';
-import type { Lock } from '@tessera/client-core';
-import { PipelinedTransaction } from '@tessera/client-core';
-import type { Snapshot } from '@tessera/client-core';
-import type { ChangeReader } from '@tessera/client-core';
-import { readChanges, type WatchContext } from '@tessera/client-core';
+import { storedTables } from '@tessera/tables/catalog';
 
 export type { ChangeReader, PipelinedTransaction };
 

@@ -1,8 +1,9 @@
 /** Converts the `tls` option of `connect` to the form that the network takes. */
-import type { TlsOptions } from '@tessera/env';
+
+import { isByteArray } from '@tessera/client-core';
 import { InvalidArgumentError } from '@tessera/client-core/errors';
 import { ANY, checkOptions, NAME, type Rules } from '@tessera/client-core/option-check';
-import { isByteArray } from '@tessera/client-core';
+import type { TlsOptions } from '@tessera/env';
 
 /** Fixed TLS certificates. Each is the content of a PEM file, not its path. */
 export interface TlsCertificates {

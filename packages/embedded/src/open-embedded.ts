@@ -12,8 +12,8 @@
 import { once } from 'node:events';
 import { describeError, silentLogger, TesseraError } from '@tessera/base';
 import { type Client, type ConnectOptions, connect, InvalidArgumentError } from '@tessera/client';
-import { EmbeddedError } from '@tessera/client-core/embedded-error';
 import { forgetSafePoint, revokeLeases, setLeaseHolders } from '@tessera/client/extension';
+import { EmbeddedError } from '@tessera/client-core/embedded-error';
 import { given, OptionCheck } from '@tessera/client-core/option-check';
 import { DiskError, IdleMode, makeDurableDirectory, type Network, withScheduler } from '@tessera/env';
 import { beforeExit, holdProcess } from '@tessera/env/application';

@@ -24,8 +24,8 @@
 import { isDeepStrictEqual } from 'node:util';
 import { assert, compareBytes, successor } from '@tessera/base';
 import type { Transaction } from '@tessera/client';
-import { InvalidArgumentError } from '@tessera/client-core/errors';
 import { contendFor, type ReadKeys } from '@tessera/client/extension';
+import { InvalidArgumentError } from '@tessera/client-core/errors';
 import { show } from '@tessera/client-core/option-check';
 import { physicalMsOf } from '@tessera/codec';
 import { backoffMs } from '@tessera/env';

@@ -1,8 +1,8 @@
 // biome-ignore-all lint/style/noRestrictedGlobals: a Date is a value of the user here, not the clock
 /** Counts and lists the jobs of one queue. A stored counter would make all transactions of the queue conflict. */
 import { compareBytes, type KeySpan, successor } from '@tessera/base';
-import { InvalidArgumentError } from '@tessera/client-core/errors';
 import type { SharedServices } from '@tessera/client/extension';
+import { InvalidArgumentError } from '@tessera/client-core/errors';
 import { show } from '@tessera/client-core/option-check';
 import { cursorOf, parseCursor } from './key-codec.ts';
 import type { DeadRecord, JobRecord, QueueRecords, Reader, RepeatRecord } from './queue-records.ts';

@@ -1,12 +1,12 @@
 /** The table features that applications use beyond plain reads and writes. */
 import assert from 'node:assert/strict';
 import { type TestContext, test } from 'node:test';
+import { Snapshot } from '@tessera/client-core';
+import { AbortedError, DeadlineExceededError, InvalidArgumentError } from '@tessera/client-core/errors';
 import { tablePrefix } from '@tessera/codec';
 import { sleep } from '@tessera/env';
 import type { Client } from '../../../tests/support/client/test-cluster.ts';
-import { AbortedError, DeadlineExceededError, InvalidArgumentError } from '@tessera/client-core/errors';
 import { TestCluster } from '../../../tests/support/client/test-cluster.ts';
-import { Snapshot } from '@tessera/client-core';
 import { jsonColumn } from './definition/definition.ts';
 import { Layout } from './definition/layout.ts';
 import { DuplicateRowError, TableChangedError } from './definition/table-errors.ts';

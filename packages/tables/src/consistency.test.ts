@@ -2,11 +2,11 @@
 
 import assert from 'node:assert/strict';
 import { type TestContext, test } from 'node:test';
-import { sleep } from '@tessera/env';
-import type { Client } from '../../../tests/support/client/test-cluster.ts';
-import { coreOf } from '../../../tests/support/client/test-cluster.ts';
-import { TestCluster } from '../../../tests/support/client/test-cluster.ts';
 import { TxnTooLargeError } from '@tessera/client-core/txn-errors';
+import { sleep } from '@tessera/env';
+import { coreOf } from '../../../tests/support/client/internals.ts';
+import type { Client } from '../../../tests/support/client/test-cluster.ts';
+import { TestCluster } from '../../../tests/support/client/test-cluster.ts';
 import { DuplicateRowError, TableChangedError } from './definition/table-errors.ts';
 
 const PLAIN = { name: 't', columns: { id: 'int', a: 'int?', b: 'int?', note: 'text?' }, primaryKey: 'id' } as const;

@@ -1,16 +1,59 @@
 /** The definitions and types of tables. The code that opens and migrates them has its own entry points, which load on first use. */
 export type { TableClient } from './catalog/table-client.ts';
 export type { Condition, Test } from './definition/condition.ts';
-export { type AnyDefinition, type ColumnName, type Columns, type PrimaryKey, type TableDefinition, type Changes, type Collation, type ColumnType, defineTable, type Generator, type Indexes, type JsonColumn, type JsonValue, jsonColumn, type Key, type KeyPrefix, type NewRow, type Row, type Shape, type TableTtl, type TextColumn, textColumn, type ValueOf } from './definition/definition.ts';
-export { type Addition, type Combination, type Comparison, type Filter, type Operators, op, type Patch } from './definition/filter.ts';
+export {
+  type AnyDefinition,
+  type Changes,
+  type Collation,
+  type ColumnName,
+  type Columns,
+  type ColumnType,
+  defineTable,
+  type Generator,
+  type Indexes,
+  type JsonColumn,
+  type JsonValue,
+  jsonColumn,
+  type Key,
+  type KeyPrefix,
+  type NewRow,
+  type PrimaryKey,
+  type Row,
+  type Shape,
+  type TableDefinition,
+  type TableTtl,
+  type TextColumn,
+  textColumn,
+  type ValueOf,
+} from './definition/definition.ts';
+export {
+  type Addition,
+  type Combination,
+  type Comparison,
+  type Filter,
+  type Operators,
+  op,
+  type Patch,
+} from './definition/filter.ts';
 export type { PlainRow } from './definition/layout.ts';
-export { DuplicateRowError, QueryTooLargeError, MigrationError, TableChangedError } from './definition/table-errors.ts';
-export type { TableInfo, IndexInfo } from './definition/table-info.ts';
+export { DuplicateRowError, MigrationError, QueryTooLargeError, TableChangedError } from './definition/table-errors.ts';
+export type { IndexInfo, TableInfo } from './definition/table-info.ts';
 export { metadataKey } from './definition/table-keys.ts';
 export type { Returned, Returning, TableWriteOptions, UpsertOptions } from './definition/table-options.ts';
 export type { EntryWalk } from './migration/entry-batches.ts';
 export type { MigrationScope } from './migration/migration-run.ts';
-export type { MigrateOptions, Migration, MigrationInfo, AddIndexOptions, BackfillOptions, ChangeColumnOptions, MigrationRow, Migrator, StepOptions, UpdateRowsOptions } from './migration/migration-types.ts';
+export type {
+  AddIndexOptions,
+  BackfillOptions,
+  ChangeColumnOptions,
+  MigrateOptions,
+  Migration,
+  MigrationInfo,
+  MigrationRow,
+  Migrator,
+  StepOptions,
+  UpdateRowsOptions,
+} from './migration/migration-types.ts';
 export type { Aggregate, Aggregates, GroupRow, NumericName, Result, Results } from './query/aggregate.ts';
 export type { Direction, JoinColumns, PageOptions, Query, QueryPlan, RowPage, Selection } from './query/query.ts';
 export type { IndexBuild } from './schema/index-build.ts';

@@ -1,6 +1,5 @@
 /** Watches the rows of a table, by decoding the changes of its row keys. */
-import type { Change } from '@tessera/client-core';
-import type { Watch, WatchOptions, WatchRange } from '@tessera/client-core';
+import type { Change, Watch, WatchOptions, WatchRange } from '@tessera/client-core';
 import type { LiveTable } from './catalog/live-table.ts';
 import type { PlainRow } from './definition/layout.ts';
 import { TableChangedError } from './definition/table-errors.ts';

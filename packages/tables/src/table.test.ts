@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { concatBytes, latin1 } from '@tessera/base';
+import { InvalidArgumentError } from '@tessera/client-core/errors';
 import { encodeBytes } from '@tessera/codec';
 import type { Client } from '../../../tests/support/client/test-cluster.ts';
-import { InvalidArgumentError } from '@tessera/client-core/errors';
 import { TestCluster } from '../../../tests/support/client/test-cluster.ts';
 import { DuplicateRowError, TableChangedError } from './definition/table-errors.ts';
 import { orderedInt, rowPrefix } from './definition/table-keys.ts';

@@ -1,14 +1,11 @@
 /** A table: the methods that write rows and change the schema, on top of those that query them. */
 
 import { isPlain } from '@tessera/base';
-import { tablePrefix } from '@tessera/codec';
-import type { RunningCall } from '@tessera/client-core';
+import type { CallOptions, RunningCall, Transaction, TxnContext } from '@tessera/client-core';
+import { Snapshot } from '@tessera/client-core';
 import { InvalidArgumentError } from '@tessera/client-core/errors';
 import { CALL_RULES, checkArgument, checkArity, checkCall, LIST, NAME, show } from '@tessera/client-core/option-check';
-import type { CallOptions } from '@tessera/client-core';
-import { Snapshot } from '@tessera/client-core';
-import type { Transaction } from '@tessera/client-core';
-import type { TxnContext } from '@tessera/client-core';
+import { tablePrefix } from '@tessera/codec';
 import {
   changeTable,
   forgetStored,

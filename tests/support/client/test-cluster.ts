@@ -3,7 +3,9 @@
  * one map of data, because replication is invisible to the client. They validate requests in TiKV's order and return
  * its errors. Tests can split and move regions, stop stores and inject any response.
  */
+
 import { fromLatin1, latin1, type Prng, utf8 } from '@tessera/base';
+import { type Client, type ConnectOptions, connect } from '@tessera/client';
 import { encodeBytes } from '@tessera/codec';
 import { createMemoryEnv, type MemoryEnv } from '@tessera/env/memory';
 import { TestPd } from '@tessera/pd-client/testing';
@@ -11,44 +13,13 @@ import type * as errorpb from '@tessera/proto/errorpb';
 import type * as kvrpcpb from '@tessera/proto/kvrpcpb';
 import type * as metapb from '@tessera/proto/metapb';
 import type { StorageApi } from '@tessera/storage';
-import { type Client, type ConnectOptions, connect } from '@tessera/client';
+import type { ClusterRegion, Inject, Stored } from './cluster-state.ts';
 import { TestStore } from './test-store.ts';
 import { TestTxn } from './test-txn.ts';
 
 // The tests of `client-core` and `tables` cannot import `client`, which is in a higher layer.
-export { coreOf, PARTS } from '@tessera/client/testing/internals';
+export type { Injection } from './cluster-state.ts';
 export type { Client };
-
-export interface ClusterRegion {
-  id: number;
-  /** The boundaries, as latin1 strings. */
-  start: string;
-  end: string;
-  version: number;
-  leaderStore: number;
-  readonly peers: readonly metapb.PeerInit[];
-}
-
-/**
- * A fault that replaces a store's response: a region error, no response ('silent') or a broken stream ('break').
- * 'unanswered' and 'lost' are like the last two, but the command runs first.
- */
-export type Injection = errorpb.ErrorInit | 'silent' | 'break' | 'lost' | 'unanswered' | undefined;
-export interface Injected {
-  readonly kind: string;
-  readonly storeId: number;
-  /** The region key. It is empty for range commands. */
-  readonly key: string;
-  readonly request: unknown;
-}
-/** Called for every command, before the store's own checks. */
-export type Inject = (command: Injected) => Injection;
-
-export interface Stored {
-  readonly value: Uint8Array;
-  /** The expiry time on the wall clock, or 0 for none. */
-  readonly expiresMs: number;
-}
 
 export class TestCluster {
   readonly env: MemoryEnv;

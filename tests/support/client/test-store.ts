@@ -1,19 +1,18 @@
-/** One store of a {@link TestCluster}. It serves raw and transactional commands as unary calls and in BatchCommands. */
+/** One store of a `TestCluster`. It serves raw and transactional commands as unary calls and in BatchCommands. */
 import { EMPTY_BYTES, fromLatin1, latin1 } from '@tessera/base';
 import { GrpcServer, type ServerCall, Status } from '@tessera/grpc';
 import type * as kvrpcpb from '@tessera/proto/kvrpcpb';
 import * as tikvpb from '@tessera/proto/tikvpb';
-import type { TestCluster } from './test-cluster.ts';
+import type { Answer, ClusterState } from './cluster-state.ts';
 import { TXN_RUNS, txnRouteOf } from './test-txn.ts';
 
-export type Answer = Readonly<Record<string, unknown>>;
-type Run = (cluster: TestCluster, request: never) => Answer;
+type Run = (cluster: ClusterState, request: never) => Answer;
 
-function expiry(cluster: TestCluster, ttlSeconds: number): number {
+function expiry(cluster: ClusterState, ttlSeconds: number): number {
   return ttlSeconds === 0 ? 0 : cluster.env.clock.wallMs() + ttlSeconds * 1000;
 }
 
-function scan(cluster: TestCluster, request: kvrpcpb.RawScanRequest): Answer {
+function scan(cluster: ClusterState, request: kvrpcpb.RawScanRequest): Answer {
   const region = cluster.regions.find(({ id }) => id === request.context?.regionId);
   const { reverse, keyOnly, limit } = request;
   const low = latin1(reverse ? request.endKey : request.startKey);
@@ -32,7 +31,7 @@ function scan(cluster: TestCluster, request: kvrpcpb.RawScanRequest): Answer {
   };
 }
 
-function compareAndSwap(cluster: TestCluster, request: kvrpcpb.RawCASRequest): Answer {
+function compareAndSwap(cluster: ClusterState, request: kvrpcpb.RawCASRequest): Answer {
   const stored = cluster.live(request.key);
   const succeed =
     stored === undefined
@@ -132,7 +131,7 @@ interface Routed {
 }
 
 /** Returns the key that must be in the region. A reverse scan starts outside it, so the region's start is used. */
-function routeOf(cluster: TestCluster, request: Routed): string {
+function routeOf(cluster: ClusterState, request: Routed): string {
   if (request.reverse === true) {
     return cluster.regions.find(({ id }) => id === request.context?.regionId)?.start ?? '';
   }
@@ -143,7 +142,7 @@ function routeOf(cluster: TestCluster, request: Routed): string {
 export class TestStore {
   readonly id: number;
   port: number;
-  readonly #cluster: TestCluster;
+  readonly #cluster: ClusterState;
   #server: GrpcServer | undefined;
   #close: (() => Promise<void>) | undefined;
   /** The number of requests in each frame, in order of arrival. */
@@ -156,7 +155,7 @@ export class TestStore {
   unaryOnly = false;
   streams = 0;
 
-  constructor(cluster: TestCluster, id: number, port: number) {
+  constructor(cluster: ClusterState, id: number, port: number) {
     this.#cluster = cluster;
     this.id = id;
     this.port = port;

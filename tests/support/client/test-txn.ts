@@ -1,5 +1,5 @@
 /**
- * The transactional part of a {@link TestCluster}: Tessera's storage layer on one in-memory engine that all stores
+ * The transactional part of a `TestCluster`: Tessera's storage layer on one in-memory engine that all stores
  * share, with the cluster's region checks in front. Lock waits, deadlock detection and timestamps work as in a real
  * store.
  */
@@ -22,9 +22,8 @@ import {
   TxnStorage,
   type WriteListener,
 } from '@tessera/storage';
-import type { TestCluster } from './test-cluster.ts';
+import type { Answer, ClusterState } from './cluster-state.ts';
 import { TEST_COPROCESSOR } from './test-coprocessor.ts';
-import type { Answer } from './test-store.ts';
 
 const TERM = 6;
 
@@ -68,13 +67,13 @@ export function txnRouteOf({ key }: { readonly key?: Uint8Array }): string | und
 }
 
 export class TestTxn implements RaftKv {
-  readonly #cluster: TestCluster;
+  readonly #cluster: ClusterState;
   readonly engine = new MemoryEngine();
   readonly storage: TxnStorage;
   /** Lets a test replace a store's response. */
   alter: (kind: string, answer: Answer, request: never) => Answer = (_kind, answer) => answer;
 
-  constructor(cluster: TestCluster, api: StorageApi) {
+  constructor(cluster: ClusterState, api: StorageApi) {
     this.#cluster = cluster;
     const { clock, tasks } = cluster.env;
     this.storage = new TxnStorage({

@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { ALL_KEYS, type KeyRange, Prng, rangeContains, rangeCovers, utf8 } from '@tessera/base';
-import { TestCluster } from '../../../../tests/support/client/test-cluster.ts';
 import { sleep } from '@tessera/env';
+import { TestCluster } from '../../../../tests/support/client/test-cluster.ts';
 import { BulkCluster, Retry } from './bulk-cluster.ts';
 
 const KEYS = Array.from({ length: 100 }, (_, i) => `k${100 + i}`);

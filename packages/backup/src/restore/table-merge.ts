@@ -5,15 +5,6 @@
 
 import { clip, concatBytes, copyBytes, fromUtf8, gapsOf, overlapOf, prefixEnd, startsWith } from '@tessera/base';
 import type { Client } from '@tessera/client';
-import {
-  allocateTableId,
-  decodeStored,
-  hasCatalog,
-  replaceStored,
-  type StoredTable,
-  storedTables,
-  TABLE_KEYS,
-} from '@tessera/tables/catalog';
 import { keyLayoutOf } from '@tessera/client/extension';
 import {
   DEFINITION_PREFIX,
@@ -23,6 +14,15 @@ import {
   tablePrefix,
   timestampOfKey,
 } from '@tessera/codec';
+import {
+  allocateTableId,
+  decodeStored,
+  hasCatalog,
+  replaceStored,
+  type StoredTable,
+  storedTables,
+  TABLE_KEYS,
+} from '@tessera/tables/catalog';
 import { BackupError } from '../common/backup-error.ts';
 import type { Chain } from '../format/chain.ts';
 import { readSst } from '../format/read-sst.ts';

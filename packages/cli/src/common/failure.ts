@@ -2,14 +2,7 @@
 import { describeError, isError, TesseraError } from '@tessera/base';
 import { InvalidArgumentError } from 'commander';
 
-/** The command line or a config file is invalid. The exit code is 2. */
-export class UsageError extends TesseraError {
-  override name = 'UsageError';
-
-  constructor(message: string) {
-    super('CLI:Usage', message);
-  }
-}
+export { UsageError } from '@tessera/base';
 
 /** Matched by name, because `store` and `pd` each have their own `ConfigError` class. */
 const USAGE_ERRORS: ReadonlySet<string> = new Set(['UsageError', 'ConfigError', 'TextFileError']);

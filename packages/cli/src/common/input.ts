@@ -1,8 +1,7 @@
 /** Reads the files that a command line names. An unreadable file is a usage error with a one-line message. */
 import { closeSync, openSync, readSync } from 'node:fs';
-import { formatSize } from '@tessera/base';
+import { formatSize, visible } from '@tessera/base';
 import { UsageError } from './failure.ts';
-import { visible } from './terminal.ts';
 
 /** No store accepts a value of this size. */
 const INPUT_BYTES_MAX = 256 * 1024 * 1024;

@@ -44,21 +44,10 @@ export function json(value: unknown): string {
   return JSON.stringify(value, (_, item) => (typeof item === 'bigint' ? String(item) : item), 2);
 }
 
-const SHORT_ESCAPES: Readonly<Record<string, string>> = { '\n': '\\n', '\r': '\\r', '\t': '\\t', '\\': '\\\\' };
-/** Matches control characters, invisible characters, and whitespace other than the plain space. */
-const HIDDEN = /[\p{C}\p{Zl}\p{Zp}]|(?! )\p{Zs}/gu;
-
-/** Escapes a character as `tikv-ctl` does: `\n`, `\t`, `\r`, `\\`, or three octal digits per byte. */
-export function escapeCharacter(character: string, encoding: 'utf8' | 'latin1' = 'utf8'): string {
-  const octal = (byte: number): string => `\\${byte.toString(8).padStart(3, '0')}`;
-  return SHORT_ESCAPES[character] ?? Array.from(Buffer.from(character, encoding), octal).join('');
-}
-
-/** Escapes the characters of untrusted text that would control the terminal or be invisible. It is idempotent. */
-export function visible(text: string): string {
-  return text.replace(HIDDEN, (character) => escapeCharacter(character));
+export function printWarning(warning: string): void {
+  terminal.err(`warning: ${warning}\n`);
 }
 
 export function printWarnings(warnings: readonly string[] = []): void {
-  for (const warning of warnings) terminal.err(`warning: ${warning}\n`);
+  for (const warning of warnings) printWarning(warning);
 }

@@ -1,11 +1,11 @@
 /** `ctl doctor` and `ctl events`: the console's lists of problems and of recent events, for terminals and scripts. */
 
 import { setTimeout } from 'node:timers/promises';
-import { describeError, plural, TesseraError } from '@tessera/base';
+import { describeError, plural, TesseraError, visible } from '@tessera/base';
 import { type ClusterEvent, type Overview, type Problem, REGIONS_NOT_CHECKED } from '@tessera/dashboard/api';
 import type { Command } from 'commander';
 import { UsageError } from '../common/failure.ts';
-import { json, print, visible } from '../common/terminal.ts';
+import { json, print } from '../common/terminal.ts';
 import { memoryProblems } from './doctor-memory.ts';
 import { problemsUnderTikvPd } from './doctor-tikv-pd.ts';
 import { table } from './listing.ts';

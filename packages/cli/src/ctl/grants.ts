@@ -1,6 +1,6 @@
 /** The grants of a user on the command line. PD stores only key prefixes, so names are translated in both directions. */
 
-import { concatBytes, EMPTY_BYTES, equalBytes, fromHex, fromUtf8, startsWith, toHex } from '@tessera/base';
+import { concatBytes, EMPTY_BYTES, equalBytes, fromHex, fromUtf8, startsWith, toHex, visible } from '@tessera/base';
 import {
   ALL_TABLES_PREFIX,
   DEFINITION_PREFIX,
@@ -13,7 +13,7 @@ import {
 } from '@tessera/codec';
 import { type Command, Option } from 'commander';
 import { keysOf } from '../common/options.ts';
-import { terminal, visible } from '../common/terminal.ts';
+import { terminal } from '../common/terminal.ts';
 import { type KeyForm, readKey, shownKey, withKeyForm } from './key-text.ts';
 import { namespaceKeys, namespaceTableKeys, tableKeys, withoutTables } from './named-keys.ts';
 import type { PdApi } from './pd-api.ts';

@@ -7,10 +7,10 @@
  *
  * On the command line, a key is plain text unless `--escaped` or `--hex` is given. `-` means standard input.
  */
-import { decodeTextFile, fromHex, toHex, utf8 } from '@tessera/base';
+import { decodeTextFile, escapeCharacter, fromHex, toHex, utf8, visible } from '@tessera/base';
 import type { Command } from 'commander';
 import { UsageError } from '../common/failure.ts';
-import { escapeCharacter, terminal, visible } from '../common/terminal.ts';
+import { terminal } from '../common/terminal.ts';
 
 export interface KeyForm {
   readonly hex?: boolean;

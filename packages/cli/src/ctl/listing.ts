@@ -1,6 +1,7 @@
 /** Streams lists of any length to the output, in columns or as JSON. */
+import { visible } from '@tessera/base';
 import stringWidth from 'string-width';
-import { json, print, terminal, visible } from '../common/terminal.ts';
+import { json, print, terminal } from '../common/terminal.ts';
 
 /** The number of rows that are buffered to determine the column widths. */
 const MEASURED_ROWS = 1000;

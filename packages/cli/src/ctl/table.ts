@@ -1,14 +1,15 @@
 /** `ctl table`: inspects tables, and verifies and repairs their indexes. */
 
-import { nameHint, plural, TesseraError, toHex } from '@tessera/base';
+import { nameHint, plural, TesseraError, toHex, visible } from '@tessera/base';
 import type { Client, TableCheck, TableInfo, TableProblem } from '@tessera/client';
 import { migrationsIn, tablesIn } from '@tessera/client/extension';
+import { formatField, jsonRow, jsonValue, parseCondition } from '@tessera/file-formats/table-values';
 import { Command, Option } from 'commander';
-import { existingTable, formatField, jsonRow, jsonValue, parseCondition } from '../bulk/formats/table-values.ts';
 import { type AppFlags, appOption, tableNameOf } from '../common/app-options.ts';
+import { existingTable } from '../common/existing-table.ts';
 import { UsageError } from '../common/failure.ts';
 import { parseCount } from '../common/options.ts';
-import { json, print, terminal, visible } from '../common/terminal.ts';
+import { json, print, terminal } from '../common/terminal.ts';
 import { table as formatTable } from './listing.ts';
 import { type CtlOptions, isJson, withClient } from './session.ts';
 

@@ -1,5 +1,5 @@
 /** `tessera migrate pd`: replaces TiKV's PD with Tessera's, or back. */
-import { silentLogger, TesseraError } from '@tessera/base';
+import { silentLogger, TesseraError, visible } from '@tessera/base';
 import { createNodeEnv } from '@tessera/env/node';
 import { GrpcClient } from '@tessera/grpc';
 import { parseEndpoint } from '@tessera/pd-client';
@@ -15,7 +15,7 @@ import {
 } from '../common/connection-options.ts';
 import { UsageError } from '../common/failure.ts';
 import { parseEndpoints } from '../common/options.ts';
-import { print, terminal, visible } from '../common/terminal.ts';
+import { print, terminal } from '../common/terminal.ts';
 import { tlsOptions, tokenOf } from '../ctl/session.ts';
 import { stopCommandOf } from './stop-command.ts';
 

@@ -1,6 +1,6 @@
 /** `tessera migrate`: moves a running cluster from TiKV stores to Tessera stores, or back. */
 
-import { plural } from '@tessera/base';
+import { plural, visible } from '@tessera/base';
 import { kindOfStore } from '@tessera/store/kinds';
 import {
   IGNORABLE_CHECKS,
@@ -15,7 +15,7 @@ import { Command, Option } from 'commander';
 import { type DatabaseOptions, withDatabase } from '../bulk/database.ts';
 import { addConnectionOptions } from '../common/connection-options.ts';
 import { parseWord } from '../common/options.ts';
-import { json, print, terminal, visible } from '../common/terminal.ts';
+import { json, print, terminal } from '../common/terminal.ts';
 import { table } from '../ctl/listing.ts';
 import { migratePdCommand } from './migrate-pd.ts';
 

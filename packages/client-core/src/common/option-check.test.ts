@@ -3,8 +3,8 @@ import assert from 'node:assert/strict';
 import process from 'node:process';
 import { test } from 'node:test';
 import { fromUtf8 } from '@tessera/base';
-import type { KvPair } from '../routing/kv-pair.ts';
 import { TestCluster } from '../../../../tests/support/client/test-cluster.ts';
+import type { KvPair } from '../routing/kv-pair.ts';
 
 async function keysOf(pairs: AsyncIterable<KvPair> | Iterable<KvPair>): Promise<string> {
   const keys: string[] = [];

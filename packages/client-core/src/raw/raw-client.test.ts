@@ -2,8 +2,8 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { fromUtf8, utf8 } from '@tessera/base';
 import fc from 'fast-check';
-import { InvalidArgumentError, RefusedError } from '../common/errors.ts';
 import { TestCluster } from '../../../../tests/support/client/test-cluster.ts';
+import { InvalidArgumentError, RefusedError } from '../common/errors.ts';
 
 const text = (value: Uint8Array | undefined): string | undefined => value && fromUtf8(value);
 

@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { runInNewContext } from 'node:vm';
-import { InvalidArgumentError } from '../common/errors.ts';
 import { TestCluster } from '../../../../tests/support/client/test-cluster.ts';
+import { InvalidArgumentError } from '../common/errors.ts';
 import { type Bytes, toBytes } from './key-arguments.ts';
 
 const NO_BYTES: readonly unknown[] = [

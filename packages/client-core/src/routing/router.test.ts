@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { fromUtf8, Prng } from '@tessera/base';
 import * as pdpb from '@tessera/proto/pdpb';
+import { type Injection, TestCluster } from '../../../../tests/support/client/test-cluster.ts';
 import {
   AbortedError,
   ClosedError,
@@ -12,7 +13,6 @@ import {
   ServerBusyError,
   UndeterminedError,
 } from '../common/errors.ts';
-import { type Injection, TestCluster } from '../../../../tests/support/client/test-cluster.ts';
 
 const GET_REGION = pdpb.PD.GetRegion.path;
 

@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { fromUtf8 } from '@tessera/base';
+import { TestCluster } from '../../../../tests/support/client/test-cluster.ts';
 import type { RawClient } from '../raw/raw-client.ts';
 import type { ScanOptions } from '../raw/raw-options.ts';
-import { TestCluster } from '../../../../tests/support/client/test-cluster.ts';
 
 const KEYS = Array.from({ length: 100 }, (_, i) => `k${String(i).padStart(2, '0')}`);
 

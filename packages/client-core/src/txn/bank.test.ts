@@ -4,8 +4,8 @@ import { test } from 'node:test';
 import { fromUtf8, latin1, Prng, utf8 } from '@tessera/base';
 import { encodeBytes } from '@tessera/codec';
 import type { Client } from '../../../../tests/support/client/test-cluster.ts';
-import { UndeterminedError } from '../common/errors.ts';
 import { TestCluster } from '../../../../tests/support/client/test-cluster.ts';
+import { UndeterminedError } from '../common/errors.ts';
 import { TransactionError } from './txn-errors.ts';
 import type { BeginOptions } from './txn-options.ts';
 

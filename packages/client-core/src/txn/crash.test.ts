@@ -6,8 +6,8 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { fromUtf8 } from '@tessera/base';
 import type { Client } from '../../../../tests/support/client/test-cluster.ts';
-import { UndeterminedError } from '../common/errors.ts';
 import { TestCluster } from '../../../../tests/support/client/test-cluster.ts';
+import { UndeterminedError } from '../common/errors.ts';
 import type { BeginOptions } from './txn-options.ts';
 
 const KEYS = ['a', 'm', 'z'];

@@ -7,8 +7,8 @@ import { GrpcError, Status } from '@tessera/grpc';
 import * as kvrpcpb from '@tessera/proto/kvrpcpb';
 import * as pdpb from '@tessera/proto/pdpb';
 import type { Client } from '../../../../tests/support/client/test-cluster.ts';
-import { InvalidArgumentError } from '../common/errors.ts';
 import { TestCluster } from '../../../../tests/support/client/test-cluster.ts';
+import { InvalidArgumentError } from '../common/errors.ts';
 import type { Transaction } from './transaction.ts';
 import { KeyLockedError, SnapshotTooOldError, WriteConflictError } from './txn-errors.ts';
 

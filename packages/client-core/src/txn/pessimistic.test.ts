@@ -5,8 +5,8 @@ import { txnDataKey } from '@tessera/codec';
 import { CF, WriteBatch } from '@tessera/engine';
 import { PessimisticLockRequest } from '@tessera/proto/kvrpcpb';
 import type { Client } from '../../../../tests/support/client/test-cluster.ts';
-import { AbortedError } from '../common/errors.ts';
 import { TestCluster } from '../../../../tests/support/client/test-cluster.ts';
+import { AbortedError } from '../common/errors.ts';
 import { DeadlockError, LockWaitTimeoutError, TransactionAbortedError, TransactionEndedError } from './txn-errors.ts';
 
 const PESSIMISTIC = { pessimistic: true } as const;

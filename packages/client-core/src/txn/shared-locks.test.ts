@@ -4,8 +4,8 @@ import { fromUtf8, utf8 } from '@tessera/base';
 import { encodeLockRecord, LOCK_DEFAULTS, SharedLocks, txnDataKey } from '@tessera/codec';
 import { CF, WriteBatch } from '@tessera/engine';
 import type { Client } from '../../../../tests/support/client/test-cluster.ts';
-import { InvalidArgumentError } from '../common/errors.ts';
 import { TestCluster } from '../../../../tests/support/client/test-cluster.ts';
+import { InvalidArgumentError } from '../common/errors.ts';
 import type { Transaction } from './transaction.ts';
 import { LockWaitTimeoutError, WriteConflictError } from './txn-errors.ts';
 

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { utf8 } from '@tessera/base';
-import { PARTS } from '../../../../tests/support/client/test-cluster.ts';
+import { PARTS } from '../../../../tests/support/client/internals.ts';
 import { TestCluster } from '../../../../tests/support/client/test-cluster.ts';
 import { Ticket } from './turn-ticket.ts';
 

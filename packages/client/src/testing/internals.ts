@@ -1,9 +1,9 @@
 /** The parts of a client that only tests reach. */
+
+import type { ClientCore } from '@tessera/client-core';
+import { RawClient, V1_KEYS, v2Keys } from '@tessera/client-core';
 import type { Client } from '../client.ts';
 import { PARTS } from '../client-parts.ts';
-import type { ClientCore } from '@tessera/client-core';
-import { V1_KEYS, v2Keys } from '@tessera/client-core';
-import { RawClient } from '@tessera/client-core';
 
 export { CallOrder } from '@tessera/client-core';
 export { PARTS };

@@ -5,6 +5,8 @@
  * Every program loads this module at its start, so it must not import the codecs of rows.
  */
 import { concatBytes, fromUtf8, nameHint, SINCE, utf8 } from '@tessera/base';
+import type { CallOptions, Snapshot, StoreRange, Transaction } from '@tessera/client-core';
+import { observeReads, reportRange } from '@tessera/client-core';
 import {
   CATALOG_ID,
   DEFINITION_PREFIX,
@@ -13,11 +15,6 @@ import {
   tableBlockOf,
   tablePrefix,
 } from '@tessera/codec';
-import { observeReads, reportRange } from '@tessera/client-core';
-import type { StoreRange } from '@tessera/client-core';
-import type { CallOptions } from '@tessera/client-core';
-import type { Snapshot } from '@tessera/client-core';
-import type { Transaction } from '@tessera/client-core';
 import type { IndexState, StoredIndex, StoredTable } from '../definition/stored-table.ts';
 import { TableChangedError } from '../definition/table-errors.ts';
 import { metadataKey, NO_WRITER, rangeOfPrefix, rowPrefix, writerKey } from '../definition/table-keys.ts';

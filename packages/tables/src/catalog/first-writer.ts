@@ -7,9 +7,7 @@
  * seeds the table need not wait either. The run deletes these markers when it ends.
  */
 import { fromUtf8 } from '@tessera/base';
-import type { CallOptions } from '@tessera/client-core';
-import type { Snapshot } from '@tessera/client-core';
-import type { Transaction } from '@tessera/client-core';
+import type { CallOptions, Snapshot, Transaction } from '@tessera/client-core';
 import { NO_WRITER, rangeOfPrefix, rowPrefix, writerKey } from '../definition/table-keys.ts';
 import type { TableClient } from './table-client.ts';
 

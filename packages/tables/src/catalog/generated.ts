@@ -4,11 +4,9 @@
  * used up quickly, which keeps the gaps after a restart small.
  */
 import { fromUtf8 } from '@tessera/base';
-import { orAborted } from '@tessera/env';
+import type { CallOptions, Transaction, TxnEnv } from '@tessera/client-core';
 import { AbortedError } from '@tessera/client-core/errors';
-import type { CallOptions } from '@tessera/client-core';
-import type { Transaction } from '@tessera/client-core';
-import type { TxnEnv } from '@tessera/client-core';
+import { orAborted } from '@tessera/env';
 import type { Layout } from '../definition/layout.ts';
 import { metadataKey, rangeOfPrefix, readOrderedInt } from '../definition/table-keys.ts';
 import type { LiveTable } from './live-table.ts';

@@ -4,12 +4,11 @@
  * than one step apart. The handles of an embedded database revoke their leases instead (`schema-leases.ts`), and so does
  * the only writer of a new table (`first-writer.ts`).
  */
+
+import type { CallOptions, Snapshot, TxnContext } from '@tessera/client-core';
+import { TransactionAbortedError } from '@tessera/client-core/txn-errors';
 import { LOGICAL_BITS } from '@tessera/codec';
 import { endsWithin, sleep } from '@tessera/env';
-import type { CallOptions } from '@tessera/client-core';
-import type { Snapshot } from '@tessera/client-core';
-import type { TxnContext } from '@tessera/client-core';
-import { TransactionAbortedError } from '@tessera/client-core/txn-errors';
 import type { Index } from '../definition/index-entry.ts';
 import { Layout, type PlainRow } from '../definition/layout.ts';
 import {

@@ -1,11 +1,14 @@
 /** The parts of the client that tables use. */
-import type { CallOptions } from '@tessera/client-core';
-import type { RunOptions } from '@tessera/client-core';
-import type { Snapshot } from '@tessera/client-core';
-import type { Transaction } from '@tessera/client-core';
-import type { BeginOptions } from '@tessera/client-core';
-import type { Change } from '@tessera/client-core';
-import type { Watch, WatchOptions } from '@tessera/client-core';
+import type {
+  BeginOptions,
+  CallOptions,
+  Change,
+  RunOptions,
+  Snapshot,
+  Transaction,
+  Watch,
+  WatchOptions,
+} from '@tessera/client-core';
 
 export interface TableClient {
   begin(options?: BeginOptions): Promise<Transaction>;

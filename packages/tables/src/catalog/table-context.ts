@@ -1,9 +1,5 @@
 /** The state that all handles and queries of one open table share. */
-import type { RunningCall } from '@tessera/client-core';
-import type { CallOptions } from '@tessera/client-core';
-import type { Forecast } from '@tessera/client-core';
-import type { ReadView, Transaction } from '@tessera/client-core';
-import type { TxnContext } from '@tessera/client-core';
+import type { CallOptions, Forecast, ReadView, RunningCall, Transaction, TxnContext } from '@tessera/client-core';
 import type { Layout } from '../definition/layout.ts';
 import { rangeOfPrefix } from '../definition/table-keys.ts';
 import { RowSource } from '../read/row-source.ts';

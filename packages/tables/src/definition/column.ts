@@ -1,6 +1,8 @@
 /** Column types, and the conversion of their values between JavaScript and storage. */
 import { types } from 'node:util';
 import { AssertionError, copyBytes, fromUtf8, isBytes, isPlain, nameHint, parseUserJson, utf8 } from '@tessera/base';
+import { InvalidArgumentError } from '@tessera/client-core/errors';
+import { show } from '@tessera/client-core/option-check';
 import {
   ColumnType,
   DECIMALS,
@@ -16,8 +18,6 @@ import {
   textOfJson,
   type Value,
 } from '@tessera/datum';
-import { InvalidArgumentError } from '@tessera/client-core/errors';
-import { show } from '@tessera/client-core/option-check';
 import { dateOfText, dateOfTime, MILLIS, timeOfDate } from './dates.ts';
 
 type Order = ReturnType<typeof orderOf>;

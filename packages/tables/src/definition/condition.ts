@@ -8,9 +8,9 @@
  */
 
 import { isPlain } from '@tessera/base';
-import type { Value } from '@tessera/datum';
 import { InvalidArgumentError } from '@tessera/client-core/errors';
 import { show } from '@tessera/client-core/option-check';
+import type { Value } from '@tessera/datum';
 import type { Column } from './column.ts';
 import type { Columns, ValueOf } from './definition.ts';
 import { Comparison } from './filter.ts';

@@ -2,10 +2,10 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { concatBytes } from '@tessera/base';
+import { DAG_REQUEST } from '@tessera/client-core';
 import { MemoryRows, openRequest } from '@tessera/coprocessor';
 import { readRows } from '@tessera/datum';
 import * as tipb from '@tessera/proto/tipb';
-import { DAG_REQUEST } from '@tessera/client-core';
 import { Layout } from './layout.ts';
 import { tableOf } from './table-definition.ts';
 import { rangeOfPrefix } from './table-keys.ts';

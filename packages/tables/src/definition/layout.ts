@@ -2,10 +2,10 @@
 
 import { types } from 'node:util';
 import { concatBytes, fromHex, isBytes, isPlain, must, nameHint, plural, viewOf } from '@tessera/base';
-import { tablePrefix } from '@tessera/codec';
-import { ByteSink, readRow, type Value, writeKeyDatum, writeRow } from '@tessera/datum';
 import { InvalidArgumentError } from '@tessera/client-core/errors';
 import { show } from '@tessera/client-core/option-check';
+import { tablePrefix } from '@tessera/codec';
+import { ByteSink, readRow, type Value, writeKeyDatum, writeRow } from '@tessera/datum';
 import { Column } from './column.ts';
 import { timeOfMs } from './dates.ts';
 import type { Generator } from './definition.ts';

@@ -3,8 +3,8 @@
  * the index entry.
  */
 import { concatBytes, prefixEnd, utf8 } from '@tessera/base';
-import { tablePrefix } from '@tessera/codec';
 import type { StoreRange } from '@tessera/client-core';
+import { tablePrefix } from '@tessera/codec';
 
 const SCRATCH = new DataView(new ArrayBuffer(8));
 const SCRATCH_BYTES = new Uint8Array(SCRATCH.buffer);

@@ -1,10 +1,10 @@
 /** The options of table calls. An unknown option is rejected, because it is usually a misplaced row or condition. */
 
 import { isPlain } from '@tessera/base';
-import type { Clock } from '@tessera/env';
+import type { CallOptions } from '@tessera/client-core';
 import { AbortedError, DeadlineExceededError, InvalidArgumentError } from '@tessera/client-core/errors';
 import { CALL_RULES, checkOptions, notOptions, type Rules } from '@tessera/client-core/option-check';
-import type { CallOptions } from '@tessera/client-core';
+import type { Clock } from '@tessera/env';
 import type { Column } from './column.ts';
 import type { ColumnName, Columns, Row } from './definition.ts';
 import type { Layout } from './layout.ts';

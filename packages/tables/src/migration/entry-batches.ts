@@ -1,10 +1,7 @@
 /** The batches of `updateEntries`. The key-value API supplies the key range and the meaning of its values. */
 import { concatBytes, fromHex, must, successor, toHex } from '@tessera/base';
+import type { KvPair, StoreRange, Transaction, TxnContext } from '@tessera/client-core';
 import { InvalidArgumentError } from '@tessera/client-core/errors';
-import type { StoreRange } from '@tessera/client-core';
-import type { KvPair } from '@tessera/client-core';
-import type { Transaction } from '@tessera/client-core';
-import type { TxnContext } from '@tessera/client-core';
 import type { Progress } from './migration-record.ts';
 import { BATCH_BYTES, BATCH_MS, BATCH_ROWS, failureOf } from './row-rewrite.ts';
 

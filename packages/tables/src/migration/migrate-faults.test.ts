@@ -6,13 +6,13 @@
 import assert from 'node:assert/strict';
 import { type TestContext, test } from 'node:test';
 import { Prng } from '@tessera/base';
+import { ClosedError } from '@tessera/client-core/errors';
+import { TransactionError } from '@tessera/client-core/txn-errors';
 import { tablePrefix } from '@tessera/codec';
 import { sleep } from '@tessera/env';
+import { coreOf } from '../../../../tests/support/client/internals.ts';
 import type { Client } from '../../../../tests/support/client/test-cluster.ts';
-import { ClosedError } from '@tessera/client-core/errors';
-import { coreOf } from '../../../../tests/support/client/test-cluster.ts';
 import { TestCluster } from '../../../../tests/support/client/test-cluster.ts';
-import { TransactionError } from '@tessera/client-core/txn-errors';
 import { readExisting } from '../catalog/catalog.ts';
 import { TableChangedError } from '../definition/table-errors.ts';
 import { MigrationLog } from './migration-log.ts';

@@ -2,15 +2,16 @@
 
 import assert from 'node:assert/strict';
 import { Prng } from '@tessera/base';
+import type { Transaction } from '@tessera/client-core';
 import { tablePrefix } from '@tessera/codec';
 import { sleep } from '@tessera/env';
+import { coreOf } from '../../../../tests/support/client/internals.ts';
 import type { Client } from '../../../../tests/support/client/test-cluster.ts';
-import { coreOf } from '../../../../tests/support/client/test-cluster.ts';
-import { tableTest } from '../testing/table-test.ts';
-import type { Transaction } from '@tessera/client-core';
+import {} from '../../../../tests/support/client/test-cluster.ts';
 import { changeTable } from '../catalog/catalog.ts';
 import { DuplicateRowError, MigrationError, TableChangedError } from '../definition/table-errors.ts';
 import { NO_WRITER, writerKey } from '../definition/table-keys.ts';
+import { tableTest } from '../testing/table-test.ts';
 import type { Migration, Migrator } from './migration-types.ts';
 
 const V1 = { name: 'products', columns: { id: 'int', name: 'text', price: 'int?' }, primaryKey: 'id' } as const;

@@ -5,6 +5,7 @@
  * or paused. Correctness does not depend on it, but on the record (`migration-log.ts`).
  */
 import { fromUtf8 } from '@tessera/base';
+import type { Transaction, TxnContext } from '@tessera/client-core';
 import { isInCallbackOf, runCallback } from '@tessera/client-core';
 import { DeadlineExceededError, InvalidArgumentError, UndeterminedError } from '@tessera/client-core/errors';
 import {
@@ -17,8 +18,6 @@ import {
   rule,
   warnOnce,
 } from '@tessera/client-core/option-check';
-import type { Transaction } from '@tessera/client-core';
-import type { TxnContext } from '@tessera/client-core';
 import { LockWaitTimeoutError, TransactionError } from '@tessera/client-core/txn-errors';
 import { storedTables } from '../catalog/catalog.ts';
 import { LOCKING, type TableClient } from '../catalog/table-client.ts';

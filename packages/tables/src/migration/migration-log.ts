@@ -6,8 +6,7 @@
  * whose knowledge is out of date, however long it was paused, therefore changes nothing.
  */
 import { assert } from '@tessera/base';
-import type { Transaction } from '@tessera/client-core';
-import type { TxnContext } from '@tessera/client-core';
+import type { Transaction, TxnContext } from '@tessera/client-core';
 import { LOG_TABLE, readStored } from '../catalog/catalog.ts';
 import type { TableClient } from '../catalog/table-client.ts';
 import { dateOfTime, timeOfMs } from '../definition/dates.ts';

@@ -4,17 +4,13 @@
  * the record, the run ends, and `migrate` queues again.
  */
 import { assert, describeError, isError, must, unreachable } from '@tessera/base';
-import { tablePrefix } from '@tessera/codec';
-import { orAborted } from '@tessera/env';
-import { isInCallbackOf, runCallback } from '@tessera/client-core';
+import type { RunOptions, Transaction, TxnContext } from '@tessera/client-core';
+import { Footprint, isInCallbackOf, observeReads, runCallback } from '@tessera/client-core';
 import { AbortedError, ClosedError, DeadlineExceededError, InvalidArgumentError } from '@tessera/client-core/errors';
 import { warnOnce } from '@tessera/client-core/option-check';
-import { observeReads } from '@tessera/client-core';
-import { Footprint } from '@tessera/client-core';
-import type { RunOptions } from '@tessera/client-core';
-import type { Transaction } from '@tessera/client-core';
-import type { TxnContext } from '@tessera/client-core';
 import { KeyLockedError, TransactionError } from '@tessera/client-core/txn-errors';
+import { tablePrefix } from '@tessera/codec';
+import { orAborted } from '@tessera/env';
 import { createStored, readStored, replaceStored, tableHint, writeStored } from '../catalog/catalog.ts';
 import { IdGenerator } from '../catalog/generated.ts';
 import { awaitLeases, LiveTable } from '../catalog/live-table.ts';

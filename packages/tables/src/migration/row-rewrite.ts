@@ -19,13 +19,11 @@
  * Each method here performs one transition inside the transaction that also records it (`migration-log.ts`).
  */
 import { assert, concatBytes, describeError, fromHex, must, successor, toHex } from '@tessera/base';
-import { endsWithin } from '@tessera/env';
-import type { BatchSizer } from '@tessera/client-core';
+import type { BatchSizer, Transaction, TxnContext } from '@tessera/client-core';
 import { InvalidArgumentError } from '@tessera/client-core/errors';
 import { show } from '@tessera/client-core/option-check';
-import type { Transaction } from '@tessera/client-core';
-import type { TxnContext } from '@tessera/client-core';
 import { TransactionError } from '@tessera/client-core/txn-errors';
+import { endsWithin } from '@tessera/env';
 import { readStored, writeStored } from '../catalog/catalog.ts';
 import { LiveTable } from '../catalog/live-table.ts';
 import type { TableClient } from '../catalog/table-client.ts';

@@ -1,9 +1,10 @@
 /** Steps that find what a definition has added, and definitions that find what a step has removed. */
 import assert from 'node:assert/strict';
+import { coreOf } from '../../../../tests/support/client/internals.ts';
 import type { Client } from '../../../../tests/support/client/test-cluster.ts';
-import { coreOf } from '../../../../tests/support/client/test-cluster.ts';
-import { tableTest } from '../testing/table-test.ts';
+import {} from '../../../../tests/support/client/test-cluster.ts';
 import { DuplicateRowError } from '../definition/table-errors.ts';
+import { tableTest } from '../testing/table-test.ts';
 import type { Migration, Migrator } from './migration-types.ts';
 
 const BASE = { name: 't', columns: { id: 'int', name: 'text', at: 'datetime?' }, primaryKey: 'id' } as const;

@@ -1,6 +1,8 @@
 /** Aggregation. Each region returns partial aggregates of its rows, and the client merges them. */
 
 import { fromLatin1, latin1 } from '@tessera/base';
+import { InvalidArgumentError } from '@tessera/client-core/errors';
+import { show } from '@tessera/client-core/option-check';
 import {
   ByteSink,
   ColumnType,
@@ -16,8 +18,6 @@ import {
   writeKeyDatum,
 } from '@tessera/datum';
 import * as tipb from '@tessera/proto/tipb';
-import { InvalidArgumentError } from '@tessera/client-core/errors';
-import { show } from '@tessera/client-core/option-check';
 import { type Column, safeNumber } from '../definition/column.ts';
 import type { Term } from '../definition/condition.ts';
 import type { ColumnName, Columns, ValueOf } from '../definition/definition.ts';

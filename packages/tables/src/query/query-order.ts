@@ -5,10 +5,8 @@
  * index would otherwise wait for every write of their table.
  */
 import { type KeySpan, reportUnexpected, TesseraError } from '@tessera/base';
-import type { KeySelection, RunningCall, ValueChange } from '@tessera/client-core';
+import type { CallOptions, KeySelection, RunningCall, Transaction, ValueChange } from '@tessera/client-core';
 import { ClientError } from '@tessera/client-core/errors';
-import type { CallOptions } from '@tessera/client-core';
-import type { Transaction } from '@tessera/client-core';
 import { openSource, type TableContext } from '../catalog/table-context.ts';
 import { isSimple, matches, type Term, termsOf } from '../definition/condition.ts';
 import { type Assignments, Increment, type Layout, type Values } from '../definition/layout.ts';

@@ -2,9 +2,8 @@
  * One execution of a query: it binds the query to the table's current layout, and converts rows for the application.
  */
 
+import type { CallOptions, Transaction } from '@tessera/client-core';
 import type { Value } from '@tessera/datum';
-import type { CallOptions } from '@tessera/client-core';
-import type { Transaction } from '@tessera/client-core';
 import { openSource, type TableContext } from '../catalog/table-context.ts';
 import type { Column } from '../definition/column.ts';
 import { type Term, termsOf } from '../definition/condition.ts';

@@ -1,10 +1,8 @@
 /** Updates and deletions of the rows that a query selects. */
 import { equalBytes } from '@tessera/base';
-import { SelectResponse } from '@tessera/proto/tipb';
-import type { RunningCall } from '@tessera/client-core';
+import type { CallOptions, RunningCall, Transaction } from '@tessera/client-core';
 import { InvalidArgumentError } from '@tessera/client-core/errors';
-import type { CallOptions } from '@tessera/client-core';
-import type { Transaction } from '@tessera/client-core';
+import { SelectResponse } from '@tessera/proto/tipb';
 import { openSource, timeOf } from '../catalog/table-context.ts';
 import { isSimple, matches, type Term, termsOf } from '../definition/condition.ts';
 import type { Assignments, Layout, Values } from '../definition/layout.ts';

@@ -5,7 +5,7 @@ import { test } from 'node:test';
 import { concatBytes, latin1 } from '@tessera/base';
 import { encodeBytes } from '@tessera/codec';
 import fc from 'fast-check';
-import { coreOf } from '../../../../tests/support/client/test-cluster.ts';
+import { coreOf } from '../../../../tests/support/client/internals.ts';
 import { TestCluster } from '../../../../tests/support/client/test-cluster.ts';
 import { orderedInt, rowPrefix } from '../definition/table-keys.ts';
 

@@ -4,11 +4,10 @@
  */
 
 import { isPlain } from '@tessera/base';
-import type { RunningCall } from '@tessera/client-core';
+import type { CallOptions, RunningCall } from '@tessera/client-core';
 import { copyArgument } from '@tessera/client-core';
 import { InvalidArgumentError } from '@tessera/client-core/errors';
 import { CALL_RULES, checkArity, checkCall, checkChoice, type Rules, show } from '@tessera/client-core/option-check';
-import type { CallOptions } from '@tessera/client-core';
 import { runWrite } from '../catalog/table-context.ts';
 import type { Condition } from '../definition/condition.ts';
 import type { Changes, ColumnName, Columns, Row } from '../definition/definition.ts';

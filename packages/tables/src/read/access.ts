@@ -11,9 +11,9 @@
  */
 
 import { compareBytes, concatBytes, prefixEnd, utf8 } from '@tessera/base';
-import { ByteSink, type Value, writeKeyDatum } from '@tessera/datum';
 import type { StoreRange } from '@tessera/client-core';
 import { sortedDistinct } from '@tessera/client-core';
+import { ByteSink, type Value, writeKeyDatum } from '@tessera/datum';
 import type { Column } from '../definition/column.ts';
 import type { Term } from '../definition/condition.ts';
 import type { Index } from '../definition/index-entry.ts';

@@ -7,8 +7,8 @@
  * The CRC-32 also covers the table id and the ordering, which detects a cursor from another query.
  */
 import { concatBytes, crc32, utf8 } from '@tessera/base';
-import { readRow, type Value, writeRow } from '@tessera/datum';
 import { InvalidArgumentError } from '@tessera/client-core/errors';
+import { readRow, type Value, writeRow } from '@tessera/datum';
 import type { Term } from '../definition/condition.ts';
 import type { Layout, Values } from '../definition/layout.ts';
 import type { Ordering } from './access.ts';

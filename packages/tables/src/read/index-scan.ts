@@ -5,8 +5,7 @@
  * writes, a row may therefore be found twice or by an outdated entry, which the caller must detect.
  */
 import { compareBytes, equalBytes, successor } from '@tessera/base';
-import type { StoreRange } from '@tessera/client-core';
-import type { KvPair } from '@tessera/client-core';
+import type { KvPair, StoreRange } from '@tessera/client-core';
 import type { Index } from '../definition/index-entry.ts';
 import type { Path } from './access.ts';
 import type { RowSource } from './row-source.ts';

@@ -1,7 +1,8 @@
 /** Runs a coprocessor plan in the client's process. */
-import { MemoryRows, openRequest } from '@tessera/coprocessor';
+
 import type { KvPair } from '@tessera/client-core';
 import { DAG_REQUEST } from '@tessera/client-core';
+import { MemoryRows, openRequest } from '@tessera/coprocessor';
 
 const TABLE = 0x74;
 /** A range over all table keys. Its bounds have the length that plans require. */

@@ -4,8 +4,8 @@
  */
 
 import { isBytes } from '@tessera/base';
-import type { Memory, Tasks } from '@tessera/env';
 import { AbortedError } from '@tessera/client-core/errors';
+import type { Memory, Tasks } from '@tessera/env';
 import type { Values } from '../definition/layout.ts';
 import { QueryTooLargeError } from '../definition/table-errors.ts';
 

@@ -7,13 +7,8 @@
  */
 
 import { compareBytes, equalBytes, partitionPoint } from '@tessera/base';
-import type { StoreRange } from '@tessera/client-core';
-import type { KvPair } from '@tessera/client-core';
-import { PAGE_BYTES } from '@tessera/client-core';
-import { gatherPlan, walkPlan } from '@tessera/client-core';
-import type { Snapshot } from '@tessera/client-core';
-import type { PendingWrite, ReadView } from '@tessera/client-core';
-import type { TxnContext } from '@tessera/client-core';
+import type { KvPair, PendingWrite, ReadView, Snapshot, StoreRange, TxnContext } from '@tessera/client-core';
+import { gatherPlan, PAGE_BYTES, walkPlan } from '@tessera/client-core';
 import { type Term, unexpiredTerm } from '../definition/condition.ts';
 import type { Index } from '../definition/index-entry.ts';
 import type { Layout } from '../definition/layout.ts';

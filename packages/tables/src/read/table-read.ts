@@ -5,12 +5,11 @@
  */
 
 import { EMPTY_BYTES, equalBytes, latin1, successor } from '@tessera/base';
+import type { BatchSizer, StoreRange } from '@tessera/client-core';
+import { sortedDistinct } from '@tessera/client-core';
+import { RefusedError } from '@tessera/client-core/errors';
 import { type FieldType, readRows, type Value } from '@tessera/datum';
 import * as tipb from '@tessera/proto/tipb';
-import type { BatchSizer } from '@tessera/client-core';
-import { RefusedError } from '@tessera/client-core/errors';
-import type { StoreRange } from '@tessera/client-core';
-import { sortedDistinct } from '@tessera/client-core';
 import type { Column } from '../definition/column.ts';
 import { isSimple, matches, type Term } from '../definition/condition.ts';
 import type { Index } from '../definition/index-entry.ts';

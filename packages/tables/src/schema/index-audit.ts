@@ -4,9 +4,7 @@
  * it reads, so it is safe while other clients write, and busy writers cannot starve it.
  */
 import { equalBytes, latin1, successor } from '@tessera/base';
-import type { StoreRange } from '@tessera/client-core';
-import type { KvPair } from '@tessera/client-core';
-import type { Snapshot } from '@tessera/client-core';
+import type { KvPair, Snapshot, StoreRange } from '@tessera/client-core';
 import { readExisting } from '../catalog/catalog.ts';
 import { LEASE } from '../catalog/live-table.ts';
 import { LOCKING, type TableClient } from '../catalog/table-client.ts';

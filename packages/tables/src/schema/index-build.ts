@@ -11,8 +11,8 @@
  */
 
 import { describeError, fromLatin1, fromUtf8, latin1 } from '@tessera/base';
-import { warnProgram } from '@tessera/env/node';
 import { ClosedError } from '@tessera/client-core/errors';
+import { warnProgram } from '@tessera/env/node';
 import { changeIndexStates, readExisting } from '../catalog/catalog.ts';
 import type { TableClient } from '../catalog/table-client.ts';
 import type { TableContext } from '../catalog/table-context.ts';

@@ -1,9 +1,8 @@
 /** Applies the application's definition to the catalog when a table is opened. */
 
-import { warnOnce } from '@tessera/client-core/option-check';
+import type { CallOptions, Transaction } from '@tessera/client-core';
 import { isPermissionDenied } from '@tessera/client-core';
-import type { CallOptions } from '@tessera/client-core';
-import type { Transaction } from '@tessera/client-core';
+import { warnOnce } from '@tessera/client-core/option-check';
 import { createStored, LOG_TABLE, readStored, writeStored } from '../catalog/catalog.ts';
 import type { TableClient } from '../catalog/table-client.ts';
 import { findNamed, type StoredTable } from '../definition/stored-table.ts';

@@ -1,7 +1,7 @@
 /** The step `renameTable`. Rows, indexes and the sequence belong to the id of a table, so only the catalog changes. */
 import { fromUtf8 } from '@tessera/base';
-import { InvalidArgumentError } from '@tessera/client-core/errors';
 import type { Transaction } from '@tessera/client-core';
+import { InvalidArgumentError } from '@tessera/client-core/errors';
 import { readStored, replaceStored } from '../catalog/catalog.ts';
 import { hasRows } from '../catalog/first-writer.ts';
 import type { StoredTable } from '../definition/stored-table.ts';

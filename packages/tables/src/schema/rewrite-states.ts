@@ -1,7 +1,7 @@
 /** The definitions that a table passes through while a migration rewrites its rows. See `row-rewrite.ts`. */
 import { assert, must, toHex } from '@tessera/base';
-import { writeRow } from '@tessera/datum';
 import { InvalidArgumentError } from '@tessera/client-core/errors';
+import { writeRow } from '@tessera/datum';
 import {
   checkColumnName,
   checkNotRewriting,

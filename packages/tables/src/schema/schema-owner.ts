@@ -6,8 +6,9 @@
  * - A definition can still add a nullable column, an index or a TTL that no step has mentioned. A later step adopts or
  *   replaces the addition, so it has the same result as on a new database.
  */
-import { InvalidArgumentError } from '@tessera/client-core/errors';
+
 import type { Transaction } from '@tessera/client-core';
+import { InvalidArgumentError } from '@tessera/client-core/errors';
 import { existing } from '../definition/alter-table.ts';
 import type { Generator } from '../definition/definition.ts';
 import { Layout } from '../definition/layout.ts';

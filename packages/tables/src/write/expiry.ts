@@ -3,10 +3,10 @@
  * reclaims space, which the garbage collection of old versions then frees.
  */
 
+import type { CallOptions } from '@tessera/client-core';
+import { RequestRejectedError } from '@tessera/client-core/errors';
 import { physicalMsOf } from '@tessera/codec';
 import type { Time } from '@tessera/datum';
-import { RequestRejectedError } from '@tessera/client-core/errors';
-import type { CallOptions } from '@tessera/client-core';
 import type { TableContext } from '../catalog/table-context.ts';
 import type { Term } from '../definition/condition.ts';
 import { dateOfTime } from '../definition/dates.ts';

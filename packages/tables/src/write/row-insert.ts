@@ -1,11 +1,8 @@
 /** Inserts and upserts, including the values that they generate. */
 import { concatBytes, fromLatin1 } from '@tessera/base';
-import type { RunningCall } from '@tessera/client-core';
+import type { CallOptions, Forecast, ReadKeys, RunningCall, Transaction } from '@tessera/client-core';
 import { InvalidArgumentError } from '@tessera/client-core/errors';
 import { show } from '@tessera/client-core/option-check';
-import type { CallOptions } from '@tessera/client-core';
-import type { Forecast, ReadKeys } from '@tessera/client-core';
-import type { Transaction } from '@tessera/client-core';
 import { AlreadyExistsError } from '@tessera/client-core/txn-errors';
 import { runWrite, type TableContext, timeOf } from '../catalog/table-context.ts';
 import type { Column } from '../definition/column.ts';

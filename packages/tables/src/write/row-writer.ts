@@ -3,10 +3,7 @@
  * reads before it changes anything, so two writes of one transaction must not overlap (`Transaction.enqueue`).
  */
 import { concatBytes, equalBytes, fromLatin1, latin1 } from '@tessera/base';
-import type { BatchSizer } from '@tessera/client-core';
-import type { CallOptions } from '@tessera/client-core';
-import type { ReadKeys } from '@tessera/client-core';
-import type { Transaction } from '@tessera/client-core';
+import type { BatchSizer, CallOptions, ReadKeys, Transaction } from '@tessera/client-core';
 import type { LiveTable } from '../catalog/live-table.ts';
 import type { Column } from '../definition/column.ts';
 import type { Index, IndexEntry } from '../definition/index-entry.ts';

@@ -1,9 +1,7 @@
 /** Finds the rows that have given values in a unique index, also before that index is complete. */
 import { fromLatin1, latin1 } from '@tessera/base';
+import type { CallOptions, ReadKeys, Transaction } from '@tessera/client-core';
 import type { Value } from '@tessera/datum';
-import type { CallOptions } from '@tessera/client-core';
-import type { ReadKeys } from '@tessera/client-core';
-import type { Transaction } from '@tessera/client-core';
 import type { LiveTable } from '../catalog/live-table.ts';
 import type { Term } from '../definition/condition.ts';
 import type { Index } from '../definition/index-entry.ts';

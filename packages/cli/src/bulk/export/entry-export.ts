@@ -1,8 +1,8 @@
 /** `tessera export --app` writes the entries of one snapshot, with their types and expiry times. */
 import type { Client } from '@tessera/client';
 import { sharedServicesOf } from '@tessera/client/extension';
+import { formatEntry } from '@tessera/file-formats/entry-lines';
 import { decodeValue, expiryOf, isLive, type KeyPart, Layout } from '@tessera/kv-format';
-import { formatEntry } from '../formats/entry-lines.ts';
 
 /** Yields a line for each entry that `list({ prefix })` would return. */
 export async function* entryLines(

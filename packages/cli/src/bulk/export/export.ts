@@ -1,15 +1,14 @@
 /** `tessera export` writes key-value pairs, entries or rows of a snapshot to a CSV, TSV, JSON or hexadecimal file. */
 import { formatSize, plural, prefixEnd, utf8 } from '@tessera/base';
 import type { Client } from '@tessera/client';
+import { createEncoder, type EncoderOptions, FORMATS, type Format, formatOfName } from '@tessera/file-formats';
 import { Command, Option } from 'commander';
 import { type AppFlags, appOption, entryNamespaceOf, namespaceOption, tableNameOf } from '../../common/app-options.ts';
 import { UsageError } from '../../common/failure.ts';
 import { terminal } from '../../common/terminal.ts';
 import { type DatabaseOptions, withDatabase, withDatabaseOptions } from '../database.ts';
 import { warnIfInDatabase } from '../destination.ts';
-import { FORMATS, type Format, formatOfName } from '../formats/formats.ts';
 import { progressBar } from '../progress.ts';
-import { createEncoder, type EncoderOptions } from './export-encoder.ts';
 import { OutputFile } from './output-file.ts';
 
 const PAGE_PAIRS = 2000;
@@ -100,7 +99,7 @@ async function exportEntries(namespace: string, path: string, options: ExportFla
   const format = options.format ?? formatOfName(path) ?? 'jsonl';
   if (format !== 'jsonl')
     throw new UsageError(`entries are written as JSON Lines, so name the file .jsonl, not .${format}`);
-  const { parsePrefix } = await import('../formats/entry-lines.ts');
+  const { parsePrefix } = await import('@tessera/file-formats/entry-lines');
   const { entryLines } = await import('./entry-export.ts');
   const prefix = options.prefix === undefined ? [] : parsePrefix(options.prefix);
   await withDatabase(

@@ -1,16 +1,24 @@
 /**
  * `tessera export --table` writes the rows of one snapshot in primary key order. `tessera import` restores every value.
  */
+
 import { formatSize, plural } from '@tessera/base';
 import type { Columns } from '@tessera/client';
+import {
+  type EncoderOptions,
+  escapeFormula,
+  type Format,
+  formatOfName,
+  quoted,
+  shown,
+  shownNames,
+} from '@tessera/file-formats';
+import { baseType, formatField, jsonRow, NULL_TEXT } from '@tessera/file-formats/table-values';
+import { existingTable } from '../../common/existing-table.ts';
 import { UsageError } from '../../common/failure.ts';
 import { terminal } from '../../common/terminal.ts';
 import { type DatabaseOptions, withDatabase } from '../database.ts';
-import { escapeFormula, type Format, formatOfName } from '../formats/formats.ts';
-import { shown, shownNames } from '../formats/records.ts';
-import { baseType, existingTable, formatField, jsonRow, NULL_TEXT } from '../formats/table-values.ts';
 import { progressBar } from '../progress.ts';
-import { type EncoderOptions, quoted } from './export-encoder.ts';
 import { OutputFile } from './output-file.ts';
 
 interface TableExportOptions extends DatabaseOptions, EncoderOptions {

@@ -2,13 +2,11 @@
 import { describeError, plural } from '@tessera/base';
 import type { Client } from '@tessera/client';
 import { sharedServicesOf } from '@tessera/client/extension';
+import { JsonParser, TextFile, Warnings } from '@tessera/file-formats';
+import { type FileEntry, formatEntry, parseEntry } from '@tessera/file-formats/entry-lines';
 import { encodeValue, Layout } from '@tessera/kv-format';
-import { json, print, terminal } from '../../common/terminal.ts';
+import { json, print, printWarning, terminal } from '../../common/terminal.ts';
 import { type DatabaseOptions, withDatabase } from '../database.ts';
-import { type FileEntry, formatEntry, parseEntry } from '../formats/entry-lines.ts';
-import { JsonParser } from '../formats/json-records.ts';
-import { Warnings } from '../formats/records.ts';
-import { TextFile } from '../formats/text-file.ts';
 import { progressBar } from '../progress.ts';
 import { checkOptions, type SourceOptions, sizeOf } from './import-source.ts';
 
@@ -72,7 +70,7 @@ async function* readBatches(
   options: SourceOptions,
 ): AsyncGenerator<EncodedEntry[]> {
   const { encoding, maxRecordSize, skipLines = [] } = options;
-  const warnings = new Warnings(options.strict === true);
+  const warnings = new Warnings(options.strict === true, printWarning);
   const isSkipped = (line: number): boolean => skipLines.some(([first, last]) => first <= line && line <= last);
   const batch: EncodedEntry[] = [];
   let bytes = 0;

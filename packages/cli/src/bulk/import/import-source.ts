@@ -3,15 +3,24 @@ import { statSync } from 'node:fs';
 import { basename } from 'node:path';
 import type { Pair } from '@tessera/backup';
 import { fromHex } from '@tessera/base';
+import {
+  csvRecords,
+  FORMATS,
+  type Format,
+  fieldName,
+  formatOfName,
+  HexParser,
+  JsonParser,
+  looksLikeHexPairs,
+  type SourceRecord,
+  shown,
+  shownNames,
+  Template,
+  TextFile,
+  Warnings,
+} from '@tessera/file-formats';
 import { UsageError } from '../../common/failure.ts';
-import { terminal } from '../../common/terminal.ts';
-import { csvRecords } from '../formats/csv-records.ts';
-import { FORMATS, type Format, formatOfName } from '../formats/formats.ts';
-import { HexParser, looksLikeHexPairs } from '../formats/hex-records.ts';
-import { JsonParser } from '../formats/json-records.ts';
-import { type SourceRecord, shown, shownNames, Warnings } from '../formats/records.ts';
-import { fieldName, Template } from '../formats/template.ts';
-import { TextFile } from '../formats/text-file.ts';
+import { printWarning, terminal } from '../../common/terminal.ts';
 import { DuplicateKeys } from './duplicate-keys.ts';
 
 const MIB = 2 ** 20;
@@ -53,7 +62,7 @@ export class ImportSource {
     this.#options = options;
     this.#key = options.key === undefined ? KEY : new Template(options.key);
     this.#value = options.value === undefined ? undefined : new Template(options.value);
-    this.warnings = new Warnings(options.strict === true);
+    this.warnings = new Warnings(options.strict === true, printWarning);
     this.#sizeBytes = paths.reduce((sum, path) => sum + (path === '-' ? 0 : sizeOf(path)), 0);
     checkOptions(paths, options);
   }

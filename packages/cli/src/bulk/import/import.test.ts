@@ -6,9 +6,8 @@ import { Readable } from 'node:stream';
 import { after, test } from 'node:test';
 import { gzipSync, zstdCompressSync } from 'node:zlib';
 import { fromUtf8, utf8 } from '@tessera/base';
+import { JsonParser, TextFile } from '@tessera/file-formats';
 import { terminal } from '../../common/terminal.ts';
-import { JsonParser } from '../formats/json-records.ts';
-import { TextFile } from '../formats/text-file.ts';
 import { DuplicateKeys } from './duplicate-keys.ts';
 import { ImportSource, type SourceOptions } from './import-source.ts';
 

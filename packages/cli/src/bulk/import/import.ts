@@ -5,6 +5,19 @@
 import { formatSize, parseSize, plural } from '@tessera/base';
 import type { Client } from '@tessera/client';
 import { inKeyspace, keyLayoutOf } from '@tessera/client/extension';
+import {
+  DASH_MEANINGS,
+  DATE_ORDERS,
+  DECIMAL_SEPARATORS,
+  FORMATS,
+  LINE_ENDINGS,
+  Locale,
+  type NotationOptions,
+  notationFlagIn,
+  QUOTINGS,
+  RECORD_LENGTH_MAX,
+  TRAILING_MINUS_MEANINGS,
+} from '@tessera/file-formats';
 import { Command, Option } from 'commander';
 import { type AppFlags, appOption, entryNamespaceOf, namespaceOption, tableNameOf } from '../../common/app-options.ts';
 import { isV1KeyInV2, needsKeyspace } from '../../common/connect-detecting.ts';
@@ -12,11 +25,6 @@ import { UsageError } from '../../common/failure.ts';
 import { parsePositive } from '../../common/options.ts';
 import { json, print, terminal } from '../../common/terminal.ts';
 import { type DatabaseOptions, withDatabase, withDatabaseOptions } from '../database.ts';
-import { FORMATS, LINE_ENDINGS, QUOTINGS } from '../formats/formats.ts';
-import { RECORD_LENGTH_MAX } from '../formats/text-file.ts';
-import { DASH_MEANINGS, DATE_ORDERS, DECIMAL_SEPARATORS, TRAILING_MINUS_MEANINGS } from '../notation/choices.ts';
-import { type NotationOptions, notationFlagIn } from '../notation/file-notation.ts';
-import { Locale } from '../notation/locale.ts';
 import { progressBar } from '../progress.ts';
 import { ImportSource, type SourceOptions } from './import-source.ts';
 import { PairSorter } from './pair-sorter.ts';

@@ -7,11 +7,10 @@ import { Readable } from 'node:stream';
 import { after, test } from 'node:test';
 import type { Pair } from '@tessera/backup';
 import { toHex, utf8 } from '@tessera/base';
+import { createEncoder, formatOfName } from '@tessera/file-formats';
 import fc from 'fast-check';
 import { terminal } from '../../common/terminal.ts';
-import { createEncoder } from '../export/export-encoder.ts';
 import { OutputFile } from '../export/output-file.ts';
-import { formatOfName } from '../formats/formats.ts';
 import { ImportSource } from './import-source.ts';
 
 const RUNS = process.env['ROUND_TRIP_RUNS'];

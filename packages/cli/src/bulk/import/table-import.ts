@@ -1,4 +1,5 @@
 /** `tessera import --table` upserts the records of data files as rows, in transactions that maintain the indexes. */
+
 import { createReadStream, existsSync, readFileSync, statSync } from 'node:fs';
 import { basename } from 'node:path';
 import { addAbortSignal } from 'node:stream';
@@ -12,18 +13,30 @@ import {
   TxnTooLargeError,
 } from '@tessera/client';
 import { createWithDefaults, rowCheckOf } from '@tessera/client/extension';
+import {
+  type CsvLayout,
+  csvRecords,
+  FileNotation,
+  fieldText,
+  formatOfName,
+  isJsonObject,
+  isSameName,
+  JsonParser,
+  type NotationOptions,
+  notationFlagIn,
+  parseKeepingNumbers,
+  type SourceRecord,
+  shown,
+  shownNames,
+  TextFile,
+  tidy,
+  Warnings,
+} from '@tessera/file-formats';
+import { baseType, jsonRow, jsonValue, parseValue } from '@tessera/file-formats/table-values';
+import { existingTable, tablesNear } from '../../common/existing-table.ts';
 import { UsageError } from '../../common/failure.ts';
-import { json, print, terminal } from '../../common/terminal.ts';
+import { json, print, printWarning, terminal } from '../../common/terminal.ts';
 import { type DatabaseOptions, withDatabase } from '../database.ts';
-import { type CsvLayout, csvRecords } from '../formats/csv-records.ts';
-import { fieldText, isJsonObject, parseKeepingNumbers } from '../formats/exact-json.ts';
-import { formatOfName } from '../formats/formats.ts';
-import { JsonParser } from '../formats/json-records.ts';
-import { type SourceRecord, shown, shownNames, Warnings } from '../formats/records.ts';
-import { baseType, existingTable, jsonRow, jsonValue, parseValue, tablesNear } from '../formats/table-values.ts';
-import { isSameName, tidy } from '../formats/template.ts';
-import { TextFile } from '../formats/text-file.ts';
-import { FileNotation, type NotationOptions, notationFlagIn } from '../notation/file-notation.ts';
 import { progressBar } from '../progress.ts';
 import { DuplicateKeys } from './duplicate-keys.ts';
 import { checkOptions, type SourceOptions, sizeOf } from './import-source.ts';
@@ -189,7 +202,7 @@ class RowSource {
 
   constructor(definition: AnyDefinition, paths: readonly string[], options: TableImportOptions) {
     const { columns, primaryKey, generated = {}, defaults = {} } = definition;
-    this.warnings = new Warnings(options.strict === true);
+    this.warnings = new Warnings(options.strict === true, printWarning);
     this.#definition = definition;
     this.#paths = paths;
     this.#options = options;
@@ -206,7 +219,7 @@ class RowSource {
 
   /** Reads the CSV files once to decide how their values are written. Throws one UsageError with all problems. */
   async survey(signal: AbortSignal | undefined): Promise<void> {
-    const warnings = new Warnings(this.#options.strict === true, true);
+    const warnings = new Warnings(this.#options.strict === true, () => {});
     const problems: string[] = [];
     for (const [index, path] of this.#paths.entries()) {
       if (isJsonFile(path, this.#options)) continue;

@@ -3,10 +3,8 @@
  * ISO 8601, and in JSON a bigint is a string, because many parsers would round it.
  */
 // biome-ignore-all lint/style/noRestrictedGlobals: a Date is a column value here, not the clock
-import { fromHex, isDate, parseUserJson, toHex } from '@tessera/base';
-import type { AnyTable, Client, Columns, TableInfo } from '@tessera/client';
-import { tablesIn } from '@tessera/client/extension';
-import { UsageError } from '../../common/failure.ts';
+import { fromHex, isDate, parseUserJson, toHex, UsageError } from '@tessera/base';
+import type { Columns } from '@tessera/tables';
 import { fieldText, isJsonObject, parseKeepingNumbers } from './exact-json.ts';
 import { shown, shownNames } from './records.ts';
 
@@ -62,21 +60,6 @@ const PARSERS: Readonly<Record<string, Parser>> = {
 /** The type without its parameters, collation and `?`. */
 export function baseType(type: string): string {
   return /^[a-z]*/.exec(type)?.[0] ?? type;
-}
-
-/** Lists the tables in the namespace of the table `name`, whose user may list no others. */
-export async function tablesNear(client: Client, name: string): Promise<TableInfo[]> {
-  const prefix = name.slice(0, name.indexOf('/') + 1);
-  return (await tablesIn(client, prefix)).map((table) => ({ ...table, name: prefix + table.name }));
-}
-
-/** Rejects with a UsageError that lists the tables if there is none with this name. */
-export async function existingTable(client: Client, name: string): Promise<AnyTable> {
-  const names = (await tablesNear(client, name)).map((table) => table.name);
-  if (names.includes(name)) return await client.table(name);
-  throw new UsageError(
-    `table "${name}" does not exist; the tables are: ${names.join(', ') || 'none'}. Create it first, or pass --definition to import`,
-  );
 }
 
 export function jsonRow(row: PlainRow, columns: Columns): PlainRow {

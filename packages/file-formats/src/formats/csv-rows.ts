@@ -5,7 +5,7 @@
  * Unlike a general CSV library, this parser reports which cells were quoted. Only that distinguishes padding from data.
  * It also reads the text formats of databases, which protect special characters in other ways (`Quoting`).
  */
-import { UsageError } from '../../common/failure.ts';
+import { UsageError } from '@tessera/base';
 import { hasEscapes, type LineEnding, type Quoting } from './formats.ts';
 import { lineBreaksIn, type Parser } from './text-file.ts';
 

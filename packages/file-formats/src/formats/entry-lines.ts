@@ -4,9 +4,8 @@
  *
  *   {"key":["sessions",7],"value":{"credit":{"$bigint":"5"}},"expiresAt":"2030-01-31T12:00:00.000Z"}
  */
-import { describeError, parseUserJson } from '@tessera/base';
+import { describeError, parseUserJson, UsageError } from '@tessera/base';
 import { fromReadableJson, isTime, type KeyPart, toReadableJson } from '@tessera/kv-format';
-import { UsageError } from '../../common/failure.ts';
 import { shown } from './records.ts';
 
 export interface FileEntry {

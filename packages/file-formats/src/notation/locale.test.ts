@@ -2,8 +2,7 @@
 // biome-ignore-all lint/style/noRestrictedGlobals: a Date is a column value here, not the clock
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { Prng } from '@tessera/base';
-import { UsageError } from '../../common/failure.ts';
+import { Prng, UsageError } from '@tessera/base';
 import { parseValue } from '../formats/table-values.ts';
 import { TextFile } from '../formats/text-file.ts';
 import { FileNotation, type NotationOptions } from './file-notation.ts';

@@ -1,6 +1,6 @@
 /** How one locale writes numbers and dates, according to the CLDR data in `Intl`. It implements `--locale`. */
 // biome-ignore-all lint/style/noRestrictedGlobals: a Date is a column value here, not the clock
-import { UsageError } from '../../common/failure.ts';
+import { UsageError } from '@tessera/base';
 import type { DateOrder, DateParts, DecimalSeparator } from './choices.ts';
 
 const STYLES: readonly Intl.DateTimeFormatOptions[] = [

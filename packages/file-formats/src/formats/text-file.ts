@@ -1,8 +1,7 @@
 /** Reads a text file as a stream: plain or compressed, in the encoding that the file or the user specifies. */
 import { createReadStream } from 'node:fs';
 import { basename } from 'node:path';
-import { formatSize } from '@tessera/base';
-import { UsageError } from '../../common/failure.ts';
+import { formatSize, UsageError } from '@tessera/base';
 import { ByteReader, decompressed } from './decompress.ts';
 
 const ENCODING_SAMPLE_BYTES = 4096;

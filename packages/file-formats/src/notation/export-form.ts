@@ -2,8 +2,9 @@
  * Recognizes a CSV file that `tessera export --table` could have written, byte for byte. Before `SINCE.unambiguousExports`,
  * an export did not quote the text `NULL`, which therefore had two readings.
  */
-import { quoted } from '../export/export-encoder.ts';
+
 import type { CsvLayout } from '../formats/csv-records.ts';
+import { quoted } from '../formats/export-encoder.ts';
 import { baseType, NULL_TEXT } from '../formats/table-values.ts';
 
 const INTEGER = /^-?\d+$/;

@@ -2,11 +2,10 @@
  * Encodes key-value pairs in the formats of `tessera export`. Without `--columns`, `tessera import` restores every
  * byte.
  */
-import { TesseraError, toHex } from '@tessera/base';
-import { UsageError } from '../../common/failure.ts';
-import { fieldText, isJsonObject, parseKeepingNumbers } from '../formats/exact-json.ts';
-import { escapeFormula, type Format } from '../formats/formats.ts';
-import { shown, shownNames } from '../formats/records.ts';
+import { TesseraError, toHex, UsageError } from '@tessera/base';
+import { fieldText, isJsonObject, parseKeepingNumbers } from './exact-json.ts';
+import { escapeFormula, type Format } from './formats.ts';
+import { shown, shownNames } from './records.ts';
 
 /** The number of field names that are remembered for the message about an unknown column. */
 const FIELD_NAMES_MAX = 21;

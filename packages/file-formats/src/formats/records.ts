@@ -1,8 +1,6 @@
 /** What the parsers of all import formats produce, and how they report doubtful input. */
 
-import { plural } from '@tessera/base';
-import { UsageError } from '../../common/failure.ts';
-import { terminal, visible } from '../../common/terminal.ts';
+import { plural, UsageError, visible } from '@tessera/base';
 
 /** One CSV row, JSON object or line of a `.pairs` file. */
 export interface SourceRecord {
@@ -24,23 +22,22 @@ const VALUE_LENGTH_SHOWN = 60;
 export class Warnings {
   count = 0;
   readonly #isStrict: boolean;
-  readonly #isSilent: boolean;
+  readonly #print: (warning: string) => void;
 
-  /** With `isStrict`, the first warning is thrown as an error. With `isSilent`, warnings are not printed. */
-  constructor(isStrict: boolean, isSilent = false) {
-    this.#isSilent = isSilent;
+  /** With `isStrict`, the first warning is thrown as an error. */
+  constructor(isStrict: boolean, print: (warning: string) => void) {
+    this.#print = print;
     this.#isStrict = isStrict;
   }
 
   add(message: string): void {
     if (this.#isStrict) throw new UsageError(message);
-    if (++this.count <= WARNINGS_SHOWN && !this.#isSilent) terminal.err(`warning: ${message}\n`);
+    if (++this.count <= WARNINGS_SHOWN) this.#print(message);
   }
 
   /** Reports how many warnings were not printed. */
   finish(): void {
-    if (this.count > WARNINGS_SHOWN)
-      terminal.err(`warning: ${plural(this.count - WARNINGS_SHOWN, 'more warning')} not shown\n`);
+    if (this.count > WARNINGS_SHOWN) this.#print(`${plural(this.count - WARNINGS_SHOWN, 'more warning')} not shown`);
   }
 }
 

@@ -1,7 +1,8 @@
 /** Streaming decompression of gzip and Zstandard input. The format is detected from the content, not the file name. */
+
 import { Readable, type Transform } from 'node:stream';
 import { createGunzip, createZstdDecompress } from 'node:zlib';
-import { UsageError } from '../../common/failure.ts';
+import { UsageError } from '@tessera/base';
 
 const ZSTD_MAGIC = 0xfd2fb528;
 /** The low four bits of a skippable frame's magic number are free. */

@@ -3,8 +3,7 @@
  * determines the separator and whether cells are padded with spaces. Titles above it and blank rows are skipped.
  */
 
-import { plural } from '@tessera/base';
-import { UsageError } from '../../common/failure.ts';
+import { plural, UsageError } from '@tessera/base';
 import { type CsvRow, CsvRowParser } from './csv-rows.ts';
 import { type LineEnding, type Quoting, unescapeFormula } from './formats.ts';
 import { type SourceRecord, shown, shownNames, type Warnings } from './records.ts';

@@ -1,5 +1,5 @@
 /** A template for keys or values: text with column names in braces, such as `user/{id}`. `{{` is a literal brace. */
-import { UsageError } from '../../common/failure.ts';
+import { UsageError } from '@tessera/base';
 import type { SourceRecord } from './records.ts';
 
 export class Template {
