@@ -7,7 +7,6 @@ import { tablePrefix } from '@tessera/codec';
 import { sleep } from '@tessera/env';
 import { coreOf } from '../../../../tests/support/client/internals.ts';
 import type { Client } from '../../../../tests/support/client/test-cluster.ts';
-import {} from '../../../../tests/support/client/test-cluster.ts';
 import { changeTable } from '../catalog/catalog.ts';
 import { DuplicateRowError, MigrationError, TableChangedError } from '../definition/table-errors.ts';
 import { NO_WRITER, writerKey } from '../definition/table-keys.ts';

@@ -2,7 +2,6 @@
 import assert from 'node:assert/strict';
 import { coreOf } from '../../../../tests/support/client/internals.ts';
 import type { Client } from '../../../../tests/support/client/test-cluster.ts';
-import {} from '../../../../tests/support/client/test-cluster.ts';
 import { DuplicateRowError } from '../definition/table-errors.ts';
 import { tableTest } from '../testing/table-test.ts';
 import type { Migration, Migrator } from './migration-types.ts';
