@@ -3,7 +3,9 @@
  * read at or after the safe point must see all acknowledged writes. Superseded versions before it must disappear, and
  * the newest version must never disappear.
  */
-import { type Prng, utf8 } from '@tessera/base';
+
+import { fromUtf8, type Prng, utf8 } from '@tessera/base';
+import { CLIENT_HOLD_TTL_SECONDS } from '@tessera/codec';
 import { sleep } from '@tessera/env';
 import { CheckFailure } from '../checks/check-failure.ts';
 import { findMvccFlaw } from './mvcc-check.ts';
@@ -23,8 +25,8 @@ const HOLDS_MAX = 3;
 const HOLD_SECONDS = 1000n;
 /** Stores ask PD for the safe point every 10 s. */
 const LEARNED_MS = 11_000;
-/** A client renews its hold of ten minutes every 20 s. */
-const ABANDONED_TTL_SECONDS = 555n;
+/** A client renews its hold every 20 s. */
+const ABANDONED_AFTER_SECONDS = 45n;
 const AGAIN_SECONDS = 25;
 const VALUE_BYTES = [10, 300, 2000] as const;
 
@@ -40,6 +42,7 @@ export class Collector extends TxnLoad {
   protected override readonly allowances: { readonly valuesWithoutRecord: boolean };
   readonly #walks: boolean;
   readonly #holds: Hold[] = [];
+  readonly #longestTtls = new Map<string, bigint>();
   #values = 0;
   #names = 0;
   /** The highest safe point that may have been published. */
@@ -167,7 +170,12 @@ export class Collector extends TxnLoad {
     // The hold of a killed client would outlast the run. One that is still being renewed is a leak, and stays.
     await this.fleet.as(AUDITOR, async ({ client: { pd } }) => {
       const { serviceId, ttlSeconds } = await pd.updateServiceGcSafePoint(utf8('auditor'), 0n, 0n).catch(refused);
-      if (ttlSeconds < ABANDONED_TTL_SECONDS) await pd.updateServiceGcSafePoint(serviceId, 0n, 0n).catch(refused);
+      // The hold has a longer TTL if it was set under a PD leader whose clock was ahead.
+      const id = fromUtf8(serviceId);
+      const longest = this.#longestTtls.get(id) ?? CLIENT_HOLD_TTL_SECONDS;
+      if (ttlSeconds > longest) this.#longestTtls.set(id, ttlSeconds);
+      if (ttlSeconds < longest - ABANDONED_AFTER_SECONDS)
+        await pd.updateServiceGcSafePoint(serviceId, 0n, 0n).catch(refused);
     });
     throw new TxnAborted('another transaction blocks the safe point');
   }
