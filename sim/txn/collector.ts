@@ -4,7 +4,7 @@
  * the newest version must never disappear.
  */
 
-import { fromUtf8, type Prng, utf8 } from '@tessera/base';
+import { type Prng, utf8 } from '@tessera/base';
 import { CLIENT_HOLD_TTL_SECONDS } from '@tessera/codec';
 import { sleep } from '@tessera/env';
 import { CheckFailure } from '../checks/check-failure.ts';
@@ -169,13 +169,13 @@ export class Collector extends TxnLoad {
     if (this.#collected >= ts) return;
     // The hold of a killed client would outlast the run. One that is still being renewed is a leak, and stays.
     await this.fleet.as(AUDITOR, async ({ client: { pd } }) => {
-      const { serviceId, ttlSeconds } = await pd.updateServiceGcSafePoint(utf8('auditor'), 0n, 0n).catch(refused);
-      // The hold has a longer TTL if it was set under a PD leader whose clock was ahead.
-      const id = fromUtf8(serviceId);
-      const longest = this.#longestTtls.get(id) ?? CLIENT_HOLD_TTL_SECONDS;
-      if (ttlSeconds > longest) this.#longestTtls.set(id, ttlSeconds);
-      if (ttlSeconds < longest - ABANDONED_AFTER_SECONDS)
-        await pd.updateServiceGcSafePoint(serviceId, 0n, 0n).catch(refused);
+      for (const { barrierId, ttlSeconds } of (await pd.getGcState().catch(refused)).gcBarriers) {
+        // A hold has a longer TTL if it was set under a PD leader whose clock was ahead.
+        const longest = this.#longestTtls.get(barrierId) ?? CLIENT_HOLD_TTL_SECONDS;
+        if (ttlSeconds > longest) this.#longestTtls.set(barrierId, ttlSeconds);
+        if (ttlSeconds < longest - ABANDONED_AFTER_SECONDS)
+          await pd.updateServiceGcSafePoint(utf8(barrierId), 0n, 0n).catch(refused);
+      }
     });
     throw new TxnAborted('another transaction blocks the safe point');
   }
