@@ -11,9 +11,19 @@ import { emitShape } from './emit-shape.ts';
 import { emitWrite } from './emit-write.ts';
 import { moduleAlias, planField, typeReference } from './fields.ts';
 
-export function emitFile(file: string, namespace: protobuf.Namespace, pkg: string, imports: readonly string[]): string {
+type Used = ReadonlySet<protobuf.ReflectionObject>;
+
+/** Returns undefined if nothing in the file is used. */
+export function emitFile(
+  file: string,
+  namespace: protobuf.Namespace,
+  pkg: string,
+  imports: readonly string[],
+  used: Used,
+): string | undefined {
   const body: string[] = [];
-  emitScope(namespace, pkg, body);
+  emitScope(namespace, pkg, used, body);
+  if (body.length === 0) return undefined;
   emitMergeTables(pkg, body);
   const text = body.join('\n');
   const uses = (name: string): boolean => new RegExp(`\\b${name}\\b`).test(text);
@@ -38,16 +48,17 @@ export function emitFile(file: string, namespace: protobuf.Namespace, pkg: strin
   return `${head.join('\n')}\n\n${text.trim()}\n`;
 }
 
-function emitScope(scope: protobuf.NamespaceBase, pkg: string, out: string[]): void {
+function emitScope(scope: protobuf.NamespaceBase, pkg: string, used: Used, out: string[]): void {
   for (const item of scope.nestedArray) {
-    if (item instanceof protobuf.Enum) emitEnum(item, pkg, out);
+    if (item instanceof protobuf.Enum && used.has(item)) emitEnum(item, pkg, out);
     else if (item instanceof protobuf.Type) {
-      emitMessage(item, pkg, out);
-      emitScope(item, pkg, out);
+      if (used.has(item)) emitMessage(item, pkg, out);
+      emitScope(item, pkg, used, out);
     }
   }
   // Services come last, because their method tables refer to the message classes.
-  for (const item of scope.nestedArray) if (item instanceof protobuf.Service) emitService(item, pkg, out);
+  for (const item of scope.nestedArray)
+    if (item instanceof protobuf.Service && used.has(item)) emitService(item, pkg, used, out);
 }
 
 function emitEnum(item: protobuf.Enum, pkg: string, out: string[]): void {
@@ -57,9 +68,9 @@ function emitEnum(item: protobuf.Enum, pkg: string, out: string[]): void {
   out.push('} as const;', '/** Unknown values are kept. */', `export type ${name} = number;`, '');
 }
 
-function emitService(service: protobuf.Service, pkg: string, out: string[]): void {
+function emitService(service: protobuf.Service, pkg: string, used: Used, out: string[]): void {
   out.push(`export const ${service.name} = {`);
-  for (const method of service.methodsArray) {
+  for (const method of service.methodsArray.filter((one) => used.has(one))) {
     if (method.resolvedRequestType === null || method.resolvedResponseType === null) throw new Error(method.fullName);
     out.push(
       `  ${method.name}: {`,

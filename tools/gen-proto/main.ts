@@ -10,6 +10,7 @@ import { mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'nod
 import { join } from 'node:path';
 import protobuf from 'protobufjs';
 import { emitFile } from './emit.ts';
+import { selectUsed } from './used.ts';
 
 const ROOT = join(import.meta.dirname, '../..');
 const SOURCE = join(ROOT, 'proto');
@@ -29,9 +30,22 @@ export function loadProtos(): { root: protobuf.Root; files: Map<string, { packag
   return { root, files };
 }
 
-/** File name to text, for every .proto file. */
-export function generate(): Map<string, string> {
+/** Loads the protocol as it is generated, and selects what is used. */
+export function loadUsedProtos(): ReturnType<typeof loadProtos> & { used: Set<protobuf.ReflectionObject> } {
   const { root, files } = loadProtos();
+  return {
+    root,
+    files,
+    used: selectUsed(
+      root,
+      [...files.values()].map((file) => file.package),
+    ),
+  };
+}
+
+/** File name to text, for every .proto file of which something is used. */
+export function generate(): Map<string, string> {
+  const { root, files, used } = loadUsedProtos();
   const out = new Map<string, string>();
   for (const [name, file] of files) {
     const namespace = root.lookup(file.package);
@@ -41,7 +55,8 @@ export function generate(): Map<string, string> {
       if (imported === undefined) throw new Error(`${name}: imports ${path}, which is not in proto/`);
       return imported.package;
     });
-    out.set(`${file.package}.ts`, emitFile(name, namespace, file.package, imports));
+    const text = emitFile(name, namespace, file.package, imports, used);
+    if (text !== undefined) out.set(`${file.package}.ts`, text);
   }
   return out;
 }
@@ -51,7 +66,9 @@ function main(): void {
   if (process.argv.includes('--check')) {
     const stale = [...wanted].filter(([name, text]) => read(name) !== text).map(([name]) => name);
     if (stale.length > 0) {
-      console.error(`generated code differs from proto/: ${stale.join(', ')}; run npm run gen`);
+      console.error(
+        `generated code differs from proto/ or from what the sources use: ${stale.join(', ')}; run npm run gen`,
+      );
       process.exitCode = 1;
     }
     return;

@@ -1,7 +1,6 @@
 /** The operations on PD's meta storage that all kinds of history records share. */
 import { assert, fromLatin1, latin1, prefixEnd } from '@tessera/base';
 import type { PdCallOptions, PdClient } from '@tessera/pd-client';
-import { Compare_CompareTarget, KV } from '@tessera/proto/etcdserverpb';
 import { MetaStorage } from '@tessera/proto/meta_storagepb';
 
 type Pd = Pick<PdClient, 'call' | 'callWithoutHeader'>;
@@ -52,6 +51,8 @@ export class MetaKeys {
 
   /** Writes all pairs atomically, unless `guard` has changed since `revision`. Returns whether it did. */
   async putIfUnchanged(guard: string, revision: number, pairs: readonly StoredPair[]): Promise<boolean> {
+    // Clients only read the records, so they do not load etcd's messages.
+    const { Compare_CompareTarget, KV } = await import('@tessera/proto/etcdserverpb');
     const targetUnion = { kind: 'modRevision', value: revision } as const;
     const compare = [{ key: fromLatin1(guard), target: Compare_CompareTarget.MOD, targetUnion }];
     const success = pairs.map(

@@ -9,7 +9,7 @@ import { readdirSync } from 'node:fs';
 import { basename } from 'node:path';
 import protobuf from 'protobufjs';
 import { type FieldPlan, planField } from '../fields.ts';
-import { loadProtos, TARGET } from '../main.ts';
+import { loadUsedProtos, TARGET } from '../main.ts';
 import { type U64Policy, u64Policy } from '../u64-policy.ts';
 
 export interface GeneratedClass {
@@ -44,10 +44,11 @@ export async function loadPairs(): Promise<Pair[]> {
       if (typeof value === 'function') classes.set((value as unknown as GeneratedClass).typeName, value as never);
     }
   }
+  const { root, used } = loadUsedProtos();
   const pairs: Pair[] = [];
   const walk = (scope: protobuf.NamespaceBase): void => {
     for (const item of scope.nestedArray) {
-      if (item instanceof protobuf.Type) {
+      if (item instanceof protobuf.Type && used.has(item)) {
         const name = item.fullName.slice(1);
         const generated = classes.get(name);
         if (generated === undefined) throw new Error(`no class for ${name}`);
@@ -56,7 +57,7 @@ export async function loadPairs(): Promise<Pair[]> {
       if (item instanceof protobuf.Namespace) walk(item);
     }
   };
-  walk(loadProtos().root);
+  walk(root);
   return pairs;
 }
 

@@ -5,7 +5,6 @@ import type { Service } from '../runtime/types.ts';
 import * as errorpb from './errorpb.ts';
 import * as kvrpcpb from './kvrpcpb.ts';
 import * as metapb from './metapb.ts';
-import * as raft_cmdpb from './raft_cmdpb.ts';
 
 export const ScanPriority = {
   SCAN_PRIORITY_UNKNOWN: 0,
@@ -660,14 +659,14 @@ export class Event_Entries {
 }
 
 export interface Event_AdminInit {
-  readonly adminRequest?: raft_cmdpb.AdminRequestInit | undefined;
-  readonly adminResponse?: raft_cmdpb.AdminResponseInit | undefined;
+  readonly adminRequest?: Uint8Array | undefined;
+  readonly adminResponse?: Uint8Array | undefined;
 }
 
 export class Event_Admin {
   static readonly typeName = 'cdcpb.Event.Admin';
-  declare adminRequest: raft_cmdpb.AdminRequest | undefined;
-  declare adminResponse: raft_cmdpb.AdminResponse | undefined;
+  declare adminRequest: Uint8Array | undefined;
+  declare adminResponse: Uint8Array | undefined;
 
   constructor() {
     this.adminRequest = undefined;
@@ -678,8 +677,8 @@ export class Event_Admin {
     while (r.position < r.limit) {
       const tag = r.tag();
       switch (tag >>> 3) {
-        case 1: { if (tag !== 10) break; const outer = r.enter(); m.adminRequest = raft_cmdpb.AdminRequest.merge(m.adminRequest ?? new raft_cmdpb.AdminRequest(), r); r.leave(outer); continue; }
-        case 2: { if (tag !== 18) break; const outer = r.enter(); m.adminResponse = raft_cmdpb.AdminResponse.merge(m.adminResponse ?? new raft_cmdpb.AdminResponse(), r); r.leave(outer); continue; }
+        case 1: { if (tag !== 10) break; m.adminRequest = r.bytes(); continue; }
+        case 2: { if (tag !== 18) break; m.adminResponse = r.bytes(); continue; }
       }
       r.skip(tag);
     }
@@ -687,17 +686,11 @@ export class Event_Admin {
   }
 
   static write(m: Event_AdminInit, w: Writer): void {
-    { const v = m.adminRequest; if (v !== undefined) { w.tag(10); const at = w.begin(); raft_cmdpb.AdminRequest.write(v, w); w.end(at); } }
-    { const v = m.adminResponse; if (v !== undefined) { w.tag(18); const at = w.begin(); raft_cmdpb.AdminResponse.write(v, w); w.end(at); } }
+    { const v = m.adminRequest; if (v !== undefined) { w.tag(10); w.bytes(v); } }
+    { const v = m.adminResponse; if (v !== undefined) { w.tag(18); w.bytes(v); } }
   }
 
-  static shapeOf(n: number): FieldShape {
-    switch (n) {
-      case 1: return raft_cmdpb.AdminRequest;
-      case 2: return raft_cmdpb.AdminResponse;
-      default: return undefined;
-    }
-  }
+  static shapeOf(): FieldShape { return undefined; }
 
   static read(r: Reader): Event_Admin {
     return Event_Admin.merge(new Event_Admin(), r);

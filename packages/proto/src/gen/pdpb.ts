@@ -75,23 +75,6 @@ export const OperatorStatus = {
 /** Unknown values are kept. */
 export type OperatorStatus = number;
 
-export const QueryKind = {
-  Others: 0,
-  GC: 1,
-  Get: 2,
-  Scan: 3,
-  Coprocessor: 4,
-  Delete: 5,
-  DeleteRange: 6,
-  Put: 7,
-  Prewrite: 8,
-  AcquirePessimisticLock: 9,
-  Commit: 10,
-  Rollback: 11,
-} as const;
-/** Unknown values are kept. */
-export type QueryKind = number;
-
 export interface WatchGlobalConfigRequestInit {
   readonly configPath?: string | undefined;
   readonly revision?: number | undefined;
@@ -8150,123 +8133,6 @@ export class GetOperatorResponse {
   }
 }
 
-export interface SyncMaxTSRequestInit {
-  readonly header?: RequestHeaderInit | undefined;
-  readonly maxTs?: TimestampInit | undefined;
-  readonly skipCheck?: boolean | undefined;
-}
-
-export class SyncMaxTSRequest {
-  static readonly typeName = 'pdpb.SyncMaxTSRequest';
-  declare header: RequestHeader | undefined;
-  declare maxTs: Timestamp | undefined;
-  declare skipCheck: boolean;
-
-  constructor() {
-    this.header = undefined;
-    this.maxTs = undefined;
-    this.skipCheck = false;
-  }
-
-  static merge(m: SyncMaxTSRequest, r: Reader): SyncMaxTSRequest {
-    while (r.position < r.limit) {
-      const tag = r.tag();
-      switch (tag >>> 3) {
-        case 1: { if (tag !== 10) break; const outer = r.enter(); m.header = RequestHeader.merge(m.header ?? new RequestHeader(), r); r.leave(outer); continue; }
-        case 2: { if (tag !== 18) break; const outer = r.enter(); m.maxTs = Timestamp.merge(m.maxTs ?? new Timestamp(), r); r.leave(outer); continue; }
-        case 3: { if (tag !== 24) break; m.skipCheck = r.bool(); continue; }
-      }
-      r.skip(tag);
-    }
-    return m;
-  }
-
-  static write(m: SyncMaxTSRequestInit, w: Writer): void {
-    { const v = m.header; if (v !== undefined) { w.tag(10); const at = w.begin(); RequestHeader.write(v, w); w.end(at); } }
-    { const v = m.maxTs; if (v !== undefined) { w.tag(18); const at = w.begin(); Timestamp.write(v, w); w.end(at); } }
-    { const v = m.skipCheck; if (v !== undefined && v) { w.tag(24); w.bool(v); } }
-  }
-
-  static shapeOf(n: number): FieldShape {
-    switch (n) {
-      case 1: return RequestHeader;
-      case 2: return Timestamp;
-      default: return undefined;
-    }
-  }
-
-  static read(r: Reader): SyncMaxTSRequest {
-    return SyncMaxTSRequest.merge(new SyncMaxTSRequest(), r);
-  }
-
-  static decode(bytes: Uint8Array): SyncMaxTSRequest {
-    return SyncMaxTSRequest.merge(new SyncMaxTSRequest(), new Reader(bytes));
-  }
-
-  static encode(m: SyncMaxTSRequestInit): Uint8Array {
-    return encodeWith(SyncMaxTSRequest.write, m);
-  }
-}
-
-export interface SyncMaxTSResponseInit {
-  readonly header?: ResponseHeaderInit | undefined;
-  readonly maxLocalTs?: TimestampInit | undefined;
-  readonly syncedDcs?: readonly string[] | undefined;
-}
-
-export class SyncMaxTSResponse {
-  static readonly typeName = 'pdpb.SyncMaxTSResponse';
-  declare header: ResponseHeader | undefined;
-  declare maxLocalTs: Timestamp | undefined;
-  declare syncedDcs: readonly string[];
-
-  constructor() {
-    this.header = undefined;
-    this.maxLocalTs = undefined;
-    this.syncedDcs = EMPTY_LIST;
-  }
-
-  static merge(m: SyncMaxTSResponse, r: Reader): SyncMaxTSResponse {
-    while (r.position < r.limit) {
-      const tag = r.tag();
-      switch (tag >>> 3) {
-        case 1: { if (tag !== 10) break; const outer = r.enter(); m.header = ResponseHeader.merge(m.header ?? new ResponseHeader(), r); r.leave(outer); continue; }
-        case 2: { if (tag !== 18) break; const outer = r.enter(); m.maxLocalTs = Timestamp.merge(m.maxLocalTs ?? new Timestamp(), r); r.leave(outer); continue; }
-        case 3: { if (tag !== 26) break; if (m.syncedDcs === EMPTY_LIST) m.syncedDcs = []; (m.syncedDcs as string[]).push(r.string()); continue; }
-      }
-      r.skip(tag);
-    }
-    return m;
-  }
-
-  static write(m: SyncMaxTSResponseInit, w: Writer): void {
-    { const v = m.header; if (v !== undefined) { w.tag(10); const at = w.begin(); ResponseHeader.write(v, w); w.end(at); } }
-    { const v = m.maxLocalTs; if (v !== undefined) { w.tag(18); const at = w.begin(); Timestamp.write(v, w); w.end(at); } }
-    { const v = m.syncedDcs; if (v !== undefined) { for (let i = 0; i < v.length; i++) { w.tag(26); w.string(v[i] as string); } } }
-  }
-
-  static shapeOf(n: number): FieldShape {
-    switch (n) {
-      case 1: return ResponseHeader;
-      case 2: return Timestamp;
-      case 3: return 'list';
-      default: return undefined;
-    }
-  }
-
-  static read(r: Reader): SyncMaxTSResponse {
-    return SyncMaxTSResponse.merge(new SyncMaxTSResponse(), r);
-  }
-
-  static decode(bytes: Uint8Array): SyncMaxTSResponse {
-    return SyncMaxTSResponse.merge(new SyncMaxTSResponse(), new Reader(bytes));
-  }
-
-  static encode(m: SyncMaxTSResponseInit): Uint8Array {
-    return encodeWith(SyncMaxTSResponse.write, m);
-  }
-}
-
 export interface SplitRegionsRequestInit {
   readonly header?: RequestHeaderInit | undefined;
   readonly splitKeys?: readonly Uint8Array[] | undefined;
@@ -9583,13 +9449,6 @@ export const PD = {
     serverStreaming: false,
     request: GetOperatorRequest,
     response: GetOperatorResponse,
-  },
-  SyncMaxTS: {
-    path: '/pdpb.PD/SyncMaxTS',
-    clientStreaming: false,
-    serverStreaming: false,
-    request: SyncMaxTSRequest,
-    response: SyncMaxTSResponse,
   },
   SplitRegions: {
     path: '/pdpb.PD/SplitRegions',

@@ -2,7 +2,6 @@
 import { EMPTY_BYTES } from '@tessera/base';
 import { EMPTY_LIST, encodeWith, type FieldShape, Reader, type Writer } from '../runtime/index.ts';
 import * as eraftpb from './eraftpb.ts';
-import * as errorpb from './errorpb.ts';
 import * as import_sstpb from './import_sstpb.ts';
 import * as kvrpcpb from './kvrpcpb.ts';
 import * as metapb from './metapb.ts';
@@ -98,48 +97,6 @@ export class GetRequest {
   }
 }
 
-export interface GetResponseInit {
-  readonly value?: Uint8Array | undefined;
-}
-
-export class GetResponse {
-  static readonly typeName = 'raft_cmdpb.GetResponse';
-  declare value: Uint8Array;
-
-  constructor() {
-    this.value = EMPTY_BYTES;
-  }
-
-  static merge(m: GetResponse, r: Reader): GetResponse {
-    while (r.position < r.limit) {
-      const tag = r.tag();
-      switch (tag >>> 3) {
-        case 1: { if (tag !== 10) break; m.value = r.bytes(); continue; }
-      }
-      r.skip(tag);
-    }
-    return m;
-  }
-
-  static write(m: GetResponseInit, w: Writer): void {
-    { const v = m.value; if (v !== undefined && v.length > 0) { w.tag(10); w.bytes(v); } }
-  }
-
-  static shapeOf(): FieldShape { return undefined; }
-
-  static read(r: Reader): GetResponse {
-    return GetResponse.merge(new GetResponse(), r);
-  }
-
-  static decode(bytes: Uint8Array): GetResponse {
-    return GetResponse.merge(new GetResponse(), new Reader(bytes));
-  }
-
-  static encode(m: GetResponseInit): Uint8Array {
-    return encodeWith(GetResponse.write, m);
-  }
-}
-
 export interface PutRequestInit {
   readonly cf?: string | undefined;
   readonly key?: Uint8Array | undefined;
@@ -192,38 +149,6 @@ export class PutRequest {
   }
 }
 
-export interface PutResponseInit {
-}
-
-export class PutResponse {
-  static readonly typeName = 'raft_cmdpb.PutResponse';
-
-  static merge(m: PutResponse, r: Reader): PutResponse {
-    while (r.position < r.limit) {
-      const tag = r.tag();
-      r.skip(tag);
-    }
-    return m;
-  }
-
-  static write(_m: PutResponseInit, _w: Writer): void {
-  }
-
-  static shapeOf(): FieldShape { return undefined; }
-
-  static read(r: Reader): PutResponse {
-    return PutResponse.merge(new PutResponse(), r);
-  }
-
-  static decode(bytes: Uint8Array): PutResponse {
-    return PutResponse.merge(new PutResponse(), new Reader(bytes));
-  }
-
-  static encode(m: PutResponseInit): Uint8Array {
-    return encodeWith(PutResponse.write, m);
-  }
-}
-
 export interface DeleteRequestInit {
   readonly cf?: string | undefined;
   readonly key?: Uint8Array | undefined;
@@ -268,38 +193,6 @@ export class DeleteRequest {
 
   static encode(m: DeleteRequestInit): Uint8Array {
     return encodeWith(DeleteRequest.write, m);
-  }
-}
-
-export interface DeleteResponseInit {
-}
-
-export class DeleteResponse {
-  static readonly typeName = 'raft_cmdpb.DeleteResponse';
-
-  static merge(m: DeleteResponse, r: Reader): DeleteResponse {
-    while (r.position < r.limit) {
-      const tag = r.tag();
-      r.skip(tag);
-    }
-    return m;
-  }
-
-  static write(_m: DeleteResponseInit, _w: Writer): void {
-  }
-
-  static shapeOf(): FieldShape { return undefined; }
-
-  static read(r: Reader): DeleteResponse {
-    return DeleteResponse.merge(new DeleteResponse(), r);
-  }
-
-  static decode(bytes: Uint8Array): DeleteResponse {
-    return DeleteResponse.merge(new DeleteResponse(), new Reader(bytes));
-  }
-
-  static encode(m: DeleteResponseInit): Uint8Array {
-    return encodeWith(DeleteResponse.write, m);
   }
 }
 
@@ -360,38 +253,6 @@ export class DeleteRangeRequest {
   }
 }
 
-export interface DeleteRangeResponseInit {
-}
-
-export class DeleteRangeResponse {
-  static readonly typeName = 'raft_cmdpb.DeleteRangeResponse';
-
-  static merge(m: DeleteRangeResponse, r: Reader): DeleteRangeResponse {
-    while (r.position < r.limit) {
-      const tag = r.tag();
-      r.skip(tag);
-    }
-    return m;
-  }
-
-  static write(_m: DeleteRangeResponseInit, _w: Writer): void {
-  }
-
-  static shapeOf(): FieldShape { return undefined; }
-
-  static read(r: Reader): DeleteRangeResponse {
-    return DeleteRangeResponse.merge(new DeleteRangeResponse(), r);
-  }
-
-  static decode(bytes: Uint8Array): DeleteRangeResponse {
-    return DeleteRangeResponse.merge(new DeleteRangeResponse(), new Reader(bytes));
-  }
-
-  static encode(m: DeleteRangeResponseInit): Uint8Array {
-    return encodeWith(DeleteRangeResponse.write, m);
-  }
-}
-
 export interface SnapRequestInit {
 }
 
@@ -421,53 +282,6 @@ export class SnapRequest {
 
   static encode(m: SnapRequestInit): Uint8Array {
     return encodeWith(SnapRequest.write, m);
-  }
-}
-
-export interface SnapResponseInit {
-  readonly region?: metapb.RegionInit | undefined;
-}
-
-export class SnapResponse {
-  static readonly typeName = 'raft_cmdpb.SnapResponse';
-  declare region: metapb.Region | undefined;
-
-  constructor() {
-    this.region = undefined;
-  }
-
-  static merge(m: SnapResponse, r: Reader): SnapResponse {
-    while (r.position < r.limit) {
-      const tag = r.tag();
-      switch (tag >>> 3) {
-        case 1: { if (tag !== 10) break; const outer = r.enter(); m.region = metapb.Region.merge(m.region ?? new metapb.Region(), r); r.leave(outer); continue; }
-      }
-      r.skip(tag);
-    }
-    return m;
-  }
-
-  static write(m: SnapResponseInit, w: Writer): void {
-    { const v = m.region; if (v !== undefined) { w.tag(10); const at = w.begin(); metapb.Region.write(v, w); w.end(at); } }
-  }
-
-  static shapeOf(n: number): FieldShape {
-    switch (n) {
-      case 1: return metapb.Region;
-      default: return undefined;
-    }
-  }
-
-  static read(r: Reader): SnapResponse {
-    return SnapResponse.merge(new SnapResponse(), r);
-  }
-
-  static decode(bytes: Uint8Array): SnapResponse {
-    return SnapResponse.merge(new SnapResponse(), new Reader(bytes));
-  }
-
-  static encode(m: SnapResponseInit): Uint8Array {
-    return encodeWith(SnapResponse.write, m);
   }
 }
 
@@ -523,38 +337,6 @@ export class PrewriteRequest {
   }
 }
 
-export interface PrewriteResponseInit {
-}
-
-export class PrewriteResponse {
-  static readonly typeName = 'raft_cmdpb.PrewriteResponse';
-
-  static merge(m: PrewriteResponse, r: Reader): PrewriteResponse {
-    while (r.position < r.limit) {
-      const tag = r.tag();
-      r.skip(tag);
-    }
-    return m;
-  }
-
-  static write(_m: PrewriteResponseInit, _w: Writer): void {
-  }
-
-  static shapeOf(): FieldShape { return undefined; }
-
-  static read(r: Reader): PrewriteResponse {
-    return PrewriteResponse.merge(new PrewriteResponse(), r);
-  }
-
-  static decode(bytes: Uint8Array): PrewriteResponse {
-    return PrewriteResponse.merge(new PrewriteResponse(), new Reader(bytes));
-  }
-
-  static encode(m: PrewriteResponseInit): Uint8Array {
-    return encodeWith(PrewriteResponse.write, m);
-  }
-}
-
 export interface IngestSSTRequestInit {
   readonly sst?: import_sstpb.SSTMetaInit | undefined;
 }
@@ -599,38 +381,6 @@ export class IngestSSTRequest {
 
   static encode(m: IngestSSTRequestInit): Uint8Array {
     return encodeWith(IngestSSTRequest.write, m);
-  }
-}
-
-export interface IngestSSTResponseInit {
-}
-
-export class IngestSSTResponse {
-  static readonly typeName = 'raft_cmdpb.IngestSSTResponse';
-
-  static merge(m: IngestSSTResponse, r: Reader): IngestSSTResponse {
-    while (r.position < r.limit) {
-      const tag = r.tag();
-      r.skip(tag);
-    }
-    return m;
-  }
-
-  static write(_m: IngestSSTResponseInit, _w: Writer): void {
-  }
-
-  static shapeOf(): FieldShape { return undefined; }
-
-  static read(r: Reader): IngestSSTResponse {
-    return IngestSSTResponse.merge(new IngestSSTResponse(), r);
-  }
-
-  static decode(bytes: Uint8Array): IngestSSTResponse {
-    return IngestSSTResponse.merge(new IngestSSTResponse(), new Reader(bytes));
-  }
-
-  static encode(m: IngestSSTResponseInit): Uint8Array {
-    return encodeWith(IngestSSTResponse.write, m);
   }
 }
 
@@ -683,58 +433,6 @@ export class ReadIndexRequest {
 
   static encode(m: ReadIndexRequestInit): Uint8Array {
     return encodeWith(ReadIndexRequest.write, m);
-  }
-}
-
-export interface ReadIndexResponseInit {
-  readonly readIndex?: number | undefined;
-  readonly locked?: kvrpcpb.LockInfoInit | undefined;
-}
-
-export class ReadIndexResponse {
-  static readonly typeName = 'raft_cmdpb.ReadIndexResponse';
-  declare readIndex: number;
-  declare locked: kvrpcpb.LockInfo | undefined;
-
-  constructor() {
-    this.readIndex = 0;
-    this.locked = undefined;
-  }
-
-  static merge(m: ReadIndexResponse, r: Reader): ReadIndexResponse {
-    while (r.position < r.limit) {
-      const tag = r.tag();
-      switch (tag >>> 3) {
-        case 1: { if (tag !== 8) break; m.readIndex = r.uint64(); continue; }
-        case 2: { if (tag !== 18) break; const outer = r.enter(); m.locked = kvrpcpb.LockInfo.merge(m.locked ?? new kvrpcpb.LockInfo(), r); r.leave(outer); continue; }
-      }
-      r.skip(tag);
-    }
-    return m;
-  }
-
-  static write(m: ReadIndexResponseInit, w: Writer): void {
-    { const v = m.readIndex; if (v !== undefined && v !== 0) { w.tag(8); w.unsigned(v); } }
-    { const v = m.locked; if (v !== undefined) { w.tag(18); const at = w.begin(); kvrpcpb.LockInfo.write(v, w); w.end(at); } }
-  }
-
-  static shapeOf(n: number): FieldShape {
-    switch (n) {
-      case 2: return kvrpcpb.LockInfo;
-      default: return undefined;
-    }
-  }
-
-  static read(r: Reader): ReadIndexResponse {
-    return ReadIndexResponse.merge(new ReadIndexResponse(), r);
-  }
-
-  static decode(bytes: Uint8Array): ReadIndexResponse {
-    return ReadIndexResponse.merge(new ReadIndexResponse(), new Reader(bytes));
-  }
-
-  static encode(m: ReadIndexResponseInit): Uint8Array {
-    return encodeWith(ReadIndexResponse.write, m);
   }
 }
 
@@ -832,100 +530,6 @@ export class Request {
   }
 }
 
-export interface ResponseInit {
-  readonly cmdType?: CmdType | undefined;
-  readonly get?: GetResponseInit | undefined;
-  readonly put?: PutResponseInit | undefined;
-  readonly delete?: DeleteResponseInit | undefined;
-  readonly snap?: SnapResponseInit | undefined;
-  readonly prewrite?: PrewriteResponseInit | undefined;
-  readonly delteRange?: DeleteRangeResponseInit | undefined;
-  readonly ingestSst?: IngestSSTResponseInit | undefined;
-  readonly readIndex?: ReadIndexResponseInit | undefined;
-}
-
-export class Response {
-  static readonly typeName = 'raft_cmdpb.Response';
-  declare cmdType: CmdType;
-  declare get: GetResponse | undefined;
-  declare put: PutResponse | undefined;
-  declare delete: DeleteResponse | undefined;
-  declare snap: SnapResponse | undefined;
-  declare prewrite: PrewriteResponse | undefined;
-  declare delteRange: DeleteRangeResponse | undefined;
-  declare ingestSst: IngestSSTResponse | undefined;
-  declare readIndex: ReadIndexResponse | undefined;
-
-  constructor() {
-    this.cmdType = 0;
-    this.get = undefined;
-    this.put = undefined;
-    this.delete = undefined;
-    this.snap = undefined;
-    this.prewrite = undefined;
-    this.delteRange = undefined;
-    this.ingestSst = undefined;
-    this.readIndex = undefined;
-  }
-
-  static merge(m: Response, r: Reader): Response {
-    while (r.position < r.limit) {
-      const tag = r.tag();
-      switch (tag >>> 3) {
-        case 1: { if (tag !== 8) break; m.cmdType = r.int32(); continue; }
-        case 2: { if (tag !== 18) break; const outer = r.enter(); m.get = GetResponse.merge(m.get ?? new GetResponse(), r); r.leave(outer); continue; }
-        case 4: { if (tag !== 34) break; const outer = r.enter(); m.put = PutResponse.merge(m.put ?? new PutResponse(), r); r.leave(outer); continue; }
-        case 5: { if (tag !== 42) break; const outer = r.enter(); m.delete = DeleteResponse.merge(m.delete ?? new DeleteResponse(), r); r.leave(outer); continue; }
-        case 6: { if (tag !== 50) break; const outer = r.enter(); m.snap = SnapResponse.merge(m.snap ?? new SnapResponse(), r); r.leave(outer); continue; }
-        case 7: { if (tag !== 58) break; const outer = r.enter(); m.prewrite = PrewriteResponse.merge(m.prewrite ?? new PrewriteResponse(), r); r.leave(outer); continue; }
-        case 8: { if (tag !== 66) break; const outer = r.enter(); m.delteRange = DeleteRangeResponse.merge(m.delteRange ?? new DeleteRangeResponse(), r); r.leave(outer); continue; }
-        case 9: { if (tag !== 74) break; const outer = r.enter(); m.ingestSst = IngestSSTResponse.merge(m.ingestSst ?? new IngestSSTResponse(), r); r.leave(outer); continue; }
-        case 10: { if (tag !== 82) break; const outer = r.enter(); m.readIndex = ReadIndexResponse.merge(m.readIndex ?? new ReadIndexResponse(), r); r.leave(outer); continue; }
-      }
-      r.skip(tag);
-    }
-    return m;
-  }
-
-  static write(m: ResponseInit, w: Writer): void {
-    { const v = m.cmdType; if (v !== undefined && v !== 0) { w.tag(8); w.signed(v); } }
-    { const v = m.get; if (v !== undefined) { w.tag(18); const at = w.begin(); GetResponse.write(v, w); w.end(at); } }
-    { const v = m.put; if (v !== undefined) { w.tag(34); const at = w.begin(); PutResponse.write(v, w); w.end(at); } }
-    { const v = m.delete; if (v !== undefined) { w.tag(42); const at = w.begin(); DeleteResponse.write(v, w); w.end(at); } }
-    { const v = m.snap; if (v !== undefined) { w.tag(50); const at = w.begin(); SnapResponse.write(v, w); w.end(at); } }
-    { const v = m.prewrite; if (v !== undefined) { w.tag(58); const at = w.begin(); PrewriteResponse.write(v, w); w.end(at); } }
-    { const v = m.delteRange; if (v !== undefined) { w.tag(66); const at = w.begin(); DeleteRangeResponse.write(v, w); w.end(at); } }
-    { const v = m.ingestSst; if (v !== undefined) { w.tag(74); const at = w.begin(); IngestSSTResponse.write(v, w); w.end(at); } }
-    { const v = m.readIndex; if (v !== undefined) { w.tag(82); const at = w.begin(); ReadIndexResponse.write(v, w); w.end(at); } }
-  }
-
-  static shapeOf(n: number): FieldShape {
-    switch (n) {
-      case 2: return GetResponse;
-      case 4: return PutResponse;
-      case 5: return DeleteResponse;
-      case 6: return SnapResponse;
-      case 7: return PrewriteResponse;
-      case 8: return DeleteRangeResponse;
-      case 9: return IngestSSTResponse;
-      case 10: return ReadIndexResponse;
-      default: return undefined;
-    }
-  }
-
-  static read(r: Reader): Response {
-    return Response.merge(new Response(), r);
-  }
-
-  static decode(bytes: Uint8Array): Response {
-    return Response.merge(new Response(), new Reader(bytes));
-  }
-
-  static encode(m: ResponseInit): Uint8Array {
-    return encodeWith(Response.write, m);
-  }
-}
-
 export interface ChangePeerRequestInit {
   readonly changeType?: eraftpb.ConfChangeType | undefined;
   readonly peer?: metapb.PeerInit | undefined;
@@ -978,53 +582,6 @@ export class ChangePeerRequest {
   }
 }
 
-export interface ChangePeerResponseInit {
-  readonly region?: metapb.RegionInit | undefined;
-}
-
-export class ChangePeerResponse {
-  static readonly typeName = 'raft_cmdpb.ChangePeerResponse';
-  declare region: metapb.Region | undefined;
-
-  constructor() {
-    this.region = undefined;
-  }
-
-  static merge(m: ChangePeerResponse, r: Reader): ChangePeerResponse {
-    while (r.position < r.limit) {
-      const tag = r.tag();
-      switch (tag >>> 3) {
-        case 1: { if (tag !== 10) break; const outer = r.enter(); m.region = metapb.Region.merge(m.region ?? new metapb.Region(), r); r.leave(outer); continue; }
-      }
-      r.skip(tag);
-    }
-    return m;
-  }
-
-  static write(m: ChangePeerResponseInit, w: Writer): void {
-    { const v = m.region; if (v !== undefined) { w.tag(10); const at = w.begin(); metapb.Region.write(v, w); w.end(at); } }
-  }
-
-  static shapeOf(n: number): FieldShape {
-    switch (n) {
-      case 1: return metapb.Region;
-      default: return undefined;
-    }
-  }
-
-  static read(r: Reader): ChangePeerResponse {
-    return ChangePeerResponse.merge(new ChangePeerResponse(), r);
-  }
-
-  static decode(bytes: Uint8Array): ChangePeerResponse {
-    return ChangePeerResponse.merge(new ChangePeerResponse(), new Reader(bytes));
-  }
-
-  static encode(m: ChangePeerResponseInit): Uint8Array {
-    return encodeWith(ChangePeerResponse.write, m);
-  }
-}
-
 export interface ChangePeerV2RequestInit {
   readonly changes?: readonly ChangePeerRequestInit[] | undefined;
 }
@@ -1069,53 +626,6 @@ export class ChangePeerV2Request {
 
   static encode(m: ChangePeerV2RequestInit): Uint8Array {
     return encodeWith(ChangePeerV2Request.write, m);
-  }
-}
-
-export interface ChangePeerV2ResponseInit {
-  readonly region?: metapb.RegionInit | undefined;
-}
-
-export class ChangePeerV2Response {
-  static readonly typeName = 'raft_cmdpb.ChangePeerV2Response';
-  declare region: metapb.Region | undefined;
-
-  constructor() {
-    this.region = undefined;
-  }
-
-  static merge(m: ChangePeerV2Response, r: Reader): ChangePeerV2Response {
-    while (r.position < r.limit) {
-      const tag = r.tag();
-      switch (tag >>> 3) {
-        case 1: { if (tag !== 10) break; const outer = r.enter(); m.region = metapb.Region.merge(m.region ?? new metapb.Region(), r); r.leave(outer); continue; }
-      }
-      r.skip(tag);
-    }
-    return m;
-  }
-
-  static write(m: ChangePeerV2ResponseInit, w: Writer): void {
-    { const v = m.region; if (v !== undefined) { w.tag(10); const at = w.begin(); metapb.Region.write(v, w); w.end(at); } }
-  }
-
-  static shapeOf(n: number): FieldShape {
-    switch (n) {
-      case 1: return metapb.Region;
-      default: return undefined;
-    }
-  }
-
-  static read(r: Reader): ChangePeerV2Response {
-    return ChangePeerV2Response.merge(new ChangePeerV2Response(), r);
-  }
-
-  static decode(bytes: Uint8Array): ChangePeerV2Response {
-    return ChangePeerV2Response.merge(new ChangePeerV2Response(), new Reader(bytes));
-  }
-
-  static encode(m: ChangePeerV2ResponseInit): Uint8Array {
-    return encodeWith(ChangePeerV2Response.write, m);
   }
 }
 
@@ -1195,59 +705,6 @@ export class SplitRequest {
   }
 }
 
-export interface SplitResponseInit {
-  readonly left?: metapb.RegionInit | undefined;
-  readonly right?: metapb.RegionInit | undefined;
-}
-
-export class SplitResponse {
-  static readonly typeName = 'raft_cmdpb.SplitResponse';
-  declare left: metapb.Region | undefined;
-  declare right: metapb.Region | undefined;
-
-  constructor() {
-    this.left = undefined;
-    this.right = undefined;
-  }
-
-  static merge(m: SplitResponse, r: Reader): SplitResponse {
-    while (r.position < r.limit) {
-      const tag = r.tag();
-      switch (tag >>> 3) {
-        case 1: { if (tag !== 10) break; const outer = r.enter(); m.left = metapb.Region.merge(m.left ?? new metapb.Region(), r); r.leave(outer); continue; }
-        case 2: { if (tag !== 18) break; const outer = r.enter(); m.right = metapb.Region.merge(m.right ?? new metapb.Region(), r); r.leave(outer); continue; }
-      }
-      r.skip(tag);
-    }
-    return m;
-  }
-
-  static write(m: SplitResponseInit, w: Writer): void {
-    { const v = m.left; if (v !== undefined) { w.tag(10); const at = w.begin(); metapb.Region.write(v, w); w.end(at); } }
-    { const v = m.right; if (v !== undefined) { w.tag(18); const at = w.begin(); metapb.Region.write(v, w); w.end(at); } }
-  }
-
-  static shapeOf(n: number): FieldShape {
-    switch (n) {
-      case 1: return metapb.Region;
-      case 2: return metapb.Region;
-      default: return undefined;
-    }
-  }
-
-  static read(r: Reader): SplitResponse {
-    return SplitResponse.merge(new SplitResponse(), r);
-  }
-
-  static decode(bytes: Uint8Array): SplitResponse {
-    return SplitResponse.merge(new SplitResponse(), new Reader(bytes));
-  }
-
-  static encode(m: SplitResponseInit): Uint8Array {
-    return encodeWith(SplitResponse.write, m);
-  }
-}
-
 export interface BatchSplitRequestInit {
   readonly requests?: readonly SplitRequestInit[] | undefined;
   readonly rightDerive?: boolean | undefined;
@@ -1305,53 +762,6 @@ export class BatchSplitRequest {
   }
 }
 
-export interface BatchSplitResponseInit {
-  readonly regions?: readonly metapb.RegionInit[] | undefined;
-}
-
-export class BatchSplitResponse {
-  static readonly typeName = 'raft_cmdpb.BatchSplitResponse';
-  declare regions: readonly metapb.Region[];
-
-  constructor() {
-    this.regions = EMPTY_LIST;
-  }
-
-  static merge(m: BatchSplitResponse, r: Reader): BatchSplitResponse {
-    while (r.position < r.limit) {
-      const tag = r.tag();
-      switch (tag >>> 3) {
-        case 1: { if (tag !== 10) break; const outer = r.enter(); if (m.regions === EMPTY_LIST) m.regions = []; (m.regions as metapb.Region[]).push(metapb.Region.merge(new metapb.Region(), r)); r.leave(outer); continue; }
-      }
-      r.skip(tag);
-    }
-    return m;
-  }
-
-  static write(m: BatchSplitResponseInit, w: Writer): void {
-    { const v = m.regions; if (v !== undefined) { for (let i = 0; i < v.length; i++) { w.tag(10); const at = w.begin(); metapb.Region.write(v[i] as metapb.RegionInit, w); w.end(at); } } }
-  }
-
-  static shapeOf(n: number): FieldShape {
-    switch (n) {
-      case 1: return metapb.Region;
-      default: return undefined;
-    }
-  }
-
-  static read(r: Reader): BatchSplitResponse {
-    return BatchSplitResponse.merge(new BatchSplitResponse(), r);
-  }
-
-  static decode(bytes: Uint8Array): BatchSplitResponse {
-    return BatchSplitResponse.merge(new BatchSplitResponse(), new Reader(bytes));
-  }
-
-  static encode(m: BatchSplitResponseInit): Uint8Array {
-    return encodeWith(BatchSplitResponse.write, m);
-  }
-}
-
 export interface CompactLogRequestInit {
   readonly compactIndex?: number | undefined;
   readonly compactTerm?: number | undefined;
@@ -1401,38 +811,6 @@ export class CompactLogRequest {
 
   static encode(m: CompactLogRequestInit): Uint8Array {
     return encodeWith(CompactLogRequest.write, m);
-  }
-}
-
-export interface CompactLogResponseInit {
-}
-
-export class CompactLogResponse {
-  static readonly typeName = 'raft_cmdpb.CompactLogResponse';
-
-  static merge(m: CompactLogResponse, r: Reader): CompactLogResponse {
-    while (r.position < r.limit) {
-      const tag = r.tag();
-      r.skip(tag);
-    }
-    return m;
-  }
-
-  static write(_m: CompactLogResponseInit, _w: Writer): void {
-  }
-
-  static shapeOf(): FieldShape { return undefined; }
-
-  static read(r: Reader): CompactLogResponse {
-    return CompactLogResponse.merge(new CompactLogResponse(), r);
-  }
-
-  static decode(bytes: Uint8Array): CompactLogResponse {
-    return CompactLogResponse.merge(new CompactLogResponse(), new Reader(bytes));
-  }
-
-  static encode(m: CompactLogResponseInit): Uint8Array {
-    return encodeWith(CompactLogResponse.write, m);
   }
 }
 
@@ -1486,38 +864,6 @@ export class TransferLeaderRequest {
 
   static encode(m: TransferLeaderRequestInit): Uint8Array {
     return encodeWith(TransferLeaderRequest.write, m);
-  }
-}
-
-export interface TransferLeaderResponseInit {
-}
-
-export class TransferLeaderResponse {
-  static readonly typeName = 'raft_cmdpb.TransferLeaderResponse';
-
-  static merge(m: TransferLeaderResponse, r: Reader): TransferLeaderResponse {
-    while (r.position < r.limit) {
-      const tag = r.tag();
-      r.skip(tag);
-    }
-    return m;
-  }
-
-  static write(_m: TransferLeaderResponseInit, _w: Writer): void {
-  }
-
-  static shapeOf(): FieldShape { return undefined; }
-
-  static read(r: Reader): TransferLeaderResponse {
-    return TransferLeaderResponse.merge(new TransferLeaderResponse(), r);
-  }
-
-  static decode(bytes: Uint8Array): TransferLeaderResponse {
-    return TransferLeaderResponse.merge(new TransferLeaderResponse(), new Reader(bytes));
-  }
-
-  static encode(m: TransferLeaderResponseInit): Uint8Array {
-    return encodeWith(TransferLeaderResponse.write, m);
   }
 }
 
@@ -1615,38 +961,6 @@ export class VerifyHashRequest {
   }
 }
 
-export interface VerifyHashResponseInit {
-}
-
-export class VerifyHashResponse {
-  static readonly typeName = 'raft_cmdpb.VerifyHashResponse';
-
-  static merge(m: VerifyHashResponse, r: Reader): VerifyHashResponse {
-    while (r.position < r.limit) {
-      const tag = r.tag();
-      r.skip(tag);
-    }
-    return m;
-  }
-
-  static write(_m: VerifyHashResponseInit, _w: Writer): void {
-  }
-
-  static shapeOf(): FieldShape { return undefined; }
-
-  static read(r: Reader): VerifyHashResponse {
-    return VerifyHashResponse.merge(new VerifyHashResponse(), r);
-  }
-
-  static decode(bytes: Uint8Array): VerifyHashResponse {
-    return VerifyHashResponse.merge(new VerifyHashResponse(), new Reader(bytes));
-  }
-
-  static encode(m: VerifyHashResponseInit): Uint8Array {
-    return encodeWith(VerifyHashResponse.write, m);
-  }
-}
-
 export interface PrepareMergeRequestInit {
   readonly minIndex?: number | undefined;
   readonly target?: metapb.RegionInit | undefined;
@@ -1699,38 +1013,6 @@ export class PrepareMergeRequest {
   }
 }
 
-export interface PrepareMergeResponseInit {
-}
-
-export class PrepareMergeResponse {
-  static readonly typeName = 'raft_cmdpb.PrepareMergeResponse';
-
-  static merge(m: PrepareMergeResponse, r: Reader): PrepareMergeResponse {
-    while (r.position < r.limit) {
-      const tag = r.tag();
-      r.skip(tag);
-    }
-    return m;
-  }
-
-  static write(_m: PrepareMergeResponseInit, _w: Writer): void {
-  }
-
-  static shapeOf(): FieldShape { return undefined; }
-
-  static read(r: Reader): PrepareMergeResponse {
-    return PrepareMergeResponse.merge(new PrepareMergeResponse(), r);
-  }
-
-  static decode(bytes: Uint8Array): PrepareMergeResponse {
-    return PrepareMergeResponse.merge(new PrepareMergeResponse(), new Reader(bytes));
-  }
-
-  static encode(m: PrepareMergeResponseInit): Uint8Array {
-    return encodeWith(PrepareMergeResponse.write, m);
-  }
-}
-
 export interface PrepareFlashbackRequestInit {
   readonly startTs?: bigint | undefined;
 }
@@ -1773,38 +1055,6 @@ export class PrepareFlashbackRequest {
   }
 }
 
-export interface PrepareFlashbackResponseInit {
-}
-
-export class PrepareFlashbackResponse {
-  static readonly typeName = 'raft_cmdpb.PrepareFlashbackResponse';
-
-  static merge(m: PrepareFlashbackResponse, r: Reader): PrepareFlashbackResponse {
-    while (r.position < r.limit) {
-      const tag = r.tag();
-      r.skip(tag);
-    }
-    return m;
-  }
-
-  static write(_m: PrepareFlashbackResponseInit, _w: Writer): void {
-  }
-
-  static shapeOf(): FieldShape { return undefined; }
-
-  static read(r: Reader): PrepareFlashbackResponse {
-    return PrepareFlashbackResponse.merge(new PrepareFlashbackResponse(), r);
-  }
-
-  static decode(bytes: Uint8Array): PrepareFlashbackResponse {
-    return PrepareFlashbackResponse.merge(new PrepareFlashbackResponse(), new Reader(bytes));
-  }
-
-  static encode(m: PrepareFlashbackResponseInit): Uint8Array {
-    return encodeWith(PrepareFlashbackResponse.write, m);
-  }
-}
-
 export interface FinishFlashbackRequestInit {
 }
 
@@ -1834,38 +1084,6 @@ export class FinishFlashbackRequest {
 
   static encode(m: FinishFlashbackRequestInit): Uint8Array {
     return encodeWith(FinishFlashbackRequest.write, m);
-  }
-}
-
-export interface FinishFlashbackResponseInit {
-}
-
-export class FinishFlashbackResponse {
-  static readonly typeName = 'raft_cmdpb.FinishFlashbackResponse';
-
-  static merge(m: FinishFlashbackResponse, r: Reader): FinishFlashbackResponse {
-    while (r.position < r.limit) {
-      const tag = r.tag();
-      r.skip(tag);
-    }
-    return m;
-  }
-
-  static write(_m: FinishFlashbackResponseInit, _w: Writer): void {
-  }
-
-  static shapeOf(): FieldShape { return undefined; }
-
-  static read(r: Reader): FinishFlashbackResponse {
-    return FinishFlashbackResponse.merge(new FinishFlashbackResponse(), r);
-  }
-
-  static decode(bytes: Uint8Array): FinishFlashbackResponse {
-    return FinishFlashbackResponse.merge(new FinishFlashbackResponse(), new Reader(bytes));
-  }
-
-  static encode(m: FinishFlashbackResponseInit): Uint8Array {
-    return encodeWith(FinishFlashbackResponse.write, m);
   }
 }
 
@@ -1938,38 +1156,6 @@ export class CommitMergeRequest {
   }
 }
 
-export interface CommitMergeResponseInit {
-}
-
-export class CommitMergeResponse {
-  static readonly typeName = 'raft_cmdpb.CommitMergeResponse';
-
-  static merge(m: CommitMergeResponse, r: Reader): CommitMergeResponse {
-    while (r.position < r.limit) {
-      const tag = r.tag();
-      r.skip(tag);
-    }
-    return m;
-  }
-
-  static write(_m: CommitMergeResponseInit, _w: Writer): void {
-  }
-
-  static shapeOf(): FieldShape { return undefined; }
-
-  static read(r: Reader): CommitMergeResponse {
-    return CommitMergeResponse.merge(new CommitMergeResponse(), r);
-  }
-
-  static decode(bytes: Uint8Array): CommitMergeResponse {
-    return CommitMergeResponse.merge(new CommitMergeResponse(), new Reader(bytes));
-  }
-
-  static encode(m: CommitMergeResponseInit): Uint8Array {
-    return encodeWith(CommitMergeResponse.write, m);
-  }
-}
-
 export interface RollbackMergeRequestInit {
   readonly commit?: number | undefined;
 }
@@ -2009,38 +1195,6 @@ export class RollbackMergeRequest {
 
   static encode(m: RollbackMergeRequestInit): Uint8Array {
     return encodeWith(RollbackMergeRequest.write, m);
-  }
-}
-
-export interface RollbackMergeResponseInit {
-}
-
-export class RollbackMergeResponse {
-  static readonly typeName = 'raft_cmdpb.RollbackMergeResponse';
-
-  static merge(m: RollbackMergeResponse, r: Reader): RollbackMergeResponse {
-    while (r.position < r.limit) {
-      const tag = r.tag();
-      r.skip(tag);
-    }
-    return m;
-  }
-
-  static write(_m: RollbackMergeResponseInit, _w: Writer): void {
-  }
-
-  static shapeOf(): FieldShape { return undefined; }
-
-  static read(r: Reader): RollbackMergeResponse {
-    return RollbackMergeResponse.merge(new RollbackMergeResponse(), r);
-  }
-
-  static decode(bytes: Uint8Array): RollbackMergeResponse {
-    return RollbackMergeResponse.merge(new RollbackMergeResponse(), new Reader(bytes));
-  }
-
-  static encode(m: RollbackMergeResponseInit): Uint8Array {
-    return encodeWith(RollbackMergeResponse.write, m);
   }
 }
 
@@ -2135,38 +1289,6 @@ export class BatchSwitchWitnessRequest {
 
   static encode(m: BatchSwitchWitnessRequestInit): Uint8Array {
     return encodeWith(BatchSwitchWitnessRequest.write, m);
-  }
-}
-
-export interface BatchSwitchWitnessResponseInit {
-}
-
-export class BatchSwitchWitnessResponse {
-  static readonly typeName = 'raft_cmdpb.BatchSwitchWitnessResponse';
-
-  static merge(m: BatchSwitchWitnessResponse, r: Reader): BatchSwitchWitnessResponse {
-    while (r.position < r.limit) {
-      const tag = r.tag();
-      r.skip(tag);
-    }
-    return m;
-  }
-
-  static write(_m: BatchSwitchWitnessResponseInit, _w: Writer): void {
-  }
-
-  static shapeOf(): FieldShape { return undefined; }
-
-  static read(r: Reader): BatchSwitchWitnessResponse {
-    return BatchSwitchWitnessResponse.merge(new BatchSwitchWitnessResponse(), r);
-  }
-
-  static decode(bytes: Uint8Array): BatchSwitchWitnessResponse {
-    return BatchSwitchWitnessResponse.merge(new BatchSwitchWitnessResponse(), new Reader(bytes));
-  }
-
-  static encode(m: BatchSwitchWitnessResponseInit): Uint8Array {
-    return encodeWith(BatchSwitchWitnessResponse.write, m);
   }
 }
 
@@ -2362,131 +1484,6 @@ export class AdminRequest {
   }
 }
 
-export interface AdminResponseInit {
-  readonly cmdType?: AdminCmdType | undefined;
-  readonly changePeer?: ChangePeerResponseInit | undefined;
-  readonly split?: SplitResponseInit | undefined;
-  readonly compactLog?: CompactLogResponseInit | undefined;
-  readonly transferLeader?: TransferLeaderResponseInit | undefined;
-  readonly verifyHash?: VerifyHashResponseInit | undefined;
-  readonly prepareMerge?: PrepareMergeResponseInit | undefined;
-  readonly commitMerge?: CommitMergeResponseInit | undefined;
-  readonly rollbackMerge?: RollbackMergeResponseInit | undefined;
-  readonly splits?: BatchSplitResponseInit | undefined;
-  readonly changePeerV2?: ChangePeerV2ResponseInit | undefined;
-  readonly prepareFlashback?: PrepareFlashbackResponseInit | undefined;
-  readonly finishFlashback?: FinishFlashbackResponseInit | undefined;
-  readonly switchWitnesses?: BatchSwitchWitnessResponseInit | undefined;
-}
-
-export class AdminResponse {
-  static readonly typeName = 'raft_cmdpb.AdminResponse';
-  declare cmdType: AdminCmdType;
-  declare changePeer: ChangePeerResponse | undefined;
-  /** @deprecated */
-  declare split: SplitResponse | undefined;
-  declare compactLog: CompactLogResponse | undefined;
-  declare transferLeader: TransferLeaderResponse | undefined;
-  declare verifyHash: VerifyHashResponse | undefined;
-  declare prepareMerge: PrepareMergeResponse | undefined;
-  declare commitMerge: CommitMergeResponse | undefined;
-  declare rollbackMerge: RollbackMergeResponse | undefined;
-  declare splits: BatchSplitResponse | undefined;
-  declare changePeerV2: ChangePeerV2Response | undefined;
-  declare prepareFlashback: PrepareFlashbackResponse | undefined;
-  declare finishFlashback: FinishFlashbackResponse | undefined;
-  declare switchWitnesses: BatchSwitchWitnessResponse | undefined;
-
-  constructor() {
-    this.cmdType = 0;
-    this.changePeer = undefined;
-    this.split = undefined;
-    this.compactLog = undefined;
-    this.transferLeader = undefined;
-    this.verifyHash = undefined;
-    this.prepareMerge = undefined;
-    this.commitMerge = undefined;
-    this.rollbackMerge = undefined;
-    this.splits = undefined;
-    this.changePeerV2 = undefined;
-    this.prepareFlashback = undefined;
-    this.finishFlashback = undefined;
-    this.switchWitnesses = undefined;
-  }
-
-  static merge(m: AdminResponse, r: Reader): AdminResponse {
-    while (r.position < r.limit) {
-      const tag = r.tag();
-      switch (tag >>> 3) {
-        case 1: { if (tag !== 8) break; m.cmdType = r.int32(); continue; }
-        case 2: { if (tag !== 18) break; const outer = r.enter(); m.changePeer = ChangePeerResponse.merge(m.changePeer ?? new ChangePeerResponse(), r); r.leave(outer); continue; }
-        case 3: { if (tag !== 26) break; const outer = r.enter(); m.split = SplitResponse.merge(m.split ?? new SplitResponse(), r); r.leave(outer); continue; }
-        case 4: { if (tag !== 34) break; const outer = r.enter(); m.compactLog = CompactLogResponse.merge(m.compactLog ?? new CompactLogResponse(), r); r.leave(outer); continue; }
-        case 5: { if (tag !== 42) break; const outer = r.enter(); m.transferLeader = TransferLeaderResponse.merge(m.transferLeader ?? new TransferLeaderResponse(), r); r.leave(outer); continue; }
-        case 6: { if (tag !== 50) break; const outer = r.enter(); m.verifyHash = VerifyHashResponse.merge(m.verifyHash ?? new VerifyHashResponse(), r); r.leave(outer); continue; }
-        case 7: { if (tag !== 58) break; const outer = r.enter(); m.prepareMerge = PrepareMergeResponse.merge(m.prepareMerge ?? new PrepareMergeResponse(), r); r.leave(outer); continue; }
-        case 8: { if (tag !== 66) break; const outer = r.enter(); m.commitMerge = CommitMergeResponse.merge(m.commitMerge ?? new CommitMergeResponse(), r); r.leave(outer); continue; }
-        case 9: { if (tag !== 74) break; const outer = r.enter(); m.rollbackMerge = RollbackMergeResponse.merge(m.rollbackMerge ?? new RollbackMergeResponse(), r); r.leave(outer); continue; }
-        case 10: { if (tag !== 82) break; const outer = r.enter(); m.splits = BatchSplitResponse.merge(m.splits ?? new BatchSplitResponse(), r); r.leave(outer); continue; }
-        case 11: { if (tag !== 90) break; const outer = r.enter(); m.changePeerV2 = ChangePeerV2Response.merge(m.changePeerV2 ?? new ChangePeerV2Response(), r); r.leave(outer); continue; }
-        case 12: { if (tag !== 98) break; const outer = r.enter(); m.prepareFlashback = PrepareFlashbackResponse.merge(m.prepareFlashback ?? new PrepareFlashbackResponse(), r); r.leave(outer); continue; }
-        case 13: { if (tag !== 106) break; const outer = r.enter(); m.finishFlashback = FinishFlashbackResponse.merge(m.finishFlashback ?? new FinishFlashbackResponse(), r); r.leave(outer); continue; }
-        case 14: { if (tag !== 114) break; const outer = r.enter(); m.switchWitnesses = BatchSwitchWitnessResponse.merge(m.switchWitnesses ?? new BatchSwitchWitnessResponse(), r); r.leave(outer); continue; }
-      }
-      r.skip(tag);
-    }
-    return m;
-  }
-
-  static write(m: AdminResponseInit, w: Writer): void {
-    { const v = m.cmdType; if (v !== undefined && v !== 0) { w.tag(8); w.signed(v); } }
-    { const v = m.changePeer; if (v !== undefined) { w.tag(18); const at = w.begin(); ChangePeerResponse.write(v, w); w.end(at); } }
-    { const v = m.split; if (v !== undefined) { w.tag(26); const at = w.begin(); SplitResponse.write(v, w); w.end(at); } }
-    { const v = m.compactLog; if (v !== undefined) { w.tag(34); const at = w.begin(); CompactLogResponse.write(v, w); w.end(at); } }
-    { const v = m.transferLeader; if (v !== undefined) { w.tag(42); const at = w.begin(); TransferLeaderResponse.write(v, w); w.end(at); } }
-    { const v = m.verifyHash; if (v !== undefined) { w.tag(50); const at = w.begin(); VerifyHashResponse.write(v, w); w.end(at); } }
-    { const v = m.prepareMerge; if (v !== undefined) { w.tag(58); const at = w.begin(); PrepareMergeResponse.write(v, w); w.end(at); } }
-    { const v = m.commitMerge; if (v !== undefined) { w.tag(66); const at = w.begin(); CommitMergeResponse.write(v, w); w.end(at); } }
-    { const v = m.rollbackMerge; if (v !== undefined) { w.tag(74); const at = w.begin(); RollbackMergeResponse.write(v, w); w.end(at); } }
-    { const v = m.splits; if (v !== undefined) { w.tag(82); const at = w.begin(); BatchSplitResponse.write(v, w); w.end(at); } }
-    { const v = m.changePeerV2; if (v !== undefined) { w.tag(90); const at = w.begin(); ChangePeerV2Response.write(v, w); w.end(at); } }
-    { const v = m.prepareFlashback; if (v !== undefined) { w.tag(98); const at = w.begin(); PrepareFlashbackResponse.write(v, w); w.end(at); } }
-    { const v = m.finishFlashback; if (v !== undefined) { w.tag(106); const at = w.begin(); FinishFlashbackResponse.write(v, w); w.end(at); } }
-    { const v = m.switchWitnesses; if (v !== undefined) { w.tag(114); const at = w.begin(); BatchSwitchWitnessResponse.write(v, w); w.end(at); } }
-  }
-
-  static shapeOf(n: number): FieldShape {
-    switch (n) {
-      case 2: return ChangePeerResponse;
-      case 3: return SplitResponse;
-      case 4: return CompactLogResponse;
-      case 5: return TransferLeaderResponse;
-      case 6: return VerifyHashResponse;
-      case 7: return PrepareMergeResponse;
-      case 8: return CommitMergeResponse;
-      case 9: return RollbackMergeResponse;
-      case 10: return BatchSplitResponse;
-      case 11: return ChangePeerV2Response;
-      case 12: return PrepareFlashbackResponse;
-      case 13: return FinishFlashbackResponse;
-      case 14: return BatchSwitchWitnessResponse;
-      default: return undefined;
-    }
-  }
-
-  static read(r: Reader): AdminResponse {
-    return AdminResponse.merge(new AdminResponse(), r);
-  }
-
-  static decode(bytes: Uint8Array): AdminResponse {
-    return AdminResponse.merge(new AdminResponse(), new Reader(bytes));
-  }
-
-  static encode(m: AdminResponseInit): Uint8Array {
-    return encodeWith(AdminResponse.write, m);
-  }
-}
-
 export interface RegionLeaderRequestInit {
 }
 
@@ -2519,53 +1516,6 @@ export class RegionLeaderRequest {
   }
 }
 
-export interface RegionLeaderResponseInit {
-  readonly leader?: metapb.PeerInit | undefined;
-}
-
-export class RegionLeaderResponse {
-  static readonly typeName = 'raft_cmdpb.RegionLeaderResponse';
-  declare leader: metapb.Peer | undefined;
-
-  constructor() {
-    this.leader = undefined;
-  }
-
-  static merge(m: RegionLeaderResponse, r: Reader): RegionLeaderResponse {
-    while (r.position < r.limit) {
-      const tag = r.tag();
-      switch (tag >>> 3) {
-        case 1: { if (tag !== 10) break; const outer = r.enter(); m.leader = metapb.Peer.merge(m.leader ?? new metapb.Peer(), r); r.leave(outer); continue; }
-      }
-      r.skip(tag);
-    }
-    return m;
-  }
-
-  static write(m: RegionLeaderResponseInit, w: Writer): void {
-    { const v = m.leader; if (v !== undefined) { w.tag(10); const at = w.begin(); metapb.Peer.write(v, w); w.end(at); } }
-  }
-
-  static shapeOf(n: number): FieldShape {
-    switch (n) {
-      case 1: return metapb.Peer;
-      default: return undefined;
-    }
-  }
-
-  static read(r: Reader): RegionLeaderResponse {
-    return RegionLeaderResponse.merge(new RegionLeaderResponse(), r);
-  }
-
-  static decode(bytes: Uint8Array): RegionLeaderResponse {
-    return RegionLeaderResponse.merge(new RegionLeaderResponse(), new Reader(bytes));
-  }
-
-  static encode(m: RegionLeaderResponseInit): Uint8Array {
-    return encodeWith(RegionLeaderResponse.write, m);
-  }
-}
-
 export interface RegionDetailRequestInit {
 }
 
@@ -2595,59 +1545,6 @@ export class RegionDetailRequest {
 
   static encode(m: RegionDetailRequestInit): Uint8Array {
     return encodeWith(RegionDetailRequest.write, m);
-  }
-}
-
-export interface RegionDetailResponseInit {
-  readonly region?: metapb.RegionInit | undefined;
-  readonly leader?: metapb.PeerInit | undefined;
-}
-
-export class RegionDetailResponse {
-  static readonly typeName = 'raft_cmdpb.RegionDetailResponse';
-  declare region: metapb.Region | undefined;
-  declare leader: metapb.Peer | undefined;
-
-  constructor() {
-    this.region = undefined;
-    this.leader = undefined;
-  }
-
-  static merge(m: RegionDetailResponse, r: Reader): RegionDetailResponse {
-    while (r.position < r.limit) {
-      const tag = r.tag();
-      switch (tag >>> 3) {
-        case 1: { if (tag !== 10) break; const outer = r.enter(); m.region = metapb.Region.merge(m.region ?? new metapb.Region(), r); r.leave(outer); continue; }
-        case 2: { if (tag !== 18) break; const outer = r.enter(); m.leader = metapb.Peer.merge(m.leader ?? new metapb.Peer(), r); r.leave(outer); continue; }
-      }
-      r.skip(tag);
-    }
-    return m;
-  }
-
-  static write(m: RegionDetailResponseInit, w: Writer): void {
-    { const v = m.region; if (v !== undefined) { w.tag(10); const at = w.begin(); metapb.Region.write(v, w); w.end(at); } }
-    { const v = m.leader; if (v !== undefined) { w.tag(18); const at = w.begin(); metapb.Peer.write(v, w); w.end(at); } }
-  }
-
-  static shapeOf(n: number): FieldShape {
-    switch (n) {
-      case 1: return metapb.Region;
-      case 2: return metapb.Peer;
-      default: return undefined;
-    }
-  }
-
-  static read(r: Reader): RegionDetailResponse {
-    return RegionDetailResponse.merge(new RegionDetailResponse(), r);
-  }
-
-  static decode(bytes: Uint8Array): RegionDetailResponse {
-    return RegionDetailResponse.merge(new RegionDetailResponse(), new Reader(bytes));
-  }
-
-  static encode(m: RegionDetailResponseInit): Uint8Array {
-    return encodeWith(RegionDetailResponse.write, m);
   }
 }
 
@@ -2706,64 +1603,6 @@ export class StatusRequest {
 
   static encode(m: StatusRequestInit): Uint8Array {
     return encodeWith(StatusRequest.write, m);
-  }
-}
-
-export interface StatusResponseInit {
-  readonly cmdType?: StatusCmdType | undefined;
-  readonly regionLeader?: RegionLeaderResponseInit | undefined;
-  readonly regionDetail?: RegionDetailResponseInit | undefined;
-}
-
-export class StatusResponse {
-  static readonly typeName = 'raft_cmdpb.StatusResponse';
-  declare cmdType: StatusCmdType;
-  declare regionLeader: RegionLeaderResponse | undefined;
-  declare regionDetail: RegionDetailResponse | undefined;
-
-  constructor() {
-    this.cmdType = 0;
-    this.regionLeader = undefined;
-    this.regionDetail = undefined;
-  }
-
-  static merge(m: StatusResponse, r: Reader): StatusResponse {
-    while (r.position < r.limit) {
-      const tag = r.tag();
-      switch (tag >>> 3) {
-        case 1: { if (tag !== 8) break; m.cmdType = r.int32(); continue; }
-        case 2: { if (tag !== 18) break; const outer = r.enter(); m.regionLeader = RegionLeaderResponse.merge(m.regionLeader ?? new RegionLeaderResponse(), r); r.leave(outer); continue; }
-        case 3: { if (tag !== 26) break; const outer = r.enter(); m.regionDetail = RegionDetailResponse.merge(m.regionDetail ?? new RegionDetailResponse(), r); r.leave(outer); continue; }
-      }
-      r.skip(tag);
-    }
-    return m;
-  }
-
-  static write(m: StatusResponseInit, w: Writer): void {
-    { const v = m.cmdType; if (v !== undefined && v !== 0) { w.tag(8); w.signed(v); } }
-    { const v = m.regionLeader; if (v !== undefined) { w.tag(18); const at = w.begin(); RegionLeaderResponse.write(v, w); w.end(at); } }
-    { const v = m.regionDetail; if (v !== undefined) { w.tag(26); const at = w.begin(); RegionDetailResponse.write(v, w); w.end(at); } }
-  }
-
-  static shapeOf(n: number): FieldShape {
-    switch (n) {
-      case 2: return RegionLeaderResponse;
-      case 3: return RegionDetailResponse;
-      default: return undefined;
-    }
-  }
-
-  static read(r: Reader): StatusResponse {
-    return StatusResponse.merge(new StatusResponse(), r);
-  }
-
-  static decode(bytes: Uint8Array): StatusResponse {
-    return StatusResponse.merge(new StatusResponse(), new Reader(bytes));
-  }
-
-  static encode(m: StatusResponseInit): Uint8Array {
-    return encodeWith(StatusResponse.write, m);
   }
 }
 
@@ -2872,63 +1711,6 @@ export class RaftRequestHeader {
 
   static encode(m: RaftRequestHeaderInit): Uint8Array {
     return encodeWith(RaftRequestHeader.write, m);
-  }
-}
-
-export interface RaftResponseHeaderInit {
-  readonly error?: errorpb.ErrorInit | undefined;
-  readonly uuid?: Uint8Array | undefined;
-  readonly currentTerm?: number | undefined;
-}
-
-export class RaftResponseHeader {
-  static readonly typeName = 'raft_cmdpb.RaftResponseHeader';
-  declare error: errorpb.Error | undefined;
-  declare uuid: Uint8Array;
-  declare currentTerm: number;
-
-  constructor() {
-    this.error = undefined;
-    this.uuid = EMPTY_BYTES;
-    this.currentTerm = 0;
-  }
-
-  static merge(m: RaftResponseHeader, r: Reader): RaftResponseHeader {
-    while (r.position < r.limit) {
-      const tag = r.tag();
-      switch (tag >>> 3) {
-        case 1: { if (tag !== 10) break; const outer = r.enter(); m.error = errorpb.Error.merge(m.error ?? new errorpb.Error(), r); r.leave(outer); continue; }
-        case 2: { if (tag !== 18) break; m.uuid = r.bytes(); continue; }
-        case 3: { if (tag !== 24) break; m.currentTerm = r.uint64(); continue; }
-      }
-      r.skip(tag);
-    }
-    return m;
-  }
-
-  static write(m: RaftResponseHeaderInit, w: Writer): void {
-    { const v = m.error; if (v !== undefined) { w.tag(10); const at = w.begin(); errorpb.Error.write(v, w); w.end(at); } }
-    { const v = m.uuid; if (v !== undefined && v.length > 0) { w.tag(18); w.bytes(v); } }
-    { const v = m.currentTerm; if (v !== undefined && v !== 0) { w.tag(24); w.unsigned(v); } }
-  }
-
-  static shapeOf(n: number): FieldShape {
-    switch (n) {
-      case 1: return errorpb.Error;
-      default: return undefined;
-    }
-  }
-
-  static read(r: Reader): RaftResponseHeader {
-    return RaftResponseHeader.merge(new RaftResponseHeader(), r);
-  }
-
-  static decode(bytes: Uint8Array): RaftResponseHeader {
-    return RaftResponseHeader.merge(new RaftResponseHeader(), new Reader(bytes));
-  }
-
-  static encode(m: RaftResponseHeaderInit): Uint8Array {
-    return encodeWith(RaftResponseHeader.write, m);
   }
 }
 
@@ -3042,70 +1824,5 @@ export class RaftCmdRequest {
 
   static encode(m: RaftCmdRequestInit): Uint8Array {
     return encodeWith(RaftCmdRequest.write, m);
-  }
-}
-
-export interface RaftCmdResponseInit {
-  readonly header?: RaftResponseHeaderInit | undefined;
-  readonly responses?: readonly ResponseInit[] | undefined;
-  readonly adminResponse?: AdminResponseInit | undefined;
-  readonly statusResponse?: StatusResponseInit | undefined;
-}
-
-export class RaftCmdResponse {
-  static readonly typeName = 'raft_cmdpb.RaftCmdResponse';
-  declare header: RaftResponseHeader | undefined;
-  declare responses: readonly Response[];
-  declare adminResponse: AdminResponse | undefined;
-  declare statusResponse: StatusResponse | undefined;
-
-  constructor() {
-    this.header = undefined;
-    this.responses = EMPTY_LIST;
-    this.adminResponse = undefined;
-    this.statusResponse = undefined;
-  }
-
-  static merge(m: RaftCmdResponse, r: Reader): RaftCmdResponse {
-    while (r.position < r.limit) {
-      const tag = r.tag();
-      switch (tag >>> 3) {
-        case 1: { if (tag !== 10) break; const outer = r.enter(); m.header = RaftResponseHeader.merge(m.header ?? new RaftResponseHeader(), r); r.leave(outer); continue; }
-        case 2: { if (tag !== 18) break; const outer = r.enter(); if (m.responses === EMPTY_LIST) m.responses = []; (m.responses as Response[]).push(Response.merge(new Response(), r)); r.leave(outer); continue; }
-        case 3: { if (tag !== 26) break; const outer = r.enter(); m.adminResponse = AdminResponse.merge(m.adminResponse ?? new AdminResponse(), r); r.leave(outer); continue; }
-        case 4: { if (tag !== 34) break; const outer = r.enter(); m.statusResponse = StatusResponse.merge(m.statusResponse ?? new StatusResponse(), r); r.leave(outer); continue; }
-      }
-      r.skip(tag);
-    }
-    return m;
-  }
-
-  static write(m: RaftCmdResponseInit, w: Writer): void {
-    { const v = m.header; if (v !== undefined) { w.tag(10); const at = w.begin(); RaftResponseHeader.write(v, w); w.end(at); } }
-    { const v = m.responses; if (v !== undefined) { for (let i = 0; i < v.length; i++) { w.tag(18); const at = w.begin(); Response.write(v[i] as ResponseInit, w); w.end(at); } } }
-    { const v = m.adminResponse; if (v !== undefined) { w.tag(26); const at = w.begin(); AdminResponse.write(v, w); w.end(at); } }
-    { const v = m.statusResponse; if (v !== undefined) { w.tag(34); const at = w.begin(); StatusResponse.write(v, w); w.end(at); } }
-  }
-
-  static shapeOf(n: number): FieldShape {
-    switch (n) {
-      case 1: return RaftResponseHeader;
-      case 2: return Response;
-      case 3: return AdminResponse;
-      case 4: return StatusResponse;
-      default: return undefined;
-    }
-  }
-
-  static read(r: Reader): RaftCmdResponse {
-    return RaftCmdResponse.merge(new RaftCmdResponse(), r);
-  }
-
-  static decode(bytes: Uint8Array): RaftCmdResponse {
-    return RaftCmdResponse.merge(new RaftCmdResponse(), new Reader(bytes));
-  }
-
-  static encode(m: RaftCmdResponseInit): Uint8Array {
-    return encodeWith(RaftCmdResponse.write, m);
   }
 }

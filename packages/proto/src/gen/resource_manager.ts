@@ -1734,63 +1734,6 @@ export class BackgroundSettings {
   }
 }
 
-export interface ParticipantInit {
-  readonly name?: string | undefined;
-  readonly id?: bigint | undefined;
-  readonly listenUrls?: readonly string[] | undefined;
-}
-
-export class Participant {
-  static readonly typeName = 'resource_manager.Participant';
-  declare name: string;
-  declare id: bigint;
-  declare listenUrls: readonly string[];
-
-  constructor() {
-    this.name = '';
-    this.id = 0n;
-    this.listenUrls = EMPTY_LIST;
-  }
-
-  static merge(m: Participant, r: Reader): Participant {
-    while (r.position < r.limit) {
-      const tag = r.tag();
-      switch (tag >>> 3) {
-        case 1: { if (tag !== 10) break; m.name = r.string(); continue; }
-        case 2: { if (tag !== 16) break; m.id = r.uint64Big(); continue; }
-        case 3: { if (tag !== 26) break; if (m.listenUrls === EMPTY_LIST) m.listenUrls = []; (m.listenUrls as string[]).push(r.string()); continue; }
-      }
-      r.skip(tag);
-    }
-    return m;
-  }
-
-  static write(m: ParticipantInit, w: Writer): void {
-    { const v = m.name; if (v !== undefined && v !== '') { w.tag(10); w.string(v); } }
-    { const v = m.id; if (v !== undefined && v !== 0n) { w.tag(16); w.big(v); } }
-    { const v = m.listenUrls; if (v !== undefined) { for (let i = 0; i < v.length; i++) { w.tag(26); w.string(v[i] as string); } } }
-  }
-
-  static shapeOf(n: number): FieldShape {
-    switch (n) {
-      case 3: return 'list';
-      default: return undefined;
-    }
-  }
-
-  static read(r: Reader): Participant {
-    return Participant.merge(new Participant(), r);
-  }
-
-  static decode(bytes: Uint8Array): Participant {
-    return Participant.merge(new Participant(), new Reader(bytes));
-  }
-
-  static encode(m: ParticipantInit): Uint8Array {
-    return encodeWith(Participant.write, m);
-  }
-}
-
 export const ResourceManager = {
   ListResourceGroups: {
     path: '/resource_manager.ResourceManager/ListResourceGroups',

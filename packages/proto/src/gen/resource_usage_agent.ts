@@ -35,38 +35,6 @@ export class ResourceMeteringRequest {
   }
 }
 
-export interface EmptyResponseInit {
-}
-
-export class EmptyResponse {
-  static readonly typeName = 'resource_usage_agent.EmptyResponse';
-
-  static merge(m: EmptyResponse, r: Reader): EmptyResponse {
-    while (r.position < r.limit) {
-      const tag = r.tag();
-      r.skip(tag);
-    }
-    return m;
-  }
-
-  static write(_m: EmptyResponseInit, _w: Writer): void {
-  }
-
-  static shapeOf(): FieldShape { return undefined; }
-
-  static read(r: Reader): EmptyResponse {
-    return EmptyResponse.merge(new EmptyResponse(), r);
-  }
-
-  static decode(bytes: Uint8Array): EmptyResponse {
-    return EmptyResponse.merge(new EmptyResponse(), new Reader(bytes));
-  }
-
-  static encode(m: EmptyResponseInit): Uint8Array {
-    return encodeWith(EmptyResponse.write, m);
-  }
-}
-
 export interface ResourceUsageRecordInit {
   readonly recordOneof?: { readonly kind: 'record'; readonly value: GroupTagRecordInit } | { readonly kind: 'regionRecord'; readonly value: RegionRecordInit } | undefined;
 }
@@ -307,16 +275,6 @@ export class RegionRecord {
     return encodeWith(RegionRecord.write, m);
   }
 }
-
-export const ResourceUsageAgent = {
-  Report: {
-    path: '/resource_usage_agent.ResourceUsageAgent/Report',
-    clientStreaming: true,
-    serverStreaming: false,
-    request: ResourceUsageRecord,
-    response: EmptyResponse,
-  },
-} as const satisfies Service;
 
 export const ResourceMeteringPubSub = {
   Subscribe: {

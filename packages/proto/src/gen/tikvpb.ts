@@ -2,9 +2,7 @@
 import { EMPTY_LIST, encodeWith, type FieldShape, Reader, type Writer } from '../runtime/index.ts';
 import type { Service } from '../runtime/types.ts';
 import * as coprocessor from './coprocessor.ts';
-import * as disaggregated from './disaggregated.ts';
 import * as kvrpcpb from './kvrpcpb.ts';
-import * as mpp from './mpp.ts';
 import * as raft_serverpb from './raft_serverpb.ts';
 
 export interface BatchCommandsRequestInit {
@@ -668,13 +666,6 @@ export const Tikv = {
     request: kvrpcpb.CommitRequest,
     response: kvrpcpb.CommitResponse,
   },
-  KvImport: {
-    path: '/tikvpb.Tikv/KvImport',
-    clientStreaming: false,
-    serverStreaming: false,
-    request: kvrpcpb.ImportRequest,
-    response: kvrpcpb.ImportResponse,
-  },
   KvCleanup: {
     path: '/tikvpb.Tikv/KvCleanup',
     clientStreaming: false,
@@ -885,20 +876,6 @@ export const Tikv = {
     request: coprocessor.Request,
     response: coprocessor.Response,
   },
-  BatchCoprocessor: {
-    path: '/tikvpb.Tikv/BatchCoprocessor',
-    clientStreaming: false,
-    serverStreaming: true,
-    request: coprocessor.BatchRequest,
-    response: coprocessor.BatchResponse,
-  },
-  DelegateCoprocessor: {
-    path: '/tikvpb.Tikv/DelegateCoprocessor',
-    clientStreaming: false,
-    serverStreaming: false,
-    request: coprocessor.DelegateRequest,
-    response: coprocessor.DelegateResponse,
-  },
   RawCoprocessor: {
     path: '/tikvpb.Tikv/RawCoprocessor',
     clientStreaming: false,
@@ -926,13 +903,6 @@ export const Tikv = {
     serverStreaming: false,
     request: raft_serverpb.SnapshotChunk,
     response: raft_serverpb.Done,
-  },
-  TabletSnapshot: {
-    path: '/tikvpb.Tikv/TabletSnapshot',
-    clientStreaming: true,
-    serverStreaming: true,
-    request: raft_serverpb.TabletSnapshotRequest,
-    response: raft_serverpb.TabletSnapshotResponse,
   },
   SplitRegion: {
     path: '/tikvpb.Tikv/SplitRegion',
@@ -969,41 +939,6 @@ export const Tikv = {
     request: BatchCommandsRequest,
     response: BatchCommandsResponse,
   },
-  DispatchMPPTask: {
-    path: '/tikvpb.Tikv/DispatchMPPTask',
-    clientStreaming: false,
-    serverStreaming: false,
-    request: mpp.DispatchTaskRequest,
-    response: mpp.DispatchTaskResponse,
-  },
-  CancelMPPTask: {
-    path: '/tikvpb.Tikv/CancelMPPTask',
-    clientStreaming: false,
-    serverStreaming: false,
-    request: mpp.CancelTaskRequest,
-    response: mpp.CancelTaskResponse,
-  },
-  EstablishMPPConnection: {
-    path: '/tikvpb.Tikv/EstablishMPPConnection',
-    clientStreaming: false,
-    serverStreaming: true,
-    request: mpp.EstablishMPPConnectionRequest,
-    response: mpp.MPPDataPacket,
-  },
-  IsAlive: {
-    path: '/tikvpb.Tikv/IsAlive',
-    clientStreaming: false,
-    serverStreaming: false,
-    request: mpp.IsAliveRequest,
-    response: mpp.IsAliveResponse,
-  },
-  ReportMPPTaskStatus: {
-    path: '/tikvpb.Tikv/ReportMPPTaskStatus',
-    clientStreaming: false,
-    serverStreaming: false,
-    request: mpp.ReportTaskStatusRequest,
-    response: mpp.ReportTaskStatusResponse,
-  },
   CheckLeader: {
     path: '/tikvpb.Tikv/CheckLeader',
     clientStreaming: false,
@@ -1039,62 +974,6 @@ export const Tikv = {
     request: kvrpcpb.GetLockWaitHistoryRequest,
     response: kvrpcpb.GetLockWaitHistoryResponse,
   },
-  GetTiFlashSystemTable: {
-    path: '/tikvpb.Tikv/GetTiFlashSystemTable',
-    clientStreaming: false,
-    serverStreaming: false,
-    request: kvrpcpb.TiFlashSystemTableRequest,
-    response: kvrpcpb.TiFlashSystemTableResponse,
-  },
-  GetEstimateTiCICount: {
-    path: '/tikvpb.Tikv/GetEstimateTiCICount',
-    clientStreaming: false,
-    serverStreaming: false,
-    request: coprocessor.TiCIEstimateCountRequest,
-    response: coprocessor.TiCIEstimateCountResponse,
-  },
-  tryAddLock: {
-    path: '/tikvpb.Tikv/tryAddLock',
-    clientStreaming: false,
-    serverStreaming: false,
-    request: disaggregated.TryAddLockRequest,
-    response: disaggregated.TryAddLockResponse,
-  },
-  tryMarkDelete: {
-    path: '/tikvpb.Tikv/tryMarkDelete',
-    clientStreaming: false,
-    serverStreaming: false,
-    request: disaggregated.TryMarkDeleteRequest,
-    response: disaggregated.TryMarkDeleteResponse,
-  },
-  EstablishDisaggTask: {
-    path: '/tikvpb.Tikv/EstablishDisaggTask',
-    clientStreaming: false,
-    serverStreaming: false,
-    request: disaggregated.EstablishDisaggTaskRequest,
-    response: disaggregated.EstablishDisaggTaskResponse,
-  },
-  CancelDisaggTask: {
-    path: '/tikvpb.Tikv/CancelDisaggTask',
-    clientStreaming: false,
-    serverStreaming: false,
-    request: disaggregated.CancelDisaggTaskRequest,
-    response: disaggregated.CancelDisaggTaskResponse,
-  },
-  FetchDisaggPages: {
-    path: '/tikvpb.Tikv/FetchDisaggPages',
-    clientStreaming: false,
-    serverStreaming: true,
-    request: disaggregated.FetchDisaggPagesRequest,
-    response: disaggregated.PagesPacket,
-  },
-  GetDisaggConfig: {
-    path: '/tikvpb.Tikv/GetDisaggConfig',
-    clientStreaming: false,
-    serverStreaming: false,
-    request: disaggregated.GetDisaggConfigRequest,
-    response: disaggregated.GetDisaggConfigResponse,
-  },
   GetHealthFeedback: {
     path: '/tikvpb.Tikv/GetHealthFeedback',
     clientStreaming: false,
@@ -1108,15 +987,5 @@ export const Tikv = {
     serverStreaming: false,
     request: kvrpcpb.BroadcastTxnStatusRequest,
     response: kvrpcpb.BroadcastTxnStatusResponse,
-  },
-} as const satisfies Service;
-
-export const VersionedKv = {
-  VersionedCoprocessor: {
-    path: '/tikvpb.VersionedKv/VersionedCoprocessor',
-    clientStreaming: false,
-    serverStreaming: false,
-    request: coprocessor.Request,
-    response: coprocessor.Response,
   },
 } as const satisfies Service;

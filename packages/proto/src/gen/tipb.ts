@@ -765,13 +765,6 @@ export const EngineType = {
 /** Unknown values are kept. */
 export type EngineType = number;
 
-export const VectorIndexKind = {
-  INVALID_INDEX_KIND: 0,
-  HNSW: 1,
-} as const;
-/** Unknown values are kept. */
-export type VectorIndexKind = number;
-
 export const VectorDistanceMetric = {
   INVALID_DISTANCE_METRIC: 0,
   L1: 1,
@@ -923,14 +916,6 @@ export const ResourceGroupTagLabel = {
 } as const;
 /** Unknown values are kept. */
 export type ResourceGroupTagLabel = number;
-
-export const GroupingMode = {
-  ModeBitAnd: 1,
-  ModeNumericCmp: 2,
-  ModeNumericSet: 3,
-} as const;
-/** Unknown values are kept. */
-export type GroupingMode = number;
 
 export const ChecksumScanOn = {
   Table: 0,
@@ -1232,58 +1217,6 @@ export class ByItem {
   }
 }
 
-export interface TableInfoInit {
-  readonly tableId?: number | undefined;
-  readonly columns?: readonly ColumnInfoInit[] | undefined;
-}
-
-export class TableInfo {
-  static readonly typeName = 'tipb.TableInfo';
-  declare tableId: number | undefined;
-  declare columns: readonly ColumnInfo[];
-
-  constructor() {
-    this.tableId = undefined;
-    this.columns = EMPTY_LIST;
-  }
-
-  static merge(m: TableInfo, r: Reader): TableInfo {
-    while (r.position < r.limit) {
-      const tag = r.tag();
-      switch (tag >>> 3) {
-        case 1: { if (tag !== 8) break; m.tableId = r.int64Saturating(); continue; }
-        case 2: { if (tag !== 18) break; const outer = r.enter(); if (m.columns === EMPTY_LIST) m.columns = []; (m.columns as ColumnInfo[]).push(ColumnInfo.merge(new ColumnInfo(), r)); r.leave(outer); continue; }
-      }
-      r.skip(tag);
-    }
-    return m;
-  }
-
-  static write(m: TableInfoInit, w: Writer): void {
-    { const v = m.tableId; if (v !== undefined) { w.tag(8); w.signed(v); } }
-    { const v = m.columns; if (v !== undefined) { for (let i = 0; i < v.length; i++) { w.tag(18); const at = w.begin(); ColumnInfo.write(v[i] as ColumnInfoInit, w); w.end(at); } } }
-  }
-
-  static shapeOf(n: number): FieldShape {
-    switch (n) {
-      case 2: return ColumnInfo;
-      default: return undefined;
-    }
-  }
-
-  static read(r: Reader): TableInfo {
-    return TableInfo.merge(new TableInfo(), r);
-  }
-
-  static decode(bytes: Uint8Array): TableInfo {
-    return TableInfo.merge(new TableInfo(), new Reader(bytes));
-  }
-
-  static encode(m: TableInfoInit): Uint8Array {
-    return encodeWith(TableInfo.write, m);
-  }
-}
-
 export interface ColumnInfoInit {
   readonly columnId?: number | undefined;
   readonly tp?: number | undefined;
@@ -1373,68 +1306,6 @@ export class ColumnInfo {
 
   static encode(m: ColumnInfoInit): Uint8Array {
     return encodeWith(ColumnInfo.write, m);
-  }
-}
-
-export interface IndexInfoInit {
-  readonly tableId?: number | undefined;
-  readonly indexId?: number | undefined;
-  readonly columns?: readonly ColumnInfoInit[] | undefined;
-  readonly unique?: boolean | undefined;
-}
-
-export class IndexInfo {
-  static readonly typeName = 'tipb.IndexInfo';
-  declare tableId: number | undefined;
-  declare indexId: number | undefined;
-  declare columns: readonly ColumnInfo[];
-  declare unique: boolean | undefined;
-
-  constructor() {
-    this.tableId = undefined;
-    this.indexId = undefined;
-    this.columns = EMPTY_LIST;
-    this.unique = undefined;
-  }
-
-  static merge(m: IndexInfo, r: Reader): IndexInfo {
-    while (r.position < r.limit) {
-      const tag = r.tag();
-      switch (tag >>> 3) {
-        case 1: { if (tag !== 8) break; m.tableId = r.int64Saturating(); continue; }
-        case 2: { if (tag !== 16) break; m.indexId = r.int64Saturating(); continue; }
-        case 3: { if (tag !== 26) break; const outer = r.enter(); if (m.columns === EMPTY_LIST) m.columns = []; (m.columns as ColumnInfo[]).push(ColumnInfo.merge(new ColumnInfo(), r)); r.leave(outer); continue; }
-        case 4: { if (tag !== 32) break; m.unique = r.bool(); continue; }
-      }
-      r.skip(tag);
-    }
-    return m;
-  }
-
-  static write(m: IndexInfoInit, w: Writer): void {
-    { const v = m.tableId; if (v !== undefined) { w.tag(8); w.signed(v); } }
-    { const v = m.indexId; if (v !== undefined) { w.tag(16); w.signed(v); } }
-    { const v = m.columns; if (v !== undefined) { for (let i = 0; i < v.length; i++) { w.tag(26); const at = w.begin(); ColumnInfo.write(v[i] as ColumnInfoInit, w); w.end(at); } } }
-    { const v = m.unique; if (v !== undefined) { w.tag(32); w.bool(v); } }
-  }
-
-  static shapeOf(n: number): FieldShape {
-    switch (n) {
-      case 3: return ColumnInfo;
-      default: return undefined;
-    }
-  }
-
-  static read(r: Reader): IndexInfo {
-    return IndexInfo.merge(new IndexInfo(), r);
-  }
-
-  static decode(bytes: Uint8Array): IndexInfo {
-    return IndexInfo.merge(new IndexInfo(), new Reader(bytes));
-  }
-
-  static encode(m: IndexInfoInit): Uint8Array {
-    return encodeWith(IndexInfo.write, m);
   }
 }
 
@@ -3762,53 +3633,6 @@ export class ExecutorExecutionSummary {
   }
 }
 
-export interface TiFlashExecutionInfoInit {
-  readonly executionSummaries?: readonly ExecutorExecutionSummaryInit[] | undefined;
-}
-
-export class TiFlashExecutionInfo {
-  static readonly typeName = 'tipb.TiFlashExecutionInfo';
-  declare executionSummaries: readonly ExecutorExecutionSummary[];
-
-  constructor() {
-    this.executionSummaries = EMPTY_LIST;
-  }
-
-  static merge(m: TiFlashExecutionInfo, r: Reader): TiFlashExecutionInfo {
-    while (r.position < r.limit) {
-      const tag = r.tag();
-      switch (tag >>> 3) {
-        case 1: { if (tag !== 10) break; const outer = r.enter(); if (m.executionSummaries === EMPTY_LIST) m.executionSummaries = []; (m.executionSummaries as ExecutorExecutionSummary[]).push(ExecutorExecutionSummary.merge(new ExecutorExecutionSummary(), r)); r.leave(outer); continue; }
-      }
-      r.skip(tag);
-    }
-    return m;
-  }
-
-  static write(m: TiFlashExecutionInfoInit, w: Writer): void {
-    { const v = m.executionSummaries; if (v !== undefined) { for (let i = 0; i < v.length; i++) { w.tag(10); const at = w.begin(); ExecutorExecutionSummary.write(v[i] as ExecutorExecutionSummaryInit, w); w.end(at); } } }
-  }
-
-  static shapeOf(n: number): FieldShape {
-    switch (n) {
-      case 1: return ExecutorExecutionSummary;
-      default: return undefined;
-    }
-  }
-
-  static read(r: Reader): TiFlashExecutionInfo {
-    return TiFlashExecutionInfo.merge(new TiFlashExecutionInfo(), r);
-  }
-
-  static decode(bytes: Uint8Array): TiFlashExecutionInfo {
-    return TiFlashExecutionInfo.merge(new TiFlashExecutionInfo(), new Reader(bytes));
-  }
-
-  static encode(m: TiFlashExecutionInfoInit): Uint8Array {
-    return encodeWith(TiFlashExecutionInfo.write, m);
-  }
-}
-
 export interface TiFlashRegionNumOfInstanceInit {
   readonly instanceId?: string | undefined;
   readonly regionNum?: number | undefined;
@@ -5963,160 +5787,6 @@ export class InUnionMetadata {
 
   static encode(m: InUnionMetadataInit): Uint8Array {
     return encodeWith(InUnionMetadata.write, m);
-  }
-}
-
-export interface CompareInMetadataInit {
-  readonly hasNull?: boolean | undefined;
-  readonly consts?: Uint8Array | undefined;
-}
-
-export class CompareInMetadata {
-  static readonly typeName = 'tipb.CompareInMetadata';
-  declare hasNull: boolean;
-  declare consts: Uint8Array | undefined;
-
-  constructor() {
-    this.hasNull = false;
-    this.consts = undefined;
-  }
-
-  static merge(m: CompareInMetadata, r: Reader): CompareInMetadata {
-    while (r.position < r.limit) {
-      const tag = r.tag();
-      switch (tag >>> 3) {
-        case 1: { if (tag !== 8) break; m.hasNull = r.bool(); continue; }
-        case 2: { if (tag !== 18) break; m.consts = r.bytes(); continue; }
-      }
-      r.skip(tag);
-    }
-    return m;
-  }
-
-  static write(m: CompareInMetadataInit, w: Writer): void {
-    { const v = m.hasNull; if (v !== undefined) { w.tag(8); w.bool(v); } }
-    { const v = m.consts; if (v !== undefined) { w.tag(18); w.bytes(v); } }
-  }
-
-  static shapeOf(): FieldShape { return undefined; }
-
-  static read(r: Reader): CompareInMetadata {
-    return CompareInMetadata.merge(new CompareInMetadata(), r);
-  }
-
-  static decode(bytes: Uint8Array): CompareInMetadata {
-    return CompareInMetadata.merge(new CompareInMetadata(), new Reader(bytes));
-  }
-
-  static encode(m: CompareInMetadataInit): Uint8Array {
-    return encodeWith(CompareInMetadata.write, m);
-  }
-}
-
-export interface GroupingMarkInit {
-  readonly groupingNums?: readonly number[] | undefined;
-}
-
-export class GroupingMark {
-  static readonly typeName = 'tipb.GroupingMark';
-  declare groupingNums: readonly number[];
-
-  constructor() {
-    this.groupingNums = EMPTY_LIST;
-  }
-
-  static merge(m: GroupingMark, r: Reader): GroupingMark {
-    while (r.position < r.limit) {
-      const tag = r.tag();
-      switch (tag >>> 3) {
-        case 1: {
-          if (tag !== 8 && tag !== 10) break;
-          if (m.groupingNums === EMPTY_LIST) m.groupingNums = [];
-          if (tag === 8) { (m.groupingNums as number[]).push(r.uint64Saturating()); continue; }
-          const outer = r.enter();
-          while (r.position < r.limit) (m.groupingNums as number[]).push(r.uint64Saturating());
-          r.leave(outer);
-          continue;
-        }
-      }
-      r.skip(tag);
-    }
-    return m;
-  }
-
-  static write(m: GroupingMarkInit, w: Writer): void {
-    { const v = m.groupingNums; if (v !== undefined) { for (let i = 0; i < v.length; i++) { w.tag(8); w.unsigned(v[i] as number); } } }
-  }
-
-  static shapeOf(n: number): FieldShape {
-    switch (n) {
-      case 1: return 'varints';
-      default: return undefined;
-    }
-  }
-
-  static read(r: Reader): GroupingMark {
-    return GroupingMark.merge(new GroupingMark(), r);
-  }
-
-  static decode(bytes: Uint8Array): GroupingMark {
-    return GroupingMark.merge(new GroupingMark(), new Reader(bytes));
-  }
-
-  static encode(m: GroupingMarkInit): Uint8Array {
-    return encodeWith(GroupingMark.write, m);
-  }
-}
-
-export interface GroupingFunctionMetadataInit {
-  readonly mode?: GroupingMode | undefined;
-  readonly groupingMarks?: readonly GroupingMarkInit[] | undefined;
-}
-
-export class GroupingFunctionMetadata {
-  static readonly typeName = 'tipb.GroupingFunctionMetadata';
-  declare mode: GroupingMode;
-  declare groupingMarks: readonly GroupingMark[];
-
-  constructor() {
-    this.mode = 0;
-    this.groupingMarks = EMPTY_LIST;
-  }
-
-  static merge(m: GroupingFunctionMetadata, r: Reader): GroupingFunctionMetadata {
-    while (r.position < r.limit) {
-      const tag = r.tag();
-      switch (tag >>> 3) {
-        case 1: { if (tag !== 8) break; m.mode = r.int32(); continue; }
-        case 2: { if (tag !== 18) break; const outer = r.enter(); if (m.groupingMarks === EMPTY_LIST) m.groupingMarks = []; (m.groupingMarks as GroupingMark[]).push(GroupingMark.merge(new GroupingMark(), r)); r.leave(outer); continue; }
-      }
-      r.skip(tag);
-    }
-    return m;
-  }
-
-  static write(m: GroupingFunctionMetadataInit, w: Writer): void {
-    { const v = m.mode; if (v !== undefined) { w.tag(8); w.signed(v); } }
-    { const v = m.groupingMarks; if (v !== undefined) { for (let i = 0; i < v.length; i++) { w.tag(18); const at = w.begin(); GroupingMark.write(v[i] as GroupingMarkInit, w); w.end(at); } } }
-  }
-
-  static shapeOf(n: number): FieldShape {
-    switch (n) {
-      case 2: return GroupingMark;
-      default: return undefined;
-    }
-  }
-
-  static read(r: Reader): GroupingFunctionMetadata {
-    return GroupingFunctionMetadata.merge(new GroupingFunctionMetadata(), r);
-  }
-
-  static decode(bytes: Uint8Array): GroupingFunctionMetadata {
-    return GroupingFunctionMetadata.merge(new GroupingFunctionMetadata(), new Reader(bytes));
-  }
-
-  static encode(m: GroupingFunctionMetadataInit): Uint8Array {
-    return encodeWith(GroupingFunctionMetadata.write, m);
   }
 }
 
