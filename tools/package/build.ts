@@ -5,7 +5,7 @@ import { rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { ROOT } from '../house.ts';
 import { bundle } from './bundle.ts';
-import { buildDeclarations, ENTRY_POINTS, manifestOf } from './declarations.ts';
+import { buildDeclarations, ENTRY_POINTS } from './declarations.ts';
 
 const OUT = join(ROOT, 'dist');
 /** The oldest Node.js that has zstd in `node:zlib`. */
@@ -15,9 +15,9 @@ rmSync(OUT, { recursive: true, force: true });
 await bundle({
   outDir: OUT,
   faces: ENTRY_POINTS,
-  // The dependencies of the published package, native addons, and optional packages stay external. Everything else is
-  // bundled: a store needs only 150 KB of prom-client's 5 MB.
-  external: [...Object.keys(manifestOf('package.json').dependencies), '@node-rs/crc32', 'lmdb', 'abstract-level'],
+  // Native addons and optional packages stay external. Everything else is bundled, because we need little of most
+  // libraries: a store needs 150 KB of prom-client's 5 MB.
+  external: ['@node-rs/crc32', 'lmdb', 'abstract-level'],
   target: TARGET,
 });
 buildDeclarations(OUT);

@@ -119,6 +119,14 @@ const LEAN_PROM_CLIENT: Plugin = {
   },
 };
 
+/** The AWS SDK imports this parser of user agents only in browsers. */
+const NO_BOWSER: Plugin = {
+  name: 'no-bowser',
+  setup(builder) {
+    builder.onLoad({ filter: /node_modules[\\/]bowser[\\/]/ }, () => ({ contents: '' }));
+  },
+};
+
 /** Replaces the module that builds the console with the prebuilt console. */
 function builtConsole(built: BuiltConsole): Plugin {
   return {
@@ -137,7 +145,7 @@ export async function bundle({ outDir, faces, external, target }: Bundle): Promi
   entries.set(PROGRAM, 'main');
   for (const [name, path] of Object.entries(faces)) entries.set(path, name);
   const console = await buildConsole();
-  const plugins = [builtConsole(console), builtAddresses(entries), LATE_BUILT_INS, LEAN_PROM_CLIENT];
+  const plugins = [builtConsole(console), builtAddresses(entries), LATE_BUILT_INS, LEAN_PROM_CLIENT, NO_BOWSER];
   const options = {
     absWorkingDir: ROOT,
     entryPoints: [...entries].map(([path, name]) => ({ in: path, out: name })),

@@ -1,14 +1,16 @@
 /**
  * The entry points of the published package and their type declarations.
  *
- * tsc writes the declarations of the whole workspace into a temporary folder. Those that an entry point imports,
- * directly or indirectly, are copied from there.
+ * tsc writes the declarations of the whole workspace into a temporary folder. Only the declarations that an entry
+ * point refers to, directly or indirectly, are copied from there. They stay in their files, because a single file would have to
+ * rename the types that share a name.
  */
 import { spawnSync } from 'node:child_process';
 import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { dirname, join, posix } from 'node:path';
 import { ROOT, readText } from '../house.ts';
+import { DeclarationFile } from './declaration-file.ts';
 
 /** The source file of each entry point, by the name of its file in `dist`. */
 export const ENTRY_POINTS: Readonly<Record<string, string>> = {
@@ -25,7 +27,6 @@ export const ENTRY_POINTS: Readonly<Record<string, string>> = {
 const TSC = join(ROOT, 'node_modules/typescript/bin/tsc');
 
 interface Manifest {
-  readonly dependencies: Readonly<Record<string, string>>;
   readonly exports: Readonly<Record<string, string>>;
 }
 
@@ -50,26 +51,57 @@ function declarationName(path: string): string {
   return entry?.[0] ?? `types/${path.replace(/^packages\/([^/]+)\/src\//, '$1/').replace(/\.ts$/, '')}`;
 }
 
+/** Returns the files that the entry points need by their source paths, each reduced to what is needed of it. */
+function neededDeclarations(all: string): Map<string, DeclarationFile> {
+  const parsed = new Map<string, DeclarationFile>();
+  const fileOf = (path: string): DeclarationFile => {
+    const file =
+      parsed.get(path) ?? new DeclarationFile(readFileSync(join(all, path.replace(/\.ts$/, '.d.ts')), 'utf8'));
+    parsed.set(path, file);
+    return file;
+  };
+  const starOf = (star: string, path: string): string => sourceOf(star, path) as string;
+  const exportsOf = (path: string): string[] => [
+    ...fileOf(path).exported,
+    ...fileOf(path).stars.flatMap((star) => exportsOf(starOf(star, path))),
+  ];
+  const needed = new Map<string, DeclarationFile>();
+  const seen = new Set<string>();
+  const need = (path: string, name: string): void => {
+    if (seen.has(`${path} ${name}`)) return;
+    seen.add(`${path} ${name}`);
+    const file = fileOf(path);
+    needed.set(path, file);
+    if (name === '*') for (const exported of exportsOf(path)) need(path, exported);
+    else if (file.exported.includes(name)) {
+      for (const reference of file.keep(name)) {
+        const source = sourceOf(reference.specifier, path);
+        if (source !== undefined) need(source, reference.name);
+      }
+    } else {
+      const star = file.stars.find((one) => exportsOf(starOf(one, path)).includes(name));
+      if (star === undefined) throw new Error(`the declarations of ${path} do not export ${name}`);
+      file.keepStar(star);
+      need(starOf(star, path), name);
+    }
+  };
+  for (const path of Object.values(ENTRY_POINTS)) need(path, '*');
+  return needed;
+}
+
 export function buildDeclarations(outDir: string): void {
   const all = mkdtempSync(join(tmpdir(), 'tessera-declarations-'));
   try {
     const args = [TSC, '-p', 'tools/package/tsconfig.json', '--outDir', all];
     const { status, stdout, stderr } = spawnSync(process.execPath, args, { cwd: ROOT, encoding: 'utf8' });
     if (status !== 0) throw new Error(`tsc: ${stdout}${stderr}`);
-    const waiting = Object.values(ENTRY_POINTS);
-    const seen = new Set(waiting);
-    for (const path of waiting) {
+    for (const [path, file] of neededDeclarations(all)) {
       const name = declarationName(path);
-      const text = readFileSync(join(all, path.replace(/\.ts$/, '.d.ts')), 'utf8');
-      const moved = text.replace(
-        /(\bfrom |\bimport\(|^import )(['"])([^'"]+)\2/gm,
+      const moved = String(file).replace(
+        /(\bfrom |\bimport\()(['"])([^'"]+)\2/gm,
         (whole, before: string, quote: string, to: string) => {
           const source = sourceOf(to, path);
           if (source === undefined) return whole;
-          if (!seen.has(source)) {
-            seen.add(source);
-            waiting.push(source);
-          }
           const target = posix.relative(posix.dirname(name), declarationName(source));
           return `${before}${quote}${target.startsWith('.') ? '' : './'}${target}.js${quote}`;
         },

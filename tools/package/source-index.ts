@@ -1,6 +1,7 @@
 /** Replaces the source maps of a build with the much smaller index from which profiles take their file names. */
 import { rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { brotliCompressSync } from 'node:zlib';
 import { encodeMappings, type Mapping, SOURCE_INDEX_FILE, type SourceIndex } from '@tessera/env/source-index';
 import type { Segment } from './source-map.ts';
 
@@ -29,5 +30,5 @@ export function replaceSourceMaps(outDir: string, maps: ReadonlyMap<string, read
     rmSync(join(outDir, `${name}.map`));
   }
   const index: SourceIndex = { sources: [...ids.keys()], bundles };
-  writeFileSync(join(outDir, SOURCE_INDEX_FILE), JSON.stringify(index));
+  writeFileSync(join(outDir, SOURCE_INDEX_FILE), brotliCompressSync(JSON.stringify(index)));
 }

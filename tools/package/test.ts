@@ -8,7 +8,7 @@
  */
 
 import { spawnSync } from 'node:child_process';
-import { cpSync, mkdirSync, mkdtempSync, readdirSync, rmSync, statSync, writeFileSync } from 'node:fs';
+import { cpSync, existsSync, mkdirSync, mkdtempSync, readdirSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { Process } from '../../tests/support/process.ts';
@@ -18,8 +18,10 @@ import { manifestOf } from './declarations.ts';
 /** Skips the newest Node.js, the installation from a git URL and the executable. The release workflow runs them. */
 const IS_QUICK = process.argv.includes('--quick');
 
-/** The limit excludes optional packages and the manual. The AWS SDK takes about 0.9 MB, and the certificate library 0.4 MB. */
-const INSTALLED_BYTES_MAX = 14_200_000;
+/** All files of the package, with the manual. The AWS SDK takes about 0.8 MB, and the certificate library 0.4 MB. */
+const PACKAGE_BYTES_MAX = 11_000_000;
+/** Everything else that npm installs, which is the optional addon for checksums. */
+const DEPENDENCY_BYTES_MAX = 700_000;
 /** Compiling this code is a third of an embedded database's start-up. The code of tables alone would add 0.55 MB. */
 const LOADED_BYTES_MAX = 4_300_000;
 const STEP_TIMEOUT_MS = 300_000;
@@ -75,14 +77,18 @@ ${MAIN_JOB}`,
   'table-types.mts': readText('tools/package/table-types.ts').replace('@tessera/kv', 'tessera-kv/kv'),
   'loaded.mjs': `import { registerHooks } from 'node:module';
 let bytes = 0;
+let isImporting = true;
 registerHooks({
   load(url, context, next) {
     const module = next(url, context);
     bytes += module.source?.length ?? 0;
+    const message = isImporting && /typeName=\\s*"(etcdserverpb|backup|import_sstpb|raft_cmdpb|tipb)[.]/.exec(module.source ?? '');
+    if (message) throw new Error('the import loads the messages of ' + message[1]);
     return module;
   },
 });
 const { open } = await import('tessera-kv/kv');
+isImporting = false;
 const db = await open('data-loaded');
 await db.get('key');
 console.log(bytes);
@@ -181,11 +187,15 @@ try {
   step('npm pack, npm install', () => {
     const file = run(ROOT, 'npm', 'pack', '--silent', '--pack-destination', top).trim();
     install(packed, join(top, file));
-    const ours = join(packed, 'node_modules/tessera-kv');
-    const manualBytes = installedBytes(join(ours, 'docs')) + statSync(join(ours, 'CHANGELOG.md')).size;
-    const bytes = installedBytes(join(packed, 'node_modules')) - manualBytes;
-    if (bytes > INSTALLED_BYTES_MAX) throw new Error(`${bytes} bytes are installed, more than ${INSTALLED_BYTES_MAX}`);
-    console.log(`${bytes} of at most ${INSTALLED_BYTES_MAX} bytes are installed, and ${manualBytes} of the manual`);
+    const ours = installedBytes(join(packed, 'node_modules/tessera-kv'));
+    const others = installedBytes(join(packed, 'node_modules')) - ours;
+    const sizes = `the package has ${ours} of at most ${PACKAGE_BYTES_MAX} bytes, and its dependencies ${others} of ${DEPENDENCY_BYTES_MAX}`;
+    if (ours > PACKAGE_BYTES_MAX || others > DEPENDENCY_BYTES_MAX) throw new Error(sizes);
+    console.log(sizes);
+    for (const internals of ['raft', 'raftstore', 'storage', 'engine/lsm']) {
+      if (existsSync(join(packed, 'node_modules/tessera-kv/dist/types', internals)))
+        throw new Error(`the declarations reach ${internals}`);
+    }
   });
   step('etc is installed, and init writes a bundle with its alert rules', () => {
     run(packed, process.execPath, 'node_modules/tessera-kv/bin/tessera.js', 'init', 'a', 'b', 'c');

@@ -6,9 +6,10 @@
 import { readFileSync } from 'node:fs';
 import { basename, dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { deflateRawSync, inflateRawSync } from 'node:zlib';
+import { brotliDecompressSync } from 'node:zlib';
 
-export const SOURCE_INDEX_FILE = 'tessera-sources.json';
+/** A {@link SourceIndex} as JSON, compressed with Brotli. */
+export const SOURCE_INDEX_FILE = 'tessera-sources.json.br';
 
 export interface SourceIndex {
   /** Paths relative to the root of the repository. */
@@ -25,11 +26,11 @@ const FIELDS = 4;
 export function encodeMappings(sorted: readonly Mapping[]): string {
   const values = [0, 1, 2, 3].flatMap((field) => sorted.map((mapping) => mapping[field] as number));
   const deltas = values.map((value, i) => value - (values[i - 1] ?? 0));
-  return deflateRawSync(JSON.stringify(deltas), { level: 9 }).toString('base64');
+  return JSON.stringify(deltas);
 }
 
 function decodeMappings(text: string): Int32Array {
-  const deltas = JSON.parse(inflateRawSync(Buffer.from(text, 'base64')).toString()) as number[];
+  const deltas = JSON.parse(text) as number[];
   const values = new Int32Array(deltas);
   for (let i = 1; i < values.length; i++) values[i] = (values[i] as number) + (values[i - 1] as number);
   return values;
@@ -41,7 +42,8 @@ const bundles = new Map<string, { readonly sources: readonly string[]; readonly 
 function indexIn(directory: string): SourceIndex | undefined {
   if (!indexes.has(directory)) {
     indexes.set(directory, undefined);
-    indexes.set(directory, JSON.parse(readFileSync(join(directory, SOURCE_INDEX_FILE), 'utf8')) as SourceIndex);
+    const text = brotliDecompressSync(readFileSync(join(directory, SOURCE_INDEX_FILE))).toString();
+    indexes.set(directory, JSON.parse(text) as SourceIndex);
   }
   return indexes.get(directory);
 }
