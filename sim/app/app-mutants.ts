@@ -1,6 +1,6 @@
 /** Bugs that the application workload must find. See `mutants/mutants.ts`. */
 import { UndeterminedError } from '@tessera/client';
-import { CallOrder } from '@tessera/client/testing/internals';
+import { Latches } from '@tessera/client/testing/internals';
 import { GcThreshold, TxnStorage } from '@tessera/storage';
 import { MvccReader } from '@tessera/storage/testing/internals';
 import type { Mutant } from '../mutants/mutant.ts';
@@ -13,7 +13,7 @@ function replace<T extends object, K extends keyof T>(prototype: T, name: K, met
   };
 }
 
-const { run } = CallOrder.prototype;
+const { run } = Latches.prototype;
 
 function withoutRequests(error: unknown): never {
   throw error instanceof UndeterminedError ? new UndeterminedError(error.message) : error;
@@ -43,17 +43,17 @@ export const APP_MUTANTS: readonly Mutant[] = [
     what: 'a call is sent while an earlier one on the same key is in flight',
     scenario: 'cluster',
     apply: () =>
-      replace(CallOrder.prototype, 'run', (_kind, _keys, work) =>
-        work({ creditMs: 0, noteBlocked() {}, noteSelected() {} }),
-      ),
+      replace(Latches.prototype, 'run', function (this: Latches, kind, _keys, work) {
+        return run.call(this, kind, () => [], work) as ReturnType<typeof work>;
+      }),
   },
   {
     name: 'abort-forgotten',
     what: 'later calls on a key do not wait for the request of an aborted write',
     scenario: 'cluster',
     apply: () =>
-      replace(CallOrder.prototype, 'run', function (this: CallOrder, kind, keys, work, ...rest) {
-        return run.call(this, kind, keys, (creditMs) => work(creditMs).catch(withoutRequests), ...rest) as ReturnType<
+      replace(Latches.prototype, 'run', function (this: Latches, kind, keys, work, ...rest) {
+        return run.call(this, kind, keys, (latch) => work(latch).catch(withoutRequests), ...rest) as ReturnType<
           typeof work
         >;
       }),

@@ -11,6 +11,8 @@ export interface Write {
   readonly expiresMs?: readonly [number, number] | undefined;
   /** Whether a snapshot sees the write on all its keys or on none. */
   readonly isAtomic?: boolean;
+  /** The time at which the call ended, if it was blocked. Reads that began until then need not have waited for it. */
+  readonly blockedUntilMs?: number | undefined;
 }
 
 const ABSENT: Write = { value: undefined };
@@ -18,6 +20,8 @@ const ABSENT: Write = { value: undefined };
 export class KeyModel {
   readonly #name: string;
   readonly #writes = new Map<number, readonly Write[]>();
+  /** For the keys whose latest writes were blocked: those writes, preceded by the values that the key had before. */
+  readonly #blocked = new Map<number, readonly Write[]>();
 
   constructor(name: string) {
     this.#name = name;
@@ -32,14 +36,22 @@ export class KeyModel {
   }
 
   write(keys: readonly number[], write: Write, isCertain: boolean): void {
-    for (const key of keys) this.#writes.set(key, isCertain ? [write] : [...this.#of(key), write]);
+    for (const key of keys) {
+      const blocked = this.#blocked.get(key);
+      if (write.blockedUntilMs === undefined && isCertain) this.#blocked.delete(key);
+      else if (write.blockedUntilMs !== undefined || blocked !== undefined)
+        this.#blocked.set(key, [...(blocked ?? this.#of(key)), write]);
+      this.#writes.set(key, isCertain ? [write] : [...this.#of(key), write]);
+    }
   }
 
   /** Checks the values that a call has read between two times. */
   read(values: ReadonlyMap<number, string | undefined>, fromMs: number, toMs: number): void {
     const seen = new Set(values.values());
     for (const [key, value] of values) {
-      const all = this.#of(key);
+      const blocked = this.#blocked.get(key);
+      const mayOvertake = blocked?.some(({ blockedUntilMs = -Infinity }) => fromMs <= blockedUntilMs) === true;
+      const all = mayOvertake ? (blocked as readonly Write[]) : this.#of(key);
       const applied = all.findLastIndex(
         (write) => write.isAtomic && write.value !== undefined && seen.has(write.value),
       );
@@ -56,6 +68,8 @@ export class KeyModel {
           `${this.#name}: key ${key} is ${value?.trimEnd()} at ${toMs}, but must be ${possible.join(' or ')}`,
         );
       }
+      if (mayOvertake) continue;
+      this.#blocked.delete(key);
       this.#writes.set(key, writes.slice(at));
     }
   }

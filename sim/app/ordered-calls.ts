@@ -1,6 +1,7 @@
 /** Each process makes overlapping calls on its own keys, which must take effect in the order of the calls. */
+import { AsyncLocalStorage } from 'node:async_hooks';
 import type { Prng } from '@tessera/base';
-import { coreOf } from '@tessera/client/testing/internals';
+import { coreOf, Latches } from '@tessera/client/testing/internals';
 import type { AppProcess } from './app-process.ts';
 import { KeyModel } from './key-model.ts';
 import { expectEqual, type Part, type SplitKey } from './part.ts';
@@ -49,6 +50,19 @@ type Step = (model: KeyModel) => void;
 const VALUE_BYTES = [8, 8, 8, 100, 300, 300, 1000, 5000, 20_000];
 const WRITE_BYTES_MAX = 24_000;
 
+/** The drawn call that the running code belongs to. */
+const calls = new AsyncLocalStorage<{ isBlocked: boolean }>();
+
+/** Records which calls wait for a lock, another transaction or a retry, because only those are exempt from the order. */
+function observeBlocking(app: AppProcess): void {
+  const { order } = coreOf(app.db.client);
+  order.block = (latch) => {
+    const call = calls.getStore();
+    if (call !== undefined) call.isBlocked = true;
+    Latches.prototype.block.call(order, latch);
+  };
+}
+
 export function keysOf(from: number, to: number): number[] {
   return Array.from({ length: to - from }, (_, i) => from + i);
 }
@@ -93,13 +107,7 @@ export class OrderedCalls implements Part {
     const { kind, keyCount, writtenKeysMax } = this.#driver;
     const steps: Promise<Step | undefined>[] = [];
     const hot = prng.int(0, keyCount);
-    const { order } = coreOf(kind === 'ordered' ? app.db.client : app.client);
-    const { timesBlocked } = order;
-    // A read does not wait for a write that waits for a lock or a retry.
-    const unlessBlocked = async (read: Promise<Step | undefined>): Promise<Step | undefined> => {
-      const step = await read;
-      return kind !== 'ordered' || order.timesBlocked === timesBlocked ? step : undefined;
-    };
+    if (kind === 'ordered') observeBlocking(app);
     const drawKeys = (countMax: number): number[] => {
       const others = prng.chance(0.5) ? 0 : prng.int(0, countMax);
       return [...new Set([hot, ...Array.from({ length: others }, () => prng.int(0, keyCount))])];
@@ -107,13 +115,11 @@ export class OrderedCalls implements Part {
     for (let left = prng.int(1, 8); left > 0; left--) {
       const isWrite = prng.chance(0.65);
       steps.push(
-        isWrite
-          ? this.#write(app, api, drawKeys(writtenKeysMax), prng)
-          : unlessBlocked(this.#read(app, api, drawKeys(keyCount))),
+        isWrite ? this.#write(app, api, drawKeys(writtenKeysMax), prng) : this.#read(app, api, drawKeys(keyCount)),
       );
       if (kind === 'transactions' || prng.chance(0.2)) await steps.at(-1);
     }
-    steps.push(unlessBlocked(this.#list(app, api, this.#drawSpan(prng))));
+    steps.push(this.#list(app, api, this.#drawSpan(prng)));
     return await Promise.all(steps);
   }
 
@@ -135,7 +141,8 @@ export class OrderedCalls implements Part {
     const hasTtl = value !== undefined && this.#driver.hasTtl?.(app) === true && prng.chance(0.3);
     const ttlMs = hasTtl ? prng.pick([1000, 6000, 7_200_000]) : undefined;
     const fromMs = app.nowMs;
-    const answer = await app.attempt(() => api.write(keys, value, ttlMs));
+    const call = { isBlocked: false };
+    const answer = await app.attempt(() => calls.run(call, () => api.write(keys, value, ttlMs)));
     app.run.trace.note(`application ${app.id}: ${this.#driver.name} ${keys} = ${value?.trimEnd()} is ${answer.kind}`);
     if (answer.kind === 'refused') return undefined;
     const toMs = app.nowMs;
@@ -145,7 +152,8 @@ export class OrderedCalls implements Part {
     // Raw values expire by the clocks of the stores.
     const slackMs = isRaw ? Infinity : app.slackMs(ttlMs ?? 0);
     const expiresMs = ttlMs === undefined ? undefined : ([fromMs + ttlMs - slackMs, toMs + ttlMs + slackMs] as const);
-    return (model) => model.write(keys, { value, expiresMs, isAtomic: !isRaw }, answer.kind === 'ok');
+    const write = { value, expiresMs, isAtomic: !isRaw, blockedUntilMs: call.isBlocked ? toMs : undefined };
+    return (model) => model.write(keys, write, answer.kind === 'ok');
   }
 
   #read(app: AppProcess, api: Keys, keys: readonly number[]): Promise<Step | undefined> {
@@ -195,7 +203,9 @@ async function observe(
   read: () => Promise<Map<number, string | undefined>>,
 ): Promise<Step | undefined> {
   const fromMs = app.nowMs;
-  const answer = await app.attempt(read);
+  const call = { isBlocked: false };
+  const answer = await app.attempt(() => calls.run(call, read));
   const toMs = app.nowMs;
-  return answer.kind === 'ok' ? (model) => model.read(answer.value, fromMs, toMs) : undefined;
+  // Later writes do not wait for a query that is blocked while it finds its rows.
+  return answer.kind === 'ok' && !call.isBlocked ? (model) => model.read(answer.value, fromMs, toMs) : undefined;
 }

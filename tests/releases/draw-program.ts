@@ -99,20 +99,25 @@ function drawStep(prng: Prng, api: Api, row: 'hot' | 'own'): Step {
   return { name: kind, row, mode, pauseRoundTrips: mode === 'pessimistic' ? 200 : prng.pick([0, 2, 10]), outside };
 }
 
+function isWrite({ name }: Step): boolean {
+  return Object.values(CALLS).some(({ write }) => (write as readonly string[]).includes(name));
+}
+
 function drawActor(prng: Prng, api: Api, handles: number): Actor {
   const row = prng.pick(['hot', 'own'] as const);
   const steps = Array.from({ length: prng.pick([1, 1, 1, 2]) }, () => drawStep(prng, api, row));
   const isTransaction = steps.some(({ name }) => name === 'transaction');
-  // Each scan of such a burst must see the writes before it and not the one after it, so they can only run one at a time.
-  const alternates = steps[0]?.row === 'all' && steps.length > 1;
   const burst = row === 'hot' ? 10 : 60;
-  return {
+  const actor = {
     handle: isTransaction || prng.float() < 0.25 ? prng.int(0, handles) : 0,
     delayRoundTrips: prng.pick([0, 0, prng.int(0, 40)]),
     tasks: isTransaction ? 1 : prng.pick([1, 'loop', 'loop', burst] as const),
     steps,
-    overlaps: !isTransaction && prng.float() < 0.3 && !alternates,
+    overlaps: !isTransaction && prng.float() < 0.3,
   };
+  // Each scan of such a burst must see the writes before it and not the one after it, so they can only run one at a time.
+  const alternates = actor.tasks === burst && steps[0]?.row === 'all' && steps.some(isWrite);
+  return { ...actor, overlaps: actor.overlaps && !alternates };
 }
 
 function drawFlood(prng: Prng, api: Api): Actor {

@@ -1,11 +1,11 @@
 /** What `client` and `tables` build on. Applications reach it through `client`. */
 export type { BatchSizer } from './common/batch-sizer.ts';
-export { CallOrder, type KeySelection, type RunningCall, type ValueChange } from './common/call-order.ts';
 export { isInCallbackOf, runCallback } from './common/callback-context.ts';
 export type { ClientCore } from './common/client-core.ts';
 export { copyArgument } from './common/copy-argument.ts';
 export type { DatabaseStamp } from './common/database-stamp.ts';
 export { type KeySpace, TXN_V1_KEYS, V1_KEYS, v2Keys } from './common/key-space.ts';
+export { type Latch, Latches, type Payload, type Predicate, type WaitObserver } from './common/latches.ts';
 export { isPermissionDenied } from './common/permission-denied.ts';
 export { observeReads, reportRange } from './common/read-observer.ts';
 export type { SchemaLeases } from './common/schema-leases.ts';
@@ -31,8 +31,7 @@ export { type CallOptions, Router } from './routing/router.ts';
 export { type FetchPage, PAGE_BYTES, walk, withStop } from './routing/scan.ts';
 export { StoreConnection } from './routing/store-connection.ts';
 export { visitRegions } from './routing/visit-regions.ts';
-export type { CallQueue, Forecast, ReadKeys } from './txn/call-queue.ts';
-export { Contender } from './txn/contender.ts';
+export { ContentionManager } from './txn/contention.ts';
 export { Footprint } from './txn/footprint.ts';
 export {
   collectGarbage,
@@ -52,8 +51,8 @@ export { DAG_REQUEST } from './txn/plan-ranges.ts';
 export { gatherPlan, walkPlan } from './txn/plan-walk.ts';
 export { beginTransaction, type RunOptions, runTransaction } from './txn/run-transaction.ts';
 export { Snapshot } from './txn/snapshot.ts';
+export type { PrefetchHint, ReadKeys, StepQueue } from './txn/step-queue.ts';
 export type { PendingWrite, ReadView, Transaction, TransactionState } from './txn/transaction.ts';
-export type { TurnShare } from './txn/turn-share.ts';
 export type { ScanRequest } from './txn/txn-commands.ts';
 export { TxnContext, type TxnEnv } from './txn/txn-context.ts';
 export {
@@ -69,6 +68,7 @@ export {
   type SnapshotOptions,
   type TxnScanOptions,
 } from './txn/txn-options.ts';
+export type { WorkSpreader } from './txn/work-spreader.ts';
 export type { Change, DeleteChange, DeleteRangeChange, GapChange, PutChange, RawChange } from './watch/change.ts';
 export type { ChangeReader } from './watch/change-reader.ts';
 export { readChanges, type WatchContext, watchTxn } from './watch/open-watch.ts';

@@ -6,19 +6,26 @@
 import type { KeyRange, KeySpan } from '@tessera/base';
 import type {
   CallOptions,
-  CallQueue,
   ClientCore,
   DatabaseStamp,
-  Forecast,
   Lock,
+  PrefetchHint,
   ReadKeys,
   SchemaLeases,
   Snapshot,
+  StepQueue,
   Transaction,
-  TurnShare,
   TxnContext,
+  WorkSpreader,
 } from '@tessera/client-core';
-import { Contender, operationLimits, resolveLocks, type StoreRange, V1_KEYS, visitRange } from '@tessera/client-core';
+import {
+  ContentionManager,
+  operationLimits,
+  resolveLocks,
+  type StoreRange,
+  V1_KEYS,
+  visitRange,
+} from '@tessera/client-core';
 import { RequestRejectedError } from '@tessera/client-core/errors';
 import { earlierTs, TS_MAX } from '@tessera/codec';
 import type { Clock } from '@tessera/env';
@@ -170,9 +177,9 @@ export function forgetSafePoint(client: Client): void {
   txnOf(client).safePoints.expire();
 }
 
-/** Names what a transaction contends for, if its rivals lose on other keys each time. The result is present in a shared turn. */
-export function contendFor(txn: Transaction, topic: Uint8Array): TurnShare | undefined {
-  return txn.supervisor instanceof Contender ? txn.supervisor.contendFor(topic) : undefined;
+/** Names the key that a transaction contends for, if it conflicts on another one each time. It must use the spreader, if any. */
+export function contendFor(txn: Transaction, key: Uint8Array): WorkSpreader | undefined {
+  return txn.supervisor instanceof ContentionManager ? txn.supervisor.contendFor(key) : undefined;
 }
 
 /** Returns the first key of a small range. */
@@ -180,11 +187,11 @@ export function firstKeyIn(snapshot: Snapshot, range: KeySpan): Promise<Uint8Arr
   return snapshot.firstKeyIn(range);
 }
 
-export type { CallQueue, Forecast, ReadKeys };
+export type { PrefetchHint, ReadKeys, StepQueue };
 
 /** Returns a queue that runs the overlapping calls of a transaction in order. */
-export function newCallQueue(txn: Transaction): CallQueue {
-  return txn.newCallQueue();
+export function newStepQueue(txn: Transaction): StepQueue {
+  return txn.newStepQueue();
 }
 
 /** Returns a view of a transaction whose scans all ignore the writes that are made from now on. */

@@ -106,7 +106,7 @@ export class JobStore {
   }
 
   /** What the claims of this queue contend for, although each writes other keys. */
-  get topic(): Uint8Array {
+  get advisoryKey(): Uint8Array {
     return this.records.key('due');
   }
 
@@ -123,15 +123,15 @@ export class JobStore {
    * Leases up to `limit` due jobs: first those with a priority, and then those that became due at or after `fromMs`. It
    * returns none only if the queue is paused, or no job that became due at or after `fromMs` can run.
    *
-   * While another consumer has its turn and takes the oldest jobs, this one begins further back among those of the same
+   * While another consumer holds the advisory lock and takes the oldest jobs, this one begins further back among those of the same
    * priority.
    */
   async claim(txn: JobTransaction, limit: number, fromMs: number): Promise<Claims> {
     const { source } = txn;
     const { records } = this;
-    const share = contendFor(source, this.topic);
+    const spreader = contendFor(source, this.advisoryKey);
     const pageSize = Math.min(limit, PAGE_KEYS_MAX);
-    let slot = share?.draw(Math.floor((SKIPPED_PAGES_MAX * PAGE_KEYS_MAX) / pageSize)) ?? 0;
+    let slot = spreader?.draw(Math.floor((SKIPPED_PAGES_MAX * PAGE_KEYS_MAX) / pageSize)) ?? 0;
     const firstSize = (slot + 1) * pageSize;
     const [ranked, scheduled] = [this.#ranked(txn, firstSize), this.#scheduled(txn, firstSize, fromMs)];
     const [isPaused, ...firstPages] = await Promise.all([records.isPaused(txn), ranked.next(), scheduled.next()]);
@@ -144,9 +144,9 @@ export class JobStore {
     for (const [i, pages] of [ranked, scheduled].entries()) {
       for (let page = firstPages[i]?.value; page !== undefined; page = (await pages.next()).value) {
         const [head] = page;
-        if (share !== undefined && slot > 0 && head !== undefined) {
+        if (spreader !== undefined && slot > 0 && head !== undefined) {
           const equals = page.filter(({ priority }) => priority === head.priority).length;
-          const skipped = share.fit(slot, Math.floor(equals / pageSize)) * pageSize;
+          const skipped = spreader.fit(slot, Math.floor(equals / pageSize)) * pageSize;
           page = [...page.slice(skipped, equals), ...page.slice(0, skipped), ...page.slice(equals)];
           slot = 0;
           if (head.priority === 0) [resumeMs, hasSkipped] = [head.dueMs, true];

@@ -142,38 +142,38 @@ scenario(
   },
 );
 
-/** Makes a transaction over 100 keys lose twice, and then runs `reserved` in its third attempt. */
-async function withReservation(
+/** Makes a transaction over 100 keys lose twice, and then runs `locked` in its third attempt. */
+async function withLockedKeys(
   db: Database,
   rival: Database,
-  reserved: (tx: Parameters<Parameters<Database['transaction']>[0]>[0]) => Promise<unknown>,
+  locked: (tx: Parameters<Parameters<Database['transaction']>[0]>[0]) => Promise<unknown>,
 ): Promise<number> {
   let attempts = 0;
   await db.transaction(async (tx) => {
     for (const key of range(100)) await tx.increment(['n', key]);
     if (++attempts <= 2) await rival.set(['n', attempts], 0);
-    if (attempts === 3) await reserved(tx);
+    if (attempts === 3) await locked(tx);
   });
   return attempts;
 }
 
-scenario('reservation: conflicts are still detected, on other keys and after it was broken', async (db, another) => {
+scenario('pessimistic retry: conflicts are detected on other keys and after a lost lock', async (db, another) => {
   const rival = await another();
-  assert.equal(await withReservation(db, rival, (tx) => tx.insert('new', 1)), 3);
+  assert.equal(await withLockedKeys(db, rival, (tx) => tx.insert('new', 1)), 3);
   await assert.rejects(
-    withReservation(db, rival, (tx) => tx.insert('new', 2)),
+    withLockedKeys(db, rival, (tx) => tx.insert('new', 2)),
     KeyExistsError,
   );
-  const other = await withReservation(db, rival, (tx) => Promise.all([tx.set('other', 1), rival.set('other', 2)]));
+  const other = await withLockedKeys(db, rival, (tx) => Promise.all([tx.set('other', 1), rival.set('other', 2)]));
   assert.deepEqual([other, await db.get('other')], [4, 2]);
   const beganMs = clock.monotonicMs();
-  assert.equal(await withReservation(db, rival, () => rival.set(['n', 50], 1000)), 4);
+  assert.equal(await withLockedKeys(db, rival, () => rival.set(['n', 50], 1000)), 4);
   assert.deepEqual([await db.get(['n', 50]), clock.monotonicMs() - beganMs < 5000], [1001, true]);
 });
 
-scenario('reservation: the keys of a crashed process become writable again', async (db, another) => {
+scenario('pessimistic retry: the keys of a crashed process become writable again', async (db, another) => {
   const crashing = await another();
-  await assert.rejects(withReservation(crashing, db, async () => cluster.crash(crashing)));
+  await assert.rejects(withLockedKeys(crashing, db, async () => cluster.crash(crashing)));
   const beganMs = clock.monotonicMs();
   await db.transaction((tx) => Promise.all(range(100).map((key) => tx.increment(['n', key]))));
   assert.deepEqual([await db.get(['n', 50]), clock.monotonicMs() - beganMs < 5000], [1, true]);

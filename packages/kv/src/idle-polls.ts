@@ -5,7 +5,7 @@
 import type { KeySpan } from '@tessera/base';
 import type { Snapshot } from '@tessera/client';
 import { firstKeyIn } from '@tessera/client/extension';
-import { type Clock, setTick, type Timer } from '@tessera/env';
+import { type Clock, PeriodicTask } from '@tessera/env';
 import type { JobStore, Reader } from '@tessera/kv-format';
 
 /** A scan from the start of the schedule passes the deleted keys of all finished jobs, so it runs only this often. */
@@ -27,7 +27,7 @@ interface IdleQueue {
 
 interface Group {
   readonly queues: Map<string, IdleQueue>;
-  timer: Timer | undefined;
+  readonly task: PeriodicTask;
   fullScanMs: number;
 }
 
@@ -62,22 +62,16 @@ export class IdlePolls {
       if (!queue.consumers.delete(wake) || queue.consumers.size > 0) return;
       group.queues.delete(name);
       if (group.queues.size > 0) return;
-      group.timer?.cancel();
+      group.task.stop();
       this.#groups.delete(pollMs);
     };
     return { [Symbol.dispose]: remove };
   }
 
   #newGroup(pollMs: number): Group {
-    const group: Group = { queues: new Map(), timer: undefined, fullScanMs: Number.NEGATIVE_INFINITY };
     // A slow poll does not delay the next one, so that an unavailable region does not delay the queues of other regions.
-    const schedule = (): void => {
-      group.timer = setTick(this.#clock, pollMs, () => {
-        schedule();
-        this.#poll(group);
-      });
-    };
-    schedule();
+    const task = new PeriodicTask(this.#clock, pollMs, () => this.#poll(group)).start();
+    const group: Group = { queues: new Map(), task, fullScanMs: Number.NEGATIVE_INFINITY };
     this.#groups.set(pollMs, group);
     return group;
   }

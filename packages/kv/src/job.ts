@@ -177,7 +177,7 @@ export function takeJobs<T>(
     return { jobs, resumeMs };
   };
   return scope.write({ operation: 'queue.take', key: [store.name] }, take, undefined, {
-    expectedKey: store.topic,
-    sharesTurns: true,
+    expectedKey: store.advisoryKey,
+    canSpread: true,
   });
 }

@@ -17,11 +17,11 @@ import {
   TransactionEndedError,
 } from '@tessera/client';
 import {
-  type CallQueue,
   type CursorStamp,
-  type Forecast,
-  newCallQueue,
+  newStepQueue,
+  type PrefetchHint,
   type SharedServices,
+  type StepQueue,
 } from '@tessera/client/extension';
 import type { Clock } from '@tessera/env';
 import { holdProcess } from '@tessera/env/application';
@@ -93,8 +93,8 @@ export interface Scope {
     span: Span,
     work: (attempt: Attempt) => Promise<T>,
     keys?: readonly Uint8Array[],
-    options?: Pick<RunOptions, 'expectedKey' | 'sharesTurns'>,
-    readAhead?: Forecast['readAhead'],
+    options?: Pick<RunOptions, 'expectedKey' | 'canSpread'>,
+    readAhead?: PrefetchHint['readAhead'],
   ): Promise<T>;
 }
 
@@ -176,7 +176,7 @@ export class Attempt implements Scope, JobTransaction {
   readonly source: Transaction;
   readonly nowMs: number;
   readonly afterCommit: (() => void)[] = [];
-  #queue: CallQueue | undefined;
+  #queue: StepQueue | undefined;
   /** The number of scans in flight. */
   #scans = 0;
   readonly #pending = new Set<Promise<unknown>>();
@@ -208,18 +208,18 @@ export class Attempt implements Scope, JobTransaction {
     work: (attempt: Attempt) => Promise<T>,
     keys?: readonly Uint8Array[],
     _options?: unknown,
-    readAhead: Forecast['readAhead'] = keys && ((read) => read(keys)),
+    readAhead: PrefetchHint['readAhead'] = keys && ((read) => read(keys)),
   ): Promise<T> {
     return this.#step(span, (queue) => queue.run(() => work(this), keys && { writes: () => keys, readAhead }));
   }
 
-  #step<T>(span: Span, run: (queue: CallQueue) => Promise<T>): Promise<T> {
+  #step<T>(span: Span, run: (queue: StepQueue) => Promise<T>): Promise<T> {
     if (this.#isFinished) {
       return Promise.reject(
         new TransactionEndedError(this.source.startTs, 'finished; await every call in its callback'),
       );
     }
-    const result = traced(span, () => run((this.#queue ??= newCallQueue(this.source))));
+    const result = traced(span, () => run((this.#queue ??= newStepQueue(this.source))));
     const forget = (): void => void this.#pending.delete(result);
     this.#pending.add(result);
     result.then(forget, forget);

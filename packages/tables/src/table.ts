@@ -1,7 +1,7 @@
 /** A table: the methods that write rows and change the schema, on top of those that query them. */
 
 import { isPlain } from '@tessera/base';
-import type { CallOptions, RunningCall, Transaction, TxnContext } from '@tessera/client-core';
+import type { CallOptions, Latch, Transaction, TxnContext } from '@tessera/client-core';
 import { Snapshot } from '@tessera/client-core';
 import { InvalidArgumentError } from '@tessera/client-core/errors';
 import { CALL_RULES, checkArgument, checkArity, checkCall, LIST, NAME, show } from '@tessera/client-core/option-check';
@@ -197,13 +197,13 @@ export class Table<C extends Columns, P extends PrimaryKey<C>, O extends ColumnN
     handles: () => readonly Uint8Array[],
     change: RowChanges | undefined,
     { signal }: CallOptions,
-    work: (call?: RunningCall) => Promise<T>,
+    work: (call?: Latch) => Promise<T>,
   ): Promise<T> {
     if (this.#txn !== undefined) return work();
     const { live, txn } = this.#context;
     if (change !== undefined) txn.core.noteStandaloneWrite(`a write to the table ${live.name}`);
     const keys = (): Uint8Array[] => handles().map((handle) => live.cachedLayout.rowKey(handle));
-    return txn.core.order.run(change === undefined ? 'read' : 'write', keys, work, { signal }, { change });
+    return txn.core.order.run(change === undefined ? 'read' : 'write', keys, work, { signal }, change);
   }
 
   /** Reserves the memory of copied values, and of the rows that are encoded from them. Throws OverloadedError. */

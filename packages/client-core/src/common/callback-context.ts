@@ -1,4 +1,4 @@
-/** Tracks where a call comes from: from a callback that Tessera is waiting for, or from the caller of an earlier call. */
+/** Tracks where a call comes from: from a callback that Tessera is waiting for, or from the task of an earlier call. */
 import { AsyncLocalStorage } from 'node:async_hooks';
 
 interface Frame {
@@ -37,22 +37,27 @@ export function isInCallbackOf(owner: object): boolean {
   return frame !== undefined;
 }
 
-const callers = new AsyncLocalStorage<object>();
-/** The marks that have not expired. */
-const marks = new Set<object>();
+/** A value that belongs to the running code and to all that it awaits or starts from now on, until it is cleared. */
+export class TaskLocal<T extends object> {
+  readonly #storage = new AsyncLocalStorage<T>();
+  readonly #values = new Set<T>();
+  /** Stands in until the next microtask, because another storage's `run` hides the value from the code that has called it. */
+  #recent: T | undefined;
 
-/** Returns the mark of the running code, which {@link currentCaller} also returns until that code awaits something. */
-export function markCaller(): object {
-  const known = currentCaller();
-  if (known !== undefined) return known;
-  const mark = {};
-  marks.add(mark);
-  callers.enterWith(mark);
-  void Promise.resolve().then(() => marks.delete(mark) && marks.size === 0 && callers.disable());
-  return mark;
-}
+  get(): T | undefined {
+    const value = this.#values.size === 0 ? undefined : this.#storage.getStore();
+    return value !== undefined && this.#values.has(value) ? value : this.#recent;
+  }
 
-export function currentCaller(): object | undefined {
-  const mark = marks.size === 0 ? undefined : callers.getStore();
-  return mark !== undefined && marks.has(mark) ? mark : undefined;
+  /** A brief value is cleared as soon as the running code awaits something. */
+  set(value: T, isBrief: boolean): void {
+    this.#values.add(value);
+    this.#storage.enterWith(value);
+    this.#recent = isBrief ? undefined : value;
+    void Promise.resolve().then(() => (isBrief ? this.clear(value) : (this.#recent = undefined)));
+  }
+
+  clear(value: T): void {
+    if (this.#values.delete(value) && this.#values.size === 0) this.#storage.disable();
+  }
 }

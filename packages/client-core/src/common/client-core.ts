@@ -5,8 +5,8 @@ import type { Env } from '@tessera/env';
 import type { DirectStore } from '@tessera/grpc';
 import type { PdClient } from '@tessera/pd-client';
 import { BatchSizer } from './batch-sizer.ts';
-import { CallOrder } from './call-order.ts';
 import { DatabaseClock } from './database-clock.ts';
+import { Latches } from './latches.ts';
 import { SchemaLeases } from './schema-leases.ts';
 import { Sweeper } from './sweeper.ts';
 import { uuidGenerator } from './uuid.ts';
@@ -15,7 +15,7 @@ import { reserveArguments } from './write-memory.ts';
 export class ClientCore {
   readonly clock: DatabaseClock;
   readonly sweeper: Sweeper;
-  readonly order: CallOrder;
+  readonly order: Latches;
   readonly schemaLeases: SchemaLeases = new SchemaLeases();
   readonly newUuid: () => string;
   /** Aborted with ClosedError when the client closes. */
@@ -35,7 +35,7 @@ export class ClientCore {
     setMaxListeners(0, closed);
     this.clock = new DatabaseClock(pd, env.clock);
     this.sweeper = new Sweeper(env, closed);
-    this.order = new CallOrder(env.clock, timeoutMs);
+    this.order = new Latches(env.clock, timeoutMs);
     this.newUuid = uuidGenerator(env.clock, env.random);
     this.closed = closed;
     this.#store = store;

@@ -1,6 +1,6 @@
 /**
  * A write that is aborted or times out rejects at once, but a request that was already sent may still take effect. Its error
- * refers to that request, so that later calls on the same keys can wait for it (`call-order.ts`).
+ * refers to that request, so that later calls on the same keys can wait for it (`latches.ts`).
  */
 import { ClientError } from './errors.ts';
 

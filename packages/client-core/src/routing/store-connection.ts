@@ -7,7 +7,7 @@
  *
  * A stream delivers its messages in order, and so does TCP. Large calls therefore use a second connection, which is opened
  * when it is first needed, so that small calls overtake them. Calls on one key are ordered above the router
- * (`common/call-order.ts`).
+ * (`common/latches.ts`).
  *
  * HOT: per call, one map entry and no closure.
  */

@@ -14,6 +14,7 @@ import { assert, describeError, equalBytes, reportUnexpected, TesseraError } fro
 import { laterTs } from '@tessera/codec';
 import * as kvrpcpb from '@tessera/proto/kvrpcpb';
 import { type ClientError, UndeterminedError } from '../common/errors.ts';
+import type { WaitObserver } from '../common/latches.ts';
 import { type CallTarget, type ContextExtra, MOVED, type Moved } from '../routing/call.ts';
 import {
   BATCH_BYTES,
@@ -29,9 +30,8 @@ import {
   runFirst,
   runPieces,
 } from '../routing/fan-out.ts';
-import { spareRequests } from './call-queue.ts';
 import type { Heartbeat } from './heartbeat.ts';
-import { type CommitTsTooSmall, type Lock, Locked, turnTaken } from './key-errors.ts';
+import { type CommitTsTooSmall, type Lock, Locked } from './key-errors.ts';
 import {
   leavesLock,
   lockTtlMs,
@@ -42,8 +42,7 @@ import {
   SHORTEST_TTL_MS,
 } from './mutations.ts';
 import type { Operation } from './operation.ts';
-import { contendedKeyOf, removeTicketLock } from './turn-ticket.ts';
-import type { Turn } from './turns.ts';
+import { spareRequests } from './step-queue.ts';
 import type { Prewritten } from './txn-commands.ts';
 import type { TxnContext } from './txn-context.ts';
 import { KeyLockedError, TransactionAbortedError } from './txn-errors.ts';
@@ -72,16 +71,16 @@ export interface CommitPlan {
   readonly validate: ((commitTs: bigint, lockTs: bigint) => Promise<void>) | undefined;
   readonly extra: ContextExtra | undefined;
   readonly heartbeat: Heartbeat;
-  readonly supervisor: { noteBlocked(): void } | undefined;
-  /** The supervisor sets this. Without it, the commit waits for every lock. */
-  rivalry: Rivalry | undefined;
+  /** Without it, the commit waits for every lock. */
+  readonly supervisor: Supervisor | undefined;
 }
 
-interface Rivalry {
-  /** The turn in which the transaction runs (`turns.ts`). */
-  readonly turn: Turn | undefined;
-  /** Whether the commit fails instead of waiting when another client has its turn on a key. */
-  readonly mayGiveWay: boolean;
+/** Observes the waits of a transaction, and may change how it commits (`contention.ts`). */
+export interface Supervisor extends WaitObserver {
+  prepareCommit(plan: CommitPlan, operation: Operation): CommitPlan | Promise<CommitPlan>;
+  beforePrewrite(mutations: readonly Mutation[]): void;
+  /** Returns true if it has removed one of the `locks` that block a prewrite. Rejects if the transaction gives way. */
+  resolveAdvisory(locks: readonly Lock[], startTs: bigint): Promise<boolean>;
 }
 
 export class Committer {
@@ -275,43 +274,22 @@ export class Committer {
     limits: OperationLimits,
   ): Promise<Prewritten | Moved> {
     const { router, commands, resolver, keys } = this.#context;
-    const ticket = this.#plan.rivalry?.turn?.ticket;
-    const notice = ticket?.notice;
-    // The prewrite directly follows this request, so that hardly any other writer can come between them.
-    if (notice !== undefined && items.some(({ key }) => equalBytes(key, notice))) ticket?.withdrawNotice();
+    const { supervisor, startTs } = this.#plan;
+    supervisor?.beforePrewrite(items);
     for (;;) {
       const request = this.#prewriteRequest(items);
       this.#mayBeCommitted ||= this.#asyncCommit || this.#onePc;
       this.#limitedRequests?.push(request);
       const output = await router.run(commands.prewrite, request, place, limits);
       if (!(output instanceof Locked)) return output;
-      if (await this.#clearNotice(output.locks)) continue;
+      if (await supervisor?.resolveAdvisory(output.locks, startTs)) continue;
       const [lock] = output.locks as [Lock];
       const waitMs = await resolver.resolve(output.locks, this.#operation);
       const late = (): ClientError => new KeyLockedError('commit', keys.userKey(lock.key), lock.startTs);
-      if (waitMs > 0 && this.#operation.isBlockedBy(output.locks)) this.#plan.supervisor?.noteBlocked();
+      if (waitMs > 0 && this.#operation.isBlockedBy(output.locks)) supervisor?.noteBlocked();
       if (waitMs > 0) await this.#operation.pause('txnLock', 'a key is locked', late, waitMs);
       else await this.#operation.pause('txnLockGone', 'blocked by a lock', late);
     }
-  }
-
-  /**
-   * Handles a notice among `locks`. One for the key on which this transaction has its turn is left over from an earlier
-   * turn, and is removed. To any other, the transaction gives way if it can.
-   */
-  async #clearNotice(locks: readonly Lock[]): Promise<boolean> {
-    const { startTs, rivalry } = this.#plan;
-    const { turn, mayGiveWay = false } = rivalry ?? {};
-    for (const lock of locks) {
-      const key = contendedKeyOf(lock);
-      if (key === undefined) continue;
-      if (turn?.ticket !== undefined && equalBytes(key, turn.line.key)) {
-        await removeTicketLock(this.#context, lock.key, lock.startTs);
-        return true;
-      }
-      if (mayGiveWay) throw turnTaken(this.#context.keys.userKey(lock.key), startTs, lock.startTs, key);
-    }
-    return false;
   }
 
   #prewriteRequest(items: readonly Mutation[]): kvrpcpb.PrewriteRequestInit & { context?: kvrpcpb.ContextInit } {

@@ -127,15 +127,23 @@ function refused(name: string, text: string): RefusedError {
   return new RefusedError(`${name}: ${text}${advice}`);
 }
 
-/** Another client has its turn on a key that a transaction writes. `client.transaction` then waits for its own. */
-export function turnTaken(
-  key: Uint8Array,
+/** A transaction gives way to the intent lock of another client. `client.transaction` then waits for the advisory lock. */
+export function advisoryConflict(
+  keys: KeySpace,
+  lock: Lock,
   startTs: bigint,
-  conflictStartTs: bigint,
-  contendedKey: Uint8Array,
+  advisoryKey: Uint8Array,
 ): WriteConflictError {
-  const conflict = { key, primary: key, startTs, conflictStartTs, conflictCommitTs: 0n, reason: 'Optimistic' };
-  return Object.assign(new WriteConflictError(conflict), { contendedKey });
+  const key = keys.userKey(lock.key);
+  const conflict = {
+    key,
+    primary: key,
+    startTs,
+    conflictStartTs: lock.startTs,
+    conflictCommitTs: 0n,
+    reason: 'Optimistic',
+  };
+  return Object.assign(new WriteConflictError(conflict), { advisoryKey });
 }
 
 function toConflict(keys: KeySpace, conflict: kvrpcpb.WriteConflict): Conflict {

@@ -43,7 +43,7 @@ const BIG_TXN_KEYS = 16; // DRAWN: 1, 3
 const MAX_REMEMBERED = 2048; // DRAWN: 1, 8
 
 /** The parts of the client that lock resolution needs. */
-interface LockContext {
+export interface LockContext {
   readonly router: Router;
   readonly keys: KeySpace;
   readonly route: Route;

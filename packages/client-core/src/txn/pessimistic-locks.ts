@@ -3,8 +3,8 @@
  * version, after waiting for the current holder. The first locked key is the transaction's primary key, and heartbeats
  * keep its lock alive.
  *
- * Invariants: no key is locked before the primary. A failed call leaves none of its own locks behind. Calls for the
- * same key are serialized, so a key is locked at only one version. Locks are released in the background. If such a
+ * Invariants: no key is locked before the primary. A failed call leaves none of its own locks behind. The transaction
+ * serializes the calls for one key, so a key is locked at only one version. Locks are released in the background. If such a
  * release removes the lock of a later call, that lock is treated as lost.
  */
 
@@ -67,8 +67,6 @@ export class PessimisticLocks {
   readonly #conflicts = new Map<string, bigint>();
   /** The pending call that locks the primary key. */
   #first: Promise<unknown> | undefined;
-  /** The pending call for each key. */
-  readonly #locking = new Map<string, Promise<unknown>>();
 
   constructor(
     context: TxnContext,
@@ -103,17 +101,13 @@ export class PessimisticLocks {
 
   /** Locks the keys, and returns their newest committed values if `wish.returnValues` is set. */
   async lock(requests: readonly LockRequest[], wish: LockWish, operation: Operation): Promise<Values> {
-    const names = requests.map(({ key }) => latin1(key));
-    for (let other = this.#awaited(names); other !== undefined; other = this.#awaited(names)) {
-      await other.catch(() => {});
-    }
+    while (this.#first !== undefined) await this.#first.catch(() => {});
     this.#check(requests, wish);
     const fresh = requests.filter(({ key }) => !this.isHeld(key));
     const work =
       fresh.length === requests.length
         ? this.#lockNewest(fresh, wish, operation)
         : this.#lockAgain(requests, fresh, wish, operation);
-    for (const name of names) this.#locking.set(name, work);
     const isFirst = this.primary === undefined;
     if (isFirst) {
       this.primary = fresh[0]?.key;
@@ -129,15 +123,7 @@ export class PessimisticLocks {
       throw error;
     } finally {
       if (isFirst) this.#first = undefined;
-      for (const name of names) this.#locking.delete(name);
     }
-  }
-
-  /** Returns a pending call that a call for these keys must wait for. */
-  #awaited(names: readonly string[]): Promise<unknown> | undefined {
-    if (this.#first !== undefined) return this.#first;
-    const name = names.find((one) => this.#locking.has(one));
-    return name === undefined ? undefined : this.#locking.get(name);
   }
 
   /** Rejects requests that the protocol does not support. */

@@ -37,7 +37,7 @@ const BATCH_KEYS = 256; // DRAWN: 1, 3
 export interface Validation {
   readonly reads: ReadSet;
   readonly startTs: bigint;
-  /** The start timestamp in the transaction's own locks. It is earlier if it has a reservation (`reservation.ts`). */
+  /** The start timestamp in the transaction's own locks. It is earlier in a pessimistic retry (`pessimistic-retry.ts`). */
   readonly lockTs: bigint;
   readonly commitTs: bigint;
   /** The keys that the prewrite has already shown to be unchanged, as latin1 strings. */

@@ -1,14 +1,16 @@
 /**
  * Runs a function in a transaction, and retries it after conflicts until it commits or the attempts are exhausted.
- * `contender.ts` decides when a retry runs. In an embedded database, a transaction also runs again if its writes must wait
+ * `contention.ts` decides when a retry runs. In an embedded database, a transaction also runs again if its writes must wait
  * for memory (`write-memory.ts`).
  */
 
 import { InvalidArgumentError } from '../common/errors.ts';
+import type { WaitObserver } from '../common/latches.ts';
 import { checkArgument, FUNCTION } from '../common/option-check.ts';
 import { BufferMemory } from '../common/write-memory.ts';
-import { Contender, type Obstacle } from './contender.ts';
-import { type Supervisor, Transaction } from './transaction.ts';
+import type { Supervisor } from './committer.ts';
+import { ContentionManager } from './contention.ts';
+import { Transaction } from './transaction.ts';
 import type { TxnContext } from './txn-context.ts';
 import { SnapshotTooOldError, TransactionError } from './txn-errors.ts';
 import { BEGIN_OPTIONS, type BeginOptions } from './txn-options.ts';
@@ -17,12 +19,12 @@ import { BEGIN_OPTIONS, type BeginOptions } from './txn-options.ts';
 export interface RunOptions extends BeginOptions {
   /** The maximum number of attempts, after which the last error is thrown. Default: 10. */
   readonly maxAttempts?: number;
-  /** @internal A key or topic that the transaction will involve. If it is contended, even the first attempt waits. */
+  /** @internal A key that the transaction will involve. If it is contended, even the first attempt waits. */
   readonly expectedKey?: Uint8Array | undefined;
-  /** @internal Whether the transaction can avoid its rivals, and may thus run during their turns (`turn-share.ts`). */
-  readonly sharesTurns?: boolean;
+  /** @internal Whether the transaction can avoid its rivals, and may thus run beside them (`work-spreader.ts`). */
+  readonly canSpread?: boolean;
   /** @internal The ordered call that the transaction belongs to. It is notified when the transaction has to wait. */
-  readonly call?: { noteBlocked(): void } | undefined;
+  readonly call?: WaitObserver | undefined;
 }
 
 const DEFAULT_ATTEMPTS = 10;
@@ -46,25 +48,23 @@ export async function runTransaction<T>(
   checkArgument('transaction', 'the first argument', work, FUNCTION);
   if (!(maxAttempts >= 1)) throw new InvalidArgumentError(`maxAttempts must be at least 1, not ${maxAttempts}`);
   const { env, router } = context;
-  const contender = new Contender(context, options);
+  const contention = new ContentionManager(context, options);
   const memory = router.directStore && new BufferMemory(router.directStore);
   try {
-    const waiting = contender.waitForFirstAttempt();
+    const waiting = contention.waitForFirstAttempt();
     if (waiting !== undefined) await waiting;
     for (let attempt = 1; ; attempt++) {
       const beganMs = env.clock.monotonicMs();
-      const txn = await beginTransaction(context, options, contender);
+      const txn = await beginTransaction(context, options, contention);
       txn.reserveIn(memory);
-      let obstacle: Obstacle | undefined;
+      let failure: TransactionError | undefined;
       try {
-        const result = await contender.runAttempt(txn, work, attempt >= maxAttempts);
-        if (txn.state === 'active') {
-          if (memory?.isDenied === true) throw memory.error();
-          obstacle = contender.queueAhead(txn);
-          if (obstacle === undefined) await txn.commit();
-        }
-        if (obstacle === undefined) {
-          contender.noteCommitted(txn, beganMs);
+        const result = await contention.runAttempt(txn, work, attempt >= maxAttempts);
+        const isActive = txn.state === 'active';
+        if (isActive && memory?.isDenied === true) throw memory.error();
+        if (!(isActive && contention.mustGiveWay(txn))) {
+          if (isActive) await txn.commit();
+          contention.noteCommitted(txn, beganMs);
           return result;
         }
         await txn.rollback();
@@ -72,7 +72,7 @@ export async function runTransaction<T>(
         await txn.rollback();
         if (memory?.isDenied === true && txn.state === 'rolled back' && attempt < maxAttempts) {
           txn.discardWrites();
-          contender.endAttempt();
+          contention.endAttempt();
           await waitForMemory(context, memory, options);
           // Each wait doubles the reservation, so their number is limited without counting them.
           attempt--;
@@ -80,12 +80,12 @@ export async function runTransaction<T>(
         }
         const isRetryable = error instanceof TransactionError && (error.retryable || hasOutlivedHistory(txn, error));
         if (!isRetryable || attempt >= maxAttempts) throw error;
-        obstacle = { kind: 'error', error };
+        failure = error;
       }
-      await contender.waitAfter(txn, obstacle, attempt, env.clock.monotonicMs() - beganMs);
+      await contention.waitAfter(txn, failure, attempt, env.clock.monotonicMs() - beganMs);
     }
   } finally {
-    contender.end();
+    contention.endAttempt();
     memory?.release();
   }
 }

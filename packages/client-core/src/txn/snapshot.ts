@@ -5,6 +5,7 @@
 
 import { EMPTY_BYTES, type KeySpan, must } from '@tessera/base';
 import type { ClientError } from '../common/errors.ts';
+import type { WaitObserver } from '../common/latches.ts';
 import { checkArgument, LIST } from '../common/option-check.ts';
 import { PageEntries } from '../common/page-entries.ts';
 import { reportRead } from '../common/read-observer.ts';
@@ -43,7 +44,7 @@ interface SnapshotHooks {
   readonly isHeld?: boolean;
   /** Records every read of a serializable transaction. */
   readonly reads?: ReadSet | undefined;
-  readonly supervisor?: { noteBlocked(): void } | undefined;
+  readonly supervisor?: WaitObserver | undefined;
   /** Replaces the client's handling of blocking locks. */
   readonly resolver?: Pick<LockResolver, 'makeWay'>;
 }

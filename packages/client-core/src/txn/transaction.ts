@@ -9,8 +9,8 @@
  */
 
 import { copyBytes, latin1, prefixEnd } from '@tessera/base';
-import { type CallKeys, CallOrder } from '../common/call-order.ts';
 import { InvalidArgumentError, UndeterminedError } from '../common/errors.ts';
+import { type CallKeys, Latches } from '../common/latches.ts';
 import { checkArgument, checkCall, LIST } from '../common/option-check.ts';
 import type { BufferMemory } from '../common/write-memory.ts';
 import type { ContextExtra } from '../routing/call.ts';
@@ -18,14 +18,14 @@ import type { StoreRange } from '../routing/fan-out.ts';
 import { type Bytes, isByteArray, ownRange, rangeOf, toBytes } from '../routing/key-arguments.ts';
 import type { KvPair } from '../routing/kv-pair.ts';
 import type { CallOptions } from '../routing/router.ts';
-import { CallQueue, type Forecast } from './call-queue.ts';
-import { type CommitPlan, Committer } from './committer.ts';
+import { type CommitPlan, Committer, type Supervisor } from './committer.ts';
 import { Heartbeat } from './heartbeat.ts';
 import { type HeldLock, leavesLock, type Mutation, mutationsOf } from './mutations.ts';
 import type { Operation } from './operation.ts';
 import { type LockWish, PessimisticLocks } from './pessimistic-locks.ts';
 import { ReadSet } from './read-set.ts';
 import { Snapshot } from './snapshot.ts';
+import { type PrefetchHint, StepQueue } from './step-queue.ts';
 import type { TxnContext } from './txn-context.ts';
 import { AlreadyExistsError, ReadConflictError, TransactionEndedError } from './txn-errors.ts';
 import {
@@ -64,13 +64,6 @@ export interface ReadView {
   readonly options: ReadOptions;
 }
 
-/** Observes the waits of a transaction, and may change how it commits. */
-export interface Supervisor {
-  /** Called when the transaction waits for the lock of another one. */
-  noteBlocked(): void;
-  prepareCommit(plan: CommitPlan, operation: Operation): CommitPlan | Promise<CommitPlan>;
-}
-
 /** The purpose of a lock request. */
 interface LockPurpose {
   readonly returnValues?: boolean;
@@ -105,11 +98,11 @@ export class Transaction {
   /** Calls that the commit waits for: those that take locks and then write, and queued ones. */
   readonly #underWay = new Set<Promise<unknown>>();
   /** The calls of {@link Transaction.enqueue}. */
-  #queue: CallQueue | undefined;
+  #queue: StepQueue | undefined;
   /** All queues whose calls read ahead. */
-  #readingQueues: CallQueue[] | undefined;
+  #readingQueues: StepQueue[] | undefined;
   /** Orders the calls of a pessimistic transaction, whose writes reach the buffer only when they have their locks. */
-  #order: CallOrder | undefined;
+  #order: Latches | undefined;
   #state: TransactionState = 'active';
 
   /** Use `client.begin`. */
@@ -147,11 +140,6 @@ export class Transaction {
    */
   hasWritten({ key, isPrefix }: { readonly key: Uint8Array; readonly isPrefix?: boolean }): boolean {
     return isPrefix ? this.#buffer.touches({ start: key, end: prefixEnd(key) }) : this.#buffer.get(key) !== undefined;
-  }
-
-  /** @internal The writes so far, with their store keys. They remain available after the end. */
-  *bufferedWrites(): Iterable<PendingWrite> {
-    for (const name of this.#buffer.names()) yield this.#buffer.named(name) as PendingWrite;
   }
 
   /** @internal Makes the writes reserve their memory. The caller releases it. */
@@ -313,8 +301,8 @@ export class Transaction {
    * @internal Runs `work` after all work that was enqueued before it has settled, so that operations of several steps
    * do not interleave. The commit waits for it. `work` must not wait for other enqueued work.
    */
-  enqueue<T>(work: () => Promise<T>, forecast?: Forecast): Promise<T> {
-    const result = (this.#queue ??= this.newCallQueue()).run(work, forecast);
+  enqueue<T>(work: () => Promise<T>, hint?: PrefetchHint): Promise<T> {
+    const result = (this.#queue ??= this.newStepQueue()).run(work, hint);
     const forget = (): void => void this.#underWay.delete(settled);
     const settled: Promise<void> = result.then(forget, forget);
     this.#underWay.add(settled);
@@ -322,11 +310,11 @@ export class Transaction {
   }
 
   /** @internal Returns a queue for calls of several steps. The commit does not wait for them. */
-  newCallQueue(): CallQueue {
+  newStepQueue(): StepQueue {
     const { router } = this.#context;
     // A locking read has an effect, and a store in this process needs no round trip.
-    if (this.isPessimistic || router.directStore !== undefined) return new CallQueue(router, undefined);
-    const queue = new CallQueue(router, (keys, options) => this.batchGet(keys, options));
+    if (this.isPessimistic || router.directStore !== undefined) return new StepQueue(router, undefined);
+    const queue = new StepQueue(router, (keys, options) => this.batchGet(keys, options));
     (this.#readingQueues ??= []).push(queue);
     return queue;
   }
@@ -482,7 +470,6 @@ export class Transaction {
       extra: this.#extra,
       heartbeat: this.#heartbeat,
       supervisor: this.supervisor,
-      rivalry: undefined,
     };
     try {
       const operation = this.#operation('commit', options);
@@ -613,7 +600,7 @@ export class Transaction {
   #inOrder<T>(kind: 'read' | 'write', keys: CallKeys, options: CallOptions, work: () => Promise<T>): Promise<T> {
     if (!this.isPessimistic) return work();
     const { env, router } = this.#context;
-    this.#order ??= new CallOrder(env.clock, router.limits({}).timeoutMs, { hasOneCaller: true });
+    this.#order ??= new Latches(env.clock, router.limits({}).timeoutMs, true);
     const checked = (): Promise<T> => {
       this.#check();
       return work();

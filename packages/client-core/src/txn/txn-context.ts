@@ -12,14 +12,12 @@ import type { Route } from '../routing/fan-out.ts';
 import { fatalPdError } from '../routing/locate.ts';
 import type { CallOptions, Router } from '../routing/router.ts';
 import { Background } from './background.ts';
-import { ConflictQueues } from './conflict-queues.ts';
 import type { GcHolds } from './gc-holds.ts';
+import { Contention } from './hot-keys.ts';
 import { ImmediateReads } from './immediate-reads.ts';
 import { LockResolver } from './lock-resolver.ts';
 import { Operation } from './operation.ts';
 import { SafePoints } from './safe-points.ts';
-import { Holders } from './turn-ticket.ts';
-import { Turns } from './turns.ts';
 import { type TxnCommands, txnCommands } from './txn-commands.ts';
 
 export type TxnEnv = Pick<Env, 'clock' | 'random' | 'tasks' | 'log'> & Partial<Pick<Env, 'network' | 'memory'>>;
@@ -41,9 +39,7 @@ export class TxnContext {
   readonly stamp: DatabaseStamp;
   readonly safePoints: SafePoints;
   readonly holds: GcHolds;
-  readonly conflicts: ConflictQueues;
-  readonly turns: Turns;
-  readonly holders = new Holders();
+  readonly contention: Contention;
   /** The keyspace ID in API V2, otherwise undefined. */
   readonly keyspaceId: number | undefined;
   /** If this is the only client, transactions that began before this timestamp are dead. Otherwise it is 0n. */
@@ -80,8 +76,7 @@ export class TxnContext {
     this.background = new Background(env.log);
     this.core = new ClientCore(env, pd, router.limits({}).timeoutMs, this.background.signal, router.directStore);
     this.resolver = new LockResolver(this);
-    this.conflicts = new ConflictQueues(env.clock);
-    this.turns = new Turns(this);
+    this.contention = new Contention(this);
     this.safePoints = new SafePoints(pd, env.clock, this.core.clock, keyspaceId);
   }
 

@@ -37,8 +37,8 @@ export interface Conflict {
 export class WriteConflictError extends TransactionError {
   override name = 'WriteConflictError';
   readonly conflict: Conflict;
-  /** @internal The store key on which clients take turns, if that is why the transaction lost. */
-  declare readonly contendedKey?: Uint8Array;
+  /** @internal The store key of the advisory lock to which the transaction has given way, if any. */
+  declare readonly advisoryKey?: Uint8Array;
   constructor(conflict: Conflict, options?: ClientErrorOptions) {
     const { key, startTs, conflictStartTs, conflictCommitTs, reason } = conflict;
     const text = `write conflict (${reason}) on key ${quoteKey(key)}: transaction ${startTs} conflicts with transaction ${conflictStartTs}; retry the transaction`;

@@ -149,7 +149,7 @@ export const BEGIN_OPTIONS = new OptionCheck<
     Omit<SnapshotOptions, 'isolation'> & {
       maxAttempts?: number;
       expectedKey?: Uint8Array;
-      sharesTurns?: boolean;
+      canSpread?: boolean;
       call?: unknown;
       serializable?: never;
     }
@@ -164,7 +164,7 @@ export const BEGIN_OPTIONS = new OptionCheck<
   lockTtlMs: true,
   maxAttempts: true,
   expectedKey: true,
-  sharesTurns: true,
+  canSpread: true,
   call: true,
   serializable: USE_ISOLATION,
 });

@@ -5,7 +5,7 @@ import { RawClient, V1_KEYS, v2Keys } from '@tessera/client-core';
 import type { Client } from '../client.ts';
 import { PARTS } from '../client-parts.ts';
 
-export { CallOrder } from '@tessera/client-core';
+export { Latches } from '@tessera/client-core';
 export { PARTS };
 
 export function coreOf(client: Client): ClientCore {

@@ -1,5 +1,5 @@
 /** The state that all handles and queries of one open table share. */
-import type { CallOptions, Forecast, ReadView, RunningCall, Transaction, TxnContext } from '@tessera/client-core';
+import type { CallOptions, Latch, PrefetchHint, ReadView, Transaction, TxnContext } from '@tessera/client-core';
 import type { Layout } from '../definition/layout.ts';
 import { rangeOfPrefix } from '../definition/table-keys.ts';
 import { RowSource } from '../read/row-source.ts';
@@ -60,11 +60,11 @@ export function runWrite<T>(
   context: TableContext,
   txn: Transaction | undefined,
   options: CallOptions,
-  call: RunningCall | undefined,
+  call: Latch | undefined,
   write: (txn: Transaction) => Promise<T>,
-  forecast?: (txn: Transaction) => Forecast,
+  hint?: (txn: Transaction) => PrefetchHint,
 ): Promise<T> {
   return txn === undefined
     ? context.client.transaction(write, { ...options, call })
-    : txn.enqueue(() => write(txn), forecast?.(txn));
+    : txn.enqueue(() => write(txn), hint?.(txn));
 }

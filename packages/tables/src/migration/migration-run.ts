@@ -272,7 +272,7 @@ export class MigrationRun<Tx> {
     await step.work(tx);
     if (!this.#recordOf(step.identity).mayRepeat) return undefined;
     await this.#settle(txn, tx);
-    return hashOfKeys(txn.bufferedWrites());
+    return hashOfKeys(new Footprint(txn, undefined).writtenKeys());
   }
 
   async #settle(txn: Transaction, tx: Tx): Promise<void> {
@@ -548,7 +548,7 @@ export class MigrationRun<Tx> {
     return this.#advanceWith(transact, async (txn, tx) => {
       const changes = await effect(txn, tx);
       await this.#settle(txn, tx);
-      for (const key of new Footprint(txn, undefined).reservable().keys) this.#writes.add(context.keys.userKey(key));
+      for (const key of new Footprint(txn, undefined).keys()) this.#writes.add(context.keys.userKey(key));
       await this.#checkOrder(step);
       return { ...changes, touched: this.#touched };
     });

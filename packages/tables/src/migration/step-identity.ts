@@ -58,8 +58,8 @@ function hashOf(text: string): string {
 }
 
 /** Returns undefined if there are no writes. */
-export function hashOfKeys(writes: Iterable<{ readonly key: Uint8Array }>): string | undefined {
-  const keys = Array.from(writes, ({ key }) => toHex(key));
+export function hashOfKeys(written: readonly Uint8Array[]): string | undefined {
+  const keys = written.map((key) => toHex(key));
   return keys.length === 0 ? undefined : hashOf(keys.sort().join());
 }
 

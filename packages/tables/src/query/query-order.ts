@@ -1,11 +1,11 @@
 /**
- * Gives a query outside a transaction its position among the calls of its client (`common/call-order.ts`). Its keys are
+ * Gives a query outside a transaction its position among the calls of its client (`common/latches.ts`). Its keys are
  * the primary keys that its conditions allow. If it takes only some rows of those ranges, and overlaps with another call,
  * it first finds its rows. A query that does not restrict the primary key at all names no keys: lookups and updates by an
  * index would otherwise wait for every write of their table.
  */
 import { type KeySpan, reportUnexpected, TesseraError } from '@tessera/base';
-import type { CallOptions, KeySelection, RunningCall, Transaction, ValueChange } from '@tessera/client-core';
+import type { CallOptions, Latch, Payload, Predicate, Transaction, WaitObserver } from '@tessera/client-core';
 import { ClientError } from '@tessera/client-core/errors';
 import { openSource, type TableContext } from '../catalog/table-context.ts';
 import { isSimple, matches, type Term, termsOf } from '../definition/condition.ts';
@@ -24,7 +24,7 @@ interface Selected {
 const NEW_ROW_TAG = 1 << 29;
 
 /** What a write assigns. Its tags stand for the columns, so that a query skips the updates of columns that it does not test. */
-export class RowChanges implements ValueChange {
+export class RowChanges implements Payload {
   readonly rows: readonly Assignments[];
   readonly tags: number = 0;
 
@@ -48,17 +48,13 @@ export function inCallOrder<T>(
   query: Selected,
   change: RowChanges | undefined,
   options: CallOptions,
-  work: (call: RunningCall) => Promise<T>,
+  work: (call: Latch) => Promise<T>,
 ): Promise<T> {
   const kind = change === undefined ? 'read' : 'write';
-  return query.context.txn.core.order.run(kind, () => keysOf(query, kind, options), work, options, { change });
+  return query.context.txn.core.order.run(kind, () => keysOf(query, kind, options), work, options, change);
 }
 
-function keysOf(
-  query: Selected,
-  kind: 'read' | 'write',
-  options: CallOptions,
-): (Uint8Array | KeySpan)[] | KeySelection {
+function keysOf(query: Selected, kind: 'read' | 'write', options: CallOptions): (Uint8Array | KeySpan)[] | Predicate {
   try {
     const layout = query.context.live.cachedLayout;
     const terms = termsOf({ and: query.conditions }, layout);
@@ -114,7 +110,7 @@ function mayAdd(layout: Layout, tests: readonly Test[], { layout: writersLayout,
 async function findRows(
   { context, conditions }: Selected,
   options: CallOptions,
-  call: RunningCall,
+  call: WaitObserver,
 ): Promise<Uint8Array[] | undefined> {
   const find = async (txn: Transaction): Promise<Uint8Array[] | undefined> => {
     const source = await openSource(context, txn, options);

@@ -1,6 +1,6 @@
 /** Updates and deletions of the rows that a query selects. */
 import { equalBytes } from '@tessera/base';
-import type { CallOptions, RunningCall, Transaction } from '@tessera/client-core';
+import type { CallOptions, Latch, Transaction } from '@tessera/client-core';
 import { InvalidArgumentError } from '@tessera/client-core/errors';
 import { SelectResponse } from '@tessera/proto/tipb';
 import { openSource, timeOf } from '../catalog/table-context.ts';
@@ -38,13 +38,13 @@ export async function writeSelected(
   parts: QueryParts,
   assignments: Assignments | undefined,
   options: CallOptions,
-  call: RunningCall | undefined,
+  call: Latch | undefined,
 ): Promise<WriteResult> {
   const { context, conditions } = parts;
   const { source, query } = new QueryRun(parts, await openSource(context, txn, options));
   const rows = await readAll(openReader(source, { ...query, columns: source.layout.primary }));
   let changes = rows.map((row) => changeOf(source.layout.handleOf(row), assignments));
-  call?.noteSelected(() => changes.map(({ handle }) => source.layout.rowKey(handle)));
+  call?.narrow(() => changes.map(({ handle }) => source.layout.rowKey(handle)));
   if (txn.isPessimistic) {
     // The write locks and changes the newest version of each row, which may no longer satisfy the conditions.
     const { runPlan } = await import('../read/local-plan.ts');

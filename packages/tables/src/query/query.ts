@@ -4,7 +4,7 @@
  */
 
 import { isPlain } from '@tessera/base';
-import type { CallOptions, RunningCall } from '@tessera/client-core';
+import type { CallOptions, Latch } from '@tessera/client-core';
 import { copyArgument } from '@tessera/client-core';
 import { InvalidArgumentError } from '@tessera/client-core/errors';
 import { CALL_RULES, checkArity, checkCall, checkChoice, type Rules, show } from '@tessera/client-core/option-check';
@@ -418,7 +418,7 @@ export class Selection<C extends Columns, R = Row<C>> extends Query<C, R> {
     const names = returnedNames(context.live.cachedLayout, options.returning);
     if (txn === undefined) context.txn.core.noteStandaloneWrite(`a write to the table ${context.live.name}`);
     const result = await limited(context.txn.env.clock, method, options, (limits) => {
-      const write = (call?: RunningCall): Promise<WriteResult> =>
+      const write = (call?: Latch): Promise<WriteResult> =>
         runWrite(context, txn, limits, call, (own) => writeSelected(own, this.#parts, assignments, limits, call));
       const change = new RowChanges('update', assignments === undefined ? [] : [assignments]);
       return txn === undefined ? inCallOrder(this.#parts, change, limits, write) : write();

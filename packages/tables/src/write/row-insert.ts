@@ -1,6 +1,6 @@
 /** Inserts and upserts, including the values that they generate. */
 import { concatBytes, fromLatin1 } from '@tessera/base';
-import type { CallOptions, Forecast, ReadKeys, RunningCall, Transaction } from '@tessera/client-core';
+import type { CallOptions, Latch, PrefetchHint, ReadKeys, Transaction } from '@tessera/client-core';
 import { InvalidArgumentError } from '@tessera/client-core/errors';
 import { show } from '@tessera/client-core/option-check';
 import { AlreadyExistsError } from '@tessera/client-core/txn-errors';
@@ -73,7 +73,7 @@ export class NewRows {
   }
 
   /** Writes the rows in `txn`, or else in a transaction of their own. */
-  async write(txn: Transaction | undefined, options: CallOptions, call: RunningCall | undefined): Promise<WriteResult> {
+  async write(txn: Transaction | undefined, options: CallOptions, call: Latch | undefined): Promise<WriteResult> {
     const context = this.#context;
     // The ids are reserved while the transaction begins, or while the call waits for earlier ones.
     if (this.#numbered.size > 0) (this.#numbering = this.#number(options)).catch(() => {});
@@ -92,11 +92,11 @@ export class NewRows {
       options,
       call,
       (own) => this.#readAndWrite(own, options),
-      (own) => this.#forecast(own, options),
+      (own) => this.#hint(own, options),
     );
   }
 
-  #forecast(txn: Transaction, options: CallOptions): Forecast {
+  #hint(txn: Transaction, options: CallOptions): PrefetchHint {
     const { live } = this.#context;
     return {
       writes: () => this.knownHandles().map((handle) => live.cachedLayout.rowKey(handle)),

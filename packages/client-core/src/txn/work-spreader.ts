@@ -1,7 +1,7 @@
 /**
- * Spreads the transactions that share a turn (`turns.ts`) over the work that they contend for, such as the jobs of a
- * queue. The work is divided into slots of one transaction each. The holder of the turn takes the first slot, so the
- * oldest work always progresses. Every other client draws one of the following slots.
+ * Spreads the transactions that run beside the holder of an advisory lock (`hot-keys.ts`) over the work that they contend
+ * for, such as the jobs of a queue. The work is divided into slots of one transaction each. The holder takes the first
+ * slot, so the oldest work always progresses. Every other client draws one of the following slots.
  *
  * The number of those slots doubles after a conflict and shrinks with every draw. It thus follows the number of clients,
  * and about one attempt in fifteen conflicts.
@@ -10,10 +10,10 @@ import type { Random } from '@tessera/env';
 
 const SLOTS = { min: 2, first: 16, max: 512 } as const;
 const SHRINK = 0.95;
-/** After this many consecutive attempts that found only the first slot, the client waits for a turn of its own. */
+/** After this many consecutive attempts that found only the first slot, the client waits for the lock. */
 const CROWDED_MAX = 3; // DRAWN: 1
 
-export class TurnShare {
+export class WorkSpreader {
   readonly #random: Random;
   #slots: number = SLOTS.first;
   #crowded = 0;
@@ -38,7 +38,7 @@ export class TurnShare {
     this.#slots = Math.min(SLOTS.max, 2 * this.#slots);
   }
 
-  /** Returns whether the next attempt should share a turn. After a refusal, one attempt tries again. */
+  /** Returns whether the next attempt should run beside the holder. After a refusal, one attempt tries again. */
   admit(): boolean {
     if (this.#crowded < CROWDED_MAX) return true;
     this.#crowded--;

@@ -1,18 +1,19 @@
 import assert from 'node:assert/strict';
+import { AsyncLocalStorage } from 'node:async_hooks';
 import { test } from 'node:test';
 import { setImmediate } from 'node:timers/promises';
 import { type KeySpan, Prng } from '@tessera/base';
 import { sleep } from '@tessera/env';
 import { ManualClock } from '@tessera/env/memory';
-import { CallIndex, KeySet } from './call-index.ts';
-import { CallOrder, type RunningCall } from './call-order.ts';
-import { DeadlineExceededError } from './errors.ts';
+import { AbortedError, DeadlineExceededError } from './errors.ts';
+import { KeyIndex, KeySet } from './key-index.ts';
+import { type Latch, Latches } from './latches.ts';
 
 interface ModelCall {
   readonly isWrite: boolean;
   readonly keys: readonly number[];
   readonly abort: AbortController;
-  running?: { readonly call: RunningCall; finish(): void };
+  running?: { readonly call: Latch; finish(): void };
   isBlocked?: boolean;
 }
 
@@ -42,17 +43,17 @@ function checkRule(pending: readonly ModelCall[]): void {
 }
 
 for (const hasBlocking of [false, true]) {
-  test(`call order: drawn calls wait exactly for their conflicts (with blocked calls: ${hasBlocking})`, async () => {
+  test(`latches: drawn calls wait exactly for their conflicts (with blocked calls: ${hasBlocking})`, async () => {
     for (let seed = 0; seed < 60; seed++) {
       const random = new Prng(seed);
-      const order = new CallOrder(new ManualClock(0), 1000, { hasOneCaller: true });
+      const order = new Latches(new ManualClock(0), 1000, true);
       const pending: ModelCall[] = [];
       for (let step = 0; step < 60 || pending.length > 0; step++) {
         const chosen = pending[random.int(0, pending.length + 1)];
         if (step < 60 && random.float() < 0.5) {
           const { keys, parts } = drawKeys(random);
           const model: ModelCall = { isWrite: random.float() < 0.6, keys, abort: new AbortController() };
-          const work = (call: RunningCall) => new Promise<void>((finish) => (model.running = { call, finish }));
+          const work = (call: Latch) => new Promise<void>((finish) => (model.running = { call, finish }));
           pending.push(model);
           order.run(model.isWrite ? 'write' : 'read', () => parts, work, model.abort).catch(() => {});
         } else if (hasBlocking && chosen?.running !== undefined && random.float() < 0.4) {
@@ -76,10 +77,10 @@ for (const hasBlocking of [false, true]) {
   });
 }
 
-test('call order: a blocked write does not hold up a read through the writes behind it', async () => {
-  const order = new CallOrder(new ManualClock(0), 1000);
+test('latches: a blocked write does not hold up a read through the writes behind it', async () => {
+  const order = new Latches(new ManualClock(0), 1000);
   const never = (): Promise<void> => new Promise(() => {});
-  const first = Promise.withResolvers<RunningCall>();
+  const first = Promise.withResolvers<Latch>();
   void order.run('write', keyOf(1), (call) => Promise.resolve(first.resolve(call)).then(never));
   void order.run('write', () => [keyOf(1), keyOf(2)], never);
   const calls = [
@@ -96,12 +97,12 @@ test('call order: a blocked write does not hold up a read through the writes beh
   assert.equal(order.waiting, 1);
 });
 
-test('call order: thousands of pending calls need few comparisons each', async (t) => {
+test('latches: thousands of pending calls need few comparisons each', async (t) => {
   const [hasKeyIn, findBefore] = [
     t.mock.method(KeySet.prototype, 'hasKeyIn'),
-    t.mock.method(CallIndex.prototype, 'findBefore'),
+    t.mock.method(KeyIndex.prototype, 'findBefore'),
   ];
-  const order = new CallOrder(new ManualClock(0), 1000);
+  const order = new Latches(new ManualClock(0), 1000);
   const calls: Promise<unknown>[] = [];
   for (const kind of ['write', 'read', 'write'] as const) {
     for (let key = 0; key < 500; key++) {
@@ -119,8 +120,8 @@ test('call order: thousands of pending calls need few comparisons each', async (
   assert.ok(hasKeyIn.mock.callCount() + findBefore.mock.callCount() < 30 * calls.length);
 });
 
-test('call order: in a backlog, callers that are woken together do not wait for the range reads of each other', async () => {
-  const order = new CallOrder(new ManualClock(0), 1000);
+test('latches: in a backlog, callers that are woken together do not wait for the range reads of each other', async () => {
+  const order = new Latches(new ManualClock(0), 1000);
   let [running, runningMax] = [0, 0];
   const write = async (): Promise<void> => {
     runningMax = Math.max(runningMax, ++running);
@@ -141,8 +142,8 @@ test('call order: in a backlog, callers that are woken together do not wait for 
   assert.ok(runningMax > 40, `${runningMax} writes ran at once`);
 });
 
-test('call order: a range read behind any number of writes precedes a later write of another caller', async () => {
-  const order = new CallOrder(new ManualClock(0), 1000);
+test('latches: a range read behind any number of writes precedes a later write of its task', async () => {
+  const order = new Latches(new ManualClock(0), 1000);
   const started: string[] = [];
   const calls: Promise<unknown>[] = Array.from({ length: 100 }, () =>
     order.run('write', keyOf(1), () => setImmediate()),
@@ -155,9 +156,9 @@ test('call order: a range read behind any number of writes precedes a later writ
   assert.deepEqual(started, ['read', 'write']);
 });
 
-test('call order: queued calls fail together when the database is unavailable', async () => {
+test('latches: queued calls fail together when the database is unavailable', async () => {
   const clock = new ManualClock(0);
-  const order = new CallOrder(clock, 1000);
+  const order = new Latches(clock, 1000);
   const timeOut = (): Promise<never> =>
     sleep(clock, 1000).then(() => Promise.reject(new DeadlineExceededError('down')));
   const calls = [1, 2, 3].map(() =>
@@ -168,4 +169,41 @@ test('call order: queued calls fail together when the database is unavailable', 
   );
   clock.advance(1000);
   await Promise.all(calls);
+});
+
+test('latches: a scan in a long queue holds back its own task, even through another storage, and no other task', async () => {
+  const latches = new Latches(new ManualClock(0), 1000);
+  const started: string[] = [];
+  const call = (kind: 'read' | 'write', key: Uint8Array | KeySpan, name: string) =>
+    latches.run(
+      kind,
+      () => [key],
+      () => setImmediate(started.push(name)),
+    );
+  const calls = Array.from({ length: 20 }, () => call('write', keyOf(1), 'hot'));
+  calls.push(setImmediate().then(() => call('write', keyOf(3), 'other task')));
+  calls.push(new AsyncLocalStorage().run({}, () => call('read', { start: keyOf(0), end: keyOf(9) }, 'scan')));
+  calls.push(call('write', keyOf(2), 'own task'));
+  await Promise.all(calls);
+  assert.ok(started.indexOf('other task') < 5);
+  assert.deepEqual(started.slice(-2), ['scan', 'own task']);
+});
+
+test('latches: an acquired latch goes to the oldest waiter, but is not taken from a younger holder', async () => {
+  const latches = new Latches(new ManualClock(0), 1000);
+  const granted: number[] = [];
+  const abort = new AbortController();
+  const acquire = async (position: number, key: Uint8Array | KeySpan, signal?: AbortSignal): Promise<void> => {
+    const latch = await latches.acquire(() => [key], position, signal);
+    granted.push(position);
+    await setImmediate();
+    assert.equal(latches.writeOf([keyOf(1)], 0), latch);
+    latches.release(latch);
+  };
+  const waits = [5, 4, 1].map((position) => acquire(position, keyOf(1)));
+  waits.push(acquire(3, { start: keyOf(0), end: keyOf(9) }));
+  waits.push(assert.rejects(acquire(2, keyOf(1), abort.signal), AbortedError));
+  abort.abort();
+  await Promise.all(waits);
+  assert.deepEqual([granted, latches.hasWrites], [[5, 1, 3, 4], false]);
 });

@@ -2,58 +2,23 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { fromUtf8, Prng, utf8 } from '@tessera/base';
 import { sleep } from '@tessera/env';
-import { ManualClock } from '@tessera/env/memory';
 import { TestCluster } from '../../../../tests/support/client/test-cluster.ts';
-import { ConflictQueues, type QueueMember } from './conflict-queues.ts';
 
-const settle = async (): Promise<void> => {
-  for (let i = 0; i < 10; i++) await undefined;
-};
-
-test('conflict queues: transactions that lost on a key retry one at a time, oldest first', async () => {
-  const clock = new ManualClock(0);
-  const queues = new ConflictQueues(clock);
-  const members = Array.from({ length: 4 }, () => queues.newMember());
-  const order: number[] = [];
-  const ask = (at: number, key = 'k'): void => {
-    const member = members[at] as QueueMember;
-    void member.waitForSlice(member.lose(utf8(key)), undefined).then(() => order.push(at));
+test('client.transaction: a slow retry delays the other retries of its key only for its lease', async () => {
+  const cluster = await TestCluster.start();
+  const client = await cluster.client();
+  const committed: string[] = [];
+  const write = async (name: string, firstMs: number, retryMs: number): Promise<void> => {
+    let attempts = 0;
+    await client.transaction(async (txn) => {
+      await txn.put('key', name);
+      await sleep(cluster.env.clock, ++attempts === 1 ? firstMs : retryMs);
+    });
+    committed.push(name);
   };
-  for (const at of [2, 3, 1]) ask(at);
-  await settle();
-  assert.deepEqual(order, [2]);
-  ask(0, 'other');
-  ask(2);
-  await settle();
-  assert.deepEqual(order, [2, 0, 1], 'it lost again, and stands behind the older one');
-  clock.advance(49);
-  await settle();
-  assert.equal(order.length, 3);
-  clock.advance(1);
-  await settle();
-  assert.deepEqual(order, [2, 0, 1, 2], 'work that takes long holds nobody up');
-  assert.deepEqual(queues.contended([{ key: utf8('k') }]), { key: utf8('k'), isPrefix: false });
-  members[1]?.end();
-  members[2]?.end();
-  await settle();
-  assert.deepEqual(order, [2, 0, 1, 2, 3]);
-  for (const member of members) member.end();
-  assert.equal(queues.isEmpty, true);
-});
-
-test('conflict queues: an aborted waiter leaves the queue', async () => {
-  const queues = new ConflictQueues(new ManualClock(0));
-  const [first, second, third] = [queues.newMember(), queues.newMember(), queues.newMember()];
-  const claim = { key: utf8('k'), isPrefix: false };
-  await first.waitForSlice(claim, undefined);
-  const aborting = new AbortController();
-  const waiting = second.waitForSlice(claim, aborting.signal);
-  const last = third.waitForSlice(claim, undefined);
-  aborting.abort(new Error('enough'));
-  await assert.rejects(waiting, /enough/);
-  second.end();
-  first.end();
-  await last;
+  await cluster.until(Promise.all([write('first', 0, 0), write('slow', 10, 1000), write('quick', 20, 1)]));
+  assert.deepEqual(committed, ['first', 'quick', 'slow']);
+  await cluster.stop();
 });
 
 test('client.transaction: optimistic and pessimistic writers of one key are served in order', async () => {
@@ -81,27 +46,6 @@ test('client.transaction: optimistic and pessimistic writers of one key are serv
     assert.ok(Math.max(...commits) - Math.min(...commits) <= 2, `${pessimistic}: ${commits.join(' ')}`);
   }
   await cluster.stop();
-});
-
-test('conflict queues: a transaction that lost on several keys queues on their common prefix', async () => {
-  const queues = new ConflictQueues(new ManualClock(0));
-  const [unlucky, other] = [queues.newMember(), queues.newMember()];
-  assert.deepEqual(unlucky.lose(utf8('job/17')), { key: utf8('job/17'), isPrefix: false });
-  assert.deepEqual(unlucky.lose(utf8('job/18')), { key: utf8('job/18'), isPrefix: false });
-  const range = unlucky.lose(utf8('job/19'));
-  assert.deepEqual(range, { key: utf8('job/1'), isPrefix: true });
-  await unlucky.waitForSlice(range, undefined);
-  assert.deepEqual(queues.contended([{ key: utf8('job/10') }]), range);
-  let isRunning = false;
-  const waitForSlice = other.waitForSlice(other.lose(utf8('job/12')), undefined).then(() => {
-    isRunning = true;
-  });
-  await settle();
-  assert.equal(isRunning, false);
-  unlucky.end();
-  await waitForSlice;
-  other.end();
-  assert.equal(queues.isEmpty, true);
 });
 
 test('client.transaction: many workers claim jobs from one queue without exhausting their attempts', async () => {
