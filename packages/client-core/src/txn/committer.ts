@@ -209,17 +209,18 @@ export class Committer {
   // First phase
 
   async #prewrite(): Promise<Prewritten[]> {
-    const { mutations } = this.#plan;
+    const { mutations, heartbeat } = this.#plan;
     const { limits } = this.#operation;
     const whole = this.#singleRequestTarget();
     if (whole !== undefined) {
       await this.#raiseMinCommitTs();
       if (!this.#onePc) this.#keepAlive();
       const output = await this.#prewritePiece(mutations, whole, limits);
+      heartbeat.resume(mutations);
       if (output !== MOVED) return [output];
     }
     const operation = keyedFanOut<Mutation, Prewritten>(this.#route, 'prewrite', MUTATION, (items, place, within) =>
-      this.#prewritePiece(items, place, within),
+      this.#prewritePiece(items, place, within).finally(() => heartbeat.resume(items)),
     );
     // One-phase commit needs a single request. It is disabled as soon as there are two, even after a region split.
     const counted: FanOut<Mutation, Prewritten> = {
@@ -289,6 +290,8 @@ export class Committer {
       if (waitMs > 0 && this.#operation.isBlockedBy(output.locks)) supervisor?.noteBlocked();
       if (waitMs > 0) await this.#operation.pause('txnLock', 'a key is locked', late, waitMs);
       else await this.#operation.pause('txnLockGone', 'blocked by a lock', late);
+      // The stores cannot detect a deadlock that includes a commit, so the locks of an optimistic one expire while it waits.
+      if (waitMs > 0 && this.#plan.forUpdateTs === 0n) this.#plan.heartbeat.suspend(items);
     }
   }
 

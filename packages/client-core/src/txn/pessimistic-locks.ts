@@ -49,6 +49,12 @@ const RESPONSE_TIMEOUT_MS = 20;
 /** A store normally waits up to a second for a lock. If it responds faster than this, the client backs off. */
 const QUICK_MS = 10;
 
+/** What the requests of one attempt share. */
+interface Progress {
+  readonly values: Values;
+  hasFailed: boolean;
+}
+
 export class PessimisticLocks {
   readonly #context: TxnContext;
   readonly #startTs: bigint;
@@ -208,12 +214,16 @@ export class PessimisticLocks {
     wish: LockWish,
     operation: Operation,
   ): Promise<Values> {
-    const values: Values = new Map();
+    const progress: Progress = { values: new Map(), hasFailed: false };
     const fanOut = keyedFanOut<LockRequest, undefined>(
       { ...this.#context.route, extra: this.#extra },
       'lock',
       REQUEST,
-      (items, place, limits) => this.#lockPiece(items, place, limits, forUpdateTs, wish, operation, values),
+      (items, place, limits) =>
+        this.#lockPiece(items, place, limits, forUpdateTs, wish, operation, progress).catch((error: unknown) => {
+          progress.hasFailed = true;
+          throw error;
+        }),
     );
     const { limits } = operation;
     const pieces = await fanOut.cut(requests, limits);
@@ -223,7 +233,7 @@ export class PessimisticLocks {
       this.#heartbeat.start(primary, this.#ttlMs);
     }
     await runPieces(fanOut, pieces, limits);
-    return values;
+    return progress.values;
   }
 
   async #lockPiece(
@@ -233,7 +243,7 @@ export class PessimisticLocks {
     forUpdateTs: bigint,
     wish: LockWish,
     operation: Operation,
-    values: Values,
+    progress: Progress,
   ): Promise<undefined | Moved> {
     const { router, commands, resolver, env } = this.#context;
     const startedMs = env.clock.monotonicMs();
@@ -251,7 +261,7 @@ export class PessimisticLocks {
         if (output.conflictTs > 0n) this.#conflicts.set(latin1((items[0] as LockRequest).key), output.conflictTs);
         if (output.conflictTs > this.forUpdateTs) this.forUpdateTs = output.conflictTs;
         for (const [i, value] of output.values.entries()) {
-          if (value !== undefined) values.set(latin1((items[i] as LockRequest).key), value);
+          if (value !== undefined) progress.values.set(latin1((items[i] as LockRequest).key), value);
         }
         if (!output.hasMore) return undefined;
         // The remaining pages may take longer than the TTL.
@@ -259,6 +269,8 @@ export class PessimisticLocks {
         items = items.slice(output.values.length);
         continue;
       }
+      // The victim of a deadlock releases its locks only after all requests of its call have ended.
+      if (progress.hasFailed) return undefined;
       const aliveMs = await resolver.resolve(output.locks, operation);
       if (aliveMs === 0) {
         await operation.pause('txnLockGone', 'blocked by a lock');
@@ -304,7 +316,8 @@ export class PessimisticLocks {
       startVersion: this.#startTs,
       lockTtl: this.#context.core.clock.ageMs(this.#startTs) + this.#ttlMs,
       forUpdateTs,
-      isFirstLock: this.held.size === 0,
+      // The store skips deadlock detection for a first lock. The other requests of a first call follow that of the primary.
+      isFirstLock: this.held.size === 0 && items.some(({ key }) => equalBytes(key, this.primary as Uint8Array)),
       waitTimeout: wish.lockWaitMs === 0 ? -1 : Math.max(1, Math.floor(Math.min(leftMs, 0x7fff_ffff))),
       returnValues: wish.returnValues,
       checkExistence: wish.returnValues,

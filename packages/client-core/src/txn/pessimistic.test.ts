@@ -7,7 +7,14 @@ import { PessimisticLockRequest } from '@tessera/proto/kvrpcpb';
 import type { Client } from '../../../../tests/support/client/test-cluster.ts';
 import { TestCluster } from '../../../../tests/support/client/test-cluster.ts';
 import { AbortedError } from '../common/errors.ts';
-import { DeadlockError, LockWaitTimeoutError, TransactionAbortedError, TransactionEndedError } from './txn-errors.ts';
+import type { Transaction } from './transaction.ts';
+import {
+  DeadlockError,
+  LockWaitTimeoutError,
+  TransactionAbortedError,
+  TransactionEndedError,
+  TransactionError,
+} from './txn-errors.ts';
 
 const PESSIMISTIC = { pessimistic: true } as const;
 const text = (value: Uint8Array | undefined): string | undefined => value && fromUtf8(value);
@@ -102,6 +109,57 @@ test('pessimistic: a deadlock fails one transaction, and the other continues', a
   await cluster.until(a.commit());
   await cluster.until(client.drain());
   assert.deepEqual(cluster.txn.locks(), []);
+  await cluster.stop();
+});
+
+/** Fails one of two transactions that wait for each other, well before their deadline, and lets the other commit. */
+async function assertDeadlockEnds(cluster: TestCluster, results: readonly Promise<unknown>[]): Promise<void> {
+  const startedMs = cluster.env.clock.monotonicMs();
+  const outcomes = await cluster.until(Promise.allSettled(results));
+  const errors = outcomes.flatMap((outcome) => (outcome.status === 'rejected' ? [outcome.reason] : []));
+  assert.equal(errors.length, 1, String(errors));
+  assert.ok(errors[0] instanceof TransactionError && errors[0].retryable, String(errors));
+  assert.ok(cluster.env.clock.monotonicMs() - startedMs < 10_000);
+}
+
+async function lockAndCommit(txn: Transaction, keys: readonly string[]): Promise<void> {
+  await using _ = txn;
+  await txn.lockKeys(keys);
+  await txn.commit();
+}
+
+test('pessimistic: a deadlock is detected in a first call whose keys are in several regions', async () => {
+  const { cluster, client } = await start();
+  const [a, b] = [await client.begin(PESSIMISTIC), await client.begin(PESSIMISTIC)];
+  await b.lockKeys(['x']);
+  const first = lockAndCommit(a, ['a', 'x']);
+  await cluster.settle();
+  await assertDeadlockEnds(cluster, [first, lockAndCommit(b, ['a'])]);
+  await cluster.stop();
+});
+
+test('pessimistic: the victim of a deadlock stops waiting in its other regions', async () => {
+  const { cluster, client } = await start();
+  const [a, b, c] = [await client.begin(PESSIMISTIC), await client.begin(PESSIMISTIC), await client.begin(PESSIMISTIC)];
+  await Promise.all([a.lockKeys(['a']), b.lockKeys(['b']), c.lockKeys(['x'])]);
+  const first = lockAndCommit(a, ['b']);
+  await cluster.settle();
+  await assertDeadlockEnds(cluster, [first, lockAndCommit(b, ['a', 'x'])]);
+  await cluster.until(c.rollback());
+  await cluster.stop();
+});
+
+test('pessimistic: a deadlock with an optimistic commit ends when the locks of that commit expire', async () => {
+  const { cluster, client } = await start();
+  const [optimistic, pessimistic] = [await client.begin(), await client.begin(PESSIMISTIC)];
+  await pessimistic.lockKeys(['x']);
+  await optimistic.batchPut([
+    ['a', '1'],
+    ['x', '1'],
+  ]);
+  const first = optimistic.commit();
+  await cluster.settle();
+  await assertDeadlockEnds(cluster, [first, lockAndCommit(pessimistic, ['a'])]);
   await cluster.stop();
 });
 
