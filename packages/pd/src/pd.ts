@@ -14,7 +14,7 @@ import {
   orAborted,
   withDescriptorRetries,
 } from '@tessera/env';
-import { type MethodEntry, Status } from '@tessera/grpc';
+import { Status } from '@tessera/grpc';
 import type { ProfilePages, Profiling } from '@tessera/profiling';
 import { Stalls } from '@tessera/profiling/stalls';
 import * as pdpb from '@tessera/proto/pdpb';
@@ -25,6 +25,7 @@ import { dataDirectoryOf, ignoredKeys, splitUrls, unkeptPromisesOf, validatePdCo
 import type { PdConfig } from './config/items.ts';
 import type { MemberContext } from './context.ts';
 import { openEncryptedFiles } from './encrypted-files.ts';
+import { Entrance } from './entrance.ts';
 import { Leadership } from './leadership.ts';
 import { diagnosticsOf, type MemberParts } from './leading.ts';
 import { Forwarding } from './members/forwarding.ts';
@@ -33,10 +34,10 @@ import { MemberChannels } from './members/member-channels.ts';
 import { MemberNotices, NOTICES_POLL_MS } from './members/member-notices.ts';
 import { RegionSync } from './members/region-sync.ts';
 import { duplicateError } from './members/rejections.ts';
-import { openReplica } from './members/replica.ts';
+import { openReplica, type Replica } from './members/replica.ts';
 import { Metrics } from './metrics/metrics.ts';
 import type { Pd, PdOptions } from './pd-api.ts';
-import { type ClientPort, type ClientPortOptions, openClientPort } from './port/client-port.ts';
+import type { ClientPort } from './port/client-port.ts';
 import { StateFile } from './replication/state-file.ts';
 import { NOT_FOUND, registerRegionLookups } from './services/region-lookup.ts';
 import { registerMemberServices } from './services/register.ts';
@@ -46,7 +47,7 @@ import { Keys } from './state/keys.ts';
 import type { ReplicatedLog } from './state/replicated-log.ts';
 import { SnapshotMarkers } from './state/snapshot-markers.ts';
 import { WatchHub } from './state/watch-hub.ts';
-import { openTrust } from './trust.ts';
+import { openTrust, type Trust } from './trust.ts';
 
 /** The time that in-flight requests get to complete during shutdown. */
 const DRAIN_MS = 1000;
@@ -70,162 +71,55 @@ export async function startPd(env: Env, config: PdConfig, options: PdOptions, ad
   return await withDescriptorRetries({ ...env, log }, (ports) => openPd(ports, config, options, added));
 }
 
-async function openPd(
-  env: Env,
-  config: PdConfig,
-  options: PdOptions,
-  { management, services }: PdComponents,
-): Promise<Pd> {
+/** What a member has opened before it knows the cluster. */
+interface Basics {
+  readonly env: Env;
+  readonly config: PdConfig;
+  readonly directory: string;
+  readonly encryptedDisk: Env['disk'];
+  readonly log: Env['log'];
+  readonly metrics: Metrics;
+  readonly lifetime: Lifetime;
+  readonly trust: Trust;
+  readonly channels: MemberChannels;
+  readonly notices: MemberNotices;
+  readonly components: AsyncDisposableStack;
+  readonly signal: AbortSignal | undefined;
+  readonly isEmbedded: boolean;
+}
+
+async function openPd(env: Env, config: PdConfig, options: PdOptions, added: PdComponents): Promise<Pd> {
   validatePdConfig(config);
-  const { signal, observer, isEmbedded = false } = options;
-  const directory = dataDirectoryOf(config);
-  await (isEmbedded ? makeOwnDirectory : makeDurableDirectory)(env.disk, directory);
   await using components = new AsyncDisposableStack();
-  const lock = await env.disk.lock(directory);
-  components.defer(() => lock.release());
-  const log = env.log.child({ component: 'pd' });
-  warnOfUnapplied(log, ignoredKeys(config), unkeptPromisesOf(config));
-  const metrics = new Metrics(env, config['quota-backend-bytes']);
-  const lifetime = new Lifetime(env.clock);
-  components.defer(() => lifetime.end());
-  const trust = await openTrust(env, config, log, lifetime);
-  const { users } = trust;
-  const channels = new MemberChannels(env, trust);
-  components.defer(() => channels.close());
-  const { disk: encryptedDisk, pending } = await openEncryptedFiles(env, config, directory, components);
-  const stalls = new Stalls(env, log);
-  components.defer(stalls.close);
-  const notices = new MemberNotices(config, trust.tls, pending, stalls);
-  const markers = options.marksSnapshots === true ? new SnapshotMarkers(encryptedDisk, env.disk, directory) : undefined;
-  let leadership: Leadership | undefined;
-  // A member that has taken the port of TiKV's PD holds calls until it serves. An error would end the watches of clients.
-  let held: PromiseWithResolvers<void> | undefined;
-  const portOptions: ClientPortOptions = {
-    env,
-    config,
-    ...trust,
-    log,
-    route: (path) => (held !== undefined ? undefined : leadership === undefined ? STARTING : leadership.route(path)),
-    http: (request) => {
-      env.clock.idle?.changed();
-      return leadership?.http(request) ?? { status: 503, body: 'starting' };
-    },
-  };
-  let takenPort: ClientPort | undefined;
-  components.defer(() => takenPort?.close());
-  const replica = await openReplica({
-    listenForClients: async () => {
-      held ??= Promise.withResolvers();
-      takenPort ??= await openClientPort(portOptions);
-      takenPort.server.loadMethods = async () => await held?.promise;
-    },
-    notices,
-    ...trust,
-    journalDisk: markers ?? encryptedDisk,
-    env,
-    config,
-    directory,
-    log,
-    channels,
-    metrics,
-    lifetime,
-    components,
-    signal,
-    isEmbedded,
-  });
-  await markers?.markExisting();
-  const { durable } = replica;
-  users?.learn(durable.state.kv);
-  durable.onApplied(() => users?.learn(durable.state.kv));
-  const regions = await RegionCache.open({
-    ...env,
-    disk: encryptedDisk,
-    log,
-    directory: `${directory}/region-meta`,
-    old: durable.state.regions,
-  });
-  components.defer(() => regions.close());
-
-  const profiles = await takeProfiles(env, config, directory, components, lifetime);
-
-  const port = takenPort ?? (await openClientPort(portOptions));
+  const basics = await openBasics(env, config, options, components);
+  const { directory, log, lifetime, trust } = basics;
+  const entrance = new Entrance({ env, config, ...trust, log });
+  components.defer(() => entrance.takenPort?.close());
+  const { replica, regions } = await openState(basics, entrance, options.marksSnapshots === true);
+  const profiles = await takeProfiles(basics);
+  const port = await entrance.open();
   components.defer(() => port.close());
   components.defer(() => port.server.drain(DRAIN_MS));
-  const group = new Group(durable, withClientUrls(replica.self, config, port.url), replica.peerUrl);
-  if (!isEmbedded) lifetime.every(NOTICES_POLL_MS, () => notices.poll(group, channels, metrics));
-  const watches = new WatchHub(durable.state.kv);
-  durable.onApplied(() => watches.pump());
-  const nowMs = () => env.clock.monotonicMs();
-  const forwarding = new Forwarding({ group, channels, network: env.network, trust, nowMs });
-  const startedMs = env.clock.wallMs();
-  const parts: MemberParts = {
-    env,
-    config,
-    group,
+  const parts = openMemberParts(basics, replica, port.url, {
+    ...added,
     regions,
-    forwarding,
-    channels,
-    verdicts: replica.verdicts,
-    notices,
-    metrics,
-    watches,
     profiles,
-    log,
-    startedMs,
-    isEmbedded,
-    ...trust,
-    observer,
-    management,
+    observer: options.observer,
     splitsDefaultKeyspace: options.splitsDefaultKeyspace ?? true,
-    services,
-  };
-  leadership = new Leadership(parts, forwarding);
-  if (management.isDeferred) port.server.loadMethods = async () => await leadership.leading?.management.get();
+  });
+  const leadership = new Leadership(parts, parts.forwarding);
+  entrance.leadership = leadership;
+  if (added.management.isDeferred) port.server.loadMethods = async () => await leadership.leading?.management.get();
   components.defer(() => leadership.close());
-  components.defer(() => handOver(env, durable, leadership));
-  let isKnown = false;
-  const introduce = (): void => {
-    // Without a leader, the list of members may be out of date.
-    const rival = group.leader === undefined ? undefined : group.rivalOf(group.self);
-    if (rival !== undefined) replica.reject(duplicateError(group.self, rival));
-    const { introduction } = group;
-    isKnown = introduction === undefined && group.leader !== undefined;
-    if (introduction !== undefined) durable.forward(introduction);
-  };
-  lifetime.every(() => (isKnown ? KNOWN_MS : INTRODUCTION_MS), introduce);
-  // The cluster is paused until a member that has just taken over its port is listed.
-  const endIntroductions = takenPort && durable.onApplied(introduce);
-  const served = leadership.until(() => leadership.failure !== undefined || isServed(group, leadership));
-  const rejection = await orAborted(Promise.race([replica.rejected, lifetime.stopping, served]), signal);
-  if (isError(rejection)) throw rejection;
-  const rival = group.rivalOf(group.self);
-  if (rival !== undefined) throw duplicateError(group.self, rival);
-  if (leadership.failure !== undefined) throw leadership.failure;
-  leadership.onFailure = (error) => lifetime.stop(error);
-  void replica.rejected.then((error) => lifetime.stop(error));
-
-  if (takenPort !== undefined) {
-    // Clients replace their list of endpoints with the first member list that they receive.
-    const isListed = leadership.until(() => group.members.every(({ clientUrls }) => clientUrls.length > 0));
-    await endsWithin(env.clock, 2 * INTRODUCTION_MS, isListed);
-    endIntroductions?.();
-  }
-
-  const clusterId = must(readClusterId(durable.state.kv), 'a cluster with a leader has an id');
-  const generation = generationOf(durable.state.kv);
-  const rpc = new Rpc({ server: port.server, clock: env.clock, log, clusterId, generation, observer: metrics });
-  const member = memberContext(parts, clusterId, lifetime);
-  registerMemberServices(rpc, member, forwarding);
-  leadership.member = member;
-  followRegions(member, forwarding, channels, lifetime, log);
-  const key = new Keys(clusterId).replicationMode('dr-auto-sync');
-  const stateFile = new StateFile({ disk: env.disk, log, directory, kv: durable.state.kv, key });
-  lifetime.every(STATE_FILE_MS, () => void stateFile.refresh());
-  lifetime.atEnd(() => rpc.endStreams(Status.UNAVAILABLE, 'server is stopping'));
-  held?.resolve();
-  held = undefined;
+  components.defer(() => handOver(env, replica.durable, leadership));
+  await joinGroup(basics, replica, parts.group, leadership, entrance.takenPort !== undefined);
+  const clusterId = serveMember(basics, parts, leadership, port);
+  entrance.releaseCalls();
   replica.successor?.serving();
-  const fault = await orAborted(Promise.race([lifetime.stopping, untilInOffice(group, leadership)]), signal);
+  const fault = await orAborted(
+    Promise.race([lifetime.stopping, untilInOffice(parts.group, leadership)]),
+    options.signal,
+  );
   if (isError(fault)) throw fault;
   log.info?.('PD is ready', { clientUrl: port.url, clusterId: clusterId.toString(), directory });
   const all = components.move();
@@ -243,13 +137,176 @@ async function openPd(
   return { clientUrl: port.url, clusterId, tryTimestamps, tsoTime, stopped, close };
 }
 
-async function takeProfiles(
+async function openBasics(
   env: Env,
   config: PdConfig,
-  directory: string,
+  { signal, isEmbedded = false }: PdOptions,
   components: AsyncDisposableStack,
-  lifetime: Lifetime,
-): Promise<Pick<ProfilePages, 'get'>> {
+): Promise<Basics> {
+  const directory = dataDirectoryOf(config);
+  await (isEmbedded ? makeOwnDirectory : makeDurableDirectory)(env.disk, directory);
+  const lock = await env.disk.lock(directory);
+  components.defer(() => lock.release());
+  const log = env.log.child({ component: 'pd' });
+  warnOfUnapplied(log, ignoredKeys(config), unkeptPromisesOf(config));
+  const metrics = new Metrics(env, config['quota-backend-bytes']);
+  const lifetime = new Lifetime(env.clock);
+  components.defer(() => lifetime.end());
+  const trust = await openTrust(env, config, log, lifetime);
+  const channels = new MemberChannels(env, trust);
+  components.defer(() => channels.close());
+  const { disk: encryptedDisk, pending } = await openEncryptedFiles(env, config, directory, components);
+  const stalls = new Stalls(env, log);
+  components.defer(stalls.close);
+  const notices = new MemberNotices(config, trust.tls, pending, stalls);
+  return {
+    env,
+    config,
+    directory,
+    encryptedDisk,
+    log,
+    metrics,
+    lifetime,
+    trust,
+    channels,
+    notices,
+    components,
+    signal,
+    isEmbedded,
+  };
+}
+
+/** Opens the replicated log and the saved regions. */
+async function openState(
+  basics: Basics,
+  entrance: Entrance,
+  marksSnapshots: boolean,
+): Promise<{ replica: Replica; regions: RegionCache }> {
+  const { env, directory, encryptedDisk, log, trust, components } = basics;
+  const { users } = trust;
+  const markers = marksSnapshots ? new SnapshotMarkers(encryptedDisk, env.disk, directory) : undefined;
+  const replica = await openReplica({
+    ...basics,
+    ...trust,
+    journalDisk: markers ?? encryptedDisk,
+    listenForClients: () => entrance.takePort(),
+  });
+  await markers?.markExisting();
+  const { durable } = replica;
+  users?.learn(durable.state.kv);
+  durable.onApplied(() => users?.learn(durable.state.kv));
+  const regions = await RegionCache.open({
+    ...env,
+    disk: encryptedDisk,
+    log,
+    directory: `${directory}/region-meta`,
+    old: durable.state.regions,
+  });
+  components.defer(() => regions.close());
+  return { replica, regions };
+}
+
+function openMemberParts(
+  basics: Basics,
+  replica: Replica,
+  url: string,
+  more: PdComponents & Pick<MemberParts, 'regions' | 'profiles' | 'observer' | 'splitsDefaultKeyspace'>,
+): MemberParts {
+  const { env, config, log, metrics, lifetime, trust, channels, notices, isEmbedded } = basics;
+  const { durable, verdicts } = replica;
+  const group = new Group(durable, withClientUrls(replica.self, config, url), replica.peerUrl);
+  if (!isEmbedded) lifetime.every(NOTICES_POLL_MS, () => notices.poll(group, channels, metrics));
+  const watches = new WatchHub(durable.state.kv);
+  durable.onApplied(() => watches.pump());
+  const nowMs = () => env.clock.monotonicMs();
+  const forwarding = new Forwarding({ group, channels, network: env.network, trust, nowMs });
+  const startedMs = env.clock.wallMs();
+  return {
+    ...trust,
+    ...more,
+    env,
+    config,
+    group,
+    forwarding,
+    channels,
+    verdicts,
+    notices,
+    metrics,
+    watches,
+    log,
+    startedMs,
+    isEmbedded,
+  };
+}
+
+/** Introduces this member, and waits until the cluster has a leader that serves clients. Rejects if the member must exit. */
+async function joinGroup(
+  { env, lifetime, signal }: Basics,
+  replica: Replica,
+  group: Group,
+  leadership: Leadership,
+  hasTakenPort: boolean,
+): Promise<void> {
+  const { durable } = replica;
+  let isKnown = false;
+  const introduce = (): void => {
+    // Without a leader, the list of members may be out of date.
+    const rival = group.leader === undefined ? undefined : group.rivalOf(group.self);
+    if (rival !== undefined) replica.reject(duplicateError(group.self, rival));
+    const { introduction } = group;
+    isKnown = introduction === undefined && group.leader !== undefined;
+    if (introduction !== undefined) durable.forward(introduction);
+  };
+  lifetime.every(() => (isKnown ? KNOWN_MS : INTRODUCTION_MS), introduce);
+  // The cluster is paused until a member that has just taken over its port is listed.
+  const endIntroductions = hasTakenPort ? durable.onApplied(introduce) : undefined;
+  const served = leadership.until(() => leadership.failure !== undefined || isServed(group, leadership));
+  const rejection = await orAborted(Promise.race([replica.rejected, lifetime.stopping, served]), signal);
+  if (isError(rejection)) throw rejection;
+  const rival = group.rivalOf(group.self);
+  if (rival !== undefined) throw duplicateError(group.self, rival);
+  if (leadership.failure !== undefined) throw leadership.failure;
+  leadership.onFailure = (error) => lifetime.stop(error);
+  void replica.rejected.then((error) => lifetime.stop(error));
+
+  if (hasTakenPort) {
+    // Clients replace their list of endpoints with the first member list that they receive.
+    const isListed = leadership.until(() => group.members.every(({ clientUrls }) => clientUrls.length > 0));
+    await endsWithin(env.clock, 2 * INTRODUCTION_MS, isListed);
+    endIntroductions?.();
+  }
+}
+
+/** Registers the services that every member has, and returns the ID of the cluster. */
+function serveMember(
+  { directory, lifetime }: Basics,
+  parts: MemberParts,
+  leadership: Leadership,
+  port: ClientPort,
+): bigint {
+  const { env, log, metrics, forwarding, channels } = parts;
+  const durable = parts.group.log;
+  const clusterId = must(readClusterId(durable.state.kv), 'a cluster with a leader has an id');
+  const generation = generationOf(durable.state.kv);
+  const rpc = new Rpc({ server: port.server, clock: env.clock, log, clusterId, generation, observer: metrics });
+  const member = memberContext(parts, clusterId, lifetime);
+  registerMemberServices(rpc, member, forwarding);
+  leadership.member = member;
+  followRegions(member, forwarding, channels, lifetime, log);
+  const key = new Keys(clusterId).replicationMode('dr-auto-sync');
+  const stateFile = new StateFile({ disk: env.disk, log, directory, kv: durable.state.kv, key });
+  lifetime.every(STATE_FILE_MS, () => void stateFile.refresh());
+  lifetime.atEnd(() => rpc.endStreams(Status.UNAVAILABLE, 'server is stopping'));
+  return clusterId;
+}
+
+async function takeProfiles({
+  env,
+  config,
+  directory,
+  components,
+  lifetime,
+}: Basics): Promise<Pick<ProfilePages, 'get'>> {
   const open = async (): Promise<Profiling> =>
     (await import('@tessera/profiling')).openProfiling(env, env.log.child({ component: 'pd' }), {
       directory: `${directory}/profiles`,
@@ -320,11 +377,6 @@ async function untilInOffice(group: Group, leadership: Leadership): Promise<void
   await leadership.until(() => !awaitsPromotion());
   await log.idle();
 }
-
-const STARTING: MethodEntry = {
-  kind: 'unary',
-  handler: (call) => call.finish(Status.UNAVAILABLE, 'server not started'),
-};
 
 function memberContext(parts: MemberParts, clusterId: bigint, lifetime: Lifetime): MemberContext {
   const { env, group, regions, watches, metrics, profiles, startedMs } = parts;

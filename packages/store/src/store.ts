@@ -9,6 +9,7 @@ import { warnOfUnapplied } from '@tessera/base/config';
 import { RewritableDisk } from '@tessera/encryption';
 import { type Env, endsWithin, orAborted, withDescriptorRetries } from '@tessera/env';
 import { Stalls } from '@tessera/profiling/stalls';
+import type * as metapb from '@tessera/proto/metapb';
 import { configFileEditor } from './config/config-file.ts';
 import type { StoreConfig } from './config/items.ts';
 import { followLogLevel } from './config/log-level.ts';
@@ -24,6 +25,7 @@ import {
   awaitOtherStores,
   checkForOlderCopy,
   confirmOnlyVoters,
+  type Registrant,
   register,
   registerLate,
 } from './core/boot/registration.ts';
@@ -99,169 +101,24 @@ async function openStore(
   options: StoreOptions,
   modules: ServiceModules,
 ): Promise<Store | undefined> {
-  const log = env.log.child({ name: 'store' });
-  const { config, plan } = planMemory(env, given, log, options.embedded !== undefined);
   await using parts = new AsyncDisposableStack();
-  const bootOptions: BootOptions = { env, config, log, signal: options.signal ?? new AbortController().signal };
-  warnOfUnapplied(log, config.ignoredKeys, config.unkeptPromises);
-  const { diskHealth, dataDisk } = monitorDisk(env, config, log, options.embedded !== undefined);
-  const { encryption, placeholder } = await takeDirectory(
-    { ...env, disk: dataDisk },
-    config,
-    log,
-    parts,
-    options.embedded !== undefined,
-  );
-  const background = new BackgroundMetrics();
-  const rewritable = new RewritableDisk(encryption.disk);
-  const clusterState = await ClusterState.open(env.disk, config['storage.data-dir'], log, rewritable);
-  parts.defer(() => clusterState.close());
-  const { facts } = clusterState;
-  const saved = options.pdClient === undefined ? await identForStartWithoutPd(bootOptions, facts) : undefined;
-  const trust = await openTrust(bootOptions, options.pdClient, parts, background, clusterState, saved?.clusterId);
-  const { certificates, pd, isPdDown } = trust;
-  const { configPath: path, overriddenKeys = [] } = options;
-  const memoryBytes = env.memory?.totalBytes;
-  const online = new OnlineConfig(
-    config,
-    memoryBytes,
-    path === undefined
-      ? undefined
-      : { path, overriddenKeys, save: options.saveConfig ?? configFileEditor(env.disk, path, memoryBytes) },
-    (changed) => {
-      // The next start derives the automatic sizes again.
-      const { configuredKeys } = changed;
-      const configured = Object.entries(changed).filter(([key]) => configuredKeys.includes(key));
-      const next = { ...given, ...Object.fromEntries(configured), configuredKeys };
-      validateStoreConfig(next, machineOf(env, options.embedded !== undefined));
-    },
-  );
-  const memory = openStoreMemory(env, plan, online);
-  const memoryGuard = guardMemory(env, plan, memory.budget, online, log);
-  parts.defer(() => memoryGuard?.close());
-  const observers = new Observers();
-  const losses = new LossRecorder({ log, random: env.random, pd, clusterState });
-  observers.add(losses);
-  const stopTime = new StopTime(env.clock, () => online.current['server.graceful-shutdown-timeout']);
-  const stopped = stopOf(observers);
-  const { ident: known, isRecovering } = isPdDown
-    ? { ident: must(saved, 'a store that starts without PD has an identity'), isRecovering: false }
-    : await establishIdent(bootOptions, pd, env.disk);
-  if (isPdDown) await rejectDuplicateStoreAt(bootOptions, trust, known, facts.address);
-  else await rejectDuplicateStore(bootOptions, trust, known);
-  const storeContext: StoreContext = {
-    ...bootOptions,
-    ...trust,
-    encryption,
-    diskHealth,
-    placeholder,
-    options,
-    online,
-    clusterState,
-    ident: known,
-    isRecovering,
-    observers,
-    losses,
-    background,
-    memory,
-    memoryGuard,
-    parts,
-    stopTime,
-  };
-  const stores = isPdDown ? [] : await registeredStores(bootOptions, pd);
-  const isReplacing = await beginReplacement(storeContext);
-  let replication: Replicated;
-  let imports: ImportFiles;
-  try {
-    // Raftstore needs these files before any service starts, because it applies committed ingestions as it opens.
-    const importDirectory = `${config['storage.data-dir']}/import`;
-    imports = await ImportFiles.open(rewritable, importDirectory, log.child({ name: 'import' }));
-    parts.defer(async () => imports.close());
-    const context = isReplacing ? { ...storeContext, ident: { ...known, engineUsed: false } } : storeContext;
-    replication = await replicate(context, isPdDown ? facts.stores : stores.map(knownStoreOf), imports);
-    manageCaches(memoryGuard, online, replication);
-    if (isReplacing) await finishReplacement(storeContext, replication.store);
-    await checkForOlderCopy(storeContext, replication.store, stores);
-  } catch (error) {
-    if (!isBeyondRepair(error) || options.embedded !== undefined) throw error;
-    if (options.replace !== true) {
-      log.error?.('the data of this store cannot be opened; `tessera store --replace` gets it from the other stores');
-      throw error;
-    }
-    await decideReplacement(storeContext, error);
-    return undefined;
-  }
-  // Only voters that are withheld can wait for PD, which may yet reject this store instead of accepting the loss.
-  if (!isPdDown || !replication.store.amnesia.suspectsAllIds)
-    await retryWhilePdIsDown(bootOptions, 'record a loss of writes', () => losses.record());
-  if (isPdDown && facts.replication !== undefined) {
-    const groups = new Map(facts.replication.groups);
-    replication.store.replicationMode.switchTo({ ...facts.replication, groups, availableStores: new Set() });
-  }
-  const ident = { ...(await resolveApiVersion(replication, known, config, options, env.clock)), engineUsed: true };
-  if (!known.engineUsed || isReplacing || known.api !== ident.api)
-    await writeIdent(env.disk, config['storage.data-dir'], ident);
-  // An earlier release may have collected garbage without saving a threshold.
-  if (!isPdDown) await orAborted(replication.thresholds.refresh().catch(ignoreFault), bootOptions.signal);
+  const opened = await openContext(env, given, options, parts);
+  const { storeContext, rewritable, limitBytes, stopped } = opened;
+  const { config, log, signal, memory, stopTime } = storeContext;
+  const stores = storeContext.isPdDown ? [] : await registeredStores(storeContext, storeContext.pd);
+  const data = await openData(opened, stores);
+  if (data === undefined) return undefined;
+  const { replication, imports, ident } = data;
   const service = openServices(storeContext, replication, imports, rewritable, modules);
   await service.optional.startDataServices();
-  const { fence } = service.context;
-  const following = new AbortController();
-  const stopFollowing = (): void => following.abort();
-  // Node.js keeps a signal from `AbortSignal.any` alive while it has a listener, and with it a store that a simulation has killed.
-  bootOptions.signal.addEventListener('abort', stopFollowing, { once: true });
-  parts.defer(() => bootOptions.signal.removeEventListener('abort', stopFollowing));
-  parts.defer(stopFollowing);
-  if (bootOptions.signal.aborted) stopFollowing();
-  const restoresKnown = service.storages.history.followRestores(following.signal);
-  if (!isPdDown) await Promise.all([fence.poll(), endsWithin(env.clock, RESTORES_WAIT_MS, restoresKnown)]);
-
-  const listener = await listenGrpc(env, config, certificates, plan?.limitBytes, (socket) =>
-    service.server.onSocket(socket),
-  );
-  const serving = { clock: env.clock, ...service };
-  parts.defer(() => drain(serving, listener, stopTime.callsMs()));
-  if (isPdDown) await awaitOtherStores(storeContext, replication.store);
-  const address = config['server.advertise-addr'] || withPort(config['server.addr'], listener.port);
-  service.context.forwarder.ownAddress = address;
-  online.chosen['server.addr'] = withPort(config['server.addr'], listener.port);
-  online.chosen['server.advertise-addr'] = address;
-  if (plan !== undefined) online.chosen['memory-usage-limit'] = plan.limitBytes;
-
+  await followWriteRules(storeContext, service);
+  const address = await serveGrpc(storeContext, replication, service, limitBytes);
   const reporting = startReporting(storeContext, replication, service);
-  const serveStatus = await service.optional.startInspection({ ...storeContext, ...service, ...reporting });
-  const statusListener = await listenStatus(env, config, certificates, serveStatus);
-  if (statusListener !== undefined) parts.defer(() => statusListener.close());
-  const statusAddress = statusAddressOf(config, statusListener);
-  online.chosen['server.advertise-status-addr'] = statusAddress;
-  if (statusListener !== undefined) {
-    online.chosen['server.status-addr'] = withPort(config['server.status-addr'], statusListener.port);
-  }
-
-  const registrant = { store: replication.store, ident, address, statusAddress };
-  if (!isPdDown)
-    await beginFirstRegion(env.disk, config, replication, await register(storeContext, registrant, stores));
   const { heartbeat, space } = reporting;
-  await space.start(parts);
-  parts.defer(async () => heartbeat.close());
-  if (isPdDown) {
-    const closing = new AbortController();
-    const registering = registerLate(storeContext, registrant, closing.signal).then(
-      async () => {
-        await Promise.all([fence.poll(), heartbeat.start(closing.signal)]);
-      },
-      (error: unknown) => (closing.signal.aborted ? undefined : replication.store.fail(error)),
-    );
-    parts.defer(() => {
-      closing.abort();
-      return registering;
-    });
-  } else {
-    // A fence that was raised just before this store registered has not been announced to it.
-    await Promise.all([facts.startSeconds === 0 && fence.poll(), heartbeat.start(bootOptions.signal)]);
-    await untilLeadersKnown(storeContext, replication);
-  }
-  bootOptions.signal.throwIfAborted();
+  const statusAddress = await serveStatusPort(storeContext, service, reporting);
+  const registrant = { store: replication.store, ident, address, statusAddress };
+  await joinCluster(opened, replication, service, reporting, registrant, stores);
+  signal.throwIfAborted();
   service.context.health.serving = true;
   void stopped.then((error) => {
     log.error?.('the store stops serving because of a fatal error', { error: describeError(error) });
@@ -294,6 +151,236 @@ async function openStore(
     },
     close: () => (closing ??= all.disposeAsync()),
   };
+}
+
+interface OpenedContext {
+  readonly storeContext: StoreContext;
+  /** What the last run has saved about the cluster. */
+  readonly facts: ClusterState['facts'];
+  readonly rewritable: RewritableDisk;
+  /** The memory limit, if the store has one. */
+  readonly limitBytes: number | undefined;
+  readonly stopped: Store['stopped'];
+}
+
+/** Takes the data directory, connects to PD, and establishes the identity of the store. */
+async function openContext(
+  env: Env,
+  given: StoreConfig,
+  options: StoreOptions,
+  parts: AsyncDisposableStack,
+): Promise<OpenedContext> {
+  const log = env.log.child({ name: 'store' });
+  const { config, plan } = planMemory(env, given, log, options.embedded !== undefined);
+  const bootOptions: BootOptions = { env, config, log, signal: options.signal ?? new AbortController().signal };
+  warnOfUnapplied(log, config.ignoredKeys, config.unkeptPromises);
+  const { diskHealth, dataDisk } = monitorDisk(env, config, log, options.embedded !== undefined);
+  const { encryption, placeholder } = await takeDirectory(
+    { ...env, disk: dataDisk },
+    config,
+    log,
+    parts,
+    options.embedded !== undefined,
+  );
+  const background = new BackgroundMetrics();
+  const rewritable = new RewritableDisk(encryption.disk);
+  const clusterState = await ClusterState.open(env.disk, config['storage.data-dir'], log, rewritable);
+  parts.defer(() => clusterState.close());
+  const { facts } = clusterState;
+  const saved = options.pdClient === undefined ? await identForStartWithoutPd(bootOptions, facts) : undefined;
+  const trust = await openTrust(bootOptions, options.pdClient, parts, background, clusterState, saved?.clusterId);
+  const { pd, isPdDown } = trust;
+  const online = openOnlineConfig(env, config, given, options);
+  const memory = openStoreMemory(env, plan, online);
+  const memoryGuard = guardMemory(env, plan, memory.budget, online, log);
+  parts.defer(() => memoryGuard?.close());
+  const observers = new Observers();
+  const losses = new LossRecorder({ log, random: env.random, pd, clusterState });
+  observers.add(losses);
+  const stopTime = new StopTime(env.clock, () => online.current['server.graceful-shutdown-timeout']);
+  const stopped = stopOf(observers);
+  const { ident: known, isRecovering } = isPdDown
+    ? { ident: must(saved, 'a store that starts without PD has an identity'), isRecovering: false }
+    : await establishIdent(bootOptions, pd, env.disk);
+  if (isPdDown) await rejectDuplicateStoreAt(bootOptions, trust, known, facts.address);
+  else await rejectDuplicateStore(bootOptions, trust, known);
+  const storeContext: StoreContext = {
+    ...bootOptions,
+    ...trust,
+    encryption,
+    diskHealth,
+    placeholder,
+    options,
+    online,
+    clusterState,
+    ident: known,
+    isRecovering,
+    observers,
+    losses,
+    background,
+    memory,
+    memoryGuard,
+    parts,
+    stopTime,
+  };
+  return { storeContext, facts, rewritable, limitBytes: plan?.limitBytes, stopped };
+}
+
+/** `config` is `given` with the automatic sizes. */
+function openOnlineConfig(env: Env, config: StoreConfig, given: StoreConfig, options: StoreOptions): OnlineConfig {
+  const { configPath: path, overriddenKeys = [] } = options;
+  const memoryBytes = env.memory?.totalBytes;
+  return new OnlineConfig(
+    config,
+    memoryBytes,
+    path === undefined
+      ? undefined
+      : { path, overriddenKeys, save: options.saveConfig ?? configFileEditor(env.disk, path, memoryBytes) },
+    (changed) => {
+      // The next start derives the automatic sizes again.
+      const { configuredKeys } = changed;
+      const configured = Object.entries(changed).filter(([key]) => configuredKeys.includes(key));
+      const next = { ...given, ...Object.fromEntries(configured), configuredKeys };
+      validateStoreConfig(next, machineOf(env, options.embedded !== undefined));
+    },
+  );
+}
+
+/** Opens the engine and the raftstore. Resolves with undefined if the data must be replaced. */
+async function openData(
+  { storeContext, facts, rewritable }: OpenedContext,
+  stores: readonly metapb.Store[],
+): Promise<{ replication: Replicated; imports: ImportFiles; ident: StoreContext['ident'] } | undefined> {
+  const {
+    env,
+    config,
+    options,
+    log,
+    signal,
+    parts,
+    online,
+    memoryGuard,
+    losses,
+    isPdDown,
+    ident: known,
+  } = storeContext;
+  const isReplacing = await beginReplacement(storeContext);
+  let replication: Replicated;
+  let imports: ImportFiles;
+  try {
+    // Raftstore needs these files before any service starts, because it applies committed ingestions as it opens.
+    const importDirectory = `${config['storage.data-dir']}/import`;
+    imports = await ImportFiles.open(rewritable, importDirectory, log.child({ name: 'import' }));
+    parts.defer(async () => imports.close());
+    const context = isReplacing ? { ...storeContext, ident: { ...known, engineUsed: false } } : storeContext;
+    replication = await replicate(context, isPdDown ? facts.stores : stores.map(knownStoreOf), imports);
+    manageCaches(memoryGuard, online, replication);
+    if (isReplacing) await finishReplacement(storeContext, replication.store);
+    await checkForOlderCopy(storeContext, replication.store, stores);
+  } catch (error) {
+    if (!isBeyondRepair(error) || options.embedded !== undefined) throw error;
+    if (options.replace !== true) {
+      log.error?.('the data of this store cannot be opened; `tessera store --replace` gets it from the other stores');
+      throw error;
+    }
+    await decideReplacement(storeContext, error);
+    return undefined;
+  }
+  // Only voters that are withheld can wait for PD, which may yet reject this store instead of accepting the loss.
+  if (!isPdDown || !replication.store.amnesia.suspectsAllIds)
+    await retryWhilePdIsDown(storeContext, 'record a loss of writes', () => losses.record());
+  if (isPdDown && facts.replication !== undefined) {
+    const groups = new Map(facts.replication.groups);
+    replication.store.replicationMode.switchTo({ ...facts.replication, groups, availableStores: new Set() });
+  }
+  const ident = { ...(await resolveApiVersion(replication, known, config, options, env.clock)), engineUsed: true };
+  if (!known.engineUsed || isReplacing || known.api !== ident.api)
+    await writeIdent(env.disk, config['storage.data-dir'], ident);
+  // An earlier release may have collected garbage without saving a threshold.
+  if (!isPdDown) await orAborted(replication.thresholds.refresh().catch(ignoreFault), signal);
+  return { replication, imports, ident };
+}
+
+/** Reads the write fence and the restores from PD, and keeps following the restores. */
+async function followWriteRules({ env, signal, parts, isPdDown }: StoreContext, service: Service): Promise<void> {
+  const following = new AbortController();
+  const stopFollowing = (): void => following.abort();
+  // Node.js keeps a signal from `AbortSignal.any` alive while it has a listener, and with it a store that a simulation has killed.
+  signal.addEventListener('abort', stopFollowing, { once: true });
+  parts.defer(() => signal.removeEventListener('abort', stopFollowing));
+  parts.defer(stopFollowing);
+  if (signal.aborted) stopFollowing();
+  const restoresKnown = service.storages.history.followRestores(following.signal);
+  if (!isPdDown)
+    await Promise.all([service.context.fence.poll(), endsWithin(env.clock, RESTORES_WAIT_MS, restoresKnown)]);
+}
+
+/** Returns the advertised address. */
+async function serveGrpc(
+  storeContext: StoreContext,
+  replication: Replicated,
+  service: Service,
+  limitBytes: number | undefined,
+): Promise<string> {
+  const { env, config, certificates, parts, online, stopTime, isPdDown } = storeContext;
+  const listener = await listenGrpc(env, config, certificates, limitBytes, (socket) => service.server.onSocket(socket));
+  const serving = { clock: env.clock, ...service };
+  parts.defer(() => drain(serving, listener, stopTime.callsMs()));
+  if (isPdDown) await awaitOtherStores(storeContext, replication.store);
+  const address = config['server.advertise-addr'] || withPort(config['server.addr'], listener.port);
+  service.context.forwarder.ownAddress = address;
+  online.chosen['server.addr'] = withPort(config['server.addr'], listener.port);
+  online.chosen['server.advertise-addr'] = address;
+  if (limitBytes !== undefined) online.chosen['memory-usage-limit'] = limitBytes;
+  return address;
+}
+
+/** Returns the advertised address of the status port. */
+async function serveStatusPort(storeContext: StoreContext, service: Service, reporting: Reporting): Promise<string> {
+  const { env, config, certificates, parts, online } = storeContext;
+  const serveStatus = await service.optional.startInspection({ ...storeContext, ...service, ...reporting });
+  const statusListener = await listenStatus(env, config, certificates, serveStatus);
+  if (statusListener !== undefined) parts.defer(() => statusListener.close());
+  const statusAddress = statusAddressOf(config, statusListener);
+  online.chosen['server.advertise-status-addr'] = statusAddress;
+  if (statusListener !== undefined) {
+    online.chosen['server.status-addr'] = withPort(config['server.status-addr'], statusListener.port);
+  }
+  return statusAddress;
+}
+
+/** Registers the store and starts its heartbeats. If PD is down, that continues in the background. */
+async function joinCluster(
+  { storeContext, facts }: OpenedContext,
+  replication: Replicated,
+  service: Service,
+  { heartbeat, space }: Reporting,
+  registrant: Registrant,
+  stores: readonly metapb.Store[],
+): Promise<void> {
+  const { env, config, signal, parts, isPdDown } = storeContext;
+  const { fence } = service.context;
+  if (!isPdDown)
+    await beginFirstRegion(env.disk, config, replication, await register(storeContext, registrant, stores));
+  await space.start(parts);
+  parts.defer(async () => heartbeat.close());
+  if (isPdDown) {
+    const closing = new AbortController();
+    const registering = registerLate(storeContext, registrant, closing.signal).then(
+      async () => {
+        await Promise.all([fence.poll(), heartbeat.start(closing.signal)]);
+      },
+      (error: unknown) => (closing.signal.aborted ? undefined : replication.store.fail(error)),
+    );
+    parts.defer(() => {
+      closing.abort();
+      return registering;
+    });
+  } else {
+    // A fence that was raised just before this store registered has not been announced to it.
+    await Promise.all([facts.startSeconds === 0 && fence.poll(), heartbeat.start(signal)]);
+    await untilLeadersKnown(storeContext, replication);
+  }
 }
 
 interface Service extends Rpc {

@@ -36,13 +36,15 @@ export interface StoreContext extends BootOptions {
   readonly placeholder: SpacePlaceholder;
   readonly options: StoreOptions;
   readonly online: OnlineConfig;
-  /** The credentials for connections to other stores. */
   /** Undefined without TLS. */
   readonly certificates: ServerTls | undefined;
+  /** The credentials for connections to other stores. */
   readonly credentials: Credentials;
   /** Undefined when `security.users` is off. */
   readonly users: Users | undefined;
   readonly pd: PdClient;
+  /** Whether the store has started without PD, from what it has saved. */
+  readonly isPdDown: boolean;
   readonly clusterState: ClusterState;
   readonly ident: StoreIdent;
   /** See `Established`. */

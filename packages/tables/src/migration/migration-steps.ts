@@ -38,30 +38,53 @@ const COLUMN_NAMES = rule(
 
 type Callback = (...args: never[]) => unknown;
 type Define<Tx> = (name: string, table: string) => MigrationStep<Tx>;
+/** Adds a step to the run. `names` are the leading arguments, which name it in the record. `more` counts the others. */
+type Add<Tx> = (
+  method: string,
+  args: IArguments,
+  names: Readonly<Record<string, string>>,
+  more: number,
+  define: Define<Tx>,
+) => Promise<void>;
 
 export function migratorOf<Tx>(run: MigrationRun<Tx>, { prefix, walkEntries }: MigrationScope<Tx>): Migrator<Tx> {
-  /** `names` are the leading arguments, which name the step in the record. `more` is the number of the others. */
-  const add = (
-    method: string,
-    args: IArguments,
-    names: Readonly<Record<string, string>>,
-    more: number,
-    define: Define<Tx>,
-  ): Promise<void> =>
+  const add: Add<Tx> = (method, args, names, more, define) =>
     run.add(() => {
       checkArity(method, args, Object.keys(names).length + more);
       for (const [name, value] of Object.entries(names)) checkArgument(method, name, value, NAME);
       return define(`${method}(${Object.values(names).join(', ')})`, prefix + names['table']);
     });
-  const alter =
-    (change: SchemaStep['change'], parts: Partial<SchemaStep> = {}, values?: unknown): Define<Tx> =>
-    (name, table) => ({ ...parts, kind: 'schema', identity: identify('schema', name, jsonOf(values)), table, change });
-  const fill = (identity: StepIdentity, table: string, target: Target, options: BackfillOptions): MigrationStep<Tx> => {
-    const { backfill, default: fallback } = options;
-    const compute = backfill === undefined ? () => fallback : (row: object) => run.call(() => backfill(row));
-    return { kind: 'rewrite', identity, table, tracks: 'writes', plan: { target, compute } };
-  };
-  const migrator: Migrator<Tx> = {
+  const migrator = { ...tableSteps(add, prefix), ...columnSteps(add, run), ...indexSteps(add), ...dataSteps(add, run) };
+  if (walkEntries === undefined) return migrator;
+  function updateEntries(keyPrefix: unknown, change: Callback, options: StepOptions = {}): Promise<void> {
+    return add('updateEntries', arguments, {}, 3, () => {
+      checkArgument('updateEntries', 'the second argument', change, FUNCTION);
+      checkOptions('updateEntries', options, STEP_RULES);
+      const guarded: Callback = (...args) => run.call(() => change(...args));
+      const walk = walkEntries?.(keyPrefix, guarded) as EntryWalk<Tx>;
+      const identity = identify('data', `updateEntries(${walk.label})`, undefined, change, options.id);
+      return { kind: 'entries', identity, walk };
+    });
+  }
+  return Object.assign(migrator, { updateEntries });
+}
+
+/** Defines a step that only changes the stored definition. */
+function alter<Tx>(change: SchemaStep['change'], parts: Partial<SchemaStep> = {}, values?: unknown): Define<Tx> {
+  return (name, table) => ({
+    ...parts,
+    kind: 'schema',
+    identity: identify('schema', name, jsonOf(values)),
+    table,
+    change,
+  });
+}
+
+function tableSteps<Tx>(
+  add: Add<Tx>,
+  prefix: string,
+): Pick<Migrator<Tx>, 'createTable' | 'dropTable' | 'renameTable' | 'setTtl' | 'dropTtl'> {
+  return {
     createTable(definition) {
       return add('createTable', arguments, { 'the name of the definition': definition?.name }, 0, (name) => {
         const wanted = tableOf({ ...(definition as unknown as AnyDefinition), name: prefix + definition.name });
@@ -70,7 +93,7 @@ export function migratorOf<Tx>(run: MigrationRun<Tx>, { prefix, walkEntries }: M
           builds: wanted.indexes.map((index) => index.name),
           displaces: (index, stored) => wanted.indexes.some((one) => isOtherShape(stored, index, one)),
         };
-        return alter((stored) => adoptTable(stored, wanted), parts, wanted)(name, wanted.name);
+        return alter<Tx>((stored) => adoptTable(stored, wanted), parts, wanted)(name, wanted.name);
       });
     },
     dropTable(table) {
@@ -84,6 +107,32 @@ export function migratorOf<Tx>(run: MigrationRun<Tx>, { prefix, walkEntries }: M
         return { kind: 'rename table', identity: identify('schema', name), table: qualified, to: prefix + to };
       });
     },
+    setTtl(table, ttl) {
+      return add('setTtl', arguments, { table }, 1, (name, qualified) => {
+        const wanted = ttlOf(ttl);
+        return alter<Tx>((stored) => setTtl(stored, wanted), { columns: [wanted.column] }, wanted)(name, qualified);
+      });
+    },
+    dropTtl(table) {
+      const define = alter<Tx>((stored) => ({ ...dropTtl(stored), hadTtl: true }));
+      return add('dropTtl', arguments, { table }, 0, define);
+    },
+  };
+}
+
+function columnSteps<Tx>(
+  add: Add<Tx>,
+  run: MigrationRun<Tx>,
+): Pick<
+  Migrator<Tx>,
+  'addColumn' | 'makeRequired' | 'changeColumn' | 'renameColumn' | 'makeNullable' | 'setGenerated' | 'dropColumn'
+> {
+  const fill = (identity: StepIdentity, table: string, target: Target, options: BackfillOptions): MigrationStep<Tx> => {
+    const { backfill, default: fallback } = options;
+    const compute = backfill === undefined ? () => fallback : (row: object) => run.call(() => backfill(row));
+    return { kind: 'rewrite', identity, table, tracks: 'writes', plan: { target, compute } };
+  };
+  return {
     addColumn(table, column, type, given = {}) {
       return add('addColumn', arguments, { table, column, type }, 1, (name, qualified) => {
         const options = backfillOptions('addColumn', given);
@@ -135,6 +184,70 @@ export function migratorOf<Tx>(run: MigrationRun<Tx>, { prefix, walkEntries }: M
         };
       });
     },
+    renameColumn(table, from, to) {
+      const define = alter<Tx>((stored) => renameColumn(stored, from, to), { columns: [from, to] });
+      return add('renameColumn', arguments, { table, from, to }, 0, define);
+    },
+    makeNullable(table, column) {
+      const define = alter<Tx>((stored) => makeNullable(stored, column), { columns: [column] });
+      return add('makeNullable', arguments, { table, column }, 0, define);
+    },
+    setGenerated(table, column, generator) {
+      return add('setGenerated', arguments, { table, column }, 1, (name, qualified) => {
+        if (generator !== null) checkArgument('setGenerated', 'the generator', generator, oneOf('increment', 'uuid'));
+        const change = (stored: StoredTable): StoredTable => setGenerator(stored, column, generator);
+        return alter<Tx>(change, { columns: [column] }, generator)(name, qualified);
+      });
+    },
+    dropColumn(table, column) {
+      // A new database lacks the nullable columns that only earlier definitions have added.
+      const parts: Partial<SchemaStep> = { columns: [column], displaces: (index) => index.columns.includes(column) };
+      const define = alter<Tx>((stored) => dropColumn(stored, column), parts);
+      return add('dropColumn', arguments, { table, column }, 0, define);
+    },
+  };
+}
+
+function indexSteps<Tx>(add: Add<Tx>): Pick<Migrator<Tx>, 'addIndex' | 'renameIndex' | 'dropIndex'> {
+  return {
+    addIndex(table, index, columns, options = {}) {
+      return add('addIndex', arguments, { table, index }, 2, (name, qualified) => {
+        checkArgument('addIndex', 'the columns', columns, COLUMN_NAMES);
+        checkOptions('addIndex', options, { unique: FLAG });
+        const wanted = { name: index, isUnique: options.unique === true, columns: [...columns] };
+        const parts: Partial<SchemaStep> = {
+          builds: [index],
+          columns: wanted.columns,
+          displaces: (one, stored) => isOtherShape(stored, one, wanted),
+        };
+        return alter<Tx>((stored) => addIndex(stored, wanted), parts, wanted)(name, qualified);
+      });
+    },
+    renameIndex(table, from, to) {
+      const change = (stored: StoredTable): StoredTable => {
+        if (findNamed(stored.indexes, from) !== undefined) return renameIndex(stored, from, to);
+        const names = stored.indexes.filter(({ isDropped }) => isDropped !== true).map(({ name }) => name);
+        const hint = nameHint(from, names, 'indexes');
+        warnOnce(
+          `renameIndex: table ${table} has no index "${from}"; add it with addIndex() in an earlier step; ${hint}`,
+        );
+        return stored;
+      };
+      const define = alter<Tx>(change, { displaces: (index) => index.name === to && from !== to });
+      return add('renameIndex', arguments, { table, from, to }, 0, define);
+    },
+    dropIndex(table, index) {
+      const define = alter<Tx>((stored) => dropOwnedIndex(stored, index));
+      return add('dropIndex', arguments, { table, index }, 0, define);
+    },
+  };
+}
+
+function dataSteps<Tx>(
+  add: Add<Tx>,
+  run: MigrationRun<Tx>,
+): Pick<Migrator<Tx>, 'updateRows' | 'transaction' | 'abandon'> {
+  return {
     updateRows(table, change, options = {}) {
       return add('updateRows', arguments, { table }, 2, (name, qualified) => {
         checkArgument('updateRows', 'the second argument', change, FUNCTION);
@@ -149,67 +262,6 @@ export function migratorOf<Tx>(run: MigrationRun<Tx>, { prefix, walkEntries }: M
         };
       });
     },
-    renameColumn(table, from, to) {
-      const define = alter((stored) => renameColumn(stored, from, to), { columns: [from, to] });
-      return add('renameColumn', arguments, { table, from, to }, 0, define);
-    },
-    makeNullable(table, column) {
-      const define = alter((stored) => makeNullable(stored, column), { columns: [column] });
-      return add('makeNullable', arguments, { table, column }, 0, define);
-    },
-    setGenerated(table, column, generator) {
-      return add('setGenerated', arguments, { table, column }, 1, (name, qualified) => {
-        if (generator !== null) checkArgument('setGenerated', 'the generator', generator, oneOf('increment', 'uuid'));
-        const change = (stored: StoredTable): StoredTable => setGenerator(stored, column, generator);
-        return alter(change, { columns: [column] }, generator)(name, qualified);
-      });
-    },
-    dropColumn(table, column) {
-      // A new database lacks the nullable columns that only earlier definitions have added.
-      const parts: Partial<SchemaStep> = { columns: [column], displaces: (index) => index.columns.includes(column) };
-      const define = alter((stored) => dropColumn(stored, column), parts);
-      return add('dropColumn', arguments, { table, column }, 0, define);
-    },
-    addIndex(table, index, columns, options = {}) {
-      return add('addIndex', arguments, { table, index }, 2, (name, qualified) => {
-        checkArgument('addIndex', 'the columns', columns, COLUMN_NAMES);
-        checkOptions('addIndex', options, { unique: FLAG });
-        const wanted = { name: index, isUnique: options.unique === true, columns: [...columns] };
-        const parts: Partial<SchemaStep> = {
-          builds: [index],
-          columns: wanted.columns,
-          displaces: (one, stored) => isOtherShape(stored, one, wanted),
-        };
-        return alter((stored) => addIndex(stored, wanted), parts, wanted)(name, qualified);
-      });
-    },
-    renameIndex(table, from, to) {
-      const change = (stored: StoredTable): StoredTable => {
-        if (findNamed(stored.indexes, from) !== undefined) return renameIndex(stored, from, to);
-        const names = stored.indexes.filter(({ isDropped }) => isDropped !== true).map(({ name }) => name);
-        const hint = nameHint(from, names, 'indexes');
-        warnOnce(
-          `renameIndex: table ${table} has no index "${from}"; add it with addIndex() in an earlier step; ${hint}`,
-        );
-        return stored;
-      };
-      const define = alter(change, { displaces: (index) => index.name === to && from !== to });
-      return add('renameIndex', arguments, { table, from, to }, 0, define);
-    },
-    dropIndex(table, index) {
-      const define = alter((stored) => dropOwnedIndex(stored, index));
-      return add('dropIndex', arguments, { table, index }, 0, define);
-    },
-    setTtl(table, ttl) {
-      return add('setTtl', arguments, { table }, 1, (name, qualified) => {
-        const wanted = ttlOf(ttl);
-        return alter((stored) => setTtl(stored, wanted), { columns: [wanted.column] }, wanted)(name, qualified);
-      });
-    },
-    dropTtl(table) {
-      const define = alter((stored) => ({ ...dropTtl(stored), hadTtl: true }));
-      return add('dropTtl', arguments, { table }, 0, define);
-    },
     transaction(work, options = {}) {
       return add('transaction', arguments, {}, 2, (name) => {
         checkArgument('transaction', 'the first argument', work, FUNCTION);
@@ -222,18 +274,6 @@ export function migratorOf<Tx>(run: MigrationRun<Tx>, { prefix, walkEntries }: M
       return add('abandon', arguments, { id }, 0, () => ({ kind: 'abandon', id }));
     },
   };
-  if (walkEntries === undefined) return migrator;
-  function updateEntries(keyPrefix: unknown, change: Callback, options: StepOptions = {}): Promise<void> {
-    return add('updateEntries', arguments, {}, 3, () => {
-      checkArgument('updateEntries', 'the second argument', change, FUNCTION);
-      checkOptions('updateEntries', options, STEP_RULES);
-      const guarded: Callback = (...args) => run.call(() => change(...args));
-      const walk = walkEntries?.(keyPrefix, guarded) as EntryWalk<Tx>;
-      const identity = identify('data', `updateEntries(${walk.label})`, undefined, change, options.id);
-      return { kind: 'entries', identity, walk };
-    });
-  }
-  return Object.assign(migrator, { updateEntries });
 }
 
 function isOtherShape(table: StoredTable, index: StoredIndex, wanted: IndexShape): boolean {
