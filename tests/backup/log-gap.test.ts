@@ -19,7 +19,7 @@ import {
 import { utf8 } from '@tessera/base';
 import type { Client } from '@tessera/client';
 import { encodeBytes, physicalMsOf } from '@tessera/codec';
-import { holdAllKeyspaces } from '@tessera/pd-client';
+import { logTaskHold } from '@tessera/pd-client';
 import { PD } from '@tessera/proto/pdpb';
 import { type ModelCluster, simulate } from './backup-model-cluster.ts';
 import { runScheduleNow } from './backup-model-damage.ts';
@@ -36,8 +36,7 @@ async function collectUnlogged(cluster: ModelCluster, task: string, key: string)
   const client = cluster.client();
   await client.transaction((txn) => txn.delete(key));
   if (cluster.api === 'V2') await client.raw.delete(key);
-  await client.pd.updateServiceGcSafePoint(utf8(`backup-stream-${task}`), 0n, 0n);
-  await holdAllKeyspaces(client.pd, `backup-stream-${task}`, 0n, 0n);
+  await logTaskHold(client.pd, task).setEverywhere(0n, 0n, true);
   await client.gc({ keepMs: 0 });
   await cluster.compact();
 }

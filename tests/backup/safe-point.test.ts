@@ -23,3 +23,14 @@ test('safe point: a renewal in flight does not restore a released one', () =>
     await sleep(clockOf(client), 120_000);
     assert.deepEqual(appliedTtls, [3600n, 0n]);
   }));
+
+test('safe point: disposing releases it, unless a successor may have one with the same ID', () =>
+  simulate(async (_, open) => {
+    const client = (await open('V1')).client();
+    for (const superseded of [new AbortController().signal, AbortSignal.abort()]) {
+      const ts = await client.pd.getTimestamp();
+      await (await SafePoint.hold(client, ts, { superseded }))[Symbol.asyncDispose]();
+      const { safePoint } = await client.gc({ keepMs: 0 });
+      assert.equal(safePoint < ts, superseded.aborted);
+    }
+  }));

@@ -2,7 +2,9 @@
  * The authorization decision, as a pure function of the caller, the rule and the keys. Stores and PD use it for both
  * gRPC and HTTP.
  */
+
 import { EMPTY_BYTES, latin1, prefixEnd, quoteKey, startsWith } from '@tessera/base';
+import { PERMISSION_DENIED } from '@tessera/codec/error-texts';
 import { optionFor } from './grant-advice.ts';
 
 export const ROLES = ['read', 'write', 'admin'] as const;
@@ -89,7 +91,7 @@ export function grantsFor({ grants }: Who, need: 'read' | 'write'): readonly Gra
 }
 
 function no(path: string, why: string): Decision {
-  return { kind: 'no', why: `permission denied: ${path.replace(/^\/.*\//, '')} ${why}` };
+  return { kind: 'no', why: `${PERMISSION_DENIED.text}${path.replace(/^\/.*\//, '')} ${why}` };
 }
 
 /** Whether `who` may write this key. */

@@ -3,6 +3,7 @@
  * and each call is checked against the rules. If the decision depends on keys, every message is checked before it
  * reaches the handler. Open streams are closed when their user loses the required permission.
  */
+import { PERMISSION_DENIED } from '@tessera/codec/error-texts';
 import type { Socket } from '@tessera/env';
 import {
   type Admission,
@@ -95,7 +96,7 @@ export class GrpcGate {
   guardOf(call: ServerCall): Guard {
     const caller = this.#streams.get(call)?.caller;
     return (path, request) =>
-      caller === undefined ? 'permission denied: the stream has no user' : this.#verdict(caller, path, request);
+      caller === undefined ? `${PERMISSION_DENIED.text}the stream has no user` : this.#verdict(caller, path, request);
   }
 
   /** HOT: checks the method, then the keys of the request, then its effect. */

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { describeError, ignoreFault, reportUnexpected, TesseraError } from './errors.ts';
+import { describeError, hasCause, ignoreFault, reportUnexpected, TesseraError } from './errors.ts';
 import { silentLogger } from './logger.ts';
 
 test('TesseraError: carries code, cause and details', () => {
@@ -58,4 +58,13 @@ test('ignoreFault, reportUnexpected: an expected error passes silently, and a bu
   reportUnexpected(log, fault, RangeError, TesseraError);
   reportUnexpected(log, bug, RangeError, TesseraError);
   assert.deepEqual(logged, ['x is not a function']);
+});
+
+test('hasCause: finds a class at any depth, and ends in a cycle', () => {
+  const inner = new TesseraError('Test:Inner', 'inner');
+  const outer = new Error('outer', { cause: new TesseraError('Test:Middle', 'middle', { cause: inner }) });
+  inner.cause = outer;
+  const hasCode = (wanted: string): boolean => hasCause(outer, TesseraError, ({ code }) => code === wanted);
+  assert.deepEqual(['Test:Middle', 'Test:Inner', 'Test:Other'].map(hasCode), [true, true, false]);
+  assert.deepEqual([hasCause(outer, RangeError), hasCause('text', Error)], [false, false]);
 });

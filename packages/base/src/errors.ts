@@ -43,6 +43,19 @@ export function describeError(error: unknown): string {
   return parts.join(': ');
 }
 
+/** Whether `error` or one of its causes is of the class `type` and passes `test`. */
+export function hasCause<E>(
+  error: unknown,
+  type: abstract new (...args: never[]) => E,
+  test: (error: E) => boolean = () => true,
+): boolean {
+  // The limit ends a cycle of causes.
+  for (let at = error, depth = 0; isError(at) && depth < 32; at = at.cause, depth++) {
+    if (at instanceof type && test(at)) return true;
+  }
+  return false;
+}
+
 /**
  * A rejection handler for best-effort work, such as removing a temporary file. It ignores a fault of the environment and
  * rethrows anything else, which is a bug.

@@ -44,7 +44,7 @@ export {
   resolveLocks,
 } from './txn/gc.ts';
 export { GcHolds } from './txn/gc-holds.ts';
-export { keyFailure, type Lock, WRONG_KEY_MODE } from './txn/key-errors.ts';
+export { keyFailure, type Lock } from './txn/key-errors.ts';
 export type { Operation } from './txn/operation.ts';
 export { PipelinedTransaction } from './txn/pipelined-transaction.ts';
 export { DAG_REQUEST } from './txn/plan-ranges.ts';

@@ -4,16 +4,13 @@
  */
 
 import type { CallOptions, Snapshot } from '@tessera/client-core';
-import { isPermissionDenied, WRONG_KEY_MODE } from '@tessera/client-core';
+import { isPermissionDenied } from '@tessera/client-core';
 import { RequestRejectedError } from '@tessera/client-core/errors';
 import { DEFAULT_KEYSPACE_ID, type RawApi, TIDB_KEY_BYTES } from '@tessera/codec';
+import { storageApiIn, WRONG_API_VERSION, WRONG_KEY_MODE } from '@tessera/codec/error-texts';
 import { hasCatalog } from '@tessera/tables/catalog';
 import type { Client } from './client.ts';
 import { inKeyspace, keyLayoutOf } from './extension.ts';
-
-/** TiKV has a sentence and a debug form for this error. */
-const WRONG_VERSION = /api version in request does not match|ApiVersionNotMatched/i;
-const STORE_VERSION = /storage(?:_api_version)?: (V1ttl|V1)\b/;
 
 /** Returns the format of the stores' data, whichever version the client was opened with. */
 export async function detectStorageApi(client: Client): Promise<RawApi> {
@@ -21,8 +18,8 @@ export async function detectStorageApi(client: Client): Promise<RawApi> {
     await inKeyspace(client, keyLayoutOf(client).keyspaceId ?? DEFAULT_KEYSPACE_ID).raw.get('api-version');
     return 'V2';
   } catch (error) {
-    const api = isWrongApiVersion(error) ? STORE_VERSION.exec(error.message)?.[1] : undefined;
-    if (api !== 'V1' && api !== 'V1ttl') throw error;
+    const api = isWrongApiVersion(error) ? storageApiIn(error.message) : undefined;
+    if (api === undefined) throw error;
     return api;
   }
 }
@@ -33,7 +30,7 @@ export async function detectApiVersion(client: Client): Promise<1 | 2> {
 }
 
 export function isWrongApiVersion(error: unknown): error is RequestRejectedError {
-  return error instanceof RequestRejectedError && WRONG_VERSION.test(error.message);
+  return error instanceof RequestRejectedError && WRONG_API_VERSION.isIn(error.message);
 }
 
 export { isPermissionDenied };
@@ -60,7 +57,7 @@ export async function chooseKeys(client: Client, ownKey: Uint8Array, options: Ca
     return 'V1';
   } catch (error) {
     if (!(error instanceof RequestRejectedError)) throw error;
-    if (!WRONG_KEY_MODE.test(error.message)) {
+    if (!WRONG_KEY_MODE.isIn(error.message)) {
       if (isPermissionDenied(error) || (await detectApiVersion(client)) === 1) return 'V1';
       throw error;
     }

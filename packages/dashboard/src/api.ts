@@ -133,7 +133,12 @@ export interface Leaving {
   readonly mibPerSecond: number;
   readonly leftSeconds?: number;
   /** The reasons why regions remain on the store, most frequent first. */
-  readonly reasons: readonly { readonly why: string; readonly regions: number; readonly example: number }[];
+  readonly reasons: readonly {
+    readonly kind: 'moving' | 'throttled' | 'disabled' | 'blocked';
+    readonly why: string;
+    readonly regions: number;
+    readonly example: number;
+  }[];
   /** Whether the reasons are based on only a sample of the store's regions. */
   readonly isSample: boolean;
 }

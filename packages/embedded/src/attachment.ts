@@ -76,7 +76,7 @@ export class Attachment {
   async #reportDeadline({ changes }: DeadlineRequest): Promise<void> {
     if (changes !== this.#reported?.owner) this.#idle.changed();
     this.#reported = { own: this.#idle.changes, owner: changes };
-    const inMs = String(await this.#idle.untilDueMs());
+    const inMs = String(await this.#idle.prepare());
     if (!this.isClosed) send(this.#session, { kind: 'due', inMs });
   }
 

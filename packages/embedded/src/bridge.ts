@@ -68,14 +68,14 @@ export class Bridge {
     if (servers !== undefined)
       this.#idling = [
         idle.subscribe(() => this.#broadcast()),
-        idle.addDeadline(() => this.#untilDueMs()),
+        idle.addDeadline(() => this.#prepareHandlesForIdle()),
         idle.control(),
       ];
     this.#broadcast();
   }
 
   /** A paused handle does not respond, which keeps the database awake. */
-  async #untilDueMs(): Promise<number> {
+  async #prepareHandlesForIdle(): Promise<number> {
     const responses = Array.from(this.#sessions, ([socket, session]) => {
       if (!session.followsIdle) return 0;
       send(socket, { kind: 'deadline', changes: this.#idle.changes });

@@ -9,7 +9,7 @@
  * that it can start and delete data.
  */
 
-import { isError } from '@tessera/base';
+import { hasCause } from '@tessera/base';
 import { DiskError } from './faults.ts';
 import type { Disk, Random } from './ports.ts';
 
@@ -17,10 +17,7 @@ const NO_SPACE: ReadonlySet<string> = new Set(['ENOSPC', 'EDQUOT']);
 
 /** Returns true if `error` or one of its causes indicates a full disk or an exceeded quota. */
 export function isNoSpace(error: unknown): boolean {
-  for (let at = error; isError(at); at = at.cause) {
-    if (at instanceof DiskError && NO_SPACE.has(at.errno)) return true;
-  }
-  return false;
+  return hasCause(error, DiskError, ({ errno }) => NO_SPACE.has(errno));
 }
 
 /** The numbers of `disk_usage.DiskUsage`. */

@@ -2,7 +2,7 @@
  * Disk and network errors, shared by all implementations of the ports. Callers distinguish them by `errno`, which is
  * the operating system's error name (`ENOSPC`, `ECONNREFUSED`) or one of a few that Tessera adds.
  */
-import { isError, TesseraError } from '@tessera/base';
+import { hasCause, TesseraError } from '@tessera/base';
 
 /** Human-readable descriptions. Any other error is shown as its errno only. */
 const EXPLANATIONS: Readonly<Record<string, string>> = {
@@ -95,8 +95,5 @@ export function isUnreadable(error: unknown): error is DiskError {
 
 /** Whether `error` or one of its causes indicates that the process or the system has no free file descriptor. */
 export function isOutOfDescriptors(error: unknown): boolean {
-  for (let at = error; isError(at); at = at.cause) {
-    if (at instanceof DiskError && (at.errno === 'EMFILE' || at.errno === 'ENFILE')) return true;
-  }
-  return false;
+  return hasCause(error, DiskError, ({ errno }) => errno === 'EMFILE' || errno === 'ENFILE');
 }

@@ -10,9 +10,11 @@
  * Every request wakes the database, but only a change keeps it awake. Polls would otherwise keep each other running. Code
  * that polls for something that time alone can make due states when that is, with {@link IdleMode.addDeadline}.
  */
+
 import { probe } from '@tessera/base';
 import type { Clock, Idle, Timer } from './ports.ts';
 import { sleep } from './sleep.ts';
+import { stopwatch } from './suspension.ts';
 
 type Deadline = Parameters<Idle['addDeadline']>[0];
 
@@ -85,8 +87,11 @@ export class IdleMode implements Idle {
     return { [Symbol.dispose]: () => void this.#listeners.delete(listener) };
   }
 
-  /** Returns the time until the earliest deadline. It is 0 if one is unknown, or if something has changed during the call. */
-  async untilDueMs(): Promise<number> {
+  /**
+   * Lets the owners of the deadlines prepare for idle mode, and returns the time until the earliest one. It is 0 if one is
+   * unknown, or if something has changed during the call.
+   */
+  async prepare(): Promise<number> {
     const [changes, sinceStartMs] = [this.#changes, stopwatch(this.clock)];
     const results = await Promise.allSettled(Array.from(this.#deadlines, async (deadline) => await deadline()));
     // The periodic work that has the deadline encounters the same failure, and reports it.
@@ -129,7 +134,7 @@ export class IdleMode implements Idle {
     if (control === undefined) return;
     control.quietChecks = control.changes === this.#changes ? control.quietChecks + 1 : 0;
     control.changes = this.#changes;
-    const leftMs = control.quietChecks < QUIET_CHECKS ? 0 : await this.untilDueMs();
+    const leftMs = control.quietChecks < QUIET_CHECKS ? 0 : await this.prepare();
     if (leftMs > LEAD_MS + CHECK_MS && control.changes === this.#changes) {
       if (leftMs < Infinity) this.#wakeAfter(leftMs - LEAD_MS, stopwatch(this.clock));
       this.enter();
@@ -158,12 +163,6 @@ export class IdleMode implements Idle {
       },
     };
   }
-}
-
-/** Returns a function for the time since this call, by whichever of the two clocks has advanced further. */
-export function stopwatch(clock: Clock): () => number {
-  const [wallMs, monotonicMs] = [clock.wallMs(), clock.monotonicMs()];
-  return () => Math.max(clock.wallMs() - wallMs, clock.monotonicMs() - monotonicMs);
 }
 
 /** Sets a timer for periodic work. In idle mode it is parked, unless `isNeeded` returns true when it comes due. */

@@ -12,7 +12,7 @@ export * from './env.ts';
 export * from './faults.ts';
 export { isForeignChange, isFromBrowser, unknownHost } from './foreign-page.ts';
 export * from './helpers.ts';
-export { IdleMode, nextTick, setTick, stopwatch } from './idle-mode.ts';
+export { IdleMode, nextTick, setTick } from './idle-mode.ts';
 export { IterationQuota } from './iteration-quota.ts';
 export * from './lost-and-found.ts';
 export * from './machine.ts';
@@ -28,5 +28,5 @@ export type { ReaderCall, ReaderContext, ReaderEnv, ReaderProgram, ReaderThread 
 export * from './salvage-file.ts';
 export { createTasks, withScheduler } from './scheduler.ts';
 export * from './sleep.ts';
-export { SuspensionDetector } from './suspension-detector.ts';
+export { SuspensionDetector, stopwatch } from './suspension.ts';
 export { WorkQueue } from './work-queue.ts';

@@ -4,6 +4,7 @@
  */
 
 import { BoundedMap, describeError, isBytes } from '@tessera/base';
+import { BUCKET_FAILED, OBJECT_ARCHIVED } from '@tessera/codec/error-texts';
 import { backoffMs, sleep, type Timer } from '@tessera/env';
 import { CredentialError, OUTAGE_MS, OUTAGE_PAUSE, retryOutage, UNREACHABLE_MS } from '@tessera/env/cloud-credentials';
 import type { Bucket, Failure, Send } from './bucket.ts';
@@ -230,7 +231,7 @@ export class CloudStorage implements ExternalStorage {
     const response = `${status} ${code}`.trim();
     const isArchived = ARCHIVED.test(code);
     const advice = isArchived
-      ? 'the object is archived: restore it to a storage class or access tier that can be read, and try again'
+      ? `${OBJECT_ARCHIVED.text}: restore it to a storage class or access tier that can be read, and try again`
       : ADVICE.find(([pattern]) => pattern.test(response))?.[1];
     // Without a code, the response is not the service's, and the SDK only says that it cannot parse it.
     const text = status >= 500 && code === '' ? 'the service or a proxy is unavailable' : describeError(error);
@@ -241,7 +242,7 @@ export class CloudStorage implements ExternalStorage {
       detail +=
         ': name the file of your CA in NODE_EXTRA_CA_CERTS, or for S3 in AWS_CA_BUNDLE, for this command and for every store';
     }
-    const message = `${what}: bucket "${bucket}"${endpoint === '' ? '' : ` at ${endpoint}`}${this.#redacted(detail)}`;
+    const message = `${what}${BUCKET_FAILED.text}${bucket}"${endpoint === '' ? '' : ` at ${endpoint}`}${this.#redacted(detail)}`;
     if (isArchived) return new StorageArchivedError(message);
     return status === 403 ? new StorageDeniedError(message) : new StorageError('Io', message);
   }

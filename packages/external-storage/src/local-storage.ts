@@ -1,5 +1,7 @@
 /** Backup storage in a directory. On several machines, it must be a file system that all stores and tools share. */
+
 import { describeError, isBytes, must } from '@tessera/base';
+import { FILE_UNREAD } from '@tessera/codec/error-texts';
 import { type Disk, type DiskFile, makeDurableDirectory, openRemoteDisk } from '@tessera/env';
 import {
   checkName,
@@ -137,7 +139,7 @@ export class LocalStorage implements ExternalStorage {
         await file.close();
       }
     } catch (error) {
-      throw new StorageError('Io', `${path} cannot be read: ${describeError(error)}`, error);
+      throw new StorageError('Io', `${path}${FILE_UNREAD.text}${describeError(error)}`, error);
     }
   }
 
@@ -149,7 +151,7 @@ export class LocalStorage implements ExternalStorage {
     try {
       return await this.#env.disk.stat(path);
     } catch (error) {
-      throw new StorageError('Io', `${path} cannot be read: ${describeError(error)}`, error);
+      throw new StorageError('Io', `${path}${FILE_UNREAD.text}${describeError(error)}`, error);
     }
   }
 

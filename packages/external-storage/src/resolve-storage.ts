@@ -1,5 +1,7 @@
 /** Turns a storage URL into the backend that a command uses itself and the backend that it sends to the stores. */
+
 import { describeError, fromUtf8 } from '@tessera/base';
+import { FILE_UNREAD } from '@tessera/codec/error-texts';
 import { retryOutage } from '@tessera/env/cloud-credentials';
 import type { StorageBackend } from '@tessera/proto/backup';
 import { checkRealTime } from './cloud-storage.ts';
@@ -48,7 +50,7 @@ export async function resolveStorage(
 
 async function readKeyFile({ disk }: StorageEnv, path: string): Promise<string> {
   const bytes = await disk.readFile(path).catch((error) => {
-    throw new StorageError('Invalid', `the GCS credentials file cannot be read: ${describeError(error)}`);
+    throw new StorageError('Invalid', `the GCS credentials file${FILE_UNREAD.text}${describeError(error)}`);
   });
   if (bytes.length === 0) throw new StorageError('Invalid', `the GCS credentials file ${path} is empty`);
   return fromUtf8(bytes);

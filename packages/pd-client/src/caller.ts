@@ -5,7 +5,9 @@
  * member responds that it is not the leader. All other errors are final. Every PD call is safe to retry, because IDs
  * are never reused and the other calls are idempotent.
  */
+
 import { describeError } from '@tessera/base';
+import { isPdConflict, PD_NOT_LEADER } from '@tessera/codec/error-texts';
 import { type BackoffPolicy, backoffMs, orAborted, sleep } from '@tessera/env';
 import type { CallOptions } from '@tessera/grpc';
 import { GrpcError, Status } from '@tessera/grpc';
@@ -139,8 +141,7 @@ export class Caller {
     const header = response.header;
     const error = header?.error;
     if (error !== undefined && error.type !== pdpb.ErrorType.OK) {
-      // TiKV's PD reports this to the store that loses the race to bootstrap, and when it loses its leadership.
-      const kind = error.message.includes('ErrEtcdTxnConflict') ? 'unavailable' : 'refused';
+      const kind = isPdConflict(error.message) ? 'unavailable' : 'refused';
       throw new PdError(kind, error.message, { type: error.type });
     }
     if (header !== undefined && header.clusterId !== 0n && header.clusterId !== this.#members.clusterId) {
@@ -167,8 +168,6 @@ export function describeFailure(failure: PdError, what: string, leader: string |
   return leader === undefined || text.includes(leader) ? text : `${leader}: ${text}`;
 }
 
-const NOT_LEADER = /not leader|mismatch leader id/;
-
 /** Classifies an error. The kind 'unavailable' means that the caller should rediscover the leader and retry. */
 export function toPdError(error: unknown, what: string): PdError {
   if (error instanceof PdError) return error;
@@ -176,7 +175,7 @@ export function toPdError(error: unknown, what: string): PdError {
   const text = `${what}: ${error.message}`;
   if (isClusterMismatch(error)) return new PdError('cluster-mismatch', text, { cause: error });
   if (isDenied(error)) return new PdError('refused', text, { cause: error });
-  if (NOT_LEADER.test(error.message)) return new PdError('unavailable', text, { cause: error });
+  if (PD_NOT_LEADER.isIn(error.message)) return new PdError('unavailable', text, { cause: error });
   switch (error.status) {
     case Status.UNAVAILABLE:
     case Status.DEADLINE_EXCEEDED:

@@ -10,13 +10,12 @@
 
 import { fromUtf8 } from '@tessera/base';
 import { PD_KEYS, physicalMsOf } from '@tessera/codec';
+import { WRITES_FENCED } from '@tessera/codec/error-texts';
 
 /** The `request_source` of a copy's writes begins with this. */
 export const COPY_WRITER_PREFIX = 'tessera-copy/';
 /** A store admits the writes of a copy only this long after it last read the records. */
 export const WRITER_LEASE_MS = 5000;
-/** Every rejection by a write fence contains this text. */
-export const FENCED_TEXT = 'the database is read-only';
 
 /** The progress of a continuous comparison of a standby or a backup schedule with its source. */
 export interface Verification {
@@ -119,8 +118,15 @@ export function writeFenceOf(read: ReadKey): WriteFenceState | undefined {
   const incoming = recordAt<IncomingCopy>(read, PD_KEYS.incomingCopy);
   if (incoming !== undefined && incoming.phase !== 'done') {
     const advice = 'Open it with "tessera copy cutover", or with "tessera copy promote" if the source is lost';
-    return { reason: `${FENCED_TEXT}, because it is a copy of ${incoming.source}. ${advice}`, writer: incoming.writer };
+    return {
+      reason: `${WRITES_FENCED.text}, because it is a copy of ${incoming.source}. ${advice}`,
+      writer: incoming.writer,
+    };
   }
   const outgoing = recordAt<OutgoingCopy>(read, PD_KEYS.outgoingCopy);
-  return outgoing && { reason: `${FENCED_TEXT}, because it has moved to ${outgoing.target}. Connect to that database` };
+  return (
+    outgoing && {
+      reason: `${WRITES_FENCED.text}, because it has moved to ${outgoing.target}. Connect to that database`,
+    }
+  );
 }

@@ -34,12 +34,3 @@ export async function gcSafePoints(
   const states = await keyspaceGcStates(pd, options);
   return { safePoint, keyspaces: new Map([...states].map(([id, state]) => [id, state.gcSafePoint])) };
 }
-
-/**
- * Holds the safe points of all present and future keyspaces at `ts`, which a service safe point does not. A TTL of zero
- * releases them. Rejects with kind 'refused' if one of them has already passed `ts`.
- */
-export async function holdAllKeyspaces(pd: PdClient, barrierId: string, ttlSeconds: bigint, ts: bigint): Promise<void> {
-  if (ttlSeconds === 0n) await pd.call(pdpb.PD.DeleteGlobalGCBarrier, { barrierId }).catch(ifUnimplemented);
-  else await pd.call(pdpb.PD.SetGlobalGCBarrier, { barrierId, barrierTs: ts, ttlSeconds }).catch(ifUnimplemented);
-}

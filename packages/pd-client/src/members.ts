@@ -7,7 +7,9 @@
  * - At most one leader discovery runs at a time, and all callers share it.
  * - A channel is closed when its address is neither a member nor a configured endpoint.
  */
+
 import { describeError, must } from '@tessera/base';
+import { OTHER_CLUSTER } from '@tessera/codec/error-texts';
 import { setTick, type Timer } from '@tessera/env';
 import { GrpcClient, GrpcError, Status } from '@tessera/grpc';
 import * as pdpb from '@tessera/proto/pdpb';
@@ -292,5 +294,5 @@ export function isDenied({ status }: GrpcError): boolean {
 
 /** PD rejects a request with another cluster's ID with FAILED_PRECONDITION and this message. */
 export function isClusterMismatch(error: GrpcError): boolean {
-  return error.status === Status.FAILED_PRECONDITION && error.message.includes('mismatch cluster id');
+  return error.status === Status.FAILED_PRECONDITION && OTHER_CLUSTER.isIn(error.message);
 }

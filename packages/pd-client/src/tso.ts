@@ -8,7 +8,9 @@
  * Invariants: timestamps are issued in request order and strictly increase. If the stream breaks, its callers are
  * retried in the next request.
  */
+
 import { assert } from '@tessera/base';
+import { PD_ISOLATED } from '@tessera/codec/error-texts';
 import { composeTimestamp } from '@tessera/codec/timestamp';
 import { backoffMs, IterationQuota, type Timer } from '@tessera/env';
 import { type ClientReceiver, type ClientStream, GrpcError, Status } from '@tessera/grpc';
@@ -291,7 +293,7 @@ export class TsoClient {
     const expired = this.#waiters.filter((waiter) => waiter.deadlineMs <= nowMs);
     this.#waiters = this.#waiters.filter((waiter) => waiter.deadlineMs > nowMs);
     // A leader that has responded with this reason is not what the operator must look for.
-    const text = cause.message.includes('none of its stores')
+    const text = PD_ISOLATED.isIn(cause.message)
       ? cause.message
       : `Tso: no PD leader responded in time (${describeFailure(cause, 'Tso', this.#members.leaderAddress)})`;
     this.#reject(expired, new PdError('deadline', text, { cause }));

@@ -2,7 +2,9 @@
  * Starts and stops the leader's components as Raft leadership changes. Also routes the gRPC and HTTP requests that need
  * the leader: a follower forwards them, and a leader holds them until its lease is confirmed.
  */
+
 import { describeError, isError, must } from '@tessera/base';
+import { PD_NOT_LEADER } from '@tessera/codec/error-texts';
 import { type HttpResponse, sleep } from '@tessera/env';
 import { GrpcError, HeldCall, type MethodEntry, type ServerCall, Status } from '@tessera/grpc';
 import { Scope } from './common/scope.ts';
@@ -142,7 +144,7 @@ export class Leadership {
     const handler = (call: ServerCall, message: Uint8Array): void => {
       lease.confirm((leads) => {
         if (leads) entry.handler(call, message);
-        else call.finish(Status.UNAVAILABLE, 'not leader');
+        else call.finish(Status.UNAVAILABLE, PD_NOT_LEADER.text);
       });
     };
     return { kind: 'unary', handler };

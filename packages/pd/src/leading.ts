@@ -4,6 +4,7 @@
  */
 
 import { describeError, EMPTY_BYTES, equalBytes, ignoreFault, must, OnDemand } from '@tessera/base';
+import { PD_NOT_LEADER } from '@tessera/codec/error-texts';
 import { composeTimestamp } from '@tessera/codec/timestamp';
 import type { Env, HttpResponse } from '@tessera/env';
 import { GrpcError, MethodTable, Status } from '@tessera/grpc';
@@ -144,7 +145,7 @@ export async function startLeading(parts: MemberParts, term: number, scope: Scop
   const extensions = startServices(parts, pd, scope);
   const management = new OnDemand(async () => {
     const start = await parts.management.load();
-    if (scope.ending.aborted) throw new GrpcError(Status.UNAVAILABLE, 'not leader');
+    if (scope.ending.aborted) throw new GrpcError(Status.UNAVAILABLE, PD_NOT_LEADER.text);
     return start(parts, pd, rpc, extensions, scope);
   });
   if (parts.management.isDeferred) {
@@ -166,7 +167,7 @@ export async function startLeading(parts: MemberParts, term: number, scope: Scop
   scope.atEnd(() => {
     pd.tso.stop();
     pd.leaseClock.stop();
-    rpc.endStreams(Status.UNAVAILABLE, 'not leader: this member has stopped or lost leadership');
+    rpc.endStreams(Status.UNAVAILABLE, `${PD_NOT_LEADER.text}: this member has stopped or lost leadership`);
   });
   return { pd, methods, management };
 }

@@ -1,7 +1,7 @@
 /** The storage layer: raw and transactional commands on regions. */
 
 export { CausalTs, type CausalTsConfig, type CausalTsRenewal } from './causal-ts/causal-ts.ts';
-export { isApiMismatch, type StorageApi } from './common/api-check.ts';
+export type { StorageApi } from './common/api-check.ts';
 export { DATA_FAMILIES } from './common/data-families.ts';
 export { EMPTY_CONTEXT } from './common/empty-context.ts';
 export { GcThreshold } from './common/gc-threshold.ts';

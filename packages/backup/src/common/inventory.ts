@@ -26,6 +26,7 @@ import { detectApiVersion } from '@tessera/client/api-version';
 import { requestPd } from '@tessera/client/channels';
 import { inKeyspace, visitRawRanges } from '@tessera/client/extension';
 import { findEncodedEnd, keyspacePrefix, RAW_KEY_BYTE, TIDB_KEY_BYTES, TIMESTAMP_BYTES } from '@tessera/codec';
+import { isWrongColumnFamily } from '@tessera/codec/error-texts';
 import { type KeyspaceInfo, listKeyspaces } from '@tessera/pd-client';
 import {
   AFFINITY_RULES,
@@ -166,7 +167,7 @@ export async function hasCommitRecords(client: Client): Promise<boolean> {
     for await (const _ of inKeyspace(client, undefined).raw.scan({ cf: 'write', limit: 1, keyOnly: true })) return true;
   } catch (error) {
     // Stores with TTL have neither transactions nor other column families.
-    if (!(error instanceof RequestRejectedError && /cf/i.test(error.message))) throw error;
+    if (!(error instanceof RequestRejectedError && isWrongColumnFamily(error.message))) throw error;
   }
   return false;
 }
@@ -197,7 +198,7 @@ export async function otherRawColumnFamilies(anyClient: Client, signal?: AbortSi
     return ['lock', 'write'].filter((_, i) => found[i]);
   } catch (error) {
     // Stores with TTL have no other column families.
-    if (error instanceof RequestRejectedError && /cf/i.test(error.message)) return [];
+    if (error instanceof RequestRejectedError && isWrongColumnFamily(error.message)) return [];
     throw error;
   }
 }

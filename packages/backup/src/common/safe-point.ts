@@ -3,13 +3,12 @@
  * cluster, and a GC barrier for each keyspace in the range that has its own safe point.
  */
 
-import { fromUtf8, type KeyRange, overlapOf, prefixEnd, SerialQueue, utf8 } from '@tessera/base';
+import { ignoreFault, type KeyRange, overlapOf, prefixEnd } from '@tessera/base';
 import type { Client } from '@tessera/client';
 import { clockOf, keyLayoutOf } from '@tessera/client/extension';
 import { keyspacePrefix, laterTs } from '@tessera/codec';
 import { PeriodicTask } from '@tessera/env';
-import { keyspaceGcStates } from '@tessera/pd-client';
-import { type DeleteGCBarrierRequestInit, PD } from '@tessera/proto/pdpb';
+import { GcHold, keyspaceGcStates } from '@tessera/pd-client';
 import { BackupError } from './backup-error.ts';
 import { timestampText } from './describe.ts';
 
@@ -25,17 +24,15 @@ export interface SafePointOptions {
   readonly advice?: string;
   /** The transactional keys that are read. The default is all keys of the client. */
   readonly range?: KeyRange | undefined;
+  /** Aborted when a successor may have a hold with the same ID. Disposing then leaves the hold in PD. */
+  readonly superseded?: AbortSignal;
 }
 
-export class SafePoint {
+export class SafePoint implements AsyncDisposable {
   readonly #client: Client;
-  readonly #serviceId: Uint8Array;
+  readonly #hold: GcHold;
   readonly #ts: bigint;
   readonly #options: SafePointOptions;
-  /** The keyspaces in which a barrier has been set. */
-  readonly #keyspaces = new Set<number>();
-  /** A renewal that overtook the release would restore the safe point for a whole TTL. */
-  readonly #updates = new SerialQueue();
   readonly #renewals: PeriodicTask;
   /** Set if the safe point expired in PD and GC has passed the timestamp. */
   lost: BackupError | undefined;
@@ -44,7 +41,7 @@ export class SafePoint {
     this.#client = client;
     this.#ts = ts;
     this.#options = options;
-    this.#serviceId = utf8(`tessera-backup-${options.id ?? ts}`);
+    this.#hold = new GcHold(client.pd, `tessera-backup-${options.id ?? ts}`);
     this.#renewals = new PeriodicTask(
       clockOf(client),
       RENEW_MS,
@@ -66,17 +63,15 @@ export class SafePoint {
 
   /** Rejects if GC has passed the timestamp. */
   renew(): Promise<void> {
-    return this.#updates.run(() => this.#renew());
+    return this.#hold.update(() => this.#renew());
   }
 
   async #renew(): Promise<void> {
     const { pd } = this.#client;
     const ts = this.#ts;
-    const update = async (at: bigint): Promise<bigint> =>
-      (await pd.updateServiceGcSafePoint(this.#serviceId, TTL_SECONDS, at)).minSafePoint;
-    let announced = await update(ts - 1n);
+    let announced = await this.#hold.setServiceSafePoint(ts - 1n, TTL_SECONDS);
     // PD ignores a service safe point below the current minimum. If that is exactly `ts`, hold it there.
-    if (announced === ts) announced = await update(ts);
+    if (announced === ts) announced = await this.#hold.setServiceSafePoint(ts, TTL_SECONDS);
     const [collected, states] = await Promise.all([pd.getGcSafePoint(), keyspaceGcStates(pd)]);
     const keys = keyLayoutOf(this.#client);
     let safePoint = states.has(keys.keyspaceId ?? -1) ? 0n : laterTs(announced, collected);
@@ -85,20 +80,12 @@ export class SafePoint {
       if (!overlapOf({ startKey, endKey: prefixEnd(startKey) }, this.#options.range ?? keys.range(false))) continue;
       safePoint = laterTs(safePoint, txnSafePoint);
       if (safePoint > ts) break;
-      this.#keyspaces.add(id);
-      await pd.call(PD.SetGCBarrier, { ...this.#barrierIn(id), barrierTs: ts, ttlSeconds: TTL_SECONDS });
+      await this.#hold.setBarrier({ keyspace: { kind: 'keyspaceId', value: id } }, ts, TTL_SECONDS);
     }
     if (safePoint <= ts) return;
     const { subject = 'the requested timestamp', advice = 'Choose a later timestamp' } = this.#options;
     const text = `${subject}, ${timestampText(ts)}, is too old: the GC safe point is ${timestampText(safePoint)}`;
     throw new BackupError('Backup:Refused', `${text}, and garbage collection removes earlier versions. ${advice}`);
-  }
-
-  #barrierIn(keyspaceId: number): DeleteGCBarrierRequestInit {
-    return {
-      keyspaceScope: { keyspace: { kind: 'keyspaceId', value: keyspaceId } },
-      barrierId: fromUtf8(this.#serviceId),
-    };
   }
 
   async #renewInBackground(): Promise<void> {
@@ -115,19 +102,18 @@ export class SafePoint {
     this.#renewals.stop();
   }
 
-  /** Disposing this calls {@link stopRenewing}. Only {@link release} removes the safe point. */
+  /** Disposing this calls {@link stopRenewing}. It suits an operation that can be resumed after a failure. */
   get renewals(): Disposable {
     return { [Symbol.dispose]: () => this.stopRenewing() };
   }
 
   async release(): Promise<void> {
     this.stopRenewing();
-    await this.#updates.idle();
-    const { pd } = this.#client;
-    // Whatever cannot be released now expires later.
-    await Promise.allSettled([
-      pd.updateServiceGcSafePoint(this.#serviceId, 0n, 0n),
-      ...[...this.#keyspaces].map((id) => pd.call(PD.DeleteGCBarrier, this.#barrierIn(id))),
-    ]);
+    await this.#hold.update(() => this.#hold.remove()).catch(ignoreFault);
+  }
+
+  async [Symbol.asyncDispose](): Promise<void> {
+    if (this.#options.superseded?.aborted === true) this.stopRenewing();
+    else await this.release();
   }
 }

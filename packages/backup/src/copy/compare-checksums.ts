@@ -57,20 +57,18 @@ export async function compareChecksums(
 ): Promise<Comparison> {
   const { lease } = context;
   const result = { mismatches: [] as KeyRange[], pairs: 0, bytes: 0 };
-  const hold = await SafePoint.hold(lease.cluster.client, snapshots.targetTs, { id: 'copy-target' });
-  try {
-    const [ofSource, ofTarget] = await settleAll([
-      readChecksumOfEach(context.source, ranges, readAt(context, snapshots.sourceTs)),
-      readChecksumOfEach(lease.cluster, ranges, readAt(context, snapshots.targetTs)),
-    ]);
-    for (const [i, range] of ranges.entries()) {
-      const [wanted, found] = [ofSource[i] as Checksum, ofTarget[i] as Checksum];
-      if (!isSameChecksum(wanted, found)) result.mismatches.push(range);
-      else [result.pairs, result.bytes] = [result.pairs + found.pairs, result.bytes + found.bytes];
-    }
-  } finally {
-    if (lease.signal.aborted) hold.stopRenewing();
-    else await hold.release();
+  await using _ = await SafePoint.hold(lease.cluster.client, snapshots.targetTs, {
+    id: 'copy-target',
+    superseded: lease.signal,
+  });
+  const [ofSource, ofTarget] = await settleAll([
+    readChecksumOfEach(context.source, ranges, readAt(context, snapshots.sourceTs)),
+    readChecksumOfEach(lease.cluster, ranges, readAt(context, snapshots.targetTs)),
+  ]);
+  for (const [i, range] of ranges.entries()) {
+    const [wanted, found] = [ofSource[i] as Checksum, ofTarget[i] as Checksum];
+    if (!isSameChecksum(wanted, found)) result.mismatches.push(range);
+    else [result.pairs, result.bytes] = [result.pairs + found.pairs, result.bytes + found.bytes];
   }
   return result;
 }

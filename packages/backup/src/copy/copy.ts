@@ -14,9 +14,10 @@ import {
   WatchTooFarBehindError,
 } from '@tessera/client';
 import { clockOf, inKeyspace } from '@tessera/client/extension';
+import { WRITES_FENCED } from '@tessera/codec/error-texts';
 import { backoffMs, orAborted, sleep } from '@tessera/env';
 import { PdError } from '@tessera/pd-client';
-import { FENCED_TEXT, type IncomingCopy } from '@tessera/pd-client/copy-records';
+import type { IncomingCopy } from '@tessera/pd-client/copy-records';
 import { BackupError } from '../common/backup-error.ts';
 import { BulkCluster } from '../common/bulk-cluster.ts';
 import { type AttemptResult, CopyAttempt, type CopyEvent, type CopyMode, CutoverError } from './copy-attempt.ts';
@@ -303,7 +304,7 @@ class CopyCommand {
 
 /** The stores or PD have rejected this command because another one has the lease, or because the lease has expired. */
 function isTakeover(error: unknown): boolean {
-  return error instanceof Superseded || describeError(error).includes(FENCED_TEXT);
+  return error instanceof Superseded || WRITES_FENCED.isIn(describeError(error));
 }
 
 /** Whether a new attempt may succeed. Rejections and bugs are final. */

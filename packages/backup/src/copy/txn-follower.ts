@@ -184,22 +184,17 @@ export class TxnFollower implements Disposable {
     const txn = this.#batch.get(keyspaceId) ?? (await this.#begin(keyspaceId));
     const [wanted, present] = [await from.snapshot(ts), await to.snapshot(txn.readTs)];
     const bounds = scanBoundsOf(from, range, false);
-    const hold = await SafePoint.hold(to, txn.readTs, { id: 'copy-target' });
-    try {
-      // The comparison does not see what the batch has already written.
-      for await (const keys of txn.writtenKeys(bounds, READ_KEYS)) {
-        const values = await wanted.batchGet(keys, { signal });
-        for (const [i, key] of keys.entries()) txn.write(key, values[i]);
-        if (txn.isFull) await txn.flush();
-      }
-      const pagesOf = (snapshot: typeof wanted) => scanPages((options) => snapshot.scan(options), bounds, signal);
-      for await (const writes of differences(pagesOf(wanted), pagesOf(present))) {
-        for (const { key, value } of writes) txn.write(key, value);
-        if (txn.isFull) await txn.flush();
-      }
-    } finally {
-      if (signal.aborted) hold.stopRenewing();
-      else await hold.release();
+    await using _ = await SafePoint.hold(to, txn.readTs, { id: 'copy-target', superseded: signal });
+    // The comparison does not see what the batch has already written.
+    for await (const keys of txn.writtenKeys(bounds, READ_KEYS)) {
+      const values = await wanted.batchGet(keys, { signal });
+      for (const [i, key] of keys.entries()) txn.write(key, values[i]);
+      if (txn.isFull) await txn.flush();
+    }
+    const pagesOf = (snapshot: typeof wanted) => scanPages((options) => snapshot.scan(options), bounds, signal);
+    for await (const writes of differences(pagesOf(wanted), pagesOf(present))) {
+      for (const { key, value } of writes) txn.write(key, value);
+      if (txn.isFull) await txn.flush();
     }
   }
 

@@ -5,9 +5,9 @@
 
 import { equalBytes, ignoreFault, type KeyRange, overlapOf, runConcurrently, successor, without } from '@tessera/base';
 import { randomBytes, requestSourceOf, timeoutOf } from '@tessera/client/extension';
+import { isIngestionForbidden, NO_DISK_SPACE, UPLOAD_EXISTS } from '@tessera/codec/error-texts';
 import { sleep } from '@tessera/env';
 import type { GrpcClient } from '@tessera/grpc';
-import { FENCED_TEXT } from '@tessera/pd-client/copy-records';
 import { ImportSST, type SSTMetaInit, SwitchMode } from '@tessera/proto/import_sstpb';
 import type { Region } from '@tessera/proto/metapb';
 import { OperatorStatus, PD } from '@tessera/proto/pdpb';
@@ -30,7 +30,6 @@ const SCATTER_WAIT_MS = 30_000;
 const SCATTER_POLL_MS = 200;
 
 const NOT_INGESTED = 'failed to ingest SST files';
-const FILE_EXISTS = /exists, cannot create|FileExists/;
 
 /** The files that were prepared for one epoch of a region, and the stores that have received them. */
 interface Delivery<T> {
@@ -109,8 +108,8 @@ export class SstLoader {
   #call<R>(storeId: number, call: (store: GrpcClient) => Promise<R>): Promise<R> {
     return this.#cluster.call(storeId, (store) =>
       call(store).catch((error: unknown) => {
-        const isFull = !(error instanceof BackupError) && String(error).includes('DiskSpaceNotEnough');
-        throw isFull ? diskFull([storeId], 'DiskSpaceNotEnough') : error;
+        const isFull = !(error instanceof BackupError) && NO_DISK_SPACE.isIn(String(error));
+        throw isFull ? diskFull([storeId], NO_DISK_SPACE.text) : error;
       }),
     );
   }
@@ -164,7 +163,7 @@ export class SstLoader {
       );
       const errors = outcomes.flatMap((outcome) => (outcome.status === 'rejected' ? [outcome.reason] : []));
       // A store that has received only some of the files rejects their names, so the next attempt needs new ones.
-      if (errors.length === 0 || errors.some((error) => FILE_EXISTS.test(String(error)))) discard();
+      if (errors.length === 0 || errors.some((error) => UPLOAD_EXISTS.isIn(String(error)))) discard();
       if (errors.length > 0) throw errors.find((error) => !(error instanceof Retry)) ?? errors[0];
       const metas = received.get(leader.storeId) ?? [];
       if (metas.length > 0) await this.#ingest(border, found, metas, signal);
@@ -202,8 +201,7 @@ export class SstLoader {
       signal,
     );
     if (refusal === undefined) return;
-    if (/log backup|api version/.test(refusal) || refusal.includes(FENCED_TEXT))
-      throw new BackupError('Backup:Refused', refusal);
+    if (isIngestionForbidden(refusal)) throw new BackupError('Backup:Refused', refusal);
     throw new Retry(refusal);
   }
 

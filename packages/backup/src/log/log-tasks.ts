@@ -10,7 +10,7 @@ import { composeTimestamp, encodeBytes, highestSafePoint, PD_KEYS, physicalMsOf,
 import { sleep } from '@tessera/env';
 import { secretsOf } from '@tessera/external-storage';
 import { HistoryRecords } from '@tessera/history';
-import { gcSafePoints, holdAllKeyspaces } from '@tessera/pd-client';
+import { gcSafePoints, logTaskHold } from '@tessera/pd-client';
 import {
   changeIf,
   changeLogTask,
@@ -187,9 +187,8 @@ async function prepareLog(
   const isCovered = ({ isRaw, keyspace }: DataSet): boolean =>
     isV2 ? isWhole || keyspace?.id === layout.keyspaceId : !isRaw;
   const omitted = await findOmittedKeys(client, await readInventory(client), isCovered);
-  await client.pd.updateServiceGcSafePoint(utf8(safePointId(name)), SAFE_POINT_SECONDS, startTs - 1n);
+  await logTaskHold(client.pd, name).setEverywhere(startTs, SAFE_POINT_SECONDS, isV2);
   const apiVersion = isV2 ? 2 : 0;
-  if (isV2) await holdAllKeyspaces(client.pd, safePointId(name), SAFE_POINT_SECONDS, startTs);
   const ranges = isWhole ? [ALL_KEYS] : [layout.range(true), layout.range(false)];
   const meta = { clusterId: client.clusterId, clusterVersion: '"8.5.0"', apiVersion, startVersion: startTs };
   await storage.write(LOCK_FILE, LOCK_TEXT);
@@ -246,8 +245,7 @@ export async function stopLog(client: Client, name?: string): Promise<LogTaskSta
   await changeLogTask(client.pd, task, [remove(`info/${task.name}`), ...removeState(task.name)]);
   // A successor with the same name has the same safe point.
   if ((await taskId(client, task.name)) !== 0) return last;
-  await client.pd.updateServiceGcSafePoint(utf8(safePointId(task.name)), 0n, 0n).catch(ignoreFault);
-  await holdAllKeyspaces(client.pd, safePointId(task.name), 0n, 0n);
+  await logTaskHold(client.pd, task.name).setEverywhere(0n, 0n, true);
   return last;
 }
 
@@ -305,9 +303,4 @@ export async function resumeLog(client: Client, name?: string): Promise<LogTaskS
   if (!(await changeLogTask(client.pd, task, [remove(`last-error/${task.name}/`), remove(`pause/${task.name}`)])))
     throw replaced(task);
   return task;
-}
-
-/** The stores renew the safe point under the same id. */
-function safePointId(task: string): string {
-  return `backup-stream-${task}`;
 }

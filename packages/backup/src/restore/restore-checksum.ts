@@ -64,12 +64,12 @@ export async function withRestoredSnapshot<T>(
   let ts = backupTs;
   for (const range of ranges) ts = laterTs(ts, await historyStart(new HistoryRecords(client.pd), range));
   const hold = (): Promise<SafePoint> => SafePoint.hold(client, ts, { id: `checksum-${ts}` });
-  const safePoint = await hold().catch(async (error: unknown) => {
+  await using _ = await hold().catch(async (error: unknown) => {
     if (!(error instanceof BackupError)) throw error;
     ts = await client.pd.getTimestamp();
     return await hold();
   });
-  return await read(ts).finally(() => safePoint.release());
+  return await read(ts);
 }
 
 function sumsOf(files: readonly File[]): Sums {

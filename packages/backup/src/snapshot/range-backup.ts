@@ -20,6 +20,7 @@ import {
 import type { Client } from '@tessera/client';
 import { inKeyspace, keyLayoutOf, timeoutOf } from '@tessera/client/extension';
 import { keyspaceIdAt } from '@tessera/codec';
+import { isStorageUnreachable } from '@tessera/codec/error-texts';
 import { storageOf } from '@tessera/external-storage';
 import {
   Backup,
@@ -38,7 +39,6 @@ import type { Part } from './checkpoints.ts';
 const BATCH_REGIONS = 256;
 /** Only a frozen store completes no checksum in this time. The rest of a request that times out is sent again. */
 const CHECKSUM_TIMEOUT_MS = 120_000;
-const STORAGE_UNREACHABLE = /ECONNREFUSED|ENOTFOUND|EAI_AGAIN|EHOSTUNREACH|ENETUNREACH/;
 
 export interface RangeRequest {
   readonly place: StorageBackend;
@@ -230,7 +230,7 @@ export class RangeBackup {
     if (detail?.kind === 'kvError' && detail.value.locked !== undefined) return [detail.value.locked];
     const text = msg !== '' ? msg : (detail?.kind ?? 'unknown error');
     // This process has reached the storage, so it may be having an outage.
-    if (STORAGE_UNREACHABLE.test(text)) throw new Retry(text);
+    if (isStorageUnreachable(text)) throw new Retry(text);
     throw new BackupError('Backup:Failed', `a store failed to ${this.#action} a region: ${text}`);
   }
 

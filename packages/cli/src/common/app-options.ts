@@ -1,6 +1,5 @@
 /** The options that select the data of one application. A URL or a connection profile can set them too. */
-import { type Command, InvalidArgumentError, Option } from 'commander';
-import { UsageError } from './failure.ts';
+import { InvalidArgumentError, Option } from 'commander';
 
 export interface AppFlags {
   readonly app?: string;
@@ -24,23 +23,4 @@ export function namespaceOption(): Option {
 /** Returns the stored name of a table. */
 export function tableNameOf({ app }: AppFlags, name: string): string {
   return app === undefined ? name : `${app}/${name}`;
-}
-
-/** Returns the namespace whose entries an import or export moves, if it has one. It allows only the `allowed` flags. */
-export function entryNamespaceOf(command: Command, allowed: readonly string[]): string | undefined {
-  const { app, namespace = app, format = 'jsonl' } = command.opts<AppFlags & { format?: string }>();
-  const isGiven = (name: string): boolean => command.getOptionValueSource(name) === 'cli';
-  if (namespace === undefined || (!isGiven('app') && !isGiven('namespace') && isGiven('raw'))) return undefined;
-  if (namespace === '') throw new UsageError('the name of a namespace cannot be empty');
-  if (isGiven('app') && app !== namespace) throw new UsageError('--app and --namespace name different namespaces');
-  // The options of the connection follow `--app`, and the command's own precede it.
-  const own = command.options.slice(
-    0,
-    command.options.findIndex(({ long }) => long === '--app'),
-  );
-  const other = own.find((one) => isGiven(one.attributeName()) && !allowed.includes(one.attributeName()));
-  if (other !== undefined) throw new UsageError(`${other.long} does not apply to the entries of a namespace`);
-  if (format !== 'jsonl')
-    throw new UsageError(`entries are written as JSON Lines, so --format ${format} does not apply`);
-  return namespace;
 }

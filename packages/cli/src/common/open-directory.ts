@@ -2,7 +2,7 @@
 import { existsSync } from 'node:fs';
 import { totalmem } from 'node:os';
 import { join } from 'node:path';
-import { describeError, TesseraError } from '@tessera/base';
+import { describeError, hasCause, TesseraError } from '@tessera/base';
 import type { Client } from '@tessera/client';
 import type { EmbeddedOptions } from '@tessera/embedded';
 import { readConfigFile } from '../server/config-file.ts';
@@ -50,13 +50,10 @@ export async function readStoreConfig(file: string | undefined): Promise<Pick<Em
 
 const MASTER_KEY_CODES = ['KV:Encryption:WrongMasterKey', 'KV:Encryption:BothMasterKeyFail'];
 
-function isMasterKeyError(error: unknown): boolean {
-  return error instanceof TesseraError && (MASTER_KEY_CODES.includes(error.code) || isMasterKeyError(error.cause));
-}
-
 /** Rethrows an error of opening. If the master key is missing or wrong, it adds how a command receives one. */
 export function explainMasterKey(error: unknown): never {
-  if (!(error instanceof TesseraError) || !isMasterKeyError(error)) throw error;
+  if (!(error instanceof TesseraError) || !hasCause(error, TesseraError, ({ code }) => MASTER_KEY_CODES.includes(code)))
+    throw error;
   const advice = 'Pass the encryption settings of the application in a TOML file with --store-config.';
   throw new TesseraError(error.code, `${error.message}\n${advice}`);
 }

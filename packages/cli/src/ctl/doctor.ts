@@ -2,6 +2,7 @@
 
 import { setTimeout } from 'node:timers/promises';
 import { describeError, plural, TesseraError, visible } from '@tessera/base';
+import { PD_ISOLATED, PD_RETIRED } from '@tessera/codec/error-texts';
 import { type ClusterEvent, type Overview, type Problem, REGIONS_NOT_CHECKED } from '@tessera/dashboard/api';
 import type { Command } from 'commander';
 import { UsageError } from '../common/failure.ts';
@@ -59,9 +60,9 @@ async function problemsOfClient({ target }: PdApi): Promise<Problem[]> {
 }
 
 function remedyFor(reason: string): string {
-  if (reason.includes('retired'))
+  if (PD_RETIRED.isIn(reason))
     return 'Stop Tessera\'s PD, and restart TiKV\'s PD and the stores, to complete "migrate pd revert".';
-  if (reason.includes('none of its stores'))
+  if (PD_ISOLATED.isIn(reason))
     return 'Start the stores, or repair the network between them and PD. If a recovery has replaced this PD, stop it.';
   return "Check the logs of PD's members, and that clients can reach their advertised URLs. A majority must be running. If it is lost permanently, start the member with the newest data with --force-new-cluster.";
 }

@@ -1,6 +1,6 @@
 /** Finds free ports, and retries if another process takes one first. */
 import { createServer } from 'node:net';
-import { TesseraError } from '@tessera/base';
+import { hasCause, TesseraError } from '@tessera/base';
 import { NetworkError } from '@tessera/env';
 
 /** The distance between candidate ports. It keeps the ports of a second playground recognisable. */
@@ -40,7 +40,8 @@ export function someFreePort(host: string): Promise<number> {
 const PORT_TRIES = 5;
 
 function isTaken(error: unknown): boolean {
-  return (error instanceof NetworkError && error.errno === 'EADDRINUSE') || /EADDRINUSE/.test(String(error));
+  // A server in a child process reports its failure as text.
+  return hasCause(error, NetworkError, ({ errno }) => errno === 'EADDRINUSE') || /EADDRINUSE/.test(String(error));
 }
 
 /** Runs `listen`, and retries it if the ports that it picked are in use. With `named` ports, it does not retry. */

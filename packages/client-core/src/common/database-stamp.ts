@@ -5,7 +5,9 @@
  * A restore replaces the rows before a cursor in the same database too. A cursor therefore ends with `t` and the
  * timestamp of its page in hex, which is compared with PD's records of restores. A watch reports a gap instead.
  */
+
 import { crc32, isBeforeEnd, utf8 } from '@tessera/base';
+import { PERMISSION_DENIED } from '@tessera/codec/error-texts';
 import { HistoryRecords } from '@tessera/history';
 import { type PdCallOptions, type PdClient, PdError } from '@tessera/pd-client';
 import { type ClientError, InvalidArgumentError } from './errors.ts';
@@ -50,7 +52,7 @@ export class DatabaseStamp {
     const history = new HistoryRecords(this.#pd, options);
     const restores = await history.restoresSince(BigInt(`0x${readTs}`), false).catch((error: unknown) => {
       // A PD of an earlier version denies these records to users who are not administrators.
-      if (error instanceof PdError && (error.kind === 'unimplemented' || /permission denied/i.test(error.message))) {
+      if (error instanceof PdError && (error.kind === 'unimplemented' || PERMISSION_DENIED.isIn(error.message))) {
         return [];
       }
       throw this.#failure(error);

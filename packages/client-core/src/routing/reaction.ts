@@ -5,6 +5,7 @@
  * Only the error field that is set matters, and an error with just a `message` is classified as 'Other'. A reaction
  * affects three things: the cached region, the cached store, and the backoff before the next attempt.
  */
+import { PERMISSION_DENIED, REQUEST_FAILED } from '@tessera/codec/error-texts';
 import type { BackoffPolicy } from '@tessera/env';
 import type * as errorpb from '@tessera/proto/errorpb';
 import type * as metapb from '@tessera/proto/metapb';
@@ -102,9 +103,9 @@ function rareError(error: errorpb.Error): Reaction {
   if (error.diskFull !== undefined) return keep('DiskFull', 'diskFull');
   if (error.isWitness !== undefined) return { reason: 'IsWitness', region: INVALIDATE, backoff: 'isWitness' };
   if (error.raftEntryTooLarge !== undefined) {
-    if (error.message.startsWith('request failed')) return fatal('RequestFailed');
+    if (REQUEST_FAILED.isIn(error.message)) return fatal('RequestFailed');
     // Scans have no error field of their own, so a store denies access with this error, which clients do not retry.
-    return fatal(error.message.startsWith('permission denied') ? 'PermissionDenied' : 'RaftEntryTooLarge');
+    return fatal(PERMISSION_DENIED.isIn(error.message) ? 'PermissionDenied' : 'RaftEntryTooLarge');
   }
   if (error.flashbackInProgress !== undefined) return fatal('FlashbackInProgress');
   if (error.flashbackNotPrepared !== undefined) return fatal('FlashbackNotPrepared');

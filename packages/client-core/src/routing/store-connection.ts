@@ -11,7 +11,9 @@
  *
  * HOT: per call, one map entry and no closure.
  */
+
 import { TransientMap } from '@tessera/base';
+import { STORE_IS_STOPPING } from '@tessera/codec/error-texts';
 import type { Env } from '@tessera/env';
 import {
   type ClientReceiver,
@@ -265,7 +267,7 @@ class BatchChannel implements CallHolder {
     this.#receiver = undefined;
     this.#unaryOnly = error.status === Status.UNIMPLEMENTED;
     // A stopping store closes the stream only when it has responded to every command that it has received.
-    const isDrained = error.status === Status.UNAVAILABLE && error.message === 'the store is stopping';
+    const isDrained = error.status === Status.UNAVAILABLE && error.message === STORE_IS_STOPPING.text;
     this.#giveBack(isDrained ? new GrpcError(error.status, error.message, { unprocessed: true }) : error);
     this.#closeIfDone();
   }

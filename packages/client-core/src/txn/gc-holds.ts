@@ -5,11 +5,10 @@
  *
  * Correctness does not depend on a hold. If it lapses, the stores reject the work below their GC threshold.
  */
-import { describeError, reportUnexpected, utf8 } from '@tessera/base';
+import { describeError, reportUnexpected } from '@tessera/base';
 import { CLIENT_HOLD_PREFIX, CLIENT_HOLD_TTL_SECONDS, earlierTs, laterTs, TS_MAX } from '@tessera/codec';
-import { type Env, endsWithin, type Timer } from '@tessera/env';
-import { ifUnimplemented, type PdClient, PdError } from '@tessera/pd-client';
-import { type KeyspaceScopeInit, PD } from '@tessera/proto/pdpb';
+import { type Env, endsWithin, stopwatch, type Timer } from '@tessera/env';
+import { GcHold, ifUnimplemented, type PdClient, PdError } from '@tessera/pd-client';
 
 /** This is far below the shortest GC life time, which is ten minutes. */
 const LONG_MS = 5000; // DRAWN: 500
@@ -65,7 +64,7 @@ export class GcHolds {
   readonly #keyspaceId: number | undefined;
   readonly #options: GcHoldOptions;
   readonly #groups = new Map<number, Group>();
-  #id: string | undefined;
+  readonly #hold: GcHold;
   #timer: Timer | undefined;
   #isClosed = false;
   /** The time that has passed while the timer was running, including suspensions of the machine. */
@@ -73,16 +72,13 @@ export class GcHolds {
   #pdLimitMs: number | undefined;
   /** The last attempt to set the barrier. It is undefined if PD has no barrier of this client. */
   #attempt: { readonly ts: bigint; readonly atMs: number } | undefined;
-  /** Removes the barrier with the method that has set it. */
-  #remove: (() => Promise<unknown>) | undefined;
-  /** The tail of the queue of updates. It never rejects. */
-  #updates: Promise<void> = Promise.resolve();
 
   constructor(env: HoldEnv, pd: PdClient, keyspaceId: number | undefined, options: GcHoldOptions) {
     this.#env = env;
     this.#pd = pd;
     this.#keyspaceId = keyspaceId;
     this.#options = options;
+    this.#hold = new GcHold(pd, () => this.#newId(), PD_CALL);
   }
 
   /** HOT: keeps the history from `ts` on until the result is disposed. */
@@ -115,8 +111,8 @@ export class GcHolds {
   #arm(): void {
     if (this.#isClosed) return;
     const { clock } = this.#env;
-    const armedMs = clock.wallMs();
-    this.#timer = clock.setTimer(TICK_MS, () => void this.#tick(Math.max(TICK_MS, clock.wallMs() - armedMs)));
+    const passedMs = stopwatch(clock);
+    this.#timer = clock.setTimer(TICK_MS, () => void this.#tick(Math.max(TICK_MS, passedMs())));
   }
 
   async #tick(passedMs: number): Promise<void> {
@@ -135,14 +131,13 @@ export class GcHolds {
   }
 
   #enqueue(isUrgent: boolean): Promise<void> {
-    this.#updates = this.#updates
-      .then(() => this.#update(isUrgent))
+    return this.#hold
+      .update(() => this.#update(isUrgent))
       .catch((error: unknown) => {
         const { log } = this.#env;
         reportUnexpected(log, error, PdError);
         if (!this.#isClosed) log.warn?.('failed to update the GC hold', { error: describeError(error) });
       });
-    return this.#updates;
   }
 
   async #update(isUrgent: boolean): Promise<void> {
@@ -153,10 +148,8 @@ export class GcHolds {
       this.#attempt = { ts, atMs: this.#elapsedMs };
       if (await this.#publish()) return;
     }
-    const remove = this.#remove;
-    this.#remove = undefined;
     try {
-      await remove?.();
+      await this.#hold.remove();
     } finally {
       this.#attempt = undefined;
     }
@@ -177,25 +170,19 @@ export class GcHolds {
 
   /** Returns false if no work is left to protect. */
   async #publish(): Promise<boolean> {
-    const pd = this.#pd;
-    const barrierId = (this.#id ??= this.#newId());
-    const state = await pd.getGcState(this.#keyspaceId, PD_CALL).catch(ifUnimplemented);
-    if (state === undefined) return await this.#publishAsService(utf8(barrierId));
+    const state = await this.#pd.getGcState(this.#keyspaceId, PD_CALL).catch(ifUnimplemented);
+    if (state === undefined) return await this.#publishAsService();
     const barrierTs = this.#barrierTs(state.txnSafePoint);
     if (barrierTs === undefined) return false;
-    const keyspaceScope: KeyspaceScopeInit | undefined = state.keyspaceScope;
-    this.#remove = () => pd.call(PD.DeleteGCBarrier, { keyspaceScope, barrierId }, PD_CALL);
-    const request = { keyspaceScope, barrierId, barrierTs, ttlSeconds: CLIENT_HOLD_TTL_SECONDS };
-    this.#pdLimitMs = 1000 * (await pd.call(PD.SetGCBarrier, request, PD_CALL)).maxWaitSeconds || undefined;
+    const limitSeconds = await this.#hold.setBarrier(state.keyspaceScope, barrierTs, CLIENT_HOLD_TTL_SECONDS);
+    this.#pdLimitMs = 1000 * limitSeconds || undefined;
     return true;
   }
 
   /** TiKV's PD 8.5 has no barriers. It ignores a service safe point below the current minimum, and returns that. */
-  async #publishAsService(serviceId: Uint8Array): Promise<boolean> {
-    const pd = this.#pd;
-    this.#remove = () => pd.updateServiceGcSafePoint(serviceId, 0n, 0n, PD_CALL);
+  async #publishAsService(): Promise<boolean> {
     for (let ts = this.#barrierTs(0n); ts !== undefined; ) {
-      const { minSafePoint } = await pd.updateServiceGcSafePoint(serviceId, CLIENT_HOLD_TTL_SECONDS, ts, PD_CALL);
+      const minSafePoint = await this.#hold.setServiceSafePoint(ts, CLIENT_HOLD_TTL_SECONDS);
       if (minSafePoint <= ts) return true;
       ts = this.#barrierTs(minSafePoint);
     }

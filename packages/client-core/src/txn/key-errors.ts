@@ -2,7 +2,9 @@
  * Converts a `kvrpcpb.KeyError` to locks that must be resolved, or to an error for the application. Bytes are copied,
  * because responses are views of receive buffers.
  */
+
 import { copyBytes, quoteKey } from '@tessera/base';
+import { LOCK_LOST, tooOldIn, WRONG_KEY_MODE } from '@tessera/codec/error-texts';
 import * as kvrpcpb from '@tessera/proto/kvrpcpb';
 import { type ClientError, RefusedError } from '../common/errors.ts';
 import type { KeySpace } from '../common/key-space.ts';
@@ -85,25 +87,18 @@ export function keyFailure(name: string, keys: KeySpace, error: kvrpcpb.KeyError
   if (error.deadlock !== undefined) return toDeadlock(keys, error.deadlock);
   const tooOld = parseTooOld(error.abort);
   if (tooOld !== undefined) return tooOld;
-  const [, oldTs, historyTs] = /earlier history: read at (\d+), history begins at (\d+)$/.exec(error.abort) ?? [];
-  if (oldTs !== undefined && historyTs !== undefined)
-    return new SnapshotTooOldError(BigInt(oldTs), BigInt(historyTs), error.abort);
   const text = error.retryable || error.abort || reasonOf(error);
-  // TiDB and client-go recognize these by name: the lock was lost in a leader change, and the transaction can be
-  // retried.
   const retryable = error.retryable !== '' || error.txnLockNotFound !== undefined || error.txnNotFound !== undefined;
-  if (retryable || /PessimisticLockNotFound|PessimisticLockRolledBack/.test(text)) {
+  if (retryable || LOCK_LOST.isIn(text)) {
     return new TransactionAbortedError(`${name}: ${text}`, true);
   }
   return error.abort === '' ? new TransactionAbortedError(`${name}: ${text}`, false) : refused(name, text);
 }
 
-/** Recognizes the message with which a store rejects a request below its GC threshold. */
+/** Recognizes the message with which a store rejects a request below its GC threshold, or before its history. */
 export function parseTooOld(message: string): SnapshotTooOldError | undefined {
-  const [, ts, safePoint] = /GC life time .* at (\d+), GC safe point (\d+)$/.exec(message) ?? [];
-  return ts === undefined || safePoint === undefined
-    ? undefined
-    : new SnapshotTooOldError(BigInt(ts), BigInt(safePoint));
+  const found = tooOldIn(message);
+  return found && new SnapshotTooOldError(found.ts, found.limitTs, found.isCollected ? undefined : message);
 }
 
 function reasonOf(error: kvrpcpb.KeyError): string {
@@ -118,12 +113,9 @@ function reasonOf(error: kvrpcpb.KeyError): string {
   return 'the store returned an unknown key error';
 }
 
-/** The names of TiKV's errors for a key or range that stores of API V2 do not accept from a client of API V1. */
-export const WRONG_KEY_MODE = /InvalidKey(Range)?Mode/;
-
 /** Builds the error for an invalid request, such as a key that is too long or a wrong API version. */
 function refused(name: string, text: string): RefusedError {
-  const advice = WRONG_KEY_MODE.test(text) ? ". The cluster uses API V2: select a keyspace, such as 'DEFAULT'" : '';
+  const advice = WRONG_KEY_MODE.isIn(text) ? ". The cluster uses API V2: select a keyspace, such as 'DEFAULT'" : '';
   return new RefusedError(`${name}: ${text}${advice}`);
 }
 

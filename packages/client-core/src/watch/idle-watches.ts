@@ -5,10 +5,11 @@
  * right after reading it. A GC barrier at the positions is therefore set before the database becomes idle, and PD keeps it
  * until ten minutes after the database has woken up or has been opened again.
  */
+
 import { ignoreFault } from '@tessera/base';
 import { CLIENT_HOLD_TTL_SECONDS, earlierTs, IDLE_WATCH_HOLD_PREFIX, TS_MAX } from '@tessera/codec';
 import { sleep } from '@tessera/env';
-import { PD } from '@tessera/proto/pdpb';
+import { GcHold } from '@tessera/pd-client';
 import type { TxnContext } from '../txn/txn-context.ts';
 import type { Watcher } from './watcher.ts';
 
@@ -36,14 +37,15 @@ export class IdleWatches {
     this.#watchers.add(watcher);
     this.#deadline?.[Symbol.dispose]();
     // A new deadline also keeps the database awake while the watch starts.
-    this.#deadline = this.#txn.env.clock.idle?.addDeadline(() => this.#untilDueMs());
+    this.#deadline = this.#txn.env.clock.idle?.addDeadline(() => this.#prepareForIdle());
   }
 
   delete(watcher: Watcher): void {
     if (this.#watchers.delete(watcher) && this.#watchers.size === 0) this.#deadline?.[Symbol.dispose]();
   }
 
-  async #untilDueMs(): Promise<number> {
+  /** Sets the barrier if the watches have all changes, and returns their deadline. */
+  async #prepareForIdle(): Promise<number> {
     const txn = this.#txn;
     const ts = await txn.timestamp(txn.operation('watch', {}));
     await sleep(txn.env.clock, ROUND_MS, txn.core.closed);
@@ -52,9 +54,7 @@ export class IdleWatches {
     if (barrierTs < ts || barrierTs === TS_MAX) return 0;
     const barrierId = `${IDLE_WATCH_HOLD_PREFIX}${barrierTs}`;
     // Without a retention, the application may have advanced the safe point beyond the positions itself.
-    await txn.pd
-      .call(PD.SetGCBarrier, { barrierId, barrierTs, ttlSeconds: CLIENT_HOLD_TTL_SECONDS })
-      .catch(ignoreFault);
+    await new GcHold(txn.pd, barrierId).setBarrier(undefined, barrierTs, CLIENT_HOLD_TTL_SECONDS).catch(ignoreFault);
     return Infinity;
   }
 }

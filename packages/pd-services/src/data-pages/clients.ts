@@ -17,6 +17,7 @@ import {
 import { detectStorageApi } from '@tessera/client/api-version';
 import { keyLayoutOf } from '@tessera/client/extension';
 import type { RawApi } from '@tessera/codec';
+import { PERMISSION_DENIED } from '@tessera/codec/error-texts';
 import { HttpError, type PdServiceHost } from '@tessera/pd/service-host';
 
 /** The timeout is short because a user is waiting for the response. */
@@ -96,7 +97,7 @@ export class ConsoleClients {
 
 function statusOf(error: Error): number {
   // Within BatchCommands, a denial is an ordinary error of the command and has no status code.
-  if (error.message.includes('permission denied: ')) return 403;
+  if (PERMISSION_DENIED.isIn(error.message)) return 403;
   if (error instanceof InvalidArgumentError) return 400;
   if (error instanceof TransactionError || error instanceof KeyLockedError) return 409;
   return error instanceof RequestRejectedError ? 502 : 503;

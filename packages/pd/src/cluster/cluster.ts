@@ -13,7 +13,7 @@ import { type PdStorage, readU64, u64Bytes } from '../state/pd-storage.ts';
 import { HeatMap } from '../traffic/heat-map.ts';
 import { LoadHistory } from '../traffic/load-history.ts';
 import { DrainProgress } from './drain-progress.ts';
-import { ALREADY_BOOTSTRAPPED, Failure, NOT_BOOTSTRAPPED, unknown } from './failure.ts';
+import { ALREADY_BOOTSTRAPPED, Failure, NOT_BOOTSTRAPPED, StoreNotFound, unknown } from './failure.ts';
 import { HeartbeatStreams } from './heartbeat-streams.ts';
 import { Heat } from './heat.ts';
 import { HotBuckets } from './hot-buckets.ts';
@@ -143,7 +143,7 @@ export class Cluster {
    */
   async removeStore(id: number, force: boolean, whyNot: () => string | undefined): Promise<Failure | undefined> {
     const store = this.stores.get(id);
-    if (store === undefined) return unknown(`store ${id} not found`);
+    if (store === undefined) return new StoreNotFound(id);
     const obstacle = store.meta.state === metapb.StoreState.Up && !force ? whyNot() : undefined;
     if (obstacle !== undefined) return unknown(`can not remove store ${id}: ${obstacle}`);
     const failure = await this.stores.takeOffline(id, force);

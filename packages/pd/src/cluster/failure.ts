@@ -15,6 +15,13 @@ export function unknown(message: string): Failure {
   return new Failure(pdpb.ErrorType.UNKNOWN, message);
 }
 
+/** The protocol has no type for this failure, but the HTTP API has a status. */
+export class StoreNotFound extends Failure {
+  constructor(id: number) {
+    super(pdpb.ErrorType.UNKNOWN, `store ${id} not found`);
+  }
+}
+
 export const NOT_BOOTSTRAPPED = new Failure(pdpb.ErrorType.NOT_BOOTSTRAPPED, 'cluster is not bootstrapped');
 export const ALREADY_BOOTSTRAPPED = new Failure(pdpb.ErrorType.ALREADY_BOOTSTRAPPED, 'cluster is already bootstrapped');
 export const STORE_TOMBSTONE = new Failure(pdpb.ErrorType.STORE_TOMBSTONE, 'store is tombstone');

@@ -9,7 +9,7 @@ import type * as pdpb from '@tessera/proto/pdpb';
 import type { TemporarySettings } from '../config/temporary.ts';
 import type { Keys } from '../state/keys.ts';
 import type { PdStorage } from '../state/pd-storage.ts';
-import { Failure, STORE_TOMBSTONE, unknown } from './failure.ts';
+import { Failure, STORE_TOMBSTONE, StoreNotFound, unknown } from './failure.ts';
 import { StoreSettings } from './store-settings.ts';
 import type { StoreRates } from './store-view.ts';
 import { DISCONNECTED_AFTER_MS, GROUP_LABEL, type StoreStateName, type StoreView } from './store-view.ts';
@@ -274,7 +274,7 @@ export class Stores {
   heartbeat(stats: pdpb.StoreStats): Failure | StoreInfo {
     const store = this.#stores.get(stats.storeId);
     if (this.#isRemoved(stats.storeId)) return STORE_TOMBSTONE;
-    if (store === undefined) return unknown(`store ${stats.storeId} not found`);
+    if (store === undefined) return new StoreNotFound(stats.storeId);
     const nowMs = this.#clock.wallMs();
     const updated: StoreInfo = {
       ...store,
@@ -293,7 +293,7 @@ export class Stores {
 
   reportMinResolvedTs(id: number, ts: bigint): Failure | undefined {
     const store = this.#stores.get(id);
-    if (store === undefined) return unknown(`store ${id} not found`);
+    if (store === undefined) return new StoreNotFound(id);
     // Accept a lower value too, because a region with an older resolved timestamp may have moved to the store.
     this.#stores.set(id, { ...store, minResolvedTs: ts });
     return undefined;
@@ -303,7 +303,7 @@ export class Stores {
   async takeOffline(id: number, physicallyDestroyed: boolean): Promise<Failure | undefined> {
     return this.#storage.change(async () => {
       const meta = this.#stores.get(id)?.meta;
-      if (meta === undefined) return unknown(`store ${id} not found`);
+      if (meta === undefined) return new StoreNotFound(id);
       if (meta.state === metapb.StoreState.Tombstone) return removed(id);
       await this.save({
         ...meta,
@@ -319,7 +319,7 @@ export class Stores {
   async bringUp(id: number): Promise<Failure | undefined> {
     return this.#storage.change(async () => {
       const meta = this.#stores.get(id)?.meta;
-      if (meta === undefined) return unknown(`store ${id} not found`);
+      if (meta === undefined) return new StoreNotFound(id);
       if (meta.state === metapb.StoreState.Tombstone) return removed(id);
       if (meta.physicallyDestroyed) return unknown(`store ${id} has been physically destroyed`);
       await this.save({ ...meta, state: metapb.StoreState.Up, nodeState: metapb.NodeState.Serving });
@@ -379,7 +379,7 @@ export class Stores {
   ): Promise<Failure | undefined> {
     return this.#storage.change(async () => {
       const meta = this.#stores.get(id)?.meta;
-      if (meta === undefined) return unknown(`store ${id} not found`);
+      if (meta === undefined) return new StoreNotFound(id);
       const merged = mergeLabels(
         meta.labels.filter(({ key }) => !replace || key === GROUP_LABEL),
         labels,

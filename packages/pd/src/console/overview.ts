@@ -9,6 +9,7 @@ import { Survey } from '../cluster/region-scan.ts';
 import type { StoreInfo } from '../cluster/stores.ts';
 import type { PdContext } from '../context.ts';
 import type { Router } from '../port/router.ts';
+import type { Explanation } from '../schedule/coordinator.ts';
 import type { Operator } from '../schedule/operator.ts';
 import { METRICS, type Metric } from '../traffic/key-columns.ts';
 import type { ConsoleExtension } from './extension.ts';
@@ -145,7 +146,7 @@ function sameForAll(why: string): string {
 /** Reports why regions remain on a store that is being removed: the checkers' explanations, most frequent first. */
 function leaving(pd: PdContext, storeId: number): Leaving {
   const { tree } = pd.cluster.regions;
-  const reasons = new Map<string, { regions: number; readonly example: number }>();
+  const reasons = new Map<string, { readonly kind: Explanation['kind']; regions: number; readonly example: number }>();
   const ids = (['leader', 'follower', 'pending', 'learner'] as const).flatMap((standing) =>
     tree.byStore.regionsOf(storeId, standing).slice(0, MAX_EXPLAINED),
   );
@@ -153,8 +154,9 @@ function leaving(pd: PdContext, storeId: number): Leaving {
     const region = tree.byId(id);
     if (region === undefined) continue;
     const running = pd.scheduling.operators.of(id);
-    const why = running === undefined ? sameForAll(pd.scheduling.explain(region)) : moving(pd, running);
-    const reason = reasons.get(why) ?? { regions: 0, example: id };
+    const { kind, why: text } = running === undefined ? pd.scheduling.explain(region) : moving(pd, running);
+    const why = sameForAll(text);
+    const reason = reasons.get(why) ?? { kind, regions: 0, example: id };
     reason.regions++;
     reasons.set(why, reason);
   }
@@ -169,12 +171,13 @@ function leaving(pd: PdContext, storeId: number): Leaving {
 }
 
 /** Describes the target of an operator, and whether that store is available. */
-function moving(pd: PdContext, { steps }: Operator): string {
+function moving(pd: PdContext, { steps }: Operator): Explanation {
   const target = steps.find((step) => step.kind === 'add-learner')?.storeId;
   const store = target === undefined ? undefined : pd.cluster.stores.get(target);
-  if (store === undefined) return 'being moved';
+  if (store === undefined) return { kind: 'moving', why: 'being moved' };
   const state = pd.cluster.stores.reportedState(store);
-  return state === 'Up' ? `being moved to store ${target}` : `waiting for store ${target}, which is ${state}`;
+  if (state === 'Up') return { kind: 'moving', why: `being moved to store ${target}` };
+  return { kind: 'blocked', why: `waiting for store ${target}, which is ${state}` };
 }
 
 function traffic(pd: PdContext): Overview['traffic'] {

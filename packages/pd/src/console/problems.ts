@@ -266,14 +266,10 @@ function logLossProblems(
   return [{ level: 'info', what, todo: 'Its log names the cause. Check its disk.', link }];
 }
 
-/** The explanations of a region that is moving, and of one that only waits for its turn. Any other needs an operator. */
-const MOVING = /^being moved|: wants /;
-const THROTTLED = /store limit|too many snapshots|-limit is [1-9]|operators are running/;
-
 function leavingProblem(name: string, { leaving, regions }: StoreRow, link: string): Problem {
   const { reasons = [], leftSeconds: left } = leaving ?? {};
-  const hasProgress = left !== undefined || reasons.some(({ why }) => MOVING.test(why));
-  const blocked = reasons.find(({ why }) => !MOVING.test(why) && !(hasProgress && THROTTLED.test(why)));
+  const hasProgress = left !== undefined || reasons.some(({ kind }) => kind === 'moving');
+  const blocked = reasons.find(({ kind }) => kind !== 'moving' && !(hasProgress && kind === 'throttled'));
   const reason = blocked ?? reasons[0];
   const time = left === undefined ? '' : `, about ${span(left * 1000)} remaining`;
   return {
@@ -282,7 +278,7 @@ function leavingProblem(name: string, { leaving, regions }: StoreRow, link: stri
     todo:
       reason === undefined
         ? 'It is empty and will be removed shortly.'
-        : `${plural(reason.regions, 'region')}: ${reason.why}.${/-limit is 0\b/.test(reason.why) ? ' Raise it in the settings.' : ''}`,
+        : `${plural(reason.regions, 'region')}: ${reason.why}.${reason.kind === 'disabled' ? ' Raise it in the settings.' : ''}`,
     link,
   };
 }

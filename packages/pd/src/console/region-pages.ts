@@ -34,7 +34,7 @@ export function registerRegionPages(router: Router, pd: PdContext): void {
     const { version, confVer } = epochOf(region.meta);
     return {
       ...regionRow(region),
-      verdict: scheduling.explain(region),
+      verdict: scheduling.explain(region).why,
       epoch: `${version}, ${confVer}`,
       term: region.term,
       ...(last === undefined ? {} : { lastOperator: operatorRow(pd, last) }),

@@ -4,7 +4,7 @@ import { isoTime, nameHint } from '@tessera/base';
 import { KEYSPACE_ID_MAX } from '@tessera/codec';
 import * as keyspacepb from '@tessera/proto/keyspacepb';
 import * as pdpb from '@tessera/proto/pdpb';
-import { Failure } from '../cluster/failure.ts';
+import { Failure, StoreNotFound } from '../cluster/failure.ts';
 import { NULL_KEYSPACE } from '../cluster/gc.ts';
 import { FOREVER, GC_WORKER } from '../cluster/gc-records.ts';
 import { keyspaceIdOf, stateName } from '../cluster/keyspaces.ts';
@@ -23,7 +23,7 @@ export function needCluster(pd: PdContext): void {
 /** Converts a {@link Failure} to an {@link HttpError} with a matching status code. */
 export function orThrow<T>(value: T | Failure): T {
   if (!(value instanceof Failure)) return value;
-  const isMissing = value.type === pdpb.ErrorType.ENTRY_NOT_FOUND || value.message.endsWith('not found');
+  const isMissing = value.type === pdpb.ErrorType.ENTRY_NOT_FOUND || value instanceof StoreNotFound;
   const status = isMissing ? 404 : value.type === pdpb.ErrorType.STORE_TOMBSTONE ? 410 : 400;
   throw new HttpError(status, value.message);
 }

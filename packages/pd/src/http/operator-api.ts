@@ -89,7 +89,7 @@ export function registerOperatorApi(router: Routes, pd: PdContext): void {
     const last = operators.latest(region.meta.id);
     return {
       region_id: region.meta.id,
-      verdict: pd.scheduling.explain(region),
+      verdict: pd.scheduling.explain(region).why,
       ...(last === undefined ? {} : { last_operator: operatorJson(pd, last) }),
     };
   });
@@ -177,7 +177,8 @@ export async function scatter(pd: PdContext, name: string, body: Body): Promise<
   const { percentage, failures } = await scatterRegions(pd, ids, group, retries);
   const [why] = failures.values();
   if (name === 'scatter-region') {
-    if (why !== undefined) throw new HttpError(failures.size > 0 && why.endsWith('not found') ? 404 : 400, why);
+    if (why !== undefined)
+      throw new HttpError(ids.some((id) => pd.cluster.regions.tree.byId(id) === undefined) ? 404 : 400, why);
     return 'The operator is created.';
   }
   return { 'processed-percentage': percentage, failures: Object.fromEntries(failures) };

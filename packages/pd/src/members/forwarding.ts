@@ -10,7 +10,9 @@
  *
  * A request is forwarded at most once, and only to the Raft leader, regardless of the address that it names.
  */
+
 import { onBehalfOf, USER_HEADER } from '@tessera/access/cluster';
+import { PD_NOT_LEADER } from '@tessera/codec/error-texts';
 import { type HttpResponse, type Network, NetworkError } from '@tessera/env';
 import {
   type ClientStream,
@@ -85,7 +87,7 @@ export class Forwarding {
     if (!isWanted || metadata.has(REDIRECTOR)) {
       // etcd's client treats its own text, "etcdserver: not leader", as final. It retries any other UNAVAILABLE read.
       const isPlain = isEtcd || call.path.startsWith('/meta_storagepb.');
-      return refused(call, isPlain ? 'not leader' : REFUSALS.notLeader.message);
+      return refused(call, isPlain ? PD_NOT_LEADER.text : REFUSALS.notLeader.message);
     }
     const url = this.#leaderUrl();
     if (url === undefined) return refused(call, REFUSALS.noLeader.message);

@@ -15,7 +15,7 @@
 import { ignoreFault } from '@tessera/base';
 import { PD_KEYS } from '@tessera/codec';
 import { physicalMsOf } from '@tessera/codec/timestamp';
-import { type Clock, sleep } from '@tessera/env';
+import { type Clock, sleep, stopwatch } from '@tessera/env';
 import { GrpcError, Status } from '@tessera/grpc';
 import { parseEndpoint } from '@tessera/pd-client';
 import * as metapb from '@tessera/proto/metapb';
@@ -162,14 +162,14 @@ export class Witnesses {
 
   async #round(timeoutMs: number): Promise<void> {
     const stores = this.#stores;
-    const startedMs = this.#clock.monotonicMs();
+    const elapsedMs = stopwatch(this.#clock);
     if (stores.length > 0 && !this.#pd.closing.aborted) {
       this.#vouchedUntilMs = undefined;
       this.#pd.group.log.lease.vouchUntil(0);
       const majority = Promise.withResolvers<void>();
       let confirmations = 0;
       const ask = async (store: metapb.Store): Promise<void> => {
-        for (let leftMs = timeoutMs; leftMs > 0; leftMs = startedMs + timeoutMs - this.#clock.monotonicMs()) {
+        for (let leftMs = timeoutMs; leftMs > 0; leftMs = timeoutMs - elapsedMs()) {
           const outcome = await this.#ask(store, leftMs);
           if (outcome === 'confirmed' && 2 * ++confirmations > stores.length) majority.resolve();
           if (outcome !== 'searching') return;
@@ -179,7 +179,7 @@ export class Witnesses {
       await Promise.race([majority.promise, Promise.all(stores.map(ask))]);
     }
     // If the process was suspended during the round, its responses and timeouts say nothing about the present.
-    if (this.#clock.monotonicMs() - startedMs > timeoutMs + POLL_MS) await this.#round(timeoutMs);
+    if (elapsedMs() > timeoutMs + POLL_MS) await this.#round(timeoutMs);
     else this.#vouch();
   }
 

@@ -52,7 +52,7 @@ test('scheduling: without an eligible store, a region is unchanged and the reaso
   const region = model.tree.byId(1);
   assert.ok(region);
   assert.match(
-    model.coordinator.explain(region),
+    model.coordinator.explain(region).why,
     /^replica: 2 of 3 replicas, but no store can take another peer: store 1 already has a peer; store 2 already has a peer$/,
   );
 });
@@ -123,3 +123,23 @@ const [from, seeds] = [Number(process.env['PD_FROM'] ?? 1), Number(process.env['
 for (let seed = from; seed < from + seeds; seed++) {
   test(`scheduling: a cluster with faults keeps its quorums and recovers (seed ${seed})`, () => surviveTrouble(seed));
 }
+
+test('scheduling: an explanation distinguishes progress, a limit that passes, a limit of zero and a lack of stores', () => {
+  for (const hasRules of [false, true]) {
+    const kinds = (stores: readonly string[], limit: number): string[] => {
+      const config = { 'replication.enable-placement-rules': hasRules, 'schedule.replica-schedule-limit': limit };
+      const model = new ModelCluster({ seed: 1, stores, regions: 8, config });
+      const seen = new Set<string>();
+      model.run(2000, () => {
+        for (const id of model.regions.keys()) {
+          const region = model.tree.byId(id);
+          if (region !== undefined && region.meta.peers.length < 3) seen.add(model.coordinator.explain(region).kind);
+        }
+      });
+      return [...seen].sort();
+    };
+    assert.deepEqual(kinds(['a', 'b', 'c'], 1), ['moving', 'throttled']);
+    assert.deepEqual(kinds(['a', 'b', 'c'], 0), ['disabled']);
+    assert.deepEqual(kinds(['a'], 1), ['blocked']);
+  }
+});

@@ -31,6 +31,13 @@ const JOIN_MS = 100;
 /** The minimum interval between patrol slices in a large cluster, which leaves the schedulers some ticks. */
 const PATROL_GAP_MS = 10;
 
+/** Why a region is where it is. */
+export interface Explanation {
+  /** A throttled region only waits for its turn. It is disabled if `replica-schedule-limit` is 0. */
+  readonly kind: 'moving' | 'throttled' | 'disabled' | 'blocked';
+  readonly why: string;
+}
+
 export class Coordinator {
   readonly operators: Operators;
   readonly limits: StoreLimits;
@@ -278,18 +285,24 @@ export class Coordinator {
   }
 
   /** Explains what is being done about the region, what would be done, or why nothing is. */
-  explain(region: RegionInfo): string {
+  explain(region: RegionInfo): Explanation {
     const running = this.operators.of(region.meta.id);
-    if (running !== undefined) return `running: ${running.describe()}`;
-    if (this.standstill !== undefined) return this.standstill;
+    if (running !== undefined) return { kind: 'moving', why: `running: ${running.describe()}` };
+    if (this.standstill !== undefined) return { kind: 'blocked', why: this.standstill };
     const view = this.view(true, 'repair');
     const finding = this.checkers.check(view, region);
     const risk = riskOf(view, region);
     if (finding === undefined)
-      return [risk ?? 'the region needs no scheduling', ...this.#worries(view, region)].join('; ');
+      return {
+        kind: 'blocked',
+        why: [risk ?? 'the region needs no scheduling', ...this.#worries(view, region)].join('; '),
+      };
     const { checker, verdict } = finding;
-    if (typeof verdict === 'function') return `${checker}: ${verdict()}${risk === undefined ? '' : `; ${risk}`}`;
-    return `${checker}: wants ${verdict.desc} {${verdict.brief}}: ${verdict.reason}`;
+    if (typeof verdict !== 'function')
+      return { kind: 'moving', why: `${checker}: wants ${verdict.desc} {${verdict.brief}}: ${verdict.reason}` };
+    const why = `${checker}: ${verdict()}${risk === undefined ? '' : `; ${risk}`}`;
+    if (!view.hasMetLimit) return { kind: 'blocked', why };
+    return { kind: view.config['schedule.replica-schedule-limit'] === 0 ? 'disabled' : 'throttled', why };
   }
 }
 

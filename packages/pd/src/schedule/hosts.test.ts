@@ -76,7 +76,7 @@ for (let seed = FROM; seed < FROM + SEEDS; seed++) {
     for (const region of cluster.tree.all()) {
       const rules = view.rulesOf(region);
       const voters = view.storesOf(votersOf(region));
-      const explanation = cluster.coordinator.explain(region);
+      const explanation = cluster.coordinator.explain(region).why;
       const about = `${explanation}; voters ${voters.map(({ id }) => id)} of ${stores}; ${JSON.stringify(rules)}`;
       assert.equal(cluster.orders, orders, `scheduling did not settle: ${about}`);
       if (voters.length < 2 || !hasHostQuorum(voters)) continue;

@@ -94,7 +94,7 @@ for (let seed = FROM; seed < FROM + SEEDS; seed++) {
       for (const region of cluster.tree.all()) {
         const { fits, orphans } = view.fit(region);
         const seated = fits.reduce((sum, { peers }) => sum + peers.length, 0);
-        const about = `region ${region.meta.id}: ${JSON.stringify(region.meta.peers)}, rules ${JSON.stringify(rules)}, stores ${stores}, ${cluster.coordinator.explain(region)}`;
+        const about = `region ${region.meta.id}: ${JSON.stringify(region.meta.peers)}, rules ${JSON.stringify(rules)}, stores ${stores}, ${cluster.coordinator.explain(region).why}`;
         assert.equal(seated, most, about);
         const all = rules.reduce((sum, { count }) => sum + count, 0);
         if (most < all) continue;

@@ -124,6 +124,7 @@ export class View {
   #defaultBound: DistanceBound | undefined;
   #loads: StoreLoads | undefined;
   #spent = 0;
+  #hasMetLimit = false;
   /** Stores that only take peers of rules that name their label. */
   readonly #reserved: ReadonlySet<number>;
   readonly #byId: ReadonlyMap<number, StoreView>;
@@ -280,7 +281,8 @@ export class View {
   }
 
   full(kind: OperatorKind): string | undefined {
-    return this.#parts.full(kind);
+    const why = this.#parts.full(kind);
+    return why !== undefined && kind === 'replica' ? this.#limited(why) : why;
   }
 
   count(checker: string, event: string): void {
@@ -429,14 +431,24 @@ export class View {
     if (store.busy) return BUSY;
     const snapshots = this.config['schedule.max-snapshot-count'];
     if (store.receivingSnapshots > snapshots || store.sendingSnapshots > snapshots)
-      return 'has too many snapshots in progress';
+      return this.#limited('has too many snapshots in progress');
     const { pending, regions } = this.tree.byStore.loadOf(store.id);
     const maxPending = this.config['schedule.max-pending-peer-count'];
     if (maxPending > 0 && pending > maxPending) return `has ${pending} pending peers`;
     if (this.lowOnSpace(store, regions)) return 'is low on space';
     if (!this.#parts.limits.available(store.id, 'add-peer', sizeMib, this.nowMs, this.#parts.who))
-      return AT_STORE_LIMIT;
+      return this.#limited(AT_STORE_LIMIT);
     return undefined;
+  }
+
+  /** Whether a limit on the rate of scheduling has held back anything that was requested from this view. */
+  get hasMetLimit(): boolean {
+    return this.#hasMetLimit;
+  }
+
+  #limited<T>(result: T): T {
+    this.#hasMetLimit = true;
+    return result;
   }
 
   lowOnSpace(store: StoreView, regions: number): boolean {
@@ -447,7 +459,10 @@ export class View {
 
   /** Returns whether the store limit allows removing a peer of the given size now. */
   releasesPeer(store: StoreView, sizeMib: number): boolean {
-    return this.#parts.limits.available(store.id, 'remove-peer', sizeMib, this.nowMs, this.#parts.who);
+    return (
+      this.#parts.limits.available(store.id, 'remove-peer', sizeMib, this.nowMs, this.#parts.who) ||
+      this.#limited(false)
+    );
   }
 
   /**

@@ -2,7 +2,9 @@
  * The boundary between gRPC and PD. It decodes requests, checks the cluster ID and adds the header to every response. A
  * returned {@link Failure} becomes `header.error`, and a thrown GrpcError becomes the status of the call.
  */
+
 import { describeError, type Logger, throttledLog } from '@tessera/base';
+import { OTHER_CLUSTER } from '@tessera/codec/error-texts';
 import type { Clock } from '@tessera/env';
 import { type AnyMethod, GrpcError, type Methods, type ServerCall, Status, type StreamHandler } from '@tessera/grpc';
 import type { Method } from '@tessera/proto';
@@ -66,7 +68,7 @@ export class Rpc {
   /** Returns the error message for a wrong cluster ID, or undefined if it matches. A missing header counts as ID 0. */
   mismatch(header: WithRequestHeader['header']): string | undefined {
     const got = header?.clusterId ?? 0n;
-    return got === this.#clusterId ? undefined : `mismatch cluster id, need ${this.#clusterId} but got ${got}`;
+    return got === this.#clusterId ? undefined : `${OTHER_CLUSTER.text}, need ${this.#clusterId} but got ${got}`;
   }
 
   /** Fails a streaming call if its request has a wrong cluster ID, and returns whether it did. */

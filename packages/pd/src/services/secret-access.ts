@@ -3,6 +3,7 @@
 import { isUserCall } from '@tessera/access/cluster';
 import { latin1 } from '@tessera/base';
 import { PD_KEYS } from '@tessera/codec';
+import { PERMISSION_DENIED } from '@tessera/codec/error-texts';
 import { GrpcError, type ServerCall, Status } from '@tessera/grpc';
 import * as etcd from '@tessera/proto/etcdserverpb';
 import { REDIRECTOR } from '../members/forwarding.ts';
@@ -50,5 +51,5 @@ function checkValueUse(
 }
 
 function denied(reason: string): GrpcError {
-  return new GrpcError(Status.PERMISSION_DENIED, `permission denied: ${reason}`);
+  return new GrpcError(Status.PERMISSION_DENIED, `${PERMISSION_DENIED.text}${reason}`);
 }

@@ -5,6 +5,7 @@
  * HOT: the decoded message is the only allocation per request.
  */
 
+import { PD_ISOLATED, PD_RETIRED } from '@tessera/codec/error-texts';
 import { LOGICAL_BITS } from '@tessera/codec/timestamp';
 import { GrpcError, type ServerCall, Status, type StreamReceiver } from '@tessera/grpc';
 import { STORE_CALLER_ID } from '@tessera/pd-client';
@@ -23,8 +24,8 @@ const REFUSALS: Readonly<Record<TsoError, readonly [Status, string]>> = {
   stopped: [Status.UNAVAILABLE, 'server is stopping'],
 };
 
-const RETIRED = "this PD is retired: it has handed the cluster to TiKV's PD";
-const ISOLATED = 'this PD has contact with none of its stores, so it cannot rule out that another PD has replaced it';
+const RETIRED = `${PD_RETIRED.text}: it has handed the cluster to TiKV's PD`;
+const ISOLATED = `${PD_ISOLATED.text}, so it cannot rule out that another PD has replaced it`;
 
 class TsoStream implements StreamReceiver, TsoConsumer {
   readonly #rpc: Rpc;

@@ -10,8 +10,10 @@
  * A failed check returns TiKV's error message, and the command decides which response field carries it. In
  * `KeyError.abort`, TiKV prints the debug form of its error. We return the debug form followed by the readable message.
  */
+
 import { toHex } from '@tessera/base';
 import { type KeyMode, keyModeOf, type RawApi, rangeModeOf } from '@tessera/codec';
+import { WRONG_API_VERSION, WRONG_KEY_MODE } from '@tessera/codec/error-texts';
 import type { kvrpcpb } from './messages.ts';
 
 /** Determined by `storage.api-version` and `storage.enable-ttl`. */
@@ -20,13 +22,6 @@ export type StorageApi = RawApi;
 const V1 = 0;
 const V2 = 2;
 const REQUEST_NAMES: readonly string[] = ['V1', 'V1ttl', 'V2', 'V3'];
-const WRONG_VERSION = 'Api version in request does not match with TiKV storage';
-const WRONG_MODE = 'Key mode mismatched with the request mode';
-
-/** Whether a request was rejected for its API version or key mode, in either form of the error. */
-export function isApiMismatch(error: string): boolean {
-  return [WRONG_VERSION, WRONG_MODE, 'ApiVersionNotMatched', 'InvalidKeyMode'].some((text) => error.includes(text));
-}
 
 /**
  * Returns the key mode that the request may use: 'any' for all modes, or undefined if the versions are incompatible.
@@ -115,19 +110,24 @@ export class ApiCheck {
       this.#form,
       'InvalidKeyRangeMode',
       fields,
-      `${WRONG_MODE}, cmd: ${command}, storage: ${api}, ${range}`,
+      `${WRONG_KEY_MODE.text}, cmd: ${command}, storage: ${api}, ${range}`,
     );
   }
 
   #mismatch(command: string, api: StorageApi, requested: number): string {
     const name = REQUEST_NAMES[requested] ?? String(requested);
     const fields = `cmd: ${command}, storage_api_version: ${api}, req_api_version: ${name}`;
-    const sentence = `${WRONG_VERSION}, cmd: ${command}, storage: ${api}, request: ${name}`;
+    const sentence = `${WRONG_API_VERSION.text}, cmd: ${command}, storage: ${api}, request: ${name}`;
     return formed(this.#form, 'ApiVersionNotMatched', fields, sentence);
   }
 
   #wrongKey(command: string, api: StorageApi, key: string): string {
     const fields = `cmd: ${command}, storage_api_version: ${api}, key: "${key}"`;
-    return formed(this.#form, 'InvalidKeyMode', fields, `${WRONG_MODE}, cmd: ${command}, storage: ${api}, key: ${key}`);
+    return formed(
+      this.#form,
+      'InvalidKeyMode',
+      fields,
+      `${WRONG_KEY_MODE.text}, cmd: ${command}, storage: ${api}, key: ${key}`,
+    );
   }
 }

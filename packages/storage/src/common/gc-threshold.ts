@@ -5,6 +5,7 @@
  * The threshold rises before any version disappears, and an engine snapshot keeps its versions. A request is therefore
  * sound if it passes the check after its snapshot was taken.
  */
+
 import { compareBytes, equalBytes, type KeyRange, prefixRange, rangeContains, rangesOverlap } from '@tessera/base';
 import {
   type GcSafePoints,
@@ -15,10 +16,8 @@ import {
   laterTs,
   safePointOf,
 } from '@tessera/codec';
+import { belowSafePoint } from '@tessera/codec/error-texts';
 import type { kvrpcpb } from './messages.ts';
-
-/** The beginning of TiDB's message for the same condition. */
-const TOO_OLD = 'GC life time is shorter than transaction duration';
 
 export class GcThreshold {
   #safePoints: GcSafePoints = { safePoint: 0n };
@@ -58,7 +57,7 @@ export class GcThreshold {
   rejectionOf(ts: bigint, keys: Uint8Array | KeyRange): string | undefined {
     if (!this.hasPassed(ts)) return undefined;
     const threshold = keys instanceof Uint8Array ? this.#ofKey(keys) : this.ofRange(keys.startKey, keys.endKey);
-    return ts < threshold ? `${TOO_OLD}: read at ${ts}, GC safe point ${threshold}` : undefined;
+    return ts < threshold ? belowSafePoint('read', ts, threshold) : undefined;
   }
 
   /**
@@ -70,7 +69,7 @@ export class GcThreshold {
     for (const key of keys) {
       const threshold = this.#ofKey(key);
       if (startTs >= threshold) continue;
-      const text = `${TOO_OLD}: transaction starts at ${startTs}, GC safe point ${threshold}`;
+      const text = belowSafePoint('transaction starts', startTs, threshold);
       return { retryable: text, abort: text };
     }
     return undefined;

@@ -2,8 +2,10 @@
  * The key ranges that have no history before a timestamp, because a restore or a copy brought only their newest
  * versions. An earlier read would omit keys, and a flashback would delete them, so both are rejected.
  */
+
 import { type KeyRange, rangeContains, rangesOverlap } from '@tessera/base';
 import { laterTs } from '@tessera/codec';
+import { beforeHistory } from '@tessera/codec/error-texts';
 
 export interface HistoryStart extends KeyRange {
   /** The earliest timestamp at which these user keys can be read. */
@@ -32,6 +34,6 @@ export class MissingHistory {
       if (applies && start.historyTs > startTs) startTs = start.historyTs;
     }
     if (ts >= startTs) return undefined;
-    return `the database was restored or copied without its earlier history: read at ${ts}, history begins at ${startTs}`;
+    return beforeHistory(ts, startTs);
   }
 }

@@ -338,21 +338,17 @@ export class StoreSwitchover implements Disposable {
     };
 
     const ts = await cluster.client.pd.getTimestamp();
-    const safePoint = await SafePoint.hold(cluster.client, ts, { id: `migration-${ts}` });
+    await using _ = await SafePoint.hold(cluster.client, ts, { id: `migration-${ts}` });
     let done = 0;
-    try {
-      await runConcurrently(selected, CONCURRENT_REGIONS, async ({ id, startKey, endKey }) => {
-        // The region may have split since it was listed.
-        for (let key = startKey; differences.length < DIFFERENCES_MAX; ) {
-          const from = key;
-          key = await cluster.retrying(`failed to compare the replicas of region ${id}`, () => compareAt(from), signal);
-          if (key.length === 0 || !isBeforeEnd(key, endKey)) break;
-        }
-        this.#emit({ kind: 'progress', task, done: ++done, total: selected.length });
-      });
-    } finally {
-      await safePoint.release();
-    }
+    await runConcurrently(selected, CONCURRENT_REGIONS, async ({ id, startKey, endKey }) => {
+      // The region may have split since it was listed.
+      for (let key = startKey; differences.length < DIFFERENCES_MAX; ) {
+        const from = key;
+        key = await cluster.retrying(`failed to compare the replicas of region ${id}`, () => compareAt(from), signal);
+        if (key.length === 0 || !isBeforeEnd(key, endKey)) break;
+      }
+      this.#emit({ kind: 'progress', task, done: ++done, total: selected.length });
+    });
     if (result.busyKeys > 0)
       this.#warn(`${plural(result.busyKeys, 'raw key was', 'raw keys were')} overwritten too often to be compared`);
     if (differences.length === 0) return result;

@@ -1,13 +1,15 @@
 /** `tessera export` writes key-value pairs, entries or rows of a snapshot to a CSV, TSV, JSON or hexadecimal file. */
+
 import { formatSize, plural, prefixEnd, utf8 } from '@tessera/base';
 import type { Client } from '@tessera/client';
 import { createEncoder, type EncoderOptions, FORMATS, type Format, formatOfName } from '@tessera/file-formats';
 import { Command, Option } from 'commander';
-import { type AppFlags, appOption, entryNamespaceOf, namespaceOption, tableNameOf } from '../../common/app-options.ts';
+import { type AppFlags, appOption, namespaceOption, tableNameOf } from '../../common/app-options.ts';
 import { UsageError } from '../../common/failure.ts';
 import { terminal } from '../../common/terminal.ts';
 import { type DatabaseOptions, withDatabase, withDatabaseOptions } from '../database.ts';
 import { warnIfInDatabase } from '../destination.ts';
+import { entryNamespaceOf } from '../entry-options.ts';
 import { progressBar } from '../progress.ts';
 import { OutputFile } from './output-file.ts';
 
@@ -72,7 +74,7 @@ export function exportCommand(): Command {
     if (path !== '-') await warnIfInDatabase(path);
     if (table !== undefined)
       return await (await import('./table-export.ts')).exportTable(tableNameOf(options, table), path, options);
-    const namespace = entryNamespaceOf(command, ['prefix', 'format']);
+    const namespace = entryNamespaceOf(command, ['prefix', 'format'], formatOfName(path));
     if (namespace !== undefined) return await exportEntries(namespace, path, options);
     if (options.prefix !== undefined && (options.start ?? options.end) !== undefined) {
       throw new UsageError('--prefix cannot be combined with --start or --end');
@@ -96,9 +98,6 @@ export function exportCommand(): Command {
 }
 
 async function exportEntries(namespace: string, path: string, options: ExportFlags): Promise<void> {
-  const format = options.format ?? formatOfName(path) ?? 'jsonl';
-  if (format !== 'jsonl')
-    throw new UsageError(`entries are written as JSON Lines, so name the file .jsonl, not .${format}`);
   const { parsePrefix } = await import('@tessera/file-formats/entry-lines');
   const { entryLines } = await import('./entry-export.ts');
   const prefix = options.prefix === undefined ? [] : parsePrefix(options.prefix);

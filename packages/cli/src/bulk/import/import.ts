@@ -19,12 +19,13 @@ import {
   TRAILING_MINUS_MEANINGS,
 } from '@tessera/file-formats';
 import { Command, Option } from 'commander';
-import { type AppFlags, appOption, entryNamespaceOf, namespaceOption, tableNameOf } from '../../common/app-options.ts';
+import { type AppFlags, appOption, namespaceOption, tableNameOf } from '../../common/app-options.ts';
 import { isV1KeyInV2, needsKeyspace } from '../../common/connect-detecting.ts';
 import { UsageError } from '../../common/failure.ts';
 import { parsePositive } from '../../common/options.ts';
 import { json, print, terminal } from '../../common/terminal.ts';
 import { type DatabaseOptions, withDatabase, withDatabaseOptions } from '../database.ts';
+import { entryNamespaceOf } from '../entry-options.ts';
 import { progressBar } from '../progress.ts';
 import { ImportSource, type SourceOptions } from './import-source.ts';
 import { PairSorter } from './pair-sorter.ts';

@@ -1,4 +1,5 @@
 /** Classifies the failures of PD calls. */
+import { hasCause } from '@tessera/base';
 import { PdError, SupersededPdError } from '@tessera/pd-client';
 
 export function isPdUnreachable(error: unknown): boolean {
@@ -7,5 +8,5 @@ export function isPdUnreachable(error: unknown): boolean {
 
 /** Whether PD counts as unreachable although a member responds, because a recovery has replaced that member. */
 export function isPdSuperseded(error: unknown): boolean {
-  return error instanceof SupersededPdError || (error instanceof PdError && isPdSuperseded(error.cause));
+  return hasCause(error, SupersededPdError);
 }

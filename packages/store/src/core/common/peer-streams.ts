@@ -3,10 +3,8 @@
  * wait for them to end. It keeps them open until its client calls have completed, because an in-flight write needs raft
  * acknowledgements.
  */
+import { STORE_IS_STOPPING } from '@tessera/codec/error-texts';
 import { type ServerCall, Status } from '@tessera/grpc';
-
-/** The other store uses this text to distinguish a graceful shutdown from a failure. */
-export const STORE_IS_STOPPING = 'the store is stopping';
 
 export class PeerStreams {
   readonly #ends = new Map<ServerCall, () => void>();
@@ -16,7 +14,7 @@ export class PeerStreams {
   }
 
   /** `end` closes the call at shutdown. By default it reports that the store is stopping. */
-  add(call: ServerCall, end = (): void => call.finish(Status.UNAVAILABLE, STORE_IS_STOPPING)): void {
+  add(call: ServerCall, end = (): void => call.finish(Status.UNAVAILABLE, STORE_IS_STOPPING.text)): void {
     this.#ends.set(call, end);
   }
 

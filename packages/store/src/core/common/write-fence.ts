@@ -8,12 +8,12 @@
 
 import { assert, describeError, Hook, type Logger, latin1, prefixEnd, SerialQueue, utf8 } from '@tessera/base';
 import { PD_KEYS } from '@tessera/codec';
+import { WRITES_FENCED } from '@tessera/codec/error-texts';
 import { type Clock, stopwatch, type Timer } from '@tessera/env';
 import { type GrpcServerApi, Status } from '@tessera/grpc';
 import { ifUnimplemented, type PdClient } from '@tessera/pd-client';
 import {
   COPY_WRITER_PREFIX,
-  FENCED_TEXT,
   WRITER_LEASE_MS,
   type WriteFenceState,
   writeFenceOf,
@@ -24,7 +24,7 @@ import type { ClusterState } from './cluster-state.ts';
 
 const POLL_MS = 1000;
 const PD_TIMEOUT_MS = 2000;
-const WRITER_REPLACED = `${FENCED_TEXT} for this copy, which has been taken over or has ended`;
+const WRITER_REPLACED = `${WRITES_FENCED.text} for this copy, which has been taken over or has ended`;
 
 export interface WriteFenceOptions {
   readonly clock: Clock;

@@ -7,11 +7,11 @@
  */
 
 import { Hook } from '@tessera/base';
+import { PERMISSION_DENIED, WRONG_API_VERSION, WRONG_KEY_MODE } from '@tessera/codec/error-texts';
 import { LATENCY_BOUNDS, type RequestCounts } from '@tessera/codec/store-report';
 import type { Clock } from '@tessera/env';
 import { exponentialBuckets, family, HistogramFamily, type Sample } from '@tessera/profiling/metrics';
 import type { KeyErrorInit } from '@tessera/proto/kvrpcpb';
-import { isApiMismatch } from '@tessera/storage';
 import { CoprocessorMetrics } from './coprocessor-metrics.ts';
 import { snakeCase } from './import-metrics.ts';
 import { RequestSources } from './request-sources.ts';
@@ -239,7 +239,8 @@ export class RequestMetrics {
       const failure = typeof first === 'string' ? first : first.abort;
       if (!failure) this.#conflicts++;
       // Clients detect the API version and their rights with requests that may be rejected, and then succeed.
-      else if (!isApiMismatch(failure) && !failure.includes('permission denied')) this.#failures++;
+      else if (![WRONG_API_VERSION, WRONG_KEY_MODE, PERMISSION_DENIED].some((text) => text.isIn(failure)))
+        this.#failures++;
     } else if (type === COPROCESSOR) {
       const { locked, otherError } = response as { readonly locked?: object; readonly otherError?: string };
       if (otherError) this.#failures++;

@@ -3,6 +3,7 @@
  * `trace_context`. Other requests record only what their execution details need. Traces are not stored, and are not
  * built if there is no subscriber.
  */
+import { STORE_IS_STOPPING } from '@tessera/codec/error-texts';
 import type { Clock } from '@tessera/env';
 import { type GrpcServerApi, type ServerCall, Status } from '@tessera/grpc';
 import { type TraceContext, TraceRecord, TraceRecordPubSub } from '@tessera/proto/tracepb';
@@ -28,7 +29,7 @@ export class Traces {
       const stream = {
         stop: (): void => {
           stream.cancelled();
-          call.finish(Status.UNAVAILABLE, 'the store is stopping');
+          call.finish(Status.UNAVAILABLE, STORE_IS_STOPPING.text);
         },
         cancelled: (): void => {
           streams.delete(stream);

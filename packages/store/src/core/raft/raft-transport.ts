@@ -11,6 +11,7 @@
  */
 
 import { describeError, type Logger, probe, reportUnexpected, TesseraError } from '@tessera/base';
+import { STORE_IS_STOPPING } from '@tessera/codec/error-texts';
 import type { Clock, MemoryShare, Network, Tasks, Timer } from '@tessera/env';
 import {
   type ClientReceiver,
@@ -34,7 +35,6 @@ import {
 import { type BatchRaftMessageInit, Tikv } from '@tessera/proto/tikvpb';
 import type { Transport } from '@tessera/raftstore';
 import { parseAddress } from '../../config/config.ts';
-import { STORE_IS_STOPPING } from '../common/peer-streams.ts';
 import type { ThresholdKeeper } from './threshold-keeper.ts';
 
 /** The maximum number of messages that wait for an address: those of a few event-loop iterations. */
@@ -238,7 +238,7 @@ function mayOvertake({ regionId, message }: RaftMessage): boolean {
 
 /** A graceful shutdown of the other store is not a failure. */
 function isShutdown(error: unknown): boolean {
-  return error instanceof GrpcError && error.message === STORE_IS_STOPPING;
+  return error instanceof GrpcError && error.message === STORE_IS_STOPPING.text;
 }
 
 /** Tracks the flow-control window and the outcome of one Snapshot call. */

@@ -1,6 +1,7 @@
 /** Receives one Snapshot call. It writes the chunks to files, and applies backpressure while they wait for the disk. */
 
 import { describeError, type Logger } from '@tessera/base';
+import { STORE_IS_STOPPING } from '@tessera/codec/error-texts';
 import { type ServerCall, Status, type StreamReceiver } from '@tessera/grpc';
 import { Done, RaftMessage, SnapshotChunk } from '@tessera/proto/raft_serverpb';
 import type { RaftStoreApi, SnapshotReceiver } from '@tessera/raftstore';
@@ -104,7 +105,7 @@ export class SnapshotCall implements StreamReceiver {
 
   /** Called when the store is stopping. The sender will retry. */
   stop(): void {
-    if (!this.#ended) this.#reject(Status.UNAVAILABLE, 'the store is stopping');
+    if (!this.#ended) this.#reject(Status.UNAVAILABLE, STORE_IS_STOPPING.text);
   }
 
   #broken(error: unknown): void {

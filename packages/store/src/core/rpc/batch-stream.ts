@@ -12,6 +12,7 @@
 
 import type { Guard, Verdict } from '@tessera/access';
 import { assert, describeError, isLargeRequest } from '@tessera/base';
+import { STORE_IS_STOPPING } from '@tessera/codec/error-texts';
 import type { MemoryAccount, Reservation, WorkClass } from '@tessera/env';
 import { releaseCopies, type ServerCall, Status, type StreamReceiver, WORKING_BYTES_MAX } from '@tessera/grpc';
 import { type DecodeError, Writer } from '@tessera/proto';
@@ -360,7 +361,7 @@ export class BatchStream implements StreamReceiver {
     if (this.#inFlight > 0 || this.#ids.length > 0) return;
     if (this.#halfClosed) this.#end(Status.OK, '');
     // From this message, the TypeScript client concludes that its remaining commands were not executed.
-    else if (this.#stopping) this.#end(Status.UNAVAILABLE, 'the store is stopping');
+    else if (this.#stopping) this.#end(Status.UNAVAILABLE, STORE_IS_STOPPING.text);
   }
 
   #end(status: Status, message: string): void {

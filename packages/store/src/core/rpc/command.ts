@@ -2,7 +2,9 @@
  * Describes a command on the wire: its method, its field in BatchCommands, and its handler. The unary and batch
  * services both dispatch through these descriptions.
  */
+
 import type { Logger } from '@tessera/base';
+import { REQUEST_FAILED } from '@tessera/codec/error-texts';
 import type { Method, Writer } from '@tessera/proto';
 import type * as kvrpcpb from '@tessera/proto/kvrpcpb';
 import { RawChecksumResponse, UnsafeDestroyRangeResponse } from '@tessera/proto/kvrpcpb';
@@ -224,7 +226,7 @@ const DESTROY_RANGE_RESPONSE: Command['response'] = {
 const CHECKSUM_RESPONSE: Command['response'] = {
   write(response: kvrpcpb.RawChecksumResponseInit, writer: Writer): void {
     const regionError = response.error
-      ? { message: `request failed: ${response.error}`, raftEntryTooLarge: {} }
+      ? { message: `${REQUEST_FAILED.text}${response.error}`, raftEntryTooLarge: {} }
       : undefined;
     RawChecksumResponse.write(regionError === undefined ? response : { ...response, regionError }, writer);
   },

@@ -8,6 +8,7 @@
 
 import { concatBytes, isLargeRequest } from '@tessera/base';
 import { TS_MAX } from '@tessera/codec';
+import { STORE_IS_STOPPING } from '@tessera/codec/error-texts';
 import { Reservation } from '@tessera/env';
 import {
   type DirectReceiver,
@@ -101,7 +102,7 @@ export class DirectService implements DirectStore {
     for (const [memory, receiver] of this.#waiting) {
       memory.release();
       receiver.waits(undefined);
-      receiver.failed(new GrpcError(Status.UNAVAILABLE, 'the store is stopping', { unprocessed: true }));
+      receiver.failed(new GrpcError(Status.UNAVAILABLE, STORE_IS_STOPPING.text, { unprocessed: true }));
     }
     this.#waiting.clear();
   }

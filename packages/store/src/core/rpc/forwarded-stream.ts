@@ -1,4 +1,5 @@
 /** Forwards a stream frame by frame, with backpressure in both directions. */
+import { STORE_IS_STOPPING } from '@tessera/codec/error-texts';
 import type { ClientStream, GrpcClient, GrpcError, Metadata, ServerCall, StreamReceiver } from '@tessera/grpc';
 import { Status } from '@tessera/grpc';
 import { passThrough } from './pass-through.ts';
@@ -30,7 +31,7 @@ export class ForwardedStream implements StreamReceiver {
 
   #end(error: GrpcError | undefined): void {
     this.#ended();
-    if (error === undefined && this.#stopping) this.#call.finish(Status.UNAVAILABLE, 'the store is stopping');
+    if (error === undefined && this.#stopping) this.#call.finish(Status.UNAVAILABLE, STORE_IS_STOPPING.text);
     else this.#call.finish(error?.status, error?.message);
   }
 

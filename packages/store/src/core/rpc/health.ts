@@ -2,6 +2,7 @@
  * Reports the health of a store in two forms: grpc.health.v1 (whether it is serving), and health feedback (how slow it
  * is), which is attached to BatchCommands responses.
  */
+import { STORE_IS_STOPPING } from '@tessera/codec/error-texts';
 import type { Clock } from '@tessera/env';
 import { GrpcError, type GrpcServerApi, type ServerCall, Status } from '@tessera/grpc';
 import * as health from '@tessera/proto/grpc.health.v1';
@@ -54,7 +55,7 @@ export class Health {
   /** Sends NOT_SERVING to all watchers and closes their streams. */
   stop(): void {
     this.serving = false;
-    for (const call of this.#watchers) call.finish(Status.UNAVAILABLE, 'the store is stopping');
+    for (const call of this.#watchers) call.finish(Status.UNAVAILABLE, STORE_IS_STOPPING.text);
     this.#watchers.clear();
   }
 

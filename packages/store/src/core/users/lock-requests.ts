@@ -8,9 +8,11 @@
  * KvResolveLock is verified for every user, even for its own keys. Clients cache outcomes by start timestamp, so a
  * writer who reuses another transaction's timestamp could otherwise make a privileged client apply the wrong outcome.
  */
+
 import { grantsFor, mayWrite, type Verdict, type Who } from '@tessera/access';
 import { equalBytes, latin1, startsWith } from '@tessera/base';
 import { TS_MAX } from '@tessera/codec';
+import { PERMISSION_DENIED } from '@tessera/codec/error-texts';
 import type { Tasks } from '@tessera/env';
 import type * as kvrpcpb from '@tessera/proto/kvrpcpb';
 import { Tikv } from '@tessera/proto/tikvpb';
@@ -281,7 +283,7 @@ export class LockRequest {
 
   #denied(method: string, startTs: bigint, reason: string): string {
     const { name } = this.#options.who;
-    return `permission denied: ${method} cannot change transaction ${startTs}: ${reason}, and user ${name} may not write its keys`;
+    return `${PERMISSION_DENIED.text}${method} cannot change transaction ${startTs}: ${reason}, and user ${name} may not write its keys`;
   }
 }
 
@@ -291,7 +293,7 @@ function notAfter(ts: bigint, limit: bigint): bigint {
 }
 
 function contradiction(startTs: bigint, outcome: Outcome): string {
-  return `permission denied: KvResolveLock contradicts the primary key of transaction ${startTs}: ${describe(outcome)}`;
+  return `${PERMISSION_DENIED.text}KvResolveLock contradicts the primary key of transaction ${startTs}: ${describe(outcome)}`;
 }
 
 function describe(outcome: Outcome): string {
@@ -300,5 +302,5 @@ function describe(outcome: Outcome): string {
 }
 
 export function futureTimestamp(ts: bigint, now: bigint): string {
-  return `permission denied: timestamp ${ts} is in the future (PD is at ${now}); use a timestamp that PD has issued`;
+  return `${PERMISSION_DENIED.text}timestamp ${ts} is in the future (PD is at ${now}); use a timestamp that PD has issued`;
 }

@@ -4,6 +4,7 @@
  *
  * This is a cold path that runs only when a reader encounters a lock, so regions are looked up in PD and not cached.
  */
+
 import {
   compareBytes,
   concatBytes,
@@ -15,6 +16,7 @@ import {
   TesseraError,
 } from '@tessera/base';
 import { encodeBytes } from '@tessera/codec';
+import { STORE_IS_STOPPING } from '@tessera/codec/error-texts';
 import { type Env, sleep } from '@tessera/env';
 import { type Credentials, GrpcClient, GrpcError, storeIdentity } from '@tessera/grpc';
 import type { PdClient, PdRegion } from '@tessera/pd-client';
@@ -129,7 +131,7 @@ export class StoreCalls {
     const { store } = await pd.getStore(storeId, { timeoutMs: TIMEOUT_MS });
     const address = parseAddress(store.address);
     if (address === undefined) throw unverifiable(`store ${storeId} has the invalid address "${store.address}"`);
-    if (this.#isClosed) throw unverifiable('the store is stopping');
+    if (this.#isClosed) throw unverifiable(STORE_IS_STOPPING.text);
     const { network, clock, tasks } = env;
     const addressee = storeIdentity(storeId);
     const client =

@@ -8,6 +8,7 @@
  * `EventFeed` derives the client's capabilities from its version, and `EventFeedV2` from the `features` header
  * (`service.rs` of TiKV's cdc component).
  */
+import { STORE_IS_STOPPING } from '@tessera/codec/error-texts';
 import { GrpcError, type ServerCall, Status, type StreamReceiver } from '@tessera/grpc';
 import { Writer } from '@tessera/proto';
 import * as cdcpb from '@tessera/proto/cdcpb';
@@ -110,7 +111,7 @@ export class FeedStream implements StreamReceiver, FeedOutput, StreamHolder {
 
   /** Called when the store is stopping. */
   stop(): void {
-    this.close(Status.UNAVAILABLE, 'the store is stopping');
+    this.close(Status.UNAVAILABLE, STORE_IS_STOPPING.text);
   }
 
   evict(): void {

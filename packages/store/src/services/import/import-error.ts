@@ -2,7 +2,9 @@
  * Errors of the import service. Clients match on some messages, which therefore follow TiKV's
  * `components/sst_importer/src/errors.rs`.
  */
+
 import { describeError, TesseraError } from '@tessera/base';
+import { NO_DISK_SPACE } from '@tessera/codec/error-texts';
 import { isNoSpace } from '@tessera/env';
 import type { ErrorInit } from '@tessera/proto/import_sstpb';
 
@@ -31,7 +33,7 @@ export function isDiskFull(error: unknown): boolean {
 
 /** The message of a gRPC status. TiKV puts the name of the error there, and its text into response fields. */
 export function statusMessage(error: unknown): string {
-  return isDiskFull(error) ? `DiskSpaceNotEnough: ${new DiskSpaceNotEnough().message}` : describeError(error);
+  return isDiskFull(error) ? `${NO_DISK_SPACE.text}: ${new DiskSpaceNotEnough().message}` : describeError(error);
 }
 
 /** The `error` field of a response. */

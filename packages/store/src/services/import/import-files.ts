@@ -8,7 +8,9 @@
  *
  * A file is read again before it is used, because it may have been corrupted on disk since it was validated.
  */
+
 import { assert, type Logger, reportUnexpected, TesseraError, toHex } from '@tessera/base';
+import { UPLOAD_EXISTS } from '@tessera/codec/error-texts';
 import { type ColumnFamily, columnFamilyByName, type ExternalSst } from '@tessera/engine';
 import { type Disk, makeOwnDirectory } from '@tessera/env';
 import { SSTMeta } from '@tessera/proto/import_sstpb';
@@ -104,12 +106,12 @@ export class ImportFiles implements ImportedTables {
     const name = tableFileName(meta);
     const path = `${this.#directory}/${TEMPORARY}/${name}`;
     const kept = `${this.#directory}/${name}`;
-    if (this.#writing.has(name)) throw new ImportError(`File "${path}" exists, cannot create SST upload cache`);
+    if (this.#writing.has(name)) throw new ImportError(`File "${path}" ${UPLOAD_EXISTS.text}`);
     this.#writing.add(name);
     try {
       const isInUse = this.#pinned.has(name) || this.#ingested.has(name) || this.#removing.has(name);
       if (isInUse || (!replace && (await this.#disk.stat(kept)) !== undefined)) {
-        throw new ImportError(`File "${kept}" exists, cannot create SST upload cache`);
+        throw new ImportError(`File "${kept}" ${UPLOAD_EXISTS.text}`);
       }
     } catch (error) {
       this.#writing.delete(name);
@@ -122,7 +124,7 @@ export class ImportFiles implements ImportedTables {
         assert(isOpen && this.#writing.has(name), 'an uploaded file is kept once, and not after it was discarded');
         // The file that is being replaced may have come into use meanwhile.
         if (this.#pinned.has(name) || this.#ingested.has(name)) {
-          throw new ImportError(`File "${kept}" exists, cannot create SST upload cache`);
+          throw new ImportError(`File "${kept}" ${UPLOAD_EXISTS.text}`);
         }
         await this.#disk.rename(path, kept);
         this.#validated.set(name, validated);

@@ -3,6 +3,7 @@
  * pair becomes a record in the write CF, with a long value in the default CF. A raw pair is encoded for the store's API
  * version. This corresponds to TiKV's `components/sst_importer/src/sst_writer.rs`.
  */
+
 import { compareBytes, EMPTY_BYTES, ignoreFault } from '@tessera/base';
 import {
   dataKey,
@@ -15,6 +16,7 @@ import {
   versionedKey,
   WRITE_DEFAULTS,
 } from '@tessera/codec';
+import { WRONG_KEY_MODE } from '@tessera/codec/error-texts';
 import { ExternalTableWriter } from '@tessera/engine';
 import type { Disk, WorkClass } from '@tessera/env';
 import { type Pair, Pair_OP, type RawWriteBatch, SSTMeta, type WriteBatch } from '@tessera/proto/import_sstpb';
@@ -227,5 +229,5 @@ export class RawTables implements PairTables<RawWriteBatch> {
 
 function checkMode(key: Uint8Array, allowed: readonly string[], writer: string): void {
   if (allowed.includes(keyModeOf(key))) return;
-  throw new ImportError(`Key mode mismatched with the request mode, writer: ${writer}, storage: V2`);
+  throw new ImportError(`${WRONG_KEY_MODE.text}, writer: ${writer}, storage: V2`);
 }

@@ -2,8 +2,10 @@
  * Rewrites downloaded SST files for a region. It runs on a helper thread, because it decodes and compresses every
  * entry.
  */
+
 import { compareBytes, concatBytes, EMPTY_BYTES } from '@tessera/base';
 import { dataKey, decodeWriteRecord, TIMESTAMP_BYTES, versionedKey } from '@tessera/codec';
+import { STORE_IS_STOPPING } from '@tessera/codec/error-texts';
 import {
   BATCH_DELETE,
   BatchCursor,
@@ -167,7 +169,7 @@ class Merge {
   }
 
   #checkWanted(): void {
-    if (this.#context.cancelled) throw new ImportError('the store is stopping');
+    if (this.#context.cancelled) throw new ImportError(STORE_IS_STOPPING.text);
   }
 
   #note(moved: Uint8Array): void {

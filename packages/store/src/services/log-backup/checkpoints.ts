@@ -32,7 +32,7 @@ import {
   supersededAt,
   uncertainAfter,
 } from '@tessera/history';
-import { gcSafePoints, holdAllKeyspaces, listKeyspaces, type PdClient } from '@tessera/pd-client';
+import { gcSafePoints, listKeyspaces, logTaskHold, type PdClient } from '@tessera/pd-client';
 import { readGroupsAndLabels } from '@tessera/pd-client/application-keys';
 import { SCHEDULE_TASK, uncertainTimesRecord } from '@tessera/pd-client/log-task-keys';
 import { LogBackup as Rpc } from '@tessera/proto/logbackup';
@@ -346,7 +346,6 @@ export class Checkpoints {
 
   async #setSafePoint(task: string, ttlSeconds: bigint, ts: bigint): Promise<void> {
     const { pd, hasKeyspaces } = this.#options;
-    await pd.updateServiceGcSafePoint(utf8(`backup-stream-${task}`), ttlSeconds, ts - 1n);
-    if (hasKeyspaces) await holdAllKeyspaces(pd, `backup-stream-${task}`, ttlSeconds, ts);
+    await logTaskHold(pd, task).setEverywhere(ts, ttlSeconds, hasKeyspaces);
   }
 }

@@ -3,6 +3,7 @@
  * timer runs while there is no subscriber.
  */
 
+import { STORE_IS_STOPPING } from '@tessera/codec/error-texts';
 import type { Clock, Timer } from '@tessera/env';
 import { type GrpcServerApi, type ServerCall, Status, type StreamReceiver } from '@tessera/grpc';
 import { ResourceMeteringPubSub, ResourceUsageRecord } from '@tessera/proto/resource_usage_agent';
@@ -37,7 +38,7 @@ export class ResourceMetering {
     const stream = {
       stop: (): void => {
         stream.cancelled();
-        call.finish(Status.UNAVAILABLE, 'the store is stopping');
+        call.finish(Status.UNAVAILABLE, STORE_IS_STOPPING.text);
       },
       cancelled: (): void => {
         streams.delete(stream);
