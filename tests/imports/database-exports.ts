@@ -236,6 +236,8 @@ async function main(): Promise<void> {
       }
       console.log(`${name}:`, counts);
     }
+    if (Object.keys(recorded).length === 0)
+      throw new Error('nothing has run: set the variable of at least one database');
   } finally {
     rmSync(directory, { recursive: true, force: true });
   }

@@ -24,7 +24,8 @@ function missingPrerequisite(): string | undefined {
 
 const missing = missingPrerequisite();
 if (missing !== undefined) {
-  console.log(`skipped: ${missing}`);
+  console.error(`nothing has run: ${missing}`);
+  process.exitCode = 1;
 } else {
   const goProgram = join(CACHE, 'go-maintenance');
   const cwd = join(import.meta.dirname, '../interop/go');

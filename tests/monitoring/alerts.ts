@@ -62,6 +62,7 @@ const forgotten = [...textOf(official).matchAll(/- alert: (\S+)/g)]
 report('every official alert has a condition or is explained in the README', forgotten.join(', ') || undefined);
 
 const chosen = process.argv.slice(2);
+for (const name of chosen) if (!(name in CONDITIONS)) throw new Error(`unknown condition ${name}`);
 for (const [name, condition] of Object.entries(CONDITIONS)) {
   if (chosen.length > 0 && !chosen.includes(name)) continue;
   const scrapes = await ScrapedCluster.run(condition, condition.cause);

@@ -28,8 +28,8 @@ const PARTS: Readonly<Record<string, (directory: string) => Promise<boolean>>> =
 };
 
 if (process.env['PD_BIN'] === undefined) {
-  console.log("skipped: set PD_BIN to the path of TiKV's pd-server");
-  process.exit(0);
+  console.error("set PD_BIN to the path of TiKV's pd-server");
+  process.exit(1);
 }
 const directory = mkdtempSync(join(tmpdir(), 'tessera-real-pd-'));
 console.log(`the logs are in ${directory} until all parts have passed`);

@@ -32,8 +32,10 @@ const inputs = {
 };
 
 const unavailable = machinesUnavailable();
-if (unavailable !== false) console.log(`skipped: ${unavailable}`);
-else if (values.inside !== true) {
+if (unavailable !== false) {
+  console.error(`nothing has run: ${unavailable}`);
+  process.exitCode = 1;
+} else if (values.inside !== true) {
   const { status } = spawnSync('unshare', ['--net', ...process.argv, '--inside'], { stdio: 'inherit' });
   process.exitCode = status ?? 1;
 } else {

@@ -230,15 +230,18 @@ try {
   rmSync(project, { recursive: true, force: true });
   install(project, tarball, 'abstract-level@3', 'keyv@5', 'valibot@1');
   cpSync(join(ROOT, 'tools/package/programs'), project, { recursive: true });
+  let skips = 0;
   for (const name of names) {
     try {
       const skipped = await CHECKS[name]?.();
+      if (typeof skipped === 'string') skips++;
       console.log(typeof skipped === 'string' ? `skipped ${name}: ${skipped}` : `ok      ${name}`);
     } catch (error) {
       console.log(`FAILED  ${name}: ${(error as Error).message}`);
       process.exitCode = 1;
     }
   }
+  if (skips === names.length) throw new Error('nothing has run: every check was skipped');
 } finally {
   if (options.directory === undefined) rmSync(top, { recursive: true, force: true });
 }

@@ -168,8 +168,8 @@ function missing(): string | undefined {
 
 const absent = missing();
 if (absent !== undefined) {
-  console.log(`skipped: npm's registry does not give ${absent}, so the package was not installed anywhere`);
-  process.exit(0);
+  console.error(`npm's registry does not give ${absent}, so the package was not installed anywhere`);
+  process.exit(1);
 }
 
 const top = mkdtempSync(join(tmpdir(), 'tessera-package-'));
