@@ -30,6 +30,7 @@ test('safe point: disposing releases it, unless a successor may have one with th
     for (const superseded of [new AbortController().signal, AbortSignal.abort()]) {
       const ts = await client.pd.getTimestamp();
       await (await SafePoint.hold(client, ts, { superseded }))[Symbol.asyncDispose]();
+      await sleep(clockOf(client), 1000);
       const { safePoint } = await client.gc({ keepMs: 0 });
       assert.equal(safePoint < ts, superseded.aborted);
     }

@@ -3,6 +3,7 @@
  * counted per address and user name, so that an application with an outdated token does not lock out other users on the
  * same host. Tokens that the server has already verified are not affected.
  */
+import { BoundedMap } from '@tessera/base';
 import { backoffMs } from '@tessera/env';
 
 const FREE = 5;
@@ -17,8 +18,7 @@ interface Source {
 }
 
 export class Attempts {
-  /** Ordered by the time of the last failure, oldest first. */
-  readonly #sources = new Map<string, Source>();
+  readonly #sources = new BoundedMap<string, Source>(SOURCES_MAX);
 
   /** Returns how long the next attempt from `source` must wait, or 0 if it may proceed. */
   waitMs(source: string, nowMs: number): number {
@@ -30,10 +30,6 @@ export class Attempts {
   failed(source: string, nowMs: number): void {
     const known = this.#sources.get(source);
     const isOld = known === undefined || nowMs - known.lastMs > MEMORY_MS;
-    this.#sources.delete(source);
     this.#sources.set(source, { failures: isOld ? 1 : known.failures + 1, lastMs: nowMs });
-    if (this.#sources.size <= SOURCES_MAX) return;
-    const [oldest] = this.#sources.keys();
-    if (oldest !== undefined) this.#sources.delete(oldest);
   }
 }

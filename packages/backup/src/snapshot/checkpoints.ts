@@ -1,7 +1,7 @@
 /** The completed parts of a backup. They are saved periodically next to its files, so that the backup can resume. */
 
 import { ignoreFault, type KeyRange } from '@tessera/base';
-import type { Clock, Random } from '@tessera/env';
+import { type Clock, PeriodicTask, type Random } from '@tessera/env';
 import type { ExternalStorage } from '@tessera/external-storage';
 import type { BackupMeta, BackupMetaInit, CipherInfoInit, File } from '@tessera/proto/backup';
 import { checkpointName, writeMeta } from '../format/manifest.ts';
@@ -51,23 +51,13 @@ export class Checkpoints {
   }
 
   saveNowAndThen(): { end(): Promise<void> } {
-    let isOver = false;
-    let running: Promise<void> = Promise.resolve();
-    const next = () =>
-      this.#clock.setTimer(SAVE_MS, () => {
-        // If the storage is failing, the stores' writes fail too, and those errors are reported.
-        running = this.save().catch(ignoreFault);
-        void running.then(() => {
-          if (!isOver) timer = next();
-        });
-      });
-    let timer = next();
+    // If the storage is failing, the stores' writes fail too, and those errors are reported.
+    const save = (): Promise<void> => this.save().catch(ignoreFault);
+    const saving = new PeriodicTask(this.#clock, SAVE_MS, save, () => true).start();
     return {
       end: async () => {
-        isOver = true;
-        timer.cancel();
-        await running;
-        await this.save().catch(ignoreFault);
+        await saving.close();
+        await save();
       },
     };
   }

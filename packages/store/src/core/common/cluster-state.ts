@@ -3,7 +3,7 @@
  * own registration and the replication mode. The file `{data-dir}/cluster-state.json` is a cache of PD's data. If it is
  * missing or corrupt, the store waits for PD.
  */
-import { crc32c, describeError, fromUtf8, type Logger, utf8 } from '@tessera/base';
+import { crc32c, describeError, fromUtf8, type Logger, SerialQueue, utf8 } from '@tessera/base';
 import { physicalMsOf } from '@tessera/codec/timestamp';
 import { type Disk, replaceFile, salvageFile } from '@tessera/env';
 import type { StoreKind } from '@tessera/raftstore';
@@ -57,7 +57,7 @@ export class ClusterState {
   #facts = NO_FACTS;
   /** The encoding of the facts that are known to be on disk. */
   #saved = '';
-  #saving: Promise<boolean> = Promise.resolve(true);
+  readonly #saves = new SerialQueue();
   #closed = false;
 
   private constructor(disk: Disk, dataDir: string, log: Logger, encrypted: Disk) {
@@ -89,8 +89,7 @@ export class ClusterState {
   update(changes: Partial<ClusterFacts>): Promise<boolean> {
     this.#facts = { ...this.#facts, ...changes };
     if (this.#closed) return Promise.resolve(false);
-    this.#saving = this.#saving.then(() => this.#save());
-    return this.#saving;
+    return this.#saves.run(() => this.#save());
   }
 
   /** The lead is saved in steps, so a cluster whose timestamps follow its clocks causes no writes. */
@@ -128,7 +127,7 @@ export class ClusterState {
 
   async close(): Promise<void> {
     this.#closed = true;
-    await this.#saving;
+    await this.#saves.idle();
   }
 }
 
