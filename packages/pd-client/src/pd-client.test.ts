@@ -37,7 +37,7 @@ async function stop(pd: TestPd, ...clients: PdClient[]): Promise<void> {
 test('pd client: takes the cluster id from the members and connects to the leader', async () => {
   const env = createMemoryEnv();
   const pd = await TestPd.start(env, { members: 3 });
-  pd.leader = 2;
+  pd.leadingMember = 2;
   const client = await PdClient.connect(env, { endpoints: ['127.0.0.1:2379'] });
   assert.equal(client.clusterId, 42n);
   assert.equal(client.leaderAddress, '127.0.0.1:2381');
@@ -85,11 +85,11 @@ test('pd client: a change of leader is followed within a call', async () => {
   const env = createMemoryEnv();
   const pd = await TestPd.start(env, { members: 3 });
   const client = await PdClient.connect(env, { endpoints: pd.endpoints });
-  pd.leader = 1;
+  pd.leadingMember = 1;
   assert.ok((await until(env, client.allocId())) > 0);
   assert.equal(client.leaderAddress, '127.0.0.1:2380');
   await pd.members[1]?.stop();
-  pd.leader = 0;
+  pd.leadingMember = 0;
   assert.ok((await until(env, client.allocId())) > 0);
   assert.equal(client.leaderAddress, '127.0.0.1:2379');
   await stop(pd, client);
@@ -99,13 +99,13 @@ test('pd client: finds the leader although failing calls make the client forget 
   const env = createMemoryEnv();
   const pd = await TestPd.start(env, { members: 3 });
   const client = await PdClient.connect(env, { endpoints: pd.endpoints });
-  pd.leader = 2;
+  pd.leadingMember = 2;
   const failing = client.allocId();
   const found = client.findLeader().then(({ address }) => [address, client.leaderAddress]);
   assert.deepEqual(await until(env, found), ['127.0.0.1:2379', undefined]);
   await until(env, failing);
   await pd.members[2]?.stop();
-  pd.leader = 1;
+  pd.leadingMember = 1;
   assert.equal((await until(env, client.findLeader())).address, '127.0.0.1:2380');
   for (const member of pd.members) await member.stop();
   await assert.rejects(until(env, client.findLeader({ timeoutMs: 500 })), { name: 'PdError', kind: 'unavailable' });
@@ -131,7 +131,7 @@ test('pd client: fails over from an unresponsive leader to the next one', async 
   const client = await PdClient.connect(env, { endpoints: pd.endpoints });
   pd.intercept = (path, member) => {
     if (path !== pdpb.PD.AllocID.path || member !== pd.members[0]) return undefined;
-    pd.leader = 1;
+    pd.leadingMember = 1;
     return 'silent';
   };
   assert.ok((await until(env, client.allocId())) > 0);
@@ -258,12 +258,12 @@ test('tso: a change of leader loses no caller', async () => {
   const pd = await TestPd.start(env, { members: 2 });
   const client = await PdClient.connect(env, { endpoints: pd.endpoints });
   const before = await client.getTimestamp();
-  pd.leader = 1;
+  pd.leadingMember = 1;
   pd.physicalMs += 10;
   const after = await until(env, Promise.all([client.getTimestamp(), client.getTimestamp()]));
   assert.ok(after[0] > before && after[1] > after[0]);
   await pd.members[1]?.stop();
-  pd.leader = 0;
+  pd.leadingMember = 0;
   assert.ok((await until(env, client.getTimestamp())) > after[1]);
   await stop(pd, client);
 });
@@ -297,13 +297,12 @@ test('region heartbeats: sent on one stream, instructions arrive, keep-alives do
   assert.equal(connections, 1);
   assert.equal(stream.send({ region: { id: 7 } }), true);
   await settle();
-  const [member] = pd.members;
   assert.deepEqual(
-    member?.received.map(({ region, header }) => [region?.id, header?.clusterId]),
+    pd.received.map(({ region, header }) => [region?.id, header?.clusterId]),
     [[7, 42n]],
   );
-  member?.push({});
-  member?.push({ regionId: 7, transferLeader: {} });
+  pd.push({});
+  pd.push({ regionId: 7, transferLeader: {} });
   await settle();
   assert.deepEqual(responses, [7]);
   await stop(pd, client);
@@ -317,7 +316,7 @@ test('region heartbeats: the stream follows the leader and reports the reconnect
   let connections = 0;
   const stream = client.regionHeartbeats({ connected: () => connections++, response: () => {} });
   await settle();
-  pd.leader = 1;
+  pd.leadingMember = 1;
   await pd.members[0]?.stop();
   await settle();
   assert.equal(stream.connected, false);
@@ -328,6 +327,6 @@ test('region heartbeats: the stream follows the leader and reports the reconnect
   assert.equal(connections, 2);
   stream.send({ region: { id: 9 } });
   await settle();
-  assert.equal(pd.members[1]?.received[0]?.region?.id, 9);
+  assert.equal(pd.received.at(-1)?.region?.id, 9);
   await stop(pd, client);
 });

@@ -27,8 +27,7 @@ test('mutual TLS: from PD to clients, with a list of common names', async (t) =>
   await writeFile(file('cert'), own.cert ?? '');
   await writeFile(file('key'), own.key ?? '');
   const env = createNodeEnv({ log: silentLogger });
-  const pd = new TestPd(env, { material: () => own, requireClientCertificate: true, alpn: ['h2'] });
-  pd.address = '127.0.0.1:0';
+  const pd = new TestPd(env, 0, { material: () => own, requireClientCertificate: true, alpn: ['h2'] });
   await pd.start();
   const config = defaultStoreConfig({
     'server.addr': '127.0.0.1:0',
