@@ -196,3 +196,14 @@ export function copyRange(target: DataView, to: number, source: DataView, from: 
     for (let i = 0; i < length; i++) target.setUint8(to + i, source.getUint8(from + i));
   }
 }
+
+/** Big-endian 32 bits as an unsigned number. The caller has checked the length. */
+export function u32beAt(bytes: Uint8Array, at: number): number {
+  return (
+    (((bytes[at] as number) << 24) |
+      ((bytes[at + 1] as number) << 16) |
+      ((bytes[at + 2] as number) << 8) |
+      (bytes[at + 3] as number)) >>>
+    0
+  );
+}

@@ -1,4 +1,4 @@
-/** Searching sorted lists. */
+/** Searching sorted lists, and comparing lists. */
 
 /**
  * Returns the index of the first of the sorted `keys` that is not less than `key`, or `keys.length` if there is none.
@@ -36,4 +36,9 @@ export function partitionPoint(length: number, isBefore: (index: number) => bool
     else high = middle;
   }
   return low;
+}
+
+/** Whether two lists have identical items in the same order. */
+export function sameItems<T>(a: readonly T[], b: readonly T[]): boolean {
+  return a.length === b.length && a.every((one, i) => one === b[i]);
 }

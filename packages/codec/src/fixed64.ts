@@ -5,6 +5,7 @@
  * Hot paths use two uint32 halves, `high` and `low`. Each bigint shift or `Number` conversion calls into V8's runtime
  * and takes 40 ns or more, so bigints are split and joined through typed arrays that share one buffer.
  */
+import { u32beAt } from '@tessera/base';
 
 const WHOLE = new BigUint64Array(1);
 /** All supported platforms are little-endian, so the low half comes first. */
@@ -34,24 +35,13 @@ export function writeU64Halves(target: Uint8Array, offset: number, high: number,
   target[offset + 7] = low;
 }
 
-/** The 32 bits at `offset` as a uint32; the caller has checked the length. */
-export function readU32(bytes: Uint8Array, offset: number): number {
-  return (
-    (((bytes[offset] as number) << 24) |
-      ((bytes[offset + 1] as number) << 16) |
-      ((bytes[offset + 2] as number) << 8) |
-      (bytes[offset + 3] as number)) >>>
-    0
-  );
-}
-
 export function writeU64(target: Uint8Array, offset: number, value: bigint): void {
   const halves = halvesOf(value);
   writeU64Halves(target, offset, halves[1] as number, halves[0] as number);
 }
 
 export function readU64(bytes: Uint8Array, offset: number): bigint {
-  return u64OfHalves(readU32(bytes, offset), readU32(bytes, offset + 4));
+  return u64OfHalves(u32beAt(bytes, offset), u32beAt(bytes, offset + 4));
 }
 
 /** Writes a non-negative safe integer, such as an id or a number of seconds. */
@@ -61,7 +51,7 @@ export function writeU64Number(target: Uint8Array, offset: number, value: number
 
 /** Reads the value as a number. Values of 2^53 and above lose their low bits, which is acceptable only for times. */
 export function readU64Approximate(bytes: Uint8Array, offset: number): number {
-  return readU32(bytes, offset) * 4_294_967_296 + readU32(bytes, offset + 4);
+  return u32beAt(bytes, offset) * 4_294_967_296 + u32beAt(bytes, offset + 4);
 }
 
 export function writeU64DescHalves(target: Uint8Array, offset: number, high: number, low: number): void {
@@ -74,5 +64,5 @@ export function writeU64Desc(target: Uint8Array, offset: number, value: bigint):
 }
 
 export function readU64Desc(bytes: Uint8Array, offset: number): bigint {
-  return u64OfHalves(~readU32(bytes, offset), ~readU32(bytes, offset + 4));
+  return u64OfHalves(~u32beAt(bytes, offset), ~u32beAt(bytes, offset + 4));
 }

@@ -2,8 +2,9 @@
  * A reader and a writer for the small tagged records of the lock and write CFs: fixed-width integers, varints and
  * length-prefixed bytes. The reader checks every length, because records come from files and from peers.
  */
+import { u32beAt } from '@tessera/base';
 import { CodecError } from './codec-error.ts';
-import { halvesOf, readU32, readU64, u64OfHalves, writeU64, writeU64Halves, writeU64Number } from './fixed64.ts';
+import { halvesOf, readU64, u64OfHalves, writeU64, writeU64Halves, writeU64Number } from './fixed64.ts';
 
 /** Reads forward; every method throws {@link CodecError} when the bytes end too early. Bytes it returns are views. */
 export class RecordReader {
@@ -74,8 +75,8 @@ export class RecordReader {
   /** Reads a fixed-width integer. Values of 2^53 and above saturate at the largest safe integer. */
   u64Saturated(): number {
     const at = this.#take(8);
-    const high = readU32(this.bytes, at);
-    return high >= 2 ** 21 ? Number.MAX_SAFE_INTEGER : high * 4_294_967_296 + readU32(this.bytes, at + 4);
+    const high = u32beAt(this.bytes, at);
+    return high >= 2 ** 21 ? Number.MAX_SAFE_INTEGER : high * 4_294_967_296 + u32beAt(this.bytes, at + 4);
   }
 
   view(length: number): Uint8Array {

@@ -5,6 +5,7 @@
  * Invariant: a stream is in `streams` until both sides have closed it or one side has reset it.
  * HOT: no allocation per frame.
  */
+import { u32beAt } from '@tessera/base';
 import type { Socket } from '@tessera/env';
 import { type FrameHandler, FrameReader } from './frame-reader.ts';
 import { type BlockHandler, HeaderBlocks } from './header-blocks.ts';
@@ -21,7 +22,6 @@ import {
   FrameType,
   MAX_WINDOW_BYTES,
   protocolError,
-  readU32,
   Setting,
   sizeError,
   windowOverflow,
@@ -259,7 +259,7 @@ export abstract class Connection extends Transport implements FrameHandler, Bloc
       case FrameType.PRIORITY:
         if (streamId === 0) throw protocolError('PRIORITY on stream 0');
         if (end - start !== 5) this.resetStream(streamId, ErrorCode.FRAME_SIZE_ERROR, 'PRIORITY of a wrong size');
-        else if ((readU32(bytes, start) & 0x7fff_ffff) === streamId) {
+        else if ((u32beAt(bytes, start) & 0x7fff_ffff) === streamId) {
           this.resetStream(streamId, ErrorCode.PROTOCOL_ERROR, 'stream depends on itself');
         }
         break;
@@ -269,7 +269,7 @@ export abstract class Connection extends Transport implements FrameHandler, Bloc
       case FrameType.PING:
         if (streamId !== 0) throw protocolError('PING on a stream');
         if (end - start !== 8) throw sizeError('PING');
-        if ((flags & Flag.ACK) !== 0) this.onPingAck(readU32(bytes, start + 4));
+        if ((flags & Flag.ACK) !== 0) this.onPingAck(u32beAt(bytes, start + 4));
         else {
           this.#pingAcks.onPing(bytes.subarray(start, end));
           this.wrote();
@@ -278,7 +278,7 @@ export abstract class Connection extends Transport implements FrameHandler, Bloc
       case FrameType.GOAWAY:
         if (streamId !== 0) throw protocolError('GOAWAY on a stream');
         if (end - start < 8) throw sizeError('GOAWAY');
-        this.onGoAway(readU32(bytes, start) & 0x7fff_ffff, readU32(bytes, start + 4), debugText(bytes, start + 8, end));
+        this.onGoAway(u32beAt(bytes, start) & 0x7fff_ffff, u32beAt(bytes, start + 4), debugText(bytes, start + 8, end));
         break;
     }
   }
@@ -289,7 +289,7 @@ export abstract class Connection extends Transport implements FrameHandler, Bloc
 
   #onWindowUpdate(streamId: number, bytes: Uint8Array, start: number, end: number): void {
     if (end - start !== 4) throw sizeError('WINDOW_UPDATE');
-    const count = readU32(bytes, start) & 0x7fff_ffff;
+    const count = u32beAt(bytes, start) & 0x7fff_ffff;
     if (streamId === 0) {
       if (count === 0) throw protocolError('window update of zero');
       this.sendWindow += count;
@@ -320,7 +320,7 @@ export abstract class Connection extends Transport implements FrameHandler, Bloc
     this.onStreamReset();
     stream.remoteEnded = true;
     this.removeStream(stream);
-    stream.onReset(readU32(bytes, start), undefined);
+    stream.onReset(u32beAt(bytes, start), undefined);
   }
 
   #onSettingsFrame(flags: number, streamId: number, bytes: Uint8Array, start: number, end: number): void {
@@ -333,7 +333,7 @@ export abstract class Connection extends Transport implements FrameHandler, Bloc
     if ((end - start) % 6 !== 0) throw sizeError('SETTINGS');
     this.#settingsSeen = true;
     for (let at = start; at < end; at += 6) {
-      this.#setting(((bytes[at] as number) << 8) | (bytes[at + 1] as number), readU32(bytes, at + 2));
+      this.#setting(((bytes[at] as number) << 8) | (bytes[at + 1] as number), u32beAt(bytes, at + 2));
     }
     this.output.settingsAck();
     this.wrote();

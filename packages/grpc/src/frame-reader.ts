@@ -4,15 +4,8 @@
  * KiB) is therefore buffered.
  * HOT: no allocation except for frames that span chunks.
  */
-import {
-  ConnectionError,
-  DEFAULT_FRAME_BYTES,
-  ErrorCode,
-  Flag,
-  FRAME_HEADER_BYTES,
-  FrameType,
-  readU32,
-} from './http2.ts';
+import { u32beAt } from '@tessera/base';
+import { ConnectionError, DEFAULT_FRAME_BYTES, ErrorCode, Flag, FRAME_HEADER_BYTES, FrameType } from './http2.ts';
 
 /** May throw ConnectionError, which leaves the reader unusable. */
 export interface FrameHandler {
@@ -65,7 +58,7 @@ export class FrameReader {
     if (length > DEFAULT_FRAME_BYTES) throw new ConnectionError(ErrorCode.FRAME_SIZE_ERROR, 'frame too large');
     const type = header[headerAt + 3] as number;
     const flags = header[headerAt + 4] as number;
-    const streamId = readU32(header, headerAt + 5) & 0x7fff_ffff;
+    const streamId = u32beAt(header, headerAt + 5) & 0x7fff_ffff;
     if (type === FrameType.DATA) {
       this.#inData = true;
       this.#dataLeft = length;

@@ -1,5 +1,6 @@
 /** Assembles HEADERS and CONTINUATION frames into header blocks (RFC 9113 4.3), and strips padding and priority. */
-import { ConnectionError, ErrorCode, Flag, FrameType, protocolError, readU32, sizeError } from './http2.ts';
+import { u32beAt } from '@tessera/base';
+import { ConnectionError, ErrorCode, Flag, FrameType, protocolError, sizeError } from './http2.ts';
 
 /** Full frames of 16 KiB hit the size limit much earlier. This limit stops floods of empty frames. */
 const MAX_CONTINUATIONS = 64;
@@ -41,7 +42,7 @@ export class HeaderBlocks {
     }
     let selfDependent = false;
     if ((flags & Flag.PRIORITY) !== 0) {
-      selfDependent = start + 5 <= end && (readU32(bytes, start) & 0x7fff_ffff) === streamId;
+      selfDependent = start + 5 <= end && (u32beAt(bytes, start) & 0x7fff_ffff) === streamId;
       start += 5;
     }
     if (start > end) throw protocolError('padding longer than its frame');

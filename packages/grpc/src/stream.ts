@@ -7,11 +7,11 @@
  * HOT: no allocation per message except its view.
  */
 
-import { concatBytes, copyBytes, EMPTY_BYTES, SMALL_REQUEST_BYTES } from '@tessera/base';
+import { concatBytes, copyBytes, EMPTY_BYTES, SMALL_REQUEST_BYTES, u32beAt } from '@tessera/base';
 import type { WheelEntry } from '@tessera/env';
 import type { Connection } from './connection.ts';
 import { compress, decompress } from './gzip.ts';
-import { FRAME_HEADER_BYTES, FrameType, readU32, writeU32 } from './http2.ts';
+import { FRAME_HEADER_BYTES, FrameType, writeU32 } from './http2.ts';
 import type { OpenStream } from './open-stream.ts';
 import { grantThreshold } from './receive-windows.ts';
 import type { RequestAdmission } from './request-admission.ts';
@@ -106,7 +106,7 @@ export abstract class Stream implements OpenStream<Connection>, WheelEntry {
         at = this.#assemble(this.#assembly, bytes, at, end);
       } else if (this.#prefixHave === 0 && end - at >= PREFIX_BYTES) {
         this.#compressed = bytes[at] as number;
-        this.#length = readU32(bytes, at + 1);
+        this.#length = u32beAt(bytes, at + 1);
         at = this.#startMessage(bytes, at + PREFIX_BYTES, end);
       } else {
         if (this.#prefixHave === 0) this.#compressed = bytes[at] as number;

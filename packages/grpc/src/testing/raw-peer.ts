@@ -2,13 +2,13 @@
  * A scripted peer that writes arbitrary frames, well-formed or not, and parses the responses. Everything is
  * synchronous, so a test controls exactly which bytes arrive in one read event.
  */
-import { concatBytes, latin1 } from '@tessera/base';
+import { concatBytes, latin1, u32beAt } from '@tessera/base';
 import type { Socket, SocketEvents } from '@tessera/env';
 import { Writer } from '@tessera/proto';
 import type { Field } from '../field.ts';
 import { HpackDecoder } from '../hpack-decoder.ts';
 import { HpackEncoder } from '../hpack-encoder.ts';
-import { Flag, FRAME_HEADER_BYTES, FrameType, PREFACE, readU32, writeFrameHeader, writeU32 } from '../http2.ts';
+import { Flag, FRAME_HEADER_BYTES, FrameType, PREFACE, writeFrameHeader, writeU32 } from '../http2.ts';
 
 /** The socket that the code under test uses. */
 export class TestSocket implements Socket {
@@ -130,7 +130,7 @@ export class RawPeer {
     const frames: SeenFrame[] = [];
     let at = 0;
     while (at < bytes.length) {
-      const length = readU32(bytes, at) >>> 8;
+      const length = u32beAt(bytes, at) >>> 8;
       const type = bytes[at + 3] as number;
       const payload = bytes.slice(at + FRAME_HEADER_BYTES, at + FRAME_HEADER_BYTES + length);
       const headers: Record<string, string> = {};
@@ -142,7 +142,7 @@ export class RawPeer {
         };
         this.#decoder.decode(payload, 0, payload.length, sink);
       }
-      const streamId = readU32(bytes, at + 5);
+      const streamId = u32beAt(bytes, at + 5);
       frames.push({ type: TYPE_NAMES[type] ?? `${type}`, flags: bytes[at + 4] as number, streamId, payload, headers });
       at += FRAME_HEADER_BYTES + length;
     }
@@ -169,9 +169,9 @@ function describe({ type, flags, streamId, payload, headers }: SeenFrame): strin
     const text = latin1(payload.subarray(5));
     parts.push(text.length > 40 ? `${payload.length} bytes` : JSON.stringify(text));
   } else if (type === 'RST_STREAM' || type === 'WINDOW_UPDATE') {
-    parts.push(String(readU32(payload, 0)));
+    parts.push(String(u32beAt(payload, 0)));
   } else if (type === 'GOAWAY') {
-    parts.push(String(readU32(payload, 0)), String(readU32(payload, 4)), latin1(payload.subarray(8)));
+    parts.push(String(u32beAt(payload, 0)), String(u32beAt(payload, 4)), latin1(payload.subarray(8)));
   } else if (type === 'PING') {
     parts.push(flags === 0 ? 'ask' : 'ack');
   }

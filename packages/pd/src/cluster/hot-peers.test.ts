@@ -1,8 +1,9 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import * as pdpb from '@tessera/proto/pdpb';
+import { ownRegion } from '../testing/own-region.ts';
 import { isHotRegion } from './hot-peers.ts';
-import { ownRegion, type RegionStats, regionFromMeta } from './region-info.ts';
+import { type RegionStats, regionFromMeta } from './region-info.ts';
 
 const META = ownRegion({
   id: 7,

@@ -1,8 +1,9 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { utf8 } from '@tessera/base';
+import { ownRegion } from '../testing/own-region.ts';
 import { Loads } from './loads.ts';
-import { ownRegion, regionFromMeta } from './region-info.ts';
+import { regionFromMeta } from './region-info.ts';
 import { RegionTree } from './region-tree.ts';
 
 /** Returns the store's estimated CPU time per work after reports of these costs. */

@@ -182,12 +182,6 @@ function peerOf({ peers }: metapb.Region, id: number): metapb.Peer | undefined {
   return undefined;
 }
 
-/** Returns an owned copy of a message that references a receive buffer. */
-export function ownRegion(meta: metapb.RegionInit): RegionMeta {
-  const own = metapb.Region.decode(metapb.Region.encode(meta));
-  return new RegionMeta(own, latin1(own.startKey), latin1(own.endKey));
-}
-
 /** Returns why the region metadata is invalid, or undefined if it is valid. */
 export function invalidRegion(meta: metapb.Region | undefined): string | undefined {
   if (meta === undefined) return 'region is missing';

@@ -2,7 +2,8 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { fromLatin1 } from '@tessera/base';
 import fc from 'fast-check';
-import { ownRegion, type RegionInfo, regionFromMeta } from './region-info.ts';
+import { ownRegion } from '../testing/own-region.ts';
+import { type RegionInfo, regionFromMeta } from './region-info.ts';
 import { RegionTree } from './region-tree.ts';
 
 interface Shape {

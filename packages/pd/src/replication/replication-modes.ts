@@ -12,7 +12,7 @@
  * Each state has an increasing ID. The state is persisted before any store receives it, so two PD leaders never use one
  * ID for different states. The behavior follows TiKV PD's `pkg/replication`.
  */
-import { describeError, fromUtf8, isoTime, type Logger } from '@tessera/base';
+import { describeError, fromUtf8, isoTime, type Logger, sameItems } from '@tessera/base';
 import type { Clock } from '@tessera/env';
 import * as pb from '@tessera/proto/replication_modepb';
 import type { RegionTree } from '../cluster/region-tree.ts';
@@ -205,7 +205,7 @@ export class ReplicationModes {
     const { clock } = this.#ports;
     if (clock.monotonicMs() - this.#startedMs < GRACE_MS) return undefined;
     const { primary, canSync, hasMajority } = this.#survey();
-    const isSame = sameIds(saved.available_stores ?? [], primary);
+    const isSame = sameItems(saved.available_stores ?? [], primary);
     switch (saved.state) {
       case 'sync':
         // Without a majority, switching to async would not restore availability.
@@ -279,8 +279,4 @@ function minVotersUp(rule: Rule, stores: readonly StoreView[], isUp: (store: Sto
   const fitting = stores.filter((store) => mismatch(store, rule.labelConstraints) === undefined);
   const up = fitting.filter(isUp).length;
   return Math.min(up, Math.max(0, rule.count - (fitting.length - up)));
-}
-
-function sameIds(a: readonly number[], b: readonly number[]): boolean {
-  return a.length === b.length && a.every((id, i) => id === b[i]);
 }

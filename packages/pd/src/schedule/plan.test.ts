@@ -2,7 +2,8 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import * as metapb from '@tessera/proto/metapb';
 import fc from 'fast-check';
-import { ownRegion, type RegionInfo, regionFromMeta } from '../cluster/region-info.ts';
+import { type RegionInfo, regionFromMeta } from '../cluster/region-info.ts';
+import { ownRegion } from '../testing/own-region.ts';
 import { planMembers, type Wanted } from './plan.ts';
 import { confVerGain, flawOf, isDone, type OperatorStep, orderOf } from './steps.ts';
 

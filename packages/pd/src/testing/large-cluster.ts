@@ -2,10 +2,11 @@
  * Runs scheduling on virtual time over many stores and regions (`model-regions.ts`). Only changed regions send
  * heartbeats, so the cost of a run is that of PD's own work.
  */
+
 import { must, Prng } from '@tessera/base';
 import * as pdpb from '@tessera/proto/pdpb';
 import { Heat } from '../cluster/heat.ts';
-import { ownRegion, regionFromHeartbeat, sameRegion } from '../cluster/region-info.ts';
+import { regionFromHeartbeat, sameRegion } from '../cluster/region-info.ts';
 import { RegionTree } from '../cluster/region-tree.ts';
 import { GROUP_LABEL, type StoreView } from '../cluster/store-view.ts';
 import { defaultPdConfig } from '../config/config.ts';
@@ -18,6 +19,7 @@ import type { SchedulePorts } from '../schedule/model.ts';
 import { DEFAULT_SCHEDULERS } from '../schedule/schedulers/schedulers.ts';
 import { type LightRegion, ModelRegions, placement } from './model-regions.ts';
 import { noRules } from './no-rules.ts';
+import { ownRegion } from './own-region.ts';
 import { storeView } from './store-view.ts';
 
 const STEP_MS = 2;

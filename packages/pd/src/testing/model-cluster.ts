@@ -2,6 +2,7 @@
  * A cluster of model stores for scheduling tests. Regions follow Raft's quorum rules, new peers take time to catch up,
  * heartbeats and commands get lost, and stores crash. It runs on virtual time from one seed, without a network.
  */
+
 import assert from 'node:assert/strict';
 import { fromLatin1, latin1, Prng } from '@tessera/base';
 import * as metapb from '@tessera/proto/metapb';
@@ -9,7 +10,7 @@ import type { SlowTrend } from '@tessera/proto/pdpb';
 import * as pdpb from '@tessera/proto/pdpb';
 import { Heat } from '../cluster/heat.ts';
 import { HotBuckets } from '../cluster/hot-buckets.ts';
-import { ownRegion, regionFromHeartbeat } from '../cluster/region-info.ts';
+import { regionFromHeartbeat } from '../cluster/region-info.ts';
 import { RegionTree } from '../cluster/region-tree.ts';
 import type { StoreStateName, StoreView } from '../cluster/store-view.ts';
 import { defaultPdConfig } from '../config/config.ts';
@@ -18,6 +19,7 @@ import type { RuleSet } from '../placement/rule-set.ts';
 import { Coordinator } from '../schedule/coordinator.ts';
 import type { SchedulePorts } from '../schedule/model.ts';
 import { noRules } from './no-rules.ts';
+import { ownRegion } from './own-region.ts';
 import { storeView } from './store-view.ts';
 
 const { Voter, Learner, IncomingVoter, DemotingVoter } = metapb.PeerRole;

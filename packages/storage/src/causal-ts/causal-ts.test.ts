@@ -3,7 +3,8 @@ import { test } from 'node:test';
 import { silentLogger } from '@tessera/base';
 import { readU64Desc } from '@tessera/codec';
 import { ManualClock } from '@tessera/env/memory';
-import { CausalTs, defaultCausalTsConfig } from './causal-ts.ts';
+import { CausalTs } from './causal-ts.ts';
+import { defaultCausalTsConfig } from './testing/config.ts';
 
 interface Rig {
   readonly clock: ManualClock;

@@ -25,10 +25,6 @@ export interface CausalTsConfig {
   aheadMs: number;
 }
 
-export function defaultCausalTsConfig(): CausalTsConfig {
-  return { renewIntervalMs: 100, batchMin: 100, batchMax: 8192, aheadMs: 3000 };
-}
-
 export interface CausalTsOptions {
   readonly clock: Clock;
   readonly log: Logger;

@@ -23,10 +23,6 @@ export interface WaitingRequest {
   resume(): void;
 }
 
-export function sameItems(a: readonly bigint[], b: readonly bigint[]): boolean {
-  return a.length === b.length && a.every((one, i) => one === b[i]);
-}
-
 export class Waiter implements WheelEntry {
   readonly request: WaitingRequest;
   readonly queue: LockQueue;

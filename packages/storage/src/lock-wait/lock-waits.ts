@@ -8,7 +8,7 @@
  *
  * A wait ends with a lock release, a timeout, a deadlock or a region change. Each waiter is completed exactly once.
  */
-import { assert, copyBytes, Hook, latin1, TransientMap } from '@tessera/base';
+import { assert, copyBytes, Hook, latin1, sameItems, TransientMap } from '@tessera/base';
 import { fingerprint64, txnDataKey, userKeyOfDataKey } from '@tessera/codec';
 import { type Clock, DeadlineWheel, type WorkClass } from '@tessera/env';
 import * as deadlock from '@tessera/proto/deadlock';
@@ -19,7 +19,7 @@ import type { LockedKey } from '../mvcc/lock-scan.ts';
 import { fail, keyErrorOf } from '../mvcc/mvcc-error.ts';
 import type { GivenUpLock, ReleasedLock } from '../txn/mvcc-txn.ts';
 import type { DeadlockDetector } from './deadlock-detector.ts';
-import { LockQueue, sameItems, Waiter, type WaitingRequest } from './lock-queue.ts';
+import { LockQueue, Waiter, type WaitingRequest } from './lock-queue.ts';
 
 export interface LockWaitOptions {
   readonly clock: Clock;

@@ -1,4 +1,5 @@
 /** Runs the same raw commands in all three API modes. The results must be identical and agree with a map. */
+
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { concatBytes, fromUtf8, Prng, silentLogger, utf8 } from '@tessera/base';
@@ -6,7 +7,8 @@ import { Crc64Xor, encodeBytes, timestampOfKey, userKeyOfDataKey } from '@tesser
 import { CF, type KvEngine } from '@tessera/engine';
 import { MemoryEngine } from '@tessera/engine/testing/memory-engine';
 import { countedTasks, ManualClock } from '@tessera/env/memory';
-import { CausalTs, defaultCausalTsConfig } from '../causal-ts/causal-ts.ts';
+import { CausalTs } from '../causal-ts/causal-ts.ts';
+import { defaultCausalTsConfig } from '../causal-ts/testing/config.ts';
 import type { StorageApi } from '../common/api-check.ts';
 import { kvrpcpb } from '../common/messages.ts';
 import type { Reply } from '../common/reply.ts';

@@ -14,6 +14,7 @@ import {
 import {
   CF,
   type ColumnFamily,
+  compareRanges,
   type EngineIterator,
   type EngineSnapshot,
   type IteratorOptions,
@@ -141,12 +142,18 @@ export class CommittedScanner {
           this.#enter(keyBytes, keyStart, keyEnd - TIMESTAMP_BYTES);
           this.#keys++;
         }
-        if (this.#isDecided || compareSuffix(keyBytes, keyEnd, this.#newest) < 0) continue;
+        if (
+          this.#isDecided ||
+          compareRanges(keyBytes, keyEnd - TIMESTAMP_BYTES, keyEnd, this.#newest, 0, TIMESTAMP_BYTES) < 0
+        )
+          continue;
         const [start, valueEnd] = [places[at + 2] as number, places[at + 3] as number];
         const valueBytes = valueSources[at >> 2] as Uint8Array;
         if (valueBytes[start] !== PUT && valueBytes[start] !== DELETE) continue;
         // Timestamps are stored complemented: the smaller suffix is newer.
-        const isNew = this.#versions.after === 0n || compareSuffix(keyBytes, keyEnd, this.#oldest) < 0;
+        const isNew =
+          this.#versions.after === 0n ||
+          compareRanges(keyBytes, keyEnd - TIMESTAMP_BYTES, keyEnd, this.#oldest, 0, TIMESTAMP_BYTES) < 0;
         if (isNew) this.#bytes += this.#give(values, keyBytes, keyStart, keyEnd, valueBytes, start, valueEnd);
         this.#isDecided = true;
       }
@@ -231,14 +238,6 @@ function suffixOf(ts: bigint): Uint8Array {
   return suffix;
 }
 
-function compareSuffix(bytes: Uint8Array, end: number, suffix: Uint8Array): number {
-  for (let i = 0; i < TIMESTAMP_BYTES; i++) {
-    const difference = (bytes[end - TIMESTAMP_BYTES + i] as number) - (suffix[i] as number);
-    if (difference !== 0) return difference;
-  }
-  return 0;
-}
-
 /** HOT: Looks up values in the default column family. Lookups come in key order, so the next value is usually close. */
 class LongValues {
   readonly #snapshot: EngineSnapshot;
@@ -266,7 +265,7 @@ class LongValues {
       const first = this.#at;
       for (; this.#at < end; this.#at++) {
         const place = this.#at * 4;
-        const order = compareRange(keyBytes, places[place] as number, places[place + 1] as number, key, length);
+        const order = compareRanges(keyBytes, places[place] as number, places[place + 1] as number, key, 0, length);
         if (order > 0) throw new mvcc.DefaultNotFoundError(key.slice(0, length));
         if (order < 0) continue;
         this.bytes = valueSources[this.#at] as Uint8Array;
@@ -296,14 +295,4 @@ class LongValues {
   [Symbol.dispose](): void {
     this.#cursor?.[Symbol.dispose]();
   }
-}
-
-/** Compares `bytes[start, end)` with `key[0, length)`. */
-function compareRange(bytes: Uint8Array, start: number, end: number, key: Uint8Array, length: number): number {
-  const limit = Math.min(end - start, length);
-  for (let i = 0; i < limit; i++) {
-    const difference = (bytes[start + i] as number) - (key[i] as number);
-    if (difference !== 0) return difference;
-  }
-  return end - start - length;
 }
