@@ -1,7 +1,7 @@
 /** Installs and starts the emulators of `npm run suite -- cloud`. They listen on loopback and have dummy credentials. */
 
 import { spawnSync } from 'node:child_process';
-import { existsSync, mkdirSync, writeFileSync } from 'node:fs';
+import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { createRequire } from 'node:module';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -41,18 +41,20 @@ function run(program: string, args: readonly string[], input = ''): void {
   if (status !== 0) throw new Error(`${program} ${args.join(' ')}: ${error?.message ?? stderr.slice(-300)}`);
 }
 
-/** Runs `install` unless an earlier run has completed it. */
-function installOnce(name: string, install: (directory: string) => void): void {
+/** Runs `install` unless an earlier run has completed it with the same `contents`. */
+function installOnce(name: string, install: (directory: string) => void, contents = ''): void {
   const directory = join(TOOLS, name);
-  if (existsSync(join(directory, 'installed'))) return;
+  const marker = join(directory, 'installed');
+  if (existsSync(marker) && readFileSync(marker, 'utf8') === contents) return;
   mkdirSync(TOOLS, { recursive: true, mode: 0o700 });
   console.log(`installing ${name} in ${directory}`);
   install(directory);
-  writeFileSync(join(directory, 'installed'), '');
+  writeFileSync(marker, contents);
 }
 
 function npmInstall(name: string, ...packages: string[]): void {
-  installOnce(name, (to) => run('npm', ['install', '--prefix', to, '--ignore-scripts', '--no-audit', ...packages]));
+  const flags = ['--ignore-scripts', '--no-audit'];
+  installOnce(name, (to) => run('npm', ['install', '--prefix', to, ...flags, ...packages]), packages.join(' '));
 }
 
 function pipInstall(name: string, ...packages: string[]): void {
@@ -62,7 +64,9 @@ function pipInstall(name: string, ...packages: string[]): void {
   });
 }
 
-const installSdks = (): void => npmInstall('sdks', '@azure/storage-blob@12', '@google-cloud/storage@9');
+export function installSdks(): void {
+  npmInstall('sdks', '@azure/storage-blob@12', '@azure/identity@4', '@google-cloud/storage@9');
+}
 
 /** Starts a server and waits until it answers HTTP requests on `port`. Returns its URL. */
 async function serve(parts: AsyncDisposableStack, cwd: string, port: number, command: string[]): Promise<string> {

@@ -50,6 +50,16 @@ interface TokenCredential {
   getToken(scopes: unknown, options?: { readonly tenantId?: string }): Promise<AccessToken>;
 }
 
+interface TokenRequest {
+  readonly url: string;
+  readonly tlsSettings?: unknown;
+  agent?: unknown;
+}
+
+interface IdentitySdk {
+  readonly DefaultAzureCredential: new (options: object) => TokenCredential;
+}
+
 const SCOPE = 'https://storage.azure.com/.default';
 /** The SDK asks for a new token two minutes before the old one expires. */
 const RENEWAL_MS = 180_000;
@@ -72,7 +82,7 @@ export class AzureBucket implements Bucket {
     const service = azure.endpoint.replace(/\/+$/, '') || `https://${account}.blob.core.windows.net`;
     const signature = azure.accessSig.replace(/^\??(?=.)/, '?');
     const sharedKey = signature === '' ? azure.sharedKey || nodeVariables['AZURE_STORAGE_KEY'] : undefined;
-    this.#identity = signature === '' && !sharedKey ? identityOf(clock) : undefined;
+    this.#identity = signature === '' && !sharedKey ? identityOf(clock, this.agents) : undefined;
     const credential = sharedKey ? new sdk.StorageSharedKeyCredential(account, sharedKey) : this.#identity;
     const url = `${service}/${encodeURIComponent(azure.bucket)}${signature}`;
     const agent = /^http:/i.test(url) ? this.agents.httpAgent : this.agents.httpsAgent;
@@ -151,10 +161,17 @@ export class AzureBucket implements Bucket {
 }
 
 /** Without an account key, the process authenticates with its Microsoft Entra identity. */
-function identityOf(clock: Clock): TokenCredential {
+function identityOf(clock: Clock, agents: CloudAgents): TokenCredential {
   const purpose = 'Azure Blob Storage with neither account-key nor sas-token';
-  const sdk = requireSdk<{ DefaultAzureCredential: new () => TokenCredential }>('@azure/identity', purpose);
-  const identity = new sdk.DefaultAzureCredential();
+  const sdk = requireSdk<IdentitySdk>('@azure/identity', purpose);
+  // The option `agent` would also apply to the metadata service, which uses plain HTTP.
+  const sendRequest = (request: TokenRequest, next: (request: TokenRequest) => unknown): unknown => {
+    if (/^https:/i.test(request.url) && request.tlsSettings === undefined) request.agent = agents.httpsAgent;
+    return next(request);
+  };
+  const identity = new sdk.DefaultAzureCredential({
+    additionalPolicies: [{ position: 'perRetry', policy: { name: 'tesseraAgent', sendRequest } }],
+  });
   const source: CredentialSource = {
     name: 'azure',
     isConfigured: ['IDENTITY_ENDPOINT', 'MSI_ENDPOINT', 'AZURE_POD_IDENTITY_AUTHORITY_HOST', 'AZURE_CLIENT_ID'].some(

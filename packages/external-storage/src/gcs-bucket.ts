@@ -23,7 +23,15 @@ interface BucketClient {
   getFiles(query: object): Promise<[GcsFile[], { pageToken?: string } | null | undefined]>;
 }
 
+/** A part of the SDK that requests tokens. Some kinds of credentials delegate to further ones. */
+interface TokenClient {
+  readonly transporter?: { readonly defaults?: { agent?: unknown } };
+  readonly stsCredential?: TokenClient;
+  readonly sourceClient?: TokenClient;
+}
+
 interface AuthClient {
+  getClient(): Promise<TokenClient>;
   getAccessToken(): Promise<unknown>;
   request(options: { readonly signal?: AbortSignal; readonly agent?: unknown }): Promise<unknown>;
 }
@@ -54,6 +62,13 @@ export function parseGoogleKey(json: string): object | undefined {
 function timeOf(text: string | undefined): number | undefined {
   // biome-ignore lint/style/noRestrictedGlobals: this parses a given time and does not read the clock
   return text === undefined ? undefined : Date.parse(text);
+}
+
+/** The SDK's option for an agent does not reach the nested clients. Requests to the metadata server use none of them. */
+function useAgent(client: TokenClient | undefined, agent: unknown): void {
+  if (client === undefined) return;
+  if (client.transporter?.defaults !== undefined) client.transporter.defaults.agent ??= agent;
+  for (const nested of [client.stsCredential, client.sourceClient]) useAgent(nested, agent);
 }
 
 export class GcsBucket implements Bucket {
@@ -94,12 +109,15 @@ export class GcsBucket implements Bucket {
       isConfigured: true,
       advice: 'set credentials-file or GOOGLE_APPLICATION_CREDENTIALS, or give this process a service account',
     };
-    this.authorize = async () =>
-      'apiKey' in options || fetchCredentials(source, async () => await auth?.getAccessToken());
-    // The SDK accepts no signal, and a request without a response would keep its socket and the process alive. All
-    // requests pass through the client for authentication, which is shared because it caches the access token.
     const agent = ({ protocol }: URL): unknown =>
       protocol === 'http:' ? this.agents.httpAgent : this.agents.httpsAgent;
+    const fetchToken = async (): Promise<unknown> => {
+      useAgent(await auth?.getClient(), agent);
+      return await auth?.getAccessToken();
+    };
+    this.authorize = async () => 'apiKey' in options || fetchCredentials(source, fetchToken);
+    // The SDK accepts no signal, and a request without a response would keep its socket and the process alive. All
+    // requests pass through the client for authentication, which is shared because it caches the access token.
     this.#bucket = (signal) => {
       if (auth === undefined) return shared.bucket(gcs.bucket);
       const request: AuthClient['request'] = (given) =>
