@@ -141,7 +141,6 @@ async function writeAll(
       );
     }
     endIf(checkHistory());
-    if (others.length === 0) await walk.pause();
     from = stoppedAt ?? next;
   }
 }
@@ -171,7 +170,6 @@ async function firstChanged(
     );
     if (keys[0] !== undefined || next === undefined) return keys[0];
     from = next;
-    await walk.pause();
   }
 }
 

@@ -2,16 +2,14 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { EMPTY_BYTES, Prng, silentLogger } from '@tessera/base';
 import { encodeBytes, formatSafePoints, keyspacePrefix, parseSafePoints } from '@tessera/codec';
-import { countedTasks } from '@tessera/env/memory';
 import { GcThreshold } from '../common/gc-threshold.ts';
-import { TxnRig } from './testing/txn-rig.ts';
+import { settle, TxnRig } from './testing/txn-rig.ts';
 
 const TOO_OLD = /^GC life time is shorter than transaction duration/;
 
 async function collect(rig: TxnRig, safePoint: bigint): Promise<void> {
   const gc = rig.storage.openGc({
     clock: rig.clock,
-    tasks: countedTasks((task) => queueMicrotask(task)),
     log: silentLogger,
     safePoints: async () => ({ safePoint }),
     destroyRange: async () => {},
@@ -19,7 +17,10 @@ async function collect(rig: TxnRig, safePoint: bigint): Promise<void> {
     config: { batchKeys: 512, maxWriteBytesPerSec: 0, compactionFilter: false },
   });
   rig.storage.gcThreshold.raise({ safePoint });
-  await gc.collect({ safePoint });
+  let isDone = false;
+  const round = gc.collect({ safePoint }).finally(() => (isDone = true));
+  for (; !isDone; await settle()) rig.runDeferred();
+  await round;
 }
 
 test('gc threshold: a request has the outcome that it would have without GC, or is rejected below the threshold', async () => {

@@ -16,10 +16,15 @@ interface Fixture extends TxnRig {
 const CONFIG = { batchKeys: 512, maxWriteBytesPerSec: 0, compactionFilter: false, isPaused: false };
 
 async function fixture(region?: TestRegion, config = CONFIG): Promise<Fixture> {
-  const made: Fixture = Object.assign(new TxnRig(region), { safePoint: 0n as bigint | undefined });
+  const tasks = countedTasks((task) => {
+    made.deferred.push(task);
+    queueMicrotask(() => made.runDeferred());
+  });
+  const made: Fixture = Object.assign(new TxnRig(region, { tasks }), {
+    safePoint: 0n as bigint | undefined,
+  });
   made.storage.openGc({
     clock: made.clock,
-    tasks: countedTasks((task) => queueMicrotask(task)),
     log: silentLogger,
     safePoints: async () => ({ safePoint: made.safePoint ?? assert.fail('no PD') }),
     destroyRange: async (lower, upper) => {
@@ -75,8 +80,7 @@ test('gc: many keys and many versions, step by step', async () => {
   const keys = Array.from({ length: 1500 }, (_, i) => `k${i}`);
   for (let i = 1n; i <= 3n; i++) r.write(i * 10n, i * 10n + 1n, Object.fromEntries(keys.map((key) => [key, `${i}`])));
   for (let i = 10n; i < 3000n; i++) r.write(i * 10n, i * 10n + 1n, { hot: `${i}` });
-  const iterations = setInterval(() => r.runDeferred(), 1);
-  await r.storage.gc?.collect({ safePoint: 100_000n }).finally(() => clearInterval(iterations));
+  await r.storage.gc?.collect({ safePoint: 100_000n });
   assert.equal(rows(r, CF.write), 1501);
   assert.equal(r.read('k1499', 100_000n), '3');
 });

@@ -15,7 +15,7 @@ import {
   safePointOf,
   txnDataKey,
 } from '@tessera/codec';
-import { type Clock, nextTick, sleep, type Tasks } from '@tessera/env';
+import { type Clock, nextTick, sleep } from '@tessera/env';
 import { kvrpcpb, type metapb } from '../common/messages.ts';
 import { gcCandidates, gcKey } from '../txn/gc.ts';
 import { RegionScanner } from './region-scanner.ts';
@@ -45,7 +45,6 @@ export interface GcConfig {
 
 export interface GcWorkerOptions {
   readonly clock: Clock;
-  readonly tasks: Tasks;
   readonly log: Logger;
   /** Fetches the GC safe points from PD, and makes them durable. Rejects if either fails. */
   safePoints(): Promise<GcSafePoints>;
@@ -184,7 +183,6 @@ export class GcWorker {
       }
       if (read.found.next === undefined) return undefined;
       from = read.found.next;
-      await this.#yield();
     }
     return 'the store is closing';
   }
@@ -217,11 +215,6 @@ export class GcWorker {
       await sleep(this.#options.clock, (1000 * bytes) / maxWriteBytesPerSec, this.#stop.signal).catch(() => {});
     }
     return { done, failure };
-  }
-
-  /** Yields to other work on the event loop. */
-  #yield(): Promise<void> {
-    return this.#options.tasks.background.yield();
   }
 
   /**

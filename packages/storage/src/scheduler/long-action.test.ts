@@ -4,6 +4,7 @@ import { utf8 } from '@tessera/base';
 import { kvrpcpb } from '../common/messages.ts';
 import { TestRegion } from '../testing/test-region.ts';
 import { settle, TxnRig } from './testing/txn-rig.ts';
+import { TxnScheduler } from './txn-scheduler.ts';
 
 const KEYS = 2000;
 const keys = Array.from({ length: KEYS }, (_, i) => `key-${String(i).padStart(5, '0')}`);
@@ -66,6 +67,25 @@ test('resolve lock of a region: skips thousands of unrelated locks over several 
   }
   assert.ok(runDeferred >= 2, `${runDeferred} runDeferred`);
   assert.equal(r.read('z', 20n), '1');
+});
+
+test('resolve lock of a region: concurrent requests read in time slices, so that one iteration runs only a few', async (t) => {
+  const r = await new TxnRig(new TestRegion(utf8(''), utf8(''))).lead();
+  r.runDeferred();
+  r.prewrite(10n, keys[0] as string, changes('1'));
+  r.runDeferred();
+  const reads = t.mock.method(TxnScheduler.prototype, 'readerOf').mock;
+  const init = { startVersion: 10n, commitVersion: 20n };
+  const all = Array.from({ length: 100 }, () =>
+    r.send(kvrpcpb.ResolveLockRequest, kvrpcpb.ResolveLockResponse, (s, q, a) => s.resolveLock(q, a), init),
+  );
+  for (let iterations = 0; all.some(({ value }) => value === undefined); iterations++) {
+    await settle();
+    assert.ok(reads.callCount() < 30 && iterations < 10_000, `${reads.callCount()} reads in iteration ${iterations}`);
+    reads.resetCalls();
+    for (const task of r.deferred.splice(0)) task();
+  }
+  assert.equal(r.read(keys[KEYS - 1] as string, 20n), '1');
 });
 
 test('large writes: they wait for the slices of long requests, and a small write overtakes them', async () => {

@@ -93,7 +93,6 @@ async function removeHints(
     const error = keys.length > 0 ? errorOf(await walk.write(keys, TS_MAX, remove)) : undefined;
     if (error !== undefined || next === undefined) return error;
     from = next;
-    await walk.pause();
   }
 }
 

@@ -44,7 +44,6 @@ async function resolvePart(
     if (found.locks.length === 0) {
       if (found.next === undefined) return {};
       from = found.next;
-      await walk.pause();
       continue;
     }
     let next: Uint8Array | undefined;
@@ -92,7 +91,6 @@ async function rollBackPart(
     if (keys.length === 0) {
       if (next === undefined) return {};
       from = next;
-      await walk.pause();
       continue;
     }
     const outcome = await walk.write(keys, startVersion, (reader, txn) => {

@@ -4,7 +4,8 @@
 
 import { compareBytes, EMPTY_BYTES, prefixEnd } from '@tessera/base';
 import { txnDataKey, userKeyOfDataKey } from '@tessera/codec';
-import { type DataRange, runRead } from '@tessera/engine';
+import { type BlockMiss, type DataRange, runRead } from '@tessera/engine';
+import type { WorkClass } from '@tessera/env';
 import { EMPTY_CONTEXT } from '../common/empty-context.ts';
 import type { kvrpcpb } from '../common/messages.ts';
 import type { RegionRejection, RegionSnapshot } from '../common/raft-kv.ts';
@@ -39,14 +40,14 @@ export class RegionScanner {
     this.#receivedMs = receivedMs;
   }
 
-  /**
-   * Yields to the event loop between two reads, which would otherwise run in one iteration if their data is in memory.
-   */
-  pause(): Promise<void> {
-    return this.#scheduler.options.tasks.background.yield();
+  /** Transactions wait for the commands that end locks, so those run as long requests and the others in the background. */
+  get #work(): WorkClass {
+    const { pool, options } = this.#scheduler;
+    if (this.#kind !== 'resolve_lock' && this.#kind !== 'pessimistic_rollback') return options.tasks.background;
+    return pool.stepsOf(() => {}, this.#context, 0n, true).work;
   }
 
-  /** Reads without latches. Returns `failure` if the region rejects the read or the read fails. */
+  /** Reads without latches, in a time slice. Returns `failure` if the region rejects the read or the read fails. */
   async read<T>(
     operation: (reader: MvccReader, range: DataRange) => T,
   ): Promise<{ readonly found: T } | { readonly failure: StepOutcome }> {
@@ -67,7 +68,11 @@ export class RegionScanner {
     if (granted.kind !== 'wait') region.retain();
     try {
       const range = within(rangeOfRegion(region.region), this.#prefix);
-      const found = await runRead(region.engine, region.data, () => {
+      // All commands that have waited for one snapshot or one block continue at the same time, so each yields afterwards.
+      const work = this.#work;
+      const load = (miss: BlockMiss): Promise<void> => region.engine.load(miss).then(() => work.yield());
+      await work.yield();
+      const found = await runRead({ load }, region.data, () => {
         using reader = this.#scheduler.readerOf(region);
         const result = operation(reader, range);
         this.#scheduler.count(reader, region);

@@ -122,7 +122,7 @@ export function openStorages(
   };
   const safePoints = (): Promise<GcSafePoints> => thresholds.poll();
   const learned = (safe: GcSafePoints): void => engineGc.advance(safe);
-  txn.openGc({ clock, tasks, log: log.child({ name: 'gc' }), safePoints, learned, destroyRange, config: gc }).start();
+  txn.openGc({ clock, log: log.child({ name: 'gc' }), safePoints, learned, destroyRange, config: gc }).start();
   observers.add(txn.observer);
   // Report the leaders that were elected before the observer was added.
   for (const { region, peerId, isLeader, term } of store.replicas.all()) {
