@@ -73,6 +73,8 @@ export interface JobCall {
   readonly cancellation: Cancellation;
   /** An urgent job is scheduled first and never waits for a non-urgent one. */
   readonly urgent?: boolean;
+  /** The job takes less time than the start of a thread, so it runs on the event loop unless a thread is idle. */
+  readonly isSmall?: boolean;
   /** A client waits for the job. One such job runs beyond the limit of the pool, so that compactions cannot hold it up. */
   readonly isAwaited?: boolean;
   /** The caller has reserved {@link HELPER_THREAD_BYTES}, so the job runs beyond the limit of the pool. */

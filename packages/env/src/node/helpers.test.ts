@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { existsSync, mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { it } from 'node:test';
+import { it, mock } from 'node:test';
 import { setTimeout as pause } from 'node:timers/promises';
 import { AssertionError, type LogFields, type Logger, TesseraError } from '@tessera/base';
 import { DiskError } from '../faults.ts';
@@ -173,3 +173,14 @@ for (const [name, make] of kinds) {
     await helpers.run(job, { until: 'aborted' }, call);
   });
 }
+
+it('helpers: a small job starts no thread, and uses one that is idle', async () => {
+  const helpers = new NodeHelpers(2);
+  const inline = mock.method(job, 'run').mock;
+  await helpers.run(job, {}, callOn(nodeDisk, { isSmall: true }));
+  assert.deepEqual([helpers.running, inline.callCount()], [0, 1]);
+  await helpers.run(job, {}, callOn());
+  await helpers.run(job, {}, callOn(nodeDisk, { isSmall: true }));
+  assert.deepEqual([helpers.running, inline.callCount()], [1, 1]);
+  inline.restore();
+});

@@ -247,7 +247,8 @@ export class NodeHelpers implements Helpers {
 
   run<I, O>(job: Job<I, O>, input: I, call: JobCall): Promise<O> {
     const { remote } = call.disk;
-    if (remote === undefined || realMonotonicMs() < this.#failedStartMs + RESTART_MS)
+    const avoidsStart = call.isSmall === true && this.#helpers.every((helper) => helper.job !== undefined);
+    if (remote === undefined || avoidsStart || realMonotonicMs() < this.#failedStartMs + RESTART_MS)
       return this.#inline.run(job, input, call);
     return new Promise<O>((resolve, reject) => {
       if (this.#waiting.length >= WAITING_MAX) {

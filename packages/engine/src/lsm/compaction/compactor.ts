@@ -386,7 +386,7 @@ export class Compactor {
     const { options } = this.#owner.context;
     const task = compactionTask(this.#owner.current(), cf, runsOf(compaction), outputLevel, options, relocated);
     if (!hasOwnThread) this.#pooledMerges++;
-    const [merged] = await this.#owner.runner.run([task], false, hasOwnThread).finally(() => {
+    const [merged] = await this.#owner.runner.run([task], false, { hasOwnThread }).finally(() => {
       if (!hasOwnThread) this.#pooledMerges--;
     });
     assert(merged !== undefined, 'one task has one outcome');

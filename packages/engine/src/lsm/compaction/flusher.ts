@@ -31,6 +31,8 @@ export interface FlusherOwner {
  * rotated the memtable, a few region splits would reach the limit at which all writes are rejected.
  */
 const WAITING_MAX = 3;
+/** The new regions of a split wait for a flush, and a helper thread takes a second to start. Less than this starts none. */
+const SMALL_FLUSH_BYTES = 1024 * 1024;
 
 export class Flusher {
   readonly #owner: FlusherOwner;
@@ -140,9 +142,11 @@ export class Flusher {
     const newest = memtables[0];
     if (newest === undefined) return;
     const tasks = COLUMN_FAMILIES.map((cf) => flushTask(cf, memtables, this.#owner.snapshots(), context.options));
+    const bytes = memtables.reduce((sum, memtable) => sum + memtable.memoryBytes, 0);
     const merged = await this.#owner.runner.run(
       tasks.filter((task) => task !== undefined),
       true,
+      { isSmall: bytes < Math.min(SMALL_FLUSH_BYTES, context.options.memtableBytes / 8) },
     );
     try {
       await syncDirectory(context.options.disk, context.options.directory);

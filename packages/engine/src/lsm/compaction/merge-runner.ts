@@ -4,7 +4,7 @@
  * from.
  */
 import { TesseraError } from '@tessera/base';
-import { Cancellation, DiskError, RateLimiter } from '@tessera/env';
+import { Cancellation, DiskError, type JobCall, RateLimiter } from '@tessera/env';
 import { EngineError } from '../../kv-engine.ts';
 import { WriteBatch } from '../../write-batch.ts';
 import { BlobFile } from '../blob/blob-file.ts';
@@ -41,6 +41,8 @@ export interface MergeOwner {
   waitForFlush(): Promise<void>;
 }
 
+type Placement = Pick<JobCall, 'hasOwnThread' | 'isSmall'>;
+
 export class MergeRunner {
   readonly #owner: MergeOwner;
   readonly #cancellation = new Cancellation();
@@ -53,7 +55,7 @@ export class MergeRunner {
   }
 
   /** Runs the tasks and syncs their outputs, but not the directory. After a failure, all outputs are removed. */
-  async run(tasks: readonly MergeTask[], urgent: boolean, hasOwnThread = false): Promise<Merged[]> {
+  async run(tasks: readonly MergeTask[], urgent: boolean, placement: Placement = {}): Promise<Merged[]> {
     const { options } = this.#owner;
     const { disk } = options;
     const startMs = options.clock?.monotonicMs() ?? 0;
@@ -61,7 +63,7 @@ export class MergeRunner {
     if (!urgent && this.statistics.runningCompactions > 0) this.statistics.concurrentCompactions++;
     this.statistics[running]++;
     try {
-      const outcomes = await this.#runJob(tasks, urgent, hasOwnThread);
+      const outcomes = await this.#runJob(tasks, urgent, placement);
       this.#count(tasks, outcomes, urgent, (options.clock?.monotonicMs() ?? 0) - startMs);
       return outcomes.map((outcome, i) => ({
         ...outcome,
@@ -81,7 +83,7 @@ export class MergeRunner {
     }
   }
 
-  #runJob(tasks: readonly MergeTask[], urgent: boolean, hasOwnThread: boolean): Promise<readonly MergeOutcome[]> {
+  #runJob(tasks: readonly MergeTask[], urgent: boolean, placement: Placement): Promise<readonly MergeOutcome[]> {
     const { disk, directory, policy } = this.#owner.options;
     const reference = policy && { module: policy.module.module, settings: policy.settings() };
     return runJob(
@@ -92,7 +94,7 @@ export class MergeRunner {
         disk,
         cancellation: this.#cancellation,
         urgent,
-        hasOwnThread,
+        ...placement,
         answer: (question) => this.#answer(question as Question, urgent),
       },
     );

@@ -10,7 +10,7 @@ import type { Region } from '@tessera/proto/metapb';
 import * as pdpb from '@tessera/proto/pdpb';
 import { AdminCmdType, AdminRequest, type AdminRequestInit } from '@tessera/proto/raft_cmdpb';
 import { batchSplit, fittingSplitKeys, type RaftStoreApi, type RegionKv, withoutParting } from '@tessera/raftstore';
-import type { RegionError } from '@tessera/storage';
+import { keyInRegion, keyNotInRegion, type RegionError } from '@tessera/storage';
 
 export interface RegionAdminOptions {
   readonly store: RaftStoreApi;
@@ -24,10 +24,12 @@ export type SplitOutcome = { readonly regions: readonly Region[] } | { readonly 
 
 /** The maximum number of concurrent splits. Each one waits for ids from PD. */
 const SPLITS_MAX = 64;
-/** This much data can be flushed in a fraction of a second. */
-const UNFLUSHED_BYTES_MAX = 8 * 1024 * 1024;
-/** The maximum number of flushes before a split. More would not help if writes are as fast as flushes. */
-const FLUSHES_MAX = 4;
+/**
+ * The unflushed bytes that cause each of the flushes before a split. Above the first limit, a flush needs a helper thread,
+ * which may have to start. A running thread flushes the others in a fraction of a second. More flushes would not help if
+ * writes are as fast as flushes.
+ */
+const UNFLUSHED_LIMITS = [1, 8, 8, 8].map((mib) => mib * 1024 * 1024);
 
 export class RegionAdmin {
   readonly #options: RegionAdminOptions;
@@ -138,7 +140,12 @@ export class RegionAdmin {
       return { error: { message: `[region ${regionId}] ${peer.peerId} ${flaw}` } };
     const { region } = peer;
     const splitKeys = fittingSplitKeys(region, withoutParting(region, fittingSplitKeys(region, keys)));
-    if (splitKeys.length === 0) return { error: { message: `no valid split key in region ${regionId}` } };
+    if (splitKeys.length === 0) {
+      const outside = keys.find((key) => !keyInRegion(key, region));
+      if (outside !== undefined) return { error: keyNotInRegion(outside, region) };
+      // This is TiKV's text. Earlier versions of BR and TiDB Lightning match on it.
+      return { error: { message: 'no valid key found for split.' } };
+    }
     if (this.#splitting.has(regionId) || this.#splitting.size >= SPLITS_MAX) {
       return { error: { message: `region ${regionId} is being split`, serverIsBusy: { reason: 'split' } } };
     }
@@ -169,7 +176,8 @@ export class RegionAdmin {
     const command = batchSplit(keys, ids, true);
     // The new regions accept no writes until the split and all earlier writes are on disk, so flush first. Writes that
     // arrive during a flush remain for the next one.
-    for (let i = 0; i < FLUSHES_MAX && store.engine.signals().memtableBytes > UNFLUSHED_BYTES_MAX; i++) {
+    for (const limitBytes of UNFLUSHED_LIMITS) {
+      if (store.engine.signals().memtableBytes <= limitBytes) break;
       await store.engine.flush();
     }
     const error = await new Promise<RegionError | undefined>((resolve) => {

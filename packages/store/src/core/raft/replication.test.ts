@@ -179,6 +179,13 @@ test('replication: a region is split by a client, by PD at keys and by PD in the
     const last = regions.at(-1) ?? assert.fail();
     const reported = (id: number) => fromUtf8(cluster.pd.heartbeats.get(id)?.region?.startKey ?? key('?'));
     await cluster.until('PD knows', () => reported(last.id) === 'd');
+    const rejection = async (splitKey: string) => {
+      const context = { regionId: last.id, regionEpoch: last.regionEpoch, peer: last.peers[0] };
+      const call = client.unary(Tikv.SplitRegion, { context, splitKeys: [key(splitKey)], isRawKv: true });
+      return (await cluster.withTime(call, 20)).regionError;
+    };
+    assert.equal((await rejection('a'))?.keyNotInRegion?.regionId, last.id);
+    assert.equal((await rejection('d'))?.message, 'no valid key found for split.');
     cluster.pd.instruct(last.id, { splitRegion: { policy: pdpb.CheckPolicy.USEKEY, keys: [key('f')] } });
     await cluster.until('split at f', () => reported(last.id) === 'f');
     const middle = [...cluster.pd.heartbeats].find(([, { region }]) => fromUtf8(region?.startKey ?? key('')) === 'd');
