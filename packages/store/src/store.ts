@@ -490,6 +490,12 @@ function startReporting(storeContext: StoreContext, replication: Replicated, ser
       stalls: stalls.recent,
     }),
     isStopping: () => store.isStopping,
+    splitLimits: () => ({
+      maxBytes: store.config.regionMaxBytes,
+      splitBytes: store.config.regionSplitBytes,
+      maxKeys: store.config.regionMaxKeys,
+      splitKeys: store.config.regionSplitKeys,
+    }),
     confirmOnlyVoters: () =>
       // The next heartbeat tries again if PD is unreachable.
       confirmOnlyVoters({ ...storeContext, config: { ...config, 'pd.retry-max-count': 0 } }, store).catch((error) => {

@@ -28,6 +28,8 @@ export interface StoreView {
   readonly busy: boolean;
   /** Whether the store has reported that it is shutting down. */
   readonly isStopping?: boolean;
+  /** The sizes at which the store splits regions, or undefined if it does not report them. */
+  readonly splitLimits?: Readonly<pdpb.SplitLimits> | undefined;
   /** Ranges from 1 (healthy) to 100. It is 0 if the store has never reported a score. */
   readonly slowScore: number;
   /** The store's latency trend, or undefined if it does not report one. */

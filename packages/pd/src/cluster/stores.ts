@@ -143,6 +143,7 @@ export class Stores {
       receivingSnapshots: (stats?.receivingSnapCount ?? 0) + (stats?.applyingSnapCount ?? 0),
       busy: stats?.isBusy ?? false,
       isStopping: stats?.isStopping ?? false,
+      splitLimits: stats?.splitLimits,
       slowScore: stats?.slowScore ?? 0,
       slowTrend: stats?.slowTrend,
       leaderWeight: weights.leader,

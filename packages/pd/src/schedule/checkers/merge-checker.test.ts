@@ -20,6 +20,12 @@ import { View } from '../view.ts';
 import { checkMerge, whyNotMerged } from './merge-checker.ts';
 
 const HOUR = 3_600_000;
+const limits = (splitMib: number, splitKeys = 960_000) => ({
+  maxBytes: 1.5 * splitMib * 2 ** 20,
+  splitBytes: splitMib * 2 ** 20,
+  maxKeys: 1.5 * splitKeys,
+  splitKeys,
+});
 const { Voter, Learner, IncomingVoter } = metapb.PeerRole;
 
 /** Creates a test region [start, end) on the given stores. The first store has the leader. */
@@ -65,6 +71,7 @@ interface Case {
   readonly seams?: readonly [string, string];
   readonly states?: Readonly<Record<number, StoreView['state']>>;
   readonly config?: Partial<PdConfig>;
+  readonly splitLimits?: pdpb.SplitLimits;
   readonly hot?: readonly number[];
   readonly busy?: readonly number[];
   readonly keyspaces?: readonly number[];
@@ -83,7 +90,9 @@ function verdict(row: Case): string {
   const middle = region(2, start, end, row.middle ?? {});
   tree.put(middle);
   const settings = defaultPdConfig({ 'schedule.merge-schedule-limit': 8, ...row.config });
-  const stores = [1, 2, 3, 4].map((id) => storeView({ id, state: row.states?.[id] ?? 'Up' }));
+  const stores = [1, 2, 3, 4].map((id) =>
+    storeView({ id, state: row.states?.[id] ?? 'Up', splitLimits: row.splitLimits }),
+  );
   const nowMs = 10 * HOUR;
   const splits = new RecentRegions();
   if (row.split !== undefined) splits.add(row.split[0], nowMs - row.split[1], HOUR);
@@ -242,6 +251,19 @@ const CASES: readonly (readonly [string, Case, string])[] = [
     { after: { mib: 577 }, before: undefined },
     'merge target-too-large: region 3 is about to be split',
   ],
+
+  ['the stores have large regions', { after: { mib: 577 }, before: undefined, splitLimits: limits(1024) }, AFTER],
+  [
+    'the stores have small regions',
+    { after: { mib: 20 }, before: undefined, splitLimits: limits(16) },
+    'merge split-size-after-merge: with region 3 it would be split again by size',
+  ],
+  [
+    'the stores have regions of few keys',
+    { before: undefined, splitLimits: limits(96, 1200) },
+    'merge split-keys-after-merge: with region 3 it would be split again by keys',
+  ],
+  ['the sizes are too coarse', { middle: { mib: 1 }, after: { mib: 1 }, splitLimits: limits(0.3) }, AFTER],
 
   ['tables do not matter', { seams: [row(1), row(2)] }, AFTER],
   ['of one table', { seams: [row(1), `${row(1)}x`], config: SAME_TABLE }, AFTER],

@@ -14,13 +14,15 @@ import { Priority } from '../operator.ts';
 import type { View } from '../view.ts';
 import { blocked, type Verdict } from './verdict.ts';
 
-/** Stores split a region above the maximum into parts of the split size (the defaults of `coprocessor.*`). */
-const REGION_MAX_MIB = 144;
-const REGION_SPLIT_MIB = 96;
-const REGION_MAX_KEYS = 1_440_000;
-const REGION_SPLIT_KEYS = 960_000;
-/** As in TiKV PD, a neighbour above this size is about to be split and is not a merge target. */
-const TARGET_MAX_MIB = 4 * REGION_MAX_MIB;
+const MIB = 1024 * 1024;
+/** The defaults of `coprocessor.*`, for stores that do not report their limits. */
+const DEFAULT_LIMITS = { maxBytes: 144 * MIB, splitBytes: 96 * MIB, maxKeys: 1_440_000, splitKeys: 960_000 } as const;
+/** Regions report whole MiB, and at least one. That is too coarse to predict a split into smaller parts than this. */
+const SPLIT_MIB_MIN = 4;
+/** As in TiKV PD, a neighbour above this multiple of the maximum, and above this size, is about to be split. */
+const TARGET_FACTOR = 4;
+const TARGET_MAX_MIB = 500;
+
 /** The reason why a region is not merged: `event` is the metric label and `why` is the explanation for users. */
 interface Refusal {
   readonly event: string;
@@ -182,15 +184,20 @@ function rejectsStores(view: View, region: RegionInfo, target: RegionInfo): stri
 }
 
 /** Rejects a merge whose result would be split again and leave another part small enough to merge. */
-function rejectsSum({ config }: View, { stats }: RegionInfo, target: RegionInfo): Refusal | undefined {
+function rejectsSum(view: View, { stats }: RegionInfo, target: RegionInfo): Refusal | undefined {
+  const { config } = view;
+  // The target's leader will lead the merged region, and decide whether to split it.
+  const limits = view.store(target.leader?.storeId ?? 0)?.splitLimits ?? DEFAULT_LIMITS;
+  const [maxMib, splitMib] = [limits.maxBytes / MIB, limits.splitBytes / MIB];
   const it = `region ${target.meta.id}`;
-  if (target.stats.approximateSizeMib > TARGET_MAX_MIB) return no('target-too-large', `${it} is about to be split`);
+  if (target.stats.approximateSizeMib > Math.max(TARGET_FACTOR * maxMib, TARGET_MAX_MIB))
+    return no('target-too-large', `${it} is about to be split`);
   const mib = stats.approximateSizeMib + target.stats.approximateSizeMib;
-  if (leavesRest(mib, REGION_MAX_MIB, REGION_SPLIT_MIB, config['schedule.max-merge-region-size'])) {
+  if (splitMib >= SPLIT_MIB_MIN && leavesRest(mib, maxMib, splitMib, config['schedule.max-merge-region-size'])) {
     return no('split-size-after-merge', `with ${it} it would be split again by size`);
   }
   const keys = stats.approximateKeys + target.stats.approximateKeys;
-  if (leavesRest(keys, REGION_MAX_KEYS, REGION_SPLIT_KEYS, maxMergeKeys(config))) {
+  if (leavesRest(keys, limits.maxKeys, limits.splitKeys, maxMergeKeys(config))) {
     return no('split-keys-after-merge', `with ${it} it would be split again by keys`);
   }
   return undefined;

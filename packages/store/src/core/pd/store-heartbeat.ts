@@ -46,6 +46,7 @@ export interface StoreHeartbeatOptions {
   /** Returns the expiry of the certificates and the settings that are not enforced, for the console. */
   notices(): Notices;
   isStopping(): boolean;
+  splitLimits(): pdpb.SplitLimitsInit;
   /** Called after a loss of raft log entries. Rejects unless PD agrees on the regions that have no other voter. */
   confirmOnlyVoters(): Promise<void>;
   /** Records in PD a loss of writes that the store has found while running. The only voters serve again after it. */
@@ -247,6 +248,7 @@ export class StoreHeartbeat {
       snapshotStats: sent.map(snapshotStat),
       isBusy: busy || condition === 'stalled',
       isStopping: this.#options.isStopping(),
+      splitLimits: this.#options.splitLimits(),
       // Raft and apply run on the same event loop.
       isApplyBusy: busy,
       startTime: startSeconds,
