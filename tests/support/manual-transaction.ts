@@ -1,7 +1,7 @@
 /** The single steps of a transaction, for tests in which its client is slow or crashes. They reject as the client does. */
 
 import { utf8 } from '@tessera/base';
-import { type Client, RequestRejectedError } from '@tessera/client';
+import { type Bytes, type Client, RequestRejectedError } from '@tessera/client';
 import { PARTS } from '@tessera/client/testing/internals';
 import { Op } from '@tessera/proto/kvrpcpb';
 
@@ -13,9 +13,9 @@ export type Change = string | undefined | typeof LOCK_ONLY;
 /** The steps may have to wait for a store that restarts. */
 const TIMEOUT_MS = 20_000;
 
-function targetOf(client: Client, userKey: string) {
+function targetOf(client: Client, userKey: Bytes) {
   const { txn } = client[PARTS].watching;
-  const key = txn.keys.storeKey(utf8(userKey));
+  const key = txn.keys.storeKey(typeof userKey === 'string' ? utf8(userKey) : userKey);
   const { limits } = txn.operation('transaction', { timeoutMs: TIMEOUT_MS });
   return { router: txn.router, commands: txn.commands, key, place: { key: txn.keys.regionKey(key) }, limits };
 }
@@ -24,8 +24,8 @@ function targetOf(client: Client, userKey: string) {
 export async function prewrite(
   client: Client,
   startVersion: bigint,
-  primary: string,
-  userKey: string,
+  primary: Bytes,
+  userKey: Bytes,
   value: Change,
   lockTtl: number,
 ): Promise<boolean> {
@@ -39,8 +39,8 @@ export async function prewrite(
 export async function lockPessimistically(
   client: Client,
   startVersion: bigint,
-  primary: string,
-  userKey: string,
+  primary: Bytes,
+  userKey: Bytes,
   lockTtl: number,
 ): Promise<void> {
   const { router, commands, key, place, limits } = targetOf(client, userKey);
@@ -49,7 +49,7 @@ export async function lockPessimistically(
   await router.run(commands.pessimisticLock, { ...request, forUpdateTs: startVersion, waitTimeout: -1 }, place, limits);
 }
 
-export async function commit(client: Client, startVersion: bigint, userKey: string): Promise<void> {
+export async function commit(client: Client, startVersion: bigint, userKey: Bytes): Promise<void> {
   const commitVersion = await client.pd.getTimestamp();
   const { router, commands, key, place, limits } = targetOf(client, userKey);
   const output = await router.run(commands.commit, { keys: [key], startVersion, commitVersion }, place, limits);
@@ -57,7 +57,7 @@ export async function commit(client: Client, startVersion: bigint, userKey: stri
 }
 
 /** Rolls a transaction back as a lock resolver does, which leaves a record even if the key was never locked. */
-export async function rollBack(client: Client, lockTs: bigint, userKey: string): Promise<void> {
+export async function rollBack(client: Client, lockTs: bigint, userKey: Bytes): Promise<void> {
   const { router, commands, key, place, limits } = targetOf(client, userKey);
   const request = { primaryKey: key, lockTs, currentTs: lockTs, rollbackIfNotExist: true };
   await router.run(commands.checkTxnStatus, request, place, limits);
@@ -66,8 +66,8 @@ export async function rollBack(client: Client, lockTs: bigint, userKey: string):
 /** Commits the primary key of a transaction, and leaves its locks on the keys of `changes`. */
 export async function commitPrimaryOnly(
   client: Client,
-  primary: string,
-  changes: Iterable<readonly [string, Change]>,
+  primary: Bytes,
+  changes: Iterable<readonly [Bytes, Change]>,
 ): Promise<void> {
   const startTs = await client.pd.getTimestamp();
   const all = [[primary, 'primary'] as const, ...changes];

@@ -34,6 +34,12 @@ export function tableBlockPrefix(namespace: string): Uint8Array {
   return tablePrefix(tableBlockOf(namespace)).slice(0, -2);
 }
 
+/** Returns the prefix of a namespace's entries, locks and queues. A string part escapes its zero bytes, and ends with one. */
+export function entriesPrefix(namespace: string): Uint8Array {
+  const escaped = [...utf8(namespace)].flatMap((byte) => (byte === 0 ? [0, 0xff] : byte));
+  return Uint8Array.of(...KV_PREFIX, STRING_PART, ...escaped, 0);
+}
+
 /** Returns the prefix of the definitions of a namespace's tables. */
 export function definitionsPrefix(namespace: string): Uint8Array {
   return concatBytes(DEFINITION_PREFIX, utf8(`${namespace}/`));

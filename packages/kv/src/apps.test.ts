@@ -1,9 +1,14 @@
 /** The separation of applications and tenants. */
+
 import assert from 'node:assert/strict';
 import { mkdtempDisposableSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import process from 'node:process';
 import { type TestContext, test } from 'node:test';
+import { concatBytes, fromUtf8, utf8 } from '@tessera/base';
+import { tablePrefix } from '@tessera/codec';
+import { commitPrimaryOnly } from '../../../tests/support/manual-transaction.ts';
+import { scopeOf } from './database.ts';
 import { type Database, defineTable, type KvMigration, type OpenOptions, open } from './index.ts';
 import { VirtualCluster } from './testing/virtual-cluster.ts';
 
@@ -158,6 +163,40 @@ clusterTest('deleteApp: it removes all that one application has stored, and noth
   assert.equal(await (await shop.table(USERS)).count(), 0);
   await assert.rejects((await cluster.open({ namespace: 'shop' })).deleteApp(), /without the option app/);
 });
+
+for (const app of ['shop', 'sh\0op', undefined]) {
+  clusterTest(
+    `drop: a crashed client's committed writes outside the table remain (app: ${JSON.stringify(app)})`,
+    async (cluster) => {
+      const db = await cluster.open(app === undefined ? {} : { app });
+      const { client, layout } = scopeOf(db).context;
+      const dropping: KvMigration = { name: '002', up: (m) => m.dropTable('users') };
+      const notes = { ...USERS, name: 'notes' };
+      const drops = [
+        [USERS, () => db.migrate([...MIGRATIONS, dropping])],
+        [notes, async () => (await db.table(notes)).drop()],
+      ] as const;
+      await db.migrate(MIGRATIONS);
+      const keyIn = async (table: { describe(): Promise<{ id: number }> }) =>
+        concatBytes(tablePrefix((await table.describe()).id), utf8('~'));
+      for (const [table, drop] of drops) {
+        const others = [concatBytes(layout.range.start, utf8('~')), await keyIn(await db.table(ORDERS))];
+        const value = `committed in ${table.name}`;
+        await commitPrimaryOnly(
+          client,
+          await keyIn(await db.table(table)),
+          others.map((key) => [key, value]),
+        );
+        await drop();
+        const found = await (await client.snapshot()).batchGet(others);
+        assert.deepEqual(
+          found.map((bytes) => bytes && fromUtf8(bytes)),
+          [value, value],
+        );
+      }
+    },
+  );
+}
 
 clusterTest('migrate: a callback that reads a column which does not exist is reported', async (cluster, warnings) => {
   const db = await cluster.open();

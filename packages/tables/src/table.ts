@@ -5,7 +5,6 @@ import type { CallOptions, Latch, Transaction, TxnContext } from '@tessera/clien
 import { Snapshot } from '@tessera/client-core';
 import { InvalidArgumentError } from '@tessera/client-core/errors';
 import { CALL_RULES, checkArgument, checkArity, checkCall, LIST, NAME, show } from '@tessera/client-core/option-check';
-import { tablePrefix } from '@tessera/codec';
 import {
   changeTable,
   forgetStored,
@@ -47,7 +46,6 @@ import type { StoredTable } from './definition/stored-table.ts';
 import { tableOf, ttlOf } from './definition/table-definition.ts';
 import { TableChangedError } from './definition/table-errors.ts';
 import { infoOf, type TableInfo } from './definition/table-info.ts';
-import { rangeOfPrefix } from './definition/table-keys.ts';
 import {
   limited,
   optionsOf,
@@ -62,6 +60,7 @@ import {
 import { Query } from './query/query.ts';
 import { RowChanges } from './query/query-order.ts';
 import { changedRows, changeOf } from './query/query-write.ts';
+import { destroyTable } from './schema/destroy-table.ts';
 import { beginBuild, buildIndexes, type IndexBuild } from './schema/index-build.ts';
 import { dropIndex, warnOfRepeatedDrop } from './schema/index-drop.ts';
 import { openStored } from './schema/open-stored.ts';
@@ -529,8 +528,7 @@ export class Table<C extends Columns, P extends PrimaryKey<C>, O extends ColumnN
     const { client, live } = this.#context;
     const { id } = await forgetStored(client, live.name);
     await awaitLeases(client, this.#context.txn, id);
-    const { start, end } = rangeOfPrefix(tablePrefix(id));
-    await client.deleteRange(start, end);
+    await destroyTable(client, this.#context.txn, id, live.name);
   }
 
   #handleOf(key: unknown): Uint8Array {

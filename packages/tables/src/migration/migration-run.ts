@@ -3,13 +3,13 @@
  * others as a sequence of recorded transitions. A run is the only writer of its record: once another runner has changed
  * the record, the run ends, and `migrate` queues again.
  */
+
 import { assert, describeError, isError, must, unreachable } from '@tessera/base';
 import type { RunOptions, Transaction, TxnContext } from '@tessera/client-core';
 import { Footprint, isInCallbackOf, observeReads, runCallback } from '@tessera/client-core';
 import { AbortedError, ClosedError, DeadlineExceededError, InvalidArgumentError } from '@tessera/client-core/errors';
 import { warnOnce } from '@tessera/client-core/option-check';
 import { KeyLockedError, TransactionError } from '@tessera/client-core/txn-errors';
-import { tablePrefix } from '@tessera/codec';
 import { orAborted } from '@tessera/env';
 import { createStored, readStored, replaceStored, tableHint, writeStored } from '../catalog/catalog.ts';
 import { IdGenerator } from '../catalog/generated.ts';
@@ -18,7 +18,7 @@ import { LOCKING, type TableClient } from '../catalog/table-client.ts';
 import { checkNotRewriting, withoutColumn } from '../definition/alter-table.ts';
 import { findNamed, type StoredIndex, type StoredRewrite, type StoredTable } from '../definition/stored-table.ts';
 import { DuplicateRowError, MigrationError } from '../definition/table-errors.ts';
-import { rangeOfPrefix } from '../definition/table-keys.ts';
+import { destroyTable } from '../schema/destroy-table.ts';
 import { buildIndexes } from '../schema/index-build.ts';
 import { finishDrops, markedDropped } from '../schema/index-drop.ts';
 import { historyOf } from '../schema/open-stored.ts';
@@ -520,10 +520,7 @@ export class MigrationRun<Tx> {
     const { client, txn: context } = this.#context;
     const leasedId = droppedTableId ?? renamedTableId;
     await (leasedId === undefined ? this.#rewrite.prepare(progress) : awaitLeases(client, context, leasedId));
-    if (droppedTableId !== undefined) {
-      const { start, end } = rangeOfPrefix(tablePrefix(droppedTableId));
-      await client.deleteRange(start, end);
-    }
+    if (droppedTableId !== undefined) await destroyTable(client, context, droppedTableId, this.#context.prefix);
     await this.#advance(async (txn) => {
       await this.#rewrite.end(txn, progress);
       if (phase === 'cancelled') return { progress: null };
