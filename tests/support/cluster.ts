@@ -27,6 +27,8 @@ export interface ClusterOptions {
   readonly stores: number;
   /** The number of PD members. Default: one. */
   readonly pds?: number;
+  /** The client port of the first PD member. Default: an unused one. */
+  readonly pdPort?: number;
   /** TOML with TiKV's and PD's configuration keys. */
   readonly storeConfig?: string;
   readonly pdConfig?: string;
@@ -290,7 +292,8 @@ async function placementDriver(options: ClusterOptions): Promise<Member[]> {
   const place = places?.[0] ?? loopback(options);
   const count = options.pds ?? 1;
   const ports = [];
-  for (let i = 0; i < count; i++) ports.push({ client: await unusedPort(), peer: await unusedPort() });
+  for (let i = 0; i < count; i++)
+    ports.push({ client: (i === 0 && options.pdPort) || (await unusedPort()), peer: await unusedPort() });
   const nameOf = (i: number): string => (count === 1 ? 'pd' : `pd${i + 1}`);
   const initial = ports.map(({ peer }, i) => `${nameOf(i)}=${scheme}://${place.host}:${peer}`).join(',');
   return ports.map(({ client, peer }, i) => {

@@ -22,39 +22,44 @@ export interface TidbOptions {
   readonly config?: string;
 }
 
-export interface Tidb extends AsyncDisposable {
-  readonly cluster: Cluster;
-  readonly directory: string;
+export interface TidbServer extends AsyncDisposable {
   /** The SQL port. */
   readonly port: number;
   readonly statusPort: number;
   connect(options?: ConnectionOptions): Promise<Connection>;
   /** Runs statements in a new session, and returns the rows of the last one. */
   sql(...statements: readonly string[]): Promise<unknown[][]>;
-  /** Resolves with BR's output, and rejects if it fails. */
-  br(...args: readonly string[]): Promise<string>;
   /** Shuts the server down, so that it gives up its ownerships at once. The cluster keeps running. */
   shutDown(): Promise<void>;
+}
+
+export interface Tidb extends TidbServer {
+  readonly cluster: Cluster;
+  readonly directory: string;
+  /** Resolves with BR's output, and rejects if it fails. */
+  br(...args: readonly string[]): Promise<string>;
   /** Runs the program in `DUMPLING_BIN` on this server, and rejects if it fails. */
   dumpling(...args: readonly string[]): Promise<void>;
 }
 
 /** The suites expect this time zone. No program may ask a cloud's metadata service for credentials. */
-export const PROGRAM_ENV = { ...process.env, TZ: 'Asia/Shanghai', AWS_EC2_METADATA_DISABLED: 'true' };
+export const PROGRAM_ENV = {
+  ...process.env,
+  TZ: 'Asia/Shanghai',
+  AWS_EC2_METADATA_DISABLED: 'true',
+  // Google's library reports a missing file without trying another source.
+  GOOGLE_APPLICATION_CREDENTIALS: '/nonexistent',
+};
 
-export async function startTidb(options: TidbOptions): Promise<Tidb> {
-  const { directory, stores, pds = 1, storeConfig = '', pdConfig = '', config = '' } = options;
+async function startServer(directory: string, store: string, path: string, config = ''): Promise<TidbServer> {
   await using stack = new AsyncDisposableStack();
   mkdirSync(directory, { recursive: true });
-  const cluster =
-    options.cluster ?? (await Cluster.start({ directory, stores, pds, storeConfig, pdConfig, status: true }));
-  if (options.cluster === undefined) stack.defer(() => cluster.stop());
   const [port, status] = [await unusedPort(), await unusedPort()];
   const [configFile, logFile] = [join(directory, 'tidb.toml'), join(directory, 'tidb.log')];
   writeFileSync(configFile, `temp-dir = "${directory}/temp"\nsocket = ""\n${config}`);
   const args = [
     ...['-host', '127.0.0.1', '-advertise-address', '127.0.0.1', '-P', `${port}`],
-    ...['-status-host', '127.0.0.1', '-status', `${status}`, '-store', 'tikv', '-path', cluster.pdEndpoints.join(',')],
+    ...['-status-host', '127.0.0.1', '-status', `${status}`, '-store', store, '-path', path],
     ...['-config', configFile, '-log-file', logFile],
   ];
   const server = stack.use(
@@ -73,6 +78,25 @@ export async function startTidb(options: TidbOptions): Promise<Tidb> {
       session.destroy();
     }
   };
+  const shutDown = async (): Promise<void> => void (await server.stop('SIGTERM'));
+  await eventually(() => sql('select 1'), { what: 'TiDB has started', needs: [server] });
+  const running = stack.move();
+  return { port, statusPort: status, connect, sql, shutDown, [Symbol.asyncDispose]: () => running.disposeAsync() };
+}
+
+/** Starts TiDB on its built-in store, without a cluster. */
+export function startStandaloneTidb(directory: string): Promise<TidbServer> {
+  return startServer(directory, 'unistore', join(directory, 'data'));
+}
+
+export async function startTidb(options: TidbOptions): Promise<Tidb> {
+  const { directory, stores, pds = 1, storeConfig = '', pdConfig = '', config = '' } = options;
+  await using stack = new AsyncDisposableStack();
+  mkdirSync(directory, { recursive: true });
+  const cluster =
+    options.cluster ?? (await Cluster.start({ directory, stores, pds, storeConfig, pdConfig, status: true }));
+  if (options.cluster === undefined) stack.defer(() => cluster.stop());
+  const server = stack.use(await startServer(directory, 'tikv', cluster.pdEndpoints.join(','), config));
   const br = async (...words: readonly string[]): Promise<string> => {
     const all = [...words, '--pd', cluster.pd.address, '--log-file', join(directory, 'br.log')];
     const { stdout, stderr } = await promisify(execFile)(process.env['BR_BIN'] ?? '', all, {
@@ -82,23 +106,17 @@ export async function startTidb(options: TidbOptions): Promise<Tidb> {
     return stdout + stderr;
   };
   const dumpling = async (...words: readonly string[]): Promise<void> => {
-    const server = ['--host', '127.0.0.1', '--port', `${port}`, '--status-addr', `127.0.0.1:${await unusedPort()}`];
-    const all = [...words, ...server, '--logfile', join(directory, 'dumpling.log')];
+    const ports = [
+      '--host',
+      '127.0.0.1',
+      '--port',
+      `${server.port}`,
+      '--status-addr',
+      `127.0.0.1:${await unusedPort()}`,
+    ];
+    const all = [...words, ...ports, '--logfile', join(directory, 'dumpling.log')];
     await promisify(execFile)(process.env['DUMPLING_BIN'] ?? '', all, { cwd: directory, env: PROGRAM_ENV });
   };
-  const shutDown = async (): Promise<void> => void (await server.stop('SIGTERM'));
-  await eventually(() => sql('select 1'), { what: 'TiDB has started', needs: [server] });
   const running = stack.move();
-  return {
-    cluster,
-    directory,
-    port,
-    statusPort: status,
-    connect,
-    sql,
-    br,
-    dumpling,
-    shutDown,
-    [Symbol.asyncDispose]: () => running.disposeAsync(),
-  };
+  return { ...server, cluster, directory, br, dumpling, [Symbol.asyncDispose]: () => running.disposeAsync() };
 }

@@ -1,0 +1,88 @@
+/**
+ * Runs the binaries that `go test -c` makes of TiDB's `tests/realtikvtest`. Each test gets its own process, and the tests of
+ * a binary share a cluster until one of them fails.
+ */
+import { execFileSync } from 'node:child_process';
+import { mkdirSync, readdirSync, readFileSync, statSync } from 'node:fs';
+import { basename, join } from 'node:path';
+import { Cluster } from '../support/cluster.ts';
+import { Process } from '../support/process.ts';
+import { PROGRAM_ENV } from './tidb.ts';
+
+export interface GoTest {
+  /** The name of the binary and of the test, which is the key in `known-failures.json`. */
+  readonly name: string;
+  readonly binary: string;
+  readonly test: string;
+}
+
+const KNOWN: Readonly<Record<string, string>> = JSON.parse(
+  readFileSync(join(import.meta.dirname, 'known-failures.json'), 'utf8'),
+);
+/** The tests have this port in their code. */
+const PD_PORT = 2379;
+const REPLICATION_MS = 120_000;
+/** Some tests assert durations or have races within TiDB, so a failure is repeated on a new cluster. */
+const ATTEMPTS = 2;
+
+/** Lists the tests of one binary, or of all `*.test` files in a directory. */
+export function goTestsIn(path: string): GoTest[] {
+  const files = statSync(path).isDirectory() ? readdirSync(path).filter((name) => name.endsWith('.test')) : undefined;
+  return (files?.sort().map((name) => join(path, name)) ?? [path]).flatMap((binary) =>
+    execFileSync(binary, ['-test.list', '^Test'], { encoding: 'utf8', env: PROGRAM_ENV })
+      .split('\n')
+      .filter((line) => /^Test\w*$/.test(line))
+      .map((test) => ({ name: `${basename(binary, '.test')}/${test}`, binary, test })),
+  );
+}
+
+export class GoTestRunner implements AsyncDisposable {
+  readonly #directory: string;
+  readonly #stores: number;
+  #starts = 0;
+  #running: { readonly cluster: Cluster; readonly binary: string } | undefined;
+
+  constructor(directory: string, stores: number) {
+    this.#directory = directory;
+    this.#stores = stores;
+  }
+
+  /** Resolves with a remark, or with undefined if the test has skipped itself. Rejects if a failure is not known. */
+  async run(test: GoTest): Promise<string | undefined> {
+    for (let attempt = 1; ; attempt++) {
+      const directory = join(this.#directory, `${test.name.replace('/', '-')}-${attempt}`);
+      const output = await this.#attempt(test, directory);
+      if (output?.includes(`\n--- SKIP: ${test.test} `)) return undefined;
+      if (output?.includes(`\n--- PASS: ${test.test} `)) return attempt === 1 ? '' : `, attempt ${attempt}`;
+      await this[Symbol.asyncDispose]();
+      if (KNOWN[test.name] !== undefined) return `, known to fail: ${KNOWN[test.name]}`;
+      if (attempt === ATTEMPTS) throw new Error(`it failed ${ATTEMPTS} times; see ${directory}`);
+    }
+  }
+
+  /** Returns the output, or undefined if the process has failed. */
+  async #attempt({ binary, test }: GoTest, directory: string): Promise<string | undefined> {
+    if (this.#running?.binary !== binary) await this[Symbol.asyncDispose]();
+    this.#running ??= { cluster: await this.#start(), binary };
+    mkdirSync(directory, { recursive: true });
+    const args = ['-test.v', '-test.timeout', '30m', '-test.run', `^${test}$`, '-with-real-tikv'];
+    const env = { ...PROGRAM_ENV, TMPDIR: directory };
+    await using program = new Process([binary, ...args], { cwd: directory, env, logFile: join(directory, 'test.log') });
+    const { code } = await program.finished;
+    for (const member of this.#running.cluster.members) member.program?.checkAlive();
+    return code === 0 ? program.output : undefined;
+  }
+
+  async #start(): Promise<Cluster> {
+    const directory = join(this.#directory, `cluster${++this.#starts}`);
+    const cluster = await Cluster.start({ directory, stores: this.#stores, pdPort: PD_PORT, status: true });
+    await cluster.replicated(Math.min(this.#stores, 3), REPLICATION_MS);
+    return cluster;
+  }
+
+  async [Symbol.asyncDispose](): Promise<void> {
+    const running = this.#running;
+    this.#running = undefined;
+    await running?.cluster[Symbol.asyncDispose]();
+  }
+}
