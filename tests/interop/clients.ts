@@ -1,4 +1,4 @@
-/** The suites for client-go, the tikv-client crate and tikv-client-java. Their programs are in go/, rust/ and java/. */
+/** The suites for the official clients. Their programs are in go/, rust/, java/ and python/. */
 import { readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { mustRun, runCommand, works } from './command.ts';
@@ -95,6 +95,18 @@ function clientJava(name: string, main: string, modes: readonly Mode[]): Suite {
   };
 }
 
+const PYTHON = join(CACHE, 'python');
+const CLIENT_PYTHON: Suite = {
+  name: 'client-python',
+  modes: ['v1'],
+  missing: () => (works('python3', '--version') ? undefined : 'Python is not installed'),
+  async prepare() {
+    await mustRun('python3', ['-m', 'venv', PYTHON], BUILD);
+    await mustRun(join(PYTHON, 'bin/pip'), ['install', '-r', join(HERE, 'python/requirements.txt')], BUILD);
+  },
+  run: ({ pd, hurt }: Target) => runProgram(join(PYTHON, 'bin/python'), [join(HERE, 'python/interop.py'), pd], hurt),
+};
+
 export const CLIENT_SUITES: readonly Suite[] = [
   clientGo('client-go', 128),
   clientGo('client-go-unary', 0),
@@ -103,4 +115,5 @@ export const CLIENT_SUITES: readonly Suite[] = [
   clientRust('client-rust-txn', 'interop-rust-txn', ['v1', 'v2']),
   clientJava('client-java', 'Interop', ['v1', 'v1ttl', 'v2']),
   clientJava('client-java-txn', 'InteropTxn', ['v1', 'v2']),
+  CLIENT_PYTHON,
 ];
