@@ -54,3 +54,6 @@ export function codeBlocks(page: string): CodeBlock[] {
 export function withoutCode(page: string): string {
   return page.replace(/^ *```[\s\S]*?^ *```$/gm, (block) => block.replace(/[^\n]/g, ''));
 }
+
+/** The first line of a generated page. */
+export const GENERATED_NOTE = '<!-- Written by `npm run docs`. -->\n';

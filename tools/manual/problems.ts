@@ -7,9 +7,9 @@ import { Script } from 'node:vm';
 import { exists, filesMatching, isTest, readText } from '../house.ts';
 import { commandChecker, commandLines, unnamedCommands } from './commands.ts';
 import { brokenLinks, unpackedLinks } from './links.ts';
-import { codeBlocks } from './markdown.ts';
+import { codeBlocks, GENERATED_NOTE } from './markdown.ts';
 import { monitoringProblems } from './monitoring.ts';
-import { GENERATED_NOTE, referencePages } from './reference.ts';
+import { referencePages } from './reference.ts';
 
 const ERRORS = 'docs/reference/errors.md';
 /** The manual imports the published package, whereas the examples import workspace packages. */

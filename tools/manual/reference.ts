@@ -1,12 +1,13 @@
 /** Generates the pages in docs/reference from the commands, config keys, routes and metrics of the product. */
+import { compatibilityPage, currentResults } from '../release/compatibility-page.ts';
 import { commandsPage } from './commands-page.ts';
 import { configPages } from './config-pages.ts';
+import { GENERATED_NOTE } from './markdown.ts';
 import { metricsPage } from './metrics-page.ts';
 import { protocolPage } from './protocol-page.ts';
 import { inspectServers } from './servers.ts';
 
 const FOLDER = 'docs/reference';
-export const GENERATED_NOTE = '<!-- Written by `npm run docs`. -->\n';
 
 /** Returns the text of each page by its path. */
 export async function referencePages(): Promise<Map<string, string>> {
@@ -15,6 +16,7 @@ export async function referencePages(): Promise<Map<string, string>> {
     ...configPages(),
     'commands.md': await commandsPage(),
     'protocol.md': protocolPage(servers),
+    'compatibility.md': compatibilityPage(currentResults()),
     'metrics.md': metricsPage(servers),
   };
   return new Map(

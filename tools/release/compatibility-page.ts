@@ -1,0 +1,43 @@
+/** Generates the compatibility page from the results of the release check and the limits in `subjects.ts`. */
+import { join } from 'node:path';
+import { ROOT, readText } from '../house.ts';
+import { CHECKS } from './checks.ts';
+import { RESULTS_FILE, type Results, readResults } from './results.ts';
+import { SECTIONS, type Subject } from './subjects.ts';
+
+export const COMPATIBILITY_PAGE = 'docs/reference/compatibility.md';
+
+export function currentResults(): Results {
+  return readResults(join(ROOT, RESULTS_FILE), (JSON.parse(readText('package.json')) as { version: string }).version);
+}
+
+/** A subject works only if all of its checks have passed. */
+export function verdictOf({ checks, versionOf }: Subject, results: Results): string {
+  if (checks === 'unsupported') return 'Does not work';
+  const found = checks.map((name) => results.checks[name]);
+  const version = found.map((result) => result?.versions[versionOf ?? '']).find((one) => one !== undefined);
+  const suffix = version === undefined ? '' : ` (${version})`;
+  if (found.some((result) => result?.status === 'failed')) return `Does not work${suffix}`;
+  return found.length > 0 && found.every((result) => result?.status === 'passed') ? `Works${suffix}` : 'Not tested';
+}
+
+function introduction({ version, checks }: Results): string {
+  const ran = CHECKS.flatMap(({ name }) => checks[name] ?? []).filter(({ status }) => status !== 'not run');
+  const commits = [...new Set(ran.map(({ commit }) => `\`${commit}\``))];
+  const failed = ran.filter(({ status }) => status === 'failed').length;
+  const where =
+    commits.length === 0 ? '' : `, on ${commits.length === 1 ? 'commit' : 'the commits'} ${commits.join(', ')}`;
+  return `This page shows what was tested with Tessera ${version}, on Linux x64. It has no results of earlier releases. The tested version of
+the other software is in parentheses, and software that is not listed is not tested.
+
+Of the ${CHECKS.length} [checks of a release](../../CONTRIBUTING.md#releasing), ${ran.length - failed} have passed, ${failed} have failed and ${CHECKS.length - ran.length} have not run${where}.`;
+}
+
+export function compatibilityPage(results: Results): string {
+  const sections = SECTIONS.map(({ heading, text, subjects }) => {
+    const rows = subjects.map((subject) => `| ${subject.name} | ${verdictOf(subject, results)} | ${subject.limits} |`);
+    const table = ['| Software | Result | Scope and limits |', '|---|---|---|', ...rows].join('\n');
+    return [`## ${heading}`, ...(text === undefined ? [] : [text]), table].join('\n\n');
+  });
+  return `${['# Compatibility', introduction(results), ...sections].join('\n\n')}\n`;
+}
