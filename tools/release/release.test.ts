@@ -54,7 +54,7 @@ test('release check: it records each result, resumes, and repeats what a change 
   );
   assert.deepEqual(verdicts, ['Works', 'Not tested', 'Does not work', 'Not tested', 'Not tested']);
 
-  commit('page.md');
+  commit('README.md');
   await run();
   assert.equal(seeds().length, 1);
   await run('1.0.0', true);
