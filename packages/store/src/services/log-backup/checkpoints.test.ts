@@ -60,7 +60,7 @@ test('log backup: the checkpoint advances although every round has a new region 
     pd: {
       regionPages: () => [regions.map((region, i) => ({ region, leader: { storeId: i === 0 ? HERE : ELSEWHERE } }))],
       getGcSafePoint: async () => 0n,
-      updateServiceGcSafePoint: async () => {},
+      updateServiceGcSafePoint: async () => ({ minSafePoint: 0n }),
       callWithoutHeader: async (method: unknown, request: TxnRequestInit) => {
         if (method !== KV.Txn) return { kvs: [], more: false };
         const { compare, success } = TxnRequest.decode(TxnRequest.encode(request));
