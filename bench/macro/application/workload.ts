@@ -8,6 +8,7 @@ import { dirname, join } from 'node:path';
 import type { DatabaseSync } from 'node:sqlite';
 import type * as embedded from '@tessera/embedded';
 import type * as kv from '@tessera/kv';
+import type { AbstractLevel } from 'abstract-level';
 
 const ROWS = 100_000;
 const ROWS_PER_TRANSACTION = 500;
@@ -33,22 +34,20 @@ function cpuUs(): number {
 
 type Operation = (i: number) => unknown;
 
-interface Database extends Record<'get' | 'scan' | 'update' | 'byKey' | 'byUnique' | 'byIndex', Operation> {
+interface Database extends Record<'get' | 'scan' | 'set' | 'update' | 'byKey' | 'byUnique' | 'byIndex', Operation> {
   load(ids: number[]): unknown;
   insert(ids: number[]): unknown;
+  remove(ids: number[]): unknown;
   close(): unknown;
 }
 
-function openTessera(): ReturnType<typeof embedded.openEmbedded> {
-  return (createRequire(module)(module) as typeof embedded).openEmbedded(directory);
-}
+/** Loads an entry point of the measured build. */
+const built = (file: string) => createRequire(module)(join(dirname(module), file));
+const installed = (name: string) => createRequire(join(process.cwd(), 'index.js'))(name);
+const openClient = () => (built('embedded.js') as typeof embedded).openEmbedded(directory);
+const openKv = () => (built('kv.js') as typeof kv).open(directory);
 
-function openKv(): ReturnType<typeof kv.open> {
-  return (createRequire(module)(join(dirname(module), 'kv.js')) as typeof kv).open(directory);
-}
-
-async function tessera(): Promise<Database> {
-  const db = await openTessera();
+async function tableOf(db: Pick<Awaited<ReturnType<typeof openClient>>, 'table'>) {
   const users = await db.table({
     name: 'users',
     columns: { id: 'int', email: 'text', team: 'int', score: 'int' },
@@ -57,25 +56,61 @@ async function tessera(): Promise<Database> {
     uniqueIndexes: { byEmail: ['email'] },
   });
   return {
+    insert: (ids: number[]) => users.insert(ids.map(row)),
+    byKey: (i: number) => users.get(i),
+    byUnique: (i: number) => users.where({ email: row(i).email }).first(),
+    byIndex: (i: number) =>
+      users
+        .where({ team: i % 1000 })
+        .limit(20)
+        .all(),
+  };
+}
+
+async function entries(): Promise<Database> {
+  const db = await openKv();
+  return {
+    ...(await tableOf(db)),
+    load: (ids) =>
+      db.transaction(async (tx) => {
+        for (const i of ids) await tx.set(['user', i], VALUE);
+      }),
+    remove: (ids) =>
+      db.transaction(async (tx) => {
+        for (const i of ids) await tx.delete(['user', i]);
+      }),
+    get: (i) => db.get(['user', i]),
+    scan: (i) => db.list({ prefix: ['user'], start: ['user', i], limit: 20 }).toArray(),
+    set: (i) => db.set(['user', i], VALUE),
+    update: (i) =>
+      db.transaction(async (tx) => {
+        await tx.get(['user', i]);
+        await tx.set(['user', i], VALUE);
+      }),
+    close: () => db.close(),
+  };
+}
+
+async function client(): Promise<Database> {
+  const db = await openClient();
+  return {
+    ...(await tableOf(db)),
     load: (ids) =>
       db.transaction(async (txn) => {
         for (const i of ids) await txn.put(key(i), VALUE);
       }),
+    remove: (ids) =>
+      db.transaction(async (txn) => {
+        for (const i of ids) await txn.delete(key(i));
+      }),
     get: async (i) => (await db.snapshot()).get(key(i)),
     scan: async (i) => fromAsync((await db.snapshot()).scan({ start: key(i), end: 'user0', limit: 20 })),
+    set: (i) => db.transaction((txn) => txn.put(key(i), VALUE)),
     update: (i) =>
       db.transaction(async (txn) => {
         await txn.get(key(i));
         await txn.put(key(i), VALUE);
       }),
-    insert: (ids) => users.insert(ids.map(row)),
-    byKey: (i) => users.get(i),
-    byUnique: (i) => users.where({ email: row(i).email }).first(),
-    byIndex: (i) =>
-      users
-        .where({ team: i % 1000 })
-        .limit(20)
-        .all(),
     close: () => db.close(),
   };
 }
@@ -93,6 +128,7 @@ async function sqlite(): Promise<Database> {
   const db = await openSqlite();
   const put = db.prepare('INSERT OR REPLACE INTO kv VALUES (?, ?)');
   const get = db.prepare('SELECT v FROM kv WHERE k = ?');
+  const remove = db.prepare('DELETE FROM kv WHERE k = ?');
   const scan = db.prepare('SELECT * FROM kv WHERE k >= ? LIMIT 20');
   const insert = db.prepare('INSERT INTO users VALUES (?, ?, ?, ?)');
   const byKey = db.prepare('SELECT * FROM users WHERE id = ?');
@@ -108,6 +144,11 @@ async function sqlite(): Promise<Database> {
       transaction(() => {
         for (const i of ids) put.run(key(i), VALUE);
       }),
+    remove: (ids) =>
+      transaction(() => {
+        for (const i of ids) remove.run(key(i));
+      }),
+    set: (i) => put.run(key(i), VALUE),
     get: (i) => get.get(key(i)),
     scan: (i) => scan.all(key(i)),
     update: (i) =>
@@ -128,7 +169,7 @@ async function sqlite(): Promise<Database> {
 
 /** LMDB or LevelDB, which have only keys. Every write is durable when its call returns. */
 function keyValuePeer(name: string): Database {
-  const library = createRequire(join(process.cwd(), 'index.js'))(name);
+  const library = installed(name);
   const db =
     name === 'lmdb' ? library.open({ path: directory, encoding: 'string' }) : new library.ClassicLevel(directory);
   const put = (i: number): Promise<unknown> =>
@@ -177,17 +218,21 @@ const isRow = (found: unknown, i: number): boolean => (found as { id: number }).
 const areTwenty = (rows: unknown): boolean => (rows as unknown[]).length === 20;
 
 async function measureStart(name: string): Promise<void> {
-  const db = await (side === 'sqlite' ? openSqlite() : name === 'open-kv' ? openKv() : openTessera());
+  const db = await (side === 'sqlite' ? openSqlite() : side === 'open' ? openKv() : openClient());
   figures[name] = cpuUs() / 1000;
   await db.close();
 }
 
+const SIDES: Record<string, () => Promise<Database>> = { open: entries, client, sqlite };
+
 async function measureOperations(): Promise<void> {
-  const db = await (side === 'tessera' ? tessera() : side === 'sqlite' ? sqlite() : keyValuePeer(side));
+  const db = await (SIDES[side]?.() ?? keyValuePeer(side));
   await fill('load', db.load);
   await measure('get-1', db.get, 1, exists);
   await measure('get-64', db.get, 64, exists);
   await measure('scan20-1', db.scan, 1, areTwenty);
+  await measure('set-1', db.set, 1);
+  await measure('set-64', db.set, 64);
   await measure('update-1', db.update, 1);
   await measure('update-64', db.update, 64);
   if (['insert-rows', 'row-by-key', 'row-by-unique', 'rows20-by-index'].some(isWanted))
@@ -196,9 +241,27 @@ async function measureOperations(): Promise<void> {
   await measure('row-by-unique', db.byUnique, 1, isRow);
   await measure('rows20-by-index', db.byIndex, 1, areTwenty);
   figures['memory'] = process.memoryUsage.rss() / 2 ** 20;
+  if (isWanted('delete')) await fill('delete', db.remove);
   await db.close();
 }
 
+async function measureLevel(): Promise<void> {
+  const owner = side === 'TesseraLevel' ? await openKv() : undefined;
+  const db: AbstractLevel<Uint8Array> =
+    owner === undefined ? new (installed(side).ClassicLevel)(directory) : new (built('level.js').TesseraLevel)(owner);
+  await db.open();
+  await fill('level-load', (ids) => db.batch(ids.map((i) => ({ type: 'put', key: key(i), value: VALUE }))));
+  await measure('level-get-1', (i) => db.get(key(i)), 1, exists);
+  await measure('level-scan20-1', (i) => db.iterator({ gte: key(i), limit: 20 }).all(), 1, areTwenty);
+  const before = cpuUs();
+  await db.clear();
+  figures['level-clear'] = (cpuUs() - before) / ROWS;
+  if ((await db.keys().all()).length > 0) throw new Error('clear has left keys');
+  await db.close();
+  await owner?.close();
+}
+
 const start = wanted.find((name) => name.includes('open'));
-await (start === undefined ? measureOperations() : measureStart(start));
+if (start !== undefined) await measureStart(start);
+else await (wanted[0]?.startsWith('level') ? measureLevel() : measureOperations());
 console.log(JSON.stringify(figures));
