@@ -24,6 +24,8 @@ const FALSE = 0x06;
 const TRUE = 0x07;
 const DATE = 0x08;
 const BIGINT_BYTES_MAX = 255;
+/** Up to this length, an ASCII string is decoded faster without a buffer. */
+const SHORT_BYTES = 64;
 
 const float = new Uint8Array(8);
 const floatView = viewOf(float);
@@ -50,7 +52,7 @@ function appendPart(out: number[], part: KeyPart): string | undefined {
   if (typeof part === 'string') {
     // UTF-8 would map different unpaired surrogates to the same bytes.
     if (!part.isWellFormed()) return 'contains an unpaired surrogate; use toWellFormed() or bytes';
-    appendEscaped(out, STRING, Buffer.from(part));
+    appendString(out, part);
   } else if (typeof part === 'number') {
     if (Number.isNaN(part)) return 'has no order; check the computation of this number';
     appendFloat(out, NUMBER, part);
@@ -73,9 +75,25 @@ function appendPart(out: number[], part: KeyPart): string | undefined {
   return undefined;
 }
 
+/** HOT: ASCII without zeros is its own encoding, and needs no buffer. */
+function appendString(out: number[], text: string): void {
+  const start = out.push(STRING) - 1;
+  for (let i = 0; i < text.length; i++) {
+    const code = text.charCodeAt(i);
+    if (code === 0 || code > 0x7f) {
+      out.length = start;
+      appendEscaped(out, STRING, Buffer.from(text));
+      return;
+    }
+    out.push(code);
+  }
+  out.push(0);
+}
+
 function appendEscaped(out: number[], tag: number, bytes: Uint8Array): void {
   out.push(tag);
-  for (const byte of bytes) {
+  for (let i = 0; i < bytes.length; i++) {
+    const byte = bytes[i] as number;
     out.push(byte);
     if (byte === 0) out.push(0xff);
   }
@@ -97,12 +115,18 @@ export function decodeKey(key: Uint8Array, offset: number, partsMax = Infinity):
     const tag = key[at++];
     if (tag === STRING || tag === BYTES) {
       const bytes: number[] = [];
+      let bits = 0;
       for (; key[at] !== 0 || key[at + 1] === 0xff; at += key[at] === 0 ? 2 : 1) {
         if (at >= key.length) return undefined;
         bytes.push(key[at] as number);
+        bits |= key[at] as number;
       }
       at++;
-      parts.push(tag === STRING ? Buffer.from(bytes).toString() : Uint8Array.from(bytes));
+      if (tag === BYTES) parts.push(new Uint8Array(bytes));
+      else
+        parts.push(
+          bits < 0x80 && bytes.length <= SHORT_BYTES ? String.fromCharCode(...bytes) : Buffer.from(bytes).toString(),
+        );
     } else if (tag === NUMBER || tag === DATE) {
       if (at + 8 > key.length) return undefined;
       const isNegative = (key[at] as number) < 0x80;

@@ -20,6 +20,9 @@ const EXPIRES = 0x10;
 /** Far below the depth at which the stack overflows. A circular structure reaches it too. */
 const DEPTH_MAX = 200;
 
+/** Decodes a part of any Uint8Array without creating a view. */
+const { utf8Slice } = Buffer.prototype as { utf8Slice(this: Uint8Array, start: number, end: number): string };
+
 /** Converts a value to one that JSON can represent. */
 class Tagger {
   hasTags = false;
@@ -55,11 +58,15 @@ class Tagger {
     const prototype: object | null = Object.getPrototypeOf(value);
     // This also recognizes the plain objects of another realm, such as Jest's sandbox.
     if (prototype === null || Object.getPrototypeOf(prototype) === null) {
-      const copy: Record<string, unknown> = Object.create(null);
-      for (const [name, item] of Object.entries(value)) {
+      // An object without a prototype is a hash table, which is several times slower to fill and to stringify.
+      const copy: Record<string, unknown> = {};
+      for (const name of Object.keys(value)) {
         const needsEscape = name.startsWith('$');
+        const item = this.#child(name, (value as Record<string, unknown>)[name]);
         this.hasTags ||= needsEscape;
-        copy[needsEscape ? `$${name}` : name] = this.#child(name, item);
+        // An assignment to an inherited name, such as `__proto__`, may not create a property.
+        if (name in Object.prototype) Object.defineProperty(copy, name, { value: item, enumerable: true });
+        else copy[needsEscape ? `$${name}` : name] = item;
       }
       return copy;
     }
@@ -180,7 +187,12 @@ function revive(value: unknown): unknown {
 /** Returns a record without an expiry time. It shares no memory with `value`. */
 export function encodeValue(value: unknown): Uint8Array {
   if (value === undefined) throw new InvalidArgumentError('cannot store undefined; store null, or delete the key');
-  if (types.isUint8Array(value)) return Buffer.concat([Uint8Array.of(BYTES), value]);
+  if (types.isUint8Array(value)) {
+    const record = Buffer.allocUnsafe(1 + value.length);
+    record[0] = BYTES;
+    record.set(value, 1);
+    return record;
+  }
   const tagger = new Tagger();
   const record = Buffer.from(` ${JSON.stringify(tagger.convert(value))}`);
   record[0] = tagger.hasTags ? TAGGED_JSON : JSON_TEXT;
@@ -212,11 +224,11 @@ export function isLive(record: Uint8Array | undefined, nowMs: number): record is
 export function decodeValue<T>(storedKey: Uint8Array, record: Uint8Array): T {
   const hasExpiry = expires(record);
   const kind = (record[0] ?? 0) ^ (hasExpiry ? EXPIRES : 0);
-  const payload = record.subarray(hasExpiry ? 9 : 1);
-  if (kind === BYTES) return copyBytes(payload) as T;
+  const start = hasExpiry ? 9 : 1;
+  if (kind === BYTES) return copyBytes(record.subarray(start)) as T;
   if (kind !== JSON_TEXT && kind !== TAGGED_JSON) throw new UnreadableEntryError(storedKey);
   try {
-    const parsed = parseUserJson(Buffer.from(payload.buffer, payload.byteOffset, payload.length).toString());
+    const parsed = parseUserJson(utf8Slice.call(record, start, record.length));
     return (kind === JSON_TEXT ? parsed : revive(parsed)) as T;
   } catch (error) {
     throw new UnreadableEntryError(storedKey, error);

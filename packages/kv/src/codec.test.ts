@@ -58,7 +58,7 @@ test('keys: parts without an order or an exact encoding are rejected', () => {
 
 test('values: every supported value comes back as it was written', () => {
   const options = { withBigInt: true, withDate: true, withMap: true, withSet: true } as const;
-  const key = fc.oneof(fc.constantFrom('$date', '$$', '__proto__', 'toJSON'), fc.string());
+  const key = fc.oneof(fc.constantFrom('$date', '$$', '__proto__', 'constructor', 'toJSON'), fc.string());
   const values = [
     fc.double(),
     fc.string({ unit: 'binary' }),

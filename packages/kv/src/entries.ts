@@ -108,36 +108,48 @@ export class Entries<Value = unknown, Input = Value> {
   }
 
   /** Stores a value. It replaces the previous value and its TTL. */
-  async set(key: Key, value: Input, options: SetOptions = {}): Promise<void> {
-    checkArity('set', arguments, 3);
-    return this.#store('set', key, value, options);
+  set(key: Key, value: Input, options: SetOptions = {}): Promise<void> {
+    return this.#store('set', arguments, key, value, options);
   }
 
   /** Stores a value for a key that has none. Otherwise it rejects with {@link KeyExistsError}. */
-  async insert(key: Key, value: Input, options: SetOptions = {}): Promise<void> {
-    checkArity('insert', arguments, 3);
-    return this.#store('insert', key, value, options);
+  insert(key: Key, value: Input, options: SetOptions = {}): Promise<void> {
+    return this.#store('insert', arguments, key, value, options);
   }
 
-  async #store(operation: 'set' | 'insert', key: Key, value: Input, options: SetOptions): Promise<void> {
+  // HOT
+  async #store(
+    operation: 'set' | 'insert',
+    args: IArguments,
+    key: Key,
+    value: Input,
+    options: SetOptions,
+  ): Promise<void> {
+    checkArity(operation, args, 3);
     checkOptions(operation, options, SET);
     const { parts, storedKey } = this.#locate(key);
     const record = encodeValid(this.#options.schema, value, () => show(parts));
-    using _ = reserveRecord(this.#scope, record);
     const ttlMs = options.ttlMs ?? this.#options.ttlMs;
     // A plain write reads nothing. If it replaces an expiring entry, the sweeper removes the old index key later.
     const isPlain = operation === 'set' && ttlMs === undefined;
-    await this.#scope.write(
-      { operation, key: parts },
-      async (attempt) => {
-        const old = isPlain ? undefined : await attempt.source.get(storedKey);
-        if (operation === 'insert' && isLive(old, attempt.nowMs)) throw new KeyExistsError(parts);
-        await attempt.put(storedKey, await record, expiry(attempt, ttlMs), old);
-      },
-      [storedKey],
-      undefined,
-      isPlain ? readNothing : undefined,
-    );
+    const write = async (attempt: Attempt): Promise<void> => {
+      const old = isPlain ? undefined : await attempt.source.get(storedKey);
+      if (operation === 'insert' && isLive(old, attempt.nowMs)) throw new KeyExistsError(parts);
+      attempt.put(storedKey, await record, expiry(attempt, ttlMs), old);
+    };
+    // The build turns `using` into closures and an array, even if there is nothing to dispose.
+    const reserved = reserveRecord(this.#scope, record);
+    try {
+      await this.#scope.write(
+        { operation, key: parts },
+        write,
+        [storedKey],
+        undefined,
+        isPlain ? readNothing : undefined,
+      );
+    } finally {
+      reserved?.[Symbol.dispose]();
+    }
   }
 
   /** Deletes an entry. Returns false if there was none. */
@@ -148,7 +160,7 @@ export class Entries<Value = unknown, Input = Value> {
       { operation: 'delete', key: parts },
       async (attempt) => {
         const old = await attempt.source.get(storedKey);
-        await attempt.delete(storedKey, old);
+        attempt.delete(storedKey, old);
         return isLive(old, attempt.nowMs);
       },
       [storedKey],
@@ -203,7 +215,7 @@ export class Entries<Value = unknown, Input = Value> {
         const exists = isLive(old, attempt.nowMs);
         const sum = add(parts, exists ? decodeValue(storedKey, old) : typeof by === 'bigint' ? 0n : 0, by);
         const record = await encodeValid(this.#options.schema, sum, () => show(parts));
-        await attempt.put(storedKey, record, exists ? expiryOf(old) : expiry(attempt, ttlMs), old);
+        attempt.put(storedKey, record, exists ? expiryOf(old) : expiry(attempt, ttlMs), old);
         return sum;
       },
       [storedKey],
@@ -227,7 +239,7 @@ async function deleteFirst(
 ): Promise<{ deleted: number; rest: KeySpan | undefined }> {
   let [visited, deleted, bytes] = [0, 0, 0];
   for await (const { key, value } of attempt.source.scan({ ...range, ...given({ limit }) })) {
-    await attempt.delete(key, value);
+    attempt.delete(key, value);
     if (isLive(value, attempt.nowMs)) deleted++;
     bytes += value.length;
     if (++visited === limit || bytes >= bytesMax) return { deleted, rest: { start: successor(key), end: range.end } };

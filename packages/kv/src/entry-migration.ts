@@ -46,7 +46,7 @@ export function entryWalker(context: Context): Walker {
           throw new InvalidArgumentError(`the callback must return { value } or nothing, not ${show(result)}`);
         }
         const encoded = await encodeValid(undefined, (result as { value: unknown }).value, () => show(data.parts(key)));
-        await attempt.put(key, encoded, expiryOf(record), record);
+        attempt.put(key, encoded, expiryOf(record), record);
       },
     };
   };

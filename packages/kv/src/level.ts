@@ -4,13 +4,14 @@
  */
 
 import { compareBytes, type KeySpan, successor } from '@tessera/base';
+import type { KvPair } from '@tessera/client';
 import { holdHistory } from '@tessera/client/extension';
 import { holdProcess } from '@tessera/env/application';
-import { decodeValue, type Reader, type Section } from '@tessera/kv-format';
+import { decodeValue, encodeValue, type Reader, type Section } from '@tessera/kv-format';
 import { type AbstractDatabaseOptions, AbstractIterator, AbstractLevel } from 'abstract-level';
-import { type Collection, type Database, scopeOf, writeBatch } from './database.ts';
+import { type Collection, type Database, scopeOf } from './database.ts';
 import { BATCH_BYTES, entriesPerBatch } from './listing.ts';
-import { type AutoScope, readTsOf } from './scope.ts';
+import { type Attempt, type AutoScope, readTsOf } from './scope.ts';
 
 // The peer dependency accepts every version, so that it never blocks an installation. `hasMany` is new in version 3.
 if (typeof AbstractLevel.prototype.hasMany !== 'function') {
@@ -38,6 +39,8 @@ type HeldReader = Reader & { readonly hold: Disposable };
 type Pair = [key: Uint8Array, value: Uint8Array];
 
 const BATCH = 256; // DRAWN: 1, 3
+/** The keys that `clear` deletes in one transaction. Larger ones would hardly save more of the cost of a commit. */
+const CLEAR_BATCH = 1024; // DRAWN: 1, 3
 const MANIFEST = {
   encodings: { view: true },
   permanence: true,
@@ -88,22 +91,28 @@ class RangeReader implements Disposable {
     else this.#rest = this.#reverse ? { start, end: successor(key) } : { start: key, end };
   }
 
-  /** Returns the next pairs, or none at the end of the range. */
-  async read(limit: number): Promise<Pair[]> {
+  /** Returns the next stored keys and records, or none at the end of the range. */
+  async read(limit: number, keyOnly = false): Promise<KvPair[]> {
     const { start, end } = this.#rest;
-    const pairs: Pair[] = [];
+    const pairs: KvPair[] = [];
     if (compareBytes(start, end) >= 0) return pairs;
     const { source } = await this.#snapshot;
-    const options = { start, end, limit: Math.min(limit, this.#batchSize), reverse: this.#reverse };
+    const size = keyOnly ? limit : Math.min(limit, this.#batchSize);
     let bytes = 0;
-    for await (const { key, value } of source.scan(options)) {
-      pairs.push([this.#data.parts(key).at(-1) as Uint8Array, decodeValue(key, value)]);
-      this.#rest = this.#reverse ? { start, end: key } : { start: successor(key), end };
-      bytes += value.length;
+    for await (const pair of source.scan({ start, end, limit: size, reverse: this.#reverse, keyOnly })) {
+      pairs.push(pair);
+      bytes += pair.key.length + pair.value.length;
       if (bytes >= BATCH_BYTES) break;
     }
-    if (pairs.length > 0) this.#batchSize = entriesPerBatch(pairs.length, bytes, BATCH);
+    const last = pairs.at(-1)?.key;
+    if (last === undefined) return pairs;
+    this.#rest = this.#reverse ? { start, end: last } : { start: successor(last), end };
+    this.#batchSize = entriesPerBatch(pairs.length, bytes, BATCH);
     return pairs;
+  }
+
+  decode({ key, value }: KvPair): Pair {
+    return [this.#data.parts(key).at(-1) as Uint8Array, decodeValue(key, value)];
   }
 }
 
@@ -120,7 +129,8 @@ class LevelIterator<K, V> extends AbstractIterator<TesseraLevel<K, V>, K, V> {
   async _next(): Promise<Pair | undefined> {
     if (this.#ahead.length === 0) {
       const limit = Math.max(1, Math.min(BATCH, this.limit - this.count));
-      this.#ahead = (await holdProcess(this.#reader.read(limit))).reverse();
+      const pairs = await holdProcess(this.#reader.read(limit));
+      this.#ahead = pairs.map((pair) => this.#reader.decode(pair)).reverse();
     }
     return this.#ahead.pop();
   }
@@ -174,21 +184,36 @@ export class TesseraLevel<K = string, V = string> extends AbstractLevel<Uint8Arr
   }
 
   protected async _batch(operations: readonly Operation[]): Promise<void> {
-    const keys = operations.map(({ key }) => [...this.#prefix, key]);
-    await writeBatch(this.#db, keys, async (tx) => {
-      const entries = this.#entries.within(tx);
-      for (const each of operations)
-        await (each.type === 'put' ? entries.set(each.key, each.value) : entries.delete(each.key));
-    });
+    const { data } = scopeOf(this.#db).context.layout;
+    const keys = operations.map(({ key }) => data.key([...this.#prefix, key]));
+    await this.#write(
+      keys,
+      operations.map((each) => (each.type === 'put' ? each.value : undefined)),
+    );
+  }
+
+  /** Writes the `values` in one transaction, and deletes the stored keys that have none. It reads nothing. */
+  #write(keys: readonly Uint8Array[], values: readonly (Uint8Array | undefined)[]): Promise<void> {
+    const write = async ({ source }: Attempt): Promise<void> => {
+      for (const [i, key] of keys.entries()) {
+        const value = values[i];
+        if (value === undefined) source.deleteOwned(key);
+        else source.putOwned(key, encodeValue(value), false);
+      }
+    };
+    return scopeOf(this.#db).write({ operation: 'transaction' }, write, keys);
   }
 
   protected async _clear(options: RangeOptions): Promise<void> {
     using reader = new RangeReader(scopeOf(this.#db), this.#prefix, options);
     for (let left = options.limit < 0 ? Infinity : options.limit; left > 0; ) {
-      const pairs = await holdProcess(reader.read(Math.min(left, BATCH)));
+      const pairs = await holdProcess(reader.read(Math.min(left, CLEAR_BATCH), true));
       if (pairs.length === 0) return;
       left -= pairs.length;
-      await this._batch(pairs.map(([key]) => ({ type: 'del', key })));
+      await this.#write(
+        pairs.map(({ key }) => key),
+        [],
+      );
     }
   }
 

@@ -86,11 +86,12 @@ export class Listing<T> implements AsyncIterable<Entry<T>> {
     const { data } = scope.context.layout;
     const stored = (key: Key): Uint8Array => data.key([...base, ...partsOf(key)]);
     this.#prefix = [...base, ...prefix];
-    let { start, end } = data.range(this.#prefix);
+    const whole = data.range(this.#prefix);
+    let { start, end } = whole;
     const bound = (name: string, key: Key): Uint8Array => {
       const bytes = stored(key);
-      if (compareBytes(bytes, stored(prefix)) >= 0 && compareBytes(bytes, data.range(this.#prefix).end) < 0)
-        return bytes;
+      // The range begins right after the key of the prefix itself, which is a valid bound too.
+      if (compareBytes(successor(bytes), whole.start) >= 0 && compareBytes(bytes, whole.end) < 0) return bytes;
       throw new InvalidArgumentError(`list: ${name} ${show(key)} must be a whole key that begins with ${show(prefix)}`);
     };
     if (options.start !== undefined) start = laterStart(start, bound('start', options.start));
@@ -163,17 +164,20 @@ export class Listing<T> implements AsyncIterable<Entry<T>> {
             onBegin?.(readTsOf(reader));
             if (this.#cursor !== '') await this.#scope.context.stamp.checkNotRestored(this.#cursor);
           }
+          let last: Uint8Array | undefined;
           for await (const { key, value } of (frozen ?? first.source).scan({ start, end, reverse, limit: size })) {
             scanned++;
             bytes += value.length;
-            if (reverse) end = key;
-            else start = successor(key);
+            last = key;
             if (isLive(value, first.nowMs)) {
               entries.push(entryOf(this.#scope.context, data.parts(key).slice(this.#base.length), key, value));
               left--;
             }
             if (left === 0 || bytes >= BATCH_BYTES) break;
           }
+          if (last === undefined) return;
+          if (reverse) end = last;
+          else start = successor(last);
         };
         await this.#scope.scan({ operation: 'list', key: this.#prefix }, read, this.#range, first);
         yield entries;

@@ -43,26 +43,26 @@ export class LockWaiters {
   }
 
   /** Adds a waiter, or renews its entry if that is due. */
-  async keep(ticket: bigint, leaseMs: number): Promise<void> {
+  keep(ticket: bigint, leaseMs: number): void {
     assert(ticket <= this.#attempt.source.startTs, 'a ticket is the timestamp of this or an earlier transaction');
     const ttlMs = Math.min(Math.max(ENTRY_TTL_MS_MIN, leaseMs), ENTRY_TTL_MS_MAX);
     const expiresMs = this.#attempt.nowMs + ttlMs;
     if (this.#entries.some((entry) => entry.ticket === ticket && entry.expiresMs > expiresMs - ttlMs / 3)) return;
-    await this.#write(this.#without(ticket).toSpliced(this.countBefore(ticket), 0, { ticket, expiresMs }));
+    this.#write(this.#without(ticket).toSpliced(this.countBefore(ticket), 0, { ticket, expiresMs }));
   }
 
-  async remove(ticket: bigint): Promise<void> {
+  remove(ticket: bigint): void {
     const others = this.#without(ticket);
-    if (others.length < this.#entries.length) await this.#write(others);
+    if (others.length < this.#entries.length) this.#write(others);
   }
 
   #without(ticket: bigint): Entry[] {
     return this.#entries.filter((entry) => entry.ticket !== ticket);
   }
 
-  #write(entries: readonly Entry[]): Promise<void> {
-    if (entries.length === 0) return this.#attempt.delete(this.#key, this.#record);
+  #write(entries: readonly Entry[]): void {
     const expiresMs = Math.max(...entries.map((entry) => entry.expiresMs));
-    return this.#attempt.put(this.#key, encodeValue(entries), expiresMs, this.#record);
+    if (entries.length === 0) this.#attempt.delete(this.#key, this.#record);
+    else this.#attempt.put(this.#key, encodeValue(entries), expiresMs, this.#record);
   }
 }

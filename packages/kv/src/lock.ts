@@ -84,7 +84,7 @@ export class Lock implements AsyncDisposable {
       async (attempt) => {
         const old = await this.#record(attempt);
         if (old === undefined) throw lease.lost();
-        await attempt.put(key, encodeValue(token), leaseEndMs(attempt, leaseMs), old);
+        attempt.put(key, encodeValue(token), leaseEndMs(attempt, leaseMs), old);
         attempt.afterCommit.push(() => lease.renewed(sinceMs));
       },
       [key],
@@ -103,7 +103,7 @@ export class Lock implements AsyncDisposable {
         attempt.afterCommit.push(() => lease.end());
         const old = await this.#record(attempt);
         if (old === undefined) return false;
-        await attempt.delete(key, old);
+        attempt.delete(key, old);
         await attempt.source.delete(fence);
         attempt.afterCommit.push(() => attempt.context.lockLines.notify(key));
         return true;
@@ -169,12 +169,12 @@ export class LockRequest {
         const ticket = this.#ticket ?? attempt.source.startTs;
         const position = waiters.countBefore(ticket);
         if (position === 0 && !isLive(old, attempt.nowMs)) {
-          await waiters.remove(ticket);
+          waiters.remove(ticket);
           return { kind: 'acquired', lock: await this.#acquire(attempt, old, lease) };
         }
         if (waits) {
           this.#ticket = ticket;
-          await waiters.keep(ticket, this.#leaseMs);
+          waiters.keep(ticket, this.#leaseMs);
         }
         return { kind: 'blocked', position };
       },
@@ -190,7 +190,7 @@ export class LockRequest {
     const leaseMs = this.#leaseMs;
     const fence = context.layout.fences.key(name);
     const token = attempt.source.startTs;
-    await attempt.put(key, encodeValue(token), leaseEndMs(attempt, leaseMs), old);
+    attempt.put(key, encodeValue(token), leaseEndMs(attempt, leaseMs), old);
     await attempt.source.delete(fence);
     const lock = new Lock(new AutoScope(context), { name, key, fence, token, leaseMs, lease });
     attempt.afterCommit.push(() => {
@@ -207,7 +207,7 @@ export class LockRequest {
       async (attempt) => {
         if (this.#ticket === undefined) return;
         const list = await attempt.source.get(this.#waitersKey);
-        await new LockWaiters(attempt, this.#waitersKey, list).remove(this.#ticket);
+        new LockWaiters(attempt, this.#waitersKey, list).remove(this.#ticket);
       },
       [this.key],
     );

@@ -251,20 +251,20 @@ export class Attempt implements Scope, JobTransaction {
    * Writes a record and keeps the expiry index up to date. The caller must not modify `key` or `record` afterwards.
    * `old` is the record that it replaces, if that was read.
    */
-  async put(key: Uint8Array, record: Uint8Array, expiresMs: number | undefined, old?: Uint8Array): Promise<void> {
+  put(key: Uint8Array, record: Uint8Array, expiresMs: number | undefined, old?: Uint8Array): void {
     if (expiresMs === undefined) this.source.putOwned(key, record, false);
-    else await this.source.batchPut(this.context.layout.expiringPairs(key, record, expiresMs));
-    if (expiryOf(old) !== expiresMs) await this.#unindex(key, old);
+    else this.source.putAllOwned(this.context.layout.expiringPairs(key, record, expiresMs));
+    if (expiryOf(old) !== expiresMs) this.#unindex(key, old);
   }
 
-  async delete(key: Uint8Array, old: Uint8Array | undefined): Promise<void> {
-    await this.source.delete(key);
-    await this.#unindex(key, old);
+  delete(key: Uint8Array, old: Uint8Array | undefined): void {
+    this.source.deleteOwned(key);
+    this.#unindex(key, old);
   }
 
-  async #unindex(key: Uint8Array, old: Uint8Array | undefined): Promise<void> {
+  #unindex(key: Uint8Array, old: Uint8Array | undefined): void {
     const expiresMs = expiryOf(old);
-    if (expiresMs !== undefined) await this.source.delete(this.context.layout.expiryKey(expiresMs, key));
+    if (expiresMs !== undefined) this.source.deleteOwned(this.context.layout.expiryKey(expiresMs, key));
   }
 }
 

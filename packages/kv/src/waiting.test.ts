@@ -8,6 +8,7 @@ import { Sites } from '../../../tests/distance/sites.ts';
 import { InProcessCluster, type Settings } from '../../../tests/support/in-process-cluster.ts';
 import { scopeOf } from './database.ts';
 import { type Database, open } from './index.ts';
+import { TesseraLevel } from './level.ts';
 
 const USERS = {
   name: 'users',
@@ -141,6 +142,35 @@ scenario('calls that a callback makes outside its transaction do not starve it',
   }
   isOver = true;
   await rivals;
+});
+
+scenario('the deletions of a Level batch and of clear cost no round trip each', async (db, sites) => {
+  const level = new TesseraLevel(db);
+  await level.batch(range(200).map((i) => ({ type: 'put', key: `${i}`, value: 'value' })));
+  const { roundTrips } = await sites.measure(async () => {
+    await level.batch(range(100).map((i) => ({ type: 'del', key: `${i}` })));
+    await level.clear({ limit: 99 });
+  });
+  assert.ok(roundTrips <= 12, `${roundTrips} round trips`);
+  assert.deepEqual(await level.keys().all(), ['199']);
+});
+
+scenario('a hot key and a listing behind it do not delay the writes of other tasks', async (db, sites) => {
+  await db.set(['t', 0], 0);
+  sites.rttMs = 2;
+  let isListed = false;
+  const other = sites.sleep(5).then(() => db.set(['t', 1], 1).then(() => assert.ok(!isListed)));
+  const increments = range(30).map(() => db.increment(['t', 0]));
+  const listing = db
+    .list({ prefix: ['t'] })
+    .toArray()
+    .finally(() => (isListed = true));
+  await sites.sleep(5);
+  await Promise.all([other, ...increments, db.set(['t', 2], 2)]);
+  assert.deepEqual(
+    (await listing).map(({ value }) => value),
+    [30, 1],
+  );
 });
 
 scenario('raw batches that share a key do not run one at a time', async ({ client: { raw } }, sites) => {

@@ -291,6 +291,18 @@ export class Transaction {
     else this.#buffer.put(storeKey, value);
   }
 
+  /** @internal Like {@link Transaction.putOwned} for several keys. If it fails, nothing is written. */
+  putAllOwned(changes: readonly (readonly [key: Uint8Array, value: Uint8Array])[]): void {
+    this.#check();
+    this.#buffer.writeAll(changes.map(([key, value]) => ({ key: this.#context.keys.storeKey(key), value })));
+  }
+
+  /** @internal Buffers a deletion of an optimistic transaction without copying its key. */
+  deleteOwned(key: Uint8Array): void {
+    this.#check();
+    this.#buffer.delete(this.#context.keys.storeKey(key));
+  }
+
   #writeAll(writes: readonly PendingWrite[], options: LockOptions): Promise<void> {
     this.reserve(writes.reduce((sum, { value }) => sum + (value?.length ?? 0), 0));
     const storeKeys = writes.map(({ key }) => key);
