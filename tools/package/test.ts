@@ -260,7 +260,7 @@ try {
     const tiup = folder('tiup');
     step('npm run build:tiup', () => {
       run(ROOT, process.execPath, 'tools/package/tiup.ts', tiup);
-      for (const name of readdirSync(tiup)) run(tiup, 'tar', '-xzf', name);
+      for (const name of readdirSync(tiup).filter((one) => one.endsWith('.tar.gz'))) run(tiup, 'tar', '-xzf', name);
     });
     const homeless = { HOME: '/dev/null', PATH: '' };
     await servers(tiup, (server) => [join(tiup, server === 'pd' ? 'pd-server' : 'tikv-server')], homeless);
