@@ -2,7 +2,7 @@
 import { rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { brotliCompressSync } from 'node:zlib';
-import { encodeMappings, type Mapping, SOURCE_INDEX_FILE, type SourceIndex } from '@tessera/env/source-index';
+import { type Mapping, SOURCE_INDEX_FILE, type SourceIndex } from '@tessera/env/source-index';
 import type { Segment } from './source-map.ts';
 
 /** Keeps one mapping per line of our own sources, and one per file of a library. */
@@ -22,13 +22,26 @@ function mappingsOf(segments: readonly Segment[], ids: Map<string, number>): Map
   return kept;
 }
 
+function encodeMappings(sorted: readonly Mapping[]): Buffer {
+  const values = [0, 1, 2, 3].flatMap((field) => sorted.map((mapping) => mapping[field] as number));
+  return brotliCompressSync(JSON.stringify(values.map((value, i) => value - (values[i - 1] ?? 0))));
+}
+
 export function replaceSourceMaps(outDir: string, maps: ReadonlyMap<string, readonly Segment[]>): void {
   const ids = new Map<string, number>();
-  const bundles: Record<string, string> = {};
+  const bundles: Record<string, [number, number]> = {};
+  const parts: Buffer[] = [];
+  let offset = 0;
   for (const [name, segments] of maps) {
-    bundles[name] = encodeMappings(mappingsOf(segments, ids));
+    const part = encodeMappings(mappingsOf(segments, ids));
+    parts.push(part);
+    bundles[name] = [offset, offset + part.length];
+    offset += part.length;
     rmSync(join(outDir, `${name}.map`));
   }
   const index: SourceIndex = { sources: [...ids.keys()], bundles };
-  writeFileSync(join(outDir, SOURCE_INDEX_FILE), brotliCompressSync(JSON.stringify(index)));
+  const header = brotliCompressSync(JSON.stringify(index));
+  const length = Buffer.alloc(4);
+  length.writeUInt32BE(header.length);
+  writeFileSync(join(outDir, SOURCE_INDEX_FILE), Buffer.concat([length, header, ...parts]));
 }

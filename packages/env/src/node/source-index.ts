@@ -8,42 +8,47 @@ import { basename, dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { brotliDecompressSync } from 'node:zlib';
 
-/** A {@link SourceIndex} as JSON, compressed with Brotli. */
-export const SOURCE_INDEX_FILE = 'tessera-sources.json.br';
+/**
+ * ```
+ *  | length of the header (u32, big-endian) | header | mappings of a bundle | mappings of a bundle | ...
+ * ```
+ * The header and the mappings are JSON, and each is compressed with Brotli.
+ */
+export const SOURCE_INDEX_FILE = 'tessera-sources.bin';
 
 export interface SourceIndex {
   /** Paths relative to the root of the repository. */
   readonly sources: readonly string[];
-  /** The result of {@link encodeMappings} for each bundle, by file name. */
-  readonly bundles: Readonly<Record<string, string>>;
+  /** Where the mappings of each bundle are, by file name. Offsets count from the end of the header. */
+  readonly bundles: Readonly<Record<string, readonly [start: number, end: number]>>;
 }
+
+type OpenIndex = SourceIndex & { readonly mappings: Buffer };
 
 /** The code from a 1-based position in a bundle on comes from a line of a source. Line 0 is an unknown line. */
 export type Mapping = readonly [line: number, column: number, source: number, sourceLine: number];
 const FIELDS = 4;
 
-/** Stores the differences between consecutive values, field by field, because those compress well. */
-export function encodeMappings(sorted: readonly Mapping[]): string {
-  const values = [0, 1, 2, 3].flatMap((field) => sorted.map((mapping) => mapping[field] as number));
-  const deltas = values.map((value, i) => value - (values[i - 1] ?? 0));
-  return JSON.stringify(deltas);
+function parse<T>(compressed: Buffer): T {
+  return JSON.parse(brotliDecompressSync(compressed).toString()) as T;
 }
 
-function decodeMappings(text: string): Int32Array {
-  const deltas = JSON.parse(text) as number[];
-  const values = new Int32Array(deltas);
+/** The mappings are stored field by field, as the differences between consecutive values, which compress well. */
+function decodeMappings(compressed: Buffer): Int32Array {
+  const values = new Int32Array(parse<number[]>(compressed));
   for (let i = 1; i < values.length; i++) values[i] = (values[i] as number) + (values[i - 1] as number);
   return values;
 }
 
-const indexes = new Map<string, SourceIndex | undefined>();
+const indexes = new Map<string, OpenIndex | undefined>();
 const bundles = new Map<string, { readonly sources: readonly string[]; readonly values: Int32Array } | undefined>();
 
-function indexIn(directory: string): SourceIndex | undefined {
+function indexIn(directory: string): OpenIndex | undefined {
   if (!indexes.has(directory)) {
     indexes.set(directory, undefined);
-    const text = brotliDecompressSync(readFileSync(join(directory, SOURCE_INDEX_FILE))).toString();
-    indexes.set(directory, JSON.parse(text) as SourceIndex);
+    const file = readFileSync(join(directory, SOURCE_INDEX_FILE));
+    const end = 4 + file.readUInt32BE();
+    indexes.set(directory, { ...parse<SourceIndex>(file.subarray(4, end)), mappings: file.subarray(end) });
   }
   return indexes.get(directory);
 }
@@ -54,8 +59,9 @@ function bundleAt(url: string): ReturnType<typeof bundles.get> {
   try {
     const path = url.startsWith('file:') ? fileURLToPath(url) : url;
     const index = indexIn(dirname(path));
-    const text = index?.bundles[basename(path)];
-    if (index !== undefined && text) bundles.set(url, { sources: index.sources, values: decodeMappings(text) });
+    const place = index?.bundles[basename(path)];
+    if (index !== undefined && place !== undefined)
+      bundles.set(url, { sources: index.sources, values: decodeMappings(index.mappings.subarray(...place)) });
   } catch {
     // Only the published package has an index. Without one, profiles name the file that was loaded.
   }
