@@ -10,10 +10,7 @@ import { startStandaloneTidb, startTidb, type TidbServer } from './tidb.ts';
 /** The lines of the queries that may differ, by file. */
 const KNOWN: Readonly<Record<string, readonly { readonly lines: readonly number[]; readonly why: string }[]>> =
   JSON.parse(readFileSync(join(import.meta.dirname, 'known-query-differences.json'), 'utf8'));
-const SESSION: ConnectionOptions = {
-  multipleStatements: true,
-  typeCast: (field) => field.buffer()?.toString('latin1') ?? null,
-};
+const SESSION: ConnectionOptions = { typeCast: (field) => field.buffer()?.toString('latin1') ?? null };
 const FAILED = 'an error';
 
 /** Lists the files of queries in a checkout, by their path below `sql`. */
@@ -24,7 +21,8 @@ export function queryFilesIn(checkout: string): string[] {
 
 async function resultOf(session: Connection, query: string): Promise<{ outcome: string; detail: string }> {
   try {
-    const rows = ((await session.query(query))[0] as unknown[]).map((row) => JSON.stringify(row));
+    const [result] = await session.query(query);
+    const rows = Array.isArray(result) ? result.map((row) => JSON.stringify(row)) : [];
     return { outcome: (/order by/i.test(query) ? rows : rows.sort()).join('\n'), detail: '' };
   } catch (error) {
     const { sqlMessage } = error as QueryError & { sqlMessage?: string };
@@ -52,9 +50,13 @@ export class QueryRunner implements AsyncDisposable {
       this.#parts.use(await startTidb({ directory: join(this.#directory, 'tessera'), stores })),
     ];
     const prepare = join(this.#checkout, 'prepare');
+    const dump = readdirSync(prepare)
+      .sort()
+      .flatMap((name) => readFileSync(join(prepare, name), 'utf8').split(/; *\r?\n/));
     for (const server of servers) {
       const loader = await server.connect(SESSION);
-      for (const name of readdirSync(prepare).sort()) await loader.query(readFileSync(join(prepare, name), 'utf8'));
+      // TiDB rejects some of the statements, whatever its store. A table that differs shows in the queries.
+      for (const statement of dump) await resultOf(loader, statement);
       await loader.end();
       // The dump has changed the variables of its session.
       this.#sessions.push(this.#parts.adopt(await server.connect(SESSION), (session) => session.destroy()));
