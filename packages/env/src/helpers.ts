@@ -30,6 +30,8 @@ export interface JobService {
 
 /** The environment of a job, on whichever thread it runs. */
 export interface JobContext {
+  /** Whether the job runs in a helper thread, and not on its caller's event loop. */
+  readonly hasThread?: boolean;
   readonly disk: Disk;
   /** Present if the caller has passed {@link JobCall.service}. */
   readonly service?: JobService | undefined;

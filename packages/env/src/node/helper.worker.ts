@@ -63,6 +63,7 @@ async function run(message: ToHelper & { kind: 'run' }): Promise<void> {
     send({ kind: 'started' });
     saveCompiledCode();
     const result = await job.run(message.input, {
+      hasThread: true,
       disk,
       service,
       get cancelled(): boolean {

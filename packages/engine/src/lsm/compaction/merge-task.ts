@@ -17,7 +17,7 @@ import { MemtableIterator } from '../memtable/memtable-iterator.ts';
 import { RunIterator } from '../read/run-iterator.ts';
 import { FileCache } from '../table/file-cache.ts';
 import type { KeyBounds } from '../table/key-bounds.ts';
-import type { OutputTable } from '../table/merge-output.ts';
+import type { OutputTable, SstWriter } from '../table/merge-output.ts';
 import {
   type CompactionFilter,
   createPolicy,
@@ -118,6 +118,8 @@ export const job: Job<MergeInput, readonly MergeOutcome[]> = {
     const outcomes: MergeOutcome[] = [];
     try {
       for (const task of tasks) outcomes.push(await new MergeRun(task, made, directory, context).run());
+      // On the event loop, the context would keep the engine alive.
+      if (context.hasThread === true) await keepEmptyMerges(tasks, made, context);
       return outcomes;
     } catch (error) {
       for (const { tables, blobs } of outcomes) await removeOutputs(context.disk, [...tables, ...blobs]);
@@ -125,6 +127,30 @@ export const job: Job<MergeInput, readonly MergeOutcome[]> = {
     }
   },
 };
+
+interface OpenMerge {
+  readonly writer: SstWriter;
+  readonly merge: MergeJob;
+  readonly source: JobSource;
+  readonly blobs: BlobOutput | undefined;
+  readonly filter: CompactionFilter | undefined;
+}
+
+/** An empty merge for each column family, with and without a filter. */
+const kept = new Map<string, OpenMerge>();
+
+/**
+ * V8 discards the compiled loop of a merge when it collects the last instance of a class that the loop uses (see
+ * `keepCompiled`), so a thread that alternates between flushes and compactions would compile it again for each. The real
+ * objects refer to whole memtables, and these have the same classes without any data.
+ */
+async function keepEmptyMerges(tasks: readonly MergeTask[], policy: MergePolicy, context: JobContext): Promise<void> {
+  const memtables = [{ buffer: Memtable.create(0).buffer }];
+  for (const task of tasks) {
+    const empty = { ...task, memtables, runs: [[]], tombstones: [], covering: [], deeper: [], others: [] };
+    kept.set(`${task.cf} ${task.filtered}`, await new MergeRun(empty, policy, '', context).open(new ByteWriter(0)));
+  }
+}
 
 class MergeRun implements FilterJob {
   readonly cf: ColumnFamily;
@@ -163,7 +189,8 @@ class MergeRun implements FilterJob {
     }
   }
 
-  async #run(out: ByteWriter): Promise<MergeOutcome> {
+  /** Creates the objects of the merge. */
+  async open(out: ByteWriter): Promise<OpenMerge> {
     const { cf, snapshots, deeper, mayDropDeletions, table, tableBytes, filtered } = this.#task;
     const writer = this.#writer();
     for (const file of this.#task.blobs?.files ?? []) {
@@ -195,6 +222,11 @@ class MergeRun implements FilterJob {
       out,
       table: () => ({ ...table, collectors: this.#policy.collectors?.(cf, filtered) }),
     });
+    return { writer, merge, source, blobs, filter };
+  }
+
+  async #run(out: ByteWriter): Promise<MergeOutcome> {
+    const { writer, merge, source, blobs, filter } = await this.open(out);
     const tables = await writeTables(writer, merge, source, blobs);
     const blobFiles = blobs?.files ?? [];
     try {
@@ -233,7 +265,7 @@ class MergeRun implements FilterJob {
     return runs;
   }
 
-  #writer(): Parameters<typeof writeTables>[0] {
+  #writer(): SstWriter {
     const context = this.#context;
     const ask = (question: Question): Promise<unknown> => context.ask(question);
     return {
