@@ -31,11 +31,13 @@ export function notLeader(regionId: number, leader: metapb.Peer | undefined): Re
 }
 
 /**
- * Returns the region error for a command that failed on a corrupt file, or undefined for any other exception. The
- * replica is about to be repaired or to lose its leadership, and every client retries NotLeader after a backoff.
+ * Returns the region error for a command that failed on a corrupt file or a closed engine, or undefined for any other
+ * exception. A corrupt replica is about to be repaired or to lose its leadership, and every client retries NotLeader.
  */
-export function corruptReplica(thrown: unknown, regionId: number): RegionError | undefined {
-  if (!(thrown instanceof EngineError) || thrown.code !== 'KV:Engine:Corruption') return undefined;
+export function unavailableReplica(thrown: unknown, regionId: number): RegionError | undefined {
+  if (!(thrown instanceof EngineError)) return undefined;
+  if (thrown.code === 'KV:Engine:Closed') return storeIsClosing();
+  if (thrown.code !== 'KV:Engine:Corruption') return undefined;
   return { message: `a replica of region ${regionId} is being repaired: ${thrown.message}`, notLeader: { regionId } };
 }
 

@@ -7,7 +7,7 @@ import { describeError, type Logger } from '@tessera/base';
 import { BlockMiss, retryRead } from '@tessera/engine';
 import { EMPTY_CONTEXT } from '../common/empty-context.ts';
 import type { RegionSnapshot } from '../common/raft-kv.ts';
-import { corruptReplica, deadlineExceeded } from '../common/region-errors.ts';
+import { deadlineExceeded, unavailableReplica } from '../common/region-errors.ts';
 import { type Reply, WorkTimes } from '../common/reply.ts';
 import { giveArena, takeArena } from '../common/spare-arenas.ts';
 import { type DriverOptions, isLate, type RegionErrorResponse, rejectOrWait } from '../read-pool/driver.ts';
@@ -95,7 +95,7 @@ export class ReadDriver {
     try {
       reply.done(await retryRead(region.engine, region.data, operation, miss, reply.work));
     } catch (error) {
-      const regionError = corruptReplica(error, region.region.id);
+      const regionError = unavailableReplica(error, region.region.id);
       reply.done(regionError === undefined ? command.fail(faultText(this.#options.log, error)) : { regionError });
     } finally {
       region.release();

@@ -11,11 +11,11 @@ import { type Latched, Latches, type LatchJob } from '../common/latches.ts';
 import type { kvrpcpb } from '../common/messages.ts';
 import type { RegionError, RegionRejection, RegionSnapshot, WriteListener, WriteStages } from '../common/raft-kv.ts';
 import {
-  corruptReplica,
   deadlineExceeded,
   rawMaxTsNotSynced,
   schedulerIsBusy,
   staleCommand,
+  unavailableReplica,
 } from '../common/region-errors.ts';
 import { noteBlindWrite, type Reply } from '../common/reply.ts';
 import { type DriverOptions, isLate } from '../read-pool/driver.ts';
@@ -300,7 +300,7 @@ class LatchedDecision<Q extends RawRequest, R extends WriteOutcome> implements L
       const response = await retryRead(region.engine, region.data, operation, miss);
       this.#write(response, region.term);
     } catch (error) {
-      const regionError = corruptReplica(error, region.region.id);
+      const regionError = unavailableReplica(error, region.region.id);
       this.#end(regionError === undefined ? { error: faultText(this.#driver.options.log, error) } : { regionError });
     } finally {
       region.release();

@@ -6,7 +6,7 @@ import { addLoads, BlockMiss, readCounts } from '@tessera/engine';
 import type { kvrpcpb } from '../common/messages.ts';
 import type { RegionSnapshot } from '../common/raft-kv.ts';
 import { startCountingReads } from '../common/read-counting.ts';
-import { corruptReplica, deadlineExceeded } from '../common/region-errors.ts';
+import { deadlineExceeded, unavailableReplica } from '../common/region-errors.ts';
 import { continueRequest, type Reply, type RequestWork, WorkTimes } from '../common/reply.ts';
 import type { Steps } from '../resource-control/steps.ts';
 import type { DriverOptions, RegionErrorResponse } from './driver.ts';
@@ -125,7 +125,7 @@ export class LongTasks {
       else this.#await(waitsFor, read, this.#leftMs(task, start), task.runsElsewhere === true);
     } catch (thrown) {
       if (!(thrown instanceof BlockMiss)) {
-        const regionError = corruptReplica(thrown, region.region.id);
+        const regionError = unavailableReplica(thrown, region.region.id);
         noteSteps(reply, read);
         reply.done(regionError === undefined ? fail(thrown) : { regionError });
         return true;

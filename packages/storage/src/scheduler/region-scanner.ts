@@ -9,7 +9,7 @@ import type { WorkClass } from '@tessera/env';
 import { EMPTY_CONTEXT } from '../common/empty-context.ts';
 import type { kvrpcpb } from '../common/messages.ts';
 import type { RegionRejection, RegionSnapshot } from '../common/raft-kv.ts';
-import { corruptReplica, deadlineExceeded, schedulerIsBusy } from '../common/region-errors.ts';
+import { deadlineExceeded, schedulerIsBusy, unavailableReplica } from '../common/region-errors.ts';
 import type { MvccReader } from '../mvcc/mvcc-reader.ts';
 import { isLate } from '../read-pool/driver.ts';
 import type { MvccTxn } from '../txn/mvcc-txn.ts';
@@ -80,7 +80,7 @@ export class RegionScanner {
       });
       return { found };
     } catch (thrown) {
-      const regionError = corruptReplica(thrown, region.region.id);
+      const regionError = unavailableReplica(thrown, region.region.id);
       return { failure: regionError === undefined ? { error: this.#scheduler.fault(thrown) } : { regionError } };
     } finally {
       region.release();

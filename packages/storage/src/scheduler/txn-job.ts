@@ -24,7 +24,7 @@ import type {
   WriteStages,
 } from '../common/raft-kv.ts';
 import { startCountingReads } from '../common/read-counting.ts';
-import { corruptReplica, deadlineExceeded, staleCommand } from '../common/region-errors.ts';
+import { deadlineExceeded, staleCommand, unavailableReplica } from '../common/region-errors.ts';
 import { noteSnapshot, noteWrite, type RequestWork, WorkTimes } from '../common/reply.ts';
 import type { MvccReader } from '../mvcc/mvcc-reader.ts';
 import { isLate } from '../read-pool/driver.ts';
@@ -397,7 +397,7 @@ export abstract class TxnJob implements LatchJob, WriteListener {
   /** Fails the command with an exception from its action, and releases what it holds. */
   fault(thrown: unknown): void {
     if (this.#ended) throw thrown;
-    const regionError = corruptReplica(thrown, this.context.regionId);
+    const regionError = unavailableReplica(thrown, this.context.regionId);
     if (regionError === undefined) this.#fail(this.scheduler.fault(thrown));
     else this.#end(regionError);
   }

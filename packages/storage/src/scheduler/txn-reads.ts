@@ -14,7 +14,7 @@ import { kvrpcpb } from '../common/messages.ts';
 import type { MissingHistory } from '../common/missing-history.ts';
 import type { ReadGrant, ReadWait, RegionRejection, RegionSnapshot } from '../common/raft-kv.ts';
 import { startCountingReads } from '../common/read-counting.ts';
-import { corruptReplica, dataIsNotReady, deadlineExceeded } from '../common/region-errors.ts';
+import { dataIsNotReady, deadlineExceeded, unavailableReplica } from '../common/region-errors.ts';
 import {
   continueRequest,
   noteSnapshot,
@@ -258,7 +258,7 @@ export class TxnReads {
     try {
       reply.done(await retryRead(region.engine, region.data, operation, miss, reply.work));
     } catch (error) {
-      const regionError = corruptReplica(error, region.region.id);
+      const regionError = unavailableReplica(error, region.region.id);
       reply.done(regionError === undefined ? { error: this.fault(error) } : { regionError });
     } finally {
       region.release();

@@ -1,7 +1,7 @@
 /** A range was not backed up. The detail tells the client whether to reload the region, resolve a lock, or stop. */
 import { describeError, TesseraError } from '@tessera/base';
 import type { ErrorInit } from '@tessera/proto/backup';
-import { corruptReplica } from '@tessera/storage';
+import { unavailableReplica } from '@tessera/storage';
 
 export class BackupError extends TesseraError {
   override name = 'BackupError';
@@ -15,7 +15,7 @@ export class BackupError extends TesseraError {
 
 export function backupErrorOf(error: unknown, regionId = 0): ErrorInit {
   const msg = describeError(error);
-  const value = corruptReplica(error, regionId);
+  const value = unavailableReplica(error, regionId);
   if (value !== undefined) return { msg, detail: { kind: 'regionError', value } };
   return error instanceof BackupError ? { msg, detail: error.detail } : { msg };
 }
