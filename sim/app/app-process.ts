@@ -1,8 +1,10 @@
 /** One incarnation of an application's process, with its handle of the database. */
-import { describeError, must, type Prng, TesseraError } from '@tessera/base';
-import { type Client, CrossRegionError, InvalidArgumentError, UndeterminedError } from '@tessera/client';
+
+import { describeError, must, type Prng } from '@tessera/base';
+import { type Client, UndeterminedError } from '@tessera/client';
 import type { Env } from '@tessera/env';
 import type { Database } from '@tessera/kv';
+import type { Cause } from '../checks/failure-causes.ts';
 import { type Answer, REFUSED, UNKNOWN } from '../raw/kv.ts';
 import type { PlannedRun } from '../runner/planned-run.ts';
 import { SimProcess } from '../world/sim-process.ts';
@@ -39,12 +41,10 @@ const SKIP_MS = 15 * 60_000;
 const LONG_STALL_MS = 7000;
 const DRIFT_MAX = 0.05;
 
-/** Whether faults and contention can explain the error. */
-function isExpected(error: unknown): boolean {
-  return (
-    error instanceof CrossRegionError || (error instanceof TesseraError && !(error instanceof InvalidArgumentError))
-  );
-}
+/** A short timeout lets a process make further calls within a run. */
+const CALL_MS = 5000;
+/** Longer than a run, so that a call which is never served fails the liveness check instead of being repeated. */
+const PATIENT_CALL_MS = 600_000;
 
 export class AppProcess {
   readonly id: number;
@@ -57,6 +57,11 @@ export class AppProcess {
   #handle: Handle | undefined;
   /** Whether the faults have ended, so that the process no longer stalls or limits its calls. */
   isCalm = false;
+  /** In some runs, no call has a deadline that faults or contention can exceed, so every call must be served. */
+  readonly isPatient: boolean;
+  readonly timeoutMs: number;
+  /** The causes of failure that concern only this process. */
+  readonly causes = new Set<Cause>();
 
   constructor(id: number, run: PlannedRun, site: Site, stalls: Stalls) {
     this.id = id;
@@ -64,6 +69,9 @@ export class AppProcess {
     this.#site = site;
     this.#stalls = stalls;
     this.process = new SimProcess(run.scheduler);
+    this.isPatient = run.draws.chance('patient application', run.scenario.isDrawn === true ? 0.3 : 0);
+    this.timeoutMs = this.isPatient ? PATIENT_CALL_MS : CALL_MS;
+    if (!this.isPatient) this.causes.add('timeout');
     this.opened = this.attempt(() => site.open(this)).then((answer) => {
       if (answer.kind === 'ok') this.#handle = answer.value;
       else this.kill();
@@ -114,8 +122,10 @@ export class AppProcess {
   report(error: unknown): void {
     if (!this.process.alive) return;
     if (error instanceof SuppressedError) for (const part of [error.suppressed, error.error]) this.report(part);
-    else if (isExpected(error)) this.run.trace.note(`application ${this.id}: ${describeError(error)}`);
-    else this.run.fail(error);
+    else {
+      this.run.trace.note(`application ${this.id}: ${describeError(error)}`);
+      this.run.causes.check(error, this.causes);
+    }
   }
 
   sleep(ms: number): Promise<void> {
@@ -126,7 +136,8 @@ export class AppProcess {
   drawLimits(prng: Prng): Limits {
     if (this.isCalm || prng.chance(0.8)) return {};
     const ms = prng.pick([1, 3, 10, 50]) * (1 + prng.float());
-    if (prng.chance(0.5)) return { timeoutMs: ms };
+    if (!this.isPatient && prng.chance(0.5)) return { timeoutMs: ms };
+    this.causes.add('abort');
     const abort = new AbortController();
     this.process.after(ms - 1, 'timer', () => abort.abort());
     return { signal: abort.signal };
@@ -145,19 +156,21 @@ export class AppProcess {
     if (this.process.paused) return;
     const ms = prng.pick([500, 2000, LONG_STALL_MS]);
     this.run.trace.note(`application ${this.id} stalls for ${ms} ms`);
+    this.run.causes.add('fault');
     this.process.pause();
     const { scheduler, scenario } = this.run;
     scheduler.after(ms, () => this.process.resume(prng));
     // The other processes and GC work between the skips.
     if (ms < LONG_STALL_MS || scenario.parts?.includes('gc') !== true) return;
     this.#stalls.longUntilMs = scheduler.nowMs + ms;
-    for (let atMs = 1500; atMs < ms; atMs += 1000) scheduler.after(atMs, () => scheduler.skip(SKIP_MS));
+    for (let atMs = 1500; atMs < ms; atMs += 1000) scheduler.after(atMs, () => this.run.skip(SKIP_MS));
   }
 
   /** Ends the process without closing anything. */
   kill(): void {
     if (!this.process.alive) return;
     this.run.trace.note(`application ${this.id} ends`);
+    this.run.causes.add('fault');
     this.process.kill();
     this.#site.ended(this.process);
     for (const resolve of this.#waiting) resolve(UNKNOWN);
@@ -166,6 +179,8 @@ export class AppProcess {
   /** Closes the database while calls may be pending, and ends the process. Returns the number of leaked timers. */
   async close(): Promise<number> {
     if (!(await this.opened)) return 0;
+    this.run.causes.add('fault');
+    this.causes.add('close');
     const { kind } = await this.attempt(async () => {
       await this.#handle?.db?.close({ timeoutMs: 500 });
       await this.client.close();

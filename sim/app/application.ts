@@ -1,14 +1,20 @@
 /** The workload of an application: processes that run the drawn parts, and that stall, close and are killed. */
+
 import type { Prng } from '@tessera/base';
+import { CheckFailure } from '../checks/check-failure.ts';
 import type { Load } from '../runner/load.ts';
 import type { PlannedRun } from '../runner/planned-run.ts';
 import type { AppPart } from '../scenarios/scenario.ts';
 import { AppProcess, type Site, type Stalls } from './app-process.ts';
 import { BULK_DRIVER, RAW_DRIVER } from './client-drivers.ts';
 import { Counters } from './counters.ts';
+import { EntryRules } from './entry-rules.ts';
 import { Flashbacks } from './flashbacks.ts';
 import { Imports } from './imports.ts';
+import { JobLifecycles } from './job-lifecycles.ts';
 import { ENTRY_DRIVERS, TABLE_DRIVER } from './kv-drivers.ts';
+import { LargeTransactions } from './large-transactions.ts';
+import { LockLifecycles } from './lock-lifecycles.ts';
 import { Locks } from './locks.ts';
 import { Migrations } from './migrations.ts';
 import { OrderedCalls } from './ordered-calls.ts';
@@ -22,11 +28,15 @@ const DISTURBED_SHARE = 0.015;
 /** The retention is shorter than the stalls of the processes. */
 const COLLECTOR: Part = {
   async act(app, prng) {
-    await app.client.gc({ keepMs: prng.pick([500, 3000]), timeoutMs: 5000 });
+    app.run.causes.add('gc');
+    await app.client.gc({ keepMs: prng.pick([500, 3000]), timeoutMs: app.timeoutMs });
     if (prng.chance(0.3)) await app.db.removeExpired();
     await app.sleep(400);
   },
-  finish: async (app) => (await app.client.gc({ keepMs: 5000 })).safePoint > 0n,
+  async finish(app) {
+    app.run.causes.add('gc');
+    return (await app.client.gc({ keepMs: 5000, timeoutMs: app.timeoutMs })).safePoint > 0n;
+  },
   splitKey: () => ({ key: LAYOUT.data.key(['m']), isRaw: false }),
 };
 
@@ -37,17 +47,17 @@ function partsOf(name: AppPart, hasTables: boolean): Part[] {
     case 'raw':
       return [new OrderedCalls(RAW_DRIVER)];
     case 'bulk':
-      return [new OrderedCalls(BULK_DRIVER)];
+      return [new OrderedCalls(BULK_DRIVER), new LargeTransactions()];
     case 'imports':
       return [new Imports()];
     case 'slots':
       return [ENTRY_SLOTS, ...(hasTables ? [TABLE_SLOTS] : [])].map((kind) => new Slots(kind));
     case 'counters':
-      return [new Counters()];
+      return [new Counters(), new EntryRules()];
     case 'locks':
-      return [new Locks()];
+      return [new Locks(), new LockLifecycles()];
     case 'queues':
-      return [new Queues()];
+      return [new Queues(), new JobLifecycles()];
     case 'migrations':
       return [new Migrations()];
     case 'flashbacks':
@@ -120,8 +130,12 @@ export class Application implements Load {
     });
   }
 
-  /** A violation fails the run as soon as it is seen. */
-  checkHistory(): void {}
+  /** Any other violation fails the run as soon as it is seen. */
+  checkHistory(): void {
+    for (const [part, [id]] of this.#busy)
+      if (id !== undefined)
+        throw new CheckFailure('liveness', `${part.constructor.name} never ends in application ${id}`);
+  }
 
   splitKey(prng: Prng): SplitKey {
     return prng.pick(prng.pick(this.#parts)).splitKey(prng);

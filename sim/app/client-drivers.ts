@@ -14,8 +14,13 @@ const keyOf = (space: number, key: number): string => `${CLIENT_PREFIX}${space}/
 const pairsOf = (pairs: readonly KvPair[]): Pairs =>
   pairs.map(({ key, value }) => [Number(fromUtf8(key).slice(-DIGITS)), fromUtf8(value)]);
 
-async function ingest({ client }: AppProcess, keys: readonly string[], value: string, raw: boolean): Promise<void> {
-  const loader = new PairLoader(client, { raw, waitLimitMs: 3000 });
+async function ingest(
+  { client, timeoutMs }: AppProcess,
+  keys: readonly string[],
+  value: string,
+  raw: boolean,
+): Promise<void> {
+  const loader = new PairLoader(client, { raw, waitLimitMs: timeoutMs });
   await loader.load(keys.map((key) => ({ key: utf8(key), value: utf8(value) }))).finally(() => loader.close());
 }
 
@@ -47,6 +52,7 @@ export const RAW_DRIVER: Driver = {
       },
       write(keys, value, ttlMs) {
         if (ttlMs === undefined && prng.chance(0.15)) {
+          app.causes.add('atomic batch');
           const batch = raw.atomic().compare(`${name(keys[0])} is absent`, undefined);
           for (const key of keys.map(name)) void (value === undefined ? batch.delete(key) : batch.put(key, value));
           return batch.commit(app.drawLimits(prng));
@@ -145,6 +151,7 @@ export const BULK_DRIVER: Driver = {
         return pairs;
       },
       write(keys, value) {
+        app.causes.add('insert');
         const modes = { pessimistic: prng.chance(0.4), asyncCommit: prng.chance(0.5), onePc: prng.chance(0.5) };
         return client.transaction((txn) => writeAll(txn, keys.map(name), value, prng), {
           ...modes,

@@ -13,9 +13,6 @@ import type { SimInternet } from '../world/sim-internet.ts';
 import type { SimProcess } from '../world/sim-process.ts';
 import type { AppProcess, Handle, Site } from './app-process.ts';
 
-/** A short timeout lets a process make further calls within a run. */
-export const CALL_MS = 5000;
-
 /** Returns the ports of a process, except for its disk. */
 export function portsOf({ id, process, run }: AppProcess, internet: SimInternet): Omit<Env, 'disk'> {
   const tasks = countedTasks((task) => process.after(0, 'task', task));
@@ -44,7 +41,7 @@ export class ClusterSite implements Site {
     const { pds, apiVersion, load } = this.#scenario;
     const env = { ...portsOf(app, this.#internet), disk: new MemoryDisk() };
     const credentials = this.#features.ofClient(app.id);
-    const common = { env, timeoutMs: CALL_MS };
+    const common = { env, timeoutMs: app.timeoutMs };
     const client = await connect({ ...common, ...credentials, pdEndpoints: pdEndpoints(pds), apiVersion });
     if (load === 'raw' && apiVersion === 1) return { env, client, db: undefined };
     const query = apiVersion === 2 && app.id % 2 === 0 ? '?keyspace=DEFAULT' : '';

@@ -15,7 +15,7 @@ import type { SimProcess } from '../world/sim-process.ts';
 import { hostOf } from '../world/sim-socket.ts';
 import { type DiskSpeed, SlowDisk } from '../world/slow-disk.ts';
 import type { AppProcess, Handle, Site } from './app-process.ts';
-import { CALL_MS, portsOf } from './cluster-site.ts';
+import { portsOf } from './cluster-site.ts';
 
 export class EmbeddedSite implements Site {
   readonly registry = new StoreRegistry();
@@ -64,7 +64,7 @@ export class EmbeddedSite implements Site {
     });
     const db = await open('/data', {
       env,
-      timeoutMs: CALL_MS,
+      timeoutMs: app.timeoutMs,
       keyspace: scenario.apiVersion === 2 ? 'DEFAULT' : undefined,
       preferAttached: prng.chance(this.owner === undefined ? 0.8 : 0.2),
       storeConfig: {

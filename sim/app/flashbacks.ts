@@ -59,11 +59,12 @@ export class Flashbacks implements Part {
     this.#pending = { version, pairs: [...pairs] };
   }
 
-  async finish({ client }: AppProcess): Promise<boolean> {
+  async finish({ client, run, timeoutMs }: AppProcess): Promise<boolean> {
     if (this.#pending === undefined) return true;
     const { version, pairs } = this.#pending;
     const range = prefixRange(keyLayoutOf(client).withPrefix(utf8(PREFIX), false));
-    await flashback(client, { version, range, waitLimitMs: 3000 });
+    run.causes.add('flashback');
+    await flashback(client, { version, range, waitLimitMs: timeoutMs });
     expectEqual(await pairsOf(await client.snapshot()), pairs, 'the pairs after a flashback');
     this.#pending = undefined;
     return true;

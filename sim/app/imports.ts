@@ -52,6 +52,8 @@ export class Imports implements Part {
   /** The values of the keys under each prefix whose import has succeeded. */
   readonly #imported = new Map<string, readonly string[]>();
   #count = 0;
+  /** The duration of the fastest load so far. */
+  #loadMs = 200;
 
   async act(app: AppProcess, prng: Prng): Promise<void> {
     const { client } = app;
@@ -62,28 +64,30 @@ export class Imports implements Part {
     const values = keys.map((key) => drawValue(`imported ${key}`, prng));
     const pairs = keys.map((key, i) => ({ key: utf8(key), value: utf8(values[i] ?? '') }));
     await client.transaction((txn) => txn.batchPut(some().map((key) => [key, drawValue('first', prng)])));
-    const loader = new PairLoader(client, { waitLimitMs: 3000 });
+    const loader = new PairLoader(client, { waitLimitMs: app.timeoutMs });
     // The loader has its own connections, which an application that ends must close too.
     const close = (): void => loader.close();
     using _ = { [Symbol.dispose]: close };
     using _closing = addAbortListener(coreOf(client).closed, close);
     const leave = (): Promise<unknown> => prng.pick(LOCKS)(client, `${PREFIX}${id}/primary`, some(), prng);
     const timestamp = async (): Promise<bigint> => (await client.pd.getTimestamps(2)) + 1n;
+    const load = (start: () => Promise<void>): Promise<void> =>
+      this.#load(app, start, () => loader.split(utf8(prng.pick(keys))), prng);
     switch (prng.pick(['import', 'other tool', 'restore'] as const)) {
       case 'import':
         await lockOnly(client, some(), prng.int(0, 2));
         await leave();
-        await loader.load(pairs);
+        await load(() => loader.load(pairs));
         break;
       case 'other tool':
         await lockOnly(client, some(), prng.int(0, 2));
         await leave();
-        await loader.loadAt(pairs, await timestamp());
+        await load(async () => loader.loadAt(pairs, await timestamp()));
         break;
       case 'restore': {
         const ts = await timestamp();
         await lockOnly(client, some(), prng.int(1, 4));
-        const calls = [loader.loadAt(pairs, ts), lockOnly(client, some(), prng.int(0, 3))];
+        const calls = [load(() => loader.loadAt(pairs, ts)), lockOnly(client, some(), prng.int(0, 3))];
         // A load that continued after `close` would connect again.
         await Promise.allSettled(calls);
         await Promise.all(calls);
@@ -93,6 +97,20 @@ export class Imports implements Part {
     await this.#check(app, prefix, values, prng);
     await lockOnly(client, keys, 1);
     await this.#check(app, prefix, values, prng);
+  }
+
+  /** The region may split at any stage: during the upload, before the proposal, or before the entry is applied. */
+  async #load(app: AppProcess, load: () => Promise<void>, split: () => Promise<void>, prng: Prng): Promise<void> {
+    const delay = (): Promise<void> => app.sleep(this.#loadMs * prng.float());
+    const splits = keysOf(0, prng.int(0, 3)).map(() => app.attempt(() => delay().then(split)));
+    try {
+      await delay();
+      const sinceMs = app.nowMs;
+      await load();
+      this.#loadMs = Math.min(this.#loadMs, app.nowMs - sinceMs);
+    } finally {
+      await Promise.all(splits);
+    }
   }
 
   async #check({ client }: AppProcess, prefix: string, values: readonly string[], prng: Prng): Promise<void> {

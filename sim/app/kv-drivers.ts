@@ -53,6 +53,7 @@ const ENTRIES: Driver = {
   splitKey: (space, key) => ({ key: LAYOUT.data.key(['entries', space, partOf(key)]), isRaw: false }),
   async open(app, space, prng) {
     const entries = app.db.collection(['entries', space], { schema: SCHEMAS[prng.int(0, 4)] });
+    app.causes.add('insert');
     const get = async (key: KeyPart): Promise<unknown> =>
       prng.chance(0.5) ? entries.get([key]) : (await entries.getEntry([key]))?.value;
     return {

@@ -21,6 +21,7 @@ export class Locks implements Part {
 
   async #hold(app: AppProcess, name: Name, prng: Prng): Promise<boolean> {
     const { db, nowMs } = app;
+    app.causes.add('short lease');
     const options = { leaseMs: prng.pick([300, 1500, 6000]), autoRenew: prng.chance(0.7) };
     const floor = this.#tokens[name];
     await using lock = await prng.pick([

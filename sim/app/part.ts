@@ -10,7 +10,7 @@ export interface SplitKey {
   readonly isRaw: boolean;
 }
 
-/** An error of the product ends a method as a failed call. Any other error fails the run. */
+/** An error ends a method as a failed call, and fails the run unless the run explains it (`checks/failure-causes.ts`). */
 export interface Part {
   /** Runs one operation. A process runs one operation of each part at a time. */
   act(app: AppProcess, prng: Prng): Promise<void>;
@@ -28,6 +28,23 @@ const ENTRY_PREFIX = fromUtf8(namespacePrefix('default'));
 /** Whether a key, decoded as UTF-8, belongs to the application. It has no tables if another workload runs. */
 export function isApplicationKey(key: string): boolean {
   return key.startsWith(CLIENT_PREFIX) || key.startsWith(ENTRY_PREFIX);
+}
+
+/** A duration that outlasts all jumps of time in a run. */
+export const FOREVER_MS = 1e12;
+
+/** Returns whether a call fails with an error that the manual promises. Any other error is thrown. */
+export async function rejects(
+  call: Promise<unknown>,
+  type: abstract new (...args: never[]) => Error,
+): Promise<boolean> {
+  try {
+    await call;
+    return false;
+  } catch (error) {
+    if (error instanceof type) return true;
+    throw error;
+  }
 }
 
 export function expect(condition: boolean, violation: string): asserts condition {

@@ -36,13 +36,26 @@ export async function checkDeliveryOrder(app: AppProcess, prng: Prng): Promise<v
   });
 }
 
-/** Changes or runs a repeating job. It must always have an occurrence, and never two that are pending. */
+/** Changes or runs a repeating job. It must always have an occurrence, and never two that are pending or running. */
 export async function checkRepeats(app: AppProcess, prng: Prng): Promise<void> {
   const queue = app.db.queue<number>('repeats', { leaseMs: 1000, maxAttempts: 1000, backoffMs: 0 });
   const schedule = prng.pick([{ everyMs: 100 }, { cron: '* * * * * *', timezone: 'Europe/Oslo', priority: 1 }]);
   if (prng.chance(0.2)) await queue.cancelRepeat('tick');
   else if (prng.chance(0.5)) await queue.repeat('tick', prng.int(0, 2), schedule);
-  await (await queue.take())?.ack();
+  const job = await app.db.transaction(async (tx) => {
+    const active = (await jobsOf(queue.within(tx), 10)).filter(({ state }) => state === 'active');
+    const taken = await queue.within(tx).take();
+    expect(taken === undefined || active.length === 0, 'two occurrences of a repeating job overlap');
+    return taken;
+  });
+  if (job !== undefined && prng.chance(0.5)) {
+    // A running occurrence outlives its repeating job, and so meets the next one.
+    if (prng.chance(0.5)) await queue.cancelRepeat('tick');
+    await queue.repeat('tick', 0, { everyMs: 1 });
+    await app.sleep(60);
+    await checkRepeats(app, prng);
+  }
+  await job?.ack();
   await app.db.transaction(async (tx) => {
     const [repeats, jobs] = await Promise.all([queue.within(tx).repeats(), jobsOf(queue.within(tx), 10)]);
     const pending = jobs.filter(({ attempts }) => attempts === 0);

@@ -25,8 +25,10 @@ export class Queues implements Part {
   readonly #jobs: JobModel[] = [];
 
   async act(app: AppProcess, prng: Prng): Promise<void> {
+    app.causes.add('short lease');
     const enqueue = (): Promise<unknown> => Promise.all(keysOf(0, prng.int(1, 4)).map(() => this.#enqueue(app, prng)));
     const consume = (): Promise<void> => this.#consume(app, prng);
+    const repeat = (): Promise<void> => checkRepeats(app, prng);
     await prng.pick([
       enqueue,
       enqueue,
@@ -35,7 +37,8 @@ export class Queues implements Part {
       () => this.#take(app, prng),
       () => this.#operate(app, prng),
       () => checkDeliveryOrder(app, prng),
-      () => checkRepeats(app, prng),
+      repeat,
+      repeat,
     ])();
   }
 
@@ -77,6 +80,8 @@ export class Queues implements Part {
 
   async #consume(app: AppProcess, prng: Prng): Promise<void> {
     const options = { concurrency: prng.pick([1, 4]), timeoutMs: prng.pick([400, 60_000]) };
+    // A consumer that stops aborts its handlers.
+    app.causes.add('short lease').add('abort');
     const consumer = queueOf(app).consume((job) => this.#handle(app, job, prng), options);
     await app.sleep(prng.int(50, 1500));
     await consumer.stop({ timeoutMs: prng.pick([10, 3000]) });

@@ -138,6 +138,7 @@ export class Slots implements Part {
       }
     } catch (error) {
       if (!(error instanceof SnapshotTooOldError || error instanceof WatchTooFarBehindError)) throw error;
+      if (error instanceof SnapshotTooOldError) app.report(error);
       this.#watchToken = undefined;
       this.#watched.clear();
     } finally {

@@ -176,9 +176,9 @@ export class ProductCluster extends Simulation<ProductStore> {
     );
     this.#calls = new RegionCalls(this.#clientEnv, this.#client, this.#features.ofOperator.token);
     await this.wait(this.#features.create(this.#client));
-    if (load === 'raw') this.#workload = new Workload(new ClientKv(this.#client), this.scenario);
+    if (load === 'raw') this.#workload = new Workload(new ClientKv(this.#client, this.causes), this.scenario);
     else if (load === 'pd') this.#workload = this.#askMembers();
-    else if (load === 'caches') this.#workload = this.#caches = new Caches(this.#client);
+    else if (load === 'caches') this.#workload = this.#caches = new Caches(this.#client, this.causes);
     else if (load !== 'application') this.#workload = this.#bringTransactions(endpoints);
     if (this.scenario.parts?.length) {
       this.#application = new Application(this, new ClusterSite(this.#internet, this.scenario, this.#features));
@@ -199,6 +199,12 @@ export class ProductCluster extends Simulation<ProductStore> {
     const { scheduler, setup, scenario } = this;
     const calm = Object.keys(scenario.faults).length === 0;
     const eager = !calm && setup.chance(0.3);
+    // The locks of a crashed client block the others for seconds, so races among live clients need runs without crashes.
+    const mishaps = calm
+      ? 0
+      : scenario.load === 'coordinators'
+        ? 1
+        : this.draws.pick('mishaps of clients', [0, 0.3, 1]);
     const prng = new Prng(setup.u32());
     const fleet = new Fleet({
       scheduler,
@@ -207,12 +213,15 @@ export class ProductCluster extends Simulation<ProductStore> {
       ...endpoints,
       calm,
       eager,
+      mishaps,
       features: this.#features,
+      causes: this.causes,
     });
     this.#fleet = fleet;
     this.#txns = createLoad(scenario.load, {
       fleet,
       calm,
+      mishaps,
       config: this.#storeChanges,
       seed: setup.u32(),
       place: this.#place,

@@ -10,9 +10,11 @@ export interface Mutant {
   readonly what: string;
   /** The scenario that should detect it. */
   readonly scenario: ScenarioName;
+  /** Why the scenario is not expected to detect it. Such a mutant runs only if it is named. */
+  readonly survives?: string;
   readonly config?: Partial<RaftstoreConfig>;
   readonly diskLies?: Pick<SimDiskFaults, 'syncLies' | 'namesLie'>;
   readonly wrapEngine?: (engine: KvEngine) => KvEngine;
-  /** Replaces methods, and returns a function that restores them. */
+  /** Replaces methods or removes a guard, and returns a function that undoes the change. */
   apply?(): () => void;
 }

@@ -1,7 +1,7 @@
 /**
  * Deliberate bugs that test the simulator itself. Each must be detected within a few seeds (`npm run sim --
- * --mutants`). They are injected from outside, through configuration, faulty disks and replaced methods, so the product
- * needs no hooks for them.
+ * --mutants`). They are injected from outside, through configuration, faulty disks, replaced methods and edited sources,
+ * so the product needs no hooks for them.
  */
 
 import { must } from '@tessera/base';
@@ -14,10 +14,12 @@ import { TABLE_MUTANTS } from '../tables/table-mutants.ts';
 import { TXN_MUTANTS } from '../txn/txn-mutants.ts';
 import { FEED_MUTANTS } from './feed-mutants.ts';
 import { FILE_MUTANTS } from './file-mutants.ts';
+import { GUARDS } from './guards.ts';
 import { LEASE_MUTANTS } from './lease-mutants.ts';
 import { LOG_MUTANTS } from './log-mutants.ts';
 import type { Mutant } from './mutant.ts';
 import { alterSome, completeAnyhow, holdGathered, leaseOf, onPeers, writeApart } from './mutant-tools.ts';
+import { removeGuard } from './source-edits.ts';
 import { THRESHOLD_MUTANTS } from './threshold-mutants.ts';
 import { TIKV_MUTANTS } from './tikv-mutants.ts';
 
@@ -328,4 +330,5 @@ export const MUTANTS: readonly Mutant[] = [
   ...TABLE_MUTANTS,
   ...THRESHOLD_MUTANTS,
   ...TIKV_MUTANTS,
+  ...GUARDS.map((guard) => ({ ...guard, apply: () => removeGuard(guard.name) })),
 ];

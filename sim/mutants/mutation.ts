@@ -4,6 +4,9 @@ import { failureKind, replayLine, runOnce } from '../runner/run.ts';
 import type { Mutant } from './mutant.ts';
 import { MUTANTS } from './mutants.ts';
 
+/** The replay lines of the runs that have passed without a mutant. */
+const passed = new Set<string>();
+
 /** Returns the number of seeds until the mutant was detected, or undefined if it survived. */
 async function seedsUntilCaught(
   mutant: Mutant,
@@ -14,8 +17,9 @@ async function seedsUntilCaught(
     const { failure } = await runOnce({ seed, scenario: mutant.scenario, seconds, mutant });
     if (failure === undefined) continue;
     const control = { seed, scenario: mutant.scenario, seconds };
-    const { failure: cause } = await runOnce(control);
+    const cause = passed.has(replayLine(control)) ? undefined : (await runOnce(control)).failure;
     if (cause !== undefined) throw new Error(`this fails without the mutant: ${replayLine(control)}`, { cause });
+    passed.add(replayLine(control));
     return { seeds: seed, failure };
   }
   return undefined;
@@ -23,20 +27,20 @@ async function seedsUntilCaught(
 
 /** Returns false if any mutant survives. */
 export async function runMutants(
-  name: string | undefined,
+  names: readonly string[] | undefined,
   seedsMax: number,
   seconds: number,
   print: (text: string) => void,
 ): Promise<boolean> {
   let alive = 0;
-  for (const mutant of MUTANTS.filter((one) => name === undefined || one.name === name)) {
+  for (const mutant of MUTANTS.filter(({ name, survives }) => names?.includes(name) ?? survives === undefined)) {
     const caught = await seedsUntilCaught(mutant, seedsMax, seconds);
     if (caught === undefined) alive++;
     const outcome =
       caught === undefined
         ? `ALIVE after ${seedsMax} seeds`
         : `${caught.seeds} seeds: ${failureKind(caught.failure)}; ${describeError(caught.failure).slice(0, 100)}`;
-    print(`${mutant.name.padEnd(22)} ${mutant.scenario.padEnd(10)} ${outcome}`);
+    print(`${mutant.name.padEnd(24)} ${mutant.scenario.padEnd(12)} ${outcome}`);
   }
   return alive === 0;
 }

@@ -3,9 +3,11 @@
  * the cache. When the watch reports a gap, which API V1 cannot avoid, the client reads the range again. At the end
  * every cache must match the cluster, because an unreported gap would leave a stale value.
  */
+
 import { fromUtf8, type Prng, utf8 } from '@tessera/base';
 import { type Client, ClientError, type RawChange, UndeterminedError, type Watch } from '@tessera/client';
 import { CheckFailure } from '../checks/check-failure.ts';
+import type { FailureCauses } from '../checks/failure-causes.ts';
 import type { Load } from '../runner/load.ts';
 import { SPLIT_KEYS } from './workload.ts';
 
@@ -86,11 +88,13 @@ const textOf = (value: Uint8Array): string => fromUtf8(value).trimEnd();
 
 export class Caches implements Load {
   readonly #client: Client;
+  readonly #causes: FailureCauses;
   readonly #copies: Copy[] = [];
   #values = 0;
   readonly counts = { calls: 0, ok: 0, refused: 0, unknown: 0, undecided: 0 };
 
-  constructor(client: Client) {
+  constructor(client: Client, causes: FailureCauses) {
+    this.#causes = causes;
     this.#client = client;
     this.#copies.push(new Copy(client));
   }
@@ -115,7 +119,7 @@ export class Caches implements Load {
       await call;
       this.counts.ok++;
     } catch (error) {
-      if (!(error instanceof ClientError)) throw error;
+      this.#causes.check(error, ['timeout']);
       this.counts[error instanceof UndeterminedError ? 'unknown' : 'refused']++;
     }
   }

@@ -1,8 +1,10 @@
 /** Runs the workload through Tessera's client, as an application would. */
+
 import { fromUtf8 } from '@tessera/base';
-import { type Client, ClientError, type RawClient, UndeterminedError } from '@tessera/client';
+import { type Client, type RawClient, UndeterminedError } from '@tessera/client';
 import { independentRaw } from '@tessera/client/testing/internals';
 import { RegionCall } from '@tessera/client-core/testing';
+import type { FailureCauses } from '../checks/failure-causes.ts';
 import { type Answer, type Page, REFUSED, type SimKv, UNKNOWN, type WriteMode } from './kv.ts';
 
 // The client does not report its attempts, so they are observed where it prepares them. A signal identifies the write.
@@ -21,8 +23,10 @@ function signalOf(mode: WriteMode): AbortSignal {
 
 export class ClientKv implements SimKv {
   readonly #client: Client;
+  readonly #causes: FailureCauses;
 
-  constructor(client: Client) {
+  constructor(client: Client, causes: FailureCauses) {
+    this.#causes = causes;
     this.#client = client;
   }
 
@@ -32,7 +36,7 @@ export class ClientKv implements SimKv {
   }
 
   get(key: string): Promise<Answer<string | undefined>> {
-    return answerOf(this.#raw.get(key).then((bytes) => (bytes === undefined ? undefined : fromUtf8(bytes))));
+    return this.#answerOf(this.#raw.get(key).then((bytes) => (bytes === undefined ? undefined : fromUtf8(bytes))));
   }
 
   scan(start: string, end: string): Promise<Answer<readonly Page[]>> {
@@ -42,34 +46,34 @@ export class ClientKv implements SimKv {
         pages.push(page.map(({ key, value }) => [fromUtf8(key), fromUtf8(value)]));
       return pages;
     };
-    return answerOf(read());
+    return this.#answerOf(read());
   }
 
   put(key: string, value: string | undefined, mode: WriteMode): Promise<Answer<void>> {
     const raw = this.#raw;
     const options = { atomic: mode.atomic ?? false, signal: signalOf(mode) };
-    return answerOf(value === undefined ? raw.delete(key, options) : raw.put(key, value, options));
+    return this.#answerOf(value === undefined ? raw.delete(key, options) : raw.put(key, value, options));
   }
 
   putAll(pairs: ReadonlyMap<string, string>, mode: WriteMode): Promise<Answer<void>> {
-    return answerOf(this.#raw.batchPut(pairs, { signal: signalOf(mode) }));
+    return this.#answerOf(this.#raw.batchPut(pairs, { signal: signalOf(mode) }));
   }
 
   swap(key: string, expected: string | undefined, value: string): Promise<Answer<string | undefined>> {
-    return answerOf(
+    return this.#answerOf(
       this.#raw
         .compareAndSwap(key, expected, value)
         .then(({ previous }) => (previous === undefined ? undefined : fromUtf8(previous))),
     );
   }
-}
 
-/** Any error other than an undetermined one guarantees that the call had no effect. */
-async function answerOf<T>(result: Promise<T>): Promise<Answer<T>> {
-  try {
-    return { kind: 'ok', value: await result };
-  } catch (error) {
-    if (!(error instanceof ClientError)) throw error;
-    return error instanceof UndeterminedError ? UNKNOWN : REFUSED;
+  /** Any error other than an undetermined one guarantees that the call had no effect. */
+  async #answerOf<T>(result: Promise<T>): Promise<Answer<T>> {
+    try {
+      return { kind: 'ok', value: await result };
+    } catch (error) {
+      this.#causes.check(error, ['timeout']);
+      return error instanceof UndeterminedError ? UNKNOWN : REFUSED;
+    }
   }
 }

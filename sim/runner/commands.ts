@@ -112,7 +112,7 @@ async function run(command: Command): Promise<boolean> {
     case 'coverage':
       return await reportCoverage(command.args, print);
     case 'mutants':
-      return await runMutants(command.name, command.seeds, command.seconds, print);
+      return await runMutants(command.names, command.seeds, command.seconds, print);
     case 'schedulers':
       compareSchedulers(command, print);
       return true;

@@ -33,8 +33,8 @@ test('options: given options override the defaults', () => {
   assert.ok(all.kind === 'run' && all.scenarios.length === Object.keys(SCENARIOS).length);
   assert.equal(parseCommand(['--help']).kind, 'help');
   assert.deepEqual(parseCommand(['--schedulers', 'days']), { kind: 'schedulers', load: 'days', seeds: 1 });
-  const mutants = parseCommand(['--mutants', 'lease-5s', '--seeds', '3']);
-  assert.deepEqual(mutants, { kind: 'mutants', name: 'lease-5s', seeds: 3, seconds: 20 });
+  const mutants = parseCommand(['--mutants', 'lease-5s,job-any-holder', '--seeds', '3']);
+  assert.deepEqual(mutants, { kind: 'mutants', names: ['lease-5s', 'job-any-holder'], seeds: 3, seconds: 20 });
 });
 
 test('options: invalid options are reported in one line', () => {

@@ -6,7 +6,7 @@ import { SCENARIOS, type ScenarioName } from '../scenarios/scenarios.ts';
 import { parseIds } from './plan.ts';
 
 export const HELP = `usage: npm run sim -- [SEED] [options]         runs seeds from SEED (1) on
-       npm run sim -- --mutants [NAME]        breaks the product on purpose; every mutant must be caught
+       npm run sim -- --mutants [NAME,...]    breaks the product on purpose; every mutant must be caught
        npm run sim -- --schedulers [LOAD]     schedulers beside each other on model stores, under loads of days
        npm run sim -- --settling [SEED]       checks that the schedulers stop moving under a steady load
        npm run sim -- --spreading [SEED]      checks that a drawn load spreads over the stores, also after an event
@@ -49,7 +49,12 @@ export type Command =
       readonly minutes: number | undefined;
       readonly trace: boolean;
     }
-  | { readonly kind: 'mutants'; readonly name: string | undefined; readonly seeds: number; readonly seconds: number }
+  | {
+      readonly kind: 'mutants';
+      readonly names: readonly string[] | undefined;
+      readonly seeds: number;
+      readonly seconds: number;
+    }
   | {
       readonly kind: 'run';
       readonly from: number;
@@ -86,10 +91,12 @@ export function parseCommand(args: readonly string[]): Command {
   const seconds = numberOf('--seconds', values.seconds) ?? 20;
   const seeds = numberOf('--seeds', values.seeds);
   if (values.mutants) {
-    if (first !== undefined && !MUTANTS.some(({ name }) => name === first)) {
-      throw new UsageError(`no mutant "${first}"; there are ${MUTANTS.map(({ name }) => name).join(', ')}`);
+    const names = first?.split(',');
+    const unknown = names?.find((wanted) => !MUTANTS.some(({ name }) => name === wanted));
+    if (unknown !== undefined) {
+      throw new UsageError(`no mutant "${unknown}"; there are ${MUTANTS.map(({ name }) => name).join(', ')}`);
     }
-    return { kind: 'mutants', name: first, seeds: seeds ?? 40, seconds };
+    return { kind: 'mutants', names, seeds: seeds ?? 40, seconds };
   }
   if (values.schedulers) {
     const load = LOAD_NAMES.find((name) => name === first);

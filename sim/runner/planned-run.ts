@@ -1,6 +1,8 @@
 /** What all random runs share: virtual time, the plan, the first failure, and bounded waits. */
+
 import type { Prng } from '@tessera/base';
 import { CheckFailure } from '../checks/check-failure.ts';
+import { FailureCauses } from '../checks/failure-causes.ts';
 import type { Mutant } from '../mutants/mutant.ts';
 import type { Scenario } from '../scenarios/scenario.ts';
 import type { ScenarioName } from '../scenarios/scenarios.ts';
@@ -34,6 +36,7 @@ const HOUR_MS = 3_600_000;
 export abstract class PlannedRun {
   readonly scheduler = new Scheduler();
   readonly trace = new Trace(this.scheduler);
+  readonly causes = new FailureCauses((failure) => this.fail(failure));
   readonly plan: readonly PlanItem[];
   readonly draws: Draws;
   readonly scenario: Scenario;
@@ -74,10 +77,17 @@ export abstract class PlannedRun {
     return await promise;
   }
 
+  /** Advances all clocks at once. Any call may then time out, and an embedded database collects its old versions. */
+  skip(ms: number): void {
+    this.causes.add('timeout');
+    if (this.scenario.isEmbedded === true) this.causes.add('gc');
+    this.scheduler.skip(ms);
+  }
+
   /** Lets an hour to three months pass in which no machine runs, and returns a description. */
   jump(prng: Prng): string {
     const hours = prng.pick([1, 30, 200, 2200]);
-    this.scheduler.skip(hours * HOUR_MS);
+    this.skip(hours * HOUR_MS);
     return `all machines are frozen for ${hours} hours`;
   }
 
@@ -101,7 +111,11 @@ export abstract class PlannedRun {
   protected async followPlan(act: (item: PlanItem) => void): Promise<void> {
     const { keep, seconds } = this.options;
     for (const item of this.plan) {
-      if (keep === undefined || keep.has(item.id)) this.scheduler.after(item.atMs, () => act(item));
+      if (keep?.has(item.id) === false) continue;
+      this.scheduler.after(item.atMs, () => {
+        if (item.act in this.scenario.faults) this.causes.addFault(item.act);
+        act(item);
+      });
     }
     await this.pass(seconds * 1000);
   }

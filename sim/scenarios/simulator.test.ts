@@ -23,7 +23,11 @@ test('simulator: two runs of one seed are identical', () => {
 });
 
 test('simulator: detects a lease that is too long, and writes that are acknowledged too early', () => {
-  for (const name of ['lease-5s', 'ack-before-commit']) simulate(`--mutants ${name} --seeds 20`);
+  simulate('--mutants lease-5s,ack-before-commit --seeds 20');
+});
+
+test('simulator: detects a call that succeeds although it must fail, and one that fails for no reason', () => {
+  assert.match(simulate('--mutants job-any-holder,read-rejected --seeds 20 --seconds 4'), /unexplained error/);
 });
 
 test('simulator: a history has a dependency cycle without the serializable option', () => {

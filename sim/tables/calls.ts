@@ -43,7 +43,7 @@ export type Outcome =
   | { readonly kind: 'returned'; readonly value: unknown }
   | { readonly kind: 'duplicate'; readonly columns: readonly string[] }
   /** A timeout, a lock or the network: the call must have had no effect. */
-  | { readonly kind: 'failed' };
+  | { readonly kind: 'failed'; readonly error: ClientError };
 
 export function isWrite(call: Call): call is Write {
   return call.kind !== 'select' && call.kind !== 'count' && call.kind !== 'get' && call.kind !== 'getMany';
@@ -169,7 +169,7 @@ export async function execute(table: AnyTable, call: Call): Promise<Outcome> {
     return { kind: 'returned', value: await result };
   } catch (error) {
     if (error instanceof DuplicateRowError) return { kind: 'duplicate', columns: Object.keys(error.values) };
-    if (error instanceof ClientError && !(error instanceof InvalidArgumentError)) return { kind: 'failed' };
+    if (error instanceof ClientError && !(error instanceof InvalidArgumentError)) return { kind: 'failed', error };
     throw error;
   }
 }

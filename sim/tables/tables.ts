@@ -53,6 +53,7 @@ export class Tables extends TxnLoad {
 
   constructor(options: LoadOptions, seed: number) {
     super(options);
+    for (const cause of ['schema change', 'insert'] as const) this.fleet.causes.add(cause);
     this.#batchSize = seed % 4 || undefined;
     const prng = new Prng(seed);
     this.#schema = new Schema(prng);
@@ -233,6 +234,8 @@ export class Tables extends TxnLoad {
   }
 
   override checkHistory(): void {
+    for (const { outcome } of this.#txns.flatMap(({ steps }) => steps))
+      if (outcome?.kind === 'failed') this.fleet.causes.check(outcome.error, ['timeout']);
     if (this.#failure !== undefined) throw new CheckFailure('tables', this.#failure);
     super.checkHistory();
   }

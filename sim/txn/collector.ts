@@ -139,6 +139,7 @@ export class Collector extends TxnLoad {
       const wanted = (await protocol.timestamp()) - (BigInt(behindMs) << 18n);
       if (wanted > this.#safePoint) this.#safePoint = wanted;
       const held = [...this.#holds];
+      this.fleet.causes.add('gc');
       const { safePoint } = await ended(own.gc({ safePoint: wanted, timeoutMs: 5000 }));
       // Some holds may have been released in the meantime.
       for (const hold of held.filter((one) => this.#holds.includes(one))) {

@@ -85,7 +85,7 @@ export class Feeds extends TxnLoad {
         }
       } catch (error) {
         if (!(error instanceof ClientError)) throw error;
-        throw new TxnAborted(error.message);
+        throw new TxnAborted(error.message, { cause: error });
       } finally {
         timer.cancel();
       }

@@ -6,6 +6,7 @@
 import { Prng, silentLogger } from '@tessera/base';
 import { type Client, type ClientEnv, ClientError, connect } from '@tessera/client';
 import { countedTasks } from '@tessera/env/memory';
+import type { FailureCauses } from '../checks/failure-causes.ts';
 import type { Credentials, Features } from '../clusters/features.ts';
 import type { Scheduler } from '../world/scheduler.ts';
 import { MachineClock, SimClock } from '../world/sim-clock.ts';
@@ -78,7 +79,10 @@ export interface FleetOptions {
   readonly pdEndpoints: readonly string[];
   /** If true, coordinators never crash or pause on their own, and lock TTLs exceed the duration of any transaction. */
   readonly calm: boolean;
+  /** Scales the probabilities with which coordinators crash and pause. */
+  readonly mishaps: number;
   readonly features: Features;
+  readonly causes: FailureCauses;
   /** If true, a client that encounters a lock without a primary rolls that transaction back immediately. */
   readonly eager: boolean;
 }
@@ -94,6 +98,10 @@ export class Fleet {
 
   get nowMs(): number {
     return this.#options.scheduler.nowMs;
+  }
+
+  get causes(): FailureCauses {
+    return this.#options.causes;
   }
 
   /** Runs `work` as `client`. Rejects with {@link ClientDied} if the client crashes in the meantime. */
@@ -132,12 +140,16 @@ export class Fleet {
   }
 
   async #connect(env: ClientEnv, credentials: Credentials): Promise<Session> {
-    const { pdEndpoints, eager, calm } = this.#options;
+    const { pdEndpoints, eager, calm, mishaps } = this.#options;
     try {
       const client = await connect({ pdEndpoints, env, timeoutMs: CONNECT_MS, ...credentials });
-      return { env, client, protocol: new TxnClient(new RegionCalls(env, client, credentials.token), { eager, calm }) };
+      return {
+        env,
+        client,
+        protocol: new TxnClient(new RegionCalls(env, client, credentials.token), { eager, calm, mishaps }),
+      };
     } catch (error) {
-      if (error instanceof ClientError) throw new TxnAborted(`no connection: ${error.message}`);
+      if (error instanceof ClientError) throw new TxnAborted(`no connection: ${error.message}`, { cause: error });
       throw error;
     }
   }

@@ -21,6 +21,7 @@ export interface ListMix {
 
 export class Lists extends TxnLoad {
   override readonly keys = LISTS;
+  protected override readonly concurrency = 3;
   readonly #mix: ListMix;
   readonly #appends = new Map<TxnRecord, { readonly key: string; readonly value: string }[]>();
   #values = 0;

@@ -22,14 +22,16 @@ export interface LoadTerms {
   readonly fleet: Fleet;
   /** True if the run injects no faults. */
   readonly calm: boolean;
+  /** Scales the probability that a client crashes in a commit. */
+  readonly mishaps: number;
   readonly config: Partial<StoreConfig>;
   readonly seed: number;
   /** The backup storage. */
   readonly place: SharedPlace | undefined;
 }
 
-export function createLoad(name: LoadName, { fleet, calm, config, seed, place }: LoadTerms): TxnLoad {
-  const options = { fleet, calm, deaths: calm ? 0 : 0.1 };
+export function createLoad(name: LoadName, { fleet, calm, mishaps, config, seed, place }: LoadTerms): TxnLoad {
+  const options = { fleet, calm, deaths: 0.1 * mishaps };
   switch (name) {
     case 'lists':
       return new Lists(options, { steps: 4, appends: 0.6 });

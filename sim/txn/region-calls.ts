@@ -157,7 +157,10 @@ export class RegionCalls {
       const { address } = (await pd.getStore(leader.storeId, { timeoutMs: ATTEMPT_MS })).store;
       const [host = '', port] = address.split(':');
       const { network, clock, tasks, log } = this.env;
-      store = new GrpcClient({ network, clock, tasks, log, host, port: Number(port), token: this.#token });
+      // Another call may have connected in the meantime.
+      store =
+        this.#stores.get(leader.storeId) ??
+        new GrpcClient({ network, clock, tasks, log, host, port: Number(port), token: this.#token });
       this.#stores.set(leader.storeId, store);
       this.#addresses.set(store, address);
     }

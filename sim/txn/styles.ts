@@ -81,9 +81,9 @@ export async function ended<T>(answer: Promise<T>): Promise<T> {
   try {
     return await answer;
   } catch (error) {
-    if (error instanceof UndeterminedError) throw new TxnUnknown(error.message);
+    if (error instanceof UndeterminedError) throw new TxnUnknown(error.message, { cause: error });
     if (error instanceof DeadlockError) throw new TxnDeadlock(error);
-    if (error instanceof ClientError) throw new TxnAborted(`${error.name}: ${error.message}`);
+    if (error instanceof ClientError) throw new TxnAborted(`${error.name}: ${error.message}`, { cause: error });
     throw error;
   }
 }
@@ -185,7 +185,7 @@ class ProtocolTxn implements SimTxn {
       return startTs;
     }
     const at = (share: number): number =>
-      !this.#client.calm && this.#prng.chance(share) ? this.#prng.int(1, 7) : Number.POSITIVE_INFINITY;
+      this.#prng.chance(share * this.#client.mishaps) ? this.#prng.int(1, 7) : Number.POSITIVE_INFINITY;
     const slow = (): number => (!this.#client.calm && this.#prng.chance(0.3) ? this.#prng.int(1, 600) : 0);
     const terms: CommitTerms = {
       startTs,

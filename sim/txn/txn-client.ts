@@ -3,7 +3,7 @@
  * coordinators, pessimistic locks (including fair locking), and two-phase, async and one-phase commit.
  */
 import { EMPTY_BYTES, equalBytes, quoteKey, utf8 } from '@tessera/base';
-import { DeadlockError } from '@tessera/client';
+import { DeadlockError, RequestRejectedError } from '@tessera/client';
 import { physicalMsOf, TS_MAX } from '@tessera/codec';
 import { sleep } from '@tessera/env';
 import * as kvrpcpb from '@tessera/proto/kvrpcpb';
@@ -37,15 +37,20 @@ interface LockTerms {
 export class TxnClient {
   readonly calls: RegionCalls;
   readonly calm: boolean;
+  readonly mishaps: number;
   readonly lockTtlMs: number;
   readonly #eager: boolean;
 
   /**
    * `eager` immediately rolls back a transaction whose primary lock is missing. `calm` uses locks that do not expire.
    */
-  constructor(calls: RegionCalls, { eager, calm }: { readonly eager: boolean; readonly calm: boolean }) {
+  constructor(
+    calls: RegionCalls,
+    { eager, calm, mishaps }: { readonly eager: boolean; readonly calm: boolean; readonly mishaps: number },
+  ) {
     this.calls = calls;
     this.calm = calm;
+    this.mishaps = mishaps;
     this.lockTtlMs = calm ? LONG_TTL_MS : LOCK_TTL_MS;
     this.#eager = eager;
   }
@@ -69,7 +74,8 @@ export class TxnClient {
     for (let round = 0; round < RESOLVE_ROUNDS_MAX; round++) {
       const { error, value, notFound } = await this.calls.call(Tikv.KvGet, key, { key, version: ts });
       if (error === undefined) return notFound ? undefined : value;
-      if (error.locked === undefined) throw new TxnAborted(`get: ${JSON.stringify(error.abort)}`);
+      if (error.locked === undefined)
+        throw new TxnAborted('a read failed', { cause: new RequestRejectedError(`KvGet: ${error.abort}`) });
       await this.resolve(error.locked, ts);
     }
     throw new TxnAborted('a lock stays');

@@ -1,8 +1,10 @@
 /**
- * The base class of the transactional workloads. Clients run one operation at a time and may crash during it. All
+ * The base class of the transactional workloads. Clients may crash during an operation. All
  * reads, writes and results are recorded, and at the end they are checked against the stores' data.
  */
-import type { Prng } from '@tessera/base';
+
+import { fromUtf8, type Prng } from '@tessera/base';
+import type { Snapshot } from '@tessera/client';
 import { CheckFailure } from '../checks/check-failure.ts';
 import type { Load } from '../runner/load.ts';
 import { CLIENTS } from '../runner/planned-run.ts';
@@ -25,6 +27,22 @@ export interface LoadOptions {
 export const AUDITOR = CLIENTS;
 /** Measured in events of the client's process. A commit takes about this many. */
 const DEATH_EVENTS_MAX = 60;
+
+/** The number of recent transactions and reads whose timestamps may be read again. */
+const RECENT_RECORDS = 6;
+const READ_MS = 3000;
+
+/** Reads with point reads, a batch or a scan. */
+async function readKeys(snapshot: Snapshot, keys: readonly string[], prng: Prng): Promise<(Uint8Array | undefined)[]> {
+  const options = { timeoutMs: READ_MS };
+  const sorted = keys.toSorted();
+  if (prng.chance(0.3) || sorted.length === 0) return await snapshot.batchGet(keys, options);
+  if (prng.chance(0.6)) return await Promise.all(keys.map((key) => snapshot.get(key, options)));
+  const found = new Map<string, Uint8Array>();
+  const range = { start: `${sorted[0]}`, end: `${sorted.at(-1)}\0`, reverse: prng.chance(0.5) };
+  for await (const { key, value } of snapshot.scan({ ...range, ...options })) found.set(fromUtf8(key), value);
+  return keys.map((key) => found.get(key));
+}
 
 /** A transaction whose reads and writes are recorded. */
 export class NotedTxn {
@@ -74,6 +92,8 @@ export abstract class TxnLoad implements Load {
   protected readonly fleet: Fleet;
   protected readonly history = new TxnHistory();
   protected readonly calm: boolean;
+  /** The maximum number of operations that a client runs at a time. */
+  protected readonly concurrency: number = 1;
   readonly #deaths: number;
   /** The number of operations in progress for each client. */
   readonly #busy = new Map<number, number>();
@@ -100,7 +120,7 @@ export abstract class TxnLoad implements Load {
 
   /** Returns false if the call failed or the client is busy. */
   async #attempt(client: number, call: () => Promise<void>): Promise<boolean> {
-    if (this.#busy.has(client) && client !== AUDITOR) return false;
+    if ((this.#busy.get(client) ?? 0) >= this.concurrency && client !== AUDITOR) return false;
     this.#busy.set(client, (this.#busy.get(client) ?? 0) + 1);
     this.counts.calls++;
     let ok = false;
@@ -121,6 +141,8 @@ export abstract class TxnLoad implements Load {
     if (error instanceof TxnAborted) this.counts.refused++;
     else if (error instanceof TxnUnknown || error instanceof ClientDied) this.counts.unknown++;
     else this.flaw(error instanceof Error ? (error.stack ?? String(error)) : String(error));
+    if ((error instanceof TxnAborted || error instanceof TxnUnknown) && error.cause !== undefined)
+      this.fleet.causes.check(error.cause, ['timeout']);
   }
 
   /** Runs `body` in a transaction of `client` and commits it. */
@@ -140,7 +162,7 @@ export abstract class TxnLoad implements Load {
       } catch (error) {
         await txn.rollback().catch(() => {});
         // An unknown result of a lock or a read still means an abort, because no commit was sent.
-        throw error instanceof TxnUnknown ? new TxnAborted(error.message) : error;
+        throw error instanceof TxnUnknown ? new TxnAborted(error.message, { cause: error.cause }) : error;
       }
       record.fate = 'unknown';
       if (client !== AUDITOR && prng.chance(this.#deaths)) {
@@ -163,7 +185,10 @@ export abstract class TxnLoad implements Load {
     });
   }
 
-  /** Reads `keys` outside a transaction, at `ts` or at the current timestamp. */
+  /**
+   * Reads `keys` outside a transaction, at `ts` or at the current timestamp. Reads at recent timestamps often accompany it,
+   * so that the client and the stores combine requests with different timestamps.
+   */
   protected async readAt(
     prng: Prng,
     client: number,
@@ -172,19 +197,26 @@ export abstract class TxnLoad implements Load {
   ): Promise<{ readonly ts: bigint; readonly values: ReadonlyMap<string, string | undefined> }> {
     const floor = ts === undefined ? this.history.acknowledgedTs : 0n;
     const replicaRead = prng.pick(['leader', 'any', 'follower'] as const);
-    const staleRead = ts !== undefined && prng.chance(0.5);
+    const staleRead = prng.chance(ts === undefined ? 0.15 : 0.5);
+    const recent = this.history.records.slice(-RECENT_RECORDS);
+    const otherTimestamps = recent.filter(() => prng.chance(0.25)).map(({ startTs }) => startTs);
     return await this.fleet.as(client, async ({ client: own }) => {
-      const snapshot = await ended(own.snapshot(ts, { replicaRead, staleRead, timeoutMs: 3000 }));
-      const record = this.history.begin(client, { startTs: snapshot.ts }, false, floor);
-      const options = { timeoutMs: 3000 };
-      const found = await ended(
-        prng.chance(0.4)
-          ? snapshot.batchGet(keys, options)
-          : Promise.all(keys.map((key) => snapshot.get(key, options))),
-      );
-      const values = new Map(keys.map((key, i) => [key, textOf(found[i])]));
-      for (const [key, value] of values) record.reads.push({ key, ts: snapshot.ts, value });
-      return { ts: snapshot.ts, values };
+      const open = (at: bigint | undefined): Promise<Snapshot> =>
+        ended(own.snapshot(at, { replicaRead, staleRead, timeoutMs: READ_MS }));
+      const read = async (snapshot: Snapshot, since: bigint): Promise<Map<string, string | undefined>> => {
+        const record = this.history.begin(client, { startTs: snapshot.ts }, false, since);
+        const found = await ended(readKeys(snapshot, keys, prng));
+        const values = new Map(keys.map((key, i) => [key, textOf(found[i])]));
+        for (const [key, value] of values) record.reads.push({ key, ts: snapshot.ts, value });
+        return values;
+      };
+      const ignore = (error: unknown): undefined => void this.#failed(error);
+      const others = await Promise.all(otherTimestamps.map((at) => open(at).catch(ignore)));
+      const snapshot = await open(ts);
+      const readsFirst = prng.chance(0.5);
+      const early = readsFirst ? read(snapshot, floor) : undefined;
+      const hasReadOthers = Promise.all(others.map((other) => other && read(other, 0n).catch(ignore)));
+      return { ts: snapshot.ts, values: await (early ?? read(snapshot, floor)).finally(() => hasReadOthers) };
     });
   }
 

@@ -1,7 +1,7 @@
 /** The single steps of a transaction, for tests in which its client is slow or crashes. They reject as the client does. */
 
 import { utf8 } from '@tessera/base';
-import { type Bytes, type Client, RequestRejectedError } from '@tessera/client';
+import { type Bytes, type Client, TransactionAbortedError } from '@tessera/client';
 import { PARTS } from '@tessera/client/testing/internals';
 import { Op } from '@tessera/proto/kvrpcpb';
 
@@ -16,7 +16,7 @@ const TIMEOUT_MS = 20_000;
 function targetOf(client: Client, userKey: Bytes) {
   const { txn } = client[PARTS].watching;
   const key = txn.keys.storeKey(typeof userKey === 'string' ? utf8(userKey) : userKey);
-  const { limits } = txn.operation('transaction', { timeoutMs: TIMEOUT_MS });
+  const { limits } = txn.operation('transaction', { timeoutMs: Math.max(TIMEOUT_MS, txn.router.limits({}).timeoutMs) });
   return { router: txn.router, commands: txn.commands, key, place: { key: txn.keys.regionKey(key) }, limits };
 }
 
@@ -53,7 +53,7 @@ export async function commit(client: Client, startVersion: bigint, userKey: Byte
   const commitVersion = await client.pd.getTimestamp();
   const { router, commands, key, place, limits } = targetOf(client, userKey);
   const output = await router.run(commands.commit, { keys: [key], startVersion, commitVersion }, place, limits);
-  if (typeof output !== 'bigint') throw new RequestRejectedError(`${userKey} was not committed`);
+  if (typeof output !== 'bigint') throw new TransactionAbortedError(`${userKey} was not committed`, true);
 }
 
 /** Rolls a transaction back as a lock resolver does, which leaves a record even if the key was never locked. */
@@ -72,6 +72,6 @@ export async function commitPrimaryOnly(
   const startTs = await client.pd.getTimestamp();
   const all = [[primary, 'primary'] as const, ...changes];
   const locked = await Promise.all(all.map(([key, value]) => prewrite(client, startTs, primary, key, value, 3000)));
-  if (locked.includes(false)) throw new RequestRejectedError('a key is locked by another transaction');
+  if (locked.includes(false)) throw new TransactionAbortedError('a key is locked by another transaction', true);
   await commit(client, startTs, primary);
 }

@@ -5,7 +5,7 @@
  * its parts would, and a lock that blocks a part also blocks the whole. If it finds no lock, every read may therefore
  * proceed. A lock that it finds may concern none of them.
  */
-import { EMPTY_BYTES, latin1 } from '@tessera/base';
+import { EMPTY_BYTES, latin1, probe } from '@tessera/base';
 import { TS_MAX } from '@tessera/codec';
 import type { KeyRangeInit } from '@tessera/proto/kvrpcpb';
 import type { ReadIndexRequestInit } from '@tessera/proto/raft_cmdpb';
@@ -27,6 +27,7 @@ export class SharedCheck<Read extends CheckedRead> {
   add(read: Read): void {
     const { startTs = 0n, keyRanges = [] } = read.check ?? {};
     this.reads.push(read);
+    probe('a shared ReadIndex combined two timestamps', this.reads.length > 1 && startTs !== this.startTs);
     if (startTs > this.startTs) this.startTs = startTs;
     for (const range of keyRanges) {
       const start = latin1(range.startKey ?? EMPTY_BYTES);

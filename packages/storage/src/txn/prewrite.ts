@@ -1,5 +1,5 @@
 /** KvPrewrite: the first phase of two-phase and async commit, and the whole of a one-phase commit. */
-import { compareBytes, equalBytes } from '@tessera/base';
+import { compareBytes, equalBytes, probe } from '@tessera/base';
 import { laterTs, TS_MAX, txnDataKey, versionedKey } from '@tessera/codec';
 import { CF } from '@tessera/engine';
 import * as kvrpcpb from '@tessera/proto/kvrpcpb';
@@ -139,6 +139,10 @@ class Prewrite extends KeySteps<kvrpcpb.PrewriteResponseInit> {
       const commitTs = committedAt(reader, item.key, this.#props.startTs);
       if (commitTs !== undefined) return this.#alreadyCommitted(commitTs);
     }
+    probe(
+      'a large prewrite met a conflict in a later key',
+      index > 0 && this.count >= 16 && result.is('WriteConflict'),
+    );
     if (result.is('CommitTsTooLarge')) this.#fallBack();
     else if (result.error.kind === 'KeyIsLocked') {
       this.#locked.push(result);

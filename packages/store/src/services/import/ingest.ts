@@ -5,7 +5,7 @@
  * A follower whose copy is missing or corrupt recovers from a snapshot of the leader. That works only if the leader can
  * apply the entry, so every condition of the apply step is checked here, before the proposal.
  */
-import { compareBytes, EMPTY_BYTES, fromLatin1 } from '@tessera/base';
+import { compareBytes, EMPTY_BYTES, fromLatin1, probe } from '@tessera/base';
 import { keyModeOf } from '@tessera/codec';
 import type { KvEngine } from '@tessera/engine';
 import { SSTMeta } from '@tessera/proto/import_sstpb';
@@ -66,6 +66,7 @@ export class Ingests {
     const { kv, files, validator, recorder, regionOf } = this.#options;
     // A leader that has applied all earlier terms knows which files have been ingested.
     const held = await holdRegion(kv, context);
+    probe('an ingestion met a changed epoch', held.kind === 'refused' && held.error.epochNotMatch !== undefined);
     if (held.kind === 'refused') return { error: held.error };
     held.release();
     // If the region changes after this point, the epoch check rejects the proposal.

@@ -1,0 +1,432 @@
+/**
+ * The conditions and calls in the product that uphold its guarantees. Removing one makes a mutant (`source-edits.ts`).
+ * Guards are found by their text, so they can move between files. This file must not load the product.
+ */
+import type { Mutant } from './mutant.ts';
+
+/** A text that occurs once in the product, with one expression between « and », and the replacement of that expression. */
+export type Edit = readonly [marked: string, replacement: string];
+
+interface Guard extends Pick<Mutant, 'name' | 'what' | 'scenario' | 'survives'> {
+  /** A guard that the product has in several places needs several edits. */
+  readonly edits: readonly Edit[];
+}
+
+export function originalOf([marked]: Edit): string {
+  return marked.replace(/[«»]/g, '');
+}
+
+export const GUARDS: readonly Guard[] = [
+  // Queues
+  {
+    name: 'job-any-holder',
+    what: 'a former holder can change a job',
+    scenario: 'embedded',
+    edits: [
+      ['return «current?.token === state.token && current.attempts === state.attempts» ?', 'current !== undefined'],
+    ],
+  },
+  {
+    name: 'job-any-token',
+    what: 'a holder that has released its job can change the next delivery',
+    scenario: 'embedded',
+    edits: [['return «current?.token === state.token» &&', 'current !== undefined && current.token !== null']],
+  },
+  {
+    name: 'job-endless-attempts',
+    what: 'a job whose last lease has expired is delivered again',
+    scenario: 'embedded',
+    edits: [['if («old.token !== null && old.attempts >= policy.maxAttempts»)', 'false']],
+  },
+  {
+    name: 'job-never-dead',
+    what: 'a job that has failed its last attempt is retried',
+    scenario: 'embedded',
+    edits: [['isPermanent || «old.attempts >= maxAttempts»', 'false']],
+  },
+  {
+    name: 'job-not-permanent',
+    what: 'a permanent failure is retried',
+    scenario: 'embedded',
+    edits: [['if («isPermanent» || old.attempts', 'false']],
+  },
+  {
+    name: 'job-no-backoff',
+    what: 'a failed job is due at once',
+    scenario: 'embedded',
+    edits: [['{ ...old, dueMs: txn.nowMs + «delayMs», token', '0']],
+  },
+  {
+    name: 'job-no-delay',
+    what: 'a delayed job is due at once',
+    scenario: 'embedded',
+    edits: [['this.#create(txn, body, txn.nowMs + «delayMs»', '0']],
+  },
+  {
+    name: 'job-release-counts',
+    what: 'a release uses up an attempt',
+    scenario: 'embedded',
+    edits: [['attempts: «old.attempts - 1», token: null', 'old.attempts']],
+  },
+  {
+    name: 'job-pause-ignored',
+    what: 'a paused queue delivers jobs',
+    scenario: 'embedded',
+    edits: [['if («isPaused» || firstPages', 'false']],
+  },
+  {
+    name: 'job-duplicate',
+    what: 'a deduplication key is ignored',
+    scenario: 'embedded',
+    edits: [['if («holder !== undefined») return holder;\n    const id', 'false']],
+  },
+  {
+    name: 'job-revived-duplicate',
+    what: 'a dead job is revived although another job has its key',
+    scenario: 'embedded',
+    edits: [['«(await this.#holderOfDedupeKey(txn, dead)) !== undefined»', 'false']],
+  },
+  {
+    name: 'job-revived-keyless',
+    what: 'a revived job does not take its deduplication key',
+    scenario: 'embedded',
+    edits: [['«await this.#holdDedupeKey(txn, id, dead)»', 'undefined']],
+  },
+  {
+    name: 'job-priority-reversed',
+    what: 'a job with a lower priority is delivered first',
+    scenario: 'embedded',
+    edits: [["this.records.key('rank', «-priority», dueMs, id)]", 'priority']],
+  },
+  {
+    name: 'job-renewal-lost',
+    what: 'a renewal does not extend the lease',
+    scenario: 'embedded',
+    edits: [['«await store.renew(attempt, this.id, state)»', 'undefined']],
+  },
+  {
+    name: 'job-occurrences-overlap',
+    what: 'two occurrences of a repeating job are leased at once',
+    scenario: 'embedded',
+    edits: [['if («other !== undefined && isLeased(other, txn)») return false', 'false']],
+  },
+  // Locks
+  {
+    name: 'lock-unfenced',
+    what: 'a transaction that has checked a lock does not conflict with a change of its owner',
+    scenario: 'embedded',
+    edits: [['«await attempt.source.lockKeys([this.#held.fence])»', 'undefined']],
+  },
+  {
+    name: 'lock-acquired-unfenced',
+    what: 'an acquisition does not write the fence',
+    scenario: 'embedded',
+    edits: [['«await attempt.source.delete(fence)»;\n    const lock', 'undefined']],
+  },
+  {
+    name: 'lock-released-unfenced',
+    what: 'a release does not write the fence',
+    scenario: 'embedded',
+    edits: [['«await attempt.source.delete(fence)»;\n        attempt.afterCommit', 'undefined']],
+  },
+  {
+    name: 'lock-any-token',
+    what: 'a former owner can check, renew and release a lock',
+    scenario: 'embedded',
+    edits: [['&& «decodeValue(key, record) === token»', 'true']],
+  },
+  {
+    name: 'lock-taken-twice',
+    what: 'a lock is acquired during a lease',
+    scenario: 'embedded',
+    edits: [['position === 0 && «!isLive(old, attempt.nowMs)»', 'true']],
+  },
+  {
+    name: 'lock-renewal-lost',
+    what: 'a renewal does not extend the lease',
+    scenario: 'embedded',
+    edits: [
+      [
+        '«attempt.put(key, encodeValue(token), leaseEndMs(attempt, leaseMs), old)»;\n        attempt.afterCommit',
+        'undefined',
+      ],
+    ],
+  },
+  {
+    name: 'lock-queue-ignored',
+    what: 'a later request overtakes the waiters',
+    scenario: 'embedded',
+    edits: [['if («position === 0» && !isLive', 'true']],
+    survives: 'no workload knows for certain that a waiter is still in the list',
+  },
+  // Entries
+  {
+    name: 'insert-overwrites',
+    what: 'insert replaces a value',
+    scenario: 'embedded',
+    edits: [["operation === 'insert' && «isLive(old, attempt.nowMs)»", 'false']],
+  },
+  {
+    name: 'insert-sees-expired',
+    what: 'insert fails on an expired entry',
+    scenario: 'embedded',
+    edits: [["operation === 'insert' && «isLive(old, attempt.nowMs)»", 'old !== undefined']],
+  },
+  {
+    name: 'counter-never-expires',
+    what: 'an increment continues an expired counter',
+    scenario: 'embedded',
+    edits: [['const exists = «isLive(old, attempt.nowMs)»', 'old !== undefined']],
+  },
+  {
+    name: 'counter-ttl-renewed',
+    what: 'an increment replaces the TTL',
+    scenario: 'embedded',
+    edits: [['record, «exists» ? expiryOf(old)', 'false']],
+  },
+  {
+    name: 'for-update-ignored',
+    what: 'a read for update does not conflict',
+    scenario: 'embedded',
+    edits: [['«await lock(reader, [storedKey])»', 'undefined']],
+  },
+  {
+    name: 'sweeper-deletes-live',
+    what: 'the sweeper deletes the entry that has replaced an expired one',
+    scenario: 'embedded',
+    edits: [['records[i] === undefined || «isLive(records[i], nowMs)»', 'false']],
+  },
+  // Serializable transactions
+  {
+    name: 'keys-not-validated',
+    what: 'a change of a key that was read is ignored',
+    scenario: 'embedded',
+    edits: [['if («a === undefined || b === undefined ? a !== b : !equalBytes(a, b)»)', 'false']],
+  },
+  {
+    name: 'phantoms-ignored',
+    what: 'a key that appears at the end of a range is ignored',
+    scenario: 'embedded',
+    edits: [['if («a === undefined») return;\n      if (b === undefined', 'b === undefined']],
+  },
+  {
+    name: 'plans-not-validated',
+    what: 'a change of the result of a query is ignored',
+    scenario: 'serializable',
+    edits: [['if («before !== undefined && after !== undefined && equalBytes(before, after)»)', 'true']],
+  },
+  // Write conflicts and atomic commits
+  {
+    name: 'large-conflict-ignored',
+    what: 'a large transaction ignores write conflicts',
+    scenario: 'embedded',
+    edits: [
+      [
+        'if («!pessimistic && commitTs > startTs»)',
+        '!pessimistic && commitTs > startTs && (this.#props.generation > 0 || this.#props.txnSize < 16)',
+      ],
+    ],
+  },
+  {
+    name: 'flush-conflict-ignored',
+    what: 'a pipelined transaction ignores write conflicts',
+    scenario: 'embedded',
+    edits: [['skipConstraintCheck: «false»,\n    lockTtlMs: request.lockTtl,\n    txnSize: TXN_SIZE_UNKNOWN', 'true']],
+  },
+  {
+    name: 'prewrite-skips-locked',
+    what: 'a prewrite succeeds without the keys that another transaction has locked',
+    scenario: 'embedded',
+    edits: [['if («locked.length > 0») {\n      const response = failed', 'false']],
+  },
+  {
+    name: 'insert-unchecked',
+    what: 'a prewrite inserts an existing key',
+    scenario: 'embedded',
+    edits: [['if («!this.#mustNotExist») return version;', 'true']],
+  },
+  {
+    name: 'lost-lock-amended',
+    what: 'a lost pessimistic lock is replaced although the key has changed',
+    scenario: 'counters',
+    edits: [['if («newest.commitTs >= this.#props.startTs»)', 'false']],
+  },
+  {
+    name: 'lock-ignores-newer',
+    what: 'a pessimistic lock ignores a commit after its timestamp',
+    scenario: 'counters',
+    edits: [['const conflicts = «newest.commitTs > forUpdateTs»', 'false']],
+  },
+  {
+    name: 'lock-after-rollback',
+    what: 'a transaction that was rolled back can lock a key',
+    scenario: 'lists',
+    edits: [['const rolledBack = «this.#checkRolledBack(newest)»', 'undefined']],
+  },
+  {
+    name: 'commit-below-push',
+    what: 'a commit ignores that a reader has pushed its timestamp',
+    scenario: 'lists',
+    edits: [['if («commitTs < lock.minCommitTs») {', 'false']],
+  },
+  {
+    name: 'commit-after-rollback',
+    what: 'the commit of a transaction that was rolled back succeeds',
+    scenario: 'coordinators',
+    edits: [
+      [
+        "if («record.kind === 'single' && record.write.kind !== 'rollback'») return undefined;",
+        "record.kind === 'single'",
+      ],
+    ],
+  },
+  {
+    name: 'async-primary-expires',
+    what: 'the primary of an async commit is rolled back when it expires',
+    scenario: 'coordinators',
+    edits: [['if («lock.useAsyncCommit && !request.forceSyncCommit»)', 'false']],
+  },
+  {
+    name: 'secondary-not-fenced',
+    what: 'a missing secondary of an async commit can still be prewritten',
+    scenario: 'coordinators',
+    edits: [['if («status === undefined») writeProtectedRollback', 'false']],
+  },
+  {
+    name: 'async-partial-commit',
+    what: 'an async commit with a missing secondary is committed',
+    scenario: 'coordinators',
+    edits: [['this.#remember(primary, «missing» ?', 'false']],
+  },
+  {
+    name: 'async-low-timestamp',
+    what: 'an abandoned async commit gets the timestamp of its primary',
+    scenario: 'coordinators',
+    edits: [
+      ['if («minCommitTs > commitTs») commitTs = minCommitTs;\n      }\n    }\n    return this.#remember', 'false'],
+    ],
+  },
+  {
+    name: 'live-lock-expires',
+    what: 'the lock of a live transaction counts as expired',
+    scenario: 'handover',
+    edits: [
+      [
+        'return «physicalMsOf(lock.startTs) + lock.ttlMs < physicalMsOf(currentTs)»;\n}\n\nfunction statusOfLock',
+        'true',
+      ],
+    ],
+  },
+  // Snapshot reads
+  {
+    name: 'later-commit-read',
+    what: 'a reader takes the value of a lock that was committed after its snapshot',
+    scenario: 'coordinators',
+    edits: [['status.commitTs > 0n && «status.commitTs <= readTs»', 'true']],
+  },
+  {
+    name: 'scan-misses-prewrite',
+    what: 'a scan ignores the locks of prewrites in flight',
+    scenario: 'lists',
+    edits: [['const failure = «env.concurrency.checkRange(lower, upper, view)»;\n  return', 'undefined']],
+  },
+  {
+    name: 'batch-not-announced',
+    what: 'scans and batch reads do not raise the maximum read timestamp',
+    scenario: 'lists',
+    edits: [['«env.concurrency.updateMaxTs(view.ts)»;\n  return view.isolation', 'undefined']],
+  },
+  {
+    name: 'follower-not-announced',
+    what: "a follower read does not raise the leader's maximum read timestamp",
+    scenario: 'lists',
+    edits: [['«concurrency.updateMaxTs(startTs)»;\n    const view = readViewOf(undefined', 'undefined']],
+  },
+  {
+    name: 'shared-check-oldest',
+    what: 'a shared ReadIndex has the lowest timestamp of its reads',
+    scenario: 'lists',
+    edits: [['if («startTs > this.startTs») this.startTs', 'this.reads.length === 1 || startTs < this.startTs']],
+  },
+  {
+    name: 'shared-lock-ignored',
+    what: 'only the first read of a shared ReadIndex learns of a lock',
+    scenario: 'lists',
+    edits: [['if («locks.size > 0 && round.checked.length > 1 && !isOfRelease1(context)»)', 'false']],
+  },
+  {
+    name: 'stale-read-early',
+    what: 'a replica serves a stale read above its safe timestamp',
+    scenario: 'bank',
+    edits: [['if («readTs <= safe») return kv.readLocal', 'true']],
+  },
+  {
+    name: 'read-rejected',
+    what: 'a store rejects a follower read for no reason',
+    scenario: 'bank',
+    edits: [
+      [
+        'const error = «this.#rejectionOf(request.version, request.key)»;',
+        "request.context?.replicaRead ? abort('no reason') : this.#rejectionOf(request.version, request.key)",
+      ],
+    ],
+  },
+  {
+    name: 'collected-read',
+    what: 'a read below the GC safe point is served',
+    scenario: 'embedded',
+    edits: [
+      ['return «ts < threshold» ? ', 'false'],
+      ['«this.#options.gcThreshold.hasPassed(ts)») return undefined;\n    const grant', 'false'],
+    ],
+  },
+  // Region changes
+  {
+    name: 'ingestion-any-epoch',
+    what: 'an ingestion is applied after its region has been split',
+    scenario: 'compactions',
+    edits: [
+      [
+        'if («sent?.version !== version(region)») return epochNotMatch(sent, region, [region]);\n  if (inFlashback',
+        'false',
+      ],
+      ['const error = «tableFlaw(ingestSst.sst, region)»', 'undefined'],
+    ],
+  },
+  {
+    name: 'read-any-epoch',
+    what: 'a read that has waited is served although its region has changed',
+    scenario: 'mix',
+    edits: [
+      [
+        'const error = «this.#checkRead(context, peer, readTs)»;\n    if (error !== undefined) return { kind',
+        'peer === undefined ? regionNotFound(context.regionId) : undefined',
+      ],
+    ],
+  },
+  // Raw keys and checksums
+  {
+    name: 'swap-ignores-absence',
+    what: 'a compare-and-swap succeeds if the key or the expected value is absent',
+    scenario: 'mix',
+    edits: [['? «seen === expected» : equalBytes(seen, expected)', 'true']],
+  },
+  {
+    name: 'atomic-ignores-value',
+    what: 'an atomic batch ignores a comparison with an existing value',
+    scenario: 'cluster',
+    edits: [['if («absent || !equalBytes(seen, value)»)', 'false']],
+    survives: 'the only comparison of the raw workload always holds',
+  },
+  {
+    name: 'block-unverified',
+    what: 'a block is served although its checksum is wrong',
+    scenario: 'corruption',
+    edits: [
+      [
+        'if («(checksumOf(raw, 0, size, checksum) + placeOf(context, offset)) >>> 0 !== readU32(raw, size + 1)»)',
+        'false',
+      ],
+    ],
+  },
+];
