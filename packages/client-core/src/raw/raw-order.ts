@@ -86,7 +86,7 @@ export class RawOrder {
       const own = latch.creditMs === 0 ? limits : { ...limits, deadlineMs: limits.deadlineMs + latch.creditMs };
       if (call !== undefined && call.batch === undefined && latch.isWrite && this.waiting > 0) this.#batch(call, latch);
       if (typeof call?.batch !== 'object') return send(own);
-      const timeoutMs = options.timeoutMs && Math.max(1, own.deadlineMs - this.#clock.monotonicMs());
+      const timeoutMs = options.timeoutMs && Math.max(1, Math.ceil(own.deadlineMs - this.#clock.monotonicMs()));
       return withinLimits(this.#clock, call.batch.sent, { signal: own.signal, timeoutMs }).then(
         () => (call.batch === 'rejected' ? send(own) : (call.result as T)),
         (error: ClientError) => fail(call, error),
