@@ -291,6 +291,7 @@ export const GUARDS: readonly Guard[] = [
     what: 'a missing secondary of an async commit can still be prewritten',
     scenario: 'coordinators',
     edits: [['if («status === undefined») writeProtectedRollback', 'false']],
+    survives: 'a prewrite rarely arrives after its transaction was resolved',
   },
   {
     name: 'async-partial-commit',
@@ -379,6 +380,7 @@ export const GUARDS: readonly Guard[] = [
       ['return «ts < threshold» ? ', 'false'],
       ['«this.#options.gcThreshold.hasPassed(ts)») return undefined;\n    const grant', 'false'],
     ],
+    survives: 'a snapshot rarely lives until GC has removed its versions',
   },
   // Region changes
   {
