@@ -16,7 +16,7 @@ function replace<T extends object, K extends keyof T>(prototype: T, name: K, met
 const { run } = Latches.prototype;
 
 function withoutRequests(error: unknown): never {
-  throw error instanceof UndeterminedError ? new UndeterminedError(error.message) : error;
+  throw error instanceof UndeterminedError ? new UndeterminedError(error.message, { cause: error.cause }) : error;
 }
 
 export const APP_MUTANTS: readonly Mutant[] = [
