@@ -2,7 +2,7 @@
  * Runs the binaries that `go test -c` makes of TiDB's `tests/realtikvtest`. Each test gets its own process, and the tests of
  * a binary share a cluster until one of them fails.
  */
-import { execFileSync } from 'node:child_process';
+import { spawnSync } from 'node:child_process';
 import { mkdirSync, readdirSync, readFileSync, statSync } from 'node:fs';
 import { basename, join } from 'node:path';
 import { Cluster } from '../support/cluster.ts';
@@ -28,12 +28,13 @@ const ATTEMPTS = 2;
 /** Lists the tests of one binary, or of all `*.test` files in a directory. */
 export function goTestsIn(path: string): GoTest[] {
   const files = statSync(path).isDirectory() ? readdirSync(path).filter((name) => name.endsWith('.test')) : undefined;
-  return (files?.sort().map((name) => join(path, name)) ?? [path]).flatMap((binary) =>
-    execFileSync(binary, ['-test.list', '^Test'], { encoding: 'utf8', env: PROGRAM_ENV })
-      .split('\n')
-      .filter((line) => /^Test\w*$/.test(line))
-      .map((test) => ({ name: `${basename(binary, '.test')}/${test}`, binary, test })),
-  );
+  return (files?.sort().map((name) => join(path, name)) ?? [path]).flatMap((binary) => {
+    // Some binaries fail their check for leaked goroutines if no test has run, so the exit code means nothing here.
+    const { error, stdout, stderr } = spawnSync(binary, ['-test.list', '^Test'], { encoding: 'utf8', env: PROGRAM_ENV });
+    const tests = stdout?.match(/^Test\w*$/gm) ?? [];
+    if (tests.length === 0) throw new Error(`${binary} lists no tests: ${error?.message ?? stderr}`);
+    return tests.map((test) => ({ name: `${basename(binary, '.test')}/${test}`, binary, test }));
+  });
 }
 
 export class GoTestRunner implements AsyncDisposable {
