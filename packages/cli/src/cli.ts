@@ -82,7 +82,7 @@ export async function runCli(argv: readonly string[]): Promise<number> {
     // Commander has already printed its own errors, but not those that our parsers throw while a command runs.
     if (error instanceof CommanderError && !(error instanceof InvalidArgumentError))
       return error.exitCode === 0 ? 0 : 2;
-    const { text, exitCode } = failureOf(error);
+    const { text, exitCode } = failureOf(error, argv[0]);
     terminal.err(`tessera: ${text.split('\n').map(visible).join('\n')}\n`);
     return exitCode;
   }

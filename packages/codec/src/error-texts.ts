@@ -117,3 +117,6 @@ export const PD_RETIRED = new ErrorText('this PD is retired');
 export function isPdConflict(message: string): boolean {
   return message.includes('ErrEtcdTxnConflict');
 }
+
+/** The response of PD's HTTP API until the first store has started. */
+export const NOT_BOOTSTRAPPED = new ErrorText('[PD:cluster:ErrNotBootstrapped]');

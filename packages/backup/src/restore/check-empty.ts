@@ -1,6 +1,6 @@
 /** Checks that a cluster has neither keys nor deletion records that would hide the restored keys. */
 
-import { equalBytes, type KeyRange } from '@tessera/base';
+import { equalBytes, type KeyRange, quoteKey } from '@tessera/base';
 import type { Client } from '@tessera/client';
 import { keyLayoutOf } from '@tessera/client/extension';
 import { BackupError } from '../common/backup-error.ts';
@@ -12,8 +12,9 @@ import { dryRun } from '../snapshot/range-backup.ts';
 /** Rejects with the reason if any of the ranges is not empty. */
 export async function checkEmpty(client: Client, isRaw: boolean, ranges: readonly KeyRange[]): Promise<void> {
   for (const range of ranges) {
-    if (await hasKeys(client, range, isRaw)) {
-      const text = 'the target is not empty: it has keys in the range of the backup';
+    const key = await firstKey(client, range, isRaw);
+    if (key !== undefined) {
+      const text = `the target is not empty: it has keys in the range of the backup, such as ${quoteKey(key)}`;
       throw new BackupError('Backup:Refused', `${text}. Restore into an empty cluster, or pass --allow-non-empty`);
     }
     // Restored keys keep their commit timestamps, so a newer deletion would hide them.
@@ -28,7 +29,8 @@ export async function checkEmpty(client: Client, isRaw: boolean, ranges: readonl
 /** Whether the ranges show no trace of any write. */
 export async function isPristine(client: Client, isRaw: boolean, ranges: readonly KeyRange[]): Promise<boolean> {
   for (const range of ranges) {
-    if ((await hasKeys(client, range, isRaw)) || (await hasDeletions(client, range, isRaw))) return false;
+    if ((await firstKey(client, range, isRaw)) !== undefined || (await hasDeletions(client, range, isRaw)))
+      return false;
   }
   return true;
 }
@@ -40,15 +42,15 @@ async function hasDeletions(client: Client, range: KeyRange, raw: boolean): Prom
   return (await dryRun(client, range, { raw, since: 1n, ts: await client.pd.getTimestamp() })).length > 0;
 }
 
-async function hasKeys(client: Client, range: KeyRange, isRaw: boolean): Promise<boolean> {
+async function firstKey(client: Client, range: KeyRange, isRaw: boolean): Promise<Uint8Array | undefined> {
   const bounds = { ...scanBoundsOf(client, range, isRaw), keyOnly: true };
   if (isRaw) {
     for await (const { key } of client.raw.scan(bounds))
-      if (keyLayoutOf(client).apiVersion === 2 || !isVersionedKey(key)) return true;
-    return false;
+      if (keyLayoutOf(client).apiVersion === 2 || !isVersionedKey(key)) return key;
+    return undefined;
   }
-  for await (const _ of (await client.snapshot()).scan({ ...bounds, limit: 1 })) return true;
-  return false;
+  for await (const { key } of (await client.snapshot()).scan({ ...bounds, limit: 1 })) return key;
+  return undefined;
 }
 
 /** Converts a range of stored keys into the bounds of a scan by `client`, which adds the keyspace prefix itself. */

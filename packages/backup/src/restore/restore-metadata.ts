@@ -82,7 +82,7 @@ export async function restoreMetadata(
   }
   if (added.length > 0)
     warnings.push(
-      `users are created with no tokens, so create new ones with "tessera ctl user" for: ${added.join(', ')}`,
+      `users are created with no tokens. For those that need one, run "tessera init add-client" or "tessera ctl user": ${added.join(', ')}`,
     );
   for (const { group_id: id, group_index: index, group_override: override, rules } of metadata.placementGroups) {
     const known = existing.placementGroups.find((group) => group.group_id === id);

@@ -2,8 +2,10 @@
  * `ctl wait`: the check between two restarts. PD learns only after tens of seconds that a store is down, and after minutes
  * that its replicas are, so each server is asked directly.
  */
+
 import { setTimeout } from 'node:timers/promises';
 import { describeError, TesseraError } from '@tessera/base';
+import { NOT_BOOTSTRAPPED } from '@tessera/codec/error-texts';
 import { GrpcClient } from '@tessera/grpc';
 import { parseEndpoint } from '@tessera/pd-client';
 import { Health, HealthCheckResponse_ServingStatus } from '@tessera/proto/grpc.health.v1';
@@ -48,7 +50,7 @@ export function waitCommand(): Command {
 function pdObstacle(error: unknown): string[] {
   if (error instanceof UsageError || !(error instanceof TesseraError) || DENIED.includes(error.details?.['status']))
     throw error;
-  return [`PD (${describeError(error)})`];
+  return [NOT_BOOTSTRAPPED.isIn(error.message) ? 'the first store' : `PD (${describeError(error)})`];
 }
 
 async function obstacles(api: PdApi): Promise<string[]> {

@@ -241,7 +241,9 @@ async function addClient(
   await setup.addClient(client);
   publish(directory, { ...inventory, clients: [...inventory.clients.filter((one) => one !== existing), client] });
   print(
-    created ? `Created the user ${name}.` : `The user ${name} already exists, and keeps its permissions and tokens.`,
+    created
+      ? `Created the user ${name}.`
+      : `The user ${name} already exists, and keeps its permissions and any earlier tokens.`,
   );
   const folder = directory.path(`clients/${name}`);
   if (serves === undefined) print(`Copy ${folder} to the application, and set TESSERA_PROFILE to its profile.toml.`);
@@ -297,6 +299,7 @@ async function addTidb(text: string, _: unknown, command: Command): Promise<void
   print(`  sh tidb-${name}/install.sh tidb-server`);
   const [options, ca] = [directory.path('tidb/root.cnf'), directory.path('tidb/ca.pem')];
   print(`Then connect:\n  mysql --defaults-extra-file=${options} --ssl-ca=${ca} -h ${name}`);
+  print("If the cluster already has TiDB's data, as after a restore, use the root.cnf that belongs to that data.");
 }
 
 async function removeTidb(name: string, _: unknown, command: Command): Promise<void> {

@@ -2,6 +2,7 @@
 
 import { isoTime, nameHint } from '@tessera/base';
 import { KEYSPACE_ID_MAX } from '@tessera/codec';
+import { NOT_BOOTSTRAPPED } from '@tessera/codec/error-texts';
 import * as keyspacepb from '@tessera/proto/keyspacepb';
 import * as pdpb from '@tessera/proto/pdpb';
 import { Failure, StoreNotFound } from '../cluster/failure.ts';
@@ -17,7 +18,7 @@ import { V1, V2 } from './member-api.ts';
 /** Rejects the request if the cluster is not bootstrapped. */
 export function needCluster(pd: PdContext): void {
   if (pd.cluster.bootstrapped) return;
-  throw new HttpError(500, '[PD:cluster:ErrNotBootstrapped]TiKV cluster not bootstrapped, please start TiKV first');
+  throw new HttpError(500, `${NOT_BOOTSTRAPPED.text}TiKV cluster not bootstrapped, please start TiKV first`);
 }
 
 /** Converts a {@link Failure} to an {@link HttpError} with a matching status code. */
