@@ -4,7 +4,7 @@ import type { Prng } from '@tessera/base';
 import { CheckFailure } from '../checks/check-failure.ts';
 import type { Load } from '../runner/load.ts';
 import type { PlannedRun } from '../runner/planned-run.ts';
-import type { AppPart } from '../scenarios/scenario.ts';
+import type { AppPart, Scenario } from '../scenarios/scenario.ts';
 import { AppProcess, type Site, type Stalls } from './app-process.ts';
 import { BULK_DRIVER, RAW_DRIVER } from './client-drivers.ts';
 import { Counters } from './counters.ts';
@@ -40,7 +40,10 @@ const COLLECTOR: Part = {
   splitKey: () => ({ key: LAYOUT.data.key(['m']), isRaw: false }),
 };
 
-function partsOf(name: AppPart, hasTables: boolean): Part[] {
+function partsOf(name: AppPart, { load, ages }: Scenario): Part[] {
+  const hasTables = load === 'application';
+  // These parts use new keys in every operation, and the check of aging needs a bounded set.
+  const unlessAging = (part: Part): Part[] => (ages === true ? [] : [part]);
   switch (name) {
     case 'ordered':
       return [...ENTRY_DRIVERS, ...(hasTables ? [TABLE_DRIVER] : [])].map((driver) => new OrderedCalls(driver));
@@ -53,11 +56,11 @@ function partsOf(name: AppPart, hasTables: boolean): Part[] {
     case 'slots':
       return [ENTRY_SLOTS, ...(hasTables ? [TABLE_SLOTS] : [])].map((kind) => new Slots(kind));
     case 'counters':
-      return [new Counters(), new EntryRules()];
+      return [new Counters(), ...unlessAging(new EntryRules())];
     case 'locks':
-      return [new Locks(), new LockLifecycles()];
+      return [new Locks(), ...unlessAging(new LockLifecycles())];
     case 'queues':
-      return [new Queues(), new JobLifecycles()];
+      return [new Queues(), ...unlessAging(new JobLifecycles())];
     case 'migrations':
       return [new Migrations()];
     case 'flashbacks':
@@ -79,10 +82,10 @@ export class Application implements Load {
   #isCalm = false;
 
   constructor(run: PlannedRun, site: Site) {
-    const { parts = [], load } = run.scenario;
+    const { parts = [] } = run.scenario;
     this.#run = run;
     this.#site = site;
-    this.#parts = parts.map((name) => partsOf(name, load === 'application'));
+    this.#parts = parts.map((name) => partsOf(name, run.scenario));
     this.#busy = new Map(this.#parts.flat().map((part) => [part, new Set()]));
   }
 
