@@ -52,24 +52,35 @@ export class CleanUp {
     buffers.shrink();
     const nowMs = clock.wallMs();
     const stale = (await files.list()).filter((table) => this.#isStale(table, nowMs - table.modifiedMs));
-    const applied = await Promise.all(stale.map(({ meta }) => this.#awaitApplied(meta.regionId)));
-    const unused = stale.filter((_, i) => applied[i]).map(({ meta }) => meta);
-    const ingested = new Set(unused.filter((meta) => files.wasIngested(meta)));
-    if (unused.length === 0 || !this.#runs.isStarted) return;
+    // A file counts as ingested once its entry begins to be applied, so this must be known before the wait for the log.
+    const ingested = new Set(stale.filter(({ meta }) => files.wasIngested(meta)));
     // Files that were never ingested go first, because the flush may need their space.
-    for (const meta of unused) await files.removeUnused(meta);
-    if (ingested.size > 0) {
+    const isDone = await Promise.all(stale.map(({ meta }) => this.#removeIfUnused(meta)));
+    const unused = stale.filter((_, i) => isDone[i]);
+    if (unused.length === 0 || !this.#runs.isStarted) return;
+    const applied = unused.filter((table) => ingested.has(table)).map(({ meta }) => meta);
+    if (applied.length > 0) {
       await flush();
-      files.release([...ingested]);
+      files.release(applied);
     }
     log.info?.('removed stale imported SST files', { files: unused.length });
   }
 
   /** Removes the files of an earlier download that the client has started again under another UUID. */
   async removeReplaced(metas: readonly SSTMeta[]): Promise<void> {
-    for (const meta of metas) {
-      if (await this.#awaitApplied(meta.regionId)) await this.#options.files.removeUnused(meta);
+    for (const meta of metas) await this.#removeIfUnused(meta);
+  }
+
+  /** Resolves to false if an entry that is not applied yet may refer to the file. A file that was ingested remains. */
+  async #removeIfUnused(meta: SSTMeta): Promise<boolean> {
+    const { files } = this.#options;
+    {
+      // The pin keeps this store from proposing another entry for the file during the wait.
+      using pinned = files.pin([meta]);
+      if (pinned === undefined || !(await this.#awaitApplied(meta.regionId))) return false;
     }
+    await files.removeUnused(meta);
+    return true;
   }
 
   /** Resolves to true once the region has applied every entry that is in its log now, or to false on a timeout. */
