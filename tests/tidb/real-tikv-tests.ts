@@ -30,7 +30,10 @@ export function goTestsIn(path: string): GoTest[] {
   const files = statSync(path).isDirectory() ? readdirSync(path).filter((name) => name.endsWith('.test')) : undefined;
   return (files?.sort().map((name) => join(path, name)) ?? [path]).flatMap((binary) => {
     // Some binaries fail their check for leaked goroutines if no test has run, so the exit code means nothing here.
-    const { error, stdout, stderr } = spawnSync(binary, ['-test.list', '^Test'], { encoding: 'utf8', env: PROGRAM_ENV });
+    const { error, stdout, stderr } = spawnSync(binary, ['-test.list', '^Test'], {
+      encoding: 'utf8',
+      env: PROGRAM_ENV,
+    });
     const tests = stdout?.match(/^Test\w*$/gm) ?? [];
     if (tests.length === 0) throw new Error(`${binary} lists no tests: ${error?.message ?? stderr}`);
     return tests.map((test) => ({ name: `${basename(binary, '.test')}/${test}`, binary, test }));

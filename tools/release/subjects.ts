@@ -73,8 +73,7 @@ const TIDB: readonly Subject[] = [
   {
     name: "TiDB's tests for a real TiKV",
     checks: ['realtikvtest'],
-    limits:
-      'Pessimistic and pipelined transactions, DDL, `IMPORT INTO`, backups and flashback, apart from [known failures](../../tests/tidb/known-failures.json).',
+    limits: 'Pessimistic and pipelined transactions, DDL, `IMPORT INTO`, backups and flashback.',
   },
   {
     name: 'The queries of `tikv/copr-test`',
