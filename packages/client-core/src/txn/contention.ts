@@ -47,7 +47,7 @@ const LATCH_LEASE_MS_MAX = 2000;
 const LATCHED_KEYS_MAX = 256; // DRAWN: 2
 /** Fewer conflicts than this may be chance, and do not justify a latch on the common prefix of their keys. */
 const PREFIX_LOSSES = 3; // DRAWN: 1
-/** A transaction that has lost this often beside a peer waits for the lock. */
+/** A transaction that has lost this often concurrently with a peer waits for the lock. */
 const SPREAD_LOSSES_MAX = 5; // DRAWN: 1
 /** A transaction locks all its keys after it has lost on this many of them. Attempts of a large one are more expensive. */
 const LOST_KEYS = { large: 2, small: 3 } as const;

@@ -21,7 +21,7 @@ export interface RunOptions extends BeginOptions {
   readonly maxAttempts?: number;
   /** @internal A key that the transaction will involve. If it is contended, even the first attempt waits. */
   readonly expectedKey?: Uint8Array | undefined;
-  /** @internal Whether the transaction can avoid its rivals, and may thus run beside them (`work-spreader.ts`). */
+  /** @internal Whether the transaction can avoid its rivals, and may thus run concurrently with them (`work-spreader.ts`). */
   readonly canSpread?: boolean;
   /** @internal The ordered call that the transaction belongs to. It is notified when the transaction has to wait. */
   readonly call?: WaitObserver | undefined;

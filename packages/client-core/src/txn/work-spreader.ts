@@ -1,5 +1,5 @@
 /**
- * Spreads the transactions that run beside the holder of an advisory lock (`hot-keys.ts`) over the work that they contend
+ * Spreads the transactions that run concurrently with the holder of an advisory lock (`hot-keys.ts`) over the work that they contend
  * for, such as the jobs of a queue. The work is divided into slots of one transaction each. The holder takes the first
  * slot, so the oldest work always progresses. Every other client draws one of the following slots.
  *
@@ -38,7 +38,7 @@ export class WorkSpreader {
     this.#slots = Math.min(SLOTS.max, 2 * this.#slots);
   }
 
-  /** Returns whether the next attempt should run beside the holder. After a refusal, one attempt tries again. */
+  /** Returns whether the next attempt should run concurrently with the holder. After a refusal, one attempt tries again. */
   admit(): boolean {
     if (this.#crowded < CROWDED_MAX) return true;
     this.#crowded--;
