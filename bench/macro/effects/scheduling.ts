@@ -108,14 +108,13 @@ const priorities: Effect = {
   name: 'priorities',
   feature: 'Scheduler priorities',
   measured:
-    'With `balance-region` first, how many of five moves to a new store balance size instead of load, after the first burst. Heartbeats of 2 s',
+    'With `balance-region` first, how many of five moves to an empty store balance size instead of load, after the first burst. Heartbeats of 2 s',
   baseline: 'The default order',
   lane: 'waiting',
   measure: sideBySide(async (parts, isOn) => {
-    const { cluster, client } = await start(parts, {
-      storeConfig: FAST_SIZE_CHECKS,
-      pdConfig: isOn ? 'schedule.scheduler-priorities = ["balance-region", "balance-hot-region"]' : '',
-    });
+    // Both sides begin with all regions on the first store, and balance only when PD knows the load of both stores.
+    const { cluster, client } = await start(parts, { stores: 2, replicas: 1, storeConfig: FAST_SIZE_CHECKS });
+    if (isOn) await post(cluster, 'config', { 'scheduler-priorities': ['balance-region', 'balance-hot-region'] });
     await post(cluster, 'stores/limit', { rate: 4 });
     await splitAt(cluster, times(49, keyOf));
     // Regions of up to 1 MiB are exempt from the store limit for which the schedulers compete.
@@ -130,8 +129,8 @@ const priorities: Effect = {
         .slice(5, 10);
     const read = () => Promise.all([client.raw.batchGet(keys), pause(500)]);
     return await underLoad(1, read, async () => {
-      await pause(8000);
-      await (await cluster.newStore()).start();
+      await pause(30_000);
+      await post(cluster, 'config', { 'region-schedule-limit': 2048, 'hot-region-schedule-limit': 4 });
       await eventually(() => moves().length === 5, { timeoutMs: TIMEOUT_MS });
       return moves().filter((line) => line.includes('"balance-region')).length;
     });
