@@ -4,7 +4,7 @@
  */
 import { execFileSync, spawnSync } from 'node:child_process';
 import { randomInt } from 'node:crypto';
-import { mkdirSync, rmSync } from 'node:fs';
+import { mkdirSync, mkdtempSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { runConcurrently } from '@tessera/base';
 import { Process } from '../../tests/support/process.ts';
@@ -78,13 +78,12 @@ export async function runChecks(checks: readonly Check[], options: RunOptions): 
   const { root, version, directory, jobs, repeats, print } = options;
   const commit = cleanCommit(root);
   const path = join(root, RESULTS_FILE);
-  const results = readResults(path, version);
-  const clones = join(directory, 'clones');
-  rmSync(clones, { recursive: true, force: true });
-  mkdirSync(clones, { recursive: true });
+  mkdirSync(directory, { recursive: true });
+  const clones = mkdtempSync(join(directory, 'clones-'));
+  process.once('exit', () => rmSync(clones, { recursive: true, force: true, maxRetries: 3 }));
   const idle: string[] = [];
   await runConcurrently(checks, jobs, async (check) => {
-    const last = results.checks[check.name];
+    const last = readResults(path, version).checks[check.name];
     if (!repeats && last?.status === 'passed' && isCurrent(root, last.commit)) return;
     print(`running ${check.name}`);
     const clone = idle.pop() ?? (await cloneAt(join(clones, check.name), commit, options));
@@ -94,9 +93,8 @@ export async function runChecks(checks: readonly Check[], options: RunOptions): 
     print(`${check.name} ${result.status === 'not run' ? 'was not run' : result.status}: ${detail}`);
     // A machine without a program does not erase what another has found on the same code.
     if (result.status === 'not run' && last !== undefined && isCurrent(root, last.commit)) return;
-    results.checks[check.name] = result;
-    writeResults(path, results);
+    // Another run, of other checks, may have written the file since.
+    writeResults(path, { version, checks: { ...readResults(path, version).checks, [check.name]: result } });
   });
-  rmSync(clones, { recursive: true });
-  return results;
+  return readResults(path, version);
 }
