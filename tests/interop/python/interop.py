@@ -1,5 +1,6 @@
 """Runs tikv-client against the PD whose address is the first argument, and prints `ok NAME` or `FAIL NAME: reason`."""
 
+import os
 import sys
 import uuid
 
@@ -97,3 +98,7 @@ for case in CASES:
         print(f"ok {case.__name__}")
     except Exception as error:
         print(f"FAIL {case.__name__}: {error!r}")
+
+# The client's threads can crash the interpreter while it shuts down.
+sys.stdout.flush()
+os._exit(0)
