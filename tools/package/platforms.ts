@@ -142,14 +142,14 @@ async function bun(): Promise<void> {
   const architecture = process.arch === 'arm64' ? 'aarch64' : process.arch;
   const executable = runtime(`@oven/bun-${process.platform}-${architecture}`, '1', 'bin/bun');
   passes([executable], 'embedded.mjs');
-  // Each runtime excludes the other, and takes over after the other is killed.
+  // Each runtime shares its directory with the other, and takes over after the other is killed.
   const directory = emptyDirectory();
   const holders = [executable, process.execPath, executable];
   for (const [position, holder] of holders.entries()) {
     await using held = await start(holder, ['holder.mjs', directory], /^holding (\d+)$/m, 'SIGKILL');
-    assert.equal(held.match, String(position + 1));
+    assert.equal(held.match, String(2 * position + 1));
     const other = holder === executable ? process.execPath : executable;
-    assert.equal(run([other, 'holder.mjs', directory]), 'Embedded:Locked');
+    assert.equal(run([other, 'holder.mjs', directory]), `holding ${2 * position + 2}`);
   }
 }
 
