@@ -1,5 +1,7 @@
 /** The state of a store as placement and scheduling see it. */
+
 import type * as pdpb from '@tessera/proto/pdpb';
+import type { SplitLimits } from '@tessera/proto/tesseraload';
 
 export type StoreStateName = 'Up' | 'Offline' | 'Tombstone' | 'Disconnected' | 'Down';
 
@@ -29,7 +31,7 @@ export interface StoreView {
   /** Whether the store has reported that it is shutting down. */
   readonly isStopping?: boolean;
   /** The sizes at which the store splits regions, or undefined if it does not report them. */
-  readonly splitLimits?: Readonly<pdpb.SplitLimits> | undefined;
+  readonly splitLimits?: Readonly<SplitLimits> | undefined;
   /** Ranges from 1 (healthy) to 100. It is 0 if the store has never reported a score. */
   readonly slowScore: number;
   /** The store's latency trend, or undefined if it does not report one. */

@@ -4289,7 +4289,7 @@ export interface StoreStatsInit {
   readonly corruptFiles?: number | undefined;
   readonly quarantinedReplicas?: number | undefined;
   readonly unrecoverableReplicas?: number | undefined;
-  readonly splitLimits?: SplitLimitsInit | undefined;
+  readonly splitLimits?: tesseraload.SplitLimitsInit | undefined;
 }
 
 export class StoreStats {
@@ -4329,7 +4329,7 @@ export class StoreStats {
   declare corruptFiles: number;
   declare quarantinedReplicas: number;
   declare unrecoverableReplicas: number;
-  declare splitLimits: SplitLimits | undefined;
+  declare splitLimits: tesseraload.SplitLimits | undefined;
 
   constructor() {
     this.storeId = 0;
@@ -4432,7 +4432,7 @@ export class StoreStats {
         case 10101: { if (tag !== 80808) break; m.corruptFiles = r.uint32(); continue; }
         case 10102: { if (tag !== 80816) break; m.quarantinedReplicas = r.uint32(); continue; }
         case 10103: { if (tag !== 80824) break; m.unrecoverableReplicas = r.uint32(); continue; }
-        case 10104: { if (tag !== 80834) break; const outer = r.enter(); m.splitLimits = SplitLimits.merge(m.splitLimits ?? new SplitLimits(), r); r.leave(outer); continue; }
+        case 10104: { if (tag !== 80834) break; const outer = r.enter(); m.splitLimits = tesseraload.SplitLimits.merge(m.splitLimits ?? new tesseraload.SplitLimits(), r); r.leave(outer); continue; }
       }
       r.skip(tag);
     }
@@ -4475,7 +4475,7 @@ export class StoreStats {
     { const v = m.corruptFiles; if (v !== undefined && v !== 0) { w.tag(80808); w.unsigned(v); } }
     { const v = m.quarantinedReplicas; if (v !== undefined && v !== 0) { w.tag(80816); w.unsigned(v); } }
     { const v = m.unrecoverableReplicas; if (v !== undefined && v !== 0) { w.tag(80824); w.unsigned(v); } }
-    { const v = m.splitLimits; if (v !== undefined) { w.tag(80834); const at = w.begin(); SplitLimits.write(v, w); w.end(at); } }
+    { const v = m.splitLimits; if (v !== undefined) { w.tag(80834); const at = w.begin(); tesseraload.SplitLimits.write(v, w); w.end(at); } }
   }
 
   static shapeOf(n: number): FieldShape {
@@ -4492,7 +4492,7 @@ export class StoreStats {
       case 26: return SlowTrend;
       case 30: return { typeName: 'map entry' };
       case 31: return DfsStatItem;
-      case 10104: return SplitLimits;
+      case 10104: return tesseraload.SplitLimits;
       default: return undefined;
     }
   }
@@ -4507,63 +4507,6 @@ export class StoreStats {
 
   static encode(m: StoreStatsInit): Uint8Array {
     return encodeWith(StoreStats.write, m);
-  }
-}
-
-export interface SplitLimitsInit {
-  readonly maxBytes?: number | undefined;
-  readonly splitBytes?: number | undefined;
-  readonly maxKeys?: number | undefined;
-  readonly splitKeys?: number | undefined;
-}
-
-export class SplitLimits {
-  static readonly typeName = 'pdpb.SplitLimits';
-  declare maxBytes: number;
-  declare splitBytes: number;
-  declare maxKeys: number;
-  declare splitKeys: number;
-
-  constructor() {
-    this.maxBytes = 0;
-    this.splitBytes = 0;
-    this.maxKeys = 0;
-    this.splitKeys = 0;
-  }
-
-  static merge(m: SplitLimits, r: Reader): SplitLimits {
-    while (r.position < r.limit) {
-      const tag = r.tag();
-      switch (tag >>> 3) {
-        case 1: { if (tag !== 8) break; m.maxBytes = r.uint64Saturating(); continue; }
-        case 2: { if (tag !== 16) break; m.splitBytes = r.uint64Saturating(); continue; }
-        case 3: { if (tag !== 24) break; m.maxKeys = r.uint64Saturating(); continue; }
-        case 4: { if (tag !== 32) break; m.splitKeys = r.uint64Saturating(); continue; }
-      }
-      r.skip(tag);
-    }
-    return m;
-  }
-
-  static write(m: SplitLimitsInit, w: Writer): void {
-    { const v = m.maxBytes; if (v !== undefined && v !== 0) { w.tag(8); w.unsigned(v); } }
-    { const v = m.splitBytes; if (v !== undefined && v !== 0) { w.tag(16); w.unsigned(v); } }
-    { const v = m.maxKeys; if (v !== undefined && v !== 0) { w.tag(24); w.unsigned(v); } }
-    { const v = m.splitKeys; if (v !== undefined && v !== 0) { w.tag(32); w.unsigned(v); } }
-  }
-
-  static shapeOf(): FieldShape { return undefined; }
-
-  static read(r: Reader): SplitLimits {
-    return SplitLimits.merge(new SplitLimits(), r);
-  }
-
-  static decode(bytes: Uint8Array): SplitLimits {
-    return SplitLimits.merge(new SplitLimits(), new Reader(bytes));
-  }
-
-  static encode(m: SplitLimitsInit): Uint8Array {
-    return encodeWith(SplitLimits.write, m);
   }
 }
 

@@ -182,3 +182,60 @@ export class SplitPoint {
     return encodeWith(SplitPoint.write, m);
   }
 }
+
+export interface SplitLimitsInit {
+  readonly maxBytes?: number | undefined;
+  readonly splitBytes?: number | undefined;
+  readonly maxKeys?: number | undefined;
+  readonly splitKeys?: number | undefined;
+}
+
+export class SplitLimits {
+  static readonly typeName = 'tesseraload.SplitLimits';
+  declare maxBytes: number;
+  declare splitBytes: number;
+  declare maxKeys: number;
+  declare splitKeys: number;
+
+  constructor() {
+    this.maxBytes = 0;
+    this.splitBytes = 0;
+    this.maxKeys = 0;
+    this.splitKeys = 0;
+  }
+
+  static merge(m: SplitLimits, r: Reader): SplitLimits {
+    while (r.position < r.limit) {
+      const tag = r.tag();
+      switch (tag >>> 3) {
+        case 1: { if (tag !== 8) break; m.maxBytes = r.uint64Saturating(); continue; }
+        case 2: { if (tag !== 16) break; m.splitBytes = r.uint64Saturating(); continue; }
+        case 3: { if (tag !== 24) break; m.maxKeys = r.uint64Saturating(); continue; }
+        case 4: { if (tag !== 32) break; m.splitKeys = r.uint64Saturating(); continue; }
+      }
+      r.skip(tag);
+    }
+    return m;
+  }
+
+  static write(m: SplitLimitsInit, w: Writer): void {
+    { const v = m.maxBytes; if (v !== undefined && v !== 0) { w.tag(8); w.unsigned(v); } }
+    { const v = m.splitBytes; if (v !== undefined && v !== 0) { w.tag(16); w.unsigned(v); } }
+    { const v = m.maxKeys; if (v !== undefined && v !== 0) { w.tag(24); w.unsigned(v); } }
+    { const v = m.splitKeys; if (v !== undefined && v !== 0) { w.tag(32); w.unsigned(v); } }
+  }
+
+  static shapeOf(): FieldShape { return undefined; }
+
+  static read(r: Reader): SplitLimits {
+    return SplitLimits.merge(new SplitLimits(), r);
+  }
+
+  static decode(bytes: Uint8Array): SplitLimits {
+    return SplitLimits.merge(new SplitLimits(), new Reader(bytes));
+  }
+
+  static encode(m: SplitLimitsInit): Uint8Array {
+    return encodeWith(SplitLimits.write, m);
+  }
+}

@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import * as metapb from '@tessera/proto/metapb';
 import type * as pdpb from '@tessera/proto/pdpb';
+import type { SplitLimits } from '@tessera/proto/tesseraload';
 import { Heat } from '../../cluster/heat.ts';
 import { type RegionInfo, regionFromMeta } from '../../cluster/region-info.ts';
 import { RegionTree } from '../../cluster/region-tree.ts';
@@ -71,7 +72,7 @@ interface Case {
   readonly seams?: readonly [string, string];
   readonly states?: Readonly<Record<number, StoreView['state']>>;
   readonly config?: Partial<PdConfig>;
-  readonly splitLimits?: pdpb.SplitLimits;
+  readonly splitLimits?: SplitLimits;
   readonly hot?: readonly number[];
   readonly busy?: readonly number[];
   readonly keyspaces?: readonly number[];

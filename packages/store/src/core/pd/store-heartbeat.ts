@@ -8,7 +8,7 @@ import { encodeStoreReport, type Notices } from '@tessera/codec/store-report';
 import { type Clock, type DiskHealth, setTick, type Timer } from '@tessera/env';
 import { type PdClient, PdError } from '@tessera/pd-client';
 import * as pdpb from '@tessera/proto/pdpb';
-import type { StoreLoadInit } from '@tessera/proto/tesseraload';
+import type { SplitLimitsInit, StoreLoadInit } from '@tessera/proto/tesseraload';
 import {
   type OpenedRaftStore,
   type RaftStoreApi,
@@ -46,7 +46,7 @@ export interface StoreHeartbeatOptions {
   /** Returns the expiry of the certificates and the settings that are not enforced, for the console. */
   notices(): Notices;
   isStopping(): boolean;
-  splitLimits(): pdpb.SplitLimitsInit;
+  splitLimits(): SplitLimitsInit;
   /** Called after a loss of raft log entries. Rejects unless PD agrees on the regions that have no other voter. */
   confirmOnlyVoters(): Promise<void>;
   /** Records in PD a loss of writes that the store has found while running. The only voters serve again after it. */
