@@ -6,10 +6,11 @@
  * as 1.1 times its share of the highest peak, and its load is the request rate of the regions that it leads.
  */
 import { readFileSync } from 'node:fs';
-import { toHex, utf8 } from '@tessera/base';
+import { Prng, toHex, utf8 } from '@tessera/base';
 import { type Client, connect } from '@tessera/client';
 import { LOAD_NAMES, LOADS, MINUTE_MS, type RegionLoad } from '../../sim/balance/loads.ts';
 import { Cluster, pause } from '../../tests/support/cluster.ts';
+import { eventually } from '../../tests/support/eventually.ts';
 import { temporaryDirectory } from '../harness/loaded-cluster.ts';
 import { post, splitAt } from '../harness/many-regions.ts';
 import { BenchUnavailable, quantile, type Row } from '../harness/row.ts';
@@ -53,14 +54,38 @@ function ratesAt(load: RegionLoad, atMs: number): number[] {
   return Array.from({ length: REGIONS }, (_, i) => load(i + 1, dayMs) * RATE_SHARE);
 }
 
+/** Gives every store equally many replicas and leaders, in a random placement that is the same in every cluster. */
+async function place(cluster: Cluster): Promise<void> {
+  const prng = new Prng(1);
+  const ids = await Promise.all(cluster.stores.map((store) => cluster.idOf(store)));
+  const draws = Array.from({ length: REGIONS }, () => prng.float());
+  const ranks = draws.map((draw) => draws.filter((other) => other < draw).length);
+  await eventually(async () => {
+    const regions = await cluster.regions();
+    let misplaced = REGIONS - regions.length;
+    for (const { id, start_key = '', leader, peers = [] } of regions) {
+      const rank = ranks[Number(Buffer.from(start_key, 'hex').toString().slice(1))] as number;
+      const stores = [0, 1, 2].map((replica) => ids[(rank + replica) % ids.length]);
+      if (leader?.store_id === stores[0] && peers.every(({ store_id }) => stores.includes(store_id))) continue;
+      misplaced++;
+      const roles = ['leader', 'voter', 'voter'];
+      const operator = { name: 'transfer-region', region_id: id, to_store_ids: stores, peer_roles: roles };
+      await cluster.ask('operators', { method: 'POST', body: JSON.stringify(operator) });
+    }
+    return misplaced === 0;
+  });
+}
+
 async function prepare(cluster: Cluster): Promise<Client> {
-  await post(cluster, 'config', { 'max-merge-region-size': 0 });
+  const limits = { 'leader-schedule-limit': 0, 'region-schedule-limit': 0 };
+  await post(cluster, 'config', { 'max-merge-region-size': 0, ...limits });
   await cluster.replicated(3, MINUTE_MS);
   const keys = Array.from({ length: REGIONS }, (_, i) => keyOf(i));
   const client = await connect({ pdEndpoints: cluster.pdEndpoints });
   await client.raw.batchPut(keys.map((key) => [key, new Uint8Array(VALUE_BYTES)] as const));
   await splitAt(cluster, keys.slice(1));
-  await post(cluster, 'regions/scatter', { start_key: '', end_key: '', retry_limit: 5 });
+  await place(cluster);
+  await post(cluster, 'config', { 'leader-schedule-limit': 4, 'region-schedule-limit': 2048 });
   return client;
 }
 

@@ -159,7 +159,6 @@ function forecast(name: string, busyRegions: number, fromMinute: number, toMinut
         endMs: toMinute * MINUTE_MS,
       };
       const { imbalanceMean, moves } = await runForecastTrial(cluster, trial, isOn);
-      // The sides begin with different placements, so they differ even if the scheduler does nothing.
       return [imbalanceMean, moves, logged(cluster.pd, /operator started.*forecast-leader/g).length];
     }),
   };
