@@ -45,6 +45,9 @@ async function write(txn: Transaction, keys: readonly string[], values: Values, 
   await Promise.all(writes);
 }
 
+/** A deadlock with the commit of a last attempt lasts until the timeout, which a patient application must not reach. */
+const attemptsOf = ({ isPatient }: AppProcess): number => (isPatient ? 20 : 3);
+
 export class LargeTransactions implements Part {
   /** A snapshot of each process that holds back no GC, with the balances that it has shown. */
   readonly #audits = new WeakMap<AppProcess, { readonly snapshot: Snapshot; readonly balances: readonly number[] }>();
@@ -83,7 +86,7 @@ export class LargeTransactions implements Part {
       await write(txn, keys, values, prng);
     };
     const modes = { pessimistic, asyncCommit: prng.chance(0.5), onePc: prng.chance(0.5) };
-    await app.client.transaction(work, { ...modes, maxAttempts: 3, ...app.drawLimits(prng) });
+    await app.client.transaction(work, { ...modes, maxAttempts: attemptsOf(app), ...app.drawLimits(prng) });
   }
 
   async #transferPipelined(app: AppProcess, keys: readonly string[], prng: Prng): Promise<void> {
@@ -102,7 +105,8 @@ export class LargeTransactions implements Part {
   }
 
   /** One insertion of an existing key must fail the whole transaction. */
-  async #insertDuplicate({ client, causes }: AppProcess, keys: readonly string[], prng: Prng): Promise<void> {
+  async #insertDuplicate(app: AppProcess, keys: readonly string[], prng: Prng): Promise<void> {
+    const { client, causes } = app;
     const pessimistic = prng.chance(0.3);
     const work = async (txn: Transaction): Promise<string | undefined> => {
       const values = await (await client.snapshot(txn.startTs)).batchGet(keys);
@@ -114,7 +118,12 @@ export class LargeTransactions implements Part {
       await Promise.all(keys.map((key) => (key === duplicate ? txn.insert(key, '1') : txn.put(key, '1'))));
       return duplicate;
     };
-    const options = { pessimistic, asyncCommit: prng.chance(0.5), onePc: prng.chance(0.5), maxAttempts: 3 };
+    const options = {
+      pessimistic,
+      asyncCommit: prng.chance(0.5),
+      onePc: prng.chance(0.5),
+      maxAttempts: attemptsOf(app),
+    };
     // The error can also be the cause of an unknown outcome.
     causes.add('insert');
     const committed = client.transaction(work, options);

@@ -49,7 +49,7 @@ export type { Operation } from './txn/operation.ts';
 export { PipelinedTransaction } from './txn/pipelined-transaction.ts';
 export { DAG_REQUEST } from './txn/plan-ranges.ts';
 export { gatherPlan, walkPlan } from './txn/plan-walk.ts';
-export { beginTransaction, type RunOptions, runTransaction } from './txn/run-transaction.ts';
+export { beginTransaction, runTransaction } from './txn/run-transaction.ts';
 export { Snapshot } from './txn/snapshot.ts';
 export type { PrefetchHint, ReadKeys, StepQueue } from './txn/step-queue.ts';
 export type { PendingWrite, ReadView, Transaction, TransactionState } from './txn/transaction.ts';
@@ -63,6 +63,7 @@ export {
   type LockOptions,
   type Priority,
   type ReadOptions,
+  type RunOptions,
   readingOf,
   SNAPSHOT_OPTIONS,
   type SnapshotOptions,

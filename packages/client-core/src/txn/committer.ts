@@ -77,6 +77,8 @@ export interface CommitPlan {
 
 /** Observes the waits of a transaction, and may change how it commits (`contention.ts`). */
 export interface Supervisor extends WaitObserver {
+  /** Whether the attempt is optimistic and may be retried in favor of other transactions. */
+  readonly mayGiveWay: boolean;
   prepareCommit(plan: CommitPlan, operation: Operation): CommitPlan | Promise<CommitPlan>;
   beforePrewrite(mutations: readonly Mutation[]): void;
   /** Returns true if it has removed one of the `locks` that block a prewrite. Rejects if the transaction gives way. */
@@ -209,18 +211,17 @@ export class Committer {
   // First phase
 
   async #prewrite(): Promise<Prewritten[]> {
-    const { mutations, heartbeat } = this.#plan;
+    const { mutations } = this.#plan;
     const { limits } = this.#operation;
     const whole = this.#singleRequestTarget();
     if (whole !== undefined) {
       await this.#raiseMinCommitTs();
       if (!this.#onePc) this.#keepAlive();
       const output = await this.#prewritePiece(mutations, whole, limits);
-      heartbeat.resume(mutations);
       if (output !== MOVED) return [output];
     }
     const operation = keyedFanOut<Mutation, Prewritten>(this.#route, 'prewrite', MUTATION, (items, place, within) =>
-      this.#prewritePiece(items, place, within).finally(() => heartbeat.resume(items)),
+      this.#prewritePiece(items, place, within),
     );
     // One-phase commit needs a single request. It is disabled as soon as there are two, even after a region split.
     const counted: FanOut<Mutation, Prewritten> = {
@@ -275,23 +276,30 @@ export class Committer {
     limits: OperationLimits,
   ): Promise<Prewritten | Moved> {
     const { router, commands, resolver, keys } = this.#context;
-    const { supervisor, startTs } = this.#plan;
+    const { supervisor, startTs, forUpdateTs, heartbeat } = this.#plan;
     supervisor?.beforePrewrite(items);
-    for (;;) {
-      const request = this.#prewriteRequest(items);
-      this.#mayBeCommitted ||= this.#asyncCommit || this.#onePc;
-      this.#limitedRequests?.push(request);
-      const output = await router.run(commands.prewrite, request, place, limits);
-      if (!(output instanceof Locked)) return output;
-      if (await supervisor?.resolveAdvisory(output.locks, startTs)) continue;
-      const [lock] = output.locks as [Lock];
-      const waitMs = await resolver.resolve(output.locks, this.#operation);
-      const late = (): ClientError => new KeyLockedError('commit', keys.userKey(lock.key), lock.startTs);
-      if (waitMs > 0 && this.#operation.isBlockedBy(output.locks)) supervisor?.noteBlocked();
-      if (waitMs > 0) await this.#operation.pause('txnLock', 'a key is locked', late, waitMs);
-      else await this.#operation.pause('txnLockGone', 'blocked by a lock', late);
-      // The stores cannot detect a deadlock that includes a commit, so the locks of an optimistic one expire while it waits.
-      if (waitMs > 0 && this.#plan.forUpdateTs === 0n) this.#plan.heartbeat.suspend(items);
+    let isSuspended = false;
+    try {
+      for (;;) {
+        const request = this.#prewriteRequest(items);
+        this.#mayBeCommitted ||= this.#asyncCommit || this.#onePc;
+        this.#limitedRequests?.push(request);
+        const output = await router.run(commands.prewrite, request, place, limits);
+        if (!(output instanceof Locked)) return output;
+        if (await supervisor?.resolveAdvisory(output.locks, startTs)) continue;
+        const [lock] = output.locks as [Lock];
+        const waitMs = await resolver.resolve(output.locks, this.#operation);
+        const late = (): ClientError => new KeyLockedError('commit', keys.userKey(lock.key), lock.startTs);
+        if (waitMs > 0 && this.#operation.isBlockedBy(output.locks)) supervisor?.noteBlocked();
+        if (waitMs > 0) await this.#operation.pause('txnLock', 'a key is locked', late, waitMs);
+        else await this.#operation.pause('txnLockGone', 'blocked by a lock', late);
+        // The stores cannot detect a deadlock that includes a commit, so one that can be retried lets its locks expire.
+        if (isSuspended || waitMs <= 0 || forUpdateTs > 0n || supervisor?.mayGiveWay !== true) continue;
+        isSuspended = true;
+        heartbeat.suspensions++;
+      }
+    } finally {
+      if (isSuspended) heartbeat.suspensions--;
     }
   }
 

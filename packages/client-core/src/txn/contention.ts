@@ -14,8 +14,6 @@ import { equalBytes, fromLatin1, type KeySpan, prefixEnd } from '@tessera/base';
 import { backoffMs, sleep } from '@tessera/env';
 import { isInCallbackOf, runCallback } from '../common/callback-context.ts';
 import { AbortedError } from '../common/errors.ts';
-import type { WaitObserver } from '../common/latches.ts';
-import type { CallOptions } from '../routing/router.ts';
 import { AdvisoryLock, advisoryKeyOf, removeLock } from './advisory-lock.ts';
 import type { CommitPlan, Supervisor } from './committer.ts';
 import { Footprint } from './footprint.ts';
@@ -27,14 +25,8 @@ import type { PessimisticRetry } from './pessimistic-retry.ts';
 import type { Transaction } from './transaction.ts';
 import type { TxnContext } from './txn-context.ts';
 import { ReadConflictError, type TransactionError, WriteConflictError } from './txn-errors.ts';
+import type { RunOptions } from './txn-options.ts';
 import { WorkSpreader } from './work-spreader.ts';
-
-/** See `RunOptions`. */
-interface ContentionOptions extends CallOptions {
-  readonly expectedKey?: Uint8Array | undefined;
-  readonly canSpread?: boolean;
-  readonly call?: WaitObserver | undefined;
-}
 
 /** The backoff lets the winner finish, so that the losers do not all conflict with each other again. */
 const BACKOFF = { baseMs: 2, capMs: 500, jitter: 'equal' } as const;
@@ -54,13 +46,12 @@ const LOST_KEYS = { large: 2, small: 3 } as const;
 const LARGE_KEYS_MIN = 64; // DRAWN: 1, 3
 
 export class ContentionManager implements Supervisor {
+  mayGiveWay = false;
   readonly #context: TxnContext;
-  readonly #options: ContentionOptions;
+  readonly #options: RunOptions;
   /** The position among the latches, which is that of the first attempt. */
   readonly #position: number;
   readonly #isNested: boolean;
-  /** Whether the current attempt may be retried in favor of transactions that are waiting. */
-  #mayGiveWay = false;
   /** What the next or current attempt holds, and the functions that release its latch and its advisory lock. */
   #hot: { readonly key: HotKey; readonly grant: AdvisoryLock | WorkSpreader | undefined; sinceMs: number } | undefined;
   #retry: PessimisticRetry | undefined;
@@ -77,10 +68,10 @@ export class ContentionManager implements Supervisor {
   /** What the next attempt locks. Once it is set, all further attempts are pessimistic. */
   #toLock: Footprint | undefined;
 
-  constructor(context: TxnContext, options: ContentionOptions) {
+  constructor(context: TxnContext, options: RunOptions) {
     this.#context = context;
     this.#options = options;
-    this.#position = context.contention.nextPosition();
+    this.#position = ++context.contention.lastPosition;
     this.#isNested = isInCallbackOf(context);
   }
 
@@ -113,7 +104,7 @@ export class ContentionManager implements Supervisor {
 
   /** Runs the callback of an attempt. If other transactions wait for it, those that it starts are recognized as nested. */
   runAttempt<T>(txn: Transaction, work: (txn: Transaction) => Promise<T>, isLast: boolean): T | Promise<T> {
-    this.#mayGiveWay = !isLast && !txn.isPessimistic;
+    this.mayGiveWay = !isLast && !txn.isPessimistic;
     const isAwaited = this.#previous !== undefined || this.#hot !== undefined;
     return isAwaited ? runCallback(this.#context, () => work(txn)) : work(txn);
   }
@@ -122,7 +113,7 @@ export class ContentionManager implements Supervisor {
   mustGiveWay(txn: Transaction): boolean {
     const { contention } = this.#context;
     if (!contention.latches.hasWrites && !contention.hasHotKeys) return false;
-    if (!this.#mayGiveWay || this.#isNested || (this.#hot ?? this.#retry) !== undefined) return false;
+    if (!this.mayGiveWay || this.#isNested || (this.#hot ?? this.#retry) !== undefined) return false;
     const footprint = new Footprint(txn, this.#namedKey);
     if (footprint.isReadOnly) return false;
     if (contention.findHot((key) => footprint.involves(key)) !== undefined) return true;
@@ -131,7 +122,7 @@ export class ContentionManager implements Supervisor {
 
   prepareCommit(plan: CommitPlan, operation: Operation): CommitPlan | Promise<CommitPlan> {
     this.#context.contention.noteCommit(this.#retry?.lockTs ?? plan.startTs);
-    return this.#retry?.convert(plan, this.#mayGiveWay, operation) ?? plan;
+    return this.#retry?.convert(plan, this.mayGiveWay, operation) ?? plan;
   }
 
   /** The prewrite directly follows the release, so that hardly any other writer can come between them. */
@@ -147,7 +138,7 @@ export class ContentionManager implements Supervisor {
         await removeLock(this.#context, lock);
         return true;
       }
-      if (key !== undefined && this.#mayGiveWay) throw advisoryConflict(this.#context.keys, lock, startTs, key);
+      if (key !== undefined && this.mayGiveWay) throw advisoryConflict(this.#context.keys, lock, startTs, key);
     }
     return false;
   }

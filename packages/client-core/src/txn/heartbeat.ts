@@ -7,8 +7,11 @@ import type { TxnContext } from './txn-context.ts';
 const MAX_AGE_MS = 60 * 60_000;
 /** The longest delay of heartbeats that their TTL allows for. */
 const OVERDUE_MS_MAX = 30_000;
+const POSTPONED_MS = 100;
 
 export class Heartbeat {
+  /** Heartbeats are postponed while this is positive. */
+  suspensions = 0;
   readonly #context: TxnContext;
   readonly #startTs: bigint;
   readonly #maxAgeMs: number;
@@ -18,9 +21,6 @@ export class Heartbeat {
   /** The transaction's age when the last heartbeat that renewed the lock was sent. */
   #confirmedAgeMs = 0;
   #hasSeenLock = false;
-  #suspenders: Set<object> | undefined;
-  /** Whether a heartbeat became due during a suspension. */
-  #isDue = false;
 
   constructor(context: TxnContext, startTs: bigint, maxAgeMs = MAX_AGE_MS) {
     this.#maxAgeMs = maxAgeMs;
@@ -40,30 +40,16 @@ export class Heartbeat {
 
   stop(): void {
     this.#primary = undefined;
-    this.#isDue = false;
     this.#timer?.cancel();
     this.#timer = undefined;
-  }
-
-  /** Sends no heartbeat until every `suspender` has called {@link resume}. */
-  suspend(suspender: object): void {
-    (this.#suspenders ??= new Set()).add(suspender);
-  }
-
-  resume(suspender: object): void {
-    if (this.#suspenders?.delete(suspender) === true && this.#isDue) this.#send();
-  }
-
-  #send(): void {
-    this.#isDue = (this.#suspenders?.size ?? 0) > 0;
-    if (!this.#isDue) void this.#context.background.run('heartbeat', () => this.#beat());
   }
 
   /** The interval is half of the TTL, so that one heartbeat may be lost. */
   #arm(ttlMs = this.#ttlMs): void {
     this.#timer = this.#context.env.clock.setTimer(ttlMs / 2, () => {
       this.#timer = undefined;
-      this.#send();
+      if (this.suspensions > 0) this.#arm(2 * POSTPONED_MS);
+      else void this.#context.background.run('heartbeat', () => this.#beat());
     });
   }
 

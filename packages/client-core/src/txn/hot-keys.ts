@@ -188,13 +188,13 @@ export class HotKey {
 export class Contention {
   /** The queues of the retries, in the order of their first attempts. */
   readonly latches: Latches;
+  lastPosition = 0;
   /** When this client first saw each holder of an advisory lock, by its start timestamp. */
   readonly holdersSeenMs = new BoundedMap<bigint, number>(HOLDERS_MAX);
   readonly #context: AdvisoryContext;
   /** A ring of the start timestamps of this client's latest commits. */
   readonly #committed = new BigUint64Array(REMEMBERED_COMMITS);
   #commits = 0;
-  #positions = 0;
   /** Sorted by key. */
   #hotKeys: HotKey[] = [];
   #nextSampleMs = 0;
@@ -207,10 +207,6 @@ export class Contention {
 
   get hasHotKeys(): boolean {
     return this.#hotKeys.length > 0;
-  }
-
-  nextPosition(): number {
-    return ++this.#positions;
   }
 
   /** HOT: records that a transaction of this client is about to commit. */

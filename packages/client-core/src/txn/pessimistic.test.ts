@@ -3,6 +3,7 @@ import { test } from 'node:test';
 import { fromUtf8, utf8 } from '@tessera/base';
 import { txnDataKey } from '@tessera/codec';
 import { CF, WriteBatch } from '@tessera/engine';
+import { sleep } from '@tessera/env';
 import { PessimisticLockRequest } from '@tessera/proto/kvrpcpb';
 import type { Client } from '../../../../tests/support/client/test-cluster.ts';
 import { TestCluster } from '../../../../tests/support/client/test-cluster.ts';
@@ -149,19 +150,35 @@ test('pessimistic: the victim of a deadlock stops waiting in its other regions',
   await cluster.stop();
 });
 
-test('pessimistic: a deadlock with an optimistic commit ends when the locks of that commit expire', async () => {
+const putBoth = (txn: Transaction): Promise<void> => txn.batchPut(['a', 'x'].map((key) => [key, '1'] as const));
+
+test('pessimistic: a deadlock with an optimistic commit that can be retried ends when its locks expire', async () => {
   const { cluster, client } = await start();
-  const [optimistic, pessimistic] = [await client.begin(), await client.begin(PESSIMISTIC)];
+  const pessimistic = await client.begin(PESSIMISTIC);
   await pessimistic.lockKeys(['x']);
-  await optimistic.batchPut([
-    ['a', '1'],
-    ['x', '1'],
-  ]);
-  const first = optimistic.commit();
+  const first = client.transaction(putBoth);
   await cluster.settle();
-  await assertDeadlockEnds(cluster, [first, lockAndCommit(pessimistic, ['a'])]);
+  await cluster.until(Promise.all([first, lockAndCommit(pessimistic, ['a'])]), 10_000);
   await cluster.stop();
 });
+
+for (const [name, commit] of Object.entries({
+  'from begin': (client: Client) => client.begin().then((txn) => putBoth(txn).then(() => txn.commit())),
+  'in its last attempt': (client: Client) => client.transaction(putBoth, { maxAttempts: 1 }),
+})) {
+  test(`pessimistic: an optimistic commit ${name} keeps its locks while it waits for one`, async () => {
+    const { cluster, client } = await start();
+    const holder = await client.begin(PESSIMISTIC);
+    await holder.lockKeys(['x']);
+    const committed = commit(client);
+    await cluster.until(sleep(cluster.env.clock, 8000));
+    // A reader rolls back a lock that has expired.
+    const read = client.transaction((txn) => txn.get('a'));
+    await cluster.until(sleep(cluster.env.clock, 1000));
+    await cluster.until(Promise.all([holder.rollback(), committed, read]));
+    await cluster.stop();
+  });
+}
 
 test('pessimistic: heartbeats keep the locks of a slow transaction alive', async () => {
   const { cluster, client } = await start();

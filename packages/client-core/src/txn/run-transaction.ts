@@ -5,7 +5,6 @@
  */
 
 import { InvalidArgumentError } from '../common/errors.ts';
-import type { WaitObserver } from '../common/latches.ts';
 import { checkArgument, FUNCTION } from '../common/option-check.ts';
 import { BufferMemory } from '../common/write-memory.ts';
 import type { Supervisor } from './committer.ts';
@@ -13,19 +12,7 @@ import { ContentionManager } from './contention.ts';
 import { Transaction } from './transaction.ts';
 import type { TxnContext } from './txn-context.ts';
 import { SnapshotTooOldError, TransactionError } from './txn-errors.ts';
-import { BEGIN_OPTIONS, type BeginOptions } from './txn-options.ts';
-
-/** Options of `client.transaction`. */
-export interface RunOptions extends BeginOptions {
-  /** The maximum number of attempts, after which the last error is thrown. Default: 10. */
-  readonly maxAttempts?: number;
-  /** @internal A key that the transaction will involve. If it is contended, even the first attempt waits. */
-  readonly expectedKey?: Uint8Array | undefined;
-  /** @internal Whether the transaction can avoid its rivals, and may thus run concurrently with them (`work-spreader.ts`). */
-  readonly canSpread?: boolean;
-  /** @internal The ordered call that the transaction belongs to. It is notified when the transaction has to wait. */
-  readonly call?: WaitObserver | undefined;
-}
+import { BEGIN_OPTIONS, type BeginOptions, type RunOptions } from './txn-options.ts';
 
 const DEFAULT_ATTEMPTS = 10;
 

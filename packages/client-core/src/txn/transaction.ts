@@ -10,7 +10,7 @@
 
 import { copyBytes, latin1, prefixEnd } from '@tessera/base';
 import { InvalidArgumentError, UndeterminedError } from '../common/errors.ts';
-import { type CallKeys, Latches } from '../common/latches.ts';
+import { Latches } from '../common/latches.ts';
 import { checkArgument, checkCall, LIST } from '../common/option-check.ts';
 import type { BufferMemory } from '../common/write-memory.ts';
 import type { ContextExtra } from '../routing/call.ts';
@@ -63,6 +63,8 @@ export interface ReadView {
   /** The transaction's timeout and signal. */
   readonly options: ReadOptions;
 }
+
+type Keys = readonly (Uint8Array | StoreRange)[];
 
 /** The purpose of a lock request. */
 interface LockPurpose {
@@ -169,7 +171,7 @@ export class Transaction {
     CALL_OPTIONS.check('txn.get', options);
     const storeKey = this.#start(key);
     const written = this.#order?.hasWrites
-      ? await this.#inOrder('read', storeKey, options, async () => this.#buffer.get(storeKey))
+      ? await this.#inOrder('read', [storeKey], options, async () => this.#buffer.get(storeKey))
       : this.#known(storeKey, options);
     if (written !== undefined) return detached(written.value);
     return await this.#snapshot.getStoreKey(storeKey, this.#limited(options));
@@ -181,12 +183,7 @@ export class Transaction {
     CALL_OPTIONS.check('txn.batchGet', options);
     const storeKeys = Array.from(keys, (key) => this.#start(key));
     const written = this.#order?.hasWrites
-      ? await this.#inOrder(
-          'read',
-          () => storeKeys,
-          options,
-          async () => this.#ownWrites(storeKeys),
-        )
+      ? await this.#inOrder('read', storeKeys, options, async () => this.#ownWrites(storeKeys))
       : storeKeys.map((key) => this.#known(key, options));
     const unknown = storeKeys.filter((_, i) => written[i] === undefined);
     const found = await this.#snapshot.getStoreKeys(unknown, this.#operation('batchGet', options));
@@ -216,12 +213,7 @@ export class Transaction {
     const checkpoint =
       shared ??
       (this.#order?.hasWrites
-        ? await this.#inOrder(
-            'read',
-            () => [range],
-            options,
-            async () => this.#buffer.checkpoint(),
-          )
+        ? await this.#inOrder('read', [range], options, async () => this.#buffer.checkpoint())
         : this.#buffer.checkpoint());
     // Keys deleted in this transaction still count toward the store's limit, so the limit cannot be pushed down.
     const storeLimit = limit > 0 && this.#buffer.touches(range) ? Number.POSITIVE_INFINITY : limit;
@@ -314,11 +306,7 @@ export class Transaction {
    * do not interleave. The commit waits for it. `work` must not wait for other enqueued work.
    */
   enqueue<T>(work: () => Promise<T>, hint?: PrefetchHint): Promise<T> {
-    const result = (this.#queue ??= this.newStepQueue()).run(work, hint);
-    const forget = (): void => void this.#underWay.delete(settled);
-    const settled: Promise<void> = result.then(forget, forget);
-    this.#underWay.add(settled);
-    return result;
+    return this.#beforeCommit((this.#queue ??= this.newStepQueue()).run(work, hint));
   }
 
   /** @internal Returns a queue for calls of several steps. The commit does not wait for them. */
@@ -340,7 +328,7 @@ export class Transaction {
     const storeKey = this.#start(key);
     const bytes = own(value);
     this.reserve(bytes.length);
-    await this.#inOrder('write', storeKey, options, () => this.#insert(storeKey, bytes, options));
+    await this.#inOrder('write', [storeKey], options, () => this.#insert(storeKey, bytes, options));
   }
 
   async #insert(storeKey: Uint8Array, bytes: Uint8Array, options: LockOptions): Promise<void> {
@@ -385,11 +373,8 @@ export class Transaction {
     checkArgument('txn.lockKeys', 'the keys', keys, LIST);
     LOCK_KEYS_OPTIONS.check('txn.lockKeys', options);
     const storeKeys = Array.from(keys, (key) => this.#start(key));
-    await this.#inOrder(
-      'write',
-      () => storeKeys,
-      options,
-      () => this.#lock(storeKeys, { isShared: options.shared === true }, options),
+    await this.#inOrder('write', storeKeys, options, () =>
+      this.#lock(storeKeys, { isShared: options.shared === true }, options),
     );
   }
 
@@ -425,15 +410,10 @@ export class Transaction {
     checkArgument('a locking read', 'the keys', keys, LIST);
     LOCK_OPTIONS.check('a locking read', options);
     const storeKeys = Array.from(keys, (key) => this.#start(key));
-    const { written, values } = await this.#inOrder(
-      'write',
-      () => storeKeys,
-      options,
-      async () => ({
-        written: this.#ownWrites(storeKeys),
-        values: await this.#lock(storeKeys, { returnValues: true, isShared }, options),
-      }),
-    );
+    const { written, values } = await this.#inOrder('write', storeKeys, options, async () => ({
+      written: this.#ownWrites(storeKeys),
+      values: await this.#lock(storeKeys, { returnValues: true, isShared }, options),
+    }));
     if (!this.isPessimistic) {
       const unknown = storeKeys.filter((_, i) => written[i] === undefined);
       const name = isShared ? 'batchGetForShare' : 'batchGetForUpdate';
@@ -599,17 +579,12 @@ export class Transaction {
   /** Runs `write`. A pessimistic transaction locks the keys first. */
   async #write(storeKeys: readonly Uint8Array[], options: LockOptions, write: () => void): Promise<void> {
     if (this.isPessimistic)
-      await this.#inOrder(
-        'write',
-        () => storeKeys,
-        options,
-        () => this.#lock(storeKeys, {}, options, write),
-      );
+      await this.#inOrder('write', storeKeys, options, () => this.#lock(storeKeys, {}, options, write));
     else write();
   }
 
   /** In a pessimistic transaction, runs `work` after the earlier calls on `keys`. The commit waits for it. */
-  #inOrder<T>(kind: 'read' | 'write', keys: CallKeys, options: CallOptions, work: () => Promise<T>): Promise<T> {
+  #inOrder<T>(kind: 'read' | 'write', keys: Keys, options: CallOptions, work: () => Promise<T>): Promise<T> {
     if (!this.isPessimistic) return work();
     const { env, router } = this.#context;
     this.#order ??= new Latches(env.clock, router.limits({}).timeoutMs, true);
@@ -617,7 +592,10 @@ export class Transaction {
       this.#check();
       return work();
     };
-    const result = this.#order.run(kind, keys, checked, this.#limited(options));
+    return this.#beforeCommit(this.#order.run(kind, () => keys, checked, this.#limited(options)));
+  }
+
+  #beforeCommit<T>(result: Promise<T>): Promise<T> {
     const forget = (): void => void this.#underWay.delete(result);
     this.#underWay.add(result);
     result.then(forget, forget);

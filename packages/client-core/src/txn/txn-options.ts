@@ -4,6 +4,7 @@ import type * as kvrpcpb from '@tessera/proto/kvrpcpb';
 import { CommandPri, IsolationLevel } from '@tessera/proto/kvrpcpb';
 import { InvalidArgumentError } from '../common/errors.ts';
 import { CONDITION_NAMES, SCAN, SCAN_ADVICE, TTL_NAMES } from '../common/known-options.ts';
+import type { WaitObserver } from '../common/latches.ts';
 import { advise, CALL_RULES, checkChoice, OptionCheck, type Rule } from '../common/option-check.ts';
 import type { ContextExtra, ReplicaChoice } from '../routing/call.ts';
 import type { Bytes } from '../routing/key-arguments.ts';
@@ -82,6 +83,18 @@ export interface BeginOptions extends Omit<SnapshotOptions, 'staleRead' | 'isola
   readonly maxTxnBytes?: number;
 }
 
+/** Options of `client.transaction`. */
+export interface RunOptions extends BeginOptions {
+  /** The maximum number of attempts, after which the last error is thrown. Default: 10. */
+  readonly maxAttempts?: number;
+  /** @internal A key that the transaction will involve. If it is contended, even the first attempt waits. */
+  readonly expectedKey?: Uint8Array | undefined;
+  /** @internal Whether the transaction can avoid its rivals, and may thus run concurrently with them (`work-spreader.ts`). */
+  readonly canSpread?: boolean;
+  /** @internal The ordered call that the transaction belongs to. It is notified when the transaction has to wait. */
+  readonly call?: WaitObserver | undefined;
+}
+
 /** Options of calls that may wait for a lock. */
 export interface LockOptions extends CallOptions {
   /** Overrides the transaction's `lockWaitMs` for this call. */
@@ -145,14 +158,7 @@ export const TXN_PUT_OPTIONS = new OptionCheck<LockOptions>(LOCK, {
 });
 export const SNAPSHOT_OPTIONS = new OptionCheck<SnapshotOptions & CallOptions>({ ...CALL_RULES, ...READ });
 export const BEGIN_OPTIONS = new OptionCheck<
-  BeginOptions &
-    Omit<SnapshotOptions, 'isolation'> & {
-      maxAttempts?: number;
-      expectedKey?: Uint8Array;
-      canSpread?: boolean;
-      call?: unknown;
-      serializable?: never;
-    }
+  RunOptions & Omit<SnapshotOptions, 'isolation'> & { serializable?: never }
 >({
   ...LOCK,
   ...READ,
