@@ -69,13 +69,18 @@ async function runSeed(options: RunOptions, command: RunCommand, probes: Map<str
   return false;
 }
 
+/** The limit is on CPU time, so that a busy machine runs as many seeds as an idle one. */
+function hasTimeLeft(minutes = Number.POSITIVE_INFINITY): boolean {
+  const { user, system } = process.cpuUsage();
+  return user + system < minutes * 60_000_000;
+}
+
 async function runSeeds(command: RunCommand): Promise<boolean> {
   const { from, seeds, seconds, keep, minutes, scenarios } = command;
-  const endMs = minutes === undefined ? Number.POSITIVE_INFINITY : process.uptime() * 1000 + minutes * 60_000;
   const probes = new Map<string, string[]>();
   let runs = 0;
   let failed = 0;
-  for (let seed = from; seed < from + seeds && process.uptime() * 1000 < endMs; seed++) {
+  for (let seed = from; seed < from + seeds && hasTimeLeft(minutes); seed++) {
     for (const scenario of scenarios) {
       runs++;
       if (!(await runSeed({ seed, scenario, seconds, keep }, command, probes))) failed++;
@@ -86,9 +91,8 @@ async function runSeeds(command: RunCommand): Promise<boolean> {
 }
 
 async function runMemberSeeds({ from, seeds, minutes, trace }: Command & { kind: 'members' }): Promise<boolean> {
-  const endMs = process.uptime() * 1000 + (minutes ?? Number.POSITIVE_INFINITY) * 60_000;
   let [runs, failed] = [0, 0];
-  for (let seed = from; seed < from + seeds && process.uptime() * 1000 < endMs; seed++, runs++) {
+  for (let seed = from; seed < from + seeds && hasTimeLeft(minutes); seed++, runs++) {
     const result = await runProcedures(seed);
     if (trace) print(result.trace.join('\n'));
     print(`members ${seed}: ${result.summary}`);

@@ -16,7 +16,7 @@ export const HELP = `usage: npm run sim -- [SEED] [options]         runs seeds f
 
   --scenario NAME[,NAME...]|all   where seeds run (mix)
   --seeds N                       how many; with --mutants: at most for each (1; 40); with --schedulers: their mean
-  --minutes N                     for so long in real time instead
+  --minutes N                     for N minutes of CPU time instead
   --seconds N                     virtual length of the time of trouble (20)
   --twice                         runs each seed again in a process of its own: the traces must be equal
   --keep IDS                      only these items of the plan happen, as in 3-7,12

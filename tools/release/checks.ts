@@ -11,7 +11,7 @@ export interface Check<Program extends string = string> {
 
 type Program = keyof typeof PROGRAMS;
 
-/** Together the parts run for three hours. A part is the most that an interruption can lose. */
+/** Together the parts use three hours of CPU time. A part is the most that an interruption can lose. */
 const SIMULATOR_PARTS = 12;
 
 const script = (name: string, args: string, ...needs: Program[]): Check<Program> => ({

@@ -6,7 +6,7 @@ import { readText } from '../house.ts';
 /** Returns the version of a program, or undefined if it is missing. */
 export type VersionOf = () => string | undefined;
 
-const VERSION = /\bv?(\d+\.\d+[\w.+-]*)/;
+const VERSION = /\b(?:v|go)?(\d+\.\d+[\w.+-]*)/;
 
 /** The version is the first one that the command prints. `program` may be `$VARIABLE`. */
 function printedBy(program: string, ...args: readonly string[]): VersionOf {
