@@ -56,15 +56,14 @@ function ratesAt(load: RegionLoad, atMs: number): number[] {
 
 /** Gives every store equally many replicas and leaders, in a random placement that is the same in every cluster. */
 async function place(cluster: Cluster): Promise<void> {
-  const prng = new Prng(1);
   const ids = await Promise.all(cluster.stores.map((store) => cluster.idOf(store)));
-  const draws = Array.from({ length: REGIONS }, () => prng.float());
-  const ranks = draws.map((draw) => draws.filter((other) => other < draw).length);
   await eventually(async () => {
     const regions = await cluster.regions();
-    let misplaced = REGIONS - regions.length;
-    for (const { id, start_key = '', leader, peers = [] } of regions) {
-      const rank = ranks[Number(Buffer.from(start_key, 'hex').toString().slice(1))] as number;
+    const prng = new Prng(1);
+    const shuffled = regions.map((region) => ({ region, draw: prng.float() })).sort((a, b) => a.draw - b.draw);
+    let misplaced = 0;
+    for (const [rank, { region }] of shuffled.entries()) {
+      const { id, leader, peers = [] } = region;
       const stores = [0, 1, 2].map((replica) => ids[(rank + replica) % ids.length]);
       if (leader?.store_id === stores[0] && peers.every(({ store_id }) => stores.includes(store_id))) continue;
       misplaced++;
