@@ -70,6 +70,7 @@ export class ProductCluster extends Simulation<ProductStore> {
   readonly #features = new Features(this.draws, this.scenario.isDrawn === true);
   protected override readonly slowness = slownessOf(this.#wires);
   protected override readonly pds: readonly ProductPd[];
+  readonly #leaders: LeaderChecks;
   readonly #internet: SimInternet;
   readonly #registry = new StoreRegistry();
   readonly #place: SharedPlace | undefined;
@@ -97,7 +98,7 @@ export class ProductCluster extends Simulation<ProductStore> {
     if (collects && (this.#storeChanges['gc.enable-compaction-filter'] === true || scenario.apiVersion === 2))
       this.checkers.families = [CF.lock];
     this.#internet = new SimInternet(scheduler, this.links, new Prng(setup.u32()));
-    const leaders = new LeaderChecks(this.trace, (failure) => this.fail(failure));
+    this.#leaders = new LeaderChecks(this.trace, (failure) => this.fail(failure));
     this.pds = pdMachines(scenario.pds).map((id) => {
       const changes = {
         'replication.max-replicas': replicasOf(scenario),
@@ -110,7 +111,7 @@ export class ProductCluster extends Simulation<ProductStore> {
         ...memberConfig(id, scenario.pds),
         ...this.#features.config,
       };
-      return new ProductPd(this.#nodeOptions(id), changes, leaders.observer(id));
+      return new ProductPd(this.#nodeOptions(id), changes, this.#leaders.observer(id));
     });
     const count = setup.int(scenario.stores[0], scenario.stores[1] + 1);
     for (let id = 1; id <= count; id++) this.#addStore(id);
@@ -191,7 +192,12 @@ export class ProductCluster extends Simulation<ProductStore> {
     const hosts = pdMachines(this.scenario.pds).map(hostOf);
     const clusterId = must(this.pds.find((pd) => pd.up)?.clusterId, 'a client is connected');
     const clients = new MemberClients(this.#clientEnv, hosts);
-    this.#members = new PdLoad(clients, clusterId, () => this.scheduler.nowMs);
+    this.#members = new PdLoad(
+      clients,
+      clusterId,
+      () => this.scheduler.nowMs,
+      () => this.#leaders.term,
+    );
     return this.#members;
   }
 

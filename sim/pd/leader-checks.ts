@@ -14,6 +14,11 @@ export class LeaderChecks {
     this.#failed = failed;
   }
 
+  /** The latest term that has had a leader. */
+  get term(): number {
+    return this.#newest.term;
+  }
+
   observer(member: number): PdObserver {
     return {
       leads: (term) => {

@@ -1,6 +1,6 @@
 /**
  * The PD workload. Clients request timestamps and ids, which must be unique. They also read, write and swap etcd keys,
- * take lease-based locks, and watch all of these keys.
+ * take lease-based locks, watch all of these keys, move the GC safe points, and read the regions.
  */
 import type { Prng } from '@tessera/base';
 import * as pdpb from '@tessera/proto/pdpb';
@@ -10,6 +10,8 @@ import { EtcdKeys } from './etcd-keys.ts';
 import { EtcdLocks } from './etcd-locks.ts';
 import { Grants } from './grants.ts';
 import type { MemberClients } from './member-clients.ts';
+import { RegionEpochs } from './region-epochs.ts';
+import { SafePoints } from './safe-points.ts';
 import { Watcher, watchesAgree } from './watcher.ts';
 
 const LOGICAL_BITS = 18n;
@@ -25,16 +27,20 @@ export class PdLoad implements Load {
   readonly #ids = new Grants('id', false);
   readonly #keys: EtcdKeys;
   readonly #locks: EtcdLocks;
+  readonly #safePoints: SafePoints;
+  readonly #regions: RegionEpochs;
   readonly #watchers: readonly Watcher[];
   readonly #busy = new Set<number>();
   #error: unknown;
 
-  /** `nowMs` returns the true time, which no member knows. */
-  constructor(clients: MemberClients, clusterId: bigint, nowMs: () => number) {
+  /** `nowMs` returns the true time, which no member knows, and `term` the latest term that has had a leader. */
+  constructor(clients: MemberClients, clusterId: bigint, nowMs: () => number, term: () => number) {
     this.#clients = clients;
     this.#header = { clusterId };
     this.#keys = new EtcdKeys(clients);
     this.#locks = new EtcdLocks(clients, nowMs);
+    this.#safePoints = new SafePoints(clients, this.#header);
+    this.#regions = new RegionEpochs(clients, this.#header, term);
     this.#watchers = Array.from({ length: WATCHERS }, (_, at) => new Watcher(clients, at));
   }
 
@@ -43,6 +49,8 @@ export class PdLoad implements Load {
     // A client may have several timestamp requests in flight.
     if (prng.chance(0.4)) void this.#count(this.#timestamp(member, prng));
     else if (prng.chance(0.1)) void this.#count(this.#id(member, prng.int(1, 20)));
+    else if (prng.chance(0.25))
+      void this.#count(prng.pick([this.#safePoints, this.#safePoints, this.#regions]).act(prng, member));
     else void this.#alone(client, () => this.#work(prng, member, client));
   }
 
@@ -105,13 +113,15 @@ export class PdLoad implements Load {
       () => this.#count(this.#id(any(), 1)),
       ...this.#keys.names.map((key) => () => this.#count(this.#keys.read(key, any(), LAST_CLIENT))),
       () => this.#count(this.#locks.take(any(), LAST_CLIENT)),
+      () => this.#count(this.#safePoints.read(any())),
       watched,
     ];
   }
 
   checkHistory(): void {
     if (this.#error !== undefined) throw this.#error;
-    const flaws = [this.#timestamps.flaw, this.#ids.flaw, this.#locks.flaw, watchesAgree(this.#watchers)];
+    const checked = [this.#timestamps, this.#ids, this.#locks, this.#safePoints, this.#regions];
+    const flaws = [...checked.map(({ flaw }) => flaw), watchesAgree(this.#watchers)];
     const flaw = flaws.find((one) => one !== undefined) ?? this.#keys.missedBy(this.#watchers[0]);
     if (flaw !== undefined) throw new CheckFailure('PD', flaw);
     this.counts.undecided = this.#keys.checkHistory();
