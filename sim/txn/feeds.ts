@@ -16,6 +16,8 @@ const VALUE_BYTES = [5, 300] as const;
 /** This client only watches. */
 const READER = CLIENTS - 1;
 const VISIT_MS = [300, 4000] as const;
+/** A session that ends after a number of changes often leaves a token inside a transaction. */
+const VISIT_CHANGES = [1, 3, 10, Infinity];
 /** A session that resumes with a large backlog needs time to make progress. */
 const LAST_VISIT_MS = 5000;
 const DEATH_EVENTS_MAX = 2000;
@@ -53,7 +55,7 @@ export class Feeds extends TxnLoad {
   protected override async work(prng: Prng, client: number): Promise<void> {
     if (client === READER) {
       if (!this.calm && prng.chance(0.3)) this.fleet.dieAfter(client, prng.int(1, DEATH_EVENTS_MAX));
-      await this.#follow(client, this.#next(), prng.int(...VISIT_MS));
+      await this.#follow(client, this.#next(), prng.int(...VISIT_MS), prng.pick(VISIT_CHANGES));
       return;
     }
     await this.transact(prng, client, drawStyle(prng, 0.3), async (txn) => {
@@ -70,18 +72,20 @@ export class Feeds extends TxnLoad {
     return this.#followers[this.#visits++ % this.#followers.length] as Follower;
   }
 
-  async #follow(client: number, follower: Follower, visitMs: number): Promise<void> {
+  async #follow(client: number, follower: Follower, visitMs: number, changesMax = Infinity): Promise<void> {
     await this.fleet.as(client, async ({ client: own, protocol, env }) => {
       if (follower.from === 0n) follower.from = await protocol.timestamp();
       const { order, token, from } = follower;
       const watch = own.watch({ from: token ?? from, order, previous: true });
       const timer = env.clock.setTimer(visitMs, () => void watch.close());
+      let changes = 0;
       try {
         for await (const change of watch) {
           if (change.kind === 'gap')
             throw new CheckFailure('change feed', 'it reports SST files that were never ingested');
           follower.seen.push(seenOf(change));
           follower.token = watch.token;
+          if (++changes >= changesMax) break;
         }
       } catch (error) {
         if (!(error instanceof ClientError)) throw error;
