@@ -5,6 +5,7 @@ import { type Client, type RawClient, UndeterminedError } from '@tessera/client'
 import { independentRaw } from '@tessera/client/testing/internals';
 import { RegionCall } from '@tessera/client-core/testing';
 import type { FailureCauses } from '../checks/failure-causes.ts';
+import { textOf } from '../txn/styles.ts';
 import { type Answer, type Page, REFUSED, type SimKv, UNKNOWN, type WriteMode } from './kv.ts';
 
 // The client does not report its attempts, so they are observed where it prepares them. A signal identifies the write.
@@ -24,6 +25,7 @@ function signalOf(mode: WriteMode): AbortSignal {
 export class ClientKv implements SimKv {
   readonly #client: Client;
   readonly #causes: FailureCauses;
+  #swaps = 0;
 
   constructor(client: Client, causes: FailureCauses) {
     this.#causes = causes;
@@ -36,7 +38,7 @@ export class ClientKv implements SimKv {
   }
 
   get(key: string): Promise<Answer<string | undefined>> {
-    return this.#answerOf(this.#raw.get(key).then((bytes) => (bytes === undefined ? undefined : fromUtf8(bytes))));
+    return this.#answerOf(this.#raw.get(key).then(textOf));
   }
 
   scan(start: string, end: string): Promise<Answer<readonly Page[]>> {
@@ -60,11 +62,11 @@ export class ClientKv implements SimKv {
   }
 
   swap(key: string, expected: string | undefined, value: string): Promise<Answer<string | undefined>> {
-    return this.#answerOf(
-      this.#raw
-        .compareAndSwap(key, expected, value)
-        .then(({ previous }) => (previous === undefined ? undefined : fromUtf8(previous))),
-    );
+    // Atomic batches and compare-and-swap must also be linearizable with each other.
+    if (this.#swaps++ % 2 === 0)
+      return this.#answerOf(this.#raw.compareAndSwap(key, expected, value).then(({ previous }) => textOf(previous)));
+    const batch = this.#raw.atomic().compare(key, expected).put(key, value);
+    return this.#answerOf(batch.commit().then((result) => (result.applied ? expected : textOf(result.value))));
   }
 
   /** Any error other than an undetermined one guarantees that the call had no effect. */

@@ -1,12 +1,13 @@
 /**
  * Garbage collection under load. The safe point trails all transactions and advances as far as held snapshots allow. A
  * read at or after the safe point must see all acknowledged writes. Superseded versions before it must disappear, and
- * the newest version must never disappear.
+ * the newest version must never disappear. A snapshot that is no longer held must stay the same or be rejected.
  */
 
-import { type Prng, utf8 } from '@tessera/base';
+import { fromUtf8, type Prng, utf8 } from '@tessera/base';
 import { CLIENT_HOLD_TTL_SECONDS } from '@tessera/codec';
 import { sleep } from '@tessera/env';
+import { Tikv } from '@tessera/proto/tikvpb';
 import { CheckFailure } from '../checks/check-failure.ts';
 import { findMvccFlaw } from './mvcc-check.ts';
 import type { MvccDump } from './mvcc-dump.ts';
@@ -42,6 +43,7 @@ export class Collector extends TxnLoad {
   protected override readonly allowances: { readonly valuesWithoutRecord: boolean };
   readonly #walks: boolean;
   readonly #holds: Hold[] = [];
+  readonly #released: Hold[] = [];
   readonly #longestTtls = new Map<string, bigint>();
   #values = 0;
   #names = 0;
@@ -62,7 +64,8 @@ export class Collector extends TxnLoad {
     const action = prng.float();
     if (action < 0.7) await this.#write(prng, client);
     else if (action < 0.8) await this.#hold(prng, client);
-    else if (action < 0.92) await this.#readAgain(prng, client);
+    else if (action < 0.9) await this.#readAgain(prng, client);
+    else if (action < 0.92) await this.#readReleased(prng, client);
     else await this.#collect(prng, client);
   }
 
@@ -120,11 +123,26 @@ export class Collector extends TxnLoad {
     }
   }
 
+  /** Uses the bare protocol, because Tessera's client would reject the read before any store does. */
+  async #readReleased(prng: Prng, client: number): Promise<void> {
+    if (this.#released.length === 0) return;
+    const { name, ts, values } = prng.pick(this.#released);
+    await this.fleet.as(client, async ({ protocol }) => {
+      for (const [key, old] of values) {
+        const request = { key: utf8(key), version: ts };
+        const { error, notFound, value: bytes } = await protocol.calls.call(Tikv.KvGet, request.key, request);
+        const value = notFound ? undefined : fromUtf8(bytes);
+        if (error === undefined && value !== old)
+          this.flaw(`${name} held ${ts}, where ${key} was "${brief(old)}" and is "${brief(value)}"`);
+      }
+    });
+  }
+
   /** Forgets the hold immediately. If PD keeps its entry, the safe point is only held back longer. */
   async #release(client: number, at: number): Promise<void> {
     const hold = this.#holds[at];
     if (hold === undefined || hold.busy) return;
-    this.#holds.splice(at, 1);
+    this.#released.push(...this.#holds.splice(at, 1));
     await this.fleet.as(client, async ({ client: own }) => {
       await own.pd.updateServiceGcSafePoint(utf8(hold.name), 0n, 0n).catch(refused);
     });
@@ -159,6 +177,7 @@ export class Collector extends TxnLoad {
     await this.#advance(AUDITOR, 0);
     await this.fleet.as(AUDITOR, ({ env }) => sleep(env.clock, LEARNED_MS));
     for (const hold of this.#holds) await this.#check(prng, AUDITOR, hold);
+    await this.#readReleased(prng, AUDITOR);
     await this.fleet.as(AUDITOR, async ({ client: own }) => {
       for (let name = 1; name <= this.#names; name++) {
         await own.pd.updateServiceGcSafePoint(utf8(`hold-${name}`), 0n, 0n).catch(refused);

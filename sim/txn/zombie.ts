@@ -15,7 +15,9 @@ export async function raiseZombie(client: TxnClient, text: string, pessimistic: 
   const startTs = await calls.timestamp();
   const currentTs = await calls.timestamp();
   const ends = { primaryKey: key, lockTs: startTs, currentTs, callerStartTs: currentTs, rollbackIfNotExist: true };
-  await calls.call(Tikv.KvCheckTxnStatus, key, ends);
+  // The key is the primary of the transaction, or a secondary of an async commit.
+  if (calls.chance(0.5)) await calls.call(Tikv.KvCheckTxnStatus, key, ends);
+  else await calls.call(Tikv.KvCheckSecondaryLocks, key, { keys: [key], startVersion: startTs });
   const startVersion = await calls.timestamp();
   await calls.call(Tikv.KvPrewrite, key, { ...shared, startVersion });
   await calls.call(Tikv.KvBatchRollback, key, { startVersion, keys: [key] });
