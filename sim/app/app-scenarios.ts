@@ -53,6 +53,15 @@ export const APP_SCENARIOS = {
     faults: { kill: 1, crash: 1, pause: 1 },
     memoryDenials: 0.2,
   },
+  migrations: {
+    ...EMBEDDED,
+    about: 'migrations of entries and rows in an embedded database, while its processes write, stall and are killed',
+    isDrawn: false,
+    parts: ['migrations'],
+    faults: { kill: 2, crash: 1, pause: 1 },
+    faultEveryMs: 6000,
+    callEveryMs: 100,
+  },
   compactions: {
     ...EMBEDDED,
     about: 'large transactions and imports in an engine with many levels, slow concurrent compactions and a tiny cache',

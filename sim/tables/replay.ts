@@ -10,13 +10,15 @@
 import { toHex } from '@tessera/base';
 import { CheckFailure } from '../checks/check-failure.ts';
 import { type Call, isWrite, type Outcome, type Read, type Write } from './calls.ts';
-import type { PlainRow, Schema } from './schema.ts';
+import { LAST_VERSION, type PlainRow, type Schema } from './schema.ts';
 import { type RowImage, SqliteTable } from './sqlite-table.ts';
 
 export interface Step {
   readonly call: Call;
   /** Undefined if the client died before the call ended. */
   outcome?: Outcome;
+  /** The number of passes in which the call has given a row the value of `v` that another row had. */
+  duplications?: number;
 }
 
 export interface TableTxn {
@@ -61,7 +63,7 @@ function replayCommits(
       if (outcome.kind === 'duplicate' && !txn.isPessimistic) continue;
       // The second pass checks that a condition selected the right rows of the snapshot.
       const selected = outcome.kind === 'returned' && Array.isArray(outcome.value) ? outcome.value : undefined;
-      images.set(step, checkWrite(table, schema.columns(txn.version), txn, call, outcome, selected));
+      images.set(step, checkWrite(table, schema.columns(txn.version), txn, step, call, outcome, selected));
     }
     if ((txn.commitTs as bigint) >= uniqueSinceTs && table.hasDuplicates('v')) {
       fail(txn, 'it committed a duplicate in the unique index byV');
@@ -82,7 +84,7 @@ function replayAtStart(
     if (outcome === undefined) return;
     if (outcome.kind === 'failed') continue;
     if (!isWrite(call)) checkRead(table, columns, txn, call, outcome);
-    else if (!txn.isPessimistic) checkWrite(table, columns, txn, call, outcome);
+    else if (!txn.isPessimistic) checkWrite(table, columns, txn, step, call, outcome);
     // A pessimistic write changes the newest version of a row, which is known only if the transaction committed.
     else if (txn.commitTs === undefined) return;
     // It deletes an expired row whose unique value it takes, unless the background job has already done so.
@@ -115,6 +117,7 @@ function checkWrite(
   table: SqliteTable,
   columns: readonly string[],
   txn: TableTxn,
+  step: Step,
   write: Write,
   outcome: Exclude<Outcome, { kind: 'failed' }>,
   selected?: readonly PlainRow[],
@@ -125,6 +128,11 @@ function checkWrite(
     fail(txn, `${show(write)} was rejected as a duplicate in ${outcome.columns}, but SQLite has none`);
   }
   if (violations.has('id') || violations.has('u')) fail(txn, `${show(write)} wrote a duplicate in ${[...violations]}`);
+  // A definition enforces its unique index before it is complete. A duplicate in only one pass may stem from an older definition.
+  if (txn.version === LAST_VERSION && images.length === 1 && table.takesValue(images[0] as RowImage, 'v')) {
+    step.duplications = (step.duplications ?? 0) + 1;
+    if (step.duplications === 2) fail(txn, `${show(write)} wrote a duplicate in v, which its definition forbids`);
+  }
   const returned = Array.isArray(outcome.value) ? outcome.value.map((row) => table.toSql(row, columns)) : outcome.value;
   if (show(returned) !== show(value)) fail(txn, `${show(write)} returned ${show(returned)}, not ${show(value)}`);
   table.apply(images);

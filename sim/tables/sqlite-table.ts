@@ -131,6 +131,13 @@ export class SqliteTable {
     );
   }
 
+  /** Whether the image would give its row a new value in `column` that another row has. */
+  takesValue({ key, row }: RowImage, column: string): boolean {
+    const sql = `SELECT ${this.#byKey} AS own FROM t WHERE ${column} = ?`;
+    const owners = this.#query(sql, [...key, row?.[column] ?? null]);
+    return owners.length > 0 && owners.every(({ own }) => own === 0n);
+  }
+
   hasDuplicates(column: string): boolean {
     const sql = `SELECT 1 FROM t WHERE ${column} IS NOT NULL GROUP BY ${column} HAVING count(*) > 1`;
     return this.#query(sql, []).length > 0;

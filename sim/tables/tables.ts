@@ -120,7 +120,9 @@ export class Tables extends TxnLoad {
     await txn.put(markerOf(record), '');
     const writeChance = prng.pick([0, 0.5, 0.5, 0.9]);
     // Some transactions of one client stay open across the steps of an index build.
-    const pauseMsMax = id === 0 && prng.chance(0.1) ? 4000 : prng.pick([0, 0, 0, 100]);
+    const isLong = id === 0 && prng.chance(0.1);
+    const commitsLate = isLong && prng.chance(0.5);
+    const pauseMsMax = isLong && !commitsLate ? 4000 : prng.pick([0, 0, 0, 100]);
     for (let groups = prng.int(1, 4); groups > 0; groups--) {
       if (pauseMsMax > 0) await sleep(env.clock, prng.int(0, pauseMsMax));
       const calls = Array.from({ length: prng.pick([1, 2, 4]) }, () =>
@@ -134,6 +136,10 @@ export class Tables extends TxnLoad {
         calls.filter((call) => !isPaged(call)),
       );
       await run(table.within(txn), record, calls.filter(isPaged));
+    }
+    if (commitsLate) {
+      await run(table.within(txn), record, [generator.write(pessimistic), generator.write(pessimistic)]);
+      await sleep(env.clock, prng.int(4000, 10_000));
     }
     if (prng.chance(0.05)) return;
     if (!this.calm && prng.chance(0.01)) this.fleet.dieAfter(id, prng.int(1, 60));
