@@ -5,6 +5,7 @@ import { AssertionError, listenToProbes } from '@tessera/base';
 import { forgetTimeouts } from '@tessera/grpc';
 import { EmbeddedRun } from '../app/embedded-run.ts';
 import { CheckFailure } from '../checks/check-failure.ts';
+import { watchCommits } from '../checks/commits.ts';
 import { Cluster } from '../clusters/cluster.ts';
 import { ProductCluster } from '../clusters/product-cluster.ts';
 import { drawScenario } from '../scenarios/draw-scenario.ts';
@@ -43,6 +44,7 @@ export async function runOnce(options: RunOptions): Promise<RunResult> {
   const onStray = (error: unknown): void => cluster.fail(error);
   process.on('unhandledRejection', onStray);
   const stopWatching = watchAssertions(onStray);
+  using _commits = watchCommits(onStray);
   let failure: unknown;
   let summary = '';
   const undo = options.mutant?.apply?.();
