@@ -79,6 +79,17 @@ export class CallGenerator {
     return { kind, key: this.#key(), changes: this.#changes() };
   }
 
+  rareInsert(): Write {
+    return { kind: 'insert', rows: [this.#row(this.#schema.rareKey)] };
+  }
+
+  /** Reads all rows in the order of an index. */
+  readAll(): Read {
+    const first = this.#prng.pick([['a'], ['u'], ['b', 'a']]);
+    const order = [...first, ...this.#schema.primaryKey].map((name) => [name, 'ascending'] as const);
+    return { kind: 'select', where: {}, order, limit: undefined };
+  }
+
   #changes(): PlainRow {
     const prng = this.#prng;
     const names = this.#columns.filter((name) => !this.#schema.primaryKey.includes(name) && prng.chance(0.3));
@@ -130,8 +141,13 @@ export class CallGenerator {
     return this.#schema.isNullable(column) && this.#prng.chance(nullChance) ? null : this.#value(column);
   }
 
-  #row(): PlainRow {
+  #insertedKey(): Key {
     const key = this.#key();
+    const { keys, rareKey } = this.#schema;
+    return key === rareKey && keys.length > 2 ? this.#prng.pick(keys.filter((one) => one !== rareKey)) : key;
+  }
+
+  #row(key = this.#insertedKey()): PlainRow {
     const entries = this.#columns.map((name, i) => [name, i < key.length ? key[i] : this.#valueOrNull(name)]);
     return Object.fromEntries(entries.filter(([, value]) => value !== null || this.#prng.chance(0.5)));
   }

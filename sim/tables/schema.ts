@@ -88,6 +88,8 @@ export class Schema {
   readonly primaryKey: readonly [string, ...string[]];
   /** The primary keys that clients use. */
   readonly keys: readonly (readonly unknown[])[];
+  /** One of the keys, whose row is rarely inserted, so that a long transaction can do so. */
+  readonly rareKey: readonly unknown[];
 
   constructor(prng: Prng) {
     const any = (): Kind => prng.pick(KINDS);
@@ -113,6 +115,7 @@ export class Schema {
       shape === 'composite'
         ? Array.from({ length: 12 }, () => this.primaryKey.map((name) => prng.pick(this.kind(name).values)))
         : id.values.map((value) => [value]);
+    this.rareKey = prng.pick(this.keys);
   }
 
   kind(column: string): Kind {

@@ -108,7 +108,10 @@ export class Tables extends TxnLoad {
 
   async #transact(prng: Prng, id: number, { client, env }: Session, { table, version }: OpenTable): Promise<void> {
     const generator = new CallGenerator(prng, this.#schema, version);
-    const pessimistic = prng.chance(0.4);
+    // Some transactions of one client stay open across the steps of an index build. Without locks, few of them commit.
+    const isLong = id === 0 && prng.chance(0.1);
+    const commitsLate = isLong && prng.chance(0.5);
+    const pessimistic = prng.chance(commitsLate ? 0.8 : 0.4);
     await using txn = await client.begin({
       pessimistic,
       asyncCommit: prng.chance(0.5),
@@ -119,11 +122,8 @@ export class Tables extends TxnLoad {
     this.#txns.push(record);
     await txn.put(markerOf(record), '');
     const writeChance = prng.pick([0, 0.5, 0.5, 0.9]);
-    // Some transactions of one client stay open across the steps of an index build.
-    const isLong = id === 0 && prng.chance(0.1);
-    const commitsLate = isLong && prng.chance(0.5);
     const pauseMsMax = isLong && !commitsLate ? 4000 : prng.pick([0, 0, 0, 100]);
-    for (let groups = prng.int(1, 4); groups > 0; groups--) {
+    for (let groups = prng.int(commitsLate ? 0 : 1, commitsLate ? 2 : 4); groups > 0; groups--) {
       if (pauseMsMax > 0) await sleep(env.clock, prng.int(0, pauseMsMax));
       const calls = Array.from({ length: prng.pick([1, 2, 4]) }, () =>
         prng.chance(writeChance) ? generator.write(pessimistic) : generator.read(),
@@ -137,9 +137,11 @@ export class Tables extends TxnLoad {
       );
       await run(table.within(txn), record, calls.filter(isPaged));
     }
+    if (prng.chance(0.5)) await run(table.within(txn), record, [generator.readAll()]);
     if (commitsLate) {
-      await run(table.within(txn), record, [generator.write(pessimistic), generator.write(pessimistic)]);
-      await sleep(env.clock, prng.int(4000, 10_000));
+      // A backfill neither waits for a new row nor conflicts with it.
+      await run(table.within(txn), record, [generator.rareInsert()]);
+      await sleep(env.clock, prng.int(8000, 14_000));
     }
     if (prng.chance(0.05)) return;
     if (!this.calm && prng.chance(0.01)) this.fleet.dieAfter(id, prng.int(1, 60));
@@ -147,6 +149,8 @@ export class Tables extends TxnLoad {
     // commit sends anything.
     const unawaited = run(table.within(txn), record, prng.chance(0.1) ? [generator.write(pessimistic)] : []);
     await Promise.all([unawaited, txn.commit()]);
+    // The next write of a row would restore its missing entries.
+    if (isLong) await this.#check(table, false);
   }
 
   /** Deletes rows until the column `v` is unique, as an operator does for whom the unique index failed to build. */
