@@ -157,7 +157,6 @@ export const GUARDS: readonly Guard[] = [
     what: 'a later request overtakes the waiters',
     scenario: 'embedded',
     edits: [['if («position === 0» && !isLive', 'true']],
-    survives: 'no workload knows for certain that a waiter is still in the list',
   },
   // Entries
   {
@@ -291,7 +290,6 @@ export const GUARDS: readonly Guard[] = [
     what: 'a missing secondary of an async commit can still be prewritten',
     scenario: 'coordinators',
     edits: [['if («status === undefined») writeProtectedRollback', 'false']],
-    survives: 'a prewrite rarely arrives after its transaction was resolved',
   },
   {
     name: 'async-partial-commit',
@@ -375,12 +373,11 @@ export const GUARDS: readonly Guard[] = [
   {
     name: 'collected-read',
     what: 'a read below the GC safe point is served',
-    scenario: 'embedded',
+    scenario: 'collector',
     edits: [
       ['return «ts < threshold» ? ', 'false'],
       ['«this.#options.gcThreshold.hasPassed(ts)») return undefined;\n    const grant', 'false'],
     ],
-    survives: 'a snapshot rarely lives until GC has removed its versions',
   },
   // Region changes
   {
@@ -406,6 +403,278 @@ export const GUARDS: readonly Guard[] = [
       ],
     ],
   },
+  {
+    name: 'write-any-epoch',
+    what: 'a write is applied although its region has been split since the proposal',
+    scenario: 'mix',
+    edits: [['|| «!headerFits(reader, region)») return false', '(headerFits(reader, region), false)']],
+  },
+  {
+    name: 'request-any-epoch',
+    what: 'a request with an outdated epoch is accepted',
+    scenario: 'mix',
+    edits: [
+      [
+        'const error = «checkContext(context, this.#store.storeId, peer, isRead)»',
+        'checkContext({ ...context, regionEpoch: peer?.region.regionEpoch }, this.#store.storeId, peer, isRead)',
+      ],
+    ],
+  },
+  // Raft
+  {
+    name: 'vote-for-stale-log',
+    what: 'a candidate gets a vote although its log lacks entries',
+    scenario: 'mix',
+    edits: [['coversLoss && «core.log.isUpToDate(request.index, request.logTerm)»', 'true']],
+  },
+  {
+    name: 'vote-twice',
+    what: 'a peer votes for two candidates in one term',
+    scenario: 'mix',
+    edits: [['const free = «core.vote === NONE» &&', 'true']],
+  },
+  {
+    name: 'append-any-term',
+    what: 'a follower appends after an entry of another term',
+    scenario: 'mix',
+    edits: [['if («!this.matches(prevIndex, prevTerm)») return -1', 'prevIndex > this.lastIndex']],
+  },
+  {
+    name: 'commit-unmatched',
+    what: 'a heartbeat commits entries that the follower has not acknowledged',
+    scenario: 'mix',
+    edits: [['message.commit = «Math.min(progress.match, core.log.committed)»', 'core.log.committed']],
+  },
+  {
+    name: 'commit-earlier-term',
+    what: 'a leader commits an entry of an earlier term by counting its replicas',
+    scenario: 'mix',
+    edits: [
+      [
+        '«this.log.tryCommit(Math.min(this.tracker.committedIndex(), ownIndex ?? this.log.lastIndex), this.term)»',
+        '((index) => this.log.tryCommit(index, this.log.term(index)))(Math.min(this.tracker.committedIndex(), ownIndex ?? this.log.lastIndex))',
+      ],
+    ],
+  },
+  {
+    name: 'joint-commit-incoming',
+    what: 'a joint configuration commits without its outgoing voters',
+    scenario: 'members',
+    edits: [['«committedIndex(outgoing, acked)»', 'Infinity']],
+  },
+  {
+    name: 'campaign-old-members',
+    what: 'a peer campaigns before it has applied a committed membership change',
+    scenario: 'members',
+    edits: [['if («core.log.mayHoldConfChange(core.config.maxApplyingBytes)») {', 'false']],
+    survives:
+      'it takes a peer that is two committed membership changes behind, and a partition between the two quorums',
+  },
+  {
+    name: 'members-any-epoch',
+    what: 'a membership change is applied although another has preceded it',
+    scenario: 'seats',
+    edits: [
+      ['if («header?.regionEpoch?.confVer !== confVer(region)»)', 'false'],
+      ["if («core.confChangePending») return 'conf-change-pending'", 'false'],
+    ],
+    survives: 'overlapping changes are validated again when they are applied, and do harm only with a partition',
+  },
+  // PD
+  {
+    name: 'tso-window-unsaved',
+    what: 'timestamps are granted from a window that was not persisted',
+    scenario: 'pd-members',
+    edits: [
+      [
+        '«this.#options.save(limitMs, (saved) => this.#saved(limitMs, saved))»',
+        'this.#clock.setTimer(1, () => this.#saved(limitMs, true))',
+      ],
+    ],
+  },
+  {
+    name: 'tso-without-lease',
+    what: 'a leader grants timestamps after its lease has expired',
+    scenario: 'pd-members',
+    edits: [['&& «!this.#options.lease.isValidAt(nowMs)»', 'false']],
+  },
+  {
+    name: 'id-window-reused',
+    what: 'a new leader allocates IDs from the window of its predecessor',
+    scenario: 'pd-members',
+    edits: [['this.#last = «this.#end»;', 'Math.max(INITIAL_ID, this.#end - WINDOW / 2)']],
+  },
+  {
+    name: 'report-any-epoch',
+    what: 'a stale heartbeat or split report replaces a newer region',
+    scenario: 'pd-members',
+    edits: [
+      ['if («epoch.version < known.version || epoch.confVer < known.confVer»)', 'false'],
+      ['if («epoch.version < epochOf(other.meta).version»)', 'false'],
+      ['&& «epochOf(known.meta).version >= epochOf(meta).version») continue', 'false'],
+    ],
+  },
+  {
+    name: 'barrier-ignored',
+    what: 'the safe point passes a GC barrier',
+    scenario: 'pd-members',
+    edits: [['barriers: «this.#barriers(this.#barrierPrefix(scope))»', '[]']],
+  },
+  {
+    name: 'barrier-too-late',
+    what: 'a GC barrier is accepted below the safe point',
+    scenario: 'pd-members',
+    edits: [['if («ts < txnSafePoint») {', 'false']],
+  },
+  {
+    name: 'etcd-compare-absent',
+    what: 'a comparison of a value holds for a missing etcd key',
+    scenario: 'pd-members',
+    edits: [
+      [
+        'return «compare.target !== etcd.Compare_CompareTarget.VALUE» &&',
+        '(compare.target === etcd.Compare_CompareTarget.VALUE ? ((compare = { ...compare, targetUnion: undefined }), true) : true)',
+      ],
+    ],
+  },
+  {
+    name: 'etcd-renewal-lost',
+    what: 'a renewal does not extend an etcd lease',
+    scenario: 'pd-members',
+    edits: [['deadline.expiresMs = «nowMs + deadline.ttlSeconds * 1000»', 'deadline.expiresMs']],
+  },
+  // Watches and change feeds
+  {
+    name: 'etcd-watch-skips',
+    what: 'an etcd watch skips the revision after a full batch',
+    scenario: 'pd-members',
+    edits: [['revision = «kv.modRevision - 1»', 'kv.modRevision']],
+  },
+  {
+    name: 'feed-locks-unscanned',
+    what: 'a new feed resolves timestamps past the locks that its region already has',
+    scenario: 'feeds',
+    edits: [['of locks) «this.#locks.set(key, startTs)»', 'undefined']],
+  },
+  {
+    name: 'feed-prewrite-unscanned',
+    what: 'the initial scan omits the locks of deletions',
+    scenario: 'feeds',
+    edits: [
+      ["if («lock.kind !== 'put' && lock.kind !== 'delete'») continue;\n      const lockKey", "lock.kind !== 'put'"],
+    ],
+  },
+  {
+    name: 'watch-early-commit-lost',
+    what: 'a commit that arrives during the initial scan is dropped',
+    scenario: 'feeds',
+    edits: [['if («!this.initialized») this.#keep(row);\n      return;', 'false']],
+  },
+  {
+    name: 'watch-keeps-unresolved',
+    what: 'a watch keeps unresolved changes when it subscribes again, and delivers them twice',
+    scenario: 'feeds',
+    edits: [['this.#keepOnly(this.#changes.filter(({ commitTs }) => «commitTs <= this.resolvedTs»))', 'true']],
+  },
+  {
+    name: 'watch-resume-repeats',
+    what: 'a watch that resumes inside a transaction repeats its changes',
+    scenario: 'feeds',
+    edits: [['one.commitTs !== ts || «one.key > key»', 'true']],
+  },
+  {
+    name: 'watch-token-skips',
+    what: 'a token inside a transaction skips its remaining changes',
+    scenario: 'feeds',
+    edits: [['this.place = «{ ts: item.commitTs, key: item.key }»', '{ ts: item.commitTs }']],
+  },
+  // Tables
+  {
+    name: 'unique-unchecked',
+    what: 'a row takes the unique entry of another row',
+    scenario: 'tables',
+    edits: [['if («!belongsToAnother(added)»)', 'true']],
+  },
+  {
+    name: 'unique-unbuilt-unchecked',
+    what: 'a unique constraint is not enforced until its index is complete',
+    scenario: 'tables',
+    edits: [['if («taken.size === 0») return;\n  const entryKeys', 'true']],
+  },
+  {
+    name: 'index-entry-left',
+    what: 'an update leaves the old index entry',
+    scenario: 'tables',
+    edits: [
+      [
+        'if (removed !== undefined && «!belongsToAnother(removed)»)',
+        'after === undefined && !belongsToAnother(removed)',
+      ],
+    ],
+  },
+  {
+    name: 'index-entry-unchanged',
+    what: 'a pessimistic update does not write an unchanged index entry',
+    scenario: 'tables',
+    edits: [['|| «state.isPessimistic» || !areEqual', 'false']],
+  },
+  {
+    name: 'schema-lease-ignored',
+    what: 'a transaction commits although an index has changed its state since its writes',
+    scenario: 'tables',
+    edits: [['if («known.layout === layout || writesAlike(known.layout, layout)»)', 'true']],
+    survives: 'few transactions insert a row and stay open from before an index build until after its backfill',
+  },
+  {
+    name: 'index-read-early',
+    what: 'a snapshot from before the end of a backfill reads the index',
+    scenario: 'tables',
+    edits: [['return «this.covers(layout, snapshot)» || layout.publicIndexes', 'true']],
+  },
+  // Migrations
+  {
+    name: 'migration-unfenced',
+    what: 'a runner continues after another has taken over',
+    scenario: 'migrations',
+    edits: [['if («record.version !== seen.version») throw new Superseded', 'false']],
+  },
+  {
+    name: 'migration-step-repeated',
+    what: 'a resumed migration repeats its completed steps',
+    scenario: 'migrations',
+    edits: [
+      [
+        "if («(await this.#replay.match(identity, () => this.#rehearse(step))) === 'completed'»)",
+        '(await this.#replay.match(identity, () => this.#rehearse(step)), false)',
+      ],
+    ],
+  },
+  {
+    name: 'migration-entry-repeated',
+    what: 'a batch begins with the last entry of the previous one',
+    scenario: 'migrations',
+    edits: [
+      ['next = «successor(pair.key)»;\n    try {\n      await walk', 'count === 0 ? successor(pair.key) : pair.key'],
+    ],
+  },
+  {
+    name: 'migration-ends-early',
+    what: 'a batch that has run out of time ends its step',
+    scenario: 'migrations',
+    edits: [['«count === pairs.length && count < limit» &&', 'count < limit']],
+  },
+  {
+    name: 'migration-copy-unlocked',
+    what: 'a step that copies an entry misses a concurrent change of it',
+    scenario: 'migrations',
+    edits: [['«await txn.lockKeys(pairs.slice(0, count).map(({ key }) => key))»', 'undefined']],
+  },
+  {
+    name: 'migration-insert-missed',
+    what: 'a rewrite misses the rows that are inserted during it',
+    scenario: 'migrations',
+    edits: [['if («tracking !== undefined» && after !== undefined', 'false']],
+  },
   // Raw keys and checksums
   {
     name: 'swap-ignores-absence',
@@ -418,7 +687,6 @@ export const GUARDS: readonly Guard[] = [
     what: 'an atomic batch ignores a comparison with an existing value',
     scenario: 'cluster',
     edits: [['if («absent || !equalBytes(seen, value)»)', 'false']],
-    survives: 'the only comparison of the raw workload always holds',
   },
   {
     name: 'block-unverified',
