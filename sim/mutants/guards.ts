@@ -623,7 +623,6 @@ export const GUARDS: readonly Guard[] = [
     what: 'a transaction commits although an index has changed its state since its writes',
     scenario: 'tables',
     edits: [['if («known.layout === layout || writesAlike(known.layout, layout)»)', 'true']],
-    survives: 'few transactions insert a row and stay open from before an index build until after its backfill',
   },
   {
     name: 'index-read-early',
