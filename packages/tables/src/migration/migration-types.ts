@@ -116,7 +116,7 @@ export interface Migrator<Tx = Transaction> {
     options?: ChangeColumnOptions<ValueOf<T>>,
   ): Promise<void>;
   /**
-   * Updates every row, including those that are inserted meanwhile. `change` returns the changes as for
+   * Updates every row, including those that are inserted before the step's last wait. `change` returns the changes as for
    * `table.update`, or undefined. It is called again if its batch is retried, so it must have no side effects.
    */
   updateRows(
