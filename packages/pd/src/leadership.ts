@@ -100,10 +100,10 @@ export class Leadership {
     }
   }
 
-  /** Stops the leader's components, if they are running. */
+  /** Stops the leader's components, if they are running. Clients retry their waiting requests at the next leader. */
   end(): void {
     this.#leading = undefined;
-    this.#scope?.end();
+    this.#scope?.end(new GrpcError(Status.UNAVAILABLE, PD_NOT_LEADER.text));
     this.#scope = undefined;
   }
 

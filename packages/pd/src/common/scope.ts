@@ -52,8 +52,9 @@ export class Scope {
     else this.ending.addEventListener('abort', task, { once: true });
   }
 
-  end(): void {
-    this.#abort.abort();
+  /** Whatever waits under {@link ending} rejects with `reason`. */
+  end(reason?: Error): void {
+    this.#abort.abort(reason);
     for (const timer of this.#timers) timer.cancel();
     this.#timers.clear();
   }

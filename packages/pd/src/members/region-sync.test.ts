@@ -96,3 +96,16 @@ test('regions: followers sync all regions, catch up incrementally after downtime
   assert.ok(!said.includes('completed a full region sync from the leader'));
   await trio.close();
 });
+
+test('leader change: a request that is waiting for a split can be retried at the next leader', async () => {
+  const trio = new Trio();
+  await trio.start();
+  const leader = await trio.leader(0);
+  await trio.call(leader, PD.Bootstrap, { store: STORE, region: REGION });
+  const split = trio.call(leader, PD.SplitRegions, { splitKeys: [key(7)], retryLimit: 10 });
+  await Promise.all([
+    rejectsWith(split, Status.UNAVAILABLE, /not leader/),
+    trio.http(leader, '/leader/resign', 'POST'),
+  ]);
+  await trio.close();
+});
