@@ -189,6 +189,8 @@ async function runOperators(site: Site): Promise<void> {
     const stores = (await cluster.stores()).map(({ id }) => id);
     let filled = line;
     await cluster.until('the region has settled', async () => {
+      // The regions are read afterwards, because an operator that ends in between would leave them outdated.
+      const running = await cluster.askPd<string[] | null>('GET', 'operators');
       const { regions } = await cluster.askPd<{ regions: { id: number; leader: Peer; peers: Peer[] }[] }>(
         'GET',
         'regions',
@@ -203,7 +205,6 @@ async function runOperators(site: Site): Promise<void> {
         SPARE: stores.find((store) => !held.includes(store)),
       };
       filled = line.replace(/[A-Z]{5,}/g, (name) => `${ids[name]}`);
-      const running = await cluster.askPd<string[] | null>('GET', 'operators');
       return !running?.length && held.length === 2 && !peers.some((peer) => peer.is_learner);
     });
     return `ctl ${filled}`;
