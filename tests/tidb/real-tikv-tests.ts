@@ -25,6 +25,11 @@ const REPLICATION_MS = 120_000;
 /** Some tests assert durations or have races within TiDB, so a failure is repeated on a new cluster. */
 const ATTEMPTS = 2;
 
+/** A failed subtest ends its whole suite, so those that are known to fail are not run. */
+function knownSubtests({ name }: GoTest): string[] {
+  return Object.keys(KNOWN).flatMap((key) => (key.startsWith(`${name}/`) ? [key.slice(name.length + 1)] : []));
+}
+
 /** Lists the tests of one binary, or of all `*.test` files in a directory. */
 export function goTestsIn(path: string): GoTest[] {
   const files = statSync(path).isDirectory() ? readdirSync(path).filter((name) => name.endsWith('.test')) : undefined;
@@ -55,9 +60,11 @@ export class GoTestRunner implements AsyncDisposable {
   async run(test: GoTest): Promise<string | undefined> {
     for (let attempt = 1; ; attempt++) {
       const directory = join(this.#directory, `${test.name.replace('/', '-')}-${attempt}`);
-      const output = await this.#attempt(test, directory);
+      const omitted = knownSubtests(test);
+      const output = await this.#attempt(test, omitted, directory);
       if (output?.includes(`\n--- SKIP: ${test.test} `)) return undefined;
-      if (output?.includes(`\n--- PASS: ${test.test} `)) return attempt === 1 ? '' : `, attempt ${attempt}`;
+      if (output?.includes(`\n--- PASS: ${test.test} `))
+        return `${attempt === 1 ? '' : `, attempt ${attempt}`}${omitted.length === 0 ? '' : `, without ${omitted}`}`;
       await this[Symbol.asyncDispose]();
       if (KNOWN[test.name] !== undefined) return `, known to fail: ${KNOWN[test.name]}`;
       if (attempt === ATTEMPTS) throw new Error(`it failed ${ATTEMPTS} times; see ${directory}`);
@@ -65,11 +72,12 @@ export class GoTestRunner implements AsyncDisposable {
   }
 
   /** Returns the output, or undefined if the process has failed. */
-  async #attempt({ binary, test }: GoTest, directory: string): Promise<string | undefined> {
+  async #attempt({ binary, test }: GoTest, omitted: readonly string[], directory: string): Promise<string | undefined> {
     if (this.#running?.binary !== binary) await this[Symbol.asyncDispose]();
     this.#running ??= { cluster: await this.#start(), binary };
     mkdirSync(directory, { recursive: true });
     const args = ['-test.v', '-test.timeout', '30m', '-test.run', `^${test}$`, '-with-real-tikv'];
+    if (omitted.length > 0) args.push('-test.skip', `^${test}$/^(${omitted.join('|')})$`);
     const env = { ...PROGRAM_ENV, TMPDIR: directory };
     await using program = new Process([binary, ...args], { cwd: directory, env, logFile: join(directory, 'test.log') });
     const { code } = await program.finished;
