@@ -249,10 +249,10 @@ export class Cluster {
     return found.store.id;
   }
 
-  /** Makes the store lead every region, and disables leader balancing. */
+  /** Makes the store lead every region, and disables the balancing of leaders and of hot regions. */
   async lead(member: Member, timeoutMs: number): Promise<void> {
     const id = await this.idOf(member);
-    await this.ask('config', { method: 'POST', body: '{"leader-schedule-limit":0}' });
+    await this.ask('config', { method: 'POST', body: '{"leader-schedule-limit":0,"hot-region-schedule-limit":0}' });
     await until(`${member.name} leads every region`, timeoutMs, async () => {
       const { program } = member;
       if (program?.child.exitCode != null) throw new Error(`${member.name} ended: ${(await program.finished).err}`);
