@@ -27,10 +27,12 @@ function introduction({ version, checks }: Results): string {
   const failed = ran.filter(({ status }) => status === 'failed').length;
   const where =
     commits.length === 0 ? '' : `, on ${commits.length === 1 ? 'commit' : 'the commits'} ${commits.join(', ')}`;
+  const caveat =
+    failed === 0 ? '' : ' One failed test marks all subjects of its check as not working, until the check is repeated.';
   return `This page shows what was tested with Tessera ${version}, on Linux x64. It has no results of earlier releases. The tested version of
 the other software is in parentheses, and software that is not listed is not tested.
 
-Of the ${CHECKS.length} [checks of a release](../../CONTRIBUTING.md#releasing), ${ran.length - failed} have passed, ${failed} have failed and ${CHECKS.length - ran.length} have not run${where}.`;
+Of the ${CHECKS.length} [checks of a release](../../CONTRIBUTING.md#releasing), ${ran.length - failed} have passed, ${failed} have failed and ${CHECKS.length - ran.length} have not run${where}.${caveat}`;
 }
 
 export function compatibilityPage(results: Results): string {
