@@ -69,7 +69,7 @@ async function place(cluster: Cluster): Promise<void> {
       misplaced++;
       const roles = ['leader', 'voter', 'voter'];
       const operator = { name: 'transfer-region', region_id: id, to_store_ids: stores, peer_roles: roles };
-      await cluster.ask('operators', { method: 'POST', body: JSON.stringify(operator) });
+      await post(cluster, 'operators', operator);
     }
     return misplaced === 0;
   });
