@@ -3,7 +3,7 @@
  * promotion, joint consensus, demotion before removal), leader transfers and draining of stores. Each operator goes to
  * a leader, which may reject it.
  */
-import { concatBytes, fromUtf8, type Prng, utf8 } from '@tessera/base';
+import { assert, concatBytes, fromUtf8, type Prng, utf8 } from '@tessera/base';
 import { ConfChangeType } from '@tessera/proto/eraftpb';
 import { Context } from '@tessera/proto/kvrpcpb';
 import { type Peer as MetaPeer, PeerRole, type Region } from '@tessera/proto/metapb';
@@ -36,6 +36,8 @@ export class Operators {
   /** Stores that are drained or lost, from which all peers must be removed. */
   readonly leaving = new Set<number>();
   #nextId = 1000;
+  /** The regions and configuration versions for which a membership change has succeeded. */
+  readonly #changed = new Set<string>();
   readonly counts = { orders: 0, done: 0 };
 
   constructor(stores: ReadonlyMap<number, SimStore>, splitKeys: readonly string[]) {
@@ -277,7 +279,12 @@ export class Operators {
     node.process?.after(0, 'net', () => {
       node.kv?.admin(context, request, {
         written: (error) => {
-          if (error === undefined) this.counts.done++;
+          if (error !== undefined) return;
+          this.counts.done++;
+          if (request.cmdType !== AdminCmdType.ChangePeerV2) return;
+          const members = `${region.id}/${region.regionEpoch?.confVer}`;
+          assert(!this.#changed.has(members), 'only one membership change succeeds for a configuration version');
+          this.#changed.add(members);
         },
       });
     });

@@ -7,7 +7,7 @@ import type { Mutant } from './mutant.ts';
 /** A text that occurs once in the product, with one expression between « and », and the replacement of that expression. */
 export type Edit = readonly [marked: string, replacement: string];
 
-interface Guard extends Pick<Mutant, 'name' | 'what' | 'scenario' | 'survives'> {
+interface Guard extends Pick<Mutant, 'name' | 'what' | 'scenario'> {
   /** A guard that the product has in several places needs several edits. */
   readonly edits: readonly Edit[];
 }
@@ -467,8 +467,6 @@ export const GUARDS: readonly Guard[] = [
     what: 'a peer campaigns before it has applied a committed membership change',
     scenario: 'members',
     edits: [['if («core.log.mayHoldConfChange(core.config.maxApplyingBytes)») {', 'false']],
-    survives:
-      'it takes a peer that is two committed membership changes behind, and a partition between the two quorums',
   },
   {
     name: 'members-any-epoch',
@@ -478,7 +476,6 @@ export const GUARDS: readonly Guard[] = [
       ['if («header?.regionEpoch?.confVer !== confVer(region)»)', 'false'],
       ["if («core.confChangePending») return 'conf-change-pending'", 'false'],
     ],
-    survives: 'overlapping changes are validated again when they are applied, and do harm only with a partition',
   },
   // PD
   {

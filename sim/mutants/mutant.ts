@@ -10,8 +10,6 @@ export interface Mutant {
   readonly what: string;
   /** The scenario that should detect it. */
   readonly scenario: ScenarioName;
-  /** Why the scenario is not expected to detect it. Such a mutant runs only if it is named. */
-  readonly survives?: string;
   readonly config?: Partial<RaftstoreConfig>;
   readonly diskLies?: Pick<SimDiskFaults, 'syncLies' | 'namesLie'>;
   readonly wrapEngine?: (engine: KvEngine) => KvEngine;

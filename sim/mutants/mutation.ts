@@ -33,7 +33,7 @@ export async function runMutants(
   print: (text: string) => void,
 ): Promise<boolean> {
   let alive = 0;
-  for (const mutant of MUTANTS.filter(({ name, survives }) => names?.includes(name) ?? survives === undefined)) {
+  for (const mutant of MUTANTS.filter(({ name }) => names?.includes(name) ?? true)) {
     const caught = await seedsUntilCaught(mutant, seedsMax, seconds);
     if (caught === undefined) alive++;
     const outcome =

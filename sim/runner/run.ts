@@ -4,6 +4,7 @@ import process from 'node:process';
 import { AssertionError, listenToProbes } from '@tessera/base';
 import { forgetTimeouts } from '@tessera/grpc';
 import { EmbeddedRun } from '../app/embedded-run.ts';
+import { watchCampaigns } from '../checks/campaigns.ts';
 import { CheckFailure } from '../checks/check-failure.ts';
 import { watchCommits } from '../checks/commits.ts';
 import { Cluster } from '../clusters/cluster.ts';
@@ -45,6 +46,7 @@ export async function runOnce(options: RunOptions): Promise<RunResult> {
   process.on('unhandledRejection', onStray);
   const stopWatching = watchAssertions(onStray);
   using _commits = watchCommits(onStray);
+  using _campaigns = watchCampaigns(onStray);
   let failure: unknown;
   let summary = '';
   const undo = options.mutant?.apply?.();
