@@ -34,6 +34,11 @@ const REPLICATION_MS = 120_000;
 const RESTORE_MS = 120_000;
 /** In the suites' configuration, DDL events accumulate. TiDB parses all of them every second, unless they are removed. */
 const CLEAR_EVENTS = { sql: 'delete from mysql.tidb_ddl_notifier', everyStatements: 40 } as const;
+/**
+ * These statements show TiDB's cache of statistics. With the suites' `stats-lease = "0"`, its background loader can skip a table or
+ * a partition whose ANALYZE commits after a later one.
+ */
+const SHOWS_STATISTICS = /^(explain|desc|show stats_)/i;
 /** Returns the statement that drops each global object, with dependent objects first. */
 const DROPS = [
   "select concat('drop database `', schema_name, '`') from information_schema.schemata",
@@ -112,11 +117,11 @@ export class SuiteRunner implements AsyncDisposable {
   }
 
   /** Resolves with a summary. Rejects if a difference is not known, or if the file could not finish. */
-  async run(suite: Suite): Promise<string> {
+  async run(suite: Suite, isRepeated = false): Promise<string> {
     if (this.#running?.config !== suite.config) await this[Symbol.asyncDispose]();
     this.#running ??= await this.#start(suite.config);
     const { tidb, restore } = this.#running;
-    const unknown: number[] = [];
+    const unknown: Outcome[] = [];
     let [statements, differences, isReusable] = [0, 0, false];
     try {
       for await (const outcome of runSuiteFile(tidb, suite)) {
@@ -125,7 +130,7 @@ export class SuiteRunner implements AsyncDisposable {
         if (statements++ % CLEAR_EVENTS.everyStatements === 0) await tidb.sql(CLEAR_EVENTS.sql).catch(() => undefined);
         if (expected === actual) continue;
         differences++;
-        if (!isKnown(suite.name, outcome)) unknown.push(line);
+        if (!isKnown(suite.name, outcome)) unknown.push(outcome);
         const text = `=== line ${line}\n${statement}\n--- expected\n${expected}--- actual\n${actual}`;
         appendFileSync(suite.differences, text, 'latin1');
       }
@@ -148,9 +153,11 @@ export class SuiteRunner implements AsyncDisposable {
       if (!isReusable) await this[Symbol.asyncDispose]();
     }
     const summary = `${statements} statements, ${differences - unknown.length} known differences`;
-    if (unknown.length > 0)
-      throw new Error(`${summary}, and others at lines ${unknown.join(', ')}; see ${suite.differences}`);
-    return `, ${summary}`;
+    if (unknown.length === 0) return `, ${summary}`;
+    const lines = unknown.map(({ line }) => line).join(', ');
+    if (!isRepeated && unknown.every(({ statement }) => SHOWS_STATISTICS.test(statement)))
+      return `${await this.run(suite, true)}, repeated for the statistics at lines ${lines}`;
+    throw new Error(`${summary}, and others at lines ${lines}; see ${suite.differences}`);
   }
 
   async #start(configFile: string): Promise<{ tidb: Tidb; config: string; restore: () => Promise<void> }> {
