@@ -1,16 +1,26 @@
 /** The retry budget of one user operation: an exponential backoff for each class of failure. */
 
 import { isError, plural } from '@tessera/base';
-import type { Random } from '@tessera/env';
-import { backoffMs } from '@tessera/env';
+import { backoffMs, type Clock, type Random } from '@tessera/env';
 import { ClientError, DiskFullError, RegionUnavailableError, ServerBusyError } from '../common/errors.ts';
 import { BACKOFF, type BackoffClass } from './reaction.ts';
+
+interface BackoffEnv {
+  readonly clock: Pick<Clock, 'monotonicMs'>;
+  readonly random: Random;
+}
+
+/** The current step of a backoff, and the end of the pause that began it. */
+interface Step {
+  readonly attempt: number;
+  readonly untilMs: number;
+}
 
 export class RetryBudget {
   readonly timeoutMs: number;
   /** Whether an attempt of any call may have taken effect although no response arrived. */
   maybeApplied = false;
-  #attempts: Map<BackoffClass, number> | undefined;
+  #steps: Map<BackoffClass, Step> | undefined;
   #retries = 0;
   #lastClass: BackoffClass | undefined;
   #lastReason = '';
@@ -20,18 +30,25 @@ export class RetryBudget {
     this.timeoutMs = timeoutMs;
   }
 
-  /** Records a failure and returns the backoff before the next attempt, which is at least `wishMs`. */
-  pauseMs(backoff: BackoffClass | undefined, reason: string, error: unknown, random: Random, wishMs = 0): number {
+  /**
+   * Records a failure and returns the backoff before the next attempt, which is at least `wishMs`. A failure during a pause
+   * belongs to a concurrent request of the operation, and does not lengthen the backoff.
+   */
+  pauseMs(backoff: BackoffClass | undefined, reason: string, error: unknown, env: BackoffEnv, wishMs = 0): number {
     this.#retries++;
     this.#lastClass = backoff;
     this.#lastReason = reason;
     this.#lastError = error;
     if (backoff === undefined) return wishMs;
-    this.#attempts ??= new Map();
-    const attempt = this.#attempts.get(backoff) ?? 0;
-    this.#attempts.set(backoff, attempt + 1);
-    if ((backoff === 'updateLeader' || backoff === 'txnLockGone') && attempt === 0) return wishMs;
-    return Math.max(wishMs, backoffMs(BACKOFF[backoff], attempt, random));
+    this.#steps ??= new Map();
+    const nowMs = env.clock.monotonicMs();
+    const step = this.#steps.get(backoff);
+    const isPausing = step !== undefined && nowMs < step.untilMs;
+    const attempt = isPausing ? step.attempt : (step?.attempt ?? -1) + 1;
+    const isFree = (backoff === 'updateLeader' || backoff === 'txnLockGone') && attempt === 0;
+    const ownMs = isFree ? 0 : backoffMs(BACKOFF[backoff], attempt, env.random);
+    if (!isPausing) this.#steps.set(backoff, { attempt, untilMs: nowMs + ownMs });
+    return Math.max(wishMs, ownMs);
   }
 
   /** Returns the error for an operation that timed out while retrying, or undefined if no attempt has failed. */

@@ -37,7 +37,7 @@ export async function locate(
       failure = error;
       backoff = 'pdRpc';
     }
-    const pauseMs = budget.pauseMs(backoff, describeError(failure), failure, env.random);
+    const pauseMs = budget.pauseMs(backoff, describeError(failure), failure, env);
     if (env.clock.monotonicMs() + pauseMs >= limits.deadlineMs) {
       throw must(budget.failure(what), 'a failure was just noted');
     }

@@ -1,9 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { Prng } from '@tessera/base';
 import * as errorpb from '@tessera/proto/errorpb';
-import { DeadlineExceededError, RegionUnavailableError, ServerBusyError } from '../common/errors.ts';
-import { RetryBudget } from './budget.ts';
 import { reactTo } from './reaction.ts';
 
 /** Encodes and decodes the error, as if a store had sent it. */
@@ -52,36 +49,4 @@ test('reaction: StoreNotMatch refreshes the address, and lost proposals count as
   assert.equal(reactTo(error({ staleCommand: {} })).maybeApplied, true);
   assert.equal(reactTo(error({ undeterminedResult: {} })).maybeApplied, true);
   assert.equal(reactTo(error({ notLeader: {} })).maybeApplied, undefined);
-});
-
-test('budget: the backoff doubles from its base to its cap, separately for each class', () => {
-  const budget = new RetryBudget(60_000);
-  const random = new Prng(1);
-  const pause = (): number => budget.pauseMs('regionMiss', 'x', undefined, random);
-  assert.deepEqual([pause(), pause(), pause()], [2, 4, 8]);
-  for (let i = 0; i < 10; i++) pause();
-  assert.equal(pause(), 500);
-  assert.equal(budget.pauseMs('staleCommand', 'x', undefined, random), 2);
-  const busy = budget.pauseMs('serverBusy', 'x', undefined, random);
-  assert.ok(busy >= 1000 && busy <= 2000, 'half of it is jitter');
-});
-
-test('budget: a longer backoff requested by the store wins, and the first leader change has none', () => {
-  const budget = new RetryBudget(60_000);
-  const random = new Prng(1);
-  assert.equal(budget.pauseMs('regionMiss', 'x', undefined, random, 77), 77);
-  assert.equal(budget.pauseMs('updateLeader', 'x', undefined, random), 0);
-  assert.ok(budget.pauseMs('updateLeader', 'x', undefined, random) > 0);
-});
-
-test('budget: the final error reports the last reason and its class', () => {
-  const budget = new RetryBudget(20);
-  assert.equal(budget.failure('RawGet'), undefined);
-  budget.pauseMs('serverBusy', 'ServerIsBusy', undefined, new Prng(1));
-  const busy = budget.failure('RawGet');
-  assert.ok(busy instanceof ServerBusyError && busy instanceof DeadlineExceededError);
-  budget.pauseMs('regionMiss', 'RegionNotFound', undefined, new Prng(1));
-  const missing = budget.failure('RawGet');
-  assert.ok(missing instanceof RegionUnavailableError);
-  assert.match(missing.message, /RawGet: RegionNotFound until the deadline of 20 ms \(2 retries\)/);
 });

@@ -218,6 +218,25 @@ test('router: ServerIsBusy backs off for seconds and fails with ServerBusyError'
   await cluster.stop();
 });
 
+test('router: the requests of one operation that fail together take one step of its backoff', async () => {
+  const keys = [...'abcdefgh'];
+  const cluster = await TestCluster.start({ splits: keys.slice(1) });
+  const { raw } = await cluster.client();
+  await cluster.until(raw.batchGet(keys));
+  const { clock } = cluster.env;
+  for (const [rounds, leastMs, mostMs] of [
+    [1, 1000, 2000],
+    [2, 2000, 6000],
+  ] as const) {
+    const startMs = clock.monotonicMs();
+    once(cluster, ...Array(rounds * keys.length).fill({ serverIsBusy: { reason: 'scheduler is busy' } }));
+    await cluster.until(raw.batchGet(keys));
+    const tookMs = clock.monotonicMs() - startMs;
+    assert.ok(tookMs >= leastMs && tookMs <= mostMs + 100, `${rounds} rounds took ${tookMs} ms`);
+  }
+  await cluster.stop();
+});
+
 test('router: a call that no replica serves fails with RegionUnavailableError before its deadline', async () => {
   const cluster = await TestCluster.start();
   const { raw } = await cluster.client();

@@ -397,11 +397,11 @@ export class Router implements CallOwner, CallSink {
       this.#fail(call, undetermined(call, new ClientError('Client:Region', reason, { cause: error })));
       return;
     }
-    const { clock, random } = this.#env;
+    const { clock } = this.#env;
     call.reading = undefined;
     call.budget ??= new RetryBudget(call.timeoutMs);
     if (call.maybeApplied) call.budget.maybeApplied = true;
-    const pauseMs = call.budget.pauseMs(backoff, reason, error, random, wishMs);
+    const pauseMs = call.budget.pauseMs(backoff, reason, error, this.#env, wishMs);
     if (pauseMs <= 0) {
       this.#dispatch(call);
     } else if (clock.monotonicMs() + pauseMs >= call.deadlineMs) {

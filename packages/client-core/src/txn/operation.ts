@@ -51,7 +51,7 @@ export class Operation {
    */
   async pause(backoff: BackoffClass, reason: string, late?: () => ClientError, atMostMs?: number): Promise<void> {
     const { signal, budget } = this.limits;
-    const wantedMs = budget.pauseMs(backoff, reason, undefined, this.#env.random);
+    const wantedMs = budget.pauseMs(backoff, reason, undefined, this.#env);
     const pauseMs = atMostMs === undefined ? wantedMs : Math.min(wantedMs, Math.max(1, atMostMs));
     if (pauseMs >= this.leftMs) {
       throw (

@@ -273,9 +273,9 @@ export class Watcher implements FeedCallOwner, SpanHost {
   #later(span: Span, backoff: BackoffClass, reason: string): void {
     const follower = this.#followers.get(span);
     if (follower === undefined || this.#ended) return;
-    const { clock, random, log } = this.#options.env;
+    const { clock, log } = this.#options.env;
     log.debug?.('a watch is locating its region again', { reason });
-    const pauseMs = follower.budget.pauseMs(backoff, reason, undefined, random);
+    const pauseMs = follower.budget.pauseMs(backoff, reason, undefined, this.#options.env);
     follower.timer?.cancel();
     follower.timer = clock.setTimer(Math.max(1, pauseMs), () => {
       follower.timer = undefined;
