@@ -424,6 +424,8 @@ export class ProductCluster extends Simulation<ProductStore> {
     const fleet = await this.#fleet?.close();
     this.#members?.close();
     await this.#splits;
+    // A call from the time of the faults may still be backing off.
+    this.causes.add('close');
     this.#calls?.close();
     await this.#caches?.close();
     await this.#client?.close();

@@ -163,8 +163,12 @@ export class Coordinator {
     });
     if (sent === undefined) return 0n;
     const { response, again } = sent;
-    if (response.errors.length === 0) return response.onePcCommitTs;
-    throw again ? new TxnUnknown('one-phase commit was sent twice') : new TxnAborted('one-phase commit met something');
+    const [error] = response.errors;
+    if (error === undefined) return response.onePcCommitTs;
+    if (again) throw new TxnUnknown('one-phase commit was sent twice');
+    // The lock of a dead client would otherwise stop every later attempt.
+    if (error.locked !== undefined) await this.#client.resolve(error.locked, 0n);
+    throw new TxnAborted('one-phase commit met something');
   }
 }
 
