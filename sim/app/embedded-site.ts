@@ -56,7 +56,7 @@ export class EmbeddedSite implements Site {
       },
     });
     const env = { ...ports, disk, ownership: this.#ownershipOf(app, ports.network) };
-    this.registry.set(env.clock, env.tasks, {
+    this.registry.set(env.tasks, {
       sizes: this.#sizes,
       observer: {},
       process: app.process,

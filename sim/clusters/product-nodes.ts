@@ -1,7 +1,7 @@
 /** PD and stores on simulated machines, built with `createPd` and `createStore`. */
 
 import { LsmEngine } from '@tessera/engine';
-import type { Clock, Tasks } from '@tessera/env';
+import type { Tasks } from '@tessera/env';
 import { defaultPdConfig, type Pd, type PdConfig, type PdObserver } from '@tessera/pd';
 import { createPd } from '@tessera/pd-services';
 import { RaftLog } from '@tessera/raft-log';
@@ -162,7 +162,7 @@ export class ProductStore extends ProductNode {
   async start(registry: StoreRegistry, options: StoreOptions = {}, settings: Partial<StoreConfig> = {}): Promise<void> {
     const { process, env } = this.boot((one) => this.options.internet.networkOf(this.id, one));
     const { disk } = this;
-    registry.set(env.clock, env.tasks, this);
+    registry.set(env.tasks, this);
     const config = defaultStoreConfig({
       'server.addr': `${hostOf(this.id)}:${STORE_PORT}`,
       'server.status-addr': '',
@@ -221,10 +221,9 @@ type StoreHost = Pick<ProductStore, 'sizes' | 'observer' | 'process' | 'store'>;
 
 /** Maps ports to their stores, in order to find and shrink the components that `createStore` opens internally. */
 export class StoreRegistry {
-  readonly #stores = new Map<Clock | Tasks, StoreHost>();
+  readonly #stores = new Map<Tasks, StoreHost>();
 
-  set(clock: Clock, tasks: Tasks, store: StoreHost): void {
-    this.#stores.set(clock, store);
+  set(tasks: Tasks, store: StoreHost): void {
     this.#stores.set(tasks, store);
   }
 
@@ -250,7 +249,7 @@ export class StoreRegistry {
       return engine;
     };
     RaftLog.open = (env, options) => {
-      const store = this.#stores.get(env.clock);
+      const store = this.#stores.get(env.tasks);
       return openLog.call(
         RaftLog,
         env,
@@ -258,7 +257,7 @@ export class StoreRegistry {
       );
     };
     RaftStore.open = async (env, options) => {
-      const node = this.#stores.get(env.clock);
+      const node = this.#stores.get(env.tasks);
       if (node === undefined) return await openStore.call(RaftStore, env, options);
       const { process } = node;
       const observer = both(options.observer ?? {}, node.observer);
