@@ -30,6 +30,12 @@ function knownSubtests({ name }: GoTest): string[] {
   return Object.keys(KNOWN).flatMap((key) => (key.startsWith(`${name}/`) ? [key.slice(name.length + 1)] : []));
 }
 
+/** TiDB leaves its local Pebble engine open if a DDL job is cancelled while the engine opens, and then fails its own leak check. */
+function leaksOnlyPebble(output: string): boolean {
+  const creators = output.split('\ngoleak: Errors on successful test run')[1]?.match(/^created by .*/gm);
+  return creators?.every((line) => line.includes('/cockroachdb/pebble')) ?? false;
+}
+
 /** Lists the tests of one binary, or of all `*.test` files in a directory. */
 export function goTestsIn(path: string): GoTest[] {
   const files = statSync(path).isDirectory() ? readdirSync(path).filter((name) => name.endsWith('.test')) : undefined;
@@ -82,7 +88,7 @@ export class GoTestRunner implements AsyncDisposable {
     await using program = new Process([binary, ...args], { cwd: directory, env, logFile: join(directory, 'test.log') });
     const { code } = await program.finished;
     for (const member of this.#running.cluster.members) member.program?.checkAlive();
-    return code === 0 ? program.output : undefined;
+    return code === 0 || leaksOnlyPebble(program.output) ? program.output : undefined;
   }
 
   async #start(): Promise<Cluster> {
