@@ -48,6 +48,8 @@ export class FileFaults {
   readonly #latent = new Set<Latent>();
   /** The durable lost ranges of each store when it was last seen running. An unflushed repair can still be undone. */
   readonly #lost = new Map<Store, readonly KeySpan<string>[]>();
+  /** The engines do not know of these reads, and would close without waiting for them. */
+  readonly #reading = new Set<{ readonly store: Store; readonly engine: unknown }>();
   #isOver = false;
 
   constructor(
@@ -78,6 +80,7 @@ export class FileFaults {
 
   /** Describes a fault that has not been repaired yet. */
   unrest(): string | undefined {
+    if ([...this.#reading].some(({ store, engine }) => engineOf(store) === engine)) return 'an index is being read';
     const [latent] = this.#latent;
     if (latent !== undefined) return `store ${latent.store.id} keeps the corrupt file ${latent.number}`;
     for (const store of this.#stores.values()) {
@@ -104,7 +107,9 @@ export class FileFaults {
     const tables = [...(engine?.version.files() ?? [])];
     if (engine === undefined || tables.length === 0) return undefined;
     const file = prng.pick(tables);
-    const { index } = await file.table.loadMeta();
+    const reading = { store, engine };
+    this.#reading.add(reading);
+    const { index } = await file.table.loadMeta().finally(() => this.#reading.delete(reading));
     const { version } = engine;
     if (this.#isOver || engineOf(store) !== engine || ![...version.files()].includes(file)) return undefined;
     const blob =
