@@ -42,6 +42,7 @@ import { changeFlaw, encodeChange, memberRules, transferFlaw } from './admin/adm
 import { beginTransfer } from './admin/leader-transfer.ts';
 import { prepareFlaw, proposePrepareMerge } from './admin/merge-proposal.ts';
 import { proposeSplit } from './admin/split-proposal.ts';
+import { longestLogFirst } from './admin/successors.ts';
 import { tableFlaw } from './apply/ingestion.ts';
 import { peerHalted, raftstoreIsBusy } from './common/errors.ts';
 import type { Peer } from './peer/peer.ts';
@@ -227,7 +228,8 @@ export class RegionKv implements RaftKv {
 
   /** Transfers leadership to a peer that has disk space for the write that this leader has just rejected. */
   #leaveFullDisk(peer: Peer): void {
-    const to = this.#store.space.successorsOf(peer).find((one) => transferFlaw(this.#store, peer, one) === undefined);
+    const successors = longestLogFirst(peer, this.#store.space.successorsOf(peer));
+    const to = successors.find((one) => transferFlaw(this.#store, peer, one) === undefined);
     if (to !== undefined && peer.raft.transferee === 0 && !this.#store.pause.active)
       beginTransfer(this.#store, peer, to);
     this.#store.activate(peer);

@@ -28,6 +28,11 @@ export function votersOf({ peers }: Region): MetaPeer[] {
   return peers.filter(({ role }) => role === PeerRole.Voter || role === PeerRole.IncomingVoter);
 }
 
+/** A member that lags may need a snapshot, which a leader with a damaged or full disk cannot generate. */
+export function longestLogFirst({ raft }: Peer, members: readonly MetaPeer[]): MetaPeer[] {
+  return members.toSorted((a, b) => raft.matchOf(b.id) - raft.matchOf(a.id));
+}
+
 /** Returns the number of leaders that are moving. Regions that are in use go before hibernated regions. */
 export function moveLeaders(store: LeadingStore, move: LeaderMove): number {
   const { hibernation, regions, peers, env } = store;
@@ -37,15 +42,13 @@ export function moveLeaders(store: LeadingStore, move: LeaderMove): number {
   let count = 0;
   for (const peer of new Set([...hibernation.awake, ...peers.values()])) {
     if (!peer.isLeader || peer.forced || peer.installing || peer.destroyed) continue;
-    const { raft } = peer;
     const successors = votersOf(peer.region).filter(({ storeId }) => isTarget(storeId));
     if (successors.length === 0) continue;
     let isMoving = move.countsPending;
-    if (raft.transferee === 0) {
+    if (peer.raft.transferee === 0) {
       // The rotation spreads the leaders over members with equal logs.
       successors.push(...successors.splice(0, env.random.u32() % successors.length));
-      successors.sort((a, b) => raft.matchOf(b.id) - raft.matchOf(a.id));
-      isMoving = move.transfer(peer, successors as [MetaPeer, ...MetaPeer[]]);
+      isMoving = move.transfer(peer, longestLogFirst(peer, successors) as [MetaPeer, ...MetaPeer[]]);
     }
     if (isMoving && ++count === move.limit) break;
   }

@@ -37,16 +37,21 @@ const peerOn = (stores: TestStores, id: number, regionId = 1): Peer =>
 const quarantined = (stores: TestStores): number[] =>
   [...stores.nodes].filter(([, { store }]) => store.repairs.status().length > 0).map(([id]) => id);
 
-/** Flips a bit in the values of `keys` on one store, and lets a scrub find it. */
-async function corrupt(stores: TestStores, id: number, ...keys: string[]): Promise<void> {
-  const { env, engine } = stores.node(id);
+/** Flips a bit in the values of `keys` on one store. */
+async function flip(stores: TestStores, id: number, ...keys: string[]): Promise<void> {
+  const { env } = stores.node(id);
   for (const name of (await env.disk.list('/db')).filter((one) => one.endsWith('.sst'))) {
     const text = latin1(await env.disk.readFile(`/db/${name}`));
     const file = await env.disk.open(`/db/${name}`, 'read-write');
     for (const at of keys.map((key) => text.indexOf(`<${key}>`))) if (at >= 0) await file.write(utf8('='), at);
     await file.close();
   }
-  const damage = must(engine.damage, 'the LSM engine');
+}
+
+/** Flips the bits, and lets a scrub find them. */
+async function corrupt(stores: TestStores, id: number, ...keys: string[]): Promise<void> {
+  await flip(stores, id, ...keys);
+  const damage = must(stores.node(id).engine.damage, 'the LSM engine');
   for (const { number } of damage.files()) await damage.verify(number, async () => {});
   assert.ok(damage.lostRanges().length > 0);
 }
@@ -131,6 +136,24 @@ it('repair: takes a raft snapshot if the other stores cannot send key ranges', a
   await untilRepaired(stores);
   assert.equal(stores.snapshots, 1);
 });
+
+for (const which of [0, 1]) {
+  it(`repair: the leader does not hand over to follower ${which}, which needs a snapshot from it`, async () => {
+    const stores = await open(3);
+    for (const id of stores.nodes.keys()) stores.withoutFetchRange.add(id);
+    const leader = leaderOf(stores);
+    const { store } = stores.nodeOf(leader);
+    const lagging = must([...stores.nodes.keys()].filter((id) => id !== store.storeId)[which], 'a follower');
+    stores.cut.add(lagging);
+    for (const key of KEYS.slice(30)) await stores.put(leader, [[utf8(key), utf8(valueFor(key))]]);
+    store.guard(() => store.gc.truncateUpTo(leader, leader.applied));
+    await stores.until(() => leader.apply.truncatedIndex > peerOn(stores, lagging).applied);
+    await flip(stores, store.storeId, 'key10');
+    stores.cut.clear();
+    await stores.until(() => leader.quarantined);
+    await untilRepaired(stores);
+  });
+}
 
 for (const count of [1, 3]) {
   it(`repair: without an intact copy on ${count} stores, only that range fails until its loss is accepted`, async () => {

@@ -16,6 +16,7 @@ import type { FetchRangeRequest, FetchRangeResponseInit } from '@tessera/proto/t
 import { DATA_FAMILIES } from '@tessera/storage';
 import { transferFlaw } from '../admin/admin-check.ts';
 import { beginTransfer } from '../admin/leader-transfer.ts';
+import { longestLogFirst } from '../admin/successors.ts';
 import type { Transport } from '../common/ports.ts';
 import type { Hibernation } from '../liveness/hibernation.ts';
 import type { Peer } from '../peer/peer.ts';
@@ -265,7 +266,9 @@ export class Repairs {
     const isStuck = successors.length === 0 || ++quarantine.ledTicks > graceTicks;
     peer.setIntegrity(isStuck ? 'last-resort' : 'quarantined');
     if (this.#ticks < quarantine.nextTransferTick || peer.merging || peer.forced || store.pause.active) return;
-    const successor = successors.find((member) => transferFlaw(store, peer, member) === undefined);
+    const successor = longestLogFirst(peer, successors).find(
+      (member) => transferFlaw(store, peer, member) === undefined,
+    );
     if (successor === undefined || peer.raft.transferee !== 0) return;
     // A transfer blocks writes, and a successor that turns out to be quarantined hands leadership back.
     quarantine.nextTransferTick = this.#ticks + 2 * graceTicks;
