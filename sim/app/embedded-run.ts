@@ -23,13 +23,15 @@ export class EmbeddedRun extends PlannedRun {
     const site = this.#site;
     const application = this.#application;
     using _registry = { [Symbol.dispose]: site.registry.watch() };
-    using _memory = { [Symbol.dispose]: denyMemory(this.options.seed, this.scenario.memoryDenials ?? 0) };
+    const restoreMemory = denyMemory(this.options.seed, this.scenario.memoryDenials ?? 0);
+    using _memory = { [Symbol.dispose]: restoreMemory };
     await writeSecrets(site.disk);
     await this.followPlan(({ id, act, salt }) => {
       const text = this.#act(act, new Prng(salt));
       if (text !== undefined) this.trace.note(`#${id} ${text}`);
     });
     this.trace.note('the faults end');
+    restoreMemory();
     site.disk.faults = {};
     site.diskSpeed.fault = undefined;
     // The database may be idle when the last calls arrive.

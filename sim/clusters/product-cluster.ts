@@ -73,6 +73,7 @@ export class ProductCluster extends Simulation<ProductStore> {
   readonly #leaders: LeaderChecks;
   readonly #internet: SimInternet;
   readonly #registry = new StoreRegistry();
+  #restoreMemory = (): void => {};
   readonly #place: SharedPlace | undefined;
   readonly #settings = drawSettings(this.draws, this.scenario);
   readonly #clientEnv: ClientEnv;
@@ -155,11 +156,11 @@ export class ProductCluster extends Simulation<ProductStore> {
     using _ = hashInline();
     const stop = this.#registry.watch();
     const restoreWires = useWires(this.#wires);
-    const restoreMemory = denyMemory(this.options.seed, this.scenario.memoryDenials ?? 0);
+    this.#restoreMemory = denyMemory(this.options.seed, this.scenario.memoryDenials ?? 0);
     try {
       return await super.run();
     } finally {
-      restoreMemory();
+      this.#restoreMemory();
       stop();
       restoreWires();
     }
@@ -397,7 +398,9 @@ export class ProductCluster extends Simulation<ProductStore> {
 
   protected override tidy(): void {}
 
-  protected override repair(): void {}
+  protected override repair(): void {
+    this.#restoreMemory();
+  }
 
   /** Requires that every region has three replicas and that PD knows it. */
   protected override moreUnrest(): string | undefined {
