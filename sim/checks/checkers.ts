@@ -163,7 +163,8 @@ export class Checkers {
     for (const { store, up, paused } of stores) {
       if (store === undefined || !up || paused || store.busy) continue;
       for (const peer of store.peers.values()) {
-        if (!peer.initialized || peer.installing) continue;
+        // The engine has the files of an ingestion before the applied index advances.
+        if (!peer.initialized || peer.installing || store.applies.isWaiting(peer)) continue;
         const key = `${peer.region.id} at ${peer.applied}`;
         const digests = found.get(key) ?? [];
         // A store may lose its disk during the comparison.
