@@ -55,6 +55,8 @@ export class QueryRunner implements AsyncDisposable {
       .flatMap((name) => readFileSync(join(prepare, name), 'utf8').split(/; *\r?\n/));
     for (const server of servers) {
       const loader = await server.connect(SESSION);
+      // TiDB's planner can panic if statistics are not loaded in time. By default it waits for 100 ms.
+      await loader.query('set global tidb_stats_load_sync_wait = 60000');
       // TiDB rejects some of the statements, whatever its store. A table that differs shows in the queries.
       for (const statement of dump) await resultOf(loader, statement);
       await loader.end();
