@@ -217,7 +217,7 @@ export class Collector extends TxnLoad {
 
   /** Collected versions cannot be inspected, so every read is checked against the acknowledged writes instead. */
   override inspect(dump: MvccDump): void {
-    const broken = findMvccFlaw(dump, this.allowances);
+    const broken = findMvccFlaw(dump, { ...this.allowances, filterSafePoint: this.#walks ? 0n : this.#safePoint });
     if (broken !== undefined) throw new CheckFailure('mvcc structure', broken);
     this.#checkReads();
     this.checkHistory();

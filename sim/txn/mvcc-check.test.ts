@@ -66,3 +66,9 @@ test('structure: what may not', () => {
   const orphan = dump([], [[7n, LONG]]);
   assert.equal(findMvccFlaw(new Map([['k', orphan]]), { valuesWithoutRecord: true }), undefined);
 });
+
+test('structure: a put may lack its value only if a later version hides it at the safe point of the filter', () => {
+  const all = new Map([['k', dump([record(30n, 40n), record(5n, 6n, { shortValue: undefined })])]]);
+  assert.equal(findMvccFlaw(all, { ...STRICT, filterSafePoint: 40n }), undefined);
+  assert.match(findMvccFlaw(all, { ...STRICT, filterSafePoint: 39n }) ?? '', /has no value/);
+});

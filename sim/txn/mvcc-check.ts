@@ -6,6 +6,8 @@ import type { KeyDump, MvccDump } from './mvcc-dump.ts';
 export interface Allowances {
   /** The compaction filter deletes values and write records in two steps, and a crash may occur between them. */
   readonly valuesWithoutRecord: boolean;
+  /** The compaction filter deletes the value of a put that is hidden at this safe point before the put's record. */
+  readonly filterSafePoint?: bigint;
 }
 
 /** Keys that are locked. */
@@ -16,13 +18,17 @@ export function lockedKeys(dump: MvccDump): readonly string[] {
 /** Returns a description of the first violation, or undefined. */
 export function findMvccFlaw(dump: MvccDump, allowances: Allowances): string | undefined {
   for (const [key, found] of dump) {
-    const flaw = flawOfRecords(found) ?? flawOfValues(found, allowances) ?? flawOfLocks(key, found, dump);
+    const flaw = flawOfRecords(found, allowances) ?? flawOfValues(found, allowances) ?? flawOfLocks(key, found, dump);
     if (flaw !== undefined) return `key ${key}: ${flaw}`;
   }
   return undefined;
 }
 
-function flawOfRecords({ writes, values }: KeyDump): string | undefined {
+function flawOfRecords({ writes, values }: KeyDump, { filterSafePoint = 0n }: Allowances): string | undefined {
+  const isHidden = (ts: bigint): boolean =>
+    writes.some(
+      ({ commitTs, write }) => ts < commitTs && commitTs <= filterSafePoint && ['put', 'delete'].includes(write.kind),
+    );
   const starts = new Set<bigint>();
   for (const { commitTs, write } of writes) {
     const { kind, startTs, shortValue, hasOverlappedRollback, gcFence } = write;
@@ -34,7 +40,8 @@ function flawOfRecords({ writes, values }: KeyDump): string | undefined {
       if (commitTs <= startTs) return `${startTs} is committed at ${commitTs}`;
       if (kind !== 'put' && shortValue !== undefined) return `the ${kind} of ${startTs} has a value`;
     }
-    if (kind === 'put' && shortValue === undefined && !values.has(startTs)) return `the put of ${startTs} has no value`;
+    if (kind === 'put' && shortValue === undefined && !values.has(startTs) && !isHidden(commitTs))
+      return `the put of ${startTs} has no value`;
     if (kind === 'put' && shortValue !== undefined && values.has(startTs))
       return `the put of ${startTs} has two values`;
     if (gcFence !== undefined && !hasOverlappedRollback) return `${startTs} has a fence and nothing that overlaps`;
