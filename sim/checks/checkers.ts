@@ -9,6 +9,8 @@ import type { Observer, RaftStore } from '@tessera/raftstore';
 import type { Trace } from '../runner/trace.ts';
 import { CheckFailure } from './check-failure.ts';
 
+type Peer = ReturnType<RaftStore['createPeer']>;
+
 /** The checkers' view of a store, for both store-only and whole-product runs. */
 export interface StoreView {
   readonly id: number;
@@ -28,6 +30,8 @@ function dataKey(key: Uint8Array): Uint8Array {
 export class Checkers {
   readonly #leaders = new Map<string, number>();
   readonly #entries = new Map<string, string>();
+  /** The last index of each peer's log when the comparison first saw the peer. */
+  readonly #firstLogEnds = new WeakMap<Peer, number>();
   readonly #trace: Trace;
   /** Failures are reported through this callback, because an exception would look like a fault of the store. */
   readonly #failed: (failure: CheckFailure) => void;
@@ -157,14 +161,22 @@ export class Checkers {
     }
   }
 
+  /**
+   * The engine has the files of an ingestion before the applied index advances. After a crash, that lasts until the peer has
+   * applied the ingestion again.
+   */
+  #mayBeAhead(store: RaftStore, peer: Peer): boolean {
+    if (!this.#firstLogEnds.has(peer)) this.#firstLogEnds.set(peer, peer.lastIndex);
+    return store.applies.isWaiting(peer) || peer.applied < (this.#firstLogEnds.get(peer) ?? 0);
+  }
+
   /** Compares the digests of all replicas of a region that have the same applied index. */
   async compareReplicas(stores: Iterable<StoreView>): Promise<void> {
     const found = new Map<string, Promise<string | undefined>[]>();
     for (const { store, up, paused } of stores) {
       if (store === undefined || !up || paused || store.busy) continue;
       for (const peer of store.peers.values()) {
-        // The engine has the files of an ingestion before the applied index advances.
-        if (!peer.initialized || peer.installing || store.applies.isWaiting(peer)) continue;
+        if (!peer.initialized || peer.installing || this.#mayBeAhead(store, peer)) continue;
         const key = `${peer.region.id} at ${peer.applied}`;
         const digests = found.get(key) ?? [];
         // A store may lose its disk during the comparison.
