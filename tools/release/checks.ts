@@ -11,8 +11,8 @@ export interface Check<Program extends string = string> {
 
 type Program = keyof typeof PROGRAMS;
 
-/** Together the parts use three hours of CPU time. A part is the most that an interruption can lose. */
-const SIMULATOR_PARTS = 12;
+/** Together the parts use three hours of CPU time. A part is the most that an interruption or a failure makes you repeat. */
+const SIMULATOR_PARTS = 36;
 
 const script = (name: string, args: string, ...needs: Program[]): Check<Program> => ({
   name,
@@ -104,6 +104,6 @@ export const CHECKS: readonly Check<Program>[] = [
   script('members', 'sim -- --members $SEED --minutes 5'),
   script('copy', 'sim -- --copy $SEED --seeds 20'),
   ...Array.from({ length: SIMULATOR_PARTS }, (_, i) =>
-    script(`simulator-${i + 1}`, 'sim -- $SEED --scenario all --seconds 8 --minutes 15 --no-shrink'),
+    script(`simulator-${i + 1}`, 'sim -- $SEED --scenario all --seconds 8 --minutes 5 --no-shrink'),
   ),
 ];
