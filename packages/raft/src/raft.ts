@@ -453,7 +453,7 @@ export class Raft {
 
   /**
    * Returns all entries of [low, high), including unstable ones. `fetching` means that the storage is loading them for
-   * reader 0; retry later.
+   * reader 0. Retry when it reports them, because it need not keep them.
    */
   entries(low: number, high: number): readonly Entry[] | Unavailable {
     const found = this.#core.log.slice(low, high, Number.POSITIVE_INFINITY, 0);

@@ -116,6 +116,8 @@ export class RaftStore {
   #stopped = false;
   /** Called before each engine write, so that `RegionKv` can release the snapshot that reads share. */
   beforeWrite: () => void = () => {};
+  /** Called while the entries that `Raft.entries` has read from disk are available, so that `Recovery` can take them. */
+  onEntriesFetched: (peer: Peer) => void = () => {};
   readonly #onIterationDue = (): void => {
     this.#isIterationDue = false;
     this.guard(() => this.#runIteration());
@@ -205,6 +207,7 @@ export class RaftStore {
       fetched: (reader) => {
         if (peer.destroyed || this.#stopped) return;
         peer.raft.onEntriesFetched(reader);
+        if (reader === 0) this.guard(() => this.onEntriesFetched(peer));
         // CommitMerge carries entries that a follower may have evicted.
         if (peer.merge !== undefined && reader === 0) this.guard(() => this.merging.check(peer));
         this.markDirty(peer);

@@ -31,6 +31,7 @@ interface RecoveringStore extends ReportingStore {
   readonly applies: ApplyQueue;
   readonly lifecycle: Pick<PeerLifecycle, 'destroy'>;
   readonly space: DiskSpace;
+  onEntriesFetched: (peer: Peer) => void;
   bootstrap(region: Region): Promise<void>;
 }
 
@@ -58,6 +59,8 @@ export class Recovery {
   #work: Work | undefined;
   /** The force leaders and the peers that are campaigning to become one. */
   readonly #forced = new Set<Peer>();
+  /** Whether a peer's uncommitted entries hold a CommitMerge. `range` identifies those entries. */
+  readonly #uncommitted = new WeakMap<Peer, { readonly range: string; readonly hasCommitMerge: boolean }>();
   #plannedMs = 0;
   /** Whether a region is being created. */
   #creating = false;
@@ -67,6 +70,10 @@ export class Recovery {
   constructor(store: RecoveringStore) {
     this.#store = store;
     this.#log = store.env.log;
+    // The storage drops the entries before the next tick.
+    store.onEntriesFetched = (peer) => {
+      if (this.#work !== undefined) this.#hasCommitMerge(peer);
+    };
   }
 
   /** Executes a plan from PD. A newer plan replaces it, and `done` is then not called. */
@@ -247,20 +254,29 @@ export class Recovery {
 
   /** Returns undefined while entries are being read from disk. */
   #reports(): pdpb.PeerReportInit[] | undefined {
-    const reports: pdpb.PeerReportInit[] = [];
-    for (const { raft, region, applied } of this.#store.peers.values()) {
-      const open = raft.entries(raft.committed + 1, raft.lastIndex + 1);
-      if (open === 'fetching') return undefined;
-      const hasCommitMerge = open !== 'compacted' && open.some(({ data }) => isCommitMerge(data));
-      const { term, committed: commit, lastIndex } = raft;
-      reports.push({
+    const reports = [...this.#store.peers.values()].map((peer) => {
+      const { term, committed: commit, lastIndex } = peer.raft;
+      return {
         raftState: { hardState: { term, commit }, lastIndex },
-        regionState: { region },
-        appliedIndex: applied,
-        hasCommitMerge,
-      });
-    }
-    return reports;
+        regionState: { region: peer.region },
+        appliedIndex: peer.applied,
+        hasCommitMerge: this.#hasCommitMerge(peer),
+      };
+    });
+    return reports.some(({ hasCommitMerge }) => hasCommitMerge === undefined) ? undefined : reports;
+  }
+
+  /** Returns undefined while the peer's uncommitted entries are being read from disk. */
+  #hasCommitMerge(peer: Peer): boolean | undefined {
+    const { raft } = peer;
+    const range = `${raft.committed} ${raft.lastIndex} ${raft.termAt(raft.lastIndex)}`;
+    const known = this.#uncommitted.get(peer);
+    if (known?.range === range) return known.hasCommitMerge;
+    const entries = raft.entries(raft.committed + 1, raft.lastIndex + 1);
+    if (entries === 'fetching') return undefined;
+    const hasCommitMerge = entries !== 'compacted' && entries.some(({ data }) => isCommitMerge(data));
+    this.#uncommitted.set(peer, { range, hasCommitMerge });
+    return hasCommitMerge;
   }
 }
 
