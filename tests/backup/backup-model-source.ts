@@ -17,7 +17,7 @@ import {
   truncateLog,
 } from '@tessera/backup';
 import { concatBytes, EMPTY_BYTES, type Prng, utf8 } from '@tessera/base';
-import type { Client } from '@tessera/client';
+import { type Client, WriteConflictError } from '@tessera/client';
 import { composeTimestamp, encodeBytes, physicalMsOf, tablePrefix } from '@tessera/codec';
 import type { MemoryDisk } from '@tessera/env/memory';
 import { PD } from '@tessera/proto/pdpb';
@@ -317,7 +317,11 @@ export class ModelSource {
     const [key, value] = [this.#key(), this.#value(true)];
     this.#options.record('slow transaction', `${describeScope(scope)} ${key}`);
     const client = this.#client(scope);
-    if (!(await prewrite(client, startVersion, key, key, value, 600_000))) return;
+    const isLocked = await prewrite(client, startVersion, key, key, value, 600_000).catch((error: unknown) => {
+      // The key may have been written while the backup was interrupted.
+      if (!(error instanceof WriteConflictError)) throw error;
+    });
+    if (!isLocked) return;
     await this.#options.simulation.sleep(2 * LOG_FLUSH_MS);
     await this.#truncateLog(ts);
     await commit(client, startVersion, key);
