@@ -37,8 +37,6 @@ const KEYS = 40;
 const HOUR_MS = 3_600_000;
 /** Both comparisons complete a pass of a small database within this time, even after a failed round. */
 const PROOF_MS_MAX = 300_000;
-/** The comparison of a small backup may read 24 MiB a day, and waits until it has repaid an overdraft. */
-const READ_BYTES_PER_MS = (24 * 1024 * 1024) / (24 * HOUR_MS);
 /** The seed selects the irregularity, so that consecutive seeds cover all of them in both API versions. */
 const IRREGULARITIES = ['range deletion', 'late import', 'undone writes', 'undone swap', 'raw range deletion'] as const;
 
@@ -105,9 +103,13 @@ export class VerificationModel {
     await this.#standby.open();
     for (let i = 0; i < 6; i++) await this.#write();
     const everyMs = this.#prng.pick([45_000, HOUR_MS]);
-    await setSchedule(this.#source.plainClient, { ...this.#root, everyMs, keepMs: this.#keepMs });
+    await this.#setSchedule(everyMs, this.#keepMs);
     await this.#backUp();
     this.#resume();
+  }
+
+  async #setSchedule(everyMs: number, keepMs: number): Promise<void> {
+    await setSchedule(this.#source.plainClient, { ...this.#root, everyMs, keepMs });
   }
 
   // ---- the standby and the writer
@@ -282,10 +284,11 @@ export class VerificationModel {
       const isScheduleDone = verdicts.schedule !== undefined || (backups.verifiedMs ?? 0) > nowMs;
       if (isScheduleDone && (verdicts.standby !== undefined || (standby.verifiedMs ?? 0) > nowMs)) return verdicts;
       const state = `${JSON.stringify(backups.progress)} ${JSON.stringify(standby.incoming)}`;
-      const budgetMs = isScheduleDone
-        ? 0
-        : Math.max(0, -(backups.progress?.reads?.comparison ?? 0)) / READ_BYTES_PER_MS;
-      assert.ok(waitedMs < PROOF_MS_MAX + budgetMs, `a comparison does not finish: ${state}`);
+      assert.ok(waitedMs < PROOF_MS_MAX, `a comparison does not finish: ${state}`);
+      const [{ schedule }, reads] = [backups, backups.progress?.reads];
+      // Repaying an overdraft of the read budget can take hours. Setting the schedule again renews the budget.
+      if (!isScheduleDone && reads !== undefined && reads.comparison < 0 && reads.setMs === schedule?.setMs)
+        await this.#setSchedule(schedule.everyMs, schedule.keepMs);
     }
   }
 
@@ -301,7 +304,7 @@ export class VerificationModel {
 
   async #checkIrregularity(): Promise<void> {
     const source = this.#source;
-    await setSchedule(source.plainClient, { ...this.#root, everyMs: HOUR_MS, keepMs: HOUR_MS });
+    await this.#setSchedule(HOUR_MS, HOUR_MS);
     await source.client().transaction(async (txn) => {
       await txn.put('my-left', 'debit_');
       await txn.put('my-right', 'credit');
