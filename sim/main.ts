@@ -7,7 +7,7 @@ import './runner/thresholds.ts';
 // A failed job stores its stack, so a run would otherwise depend on the length of the checkout's path.
 const ROOT = new URL('..', import.meta.url).href;
 const formatStack = Error.prepareStackTrace;
-Error.prepareStackTrace = (error, frames) => formatStack(error, frames).replaceAll(ROOT, '');
+Error.prepareStackTrace = (error, frames) => formatStack(error, frames).replaceAll(ROOT, '/');
 
 if (argv.includes('--mutants')) makeGuardsRemovable();
 await import('./runner/commands.ts');
