@@ -62,16 +62,17 @@ test('recovery: the only surviving store of three accepts writes again and keeps
 test('recovery: a restarted store reports regions whose uncommitted entries are only on disk', async () => {
   const ids = Array.from({ length: 30 }, (_, i) => i + 1);
   const stores = await TestStores.open({ count: 3, regions: ids.length });
-  await stores.until(() => ids.every((id) => stores.leader(id)?.raft.committedInTerm));
-  const leaders = ids.map((id) => stores.leader(id));
+  await stores.until(() => ids.every((id) => stores.leader(id)?.raft.committedInTerm === true));
+  const leaders = ids.map((id) => must(stores.leader(id), 'a leader'));
   for (const id of [1, 2, 3]) stores.cut.add(id);
   for (const leader of leaders) void stores.put(leader, [[leader.region.startKey, utf8('v')]]);
   await stores.advance(100);
   const led = leaders.filter((leader) => stores.nodeOf(leader) === stores.node(1)).length;
   assert.ok(led > 1);
   await stores.restart(1);
-  const { peerReports } = await applyPlan(new Recovery(stores.node(1).store), stores, plan(1, {}));
-  assert.equal(peerReports.filter(({ raftState }) => raftState.lastIndex > raftState.hardState.commit).length, led);
+  const { peerReports = [] } = await applyPlan(new Recovery(stores.node(1).store), stores, plan(1, {}));
+  const uncommitted = peerReports.filter(({ raftState }) => raftState?.lastIndex !== raftState?.hardState?.commit);
+  assert.equal(uncommitted.length, led);
 });
 
 test('recovery: a region that has its quorum is left alone, and empty ranges get a region', async () => {
