@@ -48,7 +48,7 @@ export const CHECKS: readonly Check<Program>[] = [
   suite('client-python', 'interop client-python', 'Python', 'client-py'),
   suite('etcd-client', 'interop etcd-client', 'Go'),
   suite('go-ycsb', 'interop go-ycsb', 'Go'),
-  suite('raft-rs', 'interop raft-rs', 'Rust'),
+  suite('raft-rs', 'interop raft-rs', 'Rust', 'protoc'),
   suite('judges', 'judges', 'Go'),
 
   suite('tidb', 'tidb rolling-restart top-sql unicode', 'TIDB_BIN'),

@@ -31,6 +31,7 @@ function namedBy(variable: string): VersionOf {
 export const PROGRAMS = {
   Go: printedBy('go', 'version'),
   Rust: printedBy('cargo', '--version'),
+  protoc: printedBy('protoc', '--version'),
   Java: printedBy('javac', '--version'),
   Maven: printedBy('mvn', '--version'),
   Python: printedBy('python3', '--version'),
