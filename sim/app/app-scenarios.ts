@@ -21,6 +21,7 @@ const AGING = {
   memtableKib: [32],
   // Bounded caches must fill up, or they would appear to grow.
   thresholdShares: [1],
+  engine: { blockCacheBytes: 4096 },
 } as const;
 
 export const APP_SCENARIOS = {
