@@ -217,6 +217,11 @@ export class ProductStore extends ProductNode {
   }
 }
 
+/** The store sizes its caches by its free memory, which would replace the drawn sizes. */
+function capped(resize: (bytes: number) => void, bytesMax = Number.POSITIVE_INFINITY): (bytes: number) => void {
+  return (bytes) => resize(Math.min(bytes, bytesMax));
+}
+
 type StoreHost = Pick<ProductStore, 'sizes' | 'observer' | 'process' | 'store'>;
 
 /** Maps ports to their stores, in order to find and shrink the components that `createStore` opens internally. */
@@ -246,15 +251,18 @@ export class StoreRegistry {
       const setBlobs = engine.setBlobs.bind(engine);
       engine.setBlobs = (wanted) => setBlobs(wanted.mode === 'normal' ? { ...sizes.lsm?.blobs } : wanted);
       engine.setCompaction = () => {};
+      engine.cache.resize = capped(engine.cache.resize.bind(engine.cache), engine.cache.capacityBytes);
       return engine;
     };
-    RaftLog.open = (env, options) => {
-      const store = this.#stores.get(env.tasks);
-      return openLog.call(
-        RaftLog,
-        env,
-        store === undefined ? options : { ...options, ...smallLog(store.sizes.segmentBytes), ...store.sizes.log },
-      );
+    RaftLog.open = async (env, options) => {
+      const sizes = this.#stores.get(env.tasks)?.sizes;
+      const log = await openLog.call(RaftLog, env, {
+        ...options,
+        ...(sizes && smallLog(sizes.segmentBytes)),
+        ...sizes?.log,
+      });
+      log.resizeCache = capped(log.resizeCache.bind(log), sizes?.log?.cacheBytes);
+      return log;
     };
     RaftStore.open = async (env, options) => {
       const node = this.#stores.get(env.tasks);
