@@ -17,6 +17,15 @@ test('key model: an unknown write may apply late and wholly, but not after a lat
   assert.throws(() => read(model, ['b']), /must be c/);
 });
 
+test('key model: an unknown write may apply between two reads that overlap', () => {
+  const model = new KeyModel('keys');
+  model.write([0], { value: 'a' }, false);
+  model.read(new Map([[0, 'a']]), 0, 10);
+  read(model, [undefined], 9);
+  assert.throws(() => read(model, [undefined], 10), /must be a/);
+  assert.ok(model.isCertain);
+});
+
 test('key model: a value expires neither early nor late', () => {
   const model = new KeyModel('keys');
   model.write([0], { value: 'a', expiresMs: [10, 20] }, true);

@@ -13,6 +13,8 @@ export interface Write {
   readonly isAtomic?: boolean;
   /** The time at which the call ended, if it was blocked. Reads that began until then need not have waited for it. */
   readonly blockedUntilMs?: number | undefined;
+  /** The end of the first read that saw a later write. A read that overlaps it may still see this one. */
+  readonly supersededMs?: number;
 }
 
 const ABSENT: Write = { value: undefined };
@@ -32,7 +34,9 @@ export class KeyModel {
   }
 
   get isCertain(): boolean {
-    return [...this.#writes.values()].every(({ length }) => length === 1);
+    return [...this.#writes.values()].every((writes) =>
+      writes.slice(0, -1).every((write) => write.supersededMs !== undefined),
+    );
   }
 
   write(keys: readonly number[], write: Write, isCertain: boolean): void {
@@ -51,7 +55,9 @@ export class KeyModel {
     for (const [key, value] of values) {
       const blocked = this.#blocked.get(key);
       const mayOvertake = blocked?.some(({ blockedUntilMs = -Infinity }) => fromMs <= blockedUntilMs) === true;
-      const all = mayOvertake ? (blocked as readonly Write[]) : this.#of(key);
+      const all = (mayOvertake ? (blocked as readonly Write[]) : this.#of(key)).filter(
+        ({ supersededMs = Infinity }) => fromMs < supersededMs,
+      );
       const applied = all.findLastIndex(
         (write) => write.isAtomic && write.value !== undefined && seen.has(write.value),
       );
@@ -70,7 +76,11 @@ export class KeyModel {
       }
       if (mayOvertake) continue;
       this.#blocked.delete(key);
-      this.#writes.set(key, writes.slice(at));
+      const left = writes.slice(at);
+      const superseded = all
+        .slice(0, -left.length)
+        .map((write) => ({ ...write, supersededMs: Math.min(toMs, write.supersededMs ?? toMs) }));
+      this.#writes.set(key, [...superseded, ...left]);
     }
   }
 }
