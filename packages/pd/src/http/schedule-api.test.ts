@@ -180,6 +180,18 @@ test('schedulers: evict-leader moves all leaders off a store immediately and rep
   await f.close();
 });
 
+test('stores: a new leader counts the stores as up for a deletion until they have missed their heartbeats', async () => {
+  const { f, beat } = await cluster();
+  await beat();
+  await f.pass(5000);
+  await f.restart();
+  assert.equal((await f.http(`${V1}/store/1`, 'DELETE')).json, 'The store is set as Offline.');
+  await f.http(`${V1}/store/1/state?state=Up`, 'POST');
+  await f.pass(21_000);
+  assert.match(String((await f.http(`${V1}/store/1`, 'DELETE')).json), /0 other stores are up/);
+  await f.close();
+});
+
 test('stores: deletion needs other stores for the regions; a deleted store is drained and removed, or restored', async () => {
   const { f, stream } = await cluster();
   const stateOf = async (id: number) => (((await get(f, `/store/${id}`)) as Json)['store'] as Json)['state_name'];

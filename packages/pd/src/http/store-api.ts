@@ -63,8 +63,12 @@ function registerStores(router: Routes, pd: PdContext): void {
   });
   const find = (request: RouteRequest): StoreInfo => findStore(pd, request);
   router.on('GET', `${V1}/store/{id}`, (request) => storeJson(pd, find(request), pd.scheduling.view()));
+  const isUp = (id: number): boolean => {
+    const store = stores.get(id);
+    return store !== undefined && stores.reportedState(store) === 'Up';
+  };
   const remove = (id: number, force: boolean) =>
-    pd.cluster.removeStore(id, force, () => whyNotDrainable(pd.scheduling.view(true), id));
+    pd.cluster.removeStore(id, force, () => whyNotDrainable(pd.scheduling.view(true), id, isUp));
   router.on('DELETE', `${V1}/store/{id}`, async (request) => {
     const { meta } = find(request);
     orThrow(await remove(meta.id, request.query.get('force') === 'true'));

@@ -7,10 +7,10 @@ import type { Rule } from '../placement/rule.ts';
 import type { View } from './view.ts';
 
 /** Returns why the replicas on a store would have nowhere to go, or undefined if they can all move. */
-export function whyNotDrainable(view: View, storeId: number): string | undefined {
+export function whyNotDrainable(view: View, storeId: number, isUp: (id: number) => boolean): string | undefined {
   const store = view.store(storeId);
   if (store === undefined) return undefined;
-  const others = view.stores.filter((other) => other.id !== storeId && other.state === 'Up');
+  const others = view.stores.filter(({ id }) => id !== storeId && isUp(id));
   const checked = new Set<string>();
   for (const id of view.tree.byStore.allRegionsOf(storeId).sort((a, b) => a - b)) {
     const region = view.tree.byId(id);
