@@ -6,6 +6,7 @@ import { endsWithin } from '@tessera/env';
 import { createNodeEnv } from '@tessera/env/node';
 import { GrpcClient } from '@tessera/grpc';
 import { PdClient } from '@tessera/pd-client';
+import { eventually } from '../support/eventually.ts';
 import { Deployment } from '../tidb/switch/deployment.ts';
 import { type Members, runCalls } from './calls.ts';
 import { differenceFrom, RECORDED } from './compare.ts';
@@ -27,7 +28,8 @@ export async function compareCalls(directory: string, seeds: readonly number[], 
       await cluster.until('all members are healthy', async () =>
         (await cluster.askPd<{ health: boolean }[]>('GET', 'health')).every(({ health }) => health),
       );
-      return Number((await nameOfLeader()).at(-1));
+      // TiKV's PD can still respond with ErrRedirectToNotLeader.
+      return Number((await eventually(nameOfLeader)).at(-1));
     },
     transferLeader: async (to) => {
       await cluster.askPd('POST', `leader/transfer/pd-${to}`);
