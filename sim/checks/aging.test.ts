@@ -7,3 +7,9 @@ test('aging: steady growth is a leak, but a filling cache and a sawtooth are not
   assert.ok(!keepsGrowing([40, 60, 80, 95, 110, 120, 125, 128, 128]));
   assert.ok(!keepsGrowing([40, 60, 80, 30, 50, 70, 90, 20, 40]));
 });
+
+test('aging: growth is a leak unless it falls back later', () => {
+  const rising = [21, 18, 18, 24, 28, 26, 33, 30, 38];
+  assert.ok(keepsGrowing([...rising, 45, 27, 41, 39]));
+  assert.ok(!keepsGrowing([...rising, 45, 36, 41, 39, 22]));
+});

@@ -9,10 +9,13 @@ type Machine = Pick<SimMachine, 'disk' | 'process'>;
 type Collection = Map<unknown, unknown> | Set<unknown> | unknown[];
 
 const BURSTS = 12;
+/** A run goes on while something seems to grow, because a cycle of compactions can be longer than `BURSTS`. */
+const BURSTS_MAX = 48;
 const CALLS_PER_BURST = 30;
 const CALL_EVERY_MS = 50;
 /** The burst in which the collections are found. They have had time to grow, and most of the run remains. */
 const SEARCHED_BURST = 3;
+const JUDGED_SAMPLES = BURSTS - SEARCHED_BURST;
 const COLLECTION_SIZE_MIN = 16;
 
 const sizeOf = (collection: Collection): number => (Array.isArray(collection) ? collection.length : collection.size);
@@ -44,12 +47,17 @@ function findCollections(found: Map<Collection, string | undefined>): Disposable
   return { [Symbol.dispose]: () => void undo.map((restore) => restore()) };
 }
 
-/** Whether each third of the samples is wholly above the one before, and the growth is large and does not slow down. */
+/**
+ * Whether each third of the first samples is wholly above the one before, the growth is large and does not slow down, and no
+ * later sample falls back below the middle third.
+ */
 export function keepsGrowing(samples: readonly number[]): boolean {
-  const third = (i: number): number[] => samples.slice((i * samples.length) / 3, ((i + 1) * samples.length) / 3);
+  const third = (i: number): number[] => samples.slice((i * JUDGED_SAMPLES) / 3, ((i + 1) * JUDGED_SAMPLES) / 3);
   const low = (i: number): number => Math.min(...third(i));
   const high = (i: number): number => Math.max(...third(i));
-  return low(1) > high(0) && low(2) > high(1) && low(2) > 1.5 * low(0) && high(2) - high(1) > (high(1) - high(0)) / 2;
+  const rises = low(1) > high(0) && low(2) > high(1) && low(2) > 1.5 * low(0);
+  const keepsPace = high(2) - high(1) > (high(1) - high(0)) / 2;
+  return rises && keepsPace && samples.slice(JUDGED_SAMPLES).every((sample) => sample >= low(1));
 }
 
 export async function checkAging(
@@ -59,7 +67,11 @@ export async function checkAging(
 ): Promise<void> {
   const collections = new Map<Collection, string | undefined>();
   const samples: Map<string, number>[] = [];
-  for (let burst = 0; burst < BURSTS; burst++) {
+  const growing = (): (readonly [string, number[]])[] =>
+    [...(samples[0]?.keys() ?? [])]
+      .map((name) => [name, samples.map((sample) => sample.get(name) ?? 0)] as const)
+      .filter(([, values]) => keepsGrowing(values));
+  for (let burst = 0; burst < BURSTS || (burst < BURSTS_MAX && growing().length > 0); burst++) {
     run.trace.note(run.jump(run.prng));
     using _ = burst === SEARCHED_BURST ? findCollections(collections) : undefined;
     for (let call = 0; call < CALLS_PER_BURST; call++) {
@@ -79,10 +91,6 @@ export async function checkAging(
       if (place !== undefined) add(`items at ${place}`, sizeOf(collection));
     if (burst >= SEARCHED_BURST) samples.push(sample);
   }
-  const series = [...(samples[0]?.keys() ?? [])].map(
-    (name) => [name, samples.map((sample) => sample.get(name) ?? 0)] as const,
-  );
-  const growing = series.filter(([, values]) => keepsGrowing(values));
-  if (growing.length > 0)
-    throw new CheckFailure('growth', growing.map(([name, values]) => `${name}: ${values}`).join('; '));
+  const leaks = growing().map(([name, values]) => `${name}: ${values}`);
+  if (leaks.length > 0) throw new CheckFailure('growth', leaks.join('; '));
 }
