@@ -60,6 +60,7 @@ export const PROGRAMS = {
   PD_BIN: printedBy('$PD_BIN', '-V'),
   TIKV_BIN: printedBy('$TIKV_BIN', '-V'),
   TIUP_BIN: printedBy('$TIUP_BIN', '--version'),
+  TIUP_CLUSTER_BIN: printedBy('$TIUP_CLUSTER_BIN', '--version'),
   PROMTOOL_BIN: printedBy('$PROMTOOL_BIN', '--version'),
   PROMETHEUS_BIN: printedBy('$PROMETHEUS_BIN', '--version'),
   IMAGE: namedBy('IMAGE'),
