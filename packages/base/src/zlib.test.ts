@@ -16,6 +16,15 @@ test('zstd: frames are compatible with node:zlib for any size and compressibilit
   }
 });
 
+test('zstd: a large frame is decompressed whether or not it fits into one chunk, and only to its own length', () => {
+  for (const length of [6 << 20, (16 << 20) - 1, 16 << 20, (16 << 20) + 1]) {
+    const contents = Buffer.alloc(length, 'some text');
+    const frame = compressZstd(contents);
+    assert.ok(contents.equals(unpackZstd(frame, length) ?? new Uint8Array(0)), `unpacks ${length}`);
+    for (const wrong of [length - 1, length + 1, 2 ** 32 - 1]) assert.ok(unpackZstd(frame, wrong) === undefined);
+  }
+});
+
 test('zstd: a frame is decompressed into the given buffer', () => {
   const target = new Uint8Array(5000);
   assert.equal(unpackZstd(compressZstd(compressibleBytes(5000, 1)), 5000, target), target);

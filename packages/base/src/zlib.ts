@@ -18,6 +18,8 @@ import {
  * not allocate much.
  */
 export const KEPT_STREAM_BYTES_MAX = 1024 * 1024;
+/** The most that is allocated on the word of a length, which may be corrupt. */
+const CHUNK_BYTES_MAX = 16 * 1024 * 1024;
 /** Incompressible data grows by less than 1/128 of its size plus this many bytes. */
 const PACKED_EXTRA_BYTES = 512;
 
@@ -113,12 +115,14 @@ export function unpackDeflate(packed: Uint8Array, length: number): Uint8Array | 
 }
 
 function unpackByZlib(
-  unpack: (packed: Uint8Array, options: { maxOutputLength: number }) => Uint8Array,
+  unpack: (packed: Uint8Array, options: { maxOutputLength: number; chunkSize: number }) => Uint8Array,
   packed: Uint8Array,
   length: number,
 ): Uint8Array | undefined {
+  // Node would fill hundreds of small chunks and join them, and glibc would keep their memory. It begins another if one is full.
+  const chunkSize = Math.min(Math.max(length + 1, constants.Z_DEFAULT_CHUNK), CHUNK_BYTES_MAX);
   try {
-    const { buffer, byteOffset, byteLength } = unpack(packed, { maxOutputLength: Math.max(1, length) });
+    const { buffer, byteOffset, byteLength } = unpack(packed, { maxOutputLength: Math.max(1, length), chunkSize });
     return byteLength === length ? new Uint8Array(buffer, byteOffset, length) : undefined;
   } catch {
     // A decompression failure and a wrong length are both corruption.

@@ -3,6 +3,7 @@
  * uncompressed batch, and reading it takes only the frames that it overlaps.
  */
 import { zstdDecompressSync } from 'node:zlib';
+import { unpackZstd } from '@tessera/base';
 import { type Env, inlineCompressor } from '@tessera/env';
 import { BATCH_HEADER_BYTES } from './format.ts';
 import { FRAME_BYTES, type Frames, type PayloadWriter } from './items.ts';
@@ -74,14 +75,17 @@ export function decompressFrames(
   const startOf = (frame: number): number => (bounds[frame] as number) - (bounds[first] as number);
   for (let frame = first, at = 0; frame < end; frame++, at += FRAME_BYTES) {
     const length = Math.min(FRAME_BYTES, raw.length - at);
-    const bytes = decompressFrame(stored.subarray(startOf(frame), startOf(frame + 1)), length);
+    const packed = stored.subarray(startOf(frame), startOf(frame + 1));
+    const target = raw.subarray(at, at + length);
+    const bytes = unpackZstd(packed, length, target) ?? decompressUnlessCorrupt(packed, length);
     if (bytes?.length !== length) return undefined;
-    raw.set(bytes, at);
+    if (bytes !== target) target.set(bytes);
   }
   return raw;
 }
 
-function decompressFrame(frame: Uint8Array, length: number): Uint8Array | undefined {
+/** It allocates a stream and a buffer for each frame, but it tells the reason of a failure. */
+function decompressUnlessCorrupt(frame: Uint8Array, length: number): Uint8Array | undefined {
   try {
     return zstdDecompressSync(frame, { maxOutputLength: length, chunkSize: length + 64 });
   } catch (error) {

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
 import { fromLatin1, Prng, silentLogger } from '@tessera/base';
-import { MemoryBudget } from '@tessera/env';
+import { InlineHelpers, MemoryBudget } from '@tessera/env';
 import { ManualClock, MemoryDisk, microtasks } from '@tessera/env/memory';
 import { CF, runRead } from '../../kv-engine.ts';
 import { WriteBatch } from '../../write-batch.ts';
@@ -154,3 +154,27 @@ it('large values: files of level 0 that do not fit into the share together move 
   await check(engine, model);
   await engine.close();
 });
+
+for (const mode of ['normal', 'fallback'] as const) {
+  it(`large values: a merge pauses between values that compress to almost nothing (blobs ${mode})`, async () => {
+    // A helper thread collects its garbage when it pauses.
+    let pauses = 0;
+    const background = Object.create(microtasks.background);
+    background.yield = async () => void pauses++;
+    const helpers = new InlineHelpers({ ...microtasks, background });
+    const { engine } = await openEngine({ helpers, compression: ['zstd'], blobs: { mode: 'normal' } });
+    const model = Array.from({ length: 10 }, (_, key) => new Uint8Array(2 * MIB).fill(key));
+    const batch = new WriteBatch();
+    for (const [key, value] of model.entries()) batch.put(CF.default, fromLatin1(`k${key}`), value);
+    engine.write(batch);
+    await engine.flush();
+    if (mode === 'fallback') {
+      pauses = 0;
+      engine.setBlobs({ mode });
+      await engine.compactRange(CF.default);
+    }
+    assert.ok(pauses >= model.length, `${pauses} pauses`);
+    await check(engine, model);
+    await engine.close();
+  });
+}

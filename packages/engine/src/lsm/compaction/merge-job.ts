@@ -10,7 +10,7 @@
 import { LastView, latin1 } from '@tessera/base';
 import type { ColumnFamily } from '../../kv-engine.ts';
 import type { BlobOutput } from '../blob/blob-output.ts';
-import { type ByteWriter, KIND_DELETE, KIND_PUT } from '../common/coding.ts';
+import { type ByteWriter, KIND_BLOB, KIND_DELETE, KIND_PUT } from '../common/coding.ts';
 import type { MergeInput } from '../common/internal-iterator.ts';
 import type { KeyBounds } from '../table/key-bounds.ts';
 import type { CompactionFilter } from '../table/policy.ts';
@@ -44,6 +44,8 @@ export interface MergeJobOptions {
 
 /** A step ends early when this much output is pending, so that large values do not accumulate in memory. */
 const STEP_OUTPUT_BYTES = 512 * 1024; // DRAWN: 200, 2000
+/** A step also ends after values of this size. If they compress well, they leave much garbage and almost no output. */
+const STEP_VALUE_BYTES = 2 * 1024 * 1024;
 
 const NO_STRIPE = -1;
 /** Longer than any key. It must be a V8 small integer, or every length and offset derived from it becomes a float. */
@@ -69,6 +71,8 @@ export class MergeJob {
   #stripe = NO_STRIPE;
   /** The lower bound of the current output file. */
   #outputStart = '';
+  /** The size of the values that were read since they last ended a step, including those from blob files. */
+  #valueBytes = 0;
   /** Entry counters. */
   read = 0;
   dropped = 0;
@@ -113,6 +117,11 @@ export class MergeJob {
       this.#take(top, newKey);
       this.read++;
       this.#advance = true;
+      this.#valueBytes += top.valueEnd - top.valueStart;
+      if (this.#valueBytes >= STEP_VALUE_BYTES) {
+        this.#valueBytes = 0;
+        break;
+      }
       if (this.builder.readyBytes + (this.#options.blobs?.pendingBytes ?? 0) >= STEP_OUTPUT_BYTES) break;
     }
     return 'more';
@@ -137,6 +146,7 @@ export class MergeJob {
     blobs?.resolve(top.kind, top.valueBytes, top.valueStart, top.valueEnd);
     this.#stripe = stripe;
     let { kind } = top;
+    if (kind === KIND_BLOB && blobs !== undefined) this.#valueBytes += blobs.valueEnd - blobs.valueStart;
     if (kind === KIND_PUT && this.#filters(top)) {
       kind = KIND_DELETE;
       this.filtered++;
