@@ -18,7 +18,7 @@ import {
  * not allocate much.
  */
 export const KEPT_STREAM_BYTES_MAX = 1024 * 1024;
-/** The most that is allocated on the word of a length, which may be corrupt. */
+/** Maximum size of an output chunk, because the expected length may be corrupt. */
 const CHUNK_BYTES_MAX = 16 * 1024 * 1024;
 /** Incompressible data grows by less than 1/128 of its size plus this many bytes. */
 const PACKED_EXTRA_BYTES = 512;
@@ -119,7 +119,7 @@ function unpackByZlib(
   packed: Uint8Array,
   length: number,
 ): Uint8Array | undefined {
-  // Node would fill hundreds of small chunks and join them, and glibc would keep their memory. It begins another if one is full.
+  // Small chunks would fragment glibc's heap. The extra byte is needed because Node allocates another chunk when one is full.
   const chunkSize = Math.min(Math.max(length + 1, constants.Z_DEFAULT_CHUNK), CHUNK_BYTES_MAX);
   try {
     const { buffer, byteOffset, byteLength } = unpack(packed, { maxOutputLength: Math.max(1, length), chunkSize });

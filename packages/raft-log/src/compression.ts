@@ -84,7 +84,7 @@ export function decompressFrames(
   return raw;
 }
 
-/** It allocates a stream and a buffer for each frame, but it tells the reason of a failure. */
+/** The slow path. Unlike `unpackZstd`, it distinguishes a corrupt frame from an allocation failure. */
 function decompressUnlessCorrupt(frame: Uint8Array, length: number): Uint8Array | undefined {
   try {
     return zstdDecompressSync(frame, { maxOutputLength: length, chunkSize: length + 64 });

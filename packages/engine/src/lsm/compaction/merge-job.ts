@@ -71,7 +71,7 @@ export class MergeJob {
   #stripe = NO_STRIPE;
   /** The lower bound of the current output file. */
   #outputStart = '';
-  /** The size of the values that were read since they last ended a step, including those from blob files. */
+  /** The bytes of values that count toward `STEP_VALUE_BYTES`, including those read from blob files. */
   #valueBytes = 0;
   /** Entry counters. */
   read = 0;
