@@ -197,3 +197,30 @@ test('memory budget: busy accounts get similar bytes, whatever the number and si
   const served = clients.map(({ servedBytes }) => servedBytes);
   assert.ok(Math.min(...served) >= Math.max(1000, Math.max(...served) - 100), served.join());
 });
+
+test('memory budget: while all memory is withheld, accounts take turns, whatever the number and size of their requests', () => {
+  const { budget, step } = open(1000);
+  const share = budget.share('requests', { capBytes: () => 100 });
+  const running = [request(new Reservation(share), 100)];
+  const served: string[] = [];
+  for (const [name, count, bytes] of [
+    ['many', 50, 1],
+    ['large', 2, 90],
+    ['small', 2, 1],
+  ] as const) {
+    const account = new MemoryAccount(share);
+    for (let i = 0; i < count; i++) {
+      const reservation = new Reservation(account);
+      reservation.wait(bytes, () => {
+        served.push(name);
+        running.push(reservation);
+      });
+    }
+  }
+  budget.withhold(1000);
+  for (let i = 0; i < 7; i++) {
+    running.shift()?.release();
+    step();
+  }
+  assert.deepEqual(served, ['many', 'large', 'small', 'many', 'large', 'small', 'many']);
+});

@@ -19,6 +19,8 @@
  *
  * - The waiters of an account are served in order of arrival, and the accounts by fair queueing on their bytes (Golestani,
  *   "A self-clocked fair queueing scheme", 1994).
+ * - While all common memory is withheld, the accounts take turns instead. Work then runs one piece at a time whatever its
+ *   size. By bytes, the largest requests would go last, although their buffers are what the process must free.
  * - Clients may hold memory for as long as their network takes. An account that holds little therefore waits neither for
  *   the cap nor for the queue while the budget has free memory. It takes *extra* memory, of which a share has half its cap
  *   again. The queue does not count extra memory, so it is not starved by it.
@@ -203,6 +205,8 @@ export class MemoryAccount {
   readonly waiters: Waiter[] = [];
   /** @internal The virtual time at which the first waiter is due. */
   dueBytes = 0;
+  /** @internal The place of the first waiter if the accounts take turns. */
+  turn = 0;
 
   constructor(share: MemoryShare) {
     this.share = share;
@@ -235,6 +239,7 @@ export class MemoryShare {
   readonly #queue: MemoryAccount[] = [];
   /** The virtual time of fair queueing. */
   #servedBytes = 0;
+  #turns = 0;
   #waiting = 0;
   /** The number of reservations that have had to wait. */
   waits = 0;
@@ -344,9 +349,13 @@ export class MemoryShare {
 
   /** @internal Returns the waiter that is granted next, or undefined while the cap holds all of them back. */
   nextWaiter(): Waiter | undefined {
+    let due = this.#queue[0];
+    if (due !== undefined && this.budget.availableBytes === 0) {
+      due = this.#queue.reduce((first, account) => (account.turn < first.turn ? account : first));
+    }
     for (const account of this.#queue) {
       const waiter = account.waiters[0] as Waiter;
-      if (account === this.#queue[0] && !this.#exceedsCap(waiter.bytes, account)) return waiter;
+      if (account === due && !this.#exceedsCap(waiter.bytes, account)) return waiter;
       // If it lacked common memory, it would make other shares wait for it out of turn.
       if (this.#fitsExtra(waiter.bytes, account) && this.neededFor(waiter.bytes) <= this.budget.freeBytes)
         return waiter;
@@ -390,6 +399,7 @@ export class MemoryShare {
     const [first] = account.waiters;
     if (first === undefined) return;
     account.dueBytes = first.sinceMs === FIRST_MS ? 0 : this.#servedBytes + first.bytes;
+    account.turn = first.sinceMs === FIRST_MS ? 0 : ++this.#turns;
     queue.splice(queue.findLastIndex(({ dueBytes }) => dueBytes <= account.dueBytes) + 1, 0, account);
   }
 }
