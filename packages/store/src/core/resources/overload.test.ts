@@ -8,6 +8,7 @@ import { Debug, type ScanMvccResponse } from '@tessera/proto/debugpb';
 import { Op } from '@tessera/proto/kvrpcpb';
 import { Tikv } from '@tessera/proto/tikvpb';
 import { TestBatch, TestCluster } from '../../testing/test-cluster.ts';
+import { BatchStream } from '../rpc/batch-stream.ts';
 
 const KIB = 1024;
 const MIB = 1024 * KIB;
@@ -66,6 +67,22 @@ test('overload: the commands of one batch share the budget', async () => {
   const lengths = [...batch.answers.values()].map((cmd) => cmd?.kind === 'rawGet' && cmd.value.value.length);
   assert.deepEqual(lengths, Array(100).fill(2 * MIB));
   assert.ok(peak.bytes <= budget.limitBytes, `${peak.bytes} of ${budget.limitBytes} bytes were reserved`);
+  await cluster.close();
+});
+
+test('overload: the buffers that idle streams keep do not grow with the number of clients', async (t) => {
+  const { cluster, context, budget } = await open(1, () => 40 * KIB);
+  const { mock } = t.mock.method(BatchStream.prototype, 'message');
+  const batches = Array.from({ length: 100 }, () => new TestBatch(cluster.client()));
+  for (const [id, key] of [keyOf(1), keyOf(0)].entries()) {
+    for (const batch of batches) await batch.send([{ kind: 'rawGet', value: { context, key } }], id);
+    await cluster.withTime(sleep(budget.clock, 100), 1);
+  }
+  assert.ok(batches.every(({ answers }) => answers.size === 2));
+  const streams = [...new Set(mock.calls.map((call) => call.this as BatchStream))];
+  assert.equal(streams.length, 100);
+  const keptBytes = streams.reduce((sum, { writer }) => sum + writer.buffer.length, 0);
+  assert.ok(keptBytes <= budget.limitBytes / 32, `the streams keep ${keptBytes} bytes`);
   await cluster.close();
 });
 

@@ -41,6 +41,8 @@ const FRAME_RESPONSES_MAX = 128; // DRAWN: 1, 2
 const FRAME_BYTES_MAX = 64 * 1024; // DRAWN: 200
 /** A writer that grew beyond this is not kept between frames. It fits a full frame, so that scans do not regrow it. */
 const KEPT_WRITER_BYTES = 4 * FRAME_BYTES_MAX;
+/** The memory budget does not record the kept writers, so the streams divide this part of its size among them. */
+const KEPT_WRITERS_SHARE = 1 / 32;
 /** The maximum number of in-flight commands per stream. Clients have at most a few thousand. */
 const IN_FLIGHT_MAX = 65_536; // DRAWN: 16
 /** Empty commands with a shorter delay complete immediately, without a timer. */
@@ -507,9 +509,14 @@ export class BatchStream implements StreamReceiver {
       }
       this.#ids = [];
       writer.position = 0;
-      if (writer.buffer.length > KEPT_WRITER_BYTES) this.writer = new Writer(256);
+      if (writer.buffer.length > this.#keptBytesMax()) this.writer = new Writer(256);
     }
     this.#endWhenAnswered();
+  }
+
+  #keptBytesMax(): number {
+    const budgetBytes = this.call.responseAccount?.share.budget.limitBytes ?? Number.POSITIVE_INFINITY;
+    return Math.min(KEPT_WRITER_BYTES, (budgetBytes * KEPT_WRITERS_SHARE) / this.#context.streams.size);
   }
 
   #attachFeedback(nowMs: number): void {

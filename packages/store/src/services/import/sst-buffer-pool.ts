@@ -8,6 +8,8 @@ import type { Disk, MemoryShare } from '@tessera/env';
 const BUFFER_BYTES = 9 * 1024 * 1024;
 /** A client uploads only a few files to a store at a time. Further uploads are streamed to disk. */
 const BUFFERS_MAX = 4;
+/** The memory budget does not record the free buffers, so they are limited to this part of its size. */
+const FREE_SHARE = 1 / 16;
 
 export class SstBufferPool {
   readonly #disk: Disk;
@@ -33,7 +35,8 @@ export class SstBufferPool {
   give(buffer: Uint8Array): void {
     this.#lent--;
     this.#memory.add(-BUFFER_BYTES);
-    if (!this.#memory.budget.isContended) this.#free.push(buffer);
+    const { isContended, limitBytes } = this.#memory.budget;
+    if (!isContended && (this.#free.length + 1) * BUFFER_BYTES <= limitBytes * FREE_SHARE) this.#free.push(buffer);
   }
 
   /** Frees the buffers that are not in use. */
