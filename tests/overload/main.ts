@@ -202,10 +202,11 @@ class Episode {
     fault: Fault,
     cluster: Cluster,
     disk: DiskFaults,
-    { raw, txn }: Workload,
+    workload: Workload,
     wire: WireReads,
     client: Client,
   ): Promise<void> {
+    const { raw, txn } = workload;
     const random = this.#random;
     const store = random.pick(cluster.stores);
     switch (fault) {
@@ -246,6 +247,7 @@ class Episode {
         if (this.#load.faults.includes('logBackup')) return;
         const storage = join(this.#directory, 'transactional');
         await this.#command(cluster, 'backup', '--no-raw', storage);
+        workload.restoredMs = performance.now();
         return await this.#command(cluster, 'restore', '--allow-non-empty', storage);
       }
     }

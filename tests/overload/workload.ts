@@ -20,6 +20,8 @@ export class Workload {
   readonly counts = new Map<string, number>();
   /** Set while a server may be killed or paused, which can leave the outcome of a write unknown. */
   mayBeUndetermined = false;
+  /** Set when a restore begins, whose backup has no history for the operations that started before. */
+  restoredMs: number = Number.NEGATIVE_INFINITY;
   /** The longest time in which no operation has completed. */
   stallMs = 0;
   #completedMs: number | undefined;
@@ -45,13 +47,15 @@ export class Workload {
   async step(client: Client, number: number, database?: Database): Promise<void> {
     const operation = this.#random.pick(this.#load.operations);
     let outcome: string = operation;
-    this.#completedMs ??= performance.now();
+    const startMs = performance.now();
+    this.#completedMs ??= startMs;
     try {
       await this.#run(operation, client, number, database as Database);
     } catch (error) {
       const { name, message } = error as Error;
       if (name === 'PageTooLarge') outcome = 'refused as too large';
       else if (name === 'UndeterminedError' && this.mayBeUndetermined) outcome = 'undetermined';
+      else if (name === 'SnapshotTooOldError' && startMs < this.restoredMs) outcome = 'older than the restore';
       else if (name === 'OverloadedError' && database !== undefined && message.includes('memory-usage-limit')) {
         outcome = 'overloaded';
         await pause(this.#random.int(0, 20 * this.#load.clients));
