@@ -270,6 +270,10 @@ const move = (seed: number): Step[] => [
       await run.hosts.run(['--take-over', 'migrate pd run', 'meta.yaml'].map(block).join(''));
       run.instances = 7;
       assert.match(await (await fetch('http://10.0.0.1:2379/metrics')).text(), /tessera_pd/);
+      // As the guide says. TiUP no longer knows these directories, and the next part deploys to the same paths.
+      await run.hosts.run(
+        'for h in 1 2 3; do ssh root@10.0.0.$h rm -r /var/lib/tidb-deploy/successor /var/lib/tidb-data/pd-2379; done',
+      );
     },
   },
   ...operations(seed),

@@ -71,7 +71,12 @@ export const CHECKS: readonly Check<Program>[] = [
   suite('switch', 'switch', 'TIKV_BIN', 'PD_BIN', 'TIDB_BIN', 'CDC_BIN', 'BR_BIN'),
   {
     name: 'tiup',
-    command: 'export TIUP_PACKAGES=$(mktemp -d) && npm run -s build:tiup "$TIUP_PACKAGES" && npm run -s suite -- tiup',
+    command: [
+      'export TIUP_PACKAGES=$(mktemp -d)',
+      `trap 'rm -r "$TIUP_PACKAGES"' EXIT`,
+      'npm run -s build:tiup "$TIUP_PACKAGES"',
+      'npm run -s suite -- tiup',
+    ].join(' && '),
     needs: [
       'TIUP_BIN',
       'TIUP_CLUSTER_BIN',
