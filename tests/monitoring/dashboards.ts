@@ -75,8 +75,9 @@ function withVariables(query: string, pdLeader: string): string {
 
 /** Scatters regions, adds a store and a placement rule, cancels an operator, and begins to remove a store. */
 async function administer(cluster: Cluster): Promise<void> {
+  // PD retries for six seconds if it cannot scatter a region.
   const post = (path: string, body: object): Promise<unknown> =>
-    cluster.ask(path, { method: 'POST', body: JSON.stringify(body) });
+    cluster.ask(path, { method: 'POST', body: JSON.stringify(body), signal: AbortSignal.timeout(LOAD_MS) });
   const added = await cluster.newStore();
   await added.start();
   // A rate needs two samples of a counter, which appears with its first event.
