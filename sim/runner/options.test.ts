@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { MUTANTS } from '../mutants/mutants.ts';
 import { SCENARIOS } from '../scenarios/scenarios.ts';
 import { HELP, parseCommand, UsageError } from './options.ts';
 
@@ -37,6 +38,14 @@ test('options: given options override the defaults', () => {
   assert.deepEqual(mutants, { kind: 'mutants', names: ['lease-5s', 'job-any-holder'], seeds: 3, seconds: 20 });
 });
 
+test('options: the parts of the mutants have each of them once', () => {
+  const parts = [1, 2, 3, 4, 5, 6].map((part) => parseCommand(['--mutants', `${part}/6`]));
+  assert.deepEqual(
+    parts.flatMap((command) => (command.kind === 'mutants' ? command.names : [])),
+    MUTANTS.map(({ name }) => name),
+  );
+});
+
 test('options: invalid options are reported in one line', () => {
   const cases: readonly (readonly [string, RegExp])[] = [
     ['--wat', /^Unknown option '--wat'$/],
@@ -46,6 +55,7 @@ test('options: invalid options are reported in one line', () => {
     ['1 --scenario banc', /^no scenario "banc"; there are all, mix,/],
     ['1 --keep x', /^--keep takes ids/],
     ['--mutants nobody', /^no mutant "nobody"; there are lease-5s,/],
+    ['--mutants 8/7', /^no mutant "8\/7"/],
     ['--seeds', /^Option '--seeds <value>' argument missing$/],
   ];
   for (const [text, expected] of cases) {

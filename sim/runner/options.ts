@@ -7,6 +7,7 @@ import { parseIds } from './plan.ts';
 
 export const HELP = `usage: npm run sim -- [SEED] [options]         runs seeds from SEED (1) on
        npm run sim -- --mutants [NAME,...]    breaks the product on purpose; every mutant must be caught
+       npm run sim -- --mutants 2/7           the same for the second of seven parts of the mutants
        npm run sim -- --schedulers [LOAD]     schedulers beside each other on model stores, under loads of days
        npm run sim -- --settling [SEED]       checks that the schedulers stop moving under a steady load
        npm run sim -- --spreading [SEED]      checks that a drawn load spreads over the stores, also after an event
@@ -91,11 +92,7 @@ export function parseCommand(args: readonly string[]): Command {
   const seconds = numberOf('--seconds', values.seconds) ?? 20;
   const seeds = numberOf('--seeds', values.seeds);
   if (values.mutants) {
-    const names = first?.split(',');
-    const unknown = names?.find((wanted) => !MUTANTS.some(({ name }) => name === wanted));
-    if (unknown !== undefined) {
-      throw new UsageError(`no mutant "${unknown}"; there are ${MUTANTS.map(({ name }) => name).join(', ')}`);
-    }
+    const names = first === undefined ? undefined : mutantsOf(first);
     return { kind: 'mutants', names, seeds: seeds ?? 40, seconds };
   }
   if (values.schedulers) {
@@ -185,4 +182,15 @@ function scenariosOf(text: string): readonly ScenarioName[] {
   const strange = wanted.find((name) => !NAMES.includes(name as ScenarioName));
   if (strange !== undefined) throw new UsageError(`no scenario "${strange}"; there are all, ${NAMES.join(', ')}`);
   return wanted as ScenarioName[];
+}
+
+/** Returns the mutants of a list of names, or of a part of all of them, such as `2/7`. */
+function mutantsOf(text: string): string[] {
+  const all = MUTANTS.map(({ name }) => name);
+  const [part = 0, parts = 0] = /^\d+\/\d+$/.test(text) ? text.split('/').map(Number) : [];
+  if (part >= 1 && part <= parts) return all.filter((_, i) => Math.floor((i * parts) / all.length) === part - 1);
+  const names = text.split(',');
+  const unknown = names.find((name) => !all.includes(name));
+  if (unknown !== undefined) throw new UsageError(`no mutant "${unknown}"; there are ${all.join(', ')}`);
+  return names;
 }

@@ -13,6 +13,8 @@ type Program = keyof typeof PROGRAMS;
 
 /** Together the parts use three hours of CPU time. A part is the most that an interruption or a failure makes you repeat. */
 const SIMULATOR_PARTS = 36;
+/** One process with all mutants grows to several gigabytes, and spends a third of its time on garbage collection. */
+const MUTANT_PARTS = 14;
 
 const script = (name: string, args: string, ...needs: Program[]): Check<Program> => ({
   name,
@@ -118,7 +120,9 @@ export const CHECKS: readonly Check<Program>[] = [
   seeded('overload', 15, 'a C compiler'),
   script('fuzz', 'fuzz -- $SEED --minutes 30'),
   script('metamorphic', 'metamorphic -- $SEED --minutes 10 --native'),
-  script('mutants', 'sim -- --mutants'),
+  ...Array.from({ length: MUTANT_PARTS }, (_, i) =>
+    script(`mutants-${i + 1}`, `sim -- --mutants ${i + 1}/${MUTANT_PARTS}`),
+  ),
   script('members', 'sim -- --members $SEED --minutes 5'),
   script('copy', 'sim -- --copy $SEED --seeds 20'),
   ...Array.from({ length: SIMULATOR_PARTS }, (_, i) =>

@@ -15,7 +15,7 @@ import { isCurrent, runChecks } from './run-checks.ts';
 const USAGE = `usage: npm run release-check -- [NAME...] [--jobs N] [--list]
 
 Without names, it runs every check that has not passed on the code of this commit, so the same command resumes a run.
-Named checks run again in any case, and the others keep their results. "simulator" names all parts of that check.
+Named checks run again in any case, and the others keep their results. "simulator" and "mutants" name all their parts.
 A check is recorded as not run if a program is missing. A name in capitals is a variable with the program's path, which must be absolute.
 
   --jobs N   runs N checks at a time (1)
