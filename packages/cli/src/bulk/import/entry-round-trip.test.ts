@@ -70,7 +70,12 @@ test('entries: export and import keep drawn keys, values and expiry times, howev
   for (const [app, content] of Object.entries(saved)) {
     writeFileSync(`${root.path}/saved`, content);
     await run(0, 'import', 'saved', '--pd', `${url}?app=${app}`);
-    assert.deepEqual(await (await openApp(app)).list().all(), expected, app);
+    // Each client converts expiry times with its latest sample of PD's clocks, and the samples differ slightly.
+    const imported = (await (await openApp(app)).list().all()).map((entry, i) => {
+      const expiresAt = expected[i]?.expiresAt;
+      return Math.abs(Number(entry.expiresAt) - Number(expiresAt)) <= 20 ? { ...entry, expiresAt } : entry;
+    });
+    assert.deepEqual(imported, expected, app);
   }
 
   await run(0, 'export', 'one.jsonl', '--namespace', 'source', '--prefix', 'drawn2');
