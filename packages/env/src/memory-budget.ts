@@ -19,8 +19,8 @@
  *
  * - The waiters of an account are served in order of arrival, and the accounts by fair queueing on their bytes (Golestani,
  *   "A self-clocked fair queueing scheme", 1994).
- * - While all common memory is withheld, the accounts take turns instead. Work then runs one piece at a time whatever its
- *   size. By bytes, the largest requests would go last, although their buffers are what the process must free.
+ * - While all common memory is withheld, the accounts are served round-robin, because requests then run one at a time whatever
+ *   their size. By bytes, the largest requests would go last, although their buffers are what the process must free.
  * - Clients may hold memory for as long as their network takes. An account that holds little therefore waits neither for
  *   the cap nor for the queue while the budget has free memory. It takes *extra* memory, of which a share has half its cap
  *   again. The queue does not count extra memory, so it is not starved by it.
@@ -205,7 +205,7 @@ export class MemoryAccount {
   readonly waiters: Waiter[] = [];
   /** @internal The virtual time at which the first waiter is due. */
   dueBytes = 0;
-  /** @internal The place of the first waiter if the accounts take turns. */
+  /** @internal The position of the first waiter in round-robin order. */
   turn = 0;
 
   constructor(share: MemoryShare) {
