@@ -23,16 +23,18 @@ export function verdictOf({ checks, versionOf }: Subject, results: Results): str
 
 function introduction({ version, checks }: Results): string {
   const ran = CHECKS.flatMap(({ name }) => checks[name] ?? []).filter(({ status }) => status !== 'not run');
-  const commits = [...new Set(ran.map(({ commit }) => `\`${commit}\``))];
+  const commits = new Set(ran.map(({ commit }) => commit));
   const failed = ran.filter(({ status }) => status === 'failed').length;
   const where =
-    commits.length === 0 ? '' : `, on ${commits.length === 1 ? 'commit' : 'the commits'} ${commits.join(', ')}`;
+    commits.size > 1 ? ` They ran on ${commits.size} commits, so some ran before the last fixes of this release.` : '';
   const caveat =
     failed === 0 ? '' : ' One failed test marks all subjects of its check as not working, until the check is repeated.';
-  return `This page shows what was tested with Tessera ${version}, on Linux x64. It has no results of earlier releases. The tested version of
-the other software is in parentheses, and software that is not listed is not tested.
+  return `This page shows what was tested with Tessera ${version}, on Linux x64 and with all servers on one machine. It has no results of earlier releases.
+The tested version of the other software is in parentheses if it was recorded, and software that is not listed is not tested. Where the result is
+"Not tested", the scope describes what is implemented or what the check would cover.
 
-Of the ${CHECKS.length} [checks of a release](../../CONTRIBUTING.md#releasing), ${ran.length - failed} have passed, ${failed} have failed and ${CHECKS.length - ran.length} have not run${where}.${caveat}`;
+Of the ${CHECKS.length} [checks of a release](../../CONTRIBUTING.md#releasing), ${ran.length - failed} have passed, ${failed} have failed and ${CHECKS.length - ran.length} have not run.${where}
+[The results](../../${RESULTS_FILE}) name the commit and the command of each.${caveat}`;
 }
 
 export function compatibilityPage(results: Results): string {

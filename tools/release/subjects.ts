@@ -20,7 +20,7 @@ const CLIENTS: readonly Subject[] = [
   {
     name: 'The TypeScript client and `tessera-kv/kv`',
     checks: ['ci'],
-    limits: 'They are not tested against TiKV.',
+    limits: "With Tessera's clusters and the embedded database. They are not tested against TiKV.",
   },
   {
     name: 'client-go',
@@ -260,6 +260,10 @@ export const SECTIONS: readonly Section[] = [
   { heading: 'TiKV and its PD', subjects: TIKV },
   { heading: 'Cloud services', text: 'No real cloud service has been tested, only these emulators.', subjects: CLOUDS },
   { heading: 'TiUP and TiDB Operator', subjects: DEPLOYMENT },
-  { heading: 'Platforms', text: 'Use Linux for production clusters.', subjects: PLATFORMS },
+  {
+    heading: 'Platforms',
+    text: 'Use Linux for production clusters. In a container of 512 MiB, a busy store with more than 1,000 regions can [exceed its memory limit](../operations/memory.md#the-memory-budget).',
+    subjects: PLATFORMS,
+  },
   { heading: 'Development tools', subjects: DEVELOPMENT },
 ];
