@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"math"
 	"math/rand"
+	"strings"
 	"sync/atomic"
 	"time"
 
@@ -220,11 +221,21 @@ func (c *cluster) transfer(ctx context.Context, m mode, from, to int, amount uin
 	}
 	_ = txn.Set(keys[0], number(balances[0]-amount))
 	_ = txn.Set(keys[1], number(balances[1]+amount))
+	began := time.Now()
 	err = txn.Commit(ctx)
-	if tikverr.IsErrWriteConflict(err) {
+	if tikverr.IsErrWriteConflict(err) || hasExpired(err, time.Since(began)) {
 		return false, nil
 	}
 	return err == nil, err
+}
+
+// hasExpired reports whether a commit outlived its primary lock and was rolled back. That needs no fault: as in TiKV, the
+// rollback record of a primary that was never locked can be collapsed. A prewrite that has met one of that transaction's
+// secondary locks then waits for the whole TTL, while its own locks get no heartbeats.
+func hasExpired(err error, elapsed time.Duration) bool {
+	const defaultLockTTL = 3 * time.Second
+	var retryable *tikverr.ErrRetryable
+	return elapsed >= defaultLockTTL && errors.As(err, &retryable) && strings.Contains(retryable.Retryable, "TxnLockNotFound")
 }
 
 func (c *cluster) watchSum(ctx context.Context, stop chan struct{}) error {
