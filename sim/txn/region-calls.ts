@@ -110,7 +110,8 @@ export class RegionCalls {
             ) as Promise<unknown> as Promise<R>)
           : store.unary(method, init, options));
         if (response.regionError === undefined) return { response, again };
-        const { keyNotInRegion } = response.regionError;
+        const { keyNotInRegion, storeNotMatch } = response.regionError;
+        if (storeNotMatch !== undefined && store === route.store) this.#disconnect(store);
         const isApart = keyNotInRegion !== undefined && !equalBytes(keyNotInRegion.key, encodeBytes(key));
         if (isApart && !again) throw new KeysApart(`${method.path}: keys lie apart`);
         again ||= !isRefusal(response.regionError);
@@ -138,6 +139,13 @@ export class RegionCalls {
 
   chance(probability: number): boolean {
     return this.env.random.u32() < probability * 2 ** 32;
+  }
+
+  /** A stale name has led this connection to another store. The next call resolves the name again. */
+  #disconnect(store: GrpcClient): void {
+    for (const [id, known] of this.#stores) if (known === store) this.#stores.delete(id);
+    this.#addresses.delete(store);
+    store.close();
   }
 
   /** Sometimes has another store forward the call, as client-go does when it cannot reach the leader. */
