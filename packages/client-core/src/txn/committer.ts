@@ -173,6 +173,11 @@ export class Committer {
       return commitTs;
     }
     this.#asyncCommit = false;
+    if (this.#mayBeCommitted && this.#operation.limits.budget.maybeApplied) {
+      // An unanswered one-phase commit may have succeeded. Both phases would then succeed too, but hide its timestamp.
+      const earlierTs = await this.#context.resolver.committedAt(startTs, this.#plan.primary, this.#operation);
+      if (earlierTs > 0n) return earlierTs;
+    }
     const commitTs = await this.#context.timestamp(this.#operation);
     if (commitTs <= startTs)
       throw new TransactionAbortedError(

@@ -4,7 +4,8 @@
  */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { fromUtf8 } from '@tessera/base';
+import { fromUtf8, latin1, utf8 } from '@tessera/base';
+import { encodeBytes } from '@tessera/codec';
 import type { Client } from '../../../../tests/support/client/test-cluster.ts';
 import { TestCluster } from '../../../../tests/support/client/test-cluster.ts';
 import { UndeterminedError } from '../common/errors.ts';
@@ -26,17 +27,19 @@ const MODES: Readonly<Record<string, Mode>> = {
   'async commit': { options: { onePc: false }, splits: ['b', 'n'] },
   'async commit in one region': { options: { onePc: false }, splits: [] },
   'one phase': { options: {}, splits: [] },
+  'one phase without async commit': { options: { asyncCommit: false }, splits: [] },
   pessimistic: { options: { pessimistic: true, asyncCommit: false, onePc: false }, splits: ['b', 'n'] },
   'pessimistic async commit': { options: { pessimistic: true, onePc: false }, splits: ['b', 'n'] },
   'pessimistic with a shared lock': { options: { pessimistic: true }, splits: ['b', 'n'], shares: 's' },
   'pessimistic one phase': { options: { pessimistic: true }, splits: [] },
+  'pessimistic one phase without async commit': { options: { pessimistic: true, asyncCommit: false }, splits: [] },
 };
 
-async function writeAll(client: Client, value: string, { options, shares }: Omit<Mode, 'splits'>): Promise<void> {
+async function writeAll(client: Client, value: string, { options, shares }: Omit<Mode, 'splits'>): Promise<bigint> {
   const txn = await client.begin(options);
   for (const key of KEYS) await txn.put(key, value);
   if (shares !== undefined) await txn.lockKeys([shares], { shared: true });
-  await txn.commit();
+  return await txn.commit();
 }
 
 /** Returns the number of the last command that was let through, or undefined if the commit finished before `step`. */
@@ -95,26 +98,38 @@ for (const mode of Object.keys(MODES)) {
     }
   });
 
-  test(`lost answers: ${mode}, the outcome is reported correctly whichever response is lost`, async () => {
-    const terms = MODES[mode] as Mode;
-    for (let step = 1; ; step++) {
-      const cluster = await TestCluster.start({ txnSplits: terms.splits });
-      const client = await cluster.client();
-      let steps = 0;
-      cluster.inject = ({ kind }) => (!READS.has(kind) && ++steps === step ? 'lost' : undefined);
-      await cluster.until(writeAll(client, 'new', terms));
-      await cluster.until(client.drain());
-      const values = await cluster.until((await client.snapshot()).batchGet(KEYS));
-      assert.deepEqual(
-        values.map((value) => value && fromUtf8(value)),
-        ['new', 'new', 'new'],
-        `step ${step}`,
-      );
-      assert.deepEqual(cluster.txn.locks(), []);
-      await cluster.stop();
-      if (steps < step) break;
-    }
-  });
+  for (const splitsNext of [false, true]) {
+    const what = splitsNext ? 'lost answers before a split' : 'lost answers';
+    test(`${what}: ${mode}, the outcome and its timestamp are correct whichever response is lost`, async () => {
+      const terms = MODES[mode] as Mode;
+      for (let step = 1; ; step++) {
+        const cluster = await TestCluster.start({ txnSplits: terms.splits });
+        const client = await cluster.client();
+        let steps = 0;
+        cluster.inject = ({ kind }) => {
+          if (READS.has(kind)) return undefined;
+          if (splitsNext && steps === step) {
+            cluster.split(latin1(encodeBytes(utf8('c'))));
+            cluster.reportToPd();
+          }
+          return ++steps === step ? 'lost' : undefined;
+        };
+        const commitTs = await cluster.until(writeAll(client, 'new', terms));
+        await cluster.until(client.drain());
+        for (const ts of [commitTs - 1n, commitTs]) {
+          const values = await cluster.until((await client.snapshot(ts)).batchGet(KEYS));
+          assert.deepEqual(
+            values.map((value) => value && fromUtf8(value)),
+            KEYS.map(() => (ts === commitTs ? 'new' : undefined)),
+            `step ${step}`,
+          );
+        }
+        assert.deepEqual(cluster.txn.locks(), []);
+        await cluster.stop();
+        if (steps < step) break;
+      }
+    });
+  }
 }
 
 for (const [mode, kind] of [

@@ -134,21 +134,16 @@ export class LockResolver {
 
   /** Determines the outcome of one of this client's own commits. If it is still undecided, this call decides it. */
   async conclude(startTs: bigint, primary: Uint8Array, operation: Operation): Promise<TxnStatus & { kind: 'ended' }> {
-    const lock: Lock = {
-      key: primary,
-      primary,
-      startTs,
-      ttlMs: 0,
-      txnSize: 0,
-      isPessimistic: false,
-      minCommitTs: 0n,
-      useAsyncCommit: false,
-      secondaries: [],
-    };
-    const status = await this.status(lock, 0n, TS_MAX, operation);
+    const status = await this.status(primaryLock(startTs, primary), 0n, TS_MAX, operation);
     if (status.kind === 'alive')
       throw new RefusedError(`cannot determine the outcome of transaction ${startTs}: it is still alive`);
     return status;
+  }
+
+  /** Returns the commit timestamp of one of this client's own transactions, or 0. It leaves the primary lock alone. */
+  async committedAt(startTs: bigint, primary: Uint8Array, operation: Operation): Promise<bigint> {
+    const status = await this.status(primaryLock(startTs, primary), 0n, startTs, operation);
+    return status.kind === 'ended' ? status.commitTs : 0n;
   }
 
   async #look(
@@ -306,6 +301,20 @@ export async function unlockKeys(
 ): Promise<void> {
   const request = (part: readonly Uint8Array[]) => ({ keys: part, startVersion, forUpdateTs: TS_MAX });
   await fanOutKeys(route, commands.pessimisticRollback, KEY, request, keys, limits);
+}
+
+function primaryLock(startTs: bigint, primary: Uint8Array): Lock {
+  return {
+    key: primary,
+    primary,
+    startTs,
+    ttlMs: 0,
+    txnSize: 0,
+    isPessimistic: false,
+    minCommitTs: 0n,
+    useAsyncCommit: false,
+    secondaries: [],
+  };
 }
 
 /** Returns false if the check only concerned a pessimistic lock, in which case the transaction may still continue. */
