@@ -21,13 +21,21 @@ interface JobModel {
 const queueOf = ({ db }: AppProcess): Queue<number> =>
   db.queue('jobs', { leaseMs: 1500, maxAttempts: 3, backoffMs: 100 });
 
+async function untilDrained(app: AppProcess): Promise<void> {
+  for (;;) {
+    await app.sleep(500);
+    const { waiting, delayed, active } = await queueOf(app).counts();
+    if (waiting + delayed + active === 0) return;
+  }
+}
+
 export class Queues implements Part {
   readonly #jobs: JobModel[] = [];
 
   async act(app: AppProcess, prng: Prng): Promise<void> {
     app.causes.add('short lease');
     const enqueue = (): Promise<unknown> => Promise.all(keysOf(0, prng.int(1, 4)).map(() => this.#enqueue(app, prng)));
-    const consume = (): Promise<void> => this.#consume(app, prng);
+    const consume = (): Promise<void> => this.#consume(app, prng, () => app.sleep(prng.int(50, 1500)));
     const repeat = (): Promise<void> => checkRepeats(app, prng);
     await prng.pick([
       enqueue,
@@ -78,13 +86,16 @@ export class Queues implements Part {
     expect(this.#modelOf(value).receipts.add(receipt).size === 1, `job ${value} was acknowledged twice`);
   }
 
-  async #consume(app: AppProcess, prng: Prng): Promise<void> {
+  async #consume(app: AppProcess, prng: Prng, wait: () => Promise<void>): Promise<void> {
     const options = { concurrency: prng.pick([1, 4]), timeoutMs: prng.pick([400, 60_000]) };
     // A consumer that stops aborts its handlers.
     app.causes.add('short lease').add('abort');
     const consumer = queueOf(app).consume((job) => this.#handle(app, job, prng), options);
-    await app.sleep(prng.int(50, 1500));
-    await consumer.stop({ timeoutMs: prng.pick([10, 3000]) });
+    try {
+      await wait();
+    } finally {
+      await consumer.stop({ timeoutMs: prng.pick([10, 3000]) });
+    }
   }
 
   async #take(app: AppProcess, prng: Prng): Promise<void> {
@@ -118,7 +129,8 @@ export class Queues implements Part {
     const queue = queueOf(app);
     await queue.resume();
     for (const { id } of await queue.dead()) await queue.revive(id);
-    if ((await app.db.queues()).includes('jobs')) await this.#consume(app, prng);
+    // With tiny caches a claim takes seconds, and a consumer that is stopped meanwhile only returns its jobs.
+    if ((await app.db.queues()).includes('jobs')) await this.#consume(app, prng, () => untilDrained(app));
     if (Object.values(await queue.counts()).some((count) => count > 0)) return false;
     const receipts = await app.db.list<number>({ prefix: ['receipts'] }).toArray();
     for (const { key, value } of receipts) this.#addReceipt(value, Number(key[1]));
