@@ -6,7 +6,7 @@
  *   only be a flag in its record (an "overlapped" rollback). A GC fence tells readers whether GC may have removed newer
  *   versions.
  * - Unprotected rollbacks are collapsed: a new one deletes the previous one, so that they do not accumulate on hot
- *   keys. Rollbacks of primary keys, and those that decide a transaction's status, are protected.
+ *   keys. A rollback is protected if it decides a transaction's status, or removes a primary or flushed lock.
  */
 import { assert, equalBytes } from '@tessera/base';
 import {
