@@ -24,16 +24,18 @@ export function verdictOf({ checks, versionOf }: Subject, results: Results): str
 function introduction({ version, checks }: Results): string {
   const ran = CHECKS.flatMap(({ name }) => checks[name] ?? []).filter(({ status }) => status !== 'not run');
   const commits = new Set(ran.map(({ commit }) => commit));
-  const failed = ran.filter(({ status }) => status === 'failed').length;
+  const failed = CHECKS.filter(({ name }) => checks[name]?.status === 'failed').map(({ name }) => `\`${name}\``);
   const where =
-    commits.size > 1 ? ` They ran on ${commits.size} commits, so some ran before the last fixes of this release.` : '';
+    commits.size > 1 ? ` They ran on ${commits.size} commits, because not every check is repeated after a fix.` : '';
   const caveat =
-    failed === 0 ? '' : ' One failed test marks all subjects of its check as not working, until the check is repeated.';
+    failed.length === 0
+      ? ''
+      : ` Failed: ${failed.join(', ')}. One failed test marks all software that its check covers as not working.`;
   return `This page shows what was tested with Tessera ${version}, on Linux x64 and with all servers on one machine. It has no results of earlier releases.
 The tested version of the other software is in parentheses if it was recorded, and software that is not listed is not tested. Where the result is
 "Not tested", the scope describes what is implemented or what the check would cover.
 
-Of the ${CHECKS.length} [checks of a release](../../CONTRIBUTING.md#releasing), ${ran.length - failed} have passed, ${failed} have failed and ${CHECKS.length - ran.length} have not run.${where}
+Of the ${CHECKS.length} [checks of a release](../../CONTRIBUTING.md#releasing), ${ran.length - failed.length} have passed, ${failed.length} have failed and ${CHECKS.length - ran.length} have not run.${where}
 [The results](../../${RESULTS_FILE}) name the commit and the command of each.${caveat}`;
 }
 
