@@ -213,7 +213,11 @@ export class ProductStore extends ProductNode {
     if (process === undefined) return undefined;
     const product = this.#product;
     await product?.close();
-    return (await this.leftovers(process)) ?? leakedMemory(this.label, product?.memory);
+    const leftovers = await this.leftovers(process);
+    const leak = (): string | undefined => leakedMemory(this.label, product?.memory);
+    // A slow disk may still be serving a read that holds memory.
+    for (let second = 0; second < 60 && leak() !== undefined; second++) await process.sleep(1000, 'net');
+    return leftovers ?? leak();
   }
 }
 

@@ -144,7 +144,8 @@ export class SimStore extends SimMachine {
     store.close();
     await store.finished();
     // Wait for deferred tasks, and for reads that a slow disk is still serving.
-    for (let second = 0; second < 60 && (second === 0 || this.#heldSnapshots() > 0); second++) {
+    const isReading = (): boolean => this.#heldSnapshots() > 0 || store.memory.logReads.usedBytes > 0;
+    for (let second = 0; second < 60 && (second === 0 || isReading()); second++) {
       await process.sleep(1000, 'net');
     }
     const snapshots = this.#heldSnapshots();
