@@ -154,6 +154,8 @@ export class TestStore {
   /** Whether to disable BatchCommands. */
   unaryOnly = false;
   streams = 0;
+  /** The number of open connections. */
+  connections = 0;
 
   constructor(cluster: ClusterState, id: number, port: number) {
     this.#cluster = cluster;
@@ -168,6 +170,11 @@ export class TestStore {
   async start(): Promise<void> {
     const server = new GrpcServer(this.#cluster.env);
     this.#server = server;
+    const socketClosed = server.socketClosed.bind(server);
+    server.socketClosed = (connection) => {
+      this.connections--;
+      socketClosed(connection);
+    };
     if (!this.unaryOnly) server.stream(tikvpb.Tikv.BatchCommands, (call) => this.#batch(call));
     for (const [kind, { method }] of Object.entries({ ...COMMANDS, ...TXN_RUNS })) {
       const description = tikvpb.Tikv[method];
@@ -182,7 +189,10 @@ export class TestStore {
     const listener = await network.listen({
       host: '127.0.0.1',
       port: this.port,
-      onSocket: (socket) => server.onSocket(socket),
+      onSocket: (socket) => {
+        this.connections++;
+        server.onSocket(socket);
+      },
     });
     this.#close = () => listener.close();
   }

@@ -136,6 +136,10 @@ export class DirectConnection implements StoreTransport {
     return this.#fallback.stream(method, receiver, metadata);
   }
 
+  get isOpen(): boolean {
+    return this.#grpc?.isOpen ?? false;
+  }
+
   retire(): void {
     this.#grpc?.retire();
   }

@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { fromUtf8, Prng } from '@tessera/base';
+import { sleep } from '@tessera/env';
 import * as pdpb from '@tessera/proto/pdpb';
 import { type Injection, TestCluster } from '../../../../tests/support/client/test-cluster.ts';
 import {
@@ -271,6 +272,26 @@ test('router: a store that died is found at its new address', async () => {
   assert.equal(fromUtf8((await cluster.until(call)) as Uint8Array), 'v');
   await cluster.stop();
 });
+
+for (const unaryOnly of [false, true]) {
+  test(`router: close ends the ${unaryOnly ? 'unary' : 'batched'} calls at the former address of a store`, async () => {
+    const cluster = await TestCluster.start({ stores: 2 });
+    await cluster.store(1).stop();
+    cluster.store(1).unaryOnly = unaryOnly;
+    await cluster.store(1).start();
+    const client = await cluster.client();
+    once(cluster, 'silent', { storeNotMatch: {} });
+    const write = assert.rejects(client.raw.put('k', 'v'), UndeterminedError);
+    await cluster.settle();
+    cluster.pd.stores.set(1, { id: 1, address: cluster.store(2).address });
+    const read = client.raw.get('other').catch(() => undefined);
+    while (cluster.store(2).commands.length === 0) await cluster.until(sleep(cluster.env.clock, 10));
+    await cluster.until(Promise.all([client.close(), write, read]));
+    await cluster.settle();
+    assert.equal(cluster.store(1).connections, 0);
+    await cluster.stop();
+  });
+}
 
 test('router: when the leader dies the next replica is asked and names the new one', async () => {
   const cluster = await TestCluster.start({ stores: 3 });

@@ -2,7 +2,7 @@
  * Connections to stores, by store ID. Addresses come from PD. After a lost connection or a StoreNotMatch error, the
  * address is refreshed in the background while the old one remains in use, so that a restarted store is reachable even
  * when PD is down. If the address has changed, the old connection is retired: it accepts no new calls and closes after
- * its last response.
+ * its last response, or with the client.
  */
 
 import { type Endpoint, type PdClient, PdError, parseEndpoint } from '@tessera/pd-client';
@@ -23,6 +23,8 @@ export class StoreCache {
   readonly #resolving = new Map<number, Promise<StoreTransport | undefined>>();
   readonly #labels: readonly (readonly [key: string, value: string])[];
   readonly #closeIds = new Set<number>();
+  /** The connections to former addresses, which may still wait for responses. */
+  #retired: StoreTransport[] = [];
   #closed = false;
 
   constructor(
@@ -71,6 +73,7 @@ export class StoreCache {
   close(): void {
     this.#closed = true;
     for (const { connection } of this.#entries.values()) connection.close();
+    for (const connection of this.#retired.splice(0)) connection.close();
     this.#entries.clear();
   }
 
@@ -78,7 +81,10 @@ export class StoreCache {
     const endpoint = await this.#endpoint(storeId);
     const entry = this.#entries.get(storeId);
     if (this.#closed || entry?.address === endpoint?.address) return entry?.connection;
-    entry?.connection.retire();
+    if (entry !== undefined) {
+      entry.connection.retire();
+      this.#retired = [...this.#retired, entry.connection].filter(({ isOpen }) => isOpen);
+    }
     this.#entries.delete(storeId);
     if (endpoint === undefined) return undefined;
     const connection = this.#open(endpoint, storeId);

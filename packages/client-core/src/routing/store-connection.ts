@@ -84,6 +84,10 @@ export class StoreConnection implements StoreTransport {
     return this.#streams.open(method, receiver, metadata);
   }
 
+  get isOpen(): boolean {
+    return this.#small.channel.state !== 'closed' || this.#large.channel.state !== 'closed';
+  }
+
   retire(): void {
     this.#small.retire();
     this.#large.retire();

@@ -32,5 +32,7 @@ export interface StoreTransport {
   ): ClientStream<QI>;
   /** Closes the transport after the last pending response. No new calls may be submitted. */
   retire(): void;
+  /** Whether a connection is left for `close` to end. */
+  readonly isOpen: boolean;
   close(): void;
 }
