@@ -1,4 +1,7 @@
-/** The timers of calls that wait between two requests. They end early when the client closes, so that the calls reject at once. */
+/**
+ * The timers of work that waits between two requests. They end early when the client closes, so that calls reject at once and
+ * the process can exit.
+ */
 import type { Clock, Timer } from '@tessera/env';
 
 export class Backoffs implements Pick<Clock, 'setTimer'> {

@@ -46,10 +46,12 @@ export class Heartbeat {
 
   /** The interval is half of the TTL, so that one heartbeat may be lost. */
   #arm(ttlMs = this.#ttlMs): void {
-    this.#timer = this.#context.env.clock.setTimer(ttlMs / 2, () => {
+    const { background, router } = this.#context;
+    if (background.closed) return;
+    this.#timer = router.backoffs.setTimer(ttlMs / 2, () => {
       this.#timer = undefined;
       if (this.suspensions > 0) this.#arm(2 * POSTPONED_MS);
-      else void this.#context.background.run('heartbeat', () => this.#beat());
+      else void background.run('heartbeat', () => this.#beat());
     });
   }
 

@@ -170,10 +170,10 @@ export class HotKey {
 
   /** It is background work, so that a client which drains before it exits leaves no lock behind. */
   #holdNext(): void {
-    const { background, env } = this.#context;
+    const { background, router } = this.#context;
     const { signal } = (this.#holding = new AbortController());
     void background.run('hold an advisory lock', async () => {
-      await sleep(env.clock, idleMsOf(this.#attemptMs), signal).catch(() => {});
+      await sleep(router.backoffs, idleMsOf(this.#attemptMs), signal).catch(() => {});
       if (!signal.aborted) this.#releaseNext();
     });
   }
