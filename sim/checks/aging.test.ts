@@ -13,3 +13,12 @@ test('aging: growth is a leak unless it falls back later', () => {
   assert.ok(keepsGrowing([...rising, 45, 27, 41, 39]));
   assert.ok(!keepsGrowing([...rising, 45, 36, 41, 39, 22]));
 });
+
+test('aging: a ramp that ends in a plateau is no leak, but growth with the same noise is', () => {
+  const noise = (i: number): number => 4 * (i % 3);
+  const upTo = (limit: number): number[] =>
+    Array.from({ length: 45 }, (_, i) => Math.min(40 + 10 * i, limit) + noise(i));
+  assert.ok(!keepsGrowing(upTo(150)));
+  assert.ok(keepsGrowing(upTo(300)));
+  assert.ok(keepsGrowing(upTo(Infinity)));
+});

@@ -49,7 +49,7 @@ function findCollections(found: Map<Collection, string | undefined>): Disposable
 
 /**
  * Whether each third of the first samples is wholly above the one before, the growth is large and does not slow down, and no
- * later sample falls back below the middle third.
+ * later sample falls back below the middle third. In a longer run, the last third of all samples must be above the first too.
  */
 export function keepsGrowing(samples: readonly number[]): boolean {
   const third = (i: number): number[] => samples.slice((i * JUDGED_SAMPLES) / 3, ((i + 1) * JUDGED_SAMPLES) / 3);
@@ -57,7 +57,9 @@ export function keepsGrowing(samples: readonly number[]): boolean {
   const high = (i: number): number => Math.max(...third(i));
   const rises = low(1) > high(0) && low(2) > high(1) && low(2) > 1.5 * low(0);
   const keepsPace = high(2) - high(1) > (high(1) - high(0)) / 2;
-  return rises && keepsPace && samples.slice(JUDGED_SAMPLES).every((sample) => sample >= low(1));
+  const part = Math.floor(samples.length / 3);
+  const levelsOff = Math.min(...samples.slice(-part)) <= Math.max(...samples.slice(0, part));
+  return rises && keepsPace && !levelsOff && samples.slice(JUDGED_SAMPLES).every((sample) => sample >= low(1));
 }
 
 export async function checkAging(
