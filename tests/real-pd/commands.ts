@@ -191,9 +191,10 @@ async function runOperators(site: Site): Promise<void> {
     await cluster.until('the region has settled', async () => {
       // The regions are read afterwards, because an operator that ends in between would leave them outdated.
       const running = await cluster.askPd<string[] | null>('GET', 'operators');
+      // Only a scan lists the regions in the order of their keys.
       const { regions } = await cluster.askPd<{ regions: { id: number; leader: Peer; peers: Peer[] }[] }>(
         'GET',
-        'regions',
+        'regions/key?limit=1000',
       );
       const [previous, { id, leader, peers }] = [regions.at(-2), must(regions.at(-1), 'there is a region')];
       const held = peers.map(({ store_id }) => store_id);
