@@ -275,11 +275,20 @@ async function runAdministration(site: Site, files: string): Promise<void> {
   );
   await site.refuses(/not in recovery/, `ctl recover-volumes --to ${now}`);
   await site.works(`ctl reset-ts ${BigInt(now) + (3_600_000n << 18n)}`, 'ctl member leader_priority pd-0 0');
-  for (const line of ['leader resign', 'leader transfer pd-0', 'delete name pd-2']) {
+  for (const line of ['leader resign', 'leader transfer pd-0']) {
     // TiKV's PD responds before it has a new leader.
     const isAccepted = async (): Promise<boolean> => (await site.output(`ctl member ${line}`)) !== '';
     await site.step(`ctl member ${line}`, () => site.cluster.until('PD accepts the command', isAccepted));
   }
+  // TiKV's PD removes the member but responds with an error, if its etcd client has sent the request to that member.
+  const isListed = async (): Promise<boolean> => (await site.output('ctl member show')).includes('pd-2');
+  await site.step('ctl member delete name pd-2', async () => {
+    await site.cluster.until('the member is listed', isListed);
+    await site.cluster.until('the member is removed', async () => {
+      await site.run('ctl member delete name pd-2');
+      return !(await isListed());
+    });
+  });
 }
 
 async function runCopy(source: Site, target: Site, end: 'cutover' | 'promote'): Promise<void> {
