@@ -27,6 +27,8 @@ record TxnBench(String pd, TiSession session, String prefix) {
   private static final int PATIENCE_MS = 8000;
   private static final long LOCK_TTL_MS = 3000;
   private static final int HEALTH_CHECK_MS = 3000;
+  private static final int SCAN_ATTEMPTS = 3;
+  private static final Pattern STORE_NOT_MATCH = Pattern.compile("to store id \\d+, mine \\d+");
   private static final ByteString DEFAULT_KEYSPACE = ByteString.copyFrom(new byte[] {'x', 0, 0, 0});
 
   /** The client skips a store that misses a health check, and the default of 100 ms is too short on a busy machine. */
@@ -147,7 +149,18 @@ record TxnBench(String pd, TiSession session, String prefix) {
     Interop.equal(key.toStringUtf8(), read(key, now()), want);
   }
 
+  /** After a region error, the client's scan addresses the new leader on its old connection. A new scan recovers. */
   Map<ByteString, String> scan(ByteString from, ByteString to, long ts) {
+    for (int attempt = 1; ; attempt++) {
+      try {
+        return scanOnce(from, to, ts);
+      } catch (RuntimeException error) {
+        if (attempt == SCAN_ATTEMPTS || !STORE_NOT_MATCH.matcher(causes(error)).find()) throw error;
+      }
+    }
+  }
+
+  private Map<ByteString, String> scanOnce(ByteString from, ByteString to, long ts) {
     Map<ByteString, String> found = new TreeMap<>(ByteString.unsignedLexicographicalComparator());
     try (KVClient client = session.createKVClient()) {
       for (KvPair pair : client.scan(from, to, ts)) found.put(pair.getKey(), pair.getValue().toStringUtf8());
