@@ -81,7 +81,7 @@ public final class InteropTxn {
     for (int i = 0; i < ATTEMPTS_WHEN_HURT; i++) {
       reason = tryOnce(name, test);
       if (reason == null || reason.contains(": got ")) break;
-      boolean stuck = i == 0 && reason.contains("store_not_match");
+      boolean stuck = i == 0 && TxnBench.STORE_NOT_MATCH.matcher(reason).find();
       if (!hurt && !stuck) break;
       Thread.sleep(PAUSE_WHEN_HURT_MS);
     }

@@ -28,7 +28,8 @@ record TxnBench(String pd, TiSession session, String prefix) {
   private static final long LOCK_TTL_MS = 3000;
   private static final int HEALTH_CHECK_MS = 3000;
   private static final int SCAN_ATTEMPTS = 3;
-  private static final Pattern STORE_NOT_MATCH = Pattern.compile("to store id \\d+, mine \\d+");
+  /** The client reports either the whole region error or only its message. */
+  static final Pattern STORE_NOT_MATCH = Pattern.compile("store_not_match|to store id \\d+, mine \\d+");
   private static final ByteString DEFAULT_KEYSPACE = ByteString.copyFrom(new byte[] {'x', 0, 0, 0});
 
   /** The client skips a store that misses a health check, and the default of 100 ms is too short on a busy machine. */
