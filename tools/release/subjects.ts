@@ -40,7 +40,8 @@ const CLIENTS: readonly Subject[] = [
     name: 'client-java',
     checks: ['client-java'],
     versionOf: 'client-java',
-    limits: 'The raw API, two-phase commit and snapshot reads. In API V2, it supports only the default keyspace. Repeat a transactional scan that fails with `StoreNotMatch`, because it does not always follow a leader that has moved.',
+    limits:
+      'The raw API, two-phase commit and snapshot reads. In API V2, it supports only the default keyspace. Repeat a transactional scan that fails with `StoreNotMatch`, because it does not always follow a leader that has moved.',
   },
   {
     name: '`tikv-client` for Python',
