@@ -80,6 +80,24 @@ test('embedded memory: transactions wait for memory and run again, even if they 
       assert.equal(Buffer.compare((await snapshot.get(`k${i}`)) as Uint8Array, largeValue(i)), 0);
   }));
 
+for (const kib of [20, 70, 135, 600]) {
+  test(`embedded memory: transactions of ${kib} KiB are not rejected before their writes fill their share`, () =>
+    withDatabase(async (db) => {
+      const value = new Uint8Array(kib * 1024);
+      const outcomes = await Promise.allSettled(
+        many(Math.ceil((32 * MIB) / value.length), (i) =>
+          db.transaction((txn) => txn.put(`k${i}`, value), { maxAttempts: 1 }),
+        ),
+      );
+      const admitted = outcomes.findIndex(({ status }) => status === 'rejected');
+      const { reason } = outcomes[admitted] as PromiseRejectedResult;
+      assert.ok(reason instanceof OverloadedError);
+      // Each transaction may take 9 KiB more than its value, for its key and its reservation ahead.
+      const expected = Math.floor(Number(reason.details['limit']) / (value.length + 9 * 1024));
+      assert.ok(admitted >= expected, `${admitted} transactions were admitted instead of ${expected}`);
+    }));
+}
+
 test('embedded memory: a transaction that is larger than its share commits, and others wait until they time out', () =>
   withDatabase(async (db) => {
     const put = (options: object): Promise<void> => db.transaction((txn) => txn.put('other', largeValue(1)), options);

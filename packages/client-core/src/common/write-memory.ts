@@ -14,8 +14,11 @@ import { type Clock, endsWithin, type MemoryShare, orAborted, Reservation } from
 import type { DirectStore } from '@tessera/grpc';
 import { AbortedError, OverloadedError } from './errors.ts';
 
-/** A transaction reserves ahead by its size, up to this limit, because determining the cap can cost a system call. */
-const GROWTH_STEP_BYTES = 128 * 1024;
+/**
+ * A transaction reserves ahead, because determining the cap can cost a system call. The step is small, because it takes
+ * memory from the share, and a larger one would reject transactions whose writes fit.
+ */
+const GROWTH_STEP_BYTES = 8 * 1024;
 
 /**
  * Reserves the copies that a call has made of its arguments, or throws OverloadedError. The call must not await anything
@@ -69,7 +72,7 @@ export class BufferMemory {
     const reservation = this.#reservation;
     if (bytes <= reservation.bytes) return;
     const { capBytes } = share;
-    const growthBytes = Math.min(bytes + Math.min(bytes, GROWTH_STEP_BYTES), capBytes) - reservation.bytes;
+    const growthBytes = Math.min(bytes + GROWTH_STEP_BYTES, capBytes) - reservation.bytes;
     if (growthBytes <= 0) return;
     if (share.usedBytes + growthBytes > capBytes || (reservation.bytes === 0 && share.waiting > 0)) {
       this.#lackedBytes = bytes;
