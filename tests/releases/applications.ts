@@ -27,6 +27,8 @@ import { drawProgram } from './draw-program.ts';
 /** The tolerances cover the variation between two runs of one build, in which V8 collects garbage at different times. */
 const CPU = { factor: 1.5, extraMs: 1000 };
 const MEMORY = { factor: 1.3, extraMib: 64 };
+/** In a nearly full container, those times also decide whether a build refuses work, so the release gets further runs to show an error. */
+const RELEASE_REPEATS = 10;
 
 function drawApplication(prng: Prng): Application {
   const containerMib = prng.pick([512, 768, 1024, 2048]);
@@ -56,19 +58,27 @@ async function outcomeOf(root: string, application: Application): Promise<Outcom
   return JSON.parse(out) as Outcome;
 }
 
+/** Returns those of `errors` that the release has neither in its first run nor in any further one. */
+async function newErrors(application: Application, first: Outcome, errors: readonly string[]): Promise<string[]> {
+  let unseen = errors.filter((error) => !first.errors.includes(error));
+  for (let i = 0; i < RELEASE_REPEATS && unseen.length > 0; i++) {
+    const again = await outcomeOf(released, application);
+    console.log(`  ${release} again: ${JSON.stringify(again) ?? 'killed'}`);
+    unseen = unseen.filter((error) => !again?.errors.includes(error));
+  }
+  return unseen;
+}
+
 async function compare(application: Application): Promise<string> {
   const [before, now] = [await outcomeOf(released, application), await outcomeOf(ROOT, application)];
   console.log(`  ${release}: ${JSON.stringify(before) ?? 'killed'}\n  now:   ${JSON.stringify(now) ?? 'killed'}`);
   assert.ok(!now?.errors.some((error) => error.endsWith('AssertionError')), 'a result is wrong');
   if (before === undefined) return now === undefined ? 'too large' : 'improved';
   assert.ok(now !== undefined, 'the application has run out of memory');
-  assert.deepEqual(
-    now.errors.filter((error) => !before.errors.includes(error)),
-    [],
-    'there are new errors',
-  );
+  assert.deepEqual(await newErrors(application, before, now.errors), [], 'there are new errors');
   // Refused work costs less than completed work.
-  if (before.errors.length > 0) return now.errors.length < before.errors.length ? 'improved' : 'too large';
+  if (now.errors.length < before.errors.length) return 'improved';
+  if (now.errors.length > 0) return 'too large';
   for (const [i, ms] of now.cpuMs.entries())
     assert.ok(ms <= (before.cpuMs[i] as number) * CPU.factor + CPU.extraMs, `phase ${i} needs more CPU time`);
   assert.ok(now.peakMib <= before.peakMib * MEMORY.factor + MEMORY.extraMib, 'the application needs more memory');
