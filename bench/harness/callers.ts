@@ -38,7 +38,7 @@ export function typeScriptCallers(client: Client): Callers {
           await work(txn, records);
           commitStartMs = performance.now();
         };
-        for (let startMs = performance.now(); startMs < endMs; ) {
+        for (let startMs = performance.now(); startMs < endMs;) {
           await client.transaction(body);
           const nowMs = performance.now();
           latencies.transactionsMs.push(nowMs - startMs);

@@ -92,7 +92,7 @@ export class DrawnTable {
     const [scan, ...steps] = plan.executors ?? [];
     const tblScan = { ...scan?.tblScan, desc: this.#shape.direction === 'desc' };
     const data = tipb.DAGRequest.encode({ ...plan, executors: [{ ...scan, tblScan }, ...steps] });
-    for (const proceed = this.#request(data); ; ) {
+    for (const proceed = this.#request(data); ;) {
       try {
         proceed();
         return { name: this.name, operations: this.#contents.rows, run: () => this.#request(data)() };

@@ -53,7 +53,7 @@ export async function split(
 
 /** Waits until every region has elected a leader. */
 async function led(cluster: Cluster, regions: number): Promise<void> {
-  for (const endMs = performance.now() + LED_MS; (await leadersBegun(cluster)) < regions; ) {
+  for (const endMs = performance.now() + LED_MS; (await leadersBegun(cluster)) < regions;) {
     if (performance.now() > endMs) throw new Error(`some regions have no leader after ${LED_MS} ms`);
     await setTimeout(500);
   }

@@ -37,7 +37,7 @@ export async function settle(engine: KvEngine): Promise<void> {
     using snapshot = engine.snapshot();
     await runRead(engine, snapshot, () => {
       const iterator = snapshot.iterator(cf);
-      for (iterator.seekToFirst(); iterator.valid; ) iterator.nextRows();
+      for (iterator.seekToFirst(); iterator.valid;) iterator.nextRows();
     });
   }
 }

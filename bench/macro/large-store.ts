@@ -177,7 +177,7 @@ async function measure(cluster: Cluster, store: Member, wanted: readonly string[
   const results = new Map<string, Figures>([['start', start]]);
   for (const [name, read] of Object.entries(READS)) {
     if (wanted.length > 0 && !wanted.includes(name)) continue;
-    for (let gets = 0; gets < WARM_UP_GETS; ) gets += (await window(client, read, WARM_UP_MS)).length;
+    for (let gets = 0; gets < WARM_UP_GETS;) gets += (await window(client, read, WARM_UP_MS)).length;
     const before = await usageOf(store);
     const latenciesMs = await window(client, read, WINDOW_MS);
     const after = await usageOf(store);

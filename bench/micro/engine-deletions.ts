@@ -67,7 +67,7 @@ async function write(
   add: (batch: WriteBatch, key: Uint8Array) => void,
 ): Promise<void> {
   const batch = new WriteBatch();
-  for (let i = from; i < to; ) {
+  for (let i = from; i < to;) {
     batch.clear();
     for (let j = 0; j < 1000 && i < to; j++, i++) add(batch, keyOf(i));
     engine.write(batch);

@@ -57,7 +57,7 @@ class Fixture {
     const shortValue = kind === 'put' ? VALUE : undefined;
     const record = encodeWriteRecord({ ...WRITE_DEFAULTS, kind, startTs: ts - 1n, shortValue }).slice();
     const batch = new WriteBatch();
-    for (let i = from; i < to; ) {
+    for (let i = from; i < to;) {
       batch.clear();
       for (let j = 0; j < 1000 && i < to; j++, i++) {
         const key = txnDataKey(keyOf(i));

@@ -59,7 +59,7 @@ test('issue tracker: it moves from a directory to a cluster under load and loses
   };
   cleanup.defer(stopWriting);
   const moreWrites = async (): Promise<void> => {
-    for (const count = acknowledged.length + 30; acknowledged.length < count; ) await pause(20);
+    for (const count = acknowledged.length + 30; acknowledged.length < count;) await pause(20);
   };
 
   await moreWrites();
@@ -78,7 +78,7 @@ test('issue tracker: it moves from a directory to a cluster under load and loses
   await using db = await open(url, { timeoutMs: 120_000 });
   const tracker = await openTracker(db);
   const titles = new Map<number, string>();
-  for (let cursor: string | null | undefined = null; cursor !== undefined; ) {
+  for (let cursor: string | null | undefined = null; cursor !== undefined;) {
     const page: Awaited<ReturnType<typeof tracker.search>> = await tracker.search('grace', 'open', cursor);
     for (const { id, title } of page.rows) titles.set(id, title);
     cursor = page.cursor;

@@ -56,7 +56,7 @@ async function useTracker(location: string, midway: () => Promise<unknown>): Pro
   assert.equal((await request('POST', `/issues/close?id=${closed}`, grace)).status, 404);
 
   const pages: number[][] = [];
-  for (let cursor: string | undefined = ''; cursor !== undefined; ) {
+  for (let cursor: string | undefined = ''; cursor !== undefined;) {
     const page: { rows: Issue[]; cursor?: string } = await call('GET', `/issues?assignee=grace&cursor=${cursor}`, ada);
     pages.push(page.rows.map(({ id }) => id));
     cursor = page.cursor;

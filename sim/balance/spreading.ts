@@ -186,7 +186,7 @@ export async function runTrial(site: Site, trial: Trial): Promise<Outcome> {
   await check(`after the ${trial.event}`, stores);
   // Merges begin after an hour by default. They must remove the cold regions without undoing the balance.
   await site.http('/config', { 'split-merge-interval': '1s' });
-  for (let [before, now] = [Number.POSITIVE_INFINITY, Number.MAX_VALUE]; now < before; ) {
+  for (let [before, now] = [Number.POSITIVE_INFINITY, Number.MAX_VALUE]; now < before;) {
     await site.pass(MERGE_GAP_MS);
     [before, now] = [now, (await placementOf(site)).length];
   }

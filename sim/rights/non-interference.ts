@@ -109,7 +109,7 @@ class Run {
 
   async #repeat(pauseMs: number, step: () => Promise<void>): Promise<void> {
     const { scheduler, prng } = this.#cluster;
-    for (const endMs = scheduler.nowMs + this.#options.durationMs; scheduler.nowMs < endMs; ) {
+    for (const endMs = scheduler.nowMs + this.#options.durationMs; scheduler.nowMs < endMs;) {
       await step().catch((error: Error) => this.#violations.push(error.message));
       await scheduler.sleep(prng.u32() % (2 * pauseMs));
     }

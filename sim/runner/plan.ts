@@ -68,16 +68,7 @@ export type Fault =
 
 /** The kinds of administrative operations. */
 export type Order =
-  | 'split'
-  | 'merge'
-  | 'transfer'
-  | 'members'
-  | 'drain'
-  | 'join'
-  | 'scatter'
-  | 'swing'
-  | 'resign'
-  | 'truncate';
+  'split' | 'merge' | 'transfer' | 'members' | 'drain' | 'join' | 'scatter' | 'swing' | 'resign' | 'truncate';
 
 export type Act = Fault | Order | 'call';
 
@@ -124,7 +115,7 @@ function poolOf<T extends Act>(weights: Weights<T>): Act[] {
 /** Formats ids as ranges, such as `1-3,7`. */
 export function formatIds(ids: readonly number[]): string {
   const ranges: string[] = [];
-  for (let at = 0; at < ids.length; ) {
+  for (let at = 0; at < ids.length;) {
     let end = at;
     while (ids[end + 1] === (ids[end] as number) + 1) end++;
     ranges.push(at === end ? `${ids[at]}` : `${ids[at]}-${ids[end]}`);

@@ -47,7 +47,7 @@ async function reduce(
 ): Promise<PlanItem[]> {
   let items = [...given];
   for (let size = items.length; size >= 1; size = Math.floor(size / 2)) {
-    for (let at = 0; at < items.length; ) {
+    for (let at = 0; at < items.length;) {
       if (!hasTimeLeft()) return items;
       const rest = [...items.slice(0, at), ...items.slice(at + size)];
       if (await fails(rest)) items = rest;

@@ -223,7 +223,7 @@ function queryOf(table: AnyTable, { where, order, limit, columns }: Select): Sel
 
 async function readPages(query: Selection<Columns, object>, limit: number): Promise<object[]> {
   const rows: object[] = [];
-  for (let cursor: string | undefined; rows.length <= 100; ) {
+  for (let cursor: string | undefined; rows.length <= 100;) {
     const page = await query.page({ limit, cursor });
     rows.push(...page.rows);
     cursor = page.cursor;

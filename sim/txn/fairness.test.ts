@@ -196,7 +196,7 @@ test('fairness: a process that dies in its turn delays the others for less than 
     void writeUntilKilled();
     env.clock.setTimer(afterMs, () => process.kill());
     let longestMs = 0;
-    for (const endMs = scheduler.nowMs + 800; scheduler.nowMs < endMs; ) {
+    for (const endMs = scheduler.nowMs + 800; scheduler.nowMs < endMs;) {
       longestMs = Math.max(longestMs, await durationMs(cluster, write(near)));
     }
     assert.ok(longestMs > 200 && longestMs < 1000, `${longestMs} ms`);

@@ -115,7 +115,7 @@ export class Ledger extends TxnLoad {
       const snapshot = await ended(own.snapshot(again, { replicaRead, timeoutMs: CALL_MS }));
       this.history.begin(client, { startTs: snapshot.ts }, false, floor);
       let [count, sum] = [0, 0];
-      for (let { start } = RANGE; start.length > 0 && Buffer.compare(start, RANGE.end) < 0; ) {
+      for (let { start } = RANGE; start.length > 0 && Buffer.compare(start, RANGE.end) < 0;) {
         const streamed = prng.chance(0.3) ? await streamPlan(protocol.calls, snapshot.ts, start) : undefined;
         const { chunks, error, end } = streamed ?? (await runPlan(snapshot, start));
         if (error !== undefined) this.flaw(`a plan fails: ${error.msg}`);

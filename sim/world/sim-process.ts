@@ -77,7 +77,7 @@ export class SimProcess {
     this.#paused = false;
     const queues = SOURCES.map((source) => this.#held.filter((held) => held.source === source));
     this.#held = [];
-    for (let left = queues.filter(({ length }) => length > 0); left.length > 0; ) {
+    for (let left = queues.filter(({ length }) => length > 0); left.length > 0;) {
       const { source, run } = prng.pick(left).shift() as Held;
       this.after(0, source, run);
       left = left.filter(({ length }) => length > 0);

@@ -34,7 +34,7 @@ test('console: lists raw and transactional keys across all regions of a keyspace
         keys.push(key);
       }
       const listed: string[] = [];
-      for (let from: string | undefined = ''; from !== undefined; ) {
+      for (let from: string | undefined = ''; from !== undefined;) {
         const url = `${URL_OF_KEYS}?mode=${mode}&keyspace=0&from=${from}`;
         const answer = await db.context.env.network.request(url, { timeoutMs: 60_000 });
         // A region is being split.

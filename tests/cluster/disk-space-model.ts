@@ -291,9 +291,9 @@ export class DiskSpaceModel {
 
   async #load(client: Client, bytes: number): Promise<void> {
     this.#note('load', `${bytes} bytes`);
-    for (let written = 0; written < bytes; ) {
+    for (let written = 0; written < bytes;) {
       const changes = new Map<string, Uint8Array | undefined>();
-      for (let drawn = 0; drawn < STEP_BYTES; ) {
+      for (let drawn = 0; drawn < STEP_BYTES;) {
         const value = this.#prng.chance(this.#plan.deleteShare) ? undefined : this.#nextValue();
         changes.set(this.#nextKey(), value);
         drawn += value?.length ?? 0;

@@ -88,7 +88,7 @@ for (const transport of TRANSPORTS) {
       const loop = (async () => {
         for (; calls < 1500; calls++) await call();
       })();
-      for (let before = -1; before !== calls; ) {
+      for (let before = -1; before !== calls;) {
         before = calls;
         for (let i = 0; i < 50; i++) await undefined;
       }

@@ -58,7 +58,7 @@ export async function shortened(
 ): Promise<readonly number[]> {
   let left = steps;
   for (let size = Math.ceil(left.length / 2); size >= 1; size = size === 1 ? 0 : Math.ceil(size / 2)) {
-    for (let at = 0; at < left.length; ) {
+    for (let at = 0; at < left.length;) {
       const shorter = [...left.slice(0, at), ...left.slice(at + size)];
       if (shorter.length < left.length && (await fails(shorter))) left = shorter;
       else at += size;

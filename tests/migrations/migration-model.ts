@@ -244,7 +244,7 @@ export class MigrationModel {
     const scratch = structuredClone(this.#reference);
     const steps: Written[] = [];
     const hasIds = prng.chance(0.25);
-    for (let count = prng.int(1, 6); steps.length < count; ) {
+    for (let count = prng.int(1, 6); steps.length < count;) {
       const mayLoop = steps.every(({ step }) => step.kind !== 'loop') && prng.chance(0.1);
       const step = mayLoop
         ? drawer.loop(prng.chance(0.4))

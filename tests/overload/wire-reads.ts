@@ -56,7 +56,7 @@ export class WireReads implements Disposable {
   async *scan(connection: string, start: string, end: string): AsyncGenerator<KvPair> {
     const endKey = Buffer.from(end);
     const deadlineMs = performance.now() + TIMEOUT_MS;
-    for (let startKey: Buffer = Buffer.from(start); startKey.length > 0 && startKey.compare(endKey) < 0; ) {
+    for (let startKey: Buffer = Buffer.from(start); startKey.length > 0 && startKey.compare(endKey) < 0;) {
       const located = await this.#locate(startKey, connection).catch(() => undefined);
       const request = { context: located?.context, startKey, endKey, limit: PAGE_KEYS };
       const response = await located?.channel.unary(Tikv.RawScan, request, { timeoutMs: TIMEOUT_MS }).catch((error) => {

@@ -80,7 +80,7 @@ test('lock: an owner writes nothing once a process without a socket has taken th
   for (const path of ['LOCK', 'pd/LOCK']) fs.readFileSync(join(directory, path));
   intruder.child.stdin?.write('go');
   // The event loop is blocked, so that only the write itself can notice.
-  for (const end = Date.now() + 20_000; !fs.existsSync(join(directory, 'taken')); ) assert.ok(Date.now() < end);
+  for (const end = Date.now() + 20_000; !fs.existsSync(join(directory, 'taken'));) assert.ok(Date.now() < end);
   await assert.rejects(file.write(new Uint8Array(1), 0), { errno: 'ESTALE' });
   assert.match((await lost.promise).message, /opened by another process/);
   await file.close();

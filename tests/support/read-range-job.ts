@@ -16,7 +16,7 @@ export const job: Job<SnapshotInput<RangeRead>, readonly string[]> = {
     const { snapshot } = opened;
     const found: string[] = [];
     try {
-      for (let from: Uint8Array | undefined = fromLatin1(lower); from !== undefined; ) {
+      for (let from: Uint8Array | undefined = fromLatin1(lower); from !== undefined;) {
         const start: Uint8Array = from;
         const page = await runRead(opened, snapshot, () => {
           const rows: string[] = [];

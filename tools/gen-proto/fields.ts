@@ -83,8 +83,7 @@ function scalarOf(type: string, fullName: string): Scalar {
 }
 
 export type FieldKind =
-  | { readonly kind: 'scalar'; readonly scalar: Scalar }
-  | { readonly kind: 'message'; readonly target: protobuf.Type };
+  { readonly kind: 'scalar'; readonly scalar: Scalar } | { readonly kind: 'message'; readonly target: protobuf.Type };
 
 export interface FieldPlan {
   readonly name: string;

@@ -36,7 +36,7 @@ interface Side {
 }
 
 async function settle(cluster: Contender): Promise<void> {
-  for (let cpuUs = Number.POSITIVE_INFINITY; cpuUs > QUIET_US; ) {
+  for (let cpuUs = Number.POSITIVE_INFINITY; cpuUs > QUIET_US;) {
     const before = cluster.cpuUs();
     await new Promise((resolve) => setTimeout(resolve, QUIET_MS));
     cpuUs = cluster.cpuUs() - before;

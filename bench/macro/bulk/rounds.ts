@@ -41,7 +41,7 @@ export const collect = (): void => env.memory?.collect();
 
 /** Waits for flushes and compactions, so that they are charged to the writes that caused them. */
 export async function settle(): Promise<void> {
-  for (let cpuUs = Number.POSITIVE_INFINITY; cpuUs > QUIET_US; ) {
+  for (let cpuUs = Number.POSITIVE_INFINITY; cpuUs > QUIET_US;) {
     const before = process.cpuUsage();
     await new Promise((resolve) => setTimeout(resolve, QUIET_MS));
     const { user, system } = process.cpuUsage(before);

@@ -49,7 +49,7 @@ async function run({ workload, name, windowMs }: Order): Promise<Report> {
   const latenciesMs: number[] = [];
   let failures = 0;
   const cpuBefore = process.cpuUsage();
-  for (const endMs = performance.now() + windowMs; performance.now() < endMs; ) {
+  for (const endMs = performance.now() + windowMs; performance.now() < endMs;) {
     const startMs = performance.now();
     await STEPS[workload](name).then(
       () => latenciesMs.push(performance.now() - startMs),

@@ -109,7 +109,7 @@ function* writeLayer(
   const { every, compression } = LAYERS[generation] as (typeof LAYERS)[number];
   const policy = mvccPolicy.create({ api: 'V1', nowSeconds: 0, safePoint: 0n });
   const entries = new Entries(commitTs + 2n * BigInt(generation), generation);
-  for (let record = 0; record < records; ) {
+  for (let record = 0; record < records;) {
     const path = join(directory, `layer-${generation}-${record}.sst`);
     const builder = new SstBuilder(CF.write, {
       blockBytes: 16 * 1024,

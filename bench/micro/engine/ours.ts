@@ -90,7 +90,7 @@ export class Ours implements Subject {
   async #forwardWithMisses(iterator: EngineIterator): Promise<number> {
     const snapshot = this.#read();
     let rows = 0;
-    for (await runRead(this.#engine, snapshot, () => iterator.seekToFirst()); iterator.valid; ) {
+    for (await runRead(this.#engine, snapshot, () => iterator.seekToFirst()); iterator.valid;) {
       const { begin, end } = await runRead(this.#engine, snapshot, () => iterator.rows());
       rows += end - begin;
       await runRead(this.#engine, snapshot, () => iterator.nextRows());

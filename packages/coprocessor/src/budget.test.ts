@@ -157,7 +157,7 @@ test('budget: a page that would exceed the memory quota ends early, and the page
     const options = { rows, quotaBytes: 4 * MIB };
     assert.throws(() => run(data, options), /over the quota/, name);
     let count = 0;
-    for (let start: Uint8Array | undefined = rowKey(0); start !== undefined; ) {
+    for (let start: Uint8Array | undefined = rowKey(0); start !== undefined;) {
       const ranges = [{ start, end: rowKey(1e6) }];
       const request = openRequest(RequestType.dag, data, { ...optionsOf({ ...options, ranges }), pagingSize: 50_000 });
       let page = request.step();

@@ -173,7 +173,7 @@ test('plans: the batch size does not change the result', () => {
       const context = new EvalContext(configOf(request, PORTS));
       const { root } = buildPlan(request.executors, { ...asked, context, nowMs: () => 0, pagingSize: 0 });
       const sink = new ByteSink();
-      for (let isLast = false; !isLast; ) {
+      for (let isLast = false; !isLast;) {
         const batch = complete(root.nextBatch(sizes.next().value));
         complete(batch.writeDatums(request.outputOffsets, context, sink));
         isLast = batch.isLast;

@@ -172,7 +172,7 @@ export function later<A extends unknown[], T>(run: (...args: A) => T | Work<T>, 
 
 /** A call that is postponed again continues in this loop, so that the stack does not grow. */
 function* resume<T>(first: () => unknown): Work<T> {
-  for (let call = first; ; ) {
+  for (let call = first; ;) {
     yield;
     const result = call() as T | Work<T>;
     const next = isWork(result) ? postponed.get(result) : undefined;

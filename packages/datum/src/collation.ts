@@ -194,7 +194,7 @@ class WeightCollation extends KeyedCollation implements Collation {
     const bLast = this.#isPadded ? endBeforeSpaces(b, bStart, bEnd) : bEnd;
     let i = aStart;
     let j = bStart;
-    for (const stop = Math.min(aLast, aStart + SIMPLE_PREFIX_BYTES); i < stop && j < bLast; ) {
+    for (const stop = Math.min(aLast, aStart + SIMPLE_PREFIX_BYTES); i < stop && j < bLast;) {
       const x = (a[i] as number) < 0x80 ? (a[i] as number) : characterAt(a, i, aLast);
       const y = (b[j] as number) < 0x80 ? (b[j] as number) : characterAt(b, j, bLast);
       if (x === INVALID || y === INVALID) break;
@@ -231,7 +231,7 @@ class WeightCollation extends KeyedCollation implements Collation {
     const { isNarrow = false, invalid, beyond } = this.#options;
     const { all, starts, characters } = this.#weights;
     const narrowMax = isNarrow ? 0xff : -1;
-    for (let at = start; at < last; ) {
+    for (let at = start; at < last;) {
       const character = characterAt(text, at, last);
       at += widthOf(character);
       const taken = character === INVALID ? invalid : character;
@@ -305,7 +305,7 @@ function pushWeights(
 ): void {
   const last = endBeforeSpaces(text, start, end);
   key.begin(last - start);
-  for (let at = start; at < last; ) {
+  for (let at = start; at < last;) {
     const character = characterAt(text, at, last);
     at += widthOf(character);
     const weight = weightOf(character);

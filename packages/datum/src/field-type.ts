@@ -45,16 +45,7 @@ export const TypeFlag = {
 
 /** The representation of a value during evaluation. */
 export type EvalType =
-  | 'Int'
-  | 'Real'
-  | 'Decimal'
-  | 'Bytes'
-  | 'DateTime'
-  | 'Duration'
-  | 'Json'
-  | 'Enum'
-  | 'Set'
-  | 'VectorFloat32';
+  'Int' | 'Real' | 'Decimal' | 'Bytes' | 'DateTime' | 'Duration' | 'Json' | 'Enum' | 'Set' | 'VectorFloat32';
 
 const EVAL_TYPES = new Map<number, EvalType>([
   [ColumnType.Tiny, 'Int'],

@@ -111,7 +111,7 @@ export function decodeGb18030(bytes: Uint8Array): string | undefined {
   const decoder = new TextDecoder('gb18030', { fatal: true });
   const otherwise = new Map(OTHERWISE);
   let text = '';
-  for (let at = 0; at < bytes.length; ) {
+  for (let at = 0; at < bytes.length;) {
     const length = gb18030LengthAt(bytes, at);
     if (length === 0) return undefined;
     const character = bytes.subarray(at, at + length);

@@ -99,7 +99,7 @@ export function writeConstant(value: Value, type: FieldType): Uint8Array {
 
 /** Decodes the rows of a response in the default encoding. */
 export function* readRows(data: Uint8Array, types: readonly FieldType[]): Generator<(Value | null)[]> {
-  for (let at = 0; at < data.length; ) {
+  for (let at = 0; at < data.length;) {
     yield types.map((type) => {
       const start = at;
       at = datumEnd(data, start);

@@ -167,10 +167,10 @@ export class JsonBuilder {
     while (this.#run > 0 && this.#run < count) {
       const order = this.#order;
       const merged = this.#merged;
-      for (let to = 0; to < count; ) {
+      for (let to = 0; to < count;) {
         const middle = Math.min(count, to + this.#run);
         const end = Math.min(count, middle + this.#run);
-        for (let i = to, j = middle; to < end; ) {
+        for (let i = to, j = middle; to < end;) {
           const isLeft = j === end || (i < middle && this.#compare(order[i] as number, order[j] as number) <= 0);
           merged[to++] = order[isLeft ? i++ : j++] as number;
         }

@@ -23,7 +23,7 @@ function textOfReal(value: number): string {
 
 /** Returns whether `bytes[start, end)` is valid UTF-8 that JSON text contains without any escape sequence. */
 export function isPlainText(bytes: Uint8Array, start: number, end: number): boolean {
-  for (let at = start; at < end; ) {
+  for (let at = start; at < end;) {
     const character = characterAt(bytes, at, end);
     if (character < 0x20 || character === QUOTE || character === BACKSLASH) return false;
     at += widthOf(character);
@@ -67,7 +67,7 @@ function writeShort(json: Json, out: ByteSink): boolean {
 function* writeLong(json: Json, out: ByteSink, budget: Budget, lengthMax: number): Recursion<ByteSink> {
   if (json.type === JsonType.string) {
     out.text('"');
-    for (let start = json.textStart; start < json.end && out.length < lengthMax; ) {
+    for (let start = json.textStart; start < json.end && out.length < lengthMax;) {
       const near = start + STRING_CHUNK_LENGTH;
       const end = near < json.end ? characterStart(json.bytes, near) : json.end;
       writeEscaped(new Span(json.bytes, start, end), out);

@@ -224,7 +224,7 @@ export class Json {
   search(key: Span): number {
     let isFound = false;
     let low = 0;
-    for (let high = this.count; low < high; ) {
+    for (let high = this.count; low < high;) {
       const middle = (low + high) >>> 1;
       const at = this.#keyStart(middle);
       const order = compareSpans(this.bytes, at, this.#keyEnd(middle, at), key.bytes, key.start, key.end);

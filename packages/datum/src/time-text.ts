@@ -112,7 +112,7 @@ const isPunctuation = (code: number): boolean =>
 function splitParts(text: string): Split | undefined {
   const parts: string[] = [];
   const separators: string[] = [];
-  for (let at = 0; at < text.length || at === 0; ) {
+  for (let at = 0; at < text.length || at === 0;) {
     const end = digitsEnd(text, at);
     // The longest valid form also has a fraction and the two parts of a time zone.
     if (end === at || parts.push(text.slice(at, end)) > PARTS + 3) return undefined;

@@ -41,7 +41,7 @@ export function* mapChunks(
   convert: (chunk: Uint8Array) => Uint8Array | string,
   chunkEnd: (start: number, near: number) => number = (_, near) => characterStart(bytes, near),
 ): Work<ByteSink> {
-  for (let start = 0; start < bytes.length; ) {
+  for (let start = 0; start < bytes.length;) {
     const end = start + CHUNK_BYTES >= bytes.length ? bytes.length : chunkEnd(start, start + CHUNK_BYTES);
     const converted = convert(bytes.subarray(start, end));
     if (typeof converted === 'string') out.text(converted);

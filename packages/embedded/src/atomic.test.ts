@@ -53,7 +53,7 @@ test('atomic batch: concurrent batches that compare the same key each succeed on
   await using db = await openEmbedded(join(ROOT, 'race'));
   await db.raw.put('n', '0');
   const raise = async (): Promise<void> => {
-    for (let done = false; !done; ) {
+    for (let done = false; !done;) {
       const seen = text(await db.raw.get('n')) ?? '';
       const next = String(Number(seen) + 1);
       done = (await db.raw.atomic().compare('n', seen).put('n', next).put(`n/${next}`, '').commit()).applied;

@@ -277,7 +277,7 @@ export class Membership {
   /** Repeats the election whenever the owner changes, until this handle closes. Never rejects. */
   async #follow(clusterId: string): Promise<void> {
     const { signal } = this.#closing;
-    for (let yieldMs = 0; !signal.aborted; ) {
+    for (let yieldMs = 0; !signal.aborted;) {
       const role = this.#role;
       if (role.kind === 'owner') yieldMs = await this.#handOverOnRequest(role);
       else if (role.kind === 'attached') yieldMs = await this.#detachWhenOwnerGoes(role.attachment);

@@ -233,7 +233,7 @@ for (const runner of [0, 1]) {
     await handles[0]?.table(ITEMS);
     let [count, isMigrating] = [0, true];
     const writers = handles.map(async (db) => {
-      for (const table = await db.table(ITEMS); isMigrating && count < 600; ) {
+      for (const table = await db.table(ITEMS); isMigrating && count < 600;) {
         const id = count++;
         await table.insert({ id, n: id });
         if (id % 2 === 0) await table.update(id, { n: id + 1 });

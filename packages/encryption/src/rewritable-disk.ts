@@ -117,7 +117,7 @@ export class RewritableDisk extends DiskLayer {
     const source = files.adopt(await this.below.open(path, 'read'), (file) => file.close());
     const target = files.adopt(await this.below.open(temporary, 'create'), (file) => file.close());
     const chunk = new Uint8Array(CHUNK_BYTES);
-    for (let position = 0; ; ) {
+    for (let position = 0; ;) {
       const length = await source.read(chunk, position);
       if (length === 0) break;
       await target.write(chunk.subarray(0, length), position);

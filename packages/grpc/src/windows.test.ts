@@ -206,7 +206,7 @@ class Run {
   #checkNothingWaits(): void {
     const accounts = this.#accounts;
     accounts.read();
-    for (let before = Number.POSITIVE_INFINITY; accounts.unsentBytes < before; ) {
+    for (let before = Number.POSITIVE_INFINITY; accounts.unsentBytes < before;) {
       before = accounts.unsentBytes;
       this.#side.runDeferred();
       accounts.read();

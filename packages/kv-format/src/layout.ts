@@ -40,7 +40,7 @@ export function namespaces(source: Pick<Snapshot, 'scan'>): AsyncGenerator<strin
 /** Yields the distinct string parts that follow `prefix`, with one seek for each. */
 async function* namesAfter(source: Pick<Snapshot, 'scan'>, prefix: Uint8Array): AsyncGenerator<string, void> {
   const end = concatBytes(prefix, Uint8Array.of(0xff));
-  for (let start = prefix; ; ) {
+  for (let start = prefix; ;) {
     let last: string | undefined;
     let scanned = 0;
     for await (const { key } of source.scan({ start, end, limit: NAME_PAGE_KEYS, keyOnly: true })) {

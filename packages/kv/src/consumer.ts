@@ -61,8 +61,7 @@ export function stopTimeoutOf(method: string, options: StopOptions | undefined):
 
 /** Why the consumer stops waiting for a handler. */
 type Outcome =
-  | { readonly kind: 'returned' }
-  | { readonly kind: 'threw' | 'timed out' | 'abandoned'; readonly error: unknown };
+  { readonly kind: 'returned' } | { readonly kind: 'threw' | 'timed out' | 'abandoned'; readonly error: unknown };
 
 interface Running {
   readonly delivery: Delivery;

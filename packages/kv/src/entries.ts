@@ -184,7 +184,7 @@ export class Entries<Value = unknown, Input = Value> {
     await scope.scan(span, readNothing, range, undefined);
     const limit = scope.context.services.batchSize(DELETE_BATCH);
     let total = 0;
-    for (let rest: KeySpan | undefined = range; rest !== undefined; ) {
+    for (let rest: KeySpan | undefined = range; rest !== undefined;) {
       const from: KeySpan = rest;
       const batch = await scope.write(span, (attempt) => deleteFirst(attempt, from, limit, BATCH_BYTES));
       total += batch.deleted;

@@ -206,7 +206,7 @@ export class TesseraLevel<K = string, V = string> extends AbstractLevel<Uint8Arr
 
   protected async _clear(options: RangeOptions): Promise<void> {
     using reader = new RangeReader(scopeOf(this.#db), this.#prefix, options);
-    for (let left = options.limit < 0 ? Infinity : options.limit; left > 0; ) {
+    for (let left = options.limit < 0 ? Infinity : options.limit; left > 0;) {
       const pairs = await holdProcess(reader.read(Math.min(left, CLEAR_BATCH), true));
       if (pairs.length === 0) return;
       left -= pairs.length;

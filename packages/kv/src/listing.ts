@@ -153,7 +153,7 @@ export class Listing<T> implements AsyncIterable<Entry<T>> {
     let frozen: ReturnType<typeof frozenView> | undefined;
     const sizeMax = this.#scope.context.services.batchSize(BATCH);
     try {
-      for (let left = limit, size = Math.min(limit, sizeMax); left > 0 && compareBytes(start, end) < 0; ) {
+      for (let left = limit, size = Math.min(limit, sizeMax); left > 0 && compareBytes(start, end) < 0;) {
         const entries: Entry<T>[] = [];
         let [scanned, bytes] = [0, 0];
         const read = async (reader: Reader): Promise<void> => {

@@ -130,8 +130,7 @@ export class Lock implements AsyncDisposable {
 
 /** The result of one attempt to acquire a lock. `position` is the number of waiters that are served first. */
 type Acquisition =
-  | { readonly kind: 'acquired'; readonly lock: Lock }
-  | { readonly kind: 'blocked'; readonly position: number };
+  { readonly kind: 'acquired'; readonly lock: Lock } | { readonly kind: 'blocked'; readonly position: number };
 
 /** A call that wants a lock, across all its attempts. */
 export class LockRequest {

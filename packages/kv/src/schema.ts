@@ -6,8 +6,7 @@ import { type SchemaIssue, ValidationError } from './errors.ts';
 
 /** The result of a validation: either the parsed value or the issues. */
 export type SchemaResult<Output> =
-  | { readonly value: Output; readonly issues?: undefined }
-  | { readonly issues: readonly SchemaIssue[] };
+  { readonly value: Output; readonly issues?: undefined } | { readonly issues: readonly SchemaIssue[] };
 
 /** A validator that implements version 1 of Standard Schema, such as a schema of Zod, Valibot or ArkType. */
 export interface Schema<Input = unknown, Output = Input> {

@@ -28,7 +28,7 @@ interface Pair {
 export async function* scanRange(pd: PdClient, start: Uint8Array, rangeEnd: Uint8Array): AsyncGenerator<Pair> {
   // The meta storage service of TiKV's PD does not return leases.
   const { KV } = await import('@tessera/proto/etcdserverpb');
-  for (let key = start, more = true; more; ) {
+  for (let key = start, more = true; more;) {
     const page = await pd.callWithoutHeader(KV.Range, { key, rangeEnd, limit: PAGE_KEYS });
     const pairs = page.kvs.map((pair) => ({
       key: latin1(pair.key),

@@ -24,7 +24,7 @@ export async function follow(
 ): Promise<void> {
   const range = { key: utf8(prefix), rangeEnd: prefixEnd(utf8(prefix)) };
   let polled: string | undefined;
-  for (let failures = 0; !signal.aborted && !caller.closed; ) {
+  for (let failures = 0; !signal.aborted && !caller.closed;) {
     const leader = members.leaderAddress;
     try {
       if (leader === undefined) await members.refresh();

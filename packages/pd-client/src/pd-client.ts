@@ -222,7 +222,7 @@ export class PdClient {
 
   /** Yields the regions of a range of region boundaries in key order. After a merge, a page may repeat the last region. */
   async *regionPages({ startKey, endKey }: KeyRange, limit: number): AsyncGenerator<readonly PdRegion[]> {
-    for (let from = startKey; ; ) {
+    for (let from = startKey; ;) {
       const page = await this.scanRegions(from, endKey, limit);
       yield page;
       from = page.at(-1)?.region.endKey ?? EMPTY_BYTES;

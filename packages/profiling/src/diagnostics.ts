@@ -121,7 +121,7 @@ async function* linesOf(disk: Disk, path: string): AsyncGenerator<string> {
   try {
     const chunk = new Uint8Array(CHUNK_BYTES);
     let rest = '';
-    for (let position = 0; ; ) {
+    for (let position = 0; ;) {
       const read = await file.read(chunk, position);
       if (read === 0) break;
       // Decode only whole lines, so that no character is split, unless a single line fills the chunk.

@@ -60,7 +60,7 @@ function spoil(bytes: Uint8Array, start: number, end: number, random: Prng): voi
 function spoilBatch(name: string, segment: Uint8Array, random: Prng): void {
   const header = decodeSegmentHeader(name, segment);
   const batches: number[] = [];
-  for (let at = HEADER_BYTES; ; ) {
+  for (let at = HEADER_BYTES; ;) {
     const batch = decodeBatchHeader(segment, at, header?.nonce);
     if (batch === undefined) break;
     batches.push(at);

@@ -211,7 +211,7 @@ export class BulkCluster implements Disposable {
     const parts: LocatedPart[] = [];
     let page: readonly PdRegion[] = [];
     for (const range of sorted) {
-      for (let { startKey } = range; ; ) {
+      for (let { startKey } = range; ;) {
         // The empty transactional key is encoded too, because regions of raw keys may precede it.
         const border = form === 'txn' ? encodeBytes(startKey) : borderOf(startKey);
         const search = (): PdRegion | undefined =>

@@ -133,7 +133,7 @@ async function hasUnversionedKeys(client: Client, outer: AbortSignal | undefined
   await visitRawRanges(client, outer, async ({ start, end }) => {
     const signal = AbortSignal.any(outer === undefined ? [found.signal] : [found.signal, outer]);
     searches++;
-    for (let from: Uint8Array | undefined = start; from !== undefined; ) {
+    for (let from: Uint8Array | undefined = start; from !== undefined;) {
       const limit = Math.max(
         SEARCH_PAGE_KEYS_MIN,
         Math.floor(SEARCH_PAGE_KEYS_MAX / Math.ceil(searches / LARGE_PAGES)),

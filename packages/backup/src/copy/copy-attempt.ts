@@ -440,7 +440,7 @@ export class CopyAttempt implements AsyncDisposable {
   async #catchUp(rttMs: number): Promise<void> {
     const { source, lease } = this.#context;
     const lagMsMax = CUTOVER_LAG_MS + 2 * BATCH_ROUND_TRIPS * rttMs;
-    for (let leastMs = Number.POSITIVE_INFINITY, improvedMs = 0; ; ) {
+    for (let leastMs = Number.POSITIVE_INFINITY, improvedMs = 0; ;) {
       await this.#applyBatchOrWarn();
       const [{ lagMs }, nowMs] = [lease, source.clock.monotonicMs()];
       if (lagMs <= lagMsMax) return;

@@ -73,7 +73,7 @@ export class RawComparison {
   /** Compares all raw keys at full speed. It applies raw changes, so nothing else may do that meanwhile. */
   async compareAll(): Promise<Difference | undefined> {
     for await (const set of this.#mismatches()) {
-      for (let rest: DataSet | undefined = set; rest !== undefined; ) {
+      for (let rest: DataSet | undefined = set; rest !== undefined;) {
         const { endKey, suspects }: RawStep = await this.compareFirstPart(rest);
         const difference = await this.confirm({ ...rest, endKey }, suspects);
         if (difference !== undefined) return difference;

@@ -16,7 +16,7 @@ export async function* scanPages(
   signal: AbortSignal,
 ): AsyncGenerator<KvPair[], void, undefined> {
   let { start } = bounds;
-  for (let limit = PAGE_KEYS_FIRST; ; ) {
+  for (let limit = PAGE_KEYS_FIRST; ;) {
     const page: KvPair[] = [];
     let bytes = 0;
     try {

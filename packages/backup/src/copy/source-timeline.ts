@@ -67,7 +67,7 @@ export class SourceTimeline {
   async whileUnchanged(waiting: Promise<void>): Promise<void> {
     const { clock } = this.#context.source;
     // Some regions may still deliver changes, which ends the wait although no batch can be completed.
-    for (let isOver = false; !isOver; ) {
+    for (let isOver = false; !isOver;) {
       isOver = await endsWithin(clock, TIMELINE_POLL_MS, waiting);
       if (clock.monotonicMs() - this.#confirmedMs >= TIMELINE_POLL_MS) await this.confirm(false);
     }

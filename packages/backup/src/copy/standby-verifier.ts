@@ -63,7 +63,7 @@ export class StandbyVerifier {
   /** Runs until the lease ends. */
   async #run(): Promise<void> {
     const { source, lease } = this.#context;
-    for (let failures = 0; !lease.signal.aborted; ) {
+    for (let failures = 0; !lease.signal.aborted;) {
       let restMs = PASS_REST_MS;
       try {
         restMs = await this.#step();

@@ -67,7 +67,7 @@ export class TxnFollower implements Disposable {
     const { lease } = this.#context;
     const knownDeletions = new Set<string>();
     let endTs = laterTs(this.#fromTs, laterTs(minTs, BigInt(lease.record.pendingTs)) - 1n);
-    for (let isComplete = false; !isComplete; ) {
+    for (let isComplete = false; !isComplete;) {
       endTs = await this.#readPast(endTs);
       await this.#write(endTs);
       isComplete = await this.#followsDeletions(endTs, knownDeletions);

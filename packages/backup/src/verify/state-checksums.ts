@@ -63,7 +63,7 @@ async function readPaced(
 ): Promise<RangeChecksum[]> {
   const { clock } = cluster;
   const parts: RangeChecksum[] = [];
-  for (let [range, ...rest] = ranges; range !== undefined; ) {
+  for (let [range, ...rest] = ranges; range !== undefined;) {
     const beganMs = clock.monotonicMs();
     const part = await readFirstChecksum(cluster, range, read);
     parts.push(part);

@@ -31,7 +31,7 @@ function readAtMost(path: string, bytesMax: number): Uint8Array {
   try {
     const chunks: Uint8Array[] = [];
     const buffer = new Uint8Array(CHUNK_BYTES);
-    for (let total = 0; total <= bytesMax; ) {
+    for (let total = 0; total <= bytesMax;) {
       const read = readSync(fd, buffer);
       if (read === 0) return Buffer.concat(chunks);
       chunks.push(buffer.slice(0, read));

@@ -97,7 +97,7 @@ export function traceCommand(): Command {
 
 async function untilQuiet(traces: readonly RequestTrace[]): Promise<void> {
   const startedMs = performance.now();
-  for (let heard = -1; heard !== traces.length || traces.length === 0; ) {
+  for (let heard = -1; heard !== traces.length || traces.length === 0;) {
     if (performance.now() - startedMs > TRACE_WAIT_MS_MAX) return;
     heard = traces.length;
     await setTimeout(QUIET_MS);

@@ -31,7 +31,7 @@ export class BatchSizer {
 
   /** Yields `items` in batches. Call {@link record} for each one. */
   *split<T>(items: readonly T[]): Generator<T[], void> {
-    for (let at = 0; at < items.length; ) {
+    for (let at = 0; at < items.length;) {
       const batch = items.slice(at, at + this.#size);
       at += batch.length;
       yield batch;

@@ -163,7 +163,7 @@ export class Latches {
   /** Yields the latches that follow a granted write of one key in its queue, up to the first that waits for a range. */
   *queueBehind({ set }: Latch): Generator<Latch, void> {
     const [writes, reads] = [this.#writes, this.#reads].map((index) => index.queueOf(set.keys[0] ?? ''));
-    for (let [w, r] = [1, 0]; ; ) {
+    for (let [w, r] = [1, 0]; ;) {
       const [write, read] = [writes?.[w], reads?.[r]];
       const next = write === undefined || (read !== undefined && read.position < write.position) ? read : write;
       if (next === undefined || this.#conflictOf(next, hasRanges) !== undefined) return;

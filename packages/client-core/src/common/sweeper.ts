@@ -80,7 +80,7 @@ export class Sweeper {
   async #repeat(name: string): Promise<void> {
     const { clock, log } = this.#env;
     using _ = clock.idle?.addDeadline(this.#deadlineOf(name));
-    for (let pauseMs = 0; ; ) {
+    for (let pauseMs = 0; ;) {
       // The sleep rejects only when the client closes.
       if (pauseMs > 0) await nextTick(clock, pauseMs, this.#closed).catch(() => {});
       if (this.#closed.aborted) break;

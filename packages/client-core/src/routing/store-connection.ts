@@ -185,7 +185,7 @@ class BatchChannel implements CallHolder {
     const queue = this.#queue;
     this.#queue = [];
     if (queue.length > 0 && !this.#isClosed) this.#stalls.sent();
-    for (let from = 0; from < queue.length; ) {
+    for (let from = 0; from < queue.length;) {
       const stream = this.#stream ?? this.#open();
       if (!stream.writable) {
         this.#queue = queue.slice(from);

@@ -181,7 +181,7 @@ export class GcHolds {
 
   /** TiKV's PD 8.5 has no barriers. It ignores a service safe point below the current minimum, and returns that. */
   async #publishAsService(): Promise<boolean> {
-    for (let ts = this.#barrierTs(0n); ts !== undefined; ) {
+    for (let ts = this.#barrierTs(0n); ts !== undefined;) {
       const minSafePoint = await this.#hold.setServiceSafePoint(ts, CLIENT_HOLD_TTL_SECONDS);
       if (minSafePoint <= ts) return true;
       ts = this.#barrierTs(minSafePoint);

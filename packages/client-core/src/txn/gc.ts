@@ -129,7 +129,7 @@ async function resolveRange(
 ): Promise<Resolved> {
   let oldestAlive = TS_MAX;
   let resolvedLocks = 0;
-  for (let rest: StoreRange | undefined = range; rest !== undefined; ) {
+  for (let rest: StoreRange | undefined = range; rest !== undefined;) {
     const page = await scanLocks(context, rest, upTo, operation);
     const locks = page.locks.filter(isRelevant);
     const alive = await context.resolver.end(locks, operation);

@@ -113,7 +113,7 @@ async function* interleave(walks: readonly Walk[]): Walk {
     next.then(arrive, arrive);
   };
   walks.forEach(advance);
-  for (let left = walks.length; left > 0; ) {
+  for (let left = walks.length; left > 0;) {
     if (arrived.length === 0) await new Promise<void>((resolve) => (wake = resolve));
     const [walk, next] = must(arrived.shift(), 'a page has arrived');
     const { done, value } = await next;

@@ -248,7 +248,7 @@ export class Snapshot implements ReadMarks {
   /** @internal HOT: returns the first key of a range, which should lie in few regions. It costs much less than a scan. */
   async firstKeyIn({ start, end }: KeySpan): Promise<Uint8Array | undefined> {
     const { keys } = this.#context;
-    for (let rest: StoreRange | undefined = { start: keys.storeKey(start), end: keys.storeKey(end) }; rest; ) {
+    for (let rest: StoreRange | undefined = { start: keys.storeKey(start), end: keys.storeKey(end) }; rest;) {
       const page: Page =
         this.#immediate()?.page(rest, 1, true, this.ts, NO_OPTIONS) ??
         (await this.page(rest, FIRST_KEY, this.#context.operation('scan', NO_OPTIONS)));

@@ -50,7 +50,7 @@ export function* writeChunkColumn(
   assert(column.kind === type.evalType, 'a column has the type that the schema declares');
   const fixed = fixedBytes(type.type);
   const offsetsAt = writeHeader(column, rows, fixed, out, budget);
-  for (let i = 0; i < rows.length; ) {
+  for (let i = 0; i < rows.length;) {
     i =
       fixed === 0
         ? writeVariable(column, rows, i, type, offsetsAt, out, budget)

@@ -49,7 +49,7 @@ function loop(column: SmallRows, out: Vector, rows: Int32Array, from: number, to
       while (at > ids && (bytes[at - 1] as number) >= id) at--;
       while (at < ids + count && (bytes[at] as number) < id) at++;
       if (at === ids + count || bytes[at] !== id) {
-        for (at = ids + count; at < offsets && (bytes[at] as number) < id; ) at++;
+        for (at = ids + count; at < offsets && (bytes[at] as number) < id;) at++;
         if (at < offsets && bytes[at] === id) out.setNull(row);
         else if (!column.decodeMissing(out, row, decoder)) break;
         continue;

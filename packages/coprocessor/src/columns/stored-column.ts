@@ -96,7 +96,7 @@ export abstract class StoredColumn {
     const lastRow = rows.at(-1) ?? -1;
     assert(out.mask !== 0 && lastRow < out.size, 'the vector has space for the selected rows');
     budget.holdForBatch(ROW_BYTES * rows.length);
-    for (let i = 0; i < rows.length; ) {
+    for (let i = 0; i < rows.length;) {
       i = this.#decodeFrom(i, out, rows, decoder, context);
       if (budget.spend(0)) yield;
     }
@@ -258,7 +258,7 @@ export class RowColumn extends StoredColumn implements SmallRows {
     const wanted = this.field.id;
     let columns = 0;
     let isFound = false;
-    for (let at = from; at < to && !isFound; ) {
+    for (let at = from; at < to && !isFound;) {
       if (++columns > Limits.columns) checkLimit('columns', columns);
       if (bytes[at] !== DatumFlag.varInt) throw new QueryError('Unable to decode row: column id must be VAR_INT');
       const first = bytes[at + 1] as number;

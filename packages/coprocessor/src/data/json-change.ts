@@ -52,7 +52,7 @@ function* search(root: Json, legs: readonly PathLeg[], found: JsonBuilder, budge
   // Only a path with `**` can reach a pair of a value and a leg twice.
   const visited = legs.some(({ kind }) => kind === 'below') ? new Set<number>() : undefined;
   const stack: Frame[] = [];
-  for (let json = root, start = 0; ; ) {
+  for (let json = root, start = 0; ;) {
     for (let at = start; ; at++) {
       const leg = legs[at];
       if (visited !== undefined && (leg === undefined || leg.kind === 'below')) {

@@ -108,14 +108,14 @@ export class Aggregation implements Executor {
       if (this.#groupOf.length < rows.length) this.#groupOf = new Int32Array(rows.length);
       const mayCache = this.#runs === undefined && rows.length >= CACHED_ROWS_MIN && keys.length <= CACHED_KEYS_MAX;
       const isCached = mayCache && (this.#cache ??= new ResultCache(keys.length, budget)).load(keys, rows);
-      for (let i = 0; i < rows.length; ) {
+      for (let i = 0; i < rows.length;) {
         i = this.#findGroups(keys, rows, i, isCached ? this.#cache : undefined);
         if (budget.spend(0)) yield;
       }
       this.#runs?.endBatch(keys);
     } else if (this.#groups === 0) this.#beginGroup(keys, 0, 0);
     for (let s = 0; s < args.length; s++) {
-      for (let i = 0; i < rows.length; ) {
+      for (let i = 0; i < rows.length;) {
         i = this.#update(this.#states[s] as GroupStates, args[s] as Vector, rows, i);
         if (budget.spend(0)) yield;
       }

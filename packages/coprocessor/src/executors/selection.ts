@@ -123,7 +123,7 @@ export class Selection implements Executor {
     const truths = yield* expression.evaluate(this.#context, batch);
     const kept = this.#list(level, before.length);
     this.#count = 0;
-    for (let i = 0; i < before.length; ) {
+    for (let i = 0; i < before.length;) {
       i = this.#keepTrue(truths, before, i, kept);
       if (budget.spend(1 + (before.length >> 1))) yield;
     }

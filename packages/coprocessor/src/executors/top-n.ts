@@ -130,7 +130,7 @@ export class TopN implements Executor {
     const partitions = yield* evaluateAll(this.#partitions, this.#context, batch);
     const part: Part = { batch, keys, rows: 0, bytes: 0 };
     const added: Row[] = [];
-    for (let i = 0; i < rows.length; ) {
+    for (let i = 0; i < rows.length;) {
       if (partitions.length > 0 && !this.#runs.continues(partitions, rows[i] as number)) {
         yield* this.#empty(done);
         this.#runs.begin(partitions, rows[i] as number);

@@ -150,7 +150,7 @@ export class Batch {
   *writeDatums(offsets: readonly number[], context: EvalContext, out: ByteSink): Work<void> {
     const { budget } = context;
     const cells = this.rows.length * offsets.length;
-    for (let cell = 0; cell < cells; ) {
+    for (let cell = 0; cell < cells;) {
       const before = out.length;
       const next = this.#writeRun(cell, Math.min(cells, cell + RUN_CELLS), offsets, context, out);
       budget.hold(out.length - before);

@@ -123,7 +123,7 @@ export class RowLoop {
       this.#sized = args.filter(({ mask, kind }) => mask !== 0 && SIZED.has(kind));
       this.#constantBytes = args.reduce((bytes, arg) => bytes + (arg.mask === 0 ? arg.payloadBytes(0) : 0), 0);
     }
-    for (let n = from; n < rows.length; ) {
+    for (let n = from; n < rows.length;) {
       const start = n;
       n = this.#loop(this, context, out, rows, n, Math.min(rows.length, n + Math.ceil(RUN_UNITS / this.#rowUnits)));
       const work = this.#suspended;

@@ -12,7 +12,7 @@ export function writeCase(text: Span, map: CaseMapping, out: ByteSink, budget: B
   while (text.start < text.end) {
     const { bytes, start, end } = text;
     let at = start;
-    for (const stop = Math.min(end, start + RUN_BYTES); at < stop; ) {
+    for (const stop = Math.min(end, start + RUN_BYTES); at < stop;) {
       const character = characterAt(bytes, at, end);
       at += widthOf(character);
       out.character(map(character));

@@ -76,7 +76,7 @@ class Matcher {
     for (this.#isBytewise = mayBeBytewise; ; this.#isBytewise = false) {
       let count = (this.#ends.length = 0);
       let needsCharacters = (this.#hasAnyOne = false);
-      for (let at = start, isEscaped = false; at < end; ) {
+      for (let at = start, isEscaped = false; at < end;) {
         const decoded = this.#hasBytes ? (bytes[at] as number) : characterAt(bytes, at, end);
         const character = decoded === INVALID ? REPLACEMENT_CHARACTER : decoded;
         const next = at + (this.#hasBytes ? 1 : widthOf(decoded));

@@ -101,9 +101,9 @@ function partsOf(suffix: '' | 'UTF8'): FunctionTable {
     [`Reverse${suffix}`]: define(['Bytes'], 'Bytes', (context, text) => {
       const isBytewise = lengthOf(text) === text.length;
       const out = context.newValue().span(text);
-      for (let at = text.start; at < text.end; ) {
+      for (let at = text.start; at < text.end;) {
         const end = at + (isBytewise ? 1 : widthOf(characterAt(text.bytes, at)));
-        for (let to = text.end - end; at < end; ) out.bytes[to++] = text.bytes[at++] as number;
+        for (let to = text.end - end; at < end;) out.bytes[to++] = text.bytes[at++] as number;
       }
       return out;
     }),

@@ -162,7 +162,7 @@ export function parseClass(scanner: Scanner, depth: number): string {
   while (scanner.skipComments().take('-')) union += setOf(scanner, 0x2d);
   if (union === '' && scanner.take(']')) union = setOf(scanner, 0x5d);
   let complete = (right: string): string => right;
-  for (let operators = 0; !scanner.skipComments().take(']'); ) {
+  for (let operators = 0; !scanner.skipComments().take(']');) {
     const operator = OPERATORS.get(scanner.peek() + scanner.peek(1));
     if (operator !== undefined) {
       const left = complete(`[${union}]`);

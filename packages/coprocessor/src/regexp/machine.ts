@@ -127,7 +127,7 @@ export class RegexpMachine {
   advance(): boolean | undefined {
     const text = this.#text;
     const { bytes, end } = text;
-    for (let at = this.#at, state = this.#state; ; ) {
+    for (let at = this.#at, state = this.#state; ;) {
       const transitions = this.#transitions;
       let next = UNKNOWN;
       for (; at < end && (bytes[at] as number) < 0x80; at++, state = next) {
@@ -194,7 +194,7 @@ export class RegexpMachine {
     const { bytes, end } = text;
     const transitions = this.#transitions;
     let at = from;
-    for (let state = this.#idleAt(text, at); at < end; ) {
+    for (let state = this.#idleAt(text, at); at < end;) {
       const character = characterAt(bytes, at, end);
       state = character < 0x80 ? (transitions[ROW * state + character] as number) : this.#wide(state, character);
       if (state <= UNKNOWN || state > IDLE_MAX) break;

@@ -179,7 +179,7 @@ class Parser {
 
   #repeated(first: Node): Node {
     const scanner = this.#scanner;
-    for (let item = first; ; ) {
+    for (let item = first; ;) {
       const simple = QUANTIFIERS.get(scanner.skipComments().peek());
       if (simple === undefined && scanner.peek() !== '{') return item;
       scanner.at++;

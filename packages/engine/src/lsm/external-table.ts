@@ -200,7 +200,7 @@ export async function readExternalTable(
       }
       return true;
     };
-    for (let more = true; more; ) {
+    for (let more = true; more;) {
       more = await source.run(fill);
       if (batch.count > 0) await take(batch);
       batch.clear();

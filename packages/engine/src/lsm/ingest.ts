@@ -131,7 +131,7 @@ async function scanFile(table: Table, pause: () => Promise<void>, visit?: EntryV
     const { index } = await table.loadMeta();
     const check = new TableCheck(table, index.separators, visit);
     let buffer: Uint8Array = new Uint8Array(0);
-    for (let first = 0; first < index.separators.count; ) {
+    for (let first = 0; first < index.separators.count;) {
       const last = table.lastWithin(first, first + BLOCKS_PER_READ - 1, READ_CHUNK_BYTES);
       const read = await table.loadRun(first, last, buffer);
       first += read.blocks.length;
@@ -277,7 +277,7 @@ async function bringIn({ disk }: ResolvedOptions, path: string, target: string):
     const copy = await disk.open(target, 'create');
     try {
       const chunk = new Uint8Array(COPY_CHUNK_BYTES);
-      for (let position = 0; ; ) {
+      for (let position = 0; ;) {
         const read = await source.read(chunk, position);
         if (read === 0) break;
         await copy.write(chunk.subarray(0, read), position);

@@ -142,7 +142,7 @@ function writeAll(descriptor: number, bytes: Uint8Array, position: number): Prom
 /** Like {@link writeAll}, but blocks the thread. */
 function writeAllNow(descriptor: number, bytes: Uint8Array, position: number): boolean {
   try {
-    for (let done = 0; done < bytes.length; )
+    for (let done = 0; done < bytes.length;)
       done += writeSync(descriptor, bytes, done, bytes.length - done, position + done);
     return true;
   } catch (error) {

@@ -165,7 +165,7 @@ async function watchFor(delayMs: number): Promise<void> {
   }
 }
 
-for (let intervals = 1; ; ) {
+for (let intervals = 1; ;) {
   // The jitter avoids sampling in step with the loop's own timers.
   await watchFor(intervals * intervalMs * (0.5 + Math.random()));
   const frames = await capture();

@@ -9,7 +9,7 @@ export function readSmallFile(path: string): Uint8Array {
   const fd = openSync(path, 'r');
   try {
     const buffer = Buffer.allocUnsafeSlow(BYTES_MAX + 1);
-    for (let length = 0; length <= BYTES_MAX; ) {
+    for (let length = 0; length <= BYTES_MAX;) {
       const read = readSync(fd, buffer, length, buffer.length - length, null);
       if (read === 0) return new Uint8Array(buffer.subarray(0, length));
       length += read;

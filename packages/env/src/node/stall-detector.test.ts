@@ -8,7 +8,7 @@ import { nodeMemory } from './memory.ts';
 import { StallDetector } from './stall-detector.ts';
 
 function forgetsToYield(step: () => void): void {
-  for (const endSeconds = threadCpuSeconds() + 0.25; threadCpuSeconds() < endSeconds; ) step();
+  for (const endSeconds = threadCpuSeconds() + 0.25; threadCpuSeconds() < endSeconds;) step();
 }
 
 test('stall detector: tells code, with its stack, from garbage collection and from a thread that does not run', async (t) => {

@@ -285,7 +285,7 @@ function detectSeparator(file: string, head: string, { columns, names, quoting }
 function headerLine(parser: CsvRowParser, head: string, isHeader: (row: CsvRow) => boolean): number {
   const text = `${head}\n`;
   let at: number | undefined = 0;
-  for (let seen = 0; at !== undefined && at < text.length && seen <= HEADER_ROWS_MAX; ) {
+  for (let seen = 0; at !== undefined && at < text.length && seen <= HEADER_ROWS_MAX;) {
     const rows: CsvRow[] = [];
     at = parser.parseRow(text, at, false, rows);
     const [row] = rows;

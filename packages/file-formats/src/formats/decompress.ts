@@ -90,7 +90,7 @@ async function* zstdFrame(magic: Buffer, reader: ByteReader): AsyncGenerator<Uin
   const dictionaryIdBytes = (1 << (flags & 3)) >> 1;
   const rest = await reader.take(Number(!isSingleSegment) + dictionaryIdBytes + contentSizeBytes);
   yield Buffer.concat([magic, descriptor, rest]);
-  for (let isLast = false; !isLast; ) {
+  for (let isLast = false; !isLast;) {
     const header = await reader.take(3);
     const bits = header.readUIntLE(0, 3);
     isLast = (bits & 1) !== 0;

@@ -73,7 +73,7 @@ export class TextFile {
   /** Yields records in batches, because a promise per record would cost as much as parsing it. */
   async *records<T>(parser: Parser<T>): AsyncGenerator<T[]> {
     const limit = this.#recordLengthMax;
-    for (let wanted = 1; ; ) {
+    for (let wanted = 1; ;) {
       await this.#fill(wanted);
       // The parser never sees more than one record's worth of text, so an oversized record cannot complete.
       const text = this.#pending.slice(0, limit);

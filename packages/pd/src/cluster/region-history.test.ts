@@ -9,7 +9,7 @@ const REGIONS = 50;
 function since(history: RegionHistory, index: number): number[] | undefined {
   if (!history.reaches(index)) return undefined;
   const heard: number[] = [];
-  for (let at = index; at < history.next; ) {
+  for (let at = index; at < history.next;) {
     const { ids, next } = history.from(at, 7);
     heard.push(...ids.filter((id) => id !== 0));
     at = next;
@@ -43,7 +43,7 @@ test('region history: a lagging member receives all new changes across leader ch
           self.history.restart(first.history.next);
           return;
         }
-        for (let index = from; index < first.history.next; ) {
+        for (let index = from; index < first.history.next;) {
           const { ids, next } = first.history.from(index, 1);
           const start = next - ids.length;
           self.history.skipTo(start);

@@ -27,7 +27,7 @@ export async function splitRegions(
   const keys = [...new Set(splitKeys.map((key) => latin1(key)))].filter((key) => key !== '').sort();
   const rounds = Math.min(MAX_ROUNDS, retryLimit > 0 ? retryLimit : DEFAULT_ROUNDS);
   let awaited = keys.filter((key) => !isBoundary(cluster, key));
-  for (let round = 0; round < rounds && !allDone(cluster, keys); ) {
+  for (let round = 0; round < rounds && !allDone(cluster, keys);) {
     let isAsked = false;
     for (let waited = 0; waited < ROUND_MS && !allDone(cluster, keys); waited += POLL_MS) {
       // After a restart of PD or of a store, a leader may not have reported yet.

@@ -243,7 +243,7 @@ export class RegionStorage {
       await file.write(MAGIC, 0);
       let sizeBytes = MAGIC.length;
       let records = 0;
-      for (let from: string | undefined = ''; from !== undefined; ) {
+      for (let from: string | undefined = ''; from !== undefined;) {
         const frame = new FrameWriter();
         let count = 0;
         let next: string | undefined;

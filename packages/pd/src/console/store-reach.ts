@@ -20,8 +20,7 @@ const LOCK_WAITS_TIMEOUT_MS = 3000;
 const BYTES_MAX = 16 * 2 ** 20;
 
 export type StatusResponse =
-  | { readonly state: 'ok'; readonly json: unknown }
-  | { readonly state: 'older' | 'unreachable'; readonly why: string };
+  { readonly state: 'ok'; readonly json: unknown } | { readonly state: 'older' | 'unreachable'; readonly why: string };
 
 export class StoreReach {
   readonly #env: Pick<Env, 'network' | 'clock' | 'tasks' | 'log'>;

@@ -107,7 +107,7 @@ async function surveyStores({ config, channels, log, signal }: RebuildOptions): 
       channels.end(url);
     }
   };
-  for (let round = named; round.length > 0; ) {
+  for (let round = named; round.length > 0;) {
     await Promise.all(round.map(ask));
     const known = [...found.values()].flatMap(({ others }) => others.map(({ address }) => address));
     round = [...new Set(known)].filter((address) => !asked.has(address));

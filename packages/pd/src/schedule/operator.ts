@@ -4,15 +4,7 @@ import { confVerGain, describeStep, type OperatorStep } from './steps.ts';
 
 /** Determines which schedule limit applies. GetOperator also reports it. */
 export type OperatorKind =
-  | 'leader'
-  | 'region'
-  | 'replica'
-  | 'hot-region'
-  | 'merge'
-  | 'affinity'
-  | 'split'
-  | 'scatter'
-  | 'admin';
+  'leader' | 'region' | 'replica' | 'hot-region' | 'merge' | 'affinity' | 'split' | 'scatter' | 'admin';
 
 export const Priority = { low: 0, medium: 1, high: 2, urgent: 3 } as const;
 export type Priority = (typeof Priority)[keyof typeof Priority];

@@ -11,8 +11,7 @@ import { afterRequest, serveWatch } from './watch-stream.ts';
 const { Keyspace } = keyspacepb;
 
 export type KeyspaceRef =
-  | { readonly kind: string; readonly value: number | { readonly keyspaceId: number } }
-  | undefined;
+  { readonly kind: string; readonly value: number | { readonly keyspaceId: number } } | undefined;
 
 export function idOf(ref: KeyspaceRef): number {
   if (ref === undefined) return 0;

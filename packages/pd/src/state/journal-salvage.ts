@@ -62,7 +62,7 @@ export async function salvageJournal(disk: Disk, directory: string): Promise<Sal
     if (base < start) continue;
     const order = new FrameOrder();
     if (file.length === 0) run = undefined;
-    for (let offset: number | undefined = header?.sizeBytes ?? 0; offset !== undefined && offset < file.length; ) {
+    for (let offset: number | undefined = header?.sizeBytes ?? 0; offset !== undefined && offset < file.length;) {
       const frame = decodeFrame(file, offset);
       if (frame === undefined || !order.admits(frame)) run = undefined;
       else add(frame);

@@ -98,7 +98,7 @@ async function readHistory(
   last: number,
   revisions: number,
 ): Promise<{ base: number; changes: readonly KeyVersion[] }> {
-  for (let base = Math.max(1, last - revisions); base < last; ) {
+  for (let base = Math.max(1, last - revisions); base < last;) {
     const result = await replay(channel, base, last);
     if (result.kind === 'complete') return { base, changes: result.changes };
     base = result.kind === 'compacted' ? result.revision : last - Math.floor((last - base) / 8);

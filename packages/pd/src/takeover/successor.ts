@@ -334,7 +334,7 @@ function isInUse(error: unknown): boolean {
 
 async function scanRegions(leader: GrpcClient, clusterId: bigint): Promise<metapb.Region[]> {
   const found: metapb.Region[] = [];
-  for (let startKey: Uint8Array = new Uint8Array(0); ; ) {
+  for (let startKey: Uint8Array = new Uint8Array(0); ;) {
     const request = { header: { clusterId }, startKey, limit: REGIONS_PER_SCAN };
     const { regionMetas } = await leader.unary(pdpb.PD.ScanRegions, request, CALL);
     found.push(...regionMetas);

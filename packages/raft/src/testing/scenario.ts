@@ -378,7 +378,7 @@ export class Scenario {
     const before = this.#quiet;
     if (step.options.get('log-level')?.[0] === 'none') this.#quiet = true;
     const nodes = ids.length > 0 ? ids.map((id) => this.#node(id)) : this.#nodes;
-    for (let busy = true; busy; ) {
+    for (let busy = true; busy;) {
       busy = false;
       const section = (node: Node, title: string, due: boolean, body: () => void) => {
         if (!due) return;

@@ -22,7 +22,7 @@ export function proposeSplit(store: StoreCore, peer: Peer, split: BatchSplitRequ
     firstError ??= error;
     if (--pending === 0) listener.written(firstError);
   };
-  for (let { region } = peer; left.length > 0; ) {
+  for (let { region } = peer; left.length > 0;) {
     // The part that keeps the region's id must contain the remaining keys.
     const requests = split.rightDerive ? left.splice(0, regionsMax) : left.splice(-regionsMax);
     const splits = Object.assign(new BatchSplitRequest(), split, { requests });

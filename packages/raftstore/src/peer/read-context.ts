@@ -172,7 +172,7 @@ function answerRelease1(context: Uint8Array, check: Check): Uint8Array | undefin
 function locksOfRelease1(context: Uint8Array): Map<number, LockInfo> {
   const locks = new Map<number, LockInfo>();
   const view = new DataView(context.buffer, context.byteOffset, context.length);
-  for (let at = ID_BYTES; at + 9 <= context.length && context[at] === LOCK; ) {
+  for (let at = ID_BYTES; at + 9 <= context.length && context[at] === LOCK;) {
     const end = at + 9 + view.getUint32(at + 5);
     if (end > context.length) break;
     locks.set(view.getUint32(at + 1), LockInfo.decode(copyBytes(context.subarray(at + 9, end))));

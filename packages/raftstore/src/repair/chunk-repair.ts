@@ -121,7 +121,7 @@ export class ChunkRepair implements ChangeListener {
 
   /** Adds the operations that affect the chunk to `batch`. */
   #repeat(operations: Uint8Array, span: KeySpan<string>, batch: WriteBatch): void {
-    for (const cursor = new BatchCursor(operations); cursor.next(); ) {
+    for (const cursor = new BatchCursor(operations); cursor.next();) {
       const { cf, kind } = cursor;
       if (!this.#group.families.includes(cf)) continue;
       const key = operations.subarray(cursor.keyStart, cursor.keyEnd);

@@ -122,7 +122,7 @@ export class RangeSource {
     let { end } = span;
     for (const cf of families) {
       let bytes = 0;
-      for (let from: string | undefined = span.start; from !== undefined; ) {
+      for (let from: string | undefined = span.start; from !== undefined;) {
         const bounds: DataRange = { lower: fromLatin1(from), upper: fromLatin1(end) };
         const page: Page = await runRead(engine, snapshot, () =>
           readPage(snapshot, cf, bounds, config.repairChunkBytes),

@@ -341,7 +341,7 @@ export class Repairs {
     if (store.remoteStores.kindOf(storeId) !== 'current') return 'needs-snapshot';
     for (const group of [LOCKS, VALUES]) {
       for (const { start: first, end } of damagedSpans(this.#lostRanges(), region, group)) {
-        for (let start = first; start < end; ) {
+        for (let start = first; start < end;) {
           if (store.stopped || peer.region !== region) return 'retry';
           const repair = new ChunkRepair(store, peer, group);
           const result = await repair.run(transport, storeId, { start, end }).catch((error): ChunkResult => {

@@ -89,7 +89,7 @@ class PlainRows {
     const more = Math.min(this.#size - this.#position, Math.max(missing, READ_BYTES));
     const next = new Uint8Array(left + more);
     next.set(this.#bytes.subarray(this.#at));
-    for (let read = 0; read < more; ) {
+    for (let read = 0; read < more;) {
       const got = await this.#file.read(next.subarray(left + read), this.#position + read);
       if (got === 0) throw this.broken();
       read += got;

@@ -178,7 +178,7 @@ export async function* readChunks(
   for (const { path, sizeBytes } of files) {
     const file = await disk.open(path, 'read');
     try {
-      for (let position = 0; position < sizeBytes; ) {
+      for (let position = 0; position < sizeBytes;) {
         const chunk = new Uint8Array(Math.min(chunkBytes, sizeBytes - position));
         const read = await file.read(chunk, position);
         if (read === 0) return;

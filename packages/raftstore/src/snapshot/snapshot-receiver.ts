@@ -130,7 +130,7 @@ export class SnapshotReceiver {
   }
 
   async #take(bytes: Uint8Array): Promise<void> {
-    for (let taken = 0; taken < bytes.length; ) {
+    for (let taken = 0; taken < bytes.length;) {
       const expected = this.files[this.#at];
       if (expected === undefined) throw this.#error('received more bytes than the header specifies');
       this.#mustReceive();

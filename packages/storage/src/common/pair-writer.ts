@@ -125,7 +125,7 @@ export class PairWriter {
     const writer = this.#writer;
     writer.buffer[writer.position++] = VALUE_TAG;
     writer.unsigned(length);
-    for (let at = start; at < start + length; ) {
+    for (let at = start; at < start + length;) {
       if (writer.position === writer.buffer.length) this.#cut();
       const count = Math.min(start + length - at, writer.buffer.length - writer.position);
       copyPart(writer.buffer, writer.position, from, at, at + count);

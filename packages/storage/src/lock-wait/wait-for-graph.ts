@@ -104,7 +104,7 @@ export class WaitForGraph {
   #cycleOf(entry: deadlock.WaitForEntry, last: bigint, cameFrom: ReadonlyMap<bigint, bigint>): Cycle {
     const chain: deadlock.WaitForEntryInit[] = [entry];
     let to = entry.txn;
-    for (let at = last; ; ) {
+    for (let at = last; ;) {
       const { hash, key, tag } = this.#lastKey(at, to);
       chain.unshift({ txn: at, waitForTxn: to, keyHash: hash, key, resourceGroupTag: tag });
       if (at === entry.waitForTxn) break;

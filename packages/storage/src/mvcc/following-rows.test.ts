@@ -120,7 +120,7 @@ test('rows: blocks from memtables and SST files have exactly the visible rows, w
         if (isReverse) expected.reverse();
         else allRows += expected.length;
         rows.seek({ start: utf8(start), end: utf8(end) }, isReverse, utf8(ranges.at(-1)?.end ?? ''));
-        for (let isOver = false; !isOver; ) {
+        for (let isOver = false; !isOver;) {
           const [most, withKeys] = [prng.pick([1, 7, 100, 1000]), prng.chance(0.5)];
           finish.mock.resetCalls();
           try {

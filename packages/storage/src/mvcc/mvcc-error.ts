@@ -11,10 +11,7 @@ import { CodecError } from '@tessera/codec';
 import * as kvrpcpb from '@tessera/proto/kvrpcpb';
 
 export type PessimisticLockNotFoundReason =
-  | 'LockTsMismatch'
-  | 'LockMissingAmendFail'
-  | 'LockForUpdateTsMismatch'
-  | 'NonLockKeyConflict';
+  'LockTsMismatch' | 'LockMissingAmendFail' | 'LockForUpdateTsMismatch' | 'NonLockKeyConflict';
 
 /** Keys are unencoded user keys. Fields appear in messages in the order in which they are declared. */
 export type MvccError =

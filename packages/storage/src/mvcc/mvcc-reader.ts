@@ -292,7 +292,7 @@ export class MvccReader implements Disposable {
    */
   commitRecord(key: Uint8Array, startTs: bigint): CommitRecord {
     let gcFence = 0n;
-    for (let version = this.seekWrite(key, TS_MAX); version !== undefined; ) {
+    for (let version = this.seekWrite(key, TS_MAX); version !== undefined;) {
       const { commitTs, write }: Version = version;
       if (write.startTs === startTs) return { kind: 'single', commitTs, write };
       if (commitTs === startTs) {

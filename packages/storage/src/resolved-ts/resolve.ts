@@ -48,7 +48,7 @@ export async function unlockedUntil(
   work: WorkClass,
 ): Promise<bigint> {
   let settled = bound;
-  for (let from: Uint8Array | undefined = lower; from !== undefined; ) {
+  for (let from: Uint8Array | undefined = lower; from !== undefined;) {
     const start: Uint8Array = from;
     const { oldest, next } = await runRead(engine, snapshot, () => {
       using reader = new MvccReader(snapshot);

@@ -126,7 +126,7 @@ async function writeAll(
   checkHistory: () => string | undefined,
 ): Promise<void> {
   const { startTs, commitTs, version } = request;
-  for (let from: Uint8Array | undefined = first; from !== undefined; ) {
+  for (let from: Uint8Array | undefined = first; from !== undefined;) {
     const start: Uint8Array = from;
     const { keys, next } = await read(walk, request, (reader, { upper }) =>
       keysChangedSince(reader, start, upper, version, STEP_KEYS, commitTs),
@@ -163,7 +163,7 @@ async function firstChanged(
   walk: RegionScanner,
   request: KeyRange & { readonly version: bigint },
 ): Promise<Uint8Array | undefined> {
-  for (let from: Uint8Array | undefined; ; ) {
+  for (let from: Uint8Array | undefined; ;) {
     const start: Uint8Array | undefined = from;
     const { keys, next } = await read(walk, request, (reader, { lower, upper }) =>
       keysChangedSince(reader, start ?? lower, upper, request.version, 1),

@@ -169,7 +169,7 @@ export class GcWorker {
     if (context === undefined) return 'this store is no longer the leader';
     const { clock, config } = this.#options;
     const walk = new RegionScanner(this.#scheduler, 'gc', context, clock.monotonicMs());
-    for (let from: Uint8Array | undefined; !this.#stop.signal.aborted; ) {
+    for (let from: Uint8Array | undefined; !this.#stop.signal.aborted;) {
       const read = await walk.read((reader, { lower, upper }) =>
         gcCandidates(reader, from ?? lower, upper, highestSafePoint(safePoints), Math.max(1, config.batchKeys)),
       );

@@ -84,7 +84,7 @@ async function removeHints(
   walk: RegionScanner,
   pageOf: (reader: MvccReader, range: DataRange) => Page,
 ): Promise<RegionError | undefined> {
-  for (let from: Uint8Array | undefined; ; ) {
+  for (let from: Uint8Array | undefined; ;) {
     const start: Uint8Array | undefined = from;
     const read = await walk.read((reader, { lower, upper }) => pageOf(reader, { lower: start ?? lower, upper }));
     if ('failure' in read) return errorOf(read.failure);

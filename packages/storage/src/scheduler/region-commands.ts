@@ -33,7 +33,7 @@ async function resolvePart(
   const statuses = statusesOf(request);
   if (statuses instanceof MvccFailure) return { error: keyErrorOf(statuses) };
   const walk = new RegionScanner(scheduler, 'resolve_lock', request.context, receivedMs, prefix);
-  for (let from: Uint8Array | undefined; ; ) {
+  for (let from: Uint8Array | undefined; ;) {
     const read = await walk.read((reader, { lower, upper }) => {
       // Ignore in-memory pessimistic locks. They belong to live transactions and disappear with the leader.
       reader.memoryLocks = undefined;
@@ -81,7 +81,7 @@ async function rollBackPart(
 ): Promise<kvrpcpb.PessimisticRollbackResponseInit> {
   const { startVersion, forUpdateTs } = request;
   const walk = new RegionScanner(scheduler, 'pessimistic_rollback', request.context, receivedMs, prefix);
-  for (let from: Uint8Array | undefined; ; ) {
+  for (let from: Uint8Array | undefined; ;) {
     const read = await walk.read((reader, { lower, upper }) =>
       pessimisticLocksOf(reader, startVersion, forUpdateTs, from ?? lower, upper),
     );

@@ -23,7 +23,7 @@ export function gcKey(txn: MvccTxn, reader: MvccReader, key: Uint8Array, safePoi
   let deletedVersions = 0;
   let settled = false;
   let coveringDelete: Version | undefined;
-  for (let version = reader.seekWrite(key, safePoint); version !== undefined; ) {
+  for (let version = reader.seekWrite(key, safePoint); version !== undefined;) {
     const { commitTs, write }: Version = version;
     if (txn.sizeBytes >= STEP_BYTES) return { deletedVersions, isComplete: false };
     if (!settled && (write.kind === 'put' || write.kind === 'delete')) {

@@ -49,7 +49,7 @@ export class KvScan {
     const { limit } = this.#request;
     const out = this.#out;
     const bytesAtMost = out.sizeBytes + STEP_BYTES;
-    for (let left = work; left > 0 && out.sizeBytes < bytesAtMost; ) {
+    for (let left = work; left > 0 && out.sizeBytes < bytesAtMost;) {
       if (out.count >= limit) return true;
       if (this.rows.nextRows(Math.min(left, limit - out.count), true) === undefined) return true;
       left -= block.count === 1 ? SINGLE_ROW_WORK : block.count;

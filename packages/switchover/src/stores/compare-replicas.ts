@@ -129,7 +129,7 @@ class RegionComparer {
       this.result.keys += sums[0]?.keys ?? 0;
       if (areEqual(sums)) return;
     }
-    for (let { startKey } = range; this.result.difference === undefined; ) {
+    for (let { startKey } = range; this.result.difference === undefined;) {
       const pages = await this.#onAll((peer) => this.#scanKeys(peer, { startKey, endKey: range.endKey }, PAGE_KEYS));
       // Only up to this key is every replica's list complete.
       const [last] = pages.flatMap((page) => page.slice(PAGE_KEYS - 1)).sort(compareBytes);

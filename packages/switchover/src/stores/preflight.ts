@@ -42,14 +42,7 @@ export const IGNORABLE_CHECKS = [
 export type IgnorableCheck = (typeof IGNORABLE_CHECKS)[number];
 
 type Check =
-  | IgnorableCheck
-  | 'api-version'
-  | 'store-count'
-  | 'scheduling'
-  | 'raft-timing'
-  | 'feature'
-  | 'sizes'
-  | 'pd-methods';
+  IgnorableCheck | 'api-version' | 'store-count' | 'scheduling' | 'raft-timing' | 'feature' | 'sizes' | 'pd-methods';
 
 export interface PreflightOptions {
   readonly to: Implementation;

@@ -342,7 +342,7 @@ export class StoreSwitchover implements Disposable {
     let done = 0;
     await runConcurrently(selected, CONCURRENT_REGIONS, async ({ id, startKey, endKey }) => {
       // The region may have split since it was listed.
-      for (let key = startKey; differences.length < DIFFERENCES_MAX; ) {
+      for (let key = startKey; differences.length < DIFFERENCES_MAX;) {
         const from = key;
         key = await cluster.retrying(`failed to compare the replicas of region ${id}`, () => compareAt(from), signal);
         if (key.length === 0 || !isBeforeEnd(key, endKey)) break;

@@ -203,7 +203,7 @@ for (const seed of [3, 4, 5, 6]) {
       const { prng, cluster } = world;
       const pause = async (): Promise<void> => sleep(cluster.env.clock, prng.chance(0.03) ? 15_000 : prng.int(1, 20));
       const runner = async (): Promise<void> => {
-        for (let isDone = false; !isDone; ) {
+        for (let isDone = false; !isDone;) {
           const client = await world.client();
           const timer = cluster.env.clock.setTimer(prng.int(1, 40_000), () => void client.close());
           try {

@@ -153,7 +153,7 @@ export class MigrationRun<Tx> {
       try {
         await observeReads((start, end) => void (this.#readsOfUp.add(start, end) && (this.#hasRead = true)), up);
       } finally {
-        for (let last: unknown; last !== this.#steps; ) {
+        for (let last: unknown; last !== this.#steps;) {
           last = this.#steps;
           await this.#steps.catch(() => {});
         }
@@ -230,7 +230,7 @@ export class MigrationRun<Tx> {
     if (step.kind === 'entries') this.#writes.add(step.walk.range.start, step.walk.range.end);
     this.#touched = unionOf(this.#touched, touchedByStep(identity.name, identity.hasCallback, columns));
     await this.#checkOrder(identity.name);
-    for (const count = this.#record.steps.length; this.#record.steps.length === count; ) {
+    for (const count = this.#record.steps.length; this.#record.steps.length === count;) {
       this.#checkNotAborted();
       const { progress } = this.#record;
       assert(progress === null || progress.id === identity.id, 'a step continues only its own progress');

@@ -76,7 +76,7 @@ export class LongQuery {
 
   /** Like {@link slices}, but removes the items, so that what the caller makes of them can take their memory. */
   async *drain<T>(items: T[]): AsyncGenerator<T[], void> {
-    for (items.reverse(); items.length > 0; ) {
+    for (items.reverse(); items.length > 0;) {
       yield items.splice(-STEP_ROWS).reverse();
       if (items.length > 0) await this.pause();
     }
@@ -98,7 +98,7 @@ export class LongQuery {
 
   async #merge<T>(first: readonly T[], second: readonly T[], compare: (a: T, b: T) => number): Promise<T[]> {
     const merged: T[] = [];
-    for (let i = 0, j = 0; i < first.length || j < second.length; ) {
+    for (let i = 0, j = 0; i < first.length || j < second.length;) {
       if (merged.length % (MERGE_FACTOR * STEP_ROWS) === 0) await this.pause();
       const isFirst = j === second.length || (i < first.length && compare(first[i] as T, second[j] as T) <= 0);
       merged.push((isFirst ? first[i++] : second[j++]) as T);

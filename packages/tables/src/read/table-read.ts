@@ -271,7 +271,7 @@ export async function* readPartials(
   }
   const seen = new Set<string>();
   const isNew = (key: Uint8Array): boolean => seen.size < seen.add(latin1(key)).size;
-  for (const scan = new IndexScan(source, path, ranges); !scan.isDone; ) {
+  for (const scan = new IndexScan(source, path, ranges); !scan.isDone;) {
     const keys = (await scan.next(source.batchSize(LOOKUP_ROWS))).map(({ rowKey }) => rowKey);
     yield* runPlan(source, pointPlan(data, source.hasWrites ? keys.filter(isNew) : keys), types);
   }

@@ -151,7 +151,7 @@ async function run(
 ): Promise<void> {
   const { client, live } = context;
   const failures = new Map<number, DuplicateRowError>();
-  for (let table = opened; ; ) {
+  for (let table = opened; ;) {
     const pending = table.indexes.filter((index) => ids.has(index.id) && needsBuild(index) && !failures.has(index.id));
     if (pending.length === 0) break;
     await live.awaitLeases();

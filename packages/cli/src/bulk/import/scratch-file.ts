@@ -43,7 +43,7 @@ export class ScratchFile {
 
   read(position: number, length: number): Buffer {
     const bytes = Buffer.allocUnsafe(length);
-    for (let at = 0; at < length; ) {
+    for (let at = 0; at < length;) {
       const count = readSync(this.#fd, bytes, at, length - at, position + at);
       if (count === 0) throw new Error(`a temporary file in ${this.#directory} has been truncated`);
       at += count;

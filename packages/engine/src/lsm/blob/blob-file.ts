@@ -126,7 +126,7 @@ export class BlobFile implements BlobSummary {
     const bytes = await this.read(offset, Math.max(size, ahead));
     const found: BlobValue[] = [];
     // Compressed values could expand the read-ahead a thousandfold.
-    for (let at = 0, valueBytes = 0; at < bytes.length && valueBytes <= AHEAD_VALUE_BYTES_MAX; ) {
+    for (let at = 0, valueBytes = 0; at < bytes.length && valueBytes <= AHEAD_VALUE_BYTES_MAX;) {
       const length = at === 0 ? size : blobRecordSize(bytes, at);
       if (length === undefined) break;
       const { value } = readBlobRecord(bytes, at, length, this, offset + at);

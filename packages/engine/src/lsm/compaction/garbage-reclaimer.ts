@@ -91,7 +91,7 @@ export class GarbageReclaimer {
     )
       return;
     const tried = new WeakMap<TableFile, Remedy>();
-    for (let suspects: Set<TableFile> | undefined = new Set(); suspects !== undefined; ) {
+    for (let suspects: Set<TableFile> | undefined = new Set(); suspects !== undefined;) {
       // A flush at every check would raise the write amplification of a busy engine.
       if (suspects.size > 0 || owner.writtenBytes() < this.#idleUntilBytes) await owner.catchUp();
       const removedBefore = owner.removedEntries();

@@ -134,7 +134,7 @@ function history(random: Prng, keys: Keys, operations: number): void {
   const memtable = Memtable.create(capacity, arenas);
   const iterators: { iterator: MemtableIterator; forward: boolean }[] = [];
   let sequence = 0;
-  for (let i = 0; i < operations; ) {
+  for (let i = 0; i < operations;) {
     const batch = new WriteBatch();
     const first = sequence + 1;
     for (let j = random.pick([1, 1, 3, 40, 200]); j > 0 && i < operations; j--, i++) {

@@ -287,7 +287,7 @@ export class MemtableTree {
       for (let part = at >> PART_SHIFT; part << PART_SHIFT < to; part++) {
         ages[part] = Math.max(ages[part] as number, this.newestAge(leaf));
       }
-      for (let from = leaf + ENTRIES + index; at < to; ) keys[at++] = words[from++] as number;
+      for (let from = leaf + ENTRIES + index; at < to;) keys[at++] = words[from++] as number;
     }
     return { keys, ages };
   }

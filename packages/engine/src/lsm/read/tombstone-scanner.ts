@@ -141,7 +141,7 @@ export class TombstoneScanner {
     const before = gaps.renewBefore;
     this.#renewed = before;
     for (const cf of COLUMN_FAMILIES) {
-      for (let from = ''; ; ) {
+      for (let from = ''; ;) {
         const gap = gaps.of(cf).find(({ first, sequence }) => first >= from && sequence < before);
         if (gap === undefined) break;
         await this.#read({ cf, key: fromLatin1(gap.first), passes: this.#every * PASSED_MAX }, false);
@@ -166,7 +166,7 @@ export class TombstoneScanner {
     using snapshot = this.#snapshots.take(this.#engine, this.#view.current, this.#engine.sequence, SequentialSnapshot);
     using iterator = snapshot.iterator(cf);
     let move = begin;
-    for (let passed = 0; passed <= passes; ) {
+    for (let passed = 0; passed <= passes;) {
       try {
         move(iterator);
         // The resumed move may have finished or never started. Seeking again costs only one skip over the known gap.

@@ -112,7 +112,7 @@ export class TransientFilters {
     const hashes: number[] = [];
     const cursor = new BlockCursor();
     let buffer = EMPTY_BYTES;
-    for (let first = 0; first < table.blockCount; ) {
+    for (let first = 0; first < table.blockCount;) {
       this.#health.check();
       const run = await table.loadRun(first, table.lastWithin(first, table.blockCount, READ_BYTES), buffer);
       for (const block of run.blocks) {

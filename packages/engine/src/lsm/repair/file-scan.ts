@@ -95,7 +95,7 @@ export class TableScan {
   async *#indexedBlocks(): AsyncGenerator<DataBlock | undefined> {
     const table = this.#table;
     const buffer = new Uint8Array(Math.min(READ_BYTES, table.sizeBytes));
-    for (let first = 0; first < table.blockCount; ) {
+    for (let first = 0; first < table.blockCount;) {
       const last = table.lastWithin(first, table.blockCount, READ_BYTES);
       const run = await this.#attempt(() => table.loadRun(first, last, buffer));
       if (run !== undefined) yield* run.blocks;
@@ -112,7 +112,7 @@ export class TableScan {
     const { disk, pause } = this.#context;
     const { path } = this.#table;
     const bytes = (await disk.stat(path)) === undefined ? new Uint8Array(0) : (await salvageFile(disk, path)).bytes;
-    for (let at = 0, paused = 0; this.#entries < this.#file.entries && !this.#inGap; ) {
+    for (let at = 0, paused = 0; this.#entries < this.#file.entries && !this.#inGap;) {
       const found = blockAt(bytes, at, checksumContextOf(this.#file.number));
       const raw = bytes.subarray(at, found?.end);
       yield found &&
@@ -159,7 +159,7 @@ export async function scanBlobFile(context: ScanContext, live: BlobFile): Promis
     const wrongSize = await sizeError(context.disk, file, 'blob file');
     if (wrongSize !== undefined) return wrongSize;
     const end = BLOB_HEADER_BYTES + file.recordBytes;
-    for (let offset = BLOB_HEADER_BYTES, wanted = READ_BYTES; offset < end; ) {
+    for (let offset = BLOB_HEADER_BYTES, wanted = READ_BYTES; offset < end;) {
       const bytes = await file.read(offset, wanted);
       let at = 0;
       let size = blobRecordLength(bytes, at);

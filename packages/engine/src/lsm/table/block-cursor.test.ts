@@ -159,7 +159,7 @@ it('block cursor: decoding a block with a wrong byte ends, and fails only as cor
     cursor.enter(block);
     try {
       if (round % 2 === 0) cursor.decodeAll(16);
-      else for (let isOn = cursor.lastInBlock(); isOn; ) isOn = cursor.prevInBlock();
+      else for (let isOn = cursor.lastInBlock(); isOn;) isOn = cursor.prevInBlock();
     } catch (thrown) {
       assert.equal((thrown as { code?: string }).code, 'KV:Engine:Corruption', `round ${round}: ${thrown}`);
     }

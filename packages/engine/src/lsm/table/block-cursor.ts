@@ -400,7 +400,7 @@ export class BlockCursor {
     // As in `fillRows`, a key that shares more with its predecessor than that does with the limit is before the limit.
     let matched = limits.commonWithLimit(key, 0, length, 0);
     let taken = -1;
-    for (let at = first; at + 4 <= end; ) {
+    for (let at = first; at + 4 <= end;) {
       const header = view.getInt32(at, true);
       const shared = header & 0xff;
       const unshared = (header >> 8) & 0xff;

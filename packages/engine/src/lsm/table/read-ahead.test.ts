@@ -86,7 +86,7 @@ it('read-ahead: a short range is loaded with one read, and the start of a long r
     return await runRead(engine, snapshot, () => {
       using iterator = snapshot.iterator(CF.default, bounds);
       let rows = 0;
-      for (iterator.seekToFirst(); iterator.valid && ++rows < limit; ) iterator.next();
+      for (iterator.seekToFirst(); iterator.valid && ++rows < limit;) iterator.next();
       return rows;
     });
   };

@@ -63,7 +63,7 @@ export class TableCheck {
     const { ordinal } = block;
     const { bytes, view, restartsAt: end } = block;
     let restart = 0;
-    for (let at = 0, length = 0; at < end; ) {
+    for (let at = 0, length = 0; at < end;) {
       const entryAt = at;
       let shared = bytes[at] as number;
       let unshared = bytes[at + 1] as number;

@@ -26,9 +26,7 @@ const CANCELLED: Outcome = { kind: 'failure', response: { otherError: 'the clien
 
 /** After `evicted`, the request starts again on the event loop. */
 export type OffloadResult =
-  | Outcome
-  | { readonly kind: 'evicted' }
-  | { readonly kind: 'error'; readonly error: unknown };
+  Outcome | { readonly kind: 'evicted' } | { readonly kind: 'error'; readonly error: unknown };
 
 /** A request that has passed all checks, and what it reports to. */
 export interface AdmittedRequest {

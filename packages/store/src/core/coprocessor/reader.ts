@@ -103,7 +103,7 @@ class ReaderRequest {
     this.#reservedBytes = reservedBytes;
     let outcome: Outcome | undefined;
     let slices = 0;
-    for (let isOver = isCancelled; !isOver; ) {
+    for (let isOver = isCancelled; !isOver;) {
       const result = this.#step(work);
       slices++;
       if (result instanceof BlockMiss) {

@@ -86,7 +86,7 @@ export class RegionReporter implements Observer {
 
   #takeUnreported(): void {
     const { store, storeCount } = this.#options;
-    for (let left = CLUSTER_REPORTS_PER_TICK / Math.max(1, storeCount()); left > 0; ) {
+    for (let left = CLUSTER_REPORTS_PER_TICK / Math.max(1, storeCount()); left > 0;) {
       const id = this.#unreported.pop();
       if (id === undefined) return;
       this.#due.add(id);

@@ -56,7 +56,7 @@ function* reductionsOf(config: StoreConfig): Generator<StoreConfig> {
   };
   const fewest = config.configuredKeys.includes(MEMTABLES) ? 1 : config[MEMTABLES];
   let reduced = config;
-  for (let count = config[MEMTABLES]; ; ) {
+  for (let count = config[MEMTABLES]; ;) {
     yield reduced;
     if (config.configuredKeys.includes(CACHE)) {
       const configuredKeys = config.configuredKeys.filter((key) => key !== CACHE);

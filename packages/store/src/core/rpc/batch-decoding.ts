@@ -24,7 +24,7 @@ export function decodeBatch(bytes: Uint8Array): DecodedBatch {
     return BatchCommandsRequest.decode(bytes);
   } catch (error) {
     if (!(error instanceof DecodeError)) throw error;
-    for (const steps = decodeInSteps(bytes); ; ) {
+    for (const steps = decodeInSteps(bytes); ;) {
       const { done, value } = steps.next();
       if (done) return value;
     }

@@ -182,7 +182,7 @@ export class StoreCalls {
   ): AsyncGenerator<readonly kvrpcpb.LockInfo[]> {
     const { clock, tasks } = this.#options.env;
     // A page can end among the holders of a shared lock, so the next page begins with the last key again.
-    for (let from = startKey, limit = LOCKS_PER_PAGE, failures = 0; ; ) {
+    for (let from = startKey, limit = LOCKS_PER_PAGE, failures = 0; ;) {
       const request = { context, maxVersion, startKey: from, endKey, limit };
       const { error, locks } = await this.send(Tikv.KvScanLock, request);
       if (error !== undefined) {

@@ -140,7 +140,7 @@ async function checkLocks(
   context: Context,
 ): Promise<void> {
   const view = mvcc.readViewOf(context, ts);
-  for (let from: Uint8Array | undefined = lower; from !== undefined; ) {
+  for (let from: Uint8Array | undefined = lower; from !== undefined;) {
     const start: Uint8Array = from;
     const { error, next } = await runRead(engine, data, () => findLock(data, start, upper, view));
     if (error !== undefined) throw new BackupError({ kind: 'kvError', value: error });
@@ -177,7 +177,7 @@ class RegionBackup {
     const { memory, cancelled, pace, throttle, uploading } = this.#plan;
     const isSmall = await this.#hasFewRows(lower, upper);
     let { startKey } = this.#range;
-    for (let from: Uint8Array | undefined = lower; from !== undefined && !cancelled(); ) {
+    for (let from: Uint8Array | undefined = lower; from !== undefined && !cancelled();) {
       const startedMs = clock.monotonicMs();
       const name = this.#nameOf(startKey);
       const { tables, next, memory: unused, expired } = await this.#tables(from, upper, name, isSmall);

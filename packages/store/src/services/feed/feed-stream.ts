@@ -149,7 +149,7 @@ export class FeedStream implements StreamReceiver, FeedOutput, StreamHolder {
   /** Adds rows whatever the backlog is. A scan limits itself by waiting for {@link room} before each page. */
   scanned(subscription: Subscription, rows: readonly ChangeRow[], index = 0): void {
     const { regionId, requestId, kind } = subscription.options;
-    for (let from = 0; from < rows.length; ) {
+    for (let from = 0; from < rows.length;) {
       let to = from;
       for (let bytes = 0; to < rows.length && (to === from || bytes < EVENT_BYTES); to++) {
         bytes += (rows[to] as ChangeRow).sizeBytes;

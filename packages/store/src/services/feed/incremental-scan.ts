@@ -44,7 +44,7 @@ export interface LockPage {
 /** Yields the locks of the region that will write data. */
 export async function* scanLocks({ engine, data, region }: RegionSnapshot): AsyncGenerator<LockPage, void> {
   const upper = dataEndKey(region.endKey);
-  for (let from: Uint8Array | undefined = dataKey(region.startKey); from !== undefined; ) {
+  for (let from: Uint8Array | undefined = dataKey(region.startKey); from !== undefined;) {
     const lower: Uint8Array = from;
     const found: [string, bigint][] = [];
     from = await runRead(engine, data, () => {

@@ -355,7 +355,7 @@ export class RegionFeed implements ChangeListener, RegionHolder {
     deliver: () => void,
   ): Promise<void> {
     try {
-      for (let more = await first; more; ) more = await runRead(view.engine, view.data, page);
+      for (let more = await first; more;) more = await runRead(view.engine, view.data, page);
       deliver();
     } finally {
       view.release();

@@ -156,7 +156,7 @@ export class TxnChanges {
 
 function unlockedKeys(operations: Uint8Array): Set<string> {
   const keys = new Set<string>();
-  for (const cursor = new BatchCursor(operations); cursor.next(); ) {
+  for (const cursor = new BatchCursor(operations); cursor.next();) {
     const { bytes, kind, cf, keyStart, keyEnd } = cursor;
     if (kind === BATCH_DELETE && cf === CF.lock) keys.add(latin1(bytes, keyStart, keyEnd));
   }

@@ -123,7 +123,7 @@ export async function fetchTable(
   let size = 0;
   const file = await disk.open(path, 'create');
   try {
-    for (let more = true; more; ) {
+    for (let more = true; more;) {
       checkSpace();
       // Reading one extra byte shows whether the file continues, without another request.
       const read = await storage.read(name, size, pieceBytes + 1);

@@ -265,7 +265,7 @@ export class ImportService {
       return;
     }
     try {
-      for (let from: Uint8Array | undefined = duplicatesFrom(request); from !== undefined && (await stream.ready()); ) {
+      for (let from: Uint8Array | undefined = duplicatesFrom(request); from !== undefined && (await stream.ready());) {
         const start: Uint8Array = from;
         const page = await runRead(engine, region.data, () => findDuplicates(region.data, request, start));
         if (page.pairs.length > 0) call.send(sst.DuplicateDetectResponse, { pairs: page.pairs });

@@ -147,7 +147,7 @@ export async function fileCrc32(disk: Disk, path: string): Promise<number> {
   try {
     const chunk = new Uint8Array(READ_BYTES);
     let checksum = 0;
-    for (let position = 0; ; ) {
+    for (let position = 0; ;) {
       const read = await file.read(chunk, position);
       if (read === 0) return checksum;
       checksum = crc32(chunk.subarray(0, read), checksum);

@@ -56,7 +56,7 @@ export async function* scanRegion(
   if (!raw) return;
   const { lower, upper } = within(whole, { lower: RAW_FROM, upper: RAW_TO });
   if (Buffer.compare(lower, upper) >= 0) return;
-  for (let from: Uint8Array | undefined = lower; from !== undefined; ) {
+  for (let from: Uint8Array | undefined = lower; from !== undefined;) {
     const start: Uint8Array = from;
     const found: { readonly key: Uint8Array; readonly value: Uint8Array }[] = [];
     from = await runRead(snapshot.engine, snapshot.data, () => {

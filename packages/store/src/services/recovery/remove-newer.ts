@@ -39,7 +39,7 @@ export async function removeNewer(
   removed: (keys: number, commitTs: bigint) => void,
 ): Promise<void> {
   for (const step of [removeLocks, removeVersions]) {
-    for (let from: Uint8Array | undefined = DATA_START; from !== undefined; ) {
+    for (let from: Uint8Array | undefined = DATA_START; from !== undefined;) {
       const start: Uint8Array = from;
       const batch = new WriteBatch();
       using snapshot = dependencies.engine.snapshot();

@@ -119,7 +119,7 @@ async function surveyKeys({
     open: (lower: Uint8Array) => EngineIterator,
     tsOf: (rows: EngineIterator) => bigint,
   ): Promise<void> => {
-    for (let next: Uint8Array | undefined = lower; next !== undefined; ) {
+    for (let next: Uint8Array | undefined = lower; next !== undefined;) {
       const from: Uint8Array = next;
       next = await runRead(engine, snapshot, () => {
         using rows = open(from);
