@@ -23,11 +23,11 @@ jobs:
           fetch-depth: 0
       - uses: actions/setup-node@v4
         with:
-          node-version: 24
+          node-version: 26
           cache: npm
       - uses: actions/setup-go@v5
         with:
-          go-version: stable
+          go-version-file: tests/interop/go/go.mod
           cache-dependency-path: tests/interop/go/go.sum
       - run: .ci/run
 
@@ -43,7 +43,7 @@ jobs:
       - uses: actions/checkout@v4
       - uses: actions/setup-node@v4
         with:
-          node-version: 24
+          node-version: 26
           cache: npm
       - run: npm ci
       - run: npm run suite -- platforms native

@@ -17,7 +17,7 @@ jobs:
           fetch-depth: 0
       - uses: actions/setup-node@v4
         with:
-          node-version: 24
+          node-version: 26
           cache: npm
       - name: Check that the tag matches the package version
         run: test "$GITHUB_REF_NAME" = "v$(jq -r .version package.json)"

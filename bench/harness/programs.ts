@@ -15,7 +15,7 @@ export function buildGoProgram(name: string, directory: string): string {
 /** Compiles bench/harness/NAME.c into `directory`, and returns the path of the result. */
 export function buildCProgram(name: string, directory: string, ...flags: string[]): string {
   const program = join(directory, name);
-  build(import.meta.dirname, 'cc', '-O2', ...flags, '-o', program, `${name}.c`);
+  build(import.meta.dirname, 'cc', '-std=gnu23', '-O2', ...flags, '-o', program, `${name}.c`);
   return program;
 }
 

@@ -1,6 +1,6 @@
 # Builds a Tessera image. Run `npm pack`, and then
 # `docker build -f etc/docker/Dockerfile --build-arg PACKAGE=tessera-kv-VERSION.tgz -t tessera .`
-ARG BASE=node:24-slim
+ARG BASE=node:26-slim
 FROM ${BASE}
 # The start scripts and probes of TiDB Operator call these tools, and use the syntax of bash under /bin/sh.
 RUN apt-get update \

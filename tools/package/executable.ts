@@ -6,7 +6,6 @@
 import { spawnSync } from 'node:child_process';
 import { createHash } from 'node:crypto';
 import {
-  chmodSync,
   copyFileSync,
   cpSync,
   mkdirSync,
@@ -22,11 +21,7 @@ import { build } from 'esbuild';
 import { ROOT, readText } from '../house.ts';
 import { bundle } from './bundle.ts';
 
-/** Injects the code into the copy of Node, as Node's documentation describes. */
-const INJECTOR = 'postject@1.0.0-alpha.6';
-/** Marks the flag in Node's binary that indicates an embedded application. */
-const FUSE = 'NODE_SEA_FUSE_fce680ab2cc467b6e072b8b5df1996b2';
-const TARGET = 'node24';
+const TARGET = 'node26';
 
 export function run(cwd: string, program: string, ...args: readonly string[]): void {
   const { status, stdout, stderr, error } = spawnSync(program, args, { cwd, encoding: 'utf8' });
@@ -61,19 +56,16 @@ export async function buildExecutable(file: string, isUnpacked = false): Promise
       platform: 'node',
       target: TARGET,
     });
+    const made = join(work, 'tessera');
     const settings = {
       main,
-      output: join(work, 'blob'),
+      output: made,
       disableExperimentalSEAWarning: true,
       execArgv: ['--disable-warning=ExperimentalWarning'],
       assets: await assetsIn(work),
     };
     writeFileSync(join(work, 'sea.json'), JSON.stringify(settings));
-    run(work, process.execPath, '--experimental-sea-config', 'sea.json');
-    const made = join(work, 'tessera');
-    copyFileSync(process.execPath, made);
-    chmodSync(made, 0o755);
-    run(work, 'npx', '--yes', INJECTOR, made, 'NODE_SEA_BLOB', 'blob', '--sentinel-fuse', FUSE);
+    run(work, process.execPath, '--build-sea', 'sea.json');
     mkdirSync(join(file, '..'), { recursive: true });
     rmSync(file, { force: true });
     copyFileSync(made, file);

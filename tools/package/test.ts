@@ -25,7 +25,7 @@ const DEPENDENCY_BYTES_MAX = 700_000;
 /** Compiling this code is a third of an embedded database's start-up. The code of tables alone would add 0.55 MB. */
 const LOADED_BYTES_MAX = 4_300_000;
 const STEP_TIMEOUT_MS = 300_000;
-const NODES = IS_QUICK ? ['22.15.0'] : ['22.15.0', '26'];
+const NODES = IS_QUICK ? ['22.15.0'] : ['22.15.0', '24', '26'];
 
 const MAIN_JOB = `
   const db = await openEmbedded(directory);

@@ -204,7 +204,7 @@ const PLATFORMS: readonly Subject[] = [
     name: 'Node.js 22.15 and later',
     checks: ['ci', 'package'],
     versionOf: 'Node.js',
-    limits: 'The installed package is tested on the oldest and the newest version.',
+    limits: 'The installed package is tested on 22.15, 24 and 26.',
   },
   {
     name: 'Node.js before 22.15',
@@ -235,7 +235,7 @@ const PLATFORMS: readonly Subject[] = [
   {
     name: 'The container image',
     checks: ['image'],
-    limits: 'Under runc, with memory limits. Docker and the default base image, `node:24-slim`, are not tested.',
+    limits: 'Under runc, with memory limits. Docker and the default base image, `node:26-slim`, are not tested.',
   },
   {
     name: 'Kubernetes, with the Helm chart',

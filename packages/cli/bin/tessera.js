@@ -4,15 +4,15 @@
  * point before the compile cache can be enabled, and loading the TypeScript parser costs 0.1 s of CPU time. If the
  * cache is not writable, everything is compiled on each start.
  *
- * `npx tessera` runs under the user's Node. If that version cannot run TypeScript, this script delegates to the Node
- * that `npm ci` installed.
+ * `npx tessera` runs under the user's Node. If that version is older than 26, this script delegates to the Node that
+ * `npm ci` installed.
  */
 import { spawn } from 'node:child_process';
-import { closeSync, existsSync, openSync } from 'node:fs';
+import { closeSync, existsSync, openSync, realpathSync } from 'node:fs';
 import * as nodeModule from 'node:module';
 import { fileURLToPath } from 'node:url';
 
-if (process.features.typescript) {
+if (process.features.typescript && Number.parseInt(process.versions.node, 10) >= 26) {
   const { directory } = nodeModule.enableCompileCache();
   // Worker threads do not inherit the compile cache, but they do inherit the environment.
   if (directory !== undefined) process.env['NODE_COMPILE_CACHE'] ??= directory;
@@ -34,10 +34,11 @@ if (process.features.typescript) {
   await import('../src/main.ts');
 } else {
   const ours = fileURLToPath(new URL('../../../node_modules/.bin/node', import.meta.url));
-  if (existsSync(ours)) delegateTo(ours);
+  // An earlier `npm ci` may have installed the version that is running.
+  if (existsSync(ours) && realpathSync(ours) !== process.execPath) delegateTo(ours);
   else {
     process.stderr.write(
-      `tessera: a checkout needs Node 24 or newer, but this is ${process.version}; upgrade Node or, on Linux, run \`npm ci\` to install a suitable one\n`,
+      `tessera: a checkout needs Node 26 or newer, but this is ${process.version}; upgrade Node or, on Linux, run \`npm ci\` to install a suitable one\n`,
     );
     process.exitCode = 1;
   }

@@ -39,7 +39,7 @@ export interface Span {
   readonly key?: readonly KeyPart[] | undefined;
 }
 
-const channel = tracingChannel<unknown, Span>('tessera-kv');
+const channel = tracingChannel<Span>('tessera-kv');
 
 export function traced<T>(span: Span, work: () => Promise<T>): Promise<T> {
   return channel.hasSubscribers ? channel.tracePromise(work, span) : work();

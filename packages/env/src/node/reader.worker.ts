@@ -26,7 +26,7 @@ const transferred: ArrayBuffer[] = [];
 let remote: RemoteDisk | undefined;
 let disk: Promise<Disk> | undefined;
 
-function send(message: FromReader, buffers?: ArrayBuffer[]): void {
+function send(message: FromReader, buffers: ArrayBuffer[] = []): void {
   parent.postMessage(message, buffers);
 }
 
