@@ -27,7 +27,7 @@ import { drawProgram } from './draw-program.ts';
 /** The tolerances cover the variation between two runs of one build, in which V8 collects garbage at different times. */
 const CPU = { factor: 1.5, extraMs: 1000 };
 const MEMORY = { factor: 1.3, extraMib: 64 };
-/** In a nearly full container, those times also decide whether a build refuses work, so the release gets further runs to show an error. */
+/** In a nearly full container, those times also decide whether a build fails, so the release gets further runs to show the same failure. */
 const RELEASE_REPEATS = 10;
 
 function drawApplication(prng: Prng): Application {
@@ -58,13 +58,15 @@ async function outcomeOf(root: string, application: Application): Promise<Outcom
   return JSON.parse(out) as Outcome;
 }
 
-/** Returns those of `errors` that the release has neither in its first run nor in any further one. */
-async function newErrors(application: Application, first: Outcome, errors: readonly string[]): Promise<string[]> {
-  let unseen = errors.filter((error) => !first.errors.includes(error));
+const failuresOf = (outcome: Outcome | undefined): readonly string[] => outcome?.errors ?? ['out of memory'];
+
+/** Returns the failures of `now` that the release has neither in its first run nor in any further one. */
+async function newFailures(application: Application, first: Outcome, now: Outcome | undefined): Promise<string[]> {
+  let unseen = failuresOf(now).filter((failure) => !first.errors.includes(failure));
   for (let i = 0; i < RELEASE_REPEATS && unseen.length > 0; i++) {
     const again = await outcomeOf(released, application);
     console.log(`  ${release} again: ${JSON.stringify(again) ?? 'killed'}`);
-    unseen = unseen.filter((error) => !again?.errors.includes(error));
+    unseen = unseen.filter((failure) => !failuresOf(again).includes(failure));
   }
   return unseen;
 }
@@ -74,8 +76,8 @@ async function compare(application: Application): Promise<string> {
   console.log(`  ${release}: ${JSON.stringify(before) ?? 'killed'}\n  now:   ${JSON.stringify(now) ?? 'killed'}`);
   assert.ok(!now?.errors.some((error) => error.endsWith('AssertionError')), 'a result is wrong');
   if (before === undefined) return now === undefined ? 'too large' : 'improved';
-  assert.ok(now !== undefined, 'the application has run out of memory');
-  assert.deepEqual(await newErrors(application, before, now.errors), [], 'there are new errors');
+  assert.deepEqual(await newFailures(application, before, now), [], 'there are new failures');
+  if (now === undefined) return 'too large';
   // Refused work costs less than completed work.
   if (now.errors.length < before.errors.length) return 'improved';
   if (now.errors.length > 0) return 'too large';
