@@ -99,7 +99,8 @@ export function compressZstd(contents: Uint8Array, level = 0): Uint8Array {
     if (packed.length < bytesMax) packed = new Uint8Array(2 * bytesMax);
     packers[level] ??= new Coder(() => createZstdCompress({ params: paramsOf(level) }));
     const frameBytes = packers[level].run(contents, packed, false);
-    if (frameBytes >= 0) return packed.subarray(0, frameBytes);
+    // On Node.js 26, a stream that has ended a frame writes none for an empty input.
+    if (frameBytes > 0) return packed.subarray(0, frameBytes);
   }
   // With a pledged size, zstd does not allocate memory for a long stream.
   return zstdCompressSync(contents, { pledgedSrcSize: length, chunkSize: bytesMax, params: paramsOf(level) });
