@@ -65,7 +65,10 @@ test('TLS: certificates may be strings', async () => {
 test('TLS: grpc-js as client', async () => {
   const pem = (bytes: Uint8Array | undefined): Buffer => Buffer.from(bytes ?? []);
   const credentials = grpc.credentials.createSsl(pem(friend.ca), pem(friend.key), pem(friend.cert));
-  const client = new grpc.Client(`127.0.0.1:${listener.port}`, credentials);
+  // grpc-js sends the host as the server name, and Node.js rejects an IP address there.
+  const client = new grpc.Client(`127.0.0.1:${listener.port}`, credentials, {
+    'grpc.ssl_target_name_override': 'localhost',
+  });
   const answer = await new Promise((resolve, reject) => {
     const asIs = (bytes: Buffer): Buffer => bytes;
     client.makeUnaryRequest(TEST.unary.path, asIs, asIs, Buffer.from('hi'), (error, value) => {
