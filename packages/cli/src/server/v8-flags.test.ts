@@ -22,18 +22,23 @@ test('V8 flags: a server gets them on its command line, and executes itself only
   assert.deepEqual(JSON.parse(output), process.platform === 'win32' ? [] : missingV8Flags([]));
 });
 
-test('V8 flags: idle collections return pages only after the heap has been large', () => {
-  // The tag is a hash of the flags.
-  const script = `import { cachedDataVersionTag } from 'node:v8';
+test('V8 flags: on Node.js 24, idle collections return pages only after the heap has been large', () => {
+  // The running V8 does not have the flag, so the script records it.
+  const script = `import { syncBuiltinESMExports } from 'node:module';
+    import v8 from 'node:v8';
     import { favorMemoryOfLargeHeap } from ${JSON.stringify(import.meta.resolve('./v8-flags.ts'))};
-    let check;
-    globalThis.setInterval = (callback) => ((check = callback), { unref() {} });
-    const tag = cachedDataVersionTag();
-    const report = () => (check(), console.log(cachedDataVersionTag() !== tag));
-    favorMemoryOfLargeHeap();
+    const [checks, flags] = [[], []];
+    v8.setFlagsFromString = (flag) => flags.push(flag);
+    syncBuiltinESMExports();
+    globalThis.setInterval = (callback) => (checks.push(callback), { unref() {} });
+    const report = () => (checks.forEach((check) => check()), console.log(JSON.stringify(flags)));
+    for (const value of ['14.6.202', '13.6.233']) {
+      Object.defineProperty(process.versions, 'v8', { value });
+      favorMemoryOfLargeHeap();
+    }
     report();
     globalThis.heap = Array.from({ length: 24 }, () => new Array(2 ** 20).fill(0));
     report();`;
   const args = [...missingV8Flags([]), '--input-type=module', '-e', script];
-  assert.equal(execFileSync(process.execPath, args, { encoding: 'utf8' }), 'false\ntrue\n');
+  assert.equal(execFileSync(process.execPath, args, { encoding: 'utf8' }), '[]\n["--memory-reducer-favors-memory"]\n');
 });
