@@ -81,7 +81,7 @@ function clientJava(name: string, main: string, modes: readonly Mode[]): Suite {
     name,
     modes,
     missing() {
-      if (!works('javac', '--release', '17', '--version')) return 'no JDK of version 17 or newer is installed';
+      if (!works('javac', '--release', '25', '--version')) return 'no JDK of version 25 or newer is installed';
       return works('mvn', '--version') ? undefined : 'Maven is not installed';
     },
     async prepare() {
@@ -96,12 +96,14 @@ function clientJava(name: string, main: string, modes: readonly Mode[]): Suite {
 }
 
 const PYTHON = join(CACHE, 'python');
+/** The client has no wheel for a later version of Python. */
+const INTERPRETER = 'python3.11';
 const CLIENT_PYTHON: Suite = {
   name: 'client-python',
   modes: ['v1'],
-  missing: () => (works('python3', '--version') ? undefined : 'Python is not installed'),
+  missing: () => (works(INTERPRETER, '-c', 'import ensurepip') ? undefined : 'Python 3.11 with venv is not installed'),
   async prepare() {
-    await mustRun('python3', ['-m', 'venv', PYTHON], BUILD);
+    await mustRun(INTERPRETER, ['-m', 'venv', PYTHON], BUILD);
     await mustRun(join(PYTHON, 'bin/pip'), ['install', '-r', join(HERE, 'python/requirements.txt')], BUILD);
   },
   run: ({ pd, hurt }: Target) => runProgram(join(PYTHON, 'bin/python'), [join(HERE, 'python/interop.py'), pd], hurt),

@@ -47,7 +47,7 @@ export const CHECKS: readonly Check<Program>[] = [
   ),
   suite('client-rust', 'interop client-rust client-rust-txn client-rust-read-only', 'Rust', 'client-rust'),
   suite('client-java', 'interop client-java client-java-txn', 'Java', 'Maven', 'client-java'),
-  suite('client-python', 'interop client-python', 'Python', 'client-py'),
+  suite('client-python', 'interop client-python', 'Python 3.11', 'client-py'),
   suite('etcd-client', 'interop etcd-client', 'Go'),
   suite('go-ycsb', 'interop go-ycsb', 'Go'),
   suite('raft-rs', 'interop raft-rs', 'Rust', 'protoc'),

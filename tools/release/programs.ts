@@ -35,6 +35,7 @@ export const PROGRAMS = {
   Java: printedBy('javac', '--version'),
   Maven: printedBy('mvn', '--version'),
   Python: printedBy('python3', '--version'),
+  'Python 3.11': printedBy('python3.11', '--version'),
   'client-go': pinnedIn('tests/interop/go/go.mod', 'client-go/v2 '),
   'client-rust': pinnedIn('tests/interop/rust/Cargo.toml', 'tikv-client = '),
   'client-java': pinnedIn('tests/interop/java/pom.xml', '<artifactId>tikv-client-java'),

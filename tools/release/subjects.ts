@@ -47,7 +47,7 @@ const CLIENTS: readonly Subject[] = [
     name: '`tikv-client` for Python',
     checks: ['client-python'],
     versionOf: 'client-py',
-    limits: 'Raw and transactional APIs, in API V1.',
+    limits: 'Raw and transactional APIs, in API V1. It has no wheel for a Python later than 3.11.',
   },
   {
     name: "etcd's Go client, on PD",

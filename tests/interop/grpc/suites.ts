@@ -120,7 +120,7 @@ const tonic: Suite = {
 const java: Suite = {
   name: 'java',
   missing() {
-    if (!works('javac', '--release', '17', '--version')) return 'no JDK of version 17 or newer is installed';
+    if (!works('javac', '--release', '25', '--version')) return 'no JDK of version 25 or newer is installed';
     return works('mvn', '--version') ? undefined : 'Maven is not installed';
   },
   async run(ports) {

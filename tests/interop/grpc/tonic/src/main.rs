@@ -4,11 +4,12 @@
 use std::future::Future;
 use std::time::Duration;
 use tonic::client::Grpc;
-use tonic::codec::{CompressionEncoding, ProstCodec};
+use tonic::codec::CompressionEncoding;
 use tonic::codegen::http::uri::PathAndQuery;
 use tonic::metadata::{BinaryMetadataValue, MetadataValue};
 use tonic::transport::{Certificate, Channel, ClientTlsConfig, Endpoint};
 use tonic::{Code, Request, Response, Status, Streaming};
+use tonic_prost::ProstCodec;
 
 /// google.protobuf.BytesValue
 #[derive(Clone, PartialEq, prost::Message)]
@@ -203,7 +204,7 @@ async fn case_deadline(channel: Channel) -> Outcome {
     let mut request = Request::new(blob(""));
     request.set_timeout(Duration::from_millis(50));
     match unary(client(&channel), "Hang", request).await {
-        // tonic 0.12 reports its own timer as CANCELLED and the server's response as DEADLINE_EXCEEDED.
+        // tonic reports its own timer as CANCELLED and the server's response as DEADLINE_EXCEEDED.
         Err(status) if matches!(status.code(), Code::DeadlineExceeded | Code::Cancelled) => {}
         other => return Err(format!("want DeadlineExceeded, got {other:?}")),
     }
