@@ -12,7 +12,8 @@ import { closeSync, existsSync, openSync, realpathSync } from 'node:fs';
 import * as nodeModule from 'node:module';
 import { fileURLToPath } from 'node:url';
 
-if (process.features.typescript && Number.parseInt(process.versions.node, 10) >= 26) {
+const isRecent = Number.parseInt(process.versions.node, 10) >= 26;
+if (isRecent && process.features.typescript) {
   const { directory } = nodeModule.enableCompileCache();
   // Worker threads do not inherit the compile cache, but they do inherit the environment.
   if (directory !== undefined) process.env['NODE_COMPILE_CACHE'] ??= directory;
@@ -34,8 +35,8 @@ if (process.features.typescript && Number.parseInt(process.versions.node, 10) >=
   await import('../src/main.ts');
 } else {
   const ours = fileURLToPath(new URL('../../../node_modules/.bin/node', import.meta.url));
-  // An earlier `npm ci` may have installed the version that is running.
-  if (existsSync(ours) && realpathSync(ours) !== process.execPath) delegateTo(ours);
+  // An earlier `npm ci` may have installed the old version that is running, which would delegate to itself forever.
+  if (existsSync(ours) && (isRecent || realpathSync(ours) !== process.execPath)) delegateTo(ours);
   else {
     process.stderr.write(
       `tessera: a checkout needs Node 26 or newer, but this is ${process.version}; upgrade Node or, on Linux, run \`npm ci\` to install a suitable one\n`,
