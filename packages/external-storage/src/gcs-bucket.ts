@@ -71,6 +71,17 @@ function useAgent(client: TokenClient | undefined, agent: unknown): void {
   for (const nested of [client.stsCredential, client.sourceClient]) useAgent(nested, agent);
 }
 
+/** Replaces one method of `auth`. Its other methods run on `auth` itself, because they use its private fields. */
+function withRequest(auth: AuthClient, request: AuthClient['request']): AuthClient {
+  return new Proxy(auth, {
+    get(target, name) {
+      if (name === 'request') return request;
+      const value: unknown = Reflect.get(target, name);
+      return typeof value === 'function' ? value.bind(target) : value;
+    },
+  });
+}
+
 export class GcsBucket implements Bucket {
   readonly agents: CloudAgents = new CloudAgents({ usesAnyProxy: true });
   readonly authorize: Bucket['authorize'];
@@ -122,8 +133,7 @@ export class GcsBucket implements Bucket {
       if (auth === undefined) return shared.bucket(gcs.bucket);
       const request: AuthClient['request'] = (given) =>
         auth.request({ ...given, agent, signal: given.signal ? AbortSignal.any([given.signal, signal]) : signal });
-      const authClient: unknown = Object.create(auth, { request: { value: request } });
-      return new Storage({ ...options, authClient }).bucket(gcs.bucket);
+      return new Storage({ ...options, authClient: withRequest(auth, request) }).bucket(gcs.bucket);
     };
   }
 
