@@ -3,11 +3,12 @@
  * per log index, and equal data on replicas with the same applied index.
  */
 import { compareBytes, crc32c, toHex } from '@tessera/base';
-import { CF, runRead } from '@tessera/engine';
+import { CF } from '@tessera/engine';
 import { PeerRole, type Region } from '@tessera/proto/metapb';
 import type { Observer, RaftStore } from '@tessera/raftstore';
 import type { Trace } from '../runner/trace.ts';
 import { CheckFailure } from './check-failure.ts';
+import { visitRows } from './visit-rows.ts';
 
 type Peer = ReturnType<RaftStore['createPeer']>;
 
@@ -199,19 +200,15 @@ async function digestOf(store: RaftStore, region: Region, families: Checkers['fa
   const lower = dataKey(region.startKey);
   const upper = region.endKey.length === 0 ? new Uint8Array([0x7b]) : dataKey(region.endKey);
   const { confVer = 0, version = 0 } = region.regionEpoch ?? {};
-  return await runRead(engine, snapshot, () => {
-    let digest = 0;
-    let rows = 0;
-    for (const cf of families) {
-      using iterator = snapshot.iterator(cf, { lower, upper });
-      for (iterator.seekToFirst(); iterator.valid; iterator.next()) {
-        const [key, value] = [iterator.key(), iterator.value()];
-        digest = crc32c(value, 0, value.length, crc32c(key, 0, key.length, digest));
-        rows++;
-      }
-    }
-    return `${rows}:${digest}:${confVer}.${version}[${toHex(lower)},${toHex(upper)})`;
-  });
+  let digest = 0;
+  let rows = 0;
+  for (const cf of families) {
+    await visitRows(engine, snapshot, cf, { lower, upper }, (key, value) => {
+      digest = crc32c(value, 0, value.length, crc32c(key, 0, key.length, digest));
+      rows++;
+    });
+  }
+  return `${rows}:${digest}:${confVer}.${version}[${toHex(lower)},${toHex(upper)})`;
 }
 
 /** The regions cover the space exactly once. */

@@ -12,10 +12,11 @@ import {
   userKeyOfDataKey,
   type WriteRecord,
 } from '@tessera/codec';
-import { CF, type EngineSnapshot, type KvEngine, runRead } from '@tessera/engine';
+import { CF, type EngineSnapshot, type KvEngine } from '@tessera/engine';
 import type { Region } from '@tessera/proto/metapb';
 import { isApplicationKey } from '../app/part.ts';
 import { coverFlaw, type StoreView } from '../checks/checkers.ts';
+import { visitRows } from '../checks/visit-rows.ts';
 import type { Version, Versions } from './txn-history.ts';
 
 export interface KeyDump {
@@ -61,40 +62,26 @@ export async function dumpLeaders(stores: Iterable<StoreView>): Promise<MvccDump
 }
 
 async function dumpRegion({ engine, snapshot, region }: Part): Promise<MvccDump> {
-  const lower = dataKey(region.startKey);
-  const upper = dataEndKey(region.endKey);
-  return await runRead(engine, snapshot, () => {
-    const found = new Map<string, KeyDump>();
-    const at = (key: Uint8Array): KeyDump => {
-      const text = fromUtf8(userKeyOfDataKey(key));
-      const one = found.get(text) ?? { locks: [], writes: [], values: new Map() };
-      found.set(text, one);
-      return one;
-    };
-    walk(snapshot, CF.lock, lower, upper, (key, value) => {
-      const lock = decodeLock(value);
-      at(key).locks = lock.kind === 'shared' ? lock.locks() : [lock];
-    });
-    walk(snapshot, CF.write, lower, upper, (key, value) => {
-      const write = decodeWriteRecord(value);
-      at(key.subarray(0, -TIMESTAMP_BYTES)).writes.push({ commitTs: timestampOfKey(key), write });
-    });
-    walk(snapshot, CF.default, lower, upper, (key, value) => {
-      at(key.subarray(0, -TIMESTAMP_BYTES)).values.set(timestampOfKey(key), value);
-    });
-    return found;
+  const range = { lower: dataKey(region.startKey), upper: dataEndKey(region.endKey) };
+  const found = new Map<string, KeyDump>();
+  const at = (key: Uint8Array): KeyDump => {
+    const text = fromUtf8(userKeyOfDataKey(key));
+    const one = found.get(text) ?? { locks: [], writes: [], values: new Map() };
+    found.set(text, one);
+    return one;
+  };
+  await visitRows(engine, snapshot, CF.lock, range, (key, value) => {
+    const lock = decodeLock(value.slice());
+    at(key).locks = lock.kind === 'shared' ? lock.locks() : [lock];
   });
-}
-
-function walk(
-  snapshot: EngineSnapshot,
-  cf: (typeof CF)['lock' | 'write' | 'default'],
-  lower: Uint8Array,
-  upper: Uint8Array,
-  each: (key: Uint8Array, value: Uint8Array) => void,
-): void {
-  using iterator = snapshot.iterator(cf, { lower, upper });
-  for (iterator.seekToFirst(); iterator.valid; iterator.next()) each(iterator.key().slice(), iterator.value().slice());
+  await visitRows(engine, snapshot, CF.write, range, (key, value) => {
+    const write = decodeWriteRecord(value.slice());
+    at(key.subarray(0, -TIMESTAMP_BYTES)).writes.push({ commitTs: timestampOfKey(key), write });
+  });
+  await visitRows(engine, snapshot, CF.default, range, (key, value) => {
+    at(key.subarray(0, -TIMESTAMP_BYTES)).values.set(timestampOfKey(key), value.slice());
+  });
+  return found;
 }
 
 /** The committed versions of each key. */
