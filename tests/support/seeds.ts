@@ -35,6 +35,7 @@ export async function runSeeds(
     if (values.trace === true) console.log(model.trace.join('\n'));
     seed++;
   } while (seed - first < Number(values.seeds) || performance.now() < endMs);
-  console.log(`seeds ${first} to ${seed - 1}: ${failures} failed`, Object.fromEntries([...counts].sort()));
+  console.log(Object.fromEntries([...counts].sort()));
+  console.log(`seeds ${first} to ${seed - 1}: ${failures} failed`);
   process.exitCode = failures === 0 ? 0 : 1;
 }
