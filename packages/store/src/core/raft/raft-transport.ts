@@ -49,7 +49,7 @@ const BUFFER_SHARE = 1 / 8;
 /** The space beyond that limit for messages without entries, so that a leader's heartbeats still arrive. */
 const HEARTBEAT_BYTES = 16 * 1024 * 1024;
 /** Behind more unsent bytes than this, a heartbeat may arrive too late to renew a lease or to prevent an election. */
-const BACKLOG_BYTES = 1024 * 1024; // DRAWN: 4096
+const BACKLOG_BYTES = 1024 * 1024; // DRAWN: 256, 4096
 /** The messages that do not depend on the appends before them. Raft tolerates any order, but it would send entries again. */
 const MAY_OVERTAKE: ReadonlySet<MessageType | undefined> = new Set([
   MessageType.MsgHeartbeat,
