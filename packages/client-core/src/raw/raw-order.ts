@@ -14,6 +14,7 @@ import { type CallKeys, type Latch, Latches, type Payload, withinLimits } from '
 import { addUnanswered, unansweredOf } from '../common/unanswered.ts';
 import type { CallLimits } from '../routing/call.ts';
 import type { Route } from '../routing/fan-out.ts';
+import { throwDetermined } from '../routing/outcome.ts';
 import type { CallOptions } from '../routing/router.ts';
 import type { RawCommands } from './raw-commands.ts';
 
@@ -153,7 +154,7 @@ export class RawOrder {
 function fail({ batch, request }: PointCall, own: ClientError): never {
   if (typeof batch !== 'object') throw own;
   const error = batch.error ?? own;
-  if (!isWrite(request)) throw error instanceof UndeterminedError ? error.cause : error;
+  if (!isWrite(request)) throwDetermined(error);
   if (error === batch.error || error instanceof UndeterminedError) throw error;
   const undetermined = new UndeterminedError(`outcome unknown (${error.message})`, { cause: error });
   addUnanswered(undetermined, batch.sent.catch(unansweredOf));

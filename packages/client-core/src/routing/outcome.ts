@@ -18,3 +18,8 @@ export function undetermined(call: AnyCall, error: ClientError): ClientError {
   if (call.command.effect === 'read' || (!call.maybeApplied && call.connection === undefined)) return error;
   return new UndeterminedError(`${call.command.name}: outcome unknown (${error.message})`, { cause: error });
 }
+
+/** Throws the cause of an UndeterminedError, or any other error as it is. It is for requests that cannot change the caller's data. */
+export function throwDetermined(error: unknown): never {
+  throw error instanceof UndeterminedError ? error.cause : error;
+}

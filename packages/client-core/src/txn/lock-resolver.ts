@@ -14,6 +14,7 @@ import { RefusedError } from '../common/errors.ts';
 import type { KeySpace } from '../common/key-space.ts';
 import type { CallLimits } from '../routing/call.ts';
 import { fanOutKeys, KEY, type Route } from '../routing/fan-out.ts';
+import { throwDetermined } from '../routing/outcome.ts';
 import type { CallOptions, Router } from '../routing/router.ts';
 import type { Background } from './background.ts';
 import { type Lock, Locked } from './key-errors.ts';
@@ -103,7 +104,8 @@ export class LockResolver {
     let waitMs = 0;
     for (const group of byTxn(locks)) {
       const lock = group[0] as Lock;
-      const { status, leftMs } = await this.#look(lock, readTs, operation, awaitsPrimary);
+      // The check may write, but only to the records of another transaction.
+      const { status, leftMs } = await this.#look(lock, readTs, operation, awaitsPrimary).catch(throwDetermined);
       if (status.kind === 'alive') {
         if (status.pushed) marks.resolved(lock.startTs);
         else waitMs = Math.max(waitMs, leftMs, 1);

@@ -8,7 +8,8 @@ import * as kvrpcpb from '@tessera/proto/kvrpcpb';
 import * as pdpb from '@tessera/proto/pdpb';
 import type { Client } from '../../../../tests/support/client/test-cluster.ts';
 import { TestCluster } from '../../../../tests/support/client/test-cluster.ts';
-import { InvalidArgumentError } from '../common/errors.ts';
+import { AbortedError, DeadlineExceededError, InvalidArgumentError } from '../common/errors.ts';
+import type { CallOptions } from '../routing/router.ts';
 import type { Transaction } from './transaction.ts';
 import { KeyLockedError, SnapshotTooOldError, WriteConflictError } from './txn-errors.ts';
 
@@ -49,6 +50,35 @@ test('locks: a reader pushes the commit timestamp of a live transaction and read
   for await (const { value } of snapshot.scan()) scanned.push(text(value));
   assert.deepEqual(scanned, ['old', 'old']);
   assert.ok(cluster.env.clock.monotonicMs() - startedMs < 100, 'nobody waits');
+  await cluster.stop();
+});
+
+test('locks: a read whose check of a lock gets no response fails as a read, without an unknown outcome', async () => {
+  const cluster = await TestCluster.start();
+  const client = await cluster.client();
+  await stuck(cluster, await cluster.client(), ['a', 'b']);
+  let checks = 0;
+  cluster.inject = ({ kind }) => {
+    if (kind !== 'checkTxnStatus') return undefined;
+    checks++;
+    return 'silent';
+  };
+  const snapshot = await client.snapshot();
+  const reads: ((options: CallOptions) => Promise<unknown>)[] = [
+    (options) => snapshot.get('a', options),
+    (options) => snapshot.batchGet(['a', 'b'], options),
+    (options) => snapshot.scan(options)[Symbol.asyncIterator]().next(),
+  ];
+  for (const read of reads) {
+    checks = 0;
+    await assert.rejects(cluster.until(read({ timeoutMs: 200 })), DeadlineExceededError);
+    const controller = new AbortController();
+    const aborted = assert.rejects(read({ signal: controller.signal }), AbortedError);
+    await cluster.settle();
+    controller.abort();
+    await cluster.until(aborted);
+    assert.equal(checks, 2);
+  }
   await cluster.stop();
 });
 

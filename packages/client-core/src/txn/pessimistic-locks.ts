@@ -11,9 +11,10 @@
 import { equalBytes, latin1, quoteKey } from '@tessera/base';
 import { laterTs } from '@tessera/codec';
 import * as kvrpcpb from '@tessera/proto/kvrpcpb';
-import { InvalidArgumentError, UndeterminedError } from '../common/errors.ts';
+import { InvalidArgumentError } from '../common/errors.ts';
 import type { CallTarget, ContextExtra, Moved } from '../routing/call.ts';
 import { keyedFanOut, type Measure, type OperationLimits, runFirst, runPieces } from '../routing/fan-out.ts';
+import { throwDetermined } from '../routing/outcome.ts';
 import { PAGE_BYTES } from '../routing/scan.ts';
 import type { Heartbeat } from './heartbeat.ts';
 import { type Lock, Locked } from './key-errors.ts';
@@ -162,9 +163,7 @@ export class PessimisticLocks {
     byVersion.delete(0n);
     const again = await Promise.all(
       Array.from(byVersion, ([lockedAt, held]) => this.#attempt(held, lockedAt, wish, operation)),
-    ).catch((error) => {
-      throw error instanceof UndeterminedError ? error.cause : error;
-    });
+    ).catch(throwDetermined);
     const values: Values = fresh.length === 0 ? new Map() : await this.#lockNewest(fresh, wish, operation);
     for (const found of again) for (const [name, value] of found) values.set(name, value);
     return values;
@@ -187,7 +186,7 @@ export class PessimisticLocks {
           if (operation.leftMs > 0) continue;
         }
         await this.release(requests);
-        throw error instanceof UndeterminedError ? error.cause : error;
+        throwDetermined(error);
       }
     }
   }

@@ -16,10 +16,11 @@
 
 import { assert, concatBytes, equalBytes, reportUnexpected, TesseraError } from '@tessera/base';
 import * as kvrpcpb from '@tessera/proto/kvrpcpb';
-import { type ClientError, UndeterminedError } from '../common/errors.ts';
+import type { ClientError } from '../common/errors.ts';
 import { type CallTarget, MOVED, type Moved } from '../routing/call.ts';
 import { KEY, keyedFanOut, runPieces, type StoreRange } from '../routing/fan-out.ts';
 import { sortedDistinct } from '../routing/key-arguments.ts';
+import { throwDetermined } from '../routing/outcome.ts';
 import type { CallOptions } from '../routing/router.ts';
 import { AdvisoryLock, advisoryKeyOf } from './advisory-lock.ts';
 import type { CommitPlan } from './committer.ts';
@@ -160,7 +161,7 @@ export class PessimisticRetry {
       }
     } catch (error) {
       // A lock request whose response was lost has committed nothing.
-      throw error instanceof UndeterminedError ? error.cause : error;
+      throwDetermined(error);
     }
     // A delayed request for an intent lock can lock a key above `startTs`. The prewrite rejects such a lock.
     const locked = mutations.map((mutation) => ({
