@@ -2,7 +2,7 @@
 import { join } from 'node:path';
 import { ROOT, readText } from '../house.ts';
 import { CHECKS } from './checks.ts';
-import { RESULTS_FILE, type Results, readResults } from './results.ts';
+import { RESULTS_FILE, type Result, type Results, readResults } from './results.ts';
 import { SECTIONS, type Subject } from './subjects.ts';
 
 export const COMPATIBILITY_PAGE = 'docs/reference/compatibility.md';
@@ -22,21 +22,20 @@ export function verdictOf({ checks, versionOf }: Subject, results: Results): str
 }
 
 function introduction({ version, checks }: Results): string {
-  const ran = CHECKS.flatMap(({ name }) => checks[name] ?? []).filter(({ status }) => status !== 'not run');
-  const commits = new Set(ran.map(({ commit }) => commit));
-  const failed = CHECKS.filter(({ name }) => checks[name]?.status === 'failed').map(({ name }) => `\`${name}\``);
+  const named = (status: Result['status']): string[] =>
+    CHECKS.filter(({ name }) => (checks[name]?.status ?? 'not run') === status).map(({ name }) => name);
+  const [passed, failed, notRun] = [named('passed'), named('failed'), named('not run')];
+  const commits = new Set([...passed, ...failed].map((name) => checks[name]?.commit));
   const where =
     commits.size > 1 ? ` They ran on ${commits.size} commits, because not every check is repeated after a fix.` : '';
-  const caveat =
-    failed.length === 0
-      ? ''
-      : ` Failed: ${failed.join(', ')}. One failed test marks all software that its check covers as not working.`;
+  const list = (label: string, names: readonly string[]): string =>
+    names.length === 0 ? '' : ` ${label}: \`${names.join('`, `')}\`.`;
   return `This page shows what was tested with Tessera ${version}, on Linux x64 and with all servers on one machine. It has no results of earlier releases.
-The tested version of the other software is in parentheses if it was recorded, and software that is not listed is not tested. Where the result is
-"Not tested", the scope describes what is implemented or what the check would cover.
+The tested version of the other software is in parentheses if it was recorded, and software that is not listed is not tested. One failed test marks
+all software that its check covers as not working.
 
-Of the ${CHECKS.length} [checks of a release](../../CONTRIBUTING.md#releasing), ${ran.length - failed.length} have passed, ${failed.length} have failed and ${CHECKS.length - ran.length} have not run.${where}
-[The results](../../${RESULTS_FILE}) name the commit and the command of each.${caveat}`;
+Of the ${CHECKS.length} [checks of a release](../../CONTRIBUTING.md#releasing), ${passed.length} have passed.${where}
+[The results](../../${RESULTS_FILE}) name the commit and the command of each.${list('Failed', failed)}${list('Not run', notRun)}`;
 }
 
 export function compatibilityPage(results: Results): string {

@@ -1,4 +1,5 @@
-/** The rows of the compatibility page: other software, the checks that cover it, and the limits that a user must know. */
+/** The rows of the compatibility page: the software, the checks that cover it, and the limits that a user must know. */
+import { CHECKS } from './checks.ts';
 import type { PROGRAMS } from './programs.ts';
 
 export interface Subject {
@@ -15,6 +16,25 @@ interface Section {
   readonly text?: string;
   readonly subjects: readonly Subject[];
 }
+
+const TESSERA: readonly Subject[] = [
+  {
+    name: 'Upgrades from every earlier release',
+    checks: ['upgrades', 'previous', 'applications'],
+    limits:
+      'Data directories, backups, rolling upgrades, and the tests and generated applications of the previous release.',
+  },
+  {
+    name: 'Transactions, replication and recovery under faults',
+    checks: CHECKS.map(({ name }) => name).filter((name) => /^(simulator|members)\b/.test(name)),
+    limits: 'Random crashes, partitions, disk faults and clock jumps in a simulator, which has no threads or TLS.',
+  },
+  {
+    name: 'Backups, point-in-time recovery and `tessera copy`',
+    checks: ['backups', 'verification', 'copy'],
+    limits: 'Random histories, compared with a model.',
+  },
+];
 
 const CLIENTS: readonly Subject[] = [
   {
@@ -113,7 +133,7 @@ const TOOLS: readonly Subject[] = [
     checks: [],
     limits: 'PD does not support snapshots, defragmentation, `endpoint hashkv` and authentication.',
   },
-  { name: 'JuiceFS, tikv-br, tikv-cdc', checks: [], limits: 'The stores implement the APIs that they use.' },
+  { name: 'JuiceFS, tikv-ctl, tikv-br, tikv-cdc', checks: [], limits: 'The stores implement the APIs that they use.' },
   {
     name: 'nginx, HAProxy, nghttpx',
     checks: ['proxies'],
@@ -133,13 +153,13 @@ const TIKV: readonly Subject[] = [
     checks: ['tikv-migration'],
     versionOf: 'TIKV_BIN',
     limits:
-      'Small data sets migrate in both directions. The return to TiKV is not tested with TLS, encryption, TiCDC or a log backup.',
+      'The check migrates small data sets in both directions. It does not cover the return to TiKV with TLS, encryption, TiCDC or a log backup.',
   },
   {
     name: "Replacing TiKV's stores and PD under TiDB and TiCDC",
     checks: ['switch'],
     versionOf: 'TIKV_BIN',
-    limits: "On one machine, with TLS, encryption, `br log`, crashes and the return to TiKV's PD.",
+    limits: "The check covers TLS, encryption, `br log`, crashes and the return to TiKV's PD.",
   },
   { name: '`tessera backup` from TiKV, and a restore into TiKV', checks: [], limits: "Backups have BR's format." },
 ];
@@ -182,14 +202,14 @@ const DEPLOYMENT: readonly Subject[] = [
     name: 'TiDB Operator 1.x',
     checks: ['operator'],
     limits:
-      "Creating, upgrading and scaling a cluster on one node. TLS, backups, failover, TiKV's PD and a migration are not tested.",
+      "The check creates, upgrades and scales a cluster on one node. It does not cover TLS, backups, failover, TiKV's PD or a migration.",
   },
   { name: 'TiDB Operator 2', checks: [], limits: 'The image has the commands and probes of its pods.' },
   {
     name: 'TiDB Dashboard',
     checks: [],
     limits:
-      'PD serves the routes for the topology, settings and regions. It has no goroutine, mutex or jemalloc profiles.',
+      'PD does not include it, but serves its routes for the topology, settings and regions. PD has no goroutine, mutex or jemalloc profiles.',
   },
   {
     name: 'The official alert rules and dashboards',
@@ -235,13 +255,14 @@ const PLATFORMS: readonly Subject[] = [
   {
     name: 'The container image',
     checks: ['image'],
-    limits: 'Under runc, with memory limits. Docker and the default base image, `node:26-slim`, are not tested.',
+    limits:
+      'The check uses runc, with memory limits. It does not cover Docker or the default base image, `node:26-slim`.',
   },
   {
     name: 'Kubernetes, with the Helm chart',
     checks: ['helm', 'kubernetes'],
     limits:
-      'One node with local volumes. Several nodes, CSI volumes, cloud roles and the plain manifest are not tested.',
+      'The check uses one node with local volumes. It does not cover several nodes, CSI volumes, cloud roles or the plain manifest.',
   },
 ];
 
@@ -255,6 +276,7 @@ const DEVELOPMENT: readonly Subject[] = [
 ];
 
 export const SECTIONS: readonly Section[] = [
+  { heading: 'Tessera', subjects: TESSERA },
   { heading: 'Clients', subjects: CLIENTS },
   { heading: 'TiDB', subjects: TIDB },
   { heading: 'Other tools', subjects: TOOLS },
