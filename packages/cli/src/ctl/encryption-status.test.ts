@@ -9,6 +9,7 @@ import { connect } from '@tessera/client';
 import { openEmbedded } from '@tessera/embedded';
 import { inspectFileHeader } from '@tessera/encryption';
 import { createNodeEnv } from '@tessera/env/node';
+import { eventually } from '../../../../tests/support/eventually.ts';
 import { InProcessCluster } from '../../../../tests/support/in-process-cluster.ts';
 import { filesContaining, rawFiles } from '../../../../tests/support/raw-files.ts';
 import { runCli } from '../cli.ts';
@@ -60,7 +61,8 @@ test('ctl store compact: leaves no file in plaintext or under a retired key, as 
     await using client = await connect({ pdEndpoints: [cluster.pdUrl] });
     for (const [i, value] of values.entries()) await client.raw.put(`PASSPORT${i}`, value);
   }
-  await ctl('region', 'split', 'PASSPORT3');
+  // PD waits three seconds for a split, after which the command asks to be run again.
+  await eventually(() => ctl('region', 'split', 'PASSPORT3'));
   for (const folder of [
     'store/db/lost+found',
     'store/db.replaced-1',

@@ -7,6 +7,7 @@ import { join } from 'node:path';
 import { after, afterEach, before, beforeEach, test } from 'node:test';
 import { connect } from '@tessera/client';
 import { readExisting, replaceStored } from '@tessera/tables/catalog';
+import { eventually } from '../../../../tests/support/eventually.ts';
 import { InProcessCluster } from '../../../../tests/support/in-process-cluster.ts';
 import { runCli } from '../cli.ts';
 import { terminal } from '../common/terminal.ts';
@@ -86,7 +87,7 @@ test('ctl, import and shell: commands on keys detect API V2', async (t) => {
   assert.equal(await runCli(['import', '--pd', cluster.pdUrl, join(directory, 'keys.jsonl')]), 0, err);
   await output('flashback', '--yes', '--prefix', 'found/', '--to', moment);
   assert.match(await output('watch', '--prefix', 'found/', '--from', '1m', '--count', '3'), /old\n.*newer\n.*old\n$/);
-  await output('region', 'split', 'found');
+  await eventually(() => output('region', 'split', 'found'));
   assert.match(await output('--json', 'region', 'key', 'found/1'), /"start_key": "72000000666F756E/);
   terminal.read = async () => Buffer.from("await db.set('key', 1); return db.client.context.apiVersion");
   out = '';
