@@ -133,7 +133,8 @@ const TOOLS: readonly Subject[] = [
     checks: [],
     limits: 'PD does not support snapshots, defragmentation, `endpoint hashkv` and authentication.',
   },
-  { name: 'JuiceFS, tikv-ctl, tikv-br, tikv-cdc', checks: [], limits: 'The stores implement the APIs that they use.' },
+  { name: 'tikv-ctl', checks: [], limits: 'The stores implement [most of the debug API](protocol.md).' },
+  { name: 'JuiceFS, tikv-br, tikv-cdc', checks: [], limits: 'The stores implement the APIs that they use.' },
   {
     name: 'nginx, HAProxy, nghttpx',
     checks: ['proxies'],
