@@ -182,10 +182,12 @@ function replaced(rows: readonly Row[], columns: string, replace: (value: string
   );
 }
 
-/** Null sorts like an empty string. */
+/** Null sorts before every string, including the empty one, so that the order of the storage never decides. */
 function compareRows(a: Row, b: Row): number {
-  const at = a.findIndex((value, i) => (value ?? '') !== (b[i] ?? ''));
-  return at < 0 ? 0 : (a[at] ?? '') < (b[at] ?? '') ? -1 : 1;
+  const at = a.findIndex((value, i) => value !== b[i]);
+  if (at < 0) return 0;
+  const [first, second] = [a[at] ?? null, b[at] ?? null];
+  return first === null || (second !== null && first < second) ? -1 : 1;
 }
 
 function textOf(rows: readonly Row[]): string {
