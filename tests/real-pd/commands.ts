@@ -184,6 +184,10 @@ async function runDataCommands(source: Site, target: Site, files: string): Promi
 async function runOperators(site: Site): Promise<void> {
   const { cluster } = site;
   type Peer = { store_id: number; is_learner?: boolean };
+  type Region = { id: number; leader: Peer; peers: Peer[] };
+  // Only a scan lists the regions in the order of their keys.
+  const regionsInOrder = async (): Promise<Region[]> =>
+    (await cluster.askPd<{ regions: Region[] }>('GET', 'regions/key?limit=1000')).regions;
   /** Waits until the last region has settled, and replaces the placeholders with its ID and those of the stores. */
   const fill = async (line: string): Promise<string> => {
     const stores = (await cluster.stores()).map(({ id }) => id);
@@ -191,11 +195,7 @@ async function runOperators(site: Site): Promise<void> {
     await cluster.until('the region has settled', async () => {
       // The regions are read afterwards, because an operator that ends in between would leave them outdated.
       const running = await cluster.askPd<string[] | null>('GET', 'operators');
-      // Only a scan lists the regions in the order of their keys.
-      const { regions } = await cluster.askPd<{ regions: { id: number; leader: Peer; peers: Peer[] }[] }>(
-        'GET',
-        'regions/key?limit=1000',
-      );
+      const regions = await regionsInOrder();
       const [previous, { id, leader, peers }] = [regions.at(-2), must(regions.at(-1), 'there is a region')];
       const held = peers.map(({ store_id }) => store_id);
       const ids: Readonly<Record<string, number | undefined>> = {
@@ -219,10 +219,15 @@ async function runOperators(site: Site): Promise<void> {
     ...['operator add remove-peer REGION FOLLOWER', 'operator add scatter-region REGION', 'region scatter REGION'],
     ...['operator check REGION', 'operator history', 'operator show --kind leader,admin', 'operator remove --all'],
     ...['region show REGION', 'region store LEADER', 'store show LEADER', 'store weight LEADER 2 2'],
-    ...['store limit LEADER 400'],
-    ...['operator add merge-region REGION PREVIOUS', 'operator add split-region REGION --policy usekey --keys 7a'],
+    'store limit LEADER 400',
   ])
     await site.works(await fill(line));
+  const merge = await fill('operator add merge-region REGION PREVIOUS');
+  const source = (await regionsInOrder()).at(-1)?.id;
+  await site.works(merge);
+  // PD cancels the operator when the source reports the epoch of PrepareMerge, which is before the merge has ended.
+  await cluster.until('the regions have merged', async () => (await regionsInOrder()).every(({ id }) => id !== source));
+  await site.works(await fill('operator add split-region REGION --policy usekey --keys 7a'));
 }
 
 async function runAdministration(site: Site, files: string): Promise<void> {

@@ -147,7 +147,8 @@ const TIKV: readonly Subject[] = [
     name: "Tessera's stores and commands under TiKV's PD",
     checks: ['real-pd'],
     versionOf: 'PD_BIN',
-    limits: "A command that needs Tessera's PD is rejected, and `ctl operator` prints that PD's own descriptions.",
+    limits:
+      "A command that needs Tessera's PD is rejected, and `ctl operator` prints that PD's own descriptions. PD can cancel the operator of a merge as stale, and the merge still completes.",
   },
   {
     name: 'TiKV and Tessera stores in one cluster',
