@@ -26,9 +26,9 @@ const SUITES: Readonly<Record<string, Suite>> = {
     minutes: 3,
   },
   previous: {
-    file: 'tests/releases/previous-tests.ts',
-    what: "Runs the previous release's tests of the public API and the commands against this checkout. --changed omits unchanged files.",
-    minutes: 30,
+    file: 'tests/releases/previous-manual.ts',
+    what: "Checks the names, command lines and examples of the previous release's manual against this checkout.",
+    minutes: 2,
   },
   sharing: {
     file: 'tests/sharing/main.ts',

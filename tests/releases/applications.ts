@@ -1,9 +1,9 @@
 /**
  * `npm run suite -- applications [SEED] [--seeds N] [--minutes N] [--programs]` compares this checkout with the previous
- * release, or with the one in `RELEASE`. Each seed draws two things:
+ * release. Each seed draws two things:
  *
  *   - A concurrent program, which runs in virtual time (`compare-programs.ts`). It fails if it no longer ends, has a new error,
- *     or needs more than twice the round trips or the CPU time. With `CANDIDATE`, that release takes the checkout's place.
+ *     or needs more than twice the round trips or the CPU time.
  *   - An embedded application, which runs on the builds in a memory cgroup, unless `--programs` is given. It fails if it is
  *     killed or has a new error, or if it needs much more CPU time or memory. `APPLICATION` has the JSON of fields that
  *     replace the drawn ones.
@@ -87,23 +87,13 @@ async function compare(application: Application): Promise<string> {
   return 'equal';
 }
 
-function releaseIn(variable: string): keyof typeof RELEASES | undefined {
-  const name = process.env[variable];
-  assert.ok(name === undefined || name in RELEASES, `${variable} must be one of ${Object.keys(RELEASES).join(', ')}`);
-  return name as keyof typeof RELEASES | undefined;
-}
-
-function sourcesOf(name: keyof typeof RELEASES): string {
-  extractRelease(RELEASES[name], join(top, name));
-  return join(top, name);
-}
-
-const [release, candidate] = [releaseIn('RELEASE') ?? PREVIOUS_RELEASE, releaseIn('CANDIDATE')];
+const release = PREVIOUS_RELEASE;
 const args = process.argv.slice(2).filter((arg) => arg !== '--programs');
-const hasApplications = !process.argv.includes('--programs') && candidate === undefined;
+const hasApplications = !process.argv.includes('--programs');
 const top = mkdtempSync(join(tmpdir(), 'tessera-applications-'));
 process.once('exit', () => rmSync(top, { recursive: true, force: true }));
-const released = sourcesOf(release);
+const released = join(top, release);
+extractRelease(RELEASES[release], released);
 if (hasApplications) {
   // The release is built with this checkout's libraries, whose types may have changed.
   const config = join(released, 'tools/package/tsconfig.json');
@@ -111,7 +101,7 @@ if (hasApplications) {
   for (const cwd of [released, ROOT]) execFileSync(process.execPath, ['tools/package/build.ts'], { cwd });
 }
 using older = new ProgramRunner(released);
-using newer = new ProgramRunner(candidate === undefined ? ROOT : sourcesOf(candidate));
+using newer = new ProgramRunner(ROOT);
 
 await runSeeds(
   hasApplications ? 'applications' : 'applications --programs',

@@ -1,5 +1,8 @@
-/** Runs a drawn program (`draw-program.ts`) through the public API, in virtual time and at a distance from its cluster. */
-import { type Database, type KvTransaction, open } from '@tessera/kv';
+/**
+ * Runs a drawn program (`draw-program.ts`) in virtual time and at a distance from its cluster. It uses only calls that the
+ * previous release's manual teaches, and none that `breaks.ts` lists.
+ */
+import { type Database, type KvTransaction, op, open } from '@tessera/kv';
 import { Sites } from '../distance/sites.ts';
 import { InProcessCluster } from '../support/in-process-cluster.ts';
 import type { Actor, CallName, Program, ProgramPhase, Step, TransactionStep } from './draw-program.ts';
@@ -37,7 +40,7 @@ const rowOf = (tenant: number, id: number) => ({
   name: `user ${id}`,
   score: 0,
 });
-const SCORE = { score: { increment: 1 } };
+const SCORE = { score: op.increment(1) };
 
 interface Handle {
   readonly db: Database;
@@ -70,17 +73,17 @@ const CALLS: Record<CallName, (handle: Handle, tenant: number, id: number) => Pr
   page: ({ db }, tenant) => db.list({ prefix: [tenant], limit: 5 }).page(),
 
   upsert: ({ users }, tenant, id) => users.upsert(rowOf(tenant, id)),
-  update: ({ users }, tenant, id) => users.update([tenant, id], SCORE),
-  updateByEmail: ({ users }, tenant, id) => users.where({ tenant, email: rowOf(tenant, id).email }).update(SCORE),
-  updateByName: ({ users }, tenant, id) => users.where({ tenant, name: rowOf(tenant, id).name }).update(SCORE),
-  deleteByEmail: ({ users }, tenant, id) => users.where({ tenant, email: rowOf(tenant, id).email }).delete(),
+  update: ({ users }, tenant, id) => users.patch([tenant, id], SCORE),
+  updateByEmail: ({ users }, tenant, id) => users.filter({ tenant, email: rowOf(tenant, id).email }).patch(SCORE),
+  updateByName: ({ users }, tenant, id) => users.filter({ tenant, name: rowOf(tenant, id).name }).patch(SCORE),
+  deleteByEmail: ({ users }, tenant, id) => users.filter({ tenant, email: rowOf(tenant, id).email }).delete(),
   getRow: ({ users }, tenant, id) => users.get([tenant, id]),
-  findByEmail: ({ users }, tenant, id) => users.where({ tenant, email: rowOf(tenant, id).email }).first(),
+  findByEmail: ({ users }, tenant, id) => users.filter({ tenant, email: rowOf(tenant, id).email }).first(),
   newest: ({ users }) => users.orderBy('tenant', 'desc').limit(2).all(),
-  count: ({ users }, tenant) => users.where({ tenant }).count(),
-  ofTenant: ({ users }, tenant) => users.where({ tenant }).page({ limit: 5 }),
-  byScore: ({ users }, tenant) => users.where({ tenant }).orderBy('score', 'desc').limit(3).all(),
-  groups: ({ users }, tenant) => users.where({ tenant }).groupBy('score').aggregate({ rows: 'count' }),
+  count: ({ users }, tenant) => users.filter({ tenant }).count(),
+  ofTenant: ({ users }, tenant) => users.filter({ tenant }).page({ limit: 5 }),
+  byScore: ({ users }, tenant) => users.filter({ tenant }).orderBy('score', 'desc').limit(3).all(),
+  groups: ({ users }, tenant) => users.filter({ tenant }).groupBy('score').aggregate({ rows: 'count' }),
 
   put: ({ db }, tenant, id) => db.client.raw.put(`raw/${tenant}/${id}`, 'value'),
   rawDelete: ({ db }, tenant, id) => db.client.raw.delete(`raw/${tenant}/${id}`),
@@ -181,11 +184,11 @@ class PhaseRun {
       for (const call of step.outside) await this.#runStep(handle, call, own);
     };
     if (step.mode === 'pessimistic')
-      return db.client.transaction((txn) => users.within(txn).update(key, SCORE).then(meanwhile), {
+      return db.client.transaction((txn) => users.within(txn).patch(key, SCORE).then(meanwhile), {
         pessimistic: true,
       });
     const change = (tx: KvTransaction): Promise<unknown> =>
-      this.#phase.api === 'table' ? users.within(tx).update(key, SCORE) : tx.increment([...key]);
+      this.#phase.api === 'table' ? users.within(tx).patch(key, SCORE) : tx.increment([...key]);
     return db.transaction((tx) => change(tx).then(meanwhile), { isolation: step.mode });
   }
 }

@@ -25,6 +25,7 @@ export const RELEASES = {
   '0.7.0': '8474134b',
   '0.8.0': '10cd5cf6',
   '0.9.0': 'b7bb629a',
+  '0.10.0': 'a2b00385',
 } as const;
 export const PREVIOUS_RELEASE = Object.keys(RELEASES).at(-1) as keyof typeof RELEASES;
 
@@ -73,19 +74,24 @@ function sharedCopy(commit: string, parent: string): string {
   return realpathSync(link);
 }
 
-/** Copies `paths` of the release, or all of its files, into `directory`. */
+/** Like {@link extractFiles}, and makes the copy runnable. */
 export function extractRelease(commit: string, directory: string, paths: readonly string[] = []): void {
+  extractFiles(commit, directory, paths);
+  linkLibraries(directory);
+}
+
+/** Copies `paths` of the release, or all of its files, into `directory`. */
+export function extractFiles(commit: string, directory: string, paths: readonly string[]): void {
   mkdirSync(directory, { recursive: true });
   const archive = execFileSync('git', ['archive', commit, ...paths], {
     cwd: ROOT,
     maxBuffer: 2 ** 28,
   });
   execFileSync('tar', ['x', '-C', directory], { input: archive });
-  linkLibraries(directory);
 }
 
 /** Lets a copy of the repository import its own packages, and this checkout's installed libraries. */
-export function linkLibraries(directory: string): void {
+function linkLibraries(directory: string): void {
   const [from, to] = [join(ROOT, 'node_modules'), join(directory, 'node_modules')];
   mkdirSync(join(to, '@tessera'), { recursive: true });
   for (const name of readdirSync(from)) if (name !== '@tessera') symlinkSync(join(from, name), join(to, name));

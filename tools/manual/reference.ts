@@ -1,5 +1,5 @@
 /** Generates the pages in docs/reference from the commands, config keys, routes and metrics of the product. */
-import { compatibilityPage, currentResults } from '../release/compatibility-page.ts';
+import { compatibilityPage, recordedResults } from '../release/compatibility-page.ts';
 import { commandsPage } from './commands-page.ts';
 import { configPages } from './config-pages.ts';
 import { GENERATED_NOTE } from './markdown.ts';
@@ -16,7 +16,7 @@ export async function referencePages(): Promise<Map<string, string>> {
     ...configPages(),
     'commands.md': await commandsPage(),
     'protocol.md': protocolPage(servers),
-    'compatibility.md': compatibilityPage(currentResults()),
+    'compatibility.md': compatibilityPage(recordedResults()),
     'metrics.md': metricsPage(servers),
   };
   return new Map(

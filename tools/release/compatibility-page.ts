@@ -11,6 +11,11 @@ export function currentResults(): Results {
   return readResults(join(ROOT, RESULTS_FILE), (JSON.parse(readText('package.json')) as { version: string }).version);
 }
 
+/** The results of the last release check. They are those of the previous release until the next check starts. */
+export function recordedResults(): Results {
+  return JSON.parse(readText(RESULTS_FILE)) as Results;
+}
+
 /** A subject works only if all of its checks have passed. */
 export function verdictOf({ checks, versionOf }: Subject, results: Results): string {
   if (checks === 'unsupported') return 'Does not work';
