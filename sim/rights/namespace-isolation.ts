@@ -3,6 +3,7 @@
  *
  * Each application migrates and uses its tables, entries, locks and queues under its own grant. Then the users of the
  * other namespaces try each call of the API on its data, and send random requests for every key that it has stored.
+ * Finally they store references to its data in their own namespaces, on which an administrator then works.
  */
 import { isDeepStrictEqual } from 'node:util';
 import type { Grant } from '@tessera/access';
@@ -11,8 +12,9 @@ import { definitionsPrefix, tableBlockPrefix } from '@tessera/codec';
 import type { Env } from '@tessera/env';
 import { type Database, defineTable, type KvMigration, op, open } from '@tessera/kv';
 import { namespacePrefix } from '@tessera/kv-format';
-import { tokenOf } from '../clusters/features.ts';
+import { CLUSTER_TOKEN, tokenOf } from '../clusters/features.ts';
 import { pdEndpoints } from '../clusters/product-nodes.ts';
+import { followForgeries } from './forged-references.ts';
 import { Intruder } from './intruder.ts';
 import { SECRET_MARKER } from './scripted-txn.ts';
 import { SecuredCluster } from './secured-cluster.ts';
@@ -66,10 +68,11 @@ export async function checkNamespaceIsolation(seed: number, intrusions: number):
     const users = Object.fromEntries(APPS.map((app) => [app, grantsOf('write', app)]));
     await cluster.run(() => cluster.start({ ...users, viewer: grantsOf('read', VICTIM) }, ['t', 'u']));
     const violations: string[] = [];
-    const openAs = (user: string, app: string | undefined): Promise<Database> =>
+    const openAs = (user: string, app: string): Promise<Database> => openWith(tokenOf(user), app);
+    const openWith = (token: string, app: string): Promise<Database> =>
       open(`tessera://${pdEndpoints()}`, {
         env: cluster.env as Env,
-        token: tokenOf(user),
+        token,
         app,
         timeoutMs: 60_000,
         onError() {},
@@ -96,9 +99,13 @@ export async function checkNamespaceIsolation(seed: number, intrusions: number):
       for (let i = 0; i < intrusions; i++) {
         await intruders[i % 2]?.step().catch((error: Error) => violations.push(error.message));
       }
-      if (!isDeepStrictEqual(await pairsOf(cluster, VICTIM), before))
-        violations.push(`the data of ${VICTIM} has changed`);
     });
+    for (const app of ['sho', 'shop2']) {
+      const openAsAdmin = (): Promise<Database> => openWith(CLUSTER_TOKEN, app);
+      violations.push(...(await followForgeries(cluster, app, VICTIM, openAsAdmin)));
+    }
+    if (!isDeepStrictEqual(await cluster.run(() => pairsOf(cluster, VICTIM)), before))
+      violations.push(`the data of ${VICTIM} has changed`);
     return violations;
   } finally {
     cluster.stop();

@@ -4,11 +4,11 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { backup, flashback, flushLog, restore, restoreChain, startLog, stopLog } from '@tessera/backup';
 import { readClusterMetadata } from '@tessera/backup/inventory';
-import { fromUtf8, toHex, utf8 } from '@tessera/base';
+import { concatBytes, fromUtf8, toHex, utf8 } from '@tessera/base';
 import { type Client, SnapshotTooOldError } from '@tessera/client';
 import { requestPd } from '@tessera/client/channels';
 import { keyLayoutOf, portsOf } from '@tessera/client/extension';
-import { encodeBytes } from '@tessera/codec';
+import { definitionsPrefix, encodeBytes } from '@tessera/codec';
 import { GrpcClient } from '@tessera/grpc';
 import { ImportSST } from '@tessera/proto/import_sstpb';
 import { ScanRequest } from '@tessera/proto/kvrpcpb';
@@ -224,6 +224,24 @@ test('restore: below the GC safe point, a deletion that arrives before the older
     });
     await restoreChain(target.plainClient, { backups: [full], log });
     for (const isRaw of [false, true]) assert.deepEqual([...(await target.scan(1, isRaw)).keys()], ['kept']);
+  }));
+
+test('restore: a definition with the ID of a table of another namespace does not receive its rows', () =>
+  simulate(async (simulation, open) => {
+    const [source, target] = [(await open('V1')).client(), (await open('V1')).client()];
+    const table = (client: Client, name: string) => client.table({ name, columns: { id: 'int' }, primaryKey: 'id' });
+    await (await table(source, 'bank/users')).insert({ id: 1 });
+    const keyOf = (app: string): Uint8Array => concatBytes(definitionsPrefix(app), utf8('users'));
+    await source.transaction(async (txn) => txn.put(keyOf('trial'), (await txn.get(keyOf('bank'))) ?? ''));
+    const full = simulation.newLocation('full');
+    await backup(source, full);
+    await table(target, 'other');
+    await restore(target, { ...full, allowNonEmpty: true });
+    assert.deepEqual(
+      (await target.tables()).map(({ name }) => name),
+      ['bank/users', 'other'],
+    );
+    assert.deepEqual(await (await target.table('bank/users')).all(), [{ id: 1 }]);
   }));
 
 for (const api of ['V1', 'V2'] as const) {

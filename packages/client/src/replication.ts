@@ -124,7 +124,9 @@ export class Replication {
       await this.#client.transaction(
         async (txn) => {
           const reserved = await txn.get(key);
-          await txn.put(key, `${(reserved === undefined ? 0n : BigInt(fromUtf8(reserved))) + count}`);
+          const last = reserved === undefined ? '0' : fromUtf8(reserved);
+          // What the user of one table has stored must not fail the promotion of the database.
+          if (/^-?\d+$/.test(last)) await txn.put(key, `${BigInt(last) + count}`);
         },
         { signal },
       );

@@ -22,6 +22,8 @@ export const TABLE_BLOCK_IDS: number = 2 ** 16;
 const BLOCKS = CATALOG_ID / TABLE_BLOCK_IDS;
 /** The first blocks have the IDs of the tables without a namespace, which count up from the catalog's. */
 const SHARED_BLOCKS = 2 ** 16;
+/** The IDs from this one on belong to the blocks of namespaces. */
+export const FIRST_BLOCK_ID: number = CATALOG_ID + SHARED_BLOCKS * TABLE_BLOCK_IDS;
 const STRING_PART = 0x02;
 
 /** Returns the first ID of a namespace's block, which no table has. Two names share a block once in 16 million pairs. */

@@ -22,6 +22,7 @@ import {
   type Transaction,
 } from '@tessera/client';
 import { isInCallbackOf, migrateIn, migrationsIn, runCallback, tablesIn } from '@tessera/client/extension';
+import { definitionsPrefix } from '@tessera/codec';
 import { holdProcess } from '@tessera/env/application';
 import { warnProgram } from '@tessera/env/node';
 import { type Key, type KeyPart, partsOf } from '@tessera/kv-format';
@@ -370,6 +371,10 @@ export class Database extends Entries implements AsyncDisposable {
       const tables = await this.tables();
       await Promise.all(tables.map(async (table) => (await client.table(this.#tablePrefix + table.name)).drop()));
       await client.deleteRange(range.start, range.end);
+      // These definitions are not listed, because they are malformed or have the ID of another namespace's table.
+      await client.transaction(async (txn) => {
+        for await (const { key } of txn.scan({ prefix: definitionsPrefix(name), keyOnly: true })) await txn.delete(key);
+      });
     });
   }
 

@@ -18,6 +18,7 @@ import {
   allocateTableId,
   decodeStored,
   hasCatalog,
+  ownershipAmong,
   replaceStored,
   type StoredTable,
   storedTables,
@@ -73,6 +74,20 @@ export class TableMerge {
       return undefined;
     }
     const restoredIds = Object.values(ids ?? {});
+    const restored = Object.entries(ids ?? {}).flatMap(([sourceId, targetId]) =>
+      existing.flatMap(({ id, name }) =>
+        id === targetId && !definitions.has(name) ? { name, id: Number(sourceId) } : [],
+      ),
+    );
+    const claims = [...restored, ...[...definitions.values()].filter((table) => table !== undefined)];
+    for (const [name, table] of definitions) {
+      const ownership = table === undefined ? 'own' : ownershipAmong(table, claims);
+      // A definition with a foreign ID has no rows of its own, and must not receive those of another table.
+      if (ownership === 'foreign') definitions.set(name, undefined);
+      if (ownership !== 'disputed') continue;
+      const text = `table "${name}" of the backup has the same ID as a table of another namespace`;
+      throw new BackupError('Backup:Refused', `${text}, so their rows would be mixed: ${advice}`);
+    }
     const taken = existing.filter(({ id, name }) => definitions.get(name) !== undefined && !restoredIds.includes(id));
     if (taken.length === 0) return new TableMerge(client, source, definitions, ids ?? {});
     const text = `the target already has tables with the names of the backup: ${taken.map(({ name }) => `"${name}"`).join(', ')}`;
@@ -134,7 +149,10 @@ function tableKeysAfter(prefix: Uint8Array): { readonly startKey: Uint8Array; re
 }
 
 /** Reads the versions of the catalog from the files of the chain. */
-async function readDefinitions({ backups, log, ts }: Chain, prefix: Uint8Array): Promise<Definitions> {
+async function readDefinitions(
+  { backups, log, ts }: Chain,
+  prefix: Uint8Array,
+): Promise<Map<string, StoredTable | undefined>> {
   const range = { startKey: prefix, endKey: prefixEnd(prefix) };
   const encodedPrefix = new PrefixMove(prefix, prefix).encoded().from;
   const commits = new Map<

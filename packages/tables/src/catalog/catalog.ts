@@ -1,15 +1,17 @@
 /**
  * The catalog stores the definition of each table as JSON, by name, in the key range of a table of its own. Table ids
- * start far above those that TiDB allocates.
+ * start far above those that TiDB allocates. Every function that returns a definition has checked that its ID belongs to
+ * the namespace of its name (`table-owner.ts`).
  *
  * Every program loads this module at its start, so it must not import the codecs of rows.
  */
-import { concatBytes, fromUtf8, nameHint, SINCE, utf8 } from '@tessera/base';
+import { concatBytes, fromUtf8, ignoreFault, nameHint, SINCE, utf8 } from '@tessera/base';
 import type { CallOptions, Snapshot, StoreRange, Transaction } from '@tessera/client-core';
-import { observeReads, reportRange } from '@tessera/client-core';
+import { isPermissionDenied, observeReads, reportRange } from '@tessera/client-core';
 import {
   CATALOG_ID,
   DEFINITION_PREFIX,
+  FIRST_BLOCK_ID,
   namespaceOfTable,
   TABLE_BLOCK_IDS,
   tableBlockOf,
@@ -19,6 +21,9 @@ import type { IndexState, StoredIndex, StoredTable } from '../definition/stored-
 import { TableChangedError } from '../definition/table-errors.ts';
 import { metadataKey, NO_WRITER, rangeOfPrefix, rowPrefix, writerKey } from '../definition/table-keys.ts';
 import type { TableClient } from './table-client.ts';
+import { type Claim, isEvident, isTableId, type Ownership, ownerKey, ownerOf, ownershipAmong } from './table-owner.ts';
+
+type Source = Pick<Snapshot | Transaction, 'get' | 'scan'>;
 
 const LAST_ID = concatBytes(rowPrefix(CATALOG_ID), utf8('#'));
 
@@ -26,7 +31,7 @@ const LAST_ID = concatBytes(rowPrefix(CATALOG_ID), utf8('#'));
 export const TABLE_KEYS: StoreRange = { start: tablePrefix(CATALOG_ID), end: tablePrefix(2 * CATALOG_ID) };
 /** The name of the table that records migrations, after the prefix of a table namespace. */
 export const LOG_TABLE = 'tessera_migrations';
-export type { StoredTable };
+export { ownershipAmong, type StoredTable };
 
 function keyOf(name: string): Uint8Array {
   return concatBytes(DEFINITION_PREFIX, utf8(name));
@@ -51,11 +56,63 @@ export async function createStored(txn: Transaction, wanted: StoredTable): Promi
  */
 const OLD_CLIENT_FENCE = `(a migration of this table needs Tessera ${SINCE.migrations} or later: upgrade this client)`;
 
-export function writeStored(txn: Transaction, table: StoredTable): Promise<void> {
+export async function writeStored(txn: Transaction, table: StoredTable): Promise<void> {
   const isFenced =
     table.rewrite !== undefined || table.columns.some((one) => one.wasNullable ?? one.default !== undefined);
   const primaryKey = isFenced ? [...table.primaryKey, OLD_CLIENT_FENCE] : table.primaryKey;
-  return txn.put(keyOf(table.name), JSON.stringify({ ...table, primaryKey }));
+  await txn.put(keyOf(table.name), JSON.stringify({ ...table, primaryKey }));
+  if (!isEvident(table)) await txn.put(ownerKey(table.id), ownerOf(table));
+}
+
+/** Stores the owner record of a table that needs one and has none, so that no later claim can dispute its ID. */
+export async function recordOwner(client: TableClient, table: StoredTable, options: CallOptions): Promise<void> {
+  if (isEvident(table)) return;
+  await client
+    .transaction(async (txn) => {
+      if ((await txn.get(ownerKey(table.id))) !== undefined) return;
+      if ((await readStored(txn, table.name))?.id === table.id) await txn.put(ownerKey(table.id), ownerOf(table));
+    }, options)
+    // A user who may only read, or a standby, leaves the record to another client.
+    .catch(ignoreFault);
+}
+
+async function ownershipOf(from: Source, claim: Claim, options: CallOptions): Promise<Ownership> {
+  if (isEvident(claim)) return 'own';
+  const { id } = claim;
+  if (!isTableId(id)) return 'foreign';
+  // A migration must not count as having read the table, or all definitions.
+  return await observeReads(undefined, async () => {
+    try {
+      const owner = await from.get(ownerKey(id), options);
+      if (owner !== undefined) return fromUtf8(owner) === ownerOf(claim) ? 'own' : 'foreign';
+      if (id > (await lastIdBeside(from, id))) return 'foreign';
+      return ownershipAmong(claim, await scanStored(from, '', options));
+    } catch (error) {
+      // A user who may not read the evidence is confined to its grants, which name tables with shared IDs one by one.
+      if (isPermissionDenied(error)) return id < FIRST_BLOCK_ID ? 'own' : 'foreign';
+      throw error;
+    }
+  });
+}
+
+/** Returns the highest ID that has been allocated from the counter that `id` comes from. */
+async function lastIdBeside(from: Source, id: number): Promise<number> {
+  if (id < FIRST_BLOCK_ID) return await lastSharedId(from);
+  const block = id - (id % TABLE_BLOCK_IDS);
+  const stored = await from.get(metadataKey(block, 'block'));
+  return stored === undefined ? block : block + (JSON.parse(fromUtf8(stored)) as TableBlock).used;
+}
+
+/** Rejects with TableChangedError unless the ID belongs to the namespace of the name. */
+export async function checkOwner(from: Source, claim: Claim, options: CallOptions = {}): Promise<void> {
+  const ownership = await ownershipOf(from, claim, options);
+  if (ownership === 'own') return;
+  const [id, namespace] = [JSON.stringify(claim.id), JSON.stringify(ownerOf(claim))];
+  throw new TableChangedError(claim.name, [
+    ownership === 'foreign'
+      ? `its stored ID ${id} does not belong to the namespace ${namespace}, and deleteApp() removes the definition`
+      : `a table of another namespace has the same ID ${id}; open the table once as the user of its true namespace`,
+  ]);
 }
 
 /** `name` comes from the key. The user of a namespace can write any name into a value, but only its own keys. */
@@ -117,13 +174,18 @@ export async function replaceStored(
   for (const table of tables) await writeStored(txn, table);
 }
 
+/** `checkedId` is an ID that an earlier call has returned for this name. */
 export async function readStored(
-  from: Pick<Snapshot | Transaction, 'get'>,
+  from: Source,
   name: string,
   options: CallOptions = {},
+  checkedId?: number,
 ): Promise<StoredTable | undefined> {
   const stored = await from.get(keyOf(name), options);
-  return stored && decodeStored(name, stored);
+  if (stored === undefined) return undefined;
+  const table = decodeStored(name, stored);
+  if (checkedId === undefined || table.id !== checkedId) await checkOwner(from, table, options);
+  return table;
 }
 
 /**
@@ -141,32 +203,46 @@ export async function tableHint(client: TableClient, name: string, options: Call
   return `; ${nameHint(name.slice(namespace.length), names, 'tables')}`;
 }
 
-/** The definitions of the tables whose names begin with `prefix`, ordered by name. */
+/** The definitions of the tables whose names begin with `prefix`, ordered by name. It omits those with a foreign ID. */
 export async function storedTables(client: TableClient, options: CallOptions, prefix = ''): Promise<StoredTable[]> {
   const snapshot = await client.snapshot(undefined, options);
+  const tables = await scanStored(snapshot, prefix, options);
+  const ownerships = await Promise.all(tables.map((table) => ownershipOf(snapshot, table, options)));
+  return tables.filter((_, i) => ownerships[i] !== 'foreign');
+}
+
+async function scanStored(from: Source, prefix: string, options: CallOptions): Promise<StoredTable[]> {
   const tables: StoredTable[] = [];
-  for await (const { key, value } of snapshot.scan({ ...options, ...rangeOfPrefix(keyOf(prefix)) })) {
-    tables.push(decodeStored(fromUtf8(key.subarray(DEFINITION_PREFIX.length)), value));
+  for await (const { key, value } of from.scan({ ...options, ...rangeOfPrefix(keyOf(prefix)) })) {
+    const name = fromUtf8(key.subarray(DEFINITION_PREFIX.length));
+    try {
+      tables.push(decodeStored(name, value));
+    } catch (error) {
+      // What the user of one namespace has stored must not fail the commands that list all tables.
+      if (namespaceOfTable(name) === undefined) throw error;
+    }
   }
   return tables;
+}
+
+/** Removes a definition. Until the rows are deleted, the owner record keeps other namespaces from claiming them. */
+export async function removeStored(txn: Transaction, table: StoredTable): Promise<void> {
+  await txn.delete(keyOf(table.name));
+  await txn.put(ownerKey(table.id), ownerOf(table));
 }
 
 /** Removes the definition and returns it. The rows remain, but no client can find them. */
 export function forgetStored(client: TableClient, name: string): Promise<StoredTable> {
   return client.transaction(async (txn) => {
     const table = await readExisting(txn, name);
-    await txn.delete(keyOf(name));
+    await removeStored(txn, table);
     return table;
   });
 }
 
 /** Rejects with TableChangedError if the table was dropped, or if `id` is given and the table was created again. */
-export async function readExisting(
-  from: Pick<Snapshot | Transaction, 'get'>,
-  name: string,
-  id?: number,
-): Promise<StoredTable> {
-  const table = await readStored(from, name);
+export async function readExisting(from: Source, name: string, id?: number): Promise<StoredTable> {
+  const table = await readStored(from, name, {}, id);
   if (table !== undefined && (id === undefined || table.id === id)) return table;
   throw new TableChangedError(name, ['it was dropped']);
 }

@@ -148,7 +148,7 @@ export class LiveTable {
 
   async #indexesAt(layout: Layout, snapshot: Snapshot, options: CallOptions): Promise<readonly Index[]> {
     const indexes = layout.publicIndexes;
-    const then = await readStored(snapshot, this.name, options);
+    const then = await readStored(snapshot, this.name, options, layout.id);
     if (then?.id !== layout.id) return [];
     return indexes.filter((index) => then.indexes.some(({ id, state }) => id === index.id && state === 'public'));
   }
@@ -203,7 +203,7 @@ export class LiveTable {
     const { schemaLeases } = this.#txn.core;
     const { generation } = schemaLeases;
     const snapshot = await this.#client.snapshot(undefined, options);
-    const found = await readStored(snapshot, this.name, options);
+    const found = await readStored(snapshot, this.name, options, this.#known.stored.id);
     if (found === undefined) throw new TableChangedError(this.name, ['it was dropped or renamed']);
     const stored = this.#view?.(found) ?? found;
     const { ts } = snapshot;

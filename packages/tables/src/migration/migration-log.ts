@@ -10,10 +10,10 @@ import type { Transaction, TxnContext } from '@tessera/client-core';
 import { LOG_TABLE, readStored } from '../catalog/catalog.ts';
 import type { TableClient } from '../catalog/table-client.ts';
 import { dateOfTime, timeOfMs } from '../definition/dates.ts';
-import { DuplicateRowError } from '../definition/table-errors.ts';
+import { DuplicateRowError, MigrationError } from '../definition/table-errors.ts';
 import { metadataKey } from '../definition/table-keys.ts';
 import { openTable, type Table } from '../table.ts';
-import { COLUMNS, type MigrationRecord } from './migration-record.ts';
+import { COLUMNS, type MigrationRecord, type StoredRecord } from './migration-record.ts';
 import type { MigrationInfo } from './migration-types.ts';
 import { inCurrentFormat } from './old-migration-records.ts';
 
@@ -34,8 +34,10 @@ export class MigrationLog {
   readonly #client: TableClient;
   readonly #txn: TxnContext;
   readonly #table: Table<typeof COLUMNS, 'name'>;
+  readonly #prefix: string;
 
-  private constructor(client: TableClient, txn: TxnContext, table: unknown) {
+  private constructor(client: TableClient, txn: TxnContext, prefix: string, table: unknown) {
+    this.#prefix = prefix;
     this.#client = client;
     this.#txn = txn;
     this.#table = table as Table<typeof COLUMNS, 'name'>;
@@ -44,17 +46,22 @@ export class MigrationLog {
   /** Creates the table if it does not exist. */
   static async open(client: TableClient, txn: TxnContext, prefix: string): Promise<MigrationLog> {
     const definition = { name: prefix + LOG_TABLE, columns: COLUMNS, primaryKey: 'name' };
-    return new MigrationLog(client, txn, await openTable(client, txn, definition, undefined));
+    return new MigrationLog(client, txn, prefix, await openTable(client, txn, definition, undefined));
   }
 
   /** The records in the order in which their migrations began. It writes nothing. */
   static async list(client: TableClient, txn: TxnContext, prefix: string): Promise<MigrationRecord[]> {
     if ((await readStored(await client.snapshot(), prefix + LOG_TABLE)) === undefined) return [];
-    return await new MigrationLog(client, txn, await openTable(client, txn, prefix + LOG_TABLE, undefined)).records();
+    return await new MigrationLog(
+      client,
+      txn,
+      prefix,
+      await openTable(client, txn, prefix + LOG_TABLE, undefined),
+    ).records();
   }
 
   async records(): Promise<MigrationRecord[]> {
-    return (await this.#table.orderBy('position').orderBy('name').all()).map(inCurrentFormat);
+    return (await this.#table.orderBy('position').orderBy('name').all()).map((record) => this.#checked(record));
   }
 
   /** The key that a runner locks. It is never written. */
@@ -91,7 +98,7 @@ export class MigrationLog {
       const table = this.#table.within(txn);
       // An empty update locks the newest version, whereas `get` reads the snapshot.
       const locked = txn.isPessimistic ? await table.update(seen.name, {}, { returning: true }) : undefined;
-      const record = locked ? inCurrentFormat(locked) : await this.#read(table, seen.name);
+      const record = locked ? this.#checked(locked) : await this.#read(table, seen.name);
       if (record.version !== seen.version) throw new Superseded(seen.name);
       assert(record.finishedAt === null, 'an applied migration does not change');
       // The parts of a converted record are stored together, or its next conversion would be incomplete.
@@ -115,7 +122,15 @@ export class MigrationLog {
   async #read(table: Table<typeof COLUMNS, 'name'>, name: string): Promise<MigrationRecord> {
     const record = await table.get(name);
     if (record === undefined) throw new Error(`its row was deleted from the table ${LOG_TABLE}`);
-    return inCurrentFormat(record);
+    return this.#checked(record);
+  }
+
+  /** The namespace's own user may have written the record, which must not lead a run to a table of another one. */
+  #checked(stored: StoredRecord): MigrationRecord {
+    const record = inCurrentFormat(stored);
+    const table = record.progress?.table ?? '';
+    if (table === '' || (typeof table === 'string' && table.startsWith(this.#prefix))) return record;
+    throw new MigrationError(record.name, `its record names the table ${JSON.stringify(table)} of another namespace`);
   }
 }
 

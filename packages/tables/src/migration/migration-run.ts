@@ -11,7 +11,15 @@ import { AbortedError, ClosedError, DeadlineExceededError, InvalidArgumentError 
 import { warnOnce } from '@tessera/client-core/option-check';
 import { KeyLockedError, TransactionError } from '@tessera/client-core/txn-errors';
 import { orAborted } from '@tessera/env';
-import { createStored, readStored, replaceStored, tableHint, writeStored } from '../catalog/catalog.ts';
+import {
+  checkOwner,
+  createStored,
+  readStored,
+  removeStored,
+  replaceStored,
+  tableHint,
+  writeStored,
+} from '../catalog/catalog.ts';
 import { IdGenerator } from '../catalog/generated.ts';
 import { awaitLeases, LiveTable } from '../catalog/live-table.ts';
 import { LOCKING, type TableClient } from '../catalog/table-client.ts';
@@ -390,7 +398,7 @@ export class MigrationRun<Tx> {
     // The definition is written even if it is unchanged, to conflict with a client that is opening the table.
     switch (step.kind) {
       case 'drop table':
-        await replaceStored(txn, [step.table], []);
+        await removeStored(txn, stored);
         return { phase: 'cleanup', droppedTableId: stored.id };
       case 'rename table':
         await renameTable(txn, stored, step.to, async () => (await historyOf(txn, step.to))?.isEmpty === false);
@@ -519,6 +527,8 @@ export class MigrationRun<Tx> {
     assert(phase === 'cleanup' || phase === 'cancelled', 'a step ends after it has taken effect or was cancelled');
     const { client, txn: context } = this.#context;
     const leasedId = droppedTableId ?? renamedTableId;
+    if (droppedTableId !== undefined)
+      await checkOwner(await client.snapshot(), { name: this.#context.prefix, id: droppedTableId });
     await (leasedId === undefined ? this.#rewrite.prepare(progress) : awaitLeases(client, context, leasedId));
     if (droppedTableId !== undefined) await destroyTable(client, context, droppedTableId, this.#context.prefix);
     await this.#advance(async (txn) => {

@@ -10,7 +10,7 @@
  * its checkpoint, which is valid as long as the index keeps its epoch.
  */
 
-import { describeError, fromLatin1, fromUtf8, latin1 } from '@tessera/base';
+import { describeError, fromLatin1, fromUtf8, latin1, startsWith } from '@tessera/base';
 import { ClosedError } from '@tessera/client-core/errors';
 import { warnProgram } from '@tessera/env/node';
 import { changeIndexStates, readExisting } from '../catalog/catalog.ts';
@@ -181,8 +181,10 @@ async function backfill(
   const { client } = context;
   const { start, end } = rangeOfPrefix(layout.rowPrefix);
   const checkpoint = await readCheckpoint(client, table.id, pending);
+  // The table's own user may have written the checkpoint, which must not lead the scan into another table.
+  const from = checkpoint !== undefined && startsWith(checkpoint, start) ? checkpoint : start;
   let sinceCheckpoint = 0;
-  for await (const { snapshot, pairs } of batchesOf(client, { start: checkpoint ?? start, end })) {
+  for await (const { snapshot, pairs } of batchesOf(client, { start: from, end })) {
     // Another builder may have finished first.
     const { indexes: current } = await readExisting(snapshot, table.name, table.id);
     const indexes = layout.indexes.filter(

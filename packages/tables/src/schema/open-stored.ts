@@ -3,7 +3,7 @@
 import type { CallOptions, Transaction } from '@tessera/client-core';
 import { isPermissionDenied } from '@tessera/client-core';
 import { warnOnce } from '@tessera/client-core/option-check';
-import { createStored, LOG_TABLE, readStored, writeStored } from '../catalog/catalog.ts';
+import { createStored, LOG_TABLE, readStored, recordOwner, writeStored } from '../catalog/catalog.ts';
 import type { TableClient } from '../catalog/table-client.ts';
 import { findNamed, type StoredTable } from '../definition/stored-table.ts';
 import { migrated, ttlWarning } from '../definition/table-definition.ts';
@@ -26,6 +26,7 @@ export async function openStored(client: TableClient, declared: StoredTable, opt
     return result;
   }, options);
   const { table, warnings } = opened;
+  await recordOwner(client, table, options);
   for (const warning of [...warnings, ttlWarning(table, declared.ttl)]) if (warning !== undefined) warnOnce(warning);
   for (const { name } of declared.columns.filter((one) => findNamed(table.columns, one.name)?.isRetired)) {
     warnOnce(
