@@ -8,6 +8,7 @@ import type { Snapshot } from '@tessera/client';
 import { CheckFailure } from '../checks/check-failure.ts';
 import type { Load } from '../runner/load.ts';
 import { CLIENTS } from '../runner/planned-run.ts';
+import { sendEarlyRequest } from './early-request.ts';
 import { ClientDied, type Fleet, type Session } from './fleet.ts';
 import { type Allowances, findMvccFlaw, lockedKeys } from './mvcc-check.ts';
 import { type MvccDump, versionsOf } from './mvcc-dump.ts';
@@ -31,6 +32,8 @@ const DEATH_EVENTS_MAX = 60;
 /** The number of recent transactions and reads whose timestamps may be read again. */
 const RECENT_RECORDS = 6;
 const READ_MS = 3000;
+/** How far the early requests of a run are ahead of PD. Half of the runs send none, since they disable one-phase commits. */
+const AHEAD_MS_MAX = [0, 0, 0, 60, 1500, 40_000];
 
 /** Reads with point reads, a batch or a scan. */
 async function readKeys(snapshot: Snapshot, keys: readonly string[], prng: Prng): Promise<(Uint8Array | undefined)[]> {
@@ -98,6 +101,7 @@ export abstract class TxnLoad implements Load {
   /** The number of operations in progress for each client. */
   readonly #busy = new Map<number, number>();
   #flaw: string | undefined;
+  #aheadMsMax: number | undefined;
   readonly counts = { calls: 0, ok: 0, refused: 0, unknown: 0, undecided: 0 };
 
   constructor({ fleet, deaths, calm }: LoadOptions) {
@@ -115,7 +119,19 @@ export abstract class TxnLoad implements Load {
   }
 
   act(prng: Prng, client: number): void {
+    this.#aheadMsMax ??= prng.pick(AHEAD_MS_MAX);
+    if (this.#aheadMsMax > 0 && prng.chance(0.03)) this.#sendEarly(client, prng.pick(this.keys), this.#aheadMsMax);
     void this.#attempt(client, () => this.work(prng, client));
+  }
+
+  #sendEarly(client: number, key: string, aheadMsMax: number): void {
+    const runningTs = this.history.records.at(-1)?.startTs ?? 1n;
+    this.fleet
+      .as(client, ({ protocol }) => sendEarlyRequest(protocol.calls, key, aheadMsMax, runningTs))
+      .catch((error: unknown) => {
+        if (!(error instanceof TxnAborted || error instanceof TxnUnknown || error instanceof ClientDied))
+          this.#failed(error);
+      });
   }
 
   /** Returns false if the call failed or the client is busy. */

@@ -2,7 +2,7 @@
 import { rollbackRecord } from '@tessera/codec';
 import { PdClient } from '@tessera/pd-client';
 import * as kvrpcpb from '@tessera/proto/kvrpcpb';
-import { type RegionObserver, TxnStorage, txn } from '@tessera/storage';
+import { MaxTsLimit, type RegionObserver, TxnStorage, txn } from '@tessera/storage';
 import type { Mutant } from '../mutants/mutant.ts';
 import { replace } from '../mutants/mutant-tools.ts';
 
@@ -105,6 +105,12 @@ export const TXN_MUTANTS: readonly Mutant[] = [
     what: 'a prewrite does not know at which timestamps its store was read',
     scenario: 'lists',
     apply: () => replace(ConcurrencyManager.prototype, 'updateMaxTs', () => () => {}),
+  },
+  {
+    name: 'commits-early',
+    what: 'a store acknowledges a commit whose timestamp is ahead of PD',
+    scenario: 'lists',
+    apply: () => replace(MaxTsLimit.prototype, 'isVisible', () => () => true),
   },
   {
     name: 'locks-left-behind',

@@ -147,9 +147,8 @@ for (const transport of TRANSPORTS) {
     assert.equal((await read(db, keyOf(199)))?.length, 1000);
     await assert.rejects(db.raw.put('r', new Uint8Array(MIB)), { name: 'RefusedError', message: /too large/i });
     await assert.rejects(db.raw.put('r'.repeat(9000), 'v'), RequestRejectedError);
-    // The codec truncates a timestamp to 64 bits.
     const { ts } = await db.snapshot();
-    assert.equal((await (await db.snapshot(ts + 2n ** 64n)).get(keyOf(0)))?.length, 1000);
+    await assert.rejects(db.snapshot(ts + 2n ** 64n), { name: 'InvalidArgumentError', message: /in the future/ });
   });
 
   contract('aborting and closing settle pending calls', { maxInFlight: 4 }, async (db, host) => {

@@ -51,6 +51,7 @@ import { createNodeEnv, warnProgram } from '@tessera/env/node';
 import { type DirectStore, type Metadata, storeIdentity } from '@tessera/grpc';
 import type { PdClient, TsoTime } from '@tessera/pd-client';
 import { existingKeyspace } from '@tessera/pd-client';
+import { RequestOrigin } from '@tessera/proto/kvrpcpb';
 import type {
   AnyDefinition,
   ColumnName,
@@ -313,7 +314,14 @@ export class Client {
       this.#routers.get(raw.apiVersion) ??
       new Router(env, {
         pd,
-        context: { clusterId, apiVersion: raw.apiVersion, requestSource: options.name, ...traced, ...grouped },
+        context: {
+          clusterId,
+          apiVersion: raw.apiVersion,
+          requestSource: options.name,
+          requestOrigin: RequestOrigin.RequestOriginTessera,
+          ...traced,
+          ...grouped,
+        },
         timeoutMs: options.timeoutMs,
         maxInFlight: options.maxInFlight,
         resourceGroup,
@@ -386,7 +394,10 @@ export class Client {
     return runTransaction(this.#txn, work, options ?? {});
   }
 
-  /** Returns a read-only snapshot at the timestamp `ts`, or at the current timestamp if `ts` is undefined. */
+  /**
+   * Returns a read-only snapshot at the timestamp `ts`, or at the current timestamp if `ts` is undefined. Rejects with
+   * {@link InvalidArgumentError} if `ts` is in the future.
+   */
   async snapshot(ts?: bigint, options: SnapshotOptions & CallOptions = {}): Promise<Snapshot> {
     if (ts !== undefined && typeof ts !== 'bigint') {
       throw new InvalidArgumentError(
@@ -395,6 +406,7 @@ export class Client {
     }
     SNAPSHOT_OPTIONS.check('snapshot', options);
     const context = this.#txn;
+    if (ts !== undefined) await context.checkIssued('snapshot', ts, options);
     const readTs =
       ts ?? context.tryTimestamp(options) ?? (await context.timestamp(context.operation('snapshot', options)));
     return new Snapshot(context, readTs, extraOf(options), readingOf(options));

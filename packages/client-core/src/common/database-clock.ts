@@ -35,6 +35,11 @@ export class DatabaseClock {
     return ts;
   }
 
+  /** Returns whether PD has granted `ts` or a later timestamp to this client. */
+  hasReached(ts: bigint): boolean {
+    return ts <= this.#latestTs;
+  }
+
   /** Estimates the time that has passed since `ts`. It is infinite until a timestamp has been observed. */
   ageMs(ts: bigint): number {
     const sinceLatestMs = Math.ceil(this.#local.monotonicMs() - this.#latestAtMs);

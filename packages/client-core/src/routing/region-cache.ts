@@ -17,6 +17,7 @@ export interface ContextBase {
   readonly clusterId: bigint;
   readonly apiVersion: kvrpcpb.APIVersion;
   readonly requestSource: string;
+  readonly requestOrigin?: kvrpcpb.RequestOrigin;
   readonly traceContext?: TraceContextInit;
   readonly resourceControlContext?: kvrpcpb.ResourceControlContextInit;
 }

@@ -11,7 +11,7 @@
  */
 
 import { assert, describeError, equalBytes, reportUnexpected, TesseraError } from '@tessera/base';
-import { laterTs } from '@tessera/codec';
+import { composeTimestamp, earlierTs, laterTs } from '@tessera/codec';
 import * as kvrpcpb from '@tessera/proto/kvrpcpb';
 import { type ClientError, UndeterminedError } from '../common/errors.ts';
 import type { WaitObserver } from '../common/latches.ts';
@@ -50,6 +50,8 @@ import { KeyLockedError, TransactionAbortedError } from './txn-errors.ts';
 /** client-go's limits. Above them, resolving an async commit costs more than the second round trip that it saves. */
 const ASYNC_COMMIT_KEYS = 256; // DRAWN: 1, 3
 const ASYNC_COMMIT_BYTES = 4096; // DRAWN: 30
+/** As in client-go, a store that would choose a commit timestamp further ahead than this falls back to two phases. */
+const COMMIT_WINDOW_MS = 2000;
 /** The maximum number of prewrite requests of one commit in flight. They carry 2 MiB in each round trip. */
 const PREWRITES_MAX = 128; // DRAWN: 2
 /** An upper bound for the timestamps and flags of a lock. */
@@ -175,8 +177,8 @@ export class Committer {
     this.#asyncCommit = false;
     if (this.#mayBeCommitted && this.#operation.limits.budget.maybeApplied) {
       // An unanswered one-phase commit may have succeeded. Both phases would then succeed too, but hide its timestamp.
-      const earlierTs = await this.#context.resolver.committedAt(startTs, this.#plan.primary, this.#operation);
-      if (earlierTs > 0n) return earlierTs;
+      const committedTs = await this.#context.resolver.committedAt(startTs, this.#plan.primary, this.#operation);
+      if (committedTs > 0n) return committedTs;
     }
     const commitTs = await this.#context.timestamp(this.#operation);
     if (commitTs <= startTs)
@@ -313,15 +315,17 @@ export class Committer {
     const { DO_PESSIMISTIC_CHECK, SKIP_PESSIMISTIC_CHECK } = kvrpcpb.PrewriteRequest_PessimisticAction;
     const isPrimary = ({ key }: Mutation): boolean => equalBytes(key, primary);
     const listsOthers = this.#asyncCommit && items.some(isPrimary);
+    const ageMs = this.#context.core.clock.ageMs(startTs);
+    const windowEndTs = startTs + composeTimestamp(ageMs + COMMIT_WINDOW_MS, 0);
     return {
       mutations: items,
       primaryLock: primary,
       startVersion: startTs,
-      lockTtl: lockTtlMs(this.#context.core.clock.ageMs(startTs), this.#sizeBytes),
+      lockTtl: lockTtlMs(ageMs, this.#sizeBytes),
       txnSize: mutations.length,
       forUpdateTs,
       minCommitTs: this.#minCommitTs,
-      maxCommitTs: this.#maxCommitTs,
+      maxCommitTs: this.#maxCommitTs === 0n ? windowEndTs : earlierTs(this.#maxCommitTs, windowEndTs),
       useAsyncCommit: this.#asyncCommit,
       tryOnePc: this.#onePc,
       secondaries: listsOthers
@@ -359,8 +363,7 @@ export class Committer {
       }
       // A reader has pushed the minimum commit timestamp, so retry with a newer one.
       pieces.splice(0, pieces.length, ...all);
-      commitTs = await this.#context.timestamp(this.#operation);
-      if (commitTs < output.minCommitTs) commitTs = output.minCommitTs;
+      commitTs = await this.#context.timestampFrom(output.minCommitTs, this.#operation);
       await this.#admit(commitTs);
     }
   }

@@ -132,8 +132,8 @@ export class PipelinedTransaction {
     const operation = this.#operation('commit');
     let [commitTs, minCommitTs] = [0n, 0n];
     while (commitTs === 0n) {
-      const now = await this.#context.timestamp(operation);
-      const [output] = await this.#commitKeys([locked.primary], now > minCommitTs ? now : minCommitTs, operation);
+      const now = await this.#context.timestampFrom(minCommitTs, operation);
+      const [output] = await this.#commitKeys([locked.primary], now, operation);
       if (output instanceof CommitTsTooSmall) minCommitTs = output.minCommitTs;
       else commitTs = must(output, 'one key takes one request');
     }

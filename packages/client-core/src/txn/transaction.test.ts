@@ -273,3 +273,14 @@ test('transactions and snapshots: nothing begins, and nothing is committed, afte
   assert.equal(await (await client.snapshot()).get('k'), undefined);
   await cluster.stop();
 });
+
+test('snapshot: rejects a timestamp from the future, and accepts one that PD issued to another client', async () => {
+  const cluster = await TestCluster.start();
+  const [client, other] = [await cluster.client(), await cluster.client()];
+  const commitTs = await write(other, { a: '1' });
+  assert.equal(await scanText(await client.snapshot(commitTs)), 'a=1');
+  await assert.rejects(client.snapshot(commitTs + (60_000n << 18n)), {
+    name: 'InvalidArgumentError',
+    message: /^snapshot: timestamp \d+ is in the future/,
+  });
+});

@@ -1,11 +1,12 @@
 /** The state that all transactions of a client share. */
 
 import { describeError } from '@tessera/base';
+import { TS_MAX } from '@tessera/codec';
 import type { Env } from '@tessera/env';
 import type { PdClient } from '@tessera/pd-client';
 import { ClientCore } from '../common/client-core.ts';
 import { DatabaseStamp } from '../common/database-stamp.ts';
-import { AbortedError, DeadlineExceededError } from '../common/errors.ts';
+import { AbortedError, DeadlineExceededError, InvalidArgumentError } from '../common/errors.ts';
 import type { KeySpace } from '../common/key-space.ts';
 import { ValueSlab } from '../common/value-slab.ts';
 import type { Route } from '../routing/fan-out.ts';
@@ -89,6 +90,28 @@ export class TxnContext {
     const ts =
       signal?.aborted !== true && (timeoutMs === undefined || timeoutMs > 0) ? this.pd.tryTimestamp() : undefined;
     return ts === undefined ? undefined : this.core.clock.observe(ts);
+  }
+
+  /**
+   * Rejects if PD has not issued `ts`, which comes from the application. A read at such a timestamp is not repeatable,
+   * and the stores rely on this client never to send one. The maximum timestamp means "latest".
+   */
+  async checkIssued(name: string, ts: bigint, options: CallOptions): Promise<void> {
+    if (this.core.clock.hasReached(ts) || ts === TS_MAX) return;
+    const now = this.tryTimestamp(options) ?? (await this.timestamp(this.operation(name, options)));
+    if (ts <= now) return;
+    throw new InvalidArgumentError(
+      `${name}: timestamp ${ts} is in the future (the database is at ${now}); use the timestamp of a snapshot or commit`,
+    );
+  }
+
+  /** Returns a new timestamp of at least `minimum`. A commit ahead of PD's time would be invisible, so it may wait. */
+  async timestampFrom(minimum: bigint, operation: Operation): Promise<bigint> {
+    for (;;) {
+      const ts = await this.timestamp(operation);
+      if (ts >= minimum) return ts;
+      await operation.pause('txnLockFast', `PD has not reached the minimum commit timestamp ${minimum}`);
+    }
   }
 
   /** Returns a timestamp that is greater than all earlier ones. Rejects with ClientError only. */

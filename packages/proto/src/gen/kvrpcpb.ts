@@ -34,6 +34,7 @@ export type CommitRole = number;
 export const RequestOrigin = {
   RequestOriginUnknown: 0,
   RequestOriginTiDB: 1,
+  RequestOriginTessera: 100,
 } as const;
 /** Unknown values are kept. */
 export type RequestOrigin = number;

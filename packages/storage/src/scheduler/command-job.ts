@@ -9,12 +9,14 @@ import type { MvccTxn } from '../txn/mvcc-txn.ts';
 import type { TxnRequest } from './txn-command.ts';
 import { type JobOrigin, TxnJob } from './txn-job.ts';
 import type { StepOutcome, TxnScheduler } from './txn-scheduler.ts';
+import type { UndeterminedRequests } from './undetermined-requests.ts';
 import type { WriteCommand } from './write-commands.ts';
 
 export class CommandJob<Q extends TxnRequest, R extends object> extends TxnJob {
   readonly #command: WriteCommand<Q, R>;
   readonly #request: Q;
   readonly #reply: Reply<R | RegionErrorResponse>;
+  readonly #undetermined: UndeterminedRequests;
   #response: R | undefined;
 
   constructor(
@@ -23,12 +25,14 @@ export class CommandJob<Q extends TxnRequest, R extends object> extends TxnJob {
     request: Q,
     keys: readonly Uint8Array[],
     reply: Reply<R | RegionErrorResponse>,
+    undetermined: UndeterminedRequests,
   ) {
     const from = { kind: command.kind, context: request.context, receivedMs: reply.receivedMs };
     super(scheduler, from, keys, command.startTs(request), command.borrows);
     this.#command = command;
     this.#request = request;
     this.#reply = reply;
+    this.#undetermined = undetermined;
     this.sizeBytes = command.sizeBytes?.(request) ?? 0;
   }
 
@@ -61,7 +65,10 @@ export class CommandJob<Q extends TxnRequest, R extends object> extends TxnJob {
   }
 
   protected override done(): void {
-    this.#reply.done(this.#response as R);
+    const response = this.#response as R;
+    const commitTs = this.#command.commitTs?.(this.#request, response) ?? 0n;
+    if (commitTs === 0n) this.#reply.done(response);
+    else this.#undetermined.acknowledge(commitTs, this.#command.raises?.(this.#request) ?? 0n, this.#reply, response);
   }
 
   protected override refused(regionError: RegionError): void {

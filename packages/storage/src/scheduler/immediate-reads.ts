@@ -53,7 +53,7 @@ export class ImmediateReads {
   /** `context` must describe a plain read at the leader. The value is borrowed until the next call of the store. */
   get(context: kvrpcpb.Context, key: Uint8Array, ts: bigint): Uint8Array | undefined | 'declined' {
     const { api, dependencies } = this.#options;
-    if (checkGetApi(context, api, key) !== undefined || dependencies.env.concurrency.exceedsLimit(ts))
+    if (checkGetApi(context, api, key) !== undefined || dependencies.env.concurrency.exceedsLimit(ts, context))
       return 'declined';
     if (prepareGet(key, ts, context, dependencies.env) !== undefined) return 'declined';
     const region = this.#snapshot(context, ts);
@@ -80,7 +80,7 @@ export class ImmediateReads {
     take: (value: Uint8Array | undefined) => boolean,
   ): boolean {
     const { api, dependencies } = this.#options;
-    if (dependencies.env.concurrency.exceedsLimit(ts)) return false;
+    if (dependencies.env.concurrency.exceedsLimit(ts, context)) return false;
     for (const key of keys) {
       if (checkGetApi(context, api, key) !== undefined) return false;
       if (prepareGet(key, ts, context, dependencies.env) !== undefined) return false;
@@ -113,7 +113,7 @@ export class ImmediateReads {
     const { concurrency } = dependencies.env;
     const { start, limit, keyOnly } = scan;
     const end = scan.end.length === 0 ? undefined : scan.end;
-    if (checkRangeApi('scan', context, api, start, end) !== undefined || concurrency.exceedsLimit(ts))
+    if (checkRangeApi('scan', context, api, start, end) !== undefined || concurrency.exceedsLimit(ts, context))
       return 'declined';
     const view = readViewOf(context, ts);
     concurrency.updateMaxTs(ts);

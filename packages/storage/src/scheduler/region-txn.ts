@@ -309,7 +309,7 @@ export class RegionTxns implements RegionObserver {
     while (!this.#closed && this.#regions.get(regionId) === region && region.syncs === syncs) {
       try {
         const ts = await timestamp();
-        concurrency.updateMaxTs(ts);
+        concurrency.updateMaxTsFromTso(ts);
         // A timestamp that was requested before the last merge does not cover that merge.
         if (region.term !== 0 && region.syncs === syncs) region.maxTsSynced = true;
         return;

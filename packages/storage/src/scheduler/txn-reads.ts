@@ -27,6 +27,7 @@ import { failureOfFault, keyErrorOf } from '../mvcc/mvcc-error.ts';
 import { MvccReader, newMvccStats } from '../mvcc/mvcc-reader.ts';
 import { type DriverOptions, isLate, type RegionErrorResponse } from '../read-pool/driver.ts';
 import { type LongTask, LongTasks } from '../read-pool/long-tasks.ts';
+import { isStrictFor } from '../txn/max-ts-limit.ts';
 import type { TxnEnv } from '../txn/mvcc-txn.ts';
 import { get, prepareGet } from '../txn/reads.ts';
 import { IterationReader } from './iteration-reader.ts';
@@ -45,7 +46,7 @@ export interface TxnLongRead<Request extends TxnRequest, Response extends object
   prepare(request: Request, env: TxnEnv): kvrpcpb.KeyErrorInit | undefined;
   /** Returns the read timestamp, or undefined for commands that read locks, which cannot be stale reads. */
   readTs(request: Request): bigint | undefined;
-  /** Returns the value to which the command raises maxTs, if that is not the read timestamp. */
+  /** Returns the value to which a lock scan raises maxTs. Unlike a read timestamp, it is checked strictly. */
   raises?(request: Request): bigint;
   /** Returns the user key ranges that the leader must check for a replica read. An empty end is unbounded. */
   ranges(request: Request): readonly kvrpcpb.KeyRangeInit[];
@@ -194,14 +195,16 @@ export class TxnReads {
    */
   #askAsLeader(context: kvrpcpb.Context, readTs: bigint): ReadGrant | undefined {
     const { kv, leads, dependencies } = this.#options;
-    if (!leads(context.regionId) || dependencies.env.concurrency.exceedsLimit(readTs)) return undefined;
+    if (!leads(context.regionId) || dependencies.env.concurrency.exceedsLimit(readTs, context)) return undefined;
     dependencies.env.concurrency.updateMaxTs(readTs);
     return kv.read({ ...context, staleRead: false, replicaRead: false }, undefined, readTs);
   }
 
   /** A stale read does not raise maxTs on arrival, so it needs no check. */
-  #exceedsLimit(ts: bigint, context: kvrpcpb.Context | undefined): boolean {
-    return context?.staleRead !== true && this.#options.dependencies.env.concurrency.exceedsLimit(ts);
+  #exceedsLimit(ts: bigint, context: kvrpcpb.Context | undefined, isStrict = false): boolean {
+    return (
+      context?.staleRead !== true && this.#options.dependencies.env.concurrency.exceedsLimit(ts, context, isStrict)
+    );
   }
 
   #runGet(request: kvrpcpb.GetRequest, region: RegionSnapshot, reply: Reply<kvrpcpb.GetResponseInit>): void {
@@ -276,9 +279,10 @@ export class TxnReads {
     const readTs = command.readTs(request) ?? 0n;
     const error = command.checkApi(request, api) ?? this.#rejectionOfLong(command, request);
     const raised = command.raises?.(request) ?? readTs;
+    const isStrict = command.raises !== undefined && isStrictFor(context);
     if (error !== undefined) reply.done(command.failed(error));
-    else if (this.#exceedsLimit(raised, context))
-      undetermined.hold(raised, reply, () => this.#long(command, request, reply));
+    else if (this.#exceedsLimit(raised, context, isStrict))
+      undetermined.hold(raised, reply, () => this.#long(command, request, reply), isStrict);
     else this.#long(command, request, reply);
   }
 

@@ -169,7 +169,7 @@ export class TxnStorage {
    * to {@link resolve} with a snapshot taken after this call.
    */
   settle(region: metapb.Region, ts: bigint): bigint {
-    this.concurrency.updateMaxTs(ts);
+    this.concurrency.updateMaxTsFromTso(ts);
     const { lower, upper } = rangeOfRegion(region);
     const oldest = this.concurrency.oldestInRange(lower, upper);
     return oldest !== undefined && oldest < ts ? oldest : ts;
@@ -201,7 +201,7 @@ export class TxnStorage {
 
   /** Like {@link settle} and {@link resolve} together, for any range of this store's engine. */
   async resolveRange(engine: KvEngine, range: DataRange, ts: bigint): Promise<bigint> {
-    this.concurrency.updateMaxTs(ts);
+    this.concurrency.updateMaxTsFromTso(ts);
     const bound = earlierTs(ts, this.concurrency.oldestInRange(range.lower, range.upper) ?? ts);
     using snapshot = engine.snapshot();
     return await unlockedUntil(engine, snapshot, range, bound, this.#options.tasks.long);
@@ -403,15 +403,22 @@ export class TxnStorage {
     const error = this.#check(command.kind, request, keys);
     if (error !== undefined) reply.done(command.failed(error));
     else {
-      const job = new CommandJob(this.#scheduler, command, request, keys, reply);
-      this.#submit(job, command.raises?.(request) ?? 0n, reply, command.mayBeRejected);
+      const job = new CommandJob(this.#scheduler, command, request, keys, reply, this.#undetermined);
+      const isStrict = command.isStrict?.(request.context);
+      this.#submit(job, command.raises?.(request) ?? 0n, reply, command.mayBeRejected, isStrict);
     }
   }
 
-  /** `raised` is the value to which the job may raise maxTs. */
-  #submit(job: TxnJob, raised: bigint, reply: Reply<RegionErrorResponse>, mayBeRejected = true): void {
-    if (this.concurrency.exceedsLimit(raised)) {
-      this.#undetermined.hold(raised, reply, () => this.#submit(job, 0n, reply, mayBeRejected));
+  /** `raised` is the value to which the job may raise maxTs or a commit timestamp. */
+  #submit(
+    job: TxnJob,
+    raised: bigint,
+    reply: Reply<RegionErrorResponse>,
+    mayBeRejected = true,
+    isStrict = false,
+  ): void {
+    if (this.concurrency.exceedsLimit(raised, job.context, isStrict)) {
+      this.#undetermined.hold(raised, reply, () => this.#submit(job, 0n, reply, mayBeRejected), isStrict);
     } else if (!this.#scheduler.submit(job, mayBeRejected)) {
       reply.done({ regionError: schedulerIsBusy() });
     }

@@ -1,5 +1,6 @@
 /**
- * Holds requests whose timestamp the TSO may not have issued until the TSO has been queried (`txn/max-ts-limit.ts`).
+ * Holds requests and responses whose timestamp the TSO may not have issued until the TSO has been queried
+ * (`txn/max-ts-limit.ts`).
  */
 
 import { schedulerIsBusy } from '../common/region-errors.ts';
@@ -20,18 +21,30 @@ export class UndeterminedRequests {
 
   /**
    * Runs the request, or rejects it if the TSO shows that `ts` is invalid. Call only after
-   * `concurrency.exceedsLimit(ts)`.
+   * `concurrency.exceedsLimit`.
    */
-  hold(ts: bigint, reply: Reply<RegionErrorResponse>, run: () => void): void {
+  hold(ts: bigint, reply: Reply<RegionErrorResponse>, run: () => void, isStrict = false): void {
     if (this.#waiting >= WAITING_MAX) {
       reply.done({ regionError: schedulerIsBusy() });
       return;
     }
     this.#waiting++;
-    void this.#concurrency.limit?.validateWithTso(ts).then((regionError) => {
+    void this.#concurrency.limit?.validateWithTso(ts, isStrict).then((regionError) => {
       this.#waiting--;
       if (regionError === undefined) continueRequest(reply, run);
       else reply.done({ regionError });
     });
   }
+
+  /** Sends the response to a commit at `commitTs` once every later read sees it. See `MaxTsLimit.isVisible`. */
+  acknowledge<R>(commitTs: bigint, ownTs: bigint, reply: Reply<R | RegionErrorResponse>, response: R): void {
+    const { limit } = this.#concurrency;
+    if (limit === undefined || limit.isVisible(commitTs, ownTs)) reply.done(response);
+    else void limit.untilVisible(commitTs, reply).then((isVisible) => respond(reply, isVisible, response));
+  }
+}
+
+function respond<R>(reply: Reply<R | RegionErrorResponse>, isVisible: boolean, response: R): void {
+  const undeterminedResult = { message: 'PD has not reached the commit timestamp yet' };
+  continueRequest(reply, () => reply.done(isVisible ? response : { regionError: { undeterminedResult } }));
 }

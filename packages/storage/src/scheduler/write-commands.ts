@@ -1,4 +1,5 @@
 /** Describes the transactional write commands for the scheduler. Their logic is in `txn/`. */
+import { laterTs, TS_MAX } from '@tessera/codec';
 import type { KeyErrorInit } from '@tessera/proto/kvrpcpb';
 import type { kvrpcpb } from '../common/messages.ts';
 import type { MvccReader } from '../mvcc/mvcc-reader.ts';
@@ -14,6 +15,7 @@ import {
 import { commit, openCommit } from '../txn/commit.ts';
 import { flush, openFlush } from '../txn/flush.ts';
 import type { KeySteps } from '../txn/key-steps.ts';
+import { isStrictFor } from '../txn/max-ts-limit.ts';
 import type { MvccTxn } from '../txn/mvcc-txn.ts';
 import { mustNotExist, openPrewrite, prewrite, repeatPrewrite } from '../txn/prewrite.ts';
 import { openResolveLockLite, resolveLockLite } from '../txn/resolve-lock.ts';
@@ -22,8 +24,12 @@ import type { TxnCommandKind, TxnRequest } from './txn-command.ts';
 export interface WriteCommand<Request extends TxnRequest, Response extends object> {
   readonly kind: TxnCommandKind;
   startTs(request: Request): bigint;
-  /** Returns the value to which the command may raise maxTs. Absent if it never does. */
+  /** Returns the highest timestamp of the request that may raise maxTs or a commit timestamp. */
   raises?(request: Request): bigint;
+  /** Returns whether that timestamp is allowed no drift. */
+  isStrict?(context: kvrpcpb.Context | undefined): boolean;
+  /** Returns the timestamp at which the response may commit the transaction, or 0. Such a response must not borrow. */
+  commitTs?(request: Request, response: Response): bigint;
   /** User keys to latch. */
   keys(request: Request): readonly Uint8Array[];
   /** Absent if the request has no values. */
@@ -56,7 +62,9 @@ const sizeBytes = ({ mutations }: { readonly mutations: readonly kvrpcpb.Mutatio
 export const kvPrewrite: WriteCommand<kvrpcpb.PrewriteRequest, kvrpcpb.PrewriteResponseInit> = {
   kind: 'prewrite',
   startTs: (request) => request.startVersion,
-  raises: ({ mutations, startVersion }) => raisedByInserts(mutations, startVersion),
+  raises: ({ startVersion, forUpdateTs, minCommitTs }) => laterTs(laterTs(startVersion, forUpdateTs), minCommitTs - 1n),
+  commitTs: (_, { errors, onePcCommitTs = 0n, minCommitTs = 0n }) =>
+    errors === undefined ? laterTs(onePcCommitTs, minCommitTs) : 0n,
   keys: (request) => request.mutations.map(keyOf),
   mayBeRejected: true,
   borrows: false,
@@ -70,6 +78,10 @@ export const kvPrewrite: WriteCommand<kvrpcpb.PrewriteRequest, kvrpcpb.PrewriteR
 
 export const kvCommit: WriteCommand<kvrpcpb.CommitRequest, kvrpcpb.CommitResponseInit> = {
   kind: 'commit',
+  // The timestamp of an async commit is one above a timestamp from the TSO.
+  raises: ({ startVersion, commitVersion }) => (commitVersion > startVersion ? commitVersion - 1n : 0n),
+  isStrict: () => true,
+  commitTs: ({ commitVersion }, { error }) => (error === undefined ? commitVersion : 0n),
   startTs: (request) => request.startVersion,
   keys: (request) => request.keys,
   mayBeRejected: false,
@@ -83,6 +95,7 @@ export const kvCleanup: WriteCommand<kvrpcpb.CleanupRequest, kvrpcpb.CleanupResp
   kind: 'cleanup',
   startTs: (request) => request.startVersion,
   raises: (request) => request.startVersion,
+  isStrict: isStrictFor,
   keys: (request) => [request.key],
   mayBeRejected: false,
   borrows: false,
@@ -118,12 +131,9 @@ export const kvPessimisticRollback: WriteCommand<
 export const kvCheckTxnStatus: WriteCommand<kvrpcpb.CheckTxnStatusRequest, kvrpcpb.CheckTxnStatusResponseInit> = {
   kind: 'check_txn_status',
   startTs: (request) => request.lockTs,
-  raises({ lockTs, currentTs, callerStartTs }) {
-    let greatest = lockTs;
-    if (currentTs > greatest) greatest = currentTs;
-    if (callerStartTs > greatest) greatest = callerStartTs;
-    return greatest;
-  },
+  raises: ({ lockTs, currentTs, callerStartTs }) =>
+    [lockTs, currentTs, callerStartTs].filter((ts) => ts !== TS_MAX).reduce(laterTs, 0n),
+  isStrict: isStrictFor,
   keys: (request) => [request.primaryKey],
   mayBeRejected: false,
   borrows: true,
@@ -138,6 +148,7 @@ export const kvCheckSecondaryLocks: WriteCommand<
   kind: 'check_secondary_locks',
   startTs: (request) => request.startVersion,
   raises: (request) => request.startVersion,
+  isStrict: isStrictFor,
   keys: (request) => request.keys,
   mayBeRejected: false,
   borrows: true,

@@ -110,8 +110,11 @@ function statusOfLock(
   // A `minCommitTs` of 0 comes from an old client that does not expect it to be pushed.
   if (lock.minCommitTs !== 0n && callerStartTs !== TS_MAX && callerStartTs >= lock.minCommitTs) {
     const minCommitTs = callerStartTs + 1n < currentTs ? currentTs : callerStartTs + 1n;
-    current = { ...lock, minCommitTs };
-    txn.putLock(key, current, false);
+    // The transaction could not commit until the TSO has reached a timestamp from the future, so such a reader waits.
+    if (txn.env.concurrency.limit?.isPlausible(minCommitTs) !== false) {
+      current = { ...lock, minCommitTs };
+      txn.putLock(key, current, false);
+    }
   }
   const minCommitTsPushed = (callerStartTs !== 0n && current.minCommitTs > callerStartTs) || callerStartTs === TS_MAX;
   return { kind: 'uncommitted', lock: current, minCommitTsPushed };

@@ -12,6 +12,7 @@
  */
 import { latin1, lowerBound, TransientMap } from '@tessera/base';
 import { type LockRecord, TS_MAX } from '@tessera/codec';
+import type { Context } from '@tessera/proto/kvrpcpb';
 import type { RegionError } from '../common/raft-kv.ts';
 import { keyIsLocked, type ReadView, readConflict } from '../mvcc/lock-info.ts';
 import type { MvccFailure } from '../mvcc/mvcc-error.ts';
@@ -47,19 +48,24 @@ export class ConcurrencyManager {
   limit: MaxTsLimit | undefined;
 
   /**
-   * Returns whether `limit` must validate `ts` before a request may raise maxTs to it. Check this before anything else.
+   * Records the timestamp of a request, and returns whether `limit` must validate it before the request runs. Check
+   * this before anything else.
    */
-  exceedsLimit(ts: bigint): boolean {
-    return this.limit?.exceedsLimit(ts) === true;
+  exceedsLimit(ts: bigint, context: Context | undefined, isStrict = false): boolean {
+    const { limit } = this;
+    limit?.observe(ts, context);
+    return limit?.exceedsLimit(ts, isStrict) === true;
   }
 
-  /**
-   * Validates the timestamp of a read that runs on behalf of a client but does not arrive as a storage request. Returns
-   * an error if the TSO has not issued `ts` yet, because all later commits would then get future timestamps and be
-   * invisible.
-   */
+  /** Validates the timestamp of a backup. Returns an error if the TSO has not issued `ts` yet. */
   async refusalOf(ts: bigint): Promise<RegionError | undefined> {
-    return this.exceedsLimit(ts) ? await this.limit?.validateWithTso(ts) : undefined;
+    return this.exceedsLimit(ts, undefined, true) ? await this.limit?.validateWithTso(ts, true) : undefined;
+  }
+
+  /** Like {@link updateMaxTs}, for a timestamp that this store has received from the TSO. */
+  updateMaxTsFromTso(ts: bigint): void {
+    this.limit?.noteIssued(ts);
+    this.updateMaxTs(ts);
   }
 
   /** The maximum timestamp means "latest" and is ignored. */

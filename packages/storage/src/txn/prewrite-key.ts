@@ -311,12 +311,17 @@ class KeyPrewrite {
     return minCommitTs;
   }
 
-  /** Returns a timestamp above every read on this store, so that no reader can have missed the commit. */
+  /**
+   * Returns a timestamp above every read on this store, so that no reader can have missed the commit. It fails if that
+   * timestamp is ahead of the TSO, because later readers would miss the commit instead.
+   */
   #computeMinCommitTs(): bigint | MvccFailure {
     const { startTs, forUpdateTs, maxCommitTs } = this.#props;
-    const { maxTs } = this.#txn.env.concurrency;
-    const minCommitTs = laterTs(laterTs(laterTs(maxTs, startTs), forUpdateTs) + 1n, this.#minCommitTs);
-    if (maxCommitTs === 0n || minCommitTs <= maxCommitTs) return minCommitTs;
+    const { maxTs, limit } = this.#txn.env.concurrency;
+    const ownTs = laterTs(laterTs(startTs, forUpdateTs), this.#minCommitTs - 1n);
+    const minCommitTs = laterTs(maxTs, ownTs) + 1n;
+    const isAllowed = maxCommitTs === 0n || minCommitTs <= maxCommitTs;
+    if (isAllowed && limit?.admitsCommit(minCommitTs, ownTs) !== false) return minCommitTs;
     return fail({ kind: 'CommitTsTooLarge', startTs, minCommitTs, maxCommitTs });
   }
 

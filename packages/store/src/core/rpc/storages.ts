@@ -106,6 +106,10 @@ export function openStorages(
       if (options.embedded === undefined) clusterState.learnTimestamp(ts, clock.wallMs());
       return ts;
     },
+    pauseMs: () => {
+      const time = pd.tsoTime;
+      return time === undefined || time.isClockBehind ? 0 : Math.max(0, time.physicalMs - time.calendarMs);
+    },
     config: maxTs,
   });
   txn.concurrency.limit = limit;
