@@ -24,31 +24,24 @@ function recordingLog(): { log: Logger; lines: string[] } {
 }
 
 test('allowed names: exact matching rejects a name that only contains an entry', () => {
-  const names = new AllowedNames(configOf(['prod-db']), silentLogger);
+  const names = new AllowedNames(configOf(['prod-db']));
   assert.equal(names.reject({ peerCommonName: 'prod-db' }), undefined);
   assert.equal(names.reject({ peerCommonName: 'nonprod-db' }), 'common name nonprod-db is not allowed');
   assert.equal(names.reject({ peerCommonName: undefined }), 'no certificate');
-  assert.equal(new AllowedNames(configOf([]), silentLogger).reject({ peerCommonName: undefined }), undefined);
+  assert.equal(new AllowedNames(configOf([])).reject({ peerCommonName: undefined }), undefined);
 });
 
-test('allowed names: substring matching warns once about each name that only a substring admits', () => {
-  const { log, lines } = recordingLog();
-  const names = new AllowedNames(configOf(['prod-db'], [], 'substring'), log);
-  for (const peerCommonName of ['prod-db', 'nonprod-db', 'prod-db-2', 'nonprod-db']) {
-    assert.equal(names.reject({ peerCommonName }), undefined);
-  }
-  assert.notEqual(names.reject({ peerCommonName: 'other' }), undefined);
-  assert.deepEqual(
-    lines.map((line) => /"commonName":"(.*?)"/.exec(line)?.[1]),
-    ['nonprod-db', 'prod-db-2'],
-  );
+test('allowed names: substring matching admits the names that contain an entry', () => {
+  const names = new AllowedNames(configOf(['prod-db'], [], 'substring'));
+  for (const peerCommonName of ['prod-db', 'nonprod-db']) assert.equal(names.reject({ peerCommonName }), undefined);
+  assert.notEqual(names.reject({ peerCommonName: 'prod' }), undefined);
 });
 
 test('allowed names: subject alternative names of a real connection are compared exactly', async (t) => {
   const authority = await TestAuthority.create();
   const { network } = createNodeEnv({ log: silentLogger });
   const allowed = ['app.example', 'spiffe://example/a,b', '2001:db8::1'];
-  const names = new AllowedNames(configOf(['admin'], allowed, 'substring'), silentLogger);
+  const names = new AllowedNames(configOf(['admin'], allowed, 'substring'));
   const own = await authority.issue('server');
   const listener = await network.listen({
     host: '127.0.0.1',

@@ -6,13 +6,11 @@
  * {@link TLS_REFRESH_MS}. The three files are replaced one after another, so they are adopted only when they are usable
  * together. Until then, the previous set remains in use for incoming and outgoing connections.
  */
-import { decodePemFile, describeError, equalBytes, isoTime, type Logger, TesseraError } from '@tessera/base';
+import { decodePemFile, describeError, equalBytes, isoTime, TesseraError } from '@tessera/base';
 import type { CertificateValidity, Env, PeerNames, TlsMaterial, TlsOptions } from '@tessera/env';
 
 /** Frequent enough for an operator who is waiting for the reload, and rare enough to cost nothing. */
 export const TLS_REFRESH_MS = 1000;
-/** Every name in the set has caused a warning. Further names cause none, so that the set and the log stay bounded. */
-const WARNED_NAMES_MAX = 1000;
 
 export interface TlsPaths {
   readonly ca: string;
@@ -30,12 +28,9 @@ export interface AllowedNamesConfig {
 /** A certificate is accepted if it matches either list, or if both lists are empty. */
 export class AllowedNames {
   readonly #config: AllowedNamesConfig;
-  readonly #log: Logger;
-  readonly #warned = new Set<string>();
 
-  constructor(config: AllowedNamesConfig, log: Logger) {
+  constructor(config: AllowedNamesConfig) {
     this.#config = config;
-    this.#log = log;
   }
 
   get isRestricted(): boolean {
@@ -54,18 +49,8 @@ export class AllowedNames {
   }
 
   #matchesSubstring(name: string): boolean {
-    if (this.#config['security.cert-allowed-match'] === 'exact') return false;
-    const entry = this.#config['security.cert-allowed-cn'].find((part) => name.includes(part));
-    if (entry === undefined) return false;
-    if (!this.#warned.has(name) && this.#warned.size < WARNED_NAMES_MAX) {
-      this.#warned.add(name);
-      this.#log.warn?.(
-        'accepted a certificate only because its common name contains an entry of security.cert-allowed-cn; ' +
-          'list the full names and set security.cert-allowed-match to exact',
-        { commonName: name, entry },
-      );
-    }
-    return true;
+    const { 'security.cert-allowed-match': match, 'security.cert-allowed-cn': names } = this.#config;
+    return match === 'substring' && names.some((part) => name.includes(part));
   }
 }
 
@@ -83,7 +68,7 @@ export class ServerTls {
   #isRefreshing = false;
 
   private constructor(env: TlsEnv, paths: TlsPaths, config: AllowedNamesConfig, material: Pems) {
-    this.allowedNames = new AllowedNames(config, env.log);
+    this.allowedNames = new AllowedNames(config);
     this.#env = env;
     this.#paths = paths;
     this.#material = material;

@@ -20,7 +20,7 @@ after(() => rm(directory, { recursive: true, force: true }));
 test('mutual TLS: the list of common names applies to gRPC and HTTP', async (t) => {
   const authority = await TestAuthority.create();
   const own = await authority.issue('server-1');
-  const stranger = await authority.issue('outsider');
+  const stranger = await authority.issue('server-10');
   const file = (name: string): string => join(directory, name);
   for (const name of ['ca', 'cert', 'key'] as const) await writeFile(file(name), own[name] ?? '');
   const env = createNodeEnv({ log: silentLogger });
@@ -30,7 +30,7 @@ test('mutual TLS: the list of common names applies to gRPC and HTTP', async (t) 
     'security.cacert-path': file('ca'),
     'security.cert-path': file('cert'),
     'security.key-path': file('key'),
-    'security.cert-allowed-cn': ['server'],
+    'security.cert-allowed-cn': ['server-1'],
   });
   const pd = await createPd(env, config);
   t.after(() => pd.close());
@@ -42,7 +42,7 @@ test('mutual TLS: the list of common names applies to gRPC and HTTP', async (t) 
   assert.equal((await ask(own, '/pd/api/v1/version'))[0], 200);
   assert.equal((await ask(own, '/dashboard/'))[0], 200);
   for (const path of ['/pd/api/v1/version', '/metrics', '/dashboard/api/overview', '/nowhere']) {
-    assert.deepEqual(await ask(stranger, path), [403, 'common name outsider is not allowed']);
+    assert.deepEqual(await ask(stranger, path), [403, 'common name server-10 is not allowed']);
   }
   await assert.rejects(ask({ ca: own.ca, cert: undefined, key: undefined }, '/ping'), { name: 'NetworkError' });
 
@@ -73,5 +73,5 @@ test('mutual TLS: the list of common names applies to gRPC and HTTP', async (t) 
   await client.unary(pdpb.PD.Bootstrap, { header, store, region });
   assert.deepEqual(JSON.parse((await ask(own, '/dashboard/api/slow'))[1]).sources, [{ storeId: 1, state: 'ok' }]);
 
-  await rejectsWith(members(stranger), Status.UNAUTHENTICATED, 'common name outsider is not allowed');
+  await rejectsWith(members(stranger), Status.UNAUTHENTICATED, 'common name server-10 is not allowed');
 });

@@ -37,7 +37,7 @@ test('mutual TLS: from PD to clients, with a list of common names', async (t) =>
     'security.ca-path': file('ca'),
     'security.cert-path': file('cert'),
     'security.key-path': file('key'),
-    'security.cert-allowed-cn': ['server'],
+    'security.cert-allowed-cn': ['server-1'],
   });
   const store = await createStore(env, config, { processMetrics: false });
   t.after(async () => {
@@ -54,7 +54,7 @@ test('mutual TLS: from PD to clients, with a list of common names', async (t) =>
     }
   };
   assert.equal(await check(own), health.HealthCheckResponse_ServingStatus.SERVING);
-  const stranger = await authority.issue('outsider');
+  const stranger = await authority.issue('server-10');
   await assert.rejects(
     check(stranger),
     (error) => error instanceof GrpcError && error.status === Status.UNAUTHENTICATED,

@@ -40,7 +40,6 @@ function security(own: Settings): Readonly<Record<string, Settings>> {
       ...own,
       'cert-path': `${ETC}/server.pem`,
       'key-path': `${ETC}/server.key`,
-      'cert-allowed-match': 'exact',
       users: true,
       'cluster-token-path': `${ETC}/cluster.token`,
     },

@@ -12,12 +12,12 @@ import {
   unkeptPromisesOf,
 } from './config.ts';
 
-test('config: the sample is a valid config with the default values, garbage collection and exact name matching', () => {
+test('config: the sample is a valid config with the default values and garbage collection', () => {
   assert.deepEqual(parsePdConfig(samplePdConfig()), {
     ...defaultPdConfig(),
     'gc.enable': true,
-    'security.cert-allowed-match': 'exact',
   });
+  assert.equal(defaultPdConfig()['security.cert-allowed-match'], 'exact');
 });
 
 test('config: values of every type are parsed from TOML', () => {

@@ -370,10 +370,10 @@ export function configJson(config: PdConfig, prefix = ''): Record<string, unknow
   return json;
 }
 
-/** Returns a config file with every key at its default, except for garbage collection and exact name matching. */
+/** Returns a config file with every key at its default, except for garbage collection. */
 export function samplePdConfig(): string {
   const sample = CONFIG.sample(
-    'PD configuration with the default values, except for gc.enable and security.cert-allowed-match.',
+    'PD configuration with the default values, except for gc.enable.',
     ({ about = '', inert, online }) =>
       inert === true
         ? 'Accepted for compatibility; has no effect.'
@@ -382,8 +382,7 @@ export function samplePdConfig(): string {
   // Setting these keys differs from leaving them at their defaults.
   return sample
     .replace(/^(max-replicas|leader-schedule-limit) =/gm, '# $&')
-    .replace(/^(\[gc\]\n(?:#.*\n)*enable = )false/m, '$1true')
-    .replace('cert-allowed-match = "substring"', 'cert-allowed-match = "exact"');
+    .replace(/^(\[gc\]\n(?:#.*\n)*enable = )false/m, '$1true');
 }
 
 function checkTakeOver(config: PdConfig): void {

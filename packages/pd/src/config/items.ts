@@ -156,7 +156,7 @@ export const ITEMS = {
     about:
       'Subject alternative names (DNS names, IP addresses, URIs or email addresses) that are accepted in client certificates, compared exactly. A certificate must match this list or cert-allowed-cn.',
   }),
-  'security.cert-allowed-match': text('substring', {
+  'security.cert-allowed-match': text('exact', {
     about:
       'How cert-allowed-cn is compared. With "exact", the common name must equal an entry. With "substring", it must contain one, so prod-db also admits nonprod-db.',
     oneOf: ['exact', 'substring'],

@@ -34,10 +34,7 @@ test('config file: changes in the sample file read back and leave the rest', asy
       await updateConfigFile(disk, '/c.toml', new Map(Object.entries(change)) as never);
       const text = fromUtf8(await disk.readFile('/c.toml'));
       const configuredKeys = [...CONFIG_KEYS].sort();
-      assert.deepEqual(
-        parseStoreConfig(text),
-        defaultStoreConfig({ 'security.cert-allowed-match': 'exact', ...(change as object), configuredKeys }),
-      );
+      assert.deepEqual(parseStoreConfig(text), defaultStoreConfig({ ...(change as object), configuredKeys }));
       assert.equal(text.split('\n').length, sampleStoreConfig().split('\n').length);
     }),
     { numRuns: 25 },

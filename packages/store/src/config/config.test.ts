@@ -27,12 +27,10 @@ function problem(toml: string, changes: Record<string, unknown> = {}): string {
   return assert.fail(`accepted: ${toml}`);
 }
 
-test('config: the sample file is complete and reads back as the defaults, with exact name matching', () => {
+test('config: the sample file is complete and reads back as the defaults', () => {
   const config = parseStoreConfig(sampleStoreConfig());
-  assert.deepEqual(
-    config,
-    defaultStoreConfig({ configuredKeys: [...CONFIG_KEYS].sort(), 'security.cert-allowed-match': 'exact' }),
-  );
+  assert.deepEqual(config, defaultStoreConfig({ configuredKeys: [...CONFIG_KEYS].sort() }));
+  assert.equal(config['security.cert-allowed-match'], 'exact');
   for (const key of CONFIG_KEYS) assert.match(sampleStoreConfig(), new RegExp(`^${key.split('.').pop()} = `, 'm'));
 });
 

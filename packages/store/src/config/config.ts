@@ -294,7 +294,7 @@ export function configJson(config: StoreConfig, full = true): Record<string, unk
 /** Returns a config file with every key at its default, for `--print-sample-config`. */
 export function sampleStoreConfig(): string {
   return CONFIG.sample(
-    'Configuration of a Tessera store. Every key has the same name as in TiKV, and is shown with its default, except for security.cert-allowed-match.',
+    'Configuration of a Tessera store. Every key has the same name as in TiKV, and is shown with its default.',
     ({ about, online }) => `${about}${online === true ? ' Can be changed online.' : ''}`,
-  ).replace('cert-allowed-match = "substring"', 'cert-allowed-match = "exact"');
+  );
 }

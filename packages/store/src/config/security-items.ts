@@ -19,7 +19,7 @@ export const SECURITY_ITEMS = {
     WAS_IGNORED,
   ),
   'security.cert-allowed-match': text(
-    'substring',
+    'exact',
     'How cert-allowed-cn is compared. With "exact", the common name must equal an entry. With "substring", it must contain one, so prod-db also admits nonprod-db.',
     { oneOf: ['exact', 'substring'] },
   ),
