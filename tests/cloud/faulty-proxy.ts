@@ -1,4 +1,4 @@
-/** A forward proxy on loopback that tunnels plain HTTP to one emulator, and fails the requests that a test selects. */
+/** A forward proxy on loopback that passes plain HTTP to one emulator, and fails the requests that a test selects. */
 import { once } from 'node:events';
 import { createServer, type IncomingMessage, request, type ServerResponse } from 'node:http';
 import type { AddressInfo } from 'node:net';
@@ -22,10 +22,6 @@ export class FaultyProxy implements Disposable {
 
   /** Returns the URL of the proxy. */
   async listen(): Promise<string> {
-    this.#server.on('connect', (_request, socket) => {
-      socket.write('HTTP/1.1 200 OK\r\n\r\n');
-      this.#server.emit('connection', socket);
-    });
     await once(this.#server.listen(0, '127.0.0.1'), 'listening');
     return `http://127.0.0.1:${(this.#server.address() as AddressInfo).port}`;
   }
@@ -35,7 +31,8 @@ export class FaultyProxy implements Disposable {
     const body = Buffer.concat(await incoming.toArray());
     if (fault === 'reset') return incoming.socket.resetAndDestroy();
     if (typeof fault === 'number') return response.writeHead(fault).end();
-    const { method, url: path } = incoming;
+    const { method, url = '' } = incoming;
+    const path = url.replace(/^http:\/\/[^/]*/, '');
     const { expect: _, 'transfer-encoding': __, ...given } = incoming.headers;
     const headers = { ...given, 'content-length': body.length };
     const forwarded = request({ host: '127.0.0.1', port: this.#port, method, path, headers, agent: false }).end(body);

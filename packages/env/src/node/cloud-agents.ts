@@ -1,17 +1,14 @@
 /**
- * The HTTP agents of all cloud SDKs. They connect as `dial.ts` does, use the proxy that the environment names, and close a
- * connection that has stalled. They do not limit the number of connections, because their callers limit their requests.
+ * The HTTP agents of all cloud SDKs. They connect as `dial.ts` does, and close a connection that has stalled. If the
+ * environment names a proxy, Node.js makes the connections, and only `NO_PROXY` leads around the proxy. The agents do not
+ * limit the number of connections, because their callers limit their requests.
  */
-import { once } from 'node:events';
-import type { Agent, IncomingMessage } from 'node:http';
+import type { Agent, ClientRequest } from 'node:http';
 import type { RequestOptions } from 'node:https';
-import { isIP, type Socket } from 'node:net';
-import { describeError } from '@tessera/base';
-import { errnoOf } from '../faults.ts';
+import type { Socket } from 'node:net';
 import { dial, resolveHost } from './dial.ts';
 import { nodeHttp, nodeHttps } from './http.ts';
-import { nodeTls } from './lazy-tls.ts';
-import { proxyFor } from './proxy-variables.ts';
+import { proxyEnvOf } from './proxy-variables.ts';
 import { joinAddress } from './socket.ts';
 import { nodeVariables } from './variables.ts';
 
@@ -36,6 +33,12 @@ function timedOut(message: string): Error {
   return Object.assign(new Error(message), { code: 'ETIMEDOUT' });
 }
 
+/** A tunnel that fails counts as an outage, which callers retry, unless the proxy has denied it. */
+function classified(error: Error & { code?: string; statusCode?: number }): Error {
+  const isDenied = error.statusCode === 403 || error.statusCode === 407;
+  return error.code === 'ERR_PROXY_TUNNEL' && !isDenied ? Object.assign(error, { code: 'ECONNREFUSED' }) : error;
+}
+
 export class CloudAgents {
   readonly httpAgent: Agent;
   readonly httpsAgent: Agent;
@@ -47,10 +50,9 @@ export class CloudAgents {
   #countedMs = 0;
 
   constructor(options: AgentOptions = {}) {
-    const { ca } = options;
     this.#options = options;
-    this.httpAgent = this.#adapt(new (nodeHttp().Agent)({ keepAlive: true }), 'HTTP_PROXY');
-    this.httpsAgent = this.#adapt(new (nodeHttps().Agent)({ keepAlive: true, ...(ca && { ca }) }), 'HTTPS_PROXY');
+    this.httpAgent = this.#agentFor('HTTP_PROXY');
+    this.httpsAgent = this.#agentFor('HTTPS_PROXY');
   }
 
   /** The total time for which a name lookup has been in flight. It says nothing about an endpoint, so timeouts exclude it. */
@@ -67,12 +69,20 @@ export class CloudAgents {
     this.#connecting = new AbortController();
   }
 
-  #adapt(agent: Agent, variable: string): Agent {
-    const variables = this.#options.usesAnyProxy ? ['HTTPS_PROXY', 'ALL_PROXY', 'HTTP_PROXY'] : [variable];
-    const secure = variable === 'HTTPS_PROXY' ? agent.createConnection.bind(agent) : undefined;
+  #agentFor(variable: 'HTTP_PROXY' | 'HTTPS_PROXY'): Agent {
+    const { ca, usesAnyProxy } = this.#options;
+    const proxyEnv = proxyEnvOf(usesAnyProxy ? ['HTTPS_PROXY', 'ALL_PROXY', 'HTTP_PROXY'] : [variable], nodeVariables);
+    const isSecure = variable === 'HTTPS_PROXY';
+    const Class = isSecure ? nodeHttps().Agent : nodeHttp().Agent;
+    const settings = { keepAlive: true, ...(ca && { ca }) };
+    if (proxyEnv !== undefined && !(proxyEnv instanceof Error))
+      return this.#watch(new Class({ ...settings, proxyEnv }));
+    const agent = new Class(settings);
+    const secure = isSecure ? agent.createConnection.bind(agent) : undefined;
     agent.createConnection = (options: RequestOptions, done) => {
       const open = async (): Promise<Socket> => {
-        const socket = await this.#connect(options.host ?? '', Number(options.port), variables);
+        if (proxyEnv !== undefined) throw proxyEnv;
+        const socket = await this.#dial(options.host ?? '', Number(options.port), this.#connecting.signal);
         const stream = (secure?.({ ...options, socket } as RequestOptions) as Socket | undefined) ?? socket;
         closeIfStalled(stream, this.#options.stallMs ?? STALL_MS);
         return stream;
@@ -86,17 +96,37 @@ export class CloudAgents {
     return agent;
   }
 
-  /** A proxy that is set for other programs often cannot reach a private endpoint, so a direct connection is tried next. */
-  async #connect(host: string, port: number, variables: readonly string[]): Promise<Socket> {
-    const { signal } = this.#connecting;
-    const proxy = proxyFor(host, port, variables, nodeVariables);
-    if (proxy === undefined) return await this.#dial(host, port, signal);
-    return await this.#tunnel(proxy, joinAddress(host, port), signal).catch((ofProxy: unknown) =>
-      this.#dial(host, port, signal).catch((error: unknown) => {
-        const message = `proxy ${proxy.host}: ${describeError(ofProxy)}; without it: ${describeError(error)}`;
-        throw Object.assign(new Error(message), { code: errnoOf(ofProxy, 'ECONNREFUSED') });
-      }),
-    );
+  /** Adds the time limits to an agent that makes its own connections. A request gets its socket when the tunnel is open. */
+  #watch(agent: Agent): Agent {
+    const { connectMs = CONNECT_MS, stallMs = STALL_MS } = this.#options;
+    const opening = new WeakSet<object>();
+    const createConnection = agent.createConnection.bind(agent);
+    agent.createConnection = (options: RequestOptions, done) => {
+      const socket = createConnection(options, (error, stream) => {
+        opening.delete(socket);
+        done?.(error && classified(error), stream);
+      }) as Socket;
+      opening.add(socket);
+      const signal = AbortSignal.any([this.#connecting.signal, AbortSignal.timeout(connectMs)]);
+      const expire = (): void => {
+        if (!opening.has(socket) && !socket.connecting) return;
+        socket.destroy(
+          timedOut(`connect ETIMEDOUT ${joinAddress(options.host ?? '', Number(options.port))} or its proxy`),
+        );
+      };
+      signal.addEventListener('abort', expire);
+      return socket.once('close', () => signal.removeEventListener('abort', expire));
+    };
+    const pool = agent as Agent & { addRequest(request: ClientRequest, ...rest: unknown[]): void };
+    const addRequest = pool.addRequest.bind(agent);
+    pool.addRequest = (request, ...rest) => {
+      request.once('socket', (socket) => {
+        opening.delete(socket);
+        if (!request.reusedSocket) closeIfStalled(socket, stallMs);
+      });
+      addRequest(request, ...rest);
+    };
+    return agent;
   }
 
   async #dial(host: string, port: number, canceled: AbortSignal): Promise<Socket> {
@@ -113,36 +143,6 @@ export class CloudAgents {
     );
     const signal = AbortSignal.any([canceled, timeout.signal]);
     return await dial(addresses, { port, noDelay: true }, signal).finally(() => clearTimeout(timer));
-  }
-
-  async #tunnel(proxy: URL, target: string, canceled: AbortSignal): Promise<Socket> {
-    const host = proxy.hostname.replace(/^\[|\]$/g, '');
-    const isSecure = proxy.protocol === 'https:';
-    const plain = await this.#dial(host, Number(proxy.port || (isSecure ? 443 : 80)), canceled);
-    const { unescape: decode } = process.getBuiltinModule('node:querystring');
-    const login = Buffer.from(decode(`${proxy.username}:${proxy.password}`)).toString('base64');
-    const request = nodeHttp().request({
-      method: 'CONNECT',
-      path: target,
-      headers: { host: target, ...(proxy.username !== '' && { 'proxy-authorization': `Basic ${login}` }) },
-      createConnection: () =>
-        isSecure ? nodeTls().connect({ socket: plain, host, ...(isIP(host) === 0 && { servername: host }) }) : plain,
-    });
-    const timer = setTimeout(() => request.destroy(timedOut('no response to CONNECT')), CONNECT_MS);
-    try {
-      const [response, socket] = (await once(request.end(), 'connect', { signal: canceled })) as [
-        IncomingMessage,
-        Socket,
-      ];
-      if (response.statusCode === 200) return socket;
-      throw new Error(`CONNECT ${target} was rejected with ${response.statusCode} ${response.statusMessage}`);
-    } catch (error) {
-      request.on('error', () => {}).destroy();
-      plain.destroy();
-      throw error;
-    } finally {
-      clearTimeout(timer);
-    }
   }
 }
 

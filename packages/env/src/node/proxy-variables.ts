@@ -1,30 +1,35 @@
-/** Selects the forward proxy for a connection to a cloud service, from the environment variables that curl and Go also read. */
-import { BlockList, isIP } from 'node:net';
+/**
+ * Translates the proxy variables, as curl and Go read them, into the option `proxyEnv` of Node.js's agents. Node.js itself
+ * would connect directly if a proxy has no scheme or an unknown one, and its `NO_PROXY` has no subdomains or CIDR blocks.
+ */
+import type { ProxyEnv } from 'node:http';
+import { isIP, isIPv4 } from 'node:net';
 
 type Variables = Readonly<Record<string, string | undefined>>;
 
-/** Returns the proxy in the first of the variables `names` that is set, unless `NO_PROXY` exempts the target. */
-export function proxyFor(host: string, port: number, names: readonly string[], variables: Variables): URL | undefined {
+/** Uses the first of the variables `names` that is set. Returns undefined if there is none, and an error if it is invalid. */
+export function proxyEnvOf(names: readonly string[], variables: Variables): ProxyEnv | Error | undefined {
   const read = (name: string): string => variables[name] || variables[name.toLowerCase()] || '';
   const name = names.find((one) => read(one) !== '');
-  const rules = read('NO_PROXY')
-    .toLowerCase()
-    .split(/[\s,]+/);
-  if (name === undefined || rules.some((rule) => exempts(rule, host.toLowerCase(), port))) return undefined;
+  const rules = read('NO_PROXY').split(/[\s,]+/);
+  if (name === undefined || rules.includes('*')) return undefined;
   const proxy = URL.parse(read(name).includes('://') ? read(name) : `http://${read(name)}`);
-  return proxy !== null && /^https?:$/.test(proxy.protocol) ? proxy : undefined;
+  if (proxy === null || !/^https?:$/.test(proxy.protocol)) {
+    // The value is not shown, because it may contain a password.
+    return new Error(`${name} must have the form http[s]://[USER:PASSWORD@]HOST:PORT: correct it, or unset it`);
+  }
+  return { HTTP_PROXY: proxy.href, HTTPS_PROXY: proxy.href, NO_PROXY: rules.flatMap(exemptionsOf).join(',') };
 }
 
-/** A rule is `*`, a domain with its subdomains, an address or a CIDR block. A domain or an address may have a port. */
-function exempts(rule: string, host: string, port: number): boolean {
+function exemptionsOf(rule: string): string[] {
   const [, network = '', bits] = /^(.+)\/(\d+)$/.exec(rule) ?? [];
-  if (isIP(network) !== 0) {
-    const family = isIP(network) === 4 ? 'ipv4' : 'ipv6';
-    const block = new BlockList();
-    block.addSubnet(network, Math.min(Number(bits), family === 'ipv4' ? 32 : 128), family);
-    return block.check(host, family);
+  if (isIPv4(network)) {
+    const size = 2 ** (32 - Math.min(Number(bits), 32));
+    const first = Math.floor(Buffer.from(network.split('.').map(Number)).readUInt32BE() / size) * size;
+    const textOf = (address: number): string => [24, 16, 8, 0].map((shift) => (address >>> shift) & 255).join('.');
+    return [`${textOf(first)}-${textOf(first + size - 1)}`];
   }
-  if (rule === '*' || rule === host) return true;
-  const domain = rule.replace(new RegExp(`:${port}$`), '').replace(/^\*?\.|[[\]]/g, '');
-  return domain !== '' && (host === domain || host.endsWith(`.${domain}`));
+  const host = rule.replace(/^\*?\.|[[\]]/g, '');
+  if (host === '') return [];
+  return isIP(host) === 0 ? [host, `.${host}`] : [host];
 }
