@@ -40,7 +40,7 @@ function manifests(directory: string, values: string): Manifest[] {
   writeFileSync(join(converter, 'Chart.yaml'), 'apiVersion: v2\nname: converter\nversion: 1.0.0');
   const template = '{{ range splitList "\\n---" (.Files.Get "in.yaml") }}\n---\n{{ fromYaml . | toJson }}{{ end }}';
   writeFileSync(join(converter, 'templates/json.yaml'), template);
-  sh(`helm template db ${ROOT}/etc/helm/tessera --namespace test --set ${values} >${converter}/in.yaml`);
+  sh(`helm template db ${ROOT}/etc/helm/tessera --namespace test --set insecure=true,${values} >${converter}/in.yaml`);
   return (sh(`helm template ${converter}`).match(/^\{.*/gm) ?? []).map((line) => JSON.parse(line));
 }
 

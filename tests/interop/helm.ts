@@ -66,7 +66,7 @@ function releaseOn(plane: ControlPlane, pods: PodProcesses, file: string): Relea
     plane,
     pods,
     async apply(values, path = CHART) {
-      writeFileSync(file, JSON.stringify(values));
+      writeFileSync(file, JSON.stringify({ insecure: true, ...values }));
       const chart = [path, '--values', file, '--set=pd.minReadySeconds=0,store.minReadySeconds=0'];
       await plane.run('helm', 'lint', '--strict', ...chart);
       writeFileSync(`${file}.yaml`, await plane.run('helm', 'template', 'other', ...chart));
@@ -91,7 +91,8 @@ function validate(plane: ControlPlane, manifest: string): Promise<string> {
 async function plain({ plane, pods, apply, exec }: Release): Promise<void> {
   await validate(plane, join(ETC, 'kubernetes/tessera.yaml'));
   const render = (...values: string[]): Promise<string> =>
-    plane.run('helm', 'template', CHART, ...values.map((value) => `--set=${value}`));
+    plane.run('helm', 'template', CHART, ...['insecure=true', ...values].map((value) => `--set=${value}`));
+  await assert.rejects(render('insecure=false'), /choose between a secured and an open cluster/);
   assert.match(await render('pd.config=gc.enable = false'), /enable = false/);
   assert.match(await render('serviceAccount.name=existing'), /serviceAccountName: "existing"/);
   assert.match(await render('store.threads=4'), /- --threads=4\n +- --shrink\n/);

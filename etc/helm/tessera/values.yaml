@@ -11,6 +11,9 @@ antiAffinity: required
 # The name of a Secret with ca.crt, tls.crt and tls.key, which enables mutual TLS. The certificate must be valid for
 # server and client authentication, and for the names that docs/operations/kubernetes.md lists.
 tlsSecret: ""
+# Set either tlsSecret or this. Without TLS, all traffic and tokens are unencrypted, and without clusterTokenSecret,
+# every pod that can reach the cluster can read and change all data.
+insecure: false
 
 # The name of a Secret whose key "token" holds the cluster token, which enables authentication and authorization.
 clusterTokenSecret: ""

@@ -9,6 +9,8 @@ const PLACE = 'token';
 /** Called with the reason when the session ends. */
 let onRefused: (why: string) => void = () => undefined;
 
+const IS_EXPOSED = location.protocol === 'http:' && !/^(localhost|127\.[\d.]+|\[::1\])$/.test(location.hostname);
+
 export function authorization(): Record<string, string> {
   const token = sessionStorage.getItem(PLACE);
   return token === null ? {} : { authorization: `Bearer ${token}` };
@@ -32,6 +34,7 @@ export function useRefusal(): [string | undefined, (why: string | undefined) => 
 export function Login(props: { readonly why: string; readonly onDone: () => void }): JSX.Element {
   const id = useId();
   const [token, setToken] = useState('');
+  const [maySend, setMaySend] = useState(!IS_EXPOSED);
   const submit = (event: Event): void => {
     event.preventDefault();
     sessionStorage.setItem(PLACE, token.trim());
@@ -48,7 +51,13 @@ export function Login(props: { readonly why: string; readonly onDone: () => void
         value={token}
         onInput={(event) => setToken(event.currentTarget.value)}
       />
-      <button type="submit" disabled={token.trim() === ''}>
+      {IS_EXPOSED && (
+        <label>
+          <input type="checkbox" checked={maySend} onInput={(event) => setMaySend(event.currentTarget.checked)} /> Send
+          the token over the network without TLS
+        </label>
+      )}
+      <button type="submit" disabled={token.trim() === '' || !maySend}>
         Log in
       </button>
       <p class="note">

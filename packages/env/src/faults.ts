@@ -6,6 +6,8 @@ import { hasCause, TesseraError } from '@tessera/base';
 
 /** Human-readable descriptions. Any other error is shown as its errno only. */
 const EXPLANATIONS: Readonly<Record<string, string>> = {
+  EPLAINTEXT:
+    'a token is sent without TLS only to a loopback address; enable TLS, or set TESSERA_ALLOW_PLAINTEXT_TOKENS=true if you trust the network',
   EACCES: 'permission denied',
   EAI_AGAIN: 'the name server is unavailable',
   EADDRINUSE: 'address already in use',

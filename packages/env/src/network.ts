@@ -133,6 +133,8 @@ export interface ConnectOptions {
   readonly host: string;
   readonly port: number;
   readonly tls?: TlsOptions;
+  /** The connection will carry a token. Without TLS, a real network then connects only to loopback (`EPLAINTEXT`). */
+  readonly hasToken?: boolean;
   /** The timeout for connecting, including the TLS handshake but not the name lookup. Default 10 s. */
   readonly timeoutMs?: number;
   /** Cancels an attempt that is waiting for the peer. It has no effect on an established connection. */

@@ -222,7 +222,8 @@ export class GrpcClient extends Host implements GrpcClientApi, CallOwner, Client
       else attempt.abort();
       this.#attemptFailed(new NetworkError('connect to', this.#address, 'ETIMEDOUT'));
     });
-    this.#network.connect({ host, port, ...secured, timeoutMs, signal: attempt.signal }).then(
+    const hasToken = this.#options.token !== undefined;
+    this.#network.connect({ host, port, ...secured, hasToken, timeoutMs, signal: attempt.signal }).then(
       (socket) => (attempt.signal.aborted ? discard(socket) : this.#connected(socket)),
       (error: unknown) => {
         if (attempt === this.#attempt) this.#attemptFailed(error);
@@ -258,6 +259,11 @@ export class GrpcClient extends Host implements GrpcClientApi, CallOwner, Client
 
   #failed(reason: string, cause: unknown): void {
     const { backoffMinMs: baseMs = 100, backoffMaxMs: capMs = 3000 } = this.#options;
+    if (cause instanceof NetworkError && cause.errno === 'EPLAINTEXT') {
+      // No retry can help, so every call fails with this status, which callers do not retry.
+      this.#rejectAll(new GrpcError(Status.UNAUTHENTICATED, `cannot ${reason}`, { unprocessed: true }));
+      return;
+    }
     this.#retryAtMs = this.clock.monotonicMs() + backoffMs({ baseMs, capMs }, this.#failures++);
     // The error of a failed connection attempt begins with the operation and the address.
     const attempt = `connect to ${this.#address}: `;

@@ -2,6 +2,9 @@
 {{- if and (not (.Values.serviceAccount).create) (.Values.serviceAccount).annotations }}
 {{- fail "serviceAccount.annotations needs serviceAccount.create=true" }}
 {{- end }}
+{{- if not (or .Values.tlsSecret .Values.insecure) }}
+{{- fail "choose between a secured and an open cluster: set tlsSecret, or set insecure=true to run without TLS" }}
+{{- end }}
 {{- range $component := list "pd" "store" }}
 {{- $server := index $.Values $component }}
 {{- $name := printf "%s-%s" $.Release.Name $component }}
@@ -99,6 +102,9 @@ spec:
               valueFrom: { fieldRef: { fieldPath: metadata.name } }
             - name: NODE
               valueFrom: { fieldRef: { fieldPath: spec.nodeName } }
+            {{- if not $.Values.tlsSecret }}
+            - { name: TESSERA_ALLOW_PLAINTEXT_TOKENS, value: "true" }
+            {{- end }}
             {{- range $server.env }}
             - {{ toJson . }}
             {{- end }}

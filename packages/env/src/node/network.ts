@@ -17,6 +17,7 @@ import { nodeHttp } from './http.ts';
 import { nodeTls } from './lazy-tls.ts';
 import { listen, TCP_OPTIONS } from './listener.ts';
 import { plainBytes } from './plain-bytes.ts';
+import { plaintextTokenAddresses } from './plaintext-tokens.ts';
 import { joinAddress, NodeSocket } from './socket.ts';
 import { clientTlsOptions } from './tls-material.ts';
 
@@ -59,11 +60,17 @@ function failure(operation: string, address: string, error: unknown, timeout: Ab
 /** Connects to one of the addresses of `host`, and completes the TLS handshake if there is one. */
 async function open(
   addresses: readonly string[],
-  { host, port, tls }: Pick<ConnectOptions, 'host' | 'port'> & { readonly tls?: TlsOptions | undefined },
+  {
+    host,
+    port,
+    tls,
+    hasToken,
+  }: Pick<ConnectOptions, 'host' | 'port' | 'hasToken'> & { readonly tls?: TlsOptions | undefined },
   signal: AbortSignal,
 ): Promise<NetSocket> {
   const secured = tls && clientTlsOptions(tls, host);
-  let socket = await dial(addresses, { port, ...TCP_OPTIONS }, signal);
+  const allowed = hasToken === true && secured === undefined ? plaintextTokenAddresses(addresses) : addresses;
+  let socket = await dial(allowed, { port, ...TCP_OPTIONS }, signal);
   try {
     if (secured === undefined) return socket;
     socket = nodeTls()
@@ -116,7 +123,8 @@ async function request(url: string, init: HttpClientRequest = {}): Promise<FullR
   try {
     const addresses = await resolveHost(host);
     signal = AbortSignal.timeout(timeoutMs);
-    socket = await open(addresses, { host, port: Number(target.port || (tls ? 443 : 80)), tls }, signal);
+    const hasToken = init.headers?.['authorization'] !== undefined;
+    socket = await open(addresses, { host, port: Number(target.port || (tls ? 443 : 80)), tls, hasToken }, signal);
     // Node does not set content-length for the body of a DELETE request.
     const length = init.body === undefined ? {} : { 'content-length': String(Buffer.byteLength(init.body)) };
     const headers = { host: target.host, ...length, ...init.headers };
