@@ -25,6 +25,7 @@ import type { Disk, DiskFile, FileStat } from '../ports.ts';
 import { fileSystemSize } from './file-system-size.ts';
 import { inheritOwner } from './inherit-owner.ts';
 import { lockDirectory } from './lock.ts';
+import { FILE_MODE } from './file-modes.ts';
 import { makeDirectorySync } from './make-directory.ts';
 import { collectBuffers } from './memory.ts';
 import { DIRECTORY_SYNC_FLAGS, OPEN_FLAGS, sortedNames } from './names.ts';
@@ -146,7 +147,7 @@ function syncDirectoryEntry(path: string): void {
 
 const blockingDisk: Disk = {
   open: async (path, mode) => {
-    const descriptor = named('open', path, () => openSync(path, OPEN_FLAGS[mode], 0o644));
+    const descriptor = named('open', path, () => openSync(path, OPEN_FLAGS[mode], FILE_MODE));
     if (mode === 'create' || mode === 'open-or-create') inheritOwner(path);
     return new BlockingFile(path, descriptor);
   },

@@ -10,6 +10,7 @@ import { fileSystemSize } from './file-system-size.ts';
 import { inheritOwner } from './inherit-owner.ts';
 import { InlineReads } from './inline-reads.ts';
 import { lockDirectory } from './lock.ts';
+import { FILE_MODE } from './file-modes.ts';
 import { makeDirectory } from './make-directory.ts';
 import { DIRECTORY_SYNC_FLAGS, OPEN_FLAGS, sortedNames } from './names.ts';
 import { plainBytes } from './plain-bytes.ts';
@@ -137,7 +138,7 @@ export const nodeDisk: Disk = {
   remote: { module: new URL('./blocking-disk.ts', import.meta.url).href, settings: undefined },
   memory: deviceMemory,
   open: async (path, mode) => {
-    const openFile = () => open(path, OPEN_FLAGS[mode], 0o644);
+    const openFile = () => open(path, OPEN_FLAGS[mode], FILE_MODE);
     const handle = await named('open', path, mode === 'read' ? readLane.run('open', openFile) : openFile());
     if (mode === 'create' || mode === 'open-or-create') inheritOwner(path);
     return new NodeFile(path, handle);

@@ -10,7 +10,7 @@ export function inheritOwner(path: string): void {
   if (process.geteuid?.() !== 0) return;
   try {
     const { uid, gid } = fs.statSync(dirname(path));
-    if (uid === 0) return;
+    if (uid === 0 && gid === 0) return;
     const entry = fs.lstatSync(path);
     // A link may lead to a file that this process has not created.
     if (entry.uid === 0 && (entry.isDirectory() || (entry.isFile() && entry.nlink === 1)))

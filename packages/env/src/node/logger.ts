@@ -61,7 +61,8 @@ function openDestination(target: NodeLoggerOptions['destination']): DestinationS
 /** Opens a file for appending, or standard error. Throws a DiskError. */
 export function openLogDestination(path: string | undefined): ReturnType<ReturnType<typeof loadPino>['destination']> {
   try {
-    if (path !== undefined) makeDirectorySync(dirname(path));
+    // Log collectors often run as another user.
+    if (path !== undefined) makeDirectorySync(dirname(path), 0o777);
     // Synchronous: the last lines before a crash are the ones that matter, and lines are few.
     const stream = loadPino().destination({ dest: path ?? 2, sync: true });
     // A failure to write the log, for example on a full disk, must not stop a store.

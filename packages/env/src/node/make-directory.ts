@@ -6,11 +6,12 @@ import { mkdirSync, statSync } from 'node:fs';
 import { mkdir, stat } from 'node:fs/promises';
 import { dirname } from 'node:path';
 import { errnoOf } from '../faults.ts';
+import { DIRECTORY_MODE } from './file-modes.ts';
 import { inheritOwner } from './inherit-owner.ts';
 
 export async function makeDirectory(path: string): Promise<void> {
   try {
-    await mkdir(path);
+    await mkdir(path, DIRECTORY_MODE);
   } catch (error) {
     const parent = dirname(path);
     if (errnoOf(error, '') !== 'ENOENT' || parent === path) {
@@ -19,7 +20,7 @@ export async function makeDirectory(path: string): Promise<void> {
       throw error;
     }
     await makeDirectory(parent);
-    await mkdir(path).catch((again) => {
+    await mkdir(path, DIRECTORY_MODE).catch((again) => {
       if (errnoOf(again, '') !== 'EEXIST') throw again;
     });
   }
@@ -27,18 +28,18 @@ export async function makeDirectory(path: string): Promise<void> {
 }
 
 /** The synchronous version of {@link makeDirectory}, for threads that may block. */
-export function makeDirectorySync(path: string): void {
+export function makeDirectorySync(path: string, mode: number = DIRECTORY_MODE): void {
   try {
-    mkdirSync(path);
+    mkdirSync(path, mode);
   } catch (error) {
     const parent = dirname(path);
     if (errnoOf(error, '') !== 'ENOENT' || parent === path) {
       if (isDirectory(path)) return;
       throw error;
     }
-    makeDirectorySync(parent);
+    makeDirectorySync(parent, mode);
     try {
-      mkdirSync(path);
+      mkdirSync(path, mode);
     } catch (again) {
       if (errnoOf(again, '') !== 'EEXIST') throw again;
     }
