@@ -6,6 +6,7 @@ export { type HeldRegions, holdRegions } from './admin/hold-regions.ts';
 export { type RecoveredVolumes, recoverVolumes } from './admin/recover-volumes.ts';
 export { BackupError } from './common/backup-error.ts';
 export { coverageText } from './common/describe.ts';
+export { checkPlaintextAllowed, isEncryptedAtRest } from './common/plaintext.ts';
 export { checkDestination, checkOutsideOfDatabases, openBackupStorage, type Place } from './format/backup-storage.ts';
 export type { ChainOptions } from './format/chain.ts';
 export { checkFiles, type FileFlaw, totalsOf } from './format/files.ts';

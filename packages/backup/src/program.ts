@@ -11,6 +11,7 @@ import {
   advise,
   CALL_RULES,
   checkOptions,
+  FLAG,
   FUNCTION,
   OptionCheck,
   type Rules,
@@ -20,6 +21,7 @@ import {
 import { composeTimestamp, physicalMsOf } from '@tessera/codec';
 import { PdError } from '@tessera/pd-client';
 import { flashback as runFlashback } from './admin/flashback.ts';
+import { checkPlaintextAllowed } from './common/plaintext.ts';
 import { checkDestination, openBackupStorage, type Place } from './format/backup-storage.ts';
 import { restoreChain } from './restore/restore-cluster.ts';
 import { resolveSchedule } from './schedule/catalog.ts';
@@ -57,6 +59,8 @@ export interface BackupOptions extends StorageOptions {
   readonly raw?: boolean;
   /** Takes an incremental backup. Pass the `ts` of the previous backup, which must not be before the GC safe point. */
   readonly since?: bigint;
+  /** Allows a backup without `key` of a database that is encrypted at rest. Default: false. */
+  readonly allowPlaintext?: boolean;
 }
 
 export interface RestoreOptions extends StorageOptions {
@@ -129,7 +133,10 @@ const MISTAKES = {
   ),
   ...advise('at ts to log prefix keyspace', 'use the commands "tessera backup" and "tessera restore" for that'),
 };
-const BACKUP = new OptionCheck<BackupOptions>({ ...STORAGE_RULES, raw: true, since: true }, MISTAKES);
+const BACKUP = new OptionCheck<BackupOptions>(
+  { ...STORAGE_RULES, raw: true, since: true, allowPlaintext: FLAG },
+  MISTAKES,
+);
 const RESTORE = new OptionCheck<RestoreOptions>(
   { ...STORAGE_RULES, allowNonEmpty: true, over: true, checksum: true, fromKeyspace: true },
   MISTAKES,
@@ -165,9 +172,11 @@ export async function backup(
   }
   const place = await placeOf(storageUrl, options);
   await checkDestination(place);
-  const running = withClient(db, (client) =>
-    runBackup(client, { ...place, raw, since, bytesPerSec, signal, progress }),
-  );
+  const running = withClient(db, async (client) => {
+    if (place.cipher === undefined && options.allowPlaintext !== true)
+      await checkPlaintextAllowed(client, 'pass the option key to encrypt the backup, or allowPlaintext: true', signal);
+    return await runBackup(client, { ...place, raw, since, bytesPerSec, signal, progress });
+  });
   const { meta, files, pairs, bytes, resumed, omitted, warnings } = await running.catch(rethrow);
   return {
     ts: meta.endVersion ?? 0n,

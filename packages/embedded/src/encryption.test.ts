@@ -56,3 +56,24 @@ for (const before of ['new', 'plaintext', 'encrypted only in its store']) {
     return withTime(clock, run());
   });
 }
+
+test('embedded encryption: a master key without a method opens an existing directory, but creates none', () => {
+  const clock = new ManualClock();
+  const env = createMemoryEnv({ clock });
+  const method = 'security.encryption.data-encryption-method';
+  const { [method]: _, ...keyOnly } = encryptedWith('/a.key');
+  const run = async (): Promise<void> => {
+    await replaceFile(env.disk, '/a.key', utf8(`${'a'.repeat(64)}\n`));
+    await assert.rejects(
+      openEmbedded('/db', { env, storeConfig: keyOnly }),
+      /has a master key, but would not be encrypted/,
+    );
+    for (const settings of [{ storeConfig: keyOnly }, { pdConfig: keyOnly }]) {
+      const directory = `/${Object.keys(settings)}`;
+      await assert.rejects(InProcessCluster.start({ env, directory, ...settings }), /would not be encrypted/);
+    }
+    await (await openEmbedded('/db', { env, storeConfig: { ...keyOnly, [method]: 'plaintext' } })).close();
+    await (await openEmbedded('/db', { env, storeConfig: keyOnly })).close();
+  };
+  return withTime(clock, run());
+});

@@ -235,6 +235,19 @@ export function requireMasterKey(directory: string, method: string, masterKeyTyp
   throw missingMasterKey(`${directory}/${KEY_DICTIONARY_NAME}`, `data-encryption-method is ${method}`);
 }
 
+/**
+ * Throws {@link EncryptionError} if a directory that is about to be created has a master key, but no method. It would be
+ * in plaintext, although its operator expects encryption. An existing directory keeps working as it is.
+ */
+export function requireMethod(directory: string, masterKeyType: string, isMethodSet: boolean): void {
+  if (isMethodSet || masterKeyType === 'plaintext') return;
+  throw new EncryptionError(
+    'KV:Encryption:UnknownEncryption',
+    `the new directory ${directory} has a master key, but would not be encrypted: ` +
+      'set security.encryption.data-encryption-method to "aes256-ctr", or to "plaintext" if that is intended',
+  );
+}
+
 function missingMasterKey(path: string, why: string): EncryptionError {
   const what = `${why}, but security.encryption.master-key is "plaintext": configure the master key file or KMS key`;
   return new EncryptionError('KV:Encryption:WrongMasterKey', what, { details: { path } });

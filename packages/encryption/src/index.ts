@@ -1,7 +1,7 @@
 /** Encryption at rest: the entry point of the package. */
 export { DATA_ENCRYPTION_METHODS, type DataEncryptionMethod, EncryptionError } from './data-key.ts';
 export { EncryptedDisk } from './encrypted-disk.ts';
-export { Encryption, type EncryptionConfig, requireMasterKey } from './encryption.ts';
+export { Encryption, type EncryptionConfig, requireMasterKey, requireMethod } from './encryption.ts';
 export { FILE_HEADER_BYTES, inspectFileHeader } from './file-header.ts';
 export { readKeyDictionary } from './key-dictionary.ts';
 export { type ExportedKeys, KeyRing } from './key-ring.ts';

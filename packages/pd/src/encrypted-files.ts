@@ -7,6 +7,7 @@ import {
   masterKeyConfigOf,
   PendingFiles,
   RewritableDisk,
+  requireMethod,
 } from '@tessera/encryption';
 import {
   type Disk,
@@ -18,7 +19,7 @@ import {
   type OpenMode,
   unlessUnreadable,
 } from '@tessera/env';
-import type { PdConfig } from './config/items.ts';
+import { EXPLICIT_PLAINTEXT, type PdConfig } from './config/items.ts';
 import { decodeLogHeader, JournalCorruptError } from './state/journal-format.ts';
 
 /** The subdirectories of the data directory that are accessed through the encrypted disk. */
@@ -35,6 +36,9 @@ export async function openEncryptedFiles(
   components: AsyncDisposableStack,
 ): Promise<{ readonly disk: Disk; readonly pending: PendingFiles }> {
   const method = config['security.encryption.data-encryption-method'] as EncryptionConfig['method'];
+  const type = config['security.encryption.master-key.type'];
+  if (type !== 'plaintext' && (await env.disk.stat(`${directory}/journal`)) === undefined)
+    requireMethod(directory, type, method !== 'plaintext' || config[EXPLICIT_PLAINTEXT] === true);
   const encryption = await Encryption.open({ ...env, disk: new DurableHeaders(env.disk) }, directory, {
     method,
     dataKeyRotationPeriodMs: config['security.encryption.data-key-rotation-period'],

@@ -327,7 +327,16 @@ class Switch {
   async #scheduleBackups(): Promise<void> {
     const cluster = this.#cluster;
     const backup = (...args: string[]) => cluster.tessera('backup', ...args, '--pd', cluster.pd);
-    await backup('schedule', 'set', `${cluster.directory}/schedule`, '--every', '1d', '--keep', '7d');
+    await backup(
+      'schedule',
+      'set',
+      `${cluster.directory}/schedule`,
+      '--every',
+      '1d',
+      '--keep',
+      '7d',
+      '--allow-plaintext',
+    );
     const isRestorable = async () => Boolean(JSON.parse((await backup('status', '--json')).stdout).restorable);
     await cluster.until('the schedule has a restorable time', isRestorable, SLOW_POLL_MS);
     await backup('schedule', 'stop');

@@ -71,7 +71,7 @@ for (const round of [0, 1]) {
   if (round > 0) await verify(db, round - 1);
   for (let i = 0; i < KEYS; i++) await db.transaction((txn) => txn.put(`key/${i}`, valueFor(`${round}/${i}`)));
   assert.ok(readdirSync(join(root, 'data/store/db')).some((name) => name.endsWith('.sst')));
-  if (round > 0) await backup(db, join(root, 'backups', 'monday'));
+  if (round > 0) await backup(db, join(root, 'backups', 'monday'), { allowPlaintext: true });
   await db.close();
 }
 const copy = await openEmbedded(join(root, 'copy'), { log, timeoutMs });

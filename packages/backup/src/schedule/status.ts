@@ -35,6 +35,7 @@ export interface LogTaskState {
   /** The log is complete up to this timestamp. */
   readonly checkpoint: bigint;
   readonly paused: boolean;
+  readonly isEncrypted: boolean;
   /** Set if the log has stopped, because the cluster was put back to an earlier state. */
   readonly hasForked: boolean;
   /** Set if the log has stopped at its checkpoint, because GC has removed later changes. */
@@ -137,7 +138,7 @@ export function logTasksOf(keys: BackupKeys): LogTaskState[] {
     [...keys].filter(([key]) => key.startsWith(PD_KEYS.logBackup + path));
   return under('info/').map(([key, value]) => {
     const name = key.slice(`${PD_KEYS.logBackup}info/`.length);
-    const { startTs, storage: place } = StreamBackupTaskInfo.decode(value);
+    const { startTs, storage: place, securityConfig } = StreamBackupTaskInfo.decode(value);
     const paths = under('').map(([path, bytes]) => [path.slice(PD_KEYS.logBackup.length), bytes] as const);
     const { flushedTs, storedTs } = checkpointsOf(paths, name, startTs);
     const reported = under(`last-error/${name}/`).map(([, bytes]) => StreamBackupError.decode(bytes));
@@ -145,7 +146,8 @@ export function logTasksOf(keys: BackupKeys): LogTaskState[] {
     const hasForked = reported.some(({ errorCode }) => errorCode === LOG_FORKED);
     const hasGap = reported.some(({ errorCode }) => errorCode === LOG_GAP);
     const paused = keys.has(`${PD_KEYS.logBackup}pause/${name}`);
-    return { name, place, startTs, paused, hasForked, hasGap, errors, checkpoint: storedTs ?? flushedTs };
+    const isEncrypted = securityConfig !== undefined;
+    return { name, place, startTs, paused, isEncrypted, hasForked, hasGap, errors, checkpoint: storedTs ?? flushedTs };
   });
 }
 

@@ -1,6 +1,7 @@
 /** The storage URL and the encryption key, as the backup commands accept them. */
 import type { Place } from '@tessera/backup';
 import { fromHex, parseSize } from '@tessera/base';
+import type { Client } from '@tessera/client';
 import type { SentCredentials } from '@tessera/external-storage';
 import { type Command, Option } from 'commander';
 import { UsageError } from '../common/failure.ts';
@@ -12,6 +13,7 @@ export const STORAGE_URL =
 export interface StorageFlags {
   readonly crypterKeyFile?: string;
   readonly sendCredentialsToTikv?: string;
+  readonly allowPlaintext?: boolean;
   readonly json?: boolean;
 }
 
@@ -26,6 +28,18 @@ export function withSharedStorageOptions(command: Command): Command {
   const about = 'with false, stores reach cloud storage with their own role or environment (default: true)';
   const option = new Option('--send-credentials-to-tikv <boolean>', about).choices(['true', 'false']);
   return withStorageOptions(command.addOption(option));
+}
+
+/** The options of a command that writes a backup. It must call {@link checkEncryption}. */
+export function withDestinationOptions(command: Command): Command {
+  const about = 'allow an unencrypted backup of a database that is encrypted at rest';
+  return withSharedStorageOptions(command.option('--allow-plaintext', about));
+}
+
+export async function checkEncryption(client: Client, flags: StorageFlags, signal: AbortSignal): Promise<void> {
+  if (flags.crypterKeyFile !== undefined || flags.allowPlaintext === true) return;
+  const { checkPlaintextAllowed } = await import('@tessera/backup');
+  await checkPlaintextAllowed(client, 'pass --crypter-key-file to encrypt the backup, or --allow-plaintext', signal);
 }
 
 /** `send` selects the credentials that the stores receive unless the flags forbid it. */

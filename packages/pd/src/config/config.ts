@@ -19,6 +19,7 @@ import {
   type ConfigKey,
   EXPLICIT_LEADER_LIMIT,
   EXPLICIT_MAX_REPLICAS,
+  EXPLICIT_PLAINTEXT,
   IGNORED_SETTINGS,
   ITEMS,
   type PdConfig,
@@ -60,6 +61,10 @@ export function withChanges(config: PdConfig, changes: Partial<PdConfig>): PdCon
     ...changes,
     ...('replication.max-replicas' in changes && { [EXPLICIT_MAX_REPLICAS]: true }),
     ...('schedule.leader-schedule-limit' in changes && { [EXPLICIT_LEADER_LIMIT]: true }),
+    ...(changes['security.encryption.data-encryption-method'] === 'plaintext' &&
+      (changes['security.encryption.master-key.type'] ?? 'plaintext') !== 'plaintext' && {
+        [EXPLICIT_PLAINTEXT]: true,
+      }),
   };
 }
 

@@ -180,7 +180,8 @@ export const ITEMS = {
     spellings: { marker: 'true' },
   }),
   'security.encryption.data-encryption-method': text('plaintext', {
-    about: 'Cipher for encryption at rest of the journal and the region metadata.',
+    about:
+      'Cipher for encryption at rest of the journal and the region metadata. A new directory with a master key needs this key.',
     oneOf: DATA_ENCRYPTION_METHODS,
   }),
   'security.encryption.data-key-rotation-period': duration(168 * HOUR, {
@@ -501,6 +502,9 @@ export const EXPLICIT_MAX_REPLICAS: unique symbol = Symbol('explicit max-replica
 /** Marks a config whose `schedule.leader-schedule-limit` was set in the same way. */
 export const EXPLICIT_LEADER_LIMIT: unique symbol = Symbol('explicit leader-schedule-limit');
 
+/** Marks a config that has a master key, and whose `security.encryption.data-encryption-method` was set to plaintext. */
+export const EXPLICIT_PLAINTEXT: unique symbol = Symbol('explicit plaintext');
+
 /** The keys in the file that are not in the table, and have no effect, with their values. Absent if there are none. */
 export const IGNORED_SETTINGS: unique symbol = Symbol('ignored settings');
 
@@ -511,6 +515,7 @@ export const REPLACED_SETTINGS: unique symbol = Symbol('replaced settings');
 export type PdConfig = ConfigOf<typeof ITEMS> & {
   readonly [EXPLICIT_MAX_REPLICAS]?: true;
   readonly [EXPLICIT_LEADER_LIMIT]?: true;
+  readonly [EXPLICIT_PLAINTEXT]?: true;
   readonly [IGNORED_SETTINGS]?: readonly (readonly [key: string, value: unknown])[];
   readonly [REPLACED_SETTINGS]?: readonly UnkeptPromise[];
 };

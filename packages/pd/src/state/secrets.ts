@@ -20,8 +20,17 @@ export function redacted(key: string, value: Uint8Array): Uint8Array {
   if (key === PD_KEYS.users) return EMPTY_BYTES;
   if (!key.startsWith(PD_KEYS.logBackupTasks)) return value;
   try {
-    const { storage, startTs, endTs, name, tableFilter, compressionType } = StreamBackupTaskInfo.decode(value);
-    const shown = { startTs, endTs, name, tableFilter, compressionType };
+    const { storage, startTs, endTs, name, tableFilter, compressionType, securityConfig } =
+      StreamBackupTaskInfo.decode(value);
+    // The empty message only shows that the log is encrypted.
+    const shown = {
+      startTs,
+      endTs,
+      name,
+      tableFilter,
+      compressionType,
+      ...(securityConfig?.encryption && { securityConfig: {} }),
+    };
     return StreamBackupTaskInfo.encode({ ...shown, storage: storage && { backend: locationOf(storage) } });
   } catch {
     // The secrets in a value that cannot be decoded cannot be separated from the rest.

@@ -43,7 +43,7 @@ export const SECURITY_ITEMS = {
 
   'security.encryption.data-encryption-method': text(
     'plaintext',
-    'Algorithm for the encryption at rest of new files. plaintext disables encryption.',
+    'Algorithm for the encryption at rest of new files. plaintext disables encryption. A new directory with a master key needs this key.',
     {
       oneOf: DATA_ENCRYPTION_METHODS,
     },

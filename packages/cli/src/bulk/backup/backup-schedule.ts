@@ -8,11 +8,12 @@ import { timeText } from '../../common/point-in-time.ts';
 import { json, print, printWarnings, terminal } from '../../common/terminal.ts';
 import {
   bytesOf,
+  checkEncryption,
   openDestination,
   STORAGE_URL,
   type StorageFlags,
   VERIFY_RATE_HELP,
-  withSharedStorageOptions,
+  withDestinationOptions,
 } from '../backup-storage.ts';
 import { type DatabaseOptions, withDatabase, withDatabaseOptions } from '../database.ts';
 import { SECRETS_WARNING } from './log-backup.ts';
@@ -63,7 +64,7 @@ function setCommand(): Command {
     .option('--keep <duration>', 'how far back every point in time stays restorable', '7d')
     .option('--rate-limit <size>', 'maximum bytes per second of a full backup, such as 100MB')
     .option('--verify-rate <size>', VERIFY_RATE_HELP);
-  return withSharedStorageOptions(withDatabaseOptions(command)).action(async (url: string) => {
+  return withDestinationOptions(withDatabaseOptions(command)).action(async (url: string) => {
     const flags = flagsOf(command);
     const given = {
       everyMs: durationOf('--every', flags.every),
@@ -73,7 +74,8 @@ function setCommand(): Command {
     };
     const location = await openDestination(url, flags, 'long-term');
     const { backupStatus, revealsLogSecrets, setSchedule } = await import('@tessera/backup');
-    await withDatabase(flags, async (client) => {
+    await withDatabase(flags, async (client, signal) => {
+      await checkEncryption(client, flags, signal);
       // A default must not shorten the retention of a running schedule.
       const { schedule: before = given } = await backupStatus(client);
       const isGiven = (name: string): boolean => command.getOptionValueSource(name) === 'cli';
@@ -133,7 +135,7 @@ export function backupStatusCommand(): Command {
     .option('--json', 'print the result as JSON');
   return withDatabaseOptions(command).action(async () => {
     const flags = flagsOf(command);
-    const { BackupError, backupStatus } = await import('@tessera/backup');
+    const { BackupError, backupStatus, isEncryptedAtRest } = await import('@tessera/backup');
     await withDatabase(flags, async (client) => {
       const { log, schedule, progress, restorable, intervals, verifiedMs, reads, failures } =
         await backupStatus(client);
@@ -176,6 +178,11 @@ export function backupStatusCommand(): Command {
           }
         }
         if (log !== undefined) print(`log backup: ${log.state}, complete up to ${timeText(log.checkpoint)}`);
+      }
+      if (log?.isEncrypted === false && (await isEncryptedAtRest(client, false))) {
+        printWarnings([
+          'the database is encrypted at rest, but these backups are not: stop them, and start new ones with --crypter-key-file',
+        ]);
       }
       if (failures.length > 0)
         throw new BackupError('Backup:Failed', failures.map(({ message }) => message).join('\n'));

@@ -9,10 +9,12 @@ import { leadOf, onClusterClock, POINT_IN_TIME, parsePointInTime, timeText } fro
 import { json, print, printWarnings } from '../../common/terminal.ts';
 import {
   bytesOf,
+  checkEncryption,
   openDestination,
   openStorageUrl,
   STORAGE_URL,
   type StorageFlags,
+  withDestinationOptions,
   withSharedStorageOptions,
   withStorageOptions,
 } from '../backup-storage.ts';
@@ -82,7 +84,7 @@ export function backupCommand(): Command {
       'with --since, maximum bytes per second that are read for the checksums of all keys',
     );
   command.addCommand(logCommand()).addCommand(scheduleCommand()).addCommand(backupStatusCommand());
-  return withSharedStorageOptions(withDatabaseOptions(command)).action(async (url: string, flags: BackupFlags) => {
+  return withDestinationOptions(withDatabaseOptions(command)).action(async (url: string, flags: BackupFlags) => {
     const { raw = flags.keyspace === undefined ? undefined : false, compress } = flags;
     if (raw === true && (flags.at ?? flags.since) !== undefined) {
       throw new UsageError('--at and --since cannot be combined with --raw: a raw backup copies the current values');
@@ -100,6 +102,7 @@ export function backupCommand(): Command {
     };
     const { backup } = await import('@tessera/backup');
     await withDatabase(flags, async (client, signal) => {
+      await checkEncryption(client, flags, signal);
       const leadMs = (options.ts ?? options.since) === undefined ? 0 : await leadOf(client.pd);
       const [at, since] = [onClock(flags.at, options.ts, leadMs), onClock(flags.since, options.since, leadMs)];
       const result = await withProgress('backup', (progress) =>

@@ -9,11 +9,12 @@ import { UsageError } from '../../common/failure.ts';
 import { POINT_IN_TIME, timeText } from '../../common/point-in-time.ts';
 import { json, print, printWarnings, terminal } from '../../common/terminal.ts';
 import {
+  checkEncryption,
   openDestination,
   openStorageUrl,
   STORAGE_URL,
   type StorageFlags,
-  withSharedStorageOptions,
+  withDestinationOptions,
   withStorageOptions,
 } from '../backup-storage.ts';
 import { type DatabaseOptions, withDatabase, withDatabaseOptions } from '../database.ts';
@@ -97,12 +98,13 @@ function startCommand(): Command {
     )
     .argument('<storage-url>', STORAGE_URL)
     .option('--task-name <name>', 'name of the log backup task', 'log');
-  return withSharedStorageOptions(withDatabaseOptions(command)).action(
+  return withDestinationOptions(withDatabaseOptions(command)).action(
     async (text: string, _: TaskFlags, self: Command) => {
       const options = flagsOf<TaskFlags>(self);
       const opened = await openDestination(text, options, 'long-term');
       const { revealsLogSecrets, startLog } = await import('@tessera/backup');
-      await withDatabase(options, async (client) => {
+      await withDatabase(options, async (client, signal) => {
+        await checkEncryption(client, options, signal);
         const name = options.taskName ?? 'log';
         const { detectApiVersion } = await import('@tessera/client/api-version');
         const isV2 = (await detectApiVersion(client)) === 2;

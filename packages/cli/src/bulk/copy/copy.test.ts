@@ -53,7 +53,14 @@ test('copy: each directory has its own encryption settings', async () => {
   assert.match(await copy(path('source'), path('secret'), '--target-store-config', config), /^0: /);
   assert.match(await copy('status', path('secret')), /^1: [\s\S]*--store-config/);
   assert.match(await copy('status', path('secret'), '--store-config', config), /^0: open since/);
-  assert.match(await copy(path('secret'), path('plain'), '--store-config', config), /^0: .*without encryption/);
+  const fromSecret = (target: string, ...flags: string[]) =>
+    copy(path('secret'), path(target), '--store-config', config, ...flags);
+  assert.match(await fromSecret('plain'), /^1: .*encrypted at rest.*--allow-plaintext/);
+  assert.ok(!readdirSync(path('')).includes('plain'));
+  await (await open(path('existing'))).close();
+  assert.match(await fromSecret('existing'), /^1: .*encrypted at rest.*--allow-plaintext/);
+  assert.match(await fromSecret('second-secret', '--target-store-config', config), /^0: /);
+  assert.match(await fromSecret('plain', '--allow-plaintext'), /^0: .*without encryption/);
   for (const name of ['source', 'plain']) {
     await using db = await open(path(name));
     assert.equal(await db.get('k'), 'v');

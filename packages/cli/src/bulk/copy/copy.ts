@@ -18,6 +18,8 @@ import { progressBar } from '../progress.ts';
 
 const LOCATION = 'a directory, a URL such as tessera://pd1:2379,pd2:2379, or the file of a connection profile';
 const ENCRYPTION_HELP = 'TOML file with the encryption settings of';
+const PLAINTEXT_ADVICE =
+  'enable encryption on the target (for a directory, with --target-store-config), or pass --allow-plaintext';
 const JSON_HELP = 'print the result as JSON';
 /** How often a running copy prints its progress or its lag if standard error is not a terminal. */
 const REPORT_MS = 10_000;
@@ -27,6 +29,7 @@ interface CopyFlags {
   readonly repair?: boolean;
   readonly verifyRate?: string;
   readonly json?: boolean;
+  readonly allowPlaintext?: boolean;
   readonly allowIncomplete?: boolean;
   readonly profile?: string;
   readonly storeConfig?: string;
@@ -55,6 +58,7 @@ function withBothSides(command: Command): Command {
     .argument('<target>', 'the same for the target')
     .option('--store-config <file>', `${ENCRYPTION_HELP} a source directory`)
     .option('--target-store-config <file>', `${ENCRYPTION_HELP} a target directory`)
+    .option('--allow-plaintext', 'allow an unencrypted target for a source that is encrypted at rest')
     .option('--repair', 'overwrite the ranges in which a standby differs from the source, instead of stopping')
     .option('--json', JSON_HELP);
 }
@@ -78,12 +82,32 @@ async function runCopy(from: string, to: string, mode: CopyMode, flags: CopyFlag
   if (mode === 'snapshot' && (flags.verifyRate !== undefined || flags.repair === true))
     throw new UsageError('--verify-rate and --repair apply only to a standby: add --follow, or remove them');
   const signal = stopOnSignal('run the same command again to resume; the target stays read-only until then');
-  const { copy } = await import('@tessera/backup/copy');
+  const { checkPlaintextAllowed, copy, copyStatus, isEncryptedAtRest } = await import('@tessera/backup/copy');
   const { detectStorageApi } = await import('@tessera/client/api-version');
   const [sourceLocation, targetLocation] = [await locate(from), await locate(to)];
   await using source = await sourceLocation.open({ signal, storeConfigFile: flags.storeConfig });
-  const apiOfNew = mode === 'cutover' ? undefined : (): Promise<string> => detectStorageApi(source);
-  await using target = await targetLocation.open({ signal, storeConfigFile: flags.targetStoreConfig, apiOfNew });
+  const checkPlaintext = async (): Promise<void> => {
+    if (flags.allowPlaintext !== true) await checkPlaintextAllowed(source, PLAINTEXT_ADVICE, signal);
+  };
+  const apiOfNew = async (): Promise<string> => {
+    // A rejected copy must not leave a new, empty database behind.
+    if (flags.targetStoreConfig === undefined) await checkPlaintext();
+    return await detectStorageApi(source);
+  };
+  await using target = await targetLocation.open({
+    signal,
+    storeConfigFile: flags.targetStoreConfig,
+    apiOfNew: mode === 'cutover' ? undefined : apiOfNew,
+  });
+  if (
+    flags.allowPlaintext !== true &&
+    (await isEncryptedAtRest(source, true, signal)) &&
+    !(await isEncryptedAtRest(target, true, signal))
+  ) {
+    const { phase = 'done' } = (await copyStatus(target)).incoming ?? {};
+    if (phase === 'done') await checkPlaintext();
+    printWarnings(['the source is encrypted at rest, but the target of this running copy is not']);
+  }
   const [sourceName, targetName] = [sourceLocation.name, targetLocation.name];
   using reporter = new Reporter(mode);
   const result = await copy(source, target, {

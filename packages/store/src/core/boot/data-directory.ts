@@ -1,8 +1,9 @@
 /** Locks the data directory and sets up encryption at rest according to `security.encryption.*`. */
 import { formatSize, type Logger } from '@tessera/base';
-import { Encryption, type EncryptionConfig, masterKeyConfigOf } from '@tessera/encryption';
+import { Encryption, type EncryptionConfig, masterKeyConfigOf, requireMethod } from '@tessera/encryption';
 import { type Env, makeDurableDirectory, makeOwnDirectory, SpacePlaceholder } from '@tessera/env';
 import type { StoreConfig } from '../../config/items.ts';
+import { IDENT_FILE } from '../common/store-ident.ts';
 import { PLACEHOLDER_GIVEN } from '../resources/disk-guard.ts';
 
 /**
@@ -18,6 +19,7 @@ export async function takeDirectory(
   isEmbedded = false,
 ): Promise<{ readonly encryption: Encryption; readonly placeholder: SpacePlaceholder }> {
   const dataDir = config['storage.data-dir'];
+  await checkMethod(env, config);
   // The directory entry must survive a power loss too. Without its directory, the store would restart as a new store.
   await (isEmbedded ? makeOwnDirectory : makeDurableDirectory)(env.disk, dataDir);
   const lock = await env.disk.lock(dataDir);
@@ -31,9 +33,17 @@ export async function takeDirectory(
   return { encryption, placeholder };
 }
 
-/** Rejects with EncryptionError if the store has data keys that the configured master keys cannot decrypt. */
-export function checkMasterKey(env: Env, config: StoreConfig): Promise<void> {
-  return Encryption.checkMasterKey(env, config['storage.data-dir'], encryptionConfig(config));
+/** Rejects with EncryptionError if the master keys cannot decrypt the store's data keys, or if a new store would ignore them. */
+export async function checkMasterKey(env: Env, config: StoreConfig): Promise<void> {
+  await checkMethod(env, config);
+  await Encryption.checkMasterKey(env, config['storage.data-dir'], encryptionConfig(config));
+}
+
+async function checkMethod({ disk }: Env, config: StoreConfig): Promise<void> {
+  const { 'storage.data-dir': dataDir, 'security.encryption.master-key.type': type, configuredKeys } = config;
+  if (type === 'plaintext' || (await disk.stat(`${dataDir}/${IDENT_FILE}`)) !== undefined) return;
+  const key = 'security.encryption.data-encryption-method';
+  requireMethod(dataDir, type, config[key] !== 'plaintext' || configuredKeys.includes(key));
 }
 
 function encryptionConfig(config: StoreConfig): EncryptionConfig {
