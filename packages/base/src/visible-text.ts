@@ -14,3 +14,11 @@ export function escapeCharacter(character: string, encoding: 'utf8' | 'latin1' =
 export function visible(text: string): string {
   return text.replace(HIDDEN, (character) => escapeCharacter(character));
 }
+
+/** Matches what `JSON.stringify` leaves as it is, although it controls a terminal, ends a line or reverses the text. */
+const ACTIVE_IN_JSON = /[\u007f-\u009f\u2028\u2029\p{Bidi_Control}]/gu;
+
+/** Returns equivalent JSON that a terminal or a log viewer displays as text. */
+export function inertJson(json: string): string {
+  return json.replace(ACTIVE_IN_JSON, (character) => `\\u${character.charCodeAt(0).toString(16).padStart(4, '0')}`);
+}

@@ -1,5 +1,6 @@
 /** The CLI's standard streams. Results go to stdout and everything else to stderr. Tests replace these functions. */
 
+import { inertJson, visible } from '@tessera/base';
 import { UsageError } from './failure.ts';
 
 /** No store accepts a value of this size. */
@@ -41,11 +42,11 @@ export function print(text: string): void {
 
 /** Formats JSON with 64-bit integers as strings, because many parsers would round them. */
 export function json(value: unknown): string {
-  return JSON.stringify(value, (_, item) => (typeof item === 'bigint' ? String(item) : item), 2);
+  return inertJson(JSON.stringify(value, (_, item) => (typeof item === 'bigint' ? String(item) : item), 2) ?? 'null');
 }
 
 export function printWarning(warning: string): void {
-  terminal.err(`warning: ${warning}\n`);
+  terminal.err(`warning: ${warning.split('\n').map(visible).join('\n')}\n`);
 }
 
 export function printWarnings(warnings: readonly string[] = []): void {

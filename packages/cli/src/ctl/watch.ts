@@ -1,6 +1,6 @@
 /** `ctl watch`: streams changes, one per line. */
 
-import { EMPTY_BYTES } from '@tessera/base';
+import { EMPTY_BYTES, inertJson } from '@tessera/base';
 import type { RawChange, Watch, WatchOptions } from '@tessera/client';
 import { physicalMsOf } from '@tessera/codec/timestamp';
 import { Command, Option } from 'commander';
@@ -59,7 +59,7 @@ export function watchCommand(): Command {
           const watch: Watch<RawChange> = flags.raw === true ? client.raw.watch(timed) : client.watch(timed);
           let left = flags.count ?? Number.POSITIVE_INFINITY;
           for await (const change of watch) {
-            print(isJson(output) ? jsonLine(change, watch.token, flags) : line(change, flags));
+            print(isJson(output) ? inertJson(jsonLine(change, watch.token, flags)) : line(change, flags));
             if (--left <= 0) break;
           }
         },

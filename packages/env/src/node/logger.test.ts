@@ -26,6 +26,14 @@ test('logger: text lines have the unified format', () => {
   assert.equal(timeless(lines[1]), '[WARN] [pd] [slow] [member_id=7] [region=2] [tookMs=1.5]');
 });
 
+test('logger: a JSON line has no character that controls a terminal or ends a line', () => {
+  const { lines, log } = logTo('json');
+  const name = '\u001b\u009b\u0085\u2028\u202e';
+  log.info?.(name, { table: name });
+  assert.match(lines[0] ?? '', /^[ -~]+\n$/);
+  assert.equal(JSON.parse(lines[0] ?? '').table, name);
+});
+
 const quoting: readonly [value: unknown, printed: string][] = [
   ['plain-value_1.5%', 'plain-value_1.5%'],
   ['grün', 'grün'],
@@ -38,6 +46,8 @@ const quoting: readonly [value: unknown, printed: string][] = [
   ['line\nbreak', '"line\\nbreak"'],
   ['tab\t', '"tab\\t"'],
   ['\u0001', '"\\u0001"'],
+  ['\u009b2J', '"\\u009b2J"'],
+  ['a\u2028\u202eb', '"a\\u2028\\u202eb"'],
   [12n, '12'],
   [2n ** 63n, '9223372036854775808'],
   [null, 'null'],

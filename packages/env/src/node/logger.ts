@@ -8,7 +8,16 @@
  */
 import { createRequire } from 'node:module';
 import { dirname } from 'node:path';
-import { describeError, isBytes, isError, type LogFields, type LogFunction, type Logger, toHex } from '@tessera/base';
+import {
+  describeError,
+  inertJson,
+  isBytes,
+  isError,
+  type LogFields,
+  type LogFunction,
+  type Logger,
+  toHex,
+} from '@tessera/base';
 import type { DestinationStream, Logger as Pino } from 'pino';
 import { DiskError, errnoOf } from '../faults.ts';
 import { makeDirectorySync } from './make-directory.ts';
@@ -46,7 +55,7 @@ export function createNodeLogger(options: NodeLoggerOptions): NodeLogger {
       messageKey: 'message',
       timestamp: () => `,"time":"${formatTime(new Date())}"`,
       formatters: { level: (label) => ({ level: label.toUpperCase() }), log: (fields) => plainFields(fields) },
-      ...(options.format === 'text' ? { hooks: { streamWrite: textLine } } : {}),
+      hooks: { streamWrite: options.format === 'text' ? textLine : inertJson },
     },
     openDestination(options.destination),
   );
@@ -159,8 +168,7 @@ function textLine(json: string): string {
 
 function quoted(value: unknown): string {
   const text = typeof value === 'object' ? JSON.stringify(value) : String(value);
-  // biome-ignore lint/suspicious/noControlCharactersInRegex: control characters are what the rule is about
-  return /[\u0000-\u0020"=[\]]/.test(text) ? JSON.stringify(text) : text;
+  return /[\p{Cc}\p{Bidi_Control}\u2028\u2029 "=[\]]/u.test(text) ? inertJson(JSON.stringify(text)) : text;
 }
 
 /** Local time with its offset: 2026/01/31 13:05:00.123 +01:00. */

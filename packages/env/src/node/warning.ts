@@ -1,6 +1,9 @@
+/** Warnings for the author of an application. */
+import { visible } from '@tessera/base';
+
 /** Emits a process warning for the application's author. Node prints it to standard error and notifies listeners. */
 export function warnProgram(text: string): void {
-  process.emitWarning(text, 'TesseraWarning');
+  process.emitWarning(visible(text), 'TesseraWarning');
 }
 
 /** Suppresses Node's warning about an experimental feature that `use` calls, because users cannot act on it. */

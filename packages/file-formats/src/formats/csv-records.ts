@@ -115,15 +115,15 @@ class CsvTable {
   readonly #warned = new Set<'spaces' | 'unnamed' | 'formula' | 'empty'>();
 
   constructor(file: TextFile, header: CsvRow, above: readonly CsvRow[], options: CsvOptions) {
-    const names = header.cells.map(tidy);
+    // `tessera export` names its first column "key".
+    this.#unescapes = options.escapeFormulas ?? (header.cells[0] === 'key' || options.table !== undefined);
+    const names = header.cells.map((cell) => tidy(this.#unescapes ? unescapeFormula(cell) : cell));
     while (names.length > 1 && names.at(-1) === '') names.pop();
     this.#file = file;
     this.#options = options;
     this.#header = header;
     this.names = names;
     this.#trims = options.trim ?? (header.spacedCells > 0 && header.spacedCells >= names.length - 1);
-    // `tessera export` names its first column "key".
-    this.#unescapes = options.escapeFormulas ?? (header.cells[0] === 'key' || options.table !== undefined);
     const seen = new Set<string>();
     for (const name of names) {
       if (seen.has(name)) throw file.error(header.line, `two columns are named ${shown(name)}: rename one of them`);

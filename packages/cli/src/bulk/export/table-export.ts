@@ -99,7 +99,7 @@ function jsonEncoder(columns: Columns, format: 'json' | 'jsonl'): RowEncoder {
 function csvEncoder(columns: Columns, format: 'csv' | 'tsv', { escapeFormulas, bom }: EncoderOptions): RowEncoder {
   const lineOf = (cells: readonly string[]): string => `${cells.join(format === 'csv' ? ',' : '\t')}\r\n`;
   const types = Object.entries(columns);
-  const names = types.map(([name]) => quoted(name));
+  const names = types.map(([name]) => quoted(escapeFormulas ? escapeFormula(name) : name));
   const header = lineOf(names);
   let hasCertainPoint = false;
   /** `1.234` could be a thousand. One number that has no other reading decides the notation of the whole file. */

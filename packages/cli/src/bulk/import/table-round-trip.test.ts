@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test } from 'node:test';
@@ -21,6 +21,7 @@ const COLUMNS = {
   at: 'datetime?',
   span: 'duration?',
   json: 'json?',
+  '=sum': 'text?',
 } as const;
 const TEXTS = ['=1+1', "'-x", ' padded ', 'a,"b"\r\nc', 'NULL', '\\N', 'C:\\new', '\u0000\u001a\ufeff😀', 'note'];
 const ROWS = [
@@ -73,6 +74,7 @@ test('tables: export and import restore every value, bad records name their line
   for (const format of ['csv', 'tsv', 'jsonl', 'json']) {
     const file = join(root, `things.${format}`);
     await run(0, 'export', file, '--table', 'things');
+    if (format.endsWith('sv')) assert.doesNotMatch(readFileSync(file, 'utf8'), /(^|[,\t])"?=/m);
     assert.equal(await run(0, 'import', file, '--table', format, '--definition', definition), `${ROWS.length} rows\n`);
     assert.deepEqual(await (await client.table(format)).orderBy('id').all(), await things.orderBy('id').all(), format);
   }
@@ -108,7 +110,7 @@ test('tables: export and import restore every value, bad records name their line
   const prices = await run(0, 'import', file, '--table', 'things', '--definition', definition, '--dry-run');
   assert.deepEqual(prices.match(/(?<="price":")[^"]*/g), ['1234.5', '-0.025', '0.5', '100']);
 
-  assert.match(await run(0, 'ctl', 'table', 'list'), /^things +\d+ +12 +id +byN$/m);
+  assert.match(await run(0, 'ctl', 'table', 'list'), /^things +\d+ +13 +id +byN$/m);
   assert.match(await run(0, 'ctl', 'table', 'describe', 'things'), /^byN +n +yes +ready$/m);
   const query = ['ctl', 'table', 'rows', 'things', '--where', '{"big":{">=":-9223372036854775808}}', '--limit', '1'];
   const first = JSON.parse(await run(0, ...query, '--json'));

@@ -59,7 +59,7 @@ export class LogBackupMetrics {
   text({ task, failing, regions, waitingScans, scans, bytes, least }: LogBackupState): string {
     const status = task?.paused === true ? PAUSED : failing ? FAILING : RUNNING;
     const ofTask = (value: number | bigint): [string, number | bigint][] =>
-      task === undefined ? [] : [[`task="${task.name}"`, value]];
+      task === undefined ? [] : [[`task="${task.name.replace(/[\\"\n]/g, '_')}"`, value]];
     const { regionId = 0, checkpoint = 0n } = least ?? {};
     return [
       family('tikv_log_backup_enabled', 'gauge', 'Whether log-backup.enable is set', [['', 1]]),
