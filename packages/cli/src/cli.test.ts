@@ -233,3 +233,20 @@ test('cli: the number of stores follows the machine, and only an explicit number
     assert.equal(`${count}${isFirstInRoot ? ' in the root' : ''}`, expected, `${wanted} ${cores} ${gib} ${stores}`);
   }
 });
+
+test('cli: an empty or reserved scope is rejected before the command connects', async () => {
+  for (const [args, message] of [
+    [['export', '-', '--prefix', ''], /--prefix is empty/],
+    [['export', '-', '--table', ''], /--table is empty/],
+    [['export', '-', '--app', 'default'], /use --namespace default/],
+    [['backup', 'never-written', '--keyspace', ''], /--keyspace is empty/],
+    [['restore', 'never-read', '--from-keyspace', ''], /--from-keyspace is empty/],
+    [['ctl', 'raw', 'scan', '--prefix', ''], /--prefix is empty/],
+    [['ctl', 'user', 'add', 'shop', '--write', ''], /Omit the value/],
+    [['ctl', 'user', 'add', 'shop', '--read-table', ''], /Omit the value/],
+  ] as const) {
+    err = '';
+    assert.equal(await runCli([...args, '--pd', '127.0.0.1:1']), 2, args.join(' '));
+    assert.match(err, message);
+  }
+});

@@ -3,7 +3,7 @@ import { visible } from '@tessera/base';
 import { VERSION } from '@tessera/base/version';
 import { STORE_VERSION } from '@tessera/store/version';
 import { Command, CommanderError, InvalidArgumentError } from 'commander';
-import { failureOf } from './common/failure.ts';
+import { failureOf, UsageError } from './common/failure.ts';
 import { programName } from './common/hint.ts';
 import { addSubcommands, type Subcommands } from './common/subcommands.ts';
 import { terminal } from './common/terminal.ts';
@@ -32,10 +32,22 @@ const subcommands = (argv: readonly string[]): Subcommands => ({
 export async function createProgram(argv: readonly string[]): Promise<Command> {
   const program = new Command(programName())
     .description('A distributed, transactional key-value database that is compatible with the TiKV protocol.')
-    .version(`${VERSION} (speaks as TiKV ${STORE_VERSION})`, '-V, --version');
+    .version(`${VERSION} (speaks as TiKV ${STORE_VERSION})`, '-V, --version')
+    .hook('preAction', (_, action) => checkScopes(action));
   if (argv[0] === '--version' || argv[0] === '-V') return program;
   // The command name is always the first argument.
   return addSubcommands(program, subcommands(argv), argv.slice(0, 1));
+}
+
+/** The options that restrict a command to a part of the data. */
+const SCOPES = { prefix: '--prefix', keyspace: '--keyspace', fromKeyspace: '--from-keyspace', table: '--table' };
+
+/** An empty value is usually an unset variable of the shell, and must not select all data. */
+function checkScopes(command: Command): void {
+  const values = command.optsWithGlobals();
+  for (const [name, flag] of Object.entries(SCOPES)) {
+    if (values[name] === '') throw new UsageError(`${flag} is empty: give it a value, or omit it`);
+  }
 }
 
 /** Makes every command throw instead of exiting, so that `finally` blocks run, and print through `terminal`. */

@@ -14,6 +14,10 @@ export function entryNamespaceOf(
   const isGiven = (name: string): boolean => command.getOptionValueSource(name) === 'cli';
   if (namespace === undefined || (!isGiven('app') && !isGiven('namespace') && isGiven('raw'))) return undefined;
   if (namespace === '') throw new UsageError('the name of a namespace cannot be empty');
+  if (app === 'default' && !isGiven('namespace'))
+    throw new UsageError(
+      'the app "default" shares its entries with every handle that has no app: use --namespace default',
+    );
   if (isGiven('app') && app !== namespace) throw new UsageError('--app and --namespace name different namespaces');
   const everywhere = withDatabaseOptions(new Command()).options.map((one) => one.attributeName());
   const applies = new Set([...everywhere, 'app', 'namespace', ...allowed]);

@@ -11,7 +11,7 @@ import {
   tableBlockOf,
   tableBlockPrefix,
 } from '@tessera/codec';
-import { type Command, Option } from 'commander';
+import { type Command, InvalidArgumentError, Option } from 'commander';
 import { keysOf } from '../common/options.ts';
 import { terminal } from '../common/terminal.ts';
 import { type KeyForm, readKey, shownKey, withKeyForm } from './key-text.ts';
@@ -40,8 +40,13 @@ const TABLE_PREFIX_BYTES = 9;
 export function withGrantOptions<C extends Command>(command: C): C {
   const add = (flags: string, about: string): void => {
     const option = new Option(flags, `grant ${about}; repeatable`);
-    if (option.optional) option.preset('');
-    command.addOption(option.argParser((value: string, before: readonly string[] = []) => [...before, value]));
+    if (option.optional) option.preset(true);
+    const parse = (value: string | true, before: readonly string[] = []): string[] => {
+      // An unset variable of the shell must not grant everything.
+      if (value === '' && option.optional) throw new InvalidArgumentError('Omit the value to grant all of the data.');
+      return [...before, value === true ? '' : value];
+    };
+    command.addOption(option.argParser(parse));
   };
   for (const role of ['read', 'write']) {
     const access = role === 'read' ? 'read access' : 'read and write access';
