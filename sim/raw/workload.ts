@@ -15,7 +15,7 @@ import type { Load } from '../runner/load.ts';
 import type { Answer, Page, SimKv, WriteMode } from './kv.ts';
 
 /**
- * Key prefixes: `r` for blind writes and deletes, `c` for swaps, `l` for lists, and `p` for pairs, which always share a
+ * Key prefixes: `r` for blind writes and deletes, `c` for swaps and a few blind writes, `l` for lists, and `p` for pairs, which always share a
  * region.
  */
 const REGISTERS = ['r0', 'r1', 'r2'];
@@ -81,9 +81,12 @@ export class Workload implements Load {
       case 'get':
         void this.#read(prng.pick([...this.#registers.keys()]), client, mode.replica);
         break;
-      case 'swap':
-        void this.#swap(prng.pick(this.#chains), client, prng);
+      case 'swap': {
+        const key = prng.pick(this.#chains);
+        if (prng.chance(0.15)) void this.#put(key, `${++this.#values}`, client);
+        void this.#swap(key, client, prng);
         break;
+      }
       case 'append':
         void this.#append(prng.pick(LISTS), client);
         break;

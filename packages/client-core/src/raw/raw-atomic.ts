@@ -94,9 +94,8 @@ export class AtomicBatch {
   }
 
   /**
-   * Applies all writes or none. Other writers of the compared keys must use atomic batches, `compareAndSwap` or
-   * `atomic: true`. Rejects with {@link CrossRegionError} if the keys span several regions, and with {@link
-   * RequestRejectedError} on TiKV stores, which do not support atomic batches.
+   * Applies all writes or none. Rejects with {@link CrossRegionError} if the keys span several regions, and with
+   * {@link RequestRejectedError} on TiKV stores, which do not support atomic batches.
    */
   async commit(options: RawOptions = {}): Promise<AtomicResult> {
     RAW_ATOMIC_OPTIONS.check('atomic.commit', options);

@@ -132,8 +132,7 @@ export class RawClient {
 
   /**
    * Writes `value` if the current value equals `previous`. Pass undefined as `previous` to require that the key does
-   * not exist. All other writers of the key must also use `compareAndSwap`, or pass `atomic: true`. Rejects with {@link
-   * UndeterminedError} if the response was lost.
+   * not exist. Rejects with {@link UndeterminedError} if the response was lost.
    */
   compareAndSwap(
     key: Bytes,

@@ -13,7 +13,7 @@ export interface RawOptions extends CallOptions {
 
 /** Options of raw writes. */
 export interface WriteOptions extends RawOptions {
-  /** Serializes this write with `compareAndSwap`. It is required for every write to a key that is also swapped. */
+  /** Makes TiKV's stores serialize this write with `compareAndSwap`. Tessera's stores do so for every write. */
   readonly atomic?: boolean;
 }
 

@@ -53,6 +53,11 @@ export class Latches {
     return this.#size;
   }
 
+  /** Returns whether a job holds or waits for the latch of one of `keys`. */
+  isAnyTaken(keys: readonly Uint8Array[]): boolean {
+    return keys.some((key) => this.#queues.get(hashOf(key)) !== undefined);
+  }
+
   /** Queues `job` on `keys`. It may run before this returns. Returns false if the limit is reached. */
   acquire(keys: readonly Uint8Array[], job: LatchJob): boolean {
     if (this.#size >= this.#limit) return false;
@@ -142,7 +147,7 @@ function runJob(job: LatchJob): void {
 }
 
 /** 32-bit FNV-1a. V8 stores such a number without allocating. */
-function hashOf(key: Uint8Array): number {
+export function hashOf(key: Uint8Array): number {
   let hash = 0x811c_9dc5 | 0;
   for (let i = 0; i < key.length; i++) hash = Math.imul(hash ^ (key[i] as number), 0x0100_0193);
   return hash;

@@ -3,6 +3,7 @@ import { test } from 'node:test';
 import { compareBytes, fromUtf8, silentLogger, utf8 } from '@tessera/base';
 import { Crc64Xor } from '@tessera/codec';
 import { countedTasks, ManualClock } from '@tessera/env/memory';
+import * as tesserapb from '@tessera/proto/tesserapb';
 import fc from 'fast-check';
 import type { StorageApi } from '../common/api-check.ts';
 import { kvrpcpb } from '../common/messages.ts';
@@ -288,6 +289,63 @@ test('raw compare and swap: does not write in a different term than it read in',
     assert.equal(answer.now.regionError?.staleCommand !== undefined, elections > 0, `${elections} elections`);
     assert.equal(answer.now.succeed, elections === 0);
   }
+});
+
+test('raw compare and swap: undoes no blind write, in any order of arrivals, reads and commits', () => {
+  const step = fc.tuple(
+    fc.constantFrom('put', 'batchPut', 'delete', 'batchDelete', 'deleteRange', 'swap', 'swap', 'atomic', 'read', 'commit'),
+    fc.constantFrom('a', 'b'),
+  );
+  fc.assert(
+    fc.property(fc.array(step, { maxLength: 12 }), fc.boolean(), (steps, holdsReads) => {
+      const r = rig();
+      for (const k of ['a', 'b']) put(r, k, 'held');
+      const [reads, writes]: [(() => void)[], (() => void)[]] = [[], []];
+      r.region.heldWrites = writes;
+      if (holdsReads) r.region.heldReads = reads;
+      const answers: { readonly value: unknown }[] = [];
+      const revoked = new Set<string>();
+      for (const [kind, k] of steps) {
+        if (kind === 'read' || kind === 'commit') {
+          (kind === 'read' ? reads : writes).shift()?.();
+          r.deferred.shift()?.();
+          continue;
+        }
+        const held = { key: key(k), value: key('held') };
+        if (kind === 'swap') answers.push(cas(r, { ...held, previousValue: held.value }));
+        else if (kind === 'atomic') {
+          const answer = new Answer(tesserapb.RawAtomicResponse);
+          const { RawAtomicRequest } = tesserapb;
+          r.storage.atomic(RawAtomicRequest.decode(RawAtomicRequest.encode({ comparisons: [held], writes: [held] })), answer);
+          answers.push(answer);
+        } else {
+          const answer = new Answer(kvrpcpb.RawPutResponse);
+          const fields = { ...pair(k, 'gone'), pairs: [pair('c'), pair(k, 'gone')], keys: [key(k)], ...range(k, `${k}0`) };
+          r.storage[kind]({ ...new kvrpcpb.RawBatchPutRequest(), ...fields } as never, answer);
+          answers.push(answer);
+          revoked.add(k);
+        }
+      }
+      for (let next: (() => void) | undefined; (next = r.deferred.shift() ?? reads.shift() ?? writes.shift()); ) next();
+      r.region.heldReads = undefined;
+      assert.ok(answers.every(({ value }) => value !== undefined));
+      for (const k of ['a', 'b']) assert.equal(read(r, k) === 'held', !revoked.has(k), k);
+    }),
+    { numRuns: 2000 },
+  );
+});
+
+test('raw writes: wait neither for each other nor for a swap of another key', () => {
+  const r = rig();
+  r.region.heldWrites = [];
+  const send = (k: string): void =>
+    r.storage.put(make(kvrpcpb.RawPutRequest, { key: key(k), value: key('v') }), new Answer(kvrpcpb.RawPutResponse));
+  send('a');
+  cas(r, { previousNotExist: true, value: key('1') });
+  for (const k of ['a', 'k', 'k']) send(k);
+  assert.equal(r.region.heldWrites.length, 3, 'only the writes of the swapped key wait');
+  for (const apply of r.region.heldWrites.splice(0)) apply();
+  assert.equal(r.region.heldWrites.length, 2, 'and are then proposed together');
 });
 
 test('raw compare and swap: too many waiters get ServerIsBusy', () => {

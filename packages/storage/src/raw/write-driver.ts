@@ -1,8 +1,14 @@
 /**
- * Executes raw write commands. Blind writes are proposed directly. Atomic writes run under latches, so that a
- * compare-and-swap sees every earlier atomic write and none can come between its read and its write.
+ * Executes raw write commands. A compare-and-swap or an atomic batch is a *decision*: it holds the latches of its keys
+ * from its read until its write is applied. No blind write may come between the two, with or without `for_cas`:
+ *
+ *   - A decision first waits for the blind writes of its keys that are in flight (`writes-in-flight.ts`).
+ *   - A blind write of a latched key queues for the latch, and releases it as soon as it is in flight.
+ *   - A range deletion has no latches. It makes the decisions in its range that have not proposed yet read again.
+ *
+ * Other blind writes are proposed directly.
  */
-import { EMPTY_BYTES, must } from '@tessera/base';
+import { EMPTY_BYTES, type KeyRange, must } from '@tessera/base';
 import { BlockMiss, retryRead, WriteBatch } from '@tessera/engine';
 import type * as tesserapb from '@tessera/proto/tesserapb';
 import type { CausalTs } from '../causal-ts/causal-ts.ts';
@@ -25,6 +31,7 @@ import type { RawRequest } from './point-reads.ts';
 import type { RawEnv } from './raw-command.ts';
 import { faultText } from './read-driver.ts';
 import type { RawWrite, WriteOutcome } from './writes.ts';
+import { containsAny, WriteInFlight, WritesInFlight } from './writes-in-flight.ts';
 
 /** A waiting command retains up to 64 KiB of received bytes, so this limit corresponds to 256 MiB. */
 const LATCH_JOBS_MAX = 4096; // DRAWN: 16
@@ -59,6 +66,9 @@ export class WriteDriver {
   readonly options: DriverOptions;
   readonly versions: RawVersions | undefined;
   readonly latches: Latches;
+  readonly inFlight = new WritesInFlight();
+  /** The decisions that have begun to read and have not proposed yet. */
+  readonly reading = new Set<{ readonly keys: readonly Uint8Array[]; isOutdated: boolean }>();
   readonly #batch = new WriteBatch();
 
   constructor(env: RawEnv, options: DriverOptions, versions: RawVersions | undefined) {
@@ -78,19 +88,25 @@ export class WriteDriver {
       reply.done({ regionError: deadlineExceeded() });
       return;
     }
-    const keys = command.latchKeys(request);
-    if (keys === undefined) {
-      this.propose(command, request, new BlindWrite(reply), reply.receivedMs);
-    } else if (!this.latches.acquire(keys, new LatchedWrite(this, command, request, reply))) {
-      reply.done({ regionError: schedulerIsBusy() });
+    const write = new BlindWrite(this, command, request, reply);
+    if (this.latches.size === 0) {
+      write.start();
+      return;
     }
+    const target = command.target(request);
+    if ('startKey' in target) {
+      for (const decision of this.reading) decision.isOutdated ||= containsAny(target, decision.keys);
+      write.start();
+    } else if (!this.latches.isAnyTaken(target)) write.start();
+    else if (!this.latches.acquire(target, write)) reply.done({ regionError: schedulerIsBusy() });
   }
 
   compareAndSwap(request: kvrpcpb.RawCASRequest, reply: Reply<kvrpcpb.RawCASResponseInit>): void {
     const failure = checkCompareAndSwap(request, this.env);
+    const keys = [request.key];
     if (failure !== undefined) {
       reply.done({ error: failure });
-    } else if (!this.latches.acquire([request.key], new LatchedDecision(this, SWAP, request, reply))) {
+    } else if (!this.latches.acquire(keys, new LatchedDecision(this, SWAP, request, keys, reply))) {
       reply.done({ regionError: schedulerIsBusy() });
     }
   }
@@ -100,7 +116,7 @@ export class WriteDriver {
     const keys = atomicKeys(request);
     if (failure !== undefined) reply.done({ error: failure });
     else if (keys.length === 0) reply.done({ succeed: true });
-    else if (!this.latches.acquire(keys, new LatchedDecision(this, ATOMIC, request, reply))) {
+    else if (!this.latches.acquire(keys, new LatchedDecision(this, ATOMIC, request, keys, reply))) {
       reply.done({ regionError: schedulerIsBusy() });
     }
   }
@@ -149,25 +165,7 @@ export class WriteDriver {
   }
 }
 
-class BlindWrite implements WriteOwner {
-  readonly #reply: Reply<WriteOutcome>;
-
-  constructor(reply: Reply<WriteOutcome>) {
-    this.#reply = reply;
-  }
-
-  written(error: RegionError | undefined, stages?: WriteStages): void {
-    noteBlindWrite(this.#reply, stages);
-    this.#reply.done(error === undefined ? WRITTEN : { regionError: error });
-  }
-
-  failed(error: string): void {
-    this.#reply.done({ error });
-  }
-}
-
-/** A blind write that holds latches until it has been applied. */
-class LatchedWrite<Q extends RawRequest> implements LatchJob, WriteOwner {
+class BlindWrite<Q extends RawRequest> extends WriteInFlight implements LatchJob, WriteOwner {
   latched: Latched | undefined;
   readonly #driver: WriteDriver;
   readonly #command: RawWrite<Q>;
@@ -175,17 +173,34 @@ class LatchedWrite<Q extends RawRequest> implements LatchJob, WriteOwner {
   readonly #reply: Reply<WriteOutcome>;
 
   constructor(driver: WriteDriver, command: RawWrite<Q>, request: Q, reply: Reply<WriteOutcome>) {
+    super();
     this.#driver = driver;
     this.#command = command;
     this.#request = request;
     this.#reply = reply;
   }
 
+  override target(): readonly Uint8Array[] | KeyRange {
+    return this.#command.target(this.#request);
+  }
+
+  start(): void {
+    const driver = this.#driver;
+    driver.inFlight.add(this);
+    try {
+      driver.propose(this.#command, this.#request, this, this.#reply.receivedMs);
+    } catch (thrown) {
+      driver.inFlight.remove(this);
+      throw thrown;
+    }
+  }
+
+  /** Called after the write has waited for a latch. */
   run(): void {
-    const { clock } = this.#driver.options;
-    const { receivedMs } = this.#reply;
-    if (isLate(this.#request.context, receivedMs, clock)) this.written(deadlineExceeded());
-    else this.#driver.propose(this.#command, this.#request, this, receivedMs);
+    const { options, latches } = this.#driver;
+    if (isLate(this.#request.context, this.#reply.receivedMs, options.clock)) this.written(deadlineExceeded());
+    else this.start();
+    latches.release(this);
   }
 
   written(error: RegionError | undefined, stages?: WriteStages): void {
@@ -199,12 +214,13 @@ class LatchedWrite<Q extends RawRequest> implements LatchJob, WriteOwner {
 
   fault(thrown: unknown): void {
     if (this.latched === undefined) throw thrown;
-    this.failed(faultText(this.#driver.options.log, thrown));
+    this.#reply.done({ error: faultText(this.#driver.options.log, thrown) });
+    this.#driver.latches.release(this);
   }
 
   #end(outcome: WriteOutcome): void {
+    this.#driver.inFlight.remove(this);
     this.#reply.done(outcome);
-    this.#driver.latches.release(this);
   }
 }
 
@@ -232,6 +248,9 @@ const ATOMIC: Decision<tesserapb.RawAtomicRequest, tesserapb.RawAtomicResponseIn
 /** Reads and writes while it holds the latches of its keys. */
 class LatchedDecision<Q extends RawRequest, R extends WriteOutcome> implements LatchJob, WriteOwner {
   latched: Latched | undefined;
+  readonly keys: readonly Uint8Array[];
+  /** Whether a range deletion that covers one of the keys has started since the read began. */
+  isOutdated = false;
   readonly #driver: WriteDriver;
   readonly #decision: Decision<Q, R>;
   readonly #request: Q;
@@ -242,7 +261,8 @@ class LatchedDecision<Q extends RawRequest, R extends WriteOutcome> implements L
   #stampTerm = 0;
   #response: R | undefined;
 
-  constructor(driver: WriteDriver, decision: Decision<Q, R>, request: Q, reply: Reply<R>) {
+  constructor(driver: WriteDriver, decision: Decision<Q, R>, request: Q, keys: readonly Uint8Array[], reply: Reply<R>) {
+    this.keys = keys;
     this.#driver = driver;
     this.#decision = decision;
     this.#request = request;
@@ -256,6 +276,9 @@ class LatchedDecision<Q extends RawRequest, R extends WriteOutcome> implements L
       this.#end({ regionError: deadlineExceeded() });
       return;
     }
+    if (this.#driver.inFlight.waitFor(this.keys, this.#resume)) return;
+    this.isOutdated = false;
+    this.#driver.reading.add(this);
     const stamp = this.#driver.stamp(this.#request);
     if (stamp.kind === 'refused') {
       this.written(stamp.error);
@@ -271,6 +294,17 @@ class LatchedDecision<Q extends RawRequest, R extends WriteOutcome> implements L
     if (grant.kind === 'wait') grant.onReady((ready) => this.#runOn(ready));
     else this.#runOn(grant);
   }
+
+  /** It does not run inside the completion of the last write, while the raftstore is applying entries. */
+  readonly #resume = (): void => {
+    this.#driver.options.tasks.defer(() => {
+      try {
+        this.run();
+      } catch (thrown) {
+        this.fault(thrown);
+      }
+    });
+  };
 
   #runOn(grant: RegionSnapshot | RegionRejection): void {
     if (grant.kind === 'refused') {
@@ -317,6 +351,12 @@ class LatchedDecision<Q extends RawRequest, R extends WriteOutcome> implements L
       this.#end(response);
       return;
     }
+    if (this.isOutdated) {
+      this.#batch.clear();
+      this.#resume();
+      return;
+    }
+    this.#driver.reading.delete(this);
     this.#response = this.#decision.keep(response);
     // Pass the term, because latches are local to this store and another leader may have written the key in between.
     this.#driver.options.kv.write(this.#request.context ?? EMPTY_CONTEXT, this.#batch, this, term);
@@ -337,6 +377,7 @@ class LatchedDecision<Q extends RawRequest, R extends WriteOutcome> implements L
   }
 
   #end(response: R | WriteOutcome): void {
+    this.#driver.reading.delete(this);
     this.#reply.done(response as R);
     this.#driver.latches.release(this);
   }

@@ -2,9 +2,9 @@
  * Blind writes (put, batch put, delete, batch delete and delete range) as functions from a request to a write batch.
  * All their responses have the same two fields.
  *
- * The checks run in TiKV's order, also for the atomic forms (`for_cas`).
+ * The checks run in TiKV's order, also for the atomic forms (`for_cas`), which need nothing else here.
  */
-import { isBeforeEnd } from '@tessera/base';
+import { isBeforeEnd, type KeyRange } from '@tessera/base';
 import { dataEndKey, dataKey } from '@tessera/codec';
 import type { ColumnFamily, WriteBatch } from '@tessera/engine';
 import type { kvrpcpb } from '../common/messages.ts';
@@ -40,8 +40,8 @@ export interface RawWrite<Request extends RawRequest> {
   build(request: Request, env: RawEnv, batch: WriteBatch, stamp: Uint8Array): void;
   /** Whether the command writes versions and therefore needs a timestamp. */
   readonly isStamped: boolean;
-  /** Returns the keys to latch if the request must be atomic with compare-and-swap, and undefined otherwise. */
-  latchKeys(request: Request): readonly Uint8Array[] | undefined;
+  /** Returns the keys that the request writes, or the range that it deletes. */
+  target(request: Request): readonly Uint8Array[] | KeyRange;
 }
 
 function asError(text: string | undefined): WriteOutcome | undefined {
@@ -71,7 +71,7 @@ export const rawPut: RawWrite<kvrpcpb.RawPutRequest> = {
     const cf = checkedCf(request.cf, env);
     env.layout.put(batch, cf, request.key, request.value, expiryOf(request.ttl, env), stamp);
   },
-  latchKeys: (request) => (request.forCas ? [request.key] : undefined),
+  target: (request) => [request.key],
 };
 
 /** Checks that there is no TTL, one for all pairs or one per pair. Returns an error message otherwise. */
@@ -109,7 +109,7 @@ export const rawBatchPut: RawWrite<kvrpcpb.RawBatchPutRequest> = {
       env.layout.put(batch, cf, key, value, expiryOf(ttl, env), stamp);
     }
   },
-  latchKeys: (request) => (request.forCas ? request.pairs.map((pair) => pair.key) : undefined),
+  target: (request) => request.pairs.map((pair) => pair.key),
 };
 
 export const rawDelete: RawWrite<kvrpcpb.RawDeleteRequest> = {
@@ -124,7 +124,7 @@ export const rawDelete: RawWrite<kvrpcpb.RawDeleteRequest> = {
   build(request, env, batch, stamp) {
     env.layout.delete(batch, checkedCf(request.cf, env), request.key, stamp);
   },
-  latchKeys: (request) => (request.forCas ? [request.key] : undefined),
+  target: (request) => [request.key],
 };
 
 export const rawBatchDelete: RawWrite<kvrpcpb.RawBatchDeleteRequest> = {
@@ -141,7 +141,7 @@ export const rawBatchDelete: RawWrite<kvrpcpb.RawBatchDeleteRequest> = {
     const cf = checkedCf(request.cf, env);
     for (const key of request.keys) env.layout.delete(batch, cf, key, stamp);
   },
-  latchKeys: (request) => (request.forCas ? request.keys : undefined),
+  target: (request) => request.keys,
 };
 
 export const rawDeleteRange: RawWrite<kvrpcpb.RawDeleteRangeRequest> = {
@@ -163,5 +163,5 @@ export const rawDeleteRange: RawWrite<kvrpcpb.RawDeleteRangeRequest> = {
     const [start, end] = [layout.bound(request.startKey), layout.bound(request.endKey)];
     batch.deleteRange(checkedCf(request.cf, env), dataKey(start), dataEndKey(end));
   },
-  latchKeys: () => undefined,
+  target: (request) => request,
 };
