@@ -1,7 +1,8 @@
 /** `tessera export` writes key-value pairs, entries or rows of a snapshot to a CSV, TSV, JSON or hexadecimal file. */
 
-import { formatSize, plural, prefixEnd, utf8 } from '@tessera/base';
-import type { Client } from '@tessera/client';
+import { formatSize, fromUtf8, plural, prefixEnd, utf8 } from '@tessera/base';
+import type { Client, ScanOptions } from '@tessera/client';
+import { detectStorageApi } from '@tessera/client/api-version';
 import { createEncoder, type EncoderOptions, FORMATS, type Format, formatOfName } from '@tessera/file-formats';
 import { Command, Option } from 'commander';
 import { type AppFlags, appOption, namespaceOption, tableNameOf } from '../../common/app-options.ts';
@@ -20,6 +21,7 @@ const WRITE_LENGTH = 256 * 1024;
 interface ExportFlags extends DatabaseOptions, EncoderOptions, AppFlags {
   readonly table?: string;
   readonly raw?: boolean;
+  readonly ttl: boolean;
   readonly format?: Format;
   readonly prefix?: string;
   readonly start?: string;
@@ -53,6 +55,7 @@ export function exportCommand(): Command {
       ]),
     )
     .option('--raw', 'export keys of the raw KV API, which has no snapshots')
+    .option('--no-ttl', 'export raw keys that have a time to live as keys that never expire')
     .addOption(new Option('--format <format>', formatHelp).choices(FORMATS))
     .option(
       '--prefix <key>',
@@ -149,7 +152,7 @@ async function writeFile<T>(
   return { count, bytes };
 }
 
-async function scan(client: Client, { raw, prefix, start, end }: ExportFlags): Promise<AsyncIterable<Pair>> {
+async function scan(client: Client, { raw, ttl, prefix, start, end }: ExportFlags): Promise<AsyncIterable<Pair>> {
   const after = prefix === undefined ? new Uint8Array(0) : prefixEnd(utf8(prefix));
   const [first, last] = [prefix ?? start, after.length > 0 ? after : end];
   const range = {
@@ -157,8 +160,29 @@ async function scan(client: Client, { raw, prefix, start, end }: ExportFlags): P
     ...(last !== undefined && { end: last }),
     pageSize: PAGE_PAIRS,
   };
-  if (raw === true) return client.raw.scan(range);
+  if (raw === true) return ttl ? scanWithoutTtls(client, range) : client.raw.scan(range);
   return (await client.snapshot(undefined, { notFillCache: true, priority: 'low' })).scan(range);
+}
+
+/** No file format has TTLs, so a key that expires would be imported as one that never does. */
+async function* scanWithoutTtls(client: Client, range: ScanOptions): AsyncIterable<Pair> {
+  // A user whose role is limited to a prefix may not read the key of the probe.
+  const hasTtls = (await detectStorageApi(client).catch(() => undefined)) !== 'V1';
+  const ttlOf = ({ key }: Pair): Promise<number | undefined> =>
+    client.raw
+      .getTtl(key)
+      .catch((error: Error) => (error.message.includes('ttl is not enabled') ? 0 : Promise.reject(error)));
+  for await (const page of client.raw.scanPages(range)) {
+    const ttls = hasTtls ? await Promise.all(page.map(ttlOf)) : page.map(() => 0);
+    const expiring = page.find((_, i) => (ttls[i] ?? 0) > 0);
+    if (expiring !== undefined) {
+      throw new UsageError(
+        `key ${JSON.stringify(fromUtf8(expiring.key))} has a time to live, which the file cannot hold; use "tessera backup --raw" or "tessera copy", or add --no-ttl`,
+      );
+    }
+    // A key without a result has expired or was deleted since the scan.
+    yield* page.filter((_, i) => ttls[i] !== undefined);
+  }
 }
 
 function parseColumns(text: string): string[] {
