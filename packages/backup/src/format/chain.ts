@@ -38,6 +38,8 @@ export interface ChainOptions {
   readonly to?: bigint | undefined;
   /** Selects one keyspace of a backup of a whole cluster. */
   readonly fromKeyspace?: string | undefined;
+  /** Restores the raw keys of API V1, which no log covers, as of the last backup. Otherwise they prevent the use of a log. */
+  readonly allowStaleRaw?: boolean | undefined;
   /** Chains that lead to the same time. They are tried in order if this one cannot be restored. */
   readonly fallbacks?: readonly Pick<ChainOptions, 'backups' | 'log' | 'to'>[] | undefined;
   /** Sentences about the choice of this chain, which the result repeats. */

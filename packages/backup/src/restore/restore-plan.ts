@@ -159,6 +159,13 @@ async function planCluster(
     if (ownLog && ownLog.manifest.ranges.length > 0 && gapsOf(set, ownLog.manifest.ranges).length > 0)
       unlogged.push(set);
     if (set.isRaw && !isEmpty && ownLog === undefined && (log !== undefined || withRaw !== last)) {
+      if (log !== undefined && options.allowStaleRaw !== true) {
+        throw new BackupError(
+          'Backup:Refused',
+          `${last.storage.url} has raw keys, which a log backup does not cover in API V1: add --allow-stale-raw (allowStaleRaw) to ` +
+            `restore them as of ${timestampText(chain.ts)}, and only the transactional keys to the target time`,
+        );
+      }
       warnings.push(
         `${describeDataSet(set)} are restored as of ${timestampText(chain.ts)}, because nothing later covers them`,
       );
@@ -272,7 +279,7 @@ async function verifyOne(options: ChainOptions & CheckOptions): Promise<Verifica
   const root = options.backups.length === 1 && options.log === undefined ? `${options.backups[0]?.storage.url}/` : '';
   const files = new Set<string>();
   const flaws = new Map<string, string>();
-  for (const { chain, isEmpty } of (await readPlan(options)).parts) {
+  for (const { chain, isEmpty } of (await readPlan({ ...options, allowStaleRaw: true })).parts) {
     for (const result of isEmpty ? [] : await checkChainFiles(chain, options)) {
       const shown = (name: string): string => `${result.storage.url}/${name}`.replace(root, '');
       for (const { name } of result.files) files.add(shown(name));

@@ -249,7 +249,7 @@ class Round implements Disposable {
     const { clock } = env;
     const endMs = clock.monotonicMs() + ROUND_MS;
     let beganMs = clock.monotonicMs();
-    const plan = await readPlan({ backups: [full.location], log, to: this.#ts });
+    const plan = await readPlan({ backups: [full.location], log, to: this.#ts, allowStaleRaw: true });
     for (;;) {
       const set = nextRange(this.#sets, this.#verification) ?? must(nextRange(this.#sets, {}), 'there is a data set');
       const { rebuilt, differs } = await this.#compare(plan, set);

@@ -42,6 +42,7 @@ interface ChainFlags extends StorageFlags {
 
 interface RestoreFlags extends DatabaseOptions, ChainFlags {
   readonly allowNonEmpty?: boolean;
+  readonly allowStaleRaw?: boolean;
   readonly checksum: boolean;
   readonly rateLimit?: string;
   /** Deprecated alias of `--allow-non-empty`. */
@@ -150,6 +151,10 @@ export function restoreCommand(): Command {
   const command = withChainOptions(new Command('restore'))
     .description('restore a backup into an empty key range; run the command again to resume an interrupted restore')
     .option('--allow-non-empty', 'restore even if the target has keys or lacks the base backup; newer versions win')
+    .option(
+      '--allow-stale-raw',
+      'with a log, restore the raw keys of API V1, which it does not cover, as of the backup',
+    )
     .option('--no-checksum', 'do not read the files before the restore, and do not compare checksums after it')
     .option('--rate-limit <size>', 'maximum bytes per second that each store downloads, such as 100MB')
     .addOption(new Option('--over').hideHelp())
@@ -158,6 +163,7 @@ export function restoreCommand(): Command {
     const options = {
       ...(await openChain(urls, flags, flags)),
       allowNonEmpty: flags.allowNonEmpty ?? flags.over,
+      allowStaleRaw: flags.allowStaleRaw,
       intoKeyspace: flags.keyspace !== undefined,
       checksum: flags.checksum && flags.check,
       bytesPerSec: bytesOf('--rate-limit', flags.rateLimit),
