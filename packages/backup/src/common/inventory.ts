@@ -140,7 +140,7 @@ async function hasUnversionedKeys(client: Client, outer: AbortSignal | undefined
       );
       const keys: Uint8Array[] = [];
       const options = { start: from, ...(end.length > 0 && { end }), keyOnly: true, limit, pageSize: limit, signal };
-      for await (const page of client.raw.scanPages(options)) for (const { key } of page) keys.push(key);
+      for await (const page of client.raw.scanStoredRows(options)) for (const { key } of page) keys.push(key);
       if (!keys.every(isVersionedKey)) found.abort();
       const last = keys[limit - 1];
       from = last && successor(last);
@@ -164,7 +164,8 @@ export function scanEndOf({ startKey, endKey }: KeyRange): Uint8Array {
  */
 export async function hasCommitRecords(client: Client): Promise<boolean> {
   try {
-    for await (const _ of inKeyspace(client, undefined).raw.scan({ cf: 'write', limit: 1, keyOnly: true })) return true;
+    for await (const _ of inKeyspace(client, undefined).raw.scanStoredRows({ cf: 'write', limit: 1, keyOnly: true }))
+      return true;
   } catch (error) {
     // Stores with TTL have neither transactions nor other column families.
     if (!(error instanceof RequestRejectedError && isWrongColumnFamily(error.message))) throw error;
@@ -182,7 +183,7 @@ export async function otherRawColumnFamilies(anyClient: Client, signal?: AbortSi
     for (const reverse of [false, true]) {
       let seen = 0;
       const options = { cf, reverse, keyOnly: true, limit: INSPECTED_KEYS_MAX, pageSize: PAGE_KEYS, signal };
-      for await (const page of raw.scanPages(options)) {
+      for await (const page of raw.scanStoredRows(options)) {
         if (page.some(({ key }) => !isTransactional(key))) return true;
         seen += page.length;
       }
@@ -203,7 +204,7 @@ export async function otherRawColumnFamilies(anyClient: Client, signal?: AbortSi
   }
 }
 
-/** In API V1, a raw scan also returns the long values of transactions. Their keys are encoded and have a timestamp. */
+/** In API V1, the stored rows and TiKV's raw scans include the long values of transactions. Their keys are encoded and have a timestamp. */
 export function isVersionedKey(key: Uint8Array): boolean {
   return key.length > TIMESTAMP_BYTES && findEncodedEnd(key) === key.length - TIMESTAMP_BYTES;
 }

@@ -39,15 +39,13 @@ export class SourceWatch {
   async #searchRawKeys(signal: AbortSignal): Promise<SourceProblems> {
     if (this.#skips-- > 0) return {};
     let seen = 0;
-    for await (const { key } of this.#source.raw.scan({
-      start: this.#nextKey,
-      limit: KEYS_PER_CHECK,
-      keyOnly: true,
-      signal,
-    })) {
-      this.#nextKey = key.slice();
-      if (!isVersionedKey(key)) return { hasRawKeys: true };
-      seen++;
+    const options = { start: this.#nextKey, limit: KEYS_PER_CHECK, keyOnly: true, signal };
+    for await (const page of this.#source.raw.scanStoredRows(options)) {
+      for (const { key } of page) {
+        this.#nextKey = key.slice();
+        if (!isVersionedKey(key)) return { hasRawKeys: true };
+        seen++;
+      }
     }
     if (seen === KEYS_PER_CHECK) return {};
     this.#nextKey = new Uint8Array(0);

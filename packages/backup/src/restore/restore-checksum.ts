@@ -32,10 +32,13 @@ export async function checkRestored(
   isMoved: boolean,
 ): Promise<void> {
   const { isRawKv, apiVersion, files } = backup.meta;
-  const [found, expected] = [sumsOf(await readBack(client, backup, ranges)), sumsOf(files)];
+  const [found, expected] = [sumsOf(await readBack(client, backup, ranges, false)), sumsOf(files)];
   // The CRC includes the keyspace prefix. With another prefix, only the counts and sizes can be compared.
-  const isSame = isMoved ? found.bytes === expected.bytes : found.crc === expected.crc;
-  if (isSame && found.pairs === expected.pairs) return;
+  const isSame = ({ pairs, bytes, crc }: Sums): boolean =>
+    pairs === expected.pairs && (isMoved ? bytes === expected.bytes : crc === expected.crc);
+  if (isSame(found)) return;
+  // BR and releases up to 0.10 back up the long values of transactions with the raw keys of API V1.
+  if (isRawKv && apiVersion === 0 && isSame(sumsOf(await readBack(client, backup, ranges, true)))) return;
   // Keys with a TTL may have expired since the backup, and the checksums cannot tell those from lost keys.
   if (isRawKv && apiVersion !== 0 && found.pairs < expected.pairs) return await compareRawKeys(client, backup, ranges);
   const text = ({ pairs, bytes, crc }: Sums): string =>
@@ -44,11 +47,16 @@ export async function checkRestored(
   throw new BackupError('Backup:Failed', `checksum mismatch after the restore: ${mismatch}. ${ADVICE}`);
 }
 
-async function readBack(client: Client, { meta }: ChainBackup, ranges: readonly KeyRange[]): Promise<File[]> {
+async function readBack(
+  client: Client,
+  { meta }: ChainBackup,
+  ranges: readonly KeyRange[],
+  hasTxnRows: boolean,
+): Promise<File[]> {
   const { isRawKv: raw, apiVersion, endVersion } = meta;
   const read = async (ts: bigint): Promise<File[]> => {
     const found: File[][] = [];
-    for (const range of ranges) found.push(await dryRun(client, range, { raw, apiVersion, ts, since: 0n }));
+    for (const range of ranges) found.push(await dryRun(client, range, { raw, apiVersion, ts, since: 0n, hasTxnRows }));
     return found.flat();
   };
   return await (raw ? read(endVersion) : withRestoredSnapshot(client, endVersion, ranges, read));

@@ -30,7 +30,7 @@ import {
   type File,
   type StorageBackend,
 } from '@tessera/proto/backup';
-import type { LockInfo } from '@tessera/proto/kvrpcpb';
+import { type LockInfo, RequestOrigin } from '@tessera/proto/kvrpcpb';
 import { BackupError } from '../common/backup-error.ts';
 import { BulkCluster, Retry } from '../common/bulk-cluster.ts';
 import type { Part } from './checkpoints.ts';
@@ -51,6 +51,8 @@ export interface RangeRequest {
   readonly fullRanges?: readonly KeyRange[] | undefined;
   /** The API version that raw keys are written in. The default is that of the cluster. */
   readonly apiVersion?: number | undefined;
+  /** Whether the raw keys of API V1 include the long values of transactions, as in the backups of BR. */
+  readonly hasTxnRows?: boolean | undefined;
   /** Requests only checksums (see `verify/checksums.ts`). */
   readonly isChecksumOnly?: boolean | undefined;
   /** Reads the raw keys of API V2 as of `ts`, without those that expire by the Unix time `expirySeconds`. */
@@ -209,6 +211,8 @@ export class RangeBackup {
       clusterId: client.clusterId,
       storageBackend: place,
       isRawKv: raw,
+      ...(raw &&
+        this.#request.hasTxnRows !== true && { context: { requestOrigin: RequestOrigin.RequestOriginTessera } }),
       cf: 'default',
       startVersion: since,
       endVersion: raw ? 0n : ts,

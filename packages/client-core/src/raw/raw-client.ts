@@ -11,14 +11,14 @@
  */
 
 import { isLargeRequest } from '@tessera/base';
-import type * as kvrpcpb from '@tessera/proto/kvrpcpb';
+import * as kvrpcpb from '@tessera/proto/kvrpcpb';
 import { InvalidArgumentError, UndeterminedError } from '../common/errors.ts';
 import type { KeySpace } from '../common/key-space.ts';
 import { checkArgument, checkCall, LIST } from '../common/option-check.ts';
 import { PageEntries } from '../common/page-entries.ts';
 import { ValueSlab } from '../common/value-slab.ts';
 import { reserveArguments } from '../common/write-memory.ts';
-import type { CallLimits, Command, RegionRequest, RegionResponse } from '../routing/call.ts';
+import type { CallLimits, Command, ContextExtra, RegionRequest, RegionResponse } from '../routing/call.ts';
 import {
   fanOutGets,
   fanOutRange,
@@ -236,7 +236,7 @@ export class RawClient {
 
   // Ranges
 
-  /** Deletes `[start, end)`. It is not atomic across regions. `end` must not be empty, which prevents accidents. */
+  /** Deletes the raw keys in `[start, end)`. It is not atomic. `end` must not be empty, which prevents accidents. */
   async deleteRange(start: Bytes, end: Bytes, options: RawOptions = {}): Promise<void> {
     checkCall('raw.deleteRange', arguments, 2);
     RAW_OPTIONS.check('raw.deleteRange', options);
@@ -247,11 +247,23 @@ export class RawClient {
       'write',
       () => [range],
       options,
-      (limits) => fanOutRange(this.#route, this.#commands.deleteRange, request, range, limits),
+      async (limits) => {
+        const mixed = await fanOutRange(this.#route, this.#commands.deleteRange, request, range, limits);
+        for (const part of mixed) if (part !== undefined) await this.#deleteEach(part, options);
+      },
     );
   }
 
-  /** Computes a checksum of the range as it is stored. Each region is read at a different time. */
+  /** Only API V1 needs this, whose user keys are its store keys. `timeoutMs` applies to each page. */
+  async #deleteEach(range: StoreRange, options: RawOptions): Promise<void> {
+    const request = (keys: readonly Uint8Array[]) => ({ keys, cf: options.cf ?? '' });
+    for await (const page of this.#pagesOf(range, { ...options, keyOnly: true, pageSize: MAX_PAGE_SIZE })) {
+      const keys = page.map(({ key }) => key);
+      await fanOutWrite(this.#route, this.#commands.batchDelete, KEY, request, keys, this.#router.limits(options));
+    }
+  }
+
+  /** Computes a checksum of the keys and values in a range. Each region is read at a different time. */
   async checksum(options: RangeOptions = {}): Promise<Checksum> {
     RAW_RANGE_OPTIONS.check('raw.checksum', options);
     const request = (part: StoreRange) => ({ ranges: [{ startKey: part.start, endKey: part.end }] });
@@ -287,6 +299,12 @@ export class RawClient {
     return this.#scanPages({ ...options });
   }
 
+  /** @internal Like `scanPages`, but in API V1 it includes the rows of transactions, as for TiKV's clients. */
+  scanStoredRows(options: ScanOptions): AsyncGenerator<readonly KvPair[], void, undefined> {
+    const anonymous: kvrpcpb.ContextInit = { requestOrigin: kvrpcpb.RequestOrigin.RequestOriginUnknown };
+    return this.#pagesOf(rangeOf(this.#keys, options), options, anonymous);
+  }
+
   #scanPages(options: ScanOptions): AsyncGenerator<readonly KvPair[], void, undefined> {
     const range = rangeOf(this.#keys, options);
     return this.#firstPageInOrder(range, options, this.#pagesOf(range, options));
@@ -313,12 +331,17 @@ export class RawClient {
     }
   }
 
-  #pagesOf(range: StoreRange, options: ScanOptions): AsyncGenerator<readonly KvPair[], void, undefined> {
+  #pagesOf(
+    range: StoreRange,
+    options: ScanOptions,
+    extra?: ContextExtra,
+  ): AsyncGenerator<readonly KvPair[], void, undefined> {
     return scanPages(this.#router, this.#commands, this.#keys, {
       range,
       reverse: options.reverse ?? false,
       keyOnly: options.keyOnly ?? false,
       cf: options.cf ?? '',
+      extra,
       ...pagingOf(options),
       limits: () => this.#router.limits(options),
     });

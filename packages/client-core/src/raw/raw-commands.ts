@@ -3,13 +3,15 @@
  * copied, and the keys of scans are converted to user keys.
  */
 
+import { EMPTY_BYTES } from '@tessera/base';
+import { RANGE_HAS_TXN_KEYS } from '@tessera/codec';
 import type * as kvrpcpb from '@tessera/proto/kvrpcpb';
 import * as tikvpb from '@tessera/proto/tikvpb';
 import { type ClientError, RefusedError } from '../common/errors.ts';
 import type { KeySpace } from '../common/key-space.ts';
 import type { ValueSlab } from '../common/value-slab.ts';
 import type { Command, Open, RegionRequest } from '../routing/call.ts';
-import type { BatchPage } from '../routing/fan-out.ts';
+import type { BatchPage, StoreRange } from '../routing/fan-out.ts';
 import type { KvPair, Page } from '../routing/kv-pair.ts';
 import type { CachedRegion } from '../routing/region-cache.ts';
 
@@ -126,6 +128,15 @@ export function rawCommands(keys: KeySpace, slab: ValueSlab) {
       error === '' ? { checksum, totalKvs, totalBytes } : refused('RawChecksum', error),
   };
 
+  /** Returns the range if the store has deleted nothing, because it may contain transactional keys. */
+  const deleteRange: Command<Open<kvrpcpb.RawDeleteRangeRequestInit>, Failable, StoreRange | undefined> = {
+    ...write('RawDeleteRange', 'rawDeleteRange'),
+    output: ({ error }, { request: { startKey = EMPTY_BYTES, endKey = EMPTY_BYTES } }) => {
+      if (error === RANGE_HAS_TXN_KEYS) return { start: startKey, end: endKey };
+      return error === '' ? undefined : refused('RawDeleteRange', error);
+    },
+  };
+
   return {
     get,
     batchGet,
@@ -137,7 +148,7 @@ export function rawCommands(keys: KeySpace, slab: ValueSlab) {
     batchPut: write<kvrpcpb.RawBatchPutRequestInit>('RawBatchPut', 'rawBatchPut'),
     delete: write<kvrpcpb.RawDeleteRequestInit>('RawDelete', 'rawDelete'),
     batchDelete: write<kvrpcpb.RawBatchDeleteRequestInit>('RawBatchDelete', 'rawBatchDelete'),
-    deleteRange: write<kvrpcpb.RawDeleteRangeRequestInit>('RawDeleteRange', 'rawDeleteRange'),
+    deleteRange,
   } as const;
 }
 

@@ -1,7 +1,7 @@
 /** Scans of raw keys, page by page. */
 
 import type { KeySpace } from '../common/key-space.ts';
-import type { CallLimits } from '../routing/call.ts';
+import type { CallLimits, ContextExtra } from '../routing/call.ts';
 import type { KvPair, Page } from '../routing/kv-pair.ts';
 import { scanPosition } from '../routing/page-queue.ts';
 import type { Router } from '../routing/router.ts';
@@ -11,6 +11,7 @@ import type { RawCommands } from './raw-commands.ts';
 export interface RawScanPlan extends WalkPlan {
   readonly keyOnly: boolean;
   readonly cf: string;
+  readonly extra?: ContextExtra | undefined;
   /** Returns the call limits for each page. */
   readonly limits: () => CallLimits;
 }
@@ -22,7 +23,7 @@ export async function* scanPages(
   keys: KeySpace,
   plan: RawScanPlan,
 ): AsyncGenerator<readonly KvPair[], void, undefined> {
-  const { keyOnly, reverse, cf } = plan;
+  const { keyOnly, reverse, cf, extra } = plan;
   const fetchPage: FetchPage = (range, limit, stop, pageBytes) => {
     const { start, end } = range;
     const bounds = reverse
@@ -33,7 +34,7 @@ export async function* scanPages(
     return router.run(
       commands.scan,
       request,
-      scanPosition(keys, reverse, range),
+      { ...scanPosition(keys, reverse, range), extra },
       withStop(plan.limits(), stop),
     ) as Promise<Page>;
   };

@@ -1,4 +1,5 @@
 /** Reads MVCC versions and locks. The `txn` layer above modifies them. */
+export { hidesTxnRows, isTxnRow, mayBeTxnRow, recordsOfValues } from '../raw/txn-rows.ts';
 export * from './lock-info.ts';
 export * from './lock-scan.ts';
 export * from './mvcc-error.ts';

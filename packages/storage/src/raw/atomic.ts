@@ -18,6 +18,7 @@ import {
   rawColumnFamily,
   TTL_NOT_ENABLED,
 } from './raw-command.ts';
+import { checkNoTxnRows, hidesTxnRows } from './txn-rows.ts';
 
 export function atomicKeys({ comparisons, writes }: tesserapb.RawAtomicRequest): Uint8Array[] {
   return [...comparisons, ...writes].map(({ key }) => key);
@@ -51,6 +52,10 @@ export function runAtomic(
     if (outside !== undefined) return outside;
   }
   const cf = rawColumnFamily(request.cf, env) as ColumnFamily;
+  const error = hidesTxnRows(request.context, env.api)
+    ? checkNoTxnRows(region.data, cf, atomicKeys(request))
+    : undefined;
+  if (error !== undefined) return { error };
   for (const [failed, { key, absent, value }] of request.comparisons.entries()) {
     const stored = env.layout.find(region.data, cf, key);
     const length = stored === undefined ? -1 : liveValueLength(env.api, stored, env.nowSeconds());

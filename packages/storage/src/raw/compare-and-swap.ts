@@ -14,6 +14,7 @@ import {
   rawColumnFamily,
   TTL_NOT_ENABLED,
 } from './raw-command.ts';
+import { checkNoTxnRows, hidesTxnRows } from './txn-rows.ts';
 
 export function checkCompareAndSwap(request: kvrpcpb.RawCASRequest, env: RawEnv): string | undefined {
   const cf = rawColumnFamily(request.cf, env);
@@ -42,6 +43,8 @@ export function compareAndSwap(
   const outside = keyOutside(key, region, env);
   if (outside !== undefined) return outside;
   const cf = rawColumnFamily(request.cf, env) as ColumnFamily;
+  const error = hidesTxnRows(request.context, env.api) ? checkNoTxnRows(region.data, cf, [key]) : undefined;
+  if (error !== undefined) return { error };
   const stored = env.layout.find(region.data, cf, key);
   const length = stored === undefined ? -1 : liveValueLength(env.api, stored, env.nowSeconds());
   const seen = length < 0 ? undefined : stored?.subarray(0, length);

@@ -25,6 +25,7 @@ import {
   rawColumnFamily,
 } from './raw-command.ts';
 import { openRange, resolveRanges } from './raw-ranges.ts';
+import { hidesTxnRows, isTxnRow } from './txn-rows.ts';
 
 /** The limits of one step: about fifty microseconds of work. */
 const STEP_ROWS = 128; // DRAWN: 1, 4
@@ -58,6 +59,7 @@ function failedPair(text: string): kvrpcpb.KvPairInit {
 
 class BatchGetTask implements LongTask<kvrpcpb.RawBatchGetResponseInit> {
   readonly #keys: readonly Uint8Array[];
+  readonly #hides: boolean;
   readonly #cf: ColumnFamily;
   readonly #region: RegionSnapshot;
   readonly #env: RawEnv;
@@ -67,7 +69,14 @@ class BatchGetTask implements LongTask<kvrpcpb.RawBatchGetResponseInit> {
   #foundFrom = 0;
   #next = 0;
 
-  constructor(keys: readonly Uint8Array[], cf: ColumnFamily, region: RegionSnapshot, env: RawEnv, out: PairWriter) {
+  constructor(
+    { keys, context }: kvrpcpb.RawBatchGetRequest,
+    cf: ColumnFamily,
+    region: RegionSnapshot,
+    env: RawEnv,
+    out: PairWriter,
+  ) {
+    this.#hides = hidesTxnRows(context, env.api);
     this.#keys = keys;
     this.#cf = cf;
     this.#region = region;
@@ -92,8 +101,10 @@ class BatchGetTask implements LongTask<kvrpcpb.RawBatchGetResponseInit> {
     const end = this.#foundFrom + this.#found.length;
     while (this.#next < end && out.sizeBytes < bytesAtMost && !out.isClosed) {
       const stored = this.#found[this.#next - this.#foundFrom];
-      const key = keys[this.#next++] as Uint8Array;
-      if (stored === undefined) continue;
+      const key = keys[this.#next] as Uint8Array;
+      const isMissing = stored === undefined || (this.#hides && isTxnRow(this.#region.data, this.#cf, key));
+      this.#next++;
+      if (isMissing) continue;
       const length = liveValueLength(this.#env.api, stored, now);
       if (length >= 0) out.add(key, stored, length);
     }
@@ -118,7 +129,7 @@ export const rawBatchGet: LongRead<kvrpcpb.RawBatchGetRequest, kvrpcpb.RawBatchG
       if (outside !== undefined) return outside;
     }
     const out = new PairWriter(arena, { reads: region.flow, memory, pageBytes: request.pageBytes });
-    return new BatchGetTask(request.keys, cf, region, env, out);
+    return new BatchGetTask(request, cf, region, env, out);
   },
 };
 
@@ -127,6 +138,8 @@ interface ScanOptions {
   readonly limit: number;
   readonly keyOnly: boolean;
   readonly reverse: boolean;
+  /** Whether the rows of transactions are skipped. */
+  readonly hides: boolean;
 }
 
 class ScanTask implements LongTask<kvrpcpb.RawScanResponseInit> {
@@ -158,7 +171,7 @@ class ScanTask implements LongTask<kvrpcpb.RawScanResponseInit> {
   }
 
   step(): boolean {
-    const { cf, limit, keyOnly, reverse } = this.#options;
+    const { cf, limit, keyOnly, reverse, hides } = this.#options;
     const api = this.#env.api;
     const now = api === 'V1' ? 0 : this.#env.nowSeconds();
     const out = this.#out;
@@ -175,14 +188,16 @@ class ScanTask implements LongTask<kvrpcpb.RawScanResponseInit> {
       );
       const cursor = this.#cursor;
       while (this.#rowsOfRange < limit && cursor.advance()) {
+        const key = cursor.key();
+        const isHidden = hides && isTxnRow(this.#region.data, cf, key);
         const stored = keyOnly && api === 'V1' ? undefined : cursor.value();
-        const length = stored === undefined ? 0 : liveValueLength(api, stored, now);
+        const length = isHidden ? -1 : stored === undefined ? 0 : liveValueLength(api, stored, now);
         cursor.consume();
         this.progress++;
         if (length >= 0) {
-          out.add(cursor.key(), stored, keyOnly ? 0 : length);
+          out.add(key, stored, keyOnly ? 0 : length);
           this.#rowsOfRange++;
-          if (sample !== undefined && ++sample.rows > sample.next) selectRow(sample, copyBytes(cursor.key()));
+          if (sample !== undefined && ++sample.rows > sample.next) selectRow(sample, copyBytes(key));
         }
         if (out.isClosed) return true;
         if (++rows >= STEP_ROWS || out.sizeBytes >= bytesAtMost) return false;
@@ -215,7 +230,13 @@ export const rawScan: LongRead<kvrpcpb.RawScanRequest, kvrpcpb.RawScanResponseIn
     const range = openRange(env.layout, request.startKey, request.endKey, reverse, region.region);
     if ('regionError' in range) return range;
     const out = new PairWriter(arena, { reads: region.flow, memory, pageBytes: request.pageBytes });
-    return new ScanTask([range], { cf, limit, keyOnly, reverse }, region, env, out);
+    return new ScanTask(
+      [range],
+      { cf, limit, keyOnly, reverse, hides: hidesTxnRows(request.context, env.api) },
+      region,
+      env,
+      out,
+    );
   },
 };
 
@@ -231,7 +252,7 @@ export const rawBatchScan: LongRead<kvrpcpb.RawBatchScanRequest, kvrpcpb.RawBatc
     if (typeof ranges === 'string' || 'regionError' in ranges) return ranges;
     return new ScanTask(
       ranges,
-      { cf, limit, keyOnly, reverse },
+      { cf, limit, keyOnly, reverse, hides: hidesTxnRows(request.context, env.api) },
       region,
       env,
       new PairWriter(arena, { reads: region.flow, memory }),
@@ -243,13 +264,15 @@ class ChecksumTask implements LongTask<kvrpcpb.RawChecksumResponseInit> {
   readonly #ranges: readonly DataRange[];
   readonly #region: RegionSnapshot;
   readonly #env: RawEnv;
+  readonly #hides: boolean;
   readonly #sum = new Crc64Xor();
   /** The number of rows that have been read. */
   progress = 0;
   #range = 0;
   #cursor: RawRows | undefined;
 
-  constructor(ranges: readonly DataRange[], region: RegionSnapshot, env: RawEnv) {
+  constructor(ranges: readonly DataRange[], region: RegionSnapshot, env: RawEnv, hides: boolean) {
+    this.#hides = hides;
     this.#ranges = ranges;
     this.#region = region;
     this.#env = env;
@@ -269,11 +292,13 @@ class ChecksumTask implements LongTask<kvrpcpb.RawChecksumResponseInit> {
       );
       const cursor = this.#cursor;
       while (cursor.advance()) {
+        const key = cursor.key();
+        const isHidden = this.#hides && isTxnRow(this.#region.data, CF.default, key);
         const stored = cursor.value();
-        const length = liveValueLength(this.#env.api, stored, now);
+        const length = isHidden ? -1 : liveValueLength(this.#env.api, stored, now);
         cursor.consume();
         this.progress++;
-        if (length >= 0) this.#sum.add(cursor.key(), stored, length);
+        if (length >= 0) this.#sum.add(key, stored, length);
         if (++rows >= STEP_ROWS || this.#sum.bytes >= bytesAtMost) return false;
       }
       cursor[Symbol.dispose]();
@@ -304,6 +329,6 @@ export const rawChecksum: LongRead<kvrpcpb.RawChecksumRequest, kvrpcpb.RawChecks
       if ('regionError' in range) return range;
       ranges.push(range);
     }
-    return new ChecksumTask(ranges, region, env);
+    return new ChecksumTask(ranges, region, env, hidesTxnRows(request.context, env.api));
   },
 };

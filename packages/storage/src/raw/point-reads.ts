@@ -5,6 +5,7 @@ import type { RegionSnapshot } from '../common/raft-kv.ts';
 import { keyInRegion } from '../common/region-check.ts';
 import { keyNotInRegion } from '../common/region-errors.ts';
 import { checkKeyApi, type RawCommandKind, type RawEnv, type RegionFailure, rawColumnFamily } from './raw-command.ts';
+import { hidesTxnRows, isTxnRow } from './txn-rows.ts';
 
 /** The part of a request that every raw command has. */
 export interface RawRequest {
@@ -39,6 +40,7 @@ export const rawGet: PointRead<kvrpcpb.RawGetRequest, kvrpcpb.RawGetResponseInit
     if (typeof cf === 'string') return { error: cf };
     const outside = keyOutside(request.key, region, env);
     if (outside !== undefined) return outside;
+    if (hidesTxnRows(request.context, env.api) && isTxnRow(region.data, cf, request.key)) return NOT_FOUND;
     const stored = env.layout.find(region.data, cf, request.key);
     if (stored === undefined) return NOT_FOUND;
     region.flow.keysRead++;

@@ -14,15 +14,28 @@ import { rawBatchGet, rawBatchScan, rawChecksum, rawScan } from './long-reads.ts
 import { rawGet, rawGetKeyTtl } from './point-reads.ts';
 import type { RawEnv } from './raw-command.ts';
 import { ReadDriver } from './read-driver.ts';
+import { hidesTxnRows } from './txn-rows.ts';
 import { VersionedLayout } from './versioned-layout.ts';
 import { type RawVersions, WriteDriver } from './write-driver.ts';
-import { rawBatchDelete, rawBatchPut, rawDelete, rawDeleteRange, rawPut, type WriteOutcome } from './writes.ts';
+import { type TxnWriteMark, WriteScreen } from './write-screen.ts';
+import {
+  type RawWrite,
+  type RawWriteRequest,
+  rawBatchDelete,
+  rawBatchPut,
+  rawDelete,
+  rawDeleteRange,
+  rawPut,
+  type WriteOutcome,
+} from './writes.ts';
 
 export interface RawStorageOptions extends DriverOptions {
   readonly api: StorageApi;
   readonly maxKeySizeBytes: number;
   /** Required for API V2 and unused otherwise. */
   readonly versions?: RawVersions;
+  /** Absent if the regions have no transactions. */
+  readonly txnWriteMark?: TxnWriteMark;
 }
 
 export class RawStorage implements RawEnv {
@@ -32,6 +45,7 @@ export class RawStorage implements RawEnv {
   readonly #options: RawStorageOptions;
   readonly #reads: ReadDriver;
   readonly #writes: WriteDriver;
+  readonly #screen: WriteScreen;
 
   constructor(options: RawStorageOptions) {
     this.#options = options;
@@ -41,6 +55,7 @@ export class RawStorage implements RawEnv {
     assert(options.api !== 'V2' || options.versions !== undefined, 'API V2 requires a source of causal timestamps');
     this.#reads = new ReadDriver(this, options);
     this.#writes = new WriteDriver(this, options, options.api === 'V2' ? options.versions : undefined);
+    this.#screen = new WriteScreen(this.#reads, this.#writes, options.txnWriteMark ?? (() => 0));
   }
 
   nowSeconds(): number {
@@ -72,23 +87,23 @@ export class RawStorage implements RawEnv {
   }
 
   put(request: kvrpcpb.RawPutRequest, reply: Reply<WriteOutcome>): void {
-    this.#writes.write(rawPut, request, reply);
+    this.#write(rawPut, request, reply);
   }
 
   batchPut(request: kvrpcpb.RawBatchPutRequest, reply: Reply<WriteOutcome>): void {
-    this.#writes.write(rawBatchPut, request, reply);
+    this.#write(rawBatchPut, request, reply);
   }
 
   delete(request: kvrpcpb.RawDeleteRequest, reply: Reply<WriteOutcome>): void {
-    this.#writes.write(rawDelete, request, reply);
+    this.#write(rawDelete, request, reply);
   }
 
   batchDelete(request: kvrpcpb.RawBatchDeleteRequest, reply: Reply<WriteOutcome>): void {
-    this.#writes.write(rawBatchDelete, request, reply);
+    this.#write(rawBatchDelete, request, reply);
   }
 
   deleteRange(request: kvrpcpb.RawDeleteRangeRequest, reply: Reply<WriteOutcome>): void {
-    this.#writes.write(rawDeleteRange, request, reply);
+    this.#write(rawDeleteRange, request, reply);
   }
 
   compareAndSwap(request: kvrpcpb.RawCASRequest, reply: Reply<kvrpcpb.RawCASResponseInit>): void {
@@ -97,5 +112,10 @@ export class RawStorage implements RawEnv {
 
   atomic(request: tesserapb.RawAtomicRequest, reply: Reply<tesserapb.RawAtomicResponseInit>): void {
     this.#writes.atomic(request, reply);
+  }
+
+  #write<Q extends RawWriteRequest>(command: RawWrite<Q>, request: Q, reply: Reply<WriteOutcome>): void {
+    if (hidesTxnRows(request.context, this.api)) this.#screen.write(command, request, reply);
+    else this.#writes.write(command, request, reply);
   }
 }

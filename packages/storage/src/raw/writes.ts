@@ -32,6 +32,10 @@ export interface WriteOutcome {
   readonly error?: string | undefined;
 }
 
+export interface RawWriteRequest extends RawRequest {
+  readonly cf: string;
+}
+
 export interface RawWrite<Request extends RawRequest> {
   readonly kind: RawCommandKind;
   /** Returns the failure that rejects the request. If there is none, `build` will succeed. */

@@ -6,6 +6,7 @@ import type { MvccReader } from '../mvcc/mvcc-reader.ts';
 import type { RegionErrorResponse } from '../read-pool/driver.ts';
 import { KeySteps } from '../txn/key-steps.ts';
 import type { MvccTxn } from '../txn/mvcc-txn.ts';
+import type { ValueWrites } from '../txn/value-writes.ts';
 import type { TxnRequest } from './txn-command.ts';
 import { type JobOrigin, TxnJob } from './txn-job.ts';
 import type { StepOutcome, TxnScheduler } from './txn-scheduler.ts';
@@ -18,6 +19,8 @@ export class CommandJob<Q extends TxnRequest, R extends object> extends TxnJob {
   readonly #reply: Reply<R | RegionErrorResponse>;
   readonly #undetermined: UndeterminedRequests;
   #response: R | undefined;
+  /** Where the command is counted from its action until it ends, if it may write values. */
+  #writes: ValueWrites | undefined;
 
   constructor(
     scheduler: TxnScheduler,
@@ -41,6 +44,7 @@ export class CommandJob<Q extends TxnRequest, R extends object> extends TxnJob {
   }
 
   protected override act(reader: MvccReader, txn: MvccTxn): void {
+    this.#start();
     this.#response = this.#command.run(this.#request, reader, txn);
   }
 
@@ -54,6 +58,7 @@ export class CommandJob<Q extends TxnRequest, R extends object> extends TxnJob {
   }
 
   protected override open(reader: MvccReader, txn: MvccTxn): KeySteps<object> | undefined {
+    this.#start();
     const opened = this.#command.open?.(this.#request, reader, txn);
     if (opened instanceof KeySteps) return opened;
     this.#response = opened;
@@ -65,6 +70,7 @@ export class CommandJob<Q extends TxnRequest, R extends object> extends TxnJob {
   }
 
   protected override done(): void {
+    this.#finish();
     const response = this.#response as R;
     const commitTs = this.#command.commitTs?.(this.#request, response) ?? 0n;
     if (commitTs === 0n) this.#reply.done(response);
@@ -72,11 +78,24 @@ export class CommandJob<Q extends TxnRequest, R extends object> extends TxnJob {
   }
 
   protected override refused(regionError: RegionError): void {
+    this.#finish();
     this.#reply.done({ regionError });
   }
 
   protected override failed(error: KeyErrorInit): void {
+    this.#finish();
     this.#reply.done(this.#command.failed(error));
+  }
+
+  #start(): void {
+    if (this.#writes !== undefined || this.#command.sizeBytes === undefined) return;
+    this.#writes = this.scheduler.regions.of(this.context.regionId).concurrency.valueWrites;
+    this.#writes.start(this.context.regionId);
+  }
+
+  #finish(): void {
+    this.#writes?.end(this.context.regionId);
+    this.#writes = undefined;
   }
 }
 

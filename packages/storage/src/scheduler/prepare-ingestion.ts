@@ -76,7 +76,11 @@ export function ingestBeneathRecords(
       hints.search = { scope, newestTs };
     }
     // Another leader may have written hints.
-    return await ingest(() => (region.term === term ? undefined : staleCommand()));
+    const { valueWrites } = region.concurrency;
+    valueWrites.start(context.regionId);
+    return await ingest(() => (region.term === term ? undefined : staleCommand())).finally(() =>
+      valueWrites.end(context.regionId),
+    );
   });
 }
 

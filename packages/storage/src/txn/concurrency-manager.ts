@@ -17,6 +17,7 @@ import type { RegionError } from '../common/raft-kv.ts';
 import { keyIsLocked, type ReadView, readConflict } from '../mvcc/lock-info.ts';
 import type { MvccFailure } from '../mvcc/mvcc-error.ts';
 import type { MaxTsLimit } from './max-ts-limit.ts';
+import { ValueWrites } from './value-writes.ts';
 
 export interface MemoryLock {
   /** The data key, as an owned copy. */
@@ -31,6 +32,7 @@ export interface MemoryLock {
 }
 
 export class ConcurrencyManager {
+  readonly valueWrites = new ValueWrites();
   #maxTs = 0n;
   readonly #locks = new TransientMap<string, MemoryLock>();
   /** The sorted keys, built by the second {@link oldestInRange} call after a change. */

@@ -82,7 +82,12 @@ export function openStorages(
   const syncedTerm = (regionId: number): number => txn.syncedTerm(regionId);
   const requestLog = throttledLog(log, clock);
   const driver = { kv, clock, tasks, log: requestLog, readPool, api, maxKeySizeBytes };
-  const storage = new RawStorage({ ...driver, versions: { causalTs, syncedTerm } });
+  const txnWriteMark = (regionId: number): string | undefined => {
+    const [term, mark] = [syncedTerm(regionId), txn.concurrency.valueWrites.markOf(regionId)];
+    // In another term, another leader may have written.
+    return term === 0 || mark === undefined ? undefined : `${term}/${mark}`;
+  };
+  const storage = new RawStorage({ ...driver, versions: { causalTs, syncedTerm }, txnWriteMark });
   // A new leader must write at timestamps above all those of the previous leader.
   const timestamp = (): Promise<bigint> => (api === 'V2' ? causalTs.flush() : pd.getTimestamp());
   const pessimistic = defaultPessimisticTxnConfig();

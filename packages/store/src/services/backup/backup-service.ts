@@ -22,7 +22,7 @@ import { openStorage } from '@tessera/external-storage';
 import { type GrpcServerApi, PushedStream, type ServerCall } from '@tessera/grpc';
 import { Backup, BackupRequest, BackupResponse, CompressionType } from '@tessera/proto/backup';
 import type { Peer, Region } from '@tessera/proto/metapb';
-import type { ResourceControl, StorageApi } from '@tessera/storage';
+import { mvcc, type ResourceControl, type StorageApi } from '@tessera/storage';
 import { BackupError, backupErrorOf } from './backup-error.ts';
 import { cipherOf, PIECE_BYTES_MAX } from './backup-sst.ts';
 import { canConvert, rawKeyOfBoundary } from './raw-rows.ts';
@@ -172,6 +172,7 @@ export class BackupService {
       to: to === 'V1' && api === 'V1ttl' ? api : (to ?? api),
       after: request.startVersion,
       ts: request.rawTs || undefined,
+      hidesTxnRows: request.cf === 'default' && mvcc.hidesTxnRows(request.context, api),
     };
     if (to === undefined || !canConvert(raw)) {
       throw new BackupError(undefined, `invalid backup version, cur: ${api}, dst: ${request.dstApiVersion}`);

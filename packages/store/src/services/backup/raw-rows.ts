@@ -8,14 +8,15 @@ import {
   decodeRawValue,
   encodeBytes,
   encodeRawValue,
+  isTxnKey,
   keyModeOf,
   keyspacePrefix,
   timestampOfKey,
   txnDataKey,
   versionedKey,
 } from '@tessera/codec';
-import type { ColumnFamily, EngineSnapshot } from '@tessera/engine';
-import type { StorageApi } from '@tessera/storage';
+import type { ColumnFamily, EngineSnapshot, RowBatch } from '@tessera/engine';
+import { mvcc, type StorageApi } from '@tessera/storage';
 
 /** The size of one page. Reading it takes less than a millisecond, after which the backup yields to the event loop. */
 const PAGE_ROWS = 1024;
@@ -32,6 +33,8 @@ export interface RawForms {
   readonly after: bigint;
   /** In API V2, later versions are ignored. The default is to read the newest ones. */
   readonly ts?: bigint | undefined;
+  /** In API V1, whether the long values of transactions are omitted. */
+  readonly hidesTxnRows?: boolean;
 }
 
 /** The only conversion is from API V1 to API V2. */
@@ -111,19 +114,22 @@ export class RawScanner {
       }
       const rows = cursor.rows(PAGE_ROWS);
       const { keyBytes, valueSources, places, begin, end } = rows;
+      // This can throw, so it precedes the delivery of the first row.
+      const hidden = this.#forms.hidesTxnRows === true ? this.#txnRowsOf(rows) : undefined;
       for (let at = begin * 4; at < end * 4; at += 4) {
         const keyStart = places[at] as number;
         const keyEnd = places[at + 1] as number;
         const valueBytes = valueSources[at >> 2] as Uint8Array;
         const valueStart = places[at + 2] as number;
         const valueEnd = places[at + 3] as number;
+        this.#bytes += valueEnd - valueStart + keyEnd - keyStart;
+        if (hidden?.has(at) === true) continue;
         if (this.#forms.to === 'V1') {
           this.#sink.add(keyBytes, keyStart, keyEnd, valueBytes, valueStart, valueEnd);
           this.#sink.count(keyBytes, keyStart + 1, keyEnd, valueBytes, valueStart, valueEnd);
         } else {
           this.#give(keyBytes.subarray(keyStart, keyEnd), valueBytes.subarray(valueStart, valueEnd), nowSeconds);
         }
-        this.#bytes += valueEnd - valueStart + keyEnd - keyStart;
       }
       this.#rows += end - begin;
       const last = (end - 1) * 4;
@@ -134,6 +140,17 @@ export class RawScanner {
       cursor.nextRows();
     }
     this.next = undefined;
+  }
+
+  /** Returns the offsets in `places` of the long values of transactions. */
+  #txnRowsOf({ keyBytes, places, begin, end }: RowBatch): Set<number> {
+    const found = new Set<number>();
+    for (let at = begin * 4; at < end * 4; at += 4) {
+      const [start, keyEnd] = [places[at] as number, places[at + 1] as number];
+      if (!isTxnKey(keyBytes, start, keyEnd - VERSION_BYTES)) continue;
+      if (mvcc.isTxnRow(this.#snapshot, this.#cf, keyBytes.subarray(start + 1, keyEnd))) found.add(at);
+    }
+    return found;
   }
 
   #give(key: Uint8Array, stored: Uint8Array, nowSeconds: number): void {

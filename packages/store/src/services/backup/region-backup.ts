@@ -254,6 +254,8 @@ class RegionBackup {
     const { versions, raw, lower, upper } = input;
     const families = versions === undefined ? [raw.cf] : [CF.default, CF.write];
     const ranges = families.map((cf) => ({ cf, lower, upper }));
+    if (versions === undefined && raw.hidesTxnRows === true)
+      for (const cf of [CF.lock, CF.write]) ranges.push({ cf, ...mvcc.recordsOfValues(input) });
     if (engine.readInBackground !== undefined && !isSmall)
       return engine.readInBackground(background, data, ranges, input);
     const pause = (): Promise<void> => tasks.background.yield();

@@ -4,28 +4,39 @@
  * API V2 stores versions, each with its timestamp. API V1 and V1ttl do not, so their rows have the timestamp 0. They
  * report a range deletion as a row without an operation type, whose key and value are the start and end of the range.
  */
-import { EMPTY_BYTES, equalBytes } from '@tessera/base';
+import { EMPTY_BYTES, equalBytes, latin1 } from '@tessera/base';
 import {
   CodecError,
   DATA_END_KEY,
   decodeRawValue,
   keyModeOf,
   type RawApi,
+  TIMESTAMP_BYTES,
   timestampOfKey,
   userKeyOfDataKey,
 } from '@tessera/codec';
 import { BATCH_DELETE, BATCH_PUT, BatchCursor, CF } from '@tessera/engine';
+import { mvcc } from '@tessera/storage';
 import { ChangeRow, COMMITTED, DELETE, PUT } from './change-row.ts';
 
 /** Adds the rows of an entry, which are views of `operations`. Returns their newest timestamp, or 0. */
 export function readRawChanges(operations: Uint8Array, api: RawApi, rows: ChangeRow[]): bigint {
   const cursor = new BatchCursor(operations);
   let newest = 0n;
+  let txnKeys: Set<string> | undefined;
   while (cursor.next()) {
     if (cursor.cf !== CF.default) continue;
     const { bytes, kind, keyStart, keyEnd, valueStart, valueEnd } = cursor;
     const key = bytes.subarray(keyStart, keyEnd);
     const value = bytes.subarray(valueStart, valueEnd);
+    if (
+      api === 'V1' &&
+      (kind === BATCH_PUT || kind === BATCH_DELETE) &&
+      mvcc.mayBeTxnRow(CF.default, key.subarray(1))
+    ) {
+      txnKeys ??= transactionalKeys(operations);
+      if (txnKeys.has(latin1(key.subarray(0, -TIMESTAMP_BYTES)))) continue;
+    }
     try {
       const row = api === 'V2' ? rawVersion(kind, key, value) : plainPair(kind, key, value, api);
       if (row === undefined) continue;
@@ -36,6 +47,17 @@ export function readRawChanges(operations: Uint8Array, api: RawApi, rows: Change
     }
   }
   return newest;
+}
+
+/** A transaction writes or deletes a long value together with a lock or a record of its key. */
+function transactionalKeys(operations: Uint8Array): Set<string> {
+  const keys = new Set<string>();
+  for (const cursor = new BatchCursor(operations); cursor.next();) {
+    const { cf, bytes, keyStart, keyEnd } = cursor;
+    if (cf !== CF.default)
+      keys.add(latin1(bytes.subarray(keyStart, cf === CF.write ? keyEnd - TIMESTAMP_BYTES : keyEnd)));
+  }
+  return keys;
 }
 
 /** Returns undefined unless the operation writes a version of a raw key. Throws {@link CodecError}. */
