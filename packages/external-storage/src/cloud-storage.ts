@@ -52,7 +52,8 @@ const ADVICE: readonly (readonly [response: RegExp, advice: string])[] = [
   [/ExpiredToken/, 'the temporary credentials have expired: renew them and run the command again'],
   [/RequestTimeTooSkewed/, 'the clock of this machine is wrong'],
   [/NoSuchBucket|ContainerNotFound|^404$/, 'the bucket does not exist: create it, or check its name and the endpoint'],
-  [/^40[13]/, 'check the credentials, the bucket name, and the permissions to list, read and write'],
+  [/^407/, 'check the login of the proxy in HTTP_PROXY'],
+  [/^40[13]/, 'check the credentials, the bucket name, the permissions to list, read and write, and any proxy'],
   [/^30|^400$|Redirect|AuthorizationHeaderMalformed/, 'check the region and the endpoint'],
 ];
 
