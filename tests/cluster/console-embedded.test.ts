@@ -42,12 +42,18 @@ class Browser {
     await running;
   }
 
+  /** The URL of the console up to its secret. */
+  base = 'http://127.0.0.1:2389';
+  readonly visit = (url: string): void => {
+    this.base = url.replace('/dashboard/', '');
+  };
+
   open(options: EmbeddedOptions = {}): Promise<Client> {
-    return openEmbedded('/db', { env: this.env, console: true, ...options });
+    return openEmbedded('/db', { env: this.env, console: { onListening: this.visit }, ...options });
   }
 
   async request(path: string, init: HttpClientRequest = {}): Promise<{ status: number; text: string }> {
-    const { status, body } = await this.env.network.request(`http://127.0.0.1:2389${path}`, init);
+    const { status, body } = await this.env.network.request(this.base + path, init);
     return { status, text: fromUtf8(body) };
   }
 
@@ -81,9 +87,8 @@ consoleTest('serves only the console, checks Host and Origin, and closes with th
   ] as const) {
     await assert.rejects(browser.open({ console: console as never }), message);
   }
-  const urls: string[] = [];
-  const db = await browser.open({ console: { allowedHosts: ['db.test'], onListening: (url) => urls.push(url) } });
-  assert.deepEqual(urls, ['http://127.0.0.1:2389/dashboard/']);
+  const db = await browser.open({ console: { allowedHosts: ['db.test'], onListening: browser.visit } });
+  assert.match(browser.base, /^http:\/\/127.0.0.1:2389\/[0-9a-f]{32}$/);
   const status = async (path: string, headers = {}): Promise<number> =>
     (await browser.request(path, { headers })).status;
   assert.equal(await status('/'), 307);
@@ -95,15 +100,37 @@ consoleTest('serves only the console, checks Host and Origin, and closes with th
   assert.equal((await browser.post('settings', change, { origin: 'http://127.0.0.1:2389' })).status, 200);
   assert.equal((await browser.post('settings/stores', { 'slow-log-threshold': '5s' })).status, 200);
 
-  const second = { env: browser.env, console: true };
+  const second = { env: browser.env, console: { onListening() {} } };
   await assert.rejects(openEmbedded('/second', second), /port 2389 is in use on 127.0.0.1; choose another port/);
   await db.close();
   await assert.rejects(status('/'), /ECONNREFUSED/);
   await (await openEmbedded('/second', second)).close();
 });
 
+consoleTest('needs the secret of its directory, which all handles and restarts share', async (browser) => {
+  const first = await browser.open({ exclusive: false });
+  const { base } = browser;
+  const origin = new URL(base).origin;
+  for (const wrong of [origin, base.slice(0, -1), `${origin}/${'0'.repeat(32)}`, `${origin}/dashboard/..`]) {
+    for (const path of ['/', '/dashboard/', '/dashboard/api/keys']) {
+      const { status, headers, body } = await browser.env.network.request(wrong + path);
+      assert.equal(status, 403, wrong + path);
+      assert.ok(!JSON.stringify([headers, fromUtf8(body)]).includes(base.slice(-32)));
+    }
+  }
+  browser.base = '';
+  await (await browser.open({ exclusive: false })).close();
+  assert.equal(browser.base, base);
+  await first.close();
+  await (await browser.open()).close();
+  assert.equal(browser.base, base);
+  await browser.env.disk.remove('/db/console.secret');
+  await (await browser.open()).close();
+  assert.notEqual(browser.base, base);
+});
+
 consoleTest('opens on the entries of the application API, and decodes their keys and values', async (browser) => {
-  await using db = await open('/db', { env: browser.env, console: true });
+  await using db = await open('/db', { env: browser.env, console: { onListening: browser.visit } });
   assert.equal((await browser.get<KeySpaces>('keys/spaces?start')).start, undefined);
   await db.client.raw.put('raw', 'value');
   assert.deepEqual((await browser.get<KeySpaces>('keys/spaces?start')).start, { mode: 'raw', from: '' });

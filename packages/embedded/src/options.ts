@@ -38,7 +38,7 @@ export interface EmbeddedOptions
   /** Keys of the store's configuration file, such as `storage.block-cache.capacity`. */
   readonly storeConfig?: Readonly<Record<string, unknown>>;
   /**
-   * Serves the web console until the database is closed. `true` means http://127.0.0.1:2389/dashboard. Default: false.
+   * Serves the web console until the database is closed. `true` means 127.0.0.1:2389, and prints the URL. Default: false.
    */
   readonly console?: boolean | ConsoleOptions;
   /** Called when the store stops because of a fatal error, such as a failed fsync. The database is then closed. */

@@ -235,7 +235,7 @@ test('queue: the console lists jobs, and changes none unless writes are enabled'
   let url = '';
   await using db = await open(':memory:', { console: { port: 0, onListening: (address) => (url = address) } });
   const id = await db.queue('q').enqueue(1n);
-  const request = (path: string, init?: RequestInit) => fetch(new URL(`/dashboard/api/queues${path}`, url), init);
+  const request = (path: string, init?: RequestInit) => fetch(new URL(`api/queues${path}`, url), init);
   const queues = [{ namespace: 'default', name: 'q', counts: await db.queue('q').counts(), capped: [] }];
   assert.deepEqual(await (await request('')).json(), { queues, isPartial: false });
   assert.match(await (await request('/jobs?queue=q')).text(), /"value": ?"1n"/);

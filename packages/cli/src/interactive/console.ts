@@ -17,7 +17,7 @@ export function consoleCommand(): Command {
     .description('Serve the web console for an embedded database.')
     .argument('<directory>', 'the directory of an embedded database')
     .option('--port <port>', 'port to listen on; 0 selects a free one (default: 2389)', parsePort)
-    .option('--host <address>', 'address to listen on; the console has no authentication (default: 127.0.0.1)')
+    .option('--host <address>', 'address to listen on; the console has no TLS (default: 127.0.0.1)')
     .option('--allowed-hosts <names>', 'comma-separated host names that browsers may use besides localhost')
     .addOption(storeConfigOption())
     .action(runConsole);
