@@ -22,7 +22,6 @@ jobs:
       - name: Check that the tag matches the package version
         run: test "$GITHUB_REF_NAME" = "v$(jq -r .version package.json)"
       - run: .ci/run
-      - run: ALL_RELEASES=1 npm test -- upgrade directory-markers
       - run: npm run suite -- package
       - run: npm pack
       - run: npm run build:executable

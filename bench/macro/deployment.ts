@@ -17,7 +17,7 @@
  */
 
 import { setTimeout } from 'node:timers/promises';
-import { hasRelease, RELEASES } from '../../tests/support/release.ts';
+import { hasRelease, PREVIOUS_RELEASE, RELEASES } from '../../tests/support/release.ts';
 import { typeScriptCallers } from '../harness/callers.ts';
 import { alternate, measure, selectWorkloads, shapeOf, startLoaded } from '../harness/loaded-cluster.ts';
 import { residentMibOf } from '../harness/many-regions.ts';
@@ -30,7 +30,7 @@ const CALLERS = 64;
 const SETTLE_MS = scaled(15_000);
 
 export async function run(wanted: readonly string[]): Promise<Row[]> {
-  const commit = process.env['BENCH_BESIDE'] ?? RELEASES['0.2.0'];
+  const commit = process.env['BENCH_BESIDE'] ?? RELEASES[PREVIOUS_RELEASE];
   if (!hasRelease(commit)) throw new BenchUnavailable(`this clone lacks commit ${commit}; fetch the full history`);
   await using parts = new AsyncDisposableStack();
   const ours = await startLoaded(parts, 'checkout', SHAPE);

@@ -14,13 +14,13 @@ import { once } from 'node:events';
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { hasRelease, RELEASES, unpackRelease } from '../../tests/support/release.ts';
+import { hasRelease, PREVIOUS_RELEASE, RELEASES, unpackRelease } from '../../tests/support/release.ts';
 import { ROOT } from '../../tools/house.ts';
 import { startPlayground } from '../harness/playground-process.ts';
 import { BenchUnavailable, type Figures, quantile, type Row, round, row, summary } from '../harness/row.ts';
 import type { Order, Report } from './fairness/contender.ts';
 
-const PEER = '0.4.0';
+const PEER = PREVIOUS_RELEASE;
 const WORKLOADS = ['increment', 'serializable', 'queue'] as const;
 /** The delay of each process, the length of a window, and the number of windows after one for warming up. */
 const PLACES = {

@@ -11,7 +11,7 @@
  *   build    only writes the data
  *
  * Both sides run from source, unless `BENCH_PROGRAMS=OURS,PEER` names the `bin/tessera.js` of two installed packages.
- * The peer is release 0.3.0, or `BENCH_BESIDE=COMMIT`, on the same directory. CPU time is that of the store. File
+ * The peer is the previous release, or `BENCH_BESIDE=COMMIT`, on the same directory. CPU time is that of the store. File
  * reads, memory and space are printed above the table.
  */
 
@@ -22,7 +22,7 @@ import { join } from 'node:path';
 import { type Client, connect } from '@tessera/client';
 import { composeTimestamp, encodeBytes } from '@tessera/codec';
 import { Cluster, type Member } from '../../tests/support/cluster.ts';
-import { hasRelease, RELEASES, unpackRelease } from '../../tests/support/release.ts';
+import { hasRelease, PREVIOUS_RELEASE, RELEASES, unpackRelease } from '../../tests/support/release.ts';
 import { split } from '../harness/many-regions.ts';
 import { BenchUnavailable, type Figures, quantile, type Row, row } from '../harness/row.ts';
 import { scaled } from '../harness/scaled.ts';
@@ -93,7 +93,7 @@ const READS: Readonly<Record<'get' | 'absent', Read>> = {
 export async function run(wanted: readonly string[]): Promise<Row[]> {
   if (wanted.includes('space')) await printSpace();
   if (wanted.length > 0 && wanted.every((name) => name === 'space')) return [];
-  const commit = process.env['BENCH_BESIDE'] ?? RELEASES['0.3.0'];
+  const commit = process.env['BENCH_BESIDE'] ?? RELEASES[PREVIOUS_RELEASE];
   if (!wanted.includes('build') && !hasRelease(commit))
     throw new BenchUnavailable(`this clone lacks commit ${commit}; fetch the full history`);
   await using parts = new AsyncDisposableStack();

@@ -1,11 +1,11 @@
 /**
  * `npm run bench -- one-region [ROW...]`: the rows `update` and `transfer` of `deployment` on 100,000 keys in a single
- * region, where all writers share raft entries. The peer is release 0.2.0, or `BENCH_BESIDE=COMMIT`.
+ * region, where all writers share raft entries. The peer is the previous release, or `BENCH_BESIDE=COMMIT`.
  *
  * A flush or a compaction doubles the CPU time of the window that it falls into. The CPU time and the rate are therefore
  * totals over all windows, not medians.
  */
-import { hasRelease, RELEASES } from '../../tests/support/release.ts';
+import { hasRelease, PREVIOUS_RELEASE, RELEASES } from '../../tests/support/release.ts';
 import { typeScriptCallers } from '../harness/callers.ts';
 import { alternate, measure, startLoaded } from '../harness/loaded-cluster.ts';
 import { BenchUnavailable, type Figures, type Row, row, summary } from '../harness/row.ts';
@@ -18,7 +18,7 @@ region-split-keys = 100000000
 `;
 
 export async function run(wanted: readonly string[]): Promise<Row[]> {
-  const commit = process.env['BENCH_BESIDE'] ?? RELEASES['0.2.0'];
+  const commit = process.env['BENCH_BESIDE'] ?? RELEASES[PREVIOUS_RELEASE];
   if (!hasRelease(commit)) throw new BenchUnavailable(`this clone lacks commit ${commit}; fetch the full history`);
   await using parts = new AsyncDisposableStack();
   const ours = await startLoaded(parts, 'checkout', SHAPE, { storeConfig });

@@ -1,4 +1,4 @@
-/** Backups, logs, schedules and copies that an earlier release began continue after its servers have been upgraded. */
+/** Backups, logs, schedules and copies that the previous release began continue after its servers have been upgraded. */
 
 import assert from 'node:assert/strict';
 import { mkdtempSync, rmSync } from 'node:fs';
@@ -11,7 +11,7 @@ import { physicalMsOf } from '@tessera/codec';
 import { openEmbedded } from '@tessera/embedded';
 import { Cluster } from '../support/cluster.ts';
 import { eventually } from '../support/eventually.ts';
-import { hasRelease, RELEASES, unpackRelease } from '../support/release.ts';
+import { hasRelease, PREVIOUS_RELEASE, RELEASES, unpackRelease } from '../support/release.ts';
 import { killAll, MAIN, Program } from './program.ts';
 
 const directory = mkdtempSync(join(tmpdir(), 'tessera-backup-upgrade-'));
@@ -68,7 +68,7 @@ async function restored(...args: string[]): Promise<string[]> {
   }
 }
 
-for (const version of ['0.4.0', '0.5.0'] as const) {
+for (const version of [PREVIOUS_RELEASE]) {
   const skip = hasRelease(RELEASES[version])
     ? false
     : `release ${version} is not in this checkout: its history is shallow`;
@@ -85,7 +85,6 @@ for (const version of ['0.4.0', '0.5.0'] as const) {
       await change(client, 1);
       const { ts: since } = JSON.parse(await succeed(old, 'backup', ...pd, full, '--json'));
       const before = await change(client, 2);
-      // These stores compute no fingerprints.
       await succeed(MAIN, 'backup', ...pd, path('early'), '--since', since);
       assert.deepEqual(await restored(full, path('early')), before.pairs);
       await upgrade(cluster);

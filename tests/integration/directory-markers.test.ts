@@ -1,6 +1,6 @@
 /**
- * The files that keep TiKV and its PD out of a data directory must not keep earlier releases out. `ALL_RELEASES=1` tests
- * every release instead of the last one. `npm run suite -- tiup repair` starts TiKV's PD on them.
+ * The files that keep TiKV and its PD out of a data directory must not keep the previous release out.
+ * `npm run suite -- tiup repair` starts TiKV's PD on them.
  */
 import assert from 'node:assert/strict';
 import { mkdtempSync, rmSync, statSync, writeFileSync } from 'node:fs';
@@ -20,7 +20,7 @@ after(() => {
   rmSync(top, { recursive: true, force: true, maxRetries: 3 });
 });
 
-for (const [version, commit] of Object.entries(RELEASES).slice(process.env['ALL_RELEASES'] === undefined ? -1 : 0)) {
+for (const [version, commit] of Object.entries(RELEASES).slice(-1)) {
   const skip = !hasRelease(commit) && `the git history does not contain release ${version}`;
   test(`directory markers: ${version} opens marked directories, and an upgrade marks them`, {
     skip,

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { after, describe, test } from 'node:test';
+import { after, test } from 'node:test';
 import { pathToFileURL } from 'node:url';
 import { type Database, type KvMigration, type KvMigrator, open } from '@tessera/kv';
 import { hasRelease, RELEASES, unpackRelease } from '../support/release.ts';
@@ -173,31 +173,6 @@ test('migration upgrade: a late migration that 0.6.0 has begun continues', { ski
     await valuesOf(db, 'price'),
     IDS.map((id) => id * 100),
   );
-});
-
-describe('migration upgrade: a handle of 0.5.0 indexes its first row of a new table', {
-  skip,
-  concurrency: true,
-}, () => {
-  for (const order of [
-    ['old', 'runner'],
-    ['runner', 'old'],
-    ['other', 'old', 'runner'],
-  ]) {
-    test(`the handles are opened in the order ${order.join(', ')}`, async () => {
-      await using stack = new AsyncDisposableStack();
-      const directory = join(ROOT, order.join('-'));
-      const handles: Record<string, Database> = {};
-      for (const name of order) handles[name] = stack.use(await (name === 'old' ? openOld : open)(directory));
-      const { old, runner } = handles as Record<'old' | 'runner', Database>;
-      const list = listOf((m) => m.addIndex('items', 'byTags', ['tags']));
-      await runner.migrate(list.slice(0, 1));
-      const leased = await old.table(ITEMS);
-      await runner.migrate(list);
-      await leased.insert({ id: 1, price: 1, tags: 'first', at: new Date(0) });
-      assert.deepEqual((await (await runner.table('items')).check()).problems, []);
-    });
-  }
 });
 
 test('migration upgrade: `app` continues the namespaces of 0.9.0, which reads its new tables', { skip }, async () => {

@@ -1,15 +1,12 @@
-/**
- * Upgrades a cluster of an earlier release one server at a time, while a client runs transactions. For the releases that
- * `isUpgradeTested` leaves out, it opens the data of a killed cluster.
- */
+/** Upgrades a cluster of the previous release one server at a time, and downgrades it, while a client runs transactions. */
 import assert from 'node:assert/strict';
-import { mkdtempDisposableSync, mkdtempSync, rmSync } from 'node:fs';
+import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, test } from 'node:test';
 import { type Client, connect } from '@tessera/client';
 import { Cluster, type Member, pause } from '../support/cluster.ts';
-import { hasRelease, isUpgradeTested, RELEASES, unpackRelease } from '../support/release.ts';
+import { hasRelease, PREVIOUS_RELEASE, RELEASES, unpackRelease } from '../support/release.ts';
 import { killAll } from './program.ts';
 
 after(killAll);
@@ -58,58 +55,18 @@ class Load {
   }
 }
 
-for (const [version, commit] of Object.entries(RELEASES)) {
-  const skip = hasRelease(commit) ? false : `commit ${commit} is not in this checkout: its history is shallow`;
-  const title = `rolling upgrade from ${version}: stores of both releases share regions, snapshots and reads under load`;
-  if (isUpgradeTested(version)) test(title, { skip }, () => upgradeFrom(commit));
-  else
-    test(`upgrade from ${version}: its store and its PD open with all their data`, { skip }, () => openDataOf(commit));
-}
+const commit = RELEASES[PREVIOUS_RELEASE];
+const skip = hasRelease(commit) ? false : `commit ${commit} is not in this checkout: its history is shallow`;
 
-async function openDataOf(commit: string): Promise<void> {
-  using directory = mkdtempDisposableSync(join(tmpdir(), 'tessera-upgrade-'));
-  const old = unpackRelease(commit, join(directory.path, 'release'));
-  await using cluster = await Cluster.start({ directory: directory.path, stores: 1, mainOf: () => old });
-  const [store, pd] = [cluster.stores[0], cluster.pds[0]] as [Member, Member];
-  await using client = await connect({ pdEndpoints: cluster.pdEndpoints });
-  const pairs = Array.from({ length: 40 }, (_, i) => [`row/${i}`, `${i}`.padEnd(i % 8 ? 10 : 40_000, '{}')] as const);
-  // The clean stop leaves the first half in SST files, and the kill leaves the second half in the raft log.
-  await client.transaction((txn) => txn.batchPut(pairs.slice(0, 20)));
-  await store.stop('SIGTERM');
-  await store.start();
-  await client.transaction((txn) => txn.batchPut(pairs.slice(20)));
-  for (const member of [pd, store]) {
-    await member.stop('SIGKILL');
-    member.main = undefined;
-    await member.start();
-  }
-  const values = await (await client.snapshot()).batchGet(pairs.map(([key]) => key));
-  assert.deepEqual(
-    values.map((value) => Buffer.from(value ?? []).toString()),
-    pairs.map(([, value]) => value),
-  );
-  await client.transaction((txn) => txn.put('row/new', 'new'));
-}
-
-/** A crash leaves the raft log compressed. Release 0.7.0 must reject it, and open it after a clean stop of the new one. */
-async function decompressAfterCrash(store: Member, old: string): Promise<void> {
-  await store.stop('SIGKILL');
-  store.main = old;
-  await assert.rejects(store.start(), /unsupported format version 2/);
-  store.main = undefined;
-  await store.start();
-}
-
-async function upgradeFrom(commit: string): Promise<void> {
+test('rolling upgrade: stores of both releases share regions, snapshots and reads under load', { skip }, async () => {
   const directory = mkdtempSync(join(tmpdir(), 'tessera-upgrade-'));
   try {
     const old = unpackRelease(commit, join(directory, 'release'));
     // The third store runs the new release from the start, so it receives snapshots from an old leader.
     const mainOf = (name: string): string | undefined => (name === 'store3' ? undefined : old);
-    // With the last two releases, PD members of both releases also form one Raft group, and raft messages are compressed.
-    const pds = Object.values<string>(RELEASES).slice(-2).includes(commit) ? 3 : 1;
-    const storeConfig = pds === 3 ? 'server.grpc-compression-type = "gzip"\n' : '';
-    const cluster = await Cluster.start({ directory, stores: 3, pds, storeConfig, mainOf });
+    // PD members of both releases also form one Raft group, and raft messages are compressed.
+    const storeConfig = 'server.grpc-compression-type = "gzip"\n';
+    const cluster = await Cluster.start({ directory, stores: 3, pds: 3, storeConfig, mainOf });
     const [first, second, third] = cluster.stores as [Member, Member, Member];
     await cluster.replicated(3, REPLICATED_MS);
     const client = await connect({ pdEndpoints: cluster.pdEndpoints });
@@ -135,11 +92,8 @@ async function upgradeFrom(commit: string): Promise<void> {
 
     const upgrades = [first, second, ...cluster.pds].map((member) => ({ member, main: undefined }));
     const downgrades = [...cluster.pds, third, second, first].map((member) => ({ member, main: old }));
-    // The manual promises a downgrade only to 0.6.0 and later releases.
-    const canDowngrade = Object.values<string>(RELEASES).slice(5).includes(commit);
-    for (const { member, main } of canDowngrade ? [...upgrades, ...downgrades] : upgrades) {
+    for (const { member, main } of [...upgrades, ...downgrades]) {
       const before = load.count;
-      if (commit === RELEASES['0.7.0'] && member === third) await decompressAfterCrash(member, old);
       member.main = main;
       await member.stop('SIGTERM');
       await member.start();
@@ -159,4 +113,4 @@ async function upgradeFrom(commit: string): Promise<void> {
     killAll();
     rmSync(directory, { recursive: true, force: true });
   }
-}
+});

@@ -6,12 +6,12 @@ import { join } from 'node:path';
 import { after, test } from 'node:test';
 import { pathToFileURL } from 'node:url';
 import { type Database, open, PermanentJobError } from '@tessera/kv';
-import { hasRelease, RELEASES, unpackRelease } from '../support/release.ts';
+import { hasRelease, PREVIOUS_RELEASE, RELEASES, unpackRelease } from '../support/release.ts';
 
 const ROOT = mkdtempSync(join(tmpdir(), 'tessera-shared-upgrade-'));
 after(() => rmSync(ROOT, { recursive: true, force: true }));
-const skip = !hasRelease(RELEASES['0.4.0']) && 'the checkout has no history';
-if (!skip) unpackRelease(RELEASES['0.4.0'], join(ROOT, 'old'));
+const skip = !hasRelease(RELEASES[PREVIOUS_RELEASE]) && 'the checkout has no history';
+if (!skip) unpackRelease(RELEASES[PREVIOUS_RELEASE], join(ROOT, 'old'));
 
 async function openOld(directory: string): Promise<Database> {
   return await (await import(pathToFileURL(join(ROOT, 'old/packages/kv/src/index.ts')).href)).open(directory);
@@ -31,13 +31,12 @@ for (const owner of ['old', 'new']) {
 
     const dead = await older.enqueue('dead', { dedupeKey: 'k' });
     await (await take(older)).fail(new Error('old failure'));
-    assert.deepEqual(await newer.dead(), [{ id: dead, value: 'dead', attempts: 1, error: 'Error: old failure' }]);
+    assert.partialDeepStrictEqual(await newer.dead(), [{ id: dead, value: 'dead', attempts: 1, error: 'Error: old failure' }]);
     assert.ok(await newer.revive(dead));
     await (await take(newer)).fail(new PermanentJobError('new failure'));
     assert.equal((await older.dead())[0]?.error, 'PermanentJobError: new failure');
     assert.ok(await older.discard(dead));
 
-    // The older release leaves the keys of the ranking behind.
     const [acknowledged, leased] = [await newer.enqueue(1, { priority: 1 }), await newer.enqueue(2, { priority: 1 })];
     const jobs = [await take(older), await take(older)];
     assert.deepEqual(
@@ -62,7 +61,9 @@ for (const owner of ['old', 'new']) {
   });
 }
 
-test('shared upgrade: the old release cannot write what a migration would lose', { skip }, async () => {
+test('shared upgrade: a migration also covers the rows that the previous release writes meanwhile', {
+  skip,
+}, async () => {
   const directory = join(ROOT, 'migrated');
   await using newDb = await open(directory);
   await using oldDb = await openOld(directory);
@@ -70,13 +71,14 @@ test('shared upgrade: the old release cannot write what a migration would lose',
   await older.insert({ id: 1, n: 1 });
   let duringRewrite: Promise<unknown> | undefined;
   const backfill = async (row: { n: number }): Promise<number> => {
-    await (duringRewrite ??= older.insert({ id: 2, n: 2 }).catch((error: unknown) => error));
+    await (duringRewrite ??= older.insert({ id: 2, n: 2 }));
     return 2 * row.n;
   };
 
   await newDb.migrate([{ name: 'twice', up: (m) => m.addColumn('rows', 'twice', 'int', { default: 0, backfill }) }]);
 
-  assert.match(String(await duringRewrite), /needs Tessera 0\.5\.0/);
-  await assert.rejects(older.insert({ id: 3, n: 3 }), /needs Tessera 0\.5\.0/);
-  assert.deepEqual(await (await newDb.table('rows')).where({}).all(), [{ id: 1, n: 1, twice: 2 }]);
+  assert.deepEqual(await (await newDb.table('rows')).all(), [
+    { id: 1, n: 1, twice: 2 },
+    { id: 2, n: 2, twice: 4 },
+  ]);
 });

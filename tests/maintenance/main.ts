@@ -10,7 +10,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { mustRun, works } from '../interop/command.ts';
 import { BUILD_TIMEOUT_MS, CACHE } from '../interop/suite.ts';
-import { hasRelease, RELEASES } from '../support/release.ts';
+import { hasRelease, PREVIOUS_RELEASE, RELEASES } from '../support/release.ts';
 
 const NAMESPACES = ['--net', '--mount', '--pid', '--fork', '--kill-child', '--mount-proc'];
 
@@ -19,7 +19,7 @@ function missingPrerequisite(): string | undefined {
   if (!works('unshare', ...NAMESPACES, 'true')) return 'creating network namespaces needs root and unshare';
   if (!works('go', 'version')) return 'Go is not installed';
   if (!works('openssl', 'version')) return 'OpenSSL is not installed';
-  return hasRelease(RELEASES['0.3.0']) ? undefined : 'the git history does not contain release 0.3.0';
+  return hasRelease(RELEASES[PREVIOUS_RELEASE]) ? undefined : 'the git history does not contain the previous release';
 }
 
 const missing = missingPrerequisite();

@@ -16,7 +16,7 @@ import { physicalMsOf } from '@tessera/codec';
 import { createNodeEnv } from '@tessera/env/node';
 import { MAIN, Program } from '../integration/program.ts';
 import { eventually } from '../support/eventually.ts';
-import { RELEASES, unpackRelease } from '../support/release.ts';
+import { PREVIOUS_RELEASE, RELEASES, unpackRelease } from '../support/release.ts';
 import { manualBlock, manualCommand, type Values } from './manual.ts';
 import { createNetwork, Server, shell } from './servers.ts';
 import { connectAsShop } from './shop.ts';
@@ -28,7 +28,7 @@ const OVERLAP_MS = 65_000;
 const STEP_TIMEOUT_MS = 360_000;
 
 createNetwork();
-const OLD_MAIN = unpackRelease(RELEASES['0.3.0'], resolve('release'));
+const OLD_MAIN = unpackRelease(RELEASES[PREVIOUS_RELEASE], resolve('release'));
 const servers = (kind: Server['kind'], ...numbers: number[]): Server[] => numbers.map((n) => new Server(kind, n));
 const [oldPds, newPds, restoredPds] = [servers('pd', 1, 2, 3), servers('pd', 4, 5, 6), servers('pd', 7)];
 const [oldStores, newStores] = [servers('store', 1, 2, 3), servers('store', 4, 5, 6)];
@@ -311,7 +311,7 @@ async function restore(): Promise<void> {
 }
 
 try {
-  await step('start a cluster of release 0.3.0 and the applications', setUp);
+  await step('start a cluster of the previous release and the applications', setUp);
   // This client makes no request until every server that it knew has been replaced.
   const idleClient = await connectAsShop(endpoints());
   await step('upgrade', async () => {
@@ -319,7 +319,6 @@ try {
     await restartOneAtATime();
     await tessera('point-in-time-recovery', 'tessera backup /backups/2026-01-31', BACKUPS);
   });
-  const upgradedLogLength = read('go.log').length;
   await step('add three PD members', async () => {
     for (const pd of newPds) await install(pd, { join: true });
   });
@@ -336,9 +335,7 @@ try {
   await step('check the acknowledged writes', async () => {
     await untilApplicationsContinue();
     await workload.stop();
-    // Release 0.3.0 denied MemberList, so only the log since the upgrade counts.
     const denied = read('go.log')
-      .slice(upgradedLogLength)
       .match(/.*(PermissionDenied|Forbidden).*/g);
     assert.equal(denied, null, 'a background call of client-go was denied');
     await workload.verify(idleClient);

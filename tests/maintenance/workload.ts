@@ -46,9 +46,7 @@ export class Workload {
   #record(line: string): void {
     const [kind, name = '', time, countText] = line.split(' ');
     if (kind !== 'ack') {
-      // A PD member of release 0.3.0 fails this read while it transfers its leadership. The limit on pauses still applies.
-      const isOfOldRelease = this.step === 'upgrade' && name === 'go-safe-point' && line.includes('not leader');
-      if (!isOfOldRelease) this.#faults.push(`in "${this.step}": ${line}`);
+      this.#faults.push(`in "${this.step}": ${line}`);
       return;
     }
     const [timeMs, count] = [Number(time), Number(countText)];

@@ -7,4 +7,10 @@ interface Break {
   readonly findings: readonly string[];
 }
 
-export const BREAKS: readonly Break[] = [];
+export const BREAKS: readonly Break[] = [
+  {
+    change: 'Servers, clients and the processes of a shared directory work only with those of the adjacent release.',
+    upgrade: 'Upgrade to 0.10.0 first, or stop all servers and applications and start them with this release.',
+    findings: [],
+  },
+];

@@ -29,11 +29,6 @@ export const RELEASES = {
 } as const;
 export const PREVIOUS_RELEASE = Object.keys(RELEASES).at(-1) as keyof typeof RELEASES;
 
-/** Every change is tested with upgrades from the first and the previous release. `ALL_RELEASES=1` adds the others. */
-export function isUpgradeTested(version: string): boolean {
-  return process.env['ALL_RELEASES'] !== undefined || version === '0.1.0' || version === PREVIOUS_RELEASE;
-}
-
 const SOURCES = ['packages', 'package.json'];
 
 /** False in a checkout without history, such as a shallow clone or an archive. */

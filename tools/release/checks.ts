@@ -28,7 +28,7 @@ const seeded = (name: string, minutes: number, ...needs: Program[]): Check<Progr
 
 export const CHECKS: readonly Check<Program>[] = [
   script('ci', 'ci', 'Go', 'client-go'),
-  { name: 'upgrades', command: 'ALL_RELEASES=1 npm test -s -- upgrade directory-markers', needs: [] },
+  { name: 'upgrades', command: 'npm test -s -- upgrade directory-markers releases/samples', needs: [] },
   suite('previous', 'previous'),
   suite('package', 'package'),
   suite('applications', 'applications $SEED --minutes 30'),

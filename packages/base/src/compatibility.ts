@@ -1,6 +1,6 @@
 /**
- * Compatibility with earlier releases. Programs and data of every release keep working, and servers of adjacent releases
- * run side by side during a rolling upgrade.
+ * Compatibility with earlier releases. The data of every release opens in every later one. Servers and clients work only
+ * with those of the adjacent releases (`version.ts`).
  *
  * This is the list of the changes for which the code still handles the earlier behavior, each with the release that
  * introduced it. That code refers to its entry, as in `SINCE.pdMembers`, so a search for the name finds all of it.
@@ -133,4 +133,7 @@ export const SINCE = {
   gcThreshold: '0.9.0',
   /** The handles of an embedded database stop their periodic work together. */
   idleMode: '0.9.0',
+
+  /** Clients, PD members and the handles of a shared directory announce their release. */
+  announcedReleases: '0.11.0',
 } as const;

@@ -1,5 +1,5 @@
 /** An attached handle's session with one owner, and its way to that owner's in-memory network. */
-import { assert } from '@tessera/base';
+import { VERSION } from '@tessera/base/version';
 import {
   type Clock,
   endsWithin,
@@ -66,6 +66,7 @@ export class Attachment {
     send(this.#session, {
       kind: 'session',
       keepVersionsMs: keepVersionsMs?.toString(),
+      version: VERSION,
       knowsTerms: true,
       revokesLeases: true,
       followsIdle: true,
@@ -82,12 +83,11 @@ export class Attachment {
 
   /** Reports the keys of `storeConfig` that this handle has set, so that no handover changes them. */
   confirmMembership(configuredKeys: readonly string[]): void {
-    if (this.#status?.terms !== undefined) send(this.#session, { kind: 'member', configuredKeys });
+    send(this.#session, { kind: 'member', configuredKeys });
   }
 
   /** The owner closes the session when it has released the directory. */
   requestHandover(): void {
-    assert(this.#status?.terms !== undefined, 'only an owner that has stated its terms can hand over');
     send(this.#session, { kind: 'handover' });
   }
 

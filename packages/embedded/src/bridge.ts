@@ -1,5 +1,5 @@
 /** The owner's side of sharing: it connects the sockets of attached handles to its in-memory network. */
-import { VERSION } from '@tessera/base/version';
+import { releaseRefusal, VERSION } from '@tessera/base/version';
 import { type IdleMode, type Socket, setTick, type Timer } from '@tessera/env';
 import { LeaseRevocations } from './lease-revocations.ts';
 import type { EmbeddedOptions } from './options.ts';
@@ -17,11 +17,9 @@ import type { Servers } from './servers.ts';
 /** What an attached handle needs from the owner. */
 interface Session {
   readonly keepVersionsMs: number | undefined;
-  /** The keys of `storeConfig` that the handle has set. An older handle does not report them, so it relies on all. */
-  configuredKeys: readonly string[] | 'all';
-  /** It is undefined if the handle cannot revoke its leases. */
-  readonly revocations: LeaseRevocations | undefined;
-  readonly followsIdle: boolean;
+  /** The keys of `storeConfig` that the handle has set. */
+  configuredKeys: readonly string[];
+  readonly revocations: LeaseRevocations;
   /** Receives the response to the latest request for the handle's deadline. */
   onDue?: (inMs: number) => void;
 }
@@ -77,7 +75,6 @@ export class Bridge {
   /** A paused handle does not respond, which keeps the database awake. */
   async #prepareHandlesForIdle(): Promise<number> {
     const responses = Array.from(this.#sessions, ([socket, session]) => {
-      if (!session.followsIdle) return 0;
       send(socket, { kind: 'deadline', changes: this.#idle.changes });
       return new Promise<number>((resolve) => {
         session.onDue = resolve;
@@ -86,21 +83,16 @@ export class Bridge {
     return Math.min(...(await Promise.all(responses)));
   }
 
-  /** Whether an attached handle cannot revoke its leases. */
-  get hasOlderHandles(): boolean {
-    return [...this.#sessions.values()].some(({ revocations }) => revocations === undefined);
-  }
-
   /** Resolves with true when all attached handles, apart from the one with the session `except`, have revoked their leases. */
   async revokeLeases(except?: Socket): Promise<boolean> {
     const others = [...this.#sessions].filter(([socket]) => socket !== except);
-    return (await Promise.all(others.map(([, { revocations }]) => revocations?.request() ?? false))).every(Boolean);
+    return (await Promise.all(others.map(([, { revocations }]) => revocations.request()))).every(Boolean);
   }
 
   accept(accepted: Socket): void {
     const forget = (): void => {
       this.#sockets.delete(socket);
-      this.#sessions.get(socket)?.revocations?.close();
+      this.#sessions.get(socket)?.revocations.close();
       this.#sessions.get(socket)?.onDue?.(0);
       // The handle may have required a longer retention.
       if (this.#sessions.delete(socket)) this.#idle.changed();
@@ -113,14 +105,17 @@ export class Bridge {
     const servers = this.#servers;
     const session = this.#sessions.get(socket);
     if (request.kind === 'session') {
-      const { keepVersionsMs, knowsTerms, revokesLeases } = request;
+      const { keepVersionsMs, followsIdle, version } = request;
+      if (followsIdle !== true || releaseRefusal('the handle', version) !== undefined) {
+        send(socket, { ...this.#status(), protocol: PROTOCOL_VERSION + 1, settings: undefined });
+        return;
+      }
       const relay = async (): Promise<boolean> =>
         (await Promise.all([this.revokeLeases(socket), this.#revokeOwnLeases()]))[0];
       this.#sessions.set(socket, {
         keepVersionsMs: typeof keepVersionsMs === 'string' ? Number(keepVersionsMs) : undefined,
-        configuredKeys: knowsTerms === true ? [] : 'all',
-        revocations: revokesLeases === true ? new LeaseRevocations(socket, relay) : undefined,
-        followsIdle: request.followsIdle === true,
+        configuredKeys: [],
+        revocations: new LeaseRevocations(socket, relay),
       });
       this.#idle.changed();
       this.#broadcast();
@@ -131,7 +126,7 @@ export class Bridge {
     } else if (request.kind === 'handover' && session !== undefined && !this.#isExclusive) {
       this.#isHandingOver = true;
       this.#handover.resolve();
-    } else if ((request.kind === 'revoke' || request.kind === 'revoked') && session?.revocations !== undefined) {
+    } else if ((request.kind === 'revoke' || request.kind === 'revoked') && session !== undefined) {
       session.revocations.receive(request);
     } else if (request.kind === 'http' && servers !== undefined) {
       forward(servers, socket, request).catch(() => socket.destroy());
@@ -141,26 +136,26 @@ export class Bridge {
   #broadcast(): void {
     this.#heartbeat?.cancel();
     if (this.#sessions.size === 0) return;
-    const settings = this.#servers?.settings;
-    const status: Status = {
-      protocol: PROTOCOL_VERSION,
-      version: VERSION,
-      isExclusive: this.#isExclusive,
-      isIdle: this.#idle.isIdle,
-      settings,
-      terms: this.#terms(),
-      ...(!this.hasOlderHandles && { revokesLeases: true }),
-    };
+    const status = this.#status();
     // A paused handle must not make messages accumulate.
     for (const socket of this.#sessions.keys()) if (socket.bufferedBytes === 0) send(socket, status);
     this.#heartbeat = setTick(this.#idle.clock, HEARTBEAT_MS, () => this.#broadcast());
   }
 
+  #status(): Status {
+    return {
+      protocol: PROTOCOL_VERSION,
+      version: VERSION,
+      isExclusive: this.#isExclusive,
+      isIdle: this.#idle.isIdle,
+      settings: this.#servers?.settings,
+      terms: this.#terms(),
+      revokesLeases: true,
+    };
+  }
+
   #terms(): Terms {
-    const all = Object.keys(this.#servers?.settings.storeConfig ?? {});
-    const ofSessions = [...this.#sessions.values()].flatMap(({ configuredKeys: keys }) =>
-      keys === 'all' ? all : keys,
-    );
+    const ofSessions = this.#sessions.values().flatMap(({ configuredKeys }) => configuredKeys);
     return {
       prefersAttached: this.#options.preferAttached ?? false,
       configuredKeys: [...new Set([...this.#configuredKeys, ...ofSessions])],

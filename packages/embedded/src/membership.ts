@@ -17,7 +17,7 @@
 
 import { join } from 'node:path';
 import { assert, describeError, probe, SINCE } from '@tessera/base';
-import { VERSION } from '@tessera/base/version';
+import { releaseRefusal } from '@tessera/base/version';
 import { EmbeddedError } from '@tessera/client-core/embedded-error';
 import {
   type Claim,
@@ -35,7 +35,7 @@ import { readIdent } from '@tessera/store/ident';
 import { Attachment } from './attachment.ts';
 import { Bridge } from './bridge.ts';
 import type { EmbeddedOptions } from './options.ts';
-import { HEARTBEAT_MS, PROTOCOL_VERSION, type Settings, type Status } from './protocol.ts';
+import { HEARTBEAT_MS, type Settings, type Status } from './protocol.ts';
 import { conflictsWith, type Servers, startServers, withAbsolutePaths } from './servers.ts';
 
 type Role =
@@ -105,7 +105,7 @@ export class Membership {
   /** Whether another handle may be of a release before `SINCE.leaseRevocations`. */
   get hasOlderHandles(): boolean {
     const role = this.#role;
-    if (role.kind === 'owner') return role.bridge.hasOlderHandles;
+    if (role.kind === 'owner') return false;
     return role.kind !== 'attached' || role.attachment.status?.revokesLeases !== true;
   }
 
@@ -144,7 +144,7 @@ export class Membership {
 
   #checkCompatible({ ownerName, status }: Attachment, settings: Settings): void {
     const conflicts = conflictsWith(settings, this.#env, this.#directory, this.#options);
-    const conflict = conflicts.find(({ key = '' }) => status?.terms?.configuredKeys.includes(key)) ?? conflicts[0];
+    const conflict = conflicts.find(({ key = '' }) => status?.terms.configuredKeys.includes(key)) ?? conflicts[0];
     if (conflict === undefined) return;
     const message = `${this.#directory} is open in ${ownerName} with ${conflict.description}; use the same options, or close it there first`;
     throw new EmbeddedError('Embedded:Incompatible', message, undefined);
@@ -234,11 +234,8 @@ export class Membership {
         }
         const { status } = attachment;
         if (status === undefined) continue;
-        if (status.protocol !== PROTOCOL_VERSION) {
-          const versions = `Tessera ${status.version}, which cannot share it with version ${VERSION}`;
-          const message = `${this.#directory} is open in ${owner.name} with ${versions}; use the same version`;
-          throw new EmbeddedError('Embedded:Incompatible', message, undefined);
-        }
+        const refusal = releaseRefusal(`${this.#directory} is open in ${owner.name}, which`, status.version);
+        if (refusal !== undefined) throw new EmbeddedError('Embedded:Incompatible', refusal, undefined);
         if (status.isExclusive) {
           throw this.#locked(
             `exclusively in ${owner.name}; close it there, or open it there with { exclusive: false }`,
@@ -263,7 +260,7 @@ export class Membership {
   }
 
   #shouldReplaceOwner({ terms }: Status, settings: Settings): boolean {
-    if (terms === undefined || this.#options.keepsOwner === true) return false;
+    if (this.#options.keepsOwner === true) return false;
     const conflicts = conflictsWith(settings, this.#env, this.#directory, this.#options);
     if (conflicts.some(({ key }) => key === undefined || terms.configuredKeys.includes(key))) return false;
     return conflicts.length > 0 || (terms.prefersAttached && this.#options.preferAttached !== true);
@@ -301,7 +298,7 @@ export class Membership {
   async #detachWhenOwnerGoes(attachment: Attachment): Promise<number> {
     while (!attachment.isClosed) await attachment.changed();
     this.#become({ kind: 'electing' });
-    if (attachment.status?.terms?.isHandingOver === true) return HANDOVER_MS;
+    if (attachment.status?.terms.isHandingOver === true) return HANDOVER_MS;
     return this.#options.preferAttached === true ? RELUCTANCE_MS : 0;
   }
 

@@ -6,14 +6,14 @@
  *   stream    the remaining bytes belong to a connection to a port of the owner's in-memory network
  *   http      one HTTP request on that network, followed by its {@link HttpReply}
  *
- * If the status has `terms`, the owner also accepts these messages in a session:
+ * The owner also accepts these messages in a session:
  *
  *   member    the handle has accepted the settings, and relies on the keys of `storeConfig` that it has set
  *   handover  the handle wants to be the owner; the owner stops its servers, and lets that handle claim the directory
  *
- * If both ends have `revokesLeases`, a session also carries the messages of `lease-revocations.ts` in both directions.
+ * A session also carries the messages of `lease-revocations.ts` in both directions.
  *
- * A handle with `followsIdle` enters and leaves idle mode with the owner, which sends no periodic status in that mode:
+ * A handle enters and leaves idle mode with the owner, which sends no periodic status in that mode:
  *
  *   deadline  the owner is about to become idle, and requests the time until the handle has work
  *   due       the handle's response
@@ -21,7 +21,7 @@
 import { fromUtf8, utf8 } from '@tessera/base';
 import type { Socket, SocketEvents } from '@tessera/env';
 
-/** Releases with the same protocol version can share a directory. */
+/** An owner refuses a handle by sending it a status with another protocol version, which every release reports. */
 export const PROTOCOL_VERSION = 1;
 export const HEARTBEAT_MS = 250;
 /** An HTTP body of 64 MiB in base64. A longer message closes the connection. */
@@ -45,10 +45,11 @@ export type Request =
       readonly kind: 'session';
       /** It is a string because JSON has no Infinity. */
       readonly keepVersionsMs: string | undefined;
+      /** Absent before `SINCE.announcedReleases`, whose predecessor needs the three flags below. */
+      readonly version?: string;
       readonly knowsTerms?: true;
-      /** Absent if the handle is of a release before `SINCE.leaseRevocations`. */
       readonly revokesLeases?: true;
-      /** Absent if the handle is of a release before `SINCE.idleMode`, and needs a periodic status. */
+      /** Absent before `SINCE.idleMode`. */
       readonly followsIdle?: true;
     }
   | { readonly kind: 'due'; readonly inMs: string }
@@ -100,8 +101,7 @@ export interface Status {
   readonly isIdle?: boolean;
   /** Absent while the owner is starting or closing. */
   readonly settings: Settings | undefined;
-  /** Absent if the owner is of a version that cannot hand the directory over. */
-  readonly terms?: Terms;
+  readonly terms: Terms;
   /** Absent if the owner or an attached handle is of a release before `SINCE.leaseRevocations`. */
   readonly revokesLeases?: true;
 }

@@ -1,12 +1,14 @@
 /** Shared directories in virtual time. `tests/sharing` has the tests with real processes. */
+
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { fromUtf8, must, Prng, utf8 } from '@tessera/base';
+import { VERSION } from '@tessera/base/version';
 import type { Client, Migration, Transaction } from '@tessera/client';
 import { sleep } from '@tessera/env';
 import { createMemoryEnv, ManualClock, memoryOwnership, withTime } from '@tessera/env/memory';
 import { type EmbeddedOptions, openEmbedded } from './index.ts';
-import { send } from './protocol.ts';
+import { MessageSocket, PROTOCOL_VERSION, type Status, send } from './protocol.ts';
 
 type Open = (options?: EmbeddedOptions) => Promise<Client>;
 
@@ -254,9 +256,30 @@ scenario('a migration waits for the leases of a handle that does not respond', a
   await (await db.table(ITEMS)).insert({ id: 1, n: 1 });
   const paused = must(await (await memoryOwnership(env).find('/data'))?.connect(), 'the owner accepts connections');
   paused.attach({ data: () => {}, closed: () => {} });
-  send(paused, { kind: 'session', keepVersionsMs: undefined, knowsTerms: true, revokesLeases: true });
+  send(paused, { kind: 'session', keepVersionsMs: undefined, version: VERSION, followsIdle: true });
   const startMs = env.clock.monotonicMs();
   await db.migrate(ITEM_MIGRATIONS.slice(0, 1));
   const waitedMs = env.clock.monotonicMs() - startMs;
   assert.ok(waitedMs >= 8000 && waitedMs < 12_000, `${waitedMs} ms`);
+});
+
+scenario('an owner refuses a handle of a release that is not adjacent', async (open, env) => {
+  await open();
+  for (const request of [
+    {},
+    { version: '0.9.0', followsIdle: true },
+    { version: '9.0.0', followsIdle: true },
+  ] as const) {
+    const socket = must(await (await memoryOwnership(env).find('/data'))?.connect(), 'the owner accepts connections');
+    const status = await new Promise<Status>((resolve) =>
+      send(new MessageSocket<Status>(socket, resolve, () => {}), {
+        kind: 'session',
+        keepVersionsMs: undefined,
+        ...request,
+      }),
+    );
+    socket.destroy();
+    assert.notEqual(status.protocol, PROTOCOL_VERSION);
+    assert.deepEqual([status.version, status.settings], [VERSION, undefined]);
+  }
 });

@@ -5,6 +5,7 @@
  * A call exists before its stream does. It may wait for a connection, and a unary call that no handler has seen is
  * retried once on the next connection.
  */
+
 import { AssertionError, describeError } from '@tessera/base';
 import { ENCODING_FIELDS, isAcceptedEncoding } from './gzip.ts';
 import type { HeaderList } from './header-list.ts';
@@ -16,6 +17,7 @@ import { EMPTY_METADATA, GrpcError, type Metadata, Status } from './status.ts';
 import { httpStatus, resetStatus } from './status-mapping.ts';
 import { Stream } from './stream.ts';
 import type { CallOptions } from './types.ts';
+import { OWN_AGENT } from './user-agent.ts';
 import { isMisdirected, isRejectedAsWrongServer } from './wrong-server.ts';
 
 /** The part of a channel that its calls need. */
@@ -39,7 +41,7 @@ const SCHEME_HTTP = new ConstantField(':scheme', 'http');
 const SCHEME_HTTPS = new ConstantField(':scheme', 'https');
 const TE = new ConstantField('te', 'trailers');
 const CONTENT_TYPE = new ConstantField('content-type', 'application/grpc');
-const USER_AGENT = new ConstantField('user-agent', 'tessera');
+const USER_AGENT = new ConstantField('user-agent', OWN_AGENT);
 const ACCEPT_ENCODING = new ConstantField('grpc-accept-encoding', 'identity,gzip,deflate');
 
 /** One entry for each method that this process calls. */

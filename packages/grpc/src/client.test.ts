@@ -1,4 +1,5 @@
 /** Tests the client against the real server on an in-memory network, and against a scripted server for faults. */
+
 import assert from 'node:assert/strict';
 import test from 'node:test';
 import { concatBytes, fromUtf8, TesseraError, utf8 } from '@tessera/base';
@@ -11,6 +12,7 @@ import { GrpcError, type Metadata, Status } from './status.ts';
 import { BYTES, TEST } from './testing/bytes-service.ts';
 import { dataFrame, frame, message, RawPeer, reset, type SeenFrame, settingsFrame, u32 } from './testing/raw-peer.ts';
 import type { ClientOptions, ClientReceiver, ClientStream, ServerCall } from './types.ts';
+import { OWN_AGENT } from './user-agent.ts';
 
 const PORT = 20_160;
 
@@ -396,7 +398,7 @@ test('client: a request is one header block and one DATA frame, with its deadlin
     ':authority': 'h:1',
     te: 'trailers',
     'content-type': 'application/grpc',
-    'user-agent': 'tessera',
+    'user-agent': OWN_AGENT,
     'grpc-accept-encoding': 'identity,gzip,deflate',
     'grpc-timeout': '5000m',
   });

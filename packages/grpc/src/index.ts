@@ -19,4 +19,5 @@ export {
 export * from './status.ts';
 export * from './token.ts';
 export type * from './types.ts';
+export { UNVERSIONED_AGENT } from './user-agent.ts';
 export { storeIdentity, wrongServer } from './wrong-server.ts';

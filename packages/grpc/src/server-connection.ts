@@ -16,6 +16,7 @@ import { type MemoryNeeds, Stall } from './stall.ts';
 import { GrpcError, Status } from './status.ts';
 import { TextResponse } from './text-response.ts';
 import type { Admission, MessageEncoding, MethodEntry } from './types.ts';
+import { agentRefusal } from './user-agent.ts';
 import { ADDRESSEE_HEADER, wrongServer } from './wrong-server.ts';
 
 export interface ServerHost extends ConnectionHost, CallHost {
@@ -37,6 +38,8 @@ export class ServerConnection extends Connection {
   readonly #resets: RateLimit;
   /** If set, every call is rejected with UNAUTHENTICATED and this message. */
   readonly #refusal: string | undefined;
+  /** The `user-agent` of the last accepted call, which need not be parsed again. */
+  #acceptedAgent: unknown = undefined;
   readonly #admission: Admission | undefined;
   #prefaceHave = 0;
   #lastStreamId = 0;
@@ -136,6 +139,12 @@ export class ServerConnection extends Connection {
   /** Returns the method of a well-formed request, or the error with which to reject it. */
   #find(head: HeaderList): MethodEntry | GrpcError {
     if (this.#refusal !== undefined) return new GrpcError(Status.UNAUTHENTICATED, this.#refusal);
+    const agent = head.metadata.get('user-agent');
+    if (agent !== this.#acceptedAgent) {
+      const refusal = agentRefusal(agent);
+      if (refusal !== undefined) return refusal;
+      this.#acceptedAgent = agent;
+    }
     this.server.clock.idle?.wake();
     const entry = this.server.find(head.path) ?? this.#findAfterLoading(head.path);
     if (entry === undefined) return new GrpcError(Status.UNIMPLEMENTED, unknownMethod(head.path));

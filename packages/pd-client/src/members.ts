@@ -9,9 +9,11 @@
  */
 
 import { describeError, must } from '@tessera/base';
+import { releaseRefusal, storeRefusal } from '@tessera/base/version';
 import { OTHER_CLUSTER } from '@tessera/codec/error-texts';
 import { setTick, type Timer } from '@tessera/env';
 import { GrpcClient, GrpcError, Status } from '@tessera/grpc';
+import { StoreState } from '@tessera/proto/metapb';
 import * as pdpb from '@tessera/proto/pdpb';
 import { type Endpoint, parseEndpoint } from './endpoint.ts';
 import { PdError, SupersededPdError } from './errors.ts';
@@ -138,12 +140,28 @@ export class Members {
     if (this.#clusterId === 0n) this.#clusterId = await this.#agreeOnCluster(answers);
     try {
       const answer = await Promise.any(answers.map(async (pending) => this.#check(await pending)));
+      if (answer.release === '' && generationOf(answer) > 0) await this.#checkUnannounced(answer);
       // Another member may have responded in the meantime.
       this.checkGeneration(generationOf(answer));
       if (!this.#closed) this.#adopt(answer);
     } catch (error) {
       throw unavailable(error);
     }
+  }
+
+  /**
+   * A PD before `SINCE.announcedReleases` refuses nobody, so its callers do that. The releases of its stores show how old
+   * the cluster is.
+   */
+  async #checkUnannounced({ leader }: pdpb.GetMembersResponse): Promise<void> {
+    if (this.isTessera) return;
+    const channel = this.#channel(must(parseEndpoint(leader?.clientUrls[0] ?? ''), 'the leader was checked'));
+    const timeoutMs = this.#options.attemptTimeoutMs ?? DEFAULT_ATTEMPT_TIMEOUT_MS;
+    const header = { clusterId: this.#clusterId };
+    const { stores } = await channel.unary(pdpb.PD.GetAllStores, { header }, { timeoutMs });
+    const refusals = stores.filter(({ state }) => state === StoreState.Up).map(storeRefusal);
+    const refusal = releaseRefusal('PD', undefined) ?? refusals.find((text) => text !== undefined);
+    if (refusal !== undefined) throw new GrpcError(Status.PERMISSION_DENIED, refusal);
   }
 
   /** The first discovery waits for all endpoints, in order to reject a list that mixes two clusters. */

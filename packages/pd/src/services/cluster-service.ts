@@ -1,5 +1,6 @@
 /** pdpb.PD: bootstrap, ID allocation, stores, the cluster record, restore markers and minimum resolved timestamps. */
-import { GrpcError, Status } from '@tessera/grpc';
+import { earlyRefusal, storeRefusal } from '@tessera/base/version';
+import { GrpcError, type ServerCall, Status, UNVERSIONED_AGENT } from '@tessera/grpc';
 import * as metapb from '@tessera/proto/metapb';
 import * as pdpb from '@tessera/proto/pdpb';
 import { invalidBootstrap } from '../cluster/cluster.ts';
@@ -15,11 +16,19 @@ const { PD } = pdpb;
  */
 const MAX_IDS = 1_000_000;
 
+/** Throws if a store that does not announce its release in its calls is too old, which its git hash shows. */
+function checkRelease(call: ServerCall, store: metapb.Store | undefined): void {
+  if (store === undefined || call.metadata.get('user-agent') !== UNVERSIONED_AGENT) return;
+  const refusal = store.gitHash === '' ? earlyRefusal(`store ${store.id}`) : storeRefusal(store);
+  if (refusal !== undefined) throw new GrpcError(Status.PERMISSION_DENIED, refusal);
+}
+
 export function registerClusterService(rpc: Rpc, pd: LeaderContext): void {
   const { cluster } = pd;
 
   rpc.pd(PD.IsBootstrapped, () => ({ bootstrapped: cluster.bootstrapped }));
-  rpc.pd(PD.Bootstrap, async (request) => {
+  rpc.pd(PD.Bootstrap, async (request, call) => {
+    checkRelease(call, request.store);
     if (cluster.bootstrapped) return ALREADY_BOOTSTRAPPED;
     const problem = invalidBootstrap(request);
     const { store, region } = request;
@@ -46,14 +55,16 @@ export function registerClusterService(rpc: Rpc, pd: LeaderContext): void {
     const kept = excludeTombstoneStores ? stores.filter((meta) => meta.state !== metapb.StoreState.Tombstone) : stores;
     return cluster.missing ?? { stores: kept };
   });
-  rpc.pd(PD.PutStore, async ({ store }) => {
+  rpc.pd(PD.PutStore, async ({ store }, call) => {
+    checkRelease(call, store);
     if (cluster.missing !== undefined) return cluster.missing;
     if (store === undefined) throw new GrpcError(Status.INVALID_ARGUMENT, 'invalid put store: store is missing');
     return (await cluster.stores.put(store)) ?? { replicationStatus: pd.replication.status };
   });
-  rpc.pd(PD.StoreHeartbeat, ({ stats, load, storeReport, drAutosyncStatus }) => {
+  rpc.pd(PD.StoreHeartbeat, ({ stats, load, storeReport, drAutosyncStatus }, call) => {
     if (stats === undefined) throw new GrpcError(Status.INVALID_ARGUMENT, 'invalid store heartbeat: stats are missing');
     if (cluster.missing !== undefined) return cluster.missing;
+    checkRelease(call, cluster.stores.get(stats.storeId)?.meta);
     const meta = cluster.storeHeartbeat(stats, load);
     if (meta instanceof Failure) return meta;
     pd.witnesses?.noteRequestOfStore();

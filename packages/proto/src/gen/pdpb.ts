@@ -2682,6 +2682,7 @@ export interface GetMembersResponseInit {
   readonly leader?: MemberInit | undefined;
   readonly etcdLeader?: MemberInit | undefined;
   readonly tsoAllocatorLeaders?: ReadonlyMap<string, MemberInit> | undefined;
+  readonly release?: string | undefined;
 }
 
 export class GetMembersResponse {
@@ -2691,6 +2692,7 @@ export class GetMembersResponse {
   declare leader: Member | undefined;
   declare etcdLeader: Member | undefined;
   declare tsoAllocatorLeaders: ReadonlyMap<string, Member>;
+  declare release: string;
 
   constructor() {
     this.header = undefined;
@@ -2698,6 +2700,7 @@ export class GetMembersResponse {
     this.leader = undefined;
     this.etcdLeader = undefined;
     this.tsoAllocatorLeaders = EMPTY_MAP;
+    this.release = '';
   }
 
   static merge(m: GetMembersResponse, r: Reader): GetMembersResponse {
@@ -2727,6 +2730,7 @@ export class GetMembersResponse {
           (m.tsoAllocatorLeaders as Map<string, Member>).set(k, v);
           continue;
         }
+        case 10101: { if (tag !== 80810) break; m.release = r.string(); continue; }
       }
       r.skip(tag);
     }
@@ -2739,6 +2743,7 @@ export class GetMembersResponse {
     { const v = m.leader; if (v !== undefined) { w.tag(26); const at = w.begin(); Member.write(v, w); w.end(at); } }
     { const v = m.etcdLeader; if (v !== undefined) { w.tag(34); const at = w.begin(); Member.write(v, w); w.end(at); } }
     { const v = m.tsoAllocatorLeaders; if (v !== undefined) { for (const [key, value] of v) { w.tag(42); const entry = w.begin(); w.tag(10); w.string(key); w.tag(18); const at = w.begin(); Member.write(value, w); w.end(at); w.end(entry); } } }
+    { const v = m.release; if (v !== undefined && v !== '') { w.tag(80810); w.string(v); } }
   }
 
   static shapeOf(n: number): FieldShape {

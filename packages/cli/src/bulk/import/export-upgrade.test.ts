@@ -1,4 +1,4 @@
-/** Every release that can export a table does so with drawn rows, and this release imports the files. */
+/** The previous release exports tables with drawn rows, and this release imports the files. */
 import assert from 'node:assert/strict';
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -35,7 +35,7 @@ const VALUES: Record<string, unknown[]> = {
   json: ['NULL', { a: '\\N' }, 1.234],
 };
 
-for (const [seed, [release, commit]] of Object.entries(RELEASES).slice(2).entries()) {
+for (const [seed, [release, commit]] of Object.entries(RELEASES).slice(-1).entries()) {
   const skip = !hasRelease(commit) && 'the checkout has no history';
   test(`export upgrade: the CSV files of ${release} restore every value`, { skip }, async (t) => {
     let errors = '';
@@ -59,11 +59,7 @@ for (const [seed, [release, commit]] of Object.entries(RELEASES).slice(2).entrie
       const [rows, args] = [await table.all(), [join(ROOT, `${name}.csv`), '--table', name, '--pd', cluster.pdUrl]];
       assert.equal(await old.runCli(['export', ...args]), 0);
       for (const { id } of rows) await table.delete(id);
-      // Before 0.6.0, an export could have 1.234 as its only fraction, which a spreadsheet writes for a thousand.
-      if ((await runCli(['import', ...args])) !== 0) {
-        assert.ok(seed < 3 && /--decimal-separator/.test(errors) && !/--null/.test(errors), errors);
-        assert.equal(await runCli(['import', ...args, '--decimal-separator', 'point']), 0, errors);
-      }
+      assert.equal(await runCli(['import', ...args]), 0, errors);
       assert.deepEqual(await table.all(), rows);
     }
   });
