@@ -13,4 +13,10 @@ export const BREAKS: readonly Break[] = [
     upgrade: 'Upgrade to 0.10.0 first, or stop all servers and applications and start them with this release.',
     findings: [],
   },
+  {
+    change:
+      'A location in quotes, with a space at either end, or that looks like a damaged URL or an address is rejected instead of opened as a directory.',
+    upgrade: 'Correct the URL. To open a directory with such a name, begin it with `./`.',
+    findings: [],
+  },
 ];

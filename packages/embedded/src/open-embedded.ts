@@ -13,6 +13,7 @@ import { once } from 'node:events';
 import { describeError, silentLogger, TesseraError } from '@tessera/base';
 import { type Client, type ConnectOptions, connect, InvalidArgumentError } from '@tessera/client';
 import { forgetSafePoint, revokeLeases, setLeaseHolders } from '@tessera/client/extension';
+import { checkDirectoryName } from '@tessera/client-core/directory-name';
 import { EmbeddedError } from '@tessera/client-core/embedded-error';
 import { given, OptionCheck } from '@tessera/client-core/option-check';
 import { DiskError, IdleMode, makeDurableDirectory, type Network, withScheduler } from '@tessera/env';
@@ -59,6 +60,7 @@ const REATTACH_MS = 5000;
  * Rejects with {@link EmbeddedError}, or with ConfigError for an invalid `storeConfig`, and leaves nothing running.
  */
 export async function openEmbedded(directory: string, options: EmbeddedOptions = {}): Promise<Client> {
+  checkDirectoryName('openEmbedded', directory);
   OPTIONS.check('openEmbedded', options);
   const consoleOptions = consoleOptionsOf(options.console);
   checkSharing(options);

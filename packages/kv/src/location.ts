@@ -2,7 +2,7 @@
 import { fileURLToPath } from 'node:url';
 import { InvalidArgumentError } from '@tessera/client';
 import { defaultProfilePath } from '@tessera/client/profile';
-import { show } from './options.ts';
+import { checkDirectoryName, invalidLocation } from '@tessera/client-core/directory-name';
 
 export type Location =
   | { readonly kind: 'memory' }
@@ -27,21 +27,18 @@ export function profileLocation(profile = defaultProfilePath()): Location {
 
 export function parseLocation(location: string | URL, caller = 'open'): Location {
   const text: unknown = location instanceof URL ? location.href : location;
-  // A URL may contain a password, which must not appear in a message.
-  const shown = show(typeof text === 'string' ? text.replace(/\/\/.*@/, '//***@').replace(/\?.*/, '?...') : text);
-  const invalid = (reason: string): Error => new InvalidArgumentError(`${caller}: cannot use ${shown}: ${reason}`);
+  const invalid = (reason: string): Error => invalidLocation(caller, text, reason);
   if (typeof text !== 'string' || text === '') throw invalid(EXPECTED);
   if (text === ':memory:') return { kind: 'memory' };
   if (text.startsWith('file://')) return { kind: 'directory', path: fileURLToPath(text) };
   const [, scheme, hosts = '', path = '', query] =
     /^([a-z][a-z\d+.-]+):\/\/([^/?]*)([^?]*)(?:\?(.*))?$/i.exec(text) ?? [];
   if (scheme === undefined) {
-    // Creating a directory with such a name would look like an empty database.
-    if (/^[^/\\]{2,}:\d+$|^:\w+:?$|^memory:$/.test(text))
-      throw invalid(`${EXPECTED}; start a directory's name with ./`);
+    checkDirectoryName(caller, text);
     return { kind: 'directory', path: text };
   }
   if (!['tessera', 'tikv', 'http', 'https'].includes(scheme)) throw invalid(EXPECTED);
+  if (/[\s"'`]/.test(text)) throw invalid('a URL cannot contain spaces, line breaks or quotes');
   if (text.includes('@')) throw invalid('a URL cannot contain credentials; use the option token');
   if (path !== '' && path !== '/') throw invalid('a URL cannot have a path; use ?app=NAME or ?keyspace=NAME');
   const names: { keyspace?: string; app?: string; namespace?: string } = {};
