@@ -19,4 +19,16 @@ export const BREAKS: readonly Break[] = [
     upgrade: 'Correct the URL. To open a directory with such a name, begin it with `./`.',
     findings: [],
   },
+  {
+    change: 'Every unknown option and surplus argument is rejected, and so is a `timeoutMs` that is not a number.',
+    upgrade:
+      'Correct or remove what the `TesseraWarning`s of 0.10.0 name. Wrap a method that you pass to `then` or `Array.from` in an arrow function.',
+    findings: [],
+  },
+  {
+    change:
+      '`open` rejects `storeConfig`, `console`, `exclusive` and `preferAttached` for a cluster, and `tls` and `token` for a local database.',
+    upgrade: 'Pass these options only with the location that they apply to.',
+    findings: [],
+  },
 ];

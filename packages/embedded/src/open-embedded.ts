@@ -90,6 +90,8 @@ export async function openEmbedded(directory: string, options: EmbeddedOptions =
     });
     parts.defer(() => membership.close());
     const { apiVersion, entryBytesMax, consoleAddress } = await membership.join();
+    if (keyspace !== undefined && apiVersion !== 2)
+      throw new InvalidArgumentError(`the option keyspace needs apiVersion: 2, but the database has version 1`);
     const { servers } = membership;
     // The owner of a shared directory may hand it over, so its client must not be tied to these servers.
     const fixed = isShared ? undefined : servers;

@@ -1,7 +1,9 @@
 /** Calls the public methods with plausible wrong input. */
+
 import assert from 'node:assert/strict';
 import { inspect } from 'node:util';
 import { ClientError, type Database, InvalidArgumentError } from './index.ts';
+import { open } from './open.ts';
 import { startScenarios } from './testing/scenarios.ts';
 
 const { cluster, scenario } = await startScenarios();
@@ -199,7 +201,9 @@ scenario('arguments: a surplus one is rejected', async (db) => {
     }
   }
   const [table, lock] = [await db.table(DEFINITION), await db.lock('l')];
-  await assert.rejects(call(db, 'delete', 'users', 7), /as an array/);
+  for (const part of [0, 7]) await assert.rejects(call(db, 'delete', 'users', part), /as an array/);
+  await assert.rejects(call(db, 'removeExpired', { prefix: ['users'] }), /it takes none/);
+  await assert.rejects(call(lock, 'renew', 60_000), /it takes none/);
   await assert.rejects(call(table, 'delete', 1, 2), /as an array/);
   await assert.rejects(call(table, 'all', 5), /limit\(\)/);
   await assert.rejects(call(table, 'count', 'n'), /where\(\)/);
@@ -211,7 +215,7 @@ scenario('arguments: a surplus one is rejected', async (db) => {
   );
 });
 
-scenario('arguments: methods still work as callbacks', async (db, _, warnings) => {
+scenario('arguments: methods still work as callbacks', async (db) => {
   const table = await db.table({ ...DEFINITION, name: 'callbacks' });
   const bound = (target: object, method: string): ((...args: unknown[]) => unknown) =>
     Reflect.get(target, method).bind(target);
@@ -219,9 +223,7 @@ scenario('arguments: methods still work as callbacks', async (db, _, warnings) =
   await Promise.all(['a', 'b'].map((key) => db.set(key, 1)));
   new Set(['a']).forEach(bound(db, 'delete'));
   assert.deepEqual(await Promise.all(['a', 'b'].map(bound(db, 'delete'))), [false, true]);
-  assert.deepEqual([Array.from({ length: 3 }, bound(db, 'newId')).length, warnings], [3, []]);
-  assert.deepEqual(await Promise.all(Array.from([1, 2], bound(table, 'get'))), await table.all());
-  await Promise.resolve('result').then(bound(await db.lock('l'), 'release'));
+  assert.deepEqual(await Promise.all([1, 2].map(bound(table, 'get'))), await table.all());
   await bound(db, 'close')('SIGTERM', 15);
 });
 
@@ -251,4 +253,11 @@ scenario('arguments: input that would lose data is rejected', async (db) => {
   await assert.rejects(call(table, 'update', 1, new Map([['n', 1]])), /expected an object with column values/);
   assert.deepEqual(await table.all(), [{ id: 1, n: null, doc: { at: '1970-01-01T00:00:00.000Z' } }]);
   await assert.rejects(cluster.open({ tls: { ca: '/etc/ca.pem' } }), /content of a PEM file/);
+});
+
+scenario('arguments: open rejects an option that its location cannot honor', async () => {
+  for (const options of [{ storeConfig: {} }, { console: true }, { exclusive: true }, { preferAttached: true }])
+    await assert.rejects(cluster.open(options), /is for a local database/);
+  for (const options of [{ token: 'a' }, { tls: { ca: 'a' } }, { profile: 'a' }])
+    await assert.rejects(open(':memory:', options), /is for a cluster/);
 });

@@ -44,7 +44,6 @@ import {
   type Rules,
   SCHEMA,
   SIGNAL,
-  warnOfArguments,
 } from './options.ts';
 import { Queue, type QueueOptions } from './queue.ts';
 import { type Attempt, type AutoScope, attemptOf, attempts, type Scope } from './scope.ts';
@@ -226,7 +225,7 @@ export class Database extends Entries implements AsyncDisposable {
 
   /** Returns a new UUID of version 7. IDs sort by their time of creation, so they make good key parts. */
   newId(): string {
-    warnOfArguments('newId', arguments);
+    checkArity('newId', arguments, 0);
     return this.#scope.context.services.newUuid();
   }
 
@@ -380,7 +379,7 @@ export class Database extends Entries implements AsyncDisposable {
 
   /** Deletes the expired entries and locks now, and returns their number. This also happens every five seconds. */
   removeExpired(): Promise<number> {
-    warnOfArguments('removeExpired', arguments);
+    checkArity('removeExpired', arguments, 0);
     return holdProcess(sweep(this.#scope));
   }
 

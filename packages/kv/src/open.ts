@@ -32,7 +32,7 @@ import {
 import { AutoScope, type Context, type FailedJob } from './scope.ts';
 import { sweep, untilExpiryMs } from './sweeper.ts';
 
-/** Options of {@link open}. Those that apply only to a cluster or only to an embedded database are otherwise unused. */
+/** Options of {@link open}. Those that apply only to a cluster or only to an embedded database are otherwise rejected. */
 export interface OpenOptions {
   /**
    * The name of the application's namespace, which separates its entries, locks, queues, tables and migrations from
@@ -118,6 +118,8 @@ const OPEN: Rules<OpenOptions> = {
   signal: SIGNAL,
   env: ANY,
 };
+const CLUSTER_ONLY = ['profile', 'tls', 'token'] as const;
+const EMBEDDED_ONLY = ['storeConfig', 'console', 'exclusive', 'preferAttached'] as const;
 const KEEP_MS = 10 * 60_000;
 /** With less memory, the store's own plan sizes the memtables of `:memory:`. */
 const SMALL_MACHINE_BYTES = 2 * 1024 ** 3;
@@ -141,9 +143,7 @@ export async function open(...args: readonly unknown[]): Promise<Database> {
   const [options = {}] = args.slice(hasLocation ? 1 : 0) as OpenOptions[];
   checkOptions('open', options, OPEN);
   const target = hasLocation ? parseLocation(args[0] as string | URL) : profileLocation(options.profile);
-  if (options.profile !== undefined && target.kind !== 'cluster') {
-    throw new InvalidArgumentError('open: a profile describes a cluster, so it cannot be used with a local database');
-  }
+  checkApplicable(target, options);
   const { namespace = 'default', tableNamespace } = await namespacesOf(target, options);
   const layout = new Layout(namespace);
   const env = withScheduler(options.env ?? createApplicationEnv(target.kind !== 'cluster'));
@@ -178,10 +178,18 @@ export async function open(...args: readonly unknown[]): Promise<Database> {
   if (target.kind === 'cluster' && keepMs < Infinity) {
     sweeper.schedule('gc', { run: () => client.gc({ keepMs }), intervalMs: KEEP_MS });
   }
-  if (options.console && target.kind !== 'cluster') {
+  if (options.console) {
     void holdProcess(new Promise((resolve) => closing.signal.addEventListener('abort', resolve)));
   }
   return new Database(scope, closing, tableNamespace, target.kind === 'memory');
+}
+
+/** Ignoring one of these options could leave data unencrypted, or hide that the location is the wrong one. */
+function checkApplicable({ kind }: Location, options: OpenOptions): void {
+  const name = (kind === 'cluster' ? EMBEDDED_ONLY : CLUSTER_ONLY).find((each) => options[each]);
+  if (name === undefined) return;
+  const [needed, given] = kind === 'cluster' ? ['a local database', 'a cluster'] : ['a cluster', 'a local database'];
+  throw new InvalidArgumentError(`open: the option ${name} is for ${needed}, so it cannot be used with ${given}`);
 }
 
 /** The `app` of a profile applies unless the caller names another namespace. */

@@ -28,7 +28,7 @@ import { holdProcess } from '@tessera/env/application';
 import { expiryOf, type JobTransaction, type KeyPart, type Layout, type Reader } from '@tessera/kv-format';
 import type { IdlePolls } from './idle-polls.ts';
 import type { LockLines } from './lock-lines.ts';
-import { warnOfArguments } from './options.ts';
+import { checkArity } from './options.ts';
 import { isValidating } from './schema.ts';
 
 /** The context of the events on the `tessera-kv` tracing channel of `node:diagnostics_channel`. */
@@ -294,7 +294,7 @@ export function attemptOf(tx: object, context: Context): Attempt {
 export function checkNoArguments(method: string, args: ArrayLike<unknown>): void {
   if (attempts.has(args[0] as object))
     throw new InvalidArgumentError(`${method} takes no arguments; use within(tx).${method}()`);
-  warnOfArguments(method, args);
+  checkArity(method, args, 0);
 }
 
 export function isClosed(error: unknown): boolean {

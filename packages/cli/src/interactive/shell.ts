@@ -77,14 +77,16 @@ async function runShell(given: string | undefined, flags: ShellOptions, command:
   const keepVersionsMs = Infinity;
   const isCluster = given === undefined || hosts !== undefined;
   if (isCluster && options.storeConfig !== undefined) throw new UsageError('--store-config requires a directory');
-  const credentials = defined({ tls: tlsOptions(options), token: tokenOf(options) });
+  // The variable's token is meant for a cluster.
+  const token = isCluster || options.tokenFile !== undefined ? tokenOf(options) : undefined;
+  const credentials = defined({ tls: tlsOptions(options), token });
   await using db = await open(location, {
     app,
     namespace,
     keyspace,
     staysWithV1: options.apiVersion === '1',
     keepVersionsMs,
-    preferAttached: true,
+    preferAttached: !isCluster,
     keepsOwner: true,
     ...credentials,
     ...(await readStoreConfig(options.storeConfig)),

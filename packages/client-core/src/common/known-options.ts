@@ -1,4 +1,4 @@
-/** The options that several kinds of call share, and the names from other databases that must not be silently ignored. */
+/** The options that several kinds of call share, and the names from other databases for which an error gives advice. */
 
 import { advise } from './option-check.ts';
 

@@ -1,6 +1,5 @@
-/** Arguments from JavaScript are honored, rejected or reported, but never silently ignored. */
+/** Arguments from JavaScript are honored or rejected, but never ignored. */
 import assert from 'node:assert/strict';
-import process from 'node:process';
 import { test } from 'node:test';
 import { fromUtf8 } from '@tessera/base';
 import { TestCluster } from '../../../../tests/support/client/test-cluster.ts';
@@ -36,7 +35,7 @@ test('options: every scan honors a prefix', async () => {
   await cluster.stop();
 });
 
-test('options: those whose omission would give a wrong result are rejected, and others get one warning', async () => {
+test('options: every unknown one is rejected, with advice', async () => {
   const cluster = await TestCluster.start();
   const client = await cluster.client();
   const txn = await client.begin();
@@ -48,16 +47,22 @@ test('options: those whose omission would give a wrong result are rejected, and 
     /isolation must be one of snapshot, serializable/,
   );
   await rejects(() => client.gc({ keepSeconds: 86_400 } as never), /use keepMs or safePoint/);
-  const warnings: string[] = [];
-  const listener = ({ message }: Error): void => void warnings.push(message);
-  process.on('warning', listener);
-  for (const _ of [1, 2]) await client.raw.get('k', { timeoutMS: 5, other: undefined } as never);
-  await new Promise((resolve) => process.nextTick(resolve));
-  process.off('warning', listener);
-  assert.deepEqual(
-    warnings.filter((text) => text.includes('unknown option')),
-    ['raw.get: the unknown option "timeoutMS" is ignored; did you mean "timeoutMs"?'],
-  );
+  const snapshot = await client.snapshot();
+  const calls: ((options: never) => unknown)[] = [
+    (options) => client.raw.get('k', options),
+    (options) => client.raw.delete('k', options),
+    (options) => txn.get('k', options),
+    (options) => txn.lockKeys(['k'], options),
+    (options) => snapshot.scan(options),
+    (options) => client.snapshot(undefined, options),
+    (options) => client.transaction(async () => {}, options),
+  ];
+  for (const call of calls) {
+    await rejects(() => call({ timeoutMS: 5, other: undefined } as never), /"timeoutMS"; did you mean "timeoutMs"/);
+    for (const value of [0, false, null]) await rejects(() => call({ other: value } as never), /no option "other"/);
+    for (const options of [5000, 'a', true, ['a'], new Map()]) await rejects(() => call(options as never), /options/);
+  }
+  await rejects(() => cluster.client({ app: 'shop' } as never), /no option "app"/);
   await cluster.stop();
 });
 
@@ -66,6 +71,7 @@ test('options: tables accept "desc", and reject arguments that they would misrea
   const client = await cluster.client();
   const definition = { name: 't', columns: { id: 'int' }, primaryKey: 'id' } as const;
   await rejects(() => client.table({ ...definition, unique: { id: ['id'] } } as never), /as uniqueIndexes/);
+  await rejects(() => client.table({ ...definition, uniqeIndexes: {} } as never), /did you mean "uniqueIndexes"/);
   const table = await client.table(definition);
   await table.insert([{ id: 1 }, { id: 2 }]);
   assert.deepEqual(await table.orderBy('id', 'desc').first(), { id: 2 });

@@ -1,9 +1,8 @@
 /**
  * Checks the arguments and options of public methods, which JavaScript callers can fill with anything.
  *
- * Tables and the key-value API reject every unknown option ({@link checkOptions}). The older methods of the client
- * ({@link OptionCheck}) reject one only if ignoring it would give a wrong result, such as a key that never expires or
- * a scan of every key. Otherwise they warn once, so that applications that pass one keep running.
+ * Every unknown option and every surplus argument is rejected, because ignoring one could give a wrong result, such as a key
+ * that never expires or a scan of every key.
  */
 import { inspect, types } from 'node:util';
 import { nearestKey } from '@tessera/base';
@@ -33,12 +32,10 @@ export const COUNT = rule(
   'a positive integer',
 );
 export const SIGNAL = rule((value) => typeof (value as AbortSignal | null)?.aborted === 'boolean', 'an AbortSignal');
-/** The options of every call of the client. It has always accepted null, and a timeout from an environment variable. */
+/** The options of every call of the client. */
 export const CALL_RULES = {
-  timeoutMs: rule(
-    (value) => value === null || typeof value === 'number' || (typeof value === 'string' && Number(value) > 0),
-    'a number of milliseconds',
-  ),
+  timeoutMs: rule((value) => typeof value === 'number', 'a number of milliseconds'),
+  // As in `fetch`, null means no signal.
   signal: (value: unknown) => (value === null ? undefined : SIGNAL(value)),
 } as const;
 /** A string is iterable too, but it would be taken for a list of its characters. */
@@ -54,7 +51,7 @@ export function oneOf(...choices: readonly string[]): Rule {
 /** The rule of every option of `O`. `true` accepts any value, for an option that is checked where it is used. */
 export type Rules<O> = Readonly<Record<keyof O & string, Rule | true>>;
 
-/** Maps each option that must not be ignored to advice on what to write instead. */
+/** Maps the names of options in other libraries to advice on what to write instead. */
 type Advice = Readonly<Record<string, string>>;
 
 /** The names that other libraries use, which are too different for a spelling suggestion. */
@@ -71,8 +68,6 @@ const SYNONYMS = new Map([
 /** Bounds the memory and the output if an application passes data as options. */
 const WARNINGS_MAX = 100;
 const warned = new Set<string>();
-/** The methods that have received a 0 after their first argument. See {@link checkArity}. */
-const indexed = new Set<string>();
 
 /** Formats a key or value for an error message. */
 export function show(value: unknown): string {
@@ -126,55 +121,40 @@ function hintFor(name: string, rules: object, advice?: string): string {
   return nearest === undefined ? (advice ?? `the options are ${known.join(', ')}`) : `did you mean "${nearest}"?`;
 }
 
-/** Checks the options of a method that has always tolerated unknown ones. */
+/** Checks the options of a method, with advice for common mistakes. An option that is undefined counts as absent. */
 export class OptionCheck<O> {
   readonly #rules: Rules<O>;
-  readonly #rejected: ReadonlyMap<string, string>;
+  readonly #advice: ReadonlyMap<string, string>;
 
-  constructor(rules: Rules<O>, rejected: Advice = {}) {
+  constructor(rules: Rules<O>, advice: Advice = {}) {
     this.#rules = rules;
-    this.#rejected = new Map(Object.entries(rejected).map(([name, advice]) => [normalized(name), advice]));
+    this.#advice = new Map(Object.entries(advice).map(([name, text]) => [normalized(name), text]));
   }
 
   /** HOT: it allocates nothing for valid options. `method` names the call in messages. */
   check(method: string, options: O): void {
-    if (typeof options !== 'object') {
-      if (this.#rejected.size > 0) throw notOptions(method, options);
-      // A method that is passed to `Array.map` receives the index in this position, which is harmless for reads.
-      if (typeof options !== 'number' && options !== undefined) {
-        warnOnce(`${method}: expected an object with options; the ${typeof options} in that position is ignored`);
-      }
-      return;
-    }
-    if (options === null || ArrayBuffer.isView(options)) throw notOptions(method, options);
+    // `false` is the result of `condition && options`.
+    if (options === undefined || options === false) return;
+    if (typeof options !== 'object' || options === null || Symbol.iterator in options)
+      throw notOptions(method, options);
     for (const name in options) {
       const value = options[name];
-      if (value === undefined || value === null || checkOption(method, name, value, this.#rules)) continue;
-      // Ignoring `offset: 0` or `desc: false` does not change the result.
-      const advice = value ? this.#rejected.get(normalized(name)) : undefined;
-      if (advice !== undefined) throw new InvalidArgumentError(`${method}: there is no option "${name}"; ${advice}`);
-      warnOnce(`${method}: the unknown option "${name}" is ignored; ${hintFor(name, this.#rules)}`);
+      if (value === undefined || checkOption(method, name, value, this.#rules)) continue;
+      const hint = this.#advice.get(normalized(name)) ?? hintFor(name, this.#rules);
+      throw new InvalidArgumentError(`${method}: there is no option "${name}"; ${hint}`);
     }
   }
 }
 
 /**
- * Rejects the arguments after the first `count`, unless the method is the callback of an iteration.
- *
- * `map` and `forEach` pass an item, its position and the collection, which is unambiguous. `Array.from` passes only an
- * item and its index, which looks like the mistake `delete('users', 7)`. An iteration starts at 0, so that form is
- * tolerated, with a warning, once the method has received the index 0.
+ * Rejects the arguments after the first `count`, unless the method is the callback of `map` or `forEach`. Those pass an
+ * item, its position and the collection, which is unambiguous.
  */
 export function checkArity(method: string, args: ArrayLike<unknown>, count: number, advice?: string): void {
   const surplus = args.length > count ? surplusOf(args, count) : undefined;
   if (surplus === undefined) return;
   const hint = advice ?? `it takes ${count === 0 ? 'none' : `at most ${count}`}`;
-  const index = args.length === 2 && Number.isSafeInteger(args[1]) ? args[1] : undefined;
-  if (index === 0) indexed.add(method);
-  if (index === undefined || !indexed.has(method)) {
-    throw new InvalidArgumentError(`${method}: unexpected argument ${show(surplus)}; ${hint}`);
-  }
-  if (count > 0) warnOnce(`${method}: the number after the first argument is ignored; ${hint}`);
+  throw new InvalidArgumentError(`${method}: unexpected argument ${show(surplus)}; ${hint}`);
 }
 
 /** Like {@link checkArity}, for a method that takes `count` arguments and then an optional object with options. */
@@ -184,12 +164,6 @@ export function checkCall(method: string, args: ArrayLike<unknown>, count: numbe
   const hasOptions = typeof args[count] === 'object' || args[count] === undefined || args[count] === false;
   if (hasOptions) checkArity(method, args, count + 1, advice);
   else checkArity(method, args, count, advice ?? 'that position is for an object with options');
-}
-
-/** Warns about arguments to a method that takes none, but that may be the callback of a promise or an event. */
-export function warnOfArguments(method: string, args: ArrayLike<unknown>): void {
-  if (args[0] !== undefined && surplusOf(args, 0) !== undefined)
-    warnOnce(`${method} takes no arguments, and ignores them`);
 }
 
 function surplusOf(args: ArrayLike<unknown>, count: number): unknown {
