@@ -1,7 +1,9 @@
 // biome-ignore-all lint/style/noRestrictedGlobals: a Date is a value of the user here, not the clock
 /** Numbered keys as entries, as table rows, and behind the adapters for Keyv and Level. */
+
 import { isDeepStrictEqual } from 'node:util';
 import { fromUtf8, must, utf8 } from '@tessera/base';
+import { op } from '@tessera/client';
 import type { Entry, KeyPart, Schema } from '@tessera/kv';
 import { KeyvTessera } from '@tessera/kv/keyv';
 import { TesseraLevel } from '@tessera/kv/level';
@@ -169,7 +171,7 @@ export const TABLE_DRIVER: Driver = {
     return {
       read: async (keys) => (await table.getMany(keys.map((key) => first + key))).map((row) => row?.text),
       async list({ from, to, reverse, limit }) {
-        const query = table.where({ id: { '>=': first + from, '<': first + to } });
+        const query = table.filter({ id: op.gte(first + from) }).filter({ id: op.lt(first + to) });
         const rows = await query
           .orderBy('id', reverse ? 'desc' : 'asc')
           .limit(limit)

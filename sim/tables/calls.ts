@@ -1,4 +1,5 @@
 /** Random calls on a table, and how a client executes them. */
+
 import type { Prng } from '@tessera/base';
 import {
   ClientError,
@@ -8,6 +9,7 @@ import {
   type Selection,
   type Table,
 } from '@tessera/client';
+import { op, plainFilter } from '@tessera/tables/filter';
 import { CORRUPTED, COUNTER, lend, overwrite, type PlainRow, type Schema } from './schema.ts';
 
 export type AnyTable = Table<Columns, string>;
@@ -196,26 +198,32 @@ function start(table: AnyTable, call: Call): Promise<unknown> {
     case 'upsert':
       return table[call.kind](call.rows as never);
     case 'update':
-      return table.update(call.key as never, call.changes as never);
+      return table.patch(call.key as never, patchOf(call.changes));
     case 'delete':
     case 'get':
       return table[call.kind](call.key as never);
     case 'count':
-      return table.where(call.where as never).count();
+      return table.filter(plainFilter(call.where)).count();
     case 'getMany':
       return table.getMany(call.keys as never);
     case 'change': {
       const query = queryOf(table, call.select);
       const options = { returning: true };
-      return call.changes === undefined ? query.delete(options) : query.update(call.changes as never, options);
+      return call.changes === undefined ? query.delete(options) : query.patch(patchOf(call.changes), options);
     }
     case 'select':
       return call.pageRows === undefined ? queryOf(table, call).all() : readPages(queryOf(table, call), call.pageRows);
   }
 }
 
+/** A call is plain data, which the model reads too. */
+function patchOf(changes: PlainRow): never {
+  const amount = (changes[COUNTER] as { readonly increment?: number } | null | undefined)?.increment;
+  return (amount === undefined ? changes : { ...changes, [COUNTER]: op.increment(amount) }) as never;
+}
+
 function queryOf(table: AnyTable, { where, order, limit, columns }: Select): Selection<Columns, object> {
-  let query: Selection<Columns, object> = table.where(where as never);
+  let query: Selection<Columns, object> = table.filter(plainFilter(where));
   for (const [column, direction] of order) query = query.orderBy(column, direction);
   if (columns !== undefined) query = query.select(...columns);
   return limit === undefined ? query : query.limit(limit);

@@ -6,7 +6,7 @@
  */
 
 import { Prng } from '@tessera/base';
-import { type Client, DuplicateRowError, type KvPair } from '@tessera/client';
+import { type Client, DuplicateRowError, type KvPair, op } from '@tessera/client';
 import { coreOf } from '@tessera/client/testing/internals';
 import { encodeBytes } from '@tessera/codec';
 import { sleep } from '@tessera/env';
@@ -159,10 +159,7 @@ export class Tables extends TxnLoad {
     const record: TableTxn = { startTs: txn.startTs, isPessimistic: false, version, steps: [] };
     this.#txns.push(record);
     await txn.put(markerOf(record), '');
-    const rows = await table
-      .within(txn)
-      .where({ v: { '<>': null } })
-      .all();
+    const rows = await table.within(txn).filter({ v: op.isNotNull() }).all();
     const groups = Map.groupBy(rows, (row) => show(this.#schema.toSql('v', row['v'])).toLowerCase());
     const surplus = [...groups.values()].flatMap((group) => group.slice(1));
     const calls = surplus.map(
@@ -214,9 +211,9 @@ export class Tables extends TxnLoad {
     this.#txns.push(record);
     const select = (where: PlainRow): Select => ({ kind: 'select', where, order: [], limit: undefined });
     const calls = [...this.#schema.kinds].flatMap(([name, { values }]) => [
-      select({ [name]: { in: values } }),
-      select({ [name]: { '>=': values[0] } }),
-      select({ [name]: { '<=': values.at(-1) } }),
+      select({ [name]: op.in(values) }),
+      select({ [name]: op.gte(values[0]) }),
+      select({ [name]: op.lte(values.at(-1)) }),
     ]);
     await run(table.within(txn), record, [select({}), ...calls]);
     if (record.steps.some(({ outcome }) => outcome?.kind === 'failed')) throw new TxnAborted('a final read failed');

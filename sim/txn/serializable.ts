@@ -143,7 +143,7 @@ async function read(prng: Prng, space: Space, txn: Transaction, rows: AnyTable):
     return reveal(upToLimit(IDS.slice(from)));
   }
   const group = prng.int(0, GROUPS);
-  const query = rows.where({ [prng.pick(['indexed', 'plain'])]: group });
+  const query = rows.filter({ [prng.pick(['indexed', 'plain'])]: group });
   const isGrouped = prng.chance(0.3);
   const result = isGrouped
     ? await query.groupBy('id').aggregate({ value: { max: 'value' } })

@@ -37,7 +37,7 @@ export async function runApplication(db: Database, dayMs: number, stop: AbortSig
   queue.consume((job) =>
     db.transaction(async (tx) => {
       const [number, note] = [job.value, randomBytes(1000).toString('hex')];
-      await orders.within(tx).update(number % ROWS, { number, note });
+      await orders.within(tx).patch(number % ROWS, { number, note });
       await tx.set(['sessions', number], note, { ttlMs: dayMs });
       await tx.increment('done');
       await job.within(tx).ack();

@@ -140,8 +140,8 @@ const IDS = Array.from({ length: 12 }, (_, id) => id);
 
 const LOOPS: Record<string, (db: Database) => Promise<AsyncIterable<unknown>>> = {
   listing: async (db) => db.list({ prefix: ['entry'] }),
-  query: async (db) => (await db.table(USERS)).where({}),
-  'index query': async (db) => (await db.table(USERS)).where({ team: 1 }),
+  query: async (db) => (await db.table(USERS)).filter({}),
+  'index query': async (db) => (await db.table(USERS)).filter({ team: 1 }),
   level: async (db) => new TesseraLevel(db).iterator(),
   scan: async (db) => (await db.client.snapshot()).scan({ prefix: 'plain/' }),
   transaction: async (db) =>
@@ -167,7 +167,7 @@ for (const api of ['V1', 'V2'] as const) {
       const slowAt = prng.int(1, 5);
       for await (const _ of await loop(db)) {
         if (++seen !== slowAt) continue;
-        await users.where({}).delete();
+        await users.filter({}).delete();
         for (const id of IDS) await db.delete(['entry', id]);
         await db.client.transaction((txn) => Promise.all(IDS.map((id) => txn.delete(`plain/${id}`))));
         await site.wait(8000);

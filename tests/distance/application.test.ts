@@ -1,7 +1,7 @@
 /** The counts of every call of the application API. Each measurement has a handle, a namespace and tables of its own. */
 import { test } from 'node:test';
 import { must } from '@tessera/base';
-import { connect } from '@tessera/client';
+import { connect, op } from '@tessera/client';
 import { type Database, type KvTransaction, open, PermanentJobError, type Queue } from '@tessera/kv';
 import { InProcessCluster } from '../support/in-process-cluster.ts';
 import { checkCounts, checkManual } from './count-table.ts';
@@ -235,14 +235,14 @@ section(
       Promise.all(ids.map((id) => users.insert(newUser(id)))),
     '`table.upsert` of N rows': ({ users, ids }) => users.upsert(ids.map((id) => ({ ...user(id), age: 0 }))),
     '`table.upsert` by a unique index': ({ users }) => users.upsert({ ...user(1), age: 0 }, { onConflict: 'byEmail' }),
-    '`table.update`': ({ users }) => users.update(1, { age: 0 }),
-    '`table.update` of a unique column': ({ users }) => users.update(1, { email: 'other' }),
+    '`table.patch`': ({ users }) => users.patch(1, { age: 0 }),
+    '`table.patch` of a unique column': ({ users }) => users.patch(1, { email: 'other' }),
     '`table.delete`': ({ users }) => users.delete(1),
     '`table.watch`, until it is ready': (f) => watching(f, () => f.users.watch()),
     '`query.all` of N rows': ({ users }) => users.all(),
-    '`query.all` of N rows by an index': ({ users }) => users.where({ age: { '>': 0 } }).all(),
+    '`query.all` of N rows by an index': ({ users }) => users.filter({ age: op.gt(0) }).all(),
     '`query.all` of N rows with `include`': ({ users }) => users.include('same', users, { id: 'id' }).all(),
-    '`query.first` by a unique index': ({ users }) => users.where({ email: user(1).email }).first(),
+    '`query.first` by a unique index': ({ users }) => users.filter({ email: user(1).email }).first(),
     '`query.page`': ({ users }) => users.page({ limit: 1 }),
     '`query.pages` of N rows': ({ users }) => drain(users.pages()),
     '`query.count`': ({ users }) => users.count(),
@@ -256,14 +256,14 @@ section(
       ]),
     '`query.groupBy`': ({ users }) => users.groupBy('age').aggregate({ rows: 'count' }),
     '`query.explain`': ({ users }) => users.explain(),
-    '`query.update` of N rows': ({ users }) => users.where({ id: { '>': 0 } }).update({ age: 0 }),
-    '`query.delete` of N rows': ({ users }) => users.where({ id: { '>': 0 } }).delete(),
+    '`query.patch` of N rows': ({ users }) => users.filter({ id: op.gt(0) }).patch({ age: 0 }),
+    '`query.delete` of N rows': ({ users }) => users.filter({ id: op.gt(0) }).delete(),
     'Transaction with N concurrent gets of rows': (f) => together(f, (tx, id) => f.users.within(tx).get(id)),
     'Transaction with N concurrent inserts': (f) => together(f, (tx, id) => f.users.within(tx).insert(user(-id))),
     'Transaction with N concurrent inserts with generated IDs': (f) =>
       together(f, (tx, id) => f.users.within(tx).insert(newUser(id))),
     'Transaction with N concurrent updates of a unique column': (f) =>
-      together(f, (tx, id) => f.users.within(tx).update(id, newUser(id))),
+      together(f, (tx, id) => f.users.within(tx).patch(id, newUser(id))),
     'Transaction with N concurrent upserts by a unique index': (f) =>
       together(f, (tx, id) => f.users.within(tx).upsert({ ...user(id), age: 0 }, { onConflict: 'byEmail' })),
     'Transaction with N concurrent deletes of rows': (f) => together(f, (tx, id) => f.users.within(tx).delete(id)),

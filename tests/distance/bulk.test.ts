@@ -14,7 +14,7 @@ import {
 } from '@tessera/backup';
 import { type CopyOptions, copy, promote, reopen } from '@tessera/backup/copy';
 import { latin1, must, Prng, utf8 } from '@tessera/base';
-import { type Client, connect, type KvPair, RequestRejectedError } from '@tessera/client';
+import { type Client, connect, type KvPair, op, RequestRejectedError } from '@tessera/client';
 import { encodeBytes } from '@tessera/codec';
 import { openStorage, storageOf } from '@tessera/external-storage';
 import { PD } from '@tessera/proto/pdpb';
@@ -146,7 +146,7 @@ section('Queries on a table of N regions', async (h) => {
   await split(keys.filter((_, i) => i > 0 && i % 10 === 0));
   const table = await (await source()).table(definition);
   const matching = rows.filter(({ rest }) => rest === 3);
-  const query = table.where({ rest: 3 });
+  const query = table.filter({ rest: 3 });
   assert.deepEqual(await h.measure('A filter, with a new client', () => query.all()), matching);
   const reversed = await h.measure('A filter in descending order', () => query.orderBy('id', 'desc').all());
   assert.deepEqual(reversed, matching.toReversed());
@@ -159,8 +159,8 @@ section('Queries on a table of N regions', async (h) => {
     const [from, limit, order] = [prng.int(0, 20), prng.int(1, rows.length), prng.pick(['asc', 'desc'] as const)];
     const hasGaps = prng.chance(0.5);
     const wanted = rows.filter(({ id }) => (hasGaps ? prng.chance(0.2) : id >= from));
-    const id = hasGaps ? { in: wanted.map((row) => row.id) } : { '>=': from };
-    const found = await table.where({ id }).orderBy('id', order).limit(limit).all();
+    const id = hasGaps ? op.in(wanted.map((row) => row.id)) : op.gte(from);
+    const found = await table.filter({ id }).orderBy('id', order).limit(limit).all();
     assert.deepEqual(found, (order === 'asc' ? wanted : wanted.toReversed()).slice(0, limit));
   }
 });

@@ -1,8 +1,10 @@
 /** The operations of the clients of one load. An embedded load imports this file, so it loads no code of the client. */
+
 import assert from 'node:assert/strict';
 import { setTimeout as pause } from 'node:timers/promises';
 import type { Prng } from '@tessera/base';
 import type { Client } from '@tessera/client';
+import { op } from '@tessera/client';
 import type { Database } from '@tessera/kv';
 import { type Load, logUniform, MIB, type Operation, STALL_MS_MAX } from './load.ts';
 import { drawBytes, Keys } from './model.ts';
@@ -136,7 +138,7 @@ export class Workload {
         );
       }
       case 'query': {
-        const rows = (await client.table(TABLE)).where({ id: { '>=': from, '<': to } });
+        const rows = (await client.table(TABLE)).filter({ id: op.gte(from) }).filter({ id: op.lt(to) });
         await rows.groupBy('kind').aggregate({ rows: 'count' });
         for await (const { id, kind } of rows) assert.equal(kind, id % 100);
       }

@@ -31,4 +31,11 @@ export const BREAKS: readonly Break[] = [
     upgrade: 'Pass these options only with the location that they apply to.',
     findings: [],
   },
+  {
+    change:
+      '`where` and `update` of tables are removed, because a value from a request could act as an operator. `updateRows` no longer takes `{ increment: n }`.',
+    upgrade:
+      'Use `filter` and `patch`, and write operators with `op`: `op.gt(18)`, `op.isNull()`, `op.or(a, b)`, `op.increment(1)`.',
+    findings: [],
+  },
 ];

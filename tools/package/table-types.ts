@@ -1,7 +1,6 @@
 /** Tests of types. They never run, and `npm run suite -- package` compiles them against the packed declarations. */
 import {
   type AnyTable,
-  type Changes,
   type ColumnName,
   type Columns,
   type Database,
@@ -64,9 +63,9 @@ export async function tables(db: Database, body: { readonly text: string }): Pro
   const untyped: KvTable<AnyTable> = await db.table('orders');
   const plainRow: Record<string, string> = {};
   await untyped.insert(plainRow);
-  await untyped.update(1, plainRow);
+  await untyped.patch(1, plainRow);
   const anyRow: Row<Columns> = plainRow;
-  untyped.filter(plainRow).where(anyRow['id'] === undefined ? {} : plainRow);
+  untyped.filter(plainRow).filter(anyRow['id'] === undefined ? {} : plainRow);
   const older: KvTable<Table<typeof USERS.columns, 'id'>> = users;
   check<Same<Awaited<ReturnType<typeof orders.get>>, Order | undefined>>();
   await db.transaction(async (tx) => {
@@ -98,9 +97,7 @@ export async function tables(db: Database, body: { readonly text: string }): Pro
   orders.filter(op.or({ totl: 1 }));
 
   const changes: Patch<typeof ORDERS> = { total: op.increment(1), channel: null, status: 'paid' };
-  const plain: Changes<typeof ORDERS> = { total: { increment: 1 } };
   await orders.patch(['a', 'b'], changes);
-  await orders.update(['a', 'b'], plain);
   // @ts-expect-error: an operator as a plain object
   await orders.filter(mine).patch({ total: { increment: 1 } });
   // @ts-expect-error: a text has no increment
@@ -137,11 +134,11 @@ export const migration: KvMigration = {
 /** Functions that are generic in the columns of a table. */
 export async function generic<C extends Columns, P extends PrimaryKey<C>, O extends ColumnName<C>, K extends keyof C>(
   table: KvTable<Table<C, P, O>>,
-  [fresh, changes]: readonly [NewRow<C, O>, Changes<C>],
+  [fresh, changes]: readonly [NewRow<C, O>, Patch<C>],
   [name, key]: readonly [ColumnName<C>, K],
 ): Promise<[Row<C> | undefined, unknown, Row<C>[K] | undefined, Pick<Row<C>, K> | undefined, NewRow<C, K>?]> {
   await table.insert(fresh);
-  await table.where({}).update(changes);
+  await table.filter({}).patch(changes);
   const row = await table.first();
   return [row, row?.[name], row?.[key], row];
 }

@@ -58,10 +58,10 @@ async function tableOf(db: Pick<Awaited<ReturnType<typeof openClient>>, 'table'>
   return {
     insert: (ids: number[]) => users.insert(ids.map(row)),
     byKey: (i: number) => users.get(i),
-    byUnique: (i: number) => users.where({ email: row(i).email }).first(),
+    byUnique: (i: number) => users.filter({ email: row(i).email }).first(),
     byIndex: (i: number) =>
       users
-        .where({ team: i % 1000 })
+        .filter({ team: i % 1000 })
         .limit(20)
         .all(),
   };

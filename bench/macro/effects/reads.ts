@@ -1,8 +1,10 @@
 /** The effects of the features that serve and observe requests. */
+
 import { equal, ok } from 'node:assert/strict';
 import { randomBytes } from 'node:crypto';
 import { must, silentLogger } from '@tessera/base';
 import type { RequestTrace } from '@tessera/client';
+import { op } from '@tessera/client';
 import { RequestType } from '@tessera/coprocessor';
 import { plans } from '@tessera/coprocessor/testing';
 import { ColumnType, FieldType } from '@tessera/datum/field-type';
@@ -125,7 +127,7 @@ const readPool: Effect = {
   async measure(parts) {
     const { client, store } = await start(parts, { storeConfig: ONE_REGION });
     const table = await createTable(client, 'items', 80_000);
-    const total = (rows: number) => table.where({ id: { '<': rows } }).aggregate({ total: { sum: 'a' } });
+    const total = (rows: number) => table.filter({ id: op.lt(rows) }).aggregate({ total: { sum: 'a' } });
     const side = async (): Promise<number[]> => {
       // A reader starts or stops meanwhile, and V8 compiles the plan.
       await repeat(3, 1, () => total(80_000));

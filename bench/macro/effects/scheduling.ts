@@ -1,6 +1,8 @@
 /** The effects of the features that split, merge and place regions. */
+
 import { randomBytes } from 'node:crypto';
 import { readFileSync } from 'node:fs';
+import { op } from '@tessera/client';
 import { encodeBytes } from '@tessera/codec';
 import { open } from '@tessera/kv';
 import { LOADS, MINUTE_MS } from '../../../sim/balance/loads.ts';
@@ -50,7 +52,7 @@ const loadSplit: Effect = {
   async measure(parts) {
     const storeConfig = `${FAST_HEARTBEATS}split.byte-threshold = "1TB"\nsplit.region-cpu-overload-threshold-ratio = 0`;
     const { cluster, client } = await start(parts, { stores: 3, storeConfig });
-    const query = (await createTable(client, 'items', 10_000)).where({ note: { like: '%y%' } });
+    const query = (await createTable(client, 'items', 10_000)).filter({ note: op.like('%y%') });
     const regions = await countRegions(cluster);
     const after = async (waitMs: number): Promise<number[]> => {
       await pause(waitMs);

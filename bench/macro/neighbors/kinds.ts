@@ -1,9 +1,11 @@
 /** The neighbors of `bench -- neighbors`. Each draws its size and its concurrency. */
+
 import { randomBytes } from 'node:crypto';
 import { join } from 'node:path';
 import { setTimeout } from 'node:timers/promises';
 import { type Prng, utf8 } from '@tessera/base';
 import type { Client } from '@tessera/client';
+import { op } from '@tessera/client';
 import { encodeBytes } from '@tessera/codec';
 import { BULK_KINDS, BulkWork } from './bulk.ts';
 
@@ -95,7 +97,7 @@ export const NEIGHBORS: Readonly<Record<string, (target: Target, prng: Prng) => 
     return { callers: prng.pick([4, 40]), size: value.length, operate };
   },
   sums: async (target, prng) => {
-    const query = (await target.table()).where({ b: { '<': 50 } });
+    const query = (await target.table()).filter({ b: op.lt(50) });
     return { callers: prng.pick([2, 8, 16]), size: ROWS, operate: () => query.aggregate({ total: { sum: 'a' } }) };
   },
   scans: async (target, prng) => {

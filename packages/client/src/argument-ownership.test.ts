@@ -67,7 +67,7 @@ test('tables: definitions, rows, keys and conditions are copied', async () => {
     row.id[0] = row.tags[0] = n;
     return files.insert(row);
   });
-  const query = files.where({ id: row.id });
+  const query = files.filter({ id: row.id });
   const one = files.get(row.id);
   row.id[0] = 9;
   await cluster.until(Promise.all([...inserts, one]));

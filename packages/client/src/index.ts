@@ -47,7 +47,6 @@ export type {
   Aggregates,
   BackfillOptions,
   ChangeColumnOptions,
-  Condition,
   Direction,
   GroupRow,
   IndexBuild,
@@ -78,14 +77,12 @@ export type {
   TableWatch,
   TableWatchOptions,
   TableWriteOptions,
-  Test as ColumnTest,
   UpdateRowsOptions,
   UpsertOptions,
 } from '@tessera/tables';
 export {
   type Addition,
   type AnyDefinition,
-  type Changes,
   type Collation,
   type ColumnName,
   type Columns,

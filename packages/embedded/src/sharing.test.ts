@@ -5,6 +5,7 @@ import { test } from 'node:test';
 import { fromUtf8, must, Prng, utf8 } from '@tessera/base';
 import { VERSION } from '@tessera/base/version';
 import type { Client, Migration, Transaction } from '@tessera/client';
+import { op } from '@tessera/client';
 import { sleep } from '@tessera/env';
 import { createMemoryEnv, ManualClock, memoryOwnership, withTime } from '@tessera/env/memory';
 import { type EmbeddedOptions, openEmbedded } from './index.ts';
@@ -238,7 +239,7 @@ for (const runner of [0, 1]) {
       for (const table = await db.table(ITEMS); isMigrating && count < 600;) {
         const id = count++;
         await table.insert({ id, n: id });
-        if (id % 2 === 0) await table.update(id, { n: id + 1 });
+        if (id % 2 === 0) await table.patch(id, { n: id + 1 });
       }
     });
     await handles[runner]?.migrate(ITEM_MIGRATIONS);
@@ -246,7 +247,7 @@ for (const runner of [0, 1]) {
     await Promise.all(writers);
     assert.ok(count > 20, `${count} rows`);
     const table = await must(handles[0], 'a handle').table('items');
-    assert.deepEqual([await table.count(), await table.where({ twice: null }).count()], [count, 0]);
+    assert.deepEqual([await table.count(), await table.filter({ twice: op.isNull() }).count()], [count, 0]);
     assert.deepEqual((await table.check()).problems, []);
   });
 }

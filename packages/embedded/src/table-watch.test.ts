@@ -3,6 +3,7 @@ import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test } from 'node:test';
+import { op } from '@tessera/client';
 import { openEmbedded } from './open-embedded.ts';
 
 test('table.watch: it reports old and new rows, not index entries, and resumes from its token', async (t) => {
@@ -19,7 +20,7 @@ test('table.watch: it reports old and new rows, not index entries, and resumes f
   await first.ready;
   await table.insert({ id: 1, n: 1 });
   await table.delete(2);
-  await table.update(1, { n: { increment: 1 } });
+  await table.patch(1, { n: op.increment(1) });
   await table.delete(1);
   const { value } = await first.next();
   assert.deepEqual([value?.kind, value?.old, value?.new], ['insert', undefined, { id: 1, n: 1 }]);

@@ -12,13 +12,13 @@ for (const apiVersion of [1, 2] as const) {
       await using db = await openEmbedded(directory, { apiVersion });
       const visits = await db.table({ name: 'visits', columns: { id: 'int', who: 'text' }, primaryKey: 'id' });
       await visits.insert({ id: visit, who: 'Ada' });
-      assert.equal(await visits.where({ who: 'Ada' }).count(), visit);
+      assert.equal(await visits.filter({ who: 'Ada' }).count(), visit);
       assert.deepEqual(await visits.orderBy('id', 'descending').first(), { id: visit, who: 'Ada' });
       await db.transaction(async (txn) => {
         const inside = visits.within(txn);
-        await inside.update(visit, { who: 'Bob' });
-        assert.equal(await inside.where({ who: 'Bob' }).count(), 1, 'queries see what the transaction has written');
-        await inside.update(visit, { who: 'Ada' });
+        await inside.patch(visit, { who: 'Bob' });
+        assert.equal(await inside.filter({ who: 'Bob' }).count(), 1, 'queries see what the transaction has written');
+        await inside.patch(visit, { who: 'Ada' });
       });
     }
     rmSync(directory, { recursive: true });

@@ -104,7 +104,7 @@ async function strictMethods(db: Database): Promise<Methods[]> {
         getMany: [[1], {}],
         insert: [{ id: 1 }, {}],
         upsert: [{ id: 1, doc: 1 }, { returning: true }],
-        update: [1, { n: 1 }, {}],
+        patch: [1, { n: 1 }, {}],
         delete: [2, {}],
         deleteExpired: [{}],
         watch: [{ from: undefined }],
@@ -116,7 +116,7 @@ async function strictMethods(db: Database): Promise<Methods[]> {
         dropColumn: ['a'],
         dropIndex: ['a'],
         dropTtl: [],
-        where: [{ n: 1, or: [] }],
+        filter: [{ n: 1 }],
         orderBy: ['n', 'asc'],
         limit: [1],
         include: ['other', table, { n: 'id' }],
@@ -134,7 +134,7 @@ async function strictMethods(db: Database): Promise<Methods[]> {
         aggregate: [{ rows: 'count' }, {}],
       },
     ],
-    [table.where({ id: 2 }), { update: [{ n: 1 }, {}], delete: [{}] }],
+    [table.filter({ id: 2 }), { patch: [{ n: 1 }, {}], delete: [{}] }],
   ];
 }
 
@@ -206,7 +206,7 @@ scenario('arguments: a surplus one is rejected', async (db) => {
   await assert.rejects(call(lock, 'renew', 60_000), /it takes none/);
   await assert.rejects(call(table, 'delete', 1, 2), /as an array/);
   await assert.rejects(call(table, 'all', 5), /limit\(\)/);
-  await assert.rejects(call(table, 'count', 'n'), /where\(\)/);
+  await assert.rejects(call(table, 'count', 'n'), /filter\(\)/);
   await assert.rejects(call(table, 'drop', 'n'), /see dropColumn/);
   await assert.rejects(call(db.client.raw, 'batchDelete', 'key'), /must be an array/);
   await assert.rejects(
@@ -236,7 +236,7 @@ scenario('arguments: input that would lose data is rejected', async (db) => {
     { id: Object.create(null) },
     { id: { between: [0, 1, 2] } },
   ]) {
-    await assert.rejects(table.where(condition as never).delete(), InvalidArgumentError);
+    await assert.rejects(async () => await table.filter(condition as never).delete(), InvalidArgumentError);
   }
   for (const lost of [
     new Map([[1, 2]]),
@@ -247,10 +247,9 @@ scenario('arguments: input that would lose data is rejected', async (db) => {
     Uint8Array.of(1),
     Promise.resolve(),
   ]) {
-    for (const doc of [lost, { nested: [lost] }])
-      await assert.rejects(call(table, 'update', 1, { doc }), /JSON cannot/);
+    for (const doc of [lost, { nested: [lost] }]) await assert.rejects(call(table, 'patch', 1, { doc }), /JSON cannot/);
   }
-  await assert.rejects(call(table, 'update', 1, new Map([['n', 1]])), /expected an object with column values/);
+  await assert.rejects(call(table, 'patch', 1, new Map([['n', 1]])), /expected an object with column values/);
   assert.deepEqual(await table.all(), [{ id: 1, n: null, doc: { at: '1970-01-01T00:00:00.000Z' } }]);
   await assert.rejects(cluster.open({ tls: { ca: '/etc/ca.pem' } }), /content of a PEM file/);
 });

@@ -1,4 +1,5 @@
 /** Draws calls, sizes, aborts, timeouts and slow links, and compares each result with the order of the calls. */
+
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { fromUtf8, Prng } from '@tessera/base';
@@ -12,6 +13,7 @@ import {
   UndeterminedError,
 } from '@tessera/client';
 import { TestCluster } from '../../../tests/support/client/test-cluster.ts';
+import { op } from './index.ts';
 // `open` imports this on demand, which would take real time while the virtual clock runs.
 import '@tessera/embedded';
 import { type Clock, type Network, sleep } from '@tessera/env';
@@ -89,7 +91,8 @@ function entriesApi(db: Database): Api {
 
 async function tableApi(db: Database): Promise<Api> {
   const table = await db.table({ name: 'notes', columns: { id: 'text', value: 'text' }, primaryKey: 'id' });
-  const selected = (keys: string[]) => table.where({ id: { '>=': rangeOf(keys).start, '<': rangeOf(keys).end } });
+  const selected = (keys: string[]) =>
+    table.filter({ id: op.gte(rangeOf(keys).start) }).filter({ id: op.lt(rangeOf(keys).end) });
   return {
     puts: [
       (keys, value, options) =>
@@ -101,7 +104,7 @@ async function tableApi(db: Database): Promise<Api> {
     deletes: [
       (keys, _, options) => Promise.all(keys.map((key) => table.delete(key, options))),
       (keys, _, options) => selected(keys).delete(options),
-      (keys, _, options) => table.where({ id: { in: keys } }).delete(options),
+      (keys, _, options) => table.filter({ id: op.in(keys) }).delete(options),
     ],
     get: async (keys) => (await table.getMany(keys)).map((row) => row?.value),
     scan: async (keys) => {
@@ -296,8 +299,8 @@ test('call order: calls in a callback do not wait for a write that waits for the
   await cluster.run(table.insert({ id: 1, n: 0 }));
   let blocked: Promise<unknown> = Promise.resolve();
   const work = async (txn: Transaction): Promise<void> => {
-    await table.within(txn).update(1, { n: 1 });
-    blocked = table.update(1, { n: { increment: 1 } });
+    await table.within(txn).patch(1, { n: 1 });
+    blocked = table.patch(1, { n: op.increment(1) });
     const [count, row] = await Promise.all([table.count(), table.get(1), table.insert({ id: 2, n: 0 })]);
     assert.deepEqual([count, row?.n], [1, 0]);
   };

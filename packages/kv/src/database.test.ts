@@ -10,6 +10,7 @@ import {
   LeaseLostError,
   LockTimeoutError,
   type OpenOptions,
+  op,
   open,
   type Span,
 } from './index.ts';
@@ -121,7 +122,7 @@ scenario('order: overlapping calls on a row or a lock take effect in call order'
       { id: 2, n: 1 },
     ]),
     table.delete(1, { signal: abort.signal }).catch((error: Error) => error.name),
-    table.update(1, { n: { increment: 1 } }),
+    table.patch(1, { n: op.increment(1) }),
     table.get(1),
     table.delete(2),
     table.insert({ id: 2, n: 7 }),
@@ -205,7 +206,7 @@ scenario('ttl: rows expire at the same time for clients whose clocks are wrong',
     await using db = await cluster.open({ env: { ...cluster.env, clock: wrong } });
     const table = await db.table(SESSIONS);
     const row = { id: 1, token: 't', at: new Date(clock.wallMs()) };
-    const seen = () => Promise.all([table.get(1), table.where({ token: 't' }).first(), table.count()]);
+    const seen = () => Promise.all([table.get(1), table.filter({ token: 't' }).first(), table.count()]);
     await table.insert(row);
     await assert.rejects(table.insert({ ...row, id: 2 }), { name: 'DuplicateRowError' });
     assert.deepEqual([await table.deleteExpired(), await seen()], [0, [row, row, 1]]);

@@ -1,7 +1,7 @@
 /** No waiter starves: neither a call that waits for a lock, nor a large transaction among small ones. */
 import assert from 'node:assert/strict';
 import { Prng } from '@tessera/base';
-import { type Database, KeyExistsError, LockTimeoutError } from './index.ts';
+import { type Database, KeyExistsError, LockTimeoutError, op } from './index.ts';
 import { startScenarios } from './testing/scenarios.ts';
 
 const { cluster, pause, scenario } = await startScenarios();
@@ -107,7 +107,7 @@ for (const where of ['the same handle', 'another handle']) {
       rows.reduce((sum, { n }) => sum + n, 0),
       2000 * 1000 + writes,
     );
-    assert.equal(await table.where({ n: { '>=': 0 } }).count(), 2000);
+    assert.equal(await table.filter({ n: op.gte(0) }).count(), 2000);
   });
 }
 

@@ -1,7 +1,7 @@
 /** In `filter` and `patch`, nothing that was parsed from JSON acts as an operator. */
 import assert from 'node:assert/strict';
 import fc from 'fast-check';
-import { type Condition, defineTable, type Filter, op } from './index.ts';
+import { defineTable, type Filter, op } from './index.ts';
 import { startScenarios } from './testing/scenarios.ts';
 
 const { scenario } = await startScenarios();
@@ -96,35 +96,38 @@ scenario('patch: a drawn body is stored as it is, or rejected', async (db) => {
   await assert.rejects(users.patch(1, { notes: op.increment(1) as never }), /only change a stored number/);
 });
 
-scenario('filter: each operator selects what its plain form does', async (db) => {
+scenario('filter: each operator selects its rows', async (db) => {
   const users = await db.table(USERS);
   await users.upsert(ROWS);
-  const cases: [Filter<typeof USERS>, Condition<typeof USERS.columns>, number[]][] = [
-    [{ credits: op.lt(10) }, { credits: { '<': 10 } }, [0]],
-    [{ credits: op.lte(10) }, { credits: { '<=': 10 } }, [0, 1]],
-    [{ credits: op.gt(40) }, { credits: { '>': 40 } }, [5]],
-    [{ credits: op.gte(40) }, { credits: { '>=': 40 } }, [4, 5]],
-    [{ credits: op.between(10, 20) }, { credits: { between: [10, 20] } }, [1, 2]],
-    [{ token: op.isNull() }, { token: null }, [0]],
-    [{ token: op.like('a_c') }, { token: { like: 'a_c' } }, [3, 4]],
-    [{ token: op.contains('_') }, { token: { like: '%\\_%' } }, [3]],
-    [{ token: op.contains('\\') }, { token: { like: '%\\\\%' } }, [5]],
-    [op.not({ token: op.isNotNull() }), { not: { token: { '<>': null } } }, [0]],
-    [
-      op.or({ id: 1 }, op.and({ id: op.gt(2) }, { id: op.lt(4) })),
-      { or: [{ id: 1 }, { id: { '>': 2, '<': 4 } }] },
-      [1, 3],
-    ],
+  const cases: [Filter<typeof USERS>, number[]][] = [
+    [{ credits: op.lt(10) }, [0]],
+    [{ credits: op.lte(10) }, [0, 1]],
+    [{ credits: op.gt(40) }, [5]],
+    [{ credits: op.gte(40) }, [4, 5]],
+    [{ credits: op.between(10, 20) }, [1, 2]],
+    [{ token: op.isNull() }, [0]],
+    [{ token: op.like('a_c') }, [3, 4]],
+    [{ token: op.contains('_') }, [3]],
+    [{ token: op.contains('\\') }, [5]],
+    [op.not({ token: op.isNotNull() }), [0]],
+    [op.or({ id: 1 }, op.and({ id: op.gt(2) }, { id: op.lt(4) })), [1, 3]],
   ];
-  for (const [filter, condition, ids] of cases) {
-    for (const query of [users.filter(filter), users.where(condition)]) {
-      assert.deepEqual(
-        (await query.orderBy('id').toArray()).map(({ id }) => id),
-        ids,
-      );
-    }
-  }
+  for (const [filter, ids] of cases)
+    assert.deepEqual(
+      (await users.filter(filter).orderBy('id').toArray()).map(({ id }) => id),
+      ids,
+    );
   const prices = await db.table({ name: 'prices', columns: { price: 'decimal(4,2)' }, primaryKey: 'price' });
   await assert.rejects(prices.get(JSON.parse('{"toString":1}')), { name: 'InvalidArgumentError' });
-  await assert.rejects(users.where({ id: op.gt(1) as never }).all(), /filter\(\), not to where/);
+});
+
+scenario('filter: no method takes plain operators, and neither does the result of updateRows', async (db) => {
+  const users = await db.table(USERS);
+  await users.upsert(ROWS);
+  for (const target of [users, users.filter({})]) assert.ok(!('where' in target || 'update' in target));
+  const before = await users.all();
+  const change = () => JSON.parse('{"credits": {"increment": 1}}');
+  const migrated = db.migrate([{ name: 'plain', up: (m) => m.updateRows(USERS.name, change, { id: 'add' }) }]);
+  await assert.rejects(migrated, /is not a valid int/);
+  assert.deepEqual(await users.all(), before);
 });

@@ -5,7 +5,7 @@ import { Prng } from '@tessera/base';
 import { connect } from '@tessera/client';
 import { Sites } from '../../../tests/distance/sites.ts';
 import { InProcessCluster } from '../../../tests/support/in-process-cluster.ts';
-import { type Database, type KvTransaction, open } from './index.ts';
+import { type Database, type KvTransaction, op, open } from './index.ts';
 
 const USERS = {
   name: 'users',
@@ -60,11 +60,11 @@ async function drawCalls(db: Database, random: Prng): Promise<(tx: KvTransaction
       () => users.insert([keyedRow(), row()], { returning }),
       () => users.upsert(keyedRow(), { returning }),
       () => users.upsert([row(), row()], { onConflict: 'byEmail', returning }),
-      () => users.update(id(), { email: email(), n: { increment: 1 } }, { returning }),
+      () => users.patch(id(), { email: email(), n: op.increment(1) }, { returning }),
       () => users.delete(id(), { returning }),
       () => users.getMany([id(), id()]),
-      () => users.where({ n: key() }).all(),
-      () => users.where({ n: key() }).delete(),
+      () => users.filter({ n: key() }).all(),
+      () => users.filter({ n: key() }).delete(),
     ])();
   };
 }
@@ -143,8 +143,8 @@ scenario('a write that is aborted after it has read ahead has no effect', async 
   await db.transaction(async (tx) => {
     const abort = new AbortController();
     await Promise.all([
-      table.within(tx).update(1, { email: 'takes two round trips' }),
-      assert.rejects(table.within(tx).update(2, { n: 1 }, { signal: abort.signal }), { name: 'AbortedError' }),
+      table.within(tx).patch(1, { email: 'takes two round trips' }),
+      assert.rejects(table.within(tx).patch(2, { n: 1 }, { signal: abort.signal }), { name: 'AbortedError' }),
       sites.sleep(15).then(() => abort.abort()),
     ]);
   });

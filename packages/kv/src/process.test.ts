@@ -24,7 +24,7 @@ const db = await open(process.argv[1]);
 const table = await db.table({ name: 't', columns: { id: 'int' }, primaryKey: ['id'] });
 await table.watch().startTs;
 await table.insert({ id: 1 });
-for await (const row of table.where({ id: 1 })) await db.set('row', row);
+for await (const row of table.filter({ id: 1 })) await db.set('row', row);
 await table.groupBy('id').aggregate({ rows: 'count' });
 await db.lock('l', { leaseMs: 50, autoRenew: false });
 await db.lock('l');

@@ -23,7 +23,7 @@ scenario('serializable: concurrent bookings never exceed the seats, however they
       const booked = handles.map(async (handle, i) => {
         const table = await openBookings(handle);
         const book = async (tx: KvTransaction): Promise<boolean> => {
-          const query = table.within(tx).where(way === 'index' ? { show } : { hall: show });
+          const query = table.within(tx).filter(way === 'index' ? { show } : { hall: show });
           const taken = way === 'list' ? (await tx.list({ prefix: [show] }).toArray()).length : await query.count();
           if (++reads === handles.length) allHaveRead.resolve();
           await allHaveRead.promise;
@@ -50,7 +50,7 @@ scenario('serializable: only a change of what was read is a conflict, also by a 
         await Promise.all([
           tx.get('absent'),
           tx.list({ prefix: ['p'], limit: 1 }).toArray(),
-          table.within(tx).where({ hall: 'A' }).count(),
+          table.within(tx).filter({ hall: 'A' }).count(),
         ]);
         await change();
         if (writes) await tx.increment('commits');
@@ -65,7 +65,7 @@ scenario('serializable: only a change of what was read is a conflict, also by a 
     () => other.set('absent', 1),
     () => other.set(['p', 4], 1),
     () => other.delete(['p', 4]),
-    () => otherTable.update('b', { hall: 'A' }),
+    () => otherTable.patch('b', { hall: 'A' }),
   ];
   for (const change of changes) await assert.rejects(around(change), ReadConflictError);
   assert.equal(await db.get('commits'), 2);

@@ -67,7 +67,7 @@ embeddedTest('tables: a schema change waits for the leases of a second handle', 
   await old.insert({ id: 1, mail: 'a' });
   await users.indexBuild?.done;
   assert.ok(nowMs() - startMs >= 8000);
-  assert.equal((await users.where({ mail: 'a' }).first())?.id, 1);
+  assert.equal((await users.filter({ mail: 'a' }).first())?.id, 1);
 });
 
 embeddedTest(

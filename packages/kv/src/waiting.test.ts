@@ -7,7 +7,7 @@ import { PARTS } from '@tessera/client/testing/internals';
 import { Sites } from '../../../tests/distance/sites.ts';
 import { InProcessCluster, type Settings } from '../../../tests/support/in-process-cluster.ts';
 import { scopeOf } from './database.ts';
-import { type Database, open } from './index.ts';
+import { type Database, op, open } from './index.ts';
 import { TesseraLevel } from './level.ts';
 
 const USERS = {
@@ -18,7 +18,7 @@ const USERS = {
 } as const;
 const range = (count: number): number[] => Array.from({ length: count }, (_, i) => i);
 const userOf = (tenant: number, id: number) => ({ tenant, id, email: `e${id}`, state: 0, n: 0 });
-const ADD = { n: { increment: 1 } };
+const ADD = { n: op.increment(1) };
 
 function scenario(
   title: string,
@@ -39,12 +39,12 @@ scenario('drawn queries and writes have the results of their serial execution', 
     const [random, tenant] = [new Prng(seed), 2 * seed + Number(overlaps)];
     const [id, state] = [() => random.int(0, 6), () => random.int(0, 3)];
     const selected = () =>
-      users.where(
+      users.filter(
         random.pick([
           { tenant, email: `e${id()}` },
           { tenant, state: state() },
-          { tenant, n: { '>': state() } },
-          { tenant, id: { '>=': id() }, not: { state: state() } },
+          { tenant, n: op.gt(state()) },
+          op.and<typeof USERS.columns>({ tenant, id: op.gte(id()) }, op.not({ state: state() })),
         ]),
       );
     const changes = () => random.pick([ADD, { state: state() }]);
@@ -52,11 +52,11 @@ scenario('drawn queries and writes have the results of their serial execution', 
     const call = (): Promise<unknown> =>
       draw([
         () => users.upsert({ ...userOf(tenant, id()), state: state() }),
-        () => users.update([tenant, id()], changes()),
+        () => users.patch([tenant, id()], changes()),
         () => users.delete([tenant, id()]),
-        () => selected().update(changes()),
-        () => selected().update(changes()),
-        () => selected().orderBy('id').limit(1).update(changes()),
+        () => selected().patch(changes()),
+        () => selected().patch(changes()),
+        () => selected().orderBy('id').limit(1).patch(changes()),
         () => selected().delete(),
         () => selected().orderBy('id').select('id', 'state', 'n').all(),
         async () => (await users.get([tenant, id()]))?.n,
@@ -69,7 +69,7 @@ scenario('drawn queries and writes have the results of their serial execution', 
       if (!overlaps || i % 10 === 9) await Promise.all(results);
       else if (i % 7 === 3) await sites.sleep(seed % 12);
     }
-    return [...(await Promise.all(results)), await users.where({ tenant }).select('id', 'state', 'n').all()];
+    return [...(await Promise.all(results)), await users.filter({ tenant }).select('id', 'state', 'n').all()];
   };
   for (const seed of range(Number(process.env['KV_SEEDS'] ?? 6)))
     assert.deepEqual(await run(seed, true), await run(seed, false), `seed ${seed}`);
@@ -79,13 +79,13 @@ scenario('calls on different rows run concurrently, however they select them', a
   const users = await db.table(USERS);
   await users.insert(range(60).map((id) => userOf(1, id)));
   const calls = [
-    (id: number) => users.where({ tenant: 1, email: `e${id}` }).update(ADD),
+    (id: number) => users.filter({ tenant: 1, email: `e${id}` }).patch(ADD),
     (id: number) => users.insert(userOf(1, 100 + id)),
-    (id: number) => users.where({ tenant: 1, email: `e${id}` }).update({ email: `new${id}` }),
-    (id: number) => Promise.all([users.upsert(userOf(1, id)), users.where({ tenant: 1, email: `e${id}` }).update(ADD)]),
-    (id: number) => users.update([1, id], ADD),
-    (id: number) => users.where({ tenant: 1, email: `e${id}` }).first(),
-    (id: number) => users.where({ tenant: 1, id: { between: [id, id] }, state: 0 }).delete(),
+    (id: number) => users.filter({ tenant: 1, email: `e${id}` }).patch({ email: `new${id}` }),
+    (id: number) => Promise.all([users.upsert(userOf(1, id)), users.filter({ tenant: 1, email: `e${id}` }).patch(ADD)]),
+    (id: number) => users.patch([1, id], ADD),
+    (id: number) => users.filter({ tenant: 1, email: `e${id}` }).first(),
+    (id: number) => users.filter({ tenant: 1, id: op.between(id, id), state: 0 }).delete(),
   ];
   const { roundTrips } = await sites.measure(() => Promise.all(range(60).map((id) => calls[id % calls.length]?.(id))));
   assert.ok(roundTrips <= 16, `${roundTrips} round trips`);
@@ -95,19 +95,19 @@ scenario('a locked row delays only the writes of that row, and they keep their o
   const users = await db.table(USERS);
   await users.insert(range(4).map((id) => userOf(1, id)));
   await using txn = await db.client.begin({ pessimistic: true });
-  await users.within(txn).update([1, 0], ADD);
+  await users.within(txn).patch([1, 0], ADD);
   sites.rttMs = 2;
   const blocked = [
-    users.where({ tenant: 1, email: 'e0' }).update({ state: 1 }),
-    users.update([1, 0], { state: 2 }),
+    users.filter({ tenant: 1, email: 'e0' }).patch({ state: 1 }),
+    users.patch([1, 0], { state: 2 }),
     users.upsert([0, 3].map((id) => ({ ...userOf(1, id), state: 3 }))),
   ];
   const others = [
     users.count(),
     users.get([1, 0]),
     users.get([1, 3]),
-    users.where({ tenant: 1, email: 'e1' }).update(ADD),
-    users.update([1, 2], ADD),
+    users.filter({ tenant: 1, email: 'e1' }).patch(ADD),
+    users.patch([1, 2], ADD),
     users.insert(userOf(1, 4)),
   ];
   await Promise.all(others);

@@ -1,4 +1,5 @@
 /** The table features that applications use beyond plain reads and writes. */
+
 import assert from 'node:assert/strict';
 import { type TestContext, test } from 'node:test';
 import { Snapshot } from '@tessera/client-core';
@@ -8,6 +9,7 @@ import { sleep } from '@tessera/env';
 import type { Client } from '../../../tests/support/client/test-cluster.ts';
 import { TestCluster } from '../../../tests/support/client/test-cluster.ts';
 import { jsonColumn } from './definition/definition.ts';
+import { op } from './definition/filter.ts';
 import { Layout } from './definition/layout.ts';
 import { DuplicateRowError, TableChangedError } from './definition/table-errors.ts';
 import type { Query } from './query/query.ts';
@@ -51,21 +53,21 @@ tableTest('query: an index serves orderBy, limit and cursors without reading oth
   await issues.insert(range(300).map((i) => ({ at: Math.floor(i / 100), status: i % 2 === 0 ? 'open' : 'done' })));
   const decoded = t.mock.method(Layout.prototype, 'readRow');
   const planned = t.mock.method(Snapshot.prototype, 'runPlan');
-  const newest = issues.where({ status: 'open' }).orderBy('at', 'desc');
+  const newest = issues.filter({ status: 'open' }).orderBy('at', 'desc');
   assert.deepEqual(idsOf(await newest.limit(3).all()), [299, 297, 295]);
   assert.equal(decoded.mock.callCount(), 3);
   const { cursor } = await newest.page({ limit: 40 });
   decoded.mock.resetCalls();
   assert.deepEqual(idsOf((await newest.page({ limit: 2, cursor })).rows), [219, 217]);
   assert.ok(decoded.mock.callCount() < 20, 'the scan starts at the cursor, although the rows before it are tied');
-  const merged = issues.where({ status: { in: ['open', 'done'] } }).orderBy('at', 'desc');
+  const merged = issues.filter({ status: op.in(['open', 'done']) }).orderBy('at', 'desc');
   assert.deepEqual(idsOf((await merged.page({ limit: 3 })).rows), [300, 299, 298]);
   assert.equal(planned.mock.callCount(), 0);
 
   const plan = { access: 'index', index: 'byStatus', restricted: ['status'], ranges: 1, sort: 'none' };
   assert.deepEqual(await newest.limit(3).explain(), plan);
   assert.deepEqual(await merged.limit(3).explain(), { ...plan, ranges: 2, sort: 'merge' });
-  assert.equal((await issues.where({ id: 3, status: 'open' }).explain()).access, 'primary key');
+  assert.equal((await issues.filter({ id: 3, status: 'open' }).explain()).access, 'primary key');
   const scan = { access: 'full scan', index: undefined, restricted: [], ranges: 1, sort: 'top-n' };
   assert.deepEqual(await issues.orderBy('views').limit(1).explain(), scan);
 });
@@ -76,7 +78,7 @@ tableTest('page: cursors visit every row once in any order, and foreign cursors 
   for (const direction of ['asc', 'desc'] as const) {
     for (const column of ['id', 'at', 'authorId', 'views'] as const) {
       const query = issues
-        .where(column === 'at' ? { status: 'open' } : {})
+        .filter(column === 'at' ? { status: 'open' } : {})
         .orderBy(column, direction)
         .select('id');
       assert.deepEqual(await pagesOf(query, 3), await query.orderBy('id', direction).all());
@@ -131,32 +133,32 @@ tableTest('insert: ids are generated once across clients, and skip explicit ones
 tableTest('update and delete: by condition, with increments and returning', async (client) => {
   const issues = await openIssues(client);
   await issues.insert(range(6).map((at) => ({ at })));
-  await Promise.all(range(20).map(() => issues.update(1, { views: { increment: 2 }, authorId: { increment: -1 } })));
-  assert.deepEqual(await issues.update(1, {}, { returning: ['views', 'authorId'] }), { views: 40, authorId: -20 });
-  await assert.rejects(issues.update(1, { views: { increment: Number.MAX_SAFE_INTEGER } }), /not a valid int/);
-  await assert.rejects(issues.update(1, { views: { decrement: 1 } } as never), /increment: amount/);
-  assert.equal(await issues.where({ status: 'open', at: { '>=': 3 } }).update({ at: { increment: 10 } }), 3);
+  await Promise.all(range(20).map(() => issues.patch(1, { views: op.increment(2), authorId: op.increment(-1) })));
+  assert.deepEqual(await issues.patch(1, {}, { returning: ['views', 'authorId'] }), { views: 40, authorId: -20 });
+  await assert.rejects(issues.patch(1, { views: op.increment(Number.MAX_SAFE_INTEGER) }), /not a valid int/);
+  await assert.rejects(issues.patch(1, { views: { decrement: 1 } } as never), /is not a valid int/);
+  assert.equal(await issues.filter({ status: 'open', at: op.gte(3) }).patch({ at: op.increment(10) }), 3);
   const closed = await issues
     .orderBy('at', 'desc')
     .limit(2)
-    .update({ status: 'done' }, { returning: ['id', 'at'] });
+    .patch({ status: 'done' }, { returning: ['id', 'at'] });
   assert.deepEqual(closed, [
     { id: 6, at: 15 },
     { id: 5, at: 14 },
   ]);
-  await assert.rejects(issues.where({}).delete(1 as never), /takes no key/);
-  assert.deepEqual(idsOf(await issues.where({ status: 'done' }).delete({ returning: true })), [5, 6]);
+  await assert.rejects(issues.filter({}).delete(1 as never), /takes no key/);
+  assert.deepEqual(idsOf(await issues.filter({ status: 'done' }).delete({ returning: true })), [5, 6]);
   assert.equal((await issues.delete(4, { returning: true }))?.at, 13);
   assert.equal(await issues.delete(4, { returning: true }), undefined);
 
   // A pessimistic transaction does not change a row that has stopped to satisfy the condition.
   for (const [id, status] of [
     [1, 'open'],
-    [2, { like: 'op%' }],
+    [2, op.like('op%')],
   ] as const) {
     const txn = await client.begin({ pessimistic: true });
-    await issues.update(id, { status: 'done' });
-    assert.equal(await issues.within(txn).where({ status }).update({ views: 7 }), 3 - id);
+    await issues.patch(id, { status: 'done' });
+    assert.equal(await issues.within(txn).filter({ status }).patch({ views: 7 }), 3 - id);
     await txn.commit();
   }
   assert.equal((await issues.check()).ok, true);
@@ -211,11 +213,11 @@ tableTest('ttl: an expired row is never returned, frees its unique values, and i
   await sleep(clock, 5000);
   for (const table of [sessions, earlierRelease]) {
     assert.deepEqual(await table.getMany([0]), [undefined]);
-    assert.equal(await table.where({ token: 't0' }).first(), undefined);
+    assert.equal(await table.filter({ token: 't0' }).first(), undefined);
     assert.deepEqual(idsOf(await table.all()), [9]);
     assert.equal(await table.count(), 1);
   }
-  assert.equal(await sessions.update(0, { at: null }), false);
+  assert.equal(await sessions.patch(0, { at: null }), false);
   await sessions.insert([
     { id: 1, token: 'new' },
     { id: 7, token: 't2' },
@@ -241,11 +243,11 @@ tableTest('options: signal and timeoutMs end a call, which then has no effect', 
   await assert.rejects(issues.pages({ signal }).next(), AbortedError);
   await assert.rejects(issues.all({ timeoutMs: 0 }), InvalidArgumentError);
   const holder = await client.begin({ pessimistic: true });
-  await issues.within(holder).update(1, { views: 1 });
+  await issues.within(holder).patch(1, { views: 1 });
   const waiter = await client.begin({ pessimistic: true });
   const isTimeout = (error: unknown): boolean => error instanceof DeadlineExceededError || /lock/i.test(String(error));
-  await assert.rejects(issues.within(waiter).update(1, { views: 2 }, { timeoutMs: 300 }), isTimeout);
-  await assert.rejects(issues.where({}).delete({ timeoutMs: 300 }), isTimeout);
+  await assert.rejects(issues.within(waiter).patch(1, { views: 2 }, { timeoutMs: 300 }), isTimeout);
+  await assert.rejects(issues.filter({}).delete({ timeoutMs: 300 }), isTimeout);
   await Promise.all([holder.commit(), waiter.commit()]);
   assert.deepEqual(await issues.select('views').all(), [{ views: 1 }]);
 });
@@ -279,7 +281,7 @@ tableTest(
     assert.equal(current.indexBuild, undefined);
     await sleep(cluster.env.clock, 3000);
     for (const table of [running, await client.table(v1)]) {
-      assert.deepEqual(await table.where({ mail: 'a' }).all(), [{ id: 1, mail: 'a', age: 30 }]);
+      assert.deepEqual(await table.filter({ mail: 'a' }).all(), [{ id: 1, mail: 'a', age: 30 }]);
       await assert.rejects(table.insert({ id: 2, mail: 'a', age: 1 }), /with mail a/);
     }
     await assert.rejects(client.table({ ...v2, columns: { ...v2.columns, mail: 'text?' } }), /names of one column/);
@@ -290,8 +292,8 @@ tableTest(
     await current.describe();
     const v3 = await client.table({ ...v2, columns: { ...v2.columns, age: 'text?' } });
     assert.deepEqual(await v3.get(1), { no: 1, email: 'a', age: null });
-    await v3.update(1, { age: 'thirty' });
-    await current.update(1, { email: 'b' });
+    await v3.patch(1, { age: 'thirty' });
+    await current.patch(1, { email: 'b' });
     assert.deepEqual(await v3.get(1), { no: 1, email: 'b', age: 'thirty' });
     await sleep(cluster.env.clock, 3000);
     await assert.rejects(running.get(1), TableChangedError);

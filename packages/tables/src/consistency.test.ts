@@ -7,6 +7,7 @@ import { sleep } from '@tessera/env';
 import { coreOf } from '../../../tests/support/client/internals.ts';
 import type { Client } from '../../../tests/support/client/test-cluster.ts';
 import { TestCluster } from '../../../tests/support/client/test-cluster.ts';
+import { op } from './definition/filter.ts';
 import { DuplicateRowError, TableChangedError } from './definition/table-errors.ts';
 
 const PLAIN = { name: 't', columns: { id: 'int', a: 'int?', b: 'int?', note: 'text?' }, primaryKey: 'id' } as const;
@@ -39,10 +40,10 @@ for (const pessimistic of [false, true]) {
     const txn = await client.begin({ pessimistic });
     const [one, other] = [table.within(txn), again.within(txn)];
     const results = await Promise.allSettled([
-      one.where({ a: 1 }).count(),
-      one.update(1, { a: 1 }),
-      other.update(1, { b: 1 }),
-      one.where({ a: 1, b: 1 }).count(),
+      one.filter({ a: 1 }).count(),
+      one.patch(1, { a: 1 }),
+      other.patch(1, { b: 1 }),
+      one.filter({ a: 1, b: 1 }).count(),
       one.insert({ id: 2, b: 7 }),
       other.insert({ id: 3, b: 7 }),
       one.insert({ id: 2, b: 8 }),
@@ -65,10 +66,10 @@ test('tables: a write that fails leaves nothing in its transaction', async (cont
   const table = await client.table(INDEXED);
   await table.insert({ id: 1, a: 1, b: 1 });
   await client.transaction(
-    (txn) => assert.rejects(table.within(txn).update(1, { a: 2, b: 2, note: 'x'.repeat(2000) }), TxnTooLargeError),
+    (txn) => assert.rejects(table.within(txn).patch(1, { a: 2, b: 2, note: 'x'.repeat(2000) }), TxnTooLargeError),
     { maxTxnBytes: 1000 },
   );
-  assert.equal(await table.where({ a: 1 }).count(), 1);
+  assert.equal(await table.filter({ a: 1 }).count(), 1);
   assert.deepEqual((await table.check()).problems, []);
 });
 
@@ -77,12 +78,12 @@ test('tables: a pessimistic transaction finds its own row once, although another
   const table = await client.table(INDEXED);
   await table.insert({ id: 1, a: 1 });
   await using txn = await client.begin({ pessimistic: true });
-  await table.update(1, { a: 2 });
+  await table.patch(1, { a: 2 });
   const inside = table.within(txn);
-  await inside.update(1, { note: 'mine' });
-  assert.equal(await inside.where({ a: 2 }).count(), 1);
-  await inside.update(1, { a: 3 });
-  assert.equal(await inside.where({ a: { '>=': 0 } }).count(), 1);
+  await inside.patch(1, { note: 'mine' });
+  assert.equal(await inside.filter({ a: 2 }).count(), 1);
+  await inside.patch(1, { a: 3 });
+  assert.equal(await inside.filter({ a: op.gte(0) }).count(), 1);
 });
 
 test('tables: a loop that moves rows forward in the index that it reads visits each row once', async (context) => {
@@ -92,8 +93,8 @@ test('tables: a loop that moves rows forward in the index that it reads visits e
   await using txn = await client.begin();
   const inside = table.within(txn);
   let visits = 0;
-  for await (const { id } of inside.where({ b: { '>=': 0 } })) {
-    if (visits++ === 0) await inside.update(id, { b: 5000 });
+  for await (const { id } of inside.filter({ b: op.gte(0) })) {
+    if (visits++ === 0) await inside.patch(id, { b: 5000 });
   }
   assert.equal(visits, 1030);
 });
@@ -102,7 +103,7 @@ test('tables: undefined leaves a column unchanged, and null clears it', async (c
   const { client } = await setUp(context);
   const table = await client.table({ ...PLAIN, columns: { ...PLAIN.columns, constructor: 'text?' } });
   await table.insert({ id: 1, a: 1, b: 1, note: 'kept' } as never);
-  await table.update(1, { note: undefined, a: 2, b: null } as never);
+  await table.patch(1, { note: undefined, a: 2, b: null } as never);
   assert.deepEqual(await table.get(1), { id: 1, a: 2, b: null, note: 'kept', constructor: null });
 });
 
@@ -112,7 +113,7 @@ test('tables: the previous definition opens, and its writes preserve a column th
   const newer = await client.table({ ...PLAIN, columns: { ...PLAIN.columns, city: 'text?' } });
   await newer.insert({ id: 1, a: 1, city: 'Oslo' });
   // The cached definition of `old` does not have the column yet.
-  await old.update(1, { b: 1 });
+  await old.patch(1, { b: 1 });
   await old.upsert({ id: 1, note: 'old' });
   await (await client.table(PLAIN)).upsert({ id: 1, note: 'restarted' });
   assert.deepEqual(await newer.get(1), { id: 1, a: null, b: null, note: 'restarted', city: 'Oslo' });
@@ -124,9 +125,9 @@ test('tables: range bounds at the limits of the type find their rows', async (co
   const ids = [-(2n ** 63n), 2n ** 56n - 2n ** 63n - 1n, -1n, 255n, 2n ** 63n - 1n];
   await table.insert(ids.map((id) => ({ id })));
   for (const [i, id] of ids.entries()) {
-    assert.equal(await table.where({ id: { '<=': id } }).count(), i + 1, `<= ${id}`);
-    assert.equal(await table.where({ id: { '<': id } }).count(), i, `< ${id}`);
-    assert.equal(await table.where({ id: { '>=': id } }).count(), ids.length - i, `>= ${id}`);
+    assert.equal(await table.filter({ id: op.lte(id) }).count(), i + 1, `<= ${id}`);
+    assert.equal(await table.filter({ id: op.lt(id) }).count(), i, `< ${id}`);
+    assert.equal(await table.filter({ id: op.gte(id) }).count(), ids.length - i, `>= ${id}`);
   }
 });
 
@@ -137,7 +138,7 @@ test('index build: a build that ends during a second one does not publish the se
   await pass(6000);
   // This lock keeps the first backfill from finishing until the second index is in the state `writing`.
   const blocker = await run(client.begin({ pessimistic: true }));
-  await run(first.within(blocker).update(29, {}));
+  await run(first.within(blocker).patch(29, {}));
   await pass(5000);
   const second = await run(client.table(INDEXED));
   await pass(6500);
@@ -145,7 +146,7 @@ test('index build: a build that ends during a second one does not publish the se
   await run(first.indexBuild?.done);
   assert.deepEqual((await run(first.check())).incompleteIndexes, ['byB']);
   await run(second.indexBuild?.done);
-  assert.equal(await run(second.where({ b: 3 }).count()), 1);
+  assert.equal(await run(second.filter({ b: 3 }).count()), 1);
   assert.deepEqual((await run(second.check())).problems, []);
 });
 
@@ -155,12 +156,12 @@ test('index build: deleting a duplicate during a unique build keeps the entry of
   const table = await client.table(INDEXED);
   await pass(8000);
   const txn = await run(client.begin({ pessimistic: true }));
-  await run(table.within(txn).update(29, {}));
+  await run(table.within(txn).patch(29, {}));
   while (table.indexBuild?.rows === 0) await pass(500);
   await run(table.within(txn).delete(30));
   await run(txn.commit());
   await run(table.indexBuild?.done);
-  assert.equal((await run(table.where({ b: 0 }).first()))?.id, 0);
+  assert.equal((await run(table.filter({ b: 0 }).first()))?.id, 0);
   await assert.rejects(run(table.insert({ id: 31, b: 0 })), DuplicateRowError);
 });
 
@@ -179,7 +180,7 @@ test('index build: a transaction that began before the backfill does not read th
   const txn = await client.begin();
   const table = await client.table(INDEXED);
   await run(table.indexBuild?.done);
-  assert.equal(await run(table.within(txn).where({ a: 3 }).count()), 3);
+  assert.equal(await run(table.within(txn).filter({ a: 3 }).count()), 3);
 });
 
 test('index build: it does not publish the index of a table that was dropped and created again', async (context) => {
@@ -205,11 +206,11 @@ test('dropIndex: it removes an index, failed or complete, while older snapshots 
   ]);
   const { entries, incompleteIndexes } = await run(table.check());
   assert.deepEqual([entries, incompleteIndexes], [0, []]);
-  assert.equal(await run(reader.where({ a: 1 }).count()), 1);
+  assert.equal(await run(reader.filter({ a: 1 }).count()), 1);
   // The name is free for an index on other columns.
   const changed = await run(client.table({ ...PLAIN, indexes: { byB: ['b', 'a'] } }));
   await run(changed.indexBuild?.done);
-  assert.equal(await run(changed.where({ b: 0 }).count()), 2);
+  assert.equal(await run(changed.filter({ b: 0 }).count()), 2);
   assert.equal((await run(changed.check())).entries, 2);
 });
 

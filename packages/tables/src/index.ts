@@ -1,9 +1,7 @@
 /** The definitions and types of tables. The code that opens and migrates them has its own entry points, which load on first use. */
 export type { TableClient } from './catalog/table-client.ts';
-export type { Condition, Test } from './definition/condition.ts';
 export {
   type AnyDefinition,
-  type Changes,
   type Collation,
   type ColumnName,
   type Columns,

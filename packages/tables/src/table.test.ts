@@ -5,6 +5,7 @@ import { InvalidArgumentError } from '@tessera/client-core/errors';
 import { encodeBytes } from '@tessera/codec';
 import type { Client } from '../../../tests/support/client/test-cluster.ts';
 import { TestCluster } from '../../../tests/support/client/test-cluster.ts';
+import { op } from './definition/filter.ts';
 import { DuplicateRowError, TableChangedError } from './definition/table-errors.ts';
 import { orderedInt, rowPrefix } from './definition/table-keys.ts';
 
@@ -29,17 +30,17 @@ test('table: rows are written, read by key, found by conditions and counted', as
   assert.deepEqual(await people.get(1), ADA);
   assert.equal(await people.get(7), undefined);
   assert.deepEqual(await people.orderBy('id').all(), [ALAN, ADA, GRACE]);
-  assert.deepEqual(await people.where({ name: 'Grace' }).all(), [GRACE]);
-  assert.deepEqual(await people.where({ city: 'London', age: { '>': 30 } }).all(), [ADA]);
+  assert.deepEqual(await people.filter({ name: 'Grace' }).all(), [GRACE]);
+  assert.deepEqual(await people.filter({ city: 'London', age: op.gt(30) }).all(), [ADA]);
   assert.deepEqual(
     await people
-      .where({ or: [{ age: null }, { name: { like: 'G%' } }] })
+      .filter(op.or({ age: op.isNull() }, { name: op.like('G%') }))
       .orderBy('name')
       .all(),
     [ALAN, GRACE],
   );
   assert.equal(await people.count(), 3);
-  assert.equal(await people.where({ city: 'London' }).count(), 2);
+  assert.equal(await people.filter({ city: 'London' }).count(), 2);
   assert.equal(await people.sum('age'), 121);
   assert.equal(await people.avg('age'), 60.5);
   assert.deepEqual(await people.groupBy('city').aggregate({ people: 'count', oldest: { max: 'age' } }), [
@@ -63,16 +64,16 @@ test('table: unique constraints are enforced, and a failed write changes nothing
   await assert.rejects(people.insert({ id: 6, name: 'Ada' }), {
     message: 'table people already has a row with name Ada',
   });
-  await assert.rejects(people.update(2, { name: 'Ada' }), DuplicateRowError);
-  assert.equal(await people.update(2, { name: 'Grace Hopper', age: null }), true);
-  assert.equal(await people.update(9, { age: 3 }), false);
+  await assert.rejects(people.patch(2, { name: 'Ada' }), DuplicateRowError);
+  assert.equal(await people.patch(2, { name: 'Grace Hopper', age: null }), true);
+  assert.equal(await people.patch(9, { age: 3 }), false);
   await people.upsert([{ id: 1, name: 'Grace' }]);
   assert.equal(await people.delete(1), true);
   assert.equal(await people.delete(1), false);
   await people.insert({ id: 8, name: 'Grace' });
   assert.deepEqual(
     await people
-      .where({ name: { in: ['Ada', 'Grace', 'Grace Hopper'] } })
+      .filter({ name: op.in(['Ada', 'Grace', 'Grace Hopper']) })
       .orderBy('id')
       .all(),
     [
@@ -92,15 +93,15 @@ test('table: uncommitted writes are visible only to their own transaction', asyn
   const inside = people.within(txn);
   assert.equal(await inside.count(), 2);
   await inside.insert(ALAN);
-  await inside.update(2, { city: 'London' });
+  await inside.patch(2, { city: 'London' });
   await inside.delete(1);
   assert.deepEqual(await inside.get(-3), ALAN);
-  assert.deepEqual(await inside.where({ city: 'London' }).orderBy('id').all(), [ALAN, { ...GRACE, city: 'London' }]);
+  assert.deepEqual(await inside.filter({ city: 'London' }).orderBy('id').all(), [ALAN, { ...GRACE, city: 'London' }]);
   assert.deepEqual(await inside.orderBy('id', 'descending').limit(1).all(), [{ ...GRACE, city: 'London' }]);
   assert.equal(await inside.max('age'), 85);
-  assert.equal(await people.where({ city: 'London' }).count(), 1);
+  assert.equal(await people.filter({ city: 'London' }).count(), 1);
   await txn.commit();
-  assert.equal(await people.where({ city: 'London' }).count(), 2);
+  assert.equal(await people.filter({ city: 'London' }).count(), 2);
   await cluster.stop();
 });
 
@@ -111,7 +112,7 @@ test('table: a query returns every row once despite splits, locks and a leader c
   const wanted = Array.from({ length: 1500 }, (_, id) => ({ id, name: `${id}`, city: null, age: id % 90 }));
   await people.insert(wanted);
   const txn = await client.begin({ pessimistic: true });
-  await people.within(txn).update(1300, { age: 1000 });
+  await people.within(txn).patch(1300, { age: 1000 });
   const found: unknown[] = [];
   const reading = (async () => {
     for await (const page of people.orderBy('id').pages()) {
@@ -184,9 +185,9 @@ test('table: invalid values and definitions are rejected', async () => {
   await assert.rejects(people.insert({ ...ADA, nmae: 'Ada' } as never), {
     message: 'table people has no column "nmae"; did you mean "name"?',
   });
-  await assert.rejects(people.update(1, { name: null } as never), { message: 'column name: null is not a valid text' });
-  await assert.rejects(people.where({ age: { '>': null } } as never).all(), InvalidArgumentError);
-  await assert.rejects(people.where({ age: undefined } as never).all(), InvalidArgumentError);
+  await assert.rejects(people.patch(1, { name: null } as never), { message: 'column name: null is not a valid text' });
+  await assert.rejects(people.filter({ age: op.gt(null) } as never).all(), InvalidArgumentError);
+  assert.throws(() => people.filter({ age: undefined } as never), InvalidArgumentError);
   await assert.rejects(people.limit(3).count(), InvalidArgumentError);
   const define = (columns: object) => client.table({ name: 'x', columns, primaryKey: 'id' } as never);
   await assert.rejects(define({ id: 'integer' }), /column id: unknown type "integer"; the types are int, bigint, real/);
@@ -222,11 +223,11 @@ test('table: types follow from the definition', async () => {
   assert.deepEqual(group, { country: 'NO', places: 1, open: true });
   // Nothing is read before rows are awaited.
   // @ts-expect-error a column that the table does not have
-  places.where({ county: 'NO' });
+  places.filter({ county: 'NO' });
   // @ts-expect-error a value of another type
-  places.where({ open: 'yes' });
+  places.filter({ open: 'yes' });
   // @ts-expect-error texts only
-  places.where({ open: { like: '%' } });
+  places.filter({ open: op.like('%') });
   // @ts-expect-error a column without numbers
   await assert.rejects(places.sum('country'), { code: 'Client:InvalidArgument' });
   // @ts-expect-error one value for a key of two

@@ -29,7 +29,6 @@ import {
 } from './definition/alter-table.ts';
 import type {
   AnyDefinition,
-  Changes,
   ColumnName,
   Columns,
   Key,
@@ -40,7 +39,7 @@ import type {
   Row,
   TableTtl,
 } from './definition/definition.ts';
-import type { Patch } from './definition/filter.ts';
+import { type Patch, plainFilter } from './definition/filter.ts';
 import { type Assignments, type Layout, type PlainRow, sizeBytesOf } from './definition/layout.ts';
 import type { StoredTable } from './definition/stored-table.ts';
 import { tableOf, ttlOf } from './definition/table-definition.ts';
@@ -77,7 +76,7 @@ const USE_WITHIN = 'use within(txn) for a transaction';
 const USE_ARRAY = `pass several rows as one array, and ${USE_WITHIN}`;
 const USE_LIMITS = 'its options are signal and timeoutMs';
 const WATCH_RULES = { prefix: true, from: true, order: true, maxBufferBytes: true, signal: CALL_RULES.signal } as const;
-const USE_KEY = 'write a key of several columns as an array, and use where() or getMany() for several rows';
+const USE_KEY = 'write a key of several columns as an array, and use filter() or getMany() for several rows';
 
 type Reader = Transaction | Snapshot;
 
@@ -298,19 +297,8 @@ export class Table<C extends Columns, P extends PrimaryKey<C>, O extends ColumnN
     options?: TableWriteOptions<R>,
   ): Promise<R extends false ? boolean : Returned<C, R> | undefined> {
     checkCall('patch', arguments, 2);
-    const assignments = this.#context.live.cachedLayout.parseChanges(changes as PlainRow, 'patch');
-    return (await this.#change('patch', key, assignments, options)) as never;
-  }
-
-  /** Like {@link Table.patch}, but the plain object `{ increment: 1 }` adds to a number, also if a request has sent it. */
-  async update<const R extends Returning<C> = false>(
-    key: Key<C, P>,
-    changes: Changes<C>,
-    options?: TableWriteOptions<R>,
-  ): Promise<R extends false ? boolean : Returned<C, R> | undefined> {
-    checkCall('update', arguments, 2);
     const assignments = this.#context.live.cachedLayout.parseChanges(changes as PlainRow);
-    return (await this.#change('update', key, assignments, options)) as never;
+    return (await this.#change('patch', key, assignments, options)) as never;
   }
 
   /** Deletes one row. Returns whether it existed, or with `returning` the deleted row or undefined. */
@@ -336,7 +324,7 @@ export class Table<C extends Columns, P extends PrimaryKey<C>, O extends ColumnN
     const checked = optionsOf('deletePrefix', options, CALL_RULES, USE_WITHIN);
     const names = primary.map(({ name }) => name);
     const condition = Object.fromEntries(values.map((value, i) => [names[i], { '=': value }]));
-    const selected = (this as unknown as AnyTable).where(condition);
+    const selected = (this as unknown as AnyTable).filter(plainFilter(condition));
     if (this.#txn !== undefined) return await selected.delete(checked);
     context.txn.core.noteStandaloneWrite(`a write to the table ${context.live.name}`);
     return await this.#call('deletePrefix', checked, async (limits) => {

@@ -22,7 +22,7 @@ export function defineTests({ test, expect }, timers) {
     // Under Jest, `structuredClone` returns the objects of another realm.
     const table = await db.table({ name: 'files', columns: { id: 'bytes', at: 'datetime' }, primaryKey: 'id' });
     await table.insert(structuredClone({ id: value.bytes, at: value.at }));
-    expect(await table.where(structuredClone({ at: value.at })).count()).toBe(1);
+    expect(await table.filter(structuredClone({ at: value.at })).count()).toBe(1);
     await db.set('session', 1, { ttlMs: 3_600_000 });
     expect(await db.get('session')).toBe(1);
     timers.advanceTimersByTime(3_700_000);

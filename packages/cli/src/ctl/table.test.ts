@@ -80,12 +80,12 @@ test('ctl table check: reports what 0.2.0 corrupted, and repairs everything exce
   {
     await using db = await openEmbedded(embedded);
     const [people, log] = [await db.table(USERS), await db.table(EVENTS)];
-    assert.equal(await log.where({ b: 3 }).count(), 1);
+    assert.equal(await log.filter({ b: 3 }).count(), 1);
     await assert.rejects(people.insert({ id: 20, email: 'pair', city: 'Oslo' }), DuplicateRowError);
     await people.insert(['lost', 'gone'].map((email, i) => ({ id: 21 + i, email, city: 'Oslo' })));
     // Row 6 does not own the unique entry, so deleting it must leave that of row 7.
     await people.delete(6);
-    await log.update(259, { b: 259 });
+    await log.patch(259, { b: 259 });
   }
   assert.equal(await check(), 0, out);
   assert.equal(out, 'events: 260 rows, 520 index entries: ok\nusers: 8 rows, 16 index entries: ok\n');

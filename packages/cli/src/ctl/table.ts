@@ -4,6 +4,7 @@ import { nameHint, plural, TesseraError, toHex, visible } from '@tessera/base';
 import type { Client, TableCheck, TableInfo, TableProblem } from '@tessera/client';
 import { migrationsIn, tablesIn } from '@tessera/client/extension';
 import { formatField, jsonRow, jsonValue, parseCondition } from '@tessera/file-formats/table-values';
+import { plainFilter } from '@tessera/tables/filter';
 import { Command, Option } from 'commander';
 import { type AppFlags, appOption, tableNameOf } from '../common/app-options.ts';
 import { existingTable } from '../common/existing-table.ts';
@@ -42,7 +43,7 @@ export function tableCommand(): Command {
     );
   add('rows', 'print one page of the rows of a table')
     .argument('<table>', 'name of the table')
-    .option('--where <json>', 'condition as in where(), such as {"city":"Oslo","age":{">=":18}}')
+    .option('--where <json>', 'condition in JSON, such as {"city":"Oslo","age":{">=":18}}')
     .option('--order-by <column>', 'column to sort by (default: the primary key)')
     .option('--desc', 'sort in descending order')
     .option('--limit <rows>', 'maximum number of rows', parseCount(100_000), 100)
@@ -171,7 +172,9 @@ function describeTable({ definition, defaults = {}, indexes }: TableInfo): strin
 async function printRows(client: Client, name: string, options: TableOptions): Promise<void> {
   const table = await existingTable(client, tableNameOf(options, name));
   const { columns, primaryKey } = (await table.describe()).definition;
-  let query = table.where(options.where === undefined ? {} : (parseCondition(options.where, columns) as never));
+  let query = table.filter(
+    options.where === undefined ? {} : plainFilter(parseCondition(options.where, columns) as object),
+  );
   for (const column of [options.orderBy ?? primaryKey].flat())
     query = query.orderBy(column, options.desc === true ? 'desc' : 'asc');
   const { rows, cursor } = await query.page({ limit: options.limit, cursor: options.cursor });

@@ -77,7 +77,7 @@ test('options: tables accept "desc", and reject arguments that they would misrea
   assert.deepEqual(await table.orderBy('id', 'desc').first(), { id: 2 });
   await rejects(() => table.orderBy('id', 'down' as never), /must be one of ascending/);
   await rejects(() => table.aggregate({ n: { count: 'id' } } as never), /invalid aggregate/);
-  await rejects(() => Reflect.apply(table.count, table, [{ id: 1 }]), /use where\(\)/);
+  await rejects(() => Reflect.apply(table.count, table, [{ id: 1 }]), /use filter\(\)/);
   await rejects(() => Reflect.apply(table.insert, table, [{ id: 3 }, { id: 4 }]), /several rows as one array/);
   await cluster.stop();
 });

@@ -1,5 +1,5 @@
 /**
- * Filter conditions on rows:
+ * The plain form to which `filter.ts` translates a filter, and in which `ctl table rows --where` takes one:
  *
  *   { city: 'Oslo', age: { '>=': 18, '<': 65 } }                         all must be true
  *   { or: [{ name: { like: 'A%' } }, { born: null }], not: { city: 'Rome' } }
@@ -12,36 +12,7 @@ import { InvalidArgumentError } from '@tessera/client-core/errors';
 import { show } from '@tessera/client-core/option-check';
 import type { Value } from '@tessera/datum';
 import type { Column } from './column.ts';
-import type { Columns, ValueOf } from './definition.ts';
-import { Comparison } from './filter.ts';
 import type { Layout, Values } from './layout.ts';
-
-type Comparisons<V> = {
-  readonly [Operator in '<' | '<=' | '>' | '>=']?: V;
-} & {
-  readonly between?: readonly [V, V];
-  readonly in?: readonly V[];
-};
-
-type Equality<V> = {
-  readonly '='?: V;
-  /** Not equal. `{ '<>': null }` matches rows in which the column is not null. */
-  readonly '<>'?: V;
-};
-
-/** The condition on one column. A plain value is shorthand for `=`. */
-export type Test<T extends string> = T extends `json${string}`
-  ? null | Equality<null>
-  : ValueOf<T> | (Equality<ValueOf<T> | null> & Comparisons<NonNullable<ValueOf<T>>> & Like<T>);
-
-/** In a pattern, `%` matches any characters and `_` matches one. A preceding `\` escapes them. */
-type Like<T extends string> = T extends `text${string}` ? { readonly like?: string } : unknown;
-
-export type Condition<C extends Columns> = { readonly [N in keyof C]?: Test<C[N]> } & {
-  readonly and?: readonly Condition<C>[];
-  readonly or?: readonly Condition<C>[];
-  readonly not?: Condition<C>;
-};
 
 /** Reserved words that cannot be column names. */
 export const CONNECTIVES: readonly string[] = ['and', 'or', 'not'];
@@ -79,8 +50,6 @@ export function termsOf(condition: unknown, layout: Layout): Term[] {
 }
 
 function addTests(terms: Term[], column: Column, wanted: unknown): void {
-  if (wanted instanceof Comparison)
-    throw new InvalidArgumentError(`column ${column.name}: pass the operators of op to filter(), not to where()`);
   if (!isPlain(wanted)) {
     terms.push(testOf(column, '=', wanted));
     return;

@@ -128,16 +128,6 @@ type RowWithout<C extends Columns, O extends keyof C> = {
   readonly [N in NullableName<C> | O]?: ValueOf<C[N]> | undefined;
 };
 
-/** Adds an amount, which may be negative, to a numeric column. A null column counts as 0. */
-type Increment<T extends string> = T extends `${'int' | 'bigint' | 'real' | 'decimal' | 'duration'}${string}`
-  ? { readonly increment: NonNullable<ValueOf<T>> }
-  : never;
-
-/** The columns that an update changes. `undefined` leaves a column unchanged, and `null` clears it. */
-export type Changes<S extends Shape> = {
-  readonly [N in keyof ColumnsOf<S>]?: ValueOf<ColumnsOf<S>[N]> | Increment<ColumnsOf<S>[N]> | undefined;
-};
-
 export type ColumnName<C extends Columns> = keyof C & string;
 
 /** The name of one column, or the ordered columns of a composite key. */

@@ -163,3 +163,8 @@ export function conditionOf(filter: unknown): object {
   });
   return Object.fromEntries(tests);
 }
+
+/** Returns the filter for a condition of `condition.ts`. Applications do not get it, because the condition names operators. */
+export function plainFilter<C extends Columns>(condition: object): Combination<C> {
+  return new Combination(copyArgument(condition) as object);
+}

@@ -1,7 +1,7 @@
 /** The storage layout of a table: its column and index IDs, and the encoding of rows as key-value pairs. */
 
 import { types } from 'node:util';
-import { concatBytes, fromHex, isBytes, isPlain, must, nameHint, plural, viewOf } from '@tessera/base';
+import { concatBytes, fromHex, isBytes, must, nameHint, plural, viewOf } from '@tessera/base';
 import { InvalidArgumentError } from '@tessera/client-core/errors';
 import { show } from '@tessera/client-core/option-check';
 import { tablePrefix } from '@tessera/codec';
@@ -176,12 +176,9 @@ export class Layout {
     return this.#checkRequired(assignments);
   }
 
-  /**
-   * Converts the changes of an update. A value of `undefined` is not a change. Only `update` takes a plain object for
-   * an increment. Throws InvalidArgumentError.
-   */
-  parseChanges(changes: PlainRow, method: 'update' | 'patch' = 'update'): Assignments {
-    return this.#checkRequired(this.#parse(changes, method));
+  /** Converts the changes of a patch. A value of `undefined` is not a change. Throws InvalidArgumentError. */
+  parseChanges(changes: PlainRow): Assignments {
+    return this.#checkRequired(this.#parse(changes, 'patch'));
   }
 
   #checkRequired(assignments: Assignments): Assignments {
@@ -192,7 +189,7 @@ export class Layout {
     return assignments;
   }
 
-  #parse(given: PlainRow, method: 'insert' | 'update' | 'patch'): Assignments {
+  #parse(given: PlainRow, method: 'insert' | 'patch'): Assignments {
     if (
       typeof given !== 'object' ||
       given === null ||
@@ -217,9 +214,7 @@ export class Layout {
         if (method !== 'insert' && column.canIncrement) return new Increment(column.toStored(value.amount) as Value);
         throw new InvalidArgumentError(`column ${column.name}: op.increment() can only change a stored number`);
       }
-      return method === 'update' && column.canIncrement && isPlain(value)
-        ? incrementOf(column, value)
-        : column.toStored(value);
+      return column.toStored(value);
     });
     return { layout: this, values };
   }
@@ -364,12 +359,4 @@ export class Layout {
     if (this.hasIntHandles) values[(this.primary[0] as Column).place] = readOrderedInt(key, this.rowPrefix.length);
     return values;
   }
-}
-
-function incrementOf(column: Column, change: PlainRow): Increment {
-  const amount = change['increment'] ?? undefined;
-  if (amount !== undefined && Object.keys(change).length === 1) return new Increment(column.toStored(amount) as Value);
-  throw new InvalidArgumentError(
-    `column ${column.name}: expected a value or { increment: amount }, which may be negative`,
-  );
 }

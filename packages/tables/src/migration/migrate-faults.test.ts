@@ -14,6 +14,7 @@ import { coreOf } from '../../../../tests/support/client/internals.ts';
 import type { Client } from '../../../../tests/support/client/test-cluster.ts';
 import { TestCluster } from '../../../../tests/support/client/test-cluster.ts';
 import { readExisting } from '../catalog/catalog.ts';
+import { op } from '../definition/filter.ts';
 import { TableChangedError } from '../definition/table-errors.ts';
 import { MigrationLog } from './migration-log.ts';
 import type { Migration } from './migration-types.ts';
@@ -36,7 +37,7 @@ function migrations(client: Client, pause: () => Promise<void>): Migration[] {
   const first: Migration['up'] = async (m) => {
     await m.updateRows('items', ({ bonus }) => after({ bonus: bonus + 1000 }), { id: 'bonus' });
     const runs = await client.table(RUNS);
-    await m.transaction(async (txn) => runs.within(txn).update(1, await after({ count: { increment: 1 } })), {
+    await m.transaction(async (txn) => runs.within(txn).patch(1, await after({ count: op.increment(1) })), {
       id: 'runs',
     });
     await m.addColumn('items', 'length', 'int', { default: -1, backfill: ({ name }) => after(name.length) });
@@ -106,7 +107,7 @@ class World {
       const [before, isDeleted] = [this.#model.get(id), prng.chance(0.3)];
       const row = { name: 'x'.repeat(prng.int(1, 30)), code: ++this.#lastCode };
       const write = (to: typeof table): Promise<unknown> =>
-        before === undefined ? to.insert({ id, ...row, bonus: 0 }) : isDeleted ? to.delete(id) : to.update(id, row);
+        before === undefined ? to.insert({ id, ...row, bonus: 0 }) : isDeleted ? to.delete(id) : to.patch(id, row);
       try {
         // The write would hide a step that has missed the row.
         const { epoch = 0 } = await readExisting(await client.snapshot(), 'items');

@@ -8,6 +8,7 @@ import { sleep } from '@tessera/env';
 import { coreOf } from '../../../../tests/support/client/internals.ts';
 import type { Client } from '../../../../tests/support/client/test-cluster.ts';
 import { changeTable } from '../catalog/catalog.ts';
+import { op } from '../definition/filter.ts';
 import { DuplicateRowError, MigrationError, TableChangedError } from '../definition/table-errors.ts';
 import { NO_WRITER, writerKey } from '../definition/table-keys.ts';
 import { tableTest } from '../testing/table-test.ts';
@@ -125,7 +126,7 @@ tableTest('addColumn: the earlier release keeps working, and its inserts get the
       [1, null, 2],
     ],
   );
-  await assert.rejects(rolledBack.update(1, { price: null }), /not a valid int/);
+  await assert.rejects(rolledBack.patch(1, { price: null }), /not a valid int/);
 });
 
 tableTest('addColumn: without a default, the earlier release can do everything but insert', async (client) => {
@@ -148,8 +149,8 @@ tableTest('changeColumn: values and indexes are converted, and the former type i
   );
   const current = await client.table({ ...withColumns({ price: 'decimal(8,2)?' }), ...indexes });
   assert.equal(current.indexBuild, undefined);
-  assert.equal((await current.where({ price: '1.50' }).explain()).index, 'byPrice');
-  assert.deepEqual(await current.where({ price: '1.50' }).all(), [{ id: 150, name: 'p150', price: '1.50' }]);
+  assert.equal((await current.filter({ price: '1.50' }).explain()).index, 'byPrice');
+  assert.deepEqual(await current.filter({ price: '1.50' }).all(), [{ id: 150, name: 'p150', price: '1.50' }]);
   assert.equal((await current.get(200))?.price, null);
   await assert.rejects(current.insert({ id: 300, name: 'x', price: '1.5' }), DuplicateRowError);
   assert.equal((await current.check()).ok, true);
@@ -232,7 +233,7 @@ for (const isLate of [false, true]) {
       if (isLate) await collide();
       await assert.rejects(failing, { name: 'MigrationError', message: /already has a row with price 5$/ });
       assert.deepEqual(await old.describe(), before);
-      assert.equal((await old.where({ price: 5 }).explain()).index, 'byPrice');
+      assert.equal((await old.filter({ price: 5 }).explain()).index, 'byPrice');
       assert.equal(await keyCount(client, 'products'), 2 * 151);
       await client.migrate(one((m) => m.changeColumn('products', 'price', 'bigint?')));
       assert.equal((await (await client.table('products')).get(-1))?.['price'], 1005n);
@@ -245,7 +246,7 @@ tableTest('updateRows: after a failure it resumes at its batch, and the table ca
   await table.insert(products(300));
   const cause = new Error('no price');
   const failing = one((m) =>
-    m.updateRows('products', ({ id }) => (id === 200 ? Promise.reject(cause) : { price: { increment: 1 } })),
+    m.updateRows('products', ({ id }) => (id === 200 ? Promise.reject(cause) : { price: op.increment(1) })),
   );
   await assert.rejects(client.migrate(failing), (error) => error instanceof MigrationError && error.cause === cause);
   const [{ state, current } = assert.fail()] = await client.migrations();
@@ -255,7 +256,7 @@ tableTest('updateRows: after a failure it resumes at its batch, and the table ca
   // Starting over after another step would change the first rows twice.
   await assert.rejects(client.migrate(one((m) => m.dropTtl('products'))), /was recorded as updateRows/);
   const id = /id: '(#\w+)'/.exec((await client.migrations())[0]?.error ?? '')?.[1] ?? assert.fail('no id');
-  const corrected = (): object => ({ price: { increment: 1 } });
+  const corrected = (): object => ({ price: op.increment(1) });
   await assert.rejects(client.migrate(one((m) => m.updateRows('products', corrected))), new RegExp(`id: '${id}'`));
   await client.migrate(one((m) => m.updateRows('products', corrected, { id })));
   assert.deepEqual(
@@ -318,7 +319,7 @@ tableTest(
     const [table, other] = [await client.table(definition), await (await cluster.client()).table(definition)];
     const exercise = async (id: number): Promise<void> => {
       await assert.rejects(table.insert({ id, name: 'p1' }), DuplicateRowError);
-      await assert.rejects(table.update(2, { name: 'p1' }), DuplicateRowError);
+      await assert.rejects(table.patch(2, { name: 'p1' }), DuplicateRowError);
       await assert.rejects(table.insert([id, id + 1].map((key) => ({ id: key, name: 'twice' }))), DuplicateRowError);
       for (const pessimistic of [false, true]) {
         const name = `race ${id} ${pessimistic}`;
@@ -344,8 +345,8 @@ tableTest(
       [table, other].map(({ indexBuild }) => assert.rejects(indexBuild?.done as Promise<void>, DuplicateRowError)),
     );
     await exercise(20);
-    await table.update(9, { price: 1 });
-    await table.update(9, { name: 'p9' });
+    await table.patch(9, { price: 1 });
+    await table.patch(9, { name: 'p9' });
     await (await client.table(definition)).indexBuild?.done;
     await exercise(30);
     assert.equal((await table.check()).ok, true);
@@ -357,7 +358,7 @@ tableTest('constraints: a handle rejects null in a column that only its definiti
   await table.insert(products(1));
   await table.makeNullable('name');
   await assert.rejects(table.insert({ id: 1 } as never), /requires a value/);
-  await assert.rejects(table.update(0, { name: null as never }), /requires a value/);
+  await assert.rejects(table.patch(0, { name: null as never }), /requires a value/);
   await (await client.table('products')).insert({ id: 1 });
 });
 
@@ -421,7 +422,7 @@ tableTest(
         const endMs = cluster.env.clock.monotonicMs() + 25_000;
         cluster.inject = () => (cluster.env.clock.monotonicMs() < endMs ? 'silent' : undefined);
       }
-      return { price: { increment: 1 } };
+      return { price: op.increment(1) };
     };
     assert.deepEqual(await client.migrate(one((m) => m.updateRows('products', change))), ['001']);
     assert.equal(await (await client.table(V1)).sum('price'), 100 * 201);
@@ -516,7 +517,7 @@ tableTest('owner: an earlier definition brings back nothing that a migration has
   }, '002');
   await client.migrate([...list, ...again]);
   const current = await client.table('products');
-  assert.equal(await current.where({ note: 'kept' }).count(), 2);
+  assert.equal(await current.filter({ note: 'kept' }).count(), 2);
   assert.deepEqual((await current.describe()).definition.indexes, { byName: ['note'] });
   await current.insert({ name: 'generated' } as never);
   assert.equal((await current.get(2))?.['name'], 'generated');
@@ -565,7 +566,7 @@ for (const isDependent of [false, true]) {
       void migration.finally(() => (isOver = true));
       // A result that depends on the busy column can be stored only after the writer has stopped.
       for (let i = 0; !isOver && !(isDependent && i === 50); i++) {
-        await table.update(1, { price: { increment: 1 } }, { timeoutMs: 5000 });
+        await table.patch(1, { price: op.increment(1) }, { timeoutMs: 5000 });
         await sleep(clock, 3000);
       }
       await migration;
@@ -780,7 +781,7 @@ tableTest(
     await assert.rejects(client.migrate(list(2000)), /a row with name p0/);
     await table.delete(300);
     await client.migrate(list(3000));
-    assert.equal(await (await client.table('products')).where({ since: new Date(2000) }).count(), 300);
+    assert.equal(await (await client.table('products')).filter({ since: new Date(2000) }).count(), 300);
   },
 );
 
@@ -814,7 +815,7 @@ tableTest(
     let done: Migration[] = [];
     for (let round = 1; round <= 24; round++) {
       const add = async (txn: Transaction): Promise<unknown> =>
-        table.within(txn).update(0, { price: ((await table.within(txn).get(0))?.price ?? 0) + 1 });
+        table.within(txn).patch(0, { price: ((await table.within(txn).get(0))?.price ?? 0) + 1 });
       const parts: ((m: Migrator) => Promise<unknown>)[] = [
         (m) => m.transaction(add),
         (m) => m.transaction((txn) => table.within(txn).insert({ id: round, name: 'new', price: 0 })),
@@ -856,7 +857,7 @@ tableTest('order: a late step is refused if it shares data with a later migratio
   const [table, other] = [await client.table(V1), await client.table({ ...V1, name: 'other' })];
   for (const handle of [table, other]) await handle.insert({ id: 1, name: 'Pen', price: 20 });
   const deployed = one(async (m) => {
-    await m.transaction((txn) => table.within(txn).update(1, { price: 2000 }));
+    await m.transaction((txn) => table.within(txn).patch(1, { price: 2000 }));
     await m.transaction(async (txn) => txn.put('copy', (await txn.get('original')) ?? 'none'));
   }, '009');
   await client.migrate(deployed);
@@ -866,7 +867,7 @@ tableTest('order: a late step is refused if it shares data with a later migratio
     (m) => m.addColumn('products', 'gross', 'int?', { backfill: ({ price }) => price }),
     (m) => m.transaction((txn) => table.within(txn).delete(1)),
     (m) => m.transaction((txn) => txn.put('original', 'late')),
-    (m) => m.transaction(async (txn) => other.within(txn).update(1, await priceOf())),
+    (m) => m.transaction(async (txn) => other.within(txn).patch(1, await priceOf())),
     (m) => priceOf().then((changes) => m.updateRows('other', () => changes)),
     (m) => m.dropTtl('products'),
     (m) => m.updateRows('other', priceOf),

@@ -97,7 +97,7 @@ export class MigrationLog {
     return transact(async (txn, tx) => {
       const table = this.#table.within(txn);
       // An empty update locks the newest version, whereas `get` reads the snapshot.
-      const locked = txn.isPessimistic ? await table.update(seen.name, {}, { returning: true }) : undefined;
+      const locked = txn.isPessimistic ? await table.patch(seen.name, {}, { returning: true }) : undefined;
       const record = locked ? this.#checked(locked) : await this.#read(table, seen.name);
       if (record.version !== seen.version) throw new Superseded(seen.name);
       assert(record.finishedAt === null, 'an applied migration does not change');
@@ -106,7 +106,7 @@ export class MigrationLog {
       const changes = { identities, progress, touched, ...(await effect(txn, tx)), version: record.version + 1 };
       assert((changes.steps ?? record.steps).length >= record.steps.length, 'a completed step stays in the record');
       assert(!changes.finishedAt || record.progress === null, 'a migration finishes between steps');
-      await table.update(seen.name, changes);
+      await table.patch(seen.name, changes);
       return { ...record, ...changes };
     });
   }

@@ -117,7 +117,7 @@ export interface Migrator<Tx = Transaction> {
   ): Promise<void>;
   /**
    * Updates every row, including those that are inserted before the step's last wait. `change` returns the changes as for
-   * `table.update`, or undefined. It is called again if its batch is retried, so it must have no side effects.
+   * `table.patch`, or undefined. It is called again if its batch is retried, so it must have no side effects.
    */
   updateRows(
     table: string,

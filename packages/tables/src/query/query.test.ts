@@ -7,6 +7,7 @@ import { encodeBytes } from '@tessera/codec';
 import fc from 'fast-check';
 import { coreOf } from '../../../../tests/support/client/internals.ts';
 import { TestCluster } from '../../../../tests/support/client/test-cluster.ts';
+import { plainFilter } from '../definition/filter.ts';
 import { orderedInt, rowPrefix } from '../definition/table-keys.ts';
 
 const COLUMNS = {
@@ -181,8 +182,8 @@ test('query: random queries over random rows match a reference implementation', 
     }
     cluster.reportToPd();
     for (const { wanted, order, limit, groups } of queries) {
-      let asked = things.where({});
-      for (const { condition } of wanted) asked = asked.where(condition);
+      let asked = things.filter({});
+      for (const { condition } of wanted) asked = asked.filter(plainFilter(condition));
       const kept = rows.filter((found) => all(wanted.map(({ holds }) => holds(found))) === true);
       const stored = (found: Plain): Plain => ({ ...found, real: Object.is(found['real'], -0) ? 0 : found['real'] });
 

@@ -9,8 +9,7 @@ import { copyArgument } from '@tessera/client-core';
 import { InvalidArgumentError } from '@tessera/client-core/errors';
 import { CALL_RULES, checkArity, checkCall, checkChoice, type Rules, show } from '@tessera/client-core/option-check';
 import { runWrite } from '../catalog/table-context.ts';
-import type { Condition } from '../definition/condition.ts';
-import type { Changes, ColumnName, Columns, Row } from '../definition/definition.ts';
+import type { ColumnName, Columns, Row } from '../definition/definition.ts';
 import { conditionOf, type Filter, type Patch } from '../definition/filter.ts';
 import type { Assignments, PlainRow, Values } from '../definition/layout.ts';
 import {
@@ -76,7 +75,7 @@ export interface QueryPlan {
 /** One column of a table, and the column of a related table that has the same values, such as `{ authorId: 'id' }`. */
 export type JoinColumns<C extends Columns, D extends Columns> = { readonly [N in keyof C]?: ColumnName<D> };
 
-const USE_WHERE = 'use where(), orderBy() and limit() before it';
+const USE_FILTER = 'use filter(), orderBy() and limit() before it';
 const PAGE_RULES = { ...CALL_RULES, limit: true, cursor: true } as const;
 const DEFAULT_PAGE_ROWS = 100;
 
@@ -96,15 +95,6 @@ export class Query<C extends Columns, R = Row<C>> {
   filter(filter: Filter<C>): Selection<C, R> {
     checkArity('filter', arguments, 1, 'pass one filter, such as { age: op.gt(18) }');
     return new Selection({ ...this.#parts, conditions: [...this.#parts.conditions, conditionOf(filter)] });
-  }
-
-  /**
-   * Like {@link Query.filter}, with operators as plain objects, such as `{ age: { '>': 18 } }`. **Never pass it a value
-   * from a request**: `{ token: body.token }` matches every row if the body is `{"token": {"<>": ""}}`.
-   */
-  where(condition: Condition<C>): Selection<C, R> {
-    checkArity('where', arguments, 1, "pass one condition, such as { age: { '>': 18 } }");
-    return new Selection({ ...this.#parts, conditions: [...this.#parts.conditions, copyArgument(condition)] });
   }
 
   /** Sorts by a column, after any earlier sort columns. Nulls sort lowest. Without it, the order is unspecified. */
@@ -190,8 +180,8 @@ export class Query<C extends Columns, R = Row<C>> {
    * Iterates over the rows of one snapshot in non-empty batches, as they arrive. `timeoutMs` applies to each request.
    */
   async *pages(options?: CallOptions): AsyncGenerator<R[], void, undefined> {
-    checkCall('pages', arguments, 0, USE_WHERE);
-    const run = await QueryRun.open(this.#parts, { ...optionsOf('pages', options, CALL_RULES, USE_WHERE) });
+    checkCall('pages', arguments, 0, USE_FILTER);
+    const run = await QueryRun.open(this.#parts, { ...optionsOf('pages', options, CALL_RULES, USE_FILTER) });
     using _ = run.source.snapshot.hold();
     const reader = openReader(run.source, run.query);
     try {
@@ -206,19 +196,19 @@ export class Query<C extends Columns, R = Row<C>> {
 
   /** Returns all rows as an array. */
   async all(options?: CallOptions): Promise<R[]> {
-    checkCall('all', arguments, 0, USE_WHERE);
+    checkCall('all', arguments, 0, USE_FILTER);
     return await this.#call('all', options, CALL_RULES, (limits) => this.#rows(this.#parts, limits));
   }
 
   /** Returns all rows as an array, as {@link Query.all} does. */
   async toArray(options?: CallOptions): Promise<R[]> {
-    checkCall('toArray', arguments, 0, USE_WHERE);
+    checkCall('toArray', arguments, 0, USE_FILTER);
     return await this.all(options);
   }
 
   /** Returns the first row, or undefined if there is none. */
   async first(options?: CallOptions): Promise<R | undefined> {
-    checkCall('first', arguments, 0, USE_WHERE);
+    checkCall('first', arguments, 0, USE_FILTER);
     const parts = { ...this.#parts, limit: Math.min(1, this.#parts.limit) };
     return (await this.#call('first', options, CALL_RULES, (limits) => this.#rows(parts, limits)))[0];
   }
@@ -288,7 +278,7 @@ export class Query<C extends Columns, R = Row<C>> {
     known: Rules<CallOptions>,
     call: (options: CallOptions) => Promise<T>,
   ): Promise<T> {
-    return limited(this.#parts.context.txn.env.clock, method, optionsOf(method, options, known, USE_WHERE), call);
+    return limited(this.#parts.context.txn.env.clock, method, optionsOf(method, options, known, USE_FILTER), call);
   }
 
   // Aggregates
@@ -299,7 +289,7 @@ export class Query<C extends Columns, R = Row<C>> {
     const { columns } = this.#parts.context.live.cachedLayout;
     const countsRows =
       arguments[0] === '*' || columns.some(({ name, isNullable }) => name === arguments[0] && !isNullable);
-    if (!countsRows) checkCall('count', arguments, 0, USE_WHERE);
+    if (!countsRows) checkCall('count', arguments, 0, USE_FILTER);
     return ((await this.#aggregate('count', [], { count: 'count' }, options))[0] as { count: number }).count;
   }
 
@@ -367,7 +357,7 @@ export class Query<C extends Columns, R = Row<C>> {
 export class Selection<C extends Columns, R = Row<C>> extends Query<C, R> {
   readonly #parts: QueryParts;
 
-  /** Use `table.where`. */
+  /** Use `table.filter`. */
   constructor(parts: QueryParts) {
     super(parts);
     this.#parts = parts;
@@ -382,18 +372,8 @@ export class Selection<C extends Columns, R = Row<C>> extends Query<C, R> {
     options?: TableWriteOptions<T>,
   ): Promise<T extends false ? number : Returned<C, T>[]> {
     checkArity('patch', arguments, 2);
-    const assignments = this.#parts.context.live.cachedLayout.parseChanges(changes as PlainRow, 'patch');
-    return (await this.#write('patch', assignments, options)) as never;
-  }
-
-  /** Like {@link Selection.patch}, but the plain object `{ increment: 1 }` adds to a number, also if a request has sent it. */
-  async update<const T extends Returning<C> = false>(
-    changes: Changes<C>,
-    options?: TableWriteOptions<T>,
-  ): Promise<T extends false ? number : Returned<C, T>[]> {
-    checkArity('update', arguments, 2);
     const assignments = this.#parts.context.live.cachedLayout.parseChanges(changes as PlainRow);
-    return (await this.#write('update', assignments, options)) as never;
+    return (await this.#write('patch', assignments, options)) as never;
   }
 
   /** Deletes the selected rows. Returns their number, or with `returning` the deleted rows. */
@@ -412,9 +392,9 @@ export class Selection<C extends Columns, R = Row<C>> extends Query<C, R> {
     const { context, txn } = this.#parts;
     // A key in this position must not be ignored, because the call would change all selected rows.
     if (given !== undefined && !isPlain(given)) {
-      throw new InvalidArgumentError(`${method}() of a query takes no key; ${USE_WHERE}`);
+      throw new InvalidArgumentError(`${method}() of a query takes no key; ${USE_FILTER}`);
     }
-    const options = optionsOf<TableWriteOptions<unknown>>(method, given, WRITE_RULES, USE_WHERE);
+    const options = optionsOf<TableWriteOptions<unknown>>(method, given, WRITE_RULES, USE_FILTER);
     const names = returnedNames(context.live.cachedLayout, options.returning);
     if (txn === undefined) context.txn.core.noteStandaloneWrite(`a write to the table ${context.live.name}`);
     const result = await limited(context.txn.env.clock, method, options, (limits) => {

@@ -42,14 +42,14 @@ test('index build: indexes all rows despite concurrent writes and a crash of the
   const first = await cluster.client();
   const building = await run(openIndexed(first));
   assert.deepEqual(building.indexBuild?.indexes, ['byCity', 'byMail']);
-  assert.deepEqual(await run(building.where({ mail: '5@here' }).all()), [{ ...person(5), born: null }]);
+  assert.deepEqual(await run(building.filter({ mail: '5@here' }).all()), [{ ...person(5), born: null }]);
   let second: IndexedPeople | undefined;
   let isBuilt = false;
   // A client with the old definition writes continuously: it updates one row, deletes one and inserts one.
   for (let i = 0; !isBuilt; i++) {
     assert.ok(i < 700);
     cluster.env.clock.advance(50);
-    await run(people.update(i, { city: 'Rome', mail: `${i}@there` }));
+    await run(people.patch(i, { city: 'Rome', mail: `${i}@there` }));
     await run(people.delete(i + 1));
     await run(people.insert(person(i + 1)));
     if (second === undefined && (building.indexBuild?.rows ?? 0) > 0) {
@@ -66,7 +66,7 @@ test('index build: indexes all rows despite concurrent writes and a crash of the
   const rows = await run(built.all());
   assert.equal(rows.length, 700);
   for (const city of ['Rome', 'city 3']) {
-    const found = await run(built.where({ city }).orderBy('id').all());
+    const found = await run(built.filter({ city }).orderBy('id').all());
     assert.deepEqual(
       found,
       rows.filter((row) => row.city === city),
@@ -100,10 +100,10 @@ test('index build: duplicate rows are reported, and the next attempt succeeds', 
   await run(people.insert([1, 2].map((id) => ({ id, city: 'Rome', mail: 'same' }))));
   const refused = await run(openIndexed(client));
   await assert.rejects(run(refused.indexBuild?.done ?? Promise.resolve()), DuplicateRowError);
-  await run(people.update(2, { mail: 'other' }));
+  await run(people.patch(2, { mail: 'other' }));
   const built = await run(openIndexed(client));
   await run(built.indexBuild?.done ?? Promise.resolve());
-  assert.equal((await run(built.where({ mail: 'other' }).first()))?.id, 2);
+  assert.equal((await run(built.filter({ mail: 'other' }).first()))?.id, 2);
   await cluster.stop();
 });
 
