@@ -38,4 +38,8 @@ export const BREAKS: readonly Break[] = [
       'Use `filter` and `patch`, and write operators with `op`: `op.gt(18)`, `op.isNull()`, `op.or(a, b)`, `op.increment(1)`.',
     findings: [],
   },
+{
+change: "A migration step fails if its callback reads a column that the table does not have.",
+upgrade: "Correct the name, or test for the column with `'name' in row`.",
+findings: [] },
 ];

@@ -489,6 +489,29 @@ tableTest('identity: a loop that always makes the same calls resumes once that i
   assert.equal(await table.count(), 5);
 });
 
+tableTest('migrate: a callback that reads a misspelled column fails its step, and changes no row', async (client) => {
+  await (await client.table(V1)).insert(products(3));
+  const reads: ((row: Record<string, number>) => unknown)[] = [
+    (row) => row['prize'] ?? null,
+    ({ prize = 0 }) => prize,
+    (row) => (row['prize'] as number).toFixed(),
+    (row) => Promise.try(() => (row['prize'] as number).toFixed()).catch(() => null),
+  ];
+  for (const read of reads as ((row: object) => never)[]) {
+    const steps: Migration['up'][] = [
+      (m) => m.addColumn('products', 'cost', 'int?', { backfill: read }),
+      (m) => m.changeColumn('products', 'price', 'real?', (_, row) => read(row)),
+      (m) => m.updateRows('products', async (row) => ({ price: await read(row) }), { id: 'copy' }),
+    ];
+    for (const step of steps) {
+      const migration = one((m) => Promise.all([step(m), m.dropColumn('products', 'price')]));
+      await assert.rejects(client.migrate(migration), /has no column "prize".*did you mean "price"/);
+      assert.deepEqual(await (await client.table('products')).all(), products(3));
+    }
+  }
+  await client.migrate(one((m) => m.updateRows('products', (row) => ('prize' in row ? {} : row), { id: 'all' })));
+});
+
 tableTest('owner: an earlier definition brings back nothing that a migration has removed', async (client) => {
   const first = {
     ...withColumns({ at: 'datetime?', note: 'text?' }),

@@ -47,6 +47,7 @@ import {
 import { type Convert, RowConversions } from '../schema/row-conversions.ts';
 import { type RowChange, writeRows } from '../write/row-writer.ts';
 import { readForWrite } from '../write/unique-scan.ts';
+import { watchColumns } from './known-columns.ts';
 import type { Progress } from './migration-record.ts';
 
 /** Larger batches are hardly faster, and conflict with more writers. */
@@ -299,7 +300,13 @@ function converterOf(table: StoredTable, layout: Layout, plan: RewritePlan): Con
   const assign = assignerOf(table, layout, plan);
   return async (handle, values, row) => {
     try {
-      const assignments = await assign(values, row);
+      const checkColumns = watchColumns(layout.name, row);
+      let assignments: Assignments | undefined;
+      try {
+        assignments = await assign(values, row);
+      } finally {
+        checkColumns();
+      }
       const change = assignments && changeOf(handle, assignments);
       // This reports an overflow or a changed primary key together with the row.
       change?.after(layout, values);

@@ -5,8 +5,7 @@
  * A result is valid while the columns that the callback has read are unchanged. The first call for a row counts as
  * reading all of them. Later calls get a row with getters, so that a busy counter does not invalidate a slow backfill.
  */
-import { equalBytes, latin1, nameHint } from '@tessera/base';
-import { warnOnce } from '@tessera/client-core/option-check';
+import { equalBytes, latin1 } from '@tessera/base';
 import type { Layout, PlainRow, Values } from '../definition/layout.ts';
 import type { RowChange } from '../write/row-writer.ts';
 
@@ -34,7 +33,6 @@ export class RowConversions {
     const known = this.#byHandle.get(latin1(handle));
     if (known !== undefined && isValid(layout, known, values)) return known;
     const row = layout.rowOf(values);
-    warnOfUnknownColumns(layout, row);
     const unread = new Set<number>();
     if (known !== undefined) observeReads(layout, row, unread);
     const conversion = { values, unread, result: convert(handle, values, row), isSettled: false };
@@ -66,24 +64,6 @@ function isValid(layout: Layout, { values, unread, isSettled }: Conversion, curr
   const encode = (row: Values): Uint8Array =>
     layout.rowValue(isSettled ? row.map((value, place) => (unread.has(place) ? null : value)) : row);
   return equalBytes(encode(values), encode(current));
-}
-
-/** Properties that the language and common libraries look for in any object. */
-const PROBED = /^(then|toJSON|length|inspect|asymmetricMatch|nodeType|[$_@].*)$/;
-
-/**
- * A misspelled column reads as undefined, which a nullable column stores as null. Only the prototype is a proxy, because
- * `structuredClone` rejects one, and like `Object.prototype` it has no prototype itself, so the row remains plain.
- */
-function warnOfUnknownColumns(layout: Layout, row: object): void {
-  const get = (target: object, name: string | symbol): unknown => {
-    if (typeof name === 'string' && !(name in target) && !PROBED.test(name)) {
-      const hint = nameHint(name, Object.keys(row), 'columns');
-      warnOnce(`migrate: table ${layout.name} has no column "${name}", so a callback has read undefined; ${hint}`);
-    }
-    return Reflect.get(target, name, row);
-  };
-  Object.setPrototypeOf(row, new Proxy(Object.prototype, { get }));
 }
 
 function observeReads(layout: Layout, row: Record<string, unknown>, unread: Set<number>): void {
