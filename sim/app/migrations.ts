@@ -64,7 +64,9 @@ export class Migrations implements Part {
       name: 'create',
       async up(m) {
         const entry: Entry = { migrations: 0, writes: 0 };
-        await m.transaction((tx) => Promise.all(KEYS.map((key) => tx.insert([...PREFIX, key], entry))));
+        await m.transaction((tx) => Promise.all(KEYS.map((key) => tx.insert([...PREFIX, key], entry))), {
+          id: 'step1',
+        });
         await m.createTable(TABLE);
       },
     };
@@ -82,31 +84,46 @@ export class Migrations implements Part {
     };
     const change: Record<Planned['kind'], KvMigration['up']> = {
       entries: (m) =>
-        m.updateEntries(PREFIX, async ({ value }) => {
-          await think();
-          return { value: { ...(value as Entry), migrations: (value as Entry).migrations + 1 } };
-        }),
+        m.updateEntries(
+          PREFIX,
+          async ({ value }) => {
+            await think();
+            return { value: { ...(value as Entry), migrations: (value as Entry).migrations + 1 } };
+          },
+          { id: 'step2' },
+        ),
       // A copy records how many acknowledged writes it lacks.
       copy: (m) =>
-        m.updateEntries(PREFIX, async ({ key, value }, tx) => {
-          await think();
-          const number = Number(key.at(-1));
-          await tx.set([COPIES, at, number], Math.max(0, (this.#writes[number] ?? 0) - (value as Entry).writes));
-        }),
+        m.updateEntries(
+          PREFIX,
+          async ({ key, value }, tx) => {
+            await think();
+            const number = Number(key.at(-1));
+            await tx.set([COPIES, at, number], Math.max(0, (this.#writes[number] ?? 0) - (value as Entry).writes));
+          },
+          { id: 'step3' },
+        ),
       rows: (m) =>
-        m.updateRows(TABLE.name, async ({ visits }: { visits: Visit[] }) => {
-          this.#isRewriting = true;
-          await think();
-          return { visits: [...visits, [at, this.#inserted.length]] };
-        }),
+        m.updateRows(
+          TABLE.name,
+          async ({ visits }: { visits: Visit[] }) => {
+            this.#isRewriting = true;
+            await think();
+            return { visits: [...visits, [at, this.#inserted.length]] };
+          },
+          { id: 'step4' },
+        ),
     };
     return {
       name: `${kind} ${at}`,
       up: async (m) => {
-        await m.transaction(async (tx) => {
-          const steps = (await tx.get<number[]>(STEPS)) ?? [];
-          await tx.set(STEPS, [...steps, at]);
-        });
+        await m.transaction(
+          async (tx) => {
+            const steps = (await tx.get<number[]>(STEPS)) ?? [];
+            await tx.set(STEPS, [...steps, at]);
+          },
+          { id: 'step5' },
+        );
         await think();
         planned.oldRows ??= this.#inserted.length;
         await change[kind](m);

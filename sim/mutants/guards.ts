@@ -638,12 +638,7 @@ export const GUARDS: readonly Guard[] = [
     name: 'migration-step-repeated',
     what: 'a resumed migration repeats its completed steps',
     scenario: 'migrations',
-    edits: [
-      [
-        "if («(await this.#replay.match(identity, () => this.#rehearse(step))) === 'completed'»)",
-        '(await this.#replay.match(identity, () => this.#rehearse(step)), false)',
-      ],
-    ],
+    edits: [["if («this.#replay.match(identity) === 'completed'»)", '(this.#replay.match(identity), false)']],
   },
   {
     name: 'migration-entry-repeated',

@@ -5,12 +5,12 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, test } from 'node:test';
 import { pathToFileURL } from 'node:url';
-import { type Database, type KvMigration, type KvMigrator, open } from '@tessera/kv';
+import { type Database, type KvMigration, type KvMigrator, open, type StepOptions } from '@tessera/kv';
 import { hasRelease, RELEASES, unpackRelease } from '../support/release.ts';
 
 const ROOT = mkdtempSync(join(tmpdir(), 'tessera-migration-upgrade-'));
 after(() => rmSync(ROOT, { recursive: true, force: true }));
-const OLD = ['0.5.0', '0.6.0', '0.7.0', '0.9.0'] as const;
+const OLD = ['0.5.0', '0.6.0', '0.7.0', '0.10.0'] as const;
 const skip = !OLD.every((release) => hasRelease(RELEASES[release])) && 'the checkout has no history';
 if (!skip) for (const release of OLD) unpackRelease(RELEASES[release], join(ROOT, release));
 
@@ -48,8 +48,23 @@ async function valuesOf(db: Database, column: string): Promise<unknown[]> {
   return (await (await db.table('items')).all()).map((row) => row[column]);
 }
 
-const toCents = (m: KvMigrator, failsAt = 0): Promise<void> =>
-  m.updateRows('items', ({ id, price }) => (id === failsAt ? assert.fail() : { price: price * 100 }));
+/** The options of a data step. Earlier releases did not need an id. */
+const idOf = (id: string | undefined) => (id === undefined ? undefined : { id }) as StepOptions;
+
+const toCents = (m: KvMigrator, failsAt = 0, id?: string): Promise<void> =>
+  m.updateRows('items', ({ id, price }) => (id === failsAt ? assert.fail() : { price: price * 100 }), idOf(id));
+
+/** Migrates, and follows each error by adding the id that it names, or a new one, to `ids`. */
+async function migrateWithAdvice(db: Database, list: KvMigration[], ids: string[]): Promise<string[]> {
+  for (;;) {
+    try {
+      return await db.migrate(list);
+    } catch (error) {
+      if (!/needs an id/.test(`${error}`) || ids.length > 9) throw error;
+      ids.push(/pass \{ id: '(#[\w-]+)'/.exec(`${error}`)?.[1] ?? `new-${ids.length}`);
+    }
+  }
+}
 
 test('migration upgrade: a definition does not undo what 0.5.0 has applied', { skip }, async (t) => {
   t.mock.method(process, 'emitWarning', () => {});
@@ -70,17 +85,20 @@ for (const [release, stopAt] of OLD.flatMap((one) => [
       if (column === stopAt && id === 1200) stop.abort();
       return value;
     };
+    const ids: string[] = [];
     const up: KvMigration['up'] = async (m) => {
+      let steps = 0;
+      const next = (): StepOptions => idOf(ids[steps++]);
       await m.addColumn('items', 'since', 'datetime', { default: new Date() });
       if (release !== '0.5.0')
-        await m.addIndex('items', 'byAt', ['at']).then(() => m.updateEntries(["it's", 1], () => {}));
-      await m.transaction((tx) => tx.increment('runs'));
-      await m.updateRows('items', ({ id, price }) => passing('price', id, { price: price * 100 }));
+        await m.addIndex('items', 'byAt', ['at']).then(() => m.updateEntries(["it's", 1], () => {}, next()));
+      await m.transaction((tx) => tx.increment('runs'), next());
+      await m.updateRows('items', ({ id, price }) => passing('price', id, { price: price * 100 }), next());
       await m.changeColumn('items', 'tags', 'json', (tags, { id }) => passing('tags', id, JSON.parse(tags)));
-      await m.updateRows('items', ({ price }) => ({ price: price + 1 }));
+      await m.updateRows('items', ({ price }) => ({ price: price + 1 }), next());
     };
     await using db = await leftBy(up, 'unfinished', stop.signal, release);
-    assert.deepEqual(await db.migrate(listOf(up)), ['change']);
+    assert.deepEqual(await migrateWithAdvice(db, listOf(up), ids), ['change']);
     assert.deepEqual(
       [await db.get('runs'), await valuesOf(db, 'price'), await valuesOf(db, 'tags')],
       [1, IDS.map((id) => id * 100 + 1), IDS.map((id) => [id])],
@@ -101,11 +119,12 @@ test('migration upgrade: a step in front of one that failed does not make it run
   await using db = await leftBy((m) => toCents(m, 1200), 'failed');
   const before = await valuesOf(db, 'price');
   const inline: KvMigration['up'] = async (m) => {
-    await m.updateRows('items', () => ({ tags: '' }));
-    await m.updateRows('items', ({ price }) => ({ price: price * 100 }));
+    await m.updateRows('items', () => ({ tags: '' }), { id: 'tags' });
+    await toCents(m, 0, 'cents');
   };
   await assert.rejects(db.migrate(listOf(inline)), /pass \{ id: '#step1' \}/);
-  const hidden: KvMigration['up'] = (m) => m.updateRows('items', () => undefined).then(() => toCents(m));
+  const hidden: KvMigration['up'] = (m) =>
+    m.updateRows('items', () => undefined, idOf(undefined)).then(() => toCents(m));
   await assert.rejects(db.migrate(listOf(hidden)), /pass \{ id: '#step1' \}/);
   assert.deepEqual(await valuesOf(db, 'price'), before);
 });
@@ -114,7 +133,8 @@ test('migration upgrade: an interrupted loop is refused, and can be abandoned', 
   const loop =
     (count: number): KvMigration['up'] =>
     async (m) => {
-      for (let i = 0; i < 5; i++) await m.transaction((tx) => (i < count ? tx.increment('runs') : assert.fail()));
+      for (let i = 0; i < 5; i++)
+        await m.transaction((tx) => (i < count ? tx.increment('runs') : assert.fail()), idOf(undefined));
     };
   await using db = await leftBy(loop(3), 'failed');
   await assert.rejects(db.migrate(listOf(loop(5))), /m\.abandon\('#step1-3'\)/);
@@ -122,28 +142,24 @@ test('migration upgrade: an interrupted loop is refused, and can be abandoned', 
   assert.equal(await db.get('runs'), 3);
 });
 
-for (const release of ['0.6.0', '0.7.0']) {
-  test(`migration upgrade: after a failure of ${release}, single steps resume and a loop does not`, {
-    skip,
-  }, async (t) => {
+for (const release of OLD.slice(1)) {
+  test(`migration upgrade: a loop that ${release} began without ids skips no item`, { skip }, async (t) => {
     t.mock.method(process, 'emitWarning', () => {});
-    let [isDown, count] = [true, 2];
-    const up: KvMigration['up'] = async (m) => {
-      await m.transaction((tx) => tx.increment('runs'));
-      assert.ok(!isDown);
-      await m.transaction((tx) => tx.increment('runs', 10));
+    const loop = (users: readonly string[], hasIds: boolean) => async (m: KvMigrator) => {
+      for (const user of users) {
+        await m.transaction((tx) => tx.increment(user), idOf(hasIds ? user : undefined));
+        assert.notEqual(user, 'ada', 'an outage');
+      }
     };
-    const loop: KvMigration['up'] = async (m) => {
-      for (let i = 0; i < count; i++) await m.transaction((tx) => tx.increment('runs'));
-      assert.ok(!isDown);
-    };
-    await using single = await leftBy(up, 'failed', undefined, release);
-    await using looped = await leftBy(loop, 'failed', undefined, release);
-    [isDown, count] = [false, 1];
-    assert.deepEqual([await single.migrate(listOf(up)), await single.get('runs')], [['change'], 11]);
-    await assert.rejects(looped.migrate(listOf(loop)), /shares its callback/);
-    const late: KvMigration = { name: 'late', up: (m) => toCents(m) };
-    assert.deepEqual(await single.migrate(listOf(up).toSpliced(1, 0, late)), ['late']);
+    await using db = await leftBy(loop(['ada', 'bob'], false), 'failed', undefined, release);
+    const advised = new Set<string | undefined>();
+    for (const hasIds of [false, true]) {
+      const failure = await db.migrate(listOf(loop(['bob'], hasIds))).catch(String);
+      advised.add(/m\.abandon\('(#\w+)'\)/.exec(`${failure}`)?.[1]);
+    }
+    const [id = assert.fail('no advice'), ...others] = advised;
+    await db.migrate(listOf((m) => m.abandon(id).then(() => loop(['bob'], true)(m))));
+    assert.deepEqual([others, await db.getMany(['ada', 'bob'])], [[], [1, 1]]);
   });
 }
 
@@ -151,16 +167,17 @@ test('migration upgrade: a late migration is checked against what 0.6.0 has appl
   t.mock.method(process, 'emitWarning', () => {});
   await using db = await leftBy((m) => toCents(m), 'applied', undefined, '0.6.0');
   const merged = (up: KvMigration['up']) => listOf(toCents).toSpliced(1, 0, { name: 'late', up });
-  await assert.rejects(db.migrate(merged((m) => toCents(m))), /both may touch table items/);
-  assert.deepEqual(await db.migrate(merged((m) => m.transaction((tx) => tx.set('k', 1)))), ['late']);
+  await assert.rejects(db.migrate(merged((m) => toCents(m, 0, 'cents'))), /both may touch table items/);
+  assert.deepEqual(await db.migrate(merged((m) => m.transaction((tx) => tx.set('k', 1), { id: 'k' }))), ['late']);
 });
 
 test('migration upgrade: a late migration that 0.6.0 has begun continues', { skip }, async (t) => {
   t.mock.method(process, 'emitWarning', () => {});
   const directory = join(ROOT, 'late');
   let failsAt = 1200;
-  const list = listOf((m) => m.updateRows('items', ({ price }) => ({ price: price + 1e6 })));
-  const merged = list.toSpliced(1, 0, { name: 'late', up: (m) => toCents(m, failsAt) });
+  const ids: string[] = [];
+  const list = listOf((m) => m.updateRows('items', ({ price }) => ({ price: price + 1e6 }), idOf(undefined)));
+  const merged = list.toSpliced(1, 0, { name: 'late', up: (m) => toCents(m, failsAt, ids[0]) });
   const old = await openOld(directory, '0.6.0');
   await old.migrate(list);
   await (await old.table(ITEMS)).insert(IDS.map((id) => ({ id, price: id, tags: '', at: new Date(0) })));
@@ -168,21 +185,21 @@ test('migration upgrade: a late migration that 0.6.0 has begun continues', { ski
   await old.close();
   failsAt = 0;
   await using db = await open(directory);
-  assert.deepEqual(await db.migrate(merged), ['late']);
+  assert.deepEqual(await migrateWithAdvice(db, merged, ids), ['late']);
   assert.deepEqual(
     await valuesOf(db, 'price'),
     IDS.map((id) => id * 100),
   );
 });
 
-test('migration upgrade: `app` continues the namespaces of 0.9.0, which reads its new tables', { skip }, async () => {
+test('migration upgrade: `app` continues the namespaces of 0.10.0, which reads its new tables', { skip }, async () => {
   const directory = join(ROOT, 'namespaces');
   const names = { namespace: 'shop', tableNamespace: 'shop' };
   const row = { id: 1, price: 1, tags: '', at: new Date(0) };
   const later = { ...ITEMS, name: 'later' };
   const migrations = listOf((m) => m.createTable(later));
   {
-    await using old = await openOld(directory, '0.9.0', names);
+    await using old = await openOld(directory, '0.10.0', names);
     await old.migrate(migrations.slice(0, 1));
     await (await old.table(ITEMS)).insert(row);
     await old.set('entry', 1);
@@ -193,7 +210,7 @@ test('migration upgrade: `app` continues the namespaces of 0.9.0, which reads it
     assert.deepEqual([await db.get('entry'), await (await db.table(ITEMS)).all()], [1, [row]]);
     await (await db.table(later)).insert(row);
   }
-  await using old = await openOld(directory, '0.9.0', names);
+  await using old = await openOld(directory, '0.10.0', names);
   assert.deepEqual(await old.migrate(migrations), []);
   assert.deepEqual(await (await old.table(later)).all(), [row]);
 });

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { MigrationModel } from './migration-model.ts';
 
-/** Seed 6025 has a kill within a loop without ids. The later seeds run only as long as a required event has not occurred. */
+/** The later seeds run only as long as a required event has not occurred. */
 const SEEDS = [6025, 18, 1, 2, 3, 4, 5, 6, 7, 8, 9, 10];
 const REQUIRED = [
   'kill',
@@ -13,12 +13,9 @@ const REQUIRED = [
   'new database',
   'edit applied',
   'edit refused',
-  'loop refused',
   'bug corrected',
-  'confirmed',
   'abandoned',
   'rebuild',
-  'same step confirmed',
   'merge applied',
   'merge refused',
   'baseline',

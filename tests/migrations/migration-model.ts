@@ -7,7 +7,6 @@
  *   npm run suite -- migrations [SEED] [--minutes N] [--trace]
  */
 import assert from 'node:assert/strict';
-import { AsyncLocalStorage } from 'node:async_hooks';
 import { randomInt } from 'node:crypto';
 import { mock } from 'node:test';
 import { setImmediate } from 'node:timers/promises';
@@ -16,7 +15,7 @@ import { Prng } from '@tessera/base';
 import { coreOf } from '@tessera/client/testing/internals';
 import { sleep } from '@tessera/env';
 import { type Database, type KvMigration, type KvMigrator, MigrationError, open, TableChangedError } from '@tessera/kv';
-import { identify, MigrationLog } from '@tessera/tables/testing';
+import { MigrationLog } from '@tessera/tables/testing';
 import { TestCluster } from '../support/client/test-cluster.ts';
 import {
   baselineOf,
@@ -29,13 +28,8 @@ import {
 } from './migration-reference.ts';
 
 const RELEASES = 6;
-/** Each warning is emitted only once in a process. */
-let hasWarnedOfSkip = false;
 const HISTORY_MS_MAX = 7_200_000;
-/** A loop whose work is done makes no call at all. */
-const LOOP_REFUSAL = /shares its callback|recorded as transaction\(\) and has completed/;
-const UNCONFIRMED = /pass \{ id: '(#\w+)'/;
-const REFUSAL = /was recorded as|shares its callback/;
+const REFUSAL = /was recorded as/;
 
 /** A step as it is written in a release. One that is `abandoned` has left the effect on its first `count` rows. */
 interface Written extends Edits {
@@ -72,26 +66,7 @@ function compileUp(steps: readonly Written[], db: Database, build: number): KvMi
     else void one.step.run?.(m, { ...one, build });
   }
   const source = `return async function up(m) {\n${statements.join('\n')}\n}`;
-  return new Function('db, values, outside, hasWarnedOfSkip', source)(
-    db,
-    values,
-    AsyncLocalStorage.snapshot(),
-    () => hasWarnedOfSkip,
-  );
-}
-
-/** The id that a step without one has in a build. The developer needs it to find the step that an error means. */
-function derivedId({ step, id: _, ...edits }: Written, build: number): string | undefined {
-  let id: string | undefined;
-  const note = async (name: string, values: string | undefined, callback: () => void) =>
-    void (id = identify('data', name, values, callback).id);
-  const m = {
-    transaction: (work: () => void) => note('transaction()', undefined, work),
-    updateEntries: (_: unknown, change: () => void) => note("updateEntries([ 'done' ])", undefined, change),
-    updateRows: (table: string, change: () => void) => note(`updateRows(${table})`, "'inserts'", change),
-  };
-  if (step.kind === 'data') void step.run?.(m as never, { ...edits, build });
-  return id;
+  return new Function('db, values', source)(db, values);
 }
 
 export class MigrationModel {
@@ -108,8 +83,6 @@ export class MigrationModel {
   #isLockExpired = false;
   #hasAdoptedBackfill = false;
   #isAnticipated = false;
-  /** Whether the source code of the unfinished migration has changed without an edit of its steps. */
-  #hasOtherCode = false;
   #build = 0;
   #lastId = 0;
 
@@ -157,9 +130,7 @@ export class MigrationModel {
       return record;
     };
     return [
-      mock.method(process, 'emitWarning', (warning: unknown) => {
-        hasWarnedOfSkip ||= `${warning}`.includes('skips its completed transaction()');
-      }),
+      mock.method(process, 'emitWarning', () => {}),
       mock.method(MigrationLog.prototype, 'advance', interrupted),
       mock.method(MigrationLog.prototype, 'lockKey', async function (this: MigrationLog) {
         return model.#isLockExpired ? Uint8Array.of(1) : await lockKey.call(this);
@@ -243,21 +214,15 @@ export class MigrationModel {
     const [prng, drawer] = [this.#prng, this.#drawer];
     const scratch = structuredClone(this.#reference);
     const steps: Written[] = [];
-    const hasIds = prng.chance(0.25);
     for (let count = prng.int(1, 6); steps.length < count;) {
       const mayLoop = steps.every(({ step }) => step.kind !== 'loop') && prng.chance(0.1);
-      const step = mayLoop
-        ? drawer.loop(prng.chance(0.4))
-        : prng.chance(0.4)
-          ? drawer.data(scratch)
-          : drawer.schema(scratch);
+      const step = mayLoop ? drawer.loop() : prng.chance(0.4) ? drawer.data(scratch) : drawer.schema(scratch);
       step.apply(scratch);
-      steps.push({ step, ...(hasIds && step.kind === 'data' && { id: step.title }) });
+      steps.push({ step });
     }
     this.#note('release', steps.map(({ step }) => step.title).join('; '));
     const first = steps[0]?.step;
     this.#hasAdoptedBackfill = false;
-    this.#hasOtherCode = false;
     this.#isAnticipated = false;
     if (first?.anticipate !== undefined && prng.chance(0.7)) {
       this.#note('definition before its step');
@@ -304,15 +269,11 @@ export class MigrationModel {
       if (failure === undefined) return steps.map(({ failsFrom: _, ...fixed }) => fixed);
       this.trace.push(`  ${failure}`);
       if (prng.chance(0.3)) await this.#rollBack();
-      const confirmed = this.#confirm(steps, failure);
-      if (confirmed !== undefined) steps = confirmed;
-      else if (failure.includes('a bug')) steps = await this.#correct(steps, failure);
-      else if (LOOP_REFUSAL.test(failure)) steps = this.#replaceLoop(steps, failure);
+      if (failure.includes('a bug')) steps = this.#correct(steps, failure);
       else assert.equal(failure, 'killed');
       if (failure === 'killed' && prng.chance(0.25)) {
         this.#note('rebuild');
         this.#build++;
-        this.#hasOtherCode = true;
       }
       const edited = this.#mayEdit(steps) && prng.chance(0.6) ? this.#edit(steps) : undefined;
       if (edited !== undefined && (await this.#tryEdit(edited)) === undefined) return edited;
@@ -346,55 +307,18 @@ export class MigrationModel {
     };
     const failures = [await this.#migrate(steps, () => this.#atSomeTransition(pause)), await second];
     this.#isLockExpired = false;
-    for (const failure of failures)
-      assert.ok(!failure || [/a bug/, LOOP_REFUSAL, UNCONFIRMED].some((expected) => expected.test(failure)), failure);
+    for (const failure of failures) assert.ok(!failure || failure.includes('a bug'), failure);
     return failures.slice(0, second === undefined ? 1 : 2).includes(undefined) ? undefined : failures[0];
   }
 
-  /** Follows the advice of the error. */
-  #replaceLoop(steps: readonly Written[], failure: string): Written[] {
-    this.#note('loop refused');
-    this.#hasOtherCode = true;
-    assert.ok(
-      steps.some(({ step }) => step.title === 'loop without ids' || step.title === 'abandon'),
-      failure,
-    );
-    const id = /abandon\('(#\w+)'\)/.exec(failure)?.[1] ?? assert.fail(failure);
-    const nothing: DrawnStep = { title: 'abandon', kind: 'schema', apply: () => {} };
-    return steps.flatMap((one): Written[] =>
-      one.step.kind === 'loop'
-        ? [{ step: nothing, abandoned: { id, count: 0 } }, { step: this.#drawer.loop(true) }]
-        : [one],
-    );
-  }
-
-  /** Passes the id that a refusal names to its step. Unchanged code is never refused. */
-  #confirm(steps: readonly Written[], failure: string): readonly Written[] | undefined {
-    const id = UNCONFIRMED.exec(failure)?.[1];
-    const builds = Array.from({ length: this.#build + 1 }, (_, build) => build);
-    const at = steps.findIndex((one) => one.id === undefined && builds.some((build) => derivedId(one, build) === id));
-    if (id === undefined || at < 0 || failure.includes('a bug')) return undefined;
-    assert.ok(this.#hasOtherCode, failure);
-    this.#note('same step confirmed');
-    this.#hasOtherCode = true;
-    return steps.with(at, { ...(steps[at] as Written), id });
-  }
-
-  /** Removes the bug. A step that has changed part of its data must be confirmed or abandoned. */
-  async #correct(steps: readonly Written[], failure: string): Promise<readonly Written[]> {
+  /** Removes the bug. A step that has changed part of its data may be abandoned instead. */
+  #correct(steps: readonly Written[], failure: string): readonly Written[] {
     const at = steps.findIndex(({ failsFrom }) => failsFrom !== undefined);
-    const { step, id: given } = steps[at] as Written;
-    const [, count, id] = /stopped after (\d+) .* id: '(#\w+)'/.exec(failure) ?? [];
-    const corrected = steps.with(at, { step });
-    if (id === undefined) {
-      this.#note('bug corrected');
-      this.#hasOtherCode = true;
-      return steps.with(at, { step, ...(given && { id: given }) });
-    }
-    assert.match((await this.#tryEdit(corrected)) ?? 'applied', REFUSAL);
-    const isAbandoned = this.#prng.chance(0.4);
-    this.#note(isAbandoned ? 'abandoned' : 'confirmed');
-    return steps.with(at, isAbandoned ? { step, abandoned: { id, count: Number(count) } } : { step, id });
+    const { step } = steps[at] as Written;
+    const [, count, id] = /stopped after (\d+) .*abandon\('(.+?)'/.exec(failure) ?? [];
+    const isAbandoned = id !== undefined && this.#prng.chance(0.4);
+    this.#note(isAbandoned ? 'abandoned' : 'bug corrected');
+    return steps.with(at, isAbandoned ? { step, abandoned: { id, count: Number(count) } } : { step });
   }
 
   /**
@@ -402,9 +326,7 @@ export class MigrationModel {
    * hold in place: transactions with ids of their own, and the values that a failed backfill keeps in an adopted column.
    */
   #mayEdit(steps: readonly Written[]): boolean {
-    const hasLoop = steps.some(({ step }) => step.kind === 'loop');
-    const isLoose = ({ step, failsFrom, id }: Written): boolean =>
-      failsFrom !== undefined || step.title === 'loop with ids' || (hasLoop && id === step.title);
+    const isLoose = ({ step, failsFrom }: Written): boolean => failsFrom !== undefined || step.kind === 'loop';
     return !steps.some(isLoose) && !this.#hasAdoptedBackfill;
   }
 

@@ -1,6 +1,6 @@
 /** The reference of the migration model: a database of plain objects, and drawn steps with their effect on it. */
 import type { Prng } from '@tessera/base';
-import type { KvMigrator, StepOptions } from '@tessera/kv';
+import type { KvMigrator } from '@tessera/kv';
 
 export type PlainRow = Record<string, unknown>;
 
@@ -21,7 +21,7 @@ export interface Reference {
 }
 
 /** What the developer can edit in a step. */
-export interface Edits extends StepOptions {
+export interface Edits {
   /** The callback throws for this id and larger ones. */
   readonly failsFrom?: number;
   /** Each build has other source code with the same meaning. */
@@ -61,10 +61,6 @@ export function definitionOf(name: string, { columns, indexes, ttl }: PlainTable
 function compile(parameters: string, id: string, body: string, { failsFrom, build = 0 }: Edits): never {
   const bug = failsFrom === undefined ? '' : `if (${id} >= ${failsFrom}) throw new Error('a bug');`;
   return new Function(parameters, `void ${build}; ${bug} ${body}`) as never;
-}
-
-function optionsOf({ id }: Edits): StepOptions {
-  return id === undefined ? {} : { id };
 }
 
 /** Creates the tables of `reference` without their rows. Only `addColumn` stores a default. */
@@ -108,6 +104,7 @@ export class StepDrawer {
   /** Draws a step that changes data in a way that shows if it is skipped, repeated or reordered. */
   data(reference: Reference): DrawnStep {
     const add = ++this.#serial;
+    const id = `data-${add}`;
     const next = (n: unknown): number => (3 * (n as number) + add) % MODULUS;
     const nextOf = (n: string): string => `(3 * ${n} + ${add}) % ${MODULUS}`;
     const names = Object.keys(reference.tables);
@@ -117,7 +114,7 @@ export class StepDrawer {
       return {
         title: `transaction ${add}`,
         kind: 'data',
-        run: (m, edits) => m.transaction(compile('tx', 'Infinity', body, edits), optionsOf(edits)),
+        run: (m, edits) => m.transaction(compile('tx', 'Infinity', body, edits), { id }),
         apply: ({ done }, count) => void (count === 0 || (done[0] = next(done[0] ?? 0))),
       };
     }
@@ -126,7 +123,7 @@ export class StepDrawer {
       return {
         title: `updateEntries ${add}`,
         kind: 'data',
-        run: (m, edits) => m.updateEntries(['done'], compile('entry', 'entry.key[1]', body, edits), optionsOf(edits)),
+        run: (m, edits) => m.updateEntries(['done'], compile('entry', 'entry.key[1]', body, edits), { id }),
         apply({ done }, count) {
           for (const key of Object.keys(done).slice(0, count)) done[+key] = next(done[+key]);
         },
@@ -137,7 +134,7 @@ export class StepDrawer {
     return {
       title: `updateRows ${name} ${add}`,
       kind: 'data',
-      run: (m, edits) => m.updateRows(name, compile('row', 'row.id', body, edits), optionsOf(edits)),
+      run: (m, edits) => m.updateRows(name, compile('row', 'row.id', body, edits), { id }),
       apply({ tables }, count) {
         for (const row of tables[name]?.rows.slice(0, count) ?? []) row['n'] = next(row['n']);
       },
@@ -156,31 +153,16 @@ export class StepDrawer {
     };
   }
 
-  /**
-   * Moves each entry in a transaction of its own, so the calls of a later run are other ones with the same code. A loop
-   * without ids either has a second step, or may get its entries from `outside` the migration, as it would from a file.
-   */
-  loop(hasIds: boolean): DrawnStep {
+  /** Moves each entry in a transaction of its own, so the calls of a later run are other ones with the same code. */
+  loop(): DrawnStep {
     const serial = ++this.#serial;
-    const shape = hasIds ? 'plain' : this.#prng.pick(['plain', 'outside', 'outside', 'two steps']);
     const move = `(tx) => Promise.all([tx.delete(key), tx.increment(['done', key[1]], value), ${serial}])`;
-    const options = hasIds ? `{ id: '${serial}-' + key[1] }` : '{}';
     const entries = "db.list({ prefix: ['todo'] }).toArray()";
-    // Nothing shows that the only remaining call of such a loop is a new one, so the developer must act on the warning.
-    const repair = `await outside(async () => {
-      const [left, ...others] = await ${entries};
-      if (left === undefined || others.length > 0 || !hasWarnedOfSkip()) return;
-      const { key, value } = left;
-      await db.transaction(async (tx) => (await tx.get(key)) !== undefined && (${move})(tx));
-    });`;
     return {
-      title: `loop ${hasIds ? 'with' : 'without'} ids`,
+      title: 'loop',
       kind: 'loop',
-      source: `for (const { key, value } of await ${shape === 'outside' ? `outside(() => ${entries})` : entries}) {
-        await m.transaction(${move}, ${options});
-        ${shape === 'two steps' ? `await m.transaction(() => ${serial});` : ''}
-      }
-      ${shape === 'outside' ? repair : ''}`,
+      source: `for (const { key, value } of await ${entries})
+        await m.transaction(${move}, { id: '${serial}-' + key[1] });`,
       apply(reference) {
         for (const [key, value] of Object.entries(reference.todo))
           reference.done[+key] = (reference.done[+key] ?? 0) + value;
@@ -265,8 +247,7 @@ export class StepDrawer {
       const backfill = (edits: Edits): never => compile('row', 'row.id', `return row.n + ${value}`, edits);
       return step(
         `addColumn ${added} ${addedType} with a backfill`,
-        (m, edits) =>
-          m.addColumn(name, added, addedType, { default: value, backfill: backfill(edits), ...optionsOf(edits) }),
+        (m, edits) => m.addColumn(name, added, addedType, { default: value, backfill: backfill(edits) }),
         (table) => {
           [table.columns[added], table.defaults[added]] = [addedType, value];
           for (const row of table.rows) row[added] ??= (row['n'] as number) + value;
@@ -366,8 +347,7 @@ export class StepDrawer {
     const body = isText ? `return Number(value) + ${value}` : `return String(value + ${value})`;
     return step(
       `changeColumn ${column} ${changed}`,
-      (m, edits) =>
-        m.changeColumn(name, column, changed, compile('value', 'Number(value)', body, edits), optionsOf(edits)),
+      (m, edits) => m.changeColumn(name, column, changed, compile('value', 'Number(value)', body, edits)),
       (table) => {
         table.columns[column] = changed;
         for (const one of [table.defaults, ...table.rows]) {

@@ -100,7 +100,7 @@ const PHASES = {
   async migration(name) {
     let calls = 0;
     const up = async (m: kv.KvMigrator): Promise<void> => {
-      await m.transaction((tx) => tx.increment(name));
+      await m.transaction((tx) => tx.increment(name), { id: 'step1' });
       if (calls++ === 0) throw new Error('a service is unavailable');
     };
     await assert.rejects(db.migrate([{ name, up }]), /unavailable/);

@@ -38,8 +38,15 @@ export const BREAKS: readonly Break[] = [
       'Use `filter` and `patch`, and write operators with `op`: `op.gt(18)`, `op.isNull()`, `op.or(a, b)`, `op.increment(1)`.',
     findings: [],
   },
-{
-change: "A migration step fails if its callback reads a column that the table does not have.",
-upgrade: "Correct the name, or test for the column with `'name' in row`.",
-findings: [] },
+  {
+    change: 'A migration step fails if its callback reads a column that the table does not have.',
+    upgrade: "Correct the name, or test for the column with `'name' in row`.",
+    findings: [],
+  },
+  {
+    change: '`updateRows`, `updateEntries` and `transaction` in migrations need an `id`.',
+    upgrade:
+      "Add `{ id: 'NAME' }` to each, also in applied migrations, which new databases run. If a migration is unfinished, the error names the id to pass.",
+    findings: [],
+  },
 ];

@@ -127,7 +127,9 @@ export const migration: KvMigration = {
     // @ts-expect-error: a misspelled column
     await m.addColumn('orders', 'cents', 'int?', { backfill: (row: Row<typeof ORDERS>) => row.totl });
     await m.addColumn('orders', 'size', textColumn<'s' | 'm'>(), { default: 's' });
-    await m.updateRows('orders', (row: Row<typeof ORDERS>): Patch<typeof ORDERS> => ({ total: row.total + 1 }));
+    await m.updateRows('orders', (row: Row<typeof ORDERS>): Patch<typeof ORDERS> => ({ total: row.total + 1 }), {
+      id: 'step1',
+    });
   },
 };
 

@@ -111,8 +111,6 @@ export const SINCE = {
 
   /** The record of a migration has the data that it has touched, and ids that do not depend on Node.js. */
   touchedData: '0.7.0',
-  /** A migration's record distinguishes a step that a loop has repeated from one that a loop might repeat. */
-  loopEvidence: '0.8.0',
   /** The CSV export of a table has only one reading. */
   unambiguousExports: '0.7.0',
   /** A copy names itself when it changes the keyspaces of its target, so that PD can refuse all other callers. */
@@ -136,4 +134,6 @@ export const SINCE = {
 
   /** Clients, PD members and the handles of a shared directory announce their release. */
   announcedReleases: '0.11.0',
+  /** Every data step of a migration has an id that the developer has chosen. */
+  requiredIds: '0.11.0',
 } as const;

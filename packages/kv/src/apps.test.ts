@@ -198,7 +198,7 @@ for (const app of ['shop', 'sh\0op', undefined]) {
   );
 }
 
-clusterTest('migrate: a callback that reads a column which does not exist is reported', async (cluster, warnings) => {
+clusterTest('migrate: a callback that reads a column which does not exist fails', async (cluster) => {
   const db = await cluster.open();
   await (await db.table(USERS)).insert({ mail: 'ada' });
   const copy = (row: { mail: string }): string => JSON.parse(JSON.stringify(row)).mail + structuredClone(row).mail;
@@ -207,10 +207,9 @@ clusterTest('migrate: a callback that reads a column which does not exist is rep
     { name: '1', up() {} },
     { name: '2', up: (m) => m.updateRows('users', async (row) => row, { id: 'same' }) },
   ]);
-  assert.equal(warnings.length, 0);
-  await db.migrate([
+  const misspelled = db.migrate([
     ...['1', '2'].map((name) => ({ name, up() {} })),
     { name: '3', up: (m) => m.addColumn('users', 'name', 'text?', { backfill: (row) => row.mial }) },
   ]);
-  assert.match(warnings.join(), /table users has no column "mial".*"mail"/);
+  await assert.rejects(misspelled, /table users has no column "mial".*"mail"/);
 });

@@ -90,7 +90,7 @@ export interface KvMigrator extends Migrator<KvTransaction> {
   updateEntries(
     prefix: readonly KeyPart[],
     change: (entry: Entry<MigrationRow>, tx: KvTransaction) => EntryChange | Promise<EntryChange>,
-    options?: StepOptions,
+    options: StepOptions,
   ): Promise<void>;
 }
 

@@ -19,23 +19,23 @@ test('migrate: a late step is refused only for the entries that a later migratio
   const deployed: KvMigration = {
     name: 'deployed',
     async up(m) {
-      await m.updateEntries(['prices'], ({ value }) => ({ value: Number(value) * 100 }));
-      await m.transaction((tx) => void tx.set(['settings', 'currency'], 'cents', { ttlMs: 1e9 }));
+      await m.updateEntries(['prices'], ({ value }) => ({ value: Number(value) * 100 }), { id: 'step1' });
+      await m.transaction((tx) => void tx.set(['settings', 'currency'], 'cents', { ttlMs: 1e9 }), { id: 'step2' });
     },
   };
   await db.migrate([deployed]);
   const merge = (up: KvMigration['up']): Promise<string[]> => db.migrate([{ name: 'late', up }, deployed]);
   await assert.rejects(
-    merge((m) => m.transaction((tx) => void tx.increment(['prices', 1], 5))),
+    merge((m) => m.transaction((tx) => void tx.increment(['prices', 1], 5), { id: 'step3' })),
     /the same keys/,
   );
   await assert.rejects(
-    merge((m) => m.updateEntries(['settings'], () => {})),
+    merge((m) => m.updateEntries(['settings'], () => {}, { id: 'step4' })),
     /the same keys/,
   );
   await merge(async (m) => {
-    await m.transaction((tx) => tx.set(['settings', 'language'], 'en', { ttlMs: 1e9 }));
-    await m.updateEntries(['users'], () => {});
+    await m.transaction((tx) => tx.set(['settings', 'language'], 'en', { ttlMs: 1e9 }), { id: 'step5' });
+    await m.updateEntries(['users'], () => {}, { id: 'step6' });
   });
   assert.equal(await db.get(['prices', 1]), 2000);
 });

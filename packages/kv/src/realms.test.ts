@@ -11,7 +11,7 @@ const { scenario } = await startScenarios();
 const APPLICATION = `async (db, name, op) => {
   const [at, bytes] = [new Date(1e12), Uint8Array.of(1, 2)];
   const columns = { id: 'bytes', at: 'datetime', extra: 'json?', made: 'datetime' };
-  await db.migrate([{ name: 'first', up: async (m) => m.updateEntries([bytes], async () => {}) }]);
+  await db.migrate([{ name: 'first', up: async (m) => m.updateEntries([bytes], async () => {}, { id: 'step1' }) }]);
   const table = await db.table({ name, columns, primaryKey: 'id', indexes: { byAt: ['at'] }, defaults: { made: at } });
   await table.insert([{ id: bytes, at, extra: { list: [1, { at }] } }]);
   const query = table.filter({ at: op.gte(at), id: op.in([bytes]) });

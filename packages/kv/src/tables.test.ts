@@ -80,10 +80,11 @@ embeddedTest(
         async up(m) {
           await m.createTable(USERS);
           const users = await db.table(USERS);
-          await m.transaction(async (tx) =>
-            users.within(tx).insert({ id: Number(await tx.increment('ids')), mail: '' }),
+          await m.transaction(
+            async (tx) => users.within(tx).insert({ id: Number(await tx.increment('ids')), mail: '' }),
+            { id: 'step1' },
           );
-          await m.updateRows('users', ({ mail }) => ({ mail: mail + tableNamespace }));
+          await m.updateRows('users', ({ mail }) => ({ mail: mail + tableNamespace }), { id: 'step2' });
         },
       };
       await db.migrate([seed]);
@@ -152,7 +153,7 @@ embeddedTest(
     await db.set(['other'], 3);
     const before = await db.getEntry(['n', 1]);
     const run = (change: Parameters<KvMigrator['updateEntries']>[1]): Promise<string[]> =>
-      db.migrate([{ name: 'n', up: (m) => m.updateEntries(['n'], change) }]);
+      db.migrate([{ name: 'n', up: (m) => m.updateEntries(['n'], change, { id: 'step3' }) }]);
     await assert.rejects(
       run(({ key }, tx) => tx.delete(key) as never),
       /must return \{ value \} or nothing, not true/,
@@ -177,8 +178,10 @@ embeddedTest(
     await db.transaction((tx) => Promise.all(ids.map((id) => tx.set(['n', id], id))));
     let wrong: { result: unknown } | undefined;
     const up = (m: KvMigrator): Promise<void> =>
-      m.updateEntries(['n'], ({ key, value }) =>
-        wrong && key[1] === 200 ? (wrong.result as never) : { value: Number(value) + 1000 },
+      m.updateEntries(
+        ['n'],
+        ({ key, value }) => (wrong && key[1] === 200 ? (wrong.result as never) : { value: Number(value) + 1000 }),
+        { id: 'step4' },
       );
     for (const result of [null, 'value']) {
       wrong = { result };

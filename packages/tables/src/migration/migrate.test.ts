@@ -38,8 +38,8 @@ tableTest('migrate: migrations run once and in order, and an earlier release has
       name: '002',
       async up(m) {
         const table = await client.table(V1);
-        await m.transaction((txn) => table.within(txn).insert(products(300)));
-        void m.updateRows('products', ({ price }) => ({ price: price * 100 }));
+        await m.transaction((txn) => table.within(txn).insert(products(300)), { id: 'step1' });
+        void m.updateRows('products', ({ price }) => ({ price: price * 100 }), { id: 'step2' });
         void m.renameColumn('products', 'price', 'cents');
       },
     },
@@ -76,10 +76,13 @@ tableTest('migrate: invalid lists and steps are rejected with their cause', asyn
     [/it is int\? already/, (m) => m.changeColumn('products', 'price', 'int')],
     [/in the primary key/, (m) => m.changeColumn('products', 'id', 'text')],
     [/cannot contain json/, (m) => m.changeColumn('products', 'name', 'json')],
-    [/during its transaction/, (m) => m.transaction(() => m.dropTtl('products'))],
-    [/another step's callback/, (m) => m.updateRows('products', () => m.dropTtl('products') as never)],
-    [/migrate was called during/, (m) => m.transaction(() => client.migrate(one(up, 'inner')))],
-    [/migrate was called during/, (m) => m.transaction(async () => (await cluster.client()).migrate(one(up, 'inner')))],
+    [/during its transaction/, (m) => m.transaction(() => m.dropTtl('products'), { id: 'step3' })],
+    [/another step's callback/, (m) => m.updateRows('products', () => m.dropTtl('products') as never, { id: 'step4' })],
+    [/migrate was called during/, (m) => m.transaction(() => client.migrate(one(up, 'inner')), { id: 'step5' })],
+    [
+      /migrate was called during/,
+      (m) => m.transaction(async () => (await cluster.client()).migrate(one(up, 'inner')), { id: 'step6' }),
+    ],
     [/has no column "nam"/, (m) => m.addIndex('products', 'byNam', ['nam'])],
     [/an array of column names/, (m) => m.addIndex('products', 'byName', 'name' as never)],
     [/a different index has/, (m) => m.addIndex('products', 'byName', ['price'])],
@@ -246,7 +249,9 @@ tableTest('updateRows: after a failure it resumes at its batch, and the table ca
   await table.insert(products(300));
   const cause = new Error('no price');
   const failing = one((m) =>
-    m.updateRows('products', ({ id }) => (id === 200 ? Promise.reject(cause) : { price: op.increment(1) })),
+    m.updateRows('products', ({ id }) => (id === 200 ? Promise.reject(cause) : { price: op.increment(1) }), {
+      id: 'add',
+    }),
   );
   await assert.rejects(client.migrate(failing), (error) => error instanceof MigrationError && error.cause === cause);
   const [{ state, current } = assert.fail()] = await client.migrations();
@@ -255,10 +260,9 @@ tableTest('updateRows: after a failure it resumes at its batch, and the table ca
   await table.insert({ id: -1, name: 'before the cursor', price: -1 });
   // Starting over after another step would change the first rows twice.
   await assert.rejects(client.migrate(one((m) => m.dropTtl('products'))), /was recorded as updateRows/);
-  const id = /id: '(#\w+)'/.exec((await client.migrations())[0]?.error ?? '')?.[1] ?? assert.fail('no id');
   const corrected = (): object => ({ price: op.increment(1) });
-  await assert.rejects(client.migrate(one((m) => m.updateRows('products', corrected))), new RegExp(`id: '${id}'`));
-  await client.migrate(one((m) => m.updateRows('products', corrected, { id })));
+  await assert.rejects(client.migrate(one((m) => m.updateRows('products', corrected, { id: 'other' }))), /id: 'add'/);
+  await client.migrate(one((m) => m.updateRows('products', corrected, { id: 'add' })));
   assert.deepEqual(
     (await table.all()).filter(({ id, price }) => price !== id + 1),
     [],
@@ -424,7 +428,7 @@ tableTest(
       }
       return { price: op.increment(1) };
     };
-    assert.deepEqual(await client.migrate(one((m) => m.updateRows('products', change))), ['001']);
+    assert.deepEqual(await client.migrate(one((m) => m.updateRows('products', change, { id: 'step7' }))), ['001']);
     assert.equal(await (await client.table(V1)).sum('price'), 100 * 201);
   },
 );
@@ -432,14 +436,16 @@ tableTest(
 /** The id that the error of a migration advises. */
 async function advisedId(migration: Promise<unknown>): Promise<string> {
   const message = await migration.then(() => 'it was applied', String);
-  return /abandon\('(#[\w-]+)'\)/.exec(message)?.[1] ?? assert.fail(message);
+  return /abandon\('([\w-]+)'\)/.exec(message)?.[1] ?? assert.fail(message);
 }
 
 tableTest('identity: a step from the same helper does not inherit the progress of another', async (client) => {
   const table = await client.table(V1);
   await table.insert(products(300));
   const scale = (m: Migrator, factor: number, failsAt = -1): Promise<void> =>
-    m.updateRows('products', ({ id, price }) => (id === failsAt ? assert.fail() : { price: price * factor }));
+    m.updateRows('products', ({ id, price }) => (id === failsAt ? assert.fail() : { price: price * factor }), {
+      id: `times-${factor}`,
+    });
   const id = await advisedId(client.migrate(one((m) => scale(m, 100, 200))));
   const before = [await table.all(), await client.migrations()];
   await assert.rejects(client.migrate(one((m) => scale(m, 1).then(() => scale(m, 100)))), /stopped after 128 rows/);
@@ -452,41 +458,19 @@ tableTest('identity: a step from the same helper does not inherit the progress o
   assert.equal(await (await client.table('products')).sum('price' as never), 150 * 299 + 99 * 64 * 127);
 });
 
-tableTest('identity: an interrupted loop is refused until its steps have ids', async (client, _, warnings) => {
+tableTest('identity: a data step without an id of its own is refused before it writes', async (client) => {
   const table = await client.table(V1);
   await table.insert(products(2));
-  const loop = (failsAt: number, idOf?: (id: number) => string): Migration[] =>
-    one(async (m) => {
-      for (const { id } of await table.all()) {
-        const options = idOf && { id: idOf(id) };
-        await m.transaction((txn) => (id === failsAt ? assert.fail('stop') : table.within(txn).delete(id)), options);
-      }
-    });
-  await assert.rejects(client.migrate(loop(1)), /stop/);
-  assert.match(warnings.join(), /several times with one callback/);
-  // The only remaining call looks exactly like the recorded one.
-  const id = await advisedId(client.migrate(loop(-1)));
-  await table.insert(products(4).slice(2));
-  const abandoning = (list: Migration[]): Migration[] => one((m) => m.abandon(id).then(() => list[0]?.up(m)));
-  await assert.rejects(client.migrate(abandoning(loop(3, String))), /stop/);
-  await client.migrate(abandoning(loop(-1, String)));
-  assert.equal(await table.count(), 0);
-  const twice = one((m) => Promise.all([0, 1].map(() => m.transaction(() => {}, { id: 'same' }))), '002');
-  await assert.rejects(client.migrate([...loop(-1), ...twice]), /two steps have the id 'same'/);
-});
-
-tableTest('identity: a loop that always makes the same calls resumes once that is confirmed', async (client) => {
-  const table = await client.table(V1);
-  const loop = (failsAt: number, id?: string): Migration[] =>
-    one(async (m) => {
-      for (const row of products(5)) {
-        const options = id === undefined ? {} : { id };
-        await m.transaction((txn) => (row.id === failsAt ? assert.fail() : table.within(txn).insert(row)), options);
-      }
-    });
-  await assert.rejects(client.migrate(loop(3)), MigrationError);
-  await client.migrate(loop(-1, await advisedId(client.migrate(loop(-1)))));
-  assert.equal(await table.count(), 5);
+  for (const options of [undefined, {}, { id: undefined }] as never[]) {
+    const steps: Migration['up'][] = [
+      (m) => m.transaction((txn) => table.within(txn).delete(0), options),
+      (m) => m.updateRows('products', () => ({ price: -1 }), options),
+    ];
+    for (const up of steps) await assert.rejects(client.migrate(one(up)), /needs an id that is unique/);
+  }
+  assert.deepEqual(await table.all(), products(2));
+  const twice = one((m) => Promise.all([0, 1].map(() => m.transaction(() => {}, { id: 'same' }))));
+  await assert.rejects(client.migrate(twice), /two steps have the id 'same'/);
 });
 
 tableTest('migrate: a callback that reads a misspelled column fails its step, and changes no row', async (client) => {
@@ -610,7 +594,7 @@ tableTest(
     await client.migrate(
       one(async (m) => {
         const table = await client.table(V1);
-        await m.transaction((txn) => table.within(txn).insert(products(2)));
+        await m.transaction((txn) => table.within(txn).insert(products(2)), { id: 'step8' });
         await m.addColumn('products', 'stock', 'int', { default: 7 });
         await m.addIndex('products', 'byName', ['name']);
       }),
@@ -624,54 +608,13 @@ tableTest(
   },
 );
 
-tableTest('migrate: a loop that has two calls left is refused, wherever it is written', async (client) => {
-  let [todo, isKilled] = [['a', 'b'], false];
-  const stop = (): void => {
-    todo = todo.slice(1);
-    isKilled = !isKilled;
-    if (isKilled) throw new Error('killed');
-  };
-  async function moveAll(m: Migrator): Promise<void> {
-    for (const key of todo) await m.transaction((txn) => txn.put(key, 'moved')).then(stop);
-  }
-  const ups = [
-    async (m: Migrator) => {
-      for (const key of todo) await m.transaction((txn) => txn.put(key, 'moved')).then(stop);
-    },
-    (m: Migrator) => moveAll(m),
-  ];
-  const done: Migration[] = [];
-  for (const [i, up] of ups.entries()) {
-    [todo, isKilled] = [['a', 'b', 'c'], false];
-    await assert.rejects(client.migrate([...done, ...one(up, `${i}`)]), /killed/);
-    const { message } = await client
-      .migrate([...done, ...one(up, `${i}`)])
-      .then(assert.fail as never, (error) => error);
-    assert.match(message, /shares its callback/);
-    done.push(...one((m) => m.abandon(/abandon\('(#\w+)'/.exec(message)?.[1] ?? ''), `${i}`));
-    await client.migrate(done);
-  }
-});
-
-tableTest(
-  'migrate: a step from another function resumes once a different step has followed it',
-  async (client, _, warnings) => {
-    let calls = 0;
-    const seed = (m: Migrator) => m.transaction(() => calls++);
-    const list = (work: () => void) => one((m) => seed(m).then(() => m.transaction(work)));
-    await assert.rejects(client.migrate(list(() => assert.fail('a bug'))), /a bug/);
-    assert.deepEqual([await client.migrate(list(() => {})), calls], [['001'], 1]);
-    assert.match(warnings.join(), /skips its completed transaction\(\), which has no id/);
-  },
-);
-
 tableTest('migrate: a step that is inserted before a completed one with an id is refused', async (client) => {
   const failing = one(async (m) => {
     await m.transaction((txn) => txn.put('k', 'second'), { id: 'seed' });
     throw new Error('a bug');
   });
   const edited = one(async (m) => {
-    await m.transaction((txn) => txn.put('k', 'first'));
+    await m.transaction((txn) => txn.put('k', 'first'), { id: 'step9' });
     await m.transaction((txn) => txn.put('k', 'second'), { id: 'seed' });
   });
   await assert.rejects(client.migrate(failing), /a bug/);
@@ -720,7 +663,7 @@ tableTest(
     const { id } = await table.describe();
     await client.transaction((txn) => txn.put(writerKey(id), NO_WRITER));
     const startMs = cluster.env.clock.monotonicMs();
-    await client.migrate(one((m) => m.updateRows('products', () => ({ price: 1 }))));
+    await client.migrate(one((m) => m.updateRows('products', () => ({ price: 1 }), { id: 'step10' })));
     assert.ok(cluster.env.clock.monotonicMs() - startMs >= 8000);
   },
 );
@@ -732,30 +675,20 @@ tableTest('migrate: an abort keeps the batches, and a step after the end of up i
   let migrator: Migrator | undefined;
   const list = one(async (m) => {
     migrator = m;
-    await m.updateRows('products', ({ price }) => {
-      stop.abort();
-      return { price: price + 1 };
-    });
+    await m.updateRows(
+      'products',
+      ({ price }) => {
+        stop.abort();
+        return { price: price + 1 };
+      },
+      { id: 'step11' },
+    );
   });
   await assert.rejects(client.migrate(list, { signal: stop.signal }), { name: 'AbortedError' });
   assert.partialDeepStrictEqual(await client.migrations(), [{ state: 'unfinished', current: { rows: 128 } }]);
   await client.migrate(list);
   await assert.rejects(migrator?.dropTable('products') ?? Promise.resolve(), /after its up\(\) had returned/);
   assert.equal(await table.sum('price'), 150 * 301);
-});
-
-tableTest('identity: a loop over one table is refused even if the next run makes only one call', async (client) => {
-  const table = await client.table(V1);
-  await table.insert(products(2));
-  const loop = (factors: readonly number[]): Migration[] =>
-    one(async (m) => {
-      for (const factor of factors)
-        await m.updateRows('products', ({ price }) => ({ price: price * factor || assert.fail() }));
-    });
-  await table.delete(0);
-  await assert.rejects(client.migrate(loop([2, 0])), MigrationError);
-  await assert.rejects(client.migrate(loop([3])), /step 1, updateRows\(products\), possibly shares its callback/);
-  assert.equal(await table.sum('price'), 2);
 });
 
 tableTest('identity: a loop with ids skips the calls that have completed, in any order', async (client) => {
@@ -768,22 +701,6 @@ tableTest('identity: a loop with ids skips the calls that have completed, in any
   await client.migrate(loop(['d', 'c', 'a']));
   assert.deepEqual(calls, ['a', 'b', 'c', 'd']);
 });
-
-tableTest(
-  'identity: a loop of updateRows that stops after its first call is refused at its next repetition',
-  async (client) => {
-    await (await client.table(V1)).insert(products(2));
-    const loop = (factors: readonly number[]): Migration[] =>
-      one(async (m) => {
-        for (const factor of factors) {
-          await m.updateRows('products', ({ price }) => ({ price: price * factor }));
-          if (factor === 2) throw new Error('killed');
-        }
-      });
-    await assert.rejects(client.migrate(loop([2, 3, 4])), /killed/);
-    await assert.rejects(client.migrate(loop([3, 4])), /possibly shares its callback/);
-  },
-);
 
 tableTest(
   'identity: a column step resumes with another default, and restarts if it was interrupted',
@@ -808,92 +725,53 @@ tableTest(
   },
 );
 
-tableTest(
-  'identity: after a kill, a loop over a list that the database does not hold is refused',
-  async (client, cluster) => {
-    const [files, imported] = [['a', 'b', 'c'], [] as string[]];
-    const list = (afterStep: () => unknown, id?: string): Migration[] =>
-      one(async (m) => {
-        for (const file of [...files]) {
-          await m.transaction(() => imported.push(file), id === undefined ? {} : { id });
-          files.shift();
-          await afterStep();
-        }
-      });
-    const killed = await cluster.client();
-    await assert.rejects(killed.migrate(list(() => killed.close())));
-    const id = await advisedId(client.migrate(list(() => {})));
-    files.unshift('a', 'b');
-    await client.migrate(list(() => {}, id));
-    assert.deepEqual(imported, ['a', 'b', 'c']);
-  },
-);
-
-tableTest(
-  'identity: drawn steps without ids or loops resume after a failure between any two',
-  async (client, _, warnings) => {
-    const table = await client.table(V1);
-    await table.insert(products(1));
-    const prng = new Prng(1);
-    let done: Migration[] = [];
-    for (let round = 1; round <= 24; round++) {
-      const add = async (txn: Transaction): Promise<unknown> =>
-        table.within(txn).patch(0, { price: ((await table.within(txn).get(0))?.price ?? 0) + 1 });
-      const parts: ((m: Migrator) => Promise<unknown>)[] = [
-        (m) => m.transaction(add),
-        (m) => m.transaction((txn) => table.within(txn).insert({ id: round, name: 'new', price: 0 })),
-        (m) => m.updateRows('products', ({ id, price }) => (id === 0 ? { price: price + 100 } : undefined)),
-        () => table.all(),
-        async () => (await client.snapshot()).get('setting'),
-      ];
-      const drawn = range(parts.length).flatMap(() => parts.splice(prng.int(0, parts.length), 1));
-      let failsAfter = 0;
-      const up = async (m: Migrator): Promise<void> => {
-        for (const [i, part] of drawn.entries()) await part(m).then(() => assert.notEqual(i, failsAfter, 'an outage'));
-      };
-      done = [...done, ...one(up, `drawn-${round}`)];
-      for (; failsAfter < drawn.length; failsAfter += prng.int(1, 3))
-        await assert.rejects(client.migrate(done), /an outage/);
-      await client.migrate(done);
-      assert.deepEqual([await table.count(), await table.sum('price')], [round + 1, 101 * round]);
-    }
-    assert.match(warnings.join(), /"drawn-\d+" skips its completed updateRows\(products\), which has no id \(step 2\)/);
-  },
-);
-
-tableTest('identity: a loop over data is refused even if another step has followed its first call', async (client) => {
+tableTest('identity: drawn steps resume after a failure between any two', async (client) => {
   const table = await client.table(V1);
-  await table.insert(products(2));
-  const loop = (failsAt: number): Migration[] =>
-    one(async (m) => {
-      for (const { id } of await table.all()) {
-        await m.transaction((txn) => table.within(txn).delete(id));
-        await m.transaction(() => assert.notEqual(id, failsAt));
-      }
-    });
-  await assert.rejects(client.migrate(loop(0)), MigrationError);
-  await assert.rejects(client.migrate(loop(-1)), /step 1, transaction\(\), possibly shares its callback/);
-  assert.equal(await table.count(), 1);
+  await table.insert(products(1));
+  const prng = new Prng(1);
+  let done: Migration[] = [];
+  for (let round = 1; round <= 24; round++) {
+    const add = async (txn: Transaction): Promise<unknown> =>
+      table.within(txn).patch(0, { price: ((await table.within(txn).get(0))?.price ?? 0) + 1 });
+    const parts: ((m: Migrator) => Promise<unknown>)[] = [
+      (m) => m.transaction(add, { id: 'step12' }),
+      (m) => m.transaction((txn) => table.within(txn).insert({ id: round, name: 'new', price: 0 }), { id: 'step13' }),
+      (m) =>
+        m.updateRows('products', ({ id, price }) => (id === 0 ? { price: price + 100 } : undefined), { id: 'step14' }),
+      () => table.all(),
+      async () => (await client.snapshot()).get('setting'),
+    ];
+    const drawn = range(parts.length).flatMap(() => parts.splice(prng.int(0, parts.length), 1));
+    let failsAfter = 0;
+    const up = async (m: Migrator): Promise<void> => {
+      for (const [i, part] of drawn.entries()) await part(m).then(() => assert.notEqual(i, failsAfter, 'an outage'));
+    };
+    done = [...done, ...one(up, `drawn-${round}`)];
+    for (; failsAfter < drawn.length; failsAfter += prng.int(1, 3))
+      await assert.rejects(client.migrate(done), /an outage/);
+    await client.migrate(done);
+    assert.deepEqual([await table.count(), await table.sum('price')], [round + 1, 101 * round]);
+  }
 });
 
 tableTest('order: a late step is refused if it shares data with a later migration', async (client, _, warnings) => {
   const [table, other] = [await client.table(V1), await client.table({ ...V1, name: 'other' })];
   for (const handle of [table, other]) await handle.insert({ id: 1, name: 'Pen', price: 20 });
   const deployed = one(async (m) => {
-    await m.transaction((txn) => table.within(txn).patch(1, { price: 2000 }));
-    await m.transaction(async (txn) => txn.put('copy', (await txn.get('original')) ?? 'none'));
+    await m.transaction((txn) => table.within(txn).patch(1, { price: 2000 }), { id: 'step15' });
+    await m.transaction(async (txn) => txn.put('copy', (await txn.get('original')) ?? 'none'), { id: 'step16' });
   }, '009');
   await client.migrate(deployed);
   const priceOf = async (): Promise<object> => ({ price: (await table.get(1))?.price });
   const conflicting: Migration['up'][] = [
-    (m) => m.updateRows('products', ({ price }) => ({ price: price + 5 })),
+    (m) => m.updateRows('products', ({ price }) => ({ price: price + 5 }), { id: 'step17' }),
     (m) => m.addColumn('products', 'gross', 'int?', { backfill: ({ price }) => price }),
-    (m) => m.transaction((txn) => table.within(txn).delete(1)),
-    (m) => m.transaction((txn) => txn.put('original', 'late')),
-    (m) => m.transaction(async (txn) => other.within(txn).patch(1, await priceOf())),
-    (m) => priceOf().then((changes) => m.updateRows('other', () => changes)),
+    (m) => m.transaction((txn) => table.within(txn).delete(1), { id: 'step18' }),
+    (m) => m.transaction((txn) => txn.put('original', 'late'), { id: 'step19' }),
+    (m) => m.transaction(async (txn) => other.within(txn).patch(1, await priceOf()), { id: 'step20' }),
+    (m) => priceOf().then((changes) => m.updateRows('other', () => changes, { id: 'step21' })),
     (m) => m.dropTtl('products'),
-    (m) => m.updateRows('other', priceOf),
+    (m) => m.updateRows('other', priceOf, { id: 'step22' }),
   ];
   const before = [await table.all(), await other.all()];
   for (const up of conflicting) {
@@ -903,7 +781,7 @@ tableTest('order: a late step is refused if it shares data with a later migratio
   const allowed = { name: '001', up: conflicting.at(-1) as Migration['up'], outOfOrder: true };
   const independent = one(async (m) => {
     await m.addColumn('products', 'stock', 'int', { default: 0 });
-    await m.transaction((txn) => txn.put('another key', 'late'));
+    await m.transaction((txn) => txn.put('another key', 'late'), { id: 'step23' });
   }, '002');
   assert.deepEqual(await client.migrate([allowed, ...independent, ...deployed]), ['001', '002']);
   assert.deepEqual(
@@ -928,7 +806,7 @@ tableTest('order: a read of up counts without a step after it, and so does a rea
   const get = async (key: string): Promise<unknown> => (await client.snapshot()).get(key);
   const put = (m: Migrator, key: string) => m.transaction((txn) => txn.put(key, 'set'), { id: key });
   const pairs: [writer: Migration['up'], reader: Migration['up']][] = [
-    [(m) => m.updateRows('products', () => ({ price: 1 })), () => table.all()],
+    [(m) => m.updateRows('products', () => ({ price: 1 }), { id: 'step24' }), () => table.all()],
     [(m) => put(m, 'a'), () => get('a')],
     [(m) => put(m, 'b'), (m) => put(m, 'c').then(() => get('b'))],
     [(m) => m.createTable({ ...V1, name: 'listed' }), () => client.tables()],

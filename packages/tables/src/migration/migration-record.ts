@@ -42,12 +42,6 @@ export interface RecordedIdentity {
   readonly digest: string;
   /** The id cannot be computed again, so any step with the same name matches. */
   readonly isNameOnly?: true;
-  /** The step has no id, and `up` has called its callback more than once. */
-  readonly isRepeated?: true;
-  /** The step has no id, and is repeated or follows a read, so it may be one call of a loop over data. */
-  readonly mayRepeat?: true;
-  /** A hash of the keys that a transaction with `mayRepeat` has written. */
-  readonly keys?: string;
   /** `up` had read data before it called the step, so another run may make other calls. */
   readonly followsRead?: true;
 }

@@ -7,8 +7,7 @@
 import { assert, describeError, isError, must, unreachable } from '@tessera/base';
 import type { RunOptions, Transaction, TxnContext } from '@tessera/client-core';
 import { Footprint, isInCallbackOf, observeReads, runCallback } from '@tessera/client-core';
-import { AbortedError, ClosedError, DeadlineExceededError, InvalidArgumentError } from '@tessera/client-core/errors';
-import { warnOnce } from '@tessera/client-core/option-check';
+import { AbortedError, ClosedError, InvalidArgumentError } from '@tessera/client-core/errors';
 import { KeyLockedError, TransactionError } from '@tessera/client-core/txn-errors';
 import { orAborted } from '@tessera/env';
 import {
@@ -37,20 +36,11 @@ import { type MigrationLog, type RecordChanges, Superseded, type Transact } from
 import type { MigrationRecord, Progress, RecordedIdentity } from './migration-record.ts';
 import type { Migration } from './migration-types.ts';
 import { convertDefault, RewriteFailure, type RewritePlan, RowRewrite } from './row-rewrite.ts';
-import {
-  adviceAfterFailure,
-  hashOfKeys,
-  Replay,
-  restsOnSource,
-  type StepIdentity,
-  StepMismatch,
-  sourceOf,
-} from './step-identity.ts';
-import { conflictOf, KeyCollector, NO_DATA, type TouchedData, touchedByStep, unionOf } from './touched-data.ts';
+import { adviceAfterFailure, Replay, type StepIdentity, StepMismatch, sourceOf } from './step-identity.ts';
+import { conflictOf, KeyCollector, type TouchedData, touchedByStep, unionOf } from './touched-data.ts';
 
 /** A transition loses only to other runners, to other schema changes and to deadlocks. */
 const ATTEMPTS = 20;
-const OUTAGES = [AbortedError, ClosedError, DeadlineExceededError];
 
 /** What differs between the client and the key-value API. */
 export interface MigrationScope<Tx> {
@@ -126,7 +116,6 @@ export class MigrationRun<Tx> {
   #hasAdvanced = false;
   /** Whether `up` has read data outside of its steps. */
   #hasRead = false;
-  #readByUp: TouchedData = NO_DATA;
 
   /** `later` has the records of the migrations that follow this one in the list, but have run before it. */
   constructor(
@@ -231,9 +220,8 @@ export class MigrationRun<Tx> {
 
   async #perform(step: Work<Tx>): Promise<void> {
     const { identity } = step;
-    if ((await this.#replay.match(identity, () => this.#rehearse(step))) === 'completed') return;
+    if (this.#replay.match(identity) === 'completed') return;
     await this.#takeOver(identity);
-    await this.#recordRepetition(identity);
     const columns = 'columns' in step ? step.columns : [];
     if (step.kind === 'entries') this.#writes.add(step.walk.range.start, step.walk.range.end);
     this.#touched = unionOf(this.#touched, touchedByStep(identity.name, identity.hasCallback, columns));
@@ -248,41 +236,6 @@ export class MigrationRun<Tx> {
     }
   }
 
-  async #takeReadsOfUp(): Promise<TouchedData> {
-    this.#readByUp = unionOf(this.#readByUp, { reads: await this.#readsOfUp.take(), writes: [] });
-    return this.#readByUp;
-  }
-
-  /**
-   * If the migration has changed what `up` reads, a loop over that data now begins with another item. The callback of a
-   * transaction shows that by the keys that it writes, so it runs once more, and is rolled back.
-   */
-  async #rehearse(step: Work<Tx>): Promise<string | undefined> {
-    if (step.kind !== 'transaction') return undefined;
-    const { touched, identities } = this.#record;
-    const areWritesKnown = identities.every(({ digest }) => digest !== '');
-    const read = await this.#takeReadsOfUp();
-    if (areWritesKnown ? conflictOf(read, NO_DATA, touched) === undefined : !this.#hasRead) return undefined;
-    let keys: string | undefined;
-    const attempt = async (txn: Transaction, tx: Tx): Promise<never> => {
-      keys = await this.#runWork(step, txn, tx);
-      throw new Error('a rehearsal never commits');
-    };
-    await this.#context.transact(attempt).catch((error: unknown) => {
-      // Repeating a completed transaction may well fail, but an outage must not pass for that.
-      if (OUTAGES.some((kind) => error instanceof kind)) throw error;
-    });
-    return keys;
-  }
-
-  /** Calls the callback of a transaction. Returns the hash of its keys if a later run may have to compare them. */
-  async #runWork(step: Work<Tx> & { kind: 'transaction' }, txn: Transaction, tx: Tx): Promise<string | undefined> {
-    await step.work(tx);
-    if (!this.#recordOf(step.identity).mayRepeat) return undefined;
-    await this.#settle(txn, tx);
-    return hashOfKeys(new Footprint(txn, undefined).writtenKeys());
-  }
-
   async #settle(txn: Transaction, tx: Tx): Promise<void> {
     await this.#context.settle?.(tx);
     await txn.enqueue(async () => {});
@@ -295,7 +248,7 @@ export class MigrationRun<Tx> {
 
   /** Adds what the application's code has touched, and refuses a step whose result depends on the order of migrations. */
   async #checkOrder(step: string): Promise<void> {
-    const reads = [...(await this.#takeReadsOfUp()).reads, ...(await this.#reads.take())];
+    const reads = [...(await this.#readsOfUp.take()), ...(await this.#reads.take())];
     this.#touched = unionOf(this.#touched, { reads, writes: await this.#writes.take() });
     for (const { name, touched } of this.#migration.outOfOrder === true ? [] : this.#later) {
       const data = conflictOf(this.#touched, this.#record.touched, touched);
@@ -329,28 +282,13 @@ export class MigrationRun<Tx> {
     await this.#end(must(this.#record.progress, 'a cancelled step has progress'));
   }
 
-  /** Sets `isRepeated` before a step. A later run may make only one call of a loop, and must know that there were several. */
-  async #recordRepetition(step: StepIdentity): Promise<void> {
-    const { name, identities } = this.#record;
-    const earlier = restsOnSource(step) ? identities.find(({ id }) => id === step.id) : undefined;
-    if (earlier === undefined) return;
-    warnOnce(
-      `migration "${name}" calls ${step.name} several times with one callback, so it cannot resume after an ` +
-        'interruption; use updateRows() or updateEntries(), or pass a different { id } to each call',
-    );
-    const marked = identities.with(identities.indexOf(earlier), { ...earlier, isRepeated: true, mayRepeat: true });
-    if (!earlier.isRepeated) await this.#advance(async () => ({ identities: marked }));
-  }
-
   #complete(name: string, identity: RecordedIdentity): RecordChanges {
     const { steps, identities } = this.#record;
     return { steps: [...steps, name], identities: [...identities, identity], progress: null, error: null };
   }
 
-  #recordOf(step: StepIdentity): RecordedIdentity {
-    const { id, digest } = step;
-    if (!this.#hasRead) return { id, digest };
-    return { id, digest, followsRead: true, ...(restsOnSource(step) && { mayRepeat: true }) };
+  #recordOf({ id, digest }: StepIdentity): RecordedIdentity {
+    return { id, digest, ...(this.#hasRead && { followsRead: true }) };
   }
 
   /** The first transition of a step. It completes a step that needs only one transaction. */
@@ -358,9 +296,9 @@ export class MigrationRun<Tx> {
     const { name, id, digest } = step.identity;
     const recorded = this.#recordOf(step.identity);
     if (step.kind === 'transaction') {
-      return await this.#advanceInCallback(name, async (txn, tx) => {
-        const keys = await this.#runWork(step, txn, tx);
-        return this.#complete(name, { ...recorded, ...(keys !== undefined && { keys }) });
+      return await this.#advanceInCallback(name, async (_, tx) => {
+        await step.work(tx);
+        return this.#complete(name, recorded);
       });
     }
     if (step.kind === 'schema' || step.kind === 'rewrite') await this.#displaceIndexes(step);

@@ -25,7 +25,7 @@ import { addPlainColumn, type Target } from '../schema/rewrite-states.ts';
 import { addIndex, adoptTable, dropOwnedIndex, hasShape, setGenerator } from '../schema/schema-owner.ts';
 import type { EntryWalk } from './entry-batches.ts';
 import type { MigrationRun, MigrationScope, MigrationStep, SchemaStep } from './migration-run.ts';
-import type { BackfillOptions, Migrator, StepOptions } from './migration-types.ts';
+import type { BackfillOptions, Migrator, StepOptions, UpdateRowsOptions } from './migration-types.ts';
 import type { RewritePlan } from './row-rewrite.ts';
 import { identify, jsonOf, type StepIdentity } from './step-identity.ts';
 
@@ -56,7 +56,7 @@ export function migratorOf<Tx>(run: MigrationRun<Tx>, { prefix, walkEntries }: M
     });
   const migrator = { ...tableSteps(add, prefix), ...columnSteps(add, run), ...indexSteps(add), ...dataSteps(add, run) };
   if (walkEntries === undefined) return migrator;
-  function updateEntries(keyPrefix: unknown, change: Callback, options: StepOptions = {}): Promise<void> {
+  function updateEntries(keyPrefix: unknown, change: Callback, options: Partial<StepOptions> = {}): Promise<void> {
     return add('updateEntries', arguments, {}, 3, () => {
       checkArgument('updateEntries', 'the second argument', change, FUNCTION);
       checkOptions('updateEntries', options, STEP_RULES);
@@ -248,7 +248,7 @@ function dataSteps<Tx>(
   run: MigrationRun<Tx>,
 ): Pick<Migrator<Tx>, 'updateRows' | 'transaction' | 'abandon'> {
   return {
-    updateRows(table, change, options = {}) {
+    updateRows(table, change, options: Partial<UpdateRowsOptions> = {}) {
       return add('updateRows', arguments, { table }, 2, (name, qualified) => {
         checkArgument('updateRows', 'the second argument', change, FUNCTION);
         checkOptions('updateRows', options, { ...STEP_RULES, revisit: FLAG });
@@ -262,7 +262,7 @@ function dataSteps<Tx>(
         };
       });
     },
-    transaction(work, options = {}) {
+    transaction(work, options: Partial<StepOptions> = {}) {
       return add('transaction', arguments, {}, 2, (name) => {
         checkArgument('transaction', 'the first argument', work, FUNCTION);
         checkOptions('transaction', options, STEP_RULES);

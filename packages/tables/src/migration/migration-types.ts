@@ -36,18 +36,14 @@ export interface Migration<Tx = Transaction, M = Migrator<Tx>> {
   readonly outOfOrder?: boolean;
 }
 
-/** Options of every step that has a callback. */
+/** Options of the steps that change data: `updateRows`, `updateEntries` and `transaction`. */
 export interface StepOptions {
-  /**
-   * Identifies the step within its migration, so that it resumes after its code was edited or rebuilt. Give one to every
-   * `updateRows`, `updateEntries` and `transaction`. Their default is a hash of the callback's source code, such as
-   * `'#3fa9c1d2'`, which error messages show.
-   */
-  readonly id?: string;
+  /** Identifies the step within its migration, so that it runs exactly once. Each call in a loop needs its own. */
+  readonly id: string;
 }
 
 /** Options of {@link Migrator.changeColumn}. */
-export interface ChangeColumnOptions<V = unknown> extends StepOptions {
+export interface ChangeColumnOptions<V = unknown> extends Partial<StepOptions> {
   /** Replaces the stored default, or removes it if it is null. Default: the stored default, converted. */
   readonly default?: V | null;
 }
@@ -59,7 +55,7 @@ export interface AddIndexOptions {
 }
 
 /** Where a new or required column gets its values. */
-export interface BackfillOptions<V = unknown> extends StepOptions {
+export interface BackfillOptions<V = unknown> extends Partial<StepOptions> {
   /**
    * The value for inserts that omit the column, such as those of an earlier release of the application. It is stored
    * with the table. Without `backfill`, existing rows get it too.
@@ -122,7 +118,7 @@ export interface Migrator<Tx = Transaction> {
   updateRows(
     table: string,
     change: (row: MigrationRow) => object | undefined | Promise<object | undefined>,
-    options?: UpdateRowsOptions,
+    options: UpdateRowsOptions,
   ): Promise<void>;
   /** Renames a column. Definitions with the former name keep working. */
   renameColumn(table: string, from: string, to: string): Promise<void>;
@@ -143,7 +139,7 @@ export interface Migrator<Tx = Transaction> {
   /** Stops the rows of a table from expiring. */
   dropTtl(table: string): Promise<void>;
   /** Commits the writes of `work` exactly once, in one transaction. `work` runs again after a conflict. */
-  transaction(work: (tx: Tx) => unknown, options?: StepOptions): Promise<void>;
+  transaction(work: (tx: Tx) => unknown, options: StepOptions): Promise<void>;
   /**
    * Takes the place of the step with this id, which an error message has named. A database that has begun the step
    * cancels it, and keeps the rows and entries that it has changed. On any other database it does nothing.

@@ -5,7 +5,6 @@
  * - Before `SINCE.stepIds`, a record has only the names of its steps.
  * - Before `SINCE.touchedData`, it lacks `touched` and the digests. The ids of its data steps are still valid, but the
  *   other ids are hashes that cannot be computed again.
- * - Before `SINCE.loopEvidence`, the last step has `mayRepeat` until another one begins, even if nothing suggests a loop.
  * - A record without a namespace shows it only by the entries that its migration has written.
  */
 import { fromHex } from '@tessera/base';
@@ -32,8 +31,6 @@ export function inCurrentFormat(stored: StoredRecord): MigrationRecord {
       id,
       digest: '',
       ...((old.id === undefined || !DATA_STEP.test(name)) && { isNameOnly: true }),
-      ...((old.mayRepeat || old.isRepeated || old.isAssumed) && { mayRepeat: true }),
-      ...((old.isRepeated || old.isAssumed) && { isRepeated: true }),
       ...(!old.isFixed && { followsRead: true }),
     };
   };
@@ -47,16 +44,8 @@ export function inCurrentFormat(stored: StoredRecord): MigrationRecord {
     const isDoubtful = old.isInPlace && stored.error !== null;
     return { ...rest, id, digest, code: isAssumed ? '' : code, ...(isNameOnly && !isDoubtful && { isNameOnly }) };
   };
-  const converted = stored.steps.map((name, i) => convert(name, i + 1, stored.identities?.[i] ?? {}));
+  const identities = stored.steps.map((name, i) => convert(name, i + 1, stored.identities?.[i] ?? {}));
   const progress = stored.progress && convertProgress(stored.progress);
-  const lastPlaces = new Map([...converted, progress].map((one, i) => [one?.id, i]));
-  const identities = converted.map((one, i): RecordedIdentity => {
-    const { mayRepeat, ...plain } = one;
-    if (!mayRepeat || one.isRepeated) return one;
-    if (lastPlaces.get(one.id) !== i || (!one.followsRead && i < converted.length - 1))
-      return { ...one, isRepeated: true };
-    return one.followsRead ? one : plain;
-  });
   return { ...stored, identities, progress, touched };
 }
 

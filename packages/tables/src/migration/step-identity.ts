@@ -6,15 +6,13 @@
  *   column   `addColumn(users, age, int)`    its name alone, because defaults and callbacks may differ between builds
  *   data     `updateRows(users)`             its name and its id, because many steps can have this name
  *
- * A data step without an id gets a hash of its callback's source code, such as `#3fa9c1d2`. An equal hash shows that the
- * code is the same, and any other is refused until the developer passes the recorded one as the id. The hash does not show
- * captured variables, so a call that looks like a completed one may be the next one of a loop. It is skipped with a
- * warning, unless there is evidence of a loop: a run has called the callback twice, or the call would write other keys than
- * the recorded one. A step that has changed only part of its data does not continue if `up` was edited.
+ * The developer gives each data step its id, because nothing else tells the calls of a loop apart. Before `SINCE.requiredIds`,
+ * the default was a hash of the callback's source code, such as `#3fa9c1d2`. A step that was recorded so continues once the
+ * developer passes that hash as its id.
  */
 
 import { createHash } from 'node:crypto';
-import { assert, toHex } from '@tessera/base';
+import { assert } from '@tessera/base';
 import { InvalidArgumentError } from '@tessera/client-core/errors';
 import { warnOnce } from '@tessera/client-core/option-check';
 import type { MigrationRecord, Progress, RecordedIdentity } from './migration-record.ts';
@@ -23,9 +21,8 @@ export interface StepIdentity {
   readonly kind: 'schema' | 'column' | 'data';
   /** The method and its leading arguments, such as `updateRows(products)`. */
   readonly name: string;
+  /** It is empty for a data step that lacks its id, which {@link Replay.match} refuses. */
   readonly id: string;
-  /** Whether the developer has passed the id. */
-  readonly isExplicit: boolean;
   /** A hash of the name, the other arguments and the callback's source code. */
   readonly digest: string;
   readonly hasCallback: boolean;
@@ -57,12 +54,6 @@ function hashOf(text: string): string {
   return `#${createHash('sha256').update(text).digest('hex').slice(0, 8)}`;
 }
 
-/** Returns undefined if there are no writes. */
-export function hashOfKeys(written: readonly Uint8Array[]): string | undefined {
-  const keys = written.map((key) => toHex(key));
-  return keys.length === 0 ? undefined : hashOf(keys.sort().join());
-}
-
 export function jsonOf(value: unknown): string | undefined {
   return JSON.stringify(value, (_, one) => (typeof one === 'bigint' ? `${one}` : one));
 }
@@ -76,8 +67,8 @@ export function identify(
   given?: string,
 ): StepIdentity {
   const digest = hashOf(`${name}\n${values}\n${callback && sourceOf(callback)}`);
-  const id = given ?? (kind === 'column' ? hashOf(name) : digest);
-  return { kind, name, id, isExplicit: given !== undefined, digest, hasCallback: callback !== undefined };
+  const id = given ?? { schema: digest, column: hashOf(name), data: '' }[kind];
+  return { kind, name, id, digest, hasCallback: callback !== undefined };
 }
 
 /** The comparison of one call of `up` with the record as it was when the call began. */
@@ -88,8 +79,7 @@ export class Replay {
   readonly #recorded: readonly RecordedStep[];
   /** The completed steps that `up` has neither called nor abandoned yet. */
   #unmatched: RecordedStep[];
-  /** For each id that was called, the record that its first call has matched. */
-  readonly #calls = new Map<string, RecordedStep | undefined>();
+  readonly #called = new Set<string>();
   /** The ids that were recorded or called with each digest. Those of a loop share one. */
   readonly #idsByDigest = new Map<string, Set<string>>();
   readonly #abandoned = new Set<string>();
@@ -103,33 +93,23 @@ export class Replay {
     for (const one of this.#recorded) this.#noteDigest(one);
   }
 
-  /** Matches the next call. `rehearse` returns {@link hashOfKeys} of what the call would write, if it can find that out. */
-  async match(step: StepIdentity, rehearse: () => Promise<string | undefined>): Promise<'completed' | 'pending'> {
+  /** Matches the next call. Throws StepMismatch. */
+  match(step: StepIdentity): 'completed' | 'pending' {
     const { name, id } = step;
+    if (id === '') throw this.#missingId(name);
     if (this.#abandoned.has(id)) {
       throw new StepMismatch(`${name} has the abandoned id '${id}'; to run it from the start, pass another { id }`);
     }
-    if (this.#calls.has(id) && isChosen(id)) {
+    if (this.#called.has(id) && isChosen(id)) {
       throw new StepMismatch(`two steps have the id '${id}'; give each step of the migration its own id`);
     }
-    const first = this.#calls.get(id);
-    if (first !== undefined && restsOnSource(step)) throw this.#loopError(first);
-    this.#calls.set(id, first);
+    this.#called.add(id);
     this.#noteDigest(step);
     const recorded =
       this.#unmatched.find((one) => this.#isOptional(one) && one.id === id && one.name === name) ??
       this.#unmatched.find((one) => !this.#isOptional(one));
     if (recorded === undefined) return 'pending';
     if (!isSame(recorded, step)) throw mismatch(recorded, COMPLETED, step);
-    if (restsOnSource(step)) {
-      if (recorded.isRepeated) throw this.#loopError(recorded);
-      const keys = recorded.mayRepeat && (await rehearse());
-      if (keys !== undefined && keys !== recorded.keys) throw this.#loopError(recorded);
-      warnOnce(
-        `migration "${this.#record.name}" skips its completed ${name}, which has no id (step ${recorded.number}). ` +
-          "If a loop calls it, and the loop's items have changed since the interruption, check that none was left out",
-      );
-    }
     if (step.kind === 'column' && !recorded.isNameOnly && recorded.digest !== step.digest) {
       warnOnce(
         `migration "${this.#record.name}" has completed ${name} with another default or callback, and keeps that ` +
@@ -137,7 +117,6 @@ export class Replay {
           'correct its result in a new one',
       );
     }
-    this.#calls.set(id, first ?? recorded);
     this.#unmatched.splice(this.#unmatched.indexOf(recorded), 1);
     return 'completed';
   }
@@ -147,10 +126,7 @@ export class Replay {
     const recorded = { ...progress, name: progress.step, number: this.#recorded.length + 1 };
     const id = [...this.#abandoned].find((one) => hasId(recorded, one));
     if (id !== undefined) return { kind: 'abandon', id };
-    if (step !== undefined && isSame(recorded, step) && this.#hasSameCode(progress, step)) {
-      this.#calls.set(step.id, this.#calls.get(step.id) ?? recorded);
-      return { kind: 'continue' };
-    }
+    if (step !== undefined && isSame(recorded, step) && this.#hasSameCode(progress, step)) return { kind: 'continue' };
     const canUndo = progress.phase !== 'cleanup' && !isPartial(progress);
     if (canUndo && (this.#record.error !== null || step?.name === progress.step)) return { kind: 'undo' };
     const state = progress.isInPlace ? `has stopped after ${progress.rows} ${unitOf(progress)}` : 'was interrupted';
@@ -159,16 +135,13 @@ export class Replay {
 
   /** Whether the remaining rows would get the same treatment as the visited ones, or the developer accepts another. */
   #hasSameCode(progress: Progress, step: StepIdentity): boolean {
-    if (step.kind !== 'column') {
-      return !(restsOnSource(step) && isPartial(progress)) || progress.isNameOnly || progress.code === this.code;
-    }
-    if (progress.phase === 'cleanup') return true;
+    if (step.kind !== 'column' || progress.phase === 'cleanup') return true;
     return progress.isNameOnly ? progress.code === this.code : progress.digest === step.digest;
   }
 
   /** Accounts for the completed steps with this id. */
   abandon(id: string): void {
-    if (this.#calls.has(id)) throw new StepMismatch(`abandon: an earlier step still has the id '${id}'; remove it`);
+    if (this.#called.has(id)) throw new StepMismatch(`abandon: an earlier step still has the id '${id}'; remove it`);
     this.#abandoned.add(id);
     this.#unmatched = this.#unmatched.filter((one) => !hasId(one, id));
   }
@@ -188,22 +161,22 @@ export class Replay {
     return name === TRANSACTION && isChosen(id) && (followsRead || (this.#idsByDigest.get(digest)?.size ?? 0) > 1);
   }
 
-  #loopError(first: RecordedStep): StepMismatch {
-    let last = first.number;
-    while (this.#recorded[last]?.name === first.name) last++;
-    const id = first.isNameOnly ? `#step${first.number}-${last}` : first.id;
+  /** If the record has a step in this place, the error names its id. */
+  #missingId(name: string): StepMismatch {
+    const { progress } = this.#record;
+    const begun = progress && { ...progress, name: progress.step, number: this.#recorded.length + 1 };
+    const recorded = this.#unmatched.find((one) => !this.#isOptional(one)) ?? begun;
+    if (recorded?.name !== name)
+      return new StepMismatch(`${name} needs an id that is unique in its migration, such as { id: 'seed' }`);
+    let last = recorded.number;
+    while (recorded.isNameOnly && this.#recorded[last]?.name === name) last++;
+    const id = last > recorded.number ? `#step${recorded.number}-${last}` : recorded.id;
     return new StepMismatch(
-      `step ${first.number}, ${first.name}, possibly shares its callback with other steps, as in a loop without ids. ` +
-        `If it is a single step, or every run makes the same calls in the same order, pass { id: '${id}' } to them. ` +
-        `Otherwise call m.abandon('${id}') before the loop, and do the remaining work with updateRows(), ` +
-        'updateEntries() or steps that each have their own { id }',
+      `${name} needs an id, and step ${recorded.number} was recorded with '${id}'. If this is that step, or a loop that ` +
+        `makes the same calls in every run, pass { id: '${id}' } to it. If a loop now has other items, call ` +
+        `m.abandon('${id}') before it, and give each call for the remaining items its own { id }`,
     );
   }
-}
-
-/** Whether only its source code tells this step from others. */
-export function restsOnSource({ kind, isExplicit }: StepIdentity): boolean {
-  return kind === 'data' && !isExplicit;
 }
 
 /** Whether the developer has made up the id, which must then be unique in the migration. */
@@ -235,9 +208,11 @@ function unitOf({ phase }: Progress): string {
 
 function mismatch({ number, name, id }: RecordedStep, state: string, step: StepIdentity | undefined): StepMismatch {
   const isEdited = step?.name === name;
-  const now = isEdited ? 'its code or its arguments may have changed' : `is now ${step?.name ?? 'missing'}`;
+  const now = isEdited
+    ? `now has ${step.kind === 'data' ? `the id '${step.id}'` : 'other arguments or code'}`
+    : `is now ${step?.name ?? 'missing'}`;
   const accept =
-    `If it is the same step, edited or rebuilt, pass { id: '${id}' } to it, and put new steps after it. ` +
+    `If it is the same step, and not another call of a loop, pass { id: '${id}' } to it, and put new steps after it. ` +
     (state === COMPLETED ? 'A completed step does not run again' : 'It continues where it has stopped');
   const keep = isEdited && step.kind === 'data' ? accept : 'Restore the step, and put new steps after it';
   return new StepMismatch(
@@ -250,7 +225,7 @@ function mismatch({ number, name, id }: RecordedStep, state: string, step: StepI
 export function adviceAfterFailure(progress: Progress): string {
   const { id, rows } = progress;
   return (
-    `. The step has stopped after ${rows} ${unitOf(progress)}. Correct the data and migrate again, or correct the ` +
-    `callback and pass { id: '${id}' } to the step, or replace the step with m.abandon('${id}')`
+    `. The step has stopped after ${rows} ${unitOf(progress)}. Correct the data or the callback and migrate again, ` +
+    `or replace the step with m.abandon('${id}')`
   );
 }

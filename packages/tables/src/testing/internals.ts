@@ -10,4 +10,3 @@ export { LiveTable } from '../catalog/live-table.ts';
 export { Layout } from '../definition/layout.ts';
 export { indexPrefix, rangeOfPrefix } from '../definition/table-keys.ts';
 export { MigrationLog } from '../migration/migration-log.ts';
-export { identify } from '../migration/step-identity.ts';
