@@ -36,7 +36,9 @@ export const BREAKS: readonly Break[] = [
       '`where` and `update` of tables are removed, because a value from a request could act as an operator. `updateRows` no longer takes `{ increment: n }`.',
     upgrade:
       'Use `filter` and `patch`, and write operators with `op`: `op.gt(18)`, `op.isNull()`, `op.or(a, b)`, `op.increment(1)`.',
-    findings: [],
+    findings: ['Changes', 'Query.where', 'Selection.update', 'Selection.where', 'Table.update', 'Table.where'].map(
+      (name) => `names: ${name}`,
+    ),
   },
   {
     change: 'A migration step fails if its callback reads a column that the table does not have.',
