@@ -51,4 +51,4 @@ export const archiveOf = (release: string): string => join(import.meta.dirname, 
 
 /** Whether `release` is `first` or a later one. */
 export const isFrom = (first: string, release: string): boolean =>
-  release.localeCompare(first, 'en', { numeric: true }) >= 0;
+  Number(release.split('.')[1]) >= Number(first.split('.')[1]);

@@ -4,7 +4,7 @@ import { GrpcError, Status } from './status.ts';
 
 /** The whole header of a release before `SINCE.announcedReleases`. */
 export const UNVERSIONED_AGENT = 'tessera';
-export const OWN_AGENT = `tessera/${VERSION}`;
+export const OWN_AGENT = `${UNVERSIONED_AGENT}/${VERSION}`;
 
 /** Returns the error for a caller with this header. Other programs, such as TiKV and its clients, are never refused. */
 export function agentRefusal(agent: unknown): GrpcError | undefined {
