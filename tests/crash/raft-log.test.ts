@@ -143,7 +143,7 @@ async function runHistory(disk: SimDisk, seed: number, wrap: Wrap): Promise<Outc
       allowed = allowed.slice(current);
       if (prng.chance(0.3)) await log.purge();
       else if (prng.chance(0.15)) await log.minimize();
-      else if (step % 25 === 0) await (step === 25 ? log.rewriteAll() : log.decompress());
+      else if (step % 25 === 0) await log.rewriteAll();
     }
     assert.equal(await describeLog(log), describeModel(model));
     await log.close();

@@ -40,8 +40,6 @@ const STORE_DEFAULTS = {
   'raft-engine.memory-limit': '8MiB',
   // Each write occupies one of the four threads that the application has for file operations.
   'raft-engine.max-concurrent-writes': 1,
-  // A process of an earlier release that shares the directory must be able to take over after a crash.
-  'raft-engine.batch-compression-threshold': '0KiB',
   // Garbage in blob files counts toward the bound on the directory's size.
   'rocksdb.defaultcf.titan.discardable-ratio': 0.25,
 } as const;

@@ -116,7 +116,7 @@ test('log compression: an entry needs only its own frames, and a corrupt frame i
   assert.match((await inspectRaftLog(env.disk, '/log')).damages.join(), /was written but is unreadable/);
 });
 
-test('log compression: an old log continues in segments of version 2, and decompress leaves none of them', async () => {
+test('log compression: an old log continues in segments of version 2', async () => {
   const env = createMemoryEnv({ seed: 2 });
   await env.disk.makeDirectory('/log');
   const file = await env.disk.open(`/log/${segmentFileName(1)}`, 'create');
@@ -126,11 +126,8 @@ test('log compression: an old log continues in segments of version 2, and decomp
   const data = documents(new Prng(1), 9000);
   log.append(1, [{ index: 2, term: 1, data }]);
   await log.flushed();
-  assert.deepEqual([log.isCompressed, await versions(env)], [true, new Set([1, 2])]);
-  await log.decompress();
-  assert.deepEqual([log.isCompressed, await versions(env)], [false, new Set([1])]);
+  assert.deepEqual(await versions(env), new Set([1, 2]));
   await log.close();
-  assert.ok((await usedBytes(env)) > 18_000);
   log = await RaftLog.open(env, OPTIONS);
   assert.deepEqual(
     (await log.load(1, 1, 3)).map((entry) => entry.data),

@@ -15,7 +15,7 @@ const SKIPPED_MAX = 15; // DRAWN: 1
 
 export class BatchCompression {
   /** The minimum size of a payload that is compressed. 0 disables compression. */
-  thresholdBytes: number;
+  readonly thresholdBytes: number;
   readonly #env: Env;
   #skipped = 0;
   #skipsLeft = 0;

@@ -633,22 +633,6 @@ export class RaftLog {
     });
   }
 
-  /** Whether a segment has the format that releases before `SINCE.compressedBatches` reject. */
-  get isCompressed(): boolean {
-    return this.#files.segments.some(({ isCompressed }) => isCompressed);
-  }
-
-  /** The uncompressed size of all entries and states. Takes time proportional to the number of entries. */
-  get liveBytes(): number {
-    return [...liveBytesBySegment(this.#regions.values()).values()].reduce((sum, bytes) => sum + bytes, 0);
-  }
-
-  /** Disables compression, and rewrites the log in the format that all releases read. */
-  decompress(): Promise<void> {
-    this.#compression.thresholdBytes = 0;
-    return this.rewriteAll();
-  }
-
   /** Runs the operations that free segments one at a time. */
   async #exclusively<T>(work: () => Promise<T>): Promise<T> {
     const previous = this.#freeing;

@@ -29,7 +29,7 @@ export interface RaftStoreApi
   >;
   readonly consistency: Part<'consistency', 'onRequested'>;
   readonly diskFailover: Part<'diskFailover', 'onEvacuated'>;
-  readonly gc: Part<'gc', 'emptyLog' | 'dropFlushed'>;
+  readonly gc: Part<'gc', 'emptyLog'>;
   readonly merging: Part<'merging', 'applied'>;
   readonly plannedStops: Part<'plannedStops', 'isNeeded'>;
   readonly repairs: Part<'repairs', 'serve' | 'status' | 'counts' | 'acceptableLoss' | 'acceptLoss'>;

@@ -95,12 +95,6 @@ export class LogGc {
     this.#index.release();
   }
 
-  /** Runs the scheduled compactions that the engine's last flush allows. It also works after the store has closed. */
-  dropFlushed(): void {
-    const { peers, engine } = this.#store;
-    for (const peer of peers.values()) peer.compactLog(engine.persistedSequence);
-  }
-
   /** Whether the index of the raft log has exceeded its share of the memory. */
   get #isIndexFull(): boolean {
     return this.#index.bytes > this.#index.share.capBytes;

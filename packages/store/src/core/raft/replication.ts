@@ -120,14 +120,11 @@ export async function openReplication(options: ReplicationOptions, parts: AsyncD
     // Raftstore reads its online settings at each use, and the other settings cannot have changed.
     Object.assign(store.config, raftstoreConfig(changed), { memtablesMax: stallingMemtables(changed) });
   });
-  if (raftLog.isCompressed && config['raft-engine.batch-compression-threshold'] === 0) void decompressLog(raftLog, log);
   parts.defer(async () => {
-    const hasFailed = store.stopped;
     flush.close();
     store.close();
     if (!options.isEmbedded || !isReplayCheap()) await flushAtEnd(engine, options);
     await store.finished();
-    if (raftLog.isCompressed && !hasFailed) await decompressAtEnd(store, options);
   });
   return { engine, raftLog, store, gc, kv, recovery, hasReplayed };
 }
@@ -139,38 +136,6 @@ async function flushAtEnd(engine: KvEngine, { env, log, stopTime }: ReplicationO
     log.info?.('the flush at shutdown timed out: the next startup will replay the raft log');
   } catch (error) {
     log.warn?.('the flush at shutdown failed', { error: describeError(error) });
-  }
-}
-
-/** A shutdown rewrites at most this much of the raft log, which takes about a second. */
-const DECOMPRESSED_BYTES_MAX = 128 << 20;
-/** Closing the log waits for the writes that have begun, so the rewrite does not begin with less time than this. */
-const DECOMPRESSION_MS_MIN = 2000;
-const STAYS_COMPRESSED =
-  'the raft log stays compressed: before a downgrade, start once with raft-engine.batch-compression-threshold = 0';
-
-/** Leaves a log that releases before `SINCE.compressedBatches` can open. Little of it is live after the final flush. */
-async function decompressAtEnd(
-  { gc, raftLog, space }: OpenedRaftStore['store'],
-  { env, log, stopTime }: ReplicationOptions,
-): Promise<void> {
-  if (stopTime.flushMs() < DECOMPRESSION_MS_MIN) return log.info?.(STAYS_COMPRESSED);
-  try {
-    gc.dropFlushed();
-    const isCheap = !space.isTight && raftLog.liveBytes <= DECOMPRESSED_BYTES_MAX;
-    if (!isCheap || !(await endsWithin(env.clock, stopTime.flushMs(), raftLog.decompress())))
-      log.info?.(STAYS_COMPRESSED);
-  } catch (error) {
-    log.warn?.(STAYS_COMPRESSED, { error: describeError(error) });
-  }
-}
-
-async function decompressLog(raftLog: RaftLog, log: Logger): Promise<void> {
-  try {
-    await raftLog.decompress();
-    log.info?.('the raft log is no longer compressed');
-  } catch (error) {
-    log.warn?.('failed to decompress the raft log', { error: describeError(error) });
   }
 }
 
