@@ -9,11 +9,13 @@ import * as nodeModule from 'node:module';
 
 const sources = new URL('../packages/cli/bin/tessera.js', import.meta.url);
 const [major = 0, minor = 0] = process.versions.node.split('.').map(Number);
-if (existsSync(sources)) {
-  await import(sources.href);
-} else if (major < 22 || (major === 22 && minor < 15)) {
-  process.stderr.write(`tessera: needs Node 22.15 or newer, and this is ${process.version} (${process.execPath})\n`);
+// Bun and Deno report a version of Node.js that says little about their features.
+const isNode = !('bun' in process.versions || 'deno' in process.versions);
+if (isNode && (major < 26 || (major === 26 && minor < 15))) {
+  process.stderr.write(`tessera: needs Node 26.15 or newer, and this is ${process.version} (${process.execPath})\n`);
   process.exitCode = 1;
+} else if (existsSync(sources)) {
+  await import(sources.href);
 } else {
   const { directory } = nodeModule.enableCompileCache();
   // Threads do not inherit the cache, but they do inherit the environment.

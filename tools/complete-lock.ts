@@ -61,10 +61,6 @@ for (const [path, owner] of Object.entries(lock.packages)) {
     }
   }
 }
-// These builds of Node.js need glibc but do not declare it. On Alpine, they would hide the system's working Node.js.
-for (const [path, entry] of Object.entries(lock.packages)) {
-  if (path.startsWith('node_modules/node-linux-')) entry.libc = ['glibc'];
-}
 lock.packages = Object.fromEntries(Object.entries(lock.packages).sort(([a], [b]) => (a < b ? -1 : 1)));
 writeFileSync(FILE, `${JSON.stringify(lock, null, 2)}\n`);
 console.log(`${added} optional packages added to ${FILE}`);

@@ -9,7 +9,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, test } from 'node:test';
 import { connect } from '@tessera/client';
-import { killAll, MAIN, Program } from './program.ts';
+import { killAll, Program } from './program.ts';
 
 after(killAll);
 
@@ -72,17 +72,6 @@ test('signals: a placement driver that is still starting exits cleanly', async (
     assert.ok(ms < STOP_MS_MAX, `${signal}: ${ms} ms`);
   }
   await rm(directory, { recursive: true });
-});
-
-test('signals: the older Node that launched the program forwards signals to it', async () => {
-  for (const signal of ['SIGINT', 'SIGTERM'] as const) {
-    // There is no terminal, whose Ctrl-C would reach both processes.
-    const program = new Program([MAIN, 'playground', '--stores', '1', ...ANY_PORTS], ['setsid'], '--no-strip-types');
-    await program.waitFor(/^ready/m);
-    const { code, ms } = await stopMs(program, signal);
-    assert.equal(code, 0, signal);
-    assert.ok(ms < STOP_MS_MAX, `${signal}: ${ms} ms`);
-  }
 });
 
 test('signals: a playground that is still starting exits promptly, without warnings or leftovers', async () => {

@@ -111,7 +111,7 @@ test('manual: a TypeScript snippet that is not a complete example is reported', 
   ]);
   assert.equal(isPlainJavaScript("import { a } from 'a';\nawait a();\n"), true);
   assert.equal(isPlainJavaScript('const a: number = 1;\n'), false);
-  assert.equal(isPlainJavaScript('await using a = open();\n'), false);
+  assert.equal(isPlainJavaScript('await using a = open();\n'), true);
 });
 
 test('manual: undocumented and obsolete error codes are reported', () => {

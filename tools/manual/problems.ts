@@ -92,13 +92,12 @@ export function foreignCode(path: string, text: string): string[] {
     if (lines(program) !== lines(shown)) return [`${path}:${line}: is not the complete program ${source}`];
     return language === 'typescript' || isPlainJavaScript(code)
       ? []
-      : [`${path}:${line}: has types or \`using\`, which Node 22.15 cannot run`];
+      : [`${path}:${line}: has types, so it does not run as an .mjs file`];
   });
 }
 
 /** Compiles the code without running it. */
 export function isPlainJavaScript(code: string): boolean {
-  if (/^ *(await )?using /m.test(code)) return false;
   try {
     new Script(`async () => {${code.replace(/^import \{[\w, \n]+\} from .*$/gm, '')}}`);
     return true;

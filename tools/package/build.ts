@@ -8,8 +8,8 @@ import { bundle } from './bundle.ts';
 import { buildDeclarations, ENTRY_POINTS } from './declarations.ts';
 
 const OUT = join(ROOT, 'dist');
-/** The oldest Node.js that has zstd in `node:zlib`. */
-const TARGET = 'node22.15';
+/** This lowers only syntax, such as `using`, so that an older Node.js can parse the files and name the required version. */
+const TARGET = 'node22';
 
 rmSync(OUT, { recursive: true, force: true });
 await bundle({

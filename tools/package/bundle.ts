@@ -161,7 +161,6 @@ export async function bundle({ outDir, faces, external, target }: Bundle): Promi
     target,
     external: [...external],
     banner: { js: BANNER },
-    inject: [join(ROOT, 'tools/package/disposable-stack.ts')],
     // This saves a third of the size. Names are kept and lines are short, so stack traces remain useful.
     minifyWhitespace: true,
     lineLimit: 160,

@@ -8,9 +8,9 @@ import { pathToFileURL } from 'node:url';
 const [major = 0, minor = 0] = process.versions.node.split('.').map(Number);
 // Bun and Deno report a version of Node.js that says little about their features.
 const isNode = !('bun' in process.versions || 'deno' in process.versions);
-if (isNode && (major < 22 || (major === 22 && minor < 15))) {
+if (isNode && (major < 26 || (major === 26 && minor < 15))) {
   throw new Error(
-    `tessera-kv needs Node.js 22.15 or newer, but this is ${process.version} (${process.execPath}); upgrade Node.js`,
+    `tessera-kv needs Node.js 26.15 or newer, but this is ${process.version} (${process.execPath}); upgrade Node.js`,
   );
 }
 

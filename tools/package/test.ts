@@ -25,7 +25,7 @@ const DEPENDENCY_BYTES_MAX = 700_000;
 /** Compiling this code is a third of an embedded database's start-up. The code of tables alone would add 0.55 MB. */
 const LOADED_BYTES_MAX = 4_300_000;
 const STEP_TIMEOUT_MS = 300_000;
-const NODES = IS_QUICK ? ['22.15.0'] : ['22.15.0', '24', '26'];
+const NODES = IS_QUICK ? ['26.15.0'] : ['26.15.0', '26'];
 
 const MAIN_JOB = `
   const db = await openEmbedded(directory);
@@ -224,7 +224,7 @@ try {
     console.log(`ok           playground on Node ${version}`);
   }
   step('TypeScript 5.9, strict, with its libraries checked', () => {
-    install(packed, 'typescript@5.9', '@types/node@22');
+    install(packed, 'typescript@5.9', '@types/node@26');
     run(packed, 'node_modules/.bin/tsc', '-p', '.');
     run(packed, process.execPath, 'job.mjs', 'data-typescript');
   });

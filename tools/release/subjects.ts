@@ -223,13 +223,13 @@ const DEPLOYMENT: readonly Subject[] = [
 
 const PLATFORMS: readonly Subject[] = [
   {
-    name: 'Node.js 22.15 and later',
+    name: 'Node.js 26.15 and later',
     checks: ['ci', 'package'],
     versionOf: 'Node.js',
-    limits: 'The installed package is tested on 22.15, 24 and 26.',
+    limits: 'The installed package is tested on 26.15.0 and the latest 26.',
   },
   {
-    name: 'Node.js before 22.15',
+    name: 'Node.js before 26.15',
     checks: 'unsupported',
     limits: 'Every entry point fails with a message that names the required version.',
   },

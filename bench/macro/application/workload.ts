@@ -23,10 +23,6 @@ const key = (i: number): string => `user/${String(i).padStart(9, '0')}`;
 const row = (i: number) => ({ id: i, email: `u${i}@example.org`, team: i % 1000, score: i % 97 });
 const range = (from: number, count: number): number[] => Array.from({ length: count }, (_, i) => from + i);
 
-/** Node.js 22 has this function, but the project's TypeScript library does not declare it. */
-const fromAsync = (items: AsyncIterable<unknown>): Promise<unknown[]> =>
-  (Array as unknown as { fromAsync: typeof fromAsync }).fromAsync(items);
-
 function cpuUs(): number {
   const { user, system } = process.cpuUsage();
   return user + system;
@@ -104,7 +100,7 @@ async function client(): Promise<Database> {
         for (const i of ids) await txn.delete(key(i));
       }),
     get: async (i) => (await db.snapshot()).get(key(i)),
-    scan: async (i) => fromAsync((await db.snapshot()).scan({ start: key(i), end: 'user0', limit: 20 })),
+    scan: async (i) => Array.fromAsync((await db.snapshot()).scan({ start: key(i), end: 'user0', limit: 20 })),
     set: (i) => db.transaction((txn) => txn.put(key(i), VALUE)),
     update: (i) =>
       db.transaction(async (txn) => {

@@ -1,30 +1,10 @@
-/**
- * CRC-32C (Castagnoli, polynomial 0x1EDC6F41 reflected). `@node-rs/crc32` uses the CPU instruction, which is seven
- * times faster for an SST block. Short ranges, and systems without that package, use the slicing-by-8 table algorithm.
- */
-import { createRequire } from 'node:module';
-
-type Crc32c = (bytes: Uint8Array, seed?: number) => number;
+/** CRC-32C (Castagnoli, polynomial 0x1EDC6F41 reflected). Short ranges use the slicing-by-8 table algorithm. */
+import zlib from 'node:zlib';
 
 /** A call into native code costs as much as checksumming this many bytes in JavaScript. */
 const NATIVE_BYTES_MIN = 256;
-
-/**
- * The implementation for long ranges. It is loaded late, because that takes 10 ms and many processes never need
- * it.
- */
-let longCrc32c: Crc32c | undefined;
-/** A short-lived process checksums less than this, which is cheaper than loading the addon. */
-let coldBytesLeft = 64 * 1024;
-
-function findLongCrc32c(): Crc32c {
-  try {
-    return (createRequire(import.meta.url)('@node-rs/crc32') as { readonly crc32c: Crc32c }).crc32c;
-  } catch {
-    // The optional dependency is missing or has no binary for this platform.
-    return (bytes, seed = 0) => crc32cByTables(bytes, 0, bytes.length, seed);
-  }
-}
+/** It uses the CPU's instruction. Bun and Deno lack it, and so do the types of Node.js. */
+const { crc32c: native } = zlib as { readonly crc32c?: (bytes: Uint8Array, seed: number) => number };
 
 const TABLES: readonly Int32Array[] = (() => {
   const tables = Array.from({ length: 8 }, () => new Int32Array(256));
@@ -57,13 +37,8 @@ const [T0, T1, T2, T3, T4, T5, T6, T7] = TABLES as [
 
 /** The checksum of `bytes[start, end)` as an unsigned 32-bit number; `seed` continues an earlier checksum. */
 export function crc32c(bytes: Uint8Array, start = 0, end = bytes.length, seed = 0): number {
-  if (end - start < NATIVE_BYTES_MIN) return crc32cByTables(bytes, start, end, seed);
-  if (longCrc32c === undefined) {
-    coldBytesLeft -= end - start;
-    if (coldBytesLeft > 0) return crc32cByTables(bytes, start, end, seed);
-    longCrc32c = findLongCrc32c();
-  }
-  return longCrc32c(bytes.subarray(start, end), seed);
+  if (end - start < NATIVE_BYTES_MIN || native === undefined) return crc32cByTables(bytes, start, end, seed);
+  return native(bytes.subarray(start, end), seed >>> 0);
 }
 
 /** @internal */

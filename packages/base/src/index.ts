@@ -34,7 +34,6 @@ export * from './throttled-log.ts';
 export * from './transient-list.ts';
 export * from './transient-map.ts';
 export * from './units.ts';
-export { parseUserJson } from './user-json.ts';
 export * from './visible-text.ts';
 export * from './xxh3.ts';
 export * from './zlib.ts';

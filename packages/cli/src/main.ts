@@ -7,7 +7,7 @@ import { enableCompileCache } from 'node:module';
 import { setFlagsFromString } from 'node:v8';
 import { commandArguments } from './common/server-names.ts';
 import { memoryLaunch, missingSettings, relaunch, threadFlags } from './server/memory-launch.ts';
-import { favorMemoryOfLargeHeap, missingV8Flags } from './server/v8-flags.ts';
+import { missingV8Flags } from './server/v8-flags.ts';
 
 const args = commandArguments(process.argv);
 const launch = memoryLaunch(args);
@@ -19,7 +19,6 @@ if (launch !== undefined) {
 // `ctl` exits before these flags would have any effect.
 if (args[0] !== 'ctl') {
   for (const flag of missingV8Flags(process.execArgv)) setFlagsFromString(flag);
-  favorMemoryOfLargeHeap();
 }
 
 // For users who start this file instead of `bin/tessera.js`.

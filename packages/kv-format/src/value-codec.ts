@@ -8,7 +8,7 @@
  * that would not come back as it was written is rejected.
  */
 import { types } from 'node:util';
-import { copyBytes, parseUserJson, viewOf } from '@tessera/base';
+import { copyBytes, viewOf } from '@tessera/base';
 import { InvalidArgumentError } from '@tessera/client-core/errors';
 import { show } from '@tessera/client-core/option-check';
 import { UnreadableEntryError } from './unreadable-entry.ts';
@@ -228,7 +228,7 @@ export function decodeValue<T>(storedKey: Uint8Array, record: Uint8Array): T {
   if (kind === BYTES) return copyBytes(record.subarray(start)) as T;
   if (kind !== JSON_TEXT && kind !== TAGGED_JSON) throw new UnreadableEntryError(storedKey);
   try {
-    const parsed = parseUserJson(utf8Slice.call(record, start, record.length));
+    const parsed = JSON.parse(utf8Slice.call(record, start, record.length));
     return (kind === JSON_TEXT ? parsed : revive(parsed)) as T;
   } catch (error) {
     throw new UnreadableEntryError(storedKey, error);

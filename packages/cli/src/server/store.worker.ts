@@ -7,14 +7,12 @@ import { ConfigError, createStore, type StoreOptions } from '@tessera/store';
 import { failureOf } from '../common/failure.ts';
 import { createLogger, type LineWriter, slowLogOf } from './server-log.ts';
 import type { FromStoreThread, StoreThreadData, ToStoreThread } from './store-threads.ts';
-import { favorMemoryOfLargeHeap } from './v8-flags.ts';
 
 if (parentPort === null) throw new Error('store.worker.ts must run in a worker thread');
 const parent = parentPort;
 const { config, stores, options } = workerData as StoreThreadData;
 const post = (message: FromStoreThread): void => parent.postMessage(message);
 
-favorMemoryOfLargeHeap();
 const stopping = new AbortController();
 const stop = Promise.withResolvers<undefined>();
 const saving: PromiseWithResolvers<void>[] = [];

@@ -17,8 +17,7 @@ export function runCallback<T>(owner: object, callback: () => T | Promise<T>): T
   const frame: Frame = { owner, outer };
   const finish = (): void => {
     frame.owner = undefined;
-    // Before Node.js 24, an enabled storage slows down every promise of the process.
-    if (--running === 0) frames.disable();
+    running--;
   };
   running++;
   let isPending = false;

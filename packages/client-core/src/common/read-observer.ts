@@ -14,8 +14,7 @@ export async function observeReads<T>(observer: ReadObserver | undefined, work: 
   try {
     return await observers.run(observer, work);
   } finally {
-    // Before Node.js 24, an enabled storage slows down every promise of the process.
-    if (--running === 0) observers.disable();
+    running--;
   }
 }
 

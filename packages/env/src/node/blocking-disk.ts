@@ -22,10 +22,10 @@ import {
 } from 'node:fs';
 import { DiskError, errnoOf } from '../faults.ts';
 import type { Disk, DiskFile, FileStat } from '../ports.ts';
+import { FILE_MODE } from './file-modes.ts';
 import { fileSystemSize } from './file-system-size.ts';
 import { inheritOwner } from './inherit-owner.ts';
 import { lockDirectory } from './lock.ts';
-import { FILE_MODE } from './file-modes.ts';
 import { makeDirectorySync } from './make-directory.ts';
 import { collectBuffers } from './memory.ts';
 import { DIRECTORY_SYNC_FLAGS, OPEN_FLAGS, sortedNames } from './names.ts';
@@ -164,7 +164,7 @@ const blockingDisk: Disk = {
   lock: async (path) => lockDirectory(path),
   space: async (path) => {
     const found = named('statfs', path, () => statfsSync(path));
-    return fileSystemSize(path, found);
+    return fileSystemSize(found);
   },
 };
 

@@ -2,10 +2,7 @@
 import { readKernelFile } from './cgroups.ts';
 import { statistic } from './statistic.ts';
 
-/**
- * Returns the user and system time of this thread in seconds. Early releases of Node.js 22 cannot measure a single
- * thread, so the result there covers the whole process, including helper threads.
- */
+/** Returns the user and system time of this thread in seconds. Bun and Deno may measure only the whole process. */
 export const threadCpuSeconds: () => number = statistic(() => {
   const { user, system } = process.threadCpuUsage?.() ?? process.cpuUsage();
   return (user + system) / 1_000_000;

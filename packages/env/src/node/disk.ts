@@ -6,11 +6,11 @@ import { dirname } from 'node:path';
 import { DiskError, errnoOf } from '../faults.ts';
 import type { Disk, DiskFile, FileStat } from '../ports.ts';
 import { DurableWrites, deviceMemory } from './durable-writes.ts';
+import { FILE_MODE } from './file-modes.ts';
 import { fileSystemSize } from './file-system-size.ts';
 import { inheritOwner } from './inherit-owner.ts';
 import { InlineReads } from './inline-reads.ts';
 import { lockDirectory } from './lock.ts';
-import { FILE_MODE } from './file-modes.ts';
 import { makeDirectory } from './make-directory.ts';
 import { DIRECTORY_SYNC_FLAGS, OPEN_FLAGS, sortedNames } from './names.ts';
 import { plainBytes } from './plain-bytes.ts';
@@ -166,6 +166,6 @@ export const nodeDisk: Disk = {
   lock: async (path) => lockDirectory(path),
   space: async (path) => {
     const found = await named('statfs', path, statfs(path));
-    return fileSystemSize(path, found);
+    return fileSystemSize(found);
   },
 };

@@ -3,10 +3,8 @@ import { statfsSync } from 'node:fs';
 import { test } from 'node:test';
 import { fileSystemSize } from './file-system-size.ts';
 
-test('file system size: it does not depend on the transfer size, even if Node.js reports no other', () => {
-  const { type, bsize, blocks, bavail } = statfsSync('/');
-  const expected = { totalBytes: bsize * blocks, freeBytes: bsize * bavail };
-  const found = { type, bsize: 256 * bsize, blocks, bavail };
-  assert.deepEqual(fileSystemSize('/', { ...found, frsize: bsize }), expected);
-  assert.deepEqual(fileSystemSize('/', found), expected);
+test('file system size: it does not depend on the transfer size', () => {
+  const found = statfsSync('/');
+  const expected = { totalBytes: found.bsize * found.blocks, freeBytes: found.bsize * found.bavail };
+  assert.deepEqual(fileSystemSize({ ...found, bsize: 256 * found.bsize }), expected);
 });

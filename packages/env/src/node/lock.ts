@@ -14,7 +14,6 @@ import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { DiskError } from '../faults.ts';
 import { inheritOwner } from './inherit-owner.ts';
-import { withoutWarnings } from './warning.ts';
 
 const SQLITE_BUSY = 5;
 const SQLITE_READONLY = 8;
@@ -27,17 +26,10 @@ interface Database {
 }
 
 function openDatabase(path: string): Database {
-  if (!('bun' in process.versions)) return new (sqlite().DatabaseSync)(path);
+  // The module is loaded on first use, because a client never locks a directory.
+  if (!('bun' in process.versions)) return new (process.getBuiltinModule('node:sqlite').DatabaseSync)(path);
   const bun = process.getBuiltinModule('bun:sqlite') as { readonly Database: new (path: string) => Database };
   return new bun.Database(path);
-}
-
-/**
- * Loads node:sqlite on first use, because a client never locks a directory. Node 22 has the required features, but it
- * warns that the module is experimental.
- */
-function sqlite(): typeof import('node:sqlite') {
-  return withoutWarnings(() => process.getBuiltinModule('node:sqlite'));
 }
 
 /** Keeps holders reachable: a collected database would close itself and drop its lock. */

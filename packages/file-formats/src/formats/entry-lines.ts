@@ -4,7 +4,7 @@
  *
  *   {"key":["sessions",7],"value":{"credit":{"$bigint":"5"}},"expiresAt":"2030-01-31T12:00:00.000Z"}
  */
-import { describeError, parseUserJson, UsageError } from '@tessera/base';
+import { describeError, UsageError } from '@tessera/base';
 import { fromReadableJson, isTime, type KeyPart, toReadableJson } from '@tessera/kv-format';
 import { shown } from './records.ts';
 
@@ -23,7 +23,7 @@ export function formatEntry({ key, value, expiresAtMs }: FileEntry): string {
 
 /** `json` is a valid JSON object. The parts of the key are checked when it is encoded. */
 export function parseEntry(json: string): FileEntry {
-  const { key, value, expiresAt = null, ...others } = parseUserJson(json) as Readonly<Record<string, unknown>>;
+  const { key, value, expiresAt = null, ...others } = JSON.parse(json) as Readonly<Record<string, unknown>>;
   const [unknown] = Object.keys(others);
   if (unknown !== undefined)
     throw new UsageError(`unknown field ${shown(unknown)}: an entry has key, value and expiresAt`);
@@ -43,7 +43,7 @@ export function parseEntry(json: string): FileEntry {
 export function parsePrefix(text: string): KeyPart[] {
   if (!text.trimStart().startsWith('[')) return [text];
   try {
-    return fromReadableJson(parseUserJson(text)) as KeyPart[];
+    return fromReadableJson(JSON.parse(text)) as KeyPart[];
   } catch (error) {
     throw new UsageError(
       `--prefix must be a JSON array such as '["users", 7]', not ${shown(text)}: ${describeError(error)}`,

@@ -2,7 +2,6 @@
  * Parses JSON without rounding its numbers. A number that is kept as text is written back unchanged by
  * `JSON.stringify`.
  */
-import { parseUserJson } from '@tessera/base';
 
 interface RawNumber {
   readonly rawJSON: string;
@@ -16,7 +15,7 @@ const json = JSON as unknown as {
 
 /** Parses `text`, keeping every number for which `keeps` returns true as it was written. */
 export function parseKeepingNumbers(text: string, keeps: (source: string) => boolean): unknown {
-  return parseUserJson(text, (_, value, { source }) =>
+  return JSON.parse(text, (_, value, { source = '' }) =>
     typeof value === 'number' && keeps(source) ? json.rawJSON(source) : value,
   );
 }

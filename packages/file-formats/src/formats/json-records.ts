@@ -2,7 +2,6 @@
  * Reads JSON records: a sequence of objects (JSON Lines, with any line endings) or one array of objects. Objects are
  * delimited by counting brackets and parsed one at a time, so an array of any size needs the memory of one record.
  */
-import { parseUserJson } from '@tessera/base';
 import { fieldText, parseKeepingNumbers } from './exact-json.ts';
 import { type SourceRecord, shown } from './records.ts';
 import { tidy } from './template.ts';
@@ -103,7 +102,7 @@ export class JsonParser implements Parser<SourceRecord> {
       // A reviver is several times slower than plain parsing, so it is used only where it can matter.
       item = INEXACT_NUMBER.test(source)
         ? (parseKeepingNumbers(source, (number) => INEXACT_NUMBER.test(number)) as object)
-        : (parseUserJson(source) as object);
+        : (JSON.parse(source) as object);
     } catch (error) {
       throw this.#file.error(line, `invalid JSON: ${(error as Error).message.replace(/\p{C}/gu, ' ')}`);
     }

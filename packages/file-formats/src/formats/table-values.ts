@@ -3,7 +3,7 @@
  * ISO 8601, and in JSON a bigint is a string, because many parsers would round it.
  */
 // biome-ignore-all lint/style/noRestrictedGlobals: a Date is a column value here, not the clock
-import { fromHex, isDate, parseUserJson, toHex, UsageError } from '@tessera/base';
+import { fromHex, isDate, toHex, UsageError } from '@tessera/base';
 import type { Columns } from '@tessera/tables';
 import { fieldText, isJsonObject, parseKeepingNumbers } from './exact-json.ts';
 import { shown, shownNames } from './records.ts';
@@ -144,7 +144,7 @@ function parseDuration(text: string, warn: Warn): unknown {
 function parseJson(text: string, warn: Warn): unknown {
   let value: unknown;
   try {
-    value = parseUserJson(text);
+    value = JSON.parse(text);
   } catch {
     return undefined;
   }

@@ -22,9 +22,7 @@ function partOf(format: Intl.NumberFormat, part: Intl.NumberFormatPartTypes): st
 }
 
 function calendarsOf(tag: string): readonly string[] {
-  // Node.js 22 has the property, and later versions have the method.
-  const locale: Intl.Locale & { getCalendars?(): string[]; calendars?: string[] } = new Intl.Locale(tag);
-  return locale.getCalendars?.() ?? locale.calendars ?? [];
+  return new Intl.Locale(tag).getCalendars();
 }
 
 /** Returns the names of the months in lower case and without dots, each with its number. */

@@ -1,6 +1,5 @@
 /** The conversions of `changeColumn` without a callback. Each is exact, or fails. */
 import { types } from 'node:util';
-import { parseUserJson } from '@tessera/base';
 import { InvalidArgumentError } from '@tessera/client-core/errors';
 import { show } from '@tessera/client-core/option-check';
 
@@ -41,7 +40,7 @@ export function cast(value: unknown, from: string, to: string): unknown {
 function parseJson(text: string): unknown {
   let parsed: unknown;
   try {
-    parsed = parseUserJson(text);
+    parsed = JSON.parse(text);
   } catch {
     throw new InvalidArgumentError(
       `${show(text)} is not JSON; pass a function that converts it, such as (text) => text to keep it as a string`,

@@ -1,6 +1,6 @@
 /** Column types, and the conversion of their values between JavaScript and storage. */
 import { types } from 'node:util';
-import { AssertionError, copyBytes, fromUtf8, isBytes, isPlain, nameHint, parseUserJson, utf8 } from '@tessera/base';
+import { AssertionError, copyBytes, fromUtf8, isBytes, isPlain, nameHint, utf8 } from '@tessera/base';
 import { InvalidArgumentError } from '@tessera/client-core/errors';
 import { show } from '@tessera/client-core/option-check';
 import {
@@ -90,7 +90,7 @@ const KINDS: Readonly<Record<string, Kind>> = {
   json: {
     type: new FieldType({ type: ColumnType.Json, length: -1 }),
     toStored: jsonOf,
-    fromStored: (value) => parseUserJson(textOfJson(value as Json)),
+    fromStored: (value) => JSON.parse(textOfJson(value as Json)),
   },
 };
 

@@ -23,7 +23,7 @@ export class ScratchFile {
       tmpdir() === '/tmp' && statfsSync('/tmp').type === TMPFS && isWritable('/var/tmp') ? '/var/tmp' : tmpdir();
     const found = statfsSync(this.#directory);
     const freeBytes = Math.min(
-      fileSystemSize(this.#directory, found).freeBytes,
+      fileSystemSize(found).freeBytes,
       found.type === TMPFS ? process.availableMemory() / 2 : Infinity,
     );
     this.#limitBytes = Math.floor(freeBytes * freeSpaceShare);
