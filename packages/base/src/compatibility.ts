@@ -17,8 +17,6 @@ export const SINCE = {
   pdMembers: '0.2.0',
   /** PD keeps regions in a file of each member, and not in its replicated state. */
   regionFile: '0.2.0',
-  /** The client warns of the option `keyspace` in API V1, where it has no effect. */
-  keyspaceWarning: '0.2.0',
 
   /** Backups and logs record their key ranges, their API version and the time at which they were finished. */
   backupDescriptions: '0.3.0',

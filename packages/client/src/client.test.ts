@@ -1,5 +1,4 @@
 import assert from 'node:assert/strict';
-import { once } from 'node:events';
 import { test } from 'node:test';
 import { Router } from '@tessera/client-core';
 import { AbortedError, InvalidArgumentError, RegionUnavailableError } from '@tessera/client-core/errors';
@@ -31,13 +30,13 @@ test('connect: a missing or mistyped list of endpoints is rejected with an error
   }
 });
 
-test('client: a keyspace with API V1 causes a warning', async () => {
-  const warned = once(process, 'warning');
+test('client: a keyspace with API V1 is rejected', async () => {
   const cluster = await TestCluster.start();
-  const client = await cluster.client({ keyspace: 'shop' });
-  const [warning] = await warned;
-  assert.match(warning.message, /keyspace "shop" needs apiVersion: 2/);
-  await client.close();
+  for (const keyspace of ['shop', 'DEFAULT'])
+    await assert.rejects(cluster.client({ keyspace }), {
+      name: 'InvalidArgumentError',
+      message: /needs apiVersion: 2/,
+    });
   await cluster.stop();
 });
 

@@ -47,7 +47,7 @@ import {
 import { InvalidArgumentError } from '@tessera/client-core/errors';
 import { checkArity, OptionCheck } from '@tessera/client-core/option-check';
 import { type Env, type TlsOptions, withScheduler } from '@tessera/env';
-import { createNodeEnv, warnProgram } from '@tessera/env/node';
+import { createNodeEnv } from '@tessera/env/node';
 import { type DirectStore, type Metadata, storeIdentity } from '@tessera/grpc';
 import type { PdClient, TsoTime } from '@tessera/pd-client';
 import { existingKeyspace } from '@tessera/pd-client';
@@ -204,11 +204,10 @@ export async function connect(given: Partial<ConnectOptions> = {}): Promise<Clie
   const { name = 'tessera', timeoutMs = DEFAULT_TIMEOUT_MS } = options;
   const env = withScheduler(options.env ?? createNodeEnv({ log: silentLogger }));
   const { apiVersion = 1, keyspace = DEFAULT_KEYSPACE } = options;
-  if (apiVersion === 1 && keyspace !== DEFAULT_KEYSPACE) {
-    // This is only a warning, because releases before `SINCE.keyspaceWarning` ignored the option silently and
-    // applications have data stored that way.
-    const reason = 'in API version 1 all clients share the same keys';
-    warnProgram(`keyspace "${keyspace}" needs apiVersion: 2 and is ignored; ${reason}`);
+  if (apiVersion === 1 && options.keyspace !== undefined) {
+    throw new InvalidArgumentError(
+      `connect: keyspace "${keyspace}" needs apiVersion: 2, because in API version 1 all clients share the same keys`,
+    );
   }
   const tls = tlsOptionsOf(options.tls);
   const { tso: directTso, tsoTime: directTsoTime } = options.direct ?? {};
