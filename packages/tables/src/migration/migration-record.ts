@@ -19,7 +19,7 @@ export interface Progress extends Pick<RecordedIdentity, 'id' | 'digest' | 'isNa
   readonly renamedTableId?: number;
   /** The step changes data in place, so cancelling it does not undo its batches. */
   readonly isInPlace?: true;
-  /** An index is built in the phase `build`, and `updateEntries` has only the phase `entries`. */
+  /** An index is built in the phase `build`, and `updateEntries` visits entries in the phase `entries`. */
   readonly phase:
     | 'announced'
     | 'scan'
@@ -33,6 +33,16 @@ export interface Progress extends Pick<RecordedIdentity, 'id' | 'digest' | 'isNa
   /** The handles that remain in the current pass, as a half-open range in hexadecimal. */
   readonly range?: readonly [start: string, end: string];
   readonly rows: number;
+  /** The state of `updateEntries` between its passes (`entry-batches.ts`). A step that 0.10 has begun has none. */
+  readonly visits?: {
+    /** Distinguishes the markers of this step from those of others. */
+    readonly id: string;
+    readonly pass: number;
+    /** The value of `rows` when the pass began. */
+    readonly rowsBefore: number;
+    /** It replaces `range`, so that a process of 0.10, which knows no markers, fails instead of visiting entries twice. */
+    readonly range?: readonly [start: string, end: string];
+  };
 }
 
 /** The identity of a completed step. See `step-identity.ts`. */

@@ -13,6 +13,7 @@ import { orAborted } from '@tessera/env';
 import {
   checkOwner,
   createStored,
+  LOG_TABLE,
   readStored,
   removeStored,
   replaceStored,
@@ -25,13 +26,14 @@ import { LOCKING, type TableClient } from '../catalog/table-client.ts';
 import { checkNotRewriting, withoutColumn } from '../definition/alter-table.ts';
 import { findNamed, type StoredIndex, type StoredRewrite, type StoredTable } from '../definition/stored-table.ts';
 import { DuplicateRowError, MigrationError } from '../definition/table-errors.ts';
+import { metadataKey } from '../definition/table-keys.ts';
 import { destroyTable } from '../schema/destroy-table.ts';
 import { buildIndexes } from '../schema/index-build.ts';
 import { finishDrops, markedDropped } from '../schema/index-drop.ts';
 import { historyOf } from '../schema/open-stored.ts';
 import { renameTable } from '../schema/rename-table.ts';
 import { startTracking } from '../schema/rewrite-states.ts';
-import { type EntryWalk, entryRange, visitBatch } from './entry-batches.ts';
+import { beginEntries, deleteMarkers, type EntryWalk, visitBatch } from './entry-batches.ts';
 import { type MigrationLog, type RecordChanges, Superseded, type Transact } from './migration-log.ts';
 import type { MigrationRecord, Progress, RecordedIdentity } from './migration-record.ts';
 import type { Migration } from './migration-types.ts';
@@ -112,6 +114,7 @@ export class MigrationRun<Tx> {
   #touched: TouchedData;
   /** Settles after the last step that was called. Once a step has failed, all later ones do. */
   #steps: Promise<void> = Promise.resolve();
+  #markers: Uint8Array | undefined;
   #isOver = false;
   #hasAdvanced = false;
   /** Whether `up` has read data outside of its steps. */
@@ -314,10 +317,7 @@ export class MigrationRun<Tx> {
     txn: Transaction,
     step: Exclude<Work<Tx>, { kind: 'transaction' }>,
   ): Promise<(Partial<Progress> & Pick<Progress, 'phase'>) | undefined> {
-    if (step.kind === 'entries') {
-      const range = await entryRange(txn, step.walk);
-      return range && { phase: 'entries', isInPlace: true, range };
-    }
+    if (step.kind === 'entries') return await beginEntries(txn, step.walk);
     const stored = await readStored(txn, step.table);
     if (stored === undefined) {
       if (step.kind === 'schema' && step.creates !== undefined) await createStored(txn, step.creates);
@@ -391,10 +391,10 @@ export class MigrationRun<Tx> {
   async #continue(progress: Progress, step: Work<Tx>): Promise<void> {
     if (step.kind === 'entries') {
       let attempt = 0;
+      const home = await this.#markersKey();
       return await this.#advanceInCallback(progress.step, async (txn, tx) => {
-        const next = await visitBatch(this.#context.txn, txn, tx, step.walk, progress, attempt++);
-        if (next.range) return { progress: next, error: null };
-        return this.#complete(progress.step, this.#recordOf(step.identity));
+        const next = await visitBatch(this.#context.txn, txn, tx, step.walk, progress, attempt++, home);
+        return { progress: next, error: null };
       });
     }
     if (step.kind === 'schema') {
@@ -410,6 +410,14 @@ export class MigrationRun<Tx> {
       return { progress: next, touched: this.#touched, error: null };
     };
     await (progress.range === undefined ? this.#advance(effect) : this.#advanceBatch(effect));
+  }
+
+  /** The prefix of the markers of `updateEntries`, which are metadata of the table of migrations. */
+  async #markersKey(): Promise<Uint8Array> {
+    if (this.#markers !== undefined) return this.#markers;
+    const snapshot = await this.#context.client.snapshot();
+    const table = must(await readStored(snapshot, this.#context.prefix + LOG_TABLE), 'a migration has a record');
+    return (this.#markers = metadataKey(table.id, 'visited'));
   }
 
   async #build({ table: name, builds = [] }: SchemaStep): Promise<void> {
@@ -455,7 +463,7 @@ export class MigrationRun<Tx> {
         indexes: table.indexes.map((one) => (isAdded(one) ? markedDropped(one) : one)),
       });
     }
-    await this.#rewrite.cancel(txn, progress);
+    if (progress.table !== '') await this.#rewrite.cancel(txn, progress);
     return { ...progress, phase: 'cancelled' };
   }
 
@@ -467,10 +475,14 @@ export class MigrationRun<Tx> {
     const leasedId = droppedTableId ?? renamedTableId;
     if (droppedTableId !== undefined)
       await checkOwner(await client.snapshot(), { name: this.#context.prefix, id: droppedTableId });
-    await (leasedId === undefined ? this.#rewrite.prepare(progress) : awaitLeases(client, context, leasedId));
+    // `updateEntries` has no table, and the user of a namespace may not look one up outside of it.
+    const hasTable = progress.table !== '';
+    if (leasedId !== undefined) await awaitLeases(client, context, leasedId);
+    else if (hasTable) await this.#rewrite.prepare(progress);
     if (droppedTableId !== undefined) await destroyTable(client, context, droppedTableId, this.#context.prefix);
+    if (progress.visits !== undefined) await deleteMarkers(client, progress.visits.id, await this.#markersKey());
     await this.#advance(async (txn) => {
-      await this.#rewrite.end(txn, progress);
+      if (hasTable) await this.#rewrite.end(txn, progress);
       if (phase === 'cancelled') return { progress: null };
       return this.#complete(step, identity ? this.#recordOf(identity) : { id, digest });
     });

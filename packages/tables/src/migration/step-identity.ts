@@ -202,8 +202,8 @@ function isSame({ name, id, isNameOnly }: RecordedStep, step: StepIdentity): boo
   );
 }
 
-function unitOf({ phase }: Progress): string {
-  return phase === 'entries' ? 'entries' : 'rows';
+function unitOf({ table }: Progress): string {
+  return table === '' ? 'entries' : 'rows';
 }
 
 function mismatch({ number, name, id }: RecordedStep, state: string, step: StepIdentity | undefined): StepMismatch {
