@@ -668,6 +668,12 @@ export const GUARDS: readonly Guard[] = [
   },
   // Raw keys and checksums
   {
+    name: 'swap-overtakes-put',
+    what: 'a compare-and-swap does not wait for the plain writes of its key that are in flight',
+    scenario: 'mix',
+    edits: [['if («this.#driver.inFlight.waitFor(this.keys, this.#resume)») return;', 'false']],
+  },
+  {
     name: 'swap-ignores-absence',
     what: 'a compare-and-swap succeeds if the key or the expected value is absent',
     scenario: 'mix',
