@@ -377,7 +377,7 @@ export class Client {
     return this.#router.inFlight + this.raw.waiting;
   }
 
-  // Transactions. Transactional and raw keys are stored differently and must not share a key range.
+  // Transactions. Their keys are separate from raw keys.
 
   /** Begins a transaction at the current timestamp. Finish it with `commit` or `rollback`, or use `await using`. */
   begin(options: BeginOptions = {}): Promise<Transaction> {

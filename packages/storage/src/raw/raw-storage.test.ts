@@ -293,7 +293,18 @@ test('raw compare and swap: does not write in a different term than it read in',
 
 test('raw compare and swap: undoes no blind write, in any order of arrivals, reads and commits', () => {
   const step = fc.tuple(
-    fc.constantFrom('put', 'batchPut', 'delete', 'batchDelete', 'deleteRange', 'swap', 'swap', 'atomic', 'read', 'commit'),
+    fc.constantFrom(
+      'put',
+      'batchPut',
+      'delete',
+      'batchDelete',
+      'deleteRange',
+      'swap',
+      'swap',
+      'atomic',
+      'read',
+      'commit',
+    ),
     fc.constantFrom('a', 'b'),
   );
   fc.assert(
@@ -316,17 +327,25 @@ test('raw compare and swap: undoes no blind write, in any order of arrivals, rea
         else if (kind === 'atomic') {
           const answer = new Answer(tesserapb.RawAtomicResponse);
           const { RawAtomicRequest } = tesserapb;
-          r.storage.atomic(RawAtomicRequest.decode(RawAtomicRequest.encode({ comparisons: [held], writes: [held] })), answer);
+          r.storage.atomic(
+            RawAtomicRequest.decode(RawAtomicRequest.encode({ comparisons: [held], writes: [held] })),
+            answer,
+          );
           answers.push(answer);
         } else {
           const answer = new Answer(kvrpcpb.RawPutResponse);
-          const fields = { ...pair(k, 'gone'), pairs: [pair('c'), pair(k, 'gone')], keys: [key(k)], ...range(k, `${k}0`) };
+          const fields = {
+            ...pair(k, 'gone'),
+            pairs: [pair('c'), pair(k, 'gone')],
+            keys: [key(k)],
+            ...range(k, `${k}0`),
+          };
           r.storage[kind]({ ...new kvrpcpb.RawBatchPutRequest(), ...fields } as never, answer);
           answers.push(answer);
           revoked.add(k);
         }
       }
-      for (let next: (() => void) | undefined; (next = r.deferred.shift() ?? reads.shift() ?? writes.shift()); ) next();
+      for (let next: (() => void) | undefined; (next = r.deferred.shift() ?? reads.shift() ?? writes.shift());) next();
       r.region.heldReads = undefined;
       assert.ok(answers.every(({ value }) => value !== undefined));
       for (const k of ['a', 'b']) assert.equal(read(r, k) === 'held', !revoked.has(k), k);
