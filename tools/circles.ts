@@ -92,6 +92,7 @@ const FOLDER_LAYERS: Readonly<Record<string, readonly string[]>> = {
     'lock-wait',
     'resolved-ts',
     'gc',
+    'fence',
     'scheduler',
   ],
   store: [

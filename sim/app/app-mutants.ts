@@ -2,7 +2,7 @@
 import { UndeterminedError } from '@tessera/client';
 import { Latches } from '@tessera/client/testing/internals';
 import { GcThreshold, TxnStorage } from '@tessera/storage';
-import { MvccReader } from '@tessera/storage/testing/internals';
+import { FenceGuard, MvccReader } from '@tessera/storage/testing/internals';
 import type { Mutant } from '../mutants/mutant.ts';
 
 function replace<T extends object, K extends keyof T>(prototype: T, name: K, method: T[K]): () => void {
@@ -14,6 +14,7 @@ function replace<T extends object, K extends keyof T>(prototype: T, name: K, met
 }
 
 const { run } = Latches.prototype;
+const { scanRangeLocks } = TxnStorage.prototype;
 
 function withoutRequests(error: unknown): never {
   throw error instanceof UndeterminedError ? new UndeterminedError(error.message, { cause: error.cause }) : error;
@@ -37,6 +38,27 @@ export const APP_MUTANTS: readonly Mutant[] = [
     what: 'an ingestion leaves the last-change hints that point past its versions',
     scenario: 'embedded',
     apply: () => replace(TxnStorage.prototype, 'ingesting', (_context, _oldestTs, ingest) => ingest(() => undefined)),
+  },
+  {
+    name: 'fence-lets-writers-pass',
+    what: 'a transaction writes a range that a command holds, or has changed since it began',
+    scenario: 'ranges',
+    apply: () => replace(FenceGuard.prototype, 'rejectionOfWrite', () => undefined),
+  },
+  {
+    name: 'fence-lets-readers-pass',
+    what: 'a snapshot reads some keys before a range command, and others after it',
+    scenario: 'ranges',
+    apply: () => replace(FenceGuard.prototype, 'rejectionOfRead', () => undefined),
+  },
+  {
+    name: 'fence-forgets-dependents',
+    what: 'a deletion destroys the commit record that a lock outside its range depends on',
+    scenario: 'ranges',
+    apply: () =>
+      replace(TxnStorage.prototype, 'scanRangeLocks', function (this: TxnStorage, request, reply) {
+        scanRangeLocks.call(this, { ...request, dependents: false }, reply);
+      }),
   },
   {
     name: 'calls-overtake',

@@ -54,6 +54,17 @@ export const APP_SCENARIOS = {
     faults: { kill: 1, crash: 1, pause: 1 },
     memoryDenials: 0.2,
   },
+  ranges: {
+    ...APPLICATION,
+    about: 'deletions, imports and flashbacks of a range, while transactions commit, stall and crash across its border',
+    isDrawn: false,
+    parts: ['ranges'],
+    stores: [3, 3],
+    faults: { kill: 1, pause: 1 },
+    faultEveryMs: 5000,
+    merges: true,
+    callEveryMs: 100,
+  },
   migrations: {
     ...EMBEDDED,
     about: 'migrations of entries and rows in an embedded database, while its processes write, stall and are killed',

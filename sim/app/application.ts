@@ -20,6 +20,7 @@ import { Migrations } from './migrations.ts';
 import { OrderedCalls } from './ordered-calls.ts';
 import { LAYOUT, type Part, type SplitKey } from './part.ts';
 import { Queues } from './queues.ts';
+import { RangeCommands } from './range-commands.ts';
 import { ENTRY_SLOTS, Slots, TABLE_SLOTS } from './slots.ts';
 
 /** The share of the calls before which a process is killed, closed or stalled. */
@@ -40,7 +41,7 @@ const COLLECTOR: Part = {
   splitKey: () => ({ key: LAYOUT.data.key(['m']), isRaw: false }),
 };
 
-function partsOf(name: AppPart, { load, ages }: Scenario): Part[] {
+function partsOf(name: AppPart, { load, ages, parts }: Scenario): Part[] {
   const hasTables = load === 'application';
   // These parts use new keys in every operation, and the check of aging needs a bounded set.
   const unlessAging = (part: Part): Part[] => (ages === true ? [] : [part]);
@@ -53,6 +54,9 @@ function partsOf(name: AppPart, { load, ages }: Scenario): Part[] {
       return [new OrderedCalls(BULK_DRIVER), new LargeTransactions()];
     case 'imports':
       return [new Imports()];
+    case 'ranges':
+      // A flashback holds GC back until it has been finished.
+      return [new RangeCommands(load === 'application' && parts?.includes('gc') !== true)];
     case 'slots':
       return [ENTRY_SLOTS, ...(hasTables ? [TABLE_SLOTS] : [])].map((kind) => new Slots(kind));
     case 'counters':

@@ -162,8 +162,6 @@ export const BULK_DRIVER: Driver = {
       async replace(keys, value) {
         if (prng.chance(0.5)) return await writePipelined(app, keys.map(name), value, prng);
         if (value !== undefined) return await ingest(app, keys.map(name), value, false);
-        // A range deletion also removes the commit records that the locks of other keys depend on.
-        await client.resolveLocks();
         await client.deleteRange(name(keys[0]), `${name(keys.at(-1))}\0`);
       },
     };

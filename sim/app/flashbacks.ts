@@ -36,8 +36,7 @@ export class Flashbacks implements Part {
   #operator: AppProcess | undefined;
 
   async act(app: AppProcess, prng: Prng): Promise<void> {
-    // The regions reject all other calls during a flashback, so it is rare.
-    if (this.#operator?.process.alive === true || (this.#pending === undefined && prng.chance(0.7))) return;
+    if (this.#operator?.process.alive === true) return;
     this.#operator = app;
     try {
       if (this.#pending === undefined) await this.#begin(app, prng);
@@ -59,11 +58,10 @@ export class Flashbacks implements Part {
     this.#pending = { version, pairs: [...pairs] };
   }
 
-  async finish({ client, run, timeoutMs }: AppProcess): Promise<boolean> {
+  async finish({ client, timeoutMs }: AppProcess): Promise<boolean> {
     if (this.#pending === undefined) return true;
     const { version, pairs } = this.#pending;
     const range = prefixRange(keyLayoutOf(client).withPrefix(utf8(PREFIX), false));
-    run.causes.add('flashback');
     await flashback(client, { version, range, waitLimitMs: timeoutMs });
     expectEqual(await pairsOf(await client.snapshot()), pairs, 'the pairs after a flashback');
     this.#pending = undefined;

@@ -18,7 +18,6 @@ export type Cause =
   | 'abort'
   | 'close'
   | 'gc'
-  | 'flashback'
   /** Locks and jobs with leases that are shorter than the work of their holders. */
   | 'short lease'
   /** An insertion of a key or row that may exist. */
@@ -112,7 +111,6 @@ function isExplained(error: unknown, causes: ReadonlySet<Cause>): boolean {
     case 'Backup:Refused':
       return isExplained(error.cause, causes);
     case 'Client:Refused':
-      if (error.details['reason'] === 'FlashbackInProgress') return has('flashback');
       return error.cause instanceof PdError ? isExplained(error.cause, causes) : has('disk error');
     case 'Client:SnapshotTooOld': {
       const { ts = 0n, safePoint = 0n } = (error as SnapshotTooOldError).details;

@@ -27,7 +27,7 @@ export type LoadName =
   | 'pd';
 
 /** The parts of the workload `application`. */
-export const APP_PARTS = ['ordered', 'bulk', 'imports', 'slots', 'counters', 'locks', 'queues'] as const;
+export const APP_PARTS = ['ordered', 'bulk', 'imports', 'ranges', 'slots', 'counters', 'locks', 'queues'] as const;
 export type AppPart = (typeof APP_PARTS)[number] | 'raw' | 'gc' | 'migrations' | 'flashbacks';
 
 export interface Scenario extends Rates {

@@ -89,9 +89,9 @@ export class Deadlocks extends TxnLoad {
   }
 }
 
-function shuffled(prng: Prng, items: readonly string[]): string[] {
+export function shuffled<T>(prng: Prng, items: readonly T[]): T[] {
   const left = [...items];
-  const out: string[] = [];
+  const out: T[] = [];
   while (left.length > 0) out.push(...left.splice(prng.int(0, left.length), 1));
   return out;
 }

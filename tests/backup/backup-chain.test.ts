@@ -229,7 +229,7 @@ test('keys that are imported while a backup starts are in that backup or in the 
   simulate(async (simulation, open) => {
     const [client, target] = [(await open('V1')).client(), await open('V1')];
     const backups = [simulation.newLocation('full'), simulation.newLocation('incremental')] as const;
-    // The full backup runs after the import has chosen its commit timestamp, and before the ingestion.
+    // The full backup runs between the timestamp and the ingestion of an import without a fence, like TiDB Lightning's.
     let since: bigint | undefined;
     const { unary } = GrpcClient.prototype;
     t.mock.method(GrpcClient.prototype, 'unary', async function (this: GrpcClient, ...args: Parameters<typeof unary>) {
@@ -237,7 +237,7 @@ test('keys that are imported while a backup starts are in that backup or in the 
       return await unary.apply(this, args);
     });
     const loader = new PairLoader(client);
-    await loader.load([{ key: utf8('key'), value: utf8('imported') }]);
+    await loader.loadAt([{ key: utf8('key'), value: utf8('imported') }], await client.pd.getTimestamp());
     loader.close();
     await backup(client, { ...backups[1], since });
     await restoreChain(target.client(), { backups });
@@ -257,7 +257,8 @@ test('an increment with a range deletion that is restored a second time and inte
 
     const progress = (): void => assert.fail('interrupted');
     await assert.rejects(restore(target.client(), { ...incremental, checksum: false, progress }), /interrupted/);
-    assert.deepEqual(await contentsOf(target), {});
+    await assert.rejects(contentsOf(target), /Repeat the restore/);
+    await assert.rejects(backup(target.client(), simulation.newLocation('half')), /Repeat the restore/);
     await restore(target.client(), incremental);
     assert.deepEqual(await contentsOf(target), { b: '2' });
   }));

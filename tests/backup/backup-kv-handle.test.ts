@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { backUp, flashback, restore } from '@tessera/backup/program';
-import { open } from '@tessera/kv';
+import { type Database, open } from '@tessera/kv';
 
 test('backup: the functions accept a handle of the key-value API, and reject other values', async (t) => {
   const directory = mkdtempSync(join(tmpdir(), 'tessera-kv-backup-'));
@@ -38,4 +38,33 @@ test('backup: an option that cannot be honored is rejected before anything chang
   await assert.rejects(flashback(db, ts, { prefix: 'k' }), /not entries or rows/);
   for (const call of [backUp, restore]) await assert.rejects(call(db, 'unused'), /:memory: database cannot/);
   assert.equal(await db.get('k'), 'after');
+});
+
+test('backup: the handle of an app changes only that app', async (t) => {
+  const directory = mkdtempSync(join(tmpdir(), 'tessera-kv-backup-'));
+  t.after(() => rmSync(directory, { recursive: true, force: true }));
+  const definition = (name: string) => ({ name, columns: { id: 'int', v: 'text' }, primaryKey: ['id'] }) as const;
+  // One name begins with the other.
+  await using shop = await open(join(directory, 'db'), { app: 'shop' });
+  await using other = await open(join(directory, 'db'), { app: 'shop2' });
+  await using plain = await open(join(directory, 'db'));
+  const handles = [shop, other, plain];
+  const write = async (db: Database, v: string): Promise<void> => {
+    await db.set(['k'], v);
+    await (await db.table(definition('rows'))).upsert({ id: 1, v });
+    await (await db.table(definition(v))).insert({ id: 1, v });
+  };
+  const read = async (db: Database): Promise<unknown[]> => [
+    await db.get(['k']),
+    (await (await db.table('rows')).get(1))?.['v'],
+    (await db.tables()).map(({ name }) => name).filter((name) => !name.includes('/')),
+  ];
+  for (const db of handles) await write(db, 'old');
+  const ts = await shop.client.pd.getTimestamp();
+  for (const db of handles) await write(db, 'new');
+  await flashback(shop, ts);
+  assert.deepEqual(await read(shop), ['old', 'old', ['old', 'rows']]);
+  for (const db of [other, plain]) assert.deepEqual(await read(db), ['new', 'new', ['new', 'old', 'rows']]);
+  assert.equal(await (await shop.table(definition('new'))).count(), 0);
+  await assert.rejects(restore(shop, join(directory, 'backup')), /only for the app "shop"/);
 });

@@ -9,6 +9,7 @@ import { EMPTY_BYTES, Prng, utf8 } from '@tessera/base';
 import { encodeBytes } from '@tessera/codec';
 import { openEmbedded } from '@tessera/embedded';
 import { PD } from '@tessera/proto/pdpb';
+import { TxnStorage } from '@tessera/storage';
 import { pairsAt, writeHistory } from '../support/history.ts';
 
 const root = mkdtempSync(join(tmpdir(), 'tessera-flashback-'));
@@ -21,7 +22,7 @@ const SMALL = {
   'raftstore.region-split-check-diff': '10KB',
 };
 
-test('flashback: a range, then everything, interrupted and resumed; earlier snapshots stay readable', async () => {
+test('flashback: a range, then everything, interrupted and resumed; earlier snapshots stay readable', async (t) => {
   await using db = await openEmbedded(join(root, 'history'), { storeConfig: SMALL });
   // Splits by size take time, and the test needs several regions from the start.
   const splitKeys = ['key-2', 'key-4', 'key-6', 'key-8'].map((key) => encodeBytes(utf8(key)));
@@ -41,11 +42,11 @@ test('flashback: a range, then everything, interrupted and resumed; earlier snap
   const mixed = [...wanted.filter(isInRange), ...late.filter((pair) => !isInRange(pair))].sort();
   assert.deepEqual(await pairsAt(db), mixed);
 
-  const stop = new AbortController();
-  const progress = ({ done, total }: { done: number; total: number }): void => {
-    if (done >= total / 2) stop.abort(new Error('enough'));
-  };
-  await assert.rejects(flashback(db, { version, signal: stop.signal, progress }), /enough/);
+  const { mock } = t.mock.method(TxnStorage.prototype, 'flashback');
+  mock.mockImplementationOnce((_, reply) => reply.done({ error: 'enough' }), 2);
+  await assert.rejects(flashback(db, { version }), /enough/);
+  await assert.rejects(pairsAt(db), /Repeat the flashback to finish it/);
+  assert.deepEqual(await pairsAt(db, before), late);
   const { regions } = await flashback(db, { version });
   assert.ok(regions > 3, `${regions} regions`);
   assert.deepEqual(await pairsAt(db), wanted);

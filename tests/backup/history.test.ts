@@ -173,7 +173,7 @@ test('history: readers say what they cannot know under a PD or a store that reco
     await client.pd.putStore({ ...store, gitHash: 'tessera' });
     const { warnings } = await backup(client, { ...simulation.newLocation('next'), since });
     assert.match(warnings.join('\n'), /put back from a cold copy\n.*store \d+ does not record imports$/);
-    assert.match((await flashback(client, { version: since })).warnings?.join() ?? '', /does not record imports/);
+    await assert.rejects(flashback(client, { version: since }), /needs Tessera 0.11.0 or later on all stores/);
     const started = await startLog(client, { ...simulation.newLocation('log'), name: 'log' });
     assert.match(started.warnings.join(), /stop this log before you restore a cold copy/);
   }));
@@ -498,7 +498,7 @@ for (const stores of [1, 3]) {
       // The transaction of this lock may have committed before the snapshot.
       assert.ok(await prewrite(client, await now(source), 'locked', 'locked', 'v', 60_000));
       await assert.rejects(
-        backUpBeside(simulation, client, () => client.deleteRange('l', 'm')),
+        backUpBeside(simulation, client, () => destroyRange(client, utf8('l'), utf8('m'))),
         /destroyed all earlier versions/,
       );
     }));

@@ -6,7 +6,7 @@ import { fromUtf8, prefixRange, utf8 } from '@tessera/base';
 import type { Client } from '@tessera/client';
 import { clockOf } from '@tessera/client/extension';
 import { sleep } from '@tessera/env';
-import { commitPrimaryOnly, LOCK_ONLY, prewrite } from '../support/manual-transaction.ts';
+import { commit, commitPrimaryOnly, LOCK_ONLY, prewrite } from '../support/manual-transaction.ts';
 import { simulate } from './backup-model-cluster.ts';
 
 const KEYS = ['k/deleted', 'k/long', 'k/short'];
@@ -61,10 +61,13 @@ for (const api of ['V1', 'V2'] as const) {
       await loader.load(PAIRS);
       assert.equal(await client.resolveLocks(), 0);
 
-      const live = await client.begin({ pessimistic: true });
-      await live.put('k/short', `${textOf(await live.getForUpdate('k/short'))}, edited`);
-      await assert.rejects(loader.load(PAIRS), new RegExp(`began at ${live.startTs} still holds a lock`));
-      await Promise.all([loader.load(PAIRS), sleep(clockOf(client), 1000).then(() => live.commit())]);
+      const liveTs = await client.pd.getTimestamp();
+      await prewrite(client, liveTs, 'k/short', 'k/short', 'edited', 600_000);
+      await assert.rejects(loader.load(PAIRS), new RegExp(`began at ${liveTs} is still committing`));
+      await Promise.all([
+        loader.load(PAIRS),
+        sleep(clockOf(client), 2000).then(() => commit(client, liveTs, 'k/short')),
+      ]);
       assert.deepEqual(await valuesOf(client), IMPORTED);
       loader.close();
     }));

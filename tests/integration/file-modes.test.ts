@@ -14,7 +14,9 @@ for (const [umask, directoryMode, fileMode] of [
   [0o002, 0o770, 0o660],
   [0o077, 0o700, 0o600],
 ] as const) {
-  test(`file modes: a database and its backup are closed to others under umask ${umask.toString(8)}`, { skip }, async (t) => {
+  test(`file modes: a database and its backup are closed to others under umask ${umask.toString(8)}`, {
+    skip,
+  }, async (t) => {
     using root = fs.mkdtempDisposableSync(join(tmpdir(), 'tessera-modes-'));
     const before = process.umask(umask);
     t.after(() => process.umask(before));

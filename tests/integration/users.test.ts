@@ -16,6 +16,7 @@ import * as health from '@tessera/proto/grpc.health.v1';
 import { Tikv } from '@tessera/proto/tikvpb';
 import { eventually } from '../support/eventually.ts';
 import { InProcessCluster } from '../support/in-process-cluster.ts';
+import { commitPrimaryOnly, prewrite } from '../support/manual-transaction.ts';
 
 const PD = '127.0.0.1:2379';
 const STATUS = '127.0.0.1:20180';
@@ -257,4 +258,19 @@ test('users: the placement driver may collect garbage', async () => {
   const before = await client.pd.getTimestamp();
   await sleep(env.clock, 2);
   assert.ok((await client.gc({ keepMs: 0 })).safePoint > before);
+});
+
+test('users: a range deletion needs no permission for the other keys of the transactions that it ends', async () => {
+  await using root = await connectAs(admin);
+  await using owner = await connectAs(await addUser('cart', [{ role: 'write', prefix: toHex(utf8('cart/')) }]));
+  await commitPrimaryOnly(root, 'cart/1', [['orders/secret', 'paid']]);
+  const liveTs = await root.pd.getTimestamp();
+  await prewrite(root, liveTs, 'cart/2', 'orders/pending', 'lost', 1500);
+  await owner.deleteRange('cart/', 'cart0');
+  const values = await (await root.snapshot()).batchGet(['cart/1', 'orders/secret', 'orders/pending']);
+  assert.deepEqual(
+    values.map((value) => value && fromUtf8(value)),
+    [undefined, 'paid', undefined],
+  );
+  await assert.rejects(owner.deleteRange('cart/', 'd'), refused(/permission denied/));
 });

@@ -9,6 +9,26 @@ interface Break {
 
 export const BREAKS: readonly Break[] = [
   {
+    change: 'A flashback on the handle or with the profile of an app reverts only that app, and a restore is rejected.',
+    upgrade: 'Pass db.client, or use a profile without an app, to revert or restore the whole database.',
+    findings: [],
+  },
+  {
+    change: 'A snapshot from before a range deletion fails with SnapshotTooOldError when it reads the range.',
+    upgrade: 'Take a new snapshot after deleteRange, drop or deleteApp.',
+    findings: [],
+  },
+  {
+    change: 'An interrupted range deletion or restore keeps its range unavailable.',
+    upgrade: 'Repeat the command, or run "tessera ctl unsafe release-range".',
+    findings: [],
+  },
+  {
+    change: 'A flashback and a restore are rejected unless all stores run 0.11.0 or later.',
+    upgrade: "Finish the upgrade first. On TiKV's stores, use TiDB's FLASHBACK CLUSTER and BR.",
+    findings: [],
+  },
+  {
     change: 'Servers, clients and the processes of a shared directory work only with those of the adjacent release.',
     upgrade: 'Upgrade to 0.10.0 first, or stop all servers and applications and start them with this release.',
     findings: [],

@@ -3,7 +3,7 @@
  * and a test fails until it has one.
  */
 
-import { latin1, utf8 } from '@tessera/base';
+import { ALL_KEYS, latin1, utf8 } from '@tessera/base';
 import { CLIENT_HOLD_PREFIX, PD_KEYS } from '@tessera/codec';
 import type { AnyMethod } from '@tessera/grpc';
 import type { MessageType, Method } from '@tessera/proto';
@@ -19,6 +19,7 @@ import { Keyspace } from '@tessera/proto/keyspacepb';
 import type { RawBatchPutRequest, RawCASRequest, RawPutRequest } from '@tessera/proto/kvrpcpb';
 import { LogBackup } from '@tessera/proto/logbackup';
 import { MetaStorage } from '@tessera/proto/meta_storagepb';
+import { RangeCommand, type RangeFenceStep } from '@tessera/proto/metapb';
 import { PD } from '@tessera/proto/pdpb';
 import { Peer } from '@tessera/proto/pdpeer';
 import { RecoverData } from '@tessera/proto/recover_data';
@@ -100,6 +101,12 @@ const LOCKS: readonly Row[] = [
   keyed('read', Tikv.KvScanLock, between),
 ];
 
+/** A fence for another command than a deletion can also hold back the watches of its whole region. */
+function fenced(step: RangeFenceStep | undefined): KeyOrRange[] {
+  if (step === undefined) return [];
+  return step.command === RangeCommand.Deletion ? ranges(step) : between(ALL_KEYS);
+}
+
 const TXN: readonly Row[] = [
   keyed('read', Tikv.KvGet, one),
   keyed('read', Tikv.KvBatchGet, several),
@@ -115,7 +122,9 @@ const TXN: readonly Row[] = [
   keyed('write', Tikv.KvCleanup, one),
   keyed('write', Tikv.KvBatchRollback, several),
   keyed('write', Tikv.KvTxnHeartBeat, ({ primaryLock }) => [{ start: primaryLock, end: undefined }]),
-  keyed('write', Tikv.KvDeleteRange, between),
+  keyed('write', Tikv.KvDeleteRange, (request) => [...between(request), ...fenced(request.context?.rangeFence)]),
+  keyed('write', Tessera.FenceRange, ({ step }) => fenced(step)),
+  keyed('write', Tessera.ScanRangeLocks, ranges),
   ...rows('read', Tikv.MvccGetByStartTs, Tikv.GetLockWaitInfo),
 ];
 

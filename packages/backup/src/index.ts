@@ -1,7 +1,7 @@
 /** Backup, restore, log backup, flashback and bulk load, as a client of a cluster. */
 
 export { compactStore } from './admin/compact-store.ts';
-export { type FlashbackOptions, type FlashbackResult, flashback } from './admin/flashback.ts';
+export { type FlashbackOptions, type FlashbackResult, flashback, releaseRange } from './admin/flashback.ts';
 export { type HeldRegions, holdRegions } from './admin/hold-regions.ts';
 export { type RecoveredVolumes, recoverVolumes } from './admin/recover-volumes.ts';
 export { BackupError } from './common/backup-error.ts';

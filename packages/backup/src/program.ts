@@ -203,6 +203,10 @@ export async function restore(
   options: RestoreOptions = {},
 ): Promise<RestoreResult> {
   RESTORE.check('restore', options);
+  if (appOf(db) !== undefined) {
+    const text = `restore: a backup has the data of all apps, but this handle is only for the app "${appOf(db)}"`;
+    throw new InvalidArgumentError(`${text}; pass db.client to restore the whole database`);
+  }
   checkNotInMemory(db);
   const { over, allowNonEmpty = over, checksum, fromKeyspace, bytesPerSec, signal, onProgress: progress } = options;
   const backups = await Promise.all([storageUrl].flat().map((url) => placeOf(url, options)));
@@ -223,8 +227,9 @@ export async function restore(
 }
 
 /**
- * Reverts transactional keys in place to their values at `to` (`Snapshot.ts`, a `commitTs`, or a time). Their regions
- * reject reads and writes until the flashback is complete. If it is interrupted, repeat the call to complete it.
+ * Reverts transactional keys in place to their values at `to` (`Snapshot.ts`, a `commitTs`, or a time). A handle with
+ * an `app` reverts only that application. Transactions on those keys wait until the flashback is complete. If it is
+ * interrupted, repeat the call to complete it.
  * Rejects with {@link BackupError}.
  */
 export async function flashback(
@@ -244,7 +249,7 @@ export async function flashback(
   return await withClient(db, (client) => {
     const startKey = keyLayoutOf(client).withPrefix(typeof prefix === 'string' ? utf8(prefix) : prefix, false);
     const range = prefix.length === 0 ? undefined : { startKey, endKey: prefixEnd(startKey) };
-    return runFlashback(client, { version, range, signal, progress }).catch(rethrow);
+    return runFlashback(client, { version, range, app: appOf(db), signal, progress }).catch(rethrow);
   });
 }
 
@@ -256,6 +261,10 @@ function withClient<T>(db: DatabaseHandle, work: (client: Client) => Promise<T>)
     if ('client' in db) return withClient(db.client, work);
   }
   throw new InvalidArgumentError(`expected a database from open, openEmbedded or connect, not ${show(db)}`);
+}
+
+function appOf(db: DatabaseHandle): string | undefined {
+  return 'withClient' in Object(db) ? Object(db).app : undefined;
 }
 
 /** The store reads and writes the files of a backup, and this one has no access to real files. */

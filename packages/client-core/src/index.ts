@@ -32,10 +32,10 @@ export { type FetchPage, PAGE_BYTES, walk, withStop } from './routing/scan.ts';
 export { StoreConnection } from './routing/store-connection.ts';
 export { visitRegions } from './routing/visit-regions.ts';
 export { ContentionManager } from './txn/contention.ts';
+export { type DeleteRangeOptions, deleteRange } from './txn/delete-range.ts';
 export { Footprint } from './txn/footprint.ts';
 export {
   collectGarbage,
-  deleteRange,
   GC_OPTIONS,
   type GcOptions,
   type GcResult,
@@ -49,8 +49,9 @@ export type { Operation } from './txn/operation.ts';
 export { PipelinedTransaction } from './txn/pipelined-transaction.ts';
 export { DAG_REQUEST } from './txn/plan-ranges.ts';
 export { gatherPlan, walkPlan } from './txn/plan-walk.ts';
+export { type RangeFence, withRangeFence } from './txn/range-fence.ts';
 export { beginTransaction, runTransaction } from './txn/run-transaction.ts';
-export { Snapshot } from './txn/snapshot.ts';
+export { MOVABLE, Snapshot } from './txn/snapshot.ts';
 export type { PrefetchHint, ReadKeys, StepQueue } from './txn/step-queue.ts';
 export type { PendingWrite, ReadView, Transaction, TransactionState } from './txn/transaction.ts';
 export type { ScanRequest } from './txn/txn-commands.ts';

@@ -10,5 +10,8 @@ export interface ClientParts<Client> {
   readonly context: ClientContext;
   readonly watching: WatchContext;
   /** Returns a client for a keyspace. With `changes`, it has its own connections to the stores. */
-  derive(keyspaceId: number | undefined, changes?: { name: string; timeoutMs: number }): Client;
+  derive(
+    keyspaceId: number | undefined,
+    changes?: { name: string; timeoutMs: number } | { passesRangeFences: true },
+  ): Client;
 }

@@ -24,6 +24,7 @@ import {
   type GcOptions,
   type GcResult,
   type KeySpace,
+  MOVABLE,
   RawClient,
   RESOLVE_LOCKS_OPTIONS,
   type ResolveLocksOptions,
@@ -291,6 +292,8 @@ export class Client {
       /** @internal */
       readonly storeMetadata?: Metadata;
       /** @internal */
+      readonly passesRangeFences?: boolean;
+      /** @internal */
       readonly routers?: Map<number, Router>;
       /** @internal */
       readonly holds?: Map<number | undefined, GcHolds>;
@@ -318,6 +321,7 @@ export class Client {
           apiVersion: raw.apiVersion,
           requestSource: options.name,
           requestOrigin: RequestOrigin.RequestOriginTessera,
+          ...(options.passesRangeFences && { passesRangeFences: true }),
           ...traced,
           ...grouped,
         },
@@ -408,7 +412,7 @@ export class Client {
     if (ts !== undefined) await context.checkIssued('snapshot', ts, options);
     const readTs =
       ts ?? context.tryTimestamp(options) ?? (await context.timestamp(context.operation('snapshot', options)));
-    return new Snapshot(context, readTs, extraOf(options), readingOf(options));
+    return new Snapshot(context, readTs, extraOf(options), readingOf(options), ts === undefined ? MOVABLE : undefined);
   }
 
   /** Opens an existing table with its stored definition, for migrations and tools. Opening it writes nothing. */
@@ -467,18 +471,13 @@ export class Client {
     return watchTxn(this.#watching, options);
   }
 
-  /** Destroys all versions of the keys in `[start, end)`, outside any transaction. `end` must not be empty. */
+  /**
+   * Destroys all versions of the keys in `[start, end)`. `end` must not be empty. A transaction that touches the range
+   * is wholly before the deletion, wholly after it, or fails with a retryable error.
+   */
   async deleteRange(start: Bytes, end: Bytes, options: CallOptions = {}): Promise<void> {
     CALL_OPTIONS.check('deleteRange', options);
-    const { keys, core } = this.#txn;
-    const range = rangeToDelete(keys, start, end);
-    const userRange = { start: keys.userKey(range.start), end: keys.userKey(range.end) };
-    await core.order.run(
-      'write',
-      () => [userRange],
-      () => deleteRange(this.#txn, range, options),
-      options,
-    );
+    await deleteRange(this.#txn, rangeToDelete(this.#txn.keys, start, end), options);
   }
 
   /** Resolves old locks and advances the GC safe point, so that the stores can garbage-collect old versions. */

@@ -8,8 +8,8 @@ import type {
   CallOptions,
   ClientCore,
   DatabaseStamp,
-  Lock,
   PrefetchHint,
+  RangeFence,
   ReadKeys,
   SchemaLeases,
   Snapshot,
@@ -20,15 +20,16 @@ import type {
 } from '@tessera/client-core';
 import {
   ContentionManager,
+  deleteRange,
+  withRangeFence as fenceRanges,
   operationLimits,
-  resolveLocks,
+  rangeToDelete,
   type StoreRange,
   V1_KEYS,
   visitRange,
 } from '@tessera/client-core';
-import { RequestRejectedError } from '@tessera/client-core/errors';
-import { earlierTs, TS_MAX } from '@tessera/codec';
 import type { Clock } from '@tessera/env';
+import type { RangeCommand } from '@tessera/proto/metapb';
 import type { MigrateOptions, Migration, MigrationInfo, MigrationScope, PlainRow, TableInfo } from '@tessera/tables';
 import type { Client, ClientEnv } from './client.ts';
 import type { KeyLayout } from './client-context.ts';
@@ -38,7 +39,7 @@ import type { Replication } from './replication.ts';
 
 export { isInCallbackOf, runCallback, visitRegions } from '@tessera/client-core';
 export type { EntryWalk } from '@tessera/tables';
-export type { KeyLayout, Lock };
+export type { KeyLayout, RangeFence };
 
 const txnOf = (client: Client): TxnContext => client[PARTS].watching.txn;
 
@@ -132,34 +133,40 @@ export async function visitRawRanges(
   await visitRange({ router, keys: V1_KEYS }, 'RawScan', V1_KEYS, operationLimits(router.limits({ signal })), visit);
 }
 
-export interface ResolveOptions {
-  /** Selects the locks to resolve. Default: all. */
-  readonly isRelevant?: ((lock: Lock) => boolean) | undefined;
-  readonly signal?: AbortSignal | undefined;
+/** Runs a command that changes ranges of store keys, in one order with the transactions that touch them. */
+export function withRangeFence<T>(
+  client: Client,
+  { name, command, ranges, limits }: FenceOptions,
+  work: (fence: RangeFence) => Promise<T>,
+): Promise<T> {
+  const txn = txnOf(client);
+  return fenceRanges(txn, { command, ranges, operation: () => txn.operation(name, limits) }, work);
+}
+
+interface FenceOptions {
+  readonly name: string;
+  readonly command: RangeCommand;
+  readonly ranges: readonly KeyRange[];
+  /** The limits of each step, and of the wait for transactions and other commands. */
+  readonly limits: CallOptions;
 }
 
 /**
- * Resolves the locks in a range of stored keys that began at or before `upTo`. Returns the start timestamp of the oldest
- * transaction that is still running, or `TS_MAX`. It skips the regions that a flashback blocks, so that one can be resumed.
+ * Returns a client whose requests ignore range fences, for a command that reads the keys that it holds or has left half
+ * changed. It has its own connections, and closing it leaves `client` open.
  */
-export async function resolveLocksIn(
+export function passingFences(client: Client): Client {
+  return client[PARTS].derive(keyLayoutOf(client).keyspaceId, { passesRangeFences: true });
+}
+
+/** Deletes a range of the client's keys after `prepare`, which runs only if the deletion can be ordered. */
+export function deleteRangeAfter(
   client: Client,
-  { startKey, endKey }: KeyRange,
-  upTo: bigint,
-  { isRelevant, signal }: ResolveOptions,
-): Promise<bigint> {
+  { start, end }: KeySpan,
+  prepare: () => Promise<unknown>,
+): Promise<void> {
   const txn = txnOf(client);
-  const resolve = (part: StoreRange): Promise<bigint> =>
-    resolveLocks(txn, part, upTo, txn.operation('resolve locks', { signal }), isRelevant).then(
-      ({ oldestAlive }) => oldestAlive,
-      (error: unknown) => {
-        if (error instanceof RequestRejectedError && error.details['reason'] === 'FlashbackInProgress') return TS_MAX;
-        throw error;
-      },
-    );
-  const limits = operationLimits(txn.router.limits({ signal }));
-  const parts = await visitRange(txn.route, 'KvScanLock', { start: startKey, end: endKey }, limits, resolve);
-  return parts.reduce(earlierTs, TS_MAX);
+  return deleteRange(txn, rangeToDelete(txn.keys, start, end), { prepare });
 }
 
 /** Makes the client read the definitions of its tables again. Resolves when its commits in flight have ended. */

@@ -42,6 +42,11 @@ export const WRONG_KEY_MODE = new ErrorText('Key mode mismatched with the reques
 /** A pessimistic lock was lost in a leader change. TiDB and client-go recognize these names too. */
 export const LOCK_LOST = new ErrorText('PessimisticLockNotFound', /PessimisticLockRolledBack/);
 
+/** A transaction or a range command has met the fence of a running range command. */
+export const RANGE_FENCED = new ErrorText('the key range is fenced');
+/** A range command has lost its fence, and must begin again. */
+export const FENCE_LOST = new ErrorText('the fence of the key range has expired');
+
 /** Returns the stores' format from a {@link WRONG_API_VERSION} error, unless it is V2. */
 export function storageApiIn(message: string): 'V1' | 'V1ttl' | undefined {
   return /storage(?:_api_version)?: (V1ttl|V1)\b/.exec(message)?.[1] as 'V1' | 'V1ttl' | undefined;
@@ -61,7 +66,13 @@ export function beforeHistory(ts: bigint, startTs: bigint): string {
   return `the database was restored or copied without its earlier history: read at ${ts}, history begins at ${startTs}`;
 }
 
-/** Returns the timestamps of a message of {@link belowSafePoint} or {@link beforeHistory}. */
+export const RANGE_DELETED = new ErrorText('a range deletion has destroyed the versions of these keys');
+
+export function beforeDeletion(ts: bigint, deletionTs: bigint): string {
+  return `${RANGE_DELETED.text} and their earlier history: read at ${ts}, history begins at ${deletionTs}`;
+}
+
+/** Returns the timestamps of a message of {@link belowSafePoint}, {@link beforeHistory} or {@link beforeDeletion}. */
 export function tooOldIn(message: string): { ts: bigint; limitTs: bigint; isCollected: boolean } | undefined {
   const collected = /GC life time .* at (\d+), GC safe point (\d+)$/.exec(message);
   const [, ts, limitTs] = collected ?? /earlier history: read at (\d+), history begins at (\d+)$/.exec(message) ?? [];

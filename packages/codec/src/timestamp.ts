@@ -27,3 +27,6 @@ export function laterTs(a: bigint, b: bigint): bigint {
 export function earlierTs(a: bigint, b: bigint): bigint {
   return a < b ? a : b;
 }
+
+/** The longest lease of a range fence, and so the longest time for which a killed command stops other writers. */
+export const FENCE_LEASE_MS_MAX = 60_000;

@@ -21,7 +21,14 @@ import {
   type TableOf,
   type Transaction,
 } from '@tessera/client';
-import { isInCallbackOf, migrateIn, migrationsIn, runCallback, tablesIn } from '@tessera/client/extension';
+import {
+  deleteRangeAfter,
+  isInCallbackOf,
+  migrateIn,
+  migrationsIn,
+  runCallback,
+  tablesIn,
+} from '@tessera/client/extension';
 import { definitionsPrefix } from '@tessera/codec';
 import { holdProcess } from '@tessera/env/application';
 import { warnProgram } from '@tessera/env/node';
@@ -363,18 +370,23 @@ export class Database extends Entries implements AsyncDisposable {
   async deleteApp(): Promise<void> {
     checkArity('deleteApp', arguments, 0, 'it deletes the app of this handle');
     const { name, range } = this.#scope.context.layout;
-    if (this.#tablePrefix !== `${name}/`) {
+    if (this.app === undefined) {
       throw new InvalidArgumentError('deleteApp: the database was opened without the option app');
     }
-    await this.withClient(async (client) => {
+    const dropTables = async (client: Client): Promise<void> => {
       const tables = await this.tables();
       await Promise.all(tables.map(async (table) => (await client.table(this.#tablePrefix + table.name)).drop()));
-      await client.deleteRange(range.start, range.end);
       // These definitions are not listed, because they are malformed or have the ID of another namespace's table.
       await client.transaction(async (txn) => {
         for await (const { key } of txn.scan({ prefix: definitionsPrefix(name), keyOnly: true })) await txn.delete(key);
       });
-    });
+    };
+    await this.withClient((client) => deleteRangeAfter(client, range, () => dropTables(client)));
+  }
+
+  /** @internal The option `app` of this handle. */
+  get app(): string | undefined {
+    return this.#tablePrefix === '' ? undefined : this.#tablePrefix.slice(0, -1);
   }
 
   /** Deletes the expired entries and locks now, and returns their number. This also happens every five seconds. */

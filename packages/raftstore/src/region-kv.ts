@@ -10,6 +10,7 @@ import { TS_MAX } from '@tessera/codec';
 import type { WriteBatch } from '@tessera/engine';
 import type { SSTMeta } from '@tessera/proto/import_sstpb';
 import { type Context, DiskFullOpt, IsolationLevel } from '@tessera/proto/kvrpcpb';
+import type { RangeFenceStepInit } from '@tessera/proto/metapb';
 import {
   AdminCmdType,
   AdminRequest,
@@ -24,6 +25,7 @@ import {
   checkContext,
   epochNotMatch,
   flashbackRejection,
+  lossOfFence,
   notLeader,
   proposalInMergingMode,
   type RaftKv,
@@ -200,6 +202,18 @@ export class RegionKv implements RaftKv {
     this.admin(context, request, listener);
   }
 
+  /** A step is allowed on a full disk, because a range deletion needs it to free space. */
+  stepFence(context: Context, rangeFenceStep: RangeFenceStepInit, listener: WriteListener): void {
+    const peer = this.#store.peers.get(context.regionId);
+    const error = this.#check(context, peer, false);
+    if (error !== undefined || peer === undefined) {
+      listener.written(error);
+      return;
+    }
+    peer.proposeAdmin(encodeAdmin(peer.region, { rangeFenceStep }), 'state', listener, this.#store.nowMs());
+    this.#store.activate(peer);
+  }
+
   /** Atomically ingests SST files that have been uploaded to all members. The listener is called as for a write. */
   ingest(context: Context, metas: readonly SSTMeta[], listener: WriteListener): void {
     const peer = this.#store.peers.get(context.regionId);
@@ -242,7 +256,9 @@ export class RegionKv implements RaftKv {
 
   #checkWrite(context: Context, peer: Peer | undefined): RegionError | undefined {
     const error = this.#check(context, peer, false);
-    return error ?? (peer === undefined ? undefined : flashbackRejection(peer.region, context, false));
+    if (error !== undefined || peer === undefined) return error;
+    const lost = context.rangeFence === undefined ? undefined : lossOfFence(peer.region, context.rangeFence);
+    return lost ?? flashbackRejection(peer.region, context, false);
   }
 
   #check(context: Context, peer: Peer | undefined, isRead: boolean): RegionError | undefined {

@@ -13,6 +13,7 @@ export * from './common/region-check.ts';
 export * from './common/region-errors.ts';
 export { continueRequest, type Reply, type RequestWork, WorkTimes } from './common/reply.ts';
 export { ResponseSize } from './common/response-limit.ts';
+export { fencesAfter, fencesWithin, lossOfFence, takesOverFlashback } from './fence/fence-steps.ts';
 export { FlowControlledKv } from './flow-control/flow-controlled-kv.ts';
 export type { FlowControlConfig } from './flow-control/flow-controller.ts';
 export { type MvccPolicySettings, policy as mvccPolicy } from './gc/mvcc-policy.ts';

@@ -5,16 +5,9 @@ import type { CallOptions, Latch, Transaction, TxnContext } from '@tessera/clien
 import { Snapshot } from '@tessera/client-core';
 import { InvalidArgumentError } from '@tessera/client-core/errors';
 import { CALL_RULES, checkArgument, checkArity, checkCall, LIST, NAME, show } from '@tessera/client-core/option-check';
-import {
-  changeTable,
-  forgetStored,
-  readStored,
-  reportDefinitionRead,
-  storedTables,
-  tableHint,
-} from './catalog/catalog.ts';
+import { changeTable, readStored, reportDefinitionRead, storedTables, tableHint } from './catalog/catalog.ts';
 import { IdGenerator } from './catalog/generated.ts';
-import { awaitLeases, LiveTable } from './catalog/live-table.ts';
+import { LiveTable } from './catalog/live-table.ts';
 import type { TableClient } from './catalog/table-client.ts';
 import { runWrite, type TableContext, timeOf } from './catalog/table-context.ts';
 import {
@@ -59,7 +52,7 @@ import {
 import { Query } from './query/query.ts';
 import { RowChanges } from './query/query-order.ts';
 import { changedRows, changeOf } from './query/query-write.ts';
-import { destroyTable } from './schema/destroy-table.ts';
+import { dropTable } from './schema/destroy-table.ts';
 import { beginBuild, buildIndexes, type IndexBuild } from './schema/index-build.ts';
 import { dropIndex, warnOfRepeatedDrop } from './schema/index-drop.ts';
 import { openStored } from './schema/open-stored.ts';
@@ -513,10 +506,8 @@ export class Table<C extends Columns, P extends PrimaryKey<C>, O extends ColumnN
     // A test hook passes its context, but a name or a row means that the caller wants to delete less than the table.
     if (typeof arguments[0] !== 'object' || isPlain(arguments[0]) || Array.isArray(arguments[0]))
       checkArity('drop', arguments, 0, 'it deletes the whole table; see dropColumn, dropIndex and delete');
-    const { client, live } = this.#context;
-    const { id } = await forgetStored(client, live.name);
-    await awaitLeases(client, this.#context.txn, id);
-    await destroyTable(client, this.#context.txn, id, live.name);
+    const { client, txn, live } = this.#context;
+    await dropTable(client, txn, live.name);
   }
 
   #handleOf(key: unknown): Uint8Array {

@@ -208,9 +208,10 @@ class MigrationTest {
   async #import(count: number): Promise<void> {
     const keys = Array.from({ length: count }, (_, i) => `row/${String(this.#rows.length + i).padStart(5, '0')}`);
     for (const kind of this.#variant.kinds) {
-      const loader = new PairLoader(must(this.#client, 'the client is connected'), { raw: kind === 'raw' });
+      const client = must(this.#client, 'the client is connected');
+      const loader = new PairLoader(client, { raw: kind === 'raw' });
       const pairs = keys.map((key) => ({ key: utf8(key), value: utf8(rowValue(key)) }));
-      await this.#watching(loader.load(pairs)).finally(() => loader.close());
+      await this.#watching(loader.loadAt(pairs, await client.pd.getTimestamp())).finally(() => loader.close());
     }
     this.#rows.push(...keys);
   }

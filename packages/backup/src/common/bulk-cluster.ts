@@ -14,16 +14,25 @@ import {
   type KeyRange,
   partitionPoint,
   TesseraError,
+  unionOf,
 } from '@tessera/base';
-import type { Client } from '@tessera/client';
+import { type Client, ClientError, ClosedError, RequestRejectedError } from '@tessera/client';
 import { openChannel } from '@tessera/client/channels';
-import { clockOf, keyLayoutOf, timeoutOf, visitRegions } from '@tessera/client/extension';
+import {
+  clockOf,
+  keyLayoutOf,
+  type RangeFence,
+  timeoutOf,
+  visitRegions,
+  withRangeFence,
+} from '@tessera/client/extension';
 import { encodeBytes, findEncodedEnd } from '@tessera/codec';
+import { FENCE_LOST } from '@tessera/codec/error-texts';
 import { backoffMs, type Clock, sleep } from '@tessera/env';
 import { type GrpcClient, GrpcError, Status, storeIdentity } from '@tessera/grpc';
 import { type PdRegion, parseEndpoint } from '@tessera/pd-client';
 import type { ContextInit } from '@tessera/proto/kvrpcpb';
-import type { Peer, Region } from '@tessera/proto/metapb';
+import { type Peer, RangeCommand, type Region } from '@tessera/proto/metapb';
 import { BackupError } from './backup-error.ts';
 import { hasCommitRecords } from './inventory.ts';
 
@@ -37,6 +46,7 @@ const WAIT_LIMIT_MS = 180_000;
 /** The time in which the default keepalive detects a frozen server. */
 const KEEPALIVE_MS = 13_000;
 const NO_LEADER = 'PD reports no leader for the region';
+const COMMANDS = { flashback: RangeCommand.Flashback, import: RangeCommand.Import, restore: RangeCommand.Restore };
 
 /** A round trip of up to this time may be spent on CPUs rather than on a network. */
 export const NEARBY_MS = 10;
@@ -65,6 +75,13 @@ export interface VisitOptions {
   readonly planned?: (ranges: readonly KeyRange[], stores: number) => void;
 }
 
+/** The options of a step that changes keys. */
+export interface ChangeOptions {
+  readonly signal?: AbortSignal | undefined;
+  /** Absent for raw keys, and in a database that has no other writers. */
+  readonly fence?: RangeFence | undefined;
+}
+
 interface Failures {
   readonly sinceMs: number;
   readonly count: number;
@@ -77,8 +94,9 @@ interface LocatedPart {
   readonly failures?: Failures;
 }
 
-export function regionContextOf({ region, leader }: LedRegion): ContextInit {
-  return { regionId: region.id, regionEpoch: region.regionEpoch, peer: leader };
+/** `fence` is that of a request that changes transactional keys. */
+export function regionContextOf({ region, leader }: LedRegion, fence?: RangeFence): ContextInit {
+  return { regionId: region.id, regionEpoch: region.regionEpoch, peer: leader, rangeFence: fence?.token };
 }
 
 export class BulkCluster implements Disposable {
@@ -267,6 +285,28 @@ export class BulkCluster implements Disposable {
     if (failures.length > 0) throw failures[0];
   }
 
+  /** Runs `work` while no transaction can write the ranges of transactional keys. It runs again if the fence lapses. */
+  async fenced<T>(
+    command: keyof typeof COMMANDS,
+    ranges: readonly KeyRange[],
+    signal: AbortSignal | undefined,
+    work: (fence: RangeFence) => Promise<T>,
+  ): Promise<T> {
+    const limits = { timeoutMs: this.#waitLimitMs, signal };
+    const options = { name: command, command: COMMANDS[command], ranges: unionOf(ranges), limits };
+    try {
+      return await withRangeFence(this.client, options, work);
+    } catch (error) {
+      if (!(error instanceof ClientError) || error instanceof ClosedError) throw error;
+      signal?.throwIfAborted();
+      throw new BackupError(
+        error instanceof RequestRejectedError ? 'Backup:Refused' : 'Backup:Failed',
+        error.message,
+        error,
+      );
+    }
+  }
+
   /** Repeats `work` with exponential backoff for as long as it throws {@link Retry}. */
   async retrying<T>(what: string, work: () => Promise<T>, signal?: AbortSignal): Promise<T> {
     const sinceMs = this.clock.monotonicMs();
@@ -286,6 +326,7 @@ export class BulkCluster implements Disposable {
     signal?.throwIfAborted();
     // Callers wrap whatever a request has thrown, but only a fault of the environment can pass with time.
     if (typeof error.why !== 'string' && !(error.why instanceof TesseraError)) throw error.why;
+    if (FENCE_LOST.isIn(error.message)) throw new BackupError('Backup:Failed', `${what}: ${error.message}`, error);
     if (isRefusal(error.why)) throw new BackupError('Backup:Refused', `${what}: ${error.message}`, error);
     if (error.why instanceof GrpcError && error.why.status === Status.UNIMPLEMENTED) {
       const text = `${what}: a store runs a release that does not support this request, so upgrade it first (${error.message})`;

@@ -11,6 +11,7 @@ import {
   ClosedError,
   InvalidArgumentError,
   RequestRejectedError,
+  SnapshotTooOldError,
   WatchTooFarBehindError,
 } from '@tessera/client';
 import { clockOf, inKeyspace } from '@tessera/client/extension';
@@ -102,7 +103,8 @@ class CopyCommand {
         if (error instanceof CutoverError) throw error;
         signal?.throwIfAborted();
         if (!isTransient(error)) throw error;
-        if (error instanceof WatchTooFarBehindError) this.#comparesAllKeys = true;
+        if (error instanceof WatchTooFarBehindError || error instanceof SnapshotTooOldError)
+          this.#comparesAllKeys = true;
         const message = describeError(error);
         this.#failure = { sinceMs: this.#failure?.sinceMs ?? clock.monotonicMs(), message };
         if (mode !== 'follow' && clock.monotonicMs() - this.#failure.sinceMs > FAILING_MS_MAX) throw error;

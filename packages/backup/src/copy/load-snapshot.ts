@@ -56,7 +56,8 @@ export async function loadSnapshot(
     const load = async ({ pairs, sizeBytes }: Batch) => {
       if (loads.length === REGION_BATCHES)
         splitting = Promise.all(loads.splice(0)).then(() => loader.split(must(pairs[0], 'a batch is not empty').key));
-      loads.push(splitting.then(() => loader.load(pairs)));
+      // The target has no other writers, so the load needs no range fence.
+      loads.push(splitting.then(async () => loader.loadAt(pairs, await lease.cluster.client.pd.getTimestamp())));
       await loads.at(-1);
       return { lastKey: must(pairs.at(-1), 'a batch is not empty').key, sizeBytes };
     };

@@ -1,28 +1,27 @@
 /**
  * Bulk-loads key-value pairs by SST ingestion, at a fraction of the cost of puts. The pairs are sorted and encoded as
- * SST files once, uploaded to every replica of a region, and ingested. A load waits for the transactions that have
- * locked its keys. It takes no locks itself, so no transaction that writes the same keys may begin while it runs.
+ * SST files once, uploaded to every replica of a region, and ingested. A load of transactional keys holds a range fence
+ * around them, so it is ordered with transactions like one large write.
  */
 
 import {
   compareBytes,
-  equalBytes,
   type KeyRange,
   latin1,
   PieceMemory,
   partitionPoint,
   runConcurrently,
   successor,
+  widened,
 } from '@tessera/base';
 import type { Client } from '@tessera/client';
-import { keyLayoutOf, type Lock, portsOf, randomBytes } from '@tessera/client/extension';
+import { keyLayoutOf, portsOf, type RangeFence, randomBytes } from '@tessera/client/extension';
 import { physicalMsOf, type RawApi } from '@tessera/codec';
 import type { ClientStream, GrpcClient } from '@tessera/grpc';
 import { ImportSST, type SSTMetaInit } from '@tessera/proto/import_sstpb';
 import type { Region } from '@tessera/proto/metapb';
 import { BackupError } from '../common/backup-error.ts';
 import { BulkCluster, Retry } from '../common/bulk-cluster.ts';
-import { finishTransactions } from '../common/finish-transactions.ts';
 import { readRawApi } from '../common/raw-api.ts';
 import { type FinishedTable, type Pair, type PairForm, PIECE_BYTES_MAX, tablesOf } from './pair-ssts.ts';
 import { metaOf, SstLoader } from './sst-loader.ts';
@@ -33,6 +32,10 @@ export type { Pair };
 const MESSAGE_BYTES = 16 * 1024 - 64;
 /** A store validates this many files in memory. */
 const UPLOADS_AT_ONCE = 4;
+/** Each range becomes a fence in the metadata of its regions. */
+const FENCED_RANGES_MAX = 16; // DRAWN: 1, 2
+/** The keys are divided into this many parts, each of which is cut at its widest gap. */
+const GAP_SAMPLES = 1024;
 const API_VERSIONS: Readonly<Record<RawApi, number>> = { V1: 0, V1ttl: 1, V2: 2 };
 
 export interface LoadOptions {
@@ -64,14 +67,14 @@ export class PairLoader {
   async load(pairs: readonly Pair[]): Promise<void> {
     if (pairs.length === 0) return;
     const sorted = this.#stored(pairs);
-    // The timestamp is taken afterwards, so that the load is newer than those transactions.
-    if (this.#options.raw !== true) await this.#awaitLocks(sorted);
-    // An async commit may already have used the next timestamp as its commit timestamp. Two different versions of a key
-    // with one timestamp would be restored from a log in either order, so the load takes the timestamp after that.
-    await this.#ingest(sorted, (await this.#cluster.client.pd.getTimestamps(2)) + 1n);
+    const { raw = false, signal } = this.#options;
+    if (raw) return await this.#ingest(sorted, await this.#cluster.client.pd.getTimestamp());
+    await this.#cluster.fenced('import', clustersOf(sorted), signal, async (fence) =>
+      this.#ingest(sorted, await fence.seal(), fence),
+    );
   }
 
-  /** Loads at least one pair with the timestamp `ts`. Like BR and TiDB Lightning, it ignores locks. */
+  /** Loads at least one pair with the timestamp `ts`. Like BR and TiDB Lightning, it ignores transactions. */
   loadAt(pairs: readonly Pair[], ts: bigint): Promise<void> {
     return this.#ingest(this.#stored(pairs), ts);
   }
@@ -85,7 +88,7 @@ export class PairLoader {
     return own.map(({ key, value }) => ({ key: keys.withPrefix(key, isRaw), value }));
   }
 
-  async #ingest(sorted: readonly Pair[], ts: bigint): Promise<void> {
+  async #ingest(sorted: readonly Pair[], ts: bigint, fence?: RangeFence): Promise<void> {
     const bring = async (store: GrpcClient, built: readonly BuiltTable[]): Promise<readonly SSTMetaInit[]> => {
       await runConcurrently(built, UPLOADS_AT_ONCE, (table) => upload(store, table));
       return built.map(({ meta }) => meta);
@@ -93,22 +96,13 @@ export class PairLoader {
     const form = await this.#form(ts);
     const prepare = (region: Region, uuid: Uint8Array) => this.#build(region, uuid, sorted, form);
     const release = (built: readonly BuiltTable[]): void => this.#memory.free(built.flatMap(({ pieces }) => pieces));
-    await this.#loader.load(rangeOf(sorted), { prepare, bring, release }, this.#options.signal);
+    await this.#loader.load(rangeOf(sorted), { prepare, bring, release }, { signal: this.#options.signal, fence });
   }
 
   /** Makes a region start at `key`. */
   async split(key: Uint8Array): Promise<void> {
     const { raw = false, signal } = this.#options;
     await this.#loader.split([keyLayoutOf(this.#cluster.client).withPrefix(key, raw)], signal);
-  }
-
-  #awaitLocks(sorted: readonly Pair[]): Promise<void> {
-    const isRelevant = ({ key }: Lock): boolean => {
-      const pair = sorted[lowerBound(sorted, key)];
-      return pair !== undefined && equalBytes(pair.key, key);
-    };
-    const { signal } = this.#options;
-    return finishTransactions(this.#cluster, rangeOf(sorted), { isRelevant, shouldWait: () => true, signal });
   }
 
   async #form(ts: bigint): Promise<PairForm> {
@@ -206,6 +200,25 @@ function isAscending(pairs: readonly Pair[]): boolean {
 
 function rangeOf(sorted: readonly Pair[]): KeyRange {
   return { startKey: (sorted[0] as Pair).key, endKey: successor((sorted.at(-1) as Pair).key) };
+}
+
+/** Covers the keys with a few ranges. It leaves out the widest gaps, whose writers then need not wait. */
+function clustersOf(sorted: readonly Pair[]): readonly KeyRange[] {
+  const step = Math.ceil(sorted.length / GAP_SAMPLES);
+  const parts: KeyRange[] = [];
+  for (let from = 0; from < sorted.length; from += step) {
+    const part = sorted.slice(from, from + step);
+    const commonBytes = part.slice(1).map(({ key }, i) => commonLength((part[i] as Pair).key, key));
+    const cut = 1 + commonBytes.reduce((best, bytes, i) => (bytes < (commonBytes[best] as number) ? i : best), 0);
+    parts.push(...[part.slice(0, cut), part.slice(cut)].filter(({ length }) => length > 0).map(rangeOf));
+  }
+  return widened(parts, FENCED_RANGES_MAX);
+}
+
+function commonLength(a: Uint8Array, b: Uint8Array): number {
+  let length = 0;
+  while (length < a.length && a[length] === b[length]) length++;
+  return length;
 }
 
 function lowerBound(sorted: readonly Pair[], key: Uint8Array): number {

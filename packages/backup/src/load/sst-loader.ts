@@ -13,7 +13,14 @@ import type { Region } from '@tessera/proto/metapb';
 import { OperatorStatus, PD } from '@tessera/proto/pdpb';
 import { Tikv } from '@tessera/proto/tikvpb';
 import { BackupError } from '../common/backup-error.ts';
-import { type BulkCluster, type LedRegion, Retry, regionContextOf, type VisitOptions } from '../common/bulk-cluster.ts';
+import {
+  type BulkCluster,
+  type ChangeOptions,
+  type LedRegion,
+  Retry,
+  regionContextOf,
+  type VisitOptions,
+} from '../common/bulk-cluster.ts';
 
 const UUID_BYTES = 16;
 /** Import mode is renewed at this interval, because it expires after ten minutes. */
@@ -115,15 +122,15 @@ export class SstLoader {
   }
 
   /** Loads every region of the range, and retries when a region changes. */
-  async load<T>(range: KeyRange, source: TableSource<T>, signal?: AbortSignal): Promise<void> {
+  async load<T>(range: KeyRange, source: TableSource<T>, change: ChangeOptions = {}): Promise<void> {
     const [startKey, endKey] = [
       this.#cluster.border(range.startKey, this.#isRaw),
       this.#cluster.border(range.endKey, this.#isRaw),
     ];
-    const options = { ...this.#visiting(NOT_INGESTED, signal), form: 'boundary' } as const;
+    const options = { ...this.#visiting(NOT_INGESTED, change.signal), form: 'boundary' } as const;
     await this.#cluster.visit([{ startKey, endKey }], options, async ([found]) => {
       const [part] = found.ranges as [KeyRange];
-      return without(found.ranges, [await this.#loadRegion(part, found, source, signal)]);
+      return without(found.ranges, [await this.#loadRegion(part, found, source, change)]);
     });
   }
 
@@ -132,7 +139,7 @@ export class SstLoader {
     part: KeyRange,
     first: LedRegion,
     source: TableSource<T>,
-    signal?: AbortSignal,
+    change: ChangeOptions,
   ): Promise<Region> {
     const border = part.startKey;
     // While a replica is down, retries keep what the other replicas have received instead of sending it again.
@@ -166,10 +173,10 @@ export class SstLoader {
       if (errors.length === 0 || errors.some((error) => UPLOAD_EXISTS.isIn(String(error)))) discard();
       if (errors.length > 0) throw errors.find((error) => !(error instanceof Retry)) ?? errors[0];
       const metas = received.get(leader.storeId) ?? [];
-      if (metas.length > 0) await this.#ingest(border, found, metas, signal);
+      if (metas.length > 0) await this.#ingest(border, found, metas, change);
       return region;
     };
-    return await this.#cluster.retrying(NOT_INGESTED, attempt, signal);
+    return await this.#cluster.retrying(NOT_INGESTED, attempt, change.signal);
   }
 
   /** Every replica has the files, so a change of leader only repeats the request. A new epoch needs new files. */
@@ -177,7 +184,7 @@ export class SstLoader {
     border: Uint8Array,
     first: LedRegion,
     metas: readonly SSTMetaInit[],
-    signal: AbortSignal | undefined,
+    { signal, fence }: ChangeOptions,
   ): Promise<void> {
     const requestSource = requestSourceOf(this.#cluster.client);
     let isFirst = true;
@@ -190,7 +197,7 @@ export class SstLoader {
         const { error } = await this.#call(found.leader.storeId, (store) =>
           store.unary(
             ImportSST.MultiIngest,
-            { context: { ...regionContextOf(found), requestSource }, ssts: metas },
+            { context: { ...regionContextOf(found, fence), requestSource }, ssts: metas },
             { timeoutMs: timeoutOf(this.#cluster.client, INGEST_TIMEOUT_MS), signal },
           ),
         );
@@ -200,7 +207,7 @@ export class SstLoader {
       },
       signal,
     );
-    if (refusal === undefined) return;
+    if (refusal === undefined) return fence?.noteChange();
     if (isIngestionForbidden(refusal)) throw new BackupError('Backup:Refused', refusal);
     throw new Retry(refusal);
   }

@@ -27,7 +27,7 @@ import { type DeletedRange, splitByDeletions } from '@tessera/history';
 import { ImportSST, type KVMetaInit } from '@tessera/proto/import_sstpb';
 import { LogRestore } from '@tessera/proto/tesseraimport';
 import { BackupError } from '../common/backup-error.ts';
-import { BulkCluster, type LedRegion, regionContextOf } from '../common/bulk-cluster.ts';
+import { BulkCluster, type ChangeOptions, type LedRegion, regionContextOf } from '../common/bulk-cluster.ts';
 import { deleteRanges } from '../common/delete-ranges.ts';
 import { planLogDeletions } from '../common/history-errors.ts';
 import { SafePoint } from '../common/safe-point.ts';
@@ -48,7 +48,7 @@ const REGIONS_PER_STORE = 8;
 const PROBE_TIMEOUT_MS = 10_000;
 const APPLY_TIMEOUT_MS = 300_000;
 
-export interface RestoreLogOptions extends Location {
+export interface RestoreLogOptions extends Location, ChangeOptions {
   /** Restore raw keys (API V2 only) instead of transactional keys. */
   readonly raw?: boolean | undefined;
   /** The timestamp of the backup that has been restored into the cluster. */
@@ -58,7 +58,6 @@ export interface RestoreLogOptions extends Location {
   readonly span?: LogSpan | undefined;
   /** The keys of the source to restore. The default is all keys of the client. */
   readonly slice?: Slice | undefined;
-  readonly signal?: AbortSignal | undefined;
   readonly progress?: ((done: Progress) => void) | undefined;
 }
 
@@ -182,7 +181,7 @@ class RestoreLog {
 
   /** Repeating this is harmless, because a resumed restore applies the whole log again. */
   async #applyRangeDeletions(): Promise<void> {
-    const { from, to, raw = false, signal } = this.#options;
+    const { from, to, raw = false } = this.#options;
     const { move } = this.#slice;
     const cluster = this.#cluster;
     const { toDelete, destroyed } = planLogDeletions(this.#span.deletions, this.#slice, from, to);
@@ -191,7 +190,7 @@ class RestoreLog {
       const { startKey, endKey } = inTarget(range);
       return { startKey: cluster.border(startKey, raw), endKey: cluster.border(endKey, raw), ts: range.ts };
     });
-    await deleteRanges(cluster, toDelete.map(inTarget), raw, signal);
+    await deleteRanges(cluster, toDelete.map(inTarget), raw, this.#options);
   }
 
   /** Sends each region one request with its parts of the group, which the store fetches together. */
@@ -227,14 +226,15 @@ class RestoreLog {
   }
 
   async #send(found: LedRegion, metas: readonly KVMetaInit[], method: ApplyMethod): Promise<void> {
-    const { place, cipher, signal } = this.#options;
+    const { place, cipher, signal, fence } = this.#options;
     const move = this.#move;
-    const context = regionContextOf(found);
+    const context = regionContextOf(found, fence);
     const rule = move === undefined ? {} : { oldKeyPrefix: move.from, newKeyPrefix: move.to };
     const request = { context, metas, rewriteRules: metas.map(() => rule), storageBackend: place, cipherInfo: cipher };
     const { error } = await this.#cluster.call(found.leader.storeId, (store) =>
       store.unary(method, request, { timeoutMs: timeoutOf(this.#cluster.client, APPLY_TIMEOUT_MS), signal }),
     );
     if (error !== undefined) throw importErrorOf(error, found.region.id);
+    fence?.noteChange();
   }
 }

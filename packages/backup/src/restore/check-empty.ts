@@ -4,7 +4,7 @@ import { equalBytes, type KeyRange, quoteKey } from '@tessera/base';
 import type { Client } from '@tessera/client';
 import { keyLayoutOf } from '@tessera/client/extension';
 import { BackupError } from '../common/backup-error.ts';
-import { BulkCluster } from '../common/bulk-cluster.ts';
+import { BulkCluster, type ChangeOptions } from '../common/bulk-cluster.ts';
 import { deleteRanges } from '../common/delete-ranges.ts';
 import { isVersionedKey, scanEndOf } from '../common/inventory.ts';
 import { dryRun } from '../snapshot/range-backup.ts';
@@ -70,11 +70,12 @@ export async function clearRanges(
   client: Client,
   isRaw: boolean,
   ranges: readonly KeyRange[],
-  signal: AbortSignal | undefined,
+  options: ChangeOptions,
 ): Promise<void> {
+  const { signal } = options;
   if (!isRaw || keyLayoutOf(client).apiVersion === 2) {
     using cluster = new BulkCluster(client);
-    return await deleteRanges(cluster, ranges, isRaw, signal);
+    return await deleteRanges(cluster, ranges, isRaw, options);
   }
   // In API V1, a range deletion would also destroy the long values of transactions.
   for (const range of ranges) {

@@ -6,13 +6,14 @@
  * later call can add an incremental backup.
  */
 
-import { clip, must, prefixEnd } from '@tessera/base';
+import { clip, type KeyRange, must, prefixEnd } from '@tessera/base';
 import type { Client } from '@tessera/client';
-import { keyLayoutOf } from '@tessera/client/extension';
+import { keyLayoutOf, type RangeFence } from '@tessera/client/extension';
 import { laterTs } from '@tessera/codec/timestamp';
 import type { TimelineMarker } from '@tessera/history';
 import type { File } from '@tessera/proto/backup';
 import { BackupError } from '../common/backup-error.ts';
+import { BulkCluster } from '../common/bulk-cluster.ts';
 import { rangesText, timestampText } from '../common/describe.ts';
 import { checkSameTimeline } from '../common/history-errors.ts';
 import { checkRawApi } from '../common/raw-api.ts';
@@ -60,6 +61,8 @@ export class ChainRestore {
   readonly #isPartial: boolean;
   /** An empty chain only leaves a record, which later incremental backups continue. */
   readonly #isEmpty: boolean;
+  /** The ranges that {@link check} has required to be empty. */
+  readonly #emptyRanges: KeyRange[] = [];
   /** The results of {@link check}. */
   #checked: { state: State; readonly isResumed: boolean; readonly merge: TableMerge | undefined } | undefined;
 
@@ -112,6 +115,22 @@ export class ChainRestore {
 
   /** Writes the data. The restore still counts as interrupted until {@link finish}. */
   async load(): Promise<ChainOutcome> {
+    const { state, merge } = must(this.#checked, 'the target was checked');
+    const { backups, last, log } = this.#chain;
+    if (last.meta.isRawKv || (this.#isEmpty && state.mustClear !== true)) return await this.#load(undefined);
+    const ranges = backups.flatMap((backup) => this.#restoreOf(backup).ranges);
+    if (log !== undefined || merge !== undefined) ranges.push(this.#source.move?.range(this.#source) ?? this.#source);
+    using cluster = new BulkCluster(this.#client);
+    return await cluster.fenced('restore', ranges, this.#options.signal, async (fence) => {
+      await fence.seal();
+      // A transaction may have written to the target since it was checked.
+      await checkEmpty(this.#client, false, this.#emptyRanges.splice(0));
+      return await this.#load(fence);
+    });
+  }
+
+  async #load(fence: RangeFence | undefined): Promise<ChainOutcome> {
+    const { signal } = this.#options;
     const progress = must(this.#checked, 'the target was checked');
     const { isResumed, merge } = progress;
     const { last, log, ts } = this.#chain;
@@ -123,7 +142,7 @@ export class ChainRestore {
     if (merge !== undefined) await save({ tableIds: await merge.allocate() });
     if (progress.state.mustClear === true) {
       await save({});
-      await clearRanges(this.#client, last.meta.isRawKv, this.#restoreOf(last).ranges, this.#options.signal);
+      await clearRanges(this.#client, last.meta.isRawKv, this.#restoreOf(last).ranges, { signal, fence });
       await save({ mustClear: false });
     }
     const step = async (
@@ -155,7 +174,7 @@ export class ChainRestore {
     for (const backup of remaining) {
       const { startVersion, endVersion, markTs, startId } = backup.meta;
       const load = async (slice: Slice | undefined): Promise<void> => {
-        const result = await this.#restoreOf(backup, slice).run();
+        const result = await this.#restoreOf(backup, slice).run(fence);
         resumed ||= result.resumed;
         checked ||= result.checked;
       };
@@ -166,7 +185,7 @@ export class ChainRestore {
     }
     if (log !== undefined) {
       const { endVersion: from, isRawKv: raw } = last.meta;
-      const options = { ...log, raw, from, to: ts, signal: this.#options.signal, progress: this.#options.progress };
+      const options = { ...log, raw, from, to: ts, signal, fence, progress: this.#options.progress };
       // The log has every version, except those that range deletions have destroyed.
       const deletions = clip(log.span.deletions, this.#source).filter((one) => !one.isGarbage && one.ts <= ts);
       const historyTs = deletions.reduce((latest, one) => laterTs(latest, one.ts), from);
@@ -288,23 +307,27 @@ export class ChainRestore {
     if (startVersion === 0n) {
       if (await this.#replaces(record)) return { ...empty, baseTs: endVersion, isMerged: false, mustClear: true };
       if (this.#isEmpty) return { ...empty, baseTs: endVersion, isUnchecked: true };
-      if (isChecked && !(await restore.hasCheckpoint()))
-        await checkEmpty(this.#client, first.meta.isRawKv, restore.ranges);
+      if (isChecked && !(await restore.hasCheckpoint())) await this.#checkEmpty(restore.ranges);
       return { ...empty, baseTs: endVersion };
     }
     if (record?.isUnchecked === true && !this.#isEmpty && !hasBase && this.#isSameSource(record)) {
       if (isChecked) await this.#checkBase(record);
-      if (isChecked) await checkEmpty(this.#client, false, restore.ranges);
+      if (isChecked) await this.#checkEmpty(restore.ranges);
       return { ...record, isFinished: false, isUnchecked: false, isMerged: !isChecked };
     }
     if (hasBase) {
       // A data set has no record of the backups in which it did not change.
       if (record !== undefined && this.#isSameSource(record))
         return { ...record, completeTs: startVersion, isFinished: false };
-      if (isChecked) await checkEmpty(this.#client, false, restore.ranges);
+      if (isChecked) await this.#checkEmpty(restore.ranges);
     } else if (isChecked) await this.#checkBase(record);
     if (record !== undefined && this.#isSameSource(record)) return { ...record, isFinished: false };
     return { ...empty, completeTs: startVersion };
+  }
+
+  async #checkEmpty(ranges: readonly KeyRange[]): Promise<void> {
+    await checkEmpty(this.#client, this.#chain.first.meta.isRawKv, ranges);
+    this.#emptyRanges.push(...ranges);
   }
 
   /** Checks that the target contains the backup that the first, incremental backup is based on. */

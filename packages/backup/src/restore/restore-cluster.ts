@@ -7,7 +7,7 @@
 
 import { ignoreFault } from '@tessera/base';
 import { AbortedError, type Client } from '@tessera/client';
-import { inKeyspace, keyLayoutOf } from '@tessera/client/extension';
+import { inKeyspace, keyLayoutOf, passingFences } from '@tessera/client/extension';
 import { DEFAULT_KEYSPACE_ID } from '@tessera/codec';
 import type { KeyspaceInfo } from '@tessera/pd-client';
 import { BackupError } from '../common/backup-error.ts';
@@ -46,7 +46,8 @@ export function restore(client: Client, options: Location & RestoreOptions): Pro
   return restoreChain(client, { ...options, backups: [options] });
 }
 
-export async function restoreChain(client: Client, options: ClusterRestoreOptions): Promise<RestoreResult> {
+export async function restoreChain(given: Client, options: ClusterRestoreOptions): Promise<RestoreResult> {
+  using client = passingFences(given);
   await checkApiVersion(client);
   let hasWritten = false;
   // A fallback is also tried if the target is not empty, because an interrupted restore may have used it.

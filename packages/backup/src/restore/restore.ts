@@ -18,7 +18,7 @@ import {
   utf8,
 } from '@tessera/base';
 import type { Client } from '@tessera/client';
-import { keyLayoutOf, timeoutOf } from '@tessera/client/extension';
+import { keyLayoutOf, type RangeFence, timeoutOf } from '@tessera/client/extension';
 import { keyAtBoundary } from '@tessera/codec';
 import { ifDenied } from '@tessera/external-storage';
 import type { GrpcClient } from '@tessera/grpc';
@@ -27,7 +27,6 @@ import { DownloadRequestType, ImportSST, type SSTMetaInit } from '@tessera/proto
 import type { Region } from '@tessera/proto/metapb';
 import { BulkCluster } from '../common/bulk-cluster.ts';
 import { deleteRanges } from '../common/delete-ranges.ts';
-import { finishTransactions } from '../common/finish-transactions.ts';
 import { type ChainBackup, type CheckOptions, narrowed } from '../format/chain.ts';
 import { totalsOf } from '../format/files.ts';
 import { metaOf, SstLoader } from '../load/sst-loader.ts';
@@ -110,18 +109,17 @@ export class BackupRestore {
     return wanted === undefined ? ranges : clip(ranges, wanted);
   }
 
-  async run(): Promise<{ readonly resumed: boolean; readonly checked: boolean }> {
-    const { bytesPerSec = 0, checksum = true, allowNonEmpty = false, range, signal } = this.#options;
+  async run(fence: RangeFence | undefined): Promise<{ readonly resumed: boolean; readonly checked: boolean }> {
+    const { bytesPerSec = 0, checksum = true, allowNonEmpty = false, range } = this.#options;
     const { meta, storage } = this.#backup;
     const resumed = await this.#readCheckpoint();
     if (!resumed) await this.#writeCheckpoint();
     try {
       // The limit is set even if it is zero, because a restore that was killed has left its own limit behind.
       await this.#limitSpeed(bytesPerSec);
-      for (const one of meta.isRawKv ? [] : this.ranges) await finishTransactions(this.#cluster, one, { signal });
       // Once the checkpoint lists a file, the deletions have been applied and must not be repeated.
-      if (this.#done.size === 0) await this.#deleteRanges();
-      await this.#loader.importing(() => this.#load());
+      if (this.#done.size === 0) await this.#deleteRanges(fence);
+      await this.#loader.importing(() => this.#load(fence));
     } finally {
       if (bytesPerSec > 0) await this.#limitSpeed(0);
       this.#cluster.close();
@@ -136,12 +134,12 @@ export class BackupRestore {
     return { resumed, checked };
   }
 
-  async #deleteRanges(): Promise<void> {
+  async #deleteRanges(fence: RangeFence | undefined): Promise<void> {
     const { deletedRanges, isRawKv } = this.#backup.meta;
     const { range: wanted, signal } = this.#options;
     const ranges = deletedRanges.map((range) => this.#inTarget(range));
     const limited = wanted === undefined ? ranges : clip(ranges, wanted);
-    await deleteRanges(this.#cluster, limited, isRawKv, signal);
+    await deleteRanges(this.#cluster, limited, isRawKv, { signal, fence });
   }
 
   #inTarget(range: KeyRange): KeyRange {
@@ -173,7 +171,7 @@ export class BackupRestore {
     );
   }
 
-  async #load(): Promise<void> {
+  async #load(fence: RangeFence | undefined): Promise<void> {
     const { signal, progress } = this.#options;
     const { clock } = this.#cluster;
     const report = (): void => progress?.({ done: this.#done.size, total: this.#groups.length, bytes: this.#bytes });
@@ -200,7 +198,7 @@ export class BackupRestore {
           prepare: async (region, uuid) => ({ region, uuid }),
           bring: (store, { region, uuid }) => this.#download(store, region, uuid, group),
         },
-        signal,
+        { signal, fence },
       );
       this.#done.add(group.files[0]?.name ?? '');
       this.#loadingBytes -= bytes;

@@ -20,7 +20,7 @@ import {
 import type { Client } from '@tessera/client';
 import { inKeyspace, keyLayoutOf, timeoutOf } from '@tessera/client/extension';
 import { keyspaceIdAt } from '@tessera/codec';
-import { isStorageUnreachable } from '@tessera/codec/error-texts';
+import { isStorageUnreachable, RANGE_FENCED } from '@tessera/codec/error-texts';
 import { storageOf } from '@tessera/external-storage';
 import {
   Backup,
@@ -230,6 +230,8 @@ export class RangeBackup {
 
   /** Returns the locks to resolve before the part is requested again. Throws if the error concerns the whole request. */
   #locksOf({ detail, msg }: NonNullable<BackupResponse['error']>): LockInfo[] {
+    if (detail?.kind === 'regionError' && RANGE_FENCED.isIn(detail.value.message))
+      throw new Retry(detail.value.message);
     if (detail?.kind === 'regionError') return [];
     if (detail?.kind === 'kvError' && detail.value.locked !== undefined) return [detail.value.locked];
     const text = msg !== '' ? msg : (detail?.kind ?? 'unknown error');

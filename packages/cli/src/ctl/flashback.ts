@@ -8,6 +8,7 @@ import { EMPTY_BYTES, plural, prefixEnd } from '@tessera/base';
 import { keyLayoutOf } from '@tessera/client/extension';
 import { Command } from 'commander';
 import { progressBar } from '../bulk/progress.ts';
+import { type AppFlags, appOption } from '../common/app-options.ts';
 import { UsageError } from '../common/failure.ts';
 import { leadOf, onClusterClock, POINT_IN_TIME, parsePointInTime, timeText } from '../common/point-in-time.ts';
 import { stopSignal } from '../common/signals.ts';
@@ -16,7 +17,7 @@ import { type KeyForm, readKey, shownKey, withKeyForm } from './key-text.ts';
 import { withPd } from './pd-api.ts';
 import { checkKeysExist, ctlLine, detectionFor, isJson, timeoutOf, withClient } from './session.ts';
 
-interface FlashbackFlags extends KeyForm {
+interface FlashbackFlags extends KeyForm, AppFlags {
   readonly to?: string;
   readonly prefix?: string;
   readonly yes?: boolean;
@@ -38,13 +39,17 @@ export function flashbackCommand(): Command {
   )
     .option('--to <time>', `point in time to revert to: ${POINT_IN_TIME}`)
     .option('--prefix <key>', 'revert only the keys with this prefix')
+    .addOption(appOption('entries, queues and tables'))
     .option('--yes', 'skip the confirmation prompt')
     .action(async (flags: FlashbackFlags, command: Command) => {
-      const { to } = flags;
+      const { to, app } = flags;
       if (to === undefined) throw new UsageError('--to is missing: specify the point in time to revert to');
       const parsed = parsePointInTime('--to', to, Date.now());
       const prefix = flags.prefix === undefined ? EMPTY_BYTES : await readKey(flags.prefix, flags);
-      const what = prefix.length === 0 ? 'all transactional keys' : `keys that begin with ${shownKey(prefix, flags)}`;
+      if (app !== undefined && prefix.length > 0)
+        throw new UsageError(`--prefix selects keys of the lower-level client, but the app is "${app}"; remove one`);
+      const whole = app === undefined ? 'all transactional keys' : `the data of the app "${app}"`;
+      const what = prefix.length === 0 ? whole : `keys that begin with ${shownKey(prefix, flags)}`;
       if (flags.yes !== true) await ask(`Revert ${what} to ${timeText(parsed)}? All later changes will be undone.`);
       const { BackupError, flashback } = await import('@tessera/backup');
       await withClient(
@@ -54,23 +59,22 @@ export function flashbackCommand(): Command {
           printWarnings(ofClock);
           const stop = new AbortController();
           const again = ctlLine(options, 'flashback', '--to', String(version));
-          const text = `stopped: the regions reject reads and writes until the flashback completes; resume it with "${again}" and the same --prefix`;
+          const advice = `keys that are partly reverted stay unavailable until you run "${again}" with the same --prefix or --app`;
+          const text = `stopped: ${advice}`;
           void stopSignal().then(() => stop.abort(new UsageError(text)));
           const bar = progressBar('flashback');
           await checkKeysExist(client, prefix, false, version);
           const startKey = keyLayoutOf(client).withPrefix(prefix, false);
           const { regions, commitTs, warnings } = await flashback(client, {
             version,
+            app,
             signal: stop.signal,
             waitLimitMs: waitLimitOf(command),
             progress: bar.update,
             ...(prefix.length > 0 && { range: { startKey, endKey: prefixEnd(startKey) } }),
           })
             .catch((error: unknown) => {
-              if (error instanceof BackupError && error.code === 'Backup:Failed')
-                terminal.err(
-                  `tessera: regions may reject reads and writes until you resume with "${again}" and the same --prefix\n`,
-                );
+              if (error instanceof BackupError && error.code === 'Backup:Failed') terminal.err(`tessera: ${advice}\n`);
               throw error;
             })
             .finally(() => bar.stop());

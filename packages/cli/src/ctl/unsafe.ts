@@ -1,13 +1,15 @@
 /**
  * `ctl unsafe`: recovers regions that have permanently lost their quorum. Writes that only the failed stores had are
- * lost. The command names match those of `pd-ctl`.
+ * lost. The command names match those of `pd-ctl`. `release-range` ends the fence of an interrupted range command.
  */
+import { EMPTY_BYTES } from '@tessera/base';
 import { Command } from 'commander';
 import { UsageError } from '../common/failure.ts';
 import { parseId, parsePositive } from '../common/options.ts';
 import { json, print } from '../common/terminal.ts';
+import { type KeyForm, readKey, withKeyForm } from './key-text.ts';
 import { ApiCommand, withPd } from './pd-api.ts';
-import { isJson } from './session.ts';
+import { detectionFor, isJson, withClient } from './session.ts';
 
 const PATH = '/admin/unsafe/remove-failed-stores';
 
@@ -27,8 +29,31 @@ interface RemoveOptions {
 
 export function unsafeCommand(): Command {
   return new Command('unsafe')
-    .description("recover from quorum loss, when a majority of a region's replicas is permanently lost")
-    .addCommand(removeCommand());
+    .description('recover from quorum loss, or from a range command that cannot be finished')
+    .addCommand(removeCommand())
+    .addCommand(releaseCommand());
+}
+
+function releaseCommand(): Command {
+  const about = 'make the keys of an interrupted range deletion, flashback or restore available again, as they are';
+  return withKeyForm(new Command('release-range').description(about), 'the prefix')
+    .option('--prefix <key>', 'release only the keys with this prefix')
+    .action(async (flags: KeyForm & { readonly prefix?: string }, command: Command) => {
+      const prefix = flags.prefix === undefined ? EMPTY_BYTES : await readKey(flags.prefix, flags);
+      const { releaseRange } = await import('@tessera/backup');
+      await withClient(
+        command,
+        async (client, options) => {
+          await releaseRange(client, prefix);
+          print(
+            isJson(options)
+              ? json({ released: true })
+              : 'The keys are available. Those of an interrupted command may be half changed.',
+          );
+        },
+        { detectFor: detectionFor(prefix, false) },
+      );
+    });
 }
 
 function removeCommand(): Command {

@@ -12,7 +12,7 @@ import { MetaStorage } from '@tessera/proto/meta_storagepb';
 import * as pdpb from '@tessera/proto/pdpb';
 import { AbortedError, InvalidArgumentError, RefusedError } from '../common/errors.ts';
 import { advise, CALL_RULES, OptionCheck } from '../common/option-check.ts';
-import { fanOutRange, type StoreRange, visitRange } from '../routing/fan-out.ts';
+import { type StoreRange, visitRange } from '../routing/fan-out.ts';
 import { fatalPdError } from '../routing/locate.ts';
 import type { CallOptions } from '../routing/router.ts';
 import { type Lock, Locked } from './key-errors.ts';
@@ -272,13 +272,6 @@ class GcPd {
   get #limits() {
     return { timeoutMs: Math.max(1, this.#operation.leftMs), signal: this.#operation.limits.signal };
   }
-}
-
-/** Destroys all versions in `[start, end)` without a transaction. They cannot be read or recovered afterwards. */
-export async function deleteRange(context: TxnContext, range: StoreRange, options: CallOptions): Promise<void> {
-  const { limits } = context.operation('deleteRange', options);
-  const request = (part: StoreRange) => ({ startKey: part.start, endKey: part.end });
-  await fanOutRange(context.route, context.commands.deleteRange, request, range, limits);
 }
 
 export const GC_OPTIONS = new OptionCheck<GcOptions>(

@@ -1,17 +1,19 @@
 /**
  * Runs a function in a transaction, and retries it after conflicts until it commits or the attempts are exhausted.
  * `contention.ts` decides when a retry runs. In an embedded database, a transaction also runs again if its writes must wait
- * for memory (`write-memory.ts`).
+ * for memory (`write-memory.ts`). While a range command holds its keys (`range-fence.ts`), its attempts are not counted.
  */
 
+import { RANGE_FENCED } from '@tessera/codec/error-texts';
 import { InvalidArgumentError } from '../common/errors.ts';
 import { checkArgument, FUNCTION } from '../common/option-check.ts';
 import { BufferMemory } from '../common/write-memory.ts';
 import type { Supervisor } from './committer.ts';
 import { ContentionManager } from './contention.ts';
+import type { Operation } from './operation.ts';
 import { Transaction } from './transaction.ts';
 import type { TxnContext } from './txn-context.ts';
-import { SnapshotTooOldError, TransactionError } from './txn-errors.ts';
+import { SnapshotTooOldError, TransactionAbortedError, TransactionError } from './txn-errors.ts';
 import { BEGIN_OPTIONS, type BeginOptions, type RunOptions } from './txn-options.ts';
 
 const DEFAULT_ATTEMPTS = 10;
@@ -37,6 +39,8 @@ export async function runTransaction<T>(
   const { env, router } = context;
   const contention = new ContentionManager(context, options);
   const memory = router.directStore && new BufferMemory(router.directStore);
+  /** The wait for the range commands that have rejected a commit. */
+  let fenced: Operation | undefined;
   try {
     const waiting = contention.waitForFirstAttempt();
     if (waiting !== undefined) await waiting;
@@ -62,6 +66,15 @@ export async function runTransaction<T>(
           contention.endAttempt();
           await waitForMemory(context, memory, options);
           // Each wait doubles the reservation, so their number is limited without counting them.
+          attempt--;
+          continue;
+        }
+        if (error instanceof TransactionAbortedError && RANGE_FENCED.isIn(error.message)) {
+          contention.endAttempt();
+          contention.noteBlocked();
+          fenced ??= context.operation('transaction', options);
+          await fenced.pause('txnLockGone', error.message, () => error);
+          // The wait is limited by the timeout.
           attempt--;
           continue;
         }

@@ -4,6 +4,7 @@
  */
 
 import { EMPTY_BYTES, type KeySpan, must } from '@tessera/base';
+import { RANGE_DELETED } from '@tessera/codec/error-texts';
 import type { ClientError } from '../common/errors.ts';
 import type { WaitObserver } from '../common/latches.ts';
 import { checkArgument, LIST } from '../common/option-check.ts';
@@ -30,7 +31,7 @@ import { cutRanges, DAG_REQUEST, type PlanPart, spanOf } from './plan-ranges.ts'
 import type { ReadSet } from './read-set.ts';
 import type { PlanPage } from './txn-commands.ts';
 import type { TxnContext } from './txn-context.ts';
-import { KeyLockedError } from './txn-errors.ts';
+import { KeyLockedError, SnapshotTooOldError } from './txn-errors.ts';
 import { CALL_OPTIONS, type ReadOptions, TXN_SCAN_OPTIONS, type TxnScanOptions } from './txn-options.ts';
 
 /** The limit of lock marks per request. Marks are only an optimization, so the oldest ones are dropped. */
@@ -38,8 +39,10 @@ const MAX_MARKS = 256; // DRAWN: 8
 const NO_OPTIONS: ReadOptions = {};
 const FIRST_KEY = { limit: 1, pageBytes: PAGE_BYTES, reverse: false, keyOnly: true } as const;
 
-/** What a transaction changes in its snapshots. */
+/** What the creator of a snapshot changes in it. */
 interface SnapshotHooks {
+  /** Whether any later timestamp would do as well, until the first read has returned. */
+  readonly isMovable?: boolean;
   /** Whether the transaction holds GC back until it ends, so that an unfinished iterator must not. */
   readonly isHeld?: boolean;
   /** Records every read of a serializable transaction. */
@@ -49,14 +52,17 @@ interface SnapshotHooks {
   readonly resolver?: Pick<LockResolver, 'makeWay'>;
 }
 
+export const MOVABLE: SnapshotHooks = { isMovable: true };
+
 /**
  * A consistent, read-only view of the database at one timestamp. Reads are repeatable until garbage collection passes
  * that timestamp. Create one with `client.snapshot`. It does not need to be closed, so it holds garbage collection back
  * only during a scan. Use a transaction for other reads that take minutes.
  */
 export class Snapshot implements ReadMarks {
-  /** The snapshot sees all commits up to and including this timestamp. */
-  readonly ts: bigint;
+  #ts: bigint;
+  /** Whether nothing depends on the timestamp yet, so that a range deletion may move the snapshot past itself. */
+  #isMovable: boolean;
   readonly #context: TxnContext;
   readonly #base: ContextExtra | undefined;
   readonly #reading: ReplicaChoice | undefined;
@@ -73,15 +79,22 @@ export class Snapshot implements ReadMarks {
   ) {
     this.#hooks = hooks;
     this.#context = context;
-    this.ts = ts;
+    this.#ts = ts;
+    this.#isMovable = hooks?.isMovable === true;
     this.#base = extra;
     this.#extra = extra;
     this.#reading = reading;
   }
 
+  /** The snapshot sees all commits up to and including this timestamp. */
+  get ts(): bigint {
+    this.#isMovable = false;
+    return this.#ts;
+  }
+
   /** @internal Holds GC back at this snapshot until the result is disposed, unless its transaction does that. */
   hold(): Disposable | undefined {
-    return this.#hooks?.isHeld === true ? undefined : this.#context.holds.hold(this.ts);
+    return this.#hooks?.isHeld === true ? undefined : this.#context.holds.hold(this.#ts);
   }
 
   /** Returns the value of `key`, or undefined if it does not exist. */
@@ -97,13 +110,14 @@ export class Snapshot implements ReadMarks {
     const storeKeys = Array.from(keys, (key) => this.#context.keys.storeKey(toBytes(key)));
     this.#hooks?.reads?.addKeys(storeKeys);
     for (const key of storeKeys) reportRead(this.#context.keys, key);
-    let values = this.#immediate()?.getAll(storeKeys, this.ts, options);
+    let values = this.#immediate()?.getAll(storeKeys, this.#ts, options);
     const pause = values === undefined ? this.#immediate()?.nextIteration() : undefined;
     if (pause !== undefined) {
       await pause;
-      values = this.#immediate()?.getAll(storeKeys, this.ts, options);
+      values = this.#immediate()?.getAll(storeKeys, this.#ts, options);
     }
     this.#hooks?.reads?.addValueSizes(values ?? []);
+    this.#isMovable &&= values === undefined;
     if (values !== undefined) return values;
     const found = await this.getStoreKeys(storeKeys, this.#context.operation('batchGet', options));
     return storeKeys.map((key) => found.get(this.#context.keys.regionKey(key)));
@@ -130,15 +144,17 @@ export class Snapshot implements ReadMarks {
     if (value === 'declined') {
       const { keys, commands } = this.#context;
       const place = { key: keys.regionKey(key) };
-      value = await this.#ask(commands.get, { key, version: this.ts }, place, this.#context.operation('get', options));
+      const request = (version: bigint) => ({ key, version });
+      value = await this.#ask(commands.get, request, place, this.#context.operation('get', options));
     }
+    this.#isMovable = false;
     this.#hooks?.reads?.addValueSizes([value]);
     return value;
   }
 
   #getNow(key: Uint8Array, options: ReadOptions): Uint8Array | undefined | 'declined' {
     const immediate = this.#immediate();
-    return immediate === undefined ? 'declined' : immediate.get(key, this.ts, options);
+    return immediate === undefined ? 'declined' : immediate.get(key, this.#ts, options);
   }
 
   /** For internal use. Runs a coprocessor plan on the first region of `ranges`, or in reverse on the last. */
@@ -152,15 +168,15 @@ export class Snapshot implements ReadMarks {
     const operation = this.#context.operation('query', options);
     const span = must(spanOf(ranges), 'a range');
     reportRead(keys, span.start);
-    const request = {
+    const request = (startTs: bigint) => ({
       tp: DAG_REQUEST,
-      startTs: this.ts,
+      startTs,
       data,
       pagingSize: this.#context.core.batchSize(pagingSize),
       pagingSizeBytes: pageBytes,
       wanted: ranges,
       ranges: [],
-    };
+    });
     const place = scanPosition(keys, reverse, span);
     const page = await this.#ask(commands.plan, request, place, operation.with(withStop(operation.limits, stop)));
     if (this.#hooks?.reads !== undefined) {
@@ -175,34 +191,61 @@ export class Snapshot implements ReadMarks {
   /** Sends a request to one region, and retries it after resolving any blocking locks. */
   async #ask<Request extends RegionRequest, Response extends RegionResponse, Output>(
     command: Command<Request, Response, Output | Locked>,
-    request: Request,
+    request: (ts: bigint) => Request,
     place: CallTarget,
     operation: Operation,
   ): Promise<Output> {
     const { router, safePoints } = this.#context;
-    if (safePoints.needsCheck(this.ts)) await safePoints.check(this.ts);
+    if (safePoints.needsCheck(this.#ts)) await safePoints.check(this.#ts);
     for (;;) {
       // Only pinned calls settle with MOVED.
-      const output = (await router.run(command, request, this.#replica(place), operation.limits)) as Output | Locked;
+      const send = (ts: bigint) => router.run(command, request(ts), this.#replica(place), operation.limits);
+      const output = (await this.#read(send, operation)) as Output | Locked;
       // The safe point may have passed this snapshot while the request was being retried.
-      if (safePoints.needsCheck(this.ts)) await safePoints.check(this.ts);
+      if (safePoints.needsCheck(this.#ts)) await safePoints.check(this.#ts);
       if (!(output instanceof Locked)) return output;
-      await this.#wait(output.locks, await this.#resolver.makeWay(output.locks, this.ts, this, operation), operation);
+      await this.#wait(output.locks, await this.#resolver.makeWay(output.locks, this.#ts, this, operation), operation);
+    }
+  }
+
+  /** HOT: runs one request at the snapshot's timestamp. */
+  #read<T>(send: (ts: bigint) => Promise<T>, operation: Operation): Promise<T> {
+    return this.#isMovable ? this.#readFirst(send, operation) : send(this.#ts);
+  }
+
+  /** A range deletion that overtakes the first read does not fail it. The snapshot then begins after the deletion. */
+  async #readFirst<T>(send: (ts: bigint) => Promise<T>, operation: Operation): Promise<T> {
+    for (;;) {
+      const ts = this.#ts;
+      try {
+        const output = await send(ts);
+        if (ts !== this.#ts) continue;
+        this.#isMovable = false;
+        return output;
+      } catch (error) {
+        if (!(error instanceof SnapshotTooOldError && RANGE_DELETED.isIn(error.message))) throw error;
+        const now = await this.#context.timestamp(operation);
+        if (ts === this.#ts && !this.#isMovable) throw error;
+        if (ts === this.#ts) this.#ts = now;
+      }
     }
   }
 
   /** For internal use. Reads values by store key, and returns them indexed by region key. */
   async getStoreKeys(storeKeys: readonly Uint8Array[], operation: Operation): Promise<Map<string, Uint8Array>> {
     const { keys, commands, safePoints } = this.#context;
-    if (safePoints.needsCheck(this.ts)) await safePoints.check(this.ts);
+    if (safePoints.needsCheck(this.#ts)) await safePoints.check(this.#ts);
     this.#hooks?.reads?.addKeys(storeKeys);
     for (const key of storeKeys) reportRead(keys, key);
     const found = new Map<string, Uint8Array>();
-    const request = (part: readonly Uint8Array[]) => ({ keys: part, version: this.ts, pageBytes: PAGE_BYTES });
     let wanted: readonly Uint8Array[] = storeKeys;
+    const send = (version: bigint) => {
+      const request = (part: readonly Uint8Array[]) => ({ keys: part, version, pageBytes: PAGE_BYTES });
+      return fanOutGets(this.#route, commands.batchGet, request, wanted, operation.limits);
+    };
     for (;;) {
-      const answers = await fanOutGets(this.#route, commands.batchGet, request, wanted, operation.limits);
-      if (safePoints.needsCheck(this.ts)) await safePoints.check(this.ts);
+      const answers = await this.#read(send, operation);
+      if (safePoints.needsCheck(this.#ts)) await safePoints.check(this.#ts);
       const locks: Lock[] = [];
       let all = false;
       for (const answer of answers) {
@@ -212,7 +255,7 @@ export class Snapshot implements ReadMarks {
       }
       this.#hooks?.reads?.addValueSizes(found.values());
       if (locks.length === 0) return found;
-      await this.#wait(locks, await this.#resolver.makeWay(locks, this.ts, this, operation), operation);
+      await this.#wait(locks, await this.#resolver.makeWay(locks, this.#ts, this, operation), operation);
       // If a whole request was rejected, its keys are unknown here, so all keys without a value are read again.
       wanted = all ? wanted.filter((key) => !found.has(keys.regionKey(key))) : locks.map(({ key }) => key);
     }
@@ -227,12 +270,13 @@ export class Snapshot implements ReadMarks {
       this.#context.route,
       { range, reverse, limit, pageSize, snapshot: this },
       async (part, most, stop, pageBytes) => {
-        let page = reverse ? undefined : this.#immediate()?.page(part, most, keyOnly, this.ts, options);
+        let page = reverse ? undefined : this.#immediate()?.page(part, most, keyOnly, this.#ts, options);
         const pause = page === undefined && !reverse ? this.#immediate()?.nextIteration() : undefined;
         if (pause !== undefined) {
           await pause;
-          page = this.#immediate()?.page(part, most, keyOnly, this.ts, options);
+          page = this.#immediate()?.page(part, most, keyOnly, this.#ts, options);
         }
+        this.#isMovable &&= page === undefined;
         if (page !== undefined) return page;
         const operation = this.#context.operation('scan', options);
         return await this.page(
@@ -250,8 +294,9 @@ export class Snapshot implements ReadMarks {
     const { keys } = this.#context;
     for (let rest: StoreRange | undefined = { start: keys.storeKey(start), end: keys.storeKey(end) }; rest;) {
       const page: Page =
-        this.#immediate()?.page(rest, 1, true, this.ts, NO_OPTIONS) ??
+        this.#immediate()?.page(rest, 1, true, this.#ts, NO_OPTIONS) ??
         (await this.page(rest, FIRST_KEY, this.#context.operation('scan', NO_OPTIONS)));
+      this.#isMovable = false;
       if (page.pairs[0] !== undefined) return page.pairs[0].key;
       rest = remainder(keys, false, rest, page);
     }
@@ -266,28 +311,30 @@ export class Snapshot implements ReadMarks {
   ): Promise<Page> {
     const { router, keys, commands, safePoints } = this.#context;
     const { start, end } = range;
-    if (safePoints.needsCheck(this.ts)) await safePoints.check(this.ts);
+    if (safePoints.needsCheck(this.#ts)) await safePoints.check(this.#ts);
     for (;;) {
-      const version = this.ts;
-      const request = {
-        startKey: start,
-        endKey: end,
-        lower: start,
-        upper: end,
-        limit,
-        version,
-        keyOnly,
-        reverse,
-        pageBytes,
-      };
       const place = this.#replica(scanPosition(keys, reverse, range));
-      const page = await router.run(commands.scan, request, place, operation.limits);
-      if (safePoints.needsCheck(this.ts)) await safePoints.check(this.ts);
+      const send = (version: bigint) => {
+        const request = {
+          startKey: start,
+          endKey: end,
+          lower: start,
+          upper: end,
+          limit,
+          version,
+          keyOnly,
+          reverse,
+          pageBytes,
+        };
+        return router.run(commands.scan, request, place, operation.limits);
+      };
+      const page = await this.#read(send, operation);
+      if (safePoints.needsCheck(this.#ts)) await safePoints.check(this.#ts);
       if (typeof page === 'symbol') continue;
       const { entries, refusedFor, region, full } = page;
       const locks = refusedFor === undefined ? entries.filter(isLock) : [refusedFor];
       if (locks.length > 0) {
-        const waitMs = await this.#resolver.makeWay(locks, this.ts, this, operation);
+        const waitMs = await this.#resolver.makeWay(locks, this.#ts, this, operation);
         if (refusedFor !== undefined) {
           await this.#wait(locks, waitMs, operation);
           continue;
@@ -330,7 +377,7 @@ export class Snapshot implements ReadMarks {
   #immediate(): ImmediateReads | undefined {
     const { immediate, safePoints } = this.#context;
     if (immediate === undefined || this.#extra !== undefined || this.#reading !== undefined) return undefined;
-    return safePoints.needsCheck(this.ts) ? undefined : immediate;
+    return safePoints.needsCheck(this.#ts) ? undefined : immediate;
   }
 
   /** Adds this snapshot's context and choice of replica to the location of a request. */

@@ -118,7 +118,11 @@ export class RegionMeta implements metapb.Region {
   /**
    * `peers` must be owned. `start` and `end` are the region's keys, as strings that may be shared with other regions.
    */
-  constructor(meta: Omit<metapb.Region, 'startKey' | 'endKey' | 'encryptionMeta'>, start: string, end: string) {
+  constructor(
+    meta: Omit<metapb.Region, 'startKey' | 'endKey' | 'encryptionMeta' | 'rangeFences'>,
+    start: string,
+    end: string,
+  ) {
     this.id = meta.id;
     this.start = start;
     this.end = end;
@@ -127,6 +131,11 @@ export class RegionMeta implements metapb.Region {
     this.peers = meta.peers.map(ownPeer);
     this.isInFlashback = meta.isInFlashback;
     this.flashbackStartTs = meta.flashbackStartTs;
+  }
+
+  /** Only the stores know them. */
+  get rangeFences(): readonly metapb.RangeFence[] {
+    return [];
   }
 
   get startKey(): Uint8Array {

@@ -5163,6 +5163,8 @@ export interface ContextInit {
   readonly clusterId?: bigint | undefined;
   readonly traceId?: Uint8Array | undefined;
   readonly traceControlFlags?: number | undefined;
+  readonly rangeFence?: metapb.RangeFenceStepInit | undefined;
+  readonly passesRangeFences?: boolean | undefined;
 }
 
 export class Context {
@@ -5201,6 +5203,8 @@ export class Context {
   declare clusterId: bigint;
   declare traceId: Uint8Array;
   declare traceControlFlags: number;
+  declare rangeFence: metapb.RangeFenceStep | undefined;
+  declare passesRangeFences: boolean;
 
   constructor() {
     this.regionId = 0;
@@ -5237,6 +5241,8 @@ export class Context {
     this.clusterId = 0n;
     this.traceId = EMPTY_BYTES;
     this.traceControlFlags = 0;
+    this.rangeFence = undefined;
+    this.passesRangeFences = false;
   }
 
   static merge(m: Context, r: Reader): Context {
@@ -5294,6 +5300,8 @@ export class Context {
         case 35: { if (tag !== 280) break; m.clusterId = r.uint64Big(); continue; }
         case 36: { if (tag !== 290) break; m.traceId = r.bytes(); continue; }
         case 37: { if (tag !== 296) break; m.traceControlFlags = r.uint64Saturating(); continue; }
+        case 10001: { if (tag !== 80010) break; const outer = r.enter(); m.rangeFence = metapb.RangeFenceStep.merge(m.rangeFence ?? new metapb.RangeFenceStep(), r); r.leave(outer); continue; }
+        case 10002: { if (tag !== 80016) break; m.passesRangeFences = r.bool(); continue; }
       }
       r.skip(tag);
     }
@@ -5341,6 +5349,8 @@ export class Context {
     { const v = m.clusterId; if (v !== undefined && v !== 0n) { w.tag(280); w.big(v); } }
     { const v = m.traceId; if (v !== undefined && v.length > 0) { w.tag(290); w.bytes(v); } }
     { const v = m.traceControlFlags; if (v !== undefined && v !== 0) { w.tag(296); w.unsigned(v); } }
+    { const v = m.rangeFence; if (v !== undefined) { w.tag(80010); const at = w.begin(); metapb.RangeFenceStep.write(v, w); w.end(at); } }
+    { const v = m.passesRangeFences; if (v !== undefined && v) { w.tag(80016); w.bool(v); } }
   }
 
   static shapeOf(n: number): FieldShape {
@@ -5353,6 +5363,7 @@ export class Context {
       case 28: return ResourceControlContext;
       case 38: return apipb.KeyspaceIdentity;
       case 34: return SourceStmt;
+      case 10001: return metapb.RangeFenceStep;
       default: return undefined;
     }
   }

@@ -533,6 +533,7 @@ export interface RegionInit {
   readonly encryptionMeta?: encryptionpb.EncryptionMetaInit | undefined;
   readonly isInFlashback?: boolean | undefined;
   readonly flashbackStartTs?: bigint | undefined;
+  readonly rangeFences?: readonly RangeFenceInit[] | undefined;
 }
 
 export class Region {
@@ -545,6 +546,7 @@ export class Region {
   declare encryptionMeta: encryptionpb.EncryptionMeta | undefined;
   declare isInFlashback: boolean;
   declare flashbackStartTs: bigint;
+  declare rangeFences: readonly RangeFence[];
 
   constructor() {
     this.id = 0;
@@ -555,6 +557,7 @@ export class Region {
     this.encryptionMeta = undefined;
     this.isInFlashback = false;
     this.flashbackStartTs = 0n;
+    this.rangeFences = EMPTY_LIST;
   }
 
   static merge(m: Region, r: Reader): Region {
@@ -569,6 +572,7 @@ export class Region {
         case 6: { if (tag !== 50) break; const outer = r.enter(); m.encryptionMeta = encryptionpb.EncryptionMeta.merge(m.encryptionMeta ?? new encryptionpb.EncryptionMeta(), r); r.leave(outer); continue; }
         case 7: { if (tag !== 56) break; m.isInFlashback = r.bool(); continue; }
         case 8: { if (tag !== 64) break; m.flashbackStartTs = r.uint64Big(); continue; }
+        case 10001: { if (tag !== 80010) break; const outer = r.enter(); if (m.rangeFences === EMPTY_LIST) m.rangeFences = []; (m.rangeFences as RangeFence[]).push(RangeFence.merge(new RangeFence(), r)); r.leave(outer); continue; }
       }
       r.skip(tag);
     }
@@ -584,6 +588,7 @@ export class Region {
     { const v = m.encryptionMeta; if (v !== undefined) { w.tag(50); const at = w.begin(); encryptionpb.EncryptionMeta.write(v, w); w.end(at); } }
     { const v = m.isInFlashback; if (v !== undefined && v) { w.tag(56); w.bool(v); } }
     { const v = m.flashbackStartTs; if (v !== undefined && v !== 0n) { w.tag(64); w.big(v); } }
+    { const v = m.rangeFences; if (v !== undefined) { for (let i = 0; i < v.length; i++) { w.tag(80010); const at = w.begin(); RangeFence.write(v[i] as RangeFenceInit, w); w.end(at); } } }
   }
 
   static shapeOf(n: number): FieldShape {
@@ -591,11 +596,12 @@ export class Region {
       case 4: return RegionEpoch;
       case 5: return Peer;
       case 6: return encryptionpb.EncryptionMeta;
+      case 10001: return RangeFence;
       default: return undefined;
     }
   }
 
-  static readonly tags = { id: 8, startKey: 18, endKey: 26, regionEpoch: 34, peers: 42, encryptionMeta: 50, isInFlashback: 56, flashbackStartTs: 64 } as const;
+  static readonly tags = { id: 8, startKey: 18, endKey: 26, regionEpoch: 34, peers: 42, encryptionMeta: 50, isInFlashback: 56, flashbackStartTs: 64, rangeFences: 80010 } as const;
 
   static read(r: Reader): Region {
     return Region.merge(new Region(), r);
@@ -609,6 +615,240 @@ export class Region {
     return encodeWith(Region.write, m);
   }
 }
+
+export const RangeCommand = {
+  NoCommand: 0,
+  Deletion: 1,
+  Flashback: 2,
+  Import: 3,
+  Restore: 4,
+} as const;
+/** Unknown values are kept. */
+export type RangeCommand = number;
+
+export interface FencedRangeInit {
+  readonly startKey?: Uint8Array | undefined;
+  readonly endKey?: Uint8Array | undefined;
+}
+
+export class FencedRange {
+  static readonly typeName = 'metapb.FencedRange';
+  declare startKey: Uint8Array;
+  declare endKey: Uint8Array;
+
+  constructor() {
+    this.startKey = EMPTY_BYTES;
+    this.endKey = EMPTY_BYTES;
+  }
+
+  static merge(m: FencedRange, r: Reader): FencedRange {
+    while (r.position < r.limit) {
+      const tag = r.tag();
+      switch (tag >>> 3) {
+        case 1: { if (tag !== 10) break; m.startKey = r.bytes(); continue; }
+        case 2: { if (tag !== 18) break; m.endKey = r.bytes(); continue; }
+      }
+      r.skip(tag);
+    }
+    return m;
+  }
+
+  static write(m: FencedRangeInit, w: Writer): void {
+    { const v = m.startKey; if (v !== undefined && v.length > 0) { w.tag(10); w.bytes(v); } }
+    { const v = m.endKey; if (v !== undefined && v.length > 0) { w.tag(18); w.bytes(v); } }
+  }
+
+  static shapeOf(): FieldShape { return undefined; }
+
+  static read(r: Reader): FencedRange {
+    return FencedRange.merge(new FencedRange(), r);
+  }
+
+  static decode(bytes: Uint8Array): FencedRange {
+    return FencedRange.merge(new FencedRange(), new Reader(bytes));
+  }
+
+  static encode(m: FencedRangeInit): Uint8Array {
+    return encodeWith(FencedRange.write, m);
+  }
+}
+
+export interface RangeFenceInit {
+  readonly startKey?: Uint8Array | undefined;
+  readonly endKey?: Uint8Array | undefined;
+  readonly ownerTs?: bigint | undefined;
+  readonly command?: RangeCommand | undefined;
+  readonly leaseTs?: bigint | undefined;
+  readonly sealedTs?: bigint | undefined;
+  readonly unfinished?: RangeCommand | undefined;
+  readonly pinnedTerm?: number | undefined;
+  readonly writeFloorTs?: bigint | undefined;
+  readonly readFloorTs?: bigint | undefined;
+}
+
+export class RangeFence {
+  static readonly typeName = 'metapb.RangeFence';
+  declare startKey: Uint8Array;
+  declare endKey: Uint8Array;
+  declare ownerTs: bigint;
+  declare command: RangeCommand;
+  declare leaseTs: bigint;
+  declare sealedTs: bigint;
+  declare unfinished: RangeCommand;
+  declare pinnedTerm: number;
+  declare writeFloorTs: bigint;
+  declare readFloorTs: bigint;
+
+  constructor() {
+    this.startKey = EMPTY_BYTES;
+    this.endKey = EMPTY_BYTES;
+    this.ownerTs = 0n;
+    this.command = 0;
+    this.leaseTs = 0n;
+    this.sealedTs = 0n;
+    this.unfinished = 0;
+    this.pinnedTerm = 0;
+    this.writeFloorTs = 0n;
+    this.readFloorTs = 0n;
+  }
+
+  static merge(m: RangeFence, r: Reader): RangeFence {
+    while (r.position < r.limit) {
+      const tag = r.tag();
+      switch (tag >>> 3) {
+        case 1: { if (tag !== 10) break; m.startKey = r.bytes(); continue; }
+        case 2: { if (tag !== 18) break; m.endKey = r.bytes(); continue; }
+        case 3: { if (tag !== 24) break; m.ownerTs = r.uint64Big(); continue; }
+        case 4: { if (tag !== 32) break; m.command = r.int32(); continue; }
+        case 5: { if (tag !== 40) break; m.leaseTs = r.uint64Big(); continue; }
+        case 6: { if (tag !== 48) break; m.sealedTs = r.uint64Big(); continue; }
+        case 7: { if (tag !== 56) break; m.unfinished = r.int32(); continue; }
+        case 8: { if (tag !== 64) break; m.pinnedTerm = r.uint64(); continue; }
+        case 9: { if (tag !== 72) break; m.writeFloorTs = r.uint64Big(); continue; }
+        case 10: { if (tag !== 80) break; m.readFloorTs = r.uint64Big(); continue; }
+      }
+      r.skip(tag);
+    }
+    return m;
+  }
+
+  static write(m: RangeFenceInit, w: Writer): void {
+    { const v = m.startKey; if (v !== undefined && v.length > 0) { w.tag(10); w.bytes(v); } }
+    { const v = m.endKey; if (v !== undefined && v.length > 0) { w.tag(18); w.bytes(v); } }
+    { const v = m.ownerTs; if (v !== undefined && v !== 0n) { w.tag(24); w.big(v); } }
+    { const v = m.command; if (v !== undefined && v !== 0) { w.tag(32); w.signed(v); } }
+    { const v = m.leaseTs; if (v !== undefined && v !== 0n) { w.tag(40); w.big(v); } }
+    { const v = m.sealedTs; if (v !== undefined && v !== 0n) { w.tag(48); w.big(v); } }
+    { const v = m.unfinished; if (v !== undefined && v !== 0) { w.tag(56); w.signed(v); } }
+    { const v = m.pinnedTerm; if (v !== undefined && v !== 0) { w.tag(64); w.unsigned(v); } }
+    { const v = m.writeFloorTs; if (v !== undefined && v !== 0n) { w.tag(72); w.big(v); } }
+    { const v = m.readFloorTs; if (v !== undefined && v !== 0n) { w.tag(80); w.big(v); } }
+  }
+
+  static shapeOf(): FieldShape { return undefined; }
+
+  static read(r: Reader): RangeFence {
+    return RangeFence.merge(new RangeFence(), r);
+  }
+
+  static decode(bytes: Uint8Array): RangeFence {
+    return RangeFence.merge(new RangeFence(), new Reader(bytes));
+  }
+
+  static encode(m: RangeFenceInit): Uint8Array {
+    return encodeWith(RangeFence.write, m);
+  }
+}
+
+export interface RangeFenceStepInit {
+  readonly kind?: RangeFenceStep_Kind | undefined;
+  readonly ownerTs?: bigint | undefined;
+  readonly command?: RangeCommand | undefined;
+  readonly ranges?: readonly FencedRangeInit[] | undefined;
+  readonly leaseTs?: bigint | undefined;
+  readonly changeTs?: bigint | undefined;
+  readonly pruneTs?: bigint | undefined;
+}
+
+export class RangeFenceStep {
+  static readonly typeName = 'metapb.RangeFenceStep';
+  declare kind: RangeFenceStep_Kind;
+  declare ownerTs: bigint;
+  declare command: RangeCommand;
+  declare ranges: readonly FencedRange[];
+  declare leaseTs: bigint;
+  declare changeTs: bigint;
+  declare pruneTs: bigint;
+
+  constructor() {
+    this.kind = 0;
+    this.ownerTs = 0n;
+    this.command = 0;
+    this.ranges = EMPTY_LIST;
+    this.leaseTs = 0n;
+    this.changeTs = 0n;
+    this.pruneTs = 0n;
+  }
+
+  static merge(m: RangeFenceStep, r: Reader): RangeFenceStep {
+    while (r.position < r.limit) {
+      const tag = r.tag();
+      switch (tag >>> 3) {
+        case 1: { if (tag !== 8) break; m.kind = r.int32(); continue; }
+        case 2: { if (tag !== 16) break; m.ownerTs = r.uint64Big(); continue; }
+        case 3: { if (tag !== 24) break; m.command = r.int32(); continue; }
+        case 4: { if (tag !== 34) break; const outer = r.enter(); if (m.ranges === EMPTY_LIST) m.ranges = []; (m.ranges as FencedRange[]).push(FencedRange.merge(new FencedRange(), r)); r.leave(outer); continue; }
+        case 5: { if (tag !== 40) break; m.leaseTs = r.uint64Big(); continue; }
+        case 6: { if (tag !== 48) break; m.changeTs = r.uint64Big(); continue; }
+        case 7: { if (tag !== 56) break; m.pruneTs = r.uint64Big(); continue; }
+      }
+      r.skip(tag);
+    }
+    return m;
+  }
+
+  static write(m: RangeFenceStepInit, w: Writer): void {
+    { const v = m.kind; if (v !== undefined && v !== 0) { w.tag(8); w.signed(v); } }
+    { const v = m.ownerTs; if (v !== undefined && v !== 0n) { w.tag(16); w.big(v); } }
+    { const v = m.command; if (v !== undefined && v !== 0) { w.tag(24); w.signed(v); } }
+    { const v = m.ranges; if (v !== undefined) { for (let i = 0; i < v.length; i++) { w.tag(34); const at = w.begin(); FencedRange.write(v[i] as FencedRangeInit, w); w.end(at); } } }
+    { const v = m.leaseTs; if (v !== undefined && v !== 0n) { w.tag(40); w.big(v); } }
+    { const v = m.changeTs; if (v !== undefined && v !== 0n) { w.tag(48); w.big(v); } }
+    { const v = m.pruneTs; if (v !== undefined && v !== 0n) { w.tag(56); w.big(v); } }
+  }
+
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 4: return FencedRange;
+      default: return undefined;
+    }
+  }
+
+  static read(r: Reader): RangeFenceStep {
+    return RangeFenceStep.merge(new RangeFenceStep(), r);
+  }
+
+  static decode(bytes: Uint8Array): RangeFenceStep {
+    return RangeFenceStep.merge(new RangeFenceStep(), new Reader(bytes));
+  }
+
+  static encode(m: RangeFenceStepInit): Uint8Array {
+    return encodeWith(RangeFenceStep.write, m);
+  }
+}
+
+export const RangeFenceStep_Kind = {
+  Hold: 0,
+  Renew: 1,
+  Seal: 2,
+  Persist: 3,
+  Begin: 4,
+  Unpin: 5,
+  Abandon: 6,
+  Complete: 7,
+} as const;
+/** Unknown values are kept. */
+export type RangeFenceStep_Kind = number;
 
 export interface PeerInit {
   readonly id?: number | undefined;

@@ -1364,6 +1364,7 @@ export interface AdminRequestInit {
   readonly finishFlashback?: FinishFlashbackRequestInit | undefined;
   readonly switchWitnesses?: BatchSwitchWitnessRequestInit | undefined;
   readonly updateGcPeers?: UpdateGcPeerRequestInit | undefined;
+  readonly rangeFenceStep?: metapb.RangeFenceStepInit | undefined;
 }
 
 export class AdminRequest {
@@ -1385,6 +1386,7 @@ export class AdminRequest {
   declare finishFlashback: FinishFlashbackRequest | undefined;
   declare switchWitnesses: BatchSwitchWitnessRequest | undefined;
   declare updateGcPeers: UpdateGcPeerRequest | undefined;
+  declare rangeFenceStep: metapb.RangeFenceStep | undefined;
 
   constructor() {
     this.cmdType = 0;
@@ -1403,6 +1405,7 @@ export class AdminRequest {
     this.finishFlashback = undefined;
     this.switchWitnesses = undefined;
     this.updateGcPeers = undefined;
+    this.rangeFenceStep = undefined;
   }
 
   static merge(m: AdminRequest, r: Reader): AdminRequest {
@@ -1425,6 +1428,7 @@ export class AdminRequest {
         case 14: { if (tag !== 114) break; const outer = r.enter(); m.finishFlashback = FinishFlashbackRequest.merge(m.finishFlashback ?? new FinishFlashbackRequest(), r); r.leave(outer); continue; }
         case 15: { if (tag !== 122) break; const outer = r.enter(); m.switchWitnesses = BatchSwitchWitnessRequest.merge(m.switchWitnesses ?? new BatchSwitchWitnessRequest(), r); r.leave(outer); continue; }
         case 16: { if (tag !== 130) break; const outer = r.enter(); m.updateGcPeers = UpdateGcPeerRequest.merge(m.updateGcPeers ?? new UpdateGcPeerRequest(), r); r.leave(outer); continue; }
+        case 10001: { if (tag !== 80010) break; const outer = r.enter(); m.rangeFenceStep = metapb.RangeFenceStep.merge(m.rangeFenceStep ?? new metapb.RangeFenceStep(), r); r.leave(outer); continue; }
       }
       r.skip(tag);
     }
@@ -1448,6 +1452,7 @@ export class AdminRequest {
     { const v = m.finishFlashback; if (v !== undefined) { w.tag(114); const at = w.begin(); FinishFlashbackRequest.write(v, w); w.end(at); } }
     { const v = m.switchWitnesses; if (v !== undefined) { w.tag(122); const at = w.begin(); BatchSwitchWitnessRequest.write(v, w); w.end(at); } }
     { const v = m.updateGcPeers; if (v !== undefined) { w.tag(130); const at = w.begin(); UpdateGcPeerRequest.write(v, w); w.end(at); } }
+    { const v = m.rangeFenceStep; if (v !== undefined) { w.tag(80010); const at = w.begin(); metapb.RangeFenceStep.write(v, w); w.end(at); } }
   }
 
   static shapeOf(n: number): FieldShape {
@@ -1467,6 +1472,7 @@ export class AdminRequest {
       case 14: return FinishFlashbackRequest;
       case 15: return BatchSwitchWitnessRequest;
       case 16: return UpdateGcPeerRequest;
+      case 10001: return metapb.RangeFenceStep;
       default: return undefined;
     }
   }

@@ -7,6 +7,178 @@ import * as kvrpcpb from './kvrpcpb.ts';
 import * as metapb from './metapb.ts';
 import * as pdpb from './pdpb.ts';
 
+export interface FenceRangeRequestInit {
+  readonly context?: kvrpcpb.ContextInit | undefined;
+  readonly step?: metapb.RangeFenceStepInit | undefined;
+}
+
+export class FenceRangeRequest {
+  static readonly typeName = 'tesserapb.FenceRangeRequest';
+  declare context: kvrpcpb.Context | undefined;
+  declare step: metapb.RangeFenceStep | undefined;
+
+  constructor() {
+    this.context = undefined;
+    this.step = undefined;
+  }
+
+  static merge(m: FenceRangeRequest, r: Reader): FenceRangeRequest {
+    while (r.position < r.limit) {
+      const tag = r.tag();
+      switch (tag >>> 3) {
+        case 1: { if (tag !== 10) break; const outer = r.enter(); m.context = kvrpcpb.Context.merge(m.context ?? new kvrpcpb.Context(), r); r.leave(outer); continue; }
+        case 2: { if (tag !== 18) break; const outer = r.enter(); m.step = metapb.RangeFenceStep.merge(m.step ?? new metapb.RangeFenceStep(), r); r.leave(outer); continue; }
+      }
+      r.skip(tag);
+    }
+    return m;
+  }
+
+  static write(m: FenceRangeRequestInit, w: Writer): void {
+    { const v = m.context; if (v !== undefined) { w.tag(10); const at = w.begin(); kvrpcpb.Context.write(v, w); w.end(at); } }
+    { const v = m.step; if (v !== undefined) { w.tag(18); const at = w.begin(); metapb.RangeFenceStep.write(v, w); w.end(at); } }
+  }
+
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 1: return kvrpcpb.Context;
+      case 2: return metapb.RangeFenceStep;
+      default: return undefined;
+    }
+  }
+
+  static classOf(field: string): (new () => object) | undefined { switch (field) { case 'context': return kvrpcpb.Context; default: return undefined; } }
+
+  static read(r: Reader): FenceRangeRequest {
+    return FenceRangeRequest.merge(new FenceRangeRequest(), r);
+  }
+
+  static decode(bytes: Uint8Array): FenceRangeRequest {
+    return FenceRangeRequest.merge(new FenceRangeRequest(), new Reader(bytes));
+  }
+
+  static encode(m: FenceRangeRequestInit): Uint8Array {
+    return encodeWith(FenceRangeRequest.write, m);
+  }
+}
+
+export interface FenceRangeResponseInit {
+  readonly regionError?: errorpb.ErrorInit | undefined;
+  readonly error?: string | undefined;
+}
+
+export class FenceRangeResponse {
+  static readonly typeName = 'tesserapb.FenceRangeResponse';
+  declare regionError: errorpb.Error | undefined;
+  declare error: string;
+
+  constructor() {
+    this.regionError = undefined;
+    this.error = '';
+  }
+
+  static merge(m: FenceRangeResponse, r: Reader): FenceRangeResponse {
+    while (r.position < r.limit) {
+      const tag = r.tag();
+      switch (tag >>> 3) {
+        case 1: { if (tag !== 10) break; const outer = r.enter(); m.regionError = errorpb.Error.merge(m.regionError ?? new errorpb.Error(), r); r.leave(outer); continue; }
+        case 2: { if (tag !== 18) break; m.error = r.string(); continue; }
+      }
+      r.skip(tag);
+    }
+    return m;
+  }
+
+  static write(m: FenceRangeResponseInit, w: Writer): void {
+    { const v = m.regionError; if (v !== undefined) { w.tag(10); const at = w.begin(); errorpb.Error.write(v, w); w.end(at); } }
+    { const v = m.error; if (v !== undefined && v !== '') { w.tag(18); w.string(v); } }
+  }
+
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 1: return errorpb.Error;
+      default: return undefined;
+    }
+  }
+
+  static read(r: Reader): FenceRangeResponse {
+    return FenceRangeResponse.merge(new FenceRangeResponse(), r);
+  }
+
+  static decode(bytes: Uint8Array): FenceRangeResponse {
+    return FenceRangeResponse.merge(new FenceRangeResponse(), new Reader(bytes));
+  }
+
+  static encode(m: FenceRangeResponseInit): Uint8Array {
+    return encodeWith(FenceRangeResponse.write, m);
+  }
+}
+
+export interface ScanRangeLocksRequestInit {
+  readonly context?: kvrpcpb.ContextInit | undefined;
+  readonly maxTs?: bigint | undefined;
+  readonly ranges?: readonly metapb.FencedRangeInit[] | undefined;
+  readonly dependents?: boolean | undefined;
+}
+
+export class ScanRangeLocksRequest {
+  static readonly typeName = 'tesserapb.ScanRangeLocksRequest';
+  declare context: kvrpcpb.Context | undefined;
+  declare maxTs: bigint;
+  declare ranges: readonly metapb.FencedRange[];
+  declare dependents: boolean;
+
+  constructor() {
+    this.context = undefined;
+    this.maxTs = 0n;
+    this.ranges = EMPTY_LIST;
+    this.dependents = false;
+  }
+
+  static merge(m: ScanRangeLocksRequest, r: Reader): ScanRangeLocksRequest {
+    while (r.position < r.limit) {
+      const tag = r.tag();
+      switch (tag >>> 3) {
+        case 1: { if (tag !== 10) break; const outer = r.enter(); m.context = kvrpcpb.Context.merge(m.context ?? new kvrpcpb.Context(), r); r.leave(outer); continue; }
+        case 2: { if (tag !== 16) break; m.maxTs = r.uint64Big(); continue; }
+        case 3: { if (tag !== 26) break; const outer = r.enter(); if (m.ranges === EMPTY_LIST) m.ranges = []; (m.ranges as metapb.FencedRange[]).push(metapb.FencedRange.merge(new metapb.FencedRange(), r)); r.leave(outer); continue; }
+        case 4: { if (tag !== 32) break; m.dependents = r.bool(); continue; }
+      }
+      r.skip(tag);
+    }
+    return m;
+  }
+
+  static write(m: ScanRangeLocksRequestInit, w: Writer): void {
+    { const v = m.context; if (v !== undefined) { w.tag(10); const at = w.begin(); kvrpcpb.Context.write(v, w); w.end(at); } }
+    { const v = m.maxTs; if (v !== undefined && v !== 0n) { w.tag(16); w.big(v); } }
+    { const v = m.ranges; if (v !== undefined) { for (let i = 0; i < v.length; i++) { w.tag(26); const at = w.begin(); metapb.FencedRange.write(v[i] as metapb.FencedRangeInit, w); w.end(at); } } }
+    { const v = m.dependents; if (v !== undefined && v) { w.tag(32); w.bool(v); } }
+  }
+
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 1: return kvrpcpb.Context;
+      case 3: return metapb.FencedRange;
+      default: return undefined;
+    }
+  }
+
+  static classOf(field: string): (new () => object) | undefined { switch (field) { case 'context': return kvrpcpb.Context; default: return undefined; } }
+
+  static read(r: Reader): ScanRangeLocksRequest {
+    return ScanRangeLocksRequest.merge(new ScanRangeLocksRequest(), r);
+  }
+
+  static decode(bytes: Uint8Array): ScanRangeLocksRequest {
+    return ScanRangeLocksRequest.merge(new ScanRangeLocksRequest(), new Reader(bytes));
+  }
+
+  static encode(m: ScanRangeLocksRequestInit): Uint8Array {
+    return encodeWith(ScanRangeLocksRequest.write, m);
+  }
+}
+
 export interface RefreshWriteFenceRequestInit {
 }
 
@@ -1631,6 +1803,20 @@ export const Tessera = {
     serverStreaming: false,
     request: RefreshWriteFenceRequest,
     response: RefreshWriteFenceResponse,
+  },
+  FenceRange: {
+    path: '/tesserapb.Tessera/FenceRange',
+    clientStreaming: false,
+    serverStreaming: false,
+    request: FenceRangeRequest,
+    response: FenceRangeResponse,
+  },
+  ScanRangeLocks: {
+    path: '/tesserapb.Tessera/ScanRangeLocks',
+    clientStreaming: false,
+    serverStreaming: false,
+    request: ScanRangeLocksRequest,
+    response: kvrpcpb.ScanLockResponse,
   },
 } as const satisfies Service;
 

@@ -12,7 +12,7 @@
 import { assert } from '@tessera/base';
 import { DecodeError } from '@tessera/proto';
 import type { SSTMeta } from '@tessera/proto/import_sstpb';
-import type { Region } from '@tessera/proto/metapb';
+import type { RangeFenceStep, Region } from '@tessera/proto/metapb';
 import {
   AdminCmdType,
   type AdminRequest,
@@ -27,7 +27,13 @@ import {
 } from '@tessera/proto/raft_cmdpb';
 import { MergeState, PeerState } from '@tessera/proto/raft_serverpb';
 import { ConfChangeType, type ConfChangeV2, decodeConfChange, type Entry, type StorageApply } from '@tessera/raft';
-import { epochNotMatch, proposalInMergingMode, type RegionError } from '@tessera/storage';
+import {
+  epochNotMatch,
+  fencesAfter,
+  proposalInMergingMode,
+  type RegionError,
+  takesOverFlashback,
+} from '@tessera/storage';
 import { UnknownEntryError } from '../common/errors.ts';
 import type { Peer } from '../peer/peer.ts';
 import { applyWrites } from '../region/command.ts';
@@ -46,6 +52,8 @@ import {
   sameEpoch,
   splitRegion,
   version,
+  withFences,
+  withFlashback,
 } from '../region/region.ts';
 import type { ApplyContext } from '../store/apply-context.ts';
 import { flashbackError, flashbackRegion } from './flashback.ts';
@@ -149,6 +157,9 @@ function applyEntry(peer: Peer, entry: Entry, target: ApplyTarget): RegionError 
   }
   const { header, adminRequest, requests } = RaftCmdRequest.decode(entry.data);
   const sent = header?.regionEpoch;
+  if (adminRequest?.rangeFenceStep !== undefined) {
+    return applyFenceStep(peer, adminRequest.rangeFenceStep, sent, entry.term, target);
+  }
   const inFlashback = flashbackError(region, header, adminRequest);
   if (adminRequest !== undefined && inFlashback !== undefined) return inFlashback;
   if (adminRequest?.prepareMerge !== undefined) {
@@ -163,6 +174,24 @@ function applyEntry(peer: Peer, entry: Entry, target: ApplyTarget): RegionError 
   if (inFlashback !== undefined) return inFlashback;
   if (requests.length === 0) throw new UnknownEntryError('its requests cannot be decoded');
   return applyTables(peer, entry.index, requests, target);
+}
+
+function applyFenceStep(
+  peer: Peer,
+  step: RangeFenceStep,
+  sent: Region['regionEpoch'],
+  term: number,
+  target: ApplyTarget,
+): RegionError | undefined {
+  const { region } = peer;
+  const error = orderError(peer, sent);
+  if (error !== undefined) return error;
+  const fences = fencesAfter(region, step, term);
+  if ('error' in fences) return fences.error;
+  // The fence of a flashback replaces the state that an interrupted KvPrepareFlashbackToVersion has left.
+  const isTakenOver = region.isInFlashback && takesOverFlashback(step);
+  setRegion(peer, withFences(isTakenOver ? withFlashback(region, undefined) : region, fences), target);
+  return undefined;
 }
 
 function applyTables(

@@ -7,9 +7,10 @@
  * exceeds those of both inputs.
  */
 import { assert, compareBytes, copyBytes, equalBytes, isBeforeEnd, must } from '@tessera/base';
-import { Peer, PeerRole, Region, RegionEpoch } from '@tessera/proto/metapb';
+import { Peer, PeerRole, type RangeFence, Region, RegionEpoch } from '@tessera/proto/metapb';
 import type { BatchSplitRequest, ChangePeerRequest, RaftRequestHeader } from '@tessera/proto/raft_cmdpb';
 import { ConfChangeSingle, ConfChangeTransition, ConfChangeType, ConfChangeV2, ConfState } from '@tessera/raft';
+import { fencesWithin } from '@tessera/storage';
 
 export function newPeer(id: number, storeId: number, role: PeerRole = PeerRole.Voter): Peer {
   const peer = new Peer();
@@ -32,6 +33,7 @@ export function newRegion(
   endKey: Uint8Array,
   epoch: RegionEpoch,
   peers: readonly Peer[],
+  fences?: readonly RangeFence[],
 ): Region {
   const region = new Region();
   region.id = id;
@@ -39,6 +41,7 @@ export function newRegion(
   region.endKey = endKey;
   region.regionEpoch = epoch;
   region.peers = peers;
+  if (fences !== undefined) region.rangeFences = fences;
   return region;
 }
 
@@ -226,18 +229,20 @@ function withPeers(region: Region, peers: readonly Peer[], changes: number): Reg
     region.endKey,
     newEpoch(confVer(region) + changes, version(region)),
     peers,
+    region.rangeFences,
   );
 }
 
 /** Returns the source after PrepareMerge. Its epoch is newer, so commands proposed at the old epoch are rejected. */
 export function prepareMerge(region: Region): Region {
   const epoch = newEpoch(confVer(region) + 1, version(region) + 1);
-  return newRegion(region.id, region.startKey, region.endKey, epoch, region.peers);
+  const { id, startKey, endKey, peers, rangeFences } = region;
+  return newRegion(id, startKey, endKey, epoch, peers, fencesWithin(rangeFences, startKey, endKey));
 }
 
 export function rollbackMerge(region: Region): Region {
   const epoch = newEpoch(confVer(region), version(region) + 1);
-  return newRegion(region.id, region.startKey, region.endKey, epoch, region.peers);
+  return newRegion(region.id, region.startKey, region.endKey, epoch, region.peers, region.rangeFences);
 }
 
 /** Returns `target` extended by the range of the adjacent `source`. */
@@ -245,7 +250,8 @@ export function commitMerge(target: Region, source: Region): Region {
   assert(areSiblings(target, source), 'merged regions are adjacent');
   const epoch = newEpoch(confVer(target), Math.max(version(target), version(source)) + 1);
   const [left, right] = endsAt(target, source) ? [target, source] : [source, target];
-  return newRegion(target.id, left.startKey, right.endKey, epoch, target.peers);
+  const fences = fencesWithin([...left.rangeFences, ...right.rangeFences], left.startKey, right.endKey);
+  return newRegion(target.id, left.startKey, right.endKey, epoch, target.peers, fences);
 }
 
 /**
@@ -253,16 +259,20 @@ export function commitMerge(target: Region, source: Region): Region {
  * TiKV, but is a new object, so that writes from before and after are not batched together.
  */
 export function withFlashback(
-  { id, startKey, endKey, regionEpoch, peers }: Region,
+  { id, startKey, endKey, regionEpoch, peers, rangeFences }: Region,
   startTs: bigint | undefined,
 ): Region {
   const epoch = newEpoch(regionEpoch?.confVer ?? 0, regionEpoch?.version ?? 0);
-  const region = newRegion(id, startKey, endKey, epoch, peers);
+  const region = newRegion(id, startKey, endKey, epoch, peers, rangeFences);
   if (startTs !== undefined) {
     region.isInFlashback = true;
     region.flashbackStartTs = startTs;
   }
   return region;
+}
+
+export function withFences(region: Region, rangeFences: readonly RangeFence[]): Region {
+  return Object.assign(new Region(), region, { rangeFences });
 }
 
 export interface SplitResult {
@@ -288,12 +298,14 @@ export function splitRegion(region: Region, split: BatchSplitRequest): SplitResu
   const epoch = newEpoch(confVer(region), version(region) + requests.length);
   const bounds = [region.startKey, ...requests.map(({ splitKey }) => copyBytes(splitKey)), region.endKey];
   const bound = (at: number): Uint8Array => must(bounds[at], 'a bound of a split');
+  const part = (id: number, at: number, peers: readonly Peer[]): Region =>
+    newRegion(id, bound(at), bound(at + 1), epoch, peers, fencesWithin(region.rangeFences, bound(at), bound(at + 1)));
   const rightDerive = split.rightDerive;
   const created = requests.map(({ newRegionId, newPeerIds }, i) => {
     const at = rightDerive ? i : i + 1;
     const peers = region.peers.map((peer, p) => newPeer(newPeerIds[p] as number, peer.storeId, peer.role));
-    return newRegion(newRegionId, bound(at), bound(at + 1), epoch, peers);
+    return part(newRegionId, at, peers);
   });
   const at = rightDerive ? requests.length : 0;
-  return { derived: newRegion(region.id, bound(at), bound(at + 1), epoch, region.peers), created };
+  return { derived: part(region.id, at, region.peers), created };
 }

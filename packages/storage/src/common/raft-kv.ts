@@ -110,4 +110,6 @@ export interface RaftKv {
    * unsupported.
    */
   setFlashback?(context: kvrpcpb.Context, startTs: bigint, listener: WriteListener): void;
+  /** Applies a step to the region's range fences, on all replicas. Absent if range fences are unsupported. */
+  stepFence?(context: kvrpcpb.Context, step: metapb.RangeFenceStepInit, listener: WriteListener): void;
 }

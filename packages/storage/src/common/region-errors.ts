@@ -62,8 +62,13 @@ export function epochNotMatch(
   const current = epochText(region.regionEpoch);
   return {
     message: `EpochNotMatch current epoch of region ${region.id} is ${current}, but you sent ${epochText(sent)}`,
-    epochNotMatch: { currentRegions },
+    epochNotMatch: { currentRegions: currentRegions.map(withoutFences) },
   };
+}
+
+/** Returns a region as clients and PD may see it. Its range fences name the keys of other users. */
+export function withoutFences(region: metapb.Region): metapb.Region {
+  return region.rangeFences.length === 0 ? region : { ...region, rangeFences: [] };
 }
 
 export function keyNotInRegion(key: Uint8Array, region: metapb.Region): RegionError {

@@ -8,7 +8,7 @@ import { Hook, probe } from '@tessera/base';
 import { type EngineSignals, WriteBatch } from '@tessera/engine';
 import type { Clock, Timer } from '@tessera/env';
 import type { ReadIndexRequestInit } from '@tessera/proto/raft_cmdpb';
-import type { kvrpcpb } from '../common/messages.ts';
+import type { kvrpcpb, metapb } from '../common/messages.ts';
 import type {
   RaftKv,
   ReadGrant,
@@ -95,6 +95,11 @@ export class FlowControlledKv implements RaftKv {
     if (this.direct.setFlashback === undefined)
       listener.written({ message: 'flashback is not supported by this store' });
     else this.direct.setFlashback(context, startTs, listener);
+  }
+
+  stepFence(context: kvrpcpb.Context, step: metapb.RangeFenceStepInit, listener: WriteListener): void {
+    if (this.direct.stepFence === undefined) listener.written({ message: 'this store has no range fences' });
+    else this.direct.stepFence(context, step, listener);
   }
 
   write(context: kvrpcpb.Context, batch: WriteBatch, listener: WriteListener, term?: number): void {

@@ -6,8 +6,11 @@
  *   flashback  rewrite the old versions | commit the first key | unblock the region
  *
  * Either command can be retried after partial progress, even on another leader or with newer timestamps.
+ *
+ * Our client holds a range fence instead, which leaves the other keys of the region available. It sends only the second
+ * command, which then needs neither the region's state nor a lock.
  */
-import { describeError, type KeyRange } from '@tessera/base';
+import { describeError, equalBytes, type KeyRange } from '@tessera/base';
 import { txnDataKey } from '@tessera/codec';
 import type { DataRange } from '@tessera/engine';
 import type { StorageApi } from '../common/api-check.ts';
@@ -29,6 +32,7 @@ import {
   writeOldVersions,
 } from '../txn/flashback.ts';
 import { resolveKeys } from '../txn/resolve-lock.ts';
+import { beginChange } from './fence-commands.ts';
 import { RegionScanner } from './region-scanner.ts';
 import { apiRejection } from './txn-command.ts';
 import type { StepOutcome, TxnScheduler } from './txn-scheduler.ts';
@@ -98,8 +102,15 @@ export function flashback(
       });
     }
     const context = request.context ?? EMPTY_CONTEXT;
-    const walk = new RegionScanner(scheduler, 'flashback_to_version', flashbackContext(context), reply.receivedMs);
+    const isFenced = context.rangeFence !== undefined;
+    const own = isFenced ? context : flashbackContext(context);
+    const walk = new RegionScanner(scheduler, 'flashback_to_version', own, reply.receivedMs);
     const checkHistory = (): string | undefined => scheduler.options.gcThreshold.rejectionOf(version, request);
+    if (isFenced) {
+      endIf(checkHistory());
+      await write(beginChange(scheduler, context).then((regionError) => ({ regionError })));
+      return await writeAll(walk, request, undefined, checkHistory);
+    }
     const first = await firstChanged(walk, request);
     endIf(checkHistory());
     if (first !== undefined) {
@@ -122,16 +133,17 @@ function endIf(error: string | undefined): void {
 async function writeAll(
   walk: RegionScanner,
   request: kvrpcpb.FlashbackToVersionRequest,
-  first: Uint8Array,
+  first: Uint8Array | undefined,
   checkHistory: () => string | undefined,
 ): Promise<void> {
   const { startTs, commitTs, version } = request;
-  for (let from: Uint8Array | undefined = first; from !== undefined;) {
-    const start: Uint8Array = from;
-    const { keys, next } = await read(walk, request, (reader, { upper }) =>
-      keysChangedSince(reader, start, upper, version, STEP_KEYS, commitTs),
+  let from = first;
+  do {
+    const start = from;
+    const { keys, next } = await read(walk, request, (reader, { lower, upper }) =>
+      keysChangedSince(reader, start ?? lower, upper, version, STEP_KEYS, commitTs),
     );
-    const others = keys[0] !== undefined && Buffer.compare(keys[0], first) === 0 ? keys.slice(1) : keys;
+    const others = keys.filter((key) => first === undefined || !equalBytes(key, first));
     let stoppedAt: Uint8Array | undefined;
     if (others.length > 0) {
       await write(
@@ -142,7 +154,7 @@ async function writeAll(
     }
     endIf(checkHistory());
     from = stoppedAt ?? next;
-  }
+  } while (from !== undefined);
 }
 
 async function rollBack(walk: RegionScanner, locks: readonly LockedKey<LockOfOne>[]): Promise<void> {

@@ -153,7 +153,7 @@ export class ImmediateReads {
     if (this.#options.missingHistory.concerns(ts) || this.#options.gcThreshold.hasPassed(ts)) return undefined;
     const grant = this.#options.kv.read(context, undefined, ts);
     if (grant.kind === 'wait') grant.onReady(ignore);
-    return grant.kind === 'snapshot' ? grant : undefined;
+    return grant.kind === 'snapshot' && !this.#options.fences.concerns(grant.region, ts, context) ? grant : undefined;
   }
 }
 

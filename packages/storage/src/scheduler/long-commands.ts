@@ -1,8 +1,10 @@
 /**
- * Transactional reads of many keys, which run in steps: KvBatchGet, KvScan, KvScanLock, KvBufferBatchGet and
- * MvccGetBy*.
+ * Transactional reads of many keys, which run in steps: KvBatchGet, KvScan, KvScanLock, ScanRangeLocks,
+ * KvBufferBatchGet and MvccGetBy*.
  */
-import { txnDataKey, userKeyOfDataKey } from '@tessera/codec';
+import { clip, type KeyRange, overlapping, unionOf } from '@tessera/base';
+import { type LockRecord, txnDataKey, userKeyOfDataKey } from '@tessera/codec';
+import type { ScanRangeLocksRequest } from '@tessera/proto/tesserapb';
 import type { kvrpcpb } from '../common/messages.ts';
 import { PairWriter, type PairWriterOptions } from '../common/pair-writer.ts';
 import type { RegionSnapshot } from '../common/raft-kv.ts';
@@ -10,6 +12,7 @@ import type { RowSampler } from '../common/read-load.ts';
 import type { ReadMemory, Reply, RequestWork } from '../common/reply.ts';
 import { ResponseSize } from '../common/response-limit.ts';
 import { giveArena, takeArena } from '../common/spare-arenas.ts';
+import { rangeOfKey } from '../fence/fence-guard.ts';
 import { KeyByStartTs, mvccInfo } from '../mvcc/mvcc-info.ts';
 import { MvccReader, newMvccStats } from '../mvcc/mvcc-reader.ts';
 import type { MvccRows } from '../mvcc/mvcc-rows.ts';
@@ -20,7 +23,10 @@ import { KvBatchGet, prepareBatchGet, prepareScan } from '../txn/reads.ts';
 import { KvScanLock, prepareScanLock } from '../txn/resolve-lock.ts';
 import { abort, apiRejection, checkRangeApi, checkReadApi, checkTxnApi } from './txn-command.ts';
 import { checkKeysInRegion, endBeyondRegion, rangeInRegion, rangeOfRegion } from './txn-range.ts';
-import { type ReadDependencies, rangeOfKey, type TxnLongRead } from './txn-reads.ts';
+import type { ReadDependencies, TxnLongRead } from './txn-reads.ts';
+
+/** The locks in one response of ScanRangeLocks. */
+const RANGE_LOCKS_MAX = 1024; // DRAWN: 1, 3
 
 /**
  * Runs `operation`, with a new reader for each step, until it returns true.
@@ -199,6 +205,41 @@ export const kvScanLock: TxnLongRead<kvrpcpb.ScanLockRequest, kvrpcpb.ScanLockRe
     );
   },
 };
+
+/** The locks that a range command must see resolved. */
+export const scanRangeLocks: TxnLongRead<ScanRangeLocksRequest, kvrpcpb.ScanLockResponseInit> = {
+  kind: 'scan_lock',
+  checkApi: ({ context }, api) => checkTxnApi('scan_lock', context, api),
+  readTs: () => undefined,
+  ranges: () => [],
+  prepare: () => undefined,
+  failed: (error) => ({ error }),
+  open({ maxTs, ranges: given, dependents }, region, dependencies, work, memory) {
+    const ranges = unionOf(given);
+    const isInside = (key: Uint8Array): boolean => overlapping(ranges, rangeOfKey(key)).length > 0;
+    // A pessimistic lock has no value, and the fence rejects its prewrite.
+    const accepts = ({ kind, primary, secondaries }: LockRecord): boolean =>
+      kind !== 'pessimistic' && (!dependents || isInside(primary) || secondaries.some(isInside));
+    const whole = rangeOfRegion(region.region);
+    const own = { startKey: whole.lower, endKey: whole.upper };
+    const parts = dependents ? [own] : clip(ranges.map(dataKeysOf), own);
+    const size = new ResponseSize(memory);
+    const selection = { maxVersion: maxTs, limit: RANGE_LOCKS_MAX, accepts };
+    const scans = parts.map(({ startKey, endKey }) => new KvScanLock(selection, startKey, endKey, size));
+    let response: kvrpcpb.ScanLockResponseInit = {};
+    // The client repeats the request until it returns nothing, so the first range that has locks is enough.
+    const step = (reader: MvccReader): boolean => {
+      if (scans[0]?.step(reader) === false) return false;
+      response = scans.shift()?.response() ?? {};
+      return scans.length === 0 || response.locks?.length !== 0;
+    };
+    return new Steps(region, dependencies, step, () => response, work);
+  },
+};
+
+function dataKeysOf({ startKey, endKey }: KeyRange): KeyRange {
+  return { startKey: txnDataKey(startKey), endKey: endKey.length === 0 ? endKey : txnDataKey(endKey) };
+}
 
 export const kvBufferBatchGet: TxnLongRead<kvrpcpb.BufferBatchGetRequest, kvrpcpb.BufferBatchGetResponseInit> = {
   kind: 'buffer_batch_get',

@@ -2,9 +2,10 @@
 import { txnDataKey } from '@tessera/codec';
 import { type KeyErrorInit, Op } from '@tessera/proto/kvrpcpb';
 import type { kvrpcpb } from '../common/messages.ts';
-import type { RegionError } from '../common/raft-kv.ts';
+import type { RegionError, RegionSnapshot } from '../common/raft-kv.ts';
 import { schedulerIsBusy } from '../common/region-errors.ts';
 import type { Reply, RequestWork } from '../common/reply.ts';
+import type { FenceRejection } from '../fence/fence-guard.ts';
 import type { WaitingRequest } from '../lock-wait/lock-queue.ts';
 import type { MvccReader } from '../mvcc/mvcc-reader.ts';
 import { KeySteps } from '../txn/key-steps.ts';
@@ -80,6 +81,10 @@ export class PessimisticLockJob extends TxnJob implements WaitingRequest {
 
   protected override get work(): RequestWork | undefined {
     return this.#reply.work;
+  }
+
+  protected override rejectionByFence(region: RegionSnapshot): FenceRejection | undefined {
+    return this.scheduler.fences.rejectionOfLock(region, this.#request);
   }
 
   protected override act(reader: MvccReader, txn: MvccTxn): void {

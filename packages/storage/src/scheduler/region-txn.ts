@@ -5,13 +5,14 @@
  * A new leader does not know the timestamps of the reads that its predecessor served, so it fetches a newer one from
  * the TSO. Until then it rejects async commit and 1PC, which derive their commit timestamp from maxTs.
  */
-import type { Logger } from '@tessera/base';
+import { type Logger, SerialQueue } from '@tessera/base';
 import { dataEndKey, dataKey, type LockRecord } from '@tessera/codec';
 import { WriteBatch } from '@tessera/engine';
 import { type Clock, type MemoryShare, sleep } from '@tessera/env';
 import type { ReadIndexRequest } from '@tessera/proto/raft_cmdpb';
 import { kvrpcpb, type metapb } from '../common/messages.ts';
 import type { RegionSnapshot } from '../common/raft-kv.ts';
+import { Admissions } from '../fence/admissions.ts';
 import type { LockedKey } from '../mvcc/lock-scan.ts';
 import type { ConcurrencyManager } from '../txn/concurrency-manager.ts';
 import type { TxnEnv } from '../txn/mvcc-txn.ts';
@@ -70,6 +71,9 @@ export class RegionTxn implements TxnEnv {
   readonly isKnownCommitted: (startTs: bigint) => boolean;
   readonly locks: MemoryLockTable;
   readonly hints = new HintWriters();
+  readonly admissions = new Admissions();
+  /** The ingestions that pin a range fence. */
+  readonly pins = new SerialQueue();
   /** 0 if this store does not lead the region. */
   term = 0;
   region: metapb.Region | undefined;
@@ -136,6 +140,10 @@ export class RegionTxns implements RegionObserver {
   /** For a region that this store does not lead, returns a placeholder with term 0. */
   of(regionId: number): RegionTxn {
     return this.#regions.get(regionId) ?? this.#unled;
+  }
+
+  get isClosed(): boolean {
+    return this.#closed;
   }
 
   led(): IterableIterator<RegionTxn> {

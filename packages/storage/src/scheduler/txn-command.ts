@@ -1,4 +1,5 @@
 /** What all transactional commands share: their names and the checks that run before the region is involved. */
+import type { KeyRange } from '@tessera/base';
 import { encodeBytes, encodedBytesLength } from '@tessera/codec';
 import type { KeyErrorInit } from '@tessera/proto/kvrpcpb';
 import { ApiCheck, keyTooLarge, type RejectionForm, type StorageApi } from '../common/api-check.ts';
@@ -110,10 +111,12 @@ export function deleteRangeRejection(
   limit: number,
 ): string | undefined {
   return (
-    textCheck.range('delete_range', context, api, startKey, endKey) ??
-    tooLarge('text', startKey, limit) ??
-    tooLarge('text', endKey, limit)
+    textCheck.range('delete_range', context, api, startKey, endKey) ?? boundsRejection({ startKey, endKey }, limit)
   );
+}
+
+export function boundsRejection({ startKey, endKey }: KeyRange, limit: number): string | undefined {
+  return tooLarge('text', startKey, limit) ?? tooLarge('text', endKey, limit);
 }
 
 /** An undefined `end` is unbounded. */

@@ -26,6 +26,8 @@ import type {
 import { startCountingReads } from '../common/read-counting.ts';
 import { deadlineExceeded, staleCommand, unavailableReplica } from '../common/region-errors.ts';
 import { noteSnapshot, noteWrite, type RequestWork, WorkTimes } from '../common/reply.ts';
+import type { Admission } from '../fence/admissions.ts';
+import type { FenceRejection } from '../fence/fence-guard.ts';
 import type { MvccReader } from '../mvcc/mvcc-reader.ts';
 import { isLate } from '../read-pool/driver.ts';
 import type { Steps } from '../resource-control/steps.ts';
@@ -76,8 +78,10 @@ export abstract class TxnJob implements LatchJob, WriteListener {
   #writesHints = false;
   /** The monotonic time at which the write was submitted to its region. */
   #handedMs = 0;
-  /** Set if the command needs history from before the GC threshold. */
-  #tooOld: kvrpcpb.KeyErrorInit | undefined;
+  /** Set if the command needs history from before the GC threshold, or if a range fence rejects it. */
+  #rejection: kvrpcpb.KeyErrorInit | undefined;
+  /** Set from the check of the range fences until the job ends. */
+  #admission: Admission | undefined;
   #answered = false;
   #ended = false;
 
@@ -109,8 +113,14 @@ export abstract class TxnJob implements LatchJob, WriteListener {
     return false;
   }
 
-  /** Replaces the action below the GC threshold. Returns true if the command has taken effect before, and has its response. */
+  /** Replaces the action of a rejected command. Returns true if it has taken effect before, and has its response. */
   protected repeat?(reader: MvccReader): boolean;
+
+  /** Called for a command that creates locks, if a range fence of the region may affect it. */
+  protected rejectionByFence(region: RegionSnapshot): FenceRejection | undefined {
+    const error = this.scheduler.fences.rejectionOfWrite(region, this.#startTs, this.keys);
+    return error && { error };
+  }
 
   /** Called when the action's changes have been written, or if there were none. */
   protected abstract done(): void;
@@ -192,12 +202,21 @@ export abstract class TxnJob implements LatchJob, WriteListener {
       this.#end(regionError);
       return;
     }
+    const createsLocks = CREATES_LOCKS.has(this.kind);
+    const isFenced = createsLocks && this.scheduler.fences.concerns(region.region, this.#startTs, this.context);
+    const fenced = isFenced ? this.rejectionByFence(region) : undefined;
+    if (fenced !== undefined && 'regionError' in fenced) {
+      this.#end(fenced.regionError);
+      return;
+    }
     this.#region = this.scheduler.regions.of(region.region.id);
     this.#regionTerm = this.#region.term;
-    this.#writesHints = CREATES_LOCKS.has(this.kind) && this.#region.hints.enter();
+    this.#writesHints = createsLocks && this.#region.hints.enter();
+    if (createsLocks) this.#admission = this.#region.admissions.enter();
     const tooOld = this.scheduler.options.gcThreshold.rejectionOfLocks(this.#startTs, this.keys);
     probe('a transaction came back after GC had passed it', tooOld !== undefined);
-    if (tooOld !== undefined && CREATES_LOCKS.has(this.kind)) this.#tooOld = tooOld;
+    probe('a range fence rejected a transaction', fenced !== undefined);
+    if (createsLocks && (tooOld ?? fenced) !== undefined) this.#rejection = tooOld ?? fenced?.error;
     else if (this.keys.length >= (this.scheduler.options.longKeys ?? 2 * STEP_KEYS) && this.isStepwise) {
       this.#actInSteps(region);
       return;
@@ -287,9 +306,9 @@ export abstract class TxnJob implements LatchJob, WriteListener {
       return;
     }
     const startedMs = scheduler.options.clock.monotonicMs();
-    if (this.#tooOld === undefined) this.act(reader, txn);
+    if (this.#rejection === undefined) this.act(reader, txn);
     else if (this.repeat?.(reader) !== true) {
-      this.#fail(this.#tooOld);
+      this.#fail(this.#rejection);
       return;
     }
     this.#propose(region, reader, startedMs);
@@ -434,6 +453,7 @@ export abstract class TxnJob implements LatchJob, WriteListener {
 
   #cleanUp(applied: boolean): void {
     if (this.#writesHints) this.#region?.hints.leave();
+    this.#admission?.leave();
     const txn = this.#txn;
     if (txn === undefined) return;
     if (txn.memoryLocks.length > 0) txn.env.concurrency.withdraw(txn.memoryLocks);

@@ -4,7 +4,7 @@
  *
  * HOT: a KvGet whose data is in memory allocates no promise and no closure.
  */
-import { assert, describeError, EMPTY_BYTES, successor } from '@tessera/base';
+import { assert, describeError, EMPTY_BYTES, type KeyRange } from '@tessera/base';
 import { encodeBytes, txnDataKey } from '@tessera/codec';
 import { BlockMiss, retryRead } from '@tessera/engine';
 import type { StorageApi } from '../common/api-check.ts';
@@ -23,6 +23,7 @@ import {
   type RequestWork,
   WorkTimes,
 } from '../common/reply.ts';
+import { type FenceGuard, rangeOfKey } from '../fence/fence-guard.ts';
 import { failureOfFault, keyErrorOf } from '../mvcc/mvcc-error.ts';
 import { MvccReader, newMvccStats } from '../mvcc/mvcc-reader.ts';
 import { type DriverOptions, isLate, type RegionErrorResponse } from '../read-pool/driver.ts';
@@ -48,8 +49,8 @@ export interface TxnLongRead<Request extends TxnRequest, Response extends object
   readTs(request: Request): bigint | undefined;
   /** Returns the value to which a lock scan raises maxTs. Unlike a read timestamp, it is checked strictly. */
   raises?(request: Request): bigint;
-  /** Returns the user key ranges that the leader must check for a replica read. An empty end is unbounded. */
-  ranges(request: Request): readonly kvrpcpb.KeyRangeInit[];
+  /** Returns the user key ranges that it reads, for range fences and for replica reads. An empty end is unbounded. */
+  ranges(request: Request): readonly KeyRange[];
   /** Returns the task, or the response if the request cannot run. */
   open(
     request: Request,
@@ -83,6 +84,7 @@ export interface TxnReadOptions extends DriverOptions {
   readonly undetermined: UndeterminedRequests;
   readonly missingHistory: MissingHistory;
   readonly gcThreshold: GcThreshold;
+  readonly fences: FenceGuard;
 }
 
 export class TxnReads {
@@ -218,6 +220,13 @@ export class TxnReads {
       reply.done({ error });
       return;
     }
+    if (this.#options.fences.concerns(region.region, request.version, request.context)) {
+      const fenced = this.#options.fences.rejectionOfRead(region, request.version, [rangeOfKey(request.key)]);
+      if (fenced !== undefined) {
+        reply.done(fenced);
+        return;
+      }
+    }
     const key = txnDataKey(request.key);
     const reader = this.#iterationReader.of(region.data);
     let response: kvrpcpb.GetResponseInit;
@@ -332,6 +341,14 @@ export class TxnReads {
       reply.done(command.failed(error));
       return;
     }
+    const readTs = command.readTs(request);
+    if (readTs !== undefined && this.#options.fences.concerns(region.region, readTs, request.context)) {
+      const fenced = this.#options.fences.rejectionOfRead(region, readTs, command.ranges(request));
+      if (fenced !== undefined) {
+        reply.done('error' in fenced ? command.failed(fenced.error) : fenced);
+        return;
+      }
+    }
     // Check again, because the pool may have filled up while the request waited for its snapshot.
     const regionError = this.#longTasks.pool.refusal(request.context, command.fullText);
     const fail = (thrown: unknown): R => command.failed(this.fault(thrown));
@@ -348,8 +365,7 @@ export class TxnReads {
       reply.done(task);
       return;
     }
-    const startTs = command.readTs(request) ?? 0n;
-    this.#longTasks.start(task, { region, context: request.context, startTs, reply, fail });
+    this.#longTasks.start(task, { region, context: request.context, startTs: readTs ?? 0n, reply, fail });
   }
 
   /** Logs an exception and converts it to an error for the client. */
@@ -363,10 +379,6 @@ export class TxnReads {
 }
 
 const NO_RANGES: readonly kvrpcpb.KeyRangeInit[] = [];
-
-export function rangeOfKey(key: Uint8Array): kvrpcpb.KeyRangeInit {
-  return { startKey: key, endKey: successor(key) };
-}
 
 function notReady(context: kvrpcpb.Context, safeTs: bigint): RegionRejection {
   return { kind: 'refused', error: dataIsNotReady(context.regionId, context.peer?.id ?? 0, safeTs) };

@@ -8,6 +8,7 @@ import { kvrpcpb } from '../common/messages.ts';
 import type { RaftKv, RegionError, RegionSnapshot } from '../common/raft-kv.ts';
 import { countReads } from '../common/read-counting.ts';
 import type { RequestWork } from '../common/reply.ts';
+import { FenceGuard } from '../fence/fence-guard.ts';
 import type { LockWaits } from '../lock-wait/lock-waits.ts';
 import { failureOfFault, keyErrorOf } from '../mvcc/mvcc-error.ts';
 import { type MemoryPessimisticLocks, MvccReader, newMvccStats } from '../mvcc/mvcc-reader.ts';
@@ -35,6 +36,8 @@ export interface TxnSchedulerOptions extends DriverOptions {
   readonly writingBytesMax?: number | undefined;
   readonly pessimistic: PessimisticTxnConfig;
   readonly gcThreshold: GcThreshold;
+  /** Fetches a timestamp from the TSO. Rejects if it is unreachable. */
+  readonly timestamp: () => Promise<bigint>;
   /** `kv` without flow control, for commands that finish transactions. */
   readonly direct?: RaftKv | undefined;
   /** The number of keys from which a command runs in steps. For the default, see `long-action.ts`. */
@@ -56,6 +59,7 @@ export class TxnScheduler {
   readonly options: TxnSchedulerOptions;
   readonly regions: RegionTxns;
   readonly waits: LockWaits;
+  readonly fences: FenceGuard;
   readonly stats = new TxnStats();
   readonly latches: Latches;
   /** The write batch of the job that is currently between its action and its proposal. */
@@ -71,6 +75,7 @@ export class TxnScheduler {
     this.options = options;
     this.regions = regions;
     this.waits = waits;
+    this.fences = new FenceGuard(options.timestamp);
     this.latches = new Latches(JOBS_MAX, options.tasks.short);
     this.pool = options.readPool ?? new ReadPool(options);
     this.#iterationReader = new IterationReader(options.tasks);

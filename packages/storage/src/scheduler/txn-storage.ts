@@ -7,6 +7,7 @@ import { describeError } from '@tessera/base';
 import { dataKey, earlierTs } from '@tessera/codec';
 import type { DataRange, KvEngine } from '@tessera/engine';
 import type { MemoryShare } from '@tessera/env';
+import type { FenceRangeRequest, FenceRangeResponseInit, ScanRangeLocksRequest } from '@tessera/proto/tesserapb';
 import type { StorageApi } from '../common/api-check.ts';
 import { GcThreshold } from '../common/gc-threshold.ts';
 import type { kvrpcpb, metapb } from '../common/messages.ts';
@@ -14,6 +15,7 @@ import { MissingHistory } from '../common/missing-history.ts';
 import type { RaftKv, RegionError, RegionSnapshot } from '../common/raft-kv.ts';
 import { schedulerIsBusy } from '../common/region-errors.ts';
 import type { Reply } from '../common/reply.ts';
+import type { FenceGuard } from '../fence/fence-guard.ts';
 import { DeadlockDetector } from '../lock-wait/deadlock-detector.ts';
 import { LockWaits } from '../lock-wait/lock-waits.ts';
 import { readViewOf } from '../mvcc/lock-info.ts';
@@ -23,10 +25,19 @@ import { ConcurrencyManager } from '../txn/concurrency-manager.ts';
 import { lockRaises } from '../txn/pessimistic-lock.ts';
 import { CommandJob } from './command-job.ts';
 import { deleteRange } from './delete-range.ts';
+import { fenceRange, ingestFenced } from './fence-commands.ts';
 import { flashback, prepareFlashback } from './flashback.ts';
 import { GcWorker, type GcWorkerOptions } from './gc-worker.ts';
 import { ImmediateReads } from './immediate-reads.ts';
-import { kvBatchGet, kvBufferBatchGet, kvScan, kvScanLock, mvccGetByKey, mvccGetByStartTs } from './long-commands.ts';
+import {
+  kvBatchGet,
+  kvBufferBatchGet,
+  kvScan,
+  kvScanLock,
+  mvccGetByKey,
+  mvccGetByStartTs,
+  scanRangeLocks,
+} from './long-commands.ts';
 import { defaultPessimisticTxnConfig, type PessimisticTxnConfig } from './pessimistic-config.ts';
 import { PessimisticLockJob } from './pessimistic-lock-job.ts';
 import { type Ingest, ingestBeneathRecords } from './prepare-ingestion.ts';
@@ -128,6 +139,7 @@ export class TxnStorage {
       undetermined: this.#undetermined,
       missingHistory: this.missingHistory,
       gcThreshold: this.gcThreshold,
+      fences: scheduler.fences,
     };
     this.#reads = new TxnReads(readOptions);
     this.immediate = new ImmediateReads(readOptions);
@@ -163,16 +175,20 @@ export class TxnStorage {
     return this.#scheduler.stats;
   }
 
+  get fences(): FenceGuard {
+    return this.#scheduler.fences;
+  }
+
   /**
    * The first step in advancing a region's resolved timestamp. Ensures that no later commit here gets a timestamp at or
-   * below `ts`, which must come from the TSO. Returns `ts`, lowered to the oldest in-flight prewrite. Pass the result
-   * to {@link resolve} with a snapshot taken after this call.
+   * below `ts`, which must come from the TSO. Returns `ts`, lowered to the oldest in-flight prewrite or flashback.
+   * Pass the result to {@link resolve} with a snapshot taken after this call.
    */
   settle(region: metapb.Region, ts: bigint): bigint {
     this.concurrency.updateMaxTsFromTso(ts);
     const { lower, upper } = rangeOfRegion(region);
     const oldest = this.concurrency.oldestInRange(lower, upper);
-    return oldest !== undefined && oldest < ts ? oldest : ts;
+    return earlierTs(oldest ?? ts, this.#scheduler.fences.limitResolvedTs(region, ts));
   }
 
   /**
@@ -344,7 +360,18 @@ export class TxnStorage {
   }
 
   deleteRange(request: kvrpcpb.DeleteRangeRequest, reply: Answer<kvrpcpb.DeleteRangeResponseInit>): void {
-    deleteRange(this.#options, this.#api, request, reply);
+    deleteRange(this.#scheduler, this.#api, request, reply);
+  }
+
+  fenceRange(request: FenceRangeRequest, reply: Reply<FenceRangeResponseInit>): void {
+    fenceRange(this.#scheduler, this.#api, request).then(
+      (response) => reply.done(response),
+      (thrown: unknown) => reply.fail?.(thrown),
+    );
+  }
+
+  scanRangeLocks(request: ScanRangeLocksRequest, reply: Answer<kvrpcpb.ScanLockResponseInit>): void {
+    this.#reads.long(scanRangeLocks, request, reply);
   }
 
   prepareFlashback(
@@ -359,12 +386,18 @@ export class TxnStorage {
   }
 
   flashback(request: kvrpcpb.FlashbackToVersionRequest, reply: Reply<kvrpcpb.FlashbackToVersionResponseInit>): void {
-    flashback(this.#scheduler, this.#api, request, reply);
+    // Under a range fence, no prepare command has checked the history.
+    const error = request.context?.rangeFence && this.missingHistory.rejectionOf(request.version, request);
+    if (error === undefined) flashback(this.#scheduler, this.#api, request, reply);
+    else reply.done({ error });
   }
 
   /** Runs `ingest`, which adds versions at or after `oldestTs` to a region, so that no existing record hides them. */
   ingesting(context: kvrpcpb.Context, oldestTs: bigint, ingest: Ingest): Promise<RegionError | undefined> {
-    return ingestBeneathRecords(this.#scheduler, context, oldestTs, ingest);
+    const scheduler = this.#scheduler;
+    return ingestBeneathRecords(scheduler, context, oldestTs, (check) =>
+      ingestFenced(scheduler, context, () => ingest(check)),
+    );
   }
 
   /** Applies to this store only, regardless of regions. */

@@ -155,12 +155,16 @@ export function prepareScanLock(
   return inFlight === undefined ? undefined : keyErrorOf(inFlight);
 }
 
+interface LockSelection extends Pick<kvrpcpb.ScanLockRequest, 'maxVersion' | 'limit'> {
+  readonly accepts?: (lock: LockRecord) => boolean;
+}
+
 /**
  * Scans, in steps, the locks that started at or before the request's version. `[lower, upper)` are data keys within the
  * region.
  */
 export class KvScanLock {
-  readonly #request: kvrpcpb.ScanLockRequest;
+  readonly #request: LockSelection;
   readonly #upper: Uint8Array | undefined;
   readonly #locks: kvrpcpb.LockInfoInit[] = [];
   readonly #size: ResponseSize;
@@ -169,7 +173,7 @@ export class KvScanLock {
   #lower: Uint8Array | undefined;
 
   constructor(
-    request: kvrpcpb.ScanLockRequest,
+    request: LockSelection,
     lower: Uint8Array | undefined,
     upper: Uint8Array | undefined,
     size: ResponseSize,
@@ -182,10 +186,10 @@ export class KvScanLock {
 
   /** Returns true when the scan is complete. */
   step(reader: MvccReader): boolean {
-    const { maxVersion, limit } = this.#request;
+    const { maxVersion, limit, accepts } = this.#request;
     let rest = limit === 0 ? Number.POSITIVE_INFINITY : limit - this.#count;
     const wanted = Math.min(rest, SCAN_STEP_LOCKS);
-    const isWanted = (lock: LockRecord): boolean => lock.startTs <= maxVersion;
+    const isWanted = (lock: LockRecord): boolean => lock.startTs <= maxVersion && accepts?.(lock) !== false;
     const { locks, hasMore, passed } = scanLocks(reader, this.#lower, this.#upper, wanted, isWanted, SCAN_STEP_LOCKS);
     for (const { key, lock } of locks) {
       const shown = lock.kind === 'shared' ? lock.filter(isWanted, rest) : lock;

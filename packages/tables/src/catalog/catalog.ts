@@ -204,7 +204,11 @@ export async function tableHint(client: TableClient, name: string, options: Call
 }
 
 /** The definitions of the tables whose names begin with `prefix`, ordered by name. It omits those with a foreign ID. */
-export async function storedTables(client: TableClient, options: CallOptions, prefix = ''): Promise<StoredTable[]> {
+export async function storedTables(
+  client: Pick<TableClient, 'snapshot'>,
+  options: CallOptions,
+  prefix = '',
+): Promise<StoredTable[]> {
   const snapshot = await client.snapshot(undefined, options);
   const tables = await scanStored(snapshot, prefix, options);
   const ownerships = await Promise.all(tables.map((table) => ownershipOf(snapshot, table, options)));
@@ -231,12 +235,19 @@ export async function removeStored(txn: Transaction, table: StoredTable): Promis
   await txn.put(ownerKey(table.id), ownerOf(table));
 }
 
-/** Removes the definition and returns it. The rows remain, but no client can find them. */
-export function forgetStored(client: TableClient, name: string): Promise<StoredTable> {
+/** Writes the owner record as {@link removeStored} does, for a drop that is about to fence the table's keys. */
+export function prepareDrop(client: TableClient, name: string): Promise<StoredTable> {
   return client.transaction(async (txn) => {
     const table = await readExisting(txn, name);
-    await removeStored(txn, table);
+    await txn.put(ownerKey(table.id), ownerOf(table));
     return table;
+  });
+}
+
+/** Removes the definition if it still has this ID. The rows remain, but no client can find them. */
+export function forgetStored(client: TableClient, { name, id }: Pick<StoredTable, 'name' | 'id'>): Promise<void> {
+  return client.transaction(async (txn) => {
+    if ((await readStored(txn, name, {}, id))?.id === id) await txn.delete(keyOf(name));
   });
 }
 

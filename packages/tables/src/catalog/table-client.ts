@@ -15,7 +15,6 @@ export interface TableClient {
   transaction<T>(work: (txn: Transaction) => Promise<T>, options?: RunOptions): Promise<T>;
   snapshot(ts?: bigint, options?: CallOptions): Promise<Snapshot>;
   watch(options: WatchOptions): Watch<Change>;
-  deleteRange(start: Uint8Array, end: Uint8Array): Promise<void>;
 }
 
 /**

@@ -479,7 +479,7 @@ export class MigrationRun<Tx> {
     const hasTable = progress.table !== '';
     if (leasedId !== undefined) await awaitLeases(client, context, leasedId);
     else if (hasTable) await this.#rewrite.prepare(progress);
-    if (droppedTableId !== undefined) await destroyTable(client, context, droppedTableId, this.#context.prefix);
+    if (droppedTableId !== undefined) await destroyTable(context, droppedTableId);
     if (progress.visits !== undefined) await deleteMarkers(client, progress.visits.id, await this.#markersKey());
     await this.#advance(async (txn) => {
       if (hasTable) await this.#rewrite.end(txn, progress);

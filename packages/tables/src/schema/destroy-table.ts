@@ -1,30 +1,21 @@
-/** Deletes the keys of a table that has left the catalog. */
-import { ignoreFault, startsWith } from '@tessera/base';
-import { resolveLocks, type StoreRange, type TxnContext } from '@tessera/client-core';
-import { entriesPrefix, namespaceOfTable, tableBlockPrefix, tablePrefix } from '@tessera/codec';
+/** Deletes the keys of a table, in one order with the transactions that touch them. */
+import { deleteRange, type TxnContext } from '@tessera/client-core';
+import { tablePrefix } from '@tessera/codec';
+import { forgetStored, prepareDrop } from '../catalog/catalog.ts';
+import { awaitLeases } from '../catalog/live-table.ts';
 import type { TableClient } from '../catalog/table-client.ts';
 import { rangeOfPrefix } from '../definition/table-keys.ts';
 
-/** `name` is the table's stored name, or only its part up to the first slash. */
-export async function destroyTable(client: TableClient, txn: TxnContext, id: number, name: string): Promise<void> {
-  const prefix = tablePrefix(id);
-  // The table may hold the only commit record of a crashed client, without which its other locks would be rolled back.
-  // A drop does not fail because other keys are unavailable, or because the user may not read them.
-  await resolveSecondaries(txn, prefix, namespaceOfTable(name)).catch(ignoreFault);
-  const { start, end } = rangeOfPrefix(prefix);
-  await client.deleteRange(start, end);
+/** The definition is removed under the range's fence, so a drop that cannot be ordered leaves the table as it is. */
+export async function dropTable(client: TableClient, txn: TxnContext, name: string): Promise<void> {
+  const table = await prepareDrop(client, name);
+  await destroyTable(txn, table.id, async () => {
+    await forgetStored(client, table);
+    await awaitLeases(client, txn, table.id);
+  });
 }
 
-/** Resolves the locks whose primary key begins with `prefix`. An application's transactions stay in its namespace. */
-async function resolveSecondaries(txn: TxnContext, prefix: Uint8Array, namespace: string | undefined): Promise<void> {
-  const { keys } = txn;
-  const ranges: readonly StoreRange[] =
-    namespace !== undefined && startsWith(prefix, tableBlockPrefix(namespace))
-      ? [entriesPrefix(namespace), tableBlockPrefix(namespace)].map((one) => rangeOfPrefix(keys.storeKey(one)))
-      : [keys];
-  const operation = txn.operation('drop', {});
-  const [now, stored] = [await txn.timestamp(operation), keys.storeKey(prefix)];
-  await Promise.all(
-    ranges.map((range) => resolveLocks(txn, range, now, operation, ({ primary }) => startsWith(primary, stored))),
-  );
+/** The table must have left the catalog when `prepare` has resolved. */
+export function destroyTable(txn: TxnContext, id: number, prepare = async (): Promise<void> => {}): Promise<void> {
+  return deleteRange(txn, rangeOfPrefix(txn.keys.storeKey(tablePrefix(id))), { prepare });
 }

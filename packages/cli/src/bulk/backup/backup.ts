@@ -43,6 +43,8 @@ interface ChainFlags extends StorageFlags {
 interface RestoreFlags extends DatabaseOptions, ChainFlags {
   readonly allowNonEmpty?: boolean;
   readonly allowStaleRaw?: boolean;
+  /** Only a connection profile sets it. */
+  readonly app?: string;
   readonly checksum: boolean;
   readonly rateLimit?: string;
   /** Deprecated alias of `--allow-non-empty`. */
@@ -160,6 +162,10 @@ export function restoreCommand(): Command {
     .addOption(new Option('--over').hideHelp())
     .addOption(new Option('--no-check').hideHelp());
   return withSharedStorageOptions(withDatabaseOptions(command)).action(async (urls: string[], flags: RestoreFlags) => {
+    if (flags.app !== undefined) {
+      const text = `a backup has the data of all apps, but the profile is only for the app "${flags.app}"`;
+      throw new UsageError(`${text}; use a profile without an app to restore the whole database`);
+    }
     const options = {
       ...(await openChain(urls, flags, flags)),
       allowNonEmpty: flags.allowNonEmpty ?? flags.over,

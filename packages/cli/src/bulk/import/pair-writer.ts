@@ -18,6 +18,8 @@ const TXNS_AT_ONCE = 8;
  * Ingestion needs every replica. A restarting store is back within this time, and ordinary writes need only a quorum.
  */
 const WAIT_LIMIT_MS = 30_000;
+/** The transactions that use the keys of a batch wait with it. */
+const FENCED_WAIT_LIMIT_MS = 5000;
 /** After a failure, SST ingestion is tried again when this time has passed. */
 const WITHOUT_TABLES_MS = 120_000;
 
@@ -46,7 +48,8 @@ export class PairWriter {
 
   static async open(client: Client, options: PairWriterOptions): Promise<PairWriter> {
     const { PairLoader } = await import('@tessera/backup');
-    return new PairWriter(client, options, new PairLoader(client, { ...options, waitLimitMs: WAIT_LIMIT_MS }));
+    const waitLimitMs = options.raw === true ? WAIT_LIMIT_MS : FENCED_WAIT_LIMIT_MS;
+    return new PairWriter(client, options, new PairLoader(client, { ...options, waitLimitMs }));
   }
 
   /** Returns true when the batch is full and {@link load} must be called. */

@@ -23,7 +23,9 @@ const PRUNE_INTERVAL = composeTimestamp(60_000, 0);
 
 /** These errors are returned only before a proposal, or by an entry that was applied without effect. */
 export function hadNoEffect(error: RegionError | undefined): boolean {
-  return (error?.epochNotMatch ?? error?.keyNotInRegion ?? error?.serverIsBusy) !== undefined;
+  return (
+    (error?.epochNotMatch ?? error?.keyNotInRegion ?? error?.serverIsBusy ?? error?.raftEntryTooLarge) !== undefined
+  );
 }
 
 export interface StoreHistoryOptions {

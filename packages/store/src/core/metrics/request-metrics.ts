@@ -52,6 +52,8 @@ export const REQUEST_TYPES = [
   'kv_delete_range',
   'kv_prepare_flashback_to_version',
   'kv_flashback_to_version',
+  'fence_range',
+  'scan_range_locks',
   'kv_flush',
   'kv_buffer_batch_get',
   'mvcc_get_by_key',

@@ -6,10 +6,12 @@
  * - every second while replicas lag, are down, or are not yet in both data centers, because PD waits for their
  *   progress.
  */
+
 import { type Clock, PeriodicTask, type Tasks } from '@tessera/env';
 import type { PdClient, RegionHeartbeats } from '@tessera/pd-client';
 import type * as pdpb from '@tessera/proto/pdpb';
 import type { Observer, RaftStoreApi } from '@tessera/raftstore';
+import { withoutFences } from '@tessera/storage';
 import type { BackgroundMetrics } from '../metrics/background-metrics.ts';
 import type { LoadMeter } from './load-meter.ts';
 import { queryStats } from './read-traffic.ts';
@@ -140,7 +142,7 @@ export class RegionReporter implements Observer {
     const { bytesRead, keysRead } = reads;
     const cpuUsage = Math.round(100 * this.#options.loadMeter.cpuOf(regionId));
     const traffic = { bytesRead, keysRead, cpuUsage, queryStats: queryStats(reads) };
-    if (!this.#stream.send({ ...same, ...traffic, approximateSize })) return;
+    if (!this.#stream.send({ ...same, ...traffic, region: withoutFences(facts.region), approximateSize })) return;
     this.sent++;
     this.#options.background.regionReported(facts);
   }

@@ -121,6 +121,7 @@ const QUERIES: Partial<Record<RequestType, QueryKind>> = {
   kv_buffer_batch_get: 'get',
   kv_scan: 'scan',
   kv_scan_lock: 'scan',
+  scan_range_locks: 'scan',
   kv_prewrite: 'prewrite',
   kv_flush: 'prewrite',
   kv_pessimistic_lock: 'acquirePessimisticLock',
@@ -153,6 +154,7 @@ const ENDS_LOCKS: ReadonlySet<RequestType> = new Set([
   'kv_check_txn_status',
   'kv_check_secondary_locks',
   'kv_resolve_lock',
+  'fence_range',
 ]);
 
 /** A fence lets transactions finish or roll back, but not begin to write or stay alive. */

@@ -1,4 +1,5 @@
 /** The transactional commands. */
+import { Tessera } from '@tessera/proto/tesserapb';
 import { Tikv } from '@tessera/proto/tikvpb';
 import { type BatchCommand, type Command, command, inBatch } from './command.ts';
 
@@ -56,6 +57,13 @@ const flashback = command('kv_flashback_to_version', Tikv.KvFlashbackToVersion, 
   txn.flashback(request, reply),
 );
 
+const fenceRange = command('fence_range', Tessera.FenceRange, ({ txn }, request, reply) =>
+  txn.fenceRange(request, reply),
+);
+const scanRangeLocks = command('scan_range_locks', Tessera.ScanRangeLocks, ({ txn }, request, reply) =>
+  txn.scanRangeLocks(request, reply),
+);
+
 const coprocessor = command('coprocessor', Tikv.Coprocessor, ({ txn, coprocessor: plans }, request, reply) =>
   plans.run(txn, request, reply),
 );
@@ -83,6 +91,8 @@ export const TXN_COMMANDS: readonly Command[] = [
   unsafeDestroyRange,
   prepareFlashback,
   flashback,
+  fenceRange,
+  scanRangeLocks,
   coprocessor,
 ];
 

@@ -15,8 +15,9 @@ import { TS_MAX } from '@tessera/codec';
 import { PERMISSION_DENIED } from '@tessera/codec/error-texts';
 import type { Tasks } from '@tessera/env';
 import type * as kvrpcpb from '@tessera/proto/kvrpcpb';
+import { type ScanRangeLocksRequest, Tessera } from '@tessera/proto/tesserapb';
 import { Tikv } from '@tessera/proto/tikvpb';
-import type { StoreCalls } from './store-calls.ts';
+import { holdersOf, type StoreCalls, unverifiable } from './store-calls.ts';
 import { isPessimistic, type Outcome, type Trace, TxnOutcomes } from './txn-outcomes.ts';
 
 type Lock = kvrpcpb.LockInfo;
@@ -177,6 +178,25 @@ export class LockRequest {
     const { now } = this.#options;
     if (request.maxVersion <= now) return undefined;
     return { response: await this.#stores.send(Tikv.KvScanLock, { ...request, maxVersion: now }) };
+  }
+
+  /**
+   * A transaction that has written the user's range may also have locks on keys that the user may not read. The store
+   * resolves those itself, and names only the transaction if it is still in progress.
+   */
+  async scanRangeLocks(request: ScanRangeLocksRequest): Promise<Verdict> {
+    for (;;) {
+      const response = await this.#stores.send(Tessera.ScanRangeLocks, { ...request, context: this.#context });
+      const foreign = response.locks.flatMap(holdersOf).filter(({ key }) => !this.#mayRead(key));
+      if (foreign.length === 0) return { response };
+      for (const lock of foreign) {
+        const { key, lockVersion } = lock;
+        const outcome = await this.#outcomeOf(lock);
+        if (outcome === 'alive') return { response: { error: { locked: { lockVersion } } } };
+        const error = await this.#resolve([key], lockVersion, outcome);
+        if (error !== undefined) throw unverifiable(`cannot resolve a lock of transaction ${lockVersion}`);
+      }
+    }
   }
 
   /**

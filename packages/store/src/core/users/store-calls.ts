@@ -24,6 +24,7 @@ import type { Method } from '@tessera/proto';
 import type * as errorpb from '@tessera/proto/errorpb';
 import type * as kvrpcpb from '@tessera/proto/kvrpcpb';
 import type * as metapb from '@tessera/proto/metapb';
+import { Tessera } from '@tessera/proto/tesserapb';
 import { Tikv } from '@tessera/proto/tikvpb';
 import type { Reply, TxnStorage } from '@tessera/storage';
 import { parseAddress } from '../../config/config.ts';
@@ -34,7 +35,8 @@ const ATTEMPTS = 4;
 const RETRY_MS = 50;
 const LOCKS_PER_PAGE = 256; // DRAWN: 2
 
-type LocalCommand = 'checkTxnStatus' | 'checkSecondaryLocks' | 'resolveLock' | 'pessimisticRollback' | 'scanLock';
+type LocalCommand =
+  'checkTxnStatus' | 'checkSecondaryLocks' | 'resolveLock' | 'pessimisticRollback' | 'scanLock' | 'scanRangeLocks';
 
 const LOCAL_COMMANDS: Readonly<Record<string, LocalCommand>> = {
   [Tikv.KvCheckTxnStatus.path]: 'checkTxnStatus',
@@ -42,6 +44,7 @@ const LOCAL_COMMANDS: Readonly<Record<string, LocalCommand>> = {
   [Tikv.KvResolveLock.path]: 'resolveLock',
   [Tikv.KVPessimisticRollback.path]: 'pessimisticRollback',
   [Tikv.KvScanLock.path]: 'scanLock',
+  [Tessera.ScanRangeLocks.path]: 'scanRangeLocks',
 };
 
 interface Request {

@@ -12,11 +12,13 @@
  */
 import { mayWrite, type Screen, type Verdict, type Who } from '@tessera/access';
 import { describeError, TesseraError } from '@tessera/base';
-import { TS_MAX } from '@tessera/codec';
+import { composeTimestamp, FENCE_LEASE_MS_MAX, laterTs, TS_MAX } from '@tessera/codec';
 import type { Tasks } from '@tessera/env';
 import type { PdClient } from '@tessera/pd-client';
 import type { Method } from '@tessera/proto';
 import * as kvrpcpb from '@tessera/proto/kvrpcpb';
+import type { RangeFenceStep } from '@tessera/proto/metapb';
+import { Tessera } from '@tessera/proto/tesserapb';
 import { Tikv } from '@tessera/proto/tikvpb';
 import { futureTimestamp, LockRequest } from './lock-requests.ts';
 import { RegionRejection, type StoreCalls, unverifiable } from './store-calls.ts';
@@ -61,6 +63,9 @@ export class TxnScreen implements Screen {
       returnValues || checkExistence || mutations.some(reads) ? forUpdateTs : 0n,
     );
     this.#timed(Tikv.KvCleanup, ({ startVersion }) => startVersion);
+    this.#timed(Tessera.FenceRange, ({ step }) => latestOf(step));
+    this.#timed(Tikv.KvDeleteRange, ({ context }) => context?.rangeFence?.changeTs ?? 0n);
+    this.#verified(Tessera.ScanRangeLocks, (served, request) => served.scanRangeLocks(request));
     this.#verified(Tikv.KvCheckTxnStatus, (served, request) => served.checkTxnStatus(request));
     this.#verified(Tikv.KvCheckSecondaryLocks, (served, request) => served.checkSecondaryLocks(request));
     this.#verified(Tikv.KvResolveLock, (served, request) => served.resolveLock(request));
@@ -152,6 +157,12 @@ export class TxnScreen implements Screen {
       if (--work.requests === 0) this.#work.delete(who.name);
     }
   }
+}
+
+/** Returns the timestamp that PD must have reached. A fence with later ones would outlast its command. */
+function latestOf(step: RangeFenceStep | undefined): bigint {
+  if (step === undefined) return 0n;
+  return [step.ownerTs, step.changeTs, step.leaseTs - composeTimestamp(FENCE_LEASE_MS_MAX, 0)].reduce(laterTs);
 }
 
 /** These mutations check that their key does not exist, which counts as a read. */

@@ -40,7 +40,7 @@ export interface RegionBackupContext {
   readonly storeId: number;
   readonly kv: RaftKv;
   readonly engine: KvEngine;
-  readonly txn: Pick<TxnStorage, 'checkMemoryLocks' | 'concurrency' | 'missingHistory' | 'gcThreshold'>;
+  readonly txn: Pick<TxnStorage, 'checkMemoryLocks' | 'concurrency' | 'missingHistory' | 'gcThreshold' | 'fences'>;
   readonly clock: Clock;
   readonly tasks: Tasks;
   readonly background: BackgroundMetrics;
@@ -111,6 +111,7 @@ export async function backUpRegion(
   }
   try {
     checkHistory(dependencies, plan, range);
+    checkFences(dependencies, plan, held, range);
     const lower = dataKey(start);
     const upper = dataEndKey(end);
     if (versions !== undefined) await checkLocks(dependencies, held, lower, upper, versions, context);
@@ -129,6 +130,16 @@ function checkHistory({ txn }: RegionBackupContext, { versions, raw }: BackupPla
   const oldestTs = after > 1n ? after : ts;
   const rejection = oldestTs === undefined ? undefined : txn.gcThreshold.rejectionOf(oldestTs, range);
   if (rejection !== undefined) throw new BackupError(undefined, rejection);
+}
+
+/** A restore counts and checks the keys that it has fenced with requests that store no files. */
+function checkFences({ txn }: RegionBackupContext, plan: BackupPlan, held: RegionSnapshot, range: KeyRange): void {
+  if (plan.versions === undefined || plan.isChecksumOnly || plan.storage.kind === 'noop') return;
+  const rejection = txn.fences.rejectionOfBackup(held, plan.versions.ts, range);
+  if (rejection === undefined) return;
+  throw 'error' in rejection
+    ? new BackupError(undefined, rejection.error.abort)
+    : new BackupError({ kind: 'regionError', value: rejection.regionError });
 }
 
 async function checkLocks(

@@ -1,0 +1,303 @@
+/**
+ * Orders a command that deletes, replaces or reverts key ranges with every transaction that touches them
+ * (docs/internals/adr/0012-range-fences.md):
+ *
+ *   1. Hold      The regions of the ranges reject prewrites.
+ *   2. Drain     The transactions that have locks there end. Before a deletion, so do those that depend on its records.
+ *   3. Seal      Later reads wait, and the command takes its timestamp.
+ *   4. Change    Each request carries the fence, and the store checks that it has never lapsed.
+ *   5. Complete  Transactions that began before the timestamp can no longer write the ranges.
+ *
+ * The fence has a lease until the command has changed something. If it lapses, the command begins again.
+ */
+import { describeError, ignoreFault, type KeyRange, SerialQueue } from '@tessera/base';
+import { composeTimestamp, FENCE_LEASE_MS_MAX, laterTs, TS_MAX } from '@tessera/codec';
+import { FENCE_LOST, RANGE_FENCED } from '@tessera/codec/error-texts';
+import type { Timer } from '@tessera/env';
+import type * as kvrpcpb from '@tessera/proto/kvrpcpb';
+import { RangeCommand, RangeFenceStep_Kind, type RangeFenceStepInit, type Store } from '@tessera/proto/metapb';
+import * as tesserapb from '@tessera/proto/tesserapb';
+import { AbortedError, DeadlineExceededError, RefusedError } from '../common/errors.ts';
+import { type CallTarget, type Command, MOVED, type Moved, type Open } from '../routing/call.ts';
+import { visitRange } from '../routing/fan-out.ts';
+import { fatalPdError } from '../routing/locate.ts';
+import { throwDetermined } from '../routing/outcome.ts';
+import type { CachedRegion } from '../routing/region-cache.ts';
+import { keyFailure, type Lock, Locked, toLocks } from './key-errors.ts';
+import type { Operation } from './operation.ts';
+import type { TxnContext } from './txn-context.ts';
+
+const { Hold, Renew, Seal, Persist, Abandon, Complete } = RangeFenceStep_Kind;
+
+/** The writers that a killed command has stopped then continue within the default timeout of a call. */
+const LEASE_MS_MIN = 10_000; // DRAWN: 3000
+/** Healthy commits end within this time. For slower ones, the command waits without stopping any other writer. */
+const DRAIN_MS = 1000; // DRAWN: 20
+/** The lease ends the fence anyway. */
+const ABANDON_TIMEOUT_MS = 3000;
+/** How often a command begins again after it has lost its fence. */
+const LAPSES_MAX = 4;
+/** The first minor release whose stores have range fences. */
+const FIRST_RELEASE = 11;
+
+export interface FenceRequest {
+  readonly command: RangeCommand;
+  /** Ranges of store keys, none of which is empty. */
+  readonly ranges: readonly KeyRange[];
+  /** Returns the limits of one step, or of one wait for transactions and other commands. */
+  operation(): Operation;
+}
+
+/** The store cannot order a range command with transactions. */
+export class FenceUnsupportedError extends RefusedError {}
+
+const FENCE_RANGE: Command<Open<tesserapb.FenceRangeRequestInit>, tesserapb.FenceRangeResponse, void> = {
+  name: 'FenceRange',
+  kind: undefined,
+  method: tesserapb.Tessera.FenceRange,
+  effect: 'write',
+  output: ({ error }) => (error === '' ? undefined : new RefusedError(`FenceRange: ${error}`)),
+};
+
+/**
+ * Runs `work` when the ranges have no writers. It must call {@link RangeFence.seal} before it changes them, and runs again
+ * if the fence lapses. Rejects with {@link FenceUnsupportedError} if a store has no fences.
+ */
+export async function withRangeFence<T>(
+  context: TxnContext,
+  request: FenceRequest,
+  work: (fence: RangeFence) => Promise<T>,
+): Promise<T> {
+  const beganMs = context.env.clock.monotonicMs();
+  let waiting = request.operation();
+  let [ownerTs] = await Promise.all([context.timestamp(waiting), checkStores(context, waiting)]);
+  for (let lapses = 0; ; ownerTs = await context.timestamp(waiting)) {
+    const fence = new RangeFence(context, request, ownerTs, beganMs);
+    try {
+      if (!(await fence.hold(waiting))) continue;
+      const result = await work(fence);
+      await fence.complete();
+      return result;
+    } catch (error) {
+      await fence.abandon();
+      const text = describeError(error);
+      if (FENCE_LOST.isIn(text) && ++lapses <= LAPSES_MAX) waiting = request.operation();
+      else if (!RANGE_FENCED.isIn(text) || fence.isSealed) throw error;
+      await waiting.pause('txnLock', text);
+    }
+  }
+}
+
+async function checkStores({ pd }: TxnContext, operation: Operation): Promise<void> {
+  const { name, limits } = operation;
+  const options = { excludeTombstoneStores: true, timeoutMs: Math.max(1, operation.leftMs), signal: limits.signal };
+  const stores = await pd.getAllStores(options).catch((cause: unknown) => {
+    if (limits.signal?.aborted === true) throw new AbortedError(`${name} was aborted`, { cause: limits.signal.reason });
+    const text = `${name}: cannot list the stores (${describeError(cause)})`;
+    throw fatalPdError(cause, name) ?? new DeadlineExceededError(text, { cause });
+  });
+  const other = stores.find((store) => !hasFences(store));
+  if (other === undefined) return;
+  const text = `${name}: store ${other.id} (${other.address}) cannot order it with transactions`;
+  throw new FenceUnsupportedError(`${text}, which needs Tessera 0.${FIRST_RELEASE}.0 or later on all stores`);
+}
+
+/** TiFlash has only learners, and serves no transactions. */
+function hasFences({ gitHash, labels }: Store): boolean {
+  const [, major, minor] = /^tessera-(\d+)\.(\d+)/.exec(gitHash) ?? [];
+  if (Number(major) > 0 || Number(minor) >= FIRST_RELEASE) return true;
+  return labels.some(({ key, value }) => key === 'engine' && value.startsWith('tiflash'));
+}
+
+export class RangeFence {
+  readonly ownerTs: bigint;
+  readonly #context: TxnContext;
+  readonly #request: FenceRequest;
+  readonly #beganMs: number;
+  readonly #extensions = new SerialQueue();
+  /** All regions have held the fence without a gap, and will until this timestamp. */
+  #confirmedTs = 0n;
+  #changeTs = 0n;
+  #hasChanged = false;
+  #isReleased = false;
+  #timer: Timer | undefined;
+
+  constructor(context: TxnContext, request: FenceRequest, ownerTs: bigint, beganMs: number) {
+    this.#context = context;
+    this.#request = request;
+    this.ownerTs = ownerTs;
+    this.#beganMs = beganMs;
+  }
+
+  get isSealed(): boolean {
+    return this.#changeTs > 0n;
+  }
+
+  /** The `Context.range_fence` of a request that changes keys. Read it for each attempt, because it has the lease. */
+  get token(): RangeFenceStepInit {
+    return this.#step(Renew, this.#confirmedTs);
+  }
+
+  /** Whether {@link noteChange} was called. */
+  get hasChanged(): boolean {
+    return this.#hasChanged;
+  }
+
+  /** Call it when a request has changed keys. The next renewal then keeps the fence from lapsing. */
+  noteChange(): void {
+    this.#hasChanged = true;
+  }
+
+  /** Stops the readers, and returns the timestamp of the change. It is above all their reads and all commits. */
+  async seal(): Promise<bigint> {
+    await this.#extend(Seal);
+    return this.#changeTs;
+  }
+
+  /** Returns false if slow transactions have kept their locks. It has then released the fence and waited for them. */
+  async hold(operation: Operation): Promise<boolean> {
+    const { clock } = this.#context.env;
+    this.#confirmedTs = this.#leaseAfter(this.ownerTs);
+    await this.#send(this.#step(Hold, this.#confirmedTs), operation);
+    const maxTs = await this.#context.timestamp(operation);
+    const patienceMs = Math.min(Math.max(DRAIN_MS, this.#elapsedMs / 4), LEASE_MS_MIN / 2);
+    if (await this.#drain(maxTs, clock.monotonicMs() + patienceMs, operation)) {
+      this.#renewLater();
+      return true;
+    }
+    await this.abandon();
+    await this.#drain(maxTs, Number.POSITIVE_INFINITY, operation);
+    return false;
+  }
+
+  /** The change has been made, so neither a signal nor an earlier deadline cancels this step. */
+  async complete(): Promise<void> {
+    this.#timer?.cancel();
+    this.#hasChanged = true;
+    const { name, limits } = this.#request.operation();
+    const timeoutMs = Math.max(limits.timeoutMs, LEASE_MS_MIN);
+    await this.#send(this.#step(Complete, 0n), this.#context.operation(name, { timeoutMs }));
+    this.#isReleased = true;
+  }
+
+  /** Never rejects with a fault. */
+  async abandon(): Promise<void> {
+    if (this.#isReleased) return;
+    this.#isReleased = true;
+    this.#timer?.cancel();
+    const operation = this.#context.operation('release a fence', { timeoutMs: ABANDON_TIMEOUT_MS });
+    await this.#send(this.#step(Abandon, 0n), operation).catch(ignoreFault);
+  }
+
+  get #elapsedMs(): number {
+    return this.#context.env.clock.monotonicMs() - this.#beganMs;
+  }
+
+  /** A long command renews less often, because each renewal is a raft entry in all its regions. */
+  get #leaseMs(): number {
+    return Math.ceil(Math.min(Math.max(LEASE_MS_MIN, this.#elapsedMs / 4), FENCE_LEASE_MS_MAX));
+  }
+
+  #leaseAfter(ts: bigint): bigint {
+    return ts + composeTimestamp(this.#leaseMs, 0);
+  }
+
+  #step(kind: RangeFenceStep_Kind, leaseTs: bigint): RangeFenceStepInit {
+    const { command, ranges } = this.#request;
+    return { kind, ownerTs: this.ownerTs, command, ranges, leaseTs, changeTs: this.#changeTs };
+  }
+
+  #renewLater(): void {
+    const { background, router } = this.#context;
+    if (this.#isReleased || background.closed) return;
+    const renew = async (): Promise<void> => {
+      const kind = this.#hasChanged && this.#request.command !== RangeCommand.Import ? Persist : Renew;
+      await this.#extend(kind).finally(() => this.#renewLater());
+    };
+    this.#timer = router.backoffs.setTimer(this.#leaseMs / 4, () => void background.run('renew a fence', renew));
+  }
+
+  #extend(kind: RangeFenceStep_Kind): Promise<void> {
+    return this.#extensions.run(async () => {
+      const operation = this.#request.operation();
+      const leaseTs = this.#leaseAfter(await this.#context.timestamp(operation));
+      await this.#send(this.#step(kind, leaseTs), operation);
+      // An async commit may have used the next timestamp, and two versions of a key must not share one.
+      const [one, other] = await Promise.all([this.#context.timestamp(operation), this.#context.timestamp(operation)]);
+      const now = laterTs(one, other);
+      if (now > this.#confirmedTs) throw new RefusedError(`${operation.name}: ${FENCE_LOST.text}`);
+      if (this.#confirmedTs !== TS_MAX) this.#confirmedTs = kind === Persist ? TS_MAX : leaseTs;
+      if (kind === Seal) this.#changeTs = now;
+    });
+  }
+
+  async #send(step: RangeFenceStepInit, operation: Operation): Promise<void> {
+    const { router } = this.#context;
+    const send = (place: CallTarget): Promise<unknown> => router.run(FENCE_RANGE, { step }, place, operation.limits);
+    await this.#inRegions(this.#request.ranges, operation, send).catch(throwDetermined);
+  }
+
+  /** Calls `send` once for each region of the ranges. */
+  async #inRegions<T>(
+    ranges: readonly KeyRange[],
+    { name, limits }: Operation,
+    send: (place: CallTarget) => Promise<T | Moved>,
+  ): Promise<T[]> {
+    const { route, keys } = this.#context;
+    const calls = new Map<CachedRegion, Promise<T | Moved>>();
+    const visit = ({ startKey: start, endKey: end }: KeyRange): Promise<T[]> =>
+      visitRange<T>(route, name, { start, end }, limits, async (part, pinned) => {
+        const output = await calls.getOrInsertComputed(pinned, () => send({ key: keys.regionKey(part.start), pinned }));
+        if (output === MOVED) calls.delete(pinned);
+        return output;
+      });
+    return (await Promise.all(ranges.map(visit))).flat();
+  }
+
+  /**
+   * Resolves the locks of the transactions that began up to `maxTs`. Returns false if one is still running at `untilMs`.
+   * The dependents come second: only when the ranges have no locks is every such transaction decided.
+   */
+  async #drain(maxTs: bigint, untilMs: number, operation: Operation): Promise<boolean> {
+    const { command, ranges } = this.#request;
+    const { keys } = this.#context;
+    const drain = async (where: readonly KeyRange[], dependents: boolean): Promise<boolean> => {
+      const resolve = (place: CallTarget) => this.#resolveIn(place, { maxTs, ranges, dependents }, untilMs, operation);
+      return !(await this.#inRegions(where, operation, resolve).catch(throwDetermined)).includes(false);
+    };
+    if (!(await drain(ranges, false))) return false;
+    const destroysRecords = command === RangeCommand.Deletion || command === RangeCommand.Restore;
+    return !destroysRecords || (await drain([{ startKey: keys.start, endKey: keys.end }], true));
+  }
+
+  async #resolveIn(
+    place: CallTarget,
+    request: Open<tesserapb.ScanRangeLocksRequestInit>,
+    untilMs: number,
+    operation: Operation,
+  ): Promise<boolean | Moved> {
+    const { router, resolver, keys, env } = this.#context;
+    const scan: Command<typeof request, kvrpcpb.ScanLockResponse, readonly Lock[] | Locked> = {
+      name: 'ScanRangeLocks',
+      kind: undefined,
+      method: tesserapb.Tessera.ScanRangeLocks,
+      effect: 'read',
+      output({ error, locks }) {
+        if (error === undefined) return locks.flatMap(toLocks);
+        return error.locked === undefined ? keyFailure(this.name, keys, error) : new Locked(toLocks(error.locked));
+      },
+    };
+    for (;;) {
+      const found = await router.run(scan, { ...request }, place, operation.limits);
+      if (found === MOVED) return MOVED;
+      if (!(found instanceof Locked) && found.length === 0) return true;
+      const [alive] = found instanceof Locked ? found.locks : await resolver.end(found, operation);
+      if (alive === undefined) continue;
+      const leftMs = untilMs - env.clock.monotonicMs();
+      if (leftMs <= 0) return false;
+      const text = `the transaction that began at ${alive.startTs} is still committing`;
+      const late = () => new DeadlineExceededError(`${operation.name}: ${text}. Let it finish, and try again`);
+      await operation.pause('txnLockGone', text, late, leftMs);
+    }
+  }
+}
