@@ -37,22 +37,26 @@ function problemOf(path: string, page: string, target: string): string | undefin
   return anchorsOf(to === path ? page : readText(to)).has(anchor) ? undefined : 'has no such heading';
 }
 
-/** Returns the links of the README whose targets the installed package lacks. npm always includes the license. */
-export function unpackedLinks(readme: string): string[] {
-  const { files } = JSON.parse(readText('package.json')) as { readonly files: readonly string[] };
-  const isPacked = (file: string): boolean => {
-    const rule = files.findLast((each) =>
-      ['', '/**'].some((end) => posix.matchesGlob(file, each.replace('!', '') + end)),
-    );
-    return file === 'LICENSE' || rule?.startsWith('!') === false;
-  };
-  return [...withoutCode(readme).matchAll(/\]\(([^)\s#:]+)[#)]/g)]
-    .filter(([, file = '']) => !isPacked(file))
-    .map(([, file]) => `README.md: ${file} is not in the installed package`);
+const { files: PACKED } = JSON.parse(readText('package.json')) as { readonly files: readonly string[] };
+
+/** npm always includes the README and the license. */
+function isPacked(file: string): boolean {
+  const rule = PACKED.findLast((each) =>
+    ['', '/**'].some((end) => posix.matchesGlob(file, each.replace('!', '') + end)),
+  );
+  return file === 'README.md' || file === 'LICENSE' || rule?.startsWith('!') === false;
+}
+
+/** Returns the links of a page in the installed package whose targets that package lacks. */
+export function unpackedLinks(path: string, page: string): string[] {
+  return [...(isPacked(path) ? withoutCode(page).replace(/`[^`\n]*`/g, '') : '').matchAll(/\]\(([^)\s#:]+)[#)]/g)]
+    .map(([, file = '']) => posix.join(posix.dirname(path), decodeURI(file)))
+    .filter((file) => !isPacked(file))
+    .map((file) => `${path}: ${file} is not in the installed package`);
 }
 
 export function brokenLinks(): string[] {
-  return filesMatching('*.md', '{docs,packages,bench,sim,tests,tools,etc}/**/*.md').flatMap((path) =>
-    linkProblems(path, readText(path)),
+  return filesMatching('*.md', '{docs,packages,bench,sim,tests,tools,etc,examples}/**/*.md').flatMap((path) =>
+    [linkProblems, unpackedLinks].flatMap((check) => check(path, readText(path))),
   );
 }

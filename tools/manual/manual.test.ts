@@ -62,12 +62,10 @@ test('manual: a broken link is reported', () => {
   ]);
 });
 
-test('manual: a link of the README that leaves the installed package is reported', () => {
-  const readme = '[a](docs/README.md#b) [c](docs/internals/adr/README.md) [d](CONTRIBUTING.md#e) [f](https://tikv.org)';
-  assert.deepEqual(unpackedLinks(readme), [
-    'README.md: docs/internals/adr/README.md is not in the installed package',
-    'README.md: CONTRIBUTING.md is not in the installed package',
-  ]);
+test('manual: a link that leaves the installed package is reported', () => {
+  const page = '[a](README.md#b) [c](../packages/kv/DESIGN.md) [d](../tools/tidy.ts#e) [f](https://tikv.org)';
+  assert.deepEqual(unpackedLinks('docs/a.md', page), ['docs/a.md: tools/tidy.ts is not in the installed package']);
+  assert.deepEqual(unpackedLinks('tools/a.md', page), []);
 });
 
 test('manual: a command that fetches the package by its name is reported', () => {

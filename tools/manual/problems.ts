@@ -6,7 +6,7 @@
 import { Script } from 'node:vm';
 import { exists, filesMatching, isTest, readText } from '../house.ts';
 import { commandChecker, commandLines, unnamedCommands } from './commands.ts';
-import { brokenLinks, unpackedLinks } from './links.ts';
+import { brokenLinks } from './links.ts';
 import { codeBlocks, GENERATED_NOTE } from './markdown.ts';
 import { monitoringProblems } from './monitoring.ts';
 import { referencePages } from './reference.ts';
@@ -29,7 +29,6 @@ export async function manualProblems(): Promise<string[]> {
   const writtenByHand = pages.filter(({ text }) => !text.startsWith(GENERATED_NOTE)).map(({ text }) => text);
   return [
     ...brokenLinks(),
-    ...unpackedLinks(readText('README.md')),
     ...pages.flatMap(({ path, text }) => registryCommands(path, text)),
     ...(await refusedCommands(pages)),
     ...(await unnamedCommands(writtenByHand.join('\n'))).map((name) => `docs: no page says when to use \`${name}\``),
