@@ -65,7 +65,7 @@ export class EmbeddedSite implements Site {
     const db = await open('/data', {
       env,
       timeoutMs: app.timeoutMs,
-      keyspace: scenario.apiVersion === 2 ? 'DEFAULT' : undefined,
+      ...(scenario.apiVersion === 2 && { keyspace: 'DEFAULT' }),
       preferAttached: prng.chance(this.owner === undefined ? 0.8 : 0.2),
       storeConfig: {
         ...new Features(draws, true).encryption,

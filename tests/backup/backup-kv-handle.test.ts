@@ -35,6 +35,8 @@ test('backup: an option that cannot be honored is rejected before anything chang
   await assert.rejects(restore(db, 'unused', { to: new Date() } as never), /no option "to"/);
   await assert.rejects(flashback(db, ts, { prefx: 'k' } as never), /did you mean "prefix"/);
   await assert.rejects(flashback(db, ts, { prefix: ['k'] } as never), /prefix must be a string or bytes/);
+  for (const prefix of ['', undefined as never])
+    await assert.rejects(flashback(db, ts, { prefix }), /flashback: prefix /);
   await assert.rejects(flashback(db, ts, { prefix: 'k' }), /not entries or rows/);
   for (const call of [backUp, restore]) await assert.rejects(call(db, 'unused'), /:memory: database cannot/);
   assert.equal(await db.get('k'), 'after');

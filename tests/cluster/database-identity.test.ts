@@ -41,7 +41,7 @@ test('tables are separated by tableNamespace, and cursors of another database ar
     const connect = async (cluster: Awaited<ReturnType<typeof open>>, tableNamespace?: string) =>
       await openKv('tessera://127.0.0.1:2379', {
         env: { ...createMemoryEnv({ clock }), ...portsOf(cluster.client()) },
-        tableNamespace,
+        ...(tableNamespace && { tableNamespace }),
       });
     const cluster = await open('V1', {}, 1);
     await using shared = await connect(cluster);

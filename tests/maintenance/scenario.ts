@@ -196,12 +196,18 @@ async function setUp(): Promise<void> {
   await startCluster();
   await tessera('cluster-administration', 'ctl region split', {}, '--txn', '--keyspace', 'shop', 'm', 'z');
   await tessera('cluster-administration', 'ctl store limit all 100');
-  await tessera('point-in-time-recovery', 'tessera backup log start /backups/log', BACKUPS);
+  await tessera('point-in-time-recovery', 'tessera backup log start /backups/log', BACKUPS, ...backupKey());
   await untilReplicasAreHealthy();
   const pds = endpoints().join(',');
   workload.start('go', process.argv[2] ?? '', [pds, 'app/ca.pem', 'app/cert.pem', 'app/key.pem']);
   workload.start('typescript', process.execPath, [join(import.meta.dirname, 'application.ts'), pds]);
   await untilApplicationsContinue();
+}
+
+/** The cluster is encrypted at rest, so its backups need a key. */
+function backupKey(): string[] {
+  writeFileSync('backup.key', 'cd'.repeat(32));
+  return ['--crypter-key-file', 'backup.key'];
 }
 
 const BACKUPS = { '/backups/log': resolve('backups/log'), '/backups/2026-01-31': resolve('backups/full') };
@@ -305,7 +311,12 @@ async function restore(): Promise<void> {
   Object.assign(now, { pds: restoredPds, stores: restoredStores, adminToken: 'cluster.token' });
   await startCluster();
   const command = 'tessera restore --pd new-pd:2379 /backups/2026-01-31 --log /backups/log';
-  await tessera('point-in-time-recovery', command, { ...BACKUPS, 'new-pd:2379': endpoints().join(',') });
+  await tessera(
+    'point-in-time-recovery',
+    command,
+    { ...BACKUPS, 'new-pd:2379': endpoints().join(',') },
+    ...backupKey(),
+  );
   await using client = await connectAsShop(endpoints());
   await workload.verify(client);
 }
@@ -317,7 +328,7 @@ try {
   await step('upgrade', async () => {
     now.main = MAIN;
     await restartOneAtATime();
-    await tessera('point-in-time-recovery', 'tessera backup /backups/2026-01-31', BACKUPS);
+    await tessera('point-in-time-recovery', 'tessera backup /backups/2026-01-31', BACKUPS, ...backupKey());
   });
   await step('add three PD members', async () => {
     for (const pd of newPds) await install(pd, { join: true });
@@ -335,8 +346,7 @@ try {
   await step('check the acknowledged writes', async () => {
     await untilApplicationsContinue();
     await workload.stop();
-    const denied = read('go.log')
-      .match(/.*(PermissionDenied|Forbidden).*/g);
+    const denied = read('go.log').match(/.*(PermissionDenied|Forbidden).*/g);
     assert.equal(denied, null, 'a background call of client-go was denied');
     await workload.verify(idleClient);
     await idleClient.close();

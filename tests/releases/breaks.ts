@@ -71,4 +71,56 @@ export const BREAKS: readonly Break[] = [
       "Add `{ id: 'NAME' }` to each, also in applied migrations, which new databases run. If a migration is unfinished, the error names the id to pass.",
     findings: [],
   },
+  {
+    change: 'Without TLS, a token is sent only to a loopback address.',
+    upgrade: 'Enable TLS, or set `TESSERA_ALLOW_PLAINTEXT_TOKENS=true` for every server, application and command.',
+    findings: [],
+  },
+  {
+    change: 'The Helm chart needs `tlsSecret` or `insecure=true`.',
+    upgrade: 'Add `--set insecure=true` to the upgrade of a cluster without TLS.',
+    findings: [],
+  },
+  {
+    change: '`cert-allowed-cn` is compared exactly.',
+    upgrade: 'List the full names, or set `cert-allowed-match = "substring"`.',
+    findings: [],
+  },
+  {
+    change: 'A plaintext backup, log backup, schedule or copy of a database that is encrypted at rest is rejected.',
+    upgrade: 'Pass a key, encrypt the target of a copy, or pass `--allow-plaintext` or `allowPlaintext: true`.',
+    findings: [],
+  },
+  {
+    change: 'A new directory with a master key needs `data-encryption-method`.',
+    upgrade: 'Set it to `aes256-ctr` or `plaintext`.',
+    findings: [],
+  },
+  {
+    change: 'A forward proxy is never bypassed, and receives plain requests for `http://` endpoints.',
+    upgrade:
+      'List the endpoints that it cannot reach in `NO_PROXY`, without IPv6 CIDR blocks. Unset a `socks5://` proxy.',
+    findings: [],
+  },
+  {
+    change: 'New data directories and backups give no access to other users.',
+    upgrade: 'Give a user who reads them the group of their directory.',
+    findings: [],
+  },
+  {
+    change: 'The URL of the console of an embedded database contains a secret.',
+    upgrade: 'Use the URL that is printed, or that `onListening` receives.',
+    findings: [],
+  },
+  {
+    change:
+      'A prefix, app, namespace, keyspace or watched key that is `undefined` is rejected, and so is an empty one on a command line or in `flashback`.',
+    upgrade: 'Omit the option.',
+    findings: [],
+  },
+  {
+    change: 'The app `default` is rejected.',
+    upgrade: "Pass `{ namespace: 'default', tableNamespace: 'default' }`, or `--namespace default`.",
+    findings: [],
+  },
 ];

@@ -143,7 +143,10 @@ const RESTORE = new OptionCheck<RestoreOptions>(
 );
 const FLASHBACK: Rules<FlashbackOptions> = {
   ...PROGRESS_RULES,
-  prefix: rule((value) => typeof value === 'string' || isBytes(value), 'a string or bytes'),
+  prefix: rule(
+    (value) => (typeof value === 'string' || isBytes(value)) && value.length > 0,
+    'a string or bytes, and not empty',
+  ),
 };
 
 /** A client, or the database that `open` of `tessera-kv/kv` returns. */

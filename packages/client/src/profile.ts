@@ -13,7 +13,7 @@ import { createPrivateKey, X509Certificate } from 'node:crypto';
 import { dirname, resolve } from 'node:path';
 import { decodePemFile, decodeTextFile, describeError, nearestKey } from '@tessera/base';
 import { InvalidArgumentError } from '@tessera/client-core/errors';
-import { APP_NAME, given, NAME, type Rule, rule } from '@tessera/client-core/option-check';
+import { APP_NAME, checkScope, given, NAME, type Rule, rule } from '@tessera/client-core/option-check';
 import type { TlsOptions } from '@tessera/env';
 import { nodeVariables, readSmallFile } from '@tessera/env/node';
 
@@ -126,6 +126,7 @@ export async function applyProfile<
     );
   }
   if (NAME(path) !== undefined) throw new InvalidArgumentError('connect: profile must be the path of a file');
+  checkScope('connect', options, 'keyspace');
   const { keyspace, ...loaded } = await loadProfile(path);
   // A keyspace implies API V2, as it does within a profile.
   const implied = options.keyspace === undefined ? {} : { apiVersion: 2 as const };

@@ -84,7 +84,7 @@ for (const [isAttached, keyspace] of [
 ] as const) {
   test(`idle: a consumer and a watch rest, and miss no deadline (attached: ${isAttached}, keyspace: ${keyspace})`, async () => {
     const app = new Application();
-    const owner = await app.open({ keyspace });
+    const owner = await app.open({ ...(keyspace && { keyspace }) });
     const db = isAttached ? await app.open() : owner;
     let handled = Promise.withResolvers<void>();
     db.queue('jobs').consume(() => handled.resolve());

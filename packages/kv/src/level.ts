@@ -11,6 +11,7 @@ import { decodeValue, encodeValue, type Reader, type Section } from '@tessera/kv
 import { type AbstractDatabaseOptions, AbstractIterator, AbstractLevel } from 'abstract-level';
 import { type Collection, type Database, scopeOf } from './database.ts';
 import { BATCH_BYTES, entriesPerBatch } from './listing.ts';
+import { checkScope } from './options.ts';
 import { type Attempt, type AutoScope, readTsOf } from './scope.ts';
 
 // The peer dependency accepts every version, so that it never blocks an installation. `hasMany` is new in version 3.
@@ -21,7 +22,7 @@ if (typeof AbstractLevel.prototype.hasMany !== 'function') {
 /** Options of {@link TesseraLevel}, in addition to those of `abstract-level`. */
 export interface TesseraLevelOptions<K, V> extends AbstractDatabaseOptions<K, V> {
   /** Separates several Level databases in one Tessera database. Default: 'default'. */
-  readonly name?: string | undefined;
+  readonly name?: string;
 }
 
 interface RangeOptions {
@@ -152,6 +153,7 @@ export class TesseraLevel<K = string, V = string> extends AbstractLevel<Uint8Arr
   readonly #entries: Collection<Uint8Array>;
 
   constructor(db: Database, options: TesseraLevelOptions<K, V> = {}) {
+    checkScope('TesseraLevel', options, 'name');
     const { name = 'default', ...rest } = options;
     super(MANIFEST, rest);
     this.#db = db;

@@ -30,7 +30,7 @@ export interface Entry<T> {
 /** Options of `list`. The entries must satisfy all of `prefix`, `start` and `end`. */
 export interface ListOptions {
   /** Lists the keys that start with these parts and have at least one more. Default: all keys. */
-  readonly prefix?: readonly KeyPart[] | undefined;
+  readonly prefix?: readonly KeyPart[];
   /** The lowest key, inclusive. It is a whole key, not the part after `prefix`. */
   readonly start?: Key | undefined;
   /** The highest key, exclusive. It is a whole key, not the part after `prefix`. */

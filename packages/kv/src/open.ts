@@ -38,13 +38,13 @@ export interface OpenOptions {
    * The name of the application's namespace, which separates its entries, locks, queues, tables and migrations from
    * those of other applications in the database. Default: the namespace 'default', and the tables without a namespace.
    */
-  readonly app?: string | undefined;
+  readonly app?: string;
   /** Separates only entries, locks and queues, but not tables and migrations. New applications should set `app`. */
-  readonly namespace?: string | undefined;
+  readonly namespace?: string;
   /** Separates only tables and migrations. Setting it and `namespace` to one name is the same as setting `app`. */
-  readonly tableNamespace?: string | undefined;
+  readonly tableNamespace?: string;
   /** The keyspace, which selects API V2. Default: 'DEFAULT' if the cluster or the directory uses that version. */
-  readonly keyspace?: string | undefined;
+  readonly keyspace?: string;
   /** @internal Set by the shell for `--api-version 1`. */
   readonly staysWithV1?: boolean | undefined;
   /** The timeout of each request, including its retries. Default: 20 seconds. */
@@ -82,7 +82,7 @@ export interface OpenOptions {
   readonly storeConfig?: Readonly<Record<string, unknown>> | undefined;
   /**
    * Serves the web console of an embedded database, which keeps the process alive until `close`. `true` means
-   * http://127.0.0.1:2389/dashboard. Default: false.
+   * 127.0.0.1:2389, and prints the URL. Default: false.
    */
   readonly console?: boolean | ConsoleOptions | undefined;
   /** Receives the errors of background work, and those of queue handlers with their job. Default: a process warning. */
@@ -196,7 +196,7 @@ function checkApplicable({ kind }: Location, options: OpenOptions): void {
 async function namespacesOf(
   target: Location,
   options: OpenOptions,
-): Promise<Pick<OpenOptions, 'namespace' | 'tableNamespace'>> {
+): Promise<Record<'namespace' | 'tableNamespace', string | undefined>> {
   const parts = { namespace: setting('namespace', target, options), tableNamespace: options.tableNamespace };
   const named = setting('app', target, options);
   const usesVariable = target.kind === 'cluster' && target.endpoints === undefined;
@@ -204,6 +204,12 @@ async function namespacesOf(
   const app = named ?? (profile === undefined ? undefined : (await readProfile(profile)).app);
   if (app === undefined) return parts;
   checkArgument('open', 'app', app, APP_NAME);
+  if (app === 'default') {
+    throw new InvalidArgumentError(
+      "open: the app 'default' would share its entries with every handle that has no app; choose another name, or " +
+        "pass { namespace: 'default', tableNamespace: 'default' } if that is intended",
+    );
+  }
   const other = Object.entries(parts).find(([, name = app]) => name !== app);
   if (other === undefined) return { namespace: app, tableNamespace: app };
   if (named === undefined) return parts;

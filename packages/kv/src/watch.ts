@@ -6,15 +6,15 @@ import { type Change, InvalidArgumentError, type Watch } from '@tessera/client';
 import { holdProcess } from '@tessera/env/application';
 import { decodeValue, isLive, type Key, type KeyPart, partsOf, type Section } from '@tessera/kv-format';
 import { type Entry, entryOf } from './listing.ts';
-import { ANY, checkOptions, given, NAME, PREFIX, type Rules, SIGNAL } from './options.ts';
+import { ANY, checkOptions, checkScope, given, NAME, PREFIX, type Rules, SIGNAL } from './options.ts';
 import type { Context } from './scope.ts';
 
 /** Options of `watch`. Without `prefix` or `key`, it watches all entries. */
 export interface KvWatchOptions {
   /** Watches the keys that start with these parts and have at least one more. */
-  readonly prefix?: readonly KeyPart[] | undefined;
+  readonly prefix?: readonly KeyPart[];
   /** Watches this key only. */
-  readonly key?: Key | undefined;
+  readonly key?: Key;
   /** Resumes after the `token` of an earlier watch, which must not be older than the GC safe point. */
   readonly from?: string | undefined;
   /** Aborts the watch. */
@@ -58,6 +58,7 @@ export class KvWatch<T> implements AsyncIterableIterator<KvChange<T>, undefined>
   constructor(context: Context, base: readonly KeyPart[], options: KvWatchOptions) {
     const { client, layout } = context;
     checkOptions('watch', options, WATCH);
+    checkScope('watch', options, 'key');
     const { prefix, key, from, signal } = options;
     if (prefix !== undefined && key !== undefined)
       throw new InvalidArgumentError('watch: pass prefix or key, not both');

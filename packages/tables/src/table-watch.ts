@@ -7,7 +7,7 @@ import { TableChangedError } from './definition/table-errors.ts';
 /** Options of `table.watch()`. All but `prefix` have the same meaning as in `client.watch()`. */
 export type TableWatchOptions<Prefix = never> = Omit<WatchOptions, keyof WatchRange | 'previous'> & {
   /** Reports only the rows whose primary key begins with these values, such as `[tenant]`. Default: all rows. */
-  readonly prefix?: Prefix | undefined;
+  readonly prefix?: Prefix;
 };
 
 /**

@@ -81,9 +81,7 @@ async function runShell(given: string | undefined, flags: ShellOptions, command:
   const token = isCluster || options.tokenFile !== undefined ? tokenOf(options) : undefined;
   const credentials = defined({ tls: tlsOptions(options), token });
   await using db = await open(location, {
-    app,
-    namespace,
-    keyspace,
+    ...defined({ app, namespace, keyspace }),
     staysWithV1: options.apiVersion === '1',
     keepVersionsMs,
     preferAttached: !isCluster,

@@ -90,6 +90,7 @@ export function checkArgument(method: string, name: string, value: unknown, chec
 export function checkOptions<O>(method: string, options: O, rules: Rules<NoInfer<O>>, advice?: string): void {
   if (Object.prototype.toString.call(options) !== '[object Object]') throw notOptions(method, options, advice);
   for (const name in options) {
+    if (SCOPES.has(name) && name in rules) checkScope(method, options as object, name);
     if (checkOption(method, name, options[name], rules)) continue;
     const problem =
       advice === undefined
@@ -104,6 +105,23 @@ export function notOptions(method: string, value: unknown, advice?: string): Inv
   return new InvalidArgumentError(
     `${method}: expected an object with options, not ${shown}${advice ? `; ${advice}` : ''}`,
   );
+}
+
+/** The options that restrict a call to a part of the data. */
+const SCOPES: ReadonlySet<string> = new Set([
+  'prefix',
+  'app',
+  'namespace',
+  'tableNamespace',
+  'keyspace',
+  'fromKeyspace',
+]);
+
+/** A scope that is present but has no value is usually a missing tenant, and must not select more than that tenant's data. */
+export function checkScope(method: string, options: object, name: string): void {
+  const value: unknown = Reflect.get(options, name);
+  if ((value === undefined || value === null) && name in options)
+    throw new InvalidArgumentError(`${method}: ${name} is ${value}; give it a value, or omit the option`);
 }
 
 /** Returns false if the option is unknown. */
@@ -121,7 +139,7 @@ function hintFor(name: string, rules: object, advice?: string): string {
   return nearest === undefined ? (advice ?? `the options are ${known.join(', ')}`) : `did you mean "${nearest}"?`;
 }
 
-/** Checks the options of a method, with advice for common mistakes. An option that is undefined counts as absent. */
+/** Checks the options of a method, with advice for common mistakes. An undefined option counts as absent, unless it is a scope. */
 export class OptionCheck<O> {
   readonly #rules: Rules<O>;
   readonly #advice: ReadonlyMap<string, string>;
@@ -139,6 +157,7 @@ export class OptionCheck<O> {
       throw notOptions(method, options);
     for (const name in options) {
       const value = options[name];
+      if (SCOPES.has(name) && name in this.#rules) checkScope(method, options, name);
       if (value === undefined || checkOption(method, name, value, this.#rules)) continue;
       const hint = this.#advice.get(normalized(name)) ?? hintFor(name, this.#rules);
       throw new InvalidArgumentError(`${method}: there is no option "${name}"; ${hint}`);
