@@ -6,6 +6,7 @@
 import type { Agent, ClientRequest } from 'node:http';
 import type { RequestOptions } from 'node:https';
 import type { Socket } from 'node:net';
+import { isError } from '@tessera/base';
 import { dial, resolveHost } from './dial.ts';
 import { nodeHttp, nodeHttps } from './http.ts';
 import { proxyEnvOf } from './proxy-variables.ts';
@@ -75,8 +76,7 @@ export class CloudAgents {
     const isSecure = variable === 'HTTPS_PROXY';
     const Class = isSecure ? nodeHttps().Agent : nodeHttp().Agent;
     const settings = { keepAlive: true, ...(ca && { ca }) };
-    if (proxyEnv !== undefined && !(proxyEnv instanceof Error))
-      return this.#watch(new Class({ ...settings, proxyEnv }));
+    if (proxyEnv !== undefined && !isError(proxyEnv)) return this.#watch(new Class({ ...settings, proxyEnv }));
     const agent = new Class(settings);
     const secure = isSecure ? agent.createConnection.bind(agent) : undefined;
     agent.createConnection = (options: RequestOptions, done) => {
