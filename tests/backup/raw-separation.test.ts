@@ -1,7 +1,7 @@
 /** In API V1, raw keys share their column families with transactions, but the raw calls never reach those. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { backup, flushLog, restore, restoreChain, startLog } from '@tessera/backup';
+import { backup, flushLog, PairLoader, restore, restoreChain, startLog } from '@tessera/backup';
 import { compareBytes, fromUtf8, latin1, type Prng, successor, utf8 } from '@tessera/base';
 import type { Client } from '@tessera/client';
 import { Crc64Xor, encodeBytes, versionedKey } from '@tessera/codec';
@@ -109,6 +109,22 @@ test('raw.watch and a raw backup: omit the long values of transactions', () =>
     await backup(client, { ...location, raw: true });
     await restore(target.client(), location);
     assert.deepEqual(await storedKeys(target.client(), 'default'), ['raw']);
+  }));
+
+test('a raw import: cannot replace a long value, but loads other keys of that shape', () =>
+  simulate(async (_, open) => {
+    const client = (await open('V1')).client();
+    await client.transaction((txn) => txn.put('row', LONG));
+    const [stored = ''] = await storedKeys(client, 'default');
+    const keys = ['plain', latin1(versionedKey(encodeBytes(utf8('shaped')), 7n))];
+    const loader = new PairLoader(client, { raw: true });
+    const load = (all: readonly string[]): Promise<void> =>
+      loader.load(all.map((key) => ({ key: bytesOf(key), value: utf8('v') })));
+    await assert.rejects(load([stored]), REJECTED);
+    await load(keys);
+    loader.close();
+    assert.deepEqual(await rawKeys(client, 'default'), keys);
+    await checkRows(client, ['row']);
   }));
 
 test('restore with a log: raw keys, which the log does not cover, must be accepted as of the backup', () =>

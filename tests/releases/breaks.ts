@@ -9,6 +9,26 @@ interface Break {
 
 export const BREAKS: readonly Break[] = [
   {
+    change: '`client.snapshot(ts)` rejects a timestamp that PD has not issued yet.',
+    upgrade: 'Call `client.snapshot()` for the current state, and take other timestamps from snapshots or commits.',
+    findings: [],
+  },
+  {
+    change: '`tessera export --raw` fails on a key with a TTL.',
+    upgrade: 'Use `tessera backup --raw` or `tessera copy`, or add `--no-ttl`.',
+    findings: [],
+  },
+  {
+    change: 'A restore with a log fails if the backup has raw keys of API V1.',
+    upgrade: 'Add `--allow-stale-raw` to restore them as of the backup.',
+    findings: [],
+  },
+  {
+    change: 'A directory records `keepVersionsMs`, so removing the option no longer shortens its history.',
+    upgrade: 'To return to the default, open the directory once with `keepVersionsMs: 600_000`.',
+    findings: [],
+  },
+  {
     change: 'A flashback on the handle or with the profile of an app reverts only that app, and a restore is rejected.',
     upgrade: 'Pass db.client, or use a profile without an app, to revert or restore the whole database.',
     findings: [],

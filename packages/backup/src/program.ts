@@ -68,6 +68,8 @@ export interface RestoreOptions extends StorageOptions {
    * Restore even if the database has keys or lacks the base backup. For a transactional key, the newer version wins.
    */
   readonly allowNonEmpty?: boolean;
+  /** From a schedule with a log, restores the raw keys of API V1, which the log does not cover, as of the last backup. */
+  readonly allowStaleRaw?: boolean;
   /** With false, the files are not read before the restore, and the result is not compared with the backup. */
   readonly checksum?: boolean;
   /** Restores only this keyspace from a backup of a whole database. */
@@ -138,7 +140,7 @@ const BACKUP = new OptionCheck<BackupOptions>(
   MISTAKES,
 );
 const RESTORE = new OptionCheck<RestoreOptions>(
-  { ...STORAGE_RULES, allowNonEmpty: true, over: true, checksum: true, fromKeyspace: true },
+  { ...STORAGE_RULES, allowNonEmpty: true, allowStaleRaw: FLAG, over: true, checksum: true, fromKeyspace: true },
   MISTAKES,
 );
 const FLASHBACK: Rules<FlashbackOptions> = {
@@ -218,6 +220,7 @@ export async function restore(
     restoreChain(client, {
       ...chain,
       allowNonEmpty,
+      allowStaleRaw: options.allowStaleRaw,
       checksum,
       fromKeyspace,
       bytesPerSec,

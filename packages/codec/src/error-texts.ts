@@ -29,6 +29,8 @@ export const OTHER_CLUSTER = new ErrorText('mismatch cluster id');
 
 // Stores
 
+/** A raw range deletion of Tessera's client has deleted nothing, and the client must delete the raw keys one by one. */
+export const RANGE_HAS_TXN_KEYS = new ErrorText('the range may contain transactional keys');
 export const STORE_IS_STOPPING = new ErrorText('the store is stopping');
 /** An exception in a scan, whose response has no field for it. The reason follows. */
 export const REQUEST_FAILED = new ErrorText('request failed: ');

@@ -81,6 +81,3 @@ export function liveValueLength(api: RawApi, bytes: Uint8Array, nowSeconds: numb
   const expiry = readU64Approximate(bytes, at - EXPIRY_BYTES);
   return expiry !== 0 && expiry <= nowSeconds ? -1 : at - EXPIRY_BYTES;
 }
-
-/** The error with which a store of API V1 declines a raw range deletion. The client then deletes the raw keys one by one. */
-export const RANGE_HAS_TXN_KEYS = 'the range may contain transactional keys';

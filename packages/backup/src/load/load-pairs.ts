@@ -22,6 +22,7 @@ import { ImportSST, type SSTMetaInit } from '@tessera/proto/import_sstpb';
 import type { Region } from '@tessera/proto/metapb';
 import { BackupError } from '../common/backup-error.ts';
 import { BulkCluster, Retry } from '../common/bulk-cluster.ts';
+import { isVersionedKey } from '../common/inventory.ts';
 import { readRawApi } from '../common/raw-api.ts';
 import { type FinishedTable, type Pair, type PairForm, PIECE_BYTES_MAX, tablesOf } from './pair-ssts.ts';
 import { metaOf, SstLoader } from './sst-loader.ts';
@@ -64,7 +65,8 @@ export class PairLoader {
   }
 
   /** Loads pairs in any order. The last pair of a key wins. Concurrent calls must have different keys. */
-  async load(pairs: readonly Pair[]): Promise<void> {
+  async load(all: readonly Pair[]): Promise<void> {
+    const pairs = this.#options.raw === true ? await this.#putAmbiguous(all) : all;
     if (pairs.length === 0) return;
     const sorted = this.#stored(pairs);
     const { raw = false, signal } = this.#options;
@@ -77,6 +79,22 @@ export class PairLoader {
   /** Loads at least one pair with the timestamp `ts`. Like BR and TiDB Lightning, it ignores transactions. */
   loadAt(pairs: readonly Pair[], ts: bigint): Promise<void> {
     return this.#ingest(this.#stored(pairs), ts);
+  }
+
+  /**
+   * In API V1, an SST file could replace the long value of a transaction. Raw keys of that shape are therefore written
+   * with requests, which the stores check. Returns the other pairs.
+   */
+  async #putAmbiguous(pairs: readonly Pair[]): Promise<readonly Pair[]> {
+    const { client } = this.#cluster;
+    const ambiguous = keyLayoutOf(client).apiVersion === 2 ? [] : pairs.filter(({ key }) => isVersionedKey(key));
+    if (ambiguous.length === 0) return pairs;
+    const { ttlSeconds = 0, signal } = this.#options;
+    await client.raw.batchPut(
+      ambiguous.map(({ key, value }) => [key, value] as const),
+      { ttlSeconds, signal },
+    );
+    return pairs.filter(({ key }) => !isVersionedKey(key));
   }
 
   /** Returns the sorted pairs with the keys that the stores have. */

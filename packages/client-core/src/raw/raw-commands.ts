@@ -4,7 +4,7 @@
  */
 
 import { EMPTY_BYTES } from '@tessera/base';
-import { RANGE_HAS_TXN_KEYS } from '@tessera/codec';
+import { RANGE_HAS_TXN_KEYS } from '@tessera/codec/error-texts';
 import type * as kvrpcpb from '@tessera/proto/kvrpcpb';
 import * as tikvpb from '@tessera/proto/tikvpb';
 import { type ClientError, RefusedError } from '../common/errors.ts';
@@ -132,7 +132,7 @@ export function rawCommands(keys: KeySpace, slab: ValueSlab) {
   const deleteRange: Command<Open<kvrpcpb.RawDeleteRangeRequestInit>, Failable, StoreRange | undefined> = {
     ...write('RawDeleteRange', 'rawDeleteRange'),
     output: ({ error }, { request: { startKey = EMPTY_BYTES, endKey = EMPTY_BYTES } }) => {
-      if (error === RANGE_HAS_TXN_KEYS) return { start: startKey, end: endKey };
+      if (RANGE_HAS_TXN_KEYS.isIn(error)) return { start: startKey, end: endKey };
       return error === '' ? undefined : refused('RawDeleteRange', error);
     },
   };

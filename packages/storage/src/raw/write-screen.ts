@@ -6,7 +6,8 @@
  * It is therefore served only if the range has no transactional rows, and the region has had no transactional write in
  * flight since before the snapshot. Otherwise the client deletes the raw keys one by one.
  */
-import { dataEndKey, dataKey, RANGE_HAS_TXN_KEYS } from '@tessera/codec';
+import { dataEndKey, dataKey } from '@tessera/codec';
+import { RANGE_HAS_TXN_KEYS } from '@tessera/codec/error-texts';
 import { CF, type ColumnFamily } from '@tessera/engine';
 import type { RegionSnapshot } from '../common/raft-kv.ts';
 import type { Reply } from '../common/reply.ts';
@@ -20,7 +21,7 @@ import type { RawWrite, RawWriteRequest, WriteOutcome } from './writes.ts';
 /** Returns undefined while a region has transactional writes in flight, and otherwise a value that the next one changes. */
 export type TxnWriteMark = (regionId: number) => unknown;
 
-const MIXED: WriteOutcome = { error: RANGE_HAS_TXN_KEYS };
+const MIXED: WriteOutcome = { error: RANGE_HAS_TXN_KEYS.text };
 const PASSED: WriteOutcome = {};
 
 export class WriteScreen {
