@@ -82,9 +82,7 @@ export async function run(wanted: readonly string[]): Promise<Row[]> {
         place === 'cluster' ? await startPlayground(['--data-dir', join(directory, place)]) : undefined;
       stack.defer(async () => void (await playground?.stop()));
       const start = (side: string, root: string): Promise<ChildProcess[]> => {
-        const location = playground
-          ? `tessera://${playground.pd}?namespace=${side}`
-          : join(directory, `${place}-${side}`);
+        const location = playground ? `tessera://${playground.pd}?app=${side}` : join(directory, `${place}-${side}`);
         return startContenders(stack, root, location, delaysMs);
       };
       const [ours, peer] = [await start('ours', ROOT), await start('peer', join(directory, 'peer'))];

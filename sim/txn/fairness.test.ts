@@ -41,7 +41,11 @@ async function join(t: TestContext, roundTripsMs: readonly number[]): Promise<Me
   const members: Member[] = [];
   for (const [index, roundTripMs] of roundTripsMs.entries()) {
     const { env } = cluster.addClientMachine(roundTripMs);
-    const options = { env: env as Env, namespace: t.name, onError: (error: unknown) => void errors.push(error) };
+    const options = {
+      env: env as Env,
+      app: t.name.replaceAll('/', ' '),
+      onError: (error: unknown) => void errors.push(error),
+    };
     const db = await cluster.wait(open(`tessera://${pdEndpoints(undefined)}`, options));
     members.push({ db, env: env as Env, index });
   }

@@ -36,12 +36,12 @@ test('watch: a token of another database is rejected, and one from before a rest
     }
   }));
 
-test('tables are separated by tableNamespace, and cursors of another database are rejected', () =>
+test('tables are separated by app, and cursors of another database are rejected', () =>
   simulate(async ({ clock }, open) => {
-    const connect = async (cluster: Awaited<ReturnType<typeof open>>, tableNamespace?: string) =>
+    const connect = async (cluster: Awaited<ReturnType<typeof open>>, app?: string) =>
       await openKv('tessera://127.0.0.1:2379', {
         env: { ...createMemoryEnv({ clock }), ...portsOf(cluster.client()) },
-        ...(tableNamespace && { tableNamespace }),
+        ...(app && { app }),
       });
     const cluster = await open('V1', {}, 1);
     await using shared = await connect(cluster);

@@ -49,7 +49,7 @@ function section<T>(
         async measure(n: number) {
           await using handles = new AsyncDisposableStack();
           const namespace = `n${runs++}`;
-          const options = { env: sites.envAt('application'), namespace, tableNamespace: namespace };
+          const options = { env: sites.envAt('application'), app: namespace };
           const another = async (): Promise<Database> => handles.use(await open(URL, options));
           let part: Counts | undefined;
           const only: Fixture['only'] = async (work) => {

@@ -173,7 +173,7 @@ test('console: shows entries of the application API, and pages through the rows 
 });
 
 test('console: lists the jobs of a queue, and revives and cancels them', options, async () => {
-  await using db = await openKv(`tessera://${new URL(url).host}`, { namespace: 'shop' });
+  await using db = await openKv(`tessera://${new URL(url).host}`, { app: 'shop' });
   const queue = db.queue('mails', { maxAttempts: 1 });
   const id = await queue.enqueue({ to: '<ada>' });
   await (await queue.take())?.fail('no such mailbox');

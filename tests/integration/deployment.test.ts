@@ -56,7 +56,7 @@ test('deployment: five commands give a secure cluster, which init then extends a
   await machines.run(mentioned('tessera init add-client shop --write-namespace shop'));
   const shop = (namespace: string): Promise<string> =>
     machines.run(`echo "await db.set(['a'], 1); return db.get(['a'])" |
-      tessera shell --profile tessera-cluster/clients/shop/profile.toml --namespace ${namespace}`);
+      tessera shell --profile tessera-cluster/clients/shop/profile.toml --app ${namespace}`);
   assert.equal(await shop('shop'), '1\n');
   await assert.rejects(shop('other'), /user shop/);
 

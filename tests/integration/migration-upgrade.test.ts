@@ -214,3 +214,27 @@ test('migration upgrade: `app` continues the namespaces of 0.10.0, which reads i
   assert.deepEqual(await old.migrate(migrations), []);
   assert.deepEqual(await (await old.table(later)).all(), [row]);
 });
+
+test('migration upgrade: an app adopts the tables and the unfinished migration of a namespace', { skip }, async () => {
+  const directory = join(ROOT, 'adopted');
+  let failsAt = 1200;
+  const up = async (m: KvMigrator, db: Database): Promise<void> => {
+    await m.createTable(ITEMS);
+    const items = await db.table(ITEMS);
+    const rows = IDS.map((id) => ({ id, price: id, tags: '', at: new Date(0) }));
+    await m.transaction((tx) => Promise.all([tx.increment('runs'), items.within(tx).insert(rows)]), { id: 'seed' });
+    await toCents(m, failsAt, 'cents');
+  };
+  const migrate = (db: Database): Promise<string[]> => db.migrate([{ name: 'all', up: (m) => up(m, db) }]);
+  {
+    await using old = await openOld(directory, '0.10.0', { namespace: 'shop' });
+    await assert.rejects(migrate(old), /has stopped after/);
+  }
+  failsAt = 0;
+  await using db = await open(directory, { app: 'shop' });
+  await assert.rejects(migrate(db), /adoptTables/);
+  await assert.rejects(db.adoptTables([]), /add items to the tables/);
+  assert.deepEqual([await db.adoptTables(['items']), await migrate(db)], [[], ['all']]);
+  assert.deepEqual([await db.get('runs'), await valuesOf(db, 'price')], [1, IDS.map((id) => id * 100)]);
+  assert.deepEqual((await (await db.table('items')).check()).problems, []);
+});

@@ -82,9 +82,9 @@ test('profile: connect and open take the option or the variable, and their own o
   await using implied = await connect();
   assert.equal(fromUtf8((await implied.raw.get('a')) ?? new Uint8Array()), '1');
   await assert.rejects(connect({ token: 'wrong' }), /token/);
-  await using db = await open({ namespace: 'app' });
+  await using db = await open({ app: 'app' });
   await db.set(['k'], 5);
-  await using same = await open(`${pdUrl}?namespace=app`, { profile: admin });
+  await using same = await open(`${pdUrl}?app=app`, { profile: admin });
   assert.equal(await same.get(['k']), 5);
 });
 

@@ -146,7 +146,7 @@ export class MigrationModel {
   /** Starts a process. A namespace stands for a new database. */
   async #start(namespace?: string): Promise<Database> {
     const { env, pd } = this.#cluster;
-    const options = { env, onError: () => {}, ...(namespace && { namespace, tableNamespace: namespace }) };
+    const options = { env, onError: () => {}, ...(namespace && { app: namespace }) };
     const db = await open(`tessera://${new URL(pd.endpoints[0] as string).host}`, options);
     coreOf(db.client).limitBatchSize(this.#prng.pick([2, 3, 5]));
     return db;

@@ -140,7 +140,24 @@ export const BREAKS: readonly Break[] = [
   },
   {
     change: 'The app `default` is rejected.',
-    upgrade: "Pass `{ namespace: 'default', tableNamespace: 'default' }`, or `--namespace default`.",
+    upgrade: "Pass `{ app: 'default', sharesEntries: true }`, or `--namespace default`.",
+    findings: [],
+  },
+  {
+    change:
+      'The options `namespace` and `tableNamespace`, `?namespace=` in URLs, and `shell --namespace` are removed, because namespaces shared their tables and migrations.',
+    upgrade:
+      'Use `app`. If the application has tables or migrations and did not set both options to one name, stop it and call `db.adoptTables([...])` once. Export and import the entries of a namespace whose name contains `/`.',
+    findings: ['names: OpenOptions.namespace', 'names: OpenOptions.tableNamespace'],
+  },
+  {
+    change: '`connect` and `openEmbedded` reject `keyspace` in API V1, where it had no effect.',
+    upgrade: 'Remove the option, or move the data to API V2.',
+    findings: [],
+  },
+  {
+    change: 'Tessera needs Node.js 26.15.',
+    upgrade: 'Upgrade Node.js first, also on the servers.',
     findings: [],
   },
 ];

@@ -64,8 +64,10 @@ test('manual: a broken link is reported', () => {
 
 test('manual: a link that leaves the installed package is reported', () => {
   const page = '[a](README.md#b) [c](../packages/kv/DESIGN.md) [d](../tools/tidy.ts#e) [f](https://tikv.org)';
-  assert.deepEqual(unpackedLinks('docs/a.md', page), ['docs/a.md: tools/tidy.ts is not in the installed package']);
-  assert.deepEqual(unpackedLinks('tools/a.md', page), []);
+  assert.deepEqual(unpackedLinks('docs/README.md', page), [
+    'docs/README.md: tools/tidy.ts is not in the installed package',
+  ]);
+  assert.deepEqual(unpackedLinks('tools/tidy.ts', page), []);
 });
 
 test('manual: a command that fetches the package by its name is reported', () => {

@@ -212,7 +212,7 @@ const placement: Effect = {
   async measure(parts) {
     const { cluster, client } = await start(parts, { stores: 3, replicas: 1 });
     const table = await createTable(client, 'items', 10);
-    const shop = parts.use(await open(`tessera://${cluster.pd.address}`, { namespace: 'shop' }));
+    const shop = parts.use(await open(`tessera://${cluster.pd.address}`, { app: 'shop' }));
     const reads = () => metric(cluster.stores.slice(2), 'tikv_raftstore_local_read_executed_requests');
     const served = async (): Promise<number> => {
       const counts = [await growth(reads, () => table.get(1)), await growth(reads, () => shop.get(['key']))];

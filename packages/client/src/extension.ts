@@ -226,6 +226,11 @@ export async function migrateIn<Tx>(
   return await (await import('@tessera/tables/migrate')).migrate(client, txnOf(client), scope, migrations, options);
 }
 
+/** Moves tables and the record of their migrations into the namespace `app`. Returns the tables that are left. */
+export async function adoptTablesInto(client: Client, app: string, names: readonly string[]): Promise<string[]> {
+  return await (await import('@tessera/tables/migrate')).adoptTables(client, txnOf(client), app, names);
+}
+
 /** Lists the tables whose names have this prefix, under their names without it. */
 export async function tablesIn(client: Client, prefix: string, options?: CallOptions): Promise<TableInfo[]> {
   const tables = await (await import('@tessera/tables/table')).listTables(client, txnOf(client), options, prefix);

@@ -9,7 +9,7 @@ import { concatBytes, fromUtf8, utf8 } from '@tessera/base';
 import { tablePrefix } from '@tessera/codec';
 import { commitPrimaryOnly } from '../../../tests/support/manual-transaction.ts';
 import { scopeOf } from './database.ts';
-import { type Database, defineTable, type KvMigration, type OpenOptions, open } from './index.ts';
+import { type Database, defineTable, type KvMigration, open } from './index.ts';
 import { VirtualCluster } from './testing/virtual-cluster.ts';
 
 const USERS = defineTable({ name: 'users', columns: { mail: 'text' }, primaryKey: 'mail' });
@@ -59,38 +59,74 @@ clusterTest('app: an option, a URL and a profile select the same separate data',
   await using byUrl = await open('tessera://127.0.0.1:2379?app=shop', { env });
   await using byProfile = await open({ env, profile });
   await using overridden = await open({ env, profile, app: 'blog' });
-  const byParts = await cluster.open({ namespace: 'shop', tableNamespace: 'shop' });
-  for (const db of [byUrl, byProfile, byParts]) assert.deepEqual(await stateOf(db), ['paid', 1, []]);
+  for (const db of [byUrl, byProfile]) assert.deepEqual(await stateOf(db), ['paid', 1, []]);
   assert.deepEqual(await stateOf(overridden), ['free', 0, []]);
   assert.deepEqual(await namesOf(shop), ['tessera_migrations', 'users']);
   assert.deepEqual(warnings, []);
 
-  const invalid: OpenOptions[] = [
-    { app: 'a/b' },
-    { app: '' },
-    { app: 'a', namespace: 'b' },
-    { app: 'a', tableNamespace: 'b' },
-  ];
-  for (const options of invalid) await assert.rejects(cluster.open(options), /app/);
+  for (const app of ['a/b', '']) await assert.rejects(cluster.open({ app }), /app/);
+  for (const name of ['namespace', 'tableNamespace'])
+    await assert.rejects(cluster.open({ [name]: 'a' }), /adoptTables/);
+  await assert.rejects(open('tessera://127.0.0.1?namespace=a', { env }), /adoptTables/);
   await assert.rejects(open('tessera://127.0.0.1?app=a/b', { env }), /without "\/"/);
 });
 
+clusterTest('adoptTables: it moves all or nothing, and no migration runs twice', async (cluster) => {
+  const [before, db] = [await cluster.open(), await cluster.open({ app: 'default', sharesEntries: true })];
+  await before.migrate(MIGRATIONS);
+  await before.set('plan', 'paid');
+  await (await before.table(USERS)).insert({ mail: 'ada' });
+  const order = { tenant: 't', id: 1, code: 'a' };
+  await (await before.table(ORDERS)).insert(order);
+  await assert.rejects(db.migrate(MIGRATIONS), /"default" has run migration "001".*adoptTables/);
+  await assert.rejects(before.adoptTables([]), /without the option app/);
+  await assert.rejects(db.adoptTables(['users', 'ordres']), /"ordres" does not exist; did you mean "orders"/);
+  await assert.rejects(db.adoptTables(['users', 'blog/posts']), /from one namespace/);
+  // A table with rows is never replaced, but an unused one is.
+  await (await db.table(ORDERS)).insert({ ...order, id: 2 });
+  await db.table(USERS);
+  await assert.rejects(db.adoptTables(['users', 'orders']), /default\/orders exists/);
+  assert.deepEqual([await (await before.table('users')).count(), await db.migrations()], [1, []]);
+
+  for (const _ of [1, 2]) assert.deepEqual(await db.adoptTables(['users']), ['orders']);
+  assert.deepEqual([await db.migrate(MIGRATIONS), await db.get('plan')], [[], 'paid']);
+  await (await db.table(ORDERS)).drop();
+  assert.deepEqual(await db.adoptTables(['orders']), []);
+  const orders = await db.table(ORDERS);
+  assert.deepEqual([await (await db.table(USERS)).all(), await orders.all()], [[{ mail: 'ada' }], [order]]);
+  await assert.rejects(orders.insert({ ...order, id: 3 }), { name: 'DuplicateRowError' });
+  await db.deleteApp();
+  assert.deepEqual(await db.migrate(MIGRATIONS), ['001']);
+});
+
 clusterTest(
-  'namespace: handles keep sharing tables, and a shared record of migrations warns',
-  async (cluster, warnings) => {
-    const first = await cluster.open({ namespace: 'first' });
-    await first.migrate(MIGRATIONS);
-    await (await first.table(USERS)).insert({ mail: 'ada' });
-    await first.migrate(MIGRATIONS);
-    assert.equal(warnings.length, 0);
-    const second = await cluster.open({ namespace: 'second' });
-    assert.deepEqual(await second.migrate(MIGRATIONS), []);
-    assert.equal(await (await second.table(USERS)).count(), 1);
-    assert.match(warnings.splice(0).join(), /"second" shares .* "first".* \{ app: 'second' \}/);
-    // A record without the column shows its namespace by the entries that it has written.
-    await (await first.table('tessera_migrations')).patch('001', { namespace: null });
-    await (await cluster.open({ namespace: 'third' })).migrate(MIGRATIONS);
-    assert.match(warnings.join(), /"third" shares .* "first"/);
+  'adoptTables: after a crash before or after any commit, a second call completes the move',
+  async (cluster) => {
+    const outcomes: string[] = [];
+    for (let crashAt = 0; !outcomes.includes('finished'); crashAt++) {
+      const [from, to] = [await cluster.open({ app: `from${crashAt}` }), await cluster.open({ app: `to${crashAt}` })];
+      await from.migrate(MIGRATIONS);
+      await (await from.table(USERS)).insert({ mail: 'ada' });
+      const names = [`from${crashAt}/users`];
+      const { client } = scopeOf(to).context;
+      const transaction = client.transaction.bind(client);
+      let events = 0;
+      const pass = <T>(value: T): T => {
+        if (events++ === crashAt) cluster.crash(to);
+        return value;
+      };
+      client.transaction = (work, options) => transaction(async (txn) => pass(await work(txn)), options).then(pass);
+      const outcome = to.adoptTables(names).then(
+        () => 'finished',
+        () => 'crashed',
+      );
+      outcomes.push(await outcome);
+      const again = await cluster.open({ app: `to${crashAt}` });
+      assert.deepEqual([await again.adoptTables(names), await again.migrate(MIGRATIONS)], [[], []]);
+      assert.deepEqual(await (await again.table(USERS)).all(), [{ mail: 'ada' }]);
+      await Promise.all([from, to, again].map((db) => db.close()));
+    }
+    assert.ok(outcomes.length > 5, `${outcomes}`);
   },
 );
 
@@ -161,7 +197,7 @@ clusterTest('deleteApp: it removes all that one application has stored, and noth
   assert.deepEqual(await stateOf(neighbor), ['free', ['mail'], ['tessera_migrations', 'users']]);
   assert.deepEqual(await shop.migrate(MIGRATIONS), ['001']);
   assert.equal(await (await shop.table(USERS)).count(), 0);
-  await assert.rejects((await cluster.open({ namespace: 'shop' })).deleteApp(), /without the option app/);
+  await assert.rejects((await cluster.open()).deleteApp(), /without the option app/);
 });
 
 for (const app of ['shop', 'sh\0op', undefined]) {

@@ -95,10 +95,10 @@ test('format: keys and records have the documented bytes', () => {
 });
 
 test('locations: URLs are parsed, and near misses do not become directories', () => {
-  assert.deepEqual(parseLocation('tessera://a,[::1]:7/?namespace=n'), {
+  assert.deepEqual(parseLocation('tessera://a,[::1]:7/?app=n'), {
     kind: 'cluster',
     endpoints: ['a:2379', '[::1]:7'],
-    namespace: 'n',
+    app: 'n',
   });
   assert.deepEqual(parseLocation('C:\\data'), { kind: 'directory', path: 'C:\\data' });
   for (const text of ['', '127.0.0.1:2379', ':memory', 'redis://a', 'tessera://', 'tessera://a/b', 'tessera://a?x=1']) {

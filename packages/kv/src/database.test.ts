@@ -108,7 +108,7 @@ scenario(
     });
     assert.deepEqual(
       warnings.map((text) => text.split(' inside')[0]),
-      ['set()', 'queue.enqueue()', 'a write to the table stray'],
+      ['set()', 'queue.enqueue()', `a write to the table ${db.app}/stray`],
     );
   },
 );
@@ -174,7 +174,7 @@ scenario('list: a long iteration reads one snapshot', async (db) => {
 scenario('ttl: the timestamp decides, not the clock of the process', async (db) => {
   const { clock } = cluster.env;
   const wrong = { wallMs: () => 0, monotonicMs: () => clock.monotonicMs(), setTimer: clock.setTimer.bind(clock) };
-  await using skewed = await cluster.open({ namespace: 'skew', env: { ...cluster.env, clock: wrong } });
+  await using skewed = await cluster.open({ app: 'skew', env: { ...cluster.env, clock: wrong } });
   await skewed.set('a', 1, { ttlMs: 500 });
   assert.equal(await skewed.get('a'), 1);
   await pause(500);
@@ -405,7 +405,7 @@ test('ttl: a run that closes at once still removes the expired entries', async (
     env.clock.setWallMs(env.clock.wallMs() + 3_600_000);
     await (await open('/short-runs', { env })).close();
     // Another namespace does not sweep these entries.
-    await using db = await open('/short-runs', { env, namespace: 'other' });
+    await using db = await open('/short-runs', { env, app: 'other' });
     let keys = 0;
     for await (const _ of (await db.client.snapshot()).scan()) keys++;
     return keys;

@@ -22,6 +22,7 @@ import {
   type Transaction,
 } from '@tessera/client';
 import {
+  adoptTablesInto,
   deleteRangeAfter,
   isInCallbackOf,
   migrateIn,
@@ -195,10 +196,10 @@ export class Database extends Entries implements AsyncDisposable {
   readonly isInMemory: boolean;
 
   /** @internal */
-  constructor(scope: AutoScope, closing: AbortController, tableNamespace: string | undefined, isInMemory = false) {
+  constructor(scope: AutoScope, closing: AbortController, app: string | undefined, isInMemory = false) {
     super(scope);
     this.isInMemory = isInMemory;
-    this.#tablePrefix = tableNamespace === undefined ? '' : `${tableNamespace}/`;
+    this.#tablePrefix = app === undefined ? '' : `${app}/`;
     this.#scope = scope;
     this.#closing = closing;
     scopes.set(this, scope);
@@ -361,6 +362,19 @@ export class Database extends Entries implements AsyncDisposable {
   async tables(options?: CallOptions): Promise<TableInfo[]> {
     checkCall('tables', arguments, 0);
     return await this.withClient((client) => tablesIn(client, this.#tablePrefix, options));
+  }
+
+  /**
+   * Moves tables that were created without `app` into this handle's app, together with the record of their migrations. Stop
+   * the application's other processes first. It is atomic, and copies no rows. Calling it again has no effect. Returns the
+   * names of the tables that it has left behind.
+   */
+  async adoptTables(names: readonly string[]): Promise<string[]> {
+    checkArity('adoptTables', arguments, 1);
+    const { app } = this;
+    if (app === undefined)
+      throw new InvalidArgumentError('adoptTables: the database was opened without the option app');
+    return await this.withClient((client) => adoptTablesInto(client, app, names));
   }
 
   /**

@@ -13,9 +13,11 @@ export type Location =
       readonly endpoints?: string[];
       readonly keyspace?: string;
       readonly app?: string;
-      readonly namespace?: string;
     };
 
+export const USE_APP =
+  'use app, which also separates tables and migrations. If the application has either, call db.adoptTables() once ' +
+  'with the names of its tables';
 const EXPECTED = "expected a directory, ':memory:', or a URL such as tessera://127.0.0.1:2379";
 
 export function profileLocation(profile = defaultProfilePath()): Location {
@@ -41,10 +43,10 @@ export function parseLocation(location: string | URL, caller = 'open'): Location
   if (/[\s"'`]/.test(text)) throw invalid('a URL cannot contain spaces, line breaks or quotes');
   if (text.includes('@')) throw invalid('a URL cannot contain credentials; use the option token');
   if (path !== '' && path !== '/') throw invalid('a URL cannot have a path; use ?app=NAME or ?keyspace=NAME');
-  const names: { keyspace?: string; app?: string; namespace?: string } = {};
+  const names: { keyspace?: string; app?: string } = {};
   for (const [name, value] of new URLSearchParams(query)) {
-    if (name !== 'app' && name !== 'keyspace' && name !== 'namespace')
-      throw invalid(`the parameters are app, keyspace and namespace, not ${name}`);
+    if (name === 'namespace') throw invalid(USE_APP);
+    if (name !== 'app' && name !== 'keyspace') throw invalid(`the parameters are app and keyspace, not ${name}`);
     if (value === '') throw invalid(`the parameter ${name} is empty`);
     names[name] = value;
   }

@@ -24,7 +24,7 @@ for (const missing of [undefined, null] as never[]) {
     const snapshot = await client.snapshot();
     const [prefix, parts] = [{ prefix: missing }, [missing] as never];
     const calls: readonly (() => unknown)[] = [
-      ...['app', 'namespace', 'tableNamespace', 'keyspace'].map((name) => () => open(':memory:', { [name]: missing })),
+      ...['app', 'keyspace'].map((name) => () => open(':memory:', { [name]: missing })),
       () => connect({ pdEndpoints: ['127.0.0.1:1'], apiVersion: 2, keyspace: missing }),
       () => connect({ profile: 'never-read.toml', keyspace: missing }),
       () => db.list(prefix),

@@ -13,7 +13,7 @@ import { warnProgram } from '@tessera/env/node';
 import { Layout, namespacePrefix } from '@tessera/kv-format';
 import { Database, SWEEP_MS_MAX } from './database.ts';
 import { IdlePolls } from './idle-polls.ts';
-import { type Location, parseLocation, profileLocation } from './location.ts';
+import { type Location, parseLocation, profileLocation, USE_APP } from './location.ts';
 import { LockLines } from './lock-lines.ts';
 import {
   ANY,
@@ -39,10 +39,8 @@ export interface OpenOptions {
    * those of other applications in the database. Default: the namespace 'default', and the tables without a namespace.
    */
   readonly app?: string;
-  /** Separates only entries, locks and queues, but not tables and migrations. New applications should set `app`. */
-  readonly namespace?: string;
-  /** Separates only tables and migrations. Setting it and `namespace` to one name is the same as setting `app`. */
-  readonly tableNamespace?: string;
+  /** Allows the app 'default', which shares its entries, locks and queues with the handles that have no `app`. */
+  readonly sharesEntries?: boolean | undefined;
   /** The keyspace, which selects API V2. Default: 'DEFAULT' if the cluster or the directory uses that version. */
   readonly keyspace?: string;
   /** @internal Set by the shell for `--api-version 1`. */
@@ -95,8 +93,7 @@ export interface OpenOptions {
 
 const OPEN: Rules<OpenOptions> = {
   app: APP_NAME,
-  namespace: NAME,
-  tableNamespace: APP_NAME,
+  sharesEntries: FLAG,
   keyspace: NAME,
   staysWithV1: FLAG,
   timeoutMs: DURATION,
@@ -141,10 +138,13 @@ export async function open(...args: readonly unknown[]): Promise<Database> {
   const hasLocation = args.length > 0 && Object.prototype.toString.call(args[0]) !== '[object Object]';
   if (!hasLocation && args.length > 1) parseLocation(args[0] as string);
   const [options = {}] = args.slice(hasLocation ? 1 : 0) as OpenOptions[];
+  const former = ['namespace', 'tableNamespace'].find((name) => Object.hasOwn(options ?? {}, name));
+  if (former !== undefined) throw new InvalidArgumentError(`open: there is no option "${former}"; ${USE_APP}`);
   checkOptions('open', options, OPEN);
   const target = hasLocation ? parseLocation(args[0] as string | URL) : profileLocation(options.profile);
   checkApplicable(target, options);
-  const { namespace = 'default', tableNamespace } = await namespacesOf(target, options);
+  const app = await appOf(target, options);
+  const namespace = app ?? 'default';
   const layout = new Layout(namespace);
   const env = withScheduler(options.env ?? createApplicationEnv(target.kind !== 'cluster'));
   const report = reporter(options.onError);
@@ -181,7 +181,7 @@ export async function open(...args: readonly unknown[]): Promise<Database> {
   if (options.console) {
     void holdProcess(new Promise((resolve) => closing.signal.addEventListener('abort', resolve)));
   }
-  return new Database(scope, closing, tableNamespace, target.kind === 'memory');
+  return new Database(scope, closing, app, target.kind === 'memory');
 }
 
 /** Ignoring one of these options could leave data unencrypted, or hide that the location is the wrong one. */
@@ -192,31 +192,25 @@ function checkApplicable({ kind }: Location, options: OpenOptions): void {
   throw new InvalidArgumentError(`open: the option ${name} is for ${needed}, so it cannot be used with ${given}`);
 }
 
-/** The `app` of a profile applies unless the caller names another namespace. */
-async function namespacesOf(
-  target: Location,
-  options: OpenOptions,
-): Promise<Record<'namespace' | 'tableNamespace', string | undefined>> {
-  const parts = { namespace: setting('namespace', target, options), tableNamespace: options.tableNamespace };
+/** The `app` of a profile applies unless the caller names another. */
+async function appOf(target: Location, options: OpenOptions): Promise<string | undefined> {
   const named = setting('app', target, options);
   const usesVariable = target.kind === 'cluster' && target.endpoints === undefined;
   const profile = options.profile ?? (usesVariable ? defaultProfilePath() : undefined);
   const app = named ?? (profile === undefined ? undefined : (await readProfile(profile)).app);
-  if (app === undefined) return parts;
-  checkArgument('open', 'app', app, APP_NAME);
-  if (app === 'default') {
+  if (app !== undefined) checkArgument('open', 'app', app, APP_NAME);
+  if ((app === 'default') !== (options.sharesEntries === true)) {
     throw new InvalidArgumentError(
-      "open: the app 'default' would share its entries with every handle that has no app; choose another name, or " +
-        "pass { namespace: 'default', tableNamespace: 'default' } if that is intended",
+      app === 'default'
+        ? "open: the app 'default' would share its entries with every handle that has no app; choose another name, or " +
+            'pass { sharesEntries: true } if that is intended'
+        : "open: the option sharesEntries is only for the app 'default'",
     );
   }
-  const other = Object.entries(parts).find(([, name = app]) => name !== app);
-  if (other === undefined) return { namespace: app, tableNamespace: app };
-  if (named === undefined) return parts;
-  throw new InvalidArgumentError(`open: app is "${app}", but ${other[0]} is "${other[1]}"; remove one`);
+  return app;
 }
 
-function setting(name: 'app' | 'keyspace' | 'namespace', target: Location, options: OpenOptions): string | undefined {
+function setting(name: 'app' | 'keyspace', target: Location, options: OpenOptions): string | undefined {
   const inUrl = target.kind === 'cluster' ? target[name] : undefined;
   if (inUrl === undefined || (options[name] ?? inUrl) === inUrl) return inUrl ?? options[name];
   throw new InvalidArgumentError(

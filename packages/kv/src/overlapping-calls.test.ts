@@ -28,7 +28,7 @@ function scenario(
       parts.use(await InProcessCluster.start({ env: sites.envAt('cluster') }));
       const env = sites.envAt('application');
       await work(sites, async (namespace) =>
-        parts.use(await open('tessera://127.0.0.1:2379', { env, namespace, tableNamespace: namespace })),
+        parts.use(await open('tessera://127.0.0.1:2379', { env, app: namespace })),
       );
     }));
 }

@@ -161,8 +161,8 @@ test('process: runs that exit at once still delete the expired entries and rows 
     await promisify(execFile)(process.execPath, ['--input-type=module', '-e', program, directory, step]);
   }
   // This handle has another namespace and opens the table by name, so it sweeps neither.
-  await using db = await open(directory, { namespace: 'observer' });
-  assert.equal(await (await db.table('t')).deleteExpired(), 0);
+  await using db = await open(directory, { app: 'observer' });
+  assert.equal(await (await db.client.table('t')).deleteExpired(), 0);
   for await (const _ of (await db.client.snapshot()).scan({ prefix: Uint8Array.of(0xf5) }))
     assert.fail('an entry is left');
 });

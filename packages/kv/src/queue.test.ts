@@ -74,7 +74,7 @@ scenario(
   async () => {
     const reported: [unknown, FailedJob | undefined][] = [];
     await using db = await cluster.open({
-      namespace: 'permanent',
+      app: 'permanent',
       onError: (error, job) => reported.push([error, job]),
     });
     const queue = db.queue('mails');
@@ -214,7 +214,7 @@ test('repeat: the next occurrence is never in the past when daylight saving time
 });
 
 scenario('queue: the jobs that version 0.3.0 stored can be listed and processed', async () => {
-  await using db = await cluster.open({ namespace: 'old' });
+  await using db = await cluster.open({ app: 'old' });
   const sample: Record<string, string> = JSON.parse(
     readFileSync(new URL('testing/queue-0.3.0.json', import.meta.url), 'utf8'),
   );
@@ -302,7 +302,7 @@ scenario('shutdown: stop and close keep their time limit when the servers are fr
     return Object.assign(socket, { write: (...args: Parameters<typeof write>) => isFrozen || write(...args) });
   };
   const network: Network = Object.assign(Object.create(cluster.env.network), { connect });
-  const db = await cluster.open({ namespace: 'frozen', env: { ...cluster.env, network }, onError: () => {} });
+  const db = await cluster.open({ app: 'frozen', env: { ...cluster.env, network }, onError: () => {} });
   await db.queue('q').enqueue(1);
   const [busy] = [db.queue('q').consume(forever), db.queue('idle').consume(forever)];
   await db.lock('l');

@@ -70,34 +70,29 @@ embeddedTest('tables: a schema change waits for the leases of a second handle', 
   assert.equal((await users.filter({ mail: 'a' }).first())?.id, 1);
 });
 
-embeddedTest(
-  'migrate: a step writes entries and rows once, and each table namespace has a record',
-  async (openHandle) => {
-    for (const tableNamespace of ['a', 'b', 'a']) {
-      await using db = await openHandle({ tableNamespace });
-      const seed: KvMigration = {
-        name: 'seed',
-        async up(m) {
-          await m.createTable(USERS);
-          const users = await db.table(USERS);
-          await m.transaction(
-            async (tx) => users.within(tx).insert({ id: Number(await tx.increment('ids')), mail: '' }),
-            { id: 'step1' },
-          );
-          await m.updateRows('users', ({ mail }) => ({ mail: mail + tableNamespace }), { id: 'step2' });
-        },
-      };
-      await db.migrate([seed]);
-      assert.deepEqual(await (await db.table(USERS)).all(), [
-        { id: tableNamespace === 'a' ? 1 : 2, mail: tableNamespace },
-      ]);
-      assert.deepEqual(
-        (await db.migrations()).map(({ name, state }) => [name, state]),
-        [['seed', 'applied']],
-      );
-    }
-  },
-);
+embeddedTest('migrate: a step writes entries and rows once, and each app has a record', async (openHandle) => {
+  for (const app of ['a', 'b', 'a']) {
+    await using db = await openHandle({ app });
+    const seed: KvMigration = {
+      name: 'seed',
+      async up(m) {
+        await m.createTable(USERS);
+        const users = await db.table(USERS);
+        await m.transaction(
+          async (tx) => users.within(tx).insert({ id: Number(await tx.increment('ids')), mail: '' }),
+          { id: 'step1' },
+        );
+        await m.updateRows('users', ({ mail }) => ({ mail: mail + app }), { id: 'step2' });
+      },
+    };
+    await db.migrate([seed]);
+    assert.deepEqual(await (await db.table(USERS)).all(), [{ id: 1, mail: app }]);
+    assert.deepEqual(
+      (await db.migrations()).map(({ name, state }) => [name, state]),
+      [['seed', 'applied']],
+    );
+  }
+});
 
 embeddedTest('tables: the result of within can be passed where the table can', async (openHandle) => {
   const db = await openHandle();

@@ -5,7 +5,7 @@ import type { Client, TableCheck, TableInfo, TableProblem } from '@tessera/clien
 import { migrationsIn, tablesIn } from '@tessera/client/extension';
 import { formatField, jsonRow, jsonValue, parseCondition } from '@tessera/file-formats/table-values';
 import { plainFilter } from '@tessera/tables/filter';
-import { Command, Option } from 'commander';
+import { Command } from 'commander';
 import { type AppFlags, appOption, tableNameOf } from '../common/app-options.ts';
 import { existingTable } from '../common/existing-table.ts';
 import { UsageError } from '../common/failure.ts';
@@ -17,7 +17,6 @@ import { type CtlOptions, isJson, withClient } from './session.ts';
 interface TableOptions extends CtlOptions, AppFlags {
   readonly embedded?: string;
   readonly repair?: boolean;
-  readonly tableNamespace?: string;
   readonly where?: string;
   readonly orderBy?: string;
   readonly desc?: boolean;
@@ -49,9 +48,9 @@ export function tableCommand(): Command {
     .option('--limit <rows>', 'maximum number of rows', parseCount(100_000), 100)
     .option('--cursor <cursor>', 'continue after the page that printed this cursor')
     .action((name: string, _, command: Command) => run(command, (client, options) => printRows(client, name, options)));
-  add('migrations', 'list the migrations that applications have applied or begun with migrate()')
-    .addOption(new Option('--table-namespace <name>', 'former name of --app').hideHelp())
-    .action((_, command: Command) => run(command, listMigrations));
+  add('migrations', 'list the migrations that applications have applied or begun with migrate()').action(
+    (_, command: Command) => run(command, listMigrations),
+  );
   add('drop-index', 'drop an index, such as a unique index whose build failed; it takes about ten seconds')
     .argument('<table>', 'name of the table')
     .argument('<index>', 'name of the index')
@@ -126,10 +125,7 @@ async function listTables(client: Client, options: TableOptions): Promise<void> 
 }
 
 async function listMigrations(client: Client, options: TableOptions): Promise<void> {
-  const migrations = await migrationsIn(
-    client,
-    options.tableNamespace === undefined ? tableNameOf(options, '') : `${options.tableNamespace}/`,
-  );
+  const migrations = await migrationsIn(client, tableNameOf(options, ''));
   const rows = migrations.map(({ name, state, finishedAt, steps, current, error }) => [
     name,
     state,

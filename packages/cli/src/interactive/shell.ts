@@ -42,7 +42,6 @@ export function shellCommand(): Command {
       'the directory of an embedded database, :memory:, or a cluster URL (default: the cluster of the profile, or tessera://127.0.0.1:2379)',
     )
     .addOption(appOption('data'))
-    .option('--namespace <name>', 'namespace of only the entries, locks and queues (default: "default")')
     .option('--keyspace <name>', 'keyspace, which selects API V2')
     .option('--create', 'create the embedded database if the directory contains none')
     .addOption(storeConfigOption())
@@ -67,8 +66,7 @@ async function runShell(given: string | undefined, flags: ShellOptions, command:
     }
   }
   const { open } = await import('@tessera/kv');
-  const { namespace } = options;
-  const isNamed = namespace !== undefined || /[?&](app|namespace)=/.test(location);
+  const isNamed = /[?&]app=/.test(location);
   const app = isNamed && command.getOptionValueSource('app') !== 'cli' ? undefined : options.app;
   const inherited = options.keyspace ?? (options.apiVersion === '2' ? 'DEFAULT' : undefined);
   const keyspace =
@@ -81,7 +79,7 @@ async function runShell(given: string | undefined, flags: ShellOptions, command:
   const token = isCluster || options.tokenFile !== undefined ? tokenOf(options) : undefined;
   const credentials = defined({ tls: tlsOptions(options), token });
   await using db = await open(location, {
-    ...defined({ app, namespace, keyspace }),
+    ...defined({ app, keyspace }),
     staysWithV1: options.apiVersion === '1',
     keepVersionsMs,
     preferAttached: !isCluster,

@@ -22,7 +22,7 @@ export async function startScenarios(): Promise<Scenarios> {
   const run = async (t: TestContext, body: Body): Promise<void> => {
     const warnings: string[] = [];
     t.mock.method(process, 'emitWarning', (text: string) => warnings.push(text));
-    const another = (): Promise<Database> => cluster.open({ namespace: t.name });
+    const another = (): Promise<Database> => cluster.open({ app: t.name.replaceAll('/', ' ') });
     await using db = await another();
     await body(db, another, warnings);
     assert.deepEqual(cluster.errors.splice(0), []);

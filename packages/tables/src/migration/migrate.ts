@@ -23,12 +23,14 @@ import { storedTables } from '../catalog/catalog.ts';
 import { LOCKING, type TableClient } from '../catalog/table-client.ts';
 import { MigrationError } from '../definition/table-errors.ts';
 import { NO_WRITER, writerKey } from '../definition/table-keys.ts';
-import { infoOfRecord, MigrationLog, Superseded } from './migration-log.ts';
+import { checkAdopted } from './adopt-tables.ts';
+import { hasRun, infoOfRecord, MigrationLog, Superseded } from './migration-log.ts';
 import type { MigrationRecord } from './migration-record.ts';
 import { type MigrationContext, MigrationRun, type MigrationScope } from './migration-run.ts';
 import { migratorOf } from './migration-steps.ts';
 import type { MigrateOptions, Migration, MigrationInfo } from './migration-types.ts';
-import { namespaceOfRecord } from './old-migration-records.ts';
+
+export { adoptTables } from './adopt-tables.ts';
 
 /** A waiting runner begins a new transaction this often, because the wait may be longer than any timeout. */
 const LOCK_WAIT_MS = 1000;
@@ -55,11 +57,9 @@ export async function migrate<Tx>(
   const migrations = checked(given);
   checkOptions('migrate', options, { signal: CALL_RULES.signal });
   const context: MigrationContext<Tx> = { client, txn, ...scope, signal: options.signal };
-  const findPending = (records: readonly MigrationRecord[]): Migration<Tx>[] => {
-    warnOfSharedRecord(records, scope.namespace);
-    return pendingOf(migrations, records);
-  };
-  if (findPending(await MigrationLog.list(client, txn, scope.prefix)).length === 0) return [];
+  const recorded = await MigrationLog.list(client, txn, scope.prefix);
+  if (pendingOf(migrations, recorded).length === 0) return [];
+  if (scope.prefix !== '' && !recorded.some(hasRun)) await checkAdopted(client, txn, scope.prefix.slice(0, -1));
   const log = await MigrationLog.open(client, txn, scope.prefix);
   const key = await log.lockKey();
   const applied: string[] = [];
@@ -70,7 +70,7 @@ export async function migrate<Tx>(
     await using _ = lock;
     await lock.lockKeys([key], { lockWaitMs: LOCK_WAIT_MS, ...(options.signal && { signal: options.signal }) });
     const records = await log.records();
-    const pending = findPending(records);
+    const pending = pendingOf(migrations, records);
     if (pending.length === 0) return;
     schemaLeases.migrationToken = txn.core.newUuid();
     heldLocks.add(lock);
@@ -119,17 +119,6 @@ export async function migrate<Tx>(
         throw error;
     }
   }
-}
-
-/** Handles that set only the option `namespace` share their tables, and therefore the record of migrations. */
-function warnOfSharedRecord(records: readonly MigrationRecord[], own: string | undefined): void {
-  const foreign = records.find((record) => (namespaceOfRecord(record) ?? own) !== own);
-  if (own === undefined || foreign === undefined) return;
-  warnOnce(
-    `migrate: the namespace "${own}" shares its tables and migrations with the namespace "${namespaceOfRecord(foreign)}", ` +
-      `which has run migration "${foreign.name}", so it does not run again. To give this application its own ` +
-      `tables and migrations, open the database with { app: '${own}' } instead of the option namespace. That does not move existing tables`,
-  );
 }
 
 /** Whether the lock belongs to the run whose `up` has made this call, through any client, and may be waiting for it. */
@@ -183,10 +172,6 @@ function checked<Tx>(given: readonly Migration<Tx>[]): Migration<Tx>[] {
 
 function namesOf({ name, replaces = [] }: Pick<Migration, 'name' | 'replaces'>): string[] {
   return [name, ...replaces];
-}
-
-function hasRun({ finishedAt, steps, progress }: MigrationRecord): boolean {
-  return finishedAt !== null || steps.length > 0 || progress !== null;
 }
 
 /**

@@ -60,8 +60,15 @@ export class MigrationLog {
     ).records();
   }
 
-  async records(): Promise<MigrationRecord[]> {
-    return (await this.#table.orderBy('position').orderBy('name').all()).map((record) => this.#checked(record));
+  async records(txn?: Transaction): Promise<MigrationRecord[]> {
+    return (await (txn ? this.#table.within(txn) : this.#table).orderBy('position').orderBy('name').all()).map(
+      (record) => this.#checked(record),
+    );
+  }
+
+  /** Stores records under new versions, which supersedes their runners. */
+  async replace(txn: Transaction, records: readonly MigrationRecord[]): Promise<void> {
+    await this.#table.within(txn).upsert(records.map((record) => ({ ...record, version: record.version + 1 })));
   }
 
   /** The key that a runner locks. It is never written. */
@@ -132,6 +139,10 @@ export class MigrationLog {
     if (table === '' || (typeof table === 'string' && table.startsWith(this.#prefix))) return record;
     throw new MigrationError(record.name, `its record names the table ${JSON.stringify(table)} of another namespace`);
   }
+}
+
+export function hasRun({ finishedAt, steps, progress }: MigrationRecord): boolean {
+  return finishedAt !== null || steps.length > 0 || progress !== null;
 }
 
 export function infoOfRecord({ name, startedAt, finishedAt, steps, progress, error }: MigrationRecord): MigrationInfo {
