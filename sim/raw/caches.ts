@@ -41,7 +41,7 @@ class Copy {
   }
 
   async #run(): Promise<void> {
-    await this.#watch.begun;
+    await this.#watch.startTs;
     await this.#read('', '');
     for await (const change of this.#watch) {
       this.changes++;

@@ -3,7 +3,7 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test } from 'node:test';
-import { backUp, flashback, restore } from '@tessera/backup/program';
+import { backup, flashback, restore } from '@tessera/backup/program';
 import { type Database, open } from '@tessera/kv';
 
 test('backup: the functions accept a handle of the key-value API, and reject other values', async (t) => {
@@ -12,7 +12,7 @@ test('backup: the functions accept a handle of the key-value API, and reject oth
   const storage = join(directory, 'backup');
   await using source = await open(join(directory, 'source'));
   await source.set(['k'], 'saved');
-  const { ts } = await backUp(source, storage);
+  const { ts } = await backup(source, storage);
   await source.set(['k'], 'changed');
   await flashback(source, ts);
   assert.equal(await source.get(['k']), 'saved');
@@ -21,7 +21,7 @@ test('backup: the functions accept a handle of the key-value API, and reject oth
   await restore(target, storage);
   assert.equal(await target.get(['k']), 'saved');
   for (const wrong of [undefined, './data', {}, Promise.resolve(source)]) {
-    await assert.rejects(backUp(wrong as never, join(directory, 'other')), /expected a database from open/);
+    await assert.rejects(backup(wrong as never, join(directory, 'other')), /expected a database from open/);
   }
 });
 
@@ -30,15 +30,15 @@ test('backup: an option that cannot be honored is rejected before anything chang
   await db.set('k', 'before');
   const ts = await db.client.pd.getTimestamp();
   await db.set('k', 'after');
-  await assert.rejects(backUp(db, 'unused', { crypterKeyFile: 'key' } as never), /pass the bytes as "key"/);
-  await assert.rejects(backUp(db, 'unused', { key: 'secret' } as never), /key must be a Uint8Array/);
+  await assert.rejects(backup(db, 'unused', { crypterKeyFile: 'key' } as never), /pass the bytes as "key"/);
+  await assert.rejects(backup(db, 'unused', { key: 'secret' } as never), /key must be a Uint8Array/);
   await assert.rejects(restore(db, 'unused', { to: new Date() } as never), /no option "to"/);
   await assert.rejects(flashback(db, ts, { prefx: 'k' } as never), /did you mean "prefix"/);
   await assert.rejects(flashback(db, ts, { prefix: ['k'] } as never), /prefix must be a string or bytes/);
   for (const prefix of ['', undefined as never])
     await assert.rejects(flashback(db, ts, { prefix }), /flashback: prefix /);
   await assert.rejects(flashback(db, ts, { prefix: 'k' }), /not entries or rows/);
-  for (const call of [backUp, restore]) await assert.rejects(call(db, 'unused'), /:memory: database cannot/);
+  for (const call of [backup, restore]) await assert.rejects(call(db, 'unused'), /:memory: database cannot/);
   assert.equal(await db.get('k'), 'after');
 });
 

@@ -4,7 +4,7 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, test } from 'node:test';
-import { BackupError, BulkError, backUp, backup, flashback, type Progress, restore } from '@tessera/backup/program';
+import { BackupError, backup, flashback, type Progress, restore } from '@tessera/backup/program';
 import { fromUtf8, Prng } from '@tessera/base';
 import { ClosedError, InvalidArgumentError } from '@tessera/client';
 import { openEmbedded } from '@tessera/embedded';
@@ -51,7 +51,7 @@ test('program: a flashback makes a concurrent transaction retry, and a watch rep
   await db.transaction(async (txn) => await txn.delete('user/emmy'));
 
   await using watch = db.watch();
-  const cache = new Set(await pairsAt(db, await watch.begun));
+  const cache = new Set(await pairsAt(db, await watch.startTs));
   const forget = (key: string): void => {
     for (const pair of cache) if (pair.startsWith(`${key} `)) cache.delete(pair);
   };
@@ -83,13 +83,12 @@ test('program: a flashback makes a concurrent transaction retry, and a watch rep
   await assert.rejects(backup(db, join(root, 'late')), ClosedError);
 });
 
-test('program: the names of release 0.2.0 still work, and the result names omitted keys', async () => {
+test('program: the result names omitted keys', async () => {
   await using db = await openEmbedded(join(root, 'names'));
   await db.transaction((txn) => txn.put('key', 'value'));
   await db.raw.put('raw', 'value');
   const url = join(root, 'names-backup');
-  assert.equal((await backUp(db, url, { raw: false })).omitted, 'raw');
-  await assert.rejects(restore(db, url), (error) => error instanceof BulkError && error.name === 'BulkError');
-  assert.equal((await restore(db, [url], { over: true })).pairs, 1);
-  assert.equal(BulkError, BackupError);
+  assert.equal((await backup(db, url, { raw: false })).omitted, 'raw');
+  await assert.rejects(restore(db, url), (error) => error instanceof BackupError && error.name === 'BulkError');
+  assert.equal((await restore(db, [url], { allowNonEmpty: true })).pairs, 1);
 });

@@ -51,7 +51,7 @@ for (const options of [{ apiVersion: 1 }, { apiVersion: 1, enableTtl: true }, { 
 test('bulk load: a watch reports the loaded range after earlier commits', async () => {
   await using db = await openEmbedded(join(ROOT, 'watched'), { storeConfig: { 'cdc.min-ts-interval': '50ms' } });
   await using watch = db.watch({ prefix: 'key-' });
-  await watch.begun;
+  await watch.startTs;
   await db.transaction(async (txn) => await txn.put('key-000001', 'before'));
   const loader = new PairLoader(db);
   await loader.load(pairs);

@@ -6,7 +6,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, before, test } from 'node:test';
 import { fromUtf8, type LogFields, type Logger, toHex, utf8 } from '@tessera/base';
-import { type Client, connect, RefusedError } from '@tessera/client';
+import { type Client, connect, RequestRejectedError } from '@tessera/client';
 import { type Env, sleep } from '@tessera/env';
 import { MemoryNetwork } from '@tessera/env/memory';
 import { createNodeEnv } from '@tessera/env/node';
@@ -71,7 +71,7 @@ async function all<T>(items: AsyncIterable<T>): Promise<T[]> {
 }
 
 const refused = (pattern: RegExp) => (error: unknown) => {
-  assert.ok(error instanceof RefusedError, String(error));
+  assert.ok(error instanceof RequestRejectedError, String(error));
   assert.match(error.message, pattern);
   return true;
 };

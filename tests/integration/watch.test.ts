@@ -22,7 +22,7 @@ test('watch: no change is missed or duplicated across a store crash, or when res
   let token: string | undefined;
   const follow = async (count: number): Promise<void> => {
     const watch = client.watch({ prefix: 'n/', ...(token === undefined ? {} : { from: token }) });
-    await watch.begun;
+    await watch.startTs;
     begun.resolve();
     for await (const change of watch) {
       assert.ok(change.kind !== 'gap');

@@ -160,4 +160,10 @@ export const BREAKS: readonly Break[] = [
     upgrade: 'Upgrade Node.js first, also on the servers.',
     findings: [],
   },
+  {
+    change: 'The deprecated aliases and their hidden flags are removed.',
+    upgrade:
+      'Replace `backUp` by `backup`, `over` and `--over` by `allowNonEmpty` and `--allow-non-empty`, `--no-check` by `--no-checksum`, `--table-namespace` by `--app`, `watch.begun` by `watch.startTs`, and the classes `BulkError`, `KeysApartError` and `RefusedError` by `BackupError`, `CrossRegionError` and `RequestRejectedError`. `error.name` is unchanged.',
+    findings: ['names: KeysApartError', 'names: RefusedError', 'names: RestoreOptions.over'],
+  },
 ];

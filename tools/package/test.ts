@@ -34,7 +34,7 @@ const MAIN_JOB = `
   const value = await db.raw.get('greeting');
   if (Buffer.from(value ?? []).toString() !== 'hello') throw new Error('read something else');
   if (typeof connect !== 'function') throw new Error('the client is missing');
-  const { pairs } = await backUp(db, directory + '-backup-' + Date.now());
+  const { pairs } = await backup(db, directory + '-backup-' + Date.now());
   if (pairs !== 2) throw new Error('the backup lacks the raw or the transactional key');
   await db.close();
   for (const location of [directory + '-kv', ':memory:']) {
@@ -47,29 +47,29 @@ const MAIN_JOB = `
 `;
 const PROGRAMS: Readonly<Record<string, string>> = {
   'job.mjs': `import { connect } from 'tessera-kv';
-import { backUp } from 'tessera-kv/backup';
+import { backup } from 'tessera-kv/backup';
 import { openEmbedded } from 'tessera-kv/embedded';
 import { KeyvTessera } from 'tessera-kv/keyv';
 import { open } from 'tessera-kv/kv';
 const directory = process.argv[2];
 ${MAIN_JOB}`,
   'job.cjs': `const { connect } = require('tessera-kv');
-const { backUp } = require('tessera-kv/backup');
+const { backup } = require('tessera-kv/backup');
 const { openEmbedded } = require('tessera-kv/embedded');
 const { KeyvTessera } = require('tessera-kv/keyv');
 const { open } = require('tessera-kv/kv');
 const directory = process.argv[2];
 (async () => {${MAIN_JOB}})();`,
   'job.mts': `import { connect, type Client, type Transaction } from 'tessera-kv';
-import { backUp, type BackUpOptions, flashback, restore } from 'tessera-kv/backup';
+import { backup, type BackupOptions, flashback, restore } from 'tessera-kv/backup';
 import { openEmbedded } from 'tessera-kv/embedded';
 import { KeyvTessera } from 'tessera-kv/keyv';
 import { open } from 'tessera-kv/kv';
 import { createStore, type Store } from 'tessera-kv/server';
 const directory: string = process.argv[2] ?? '';
-export type Faces = [Client, Transaction, Store, typeof createStore, BackUpOptions];
+export type Faces = [Client, Transaction, Store, typeof createStore, BackupOptions];
 export async function rescue(db: Client, copy: Client, place: string): Promise<bigint> {
-  const { ts } = await backUp(db, place, { onProgress: ({ done, total }) => console.log(done, total) });
+  const { ts } = await backup(db, place, { onProgress: ({ done, total }) => console.log(done, total) });
   await restore(copy, place, { signal: AbortSignal.timeout(60_000) });
   return (await flashback(db, ts, { prefix: 'user/' })).commitTs;
 }

@@ -27,7 +27,7 @@ import { restoreChain } from './restore/restore-cluster.ts';
 import { resolveSchedule } from './schedule/catalog.ts';
 import { type Progress, backup as runBackup } from './snapshot/backup.ts';
 
-export { BackupError, BulkError } from './common/backup-error.ts';
+export { BackupError } from './common/backup-error.ts';
 export type { Progress } from './snapshot/backup.ts';
 
 /** No database is older than this. A smaller timestamp is a number of another kind, such as milliseconds. */
@@ -74,8 +74,6 @@ export interface RestoreOptions extends StorageOptions {
   readonly checksum?: boolean;
   /** Restores only this keyspace from a backup of a whole database. */
   readonly fromKeyspace?: string;
-  /** @deprecated Use {@link RestoreOptions.allowNonEmpty}. */
-  readonly over?: boolean;
 }
 
 export interface FlashbackOptions extends ProgressOptions {
@@ -105,13 +103,6 @@ export interface RestoreResult extends Omit<BackupResult, 'omitted'> {
   readonly checked: boolean;
 }
 
-/** @deprecated Use {@link StorageOptions}. */
-export type PlaceOptions = StorageOptions;
-/** @deprecated Use {@link BackupOptions}. */
-export type BackUpOptions = BackupOptions;
-/** @deprecated Use {@link BackupResult}. */
-export type BackUpResult = BackupResult;
-
 export interface FlashbackResult {
   readonly regions: number;
   /** The restored values are visible from this timestamp on. */
@@ -140,7 +131,7 @@ const BACKUP = new OptionCheck<BackupOptions>(
   MISTAKES,
 );
 const RESTORE = new OptionCheck<RestoreOptions>(
-  { ...STORAGE_RULES, allowNonEmpty: true, allowStaleRaw: FLAG, over: true, checksum: true, fromKeyspace: true },
+  { ...STORAGE_RULES, allowNonEmpty: true, allowStaleRaw: FLAG, checksum: true, fromKeyspace: true },
   MISTAKES,
 );
 const FLASHBACK: Rules<FlashbackOptions> = {
@@ -194,9 +185,6 @@ export async function backup(
   };
 }
 
-/** @deprecated Use {@link backup}. */
-export const backUp: typeof backup = backup;
-
 /**
  * Restores a backup, or a full backup followed by its incremental backups. A full backup needs an empty key range, and
  * an incremental backup needs its base to have been restored. The whole chain is validated before anything is written.
@@ -213,7 +201,7 @@ export async function restore(
     throw new InvalidArgumentError(`${text}; pass db.client to restore the whole database`);
   }
   checkNotInMemory(db);
-  const { over, allowNonEmpty = over, checksum, fromKeyspace, bytesPerSec, signal, onProgress: progress } = options;
+  const { allowNonEmpty, checksum, fromKeyspace, bytesPerSec, signal, onProgress: progress } = options;
   const backups = await Promise.all([storageUrl].flat().map((url) => placeOf(url, options)));
   const chain = await resolveSchedule({ backups });
   const running = withClient(db, (client) =>

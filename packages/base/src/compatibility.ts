@@ -51,8 +51,6 @@ export const SINCE = {
   exactCertificateNames: '0.4.0',
   /** Cursors and watch tokens name their database. */
   stampedPositions: '0.4.0',
-  /** The client's internal member `world` is called `context`. */
-  clientContext: '0.4.0',
   /** Processes attach to the owner of an embedded database, which holds a socket in addition to its lock. */
   sharedDirectories: '0.4.0',
   /** An embedded database is not created in a directory that has other files. */

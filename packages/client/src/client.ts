@@ -361,13 +361,8 @@ export class Client {
     if (options.aloneSince > 0n && this.#ownsPd) void this.#txn.background.run('resolve leftover locks', end);
   }
 
-  /** @internal @deprecated Tessera's packages use `extension.ts`. */
+  /** @internal For tests. Tessera's packages use `extension.ts`. */
   get context(): ClientContext {
-    return this[PARTS].context;
-  }
-
-  /** @internal @deprecated The name of `context` before `SINCE.clientContext`. */
-  get world(): ClientContext {
     return this[PARTS].context;
   }
 

@@ -5,8 +5,8 @@ import {
   ClientError,
   DeadlineExceededError,
   InvalidArgumentError,
-  RefusedError,
   RegionUnavailableError,
+  RequestRejectedError,
 } from '@tessera/client-core/errors';
 import type { Env, TlsOptions } from '@tessera/env';
 import { currentToken, type Token } from '@tessera/grpc';
@@ -67,6 +67,6 @@ export function connectError(error: unknown): ClientError {
     case 'unavailable':
       return new RegionUnavailableError(text, options);
     default:
-      return new RefusedError(text, options);
+      return new RequestRejectedError(text, options);
   }
 }

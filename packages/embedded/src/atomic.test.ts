@@ -4,7 +4,7 @@ import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, test } from 'node:test';
-import { KeysApartError } from '@tessera/client';
+import { CrossRegionError } from '@tessera/client';
 import { PD } from '@tessera/proto/pdpb';
 import { openEmbedded } from './open-embedded.ts';
 
@@ -41,7 +41,7 @@ for (const options of [{ apiVersion: 1 }, { apiVersion: 1, enableTtl: true }, { 
     await raw.atomic().put('b', '1').put('y', '2').commit();
     await db.pd.call(PD.SplitRegions, { splitKeys: [Buffer.from('mm')], retryLimit: 5 });
     await assert.rejects(raw.atomic().put('a', '1').put('z', '2').commit(), (error) => {
-      assert.ok(error instanceof KeysApartError);
+      assert.ok(error instanceof CrossRegionError);
       assert.match(error.message, /keys "a" and "z" are in different regions/);
       return true;
     });

@@ -27,8 +27,3 @@ export class BackupIncompleteError extends BackupError {
 export function reject(message: string): never {
   throw new BackupError('Backup:Refused', message);
 }
-
-/** @deprecated Use {@link BackupError}. */
-export const BulkError: typeof BackupError = BackupError;
-/** @deprecated Use {@link BackupError}. */
-export type BulkError = BackupError;

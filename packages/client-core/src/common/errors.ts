@@ -138,13 +138,3 @@ export class RequestRejectedError extends ClientError {
     super('Client:Refused', message, options);
   }
 }
-
-/** @deprecated Use {@link CrossRegionError}, which is the same class. */
-export const KeysApartError: typeof CrossRegionError = CrossRegionError;
-/** @deprecated Use {@link CrossRegionError}. */
-export type KeysApartError = CrossRegionError;
-
-/** @deprecated Use {@link RequestRejectedError}, which is the same class. */
-export const RefusedError: typeof RequestRejectedError = RequestRejectedError;
-/** @deprecated Use {@link RequestRejectedError}. */
-export type RefusedError = RequestRejectedError;

@@ -108,14 +108,7 @@ export function notOptions(method: string, value: unknown, advice?: string): Inv
 }
 
 /** The options that restrict a call to a part of the data. */
-const SCOPES: ReadonlySet<string> = new Set([
-  'prefix',
-  'app',
-  'namespace',
-  'tableNamespace',
-  'keyspace',
-  'fromKeyspace',
-]);
+const SCOPES: ReadonlySet<string> = new Set(['prefix', 'app', 'keyspace', 'fromKeyspace']);
 
 /** A scope that is present but has no value is usually a missing tenant, and must not select more than that tenant's data. */
 export function checkScope(method: string, options: object, name: string): void {

@@ -7,7 +7,7 @@ import { copyBytes } from '@tessera/base';
 import { GrpcError, Status } from '@tessera/grpc';
 import type * as tesserapb from '@tessera/proto/tesserapb';
 import { Tessera } from '@tessera/proto/tesserapb';
-import { InvalidArgumentError, KeysApartError, RefusedError } from '../common/errors.ts';
+import { CrossRegionError, InvalidArgumentError, RequestRejectedError } from '../common/errors.ts';
 import type { KeySpace } from '../common/key-space.ts';
 import { reserveArguments } from '../common/write-memory.ts';
 import { type Command, MOVED, type RegionRequest } from '../routing/call.ts';
@@ -39,7 +39,7 @@ function commandOf(effect: Command<Request, tesserapb.RawAtomicResponse, tessera
     kind: undefined,
     method: Tessera.RawAtomic,
     effect,
-    output: (response) => (response.error === '' ? response : new RefusedError(`${NAME}: ${response.error}`)),
+    output: (response) => (response.error === '' ? response : new RequestRejectedError(`${NAME}: ${response.error}`)),
   };
   return command;
 }
@@ -47,7 +47,7 @@ function commandOf(effect: Command<Request, tesserapb.RawAtomicResponse, tessera
 function explain(error: unknown): never {
   const { cause } = error as Error;
   if (!(cause instanceof GrpcError) || cause.status !== Status.UNIMPLEMENTED) throw error;
-  throw new RefusedError('this store does not support atomic batches, which are a Tessera extension to TiKV', {
+  throw new RequestRejectedError('this store does not support atomic batches, which are a Tessera extension to TiKV', {
     cause,
   });
 }
@@ -132,7 +132,7 @@ export class AtomicBatch {
       if (region?.contains(regionKey) === true) continue;
       const other = await this.#router.locate({ key: regionKey }, NAME, limits, limits.budget);
       if (region !== undefined) {
-        throw new KeysApartError(this.#keys.userKey((all[0] as { key: Uint8Array }).key), this.#keys.userKey(key));
+        throw new CrossRegionError(this.#keys.userKey((all[0] as { key: Uint8Array }).key), this.#keys.userKey(key));
       }
       region = other;
     }

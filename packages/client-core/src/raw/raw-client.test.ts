@@ -3,7 +3,7 @@ import { test } from 'node:test';
 import { fromUtf8, utf8 } from '@tessera/base';
 import fc from 'fast-check';
 import { TestCluster } from '../../../../tests/support/client/test-cluster.ts';
-import { InvalidArgumentError, RefusedError } from '../common/errors.ts';
+import { InvalidArgumentError, RequestRejectedError } from '../common/errors.ts';
 
 const text = (value: Uint8Array | undefined): string | undefined => value && fromUtf8(value);
 
@@ -158,7 +158,7 @@ test('raw client: an error of the store reaches the caller with its message', as
   const { raw } = await cluster.client();
   cluster.inject = () => ({ message: 'entry is 9 MiB', raftEntryTooLarge: { regionId: 1, entrySize: 9 << 20 } });
   await assert.rejects(raw.put('k', 'v'), (error) => {
-    assert.ok(error instanceof RefusedError);
+    assert.ok(error instanceof RequestRejectedError);
     assert.match(error.message, /RawPut: RaftEntryTooLarge \(entry is 9 MiB\)/);
     return true;
   });

@@ -7,7 +7,7 @@ import { EMPTY_BYTES } from '@tessera/base';
 import { RANGE_HAS_TXN_KEYS } from '@tessera/codec/error-texts';
 import type * as kvrpcpb from '@tessera/proto/kvrpcpb';
 import * as tikvpb from '@tessera/proto/tikvpb';
-import { type ClientError, RefusedError } from '../common/errors.ts';
+import { type ClientError, RequestRejectedError } from '../common/errors.ts';
 import type { KeySpace } from '../common/key-space.ts';
 import type { ValueSlab } from '../common/value-slab.ts';
 import type { Command, Open, RegionRequest } from '../routing/call.ts';
@@ -33,8 +33,8 @@ interface Failable {
   readonly error: string;
 }
 
-function refused(name: string, error: string): RefusedError {
-  return new RefusedError(`${name}: ${error}`);
+function refused(name: string, error: string): RequestRejectedError {
+  return new RequestRejectedError(`${name}: ${error}`);
 }
 
 function failure(name: string, pairs: readonly kvrpcpb.KvPair[]): ClientError | undefined {

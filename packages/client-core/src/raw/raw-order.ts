@@ -9,7 +9,7 @@
 import { copyBytes } from '@tessera/base';
 import type { Clock } from '@tessera/env';
 import * as kvrpcpb from '@tessera/proto/kvrpcpb';
-import { type ClientError, OverloadedError, RefusedError, UndeterminedError } from '../common/errors.ts';
+import { type ClientError, OverloadedError, RequestRejectedError, UndeterminedError } from '../common/errors.ts';
 import { type CallKeys, type Latch, Latches, type Payload, withinLimits } from '../common/latches.ts';
 import { addUnanswered, unansweredOf } from '../common/unanswered.ts';
 import type { CallLimits } from '../routing/call.ts';
@@ -136,7 +136,7 @@ export class RawOrder {
       }
     } catch (error) {
       // The store may have rejected only one of the writes, or their total size.
-      if (!(error instanceof RefusedError)) throw error;
+      if (!(error instanceof RequestRejectedError)) throw error;
       for (const call of calls) call.batch = 'rejected';
       return;
     }

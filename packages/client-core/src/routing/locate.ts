@@ -4,7 +4,7 @@ import { describeError, must } from '@tessera/base';
 import { type Env, sleep } from '@tessera/env';
 import { PdError } from '@tessera/pd-client';
 import { ErrorType } from '@tessera/proto/pdpb';
-import { AbortedError, ClientError, ClosedError, RefusedError } from '../common/errors.ts';
+import { AbortedError, ClientError, ClosedError, RequestRejectedError } from '../common/errors.ts';
 import type { Backoffs } from './backoffs.ts';
 import type { RetryBudget } from './budget.ts';
 import type { CallLimits } from './call.ts';
@@ -59,6 +59,6 @@ export function fatalPdError(error: unknown, what: string): ClientError | undefi
   // type is an authorization failure.
   const isDenied = error.kind === 'refused' && error.type === ErrorType.OK;
   if (isDenied || error.kind === 'cluster-mismatch')
-    return new RefusedError(`${what}: ${error.message}`, { cause: error });
+    return new RequestRejectedError(`${what}: ${error.message}`, { cause: error });
   return undefined;
 }

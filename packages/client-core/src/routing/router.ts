@@ -23,7 +23,7 @@ import {
   ClosedError,
   InvalidArgumentError,
   OverloadedError,
-  RefusedError,
+  RequestRejectedError,
 } from '../common/errors.ts';
 import { addUnanswered, UNANSWERED_MS_MAX } from '../common/unanswered.ts';
 import { Backoffs } from './backoffs.ts';
@@ -239,7 +239,7 @@ export class Router implements CallOwner, CallSink {
       case Status.UNAUTHENTICATED:
       case Status.PERMISSION_DENIED:
       case Status.UNIMPLEMENTED:
-        this.#fail(call, new RefusedError(text, { cause: error }));
+        this.#fail(call, new RequestRejectedError(text, { cause: error }));
         return;
       case Status.DEADLINE_EXCEEDED:
         this.#tryNextPeer(call);
@@ -382,7 +382,7 @@ export class Router implements CallOwner, CallSink {
     const reason = error.message === '' ? reaction.reason : `${reaction.reason} (${error.message})`;
     if (reaction.fatal === true) {
       const details = { reason: reaction.reason };
-      this.#fail(call, new RefusedError(`${call.command.name}: ${reason}`, { details }));
+      this.#fail(call, new RequestRejectedError(`${call.command.name}: ${reason}`, { details }));
     } else {
       // A replica with a full disk serves no reads. The next attempt goes to the leader and needs no backoff.
       const goesToLeader = call.reading !== undefined && error.diskFull !== undefined;

@@ -10,7 +10,7 @@ import { composeTimestamp, physicalMsOf, TS_MAX } from '@tessera/codec';
 import { ifUnimplemented, PdError } from '@tessera/pd-client';
 import { MetaStorage } from '@tessera/proto/meta_storagepb';
 import * as pdpb from '@tessera/proto/pdpb';
-import { AbortedError, InvalidArgumentError, RefusedError } from '../common/errors.ts';
+import { AbortedError, InvalidArgumentError, RequestRejectedError } from '../common/errors.ts';
 import { advise, CALL_RULES, OptionCheck } from '../common/option-check.ts';
 import { type StoreRange, visitRange } from '../routing/fan-out.ts';
 import { fatalPdError } from '../routing/locate.ts';
@@ -90,8 +90,8 @@ export async function collectGarbage(
   }
 }
 
-function refused(error: PdError): RefusedError {
-  return new RefusedError(`gc: ${error.message}`, { cause: error });
+function refused(error: PdError): RequestRejectedError {
+  return new RequestRejectedError(`gc: ${error.message}`, { cause: error });
 }
 
 /** `oldestAlive` is the start timestamp of the oldest live transaction found, or {@link TS_MAX} if there was none. */
@@ -199,7 +199,7 @@ class GcPd {
     if (state?.isKeyspaceLevelGc === true) return;
     const reason =
       state === undefined ? 'PD lacks the method GetGCState' : 'its gc_management_type is not keyspace_level';
-    throw new RefusedError(
+    throw new RequestRejectedError(
       `gc: keyspace ${id} has no garbage collection of its own, because ${reason}. Omit keyspaceId to collect the whole cluster`,
     );
   }

@@ -6,7 +6,7 @@
 import { copyBytes, quoteKey } from '@tessera/base';
 import { LOCK_LOST, tooOldIn, WRONG_KEY_MODE } from '@tessera/codec/error-texts';
 import * as kvrpcpb from '@tessera/proto/kvrpcpb';
-import { type ClientError, RefusedError } from '../common/errors.ts';
+import { type ClientError, RequestRejectedError } from '../common/errors.ts';
 import type { KeySpace } from '../common/key-space.ts';
 import {
   AlreadyExistsError,
@@ -114,9 +114,9 @@ function reasonOf(error: kvrpcpb.KeyError): string {
 }
 
 /** Builds the error for an invalid request, such as a key that is too long or a wrong API version. */
-function refused(name: string, text: string): RefusedError {
+function refused(name: string, text: string): RequestRejectedError {
   const advice = WRONG_KEY_MODE.isIn(text) ? ". The cluster uses API V2: select a keyspace, such as 'DEFAULT'" : '';
-  return new RefusedError(`${name}: ${text}${advice}`);
+  return new RequestRejectedError(`${name}: ${text}${advice}`);
 }
 
 /** A transaction gives way to the intent lock of another client. `client.transaction` then waits for the advisory lock. */

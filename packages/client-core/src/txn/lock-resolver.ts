@@ -10,7 +10,7 @@
 import { BoundedMap, latin1 } from '@tessera/base';
 import { physicalMsOf, TS_MAX } from '@tessera/codec';
 import * as kvrpcpb from '@tessera/proto/kvrpcpb';
-import { RefusedError } from '../common/errors.ts';
+import { RequestRejectedError } from '../common/errors.ts';
 import type { KeySpace } from '../common/key-space.ts';
 import type { CallLimits } from '../routing/call.ts';
 import { fanOutKeys, KEY, type Route } from '../routing/fan-out.ts';
@@ -138,7 +138,7 @@ export class LockResolver {
   async conclude(startTs: bigint, primary: Uint8Array, operation: Operation): Promise<TxnStatus & { kind: 'ended' }> {
     const status = await this.status(primaryLock(startTs, primary), 0n, TS_MAX, operation);
     if (status.kind === 'alive')
-      throw new RefusedError(`cannot determine the outcome of transaction ${startTs}: it is still alive`);
+      throw new RequestRejectedError(`cannot determine the outcome of transaction ${startTs}: it is still alive`);
     return status;
   }
 
@@ -179,7 +179,9 @@ export class LockResolver {
       if (answer === PRIMARY_MISMATCH) {
         // The transaction chose another primary after it took this lock. Only pessimistic transactions can do that.
         if (lock.isPessimistic) return { kind: 'ended', commitTs: 0n, allKeys: undefined };
-        throw new RefusedError(`transaction ${lock.startTs}: a lock refers to a key that is not the primary key`);
+        throw new RequestRejectedError(
+          `transaction ${lock.startTs}: a lock refers to a key that is not the primary key`,
+        );
       }
       if (answer === TXN_NOT_FOUND) {
         // The primary's prewrite may still be in flight, so the transaction is rolled back only after its TTL.

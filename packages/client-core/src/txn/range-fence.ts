@@ -17,7 +17,7 @@ import type { Timer } from '@tessera/env';
 import type * as kvrpcpb from '@tessera/proto/kvrpcpb';
 import { RangeCommand, RangeFenceStep_Kind, type RangeFenceStepInit, type Store } from '@tessera/proto/metapb';
 import * as tesserapb from '@tessera/proto/tesserapb';
-import { AbortedError, DeadlineExceededError, RefusedError } from '../common/errors.ts';
+import { AbortedError, DeadlineExceededError, RequestRejectedError } from '../common/errors.ts';
 import { type CallTarget, type Command, MOVED, type Moved, type Open } from '../routing/call.ts';
 import { visitRange } from '../routing/fan-out.ts';
 import { fatalPdError } from '../routing/locate.ts';
@@ -49,14 +49,14 @@ export interface FenceRequest {
 }
 
 /** The store cannot order a range command with transactions. */
-export class FenceUnsupportedError extends RefusedError {}
+export class FenceUnsupportedError extends RequestRejectedError {}
 
 const FENCE_RANGE: Command<Open<tesserapb.FenceRangeRequestInit>, tesserapb.FenceRangeResponse, void> = {
   name: 'FenceRange',
   kind: undefined,
   method: tesserapb.Tessera.FenceRange,
   effect: 'write',
-  output: ({ error }) => (error === '' ? undefined : new RefusedError(`FenceRange: ${error}`)),
+  output: ({ error }) => (error === '' ? undefined : new RequestRejectedError(`FenceRange: ${error}`)),
 };
 
 /**
@@ -225,7 +225,7 @@ export class RangeFence {
       // An async commit may have used the next timestamp, and two versions of a key must not share one.
       const [one, other] = await Promise.all([this.#context.timestamp(operation), this.#context.timestamp(operation)]);
       const now = laterTs(one, other);
-      if (now > this.#confirmedTs) throw new RefusedError(`${operation.name}: ${FENCE_LOST.text}`);
+      if (now > this.#confirmedTs) throw new RequestRejectedError(`${operation.name}: ${FENCE_LOST.text}`);
       if (this.#confirmedTs !== TS_MAX) this.#confirmedTs = kind === Persist ? TS_MAX : leaseTs;
       if (kind === Seal) this.#changeTs = now;
     });

@@ -8,7 +8,7 @@
  * nor rolled back keeps its locks until its client is closed.
  */
 
-import { copyBytes, latin1, prefixEnd } from '@tessera/base';
+import { copyBytes, latin1 } from '@tessera/base';
 import { InvalidArgumentError, UndeterminedError } from '../common/errors.ts';
 import { Latches } from '../common/latches.ts';
 import { checkArgument, checkCall, LIST } from '../common/option-check.ts';
@@ -135,13 +135,6 @@ export class Transaction {
   /** The current state. Unless it is 'active', reads, writes and `commit` reject with {@link TransactionEndedError}. */
   get state(): TransactionState {
     return this.#state;
-  }
-
-  /**
-   * @deprecated The client no longer uses this. Returns whether the transaction writes the store key, or the prefix.
-   */
-  hasWritten({ key, isPrefix }: { readonly key: Uint8Array; readonly isPrefix?: boolean }): boolean {
-    return isPrefix ? this.#buffer.touches({ start: key, end: prefixEnd(key) }) : this.#buffer.get(key) !== undefined;
   }
 
   /** @internal Makes the writes reserve their memory. The caller releases it. */

@@ -8,7 +8,7 @@ import type * as coprocessor from '@tessera/proto/coprocessor';
 import type * as kvrpcpb from '@tessera/proto/kvrpcpb';
 import { Op } from '@tessera/proto/kvrpcpb';
 import * as tikvpb from '@tessera/proto/tikvpb';
-import { type ClientError, RefusedError } from '../common/errors.ts';
+import { type ClientError, RequestRejectedError } from '../common/errors.ts';
 import type { KeySpace } from '../common/key-space.ts';
 import type { ValueSlab } from '../common/value-slab.ts';
 import type { AnyCall, Command, Open } from '../routing/call.ts';
@@ -178,7 +178,7 @@ function readCommands(keys: KeySpace, slab: ValueSlab) {
     },
     output: ({ data, locked, otherError, range }, call) => {
       if (locked !== undefined) return new Locked([toLock(locked)]);
-      if (otherError !== '') return parseTooOld(otherError) ?? new RefusedError(`Coprocessor: ${otherError}`);
+      if (otherError !== '') return parseTooOld(otherError) ?? new RequestRejectedError(`Coprocessor: ${otherError}`);
       const covered = range && { start: copyBytes(range.start), end: copyBytes(range.end) };
       return { data: copyBytes(data), region: call.region as CachedRegion, covered };
     },
@@ -310,7 +310,7 @@ function endCommands(keys: KeySpace) {
     kind: 'deleteRange',
     method: tikvpb.Tikv.KvDeleteRange,
     effect: 'write',
-    output: ({ error }) => (error === '' ? undefined : new RefusedError(`KvDeleteRange: ${error}`)),
+    output: ({ error }) => (error === '' ? undefined : new RequestRejectedError(`KvDeleteRange: ${error}`)),
   };
 
   return { pessimisticRollback, batchRollback, txnHeartBeat, deleteRange } as const;
@@ -377,5 +377,5 @@ function lockCommands(keys: KeySpace) {
 function done(name: string, keys: KeySpace, errors: readonly kvrpcpb.KeyError[]): ClientError | undefined {
   const failure = keyErrors(name, keys, errors);
   if (!(failure instanceof Locked)) return failure;
-  return new RefusedError(`${name}: locked by transaction ${failure.locks[0]?.startTs}`);
+  return new RequestRejectedError(`${name}: locked by transaction ${failure.locks[0]?.startTs}`);
 }

@@ -5,7 +5,7 @@
  */
 import { type ClientStream, GrpcError, Status } from '@tessera/grpc';
 import * as cdcpb from '@tessera/proto/cdcpb';
-import { RefusedError } from '../common/errors.ts';
+import { RequestRejectedError } from '../common/errors.ts';
 import type { StoreTransport } from '../routing/store-transport.ts';
 import type { Span } from './span.ts';
 
@@ -13,7 +13,7 @@ export interface FeedCallOwner {
   /** Called when the region no longer serves the span. */
   lost(span: Span, error: cdcpb.Error): void;
   /** Called when the user is not authorized to watch the range. */
-  fail(error: RefusedError): void;
+  fail(error: RequestRejectedError): void;
   /** Called when the stream has ended, with the spans that it carried. */
   broken(call: FeedCall, error: GrpcError, spans: readonly Span[]): void;
   /** Called after each message. `settled` is true if a resolved timestamp has advanced. */
@@ -45,7 +45,7 @@ export class FeedCall {
         const spans = [...this.#spans.values()];
         this.#spans.clear();
         if (error?.status === Status.UNAUTHENTICATED || error?.status === Status.PERMISSION_DENIED) {
-          owner.fail(new RefusedError(`watch: ${error.message}`, { cause: error }));
+          owner.fail(new RequestRejectedError(`watch: ${error.message}`, { cause: error }));
         }
         owner.broken(this, error ?? new GrpcError(Status.UNAVAILABLE, 'the store closed the stream'), spans);
       },

@@ -44,8 +44,6 @@ export class Watch<C extends RawChange> implements AsyncIterableIterator<C, unde
    * can take the place of the snapshot.
    */
   readonly startTs: Promise<bigint>;
-  /** @deprecated Use {@link Watch.startTs}, which is the same promise. */
-  readonly begun: Promise<bigint>;
   /** Resolves when the watch has started. Every later commit is reported, so read the current state after this. */
   readonly ready: Promise<void>;
   readonly #watcher: Promise<Watcher>;
@@ -62,7 +60,6 @@ export class Watch<C extends RawChange> implements AsyncIterableIterator<C, unde
     });
     // The reader receives the same error from `next`.
     this.startTs.catch(() => {});
-    this.begun = this.startTs;
     this.ready = this.startTs.then(() => {});
     this.ready.catch(() => {});
   }

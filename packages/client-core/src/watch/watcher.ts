@@ -24,7 +24,7 @@ import {
   ClosedError,
   DeadlineExceededError,
   OverloadedError,
-  RefusedError,
+  RequestRejectedError,
   WatchTooFarBehindError,
 } from '../common/errors.ts';
 import type { KeySpace } from '../common/key-space.ts';
@@ -294,9 +294,9 @@ export class Watcher implements FeedCallOwner, SpanHost {
       const reason = /^\d/.test(text)
         ? `the store does not support this kind of watch (requires version ${text})`
         : text;
-      this.fail(parseTooOld(text) ?? new RefusedError(`watch: ${reason}`));
+      this.fail(parseTooOld(text) ?? new RequestRejectedError(`watch: ${reason}`));
     } else if (error.clusterIdMismatch !== undefined)
-      this.fail(new RefusedError('watch: the store belongs to another cluster'));
+      this.fail(new RequestRejectedError('watch: the store belongs to another cluster'));
     else if (error.congested !== undefined) this.#later(span, 'regionScheduling', 'Congested');
     else if (region !== undefined && peer !== undefined) {
       const { notLeader, epochNotMatch, regionNotFound, serverIsBusy } = error;
@@ -315,7 +315,7 @@ export class Watcher implements FeedCallOwner, SpanHost {
     if (error.status === Status.UNIMPLEMENTED) {
       if (kind === 'live-raw' || this.#oldStores.has(call.storeId)) {
         const what = kind === 'live-raw' ? 'watching raw keys of API V1 requires Tessera stores' : error.message;
-        this.fail(new RefusedError(`watch: ${what}`, { cause: error }));
+        this.fail(new RequestRejectedError(`watch: ${what}`, { cause: error }));
         return;
       }
       this.#oldStores.add(call.storeId);

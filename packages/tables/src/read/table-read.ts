@@ -7,7 +7,7 @@
 import { EMPTY_BYTES, equalBytes, latin1, successor } from '@tessera/base';
 import type { BatchSizer, StoreRange } from '@tessera/client-core';
 import { sortedDistinct } from '@tessera/client-core';
-import { RefusedError } from '@tessera/client-core/errors';
+import { RequestRejectedError } from '@tessera/client-core/errors';
 import { type FieldType, readRows, type Value } from '@tessera/datum';
 import * as tipb from '@tessera/proto/tipb';
 import type { Column } from '../definition/column.ts';
@@ -285,7 +285,7 @@ async function* runPlan(
   if (plan.ranges.length === 0) return;
   for await (const response of source.run(plan)) {
     const { error, chunks } = tipb.SelectResponse.decode(response);
-    if (error !== undefined) throw new RefusedError(`Coprocessor: ${error.msg} (${error.code})`);
+    if (error !== undefined) throw new RequestRejectedError(`Coprocessor: ${error.msg} (${error.code})`);
     let rows: Values[] = [];
     for (const { rowsData = EMPTY_BYTES } of chunks) {
       for (const row of readRows(rowsData, types)) {

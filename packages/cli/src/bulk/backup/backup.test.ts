@@ -47,8 +47,11 @@ test('backup commands: a chain is listed, verified and restored, also with the d
   assert.match(await run(verifyCommand(), full, incremental), /2 files are intact/);
   await assert.rejects(run(restoreCommand(), '--embedded', target, incremental, full), /is a full backup/);
   assert.equal(existsSync(target), false);
-  assert.doesNotMatch(await run(restoreCommand(), '--embedded', target, '--no-check', full, incremental), /checksums/);
-  assert.match(await run(restoreCommand(), '--embedded', target, '--over', full), /^2 pairs from 2 files/);
+  assert.doesNotMatch(
+    await run(restoreCommand(), '--embedded', target, '--no-checksum', full, incremental),
+    /checksums/,
+  );
+  assert.match(await run(restoreCommand(), '--embedded', target, '--allow-non-empty', full), /^2 pairs from 2 files/);
 });
 
 test('backup commands: a destination in the directory of a database is refused', async (t) => {

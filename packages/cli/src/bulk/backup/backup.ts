@@ -3,7 +3,7 @@ import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import type { ChainOptions, FileFlaw, Place, Progress } from '@tessera/backup';
 import { formatSize, plural } from '@tessera/base';
-import { Command, Option } from 'commander';
+import { Command } from 'commander';
 import { UsageError } from '../../common/failure.ts';
 import { leadOf, onClusterClock, POINT_IN_TIME, parsePointInTime, timeText } from '../../common/point-in-time.ts';
 import { json, print, printWarnings } from '../../common/terminal.ts';
@@ -47,10 +47,6 @@ interface RestoreFlags extends DatabaseOptions, ChainFlags {
   readonly app?: string;
   readonly checksum: boolean;
   readonly rateLimit?: string;
-  /** Deprecated alias of `--allow-non-empty`. */
-  readonly over?: boolean;
-  /** Deprecated alias of `--no-checksum`. */
-  readonly check: boolean;
 }
 
 const CHAIN = `the storage of a schedule, or a full backup and then its incremental backups from oldest to newest; each is ${STORAGE_URL}`;
@@ -158,9 +154,7 @@ export function restoreCommand(): Command {
       'with a log, restore the raw keys of API V1, which it does not cover, as of the backup',
     )
     .option('--no-checksum', 'do not read the files before the restore, and do not compare checksums after it')
-    .option('--rate-limit <size>', 'maximum bytes per second that each store downloads, such as 100MB')
-    .addOption(new Option('--over').hideHelp())
-    .addOption(new Option('--no-check').hideHelp());
+    .option('--rate-limit <size>', 'maximum bytes per second that each store downloads, such as 100MB');
   return withSharedStorageOptions(withDatabaseOptions(command)).action(async (urls: string[], flags: RestoreFlags) => {
     if (flags.app !== undefined) {
       const text = `a backup has the data of all apps, but the profile is only for the app "${flags.app}"`;
@@ -168,10 +162,10 @@ export function restoreCommand(): Command {
     }
     const options = {
       ...(await openChain(urls, flags, flags)),
-      allowNonEmpty: flags.allowNonEmpty ?? flags.over,
+      allowNonEmpty: flags.allowNonEmpty,
       allowStaleRaw: flags.allowStaleRaw,
       intoKeyspace: flags.keyspace !== undefined,
-      checksum: flags.checksum && flags.check,
+      checksum: flags.checksum,
       bytesPerSec: bytesOf('--rate-limit', flags.rateLimit),
     };
     const { BackupError, readPlan, restoreChain, withFallbacks } = await import('@tessera/backup');
