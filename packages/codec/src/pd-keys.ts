@@ -42,6 +42,8 @@ export const PD_KEYS = {
   /** Every user may read the keys that begin with this, to validate cursors. They contain no keys or values of users. */
   txnRestores: '/tessera/restore/txn',
 
+  /** The `keepVersionsMs` of an embedded database, in decimal or `Infinity` (`embedded/src/retention.ts`). */
+  retention: '/tessera/keep-versions-ms',
   /** The names of the application keys that a restore has written (`backup/src/restore`). */
   restoredApplicationKeys: '/tessera/application-keys',
   /** The state of `tessera migrate`, and a key that it reads but never writes (`backup/src/migrate`). */

@@ -5,12 +5,13 @@
  */
 
 import { SerialQueue } from '@tessera/base';
-import { type Client, ClosedError, connect } from '@tessera/client';
+import { type CallOptions, type Client, ClosedError, connect } from '@tessera/client';
 import { forgetSafePoint } from '@tessera/client/extension';
 import { physicalMsOf } from '@tessera/codec';
 import { type Env, endsWithin, nextTick } from '@tessera/env';
 import { beforeExit } from '@tessera/env/application';
 import type { Membership } from './membership.ts';
+import { recordedRetentionMs } from './retention.ts';
 import { PD_ADDRESS, type Servers } from './servers.ts';
 
 const INTERVAL_MS = 60_000;
@@ -79,8 +80,8 @@ export class Collector {
     for (let pauseMs = Math.max(delayMs, isSmall ? SMALL_DELAY_MS : 0); !signal.aborted; pauseMs = INTERVAL_MS) {
       try {
         if (pauseMs > 0) await nextTick(this.#env.clock, pauseMs, signal, () => this.#hasOnlyRawTtl);
-        const { keepVersionsMs: keepMs, servers } = this.#membership;
-        if (keepMs < Infinity) await client.gc({ keepMs });
+        const { servers } = this.#membership;
+        await this.#collect(client);
         if (pauseMs > 0) await this.#enqueue(async () => servers?.store.reclaimer?.run(false));
       } catch (error) {
         if (!signal.aborted) this.#report(error);
@@ -94,11 +95,12 @@ export class Collector {
    * expired. A small directory needs neither.
    */
   async prepareForIdle(): Promise<number> {
-    const { servers, keepVersionsMs: keepMs } = this.#membership;
+    const { servers } = this.#membership;
     const [reclaimer, client] = [servers?.store.reclaimer, this.#client];
     if (servers === undefined || client === undefined || reclaimer === undefined) return Infinity;
     // Only periodic work resolves the locks of a crashed handle.
     if (await reclaimer.hasLocks()) return 0;
+    const keepMs = await this.#keepMs(client);
     // The application's own call of `gc` must take effect, however small the directory is.
     if (keepMs === Infinity && (await reclaimer.awaitsSafePoint())) return 0;
     if (!reclaimer.mayHaveWork && !reclaimer.hasBurst) return Infinity;
@@ -125,6 +127,16 @@ export class Collector {
     return manualTs > reclaimer.safePoint ? INTERVAL_MS : leftMs();
   }
 
+  async #keepMs(client: Client): Promise<number> {
+    if (this.#membership.keepVersionsMs === Infinity) return Infinity;
+    return Math.max(await recordedRetentionMs(client), this.#membership.keepVersionsMs);
+  }
+
+  async #collect(client: Client, options: CallOptions = {}): Promise<void> {
+    const keepMs = await this.#keepMs(client);
+    if (keepMs < Infinity) await client.gc({ keepMs, ...options });
+  }
+
   #report(error: unknown): void {
     // A handover stops the store in the middle of a pass, and the client closes before this collector does.
     if (!this.#closing.signal.aborted && this.#membership.servers !== undefined && !(error instanceof ClosedError))
@@ -147,14 +159,13 @@ export class Collector {
   }
 
   async #idlePass({ network, settings, store }: Servers, openClient?: Client): Promise<void> {
-    const keepMs = this.#membership.keepVersionsMs;
     // Only the application's client knows of its transactions that have no barrier yet.
-    if (keepMs < Infinity && openClient !== undefined) await openClient.gc({ keepMs });
-    else if (keepMs < Infinity) {
+    if (openClient !== undefined) await this.#collect(openClient);
+    else if (this.#membership.keepVersionsMs < Infinity) {
       // The application's client is not open yet, or not any more.
       const env = { ...this.#env, network };
       await using client = await connect({ pdEndpoints: [PD_ADDRESS], env, apiVersion: settings.apiVersion });
-      await client.gc({ keepMs, timeoutMs: CLOSE_MS_MAX });
+      await this.#collect(client, { timeoutMs: CLOSE_MS_MAX });
     }
     if (this.#client !== undefined) forgetSafePoint(this.#client);
     await store.reclaimer?.run(this.#membership.isAlone);

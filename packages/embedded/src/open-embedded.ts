@@ -25,6 +25,7 @@ import { consoleAddressOf, consoleOptionsOf, serveConsole, standByForConsole } f
 import { checkNotForeign } from './foreign-directory.ts';
 import { Membership } from './membership.ts';
 import type { EmbeddedOptions } from './options.ts';
+import { recordRetention } from './retention.ts';
 import { absolutePath, PD_ADDRESS, type Servers } from './servers.ts';
 
 const OPTIONS = new OptionCheck<EmbeddedOptions>({
@@ -36,6 +37,7 @@ const OPTIONS = new OptionCheck<EmbeddedOptions>({
   apiVersion: true,
   enableTtl: true,
   keepVersionsMs: true,
+  recordsRetention: true,
   storeConfig: true,
   console: true,
   onFailure: true,
@@ -118,6 +120,9 @@ export async function openEmbedded(directory: string, options: EmbeddedOptions =
       onClose: () => parts.disposeAsync(),
       ...given({ timeoutMs, maxInFlight, maxGcHoldMs: options.maxGcHoldMs, apiVersion, keyspace, signal }),
     });
+    // A database on a full disk must still open.
+    if (options.keepVersionsMs !== undefined && options.recordsRetention !== false)
+      await recordRetention(client, options.keepVersionsMs).catch(onError);
     // This runs before the last GC pass, which the log's checkpoint holds back.
     const flushLog = async (): Promise<void> => await membership.servers?.flushLog();
     parts.defer(flushLog);

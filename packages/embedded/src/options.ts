@@ -32,9 +32,12 @@ export interface EmbeddedOptions
   /**
    * How long old MVCC versions remain readable, at least 10 minutes. Older versions are garbage-collected
    * automatically. In a shared directory, the longest time that an open handle requests applies. If none requests
-   * one, all versions are kept until `gc` is called.
+   * one, all versions are kept until `gc` is called. The directory records the value that was passed last, and keeps at
+   * least that much history for programs that use `open()` without the option.
    */
   readonly keepVersionsMs?: number;
+  /** @internal With false, `keepVersionsMs` is not the application's choice, and the directory does not record it. */
+  readonly recordsRetention?: boolean;
   /** Keys of the store's configuration file, such as `storage.block-cache.capacity`. */
   readonly storeConfig?: Readonly<Record<string, unknown>>;
   /**

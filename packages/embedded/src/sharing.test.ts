@@ -106,6 +106,9 @@ scenario('old versions are kept for as long as any handle requests', async (open
   assert.ok((await owner.pd.getGcSafePoint()) < ts);
   await historian.close();
   await sleep(clock, 70_000);
+  assert.ok((await owner.pd.getGcSafePoint()) < ts, 'the directory has recorded the last request');
+  await open({ keepVersionsMs: 600_000 });
+  await sleep(clock, 70_000);
   assert.ok((await owner.pd.getGcSafePoint()) > ts);
 });
 

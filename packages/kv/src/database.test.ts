@@ -388,7 +388,12 @@ test('gc: an embedded database is collected by default, and a cluster only on re
     await pause(100);
     return (await db.client.pd.getGcSafePoint()) > ts;
   };
-  assert.equal(await cluster.run(collects('/collected', { keepVersionsMs: Infinity })), false);
+  assert.equal(await cluster.run(collects('/collected', {})), true);
+  for (const keepVersionsMs of [Infinity, 86_400_000]) {
+    assert.equal(await cluster.run(collects('/collected', { keepVersionsMs })), false);
+    assert.equal(await cluster.run(collects('/collected', {})), false, 'the directory has recorded the option');
+  }
+  assert.equal(await cluster.run(collects('/collected', { keepVersionsMs: 600_000 })), true);
   assert.equal(await cluster.run(collects('/collected', {})), true);
   assert.equal(await cluster.run(collects('tessera://127.0.0.1', {})), false);
   assert.equal(await cluster.run(collects('tessera://127.0.0.1', { keepVersionsMs: 600_000 })), true);

@@ -50,7 +50,8 @@ export interface OpenOptions {
   /**
    * How long old versions are kept before garbage collection, at least 10 minutes. That is the default of an embedded
    * database. A cluster is collected by this process only if the option is set, because it affects all its users.
-   * `Infinity` keeps all versions. In a shared directory, the longest time of all open handles applies.
+   * `Infinity` keeps all versions. In a shared directory, the longest time of all open handles applies. The
+   * directory records the value that was passed last, which then also applies to programs without the option.
    */
   readonly keepVersionsMs?: number | undefined;
   /**
@@ -271,6 +272,7 @@ async function openLocal(
     ...commonOptions(target, options),
     ...given({ storeConfig, console: options.console, keepsOwner: options.keepsOwner }),
     keepVersionsMs,
+    recordsRetention: options.keepVersionsMs !== undefined && options.keepsOwner !== true,
     onFailure: report,
     onError: report,
   };
